@@ -19,7 +19,7 @@ import (
 const (
 	DeskRoom      = "desk"                // the private room of the operators
 	DeskSettings  = "settings"            // the state key of that room that admins set
-	TalkPrefix    = "talk."               // with an id, the room of a conversation
+	TalkPrefix    = command.TalkPrefix    // with an id, the room of a conversation
 	VisitorPrefix = command.VisitorPrefix // with the same id, its visitor
 	SupportUser   = command.SupportUser   // the owner of these rooms
 )

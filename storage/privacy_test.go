@@ -2,6 +2,8 @@ package storage
 
 import (
 	"bytes"
+	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -97,6 +99,57 @@ func TestErasureLeavesTheStateOfADeskFromLevel4(t *testing.T) {
 			v := noError(l.s.State(k, "k"))
 			if bytes.Contains(v.JSON, []byte(`"value"`)) != (c.stays && level == 4) || v.ChangedBy(c.writer) {
 				t.Errorf("level %d, %+v: the key is %s", level, c, v.JSON)
+			}
+		})
+	}
+}
+
+func TestRecordsOfADeskLoseTheirStaffFromLevel4(t *testing.T) {
+	const data = `{"conversation":"ann","operator":"%s","bot":"%s","score":1}`
+	beforeAndAtLevel4(t, func(l *testLog, level int) {
+		k, job := room("desk"), command.Actor{User: command.SupportUser, Admin: true}
+		l.done(&command.RoomCreate{Room: k, By: job, Kind: command.Public})
+		gone := map[int]string{3: "ann", 4: DeletedUser}[level]
+		rows := []struct {
+			by        command.Actor
+			was, want string
+		}{
+			{job, fmt.Sprintf(data, "ann", "anna"), fmt.Sprintf(data, gone, "anna")},
+			{job, fmt.Sprintf(data, "bob", "ann"), fmt.Sprintf(data, "bob", gone)},
+			{from("bob"), fmt.Sprintf(data, "ann", "ann"), fmt.Sprintf(data, "ann", "ann")},
+		}
+		var seqs []uint64
+		for _, row := range rows {
+			seqs = append(seqs, l.done(&command.Append{Room: k, From: row.by, Type: "closed", Tail: []byte(`,"data":` + row.was)}).Seq)
+		}
+		l.done(&command.DeleteUser{Key: someone("ann"), By: byAdmin, Mode: command.Anonymise})
+		deletion := noError(l.s.Deletions(1))[0]
+		l.done(&command.DeletePage{Key: deletion.Key, Run: deletion.Run, Room: k.Room, Entries: seqs})
+		for i, row := range rows {
+			var got struct{ Data json.RawMessage }
+			if l.json(k.Room, seqs[i], &got); string(got.Data) != row.want {
+				t.Errorf("level %d: the record is %s, want %s", level, got.Data, row.want)
+			}
+		}
+	})
+}
+
+func TestAnonymousVisitorGoesWithTheConversationFromLevel4(t *testing.T) {
+	for _, c := range []struct {
+		owner, id string
+		isErased  bool
+	}{
+		{command.SupportUser, strings.Repeat("a", 16), true},
+		{command.SupportUser, strings.Repeat("a", 24), false},
+		{"bob", strings.Repeat("a", 16), false},
+	} {
+		beforeAndAtLevel4(t, func(l *testLog, level int) {
+			k, visitor := room(command.TalkPrefix+c.id), command.VisitorPrefix+c.id
+			l.done(&command.RoomCreate{Room: k, By: command.Actor{User: c.owner, Admin: true}, Kind: command.Private, Members: []string{visitor}})
+			l.done(&command.RoomDelete{Room: k, By: byAdmin})
+			u := noError(l.s.User(k.NS, visitor))
+			if isErased := u != nil && u.Deleted == command.Erase; isErased != (c.isErased && level == 4) {
+				t.Errorf("level %d, %+v: the visitor is %+v", level, c, u)
 			}
 		})
 	}

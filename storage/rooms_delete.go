@@ -20,6 +20,7 @@ func (t *tx) roomDelete(c *command.RoomDelete) command.Result {
 	t.deleteRecords(&deleteTarget{room: d, by: c.By, isPaged: t.level >= 4 && d.settings.users() > MaxPageUsers})
 	t.appendFeedChange(d, FeedDeleted, c.By.User)
 	t.changed.indexed(d.key)
+	t.eraseVisitorOf(d)
 	return command.Result{Seq: d.head.Seq}
 }
 

@@ -89,6 +89,7 @@ var rulesOfLevels = map[string]string{
 	"isHiddenFrom":    "TestHiddenMessagesCannotBeChangedFromLevel4",
 	"markRoomDeleted": "TestDeletedRoomLosesItsNameFromLevel4",
 	"isStateOfDesk":   "TestErasureLeavesTheStateOfADeskFromLevel4",
+	"eraseVisitorOf":  "TestAnonymousVisitorGoesWithTheConversationFromLevel4",
 }
 
 // releasedRules counts the comparisons with each level that a release has. These levels are closed, so a count never

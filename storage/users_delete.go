@@ -177,7 +177,8 @@ func (t *tx) removeName(d *draft, seq uint64, user string, mode command.DeleteMo
 	}
 	e := t.entry(d, seq)
 	isMentioned := e != nil && t.level >= 3 && e.Mentions(user)
-	if e == nil || !isMentioned && !e.Concerns(d.key, user) {
+	isStaff := e != nil && t.level >= 4 && e.NamesAsStaff(user)
+	if e == nil || !isMentioned && !isStaff && !e.Concerns(d.key, user) {
 		return false
 	}
 	prefix, from, tail, ok := splitJSON(d.key, e)
@@ -214,6 +215,9 @@ func (t *tx) removeName(d *draft, seq uint64, user string, mode command.DeleteMo
 	next.JSON = slices.Concat(prefix, from, tail, []byte("}"))
 	if isMentioned {
 		next.JSON = withoutMention(next.JSON, user)
+	}
+	if isStaff {
+		next.JSON = withoutStaff(next.JSON, user)
 	}
 	if _, inbox := d.key.InboxUser(); t.level >= 3 && mode == command.Erase && (e.User == user || inbox) {
 		next.JSON = withoutWords(&next, inbox, len(prefix)+len(from))
@@ -341,12 +345,6 @@ func (t *tx) removeNameFromState(d *draft, name, user string, mode command.Delet
 	t.set(k, slices.Concat(head, before, appendFrom(nil, command.Actor{User: DeletedUser}, "", ""), tail))
 	t.changed.state(StateName{Room: d.key, Key: strings.Clone(name)}, StateWriter{})
 	return true
-}
-
-// isStateOfDesk reports whether the state that a user has set in a room belongs to a support desk, as who is on duty and
-// the tickets do. The state of a visitor is their own.
-func (t *tx) isStateOfDesk(d *draft, user string) bool {
-	return t.level >= 4 && d.settings.Owner == command.SupportUser && !strings.HasPrefix(user, command.VisitorPrefix)
 }
 
 // removeNameFromEvent removes a name from the data of a system entry, which begins with the event and the affected

@@ -76,6 +76,9 @@ func (t *tx) indexNamesOf(k RoomKey, e *Entry) {
 	for _, user := range mentionsIn(e.JSON) {
 		t.indexName(k, user, e.Seq)
 	}
+	for _, user := range staffIn(e) {
+		t.indexName(k, user, e.Seq)
+	}
 	if _, isInbox := k.InboxUser(); isInbox || e.Type == TypeSystem {
 		if user := firstUserIn(text.Member(e.JSON, "data")); e.Concerns(k, user) {
 			t.indexName(k, user, e.Seq)

@@ -123,11 +123,10 @@ func (c *conversation) readUsers(store *storage.Store, s *situation) error {
 	if u != nil {
 		c.isDeleted, c.isErased = u.Deleted != "", u.Deleted == command.Erase
 	}
-	if user := c.status.value.Operator.ID; err == nil && topic.ValidUser(user) {
-		u, err = store.User(s.ns, user)
-		c.isOperatorDeleted = u != nil && u.Deleted != ""
-	}
-	return err
+	var operatorErr, botErr error
+	c.isOperatorDeleted, operatorErr = isDeletedUser(store, s.ns, c.status.value.Operator.ID)
+	c.isBotDeleted, botErr = isDeletedUser(store, s.ns, c.ticket.value.Bot)
+	return errors.Join(err, operatorErr, botErr)
 }
 
 func (c *conversation) readMessages(store *storage.Store, s *situation) error {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -122,7 +123,7 @@ func (p *planner) erase() {
 
 // close records the end of a ticket. A question after the ticket's head then gets a new ticket.
 func (p *planner) close() {
-	t, was := p.ticket.value, p.status.value
+	t, was := p.currentTicket(), p.status.value
 	if t.Status == statusSpam && !p.isBanned {
 		p.add(&command.Moderate{Room: p.room.Key, By: supportActor, Act: command.ActBan, User: visitorOf(p.id)})
 	}
@@ -152,10 +153,10 @@ func (p *planner) close() {
 // serve keeps the ticket, the members and the status of a conversation that is not being closed.
 func (p *planner) serve() {
 	next := p.status.value
-	p.rate(&next)
 	if p.isOperatorDeleted {
 		next.Operator = operator{}
 	}
+	p.rate(&next)
 	t, ok := p.nextTicket()
 	if !ok {
 		p.idle(next)
@@ -222,9 +223,18 @@ func (p *planner) rate(status *roomStatus) {
 	}
 }
 
+// currentTicket returns the stored ticket without the name of a deleted bot.
+func (p *planner) currentTicket() ticket {
+	t := p.ticket.value
+	if p.isBotDeleted {
+		t.Bot = storage.DeletedUser
+	}
+	return t
+}
+
 // nextTicket returns the ticket as it should be. ok is false if the conversation needs none.
 func (p *planner) nextTicket() (t ticket, ok bool) {
-	t = p.ticket.value
+	t = p.currentTicket()
 	first, isAsked := p.firstQuestion(0)
 	switch {
 	case p.ticket.ver == 0 && (!isAsked || p.isDeleted):

@@ -40,7 +40,7 @@ type term struct {
 
 	situation situation
 	tickets   map[string]ticket
-	operators map[string]bool  // that the status of a compared conversation has named
+	named     map[string]bool  // users whose deletion concerns a compared conversation
 	backlog   ids              // to compare when no change waits
 	due       map[string]int64 // log times of the next comparisons
 	nextDue   int64            // not after any of them
@@ -50,7 +50,7 @@ type term struct {
 func runTerm(ctx context.Context, j *Job) error {
 	t := &term{
 		Job: j, news: news{conversations: ids{}, isTeam: true, isAll: true}, situation: situation{ns: j.Desk.Namespace, keep: j.Desk.Keep},
-		tickets: map[string]ticket{}, operators: map[string]bool{}, backlog: ids{}, due: map[string]int64{}, nextDue: math.MaxInt64,
+		tickets: map[string]ticket{}, named: map[string]bool{}, backlog: ids{}, due: map[string]int64{}, nextDue: math.MaxInt64,
 	}
 	watch := j.Store.WatchFor(t.collect)
 	defer watch.Close()
@@ -58,7 +58,7 @@ func runTerm(ctx context.Context, j *Job) error {
 		if room, err := j.Store.Room(deskRoomOf(j.Desk.Namespace)); err != nil || !isDeskIntact(room) {
 			return err
 		}
-		changed, err := t.takeWork()
+		changed, err := t.takeWork(ctx)
 		if err != nil {
 			return err
 		}
@@ -111,7 +111,7 @@ func (t *term) collect(c *storage.Changes) (isNews bool) {
 }
 
 // takeWork returns the conversations of the next round: those that have changed or are due, and a page of the backlog.
-func (t *term) takeWork() (ids, error) {
+func (t *term) takeWork(ctx context.Context) (ids, error) {
 	t.mu.Lock()
 	n := t.news
 	t.news = news{conversations: ids{}}
@@ -119,6 +119,9 @@ func (t *term) takeWork() (ids, error) {
 	s, work := &t.situation, n.conversations
 	s.now, s.isHeld = t.Leader.LogTime(), t.Leader.DestructionHeld()
 	if n.isTeam {
+		if err := t.forgetDeleted(ctx); err != nil {
+			return nil, err
+		}
 		team, err := readTeam(t.Store, s.ns)
 		if err != nil {
 			return nil, err
@@ -130,7 +133,7 @@ func (t *term) takeWork() (ids, error) {
 			}
 		}
 	}
-	if n.isAll || slices.ContainsFunc(n.deleted, func(user string) bool { return t.operators[user] }) {
+	if n.isAll || slices.ContainsFunc(n.deleted, func(user string) bool { return t.named[user] }) {
 		if err := t.findAll(work); err != nil {
 			return nil, err
 		}
@@ -144,6 +147,18 @@ func (t *term) takeWork() (ids, error) {
 		work[id] = struct{}{}
 	}
 	return work, nil
+}
+
+// forgetDeleted removes deleted users from the duty and the settings. The change that outdates a step causes another try.
+func (t *term) forgetDeleted(ctx context.Context) error {
+	steps, err := planForgetting(t.Store, t.Desk.Namespace)
+	if err == nil {
+		err = t.commitAll(ctx, steps)
+	}
+	if errors.Is(err, errOutdated) {
+		return nil
+	}
+	return err
 }
 
 // findAll adds all tickets to work, and all rooms of conversations to the backlog.
@@ -193,7 +208,8 @@ func (t *term) runRound(ctx context.Context, work ids) {
 		delete(t.due, id)
 		c, err := readConversation(t.Store, &t.situation, id)
 		if err == nil {
-			read, t.operators[c.status.value.Operator.ID] = append(read, c), true
+			read = append(read, c)
+			t.named[c.status.value.Operator.ID], t.named[c.ticket.value.Bot] = true, true
 		} else if !errors.Is(err, errForeignRoom) {
 			failed[id] = err
 		}

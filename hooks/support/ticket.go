@@ -94,6 +94,7 @@ type conversation struct {
 
 	isBanned, isDeleted, isErased bool // the visitor
 	isOperatorDeleted             bool // the operator in the status
+	isBotDeleted                  bool // the bot in the ticket
 	isAlerted, isEscalated        bool // the desk has these alerts for the present wait
 }
 

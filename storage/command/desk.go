@@ -1,7 +1,21 @@
 package command
 
+import "strings"
+
 // Names that the replicated state shares with the support desk.
 const (
 	SupportUser   = "svc~support" // owns the rooms of a desk
-	VisitorPrefix = "visitor."    // begins the name of a visitor
+	VisitorPrefix = "visitor."    // with an id, the name of a visitor
+	TalkPrefix    = "talk."       // with the same id, the room of their conversation
 )
+
+// anonymousIDLength is the length of the random id of an anonymous visitor. The id of a customer is longer.
+const anonymousIDLength = 16
+
+// AnonymousVisitorOf returns the visitor of a conversation that has begun anonymously, and "" for any other room.
+func AnonymousVisitorOf(room string) string {
+	if id, ok := strings.CutPrefix(room, TalkPrefix); ok && len(id) == anonymousIDLength {
+		return VisitorPrefix + id
+	}
+	return ""
+}

@@ -245,7 +245,7 @@ func (d *Deletions) section(ctx context.Context, del *storage.Deletion, k storag
 		p := &command.DeletePage{Key: del.Key, Run: del.Run, Room: k.Room, To: command.DeletedTo{Room: k.Room}}
 		for _, e := range entries {
 			p.To.Seq = e.Seq
-			if e.Concerns(k, del.Key.User) || e.Mentions(del.Key.User) {
+			if e.Concerns(k, del.Key.User) || e.Mentions(del.Key.User) || e.NamesAsStaff(del.Key.User) {
 				if p.Entries = append(p.Entries, e.Seq); len(p.Entries) == storage.MaxPageEntries {
 					break
 				}

@@ -160,7 +160,7 @@ var visitorEndings = []struct {
 	{"a ban", "POST /rooms/{room}/ban", `{"user":"{user}"}`, ""},
 	{"a mute", "POST /rooms/{room}/mute", `{"user":"{user}"}`, "first renewed link renewal"},
 	{"a kick", "POST /rooms/{room}/kick", `{"user":"{user}"}`, "renewal"},
-	{"erasure", "DELETE /rooms/{room}", "", "renewal"},
+	{"erasure", "DELETE /rooms/{room}", "", ""},
 }
 
 // TestVisitorEndings checks what goes on after each ending, and that a renewal that succeeds gives a working conversation.

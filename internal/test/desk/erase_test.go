@@ -9,12 +9,15 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 func (c *talk) awaitErased() {
 	c.t.Helper()
-	sim.Eventually(c.t, "the room, the ticket and the notes are gone", func() bool {
-		return !c.exists() && c.ticket() == nil && len(c.records("note")) == 0
+	sim.Eventually(c.t, "the room, the ticket, the notes and the visitor are gone", func() bool {
+		u, err := c.node.Store().User(ns, c.visitor)
+		c.check(err)
+		return !c.exists() && c.ticket() == nil && len(c.records("note")) == 0 && u != nil && u.Deleted == command.Erase
 	})
 }
 
@@ -159,5 +162,21 @@ func TestForeignRoomsStay(t *testing.T) {
 		if !s.talkOf("talk.team", "").exists() {
 			t.Error("the job has erased a user's room")
 		}
+	})
+}
+
+// The bot of a running ticket need not be the one in the settings.
+func TestDeletedBotLeavesItsTickets(t *testing.T) {
+	inShop(t, func(_ *testing.T, s *shop) {
+		s.setState("settings", object{"bot": "robot"})
+		c := s.newTalk()
+		c.say(c.visitor)
+		c.await(object{"bot": "robot"}, object{"status": "bot"}, "robot:member")
+		s.setState("settings", object{})
+		c.await(object{"status": "waiting", "bot": "robot"}, object{"status": "waiting"})
+		s.call("admin", "DELETE /users/robot", nil)
+		c.await(object{"bot": "deleted~"}, object{"status": "waiting"})
+		c.change("ann", object{"status": "closed"})
+		c.expectRecords("closed", object{"bot": "deleted~"})
 	})
 }

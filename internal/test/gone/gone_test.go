@@ -33,6 +33,11 @@ type world struct {
 	avatar string // address of zelda's
 }
 
+func newWorld(t *testing.T) *world {
+	o := testcluster.Options{Desk: true, Set: []string{"auth.admins=admin," + crier + "," + deskAdmin}}
+	return &world{t: t, c: testcluster.StartCluster(t, 3, 0, o), tokens: map[string]string{}}
+}
+
 func (w *world) node() *testcluster.Node {
 	w.turn++
 	return w.c.Nodes[w.turn%len(w.c.Nodes)]
@@ -256,15 +261,19 @@ func (w *world) endMessages(how string, ttl int) {
 	})
 }
 
+func (w *world) awaitDeletion(admin, u string) {
+	sim.Eventually(w.t, "the deletion is complete", func() bool {
+		return strings.Contains(w.call("user.get", admin, params{"user": u}).Body, "done_at")
+	})
+}
+
 func (w *world) erase(marks []string, wake func() string) {
 	exported := slices.DeleteFunc(slices.Clone(marks), func(m string) bool { return notExported[m] != "" })
 	exports := ""
 	for _, u := range []string{user, crier} {
 		exports += w.call("user.export", u, params{"user": u}).Body
 		w.must(w.call("user.delete", u, params{"user": u, "mode": "erase"}))
-		sim.Eventually(w.t, "the deletion is complete", func() bool {
-			return strings.Contains(w.call("user.get", "admin", params{"user": u}).Body, "done_at")
-		})
+		w.awaitDeletion("admin", u)
 	}
 	w.require("the export", exports, exported)
 	sim.Settle()
@@ -306,12 +315,11 @@ func (w *world) checkComplete() {
 	}
 }
 
-// TestWhatIsGoneCannotBeRead deletes messages, lets others expire, and then erases their sender.
+// TestWhatIsGoneCannotBeRead deletes messages, lets others expire, and then erases their sender. It does the same at a desk.
 func TestWhatIsGoneCannotBeRead(t *testing.T) {
 	sim.Test(t, func(t *testing.T) {
 		sim.Only(t)
-		o := testcluster.Options{Set: []string{"auth.admins=admin," + crier}}
-		w := &world{t: t, c: testcluster.StartCluster(t, 3, 0, o), tokens: map[string]string{}}
+		w := newWorld(t)
 		w.checkComplete()
 		wake, wakeEarly := w.sleeper("erased"), w.sleeper("early")
 		marks := w.write()
@@ -319,5 +327,6 @@ func TestWhatIsGoneCannotBeRead(t *testing.T) {
 		w.endMessages("deleted", 0)
 		w.endMessages("expired", 20)
 		w.erase(marks, wake)
+		w.workAtDesk().checkErasure()
 	})
 }
