@@ -19,6 +19,7 @@ import (
 // VisitorStore is the part of *storage.Store that the calls of visitors read.
 type VisitorStore interface {
 	DeskState
+	PushDevices(ns, user string) ([]storage.PushOf, error)
 	Delivered(item uint64) (bool, error)
 	Now() int64 // log time
 	Level() int
@@ -30,6 +31,7 @@ type Visitors struct {
 	ClusterKey func() []byte // a secret that never changes; nil until the log has it
 	Calls      *calls.Calls
 	Store      VisitorStore
+	Online     calls.Online
 	Token      func(auth.Identity) (token string, expires time.Time, err error) // see auth.Chain.VisitorToken
 	Barrier    func(context.Context) error                                      // waits until this node has all acknowledged writes
 	Arrivals   *quota.Quotas                                                    // limits.visitors_per_hour
@@ -59,7 +61,7 @@ type DeskInfo struct {
 	Name     string `json:"name" doc:"title of the panel; empty if no admin has set one" example:"Shop"`
 	Greeting string `json:"greeting" doc:"first text of the panel; empty if no admin has set one" example:"How can we help?"`
 	Color    string `json:"color" doc:"colour of the panel; empty if no admin has set one" example:"#2456d6"`
-	Open     bool   `json:"open" doc:"it is within the office hours, and an operator is on duty" example:"true"`
+	Open     bool   `json:"open" doc:"it is within the office hours, and an operator on duty is online or has a push token" example:"true"`
 	OpensAt  int64  `json:"opens_at,omitempty" doc:"outside the office hours, their next start in ms since the epoch" example:"1798177753000"`
 	Files    bool   `json:"files" doc:"uploads are enabled" example:"true"`
 
@@ -92,12 +94,25 @@ func (v *Visitors) Describe(_ context.Context, _ auth.Identity, in DeskInput) (D
 		}
 		return out, nil
 	}
-	onDuty, err := OnDuty(v.Store, in.Desk)
-	if err != nil {
+	if out.Open, err = v.isStaffed(in.Desk); err != nil {
 		return DeskInfo{}, v.Calls.StoreError(err)
 	}
-	out.Open = len(onDuty) > 0
 	return out, nil
+}
+
+// isStaffed reports whether a new ticket would reach an operator on duty.
+func (v *Visitors) isStaffed(ns string) (bool, error) {
+	onDuty, err := OnDuty(v.Store, ns)
+	if err != nil {
+		return false, err
+	}
+	for _, user := range onDuty {
+		devices, err := v.Store.PushDevices(ns, user)
+		if err != nil || len(devices) > 0 || v.Online.UserPresence(ns, user).Devices > 0 {
+			return err == nil, err
+		}
+	}
+	return false, nil
 }
 
 // VisitorInput are the params of Admit.

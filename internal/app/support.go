@@ -54,7 +54,7 @@ func (a *App) loadDesks() error {
 func (a *App) visitorRows() []*calls.Call {
 	v := &support.Visitors{
 		Desks: func() []support.Desk { return *a.desks.Load() }, ClusterKey: a.tokenSecret, Calls: a.calls, Store: a.store,
-		Token: a.auth.VisitorToken, Barrier: a.barrier, Arrivals: a.quotas.arrivals,
+		Online: online{a}, Token: a.auth.VisitorToken, Barrier: a.barrier, Arrivals: a.quotas.arrivals,
 		MaxTickets: func() int { return a.limits().Tickets }, Files: a.cfg.Files.Enabled,
 	}
 	return v.Rows()

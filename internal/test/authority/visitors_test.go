@@ -314,7 +314,7 @@ func TestLimitsOfVisitors(t *testing.T) {
 	})
 }
 
-// TestDeskIsOpen checks that a desk is open only within its hours, and with an operator on duty.
+// TestDeskIsOpen checks that a desk is open only within its hours, and with an operator on duty who can be reached.
 func TestDeskIsOpen(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
@@ -329,9 +329,29 @@ func TestDeskIsOpen(t *testing.T) {
 			t.Error("the desk is open without an operator")
 		}
 		s.expect(s.olga, "PUT /rooms/desk/state/duty", `{"data":{"olga":true}}`, "")
-		if !describe().Open {
-			t.Error("the desk is closed with an operator on duty")
+		expectOpen := func(want bool, when string) {
+			t.Helper()
+			if sim.Settle(); describe().Open != want {
+				t.Errorf("%s, open is %v", when, !want)
+			}
 		}
+		s.connect(s.ursula)
+		expectOpen(false, "with an operator on duty who cannot be reached")
+		inbox := s.connect(s.olga)
+		expectOpen(true, "with an operator online")
+		s.expect(s.olga, "PATCH /me/settings", `{"settings":{"madang.privacy":{"hide_presence":true}}}`, "")
+		expectOpen(true, "with an operator who hides their presence")
+		inbox.Cut()
+		sim.Sleep(t, 29*time.Second)
+		expectOpen(true, "within rooms.presence_grace")
+		sim.Sleep(t, 2*time.Second)
+		expectOpen(false, "after rooms.presence_grace")
+		const phone, token = "PUT /me/devices/phone/push", `{"provider":"fcm","token":"phone"}`
+		s.expect(s.olga, phone, token, "")
+		expectOpen(true, "with a push token")
+		s.expect(s.olga, "POST /auth/logout", `{"all":true}`, "")
+		expectOpen(false, "after a logout")
+		s.expect(chat.Login(t, s.Node, "shop/olga"), phone, token, "")
 		next := time.Now().UTC().Add(48 * time.Hour).Truncate(24 * time.Hour)
 		hours := fmt.Sprintf(`{"zone":"UTC","week":{%q:[["00:00","09:00"]]}}`, strings.ToLower(next.Format("Mon")))
 		s.expect(s.admin, "PUT /rooms/desk/state/settings", `{"data":{"greeting":"Hello","hours":`+hours+`}}`, "")
