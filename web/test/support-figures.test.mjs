@@ -6,7 +6,7 @@ import { after, before, test } from 'node:test'
 import axe from 'axe-core'
 import { answered, startWithPast } from './support-past.mjs'
 import { addOperator, changeTicket, deskAdmin, openPages, screenshot, visitor } from './support.mjs'
-import { shows } from './until.mjs'
+import { shows, until } from './until.mjs'
 
 const dayLength = 86_400_000
 const seoulDay = (daysAgo) => new Date(Date.now() + 9 * 3_600_000 - daysAgo * dayLength).toISOString().slice(0, 10)
@@ -117,6 +117,14 @@ test('the figures of a scripted day', async (t) => {
     await page.getByRole('button', { name: '배송 3' }).click()
     await shows(() => page.getByRole('searchbox').inputValue(), '배송')
     await page.getByText('언제 되나요?').waitFor()
+  })
+
+  await t.test('an erased operator still counts, without a name', async (t) => {
+    const admin = await deskAdmin(t, node.url)
+    await admin.call('user.delete', { user: 'joon', mode: 'erase' })
+    await until(async () => (await admin.call('user.get', { user: 'joon' })).removed?.done_at)
+    const again = await enter(t, node)
+    await shows(() => again.locator('.fig-table tbody th').allTextContents(), ['Deleted account', '김민아'])
   })
 })
 

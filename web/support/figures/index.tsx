@@ -1,6 +1,7 @@
 // The inbox's screen Figures. The browser computes all of it from the desk's tickets and records.
 import type { Chat } from '@madang/chat'
 import { useMemo, useState } from 'preact/hooks'
+import { nameOf } from '../../ui/content'
 import { useChanges } from '../../ui/live'
 import { explain, textsFor } from '../../ui/texts'
 import type { Duty, Settings, Ticket } from '../wire'
@@ -70,10 +71,10 @@ function Words({ words, onSearch, t }: { words: TopWord[] | undefined; onSearch:
   )
 }
 
-function OperatorName({ chat, id }: { chat: Chat; id: string }) {
+function OperatorName({ chat, id, t }: { chat: Chat; id: string; t: Texts }) {
   const person = chat.user(id)
   useChanges(person)
-  return <bdi>{person.user.name}</bdi>
+  return <bdi>{nameOf(person.user, textsFor(t.code))}</bdi>
 }
 
 export function Figures({ chat, tickets, duty, settings, language, onSearch }: {
@@ -116,7 +117,7 @@ export function Figures({ chat, tickets, duty, settings, language, onSearch }: {
           </div>
           {report.byOperator.length > 0 && (
             <Card title={t.byOperator} sheet={sheet('operators', () => operatorRows(report, id => chat.user(id).user.name))} t={t}>
-              <GroupTable title={t.byOperator} column={t.operator} groups={report.byOperator} labelOf={id => <OperatorName chat={chat} id={id} />} t={t} />
+              <GroupTable title={t.byOperator} column={t.operator} groups={report.byOperator} labelOf={id => <OperatorName chat={chat} id={id} t={t} />} t={t} />
             </Card>
           )}
           <p class="hint">{t.method(zone)}</p>

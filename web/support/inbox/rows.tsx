@@ -1,5 +1,5 @@
 // The rows of the lists: tickets, closed conversations, and the results of a search.
-import { cut } from '@madang/chat/display'
+import { cut, isDeletedUser } from '@madang/chat/display'
 import { useSignal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect } from 'preact/hooks'
@@ -84,7 +84,8 @@ export function ClosedRows() {
   const previews = usePreviews(closed.map(([id, { data }]) => [id, Number(fieldsOf(data)['head'])]))
   const rows = closed.filter(([id]) => !previews.get(id)?.isGone).map(([id, { data, ts }]) => {
     const preview = previews.get(id)
-    const tag = textIn(data, 'status') === 'spam' ? t.spam : desk.nameOf(textIn(data, 'operator'))
+    const operator = textIn(data, 'operator')
+    const tag = textIn(data, 'status') === 'spam' ? t.spam : isDeletedUser({ id: operator }) ? t.deletedUser : desk.nameOf(operator)
     return <Row key={id} id={id} name={preview?.name} text={preview?.text(t) ?? ''} time={shortTime(ts, t)} tag={tag} />
   })
   return <Paged pages={pages} rows={rows} none={t.none.closed} />
