@@ -118,6 +118,9 @@ func (b *brokerKey) issue(id Identity, use, via string, ttl time.Duration) (stri
 	case id.Name != "" && use != useLogin:
 		payload["name"] = id.Name
 	}
+	if id.Customer != "" {
+		payload["cus"] = id.Customer
+	}
 	if id.AdminByHook {
 		payload["adm"] = true
 	}

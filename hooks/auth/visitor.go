@@ -51,7 +51,7 @@ func (c *Chain) identifyVisitor(id Identity, p claims) (Identity, *Refusal) {
 	if !c.cfg.Desks.ReservesUser(id.Namespace, id.User) {
 		return Identity{}, unauthenticated("the visitor's support desk does not exist on this node")
 	}
-	id.Visitor, id.Method, id.TokenDevice = true, p.text("via"), p.text("dev")
+	id.Visitor, id.Method, id.TokenDevice, id.Customer = true, p.text("via"), p.text("dev"), p.text("cus")
 	id.Logouts, _ = p.count("lo")
 	return id, nil
 }

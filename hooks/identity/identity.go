@@ -17,6 +17,7 @@ type Identity struct {
 	User        string    // "alice", or "guest~x" for a guest
 	Spelling    string    // the name in the users file, if User is its escaped form
 	Name        string    // display name, "" = none
+	Customer    string    // the id that the site has signed for a visitor, "" = none
 	Level       *int64    // the token's claim "level", nil = none
 	Guest       bool      // may only read, unless a room allows more; nothing is stored for guests
 	Visitor     bool      // of a support desk; may only read and write one conversation

@@ -96,7 +96,7 @@ func readConversation(store *storage.Store, s *situation, id string) (c *convers
 		if c.status, err = readStored[roomStatus](store, c.room.Key, statusKey); err != nil {
 			return nil, err
 		}
-		if err := errors.Join(c.readUsers(store, s), c.readMessages(store, s), c.readAlerts(store, s)); err != nil {
+		if err := errors.Join(c.readUsers(store, s), c.readCustomer(store, s), c.readMessages(store, s), c.readAlerts(store, s)); err != nil {
 			return nil, err
 		}
 	}
@@ -127,6 +127,18 @@ func (c *conversation) readUsers(store *storage.Store, s *situation) error {
 	c.isOperatorDeleted, operatorErr = isDeletedUser(store, s.ns, c.status.value.Operator.ID)
 	c.isBotDeleted, botErr = isDeletedUser(store, s.ns, c.ticket.value.Bot)
 	return errors.Join(err, operatorErr, botErr)
+}
+
+func (c *conversation) readCustomer(store *storage.Store, s *situation) error {
+	c.customer, c.customerUser = attributeOf(c.room, attributeCustomer), attributeOf(c.room, attributeCustomerUser)
+	if c.customerUser == visitorOf(c.id) || !topic.ValidUser(c.customerUser) {
+		return nil
+	}
+	u, err := store.User(s.ns, c.customerUser)
+	if u != nil {
+		c.customerDeleted = u.Deleted
+	}
+	return err
 }
 
 func (c *conversation) readMessages(store *storage.Store, s *situation) error {

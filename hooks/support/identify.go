@@ -11,10 +11,14 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/internal/text"
 )
 
 // customerIDBytes is the size of the id of an identified visitor. Anonymous ids are shorter, so the two never collide.
 const customerIDBytes = 15
+
+// customerLength limits the characters of the site's id of a customer that operators see. OpenID Connect allows as many.
+const customerLength = 255
 
 // identify returns the visitor whom the site has named in a signed token. The id is the same on each device, and does not
 // reveal the site's id of the customer. Its key belongs to the cluster, so that the site can replace its secret.
@@ -43,7 +47,9 @@ func (v *Visitors) identify(ctx context.Context, d *Desk, token string) (auth.Id
 			return auth.Identity{}, v.Calls.StoreError(err)
 		}
 		if stored == nil || stored.Deleted == "" {
-			return auth.Identity{Namespace: d.Namespace, User: user, Name: name, Visitor: true, Method: auth.MethodIdentified}, nil
+			return auth.Identity{
+				Namespace: d.Namespace, User: user, Name: name, Customer: text.First(sub, customerLength), Visitor: true, Method: auth.MethodIdentified,
+			}, nil
 		}
 		seed = "after\x00" + user
 	}

@@ -53,6 +53,10 @@ func plan(s *situation, c *conversation) (steps []command.Command, due int64) {
 	switch status := c.ticket.value.Status; {
 	case s.mustErase(c):
 		p.erase()
+	case c.customerDeleted != "" && !c.isDeleted:
+		p.add(&command.DeleteUser{Key: storage.UserKey{NS: s.ns, User: visitorOf(c.id)}, By: supportActor, Mode: c.customerDeleted})
+	case c.isDeleted && (c.room.Name != "" || c.customer != ""):
+		p.forgetCustomer()
 	case c.ticket.ver != 0 && c.room.Made > c.ticket.at: // the ticket belongs to an earlier room
 		p.deleteTicket()
 	case status == statusClosed || status == statusSpam || c.isDeleted && c.ticket.ver != 0:
@@ -82,7 +86,7 @@ func (p *planner) hasPassed(at int64) bool {
 	return at <= p.now
 }
 
-func isEmpty(c *conversation) bool { return c.room.Head.Said <= max(c.room.MadePos, 1) }
+func isEmpty(r *storage.Room) bool { return r.Head.Said <= max(r.MadePos, 1) }
 
 // expiry returns the log time at which a silent conversation is erased; 0 = never.
 func (s *situation) expiry(c *conversation) int64 {
@@ -91,7 +95,7 @@ func (s *situation) expiry(c *conversation) int64 {
 		last = max(last, c.ticket.at)
 	}
 	switch {
-	case isEmpty(c) && !c.isBanned:
+	case isEmpty(c.room) && !c.isBanned:
 		return last + keepEmpty.Milliseconds()
 	case s.keep > 0:
 		return last + s.keep.Milliseconds()
@@ -207,7 +211,7 @@ func (p *planner) idle(next roomStatus) {
 		p.setStatus(next)
 	}
 	bot := ""
-	if isEmpty(p.conversation) {
+	if isEmpty(p.room) {
 		bot = p.bot
 	}
 	p.admit(bot, false)
@@ -247,6 +251,9 @@ func (p *planner) nextTicket() (t ticket, ok bool) {
 		t.From, t.Head = p.room.Head.Seq+1, p.status.value.Seq
 	}
 	t.addMessages(p.messages)
+	if t.Customer = p.customer; p.customer != "" && p.room.Name != "" && !t.Verified { // the visitor has logged in after their last message
+		t.Name, t.Verified = p.room.Name, true
+	}
 	if p.mustWait(t) {
 		t.Status = statusWaiting
 	}

@@ -78,6 +78,13 @@ func (p *planner) removeStaff(except string) {
 	}
 }
 
+// forgetCustomer removes the name and the id of a deleted customer from a conversation that stays.
+func (p *planner) forgetCustomer() {
+	p.add(&command.RoomSet{
+		Room: p.room.Key, By: supportActor, Name: new(""), Attributes: []command.Attribute{{Name: attributeCustomer}, {Name: attributeCustomerUser}},
+	})
+}
+
 func (p *planner) deleteNote(seq uint64) {
 	p.add(&command.Append{
 		Room: deskRoomOf(p.ns), From: supportActor, Type: storage.TypeDelete, Target: seq, Tail: fmt.Appendf(nil, `,"target":%d,"data":{}`, seq),

@@ -28,7 +28,7 @@ type news struct {
 	conversations ids
 	isTeam        bool     // the room desk, its state or a user
 	isAll         bool     // any conversation may be affected
-	deleted       []string // users, other than visitors, whose deletion may have begun
+	deleted       []string // users whose deletion may have begun
 }
 
 // term is the memory of the job while this node leads. It only says which conversations to compare, and when.
@@ -99,9 +99,10 @@ func (t *term) collect(c *storage.Changes) (isNews bool) {
 	}
 	for k := range c.Users {
 		if k.NS == ns && !note(k.User, hooks.VisitorPrefix) {
-			if n.isTeam = true; c.Deletions {
-				n.deleted = append(n.deleted, strings.Clone(k.User))
-			}
+			n.isTeam = true
+		}
+		if k.NS == ns && c.Deletions {
+			n.deleted = append(n.deleted, strings.Clone(k.User))
 		}
 	}
 	if c.Reset {
@@ -210,6 +211,9 @@ func (t *term) runRound(ctx context.Context, work ids) {
 		if err == nil {
 			read = append(read, c)
 			t.named[c.status.value.Operator.ID], t.named[c.ticket.value.Bot] = true, true
+			if c.customerUser != visitorOf(id) {
+				t.named[c.customerUser] = true
+			}
 		} else if !errors.Is(err, errForeignRoom) {
 			failed[id] = err
 		}

@@ -33,6 +33,7 @@ type ticket struct {
 	Bot      string `json:"bot,omitempty"`      // the bot that had the conversation first
 	Name     string `json:"name,omitempty"`
 	Verified bool   `json:"verified,omitempty"` // the site has signed the name
+	Customer string `json:"customer,omitempty"` // the id that the site has signed
 }
 
 // roomStatus is the value of the state key status of a conversation.
@@ -91,6 +92,9 @@ type conversation struct {
 	messages []message                 // since the last close
 	staff    map[string]command.Member // operators and bots in the room
 	notes    []uint64                  // seqs in the room desk; read only if the conversation is to be erased
+
+	customer, customerUser string             // attributes of the room; "" = the visitor is anonymous
+	customerDeleted        command.DeleteMode // how customerUser was deleted; "" = not at all
 
 	isBanned, isDeleted, isErased bool // the visitor
 	isOperatorDeleted             bool // the operator in the status

@@ -19,6 +19,8 @@ import (
 // VisitorStore is the part of *storage.Store that the calls of visitors read.
 type VisitorStore interface {
 	DeskState
+	Room(k storage.RoomKey) (*storage.Room, error)
+	Unread(k storage.RoomKey, user string) (m storage.Mark, unread uint64, err error)
 	PushDevices(ns, user string) ([]storage.PushOf, error)
 	Delivered(item uint64) (bool, error)
 	Now() int64 // log time
@@ -45,7 +47,8 @@ func (v *Visitors) Rows() []*calls.Call {
 		calls.Define("support.get", "GET /support/{desk}", 0, "Get the greeting of a support desk, and whether it is open",
 			v.Describe, calls.NoRPC, calls.NoLogin),
 		calls.Define("support.visitor", "POST /support/{desk}/visitor", 0, "Get a visitor's token and conversation\n"+
-			"With a visitor's token in the header, the call renews it. The token is valid only in that conversation.",
+			"With a visitor's token in the header, the call renews it. The token is valid only in that conversation. "+
+			"With an anonymous visitor's token and an identity, the customer keeps that conversation, and the anonymous token ends.",
 			v.Admit, calls.NoRPC, calls.NoLogin, calls.NoQuota, calls.Conflict),
 	)
 }
@@ -157,7 +160,11 @@ func (v *Visitors) visitorOf(ctx context.Context, caller auth.Identity, in Visit
 	case v.Store.Level() < 3: // a node of an older release would let users take the names of visitors
 		return auth.Identity{}, problem.New(problem.Unsupported, "Support desks need level 3 of the cluster; upgrade all nodes.")
 	case in.Identity != "":
-		return v.identify(ctx, d, in.Identity)
+		customer, err := v.identify(ctx, d, in.Identity)
+		if err != nil {
+			return auth.Identity{}, err
+		}
+		return v.continueAs(ctx, customer, caller)
 	case caller.Visitor && caller.Namespace == d.Namespace:
 		return caller, nil
 	case caller.User != "":
@@ -196,10 +203,11 @@ func (v *Visitors) enter(ctx context.Context, id auth.Identity, k storage.RoomKe
 	if m.Role != "" {
 		return nil
 	}
-	by := command.Actor{User: hooks.SupportUser, Admin: true}
-	res, err := v.Calls.Write(ctx, &command.RoomCreate{Room: k, By: by, Kind: command.Private, Name: id.Name, Members: []string{id.User}})
+	res, err := v.Calls.Write(ctx, &command.RoomCreate{
+		Room: k, By: supportActor, Kind: command.Private, Name: id.Name, Members: []string{id.User}, Attributes: customerAttributes(id),
+	})
 	if res.Outcome == command.Conflict {
-		res, err = v.Calls.Write(ctx, &command.Moderate{Room: k, By: by, Act: command.ActInvite, User: id.User})
+		res, err = v.Calls.Write(ctx, &command.Moderate{Room: k, By: supportActor, Act: command.ActInvite, User: id.User})
 	}
 	if err == nil && res.Pending { // the namespace has accept_invitations
 		res, err = v.Calls.Write(ctx, &command.Join{Room: k, By: calls.ActorOf(id)})

@@ -65,6 +65,7 @@ export interface Ticket {
   asked?: number // time of the visitor's oldest message without an answer
   name?: string
   verified?: boolean
+  customer?: string // the id that the site has signed
 }
 
 // The messages of the room desk, by type. A conversation is the id without "talk.".
@@ -90,6 +91,12 @@ export interface RatedRecord {
   close: number // the seq of the room's status
   operator?: string
   score: number
+}
+
+// The attributes of a customer's conversation.
+export interface CustomerAttributes {
+  customer?: string
+  identified_at?: number // the conversation was anonymous until then
 }
 
 // The state key status of a conversation.

@@ -9,7 +9,7 @@ import { gzipSync } from 'node:zlib'
 import { SignJWT } from 'jose'
 import { start } from './madang.mjs'
 import { bubble, button, checkAccess, say } from './people.mjs'
-import { addOperator, changeTicket, conversationOf, deskAdmin, launcher, member, openPages, openPanel, screenshot, startShop } from './support.mjs'
+import { addOperator, answer, changeTicket, conversationOf, deskAdmin, launcher, member, openPages, openPanel, screenshot, startShop } from './support.mjs'
 import { shows, until } from './until.mjs'
 
 const secret = 'the secret that the shop shares with its desk'
@@ -22,7 +22,7 @@ before(async () => {
   all.after(() => rm(dir, { recursive: true }))
   await writeFile(join(dir, 'secret'), secret, { mode: 0o600 })
   await writeFile(join(dir, 'madang.yaml'), `support:\n  - namespace: shop\n    origins: ["http://127.0.0.1:*", "http://localhost:*"]\n    identity_secret_file: ${join(dir, 'secret')}\n`)
-  node = await start({ config: join(dir, 'madang.yaml') })
+  node = await start({ config: join(dir, 'madang.yaml'), set: ['limits.visitors_per_hour=100'] })
   all.after(() => node.stop())
   pages = await openPages()
   shop = await startShop(all, node.url)
@@ -36,6 +36,13 @@ after(async () => {
 
 const setSettings = (data) => admin.call('state.set', { room: 'desk', key: 'settings', data })
 const storedKeys = (place) => place.evaluate(() => [...Object.keys(window.localStorage), ...Object.keys(window.sessionStorage)])
+const sign = (sub, key = secret) => new SignJWT({ name: sub }).setProtectedHeader({ alg: 'HS256' }).setSubject(sub).setExpirationTime('30m')
+  .sign(new TextEncoder().encode(key))
+const identify = async (page, jwt) => {
+  await launcher(page).waitFor()
+  await page.evaluate((token) => { window.Madang.identify(token) }, await jwt)
+  return openPanel(page)
+}
 
 // joined waits until the job has invited a user, and returns the open room.
 async function joined(chat, conversation) {
@@ -156,13 +163,6 @@ test('a visitor leaves a bot for a person, and writes again after the conversati
 
 test('an identified visitor has one conversation on each device, until the shop resets it', async (t) => {
   await setSettings({})
-  const sign = (sub, key = secret) => new SignJWT({ name: sub }).setProtectedHeader({ alg: 'HS256' }).setSubject(sub).setExpirationTime('30m')
-    .sign(new TextEncoder().encode(key))
-  const identify = async (page, jwt) => {
-    await launcher(page).waitFor()
-    await page.evaluate((token) => { window.Madang.identify(token) }, await jwt)
-    return openPanel(page)
-  }
   const [laptop, phone] = [await pages.visit(t, shop), await pages.visit(t, shop)]
   const first = await identify(laptop, sign('hana'))
   await say(first, 'My order is late')
@@ -179,6 +179,43 @@ test('an identified visitor has one conversation on each device, until the shop 
   await identify(phone, sign('hana', `${secret}, but another`))
   await second.getByText('We couldn’t confirm who you are.').waitFor()
   await shows(() => second.locator('article').count(), 0)
+})
+
+test('a visitor who logs in keeps the conversation on each device, and the next person at the computer gets nothing', async (t) => {
+  await setSettings({})
+  const inbox = await pages.visit(t, `${node.url}/support/inbox/?desk=shop`)
+  await inbox.locator('[name=user]').fill('mina')
+  await inbox.keyboard.press('Enter')
+  const page = await pages.visit(t, shop)
+  let panel = await openPanel(page)
+  await say(panel, 'I cannot log in')
+  const conversation = await conversationOf(panel)
+  await inbox.locator('.ticket', { hasText: 'I cannot log in' }).click()
+  await bubble(inbox, 'I cannot log in').waitFor()
+
+  await identify(page, sign('customer-7'))
+  const verified = () => inbox.locator('.facts dt:has(.tag-good) + dd').allTextContents()
+  await shows(verified, ['customer-7', 'customer-7']) // the name and the id
+  await inbox.getByText('Earlier messages may be from somebody else.').waitFor()
+  await answer(inbox, 'Here is your voucher')
+  await bubble(panel, 'Here is your voucher').waitFor()
+  await say(panel, 'Thanks')
+  assert.deepEqual((await storedKeys(panel)).filter((key) => key.endsWith(':login')), [])
+  await bubble(await identify(await pages.visit(t, shop), sign('customer-7')), 'Thanks').waitFor()
+  await changeTicket(mina, conversation, { status: 'closed' })
+  await inbox.getByText('This conversation is closed.').waitFor()
+  await inbox.reload()
+  await shows(verified, ['customer-7'])
+
+  await page.reload() // the shop has logged its customer out, and has not called reset
+  panel = await openPanel(page)
+  await say(panel, 'I am somebody else')
+  await shows(() => panel.locator('article .text').allTextContents(), ['I am somebody else'])
+  await page.evaluate(() => { window.Madang.reset() })
+  await say(await identify(page, sign('customer-8')), 'And I am a third one')
+  await shows(() => panel.locator('article .text').allTextContents(), ['And I am a third one'])
+  await identify(page, sign('customer-7'))
+  await shows(() => panel.locator('article .text').allTextContents(), ['I cannot log in', 'Here is your voucher', 'Thanks'])
 })
 
 test('a site outside origins cannot show the panel, and the loader logs why', async (t) => {

@@ -9,7 +9,8 @@ const path = `/api/v1/support/${encodeURIComponent(desk)}`
 
 export const describeDesk = (): Promise<DeskInfo> => request(url, path)
 
-// logInVisitor renews a token, exchanges an identity, or without both creates a visitor.
+// logInVisitor renews a token, exchanges an identity, or without both creates a visitor. With both, the customer may keep
+// the conversation of the token.
 export function logInVisitor({ token, identity }: { token?: string; identity?: string | undefined }): Promise<VisitorLogin> {
   return request(url, `${path}/visitor`, { token, body: { identity } })
 }

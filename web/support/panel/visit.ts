@@ -36,6 +36,7 @@ export class Visit {
   private identity: string | undefined
   private turn = 0 // rises when the visitor changes, so that a late answer for the last one is dropped
   private isStarting = false
+  private isAnonymous = false // the last connection with a login had no identity
 
   // identify continues with the user whom the site has signed, or without an identity with this browser's anonymous visitor.
   identify(identity: string | undefined): void {
@@ -88,10 +89,13 @@ export class Visit {
     const { turn } = this
     this.isStarting = true
     this.problem.value = undefined
+    // The desk ends the anonymous login of a conversation that the customer keeps. An open chat would then delete its unsent messages.
+    const wasAnonymous = isNewIdentity && this.isAnonymous
+    if (wasAnonymous) void this.connection.value.chat.close()
     try {
       const login = await this.logIn(isNewIdentity)
       if (turn !== this.turn) return
-      if (!isNewIdentity || login.user !== this.connection.value.login?.user) this.adopt(login)
+      if (!isNewIdentity || wasAnonymous || login.user !== this.connection.value.login?.user) this.adopt(login)
       for (const draft of this.held.value) this.deliver(draft)
       this.held.value = []
     } catch (error) {
@@ -112,7 +116,23 @@ export class Visit {
     } catch (error) {
       if (!isEndedLogin(error)) throw error
     }
-    return logInVisitor({ identity })
+    return identity ? this.logInCustomer(identity) : logInVisitor({})
+  }
+
+  // logInCustomer offers the desk this browser's anonymous conversation. The customer keeps it if it is still going on.
+  private async logInCustomer(identity: string): Promise<VisitorLogin> {
+    const anonymous = storedLogin()
+    if (!anonymous) return logInVisitor({ identity })
+    let login: VisitorLogin
+    try {
+      login = await logInVisitor({ identity, token: anonymous.token })
+      if (login.user !== anonymous.user) return login
+    } catch (error) {
+      if (!isEndedLogin(error)) throw error
+      login = await logInVisitor({ identity }) // it fails too, unless the token was the cause
+    }
+    keep(loginKey, null)
+    return login
   }
 
   private async renew(last: VisitorLogin): Promise<VisitorLogin> {
@@ -122,7 +142,8 @@ export class Visit {
   }
 
   private adopt(login: VisitorLogin): void {
-    if (!this.identity) keep(loginKey, JSON.stringify(login))
+    this.isAnonymous = !this.identity
+    if (this.isAnonymous) keep(loginKey, JSON.stringify(login))
     const named = (next: VisitorLogin) => ({ ...next, user: `${next.namespace}/${next.user}` })
     const chat = connect({ url, user: named(login).user, login: async last => named(last ? await this.renew({ ...login, token: last.token }) : login) })
     this.replace({ chat, room: chat.room(login.room), login })

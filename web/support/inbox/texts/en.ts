@@ -86,6 +86,8 @@ export const en = {
   closeDetails: 'Back to the conversation',
   visitorTitle: 'Visitor',
   name: 'Name',
+  customer: 'Customer ID',
+  anonymousUntil: (time: string) => `Logged in at ${time}. Earlier messages may be from somebody else.`,
   givenName: 'Name given',
   email: 'E-mail',
   page: 'Page',

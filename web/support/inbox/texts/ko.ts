@@ -80,6 +80,8 @@ export const ko: Texts = {
   closeDetails: '대화로 돌아가기',
   visitorTitle: '고객 정보',
   name: '이름',
+  customer: '고객 ID',
+  anonymousUntil: time => `${time}에 로그인했습니다. 그 전의 메시지는 다른 사람이 보냈을 수 있습니다.`,
   givenName: '입력한 이름',
   email: '이메일',
   page: '보던 페이지',
