@@ -91,11 +91,20 @@ func (p *planner) deleteNote(seq uint64) {
 	})
 }
 
+// pushTexts has the texts of the records that notify operators, by type and language.
+var pushTexts = map[string]map[string]string{
+	typeWaiting: {"en": "A visitor is waiting.", "ko": "상담을 기다리는 고객이 있습니다."},
+	typeHanded:  {"en": "A conversation was handed over to you.", "ko": "상담이 나에게 배정되었습니다."},
+}
+
 // record appends a message to the room desk. It has no hash, so a repeat with other data is still a duplicate.
 func (p *planner) record(typ, cid string, mentions []string, data any) {
 	var tail []byte
 	if len(mentions) > 0 {
 		tail = fmt.Appendf(tail, `,"mentions":%s`, jsonOf(mentions))
+	}
+	if texts := pushTexts[typ]; texts != nil {
+		tail = fmt.Appendf(tail, `,"meta":{"push":%s}`, jsonOf(texts))
 	}
 	p.add(&command.Append{
 		Room: deskRoomOf(p.ns), From: supportActor, Type: typ, CID: cid, Mentions: mentions, Tail: fmt.Appendf(tail, `,"data":%s`, jsonOf(data)),
@@ -107,7 +116,7 @@ func escalationCID(id string, since int64) string { return alertCID(id, since) +
 
 // recordWaiting mentions users in as many messages as they need. The last message has the plain cid, which proves that all were sent.
 func (p *planner) recordWaiting(cid string, users []string) {
-	data := map[string]string{"conversation": p.id, "text": "A visitor is waiting."}
+	data := map[string]string{"conversation": p.id, "text": pushTexts[typeWaiting]["en"]}
 	for ; len(users) > mentionsAtMax; users = users[mentionsAtMax:] {
 		p.record(typeWaiting, fmt.Sprintf("%s.%d", cid, len(users)), users[:mentionsAtMax], data)
 	}
@@ -116,7 +125,7 @@ func (p *planner) recordWaiting(cid string, users []string) {
 
 // recordHandOver mentions the new operator, who may not be looking at the inbox.
 func (p *planner) recordHandOver(user string) {
-	data := map[string]string{"conversation": p.id, "text": "A conversation was handed over to you."}
+	data := map[string]string{"conversation": p.id, "text": pushTexts[typeHanded]["en"]}
 	p.record(typeHanded, fmt.Sprintf("handed.%s.%d", p.id, p.ticket.ver), []string{user}, data)
 }
 

@@ -7,7 +7,7 @@ import { png } from './files.mjs'
 import { start } from './madang.mjs'
 import { bubble, button, checkAccess, textsOf } from './people.mjs'
 import { openPushBrowser, pushSettings, startPushService } from './push-service.mjs'
-import { addOperator, answer, changeTicket, deskAdmin, deskState, field, openPages, screenshot, visitor } from './support.mjs'
+import { addOperator, answer, changeTicket, deskAdmin, deskState, field, member, openPages, screenshot, visitor } from './support.mjs'
 import { shows, until } from './until.mjs'
 
 const endings = []
@@ -311,6 +311,13 @@ test('the page installs, and a tap on the push of a waiting visitor opens the co
   await button(page, 'Your account').click()
   await button(page, 'Turn on notifications').click()
   await page.getByText('Notifications are on.').waitFor()
+  const dan = await member(t, node.url, 'dan')
+  for (const [menu, choice, lang] of [['Your account', '한국어', 'ko'], ['내 계정', 'English', 'en']]) {
+    await button(page, menu).click()
+    await button(page, choice).click()
+    await shows(async () => (await dan.call('settings.get', {})).settings['madang.push']?.lang, lang)
+  }
+  await dan.close()
   const devtools = await browser.context.newCDPSession(page)
   await shows(async () => (await devtools.send('Page.getInstallabilityErrors')).installabilityErrors, [])
   await page.goto('about:blank')

@@ -315,7 +315,7 @@ func (c *talk) exists() bool {
 	return r != nil
 }
 
-// records returns the data of the desk's messages of a type about the conversation, each with its mentions.
+// records returns the data of the desk's messages of a type about the conversation, each with its mentions and meta.push.
 func (c *talk) records(typ string) (all []object) {
 	entries, err := c.node.Store().EntriesBefore(deskRoom, math.MaxUint64, 10_000, math.MaxInt)
 	c.check(err)
@@ -323,9 +323,10 @@ func (c *talk) records(typ string) (all []object) {
 		var m struct {
 			Data     object
 			Mentions []string
+			Meta     struct{ Push any }
 		}
 		if c.check(json.Unmarshal(e.JSON, &m)); e.Type == typ && m.Data["conversation"] == c.id {
-			m.Data["mentions"] = m.Mentions
+			m.Data["mentions"], m.Data["push"] = m.Mentions, m.Meta.Push
 			all = append(all, m.Data)
 		}
 	}

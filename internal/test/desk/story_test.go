@@ -68,6 +68,19 @@ func TestStoryOfATicket(t *testing.T) {
 	})
 }
 
+// A node of an older release pushes the text.
+func TestAlertsHaveEachLanguage(t *testing.T) {
+	inShop(t, func(_ *testing.T, s *shop) {
+		alert := func(en, ko string) object { return object{"text": en, "push": object{"en": en, "ko": ko}} }
+		c := s.waitingTalk()
+		c.expectRecords("waiting", alert("A visitor is waiting.", "상담을 기다리는 고객이 있습니다."))
+		c.change("ann", object{"status": "open", "operator": "bob"})
+		c.expectRecords("handed", alert("A conversation was handed over to you.", "상담이 나에게 배정되었습니다."))
+		c.change("bob", object{"status": "closed"})
+		c.expectRecords("closed", object{"text": nil, "push": nil})
+	})
+}
+
 func TestOperatorReopens(t *testing.T) {
 	inShop(t, func(_ *testing.T, s *shop) {
 		c := s.waitingTalk()

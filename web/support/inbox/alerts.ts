@@ -28,6 +28,14 @@ export function useAlerts(desk: Desk): void {
     return () => { for (const stop of stops) stop() }
   }, [desk])
 
+  // Pushes get the page's language. A change of the choice elsewhere is ignored, or two devices would take turns forever.
+  const { push } = chat
+  const lang = texts.value.code
+  const hasPush = useValue(push, () => push.status === 'ready' && push.state === 'on')
+  useEffect(() => {
+    if (hasPush && push.choices.lang !== lang) push.choose({ lang }).catch(() => undefined) // the next start tries again
+  }, [hasPush, lang])
+
   useEffect(() => {
     let known: string[] | undefined
     return desk.mine.subscribe(mine => {
