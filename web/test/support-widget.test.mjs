@@ -218,6 +218,51 @@ test('a visitor who logs in keeps the conversation on each device, and the next 
   await shows(() => panel.locator('article .text').allTextContents(), ['I cannot log in', 'Here is your voucher', 'Thanks'])
 })
 
+test('a site keeps the login for a frame of another site, whose storage does not last', async (t) => {
+  await setSettings({})
+  const storedValues = (page) => page.evaluate(() => Object.values(window.localStorage))
+  const sameSite = await pages.visit(t, shop)
+  await say(await openPanel(sameSite), 'Hello')
+  await shows(() => storedValues(sameSite), ['known'])
+
+  const prepare = (page) => page.addInitScript(() => { if (window.parent !== window) try { window.localStorage.clear() } catch { /* refused */ } })
+  const page = await pages.visit(t, await startShop(t, node.url, 'localhost'), { prepare })
+  await say(await openPanel(page), 'Is it in stock?')
+  await until(async () => (await storedValues(page))[0]?.includes('"token"'))
+  const { room, token } = JSON.parse((await storedValues(page))[0])
+  await changeTicket(mina, room.replace('talk.', ''), { status: 'open', operator: 'mina' })
+  await (await joined(mina, room.replace('talk.', ''))).post('Yes')
+  await page.reload()
+  const panel = await openPanel(page)
+  await shows(() => panel.locator('article .text').allTextContents(), ['Is it in stock?', 'Yes'])
+
+  await page.evaluate(() => { window.Madang.reset() })
+  await shows(() => storedValues(page), [])
+  await shows(async () => (await fetch(`${node.url}/api/v1/whoami`, { headers: { Authorization: `Bearer ${token}` } })).status, 401)
+})
+
+test('an open panel stays open on the next page, unless it would cover that page', async (t) => {
+  await setSettings({})
+  for (const [width, staysOpen] of [[1280, true], [390, false]]) {
+    const page = await pages.visit(t, shop, { viewport: { width, height: 800 } })
+    const isOpen = () => page.locator('iframe').isVisible()
+    await say(await openPanel(page), 'Hello')
+    await page.goto(`${shop}next`)
+    await page.locator('iframe').waitFor({ state: 'attached' })
+    // The loader has drawn the panel's answer when it has stored this value again.
+    await page.evaluate(() => { window.localStorage.clear(); window.history.pushState(null, '', '/third') })
+    await until(async () => (await page.evaluate(() => window.localStorage.length)) > 0)
+    await shows(isOpen, staysOpen)
+
+    await openPanel(page)
+    await page.evaluate(() => new Promise((resolve) => {
+      window.addEventListener('popstate', () => { resolve() })
+      window.history.back()
+    }))
+    await shows(isOpen, staysOpen)
+  }
+})
+
 test('a site outside origins cannot show the panel, and the loader logs why', async (t) => {
   const errors = []
   const page = await pages.visit(t, await startShop(t, node.url, 'other.localhost'), { prepare: (opened) => opened.on('console', (line) => errors.push(line.text())) })

@@ -22,6 +22,8 @@ function stored(area: 'localStorage' | 'sessionStorage', value?: string): string
   }
 }
 
+const coversPage = () => matchMedia('(max-width: 480px), (max-height: 480px)').matches // as in loader.css
+
 const create = <Name extends keyof HTMLElementTagNameMap>(name: Name) => document.createElement(name)
 const createShape = (name: string) => document.createElementNS('http://www.w3.org/2000/svg', name)
 const host = create('div')
@@ -36,7 +38,7 @@ const path = createShape('path')
 let frame: HTMLIFrameElement | undefined
 let panel: PanelState | undefined // missing until the panel has answered
 let identity = dataset.identity
-let isOpen = !!stored('sessionStorage')
+let isOpen = !!stored('sessionStorage') && !coversPage()
 let mustReset = stored('localStorage') === 'reset' // a logout often leaves the page before the panel has heard of it
 
 function draw(): void {
@@ -52,7 +54,7 @@ function draw(): void {
 }
 
 function post(): void {
-  const state: PageState = { isOpen, identity, mustReset, language, page: location.href }
+  const state: PageState = { isOpen, identity, mustReset, language, page: location.href, saved: stored('localStorage') }
   frame?.contentWindow?.postMessage(state, address.origin)
   mustReset = false
 }
@@ -95,13 +97,15 @@ addEventListener('message', ({ source, origin, data }: MessageEvent<PanelState>)
   if (source !== frame?.contentWindow || origin !== address.origin) return
   const isFirst = !panel
   panel = data
-  stored('localStorage', data.hasWritten ? 'known' : '')
+  stored('localStorage', data.hasWritten ? data.login ?? 'known' : '')
   if (data.wantsClose) isOpen = false
   if (isFirst || data.wantsClose) update() // the page's state may have changed while the frame was loading
   else draw()
   if (data.wantsClose) button.focus()
 })
 ;(window as { navigation?: EventTarget }).navigation?.addEventListener('currententrychange', update)
+// Back can change the page behind the panel, or return to a page as it was left.
+for (const type of ['popstate', 'pagehide']) addEventListener(type, () => { if (coversPage()) toggle(false) })
 
 Object.assign(window, {
   Madang: {

@@ -6,11 +6,13 @@ export interface PageState {
   language: string
   identity: string | undefined
   mustReset: boolean // the panel forgets its visitor before it applies the rest
+  saved: string | null // what the loader has stored on an earlier page, which may be a login
 }
 
 export interface PanelState {
   unread: number
   hasWritten: boolean // the loader creates the frame at once on later pages
+  login?: string | undefined // of an anonymous visitor, for the loader to store
   color?: string | undefined
   wantsClose?: boolean
 }

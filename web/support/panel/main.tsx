@@ -20,8 +20,14 @@ const isOpen = signal(!isFramed)
 const unread = signal(0)
 let site: string | undefined // the origin of the page around the frame
 
+// Browsers refuse storage to the frame of another site, or keep it only until they quit. A node on a subdomain of the site has
+// lasting storage, so the site's scripts need not see the login.
+const isOtherSite = (origin: string) => !`.${location.hostname}`.endsWith(`.${new URL(origin).hostname.replace(/^www\./, '')}`)
+
 function report(wantsClose = false): void {
-  const state: PanelState = { unread: unread.value, hasWritten: visit.hasWritten.value, color: info.value?.color || undefined, wantsClose }
+  const stored = visit.stored.value
+  const login = stored && site && isOtherSite(site) ? stored : undefined
+  const state: PanelState = { unread: unread.value, hasWritten: visit.hasWritten.value, login, color: info.value?.color || undefined, wantsClose }
   if (site) parent.postMessage(state, site)
 }
 
@@ -32,6 +38,7 @@ function refresh(): void {
 // The node's policy lets only the desk's origins be the parent. Messages of other windows and origins are ignored.
 addEventListener('message', ({ source, origin, data }: MessageEvent<Partial<PageState> | null>) => {
   if (source !== parent || origin !== (site ?? origin) || typeof data?.page !== 'string') return
+  if (!site && data.saved) visit.restore(data.saved) // later messages may have a login that has just ended
   site = origin
   if (data.mustReset) {
     ui.drafts.clear()

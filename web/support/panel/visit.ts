@@ -18,9 +18,9 @@ function unconnected(): Connection {
   return { chat, room: chat.room(talkPrefix) }
 }
 
-function storedLogin(): VisitorLogin | undefined {
+function storedLogin(text = kept(loginKey)): VisitorLogin | undefined {
   try {
-    const login = JSON.parse(kept(loginKey) ?? 'null') as VisitorLogin | null
+    const login = JSON.parse(text ?? 'null') as VisitorLogin | null
     return login?.token && login.room ? login : undefined
   } catch {
     return undefined // a damaged value counts as none
@@ -32,11 +32,20 @@ export class Visit {
   readonly held = signal<readonly (Draft | TextDraft)[]>([]) // messages that wait for the conversation
   readonly problem = signal<unknown>(undefined)              // why there is no conversation
   readonly hasWritten = signal(kept(writtenKey) !== null)
+  readonly stored = signal(kept(loginKey))                   // the anonymous login, as JSON
   page = ''
   private identity: string | undefined
   private turn = 0 // rises when the visitor changes, so that a late answer for the last one is dropped
   private isStarting = false
   private isAnonymous = false // the last connection with a login had no identity
+
+  // restore takes the login that the site has kept, if this frame has lost its own.
+  restore(text: string): void {
+    const login = storedLogin(text)
+    if (!login || storedLogin()) return
+    this.store(login)
+    this.markWritten()
+  }
 
   // identify continues with the user whom the site has signed, or without an identity with this browser's anonymous visitor.
   identify(identity: string | undefined): void {
@@ -64,6 +73,7 @@ export class Visit {
       logOut(url, stored).catch(() => undefined)
     }
     forget(scope)
+    this.stored.value = null
     this.turn++
     this.isStarting = this.hasWritten.value = false
     this.identity = this.problem.value = undefined
@@ -131,19 +141,19 @@ export class Visit {
       if (!isEndedLogin(error)) throw error
       login = await logInVisitor({ identity }) // it fails too, unless the token was the cause
     }
-    keep(loginKey, null)
+    this.store(undefined)
     return login
   }
 
   private async renew(last: VisitorLogin): Promise<VisitorLogin> {
     const login = await logInVisitor({ token: last.token })
-    if (storedLogin()?.user === login.user) keep(loginKey, JSON.stringify(login))
+    if (storedLogin()?.user === login.user) this.store(login)
     return login
   }
 
   private adopt(login: VisitorLogin): void {
     this.isAnonymous = !this.identity
-    if (this.isAnonymous) keep(loginKey, JSON.stringify(login))
+    if (this.isAnonymous) this.store(login)
     const named = (next: VisitorLogin) => ({ ...next, user: `${next.namespace}/${next.user}` })
     const chat = connect({ url, user: named(login).user, login: async last => named(last ? await this.renew({ ...login, token: last.token }) : login) })
     this.replace({ chat, room: chat.room(login.room), login })
@@ -154,9 +164,19 @@ export class Visit {
     this.connection.value = next
   }
 
-  private deliver(draft: Draft | TextDraft): { key: string } {
+  private store(login: VisitorLogin | undefined): void {
+    const text = login ? JSON.stringify(login) : null
+    keep(loginKey, text)
+    this.stored.value = text
+  }
+
+  private markWritten(): void {
     keep(writtenKey, 'yes')
     this.hasWritten.value = true
+  }
+
+  private deliver(draft: Draft | TextDraft): { key: string } {
+    this.markWritten()
     return this.connection.value.room.send(draft)
   }
 }
