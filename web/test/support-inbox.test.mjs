@@ -244,15 +244,13 @@ test('an admin adds and removes an operator, and sets the panel and the hours', 
   await button(panel, 'Save').click()
   await hours.getByRole('switch').check()
   await hours.getByLabel('Time zone').selectOption('Asia/Seoul')
-  await hours.getByLabel('Monday, until').fill('08:00')
-  await button(hours, 'Save').click()
-  await hours.getByText('Hours must end after they begin').waitFor()
+  await hours.getByLabel('Tuesday, until').fill('02:00')
   await hours.getByLabel('Monday, until').fill('00:00')
   await button(hours, 'Remove hours on Friday').click()
   await field(hours, 'Holidays').fill('2027-01-01')
   await button(hours, 'Save').click()
   const usual = [['09:00', '18:00']]
-  const week = { mon: [['09:00', '24:00']], tue: usual, wed: usual, thu: usual, fri: [], sat: [], sun: [] }
+  const week = { mon: [['09:00', '24:00']], tue: [['09:00', '02:00']], wed: usual, thu: usual, fri: [], sat: [], sun: [] }
   await shows(async () => (await deskState(admin, 'settings'))?.data, {
     greeting: 'Welcome!', color: '#3355aa', bot: 'robot', hours: { zone: 'Asia/Seoul', week, closed: ['2027-01-01'] },
   })

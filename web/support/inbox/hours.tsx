@@ -34,8 +34,6 @@ export function OfficeHours() {
     const closed = isOn ? read(form, 'closed').split(/[\s,]+/).filter(Boolean) : []
     // A field for times cannot hold 24:00, so it shows the end of the day as 00:00.
     const stored = weekOf(day => week[day].map(([from, to]): Span => [from, to === '00:00' ? '24:00' : to]).sort())
-    const isOrdered = (spans: Span[]) => spans.every(([from, to], i) => from < to && from >= (spans[i - 1]?.[1] ?? ''))
-    if (isOn && !Object.values(stored).every(isOrdered)) return t.badHours
     if (!closed.every(isDate)) return t.badDates
     await desk.changeSettings({ hours: isOn ? { zone: read(form, 'zone'), week: stored, closed } : undefined })
     overlay.toast(() => t.saved)
@@ -54,6 +52,7 @@ export function OfficeHours() {
                 {[...new Set([zone, 'UTC', ...Intl.supportedValuesOf('timeZone')])].map(name => <option key={name}>{name}</option>)}
               </select>
             </label>
+            <p class="hint">{t.nightShift}</p>
             <div>{days.map((day, i) => <Day key={day} index={i} spans={week[day]} change={spans => { setWeek({ ...week, [day]: spans }) }} />)}</div>
             <label class="field">{t.holidays}<input name="closed" placeholder="2027-01-01, 2027-12-25" defaultValue={listIn(hours?.closed).join(', ')} /></label>
           </>

@@ -141,7 +141,7 @@ export const en = {
   addHours: (day: string) => `Add hours on ${day}`,
   removeHours: (day: string) => `Remove hours on ${day}`,
   holidays: 'Holidays',
-  badHours: 'Hours must end after they begin, and must not overlap. Split a night shift at midnight.',
+  nightShift: 'Hours that don’t end after they begin last into the next day.',
   badDates: 'Write each holiday as a date such as 2027-01-01.',
 }
 

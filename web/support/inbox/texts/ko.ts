@@ -133,6 +133,6 @@ export const ko: Texts = {
   addHours: day => `${day} 시간 추가`,
   removeHours: day => `${day} 시간 삭제`,
   holidays: '휴무일',
-  badHours: '종료 시각은 시작 시각보다 늦어야 하고 시간이 겹치면 안 됩니다. 야간 근무는 자정에서 나눠 주세요.',
+  nightShift: '종료 시각이 시작 시각보다 늦지 않으면 다음 날까지 이어집니다.',
   badDates: '휴무일은 2027-01-01 형식으로 입력하세요.',
 }
