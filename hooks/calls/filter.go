@@ -47,9 +47,10 @@ func (c *Calls) filterMessage(cmd *command.Append) error {
 	if isBinary {
 		return nil
 	}
-	mask := c.filters.of(cmd.Room.NS, rules).Mask
+	f := c.filters.of(cmd.Room.NS, rules)
+	mask := f.Mask
 	if cmd.Type == hooks.TypeContact && c.cfg.Desks.ReservesUser(cmd.Room.NS, cmd.From.User) {
-		mask = exceptMailAddresses(mask)
+		mask = exceptMailAddresses(f)
 	}
 	masked := envelope.ReplaceTexts(cmd.Type, data, mask)
 	if masked == nil {
@@ -71,12 +72,12 @@ func (c *Calls) filterMessage(cmd *command.Append) error {
 	return problem.New(problem.Filtered, "")
 }
 
-// exceptMailAddresses returns a mask that leaves a text that is only a mail address. A desk asks its visitors for one.
-func exceptMailAddresses(mask func(string) (string, bool)) func(string) (string, bool) {
+// exceptMailAddresses returns a mask that finds no link in a text that is only a mail address. A desk asks its visitors for one.
+func exceptMailAddresses(f *filter.Filter) func(string) (string, bool) {
 	return func(s string) (string, bool) {
 		if address, err := mail.ParseAddress(s); err == nil && address.Address == s && !strings.Contains(s, "/") {
-			return s, false
+			return f.WithoutLinks().Mask(s)
 		}
-		return mask(s)
+		return f.Mask(s)
 	}
 }

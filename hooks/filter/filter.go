@@ -29,6 +29,11 @@ func New(words, links []string, allowed ...string) *Filter {
 	return &Filter{words: newWordList(words), allowed: newWordList(allowed), links: newHostSet(links)}
 }
 
+// WithoutLinks returns a filter with the same words that forbids no link.
+func (f *Filter) WithoutLinks() *Filter {
+	return &Filter{words: f.words, allowed: f.allowed, links: newHostSet(nil)}
+}
+
 // Mask returns s with a * for each character of its forbidden words and links, and whether it has found any.
 func (f *Filter) Mask(s string) (masked string, found bool) {
 	var short [256]char // most texts need no allocation

@@ -268,11 +268,12 @@ func TestMalformedValues(t *testing.T) {
 
 func TestRuleAgainstLinksLeavesTheMailAddress(t *testing.T) {
 	inShop(t, func(t *testing.T, s *shop) {
-		s.call("admin", "PATCH /namespace", object{"forbidden_links": []string{"*"}, "on_forbidden": "mask"})
+		s.call("admin", "PATCH /namespace", object{"forbidden_links": []string{"*"}, "forbidden_words": []string{"idiot"}, "on_forbidden": "mask"})
 		c := s.waitingTalk()
 		c.send(c.visitor, "contact", object{"email": "kim@example.com", "name": "see example.com"})
+		c.send(c.visitor, "contact", object{"email": "idiot@example.com"})
 		got := s.call("admin", "GET /rooms/"+c.room.Room+"/messages", nil)
-		if !strings.Contains(got, `"kim@example.com"`) || !strings.Contains(got, `"see ***********"`) {
+		if !strings.Contains(got, `"kim@example.com"`) || !strings.Contains(got, `"see ***********"`) || !strings.Contains(got, `"*****@example.com"`) {
 			t.Errorf("the conversation has %s", got)
 		}
 	})
