@@ -100,10 +100,7 @@ func readConversation(store *storage.Store, s *situation, id string) (c *convers
 			return nil, err
 		}
 	}
-	if s.mustErase(c) {
-		c.notes, err = s.allNotes.find(store, s.ns, id)
-	}
-	return c, err
+	return c, nil
 }
 
 func (c *conversation) readUsers(store *storage.Store, s *situation) error {

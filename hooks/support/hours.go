@@ -43,31 +43,68 @@ func loadZone(name string) (*time.Location, error) {
 	return zone, nil
 }
 
-// UnmarshalJSON reads hours as the settings of a desk have them. A shift whose end is not after its start ends on the next day.
-// After an error, h is unchanged.
+// writtenHours are hours as the settings of a desk have them.
+type writtenHours struct {
+	Zone   string                `json:"zone"`
+	Week   map[string][][]string `json:"week"`
+	Closed []string              `json:"closed"`
+}
+
+// UnmarshalJSON reads hours as the settings of a desk have them. After an error, h is unchanged.
 func (h *Hours) UnmarshalJSON(b []byte) error {
-	var in *struct {
-		Zone   string                 `json:"zone"`
-		Week   map[string][][2]string `json:"week"`
-		Closed []string               `json:"closed"`
-	}
+	var in *writtenHours
 	if err := json.Unmarshal(b, &in); err != nil || in == nil {
 		return err
 	}
+	parsed, err := in.parse()
+	if err == nil {
+		*h = parsed
+	}
+	return err
+}
+
+// check returns why a desk would misread the hours, or nil. It is stricter than parse, which must read what older releases have stored.
+func (in *writtenHours) check() error {
+	for day, shifts := range in.Week {
+		if weekdayOf(day) < 0 {
+			return fmt.Errorf("hours.week must have days such as mon and tue, not %.20q", day)
+		}
+		if i := slices.IndexFunc(shifts, func(times []string) bool { return len(times) > 2 }); i >= 0 {
+			return badShift(day, shifts[i][:3])
+		}
+	}
+	for _, date := range in.Closed {
+		if _, err := time.Parse(time.DateOnly, date); err != nil {
+			return fmt.Errorf("hours.closed must have dates such as 2027-01-01, not %.20q", date)
+		}
+	}
+	_, err := in.parse()
+	return err
+}
+
+func badShift(day string, times []string) error {
+	return fmt.Errorf(`hours.week.%s must have pairs of times such as ["09:00","18:00"], not %.10q`, day, times)
+}
+
+// parse returns the hours. A shift whose end is not after its start ends on the next day.
+func (in *writtenHours) parse() (Hours, error) {
 	zone, err := loadZone(in.Zone)
 	if err != nil {
-		return err
+		return Hours{}, err
 	}
 	out := Hours{zone: zone, closed: in.Closed}
 	for name, shifts := range in.Week {
 		day := weekdayOf(name)
-		if day < 0 { // an older release has stored it; CheckSettings refuses it
+		if day < 0 {
 			continue
 		}
 		for _, times := range shifts {
+			if len(times) < 2 {
+				return Hours{}, badShift(name, times)
+			}
 			s := shift{minuteOf(times[0]), minuteOf(times[1])}
 			if s.from < 0 || s.from == minutesOfDay || s.to < 0 {
-				return fmt.Errorf(`hours.week.%s must have pairs of times such as ["09:00","18:00"], not %.10q`, name, times)
+				return Hours{}, badShift(name, times)
 			}
 			if s.to <= s.from {
 				s.to += minutesOfDay
@@ -76,8 +113,7 @@ func (h *Hours) UnmarshalJSON(b []byte) error {
 		}
 		slices.SortFunc(out.week[day], func(a, b shift) int { return a.from - b.from })
 	}
-	*h = out
-	return nil
+	return out, nil
 }
 
 // weekdayOf returns the time.Weekday of a name such as tue, Tue or Tuesday, or -1.

@@ -25,7 +25,6 @@ const (
 
 // situation is the state of a desk at one log time.
 type situation struct {
-	allNotes noteIndex
 	team
 
 	ns     string

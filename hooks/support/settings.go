@@ -3,11 +3,9 @@ package support
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/internal/text"
@@ -111,32 +109,14 @@ func CountTickets(store DeskState, ns string) (n int, err error) {
 // CheckSettings returns why a desk would misread the office hours in new settings, or nil.
 func CheckSettings(data []byte) error {
 	var settings struct {
-		Hours json.RawMessage `json:"hours"`
+		Hours *writtenHours `json:"hours"`
 	}
-	readFields(data, &settings)
-	hours := settings.Hours
-	if hours == nil {
+	err := json.Unmarshal(data, &settings)
+	switch {
+	case settings.Hours == nil: // the decoder allocates it also for a value of another type
 		return nil
-	}
-	var in struct {
-		Week   map[string][][]string `json:"week"`
-		Closed []string              `json:"closed"`
-	}
-	if json.Unmarshal(hours, &in) != nil {
+	case err != nil:
 		return errors.New(`hours must be like {"zone":"Asia/Seoul","week":{"mon":[["09:00","18:00"]]},"closed":["2027-01-01"]}`)
 	}
-	for day, shifts := range in.Week {
-		if weekdayOf(day) < 0 {
-			return fmt.Errorf("hours.week must have days such as mon and tue, not %.20q", day)
-		}
-		if slices.ContainsFunc(shifts, func(times []string) bool { return len(times) != 2 }) {
-			return fmt.Errorf(`hours.week.%s must have pairs of times such as ["09:00","18:00"]`, day)
-		}
-	}
-	for _, date := range in.Closed {
-		if _, err := time.Parse(time.DateOnly, date); err != nil {
-			return fmt.Errorf("hours.closed must have dates such as 2027-01-01, not %.20q", date)
-		}
-	}
-	return new(Hours).UnmarshalJSON(hours)
+	return settings.Hours.check()
 }

@@ -39,6 +39,7 @@ type term struct {
 	news news
 
 	situation situation
+	notes     noteIndex
 	tickets   map[string]ticket
 	named     map[string]bool  // users whose deletion concerns a compared conversation
 	backlog   ids              // to compare when no change waits
@@ -208,6 +209,9 @@ func (t *term) runRound(ctx context.Context, work ids) {
 		delete(t.backlog, id)
 		delete(t.due, id)
 		c, err := readConversation(t.Store, &t.situation, id)
+		if err == nil && t.situation.mustErase(c) {
+			c.notes, err = t.notes.find(t.Store, t.situation.ns, id)
+		}
 		if err == nil {
 			read = append(read, c)
 			t.named[c.status.value.Operator.ID], t.named[c.ticket.value.Bot] = true, true

@@ -25,8 +25,9 @@ export function lineOf({ type, data }: Pick<Message, 'type' | 'data'>, t: Texts)
 
 // linkTo returns the address of a page if it is on one of the desk's origins. An origin may end in ":*" or begin its host with "*.".
 export function linkTo(page: string, origins: readonly string[]): string | undefined {
-  if (!/^https?:\/\//.test(page) || !parseAddress(page)) return undefined
-  const { protocol, hostname, port, username, password, href } = new URL(page)
+  const address = /^https?:\/\//.test(page) && parseAddress(page)
+  if (!address) return undefined
+  const { protocol, hostname, port, username, password, href } = address
   const matches = (origin: string) => {
     const [, scheme, host = '', wanted = ''] = /^(https?:)\/\/(.+?)(?::(\d+|\*))?$/.exec(origin.toLowerCase()) ?? []
     const usual = protocol === 'https:' ? '443' : '80'
