@@ -176,7 +176,11 @@ func (u *Upload) Finish(ctx context.Context, d Description) (UploadedFile, error
 	if err := d.Check(); err != nil {
 		return UploadedFile{}, err
 	}
-	info := command.FileInfo{Name: cleanName(d.Name), Width: d.Width, Height: d.Height, Duration: d.Duration, Blurhash: d.Blurhash}
+	name, err := u.s.cfg.Calls.FilterFileName(u.id.Namespace, cleanName(d.Name))
+	if err != nil {
+		return UploadedFile{}, err
+	}
+	info := command.FileInfo{Name: name, Width: d.Width, Height: d.Height, Duration: d.Duration, Blurhash: d.Blurhash}
 	warnings, err := u.prepare(ctx, &info, d.Original)
 	if err != nil {
 		return UploadedFile{}, err

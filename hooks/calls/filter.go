@@ -2,7 +2,6 @@ package calls
 
 import (
 	"net/mail"
-	"slices"
 	"strings"
 	"sync"
 
@@ -43,20 +42,16 @@ func (c *Calls) filterMessage(cmd *command.Append) error {
 	if len(rules.ForbiddenWords)+len(rules.ForbiddenLinks) == 0 || cmd.Type == envelope.TypeDelete || cmd.Type == envelope.TypeReaction {
 		return nil
 	}
-	data, isBinary := envelope.DataOf(cmd.Tail)
-	if isBinary {
-		return nil
-	}
 	f := c.filters.of(cmd.Room.NS, rules)
 	mask := f.Mask
 	if cmd.Type == hooks.TypeContact && c.cfg.Desks.ReservesUser(cmd.Room.NS, cmd.From.User) {
 		mask = exceptMailAddresses(f)
 	}
-	masked := envelope.ReplaceTexts(cmd.Type, data, mask)
+	masked := envelope.ReplaceShownTexts(cmd.Type, cmd.Tail, mask)
 	if masked == nil {
 		return nil
 	}
-	cmd.Tail = slices.Concat(cmd.Tail[:len(cmd.Tail)-len(data)], masked)
+	cmd.Tail = masked
 	if rules.OnForbidden == command.Mask {
 		return nil
 	}
@@ -70,6 +65,20 @@ func (c *Calls) filterMessage(cmd *command.Append) error {
 		}
 	}
 	return problem.New(problem.Filtered, "")
+}
+
+// FilterFileName refuses the name of a file with a forbidden word, or masks the word. It looks for no links, since many
+// extensions are also top-level domains.
+func (c *Calls) FilterFileName(ns, name string) (string, error) {
+	rules := c.cfg.Store.Rules(ns)
+	if len(rules.ForbiddenWords) == 0 {
+		return name, nil
+	}
+	masked, found := c.filters.of(ns, rules).WithoutLinks().Mask(name)
+	if found && rules.OnForbidden != command.Mask {
+		return "", problem.New(problem.Filtered, "The name of the file has a forbidden word; rename the file.")
+	}
+	return masked, nil
 }
 
 // exceptMailAddresses returns a mask that finds no link in a text that is only a mail address. A desk asks its visitors for one.

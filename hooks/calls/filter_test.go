@@ -28,6 +28,8 @@ func TestForbiddenWordsAreRefusedOrMasked(t *testing.T) {
 		{"text", `{"cid":"c","data":{"te\u0078t":"d\u0061rn\n", "id":"darn"}}`, `{"te\u0078t":"****\n", "id":"darn"}`},
 		{"image", `{"data":{"url":"evil.com/a","n":1,"alt":"Darn"}}`, `{"url":"**********","n":1,"alt":"****"}`},
 		{"note", `darn it`, `"**** it"`},
+		{"turn", `{"meta":{"push":"darn"},"data":1}`, `1`},
+		{"turn", `{"meta":{ "a":"b", "pu\u0073h" : {"en":"ok","ko":"evil.com"} },"data":2}`, `2`},
 		{"edit", `{"target":1,"data":{"text":"DARN!"}}`, `{"text":"****!"}`},
 	}
 	post := func(typ, body string) (Posted, error) {
@@ -41,7 +43,8 @@ func TestForbiddenWordsAreRefusedOrMasked(t *testing.T) {
 	r.must("admin", "namespace.set", `{"on_forbidden":"mask"}`)
 	for _, m := range messages {
 		_, err := post(m.typ, m.body)
-		if out := r.must("bob", "history", `{"room":"pub","view":"log","limit":1}`); err != nil || !strings.Contains(out, `"data":`+m.masked) {
+		if out := r.must("bob", "history", `{"room":"pub","view":"log","limit":1}`); err != nil || !strings.Contains(out, `"data":`+m.masked) ||
+			m.typ == "turn" && !strings.Contains(out, `****"}`) {
 			t.Errorf("%s: %s, %v", m.body, out, err)
 		}
 	}

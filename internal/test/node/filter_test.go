@@ -37,3 +37,23 @@ func TestFilterCoversPublishesAndWills(t *testing.T) {
 		expect(`"text":"****, gone"`)
 	})
 }
+
+func TestFilterCoversFileNames(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		admin := chat.Login(t, n, "admin")
+		chat.MustRequest(t, n, admin, "POST /rooms", `{"room":"r","kind":"public"}`)
+		expect := func(name, want string) {
+			t.Helper()
+			if r := chat.Request(t, n, admin, "POST /rooms/r/files?name="+name, "bytes"); !strings.Contains(r.Body, want) {
+				t.Errorf("%s: %v, want %s", name, r, want)
+			}
+		}
+		chat.MustRequest(t, n, admin, "PATCH /namespace", `{"forbidden_words":["darn"],"forbidden_links":["*"]}`)
+		expect("main.py", `"name":"main.py"`)
+		expect("darn.txt", `"code":"filtered"`)
+		chat.MustRequest(t, n, admin, "PATCH /namespace", `{"on_forbidden":"mask"}`)
+		expect("my-darn.txt", `"name":"my-****.txt"`)
+	})
+}
