@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { connect, logIn } from '@madang/chat'
 import { openChat, texts } from './chats.mjs'
+import { fileOf, startGate } from './files.mjs'
 import { start } from './madang.mjs'
 import { startProxy } from './proxy.mjs'
 import { memory, shows, until } from './until.mjs'
@@ -112,4 +113,82 @@ test('a failed write to the storage is a problem, and the message is still sent'
   await chat.direct('jon').post('hello')
   assert.deepEqual(problems.map(({ code }) => code), ['not_saved'])
   assert.match(problems[0].title, /the disk is full/)
+})
+
+// sendHeld sends a file, and returns when the gate holds its upload.
+async function sendHeld(t, name, options) {
+  const gate = await startGate(t, node)
+  const chat = await openChat(t, gate, name, options)
+  const room = await chat.create(`of-${name}`, { kind: 'private' })
+  await room.open()
+  const release = gate.hold(({ upload }) => upload)
+  room.send({ text: 'photo', files: [fileOf('a')] })
+  await until(() => gate.uploads.length === 1)
+  return { gate, chat, room, release }
+}
+
+// storedTexts returns the messages that the node has in a room.
+async function storedTexts(t, { me }, { id }) {
+  const room = (await openChat(t, node, me.id)).room(id)
+  await room.open()
+  return texts(room).filter(Boolean)
+}
+
+test('pause sends the messages of a running upload, of the uploads behind it, and their changes', async (t) => {
+  const { chat, room, release } = await sendHeld(t, 'kim')
+  room.edit(room.send({ text: 'album', files: [fileOf('b'), fileOf('c')] }), { text: 'edited' })
+  const paused = chat.pause()
+  await room.post('overtakes')
+  release()
+  await paused
+  assert.deepEqual([chat.status, await storedTexts(t, chat, room)], ['offline', ['overtakes', 'photo', 'edited']])
+})
+
+test('pause waits for an upload whose code is not loaded yet', async (t) => {
+  const chat = await openChat(t, node, 'lee')
+  const room = await chat.create('of-lee', { kind: 'private' })
+  room.send({ text: 'photo', files: [fileOf('a')] })
+  await chat.pause()
+  assert.deepEqual(await storedTexts(t, chat, room), ['photo'])
+})
+
+test('an upload that fails during pause ends the pause, and its messages wait for resume', async (t) => {
+  const gate = await startGate(t, node)
+  const chat = await openChat(t, gate, 'max')
+  const room = await chat.create('of-max', { kind: 'private' })
+  await room.open()
+  gate.before = ({ upload }) => upload && { status: 503, code: 'no_quorum' }
+  const posted = ['a', 'b'].map((text) => room.post({ text, files: [fileOf(text)] }))
+  await chat.pause()
+  assert.deepEqual([chat.status, gate.uploads, await storedTexts(t, chat, room)], ['offline', ['a'], []])
+
+  gate.before = undefined
+  chat.resume()
+  await Promise.all(posted)
+  assert.deepEqual(await storedTexts(t, chat, room), ['a', 'b'])
+})
+
+test('a lost connection ends a pause that waits for an upload, and the next start sends the message', async (t) => {
+  const storage = memory()
+  const { gate, chat, room, release } = await sendHeld(t, 'ned', { storage })
+  const paused = chat.pause()
+  gate.setOffline(true)
+  await paused
+  release()
+  await until(() => room.messages.at(-1).files[0].id, room)
+  await chat.close()
+
+  gate.setOffline(false)
+  const next = await openChat(t, gate, 'ned', { storage })
+  await shows(() => [next.room(room.id).last?.text, gate.uploads], ['photo', ['a']], next)
+})
+
+test('a storage that cannot be read during an upload does not discard the message', async (t) => {
+  const storage = memory()
+  const { chat, room, release } = await sendHeld(t, 'oda', { storage })
+  t.mock.method(storage, 'getItem', () => { throw new Error('disk I/O error') })
+  const paused = chat.pause()
+  release()
+  await paused
+  assert.deepEqual(await storedTexts(t, chat, room), ['photo'])
 })

@@ -36,6 +36,7 @@ export class Outbox {
   #store: Store | undefined
   #link: Link | undefined
   readonly #lanes = new Map<string, Lane>() // by room
+  readonly #uploadingRooms = new Set<string>()
   readonly #idleWaits: (() => void)[] = []
   readonly #awaited = new Map<Item, (problem?: Problem) => void>()
 
@@ -71,11 +72,24 @@ export class Outbox {
   closed(): void {
     this.#link = undefined
     for (const room of this.#lanes.keys()) this.#free(room)
+    this.#wakeDrains()
   }
 
-  /** drain returns when no item waits for its acknowledgement. It does not wait for uploads, or for the repeat of a refused item. */
+  /**
+   * drain returns when no upload runs and no item waits for its acknowledgement, or when the connection is lost. It does not wait
+   * for the repeat of a failure, because Android stops timers in the background.
+   */
   async drain(): Promise<void> {
-    while ([...this.#lanes.values()].some(({ item }) => item)) await new Promise<void>(go => { this.#idleWaits.push(go) })
+    while (this.#link && (this.#uploadingRooms.size > 0 || [...this.#lanes.values()].some(({ item }) => item))) {
+      await new Promise<void>(go => { this.#idleWaits.push(go) })
+    }
+  }
+
+  /** setUploading records whether an upload of a room runs. */
+  setUploading(room: string, isRunning: boolean): void {
+    if (isRunning) this.#uploadingRooms.add(room)
+    else this.#uploadingRooms.delete(room)
+    this.#wakeDrains()
   }
 
   /** end fails all waits for items. The items stay in the storage. */
@@ -209,6 +223,10 @@ export class Outbox {
   #free(room: string): void {
     clearTimeout(this.#lanes.get(room)?.timer)
     this.#lanes.delete(room)
+    this.#wakeDrains()
+  }
+
+  #wakeDrains(): void {
     for (const go of this.#idleWaits.splice(0)) go()
   }
 

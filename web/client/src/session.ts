@@ -119,6 +119,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     this.changed()
     if (this.link) {
       await this.#loadingHome?.catch(() => {})
+      await this.#transfers?.catch(() => {}) // the first upload starts when its code has loaded
       await this.outbox.drain()
     }
     if (!this.paused) return

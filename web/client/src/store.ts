@@ -16,6 +16,11 @@ export class Store {
     return attempt(() => JSON.parse(this.#storage?.getItem(this.prefix + key) ?? 'null') as unknown) ?? undefined
   }
 
+  /** isMissing reports whether a key has no value. A failed read says nothing, so it returns false. */
+  isMissing(key: string): boolean {
+    return attempt(() => !this.#storage?.getItem(this.prefix + key)) ?? false
+  }
+
   set(key: string, value: unknown): void {
     attempt(() => { this.#storage?.setItem(this.prefix + key, JSON.stringify(value)) }, this.failed)
   }

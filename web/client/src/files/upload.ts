@@ -19,6 +19,7 @@ export class Upload {
   readonly #isShared: boolean // the storage has the item, so other tabs may send or discard it
   readonly #prepared: Promise<void>
   #isClaimed = false
+  #setRunning: (isRunning: boolean) => void = () => {}
 
   constructor(readonly host: Host, readonly node: Node, readonly vault: Keeper, readonly item: Item) {
     this.#store = host.store('out')
@@ -36,13 +37,15 @@ export class Upload {
     return true
   }
 
-  /** run returns when the files are uploaded, or the item is refused or gone. One tab at a time runs it, where locks exist. */
-  async run(): Promise<void> {
-    const locks = browser.navigator?.locks
-    const work = () => this.#uploadAll()
+  /**
+   * run returns when the files are uploaded, or the item is refused or gone. It calls setRunning with false while it waits for a timer
+   * or another tab, and with true afterwards.
+   */
+  async run(setRunning: (isRunning: boolean) => void): Promise<void> {
+    this.#setRunning = setRunning
     try {
       await this.#prepared
-      await (locks ? locks.request(this.#store.prefix + this.#key, { signal: this.#stop.signal }, work) : work())
+      await this.#uploadInOneTab()
     } catch (error) {
       if (this.#merge()) this.#save({ refused: true, problem: asError(error) })
     }
@@ -88,6 +91,20 @@ export class Upload {
     const files = this.#files.map(file => ({ ...file, progress: 0 }))
     for (const file of files) delete file.id
     if (this.#files.some(({ id }) => id)) this.#save({ files })
+  }
+
+  /** uploadInOneTab lets one tab at a time upload, where locks exist. */
+  async #uploadInOneTab(): Promise<void> {
+    const locks = browser.navigator?.locks
+    if (!locks) return this.#uploadAll()
+    const name = this.#store.prefix + this.#key
+    const wasFree = await locks.request(name, { ifAvailable: true }, lock => lock !== null && this.#uploadAll().then(() => true))
+    if (wasFree) return
+    this.#setRunning(false)
+    await locks.request(name, { signal: this.#stop.signal }, () => {
+      this.#setRunning(true)
+      return this.#uploadAll()
+    })
   }
 
   async #uploadAll(): Promise<void> {
@@ -145,11 +162,12 @@ export class Upload {
     const { outbox } = this.host
     if (this.#stop.signal.aborted || outbox.ended || !outbox.items.includes(this.item)) return false
     if (!this.#isShared) return true
-    const stored = this.#store.get(this.#key)
-    if (!isItem(this.#key, stored)) {
+    if (this.#store.isMissing(this.#key)) {
       outbox.discard(this.item)
       return false
     }
+    const stored = this.#store.get(this.#key)
+    if (!isItem(this.#key, stored)) return true // the read has failed
     const files = this.#files.map((own, i) => stored.files?.[i]?.id && !own.id ? stored.files[i] : own)
     if (files.some((file, i) => file !== this.#files[i])) this.#save({ files })
     return true
@@ -168,13 +186,16 @@ export class Upload {
   /** pause ends early when the upload stops. */
   #pause(ms: number): Promise<void> {
     const { signal } = this.#stop
+    if (signal.aborted) return Promise.resolve()
+    this.#setRunning(false)
     return new Promise(resolve => {
       const end = () => {
         clearTimeout(timer)
         signal.removeEventListener('abort', end)
+        this.#setRunning(true)
         resolve()
       }
-      const timer = setTimeout(end, signal.aborted ? 0 : ms)
+      const timer = setTimeout(end, ms)
       signal.addEventListener('abort', end)
     })
   }

@@ -33,9 +33,14 @@ export class Uploads {
   }
 
   #enqueue(room: string, upload: Upload): void {
+    const setRunning = (isRunning: boolean) => { this.host.outbox.setUploading(room, isRunning) }
+    if (!this.#turns.has(room)) setRunning(true)
     const turn = (this.#turns.get(room) ?? Promise.resolve()).then(async () => {
-      await upload.run()
-      if (this.#turns.get(room) === turn) this.#turns.delete(room)
+      setRunning(true) // the last upload may have ended in its wait for another tab
+      await upload.run(setRunning)
+      if (this.#turns.get(room) !== turn) return
+      this.#turns.delete(room)
+      setRunning(false)
     })
     this.#turns.set(room, turn)
   }
@@ -52,7 +57,7 @@ export class Uploads {
   async #removeOrphans(vault: Keeper): Promise<void> {
     const store = this.host.store('out')
     for (const key of await vault.keys()) {
-      if (!store.get(key) && !this.host.outbox.ended) await vault.remove(key)
+      if (store.isMissing(key) && !this.host.outbox.ended) await vault.remove(key)
     }
   }
 }

@@ -70,8 +70,8 @@ export interface Chat extends Events<{ change: void; notice: Notice; problem: Pr
   /** reconnect tries now instead of after its pause. It checks an open connection. */
   reconnect(): void
   /**
-   * pause sends the read marks and unsent messages over an open connection, and then disconnects. It returns when the
-   * connection has ended. Until resume, the chat neither connects nor renews its token.
+   * pause finishes running uploads, sends the read marks and unsent messages over an open connection, and then disconnects.
+   * It returns when the connection has ended. Until resume, the chat neither connects nor renews its token.
    */
   pause(): Promise<void>
   /** resume connects at once, or checks the open connection. Call it also when the device changes its network. */
