@@ -6,8 +6,10 @@ const config = getDefaultConfig(__dirname)
 const library = join(__dirname, '../../web/client')
 
 config.watchFolders = [join(__dirname, '..'), library]
-// From the library's directory, Metro would find a second React in web/node_modules.
 config.resolver.resolveRequest = (context, name, platform) => {
+  // Metro names a lazy bundle by its path from mobile/. The address loses the ".." of the library's paths.
+  if (name.startsWith('./web/client/')) return context.resolveRequest(context, `.${name}`, platform)
+  // From the library's directory, Metro would find a second React in web/node_modules.
   const leavesLibrary = context.originModulePath.startsWith(library + sep) && !name.startsWith('.')
   return context.resolveRequest(leavesLibrary ? { ...context, originModulePath: join(__dirname, 'index.ts') } : context, name, platform)
 }
