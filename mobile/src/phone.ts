@@ -59,12 +59,17 @@ export interface Lifecycle {
   onNetwork(listener: () => void): () => void
 }
 
+/** PushList names the screen with the invitations (RoomList), or that with the contact requests (PeopleList). */
+export type PushList = 'chats' | 'people'
+
 /** PushTarget says which user and message a notification is for. */
 export interface PushTarget {
   readonly user: string
-  /** Empty for a notification of push.send. */
+  /** Empty unless the notification is for a message. */
   readonly room: string
   readonly seq?: number
+  /** The list that a tap opens, for an invitation or a contact request. */
+  readonly list?: PushList
 }
 
 export interface PushToken {

@@ -1,12 +1,13 @@
 // Keeps a phone's push token, notifications and badge in step with a chat.
 
 import { ChatError, type Chat, type Problem } from '@madang/chat'
-import type { Notifications, PushTarget, PushToken } from './phone'
+import type { Notifications, PushList, PushTarget, PushToken } from './phone'
 
 export interface PushApp {
   readonly user: string
   shownRoom(): string | undefined
   open(room: string): void
+  openList(list: PushList): void
   /** onProblem learns why the phone gets no pushes. */
   onProblem?: ((problem: Problem) => void) | undefined
 }
@@ -47,7 +48,7 @@ class Follower implements FollowedPush {
       chat.on('change', () => { this.#followChat() }),
       notifications.onToken(token => { void this.#store(token) }),
       notifications.filterBanners(target => !this.#isOver(target) && target.room !== app.shownRoom()),
-      notifications.onTap(({ user, room }) => { if (user === this.#user && room) app.open(room) }),
+      notifications.onTap(target => { this.#open(target) }),
     ]
     this.#followChat()
   }
@@ -70,6 +71,12 @@ class Follower implements FollowedPush {
 
   get #isOnline(): boolean {
     return !this.#isStopped && this.chat.status === 'online'
+  }
+
+  #open({ user, room, list }: PushTarget): void {
+    if (user !== this.#user) return
+    if (list) this.app.openList(list)
+    else if (room) this.app.open(room)
   }
 
   /** store sends one token after the other, so the newest stays. The next connect repeats a failed attempt. */

@@ -22,6 +22,16 @@ test('a tap before the mount arrives once', () => {
   expect(open.mock.calls).toEqual([['first'], ['second']])
 })
 
+test('a tap for a list never reaches the callback for rooms, and waits for the mount too', () => {
+  const { navigation, wrapper } = surroundings()
+  const [open, openList] = [jest.fn(), jest.fn()]
+  navigation.open({ list: 'chats' })
+  renderHook(() => { useNotificationTap(open, openList) }, { wrapper })
+  renderHook(() => { useNotificationTap(open) }, { wrapper })
+  navigation.open({ list: 'people' })
+  expect([open.mock.calls, openList.mock.calls]).toEqual([[], [['chats'], ['people']]])
+})
+
 test('the top screen of a stack is the shown room', () => {
   const { navigation, wrapper } = surroundings()
   renderHook(() => { useShownRoom('lower') }, { wrapper })

@@ -15,7 +15,7 @@ jest.mock('expo-notifications', () => ({
   ...Object.fromEntries([
     'addNotificationResponseReceivedListener', 'addPushTokenListener', 'clearLastNotificationResponse', 'dismissAllNotificationsAsync',
     'dismissNotificationAsync', 'getDevicePushTokenAsync', 'getLastNotificationResponse', 'getPermissionsAsync',
-    'getPresentedNotificationsAsync', 'requestPermissionsAsync', 'setBadgeCountAsync', 'setNotificationChannelAsync', 'setNotificationHandler',
+    'getPresentedNotificationsAsync', 'requestPermissionsAsync', 'setBadgeCountAsync', 'setNotificationChannelAsync',
   ].map(name => [name, jest.fn()])),
 }))
 
@@ -25,8 +25,8 @@ const settle = () => new Promise(resolve => { setImmediate(resolve) })
 const open = (options?: NotificationOptions) => expoNotifications(options).notifications as Notifications
 const lastArgument = (mock: jest.Mock<unknown, any[]>): unknown => mock.mock.lastCall?.[0]
 
-function pushed(room: string, seq: number, type = 'message') {
-  const madang = JSON.stringify({ type, user: 'bob', room, seq })
+function pushed(room: string, seq: number) {
+  const madang = JSON.stringify({ type: 'message', user: 'bob', room, seq })
   return { request: { identifier: `${room} ${seq}`, trigger: { type: 'push' }, content: { data: { madang } } } }
 }
 const local = { request: { identifier: 'alarm', trigger: null, content: { data: {} } } }
@@ -91,21 +91,6 @@ test('the tap that has started the app is passed on once, and later taps too', (
   respond({ actionIdentifier: 'swiped', notification: pushed('other', 1) })
   respond({ actionIdentifier: 'default', notification: pushed('work', 2) })
   expect(rooms).toEqual(['club', 'work'])
-})
-
-test('the filter hides banners, and a clear removes the notifications up to its message', async () => {
-  const stop = open().filterBanners(({ room }) => room !== 'open')
-  const handler = lastArgument(Expo.setNotificationHandler) as Native.NotificationHandler
-  const shows = async (notification: object) => {
-    const { shouldShowBanner, shouldShowList, shouldPlaySound } = await handler.handleNotification(notification as Native.Notification)
-    expect([shouldShowList, shouldPlaySound]).toEqual([shouldShowBanner, shouldShowBanner])
-    return shouldShowBanner
-  }
-  expect(await Promise.all([pushed('open', 1), pushed('club', 1), local, pushed('club', 5, 'clear')].map(shows))).toEqual([false, true, true, false])
-  await settle()
-  expect(Expo.dismissNotificationAsync.mock.calls).toEqual([['club 4']])
-  stop()
-  expect(Expo.setNotificationHandler).toHaveBeenLastCalledWith(null)
 })
 
 test('dismiss and the badge 0 leave the app’s other notifications', async () => {

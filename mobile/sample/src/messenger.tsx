@@ -13,7 +13,10 @@ export function Messenger() {
   const [page, setPage] = useState<Page>()
   const open = (room: string) => { setPage({ room }) }
   const close = () => { setPage(undefined) }
-  useNotificationTap(open)
+  useNotificationTap(open, list => {
+    close()
+    setTab(list)
+  })
 
   useEffect(() => {
     if ((!page && tab === 'chats') || Platform.OS !== 'android') return undefined

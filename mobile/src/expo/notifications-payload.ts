@@ -1,9 +1,13 @@
-import type { PushTarget } from '../phone'
+import type { PushList, PushTarget } from '../phone'
 
 export interface Payload extends PushTarget {
-  /** A clear shows nothing. It says that a message was read elsewhere, or deleted. */
+  /** A clear shows nothing. It says that a message was read elsewhere, or deleted. Without a seq it has only the badge. */
   readonly isClear: boolean
+  /** An edit replaces the text of its notification, silently. */
+  readonly isEdit?: boolean
 }
+
+const lists = new Map<unknown, PushList>([['invitation', 'chats'], ['contact_request', 'people']])
 
 /** Request has the parts of a notification in which expo-notifications passes on a push. */
 interface Request {
@@ -15,9 +19,16 @@ interface Request {
 export function payloadOf({ content, trigger }: Request): Payload | undefined {
   const apple = (trigger as { payload?: Record<string, unknown> | null } | null)?.payload
   const found = apple?.madang ?? content.data?.madang
-  const { type, user, room, seq } = (typeof found === 'string' ? parse(found) : found) as Record<string, unknown> | null ?? {}
+  const { type, user, room, seq, edited } = (typeof found === 'string' ? parse(found) : found) as Record<string, unknown> | null ?? {}
   if (typeof user !== 'string') return undefined
-  return { user, room: typeof room === 'string' ? room : '', ...typeof seq === 'number' && { seq }, isClear: type === 'clear' }
+  if (type !== 'message' && type !== 'clear') { // the user may be unable to read the room of another type
+    const list = lists.get(type)
+    return { user, room: '', isClear: false, ...list && { list } }
+  }
+  return {
+    user, room: typeof room === 'string' ? room : '', isClear: type === 'clear',
+    ...typeof seq === 'number' && { seq }, ...edited === true && { isEdit: true },
+  }
 }
 
 function parse(text: string): unknown {

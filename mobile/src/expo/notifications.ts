@@ -5,9 +5,8 @@ import { getIosPushNotificationServiceEnvironmentAsync } from 'expo-application'
 import * as Expo from 'expo-notifications'
 import { Platform } from 'react-native'
 import type { Notifications, Phone, PushTarget, PushToken } from '../phone'
+import { channel, dismiss, filterBanners } from './banners'
 import { payloadOf } from './notifications-payload'
-
-const channel = 'messages' // the node names it in each push
 
 export interface NotificationOptions {
   /** The name of this build's provider in push.providers. Default: the node's provider for the phone's service. */
@@ -75,29 +74,6 @@ function onTap(listener: (target: PushTarget) => void): () => void {
   const subscription = Expo.addNotificationResponseReceivedListener(take)
   take(Expo.getLastNotificationResponse())
   return () => { subscription.remove() }
-}
-
-/** filterBanners takes the app's only handler of notifications. It shows those that come from no node. */
-function filterBanners(shows: (target: PushTarget) => boolean): () => void {
-  Expo.setNotificationHandler({
-    handleNotification({ request }) {
-      const payload = payloadOf(request)
-      if (payload?.isClear) {
-        dismiss(({ user, room, seq = 0 }) => user === payload.user && room === payload.room && seq <= (payload.seq ?? 0)).catch(() => {})
-      }
-      const isShown = !payload || (!payload.isClear && shows(payload))
-      return Promise.resolve({ shouldShowBanner: isShown, shouldShowList: isShown, shouldPlaySound: isShown, shouldSetBadge: !payload })
-    },
-  })
-  return () => { Expo.setNotificationHandler(null) }
-}
-
-async function dismiss(isOver?: (target: PushTarget) => boolean): Promise<void> {
-  if (!isOver) return Expo.dismissAllNotificationsAsync()
-  for (const { request } of await Expo.getPresentedNotificationsAsync()) {
-    const payload = payloadOf(request)
-    if (payload && isOver(payload)) await Expo.dismissNotificationAsync(request.identifier)
-  }
 }
 
 /** On Android, expo-notifications removes all notifications of the app for the badge 0. So that badge waits until none is left. */

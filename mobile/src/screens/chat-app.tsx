@@ -50,7 +50,13 @@ function Stack({ renderRow, renderMessage }: ChatAppProps) {
     setTab('chats')
     setStack([{ room }])
   })
-  useNotificationTap(open)
+  const [listTaps, setListTaps] = useState(0) // a new list has no search or archive, which would hide the invitation or request
+  useNotificationTap(open, list => {
+    close()
+    setTab(list)
+    setStack([])
+    setListTaps(count => count + 1)
+  })
   useBackButton(top ? pop : tab === 'chats' ? undefined : () => { setTab('chats') })
 
   // The list of rooms stays mounted below the other pages, and does not render again with them.
@@ -59,7 +65,7 @@ function Stack({ renderRow, renderMessage }: ChatAppProps) {
     <>
       <Layer isCovered={top !== undefined}>
         <SafeAreaInsetsContext.Provider value={aboveTabs}>
-          <View style={layout.fill}>
+          <View key={listTaps} style={layout.fill}>
             <Layer isCovered={tab !== 'chats'}>{rooms}</Layer>
             {tab === 'people' && <Layer><PeopleList onOpen={open} /></Layer>}
             {tab === 'account' && <Layer><AccountView /></Layer>}

@@ -2,7 +2,7 @@
 
 import type { Problem } from '@madang/chat'
 import { createContext, useCallback, useContext, useEffect, useInsertionEffect, useRef, useSyncExternalStore } from 'react'
-import type { Phone } from '../phone'
+import type { Phone, PushList } from '../phone'
 import { Navigation } from './navigation'
 
 export interface Registration {
@@ -54,14 +54,20 @@ export function useShownRoom(id: string): void {
   useEffect(() => navigation.show(id), [navigation, id])
 }
 
-/** useNotificationTap calls open with the room of each tapped notification, also of a tap before the component mounted. */
-export function useNotificationTap(open: (room: string) => void): void {
+/**
+ * useNotificationTap calls open with the room of each tapped notification, also of a tap before the component mounted.
+ * It calls openList for an invitation or a contact request.
+ */
+export function useNotificationTap(open: (room: string) => void, openList?: (list: PushList) => void): void {
   const navigation = useContext(NavigationContext)
-  const latest = useRef(open)
+  const latest = useRef({ open, openList })
   useInsertionEffect(() => {
-    latest.current = open
+    latest.current = { open, openList }
   })
-  useEffect(() => navigation.onTap(room => { latest.current(room) }), [navigation])
+  useEffect(() => navigation.onTap(tap => {
+    if (typeof tap === 'string') latest.current.open(tap)
+    else latest.current.openList?.(tap.list)
+  }), [navigation])
 }
 
 export function useIsInForeground(): boolean {

@@ -1,8 +1,13 @@
+import type { PushList } from '../phone'
+
+/** Tap is the id of a room, or a list. */
+type Tap = string | { list: PushList }
+
 /** Navigation connects notifications and screens: it knows the shown room, and passes on taps. */
 export class Navigation {
   #shown: { room: string }[] = [] // a navigator keeps the lower screens of its stack mounted
-  #tapped: string | undefined
-  readonly #listeners = new Set<(room: string) => void>()
+  #tapped: Tap | undefined
+  readonly #listeners = new Set<(tap: Tap) => void>()
 
   shownRoom(): string | undefined {
     return this.#shown.at(-1)?.room
@@ -16,12 +21,12 @@ export class Navigation {
   }
 
   /** open passes a tap to the listeners, or keeps it for the first one. */
-  open(room: string): void {
-    this.#tapped = this.#listeners.size > 0 ? undefined : room
-    for (const listener of this.#listeners) listener(room)
+  open(tap: Tap): void {
+    this.#tapped = this.#listeners.size > 0 ? undefined : tap
+    for (const listener of this.#listeners) listener(tap)
   }
 
-  onTap(listener: (room: string) => void): () => void {
+  onTap(listener: (tap: Tap) => void): () => void {
     this.#listeners.add(listener)
     if (this.#tapped !== undefined) this.open(this.#tapped)
     return () => { this.#listeners.delete(listener) }

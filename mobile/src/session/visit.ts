@@ -64,6 +64,7 @@ export class Visit {
       user: this.user,
       shownRoom: () => navigation.shownRoom(),
       open: room => { navigation.open(room) },
+      openList: list => { navigation.open({ list }) },
       onProblem: problem => { handlers.report(problem) },
     })
     return chat

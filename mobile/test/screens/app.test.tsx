@@ -166,6 +166,27 @@ test('AccountView changes the profile and privacy, and logs another device out',
   expect(screen.getByLabelText('Close') === sheet).toBe(true) // iOS cannot open a second Modal while the first one closes
 })
 
+test('a tap on an invitation or a contact request opens its list, unless it is for another user', async () => {
+  const [ann, bob] = await Promise.all([person('Ann'), person('Bob')])
+  const [user, id] = [ann.me.id, await group(bob, 'Trip', ann)]
+  await group(bob, 'Work', ann)
+  await bob.contacts.add(user)
+  const phone = await show(<ChatApp />, { as: ann })
+  await type('Search chats', 'Tr')
+  phone.tap({ user, room: id })
+  await screen.findByLabelText('Write a message')
+  phone.tap({ user: bob.me.id, room: '', list: 'people' })
+  await write('Still here')
+  await sees('Still here')
+
+  phone.tap({ user, room: '', list: 'chats' })
+  await find(/^Work/) // the search is gone, since it would hide invitations
+  await gone('Write a message')
+  phone.tap({ user, room: '', list: 'people' })
+  await find(/^Accept.*Bob/)
+  expect(await find(/^People/, 'tab')).toBeSelected()
+})
+
 test('ChatApp follows taps on notifications and the back button, and ends with the account', async () => {
   const [ann, bob] = await Promise.all([person('Ann'), person('Bob')])
   const id = await group(bob, 'Trip', ann)
