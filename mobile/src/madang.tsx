@@ -4,7 +4,7 @@ import { useEffect, useInsertionEffect, useMemo, useRef, useSyncExternalStore } 
 import { initialWindowMetrics, SafeAreaProvider } from 'react-native-safe-area-context'
 import type { Phone } from './phone'
 import { LookProvider, type LookProviderProps } from './screens/look'
-import { NavigationContext, PhoneContext, SessionContext, type Session } from './session/context'
+import { NavigationContext, PhoneContext, PictureCacheContext, SessionContext, type Session } from './session/context'
 import { keeperOf } from './session/keeper'
 
 export interface MadangProps extends LookProviderProps {
@@ -23,7 +23,7 @@ export function Madang({ phone, theme, texts, language, onProblem, children }: M
   })
   useEffect(() => keeper.mount(problem => latest.current?.(problem)), [keeper])
 
-  const { chat, status, problem, isPushOn } = useSyncExternalStore(keeper.subscribe, keeper.state, keeper.state)
+  const { chat, pictures, status, problem, isPushOn } = useSyncExternalStore(keeper.subscribe, keeper.state, keeper.state)
   const session = useMemo((): Session => {
     const { logIn, register, logOut, deleteAccount, enablePush } = keeper
     return { status, problem, isPushOn, logIn, register, logOut, deleteAccount, enablePush }
@@ -35,7 +35,9 @@ export function Madang({ phone, theme, texts, language, onProblem, children }: M
         <PhoneContext.Provider value={phone}>
           <NavigationContext.Provider value={keeper.navigation}>
             <SessionContext.Provider value={session}>
-              {chat ? <ChatProvider key={chat.me.id} chat={chat}>{children}</ChatProvider> : children}
+              <PictureCacheContext.Provider value={pictures}>
+                {chat ? <ChatProvider key={chat.me.id} chat={chat}>{children}</ChatProvider> : children}
+              </PictureCacheContext.Provider>
             </SessionContext.Provider>
           </NavigationContext.Provider>
         </PhoneContext.Provider>

@@ -18,6 +18,8 @@ export interface Phone {
   enablePush(): Promise<boolean>
   /** Without it, the screens do not offer to send pictures. */
   readonly pictures?: Pictures
+  /** Returns a directory for downloaded pictures, which the system may empty. Without it, Image loads and caches them itself. */
+  readonly cacheFolder?: ((name: string) => CacheFolder) | undefined
   /** Writes to the clipboard. */
   copy?(text: string): Promise<void>
 }
@@ -108,4 +110,11 @@ export interface Folder {
   find(name: string): string | undefined
   remove(name: string): void
   clear(): void
+}
+
+export interface CacheFolder extends Omit<Folder, 'add'> {
+  /** list returns the files, oldest first. It is called before the first download, and deletes the rest of unfinished ones. */
+  list(): { name: string; size: number }[]
+  /** download returns the size of the file. It leaves no file if it fails, or if the signal was aborted before its end. */
+  download(name: string, url: string, signal: AbortSignal): Promise<number>
 }

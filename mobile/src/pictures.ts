@@ -2,7 +2,7 @@
 
 import type { Attachment, DiskFile, Vault } from '@madang/chat'
 import type { Folder, Phone } from './phone'
-import { fileName, type Saved } from './saved'
+import { folderName, type Saved } from './saved'
 
 const prefix = 'pictures:' // of the keys in the storage
 
@@ -21,7 +21,7 @@ export function pictureURI({ data }: Attachment): string {
 
 /** vaultOf returns the vault of a user, if the phone has a directory for files. */
 export function vaultOf(phone: Pick<Phone, 'url' | 'pictures'>, { storage }: Pick<Saved, 'storage'>, user: string): Vault | undefined {
-  const folder = phone.pictures?.folder?.(fileName(phone.url, user).replace('.db', ''))
+  const folder = phone.pictures?.folder?.(folderName(phone.url, user))
   return folder && new FolderVault(folder, storage)
 }
 

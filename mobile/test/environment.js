@@ -6,6 +6,7 @@ module.exports = class extends ReactNativeEnvironment {
     await super.setup()
     const { start } = await import('../../web/test/madang.mjs')
     const golden = await import('../../web/test/golden/fixtures.mjs')
-    this.global.outside = { start, golden, fetch, WebSocket: require('ws') }
+    const { png } = await import('../../web/test/files.mjs')
+    this.global.outside = { start, golden, png, fetch, WebSocket: require('ws') }
   }
 }

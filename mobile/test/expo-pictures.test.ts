@@ -92,7 +92,8 @@ test('picked pictures become JPEGs of at most 2,048 pixels', async () => {
 test('the picker keeps the limit, and explains a damaged picture', async () => {
   expect(await pick(10)).toEqual([])
   expect(await pick(1, '1x1', '2x2')).toHaveLength(1)
-  await expect(pick(1, 'junk')).rejects.toThrow('cannot be read')
+  await expect(pick(2, 'junk', '1x1')).rejects.toThrow('cannot be read')
+  expect([...mockDisk.files.keys()].filter(uri => uri.includes('original'))).toEqual([])
   expect(mockDisk.held).toBe(0)
 })
 

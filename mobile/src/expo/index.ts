@@ -7,6 +7,7 @@ import type { Phone } from '../phone'
 import { databases } from './databases'
 import { lifecycle } from './lifecycle'
 import { expoNotifications, type NotificationOptions } from './notifications'
+import { cacheFolder } from './picture-cache'
 import { expoPictures } from './pictures'
 import { secrets } from './secrets'
 
@@ -35,6 +36,7 @@ export function expoPhone({ url, login, model = systemModel(), push = {} }: Expo
     lifecycle,
     ...expoNotifications(push),
     pictures: expoPictures(),
+    cacheFolder,
     async copy(text) {
       await setStringAsync(text)
     },

@@ -7,20 +7,24 @@ import type { Pictures } from '../phone'
 const picked = () => new Directory(Paths.cache, 'madang-picked')
 let hasPicked = false // in this run
 
-function remove(entry: File | Directory): void {
+export function remove(entry: File | Directory): void {
   if (entry.exists) entry.delete()
 }
 
-/** takePicture returns a converted picture as the data of an attachment. It deletes the picker's copy of the original. */
-export async function takePicture(uri: string, original: string): Promise<Attachment['data']> {
+/** takePicture returns a converted picture as the data of an attachment. */
+export async function takePicture(uri: string): Promise<Attachment['data']> {
   if (!hasPicked) remove(picked())
   hasPicked = true
   picked().create({ intermediates: true, idempotent: true })
   const source = new File(uri)
   const file = new File(picked(), source.name)
   await source.move(file)
-  if (original.startsWith(Paths.cache.uri)) remove(new File(original))
   return { uri: file.uri, type: 'image/jpeg', size: file.size }
+}
+
+/** dropOriginal deletes the picker's copy of a picture, which can have its location. */
+export function dropOriginal(uri: string): void {
+  if (uri.startsWith(Paths.cache.uri)) remove(new File(uri))
 }
 
 export const folder: Pictures['folder'] = name => {

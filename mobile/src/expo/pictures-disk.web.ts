@@ -2,10 +2,12 @@
 
 import type * as native from './pictures-disk'
 
-export const takePicture: typeof native.takePicture = async (uri, original) => {
+export const takePicture: typeof native.takePicture = async uri => {
   const data = await (await fetch(uri)).blob()
-  for (const address of [uri, original]) URL.revokeObjectURL(address)
+  URL.revokeObjectURL(uri)
   return data
 }
+
+export const dropOriginal: typeof native.dropOriginal = uri => { URL.revokeObjectURL(uri) }
 
 export const folder: typeof native.folder = undefined

@@ -4,7 +4,7 @@ import type { Attachment } from '@madang/chat'
 import { ImageManipulator, SaveFormat, type ImageResult } from 'expo-image-manipulator'
 import { launchImageLibraryAsync } from 'expo-image-picker'
 import type { Pictures } from '../phone'
-import { folder, takePicture } from './pictures-disk'
+import { dropOriginal, folder, takePicture } from './pictures-disk'
 
 const longestSide = 2048 // pixels
 const quality = 0.8
@@ -18,10 +18,14 @@ async function pick(limit: number): Promise<Attachment[]> {
     mediaTypes: 'images', allowsMultipleSelection: limit > 1, selectionLimit: limit, orderedSelection: true,
   })
   const picked: Attachment[] = []
-  for (const { uri, fileName } of assets?.slice(0, limit) ?? []) { // one at a time: a decoded photo can take 200 MB
-    const jpeg = await convert(uri)
-    const name = `${fileName?.replace(/\.[^.]*$/, '') || 'picture'}.jpg`
-    picked.push({ data: await takePicture(jpeg.uri, uri), name, width: jpeg.width, height: jpeg.height })
+  try {
+    for (const { uri, fileName } of assets?.slice(0, limit) ?? []) { // one at a time: a decoded photo can take 200 MB
+      const jpeg = await convert(uri)
+      const name = `${fileName?.replace(/\.[^.]*$/, '') || 'picture'}.jpg`
+      picked.push({ data: await takePicture(jpeg.uri), name, width: jpeg.width, height: jpeg.height })
+    }
+  } finally {
+    for (const { uri } of assets ?? []) dropOriginal(uri)
   }
   return picked
 }

@@ -4,12 +4,14 @@ import type { Cache } from '@madang/chat'
 import { createCache } from '@madang/chat/cache'
 import type { Databases } from '../phone'
 import { KeptStorage } from './kept'
-import { createTables, shelfOn } from './tables'
+import { createTables, fileIDsIn, shelfOn } from './tables'
 
 export interface Saved {
   /** The options storage and cache of connect. Pass the option user too. */
   readonly storage: Storage
   readonly cache: Cache
+  /** fileIDs returns the ids of the files of all saved messages. It reads the whole table, so call it rarely. */
+  readonly fileIDs: () => Set<string>
   /**
    * flush writes the waiting changes now, and removes deleted text from SQLite's write-ahead log.
    * Call it when the app goes to the background, where timers can stop.
@@ -36,6 +38,7 @@ export async function openSaved(databases: Databases, url: string, user: string)
   return {
     storage,
     cache,
+    fileIDs: () => fileIDsIn(database),
     async flush() {
       await cache.flush()
       if (!closed) database.query('PRAGMA wal_checkpoint(TRUNCATE)')
@@ -48,11 +51,13 @@ export async function openSaved(databases: Databases, url: string, user: string)
   }
 }
 
-/** fileName returns a short name of lowercase letters and digits: file systems limit the length, and some ignore the case. */
-export function fileName(url: string, user: string): string {
+export const fileName = (url: string, user: string): string => `${folderName(url, user)}.db`
+
+/** folderName returns a short name of lowercase letters and digits: file systems limit the length, and some ignore the case. */
+export function folderName(url: string, user: string): string {
   let hash = 0xcbf29ce484222325n // FNV-1a
   for (const character of `${url.replace(/\/$/, '')} ${user}`) {
     hash = BigInt.asUintN(64, (hash ^ BigInt(character.codePointAt(0) ?? 0)) * 0x100000001b3n)
   }
-  return `madang-${hash.toString(16)}.db`
+  return `madang-${hash.toString(16)}`
 }

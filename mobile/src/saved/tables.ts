@@ -32,6 +32,12 @@ export function shelfOn(database: Database): Shelf {
   }
 }
 
+export function fileIDsIn(database: Database): Set<string> {
+  const rows = database.query<{ json: string }>(`SELECT json FROM messages WHERE instr(json, '"files":')`)
+  const filesOf = (json: string) => (JSON.parse(json) as { entry: { files?: { id: string }[] } }).entry.files ?? []
+  return new Set(rows.flatMap(({ json }) => filesOf(json).map(({ id }) => id)))
+}
+
 function statementsOf(change: ShelfChange): Statement[] {
   return [
     ...change.emptiedRooms.map(room => ({ sql: 'DELETE FROM messages WHERE room = ?', params: [room] })),

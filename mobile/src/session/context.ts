@@ -3,6 +3,7 @@
 import type { Problem } from '@madang/chat'
 import { createContext, useCallback, useContext, useEffect, useInsertionEffect, useRef, useSyncExternalStore } from 'react'
 import type { Phone, PushList } from '../phone'
+import type { PictureCache } from '../picture-cache'
 import { Navigation } from './navigation'
 
 export interface Registration {
@@ -33,6 +34,7 @@ export interface Session {
 
 export const PhoneContext = createContext<Phone | undefined>(undefined)
 export const SessionContext = createContext<Session | undefined>(undefined)
+export const PictureCacheContext = createContext<PictureCache | undefined>(undefined)
 export const NavigationContext = createContext(new Navigation())
 
 function provided<T>(value: T | undefined): T {

@@ -1,6 +1,7 @@
 import { ChatError, register, type Chat, type Problem } from '@madang/chat'
 import { storedLogin } from '@madang/chat/login'
 import type { Phone } from '../phone'
+import type { PictureCache } from '../picture-cache'
 import type { Registration, Session } from './context'
 import { readKeys, writeKeys, type DeviceLogin, type Keys } from './keys'
 import { endLogin, eraseUser, expired, hasExpired, inTime, issuerLogin, loggedOutByApp, passwordLogin, problemOf, renewed, revoked } from './logins'
@@ -9,6 +10,7 @@ import { clearNotifications, Visit } from './visit'
 
 export interface State extends Pick<Session, 'status' | 'problem' | 'isPushOn'> {
   readonly chat: Chat | undefined
+  readonly pictures?: PictureCache | undefined
 }
 
 const starting: State = { status: 'starting', problem: undefined, isPushOn: false, chat: undefined }
@@ -216,7 +218,7 @@ export class Keeper {
       refused: problem => { this.#whileOpen(visit, () => this.#refused(problem)) },
       report: problem => { this.#report(problem) },
     })
-    this.#set({ status: 'logged-in', problem: undefined, chat })
+    this.#set({ status: 'logged-in', problem: undefined, chat, pictures: visit.pictures })
     this.#checkPush()
   }
 
@@ -280,7 +282,7 @@ export class Keeper {
   #detach(state: Partial<State>): Visit | undefined {
     const visit = this.#visit
     this.#visit = undefined
-    this.#set({ ...state, chat: undefined })
+    this.#set({ ...state, chat: undefined, pictures: undefined })
     return visit
   }
 

@@ -1,8 +1,9 @@
 import { ChatError, connect, type Chat, type Login, type Problem } from '@madang/chat'
 import type { Database, Databases, Phone } from '../phone'
+import { PictureCache } from '../picture-cache'
 import { vaultOf } from '../pictures'
 import { followPush, type FollowedPush } from '../push'
-import { fileName, openSaved, type Saved } from '../saved'
+import { fileName, folderName, openSaved, type Saved } from '../saved'
 import type { Navigation } from './navigation'
 
 export interface Handlers {
@@ -18,11 +19,15 @@ const closed = new ChatError('closed', 'This chat was closed.')
 
 /** Visit has the saved data of one user, and their chat once it is connected. */
 export class Visit {
+  readonly pictures: PictureCache | undefined
   #chat: Chat | undefined
   #push: FollowedPush | undefined
   #abort = () => {}
 
-  private constructor(readonly phone: Phone, readonly user: string, readonly saved: Saved) {}
+  private constructor(readonly phone: Phone, readonly user: string, readonly saved: Saved) {
+    const folder = phone.cacheFolder?.(folderName(phone.url, user))
+    this.pictures = folder && new PictureCache(folder)
+  }
 
   /** open replaces a damaged file. Otherwise its user could never log in again. */
   static async open(phone: Phone, user: string): Promise<Visit> {
@@ -59,6 +64,11 @@ export class Visit {
       if (chat.status === 'logged-out') handlers.refused(problem)
       else if (problem !== closed) handlers.report(problem)
     })
+    let wasOnline = false
+    chat.on('change', () => {
+      if (chat.status === 'online' && !wasOnline) this.pictures?.retry()
+      wasOnline = chat.status === 'online'
+    })
     if (!phone.lifecycle.isInForeground()) void chat.pause()
     this.#push = phone.notifications && followPush(phone.notifications, chat, {
       user: this.user,
@@ -76,14 +86,16 @@ export class Visit {
     return this.#chat = connect({ url: phone.url, user, login, storage: saved.storage, cache: saved.cache, ...vault && { vault } })
   }
 
-  /** pause saves at once, because the system can end an app in the background at any time. */
+  /** pause saves at once, because the system can end an app in the background at any time. It deletes the pictures of gone messages. */
   async pause(): Promise<void> {
     await Promise.all([this.#chat?.pause(), this.saved.flush()])
     await this.saved.flush()
+    this.pictures?.keepOnly(this.saved.fileIDs)
   }
 
   resume(): void {
     this.#chat?.resume()
+    this.pictures?.retry()
     void this.refreshPush()
   }
 
@@ -94,20 +106,23 @@ export class Visit {
   /** close keeps the saved data. */
   async close(): Promise<void> {
     this.#push?.stop()
+    this.pictures?.close()
     const closing = this.#chat?.close()
     this.#abort()
     await closing
     await this.saved.close()
   }
 
-  /** erase deletes the database, the files of unsent messages and the notifications. */
+  /** erase deletes the database, the files of unsent messages, the notifications and the pictures. */
   async erase(): Promise<void> {
     this.#push?.stop()
+    this.pictures?.close()
     const forgetting = (this.#chat ?? this.#connect(() => Promise.reject(closed))).forget()
     this.#abort()
     await forgetting
     await this.saved.remove()
     await clearNotifications(this.phone)
+    this.pictures?.folder.clear()
   }
 }
 

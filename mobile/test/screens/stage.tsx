@@ -16,7 +16,7 @@ const chats: Chat[] = []
 let quit: (() => Promise<void>) | undefined
 
 configure({ asyncUtilTimeout: 60_000 })
-beforeAll(async () => { node = await startNode({ dev: false, set: ['auth.register=open', 'limits.register_rate=0'] }) })
+beforeAll(async () => { node = await startNode({ dev: false, set: ['auth.register=open', 'limits.register_rate=0', 'files.enabled=true'] }) })
 afterAll(() => node.stop())
 afterEach(async () => {
   network.set('up')

@@ -1,11 +1,12 @@
 // Pictures of people and rooms: their own picture, else letters of the name on a colour.
 
 import type { Room, User } from '@madang/chat'
-import { useState } from 'react'
 import { Image, StyleSheet, Text, View } from 'react-native'
+import { avatarName } from '../../picture-cache'
 import { usePhone } from '../../session/context'
 import { useTheme } from '../look'
 import { asPicture, Icon, type IconName } from './basics'
+import { useCachedPicture } from './cached-picture'
 
 function hashOf(id: string): number {
   let sum = 0
@@ -40,15 +41,15 @@ interface AvatarProps {
 
 export function Avatar({ user, size = 44, isRoom = false, isOnline = false, icon, label }: AvatarProps) {
   const theme = useTheme()
-  const uri = addressOnNode(user.avatar, usePhone().url)
-  const [failed, setFailed] = useState<string>()
+  const url = addressOnNode(user.avatar, usePhone().url)
+  const { uri, onError } = useCachedPicture(avatarName(url), url)
   const shape = { width: size, height: size, borderRadius: size * (isRoom ? 0.32 : 0.5) }
   const letters = initialsOf(user.name || user.id, !isRoom)
   const fontSize = size * (letters.length > 1 ? 0.33 : 0.42)
   return (
     <View {...asPicture(label)} style={[styles.avatar, shape, { backgroundColor: theme.avatars[hashOf(user.id) % theme.avatars.length] }]}>
       {icon ? <Icon name={icon} color="#fff" size={size / 2} /> : <Text allowFontScaling={false} style={[styles.letters, { fontSize }]}>{letters}</Text>}
-      {!icon && uri !== undefined && uri !== failed && <Image source={{ uri }} onError={() => { setFailed(uri) }} style={[styles.picture, shape]} />}
+      {!icon && uri !== undefined && <Image source={{ uri }} onError={onError} style={[styles.picture, shape]} />}
       {isOnline && <View style={[styles.online, { backgroundColor: theme.online, borderColor: theme.background }]} />}
     </View>
   )

@@ -5,9 +5,11 @@ import { useFileLink } from '@madang/chat/react'
 import { useState } from 'react'
 import { ActivityIndicator, Image, Linking, Modal, Pressable, ScrollView, StyleSheet, useWindowDimensions, View } from 'react-native'
 import { useSafeAreaInsets } from 'react-native-safe-area-context'
+import { pictureName } from '../../picture-cache'
 import { pictureURI } from '../../pictures'
 import { useTexts, useTheme } from '../look'
 import { Icon, IconButton, Label, layout, nativeLabel } from '../parts/basics'
+import { useCachedPicture } from '../parts/cached-picture'
 import { useOverlay, wholeScreen } from '../parts/overlay'
 import { isPicture, nameOf, whenOf } from '../words'
 import type { Scene } from './context'
@@ -45,15 +47,16 @@ interface FileProps {
   onLongPress: () => void
 }
 
-/** usePicture returns the file on this phone while its message is unsent, and else its address on the node. */
+/** usePicture returns the file on this phone while its message is unsent, and else the node's picture. The node can withdraw that. */
 function usePicture(room: string, file: MessageFile, wantsPreview: boolean) {
   const link = useFileLink(room, file)
-  const [failed, setFailed] = useState<string>()
-  const remote = wantsPreview ? link.thumb ?? link.url : link.url
-  const [local] = useState(() => file.local && pictureURI(file.local)) // it stays on the screen until the link comes
-  const uri = remote ?? (file.local ? pictureURI(file.local) : local)
-  const hasFailed = uri ? uri === failed : link.problem !== undefined
-  return { link, uri: hasFailed ? undefined : uri, hasFailed, onError: () => { setFailed(uri) } }
+  const wanted = useCachedPicture(pictureName(file, wantsPreview), wantsPreview ? link.thumb ?? link.url : link.url)
+  const preview = useCachedPicture(pictureName(file, true), undefined) // without a network, the viewer shows what the list has
+  const [first] = useState(() => file.local && pictureURI(file.local)) // it stays on the screen until the node's picture comes
+  const local = useCachedPicture(undefined, file.local ? pictureURI(file.local) : first)
+  const shown = (link.problem ? [local] : [wanted, preview, local]).find(({ uri }) => uri)
+  const hasFailed = link.problem !== undefined || (file.id === undefined ? local : wanted).hasFailed
+  return shown ?? { uri: undefined, hasFailed, onError: undefined }
 }
 
 function Tile({ room, file, size, onPress, onLongPress }: FileProps & { size: { width: number; height: number }; onPress: () => void }) {
