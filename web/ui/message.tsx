@@ -1,6 +1,7 @@
 // One row of the feed: a message with its reactions, receipts and tools, or an event.
 import type { Message } from '@madang/chat'
 import { Component, type ComponentChildren } from 'preact'
+import { Boundary } from './boundary'
 import { isOnlyEmoji, nameOf, textOf } from './content'
 import { useTexts } from './context'
 import { useEarlier } from './earlier'
@@ -37,8 +38,10 @@ export class Row extends Component<RowProps> {
       >
         {props.newDay && <Day at={message.at} />}
         {props.firstNew && <div class="new-line">{t.newMessages}</div>}
-        {!run && <Written {...props} />}
-        {run && (message.event?.type === 'announced' ? <Announcement message={message} /> : <EventLine run={run} actions={actions} />)}
+        <Boundary message={message}>
+          {!run && <Written {...props} />}
+          {run && (message.event?.type === 'announced' ? <Announcement message={message} /> : <EventLine run={run} actions={actions} />)}
+        </Boundary>
       </article>
     )
   }

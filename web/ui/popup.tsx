@@ -7,6 +7,9 @@ import type { Popup } from './overlay'
 const margin = 8 // pixels to the edge of the frame
 const gap = 4    // pixels to the button
 
+// Safari 16 has no popovers. There a popup is a plain child of the frame, which it never leaves anyway.
+const hasPopovers = 'popover' in HTMLElement.prototype
+
 // walk moves the focus between the buttons of a menu with the arrow keys. Rows of a grid lie at different heights.
 function walk(event: KeyboardEvent): void {
   const menu = event.currentTarget as HTMLElement
@@ -35,8 +38,9 @@ function place(box: HTMLElement, anchor: DOMRect, frame: DOMRect): void {
   const top = fitsBelow ? anchor.bottom + gap : anchor.top - gap - height
   const isInLeftHalf = anchor.left + anchor.right < frame.left + frame.right
   const left = isInLeftHalf ? anchor.left : anchor.right - width // it opens towards the middle
-  box.style.left = `${Math.max(frame.left + margin, Math.min(left, frame.right - margin - width))}px`
-  box.style.top = `${Math.max(frame.top + margin, Math.min(top, frame.bottom - margin - height))}px`
+  const origin = hasPopovers ? { left: 0, top: 0 } : frame
+  box.style.left = `${Math.max(frame.left + margin, Math.min(left, frame.right - margin - width)) - origin.left}px`
+  box.style.top = `${Math.max(frame.top + margin, Math.min(top, frame.bottom - margin - height)) - origin.top}px`
 }
 
 export function PopupLayer({ anchor, label, content, isHeld }: Popup) {
@@ -50,7 +54,7 @@ export function PopupLayer({ anchor, label, content, isHeld }: Popup) {
       if (anchor.isConnected) around = anchor.getBoundingClientRect()
       if (frame.current) place(box, around, frame.current.getBoundingClientRect())
     }
-    box.showPopover()
+    if (hasPopovers) box.showPopover()
     follow()
     const first = isHeld ? null : box.querySelector<HTMLElement>('input, button, [tabindex]')
     const focused = first ?? box // a ring around a button would look like a choice to a user who holds a finger down
@@ -59,20 +63,22 @@ export function PopupLayer({ anchor, label, content, isHeld }: Popup) {
     resizes.observe(box)
     const stop = new AbortController()
     for (const type of ['scroll', 'resize']) window.addEventListener(type, follow, { capture: true, signal: stop.signal })
-    // The browser would close an "auto" popover when the finger lifts. So a held one is "manual", and closes itself.
+    // Each popup closes itself, because iOS before 18.3 ignores a tap outside a popover (https://webkit.org/b/267688).
     const dismiss = (event: Event) => {
-      if (event instanceof KeyboardEvent ? event.key === 'Escape' : !event.composedPath().includes(box)) closePopup()
+      if (event instanceof KeyboardEvent ? event.key === 'Escape' && !event.isComposing : !event.composedPath().includes(box)) closePopup()
     }
-    for (const type of isHeld ? ['pointerdown', 'keydown'] : []) window.addEventListener(type, dismiss, { signal: stop.signal })
+    for (const type of ['pointerdown', 'keydown']) window.addEventListener(type, dismiss, { signal: stop.signal })
     return () => {
       resizes.disconnect()
       stop.abort()
       if (anchor instanceof HTMLElement && box.contains(focusedNear(box))) anchor.focus()
     }
   }, [anchor, label])
+  // The browser would close an "auto" popover when the finger lifts, so a held one is "manual".
   return (
     <div
-      ref={ref} popover={isHeld ? 'manual' : 'auto'} class="popup" role="dialog" tabIndex={-1} aria-label={label} onKeyDown={walk}
+      ref={ref} {...hasPopovers && { popover: isHeld ? 'manual' : 'auto' }}
+      class="popup" role="dialog" tabIndex={-1} aria-label={label} onKeyDown={walk}
       onToggle={event => { if (event.newState === 'closed') closePopup() }}
     >
       {content()}

@@ -163,19 +163,21 @@ function Demo({ room, running }: { room: Room; running: boolean }) {
 }
 
 function Invite({ room }: { room: Room }) {
-  const popup = useRef<HTMLFormElement>(null)
+  const isOpen = useSignal(false)
   const submit = (event: SubmitEvent) => {
     event.preventDefault()
-    room.invite(read(event.currentTarget, 'user')).then(() => { popup.current?.hidePopover() }, report)
+    room.invite(read(event.currentTarget, 'user')).then(() => { isOpen.value = false }, report)
   }
   if (room.role === 'member') return null
   return (
     <>
-      <button type="button" class="button" popovertarget="invite">{t.invite}</button>
-      <form id="invite" class="popup invite" popover="auto" ref={popup} onSubmit={submit}>
-        <label class="field">{t.dispatcher}<input name="user" autocomplete="off" autocapitalize="off" required /></label>
-        <button type="submit" class="button button-main">{t.invite}</button>
-      </form>
+      <button type="button" class="button" aria-expanded={isOpen.value} onClick={() => { isOpen.value = !isOpen.value }}>{t.invite}</button>
+      {isOpen.value && (
+        <form id="invite" class="invite" onSubmit={submit}>
+          <label class="field">{t.dispatcher}<input name="user" autocomplete="off" autocapitalize="off" required /></label>
+          <button type="submit" class="button button-main">{t.invite}</button>
+        </form>
+      )}
     </>
   )
 }

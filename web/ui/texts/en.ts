@@ -26,6 +26,7 @@ export const en = {
   showAll: 'Show all',
   edited: 'edited',
   deletedMessage: 'This message was deleted.',
+  brokenMessage: 'This message cannot be shown.',
   unknownMessage: (type: string) => `Unsupported message (${type})`,
   earlierMessage: 'Earlier message',
   deletedUser: 'Deleted account',

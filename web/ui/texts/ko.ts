@@ -22,6 +22,7 @@ export const ko: Texts = {
   showAll: '전체 보기',
   edited: '수정됨',
   deletedMessage: '삭제된 메시지입니다.',
+  brokenMessage: '이 메시지를 표시할 수 없습니다.',
   unknownMessage: type => `지원하지 않는 메시지입니다 (${type})`,
   earlierMessage: '이전 메시지',
   deletedUser: '탈퇴한 사용자',
