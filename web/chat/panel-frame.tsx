@@ -8,7 +8,7 @@ import { IconButton } from '../ui/icons'
 import { useApp, useTexts } from './context'
 
 export type Panel =
-  | { kind: 'details' | 'settings' | 'bans' | 'mutes' | 'invited' | 'threads' | 'files' }
+  | { kind: 'details' | 'settings' | 'bans' | 'mutes' | 'invited' | 'threads' | 'files' | 'search' }
   | { kind: 'thread'; seq: number; answer?: number } // the thread opens at this answer
 
 export interface PanelProps {

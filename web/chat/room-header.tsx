@@ -92,11 +92,13 @@ function Menu({ chat, room, panel, anchor }: Props & { anchor: Element }) {
   const t = useTexts()
   const { isOlderNode } = useRights(chat, room)
   const hasFiles = useFileLimits(chat) !== undefined
+  const canSearch = !isOlderNode && !app.session.isGuest.value
   const peer = isSavedMessages(chat, room) ? undefined : room.peer
   return (
     <div class="menu">
       {peer && <MenuItem icon="person" label={t.viewProfile} run={() => { showProfile(app, chat, peer, anchor) }} />}
       {!isOlderNode && <MenuItem icon="thread" label={t.threads} run={() => { panel.value = { kind: 'threads' } }} />}
+      {canSearch && <MenuItem icon="search" label={t.searchInRoom} run={() => { panel.value = { kind: 'search' } }} />}
       {hasFiles && <MenuItem icon="file" label={t.files.shared} run={() => { panel.value = { kind: 'files' } }} />}
       <RoomChoices chat={chat} room={room} />
       {peer && <><hr /><PersonChoices chat={chat} user={peer} /></>}

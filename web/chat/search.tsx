@@ -1,19 +1,18 @@
 // Results of the search above the list of rooms: own rooms, public rooms, people and messages.
 import type { Chat, FoundRoom, List, Message, Room } from '@madang/chat'
-import { cut } from '@madang/chat/display'
 import { useSignal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { Avatar, PersonAvatar, pictureOf } from '../ui/avatar'
-import { languageOf, nameOf, summaryOf } from '../ui/content'
+import { nameOf } from '../ui/content'
 import { useChanges } from '../ui/live'
 import { shortTime } from '../ui/time'
 import { useApp, useTexts } from './context'
 import { Action } from './entry'
+import { Excerpt } from './excerpt'
 import { isEmpty, LoadState } from './loading'
 import { fold, Marked } from './marked'
 import { handleOf } from './person'
-import { plainLine } from './preview'
 import { RoomPicture, titleOf } from './room-name'
 import { useSettled } from './settled'
 
@@ -21,7 +20,6 @@ interface Props { chat: Chat; words: string; done: () => void }
 
 const few = 5 // rooms or people that are shown at first
 const many = 20 // results that "Show more" adds
-const searchedLength = 4000 // code units; the broker searches 2,000 code points
 
 export function SearchResults({ chat, words: typed, done }: Props) {
   useChanges(chat)
@@ -148,7 +146,6 @@ function FoundMessage({ chat, message, words, done }: Props & { message: Message
   const t = useTexts()
   const { route } = useApp()
   const room = chat.room(message.room)
-  const line = useMemo(() => plainLine(cut(summaryOf(message, t), searchedLength)), [message, t])
   const writer = message.from.id === chat.me.id ? t.you : nameOf(message.from, t)
   const open = () => {
     done()
@@ -157,7 +154,7 @@ function FoundMessage({ chat, message, words, done }: Props & { message: Message
   return (
     <Result
       open={open} picture={<RoomPicture chat={chat} room={room} />} title={titleOf(chat, room, t)} at={message.at}
-      text={<span class="excerpt" lang={languageOf(line)}><b>{writer}:</b> <Marked text={line} words={words} /></span>}
+      text={<Excerpt message={message} words={words}><b>{writer}:</b> </Excerpt>}
     />
   )
 }

@@ -6,7 +6,8 @@ import { PanelFrame, type PanelProps } from './panel-frame'
 
 export function SidePanel(props: PanelProps) {
   const t = useTexts()
-  const { frame } = useApp().ui.overlay
+  const { route, ui: { overlay: { frame } } } = useApp()
+  useLayoutEffect(() => route.closeOnBack?.(() => { props.panel.value = null }), [])
   const [loaded, setLoaded] = useState<typeof import('./panels/panels') | 'failed'>()
   useEffect(() => {
     import('./panels/panels').then(setLoaded, () => { setLoaded('failed') })
@@ -21,9 +22,10 @@ export function SidePanel(props: PanelProps) {
     })
   }, [])
 
+  const kind = props.panel.value?.kind
   if (typeof loaded === 'object') return <loaded.PanelContent {...props} />
   return (
-    <PanelFrame title={props.panel.value?.kind.startsWith('thread') ? t.threads : t.details} panel={props.panel}>
+    <PanelFrame title={kind === 'search' ? t.searchInRoom : kind?.startsWith('thread') ? t.threads : t.details} panel={props.panel}>
       <div class="nothing">{loaded ? <p role="alert">{t.panelFailed}</p> : <p role="status">{t.loading}</p>}</div>
     </PanelFrame>
   )

@@ -159,6 +159,7 @@ test('an admin sets the rules, and the controls of a user follow them', async (t
   await page.getByLabel('Who can start a direct chat').selectOption('contacts')
   await page.getByLabel('Invitations must be accepted').check()
   await page.getByLabel('Blocked words').fill('darn*\n\n 바보 ')
+  await page.getByLabel('Allowed words').fill('darning\n')
   await page.getByLabel('Blocked links').fill('spam.example')
   await page.getByLabel('If a message has').selectOption('mask')
   await checkAccess(page)
@@ -169,6 +170,12 @@ test('an admin sets the rules, and the controls of a user follow them', async (t
     createRooms: 'admins', invite: 'members', writeToStrangers: 'contacts', acceptInvitations: true, findUsers: 'all',
     forbiddenWords: ['darn*', '바보'], forbiddenLinks: ['spam.example'], onForbidden: 'mask',
   })
+  assert.deepEqual((await admin.call('namespace.get')).allowed_words, ['darning'])
+  await openDialog(page, 'Admin settings')
+  await shows(() => page.getByLabel('Allowed words').inputValue(), 'darning')
+  await page.getByLabel('Allowed words').fill('')
+  await button(page, 'Save').click()
+  await shows(async () => (await admin.call('namespace.get')).allowed_words ?? [], [])
 
   await button(ida, 'New chat').click()
   await button(ida, 'New message').waitFor()

@@ -1,5 +1,6 @@
 // The open room of the chat page: its header, threads, links, settings and members.
 import assert from 'node:assert/strict'
+import { Buffer } from 'node:buffer'
 import { after, afterEach, before, test } from 'node:test'
 import { fillRoom, numbered } from './chats.mjs'
 import { start } from './madang.mjs'
@@ -418,4 +419,88 @@ test('a muted admin keeps the text field and can write', async (t) => {
   const room = await oz.create('hush', { kind: 'private', members: ['admin'] })
   await room.moderation.mute('admin', { seconds: 600 })
   await say(await browser.enter('admin', { hash: '#hush' }), 'still here')
+})
+
+test('the search of a room finds by words, by writer and by file name, and shows the year of older messages', async (t) => {
+  const { url } = await ownNode(t)
+  const [ann, bob] = await Promise.all(['ann', 'bob'].map((name) => elsewhere(t, url, name)))
+  for (const id of ['farm', 'town']) await ann.create(id, { kind: 'private', name: id, members: ['bob', 'cy'] })
+  const send = async (chat, id, content) => {
+    const room = chat.room(id)
+    await room.open()
+    room.send(content)
+    await until(() => room.messages.every(({ status }) => status === 'sent'), room)
+  }
+  await send(ann, 'farm', 'red apples')
+  await send(bob, 'farm', 'green apples')
+  await send(bob, 'farm', 'plums')
+  await send(bob, 'town', 'town apples')
+
+  const page = await browser.enter('cy', { origin: url, hash: '#farm', ...wide })
+  await button(page, 'Attach files').waitFor()
+  await page.locator('input[type=file]').setInputFiles({ name: 'harvest.txt', mimeType: 'text/plain', buffer: Buffer.from('much') })
+  await say(page, 'the list')
+  const year = new Date().getFullYear()
+  await page.clock.setFixedTime(new Date(year + 1, 5, 1))
+  const found = (wanted) => shows(() => panel(page).locator('.excerpt').allTextContents(), wanted)
+  await chooseInMenu(page, 'Search this room')
+  await panel(page).locator('input:focus').fill('harvest')
+  await found(['the list · harvest.txt'])
+  await panel(page).getByRole('searchbox').fill('apples')
+  await found(['green apples', 'red apples'])
+  assert.match(await panel(page).locator('.result small').first().textContent(), new RegExp(`^\\w+ \\d+, ${year}$`))
+  await checkAccess(page)
+
+  await button(page, 'Filter by writer').click()
+  await panel(page).locator('.person', { hasText: 'bob' }).click()
+  await found(['green apples'])
+  await page.keyboard.press('Escape') // it empties the field, and the panel stays
+  await found(['plums', 'green apples'])
+  await panel(page).getByRole('button', { name: 'green apples' }).click()
+  await page.locator('.row-marked', { hasText: 'green apples' }).waitFor()
+  await panel(page).getByRole('searchbox').fill('red')
+  await panel(page).getByText('No messages found.').waitFor()
+  await button(page, 'From bob').click()
+  await found(['red apples'])
+
+  await page.locator('.rooms').getByRole('searchbox').fill('town apples')
+  await page.locator('.rooms .result .room-row-time', { hasText: `, ${year}` }).waitFor()
+})
+
+test('Back closes the thread, and then the room', async (t) => {
+  const room = await (await elsewhere(t, node.url, 'ada')).create('steps', { kind: 'private', name: 'Steps', members: ['bea'] })
+  room.send('a question')
+  const page = await browser.enter('bea', { viewport: { width: 390, height: 760 } })
+  const screen = (wanted) => shows(() => page.locator('.page > section:visible').evaluateAll((all) => all.map(({ ariaLabel }) => ariaLabel)), [wanted])
+  const back = async (wanted) => {
+    await page.evaluate(() => { window.history.back() })
+    await screen(wanted)
+  }
+  const openRoom = async () => {
+    await page.getByRole('link', { name: 'Steps' }).click()
+    await screen('Steps')
+  }
+  const openThread = async () => {
+    await bubble(page.locator('.room'), 'a question').hover()
+    await button(page, 'Reply in thread').click()
+    await screen('Thread')
+  }
+  await page.locator('.bar .only-phone').click()
+  await openRoom()
+  await openThread()
+  await back('Steps')
+  await openThread()
+  await back('Steps')
+  await back('Chats')
+
+  // A thread that has ended in another way costs no press.
+  for (const end of [() => button(panel(page), 'Close').click(), () => page.reload()]) {
+    await openRoom()
+    for (let round = 0; round < 2; round++) {
+      await openThread()
+      await end()
+      await screen('Steps')
+    }
+    await back('Chats')
+  }
 })

@@ -25,10 +25,16 @@ export class Route {
     this.target.value = { room, seq }
     this.go(room)
   }
+
+  // closeOnBack lets the browser's back button close a panel, until the returned function is called. Only a whole page has it.
+  closeOnBack?(close: () => void): () => void
 }
 
 // HashRoute keeps the open room in the address after #, so that links, reloads and the browser's back button work.
 export class HashRoute extends Route {
+  private closePanel: (() => void) | undefined
+  private panelAddress = addressOfPanelEntry()
+
   constructor() {
     super('')
     const follow = () => {
@@ -39,11 +45,32 @@ export class HashRoute extends Route {
       this.chosen.value = room
     }
     window.addEventListener('hashchange', follow)
+    window.addEventListener('popstate', () => { this.leavePanelEntry() })
     follow()
   }
 
   override go(room: string): void { location.hash = this.linkTo(room) }
+
+  // A panel gets a second entry in the history, with the address of its room. All panels of one visit share it.
+  override closeOnBack(close: () => void): () => void {
+    if (!addressOfPanelEntry()) history.pushState(panelEntry, '')
+    this.panelAddress = location.href
+    this.closePanel = close
+    return () => { if (this.closePanel === close) this.closePanel = undefined }
+  }
+
+  // The entry outlives its panel, since history.back() could overtake the user's next step. So Back then goes one entry further.
+  private leavePanelEntry(): void {
+    const hasLeft = this.panelAddress === location.href && !addressOfPanelEntry()
+    this.panelAddress = addressOfPanelEntry()
+    if (!hasLeft) return
+    if (this.closePanel) this.closePanel()
+    else history.back()
+  }
 }
+
+const panelEntry = 'panel'
+const addressOfPanelEntry = () => history.state === panelEntry ? location.href : ''
 
 function roomInAddress(): string {
   const typed = location.hash.slice(1)

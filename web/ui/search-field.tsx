@@ -2,13 +2,18 @@ import type { Signal } from '@preact/signals'
 import { Icon, IconButton } from './icons'
 
 export function SearchField({ label, words, t }: { label: string; words: Signal<string>; t: { search: string; clear: string } }) {
+  const press = (event: KeyboardEvent) => {
+    if (event.key !== 'Escape' || event.isComposing || !words.value) return
+    event.stopPropagation() // the panel or dialog around the field stays until the next Escape
+    words.value = ''
+  }
   return (
     <div class="search-field">
       <Icon name="search" />
       <input
         type="search" aria-label={label} placeholder={t.search} value={words.value} autocomplete="off"
         onInput={event => { words.value = event.currentTarget.value }}
-        onKeyDown={event => { if (event.key === 'Escape' && !event.isComposing) words.value = '' }}
+        onKeyDown={press}
       />
       {words.value && <IconButton icon="close" label={t.clear} onClick={() => { words.value = '' }} />}
     </div>

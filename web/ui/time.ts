@@ -17,20 +17,22 @@ function isYesterday(at: number): boolean {
   return isSameDay(new Date().setHours(0, 0, 0, 0) - 1, at)
 }
 
+const isThisYear = (at: number): boolean => new Date(at).getFullYear() === new Date().getFullYear()
+
 export function dayOf(at: number, t: Texts): string {
   if (isSameDay(Date.now(), at)) return t.today
   if (isYesterday(at)) return t.yesterday
-  const sameYear = new Date(at).getFullYear() === new Date().getFullYear()
-  return sameYear
+  return isThisYear(at)
     ? format(t, 'day', { weekday: 'long', month: 'long', day: 'numeric' }).format(at)
     : format(t, 'year', { year: 'numeric', month: 'long', day: 'numeric' }).format(at)
 }
 
-// shortTime is for lists: the time of today, the day of other messages.
+// shortTime is for lists: the time of today, the day of other messages, and the year if it is not this one.
 export function shortTime(at: number, t: Texts): string {
   if (isSameDay(at, Date.now())) return timeOf(at, t)
   if (isYesterday(at)) return t.yesterday
-  return format(t, 'short', { month: 'short', day: 'numeric' }).format(at)
+  const day = { month: 'short', day: 'numeric' } as const
+  return (isThisYear(at) ? format(t, 'short', day) : format(t, 'short year', { ...day, year: 'numeric' })).format(at)
 }
 
 export const exactTime = (at: number, t: Texts): string => format(t, 'exact', { dateStyle: 'long', timeStyle: 'medium' }).format(at)
@@ -38,8 +40,7 @@ export const exactTime = (at: number, t: Texts): string => format(t, 'exact', { 
 // endOf returns the end of a mute or a ban. It has the day too, so that it stays right while it is on the screen.
 export function endOf(at: number, t: Texts): string {
   const dayAndTime = { month: 'short', day: 'numeric', hour: 'numeric', minute: '2-digit' } as const
-  const isThisYear = new Date(at).getFullYear() === new Date().getFullYear()
-  return (isThisYear ? format(t, 'end', dayAndTime) : format(t, 'far end', { ...dayAndTime, year: 'numeric' })).format(at)
+  return (isThisYear(at) ? format(t, 'end', dayAndTime) : format(t, 'far end', { ...dayAndTime, year: 'numeric' })).format(at)
 }
 
 // durationOf returns a time in the largest unit that divides it.

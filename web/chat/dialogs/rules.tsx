@@ -1,7 +1,8 @@
 // The dialog in which admins set the rules of their namespace.
-import type { RuleValues } from '@madang/chat'
+import type { Chat, RuleValues } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
+import { useOverlay } from '../../ui/context'
 import { read } from '../../ui/form'
 import { useChanges } from '../../ui/live'
 import { DialogForm } from '../dialog-form'
@@ -26,10 +27,19 @@ export function Rules({ chat, title, close }: DialogProps) {
   )
 }
 
+const linesOf = (form: HTMLFormElement, name: string) => read(form, name).split('\n').map(line => line.trim()).filter(Boolean)
+
+// useAllowedWords loads the exceptions of the word filter, which chat.rules does not have.
+function useAllowedWords(chat: Chat): readonly string[] | undefined {
+  const { attempt } = useOverlay()
+  const [words, setWords] = useState<readonly string[]>()
+  useEffect(() => { void attempt(async () => { setWords((await chat.call('namespace.get')).allowed_words ?? []) }) }, [chat])
+  return words
+}
+
 // changedRules leaves out what the admin has not touched, so that the changes of other admins stay.
 function changedRules(form: HTMLFormElement, chosen: RuleValues, old: RuleValues): Partial<RuleValues> {
-  const linesOf = (name: string) => read(form, name).split('\n').map(line => line.trim()).filter(Boolean)
-  const now = { ...chosen, forbiddenWords: linesOf('forbiddenWords'), forbiddenLinks: linesOf('forbiddenLinks') }
+  const now = { ...chosen, forbiddenWords: linesOf(form, 'forbiddenWords'), forbiddenLinks: linesOf(form, 'forbiddenLinks') }
   const entries = Object.entries(now) as [keyof RuleValues, unknown][]
   return Object.fromEntries(entries.filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(old[name])))
 }
@@ -39,8 +49,11 @@ function RulesForm({ chat, title, close }: DialogProps) {
   const texts = t.account.rule
   const [old] = useState(chat.rules.values)
   const chosen = useSignal(old)
+  const allowed = useAllowedWords(chat)
   const choose = (name: keyof RuleValues, value: unknown) => { chosen.value = { ...chosen.value, [name]: value } }
   const save = async (form: HTMLFormElement) => {
+    const words = linesOf(form, 'allowedWords')
+    if (allowed && words.join('\n') !== allowed.join('\n')) await chat.call('namespace.set', { allowed_words: words })
     const change = changedRules(form, chosen.value, old)
     if (Object.keys(change).length > 0) await chat.rules.set(change)
   }
@@ -52,10 +65,10 @@ function RulesForm({ chat, title, close }: DialogProps) {
       </select>
     </label>
   )
-  const list = (name: 'forbiddenWords' | 'forbiddenLinks') => (
+  const list = (name: 'forbiddenWords' | 'allowedWords' | 'forbiddenLinks', items: readonly string[]) => (
     <label class="field">
       <span>{texts[name].label}</span>
-      <textarea class="word-list" name={name} rows={3} spellcheck={false} autocapitalize="off" defaultValue={old[name].join('\n')} />
+      <textarea class="word-list" name={name} rows={3} spellcheck={false} autocapitalize="off" defaultValue={items.join('\n')} />
       <span>{texts[name].hint}</span>
     </label>
   )
@@ -66,8 +79,9 @@ function RulesForm({ chat, title, close }: DialogProps) {
       {choice('writeToStrangers')}
       {choice('findUsers')}
       <Switch {...texts.acceptInvitations} isOn={chosen.value.acceptInvitations} change={isOn => { choose('acceptInvitations', isOn) }} />
-      {list('forbiddenWords')}
-      {list('forbiddenLinks')}
+      {list('forbiddenWords', old.forbiddenWords)}
+      {allowed && list('allowedWords', allowed)}
+      {list('forbiddenLinks', old.forbiddenLinks)}
       {choice('onForbidden')}
     </DialogForm>
   )

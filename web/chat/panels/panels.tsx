@@ -4,6 +4,7 @@ import { useRights } from '../rights'
 import { Details } from './details'
 import { RoomFiles } from './files'
 import { RestrictedUsers } from './restricted'
+import { RoomSearch } from './room-search'
 import { RoomSettings } from './settings'
 import { ThreadPanel } from './thread'
 import { ThreadList } from './threads'
@@ -14,6 +15,7 @@ export function PanelContent(props: PanelProps) {
   if (!shown) return null
   if (shown.kind === 'thread') return <ThreadPanel key={`${shown.seq}/${shown.answer ?? ''}`} {...props} seq={shown.seq} answer={shown.answer} />
   if (shown.kind === 'threads') return <ThreadList {...props} />
+  if (shown.kind === 'search') return <RoomSearch {...props} />
   if (shown.kind === 'files') return <RoomFiles {...props} />
   if (shown.kind === 'details' || !canModerate) return <Details {...props} />
   if (shown.kind === 'settings') return <RoomSettings {...props} />

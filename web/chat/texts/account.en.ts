@@ -63,6 +63,7 @@ export const account = {
     findUsers: { label: 'Who appears in search', values: { all: 'Everyone', registered: 'Registered users only', none: 'No one' } },
     acceptInvitations: { label: 'Invitations must be accepted', hint: 'People join a room only after they accept.' },
     forbiddenWords: { label: 'Blocked words', hint: 'One per line. A * at the start or end matches the rest of a word.' },
+    allowedWords: { label: 'Allowed words', hint: 'One per line. These stay although a blocked word matches them.' },
     forbiddenLinks: { label: 'Blocked links', hint: 'One domain per line, such as example.com. A * alone blocks all links.' },
     onForbidden: { label: 'If a message has a blocked word or link', values: { refuse: 'Don’t send the message', mask: 'Replace it with ***' } },
   },

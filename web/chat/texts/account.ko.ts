@@ -64,6 +64,7 @@ export const account: typeof english = {
     findUsers: { label: '검색에 표시되는 사람', values: { all: '모든 사용자', registered: '가입한 사용자만', none: '표시하지 않음' } },
     acceptInvitations: { label: '초대 수락 필요', hint: '초대를 수락해야 채팅방에 참여합니다.' },
     forbiddenWords: { label: '금칙어', hint: '한 줄에 하나씩 입력하세요. 앞이나 뒤의 *는 단어의 나머지 부분을 뜻합니다.' },
+    allowedWords: { label: '허용 단어', hint: '한 줄에 하나씩 입력하세요. 금칙어가 들어 있어도 막지 않습니다.' },
     forbiddenLinks: { label: '금지 링크', hint: 'example.com처럼 한 줄에 도메인 하나씩 입력하세요. *만 쓰면 모든 링크를 막습니다.' },
     onForbidden: { label: '금칙어나 금지 링크가 있는 메시지', values: { refuse: '전송하지 않기', mask: '***로 가리기' } },
   },

@@ -5,6 +5,11 @@ export const panelsEn = {
   thread: 'Thread',
   noThreads: (action: string) => `No threads yet. Choose “${action}” on a message to start one.`,
 
+  searchHint: 'Type words, choose a writer, or both.',
+  chooseWriter: 'Filter by writer',
+  writtenBy: (who: string) => `From ${who}`,
+  noMessages: 'No messages found.',
+
   members: 'Members',
   searchMembers: 'Search members',
   noMembers: 'No members found.',

@@ -5,6 +5,11 @@ export const panelsKo: PanelTexts = {
   thread: '스레드',
   noThreads: action => `아직 스레드가 없습니다. 메시지에서 ‘${action}’ 버튼을 눌러 시작해 보세요.`,
 
+  searchHint: '검색어를 입력하거나 보낸 사람을 선택하세요.',
+  chooseWriter: '보낸 사람으로 찾기',
+  writtenBy: who => `보낸 사람: ${who}`,
+  noMessages: '검색 결과가 없습니다.',
+
   members: '멤버',
   searchMembers: '멤버 검색',
   noMembers: '검색 결과가 없습니다.',

@@ -27,6 +27,7 @@ export const roomEn = {
   isSilent: 'Notifications are off',
   viewProfile: 'View profile',
   threads: 'Threads',
+  searchInRoom: 'Search this room',
   dismissAnnouncement: 'Dismiss announcement',
   messageIsGone: 'This message is no longer available.',
   loadsWhenOnline: 'You’re offline. Messages will load when you reconnect.',

@@ -26,6 +26,7 @@ export const roomKo: RoomTexts = {
   isSilent: '알림 꺼짐',
   viewProfile: '프로필 보기',
   threads: '스레드',
+  searchInRoom: '대화 내용 검색',
   dismissAnnouncement: '공지 닫기',
   messageIsGone: '더 이상 볼 수 없는 메시지입니다.',
   loadsWhenOnline: '오프라인 상태입니다. 다시 연결되면 메시지를 불러옵니다.',
