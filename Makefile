@@ -92,11 +92,24 @@ test-faults: ## real nodes under faults, under load and during an upgrade
 stress: ## repeat new and changed tests beside busy processes: make stress SINCE=COMMIT SIMULATED=200 REAL=10
 	scripts/stress.sh -p $(PACKAGES) -parallel $(PARALLEL) $(ARGS)
 
+KEYCLOAK_VERSION = 26.7.3
+KEYCLOAK = bin/keycloak/.done-$(KEYCLOAK_VERSION)
 .PHONY: test-services
-test-services: testdata/webpush/node_modules/.done ## tests against servers and tools that others wrote, such as SeaweedFS; installs them, with micromamba
+test-services: testdata/webpush/node_modules/.done $(KEYCLOAK) library build ## tests against servers and tools that others wrote, such as SeaweedFS and Keycloak; installs them, with micromamba and Maven
 	scripts/deps.sh services
 	scripts/services.sh
 	MADANG_TEST_SERVICES=1 $(call real-suite,services,-parallel 2 -exec '$(CURDIR)/scripts/isolated.sh')
+	scripts/isolated.sh env $(NODE_TEST) $(wildcard web/test/services/*.test.mjs)
+
+# Keycloak is built for a database in memory, so each start has no realm yet. It must not ask this machine's D-Bus for users.
+$(KEYCLOAK):
+	scripts/deps.sh services
+	rm -rf $(@D)
+	mvn --batch-mode --quiet --strict-checksums dependency:copy -DoutputDirectory=$(@D) \
+		-Dartifact=org.keycloak:keycloak-quarkus-dist:$(KEYCLOAK_VERSION):tar.gz
+	cd $(@D) && tar -xzf *.tar.gz --strip-components=1 && rm *.tar.gz
+	DBUS_SYSTEM_BUS_ADDRESS=unix:path=$(@D)/no-bus scripts/isolated.sh $(@D)/bin/kc.sh build --db=dev-mem
+	touch $@
 
 .PHONY: test-clients
 test-clients: bin/clients/phones/.done bin/clients/python/.done examples/kotlin/target/.done ## the HiveMQ client, Paho Java, Paho Python and examples/kotlin against real nodes; installs them, with Maven and pip
@@ -290,6 +303,12 @@ test-browser: testdata/browser/node_modules/.done library build ## all tests of 
 	scripts/deps.sh browser
 	MADANG_TEST_BROWSER=1 $(call real-suite,browser)
 	$(NODE_TEST) --test-concurrency=$(BROWSERS) $(BROWSER_TESTS)
+
+.PHONY: test-engines
+test-engines: library build ## one story of the chat page and the widget in Firefox and in WebKitGTK; installs geckodriver, with micromamba
+	scripts/deps.sh engines
+	scripts/services.sh engines
+	scripts/isolated.sh env $(NODE_TEST) $(wildcard web/test/engines/*.test.mjs)
 
 export EXPO_OFFLINE = 1
 export EXPO_NO_TELEMETRY = 1

@@ -1,11 +1,11 @@
 #!/bin/sh
 # Checks that the programs are there which a make target needs besides Go. With --install it installs their Debian packages.
-# usage: scripts/deps.sh [--install] all | [test] [race] [unit] [browser] [chaos] [peers] [clients] [services] [packages]
+# usage: scripts/deps.sh [--install] all | [test] [race] [unit] [browser] [engines] [chaos] [peers] [clients] [services] [packages]
 set -eu
 
 installs=
 [ "${1:-}" != --install ] || { installs=1; shift; }
-[ "${1:-}" != all ] || set -- test race unit browser chaos peers clients services packages
+[ "${1:-}" != all ] || set -- test race unit browser engines chaos peers clients services packages
 
 missing=
 need() { # command, packages that contain it
@@ -35,6 +35,12 @@ for what in "${@:-test}"; do
 		# The tests are faster with this, but not every system has it.
 		[ -z "$installs" ] || ! apt-cache show chromium-headless-shell >/dev/null 2>&1 || need chromium-headless-shell chromium-headless-shell
 		;;
+	engines)
+		command -v firefox >/dev/null 2>&1 || need firefox-esr firefox-esr # Ubuntu has only the first name
+		need WebKitWebDriver webkit2gtk-driver
+		need xvfb-run xvfb
+		need xauth xauth
+		;;
 	chaos)
 		[ -x /usr/sbin/ip ] || [ -x /sbin/ip ] || need ip iproute2
 		[ -x /usr/sbin/mkfs.ext4 ] || [ -x /sbin/mkfs.ext4 ] || need mkfs.ext4 e2fsprogs
@@ -54,6 +60,8 @@ for what in "${@:-test}"; do
 		need ffmpeg ffmpeg
 		need vips libvips-tools
 		need promtool prometheus
+		need java default-jdk-headless # for Keycloak
+		need mvn maven
 		[ -x /usr/sbin/haproxy ] || need haproxy haproxy
 		[ -e /usr/lib/nginx/modules/ngx_stream_module.so ] || missing="$missing nginx libnginx-mod-stream"
 		need node nodejs
@@ -71,7 +79,7 @@ for what in "${@:-test}"; do
 		need openssl openssl
 		;;
 	*)
-		echo "deps.sh: unknown group $what; one of test race unit browser chaos peers clients services packages" >&2
+		echo "deps.sh: unknown group $what; one of test race unit browser engines chaos peers clients services packages" >&2
 		exit 2
 		;;
 	esac

@@ -8,7 +8,7 @@ cd "$(dirname "$0")/.." || exit
 
 check() { step make "$@"; }
 
-scripts/deps.sh test unit race chaos clients browser services || exit
+scripts/deps.sh test unit race chaos clients browser engines services || exit
 
 # Tests of real nodes mostly wait. Meanwhile the checks without timeouts use the idle processors.
 in_background make -k lint systems fuzz FUZZTIME="${FUZZTIME:-2s}"
@@ -32,9 +32,10 @@ check chaos ROUNDS="${ROUNDS:-1}"
 check soak DURATION="${DURATION:-1m}"
 check trace
 
-# Nothing runs beside Chromium. It has its own process session, and Linux applies nice only within one (autogroup in sched(7)).
+# Nothing runs beside the browsers. Each has its own process session, and Linux applies nice only within one (autogroup in sched(7)).
 check web test-docs -j2 --output-sync
 check test-browser
+check test-engines
 check test-mobile MADANG_TEST_SLOW=1
 
 print_times

@@ -1,5 +1,6 @@
 #!/bin/sh
 # Installs the servers that make test-services needs from conda-forge into bin/services, unless they are in the PATH.
+# usage: scripts/services.sh [kubernetes | engines], for the programs of other targets
 set -eu
 cd "$(dirname "$0")/.."
 
@@ -15,6 +16,10 @@ if [ "${1:-}" = kubernetes ]; then # for make test-packages
 	need kubectl kubernetes-client=1.34.3
 	need etcd etcd
 	need() { :; } # none of the servers below
+elif [ "${1:-}" = engines ]; then # for make test-engines
+	prefix=$PWD/bin/engines
+	need geckodriver geckodriver=0.37.1
+	need() { :; }
 fi
 
 need weed seaweedfs=4.18

@@ -19,7 +19,7 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
-      - uses: mamba-org/setup-micromamba@v2 # installs the servers of make test-services
+      - uses: mamba-org/setup-micromamba@v2 # installs the servers of make test-services, and geckodriver
       # Root can create the network namespaces and small disks of the chaos tests.
       - run: |
           sudo git config --global --add safe.directory "$PWD"

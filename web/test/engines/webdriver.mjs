@@ -1,0 +1,62 @@
+// Drives the Firefox and WebKitGTK of the system over W3C WebDriver. Playwright needs its own builds of them, and Selenium Node 22.
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { delimiter, join } from 'node:path'
+import { freePort } from '../madang.mjs'
+import { startProgram } from '../program.mjs'
+import { until } from '../until.mjs'
+
+const installed = new URL('../../../bin/engines/bin', import.meta.url).pathname
+
+export const engines = {
+  Firefox: { driver: ['geckodriver'], capabilities: { 'moz:firefoxOptions': { args: ['-headless'] } } },
+  WebKitGTK: { driver: ['xvfb-run', '--auto-servernum', 'WebKitWebDriver'], capabilities: {} },
+}
+
+export const keys = { enter: '\uE007', escape: '\uE00C' }
+
+async function ask(address, body) {
+  const answer = await fetch(address, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) })
+  const { value } = await answer.json()
+  if (!answer.ok) throw new Error(`${address}: ${value.error}: ${value.message}`)
+  return value
+}
+
+// openWindow starts a browser with an empty profile, which ends with the test.
+export async function openWindow(t, { driver, capabilities }, address) {
+  const [home, port] = await Promise.all([mkdtemp(join(tmpdir(), 'madang-engine-')), freePort()])
+  const url = `http://127.0.0.1:${port}`
+  const env = { HOME: home, TMPDIR: home, LANG: 'C.UTF-8', PATH: installed + delimiter + process.env.PATH }
+  const stop = await startProgram([...driver, `--port=${port}`], `${url}/status`, env)
+  t.after(async () => {
+    await stop()
+    await rm(home, { recursive: true, maxRetries: 10 })
+  })
+  const session = await ask(`${url}/session`, { capabilities: { alwaysMatch: capabilities } })
+  const post = (path, body = {}) => ask(`${url}/session/${session.sessionId}/${path}`, body)
+  const run = (script, ...args) => post('execute/sync', { script: `return (${script})(...arguments)`, args })
+  await post('window/rect', { width: 1200, height: 900 })
+  await post('url', { url: address })
+
+  // find waits for a visible element, also in a shadow root of a child of the body.
+  async function find(selector, text = '') {
+    let found
+    await until(async () => found = await run((selector, text) => {
+      const roots = [document, ...[...document.body.children].flatMap(({ shadowRoot }) => shadowRoot ?? [])]
+      return roots.flatMap((root) => [...root.querySelectorAll(selector)]).find((e) => e.offsetWidth && e.textContent.includes(text)) ?? null
+    }, selector, text)).catch((cause) => { throw new Error(`nothing matches ${selector} with the text "${text}"`, { cause }) })
+    return found
+  }
+  const act = (source) => post('actions', { actions: [source] })
+  return {
+    version: session.capabilities.browserVersion,
+    run, find,
+    texts: (selector) => run((all) => [...document.querySelectorAll(all)].map(({ textContent }) => textContent), selector),
+    back: () => post('back'),
+    reload: () => post('refresh'),
+    enterFrame: async () => post('frame', { id: await find('iframe') }),
+    click: async (selector, text) => post(`element/${Object.values(await find(selector, text))[0]}/click`),
+    // type presses keys, which go to the element that has the focus.
+    type: (text) => act({ type: 'key', id: 'keys', actions: [...text].flatMap((value) => [{ type: 'keyDown', value }, { type: 'keyUp', value }]) }),
+  }
+}
