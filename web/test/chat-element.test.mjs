@@ -233,19 +233,21 @@ test('logOut deletes drafts and unsent messages after the token was emptied or r
   }
 })
 
-test('the refusal of a token names a sub that is no user name', async (t) => {
+test('the refusal of a token names a sub that is too long for a derived id', async (t) => {
   const secret = 'a secret that is long enough for HS256'
   const dir = await mkdtemp(join(tmpdir(), 'madang-issuer-'))
   t.after(() => rm(dir, { recursive: true }))
   await writeFile(join(dir, 'secret'), secret)
   const issuer = await start({ set: [`auth.jwt.hmac_secret_file=${join(dir, 'secret')}`, 'auth.trust=false'] })
   t.after(() => issuer.stop())
-  const user = 'mia+chat@example.com'
+  const user = 'm'.repeat(256)
   const token = await new SignJWT({ sub: user }).setProtectedHeader({ alg: 'HS256' }).setIssuedAt().setExpirationTime('1h').sign(Buffer.from(secret))
   const chat = connect({ url: issuer.url, login: async () => ({ user, token, expires_at: 0 }) })
   t.after(() => chat.close())
-  const { title } = await new Promise((resolve) => { chat.on('problem', resolve) })
-  assert.match(title, /claim sub.*not a valid user name/)
+  const problems = []
+  chat.on('problem', (problem) => problems.push(problem))
+  await until(() => problems.length > 0, chat)
+  assert.match(problems[0].title, /claim sub.*not a valid user name/)
 })
 
 test('the element sends a picture to its node, and shows it in a viewer within its box', async () => {
