@@ -1,5 +1,5 @@
 // The dialog in which admins set the rules of their namespace.
-import type { Chat, RuleValues } from '@madang/chat'
+import type { RuleValues, TypedChat } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
 import { useOverlay } from '../../ui/context'
@@ -30,7 +30,7 @@ export function Rules({ chat, title, close }: DialogProps) {
 const linesOf = (form: HTMLFormElement, name: string) => read(form, name).split('\n').map(line => line.trim()).filter(Boolean)
 
 // useAllowedWords loads the exceptions of the word filter, which chat.rules does not have.
-function useAllowedWords(chat: Chat): readonly string[] | undefined {
+function useAllowedWords(chat: TypedChat): readonly string[] | undefined {
   const { attempt } = useOverlay()
   const [words, setWords] = useState<readonly string[]>()
   useEffect(() => { void attempt(async () => { setWords((await chat.call('namespace.get')).allowed_words ?? []) }) }, [chat])

@@ -25,7 +25,10 @@ export function RoomSearch({ chat, room, panel }: PanelProps) {
   const isChoosing = useSignal(false)
   const words = useSettled(typed.value.trim())
   const from = writer.value?.id
-  const found = useMemo(() => words || from ? chat.findMessages(words, { room: room.id, ...from && { from } }) : null, [room, words, from])
+  const found = useMemo(
+    () => (words || from ? chat.findMessages(words, { room: room.id, ...(from && { from }) }) : null),
+    [room, words, from],
+  )
 
   const body = useRef<HTMLDivElement>(null)
   useLayoutEffect(() => {
@@ -36,7 +39,17 @@ export function RoomSearch({ chat, room, panel }: PanelProps) {
     isChoosing.value = isOpen
   }
   const member = ({ user }: Member) => (
-    <li key={user.id}><button type="button" class="person" onClick={() => { choose(user, false) }}><PersonLine user={user} /></button></li>
+    <li key={user.id}>
+      <button
+        type="button"
+        class="person"
+        onClick={() => {
+          choose(user, false)
+        }}
+      >
+        <PersonLine user={user} />
+      </button>
+    </li>
   )
   const result = (message: Message) => <Result key={message.seq} message={message} words={words} />
   return (
@@ -44,15 +57,23 @@ export function RoomSearch({ chat, room, panel }: PanelProps) {
       <div class="panel-body" ref={body}>
         <SearchField label={t.searchInRoom} words={typed} t={t} />
         <button
-          type="button" class="chip" aria-pressed={!!from || isChoosing.value}
-          onClick={() => { choose(null, !from && !isChoosing.value) }}
+          type="button"
+          class="chip"
+          aria-pressed={!!from || isChoosing.value}
+          onClick={() => {
+            choose(null, !from && !isChoosing.value)
+          }}
         >
           <span>{writer.value ? own.writtenBy(writer.value.name) : own.chooseWriter}</span>
           <Icon name={from || isChoosing.value ? 'close' : 'person'} />
         </button>
-        {isChoosing.value ? <MemberSearch room={room} row={member} />
-        : found ? <Paged list={found} empty={own.noMessages} row={result} />
-        : <p class="panel-note">{own.searchHint}</p>}
+        {isChoosing.value ? (
+          <MemberSearch room={room} row={member} />
+        ) : found ? (
+          <Paged list={found} empty={own.noMessages} row={result} />
+        ) : (
+          <p class="panel-note">{own.searchHint}</p>
+        )}
       </div>
     </PanelFrame>
   )
@@ -64,7 +85,13 @@ function Result({ message, words }: { message: Message; words: string }) {
   const name = nameOf(message.from, t)
   return (
     <li class="result">
-      <button type="button" class="person thread-row" onClick={() => { route.goToMessage(message.room, message.seq ?? 0) }}>
+      <button
+        type="button"
+        class="person thread-row"
+        onClick={() => {
+          route.goToMessage(message.room, message.seq ?? 0)
+        }}
+      >
         <PersonAvatar user={{ ...message.from, name }} small />
         <span class="person-text">
           <b>{name}</b>
