@@ -94,7 +94,7 @@ func (p *planner) deleteNote(seq uint64) {
 // pushTexts has the texts of the records that notify operators, by type and language.
 var pushTexts = map[string]map[string]string{
 	typeWaiting: {"en": "A visitor is waiting.", "ko": "상담을 기다리는 고객이 있습니다."},
-	typeHanded:  {"en": "A conversation was handed over to you.", "ko": "상담이 나에게 배정되었습니다."},
+	typeHanded:  {"en": "A conversation was handed over to you.", "ko": "새 상담이 배정되었습니다."},
 }
 
 // record appends a message to the room desk. It has no hash, so a repeat with other data is still a duplicate.

@@ -96,7 +96,7 @@ async function tell(t, visitorUrl, operatorUrl, inTheMiddle) {
 
   await Promise.all(received) // a reload discards the bodies of responses
   await page.reload()
-  await page.locator('iframe').waitFor() // the panel was open, and opens again without a click
+  await launcher(page).click() // on a phone the panel does not open again by itself
   const again = await openPanel(page)
   await shows(() => textsOf(again), [question, 'Your parcel is here.', '문 앞에 없어요', 'We will send another one.', '고맙습니다'])
   await again.getByText('평가해 주셔서 감사합니다!').waitFor()

@@ -75,7 +75,7 @@ func TestAlertsHaveEachLanguage(t *testing.T) {
 		c := s.waitingTalk()
 		c.expectRecords("waiting", alert("A visitor is waiting.", "상담을 기다리는 고객이 있습니다."))
 		c.change("ann", object{"status": "open", "operator": "bob"})
-		c.expectRecords("handed", alert("A conversation was handed over to you.", "상담이 나에게 배정되었습니다."))
+		c.expectRecords("handed", alert("A conversation was handed over to you.", "새 상담이 배정되었습니다."))
 		c.change("bob", object{"status": "closed"})
 		c.expectRecords("closed", object{"text": nil, "push": nil})
 	})
