@@ -64,7 +64,7 @@ type DeskInfo struct {
 	Name     string `json:"name" doc:"title of the panel; empty if no admin has set one" example:"Shop"`
 	Greeting string `json:"greeting" doc:"first text of the panel; empty if no admin has set one" example:"How can we help?"`
 	Color    string `json:"color" doc:"colour of the panel; empty if no admin has set one" example:"#2456d6"`
-	Open     bool   `json:"open" doc:"it is within the office hours, and an operator on duty is online or has a push token" example:"true"`
+	Open     bool   `json:"open" doc:"it is within the office hours, and an operator on duty can be reached" example:"true"`
 	OpensAt  int64  `json:"opens_at,omitempty" doc:"outside the office hours, their next start in ms since the epoch" example:"1798177753000"`
 	Files    bool   `json:"files" doc:"uploads are enabled" example:"true"`
 
@@ -101,21 +101,6 @@ func (v *Visitors) Describe(_ context.Context, _ auth.Identity, in DeskInput) (D
 		return DeskInfo{}, v.Calls.StoreError(err)
 	}
 	return out, nil
-}
-
-// isStaffed reports whether a new ticket would reach an operator on duty.
-func (v *Visitors) isStaffed(ns string) (bool, error) {
-	onDuty, err := OnDuty(v.Store, ns)
-	if err != nil {
-		return false, err
-	}
-	for _, user := range onDuty {
-		devices, err := v.Store.PushDevices(ns, user)
-		if err != nil || len(devices) > 0 || v.Online.UserPresence(ns, user).Devices > 0 {
-			return err == nil, err
-		}
-	}
-	return false, nil
 }
 
 // VisitorInput are the params of Admit.

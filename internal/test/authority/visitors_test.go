@@ -336,7 +336,14 @@ func TestDeskIsOpen(t *testing.T) {
 			}
 		}
 		s.connect(s.ursula)
+		sim.Sleep(t, 29*time.Second)
+		expectOpen(true, "just after an operator has gone on duty")
+		sim.Sleep(t, time.Second)
 		expectOpen(false, "with an operator on duty who cannot be reached")
+		s.expect(s.olga, "PUT "+ticketPath(s.ask(s.admit("", ""), "hi")), `{"data":{"status":"open","operator":"olga"}}`, "")
+		expectOpen(true, "just after a claim")
+		sim.Sleep(t, 30*time.Second)
+		expectOpen(false, "30 s after a claim")
 		inbox := s.connect(s.olga)
 		expectOpen(true, "with an operator online")
 		s.expect(s.olga, "PATCH /me/settings", `{"settings":{"madang.privacy":{"hide_presence":true}}}`, "")
@@ -349,6 +356,7 @@ func TestDeskIsOpen(t *testing.T) {
 		const phone, token = "PUT /me/devices/phone/push", `{"provider":"fcm","token":"phone"}`
 		s.expect(s.olga, phone, token, "")
 		expectOpen(true, "with a push token")
+		s.expect(s.olga, "PUT /rooms/desk/state/duty", `{"data":{"olga":true}}`, "")
 		s.expect(s.olga, "POST /auth/logout", `{"all":true}`, "")
 		expectOpen(false, "after a logout")
 		s.expect(chat.Login(t, s.Node, "shop/olga"), phone, token, "")

@@ -1,0 +1,51 @@
+package support
+
+import (
+	"time"
+
+	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/storage"
+)
+
+// presentFor is how long an operator without a connection counts as present after an action. A tool that uses only HTTP has none.
+const presentFor = 30 * time.Second
+
+// isStaffed reports whether a new ticket would reach an operator on duty.
+func (v *Visitors) isStaffed(ns string) (bool, error) {
+	onDuty, err := OnDuty(v.Store, ns)
+	if err != nil || len(onDuty) == 0 {
+		return false, err
+	}
+	for _, user := range onDuty {
+		devices, err := v.Store.PushDevices(ns, user)
+		if err != nil || len(devices) > 0 || v.Online.UserPresence(ns, user).Devices > 0 {
+			return err == nil, err
+		}
+	}
+	actions, err := lastActions(v.Store, ns)
+	if err != nil {
+		return false, err
+	}
+	for _, user := range onDuty {
+		if at := actions[user]; at+presentFor.Milliseconds() > v.Store.Now() {
+			if u, err := v.Store.User(ns, user); err != nil || u == nil || u.NotBefore < at { // no logout of all devices has followed
+				return err == nil, err
+			}
+		}
+	}
+	return false, nil
+}
+
+// lastActions returns the log time at which each operator has last set the duty or claimed a ticket, as far as these show it.
+func lastActions(store DeskState, ns string) (map[string]int64, error) {
+	duty, err := readStored[struct{}](store, deskRoomOf(ns), dutyKey)
+	if err != nil {
+		return nil, err
+	}
+	actions := map[string]int64{duty.by: duty.at}
+	return actions, eachTicket(store, ns, func(_ string, v storage.StateValue) {
+		var t ticket
+		readFields(text.Member(v.JSON, "data"), &t)
+		actions[t.Operator] = max(actions[t.Operator], t.Claimed)
+	})
+}
