@@ -101,6 +101,17 @@ describe.each<Form>(['FCM with display: app', 'FCM with display: system', 'APNs'
     expect([mockSystem.banners, mockSystem.sounds, texts()]).toEqual([['at 7'], ['at 7'], ['at 8']])
   })
 
+  test('a clear with a tag removes only the notification with that tag', async () => {
+    await push({ type: 'invitation', tag: 'inbox', seq: 2 }, 'invitation')
+    await push({ type: 'message', tag: 'direct', seq: 2 }, 'hidden')
+    await push({ type: 'custom' }, 'custom')
+    await push({ type: 'clear', room: '~' })
+    await push({ type: 'clear', room: '~', tag: 'inbox', seq: 2 })
+    expect(texts()).toEqual(['hidden', 'custom'])
+    await push({ type: 'clear', room: '~', tag: 'direct', seq: 2 })
+    expect(texts()).toEqual(['custom'])
+  })
+
   test('a clear removes the notifications up to its message, and none without a seq', async () => {
     await push({ type: 'message', room: 'club', seq: 4 }, 'club')
     await push({ type: 'message', room: 'work', seq: 2 }, 'work')

@@ -159,3 +159,17 @@ test('a token never goes to a provider of another service, or to a guessed one',
   assert.throws(() => providerFor(android('t'), { a: 'fcm', b: 'fcm' }), /several providers/)
   assert.throws(() => providerFor({ provider: 'apns', service: 'apns' }, { apns: 'apns-sandbox' }), /no provider/)
 })
+
+test('a contact request opens the list of people, and its answer clears it', async (t) => {
+  const [sender, phone] = [await enter(t, 'gus'), await openPhone(t, 'hal', android('hals'))]
+  await phone.chat.pause()
+  const pushed = async (count) => {
+    await shows(() => received.get('hals')?.length, count)
+    return payloadOf(received.get('hals').at(-1))
+  }
+  await sender.chat.call('contacts.add', { user: 'hal' })
+  const { tag, ...request } = await pushed(1)
+  assert.deepEqual(request, { user: 'hal', room: '', isClear: false, list: 'people', seq: 1 })
+  await (await enter(t, 'hal')).chat.call('contacts.add', { user: 'gus' })
+  assert.deepEqual(await pushed(2), { user: 'hal', room: '~', isClear: true, tag, seq: 1 })
+})

@@ -62,11 +62,14 @@ async function showLocally({ identifier, content }: Expo.NotificationRequest, { 
 }
 
 /** dismissCleared removes a room's notifications up to a message. A clear without one only corrects the badge. */
-async function dismissCleared({ user, room, seq }: PushTarget): Promise<void> {
-  if (room && seq) await dismiss(shown => shown.user === user && shown.room === room && (shown.seq ?? 0) <= seq)
+async function dismissCleared({ user, room, seq, tag }: Payload): Promise<void> {
+  if (!room || !seq) return
+  await dismiss(
+    shown => shown.user === user && (tag ? shown.tag === tag : shown.room === room) && (shown.seq ?? 0) <= seq,
+  )
 }
 
-export async function dismiss(isOver?: (target: PushTarget) => boolean): Promise<void> {
+export async function dismiss(isOver?: (target: Payload) => boolean): Promise<void> {
   if (!isOver) return Expo.dismissAllNotificationsAsync()
   for (const { request } of await Expo.getPresentedNotificationsAsync()) {
     const payload = payloadOf(request)

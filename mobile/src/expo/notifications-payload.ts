@@ -5,6 +5,8 @@ export interface Payload extends PushTarget {
   readonly isClear: boolean
   /** An edit replaces the text of its notification, silently. */
   readonly isEdit?: boolean
+  /** The tag stands for the room of a request, or of a message whose room the push hides. */
+  readonly tag?: string
 }
 
 const lists = new Map<unknown, PushList>([['invitation', 'chats'], ['contact_request', 'people']])
@@ -19,15 +21,16 @@ interface Request {
 export function payloadOf({ content, trigger }: Request): Payload | undefined {
   const apple = (trigger as { payload?: Record<string, unknown> | null } | null)?.payload
   const found = apple?.madang ?? content.data?.madang
-  const { type, user, room, seq, edited } = (typeof found === 'string' ? parse(found) : found) as Record<string, unknown> | null ?? {}
+  const { type, user, room, seq, edited, tag } = (typeof found === 'string' ? parse(found) : found) as Record<string, unknown> | null ?? {}
   if (typeof user !== 'string') return undefined
+  const tagged = typeof tag === 'string' && typeof seq === 'number' && { tag, seq }
   if (type !== 'message' && type !== 'clear') { // the user may be unable to read the room of another type
     const list = lists.get(type)
-    return { user, room: '', isClear: false, ...list && { list } }
+    return { user, room: '', isClear: false, ...list && { list }, ...tagged }
   }
   return {
     user, room: typeof room === 'string' ? room : '', isClear: type === 'clear',
-    ...typeof seq === 'number' && { seq }, ...edited === true && { isEdit: true },
+    ...typeof seq === 'number' && { seq }, ...edited === true && { isEdit: true }, ...tagged,
   }
 }
 
