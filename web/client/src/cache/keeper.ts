@@ -33,7 +33,7 @@ export class ChatKeeper implements Keeper {
     this.#people.restore()
     for (const { listed, read } of archive.rooms.values()) {
       session.list.put(listed)
-      if (read > (listed.read ?? 0)) session.list.get(listed.room).listing.markRead(read)
+      if (read > (listed.read ?? 0)) session.list.get(listed.room).listing.markRead(read, false)
     }
     this.#unlisten = session.on('change', () => {
       this.#planWrite()
