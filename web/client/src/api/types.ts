@@ -3375,7 +3375,7 @@ export interface DeskInfo {
   greeting: string
   /** title of the panel; empty if no admin has set one */
   name: string
-  /** it is within the office hours, and an operator is on duty */
+  /** it is within the office hours, and an operator on duty can be reached */
   open: boolean
   /** outside the office hours, their next start in ms since the epoch */
   opens_at?: number
