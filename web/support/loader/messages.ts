@@ -6,7 +6,7 @@ export interface PageState {
   language: string
   identity: string | undefined
   mustReset: boolean // the panel forgets its visitor before it applies the rest
-  saved: string | null // the loader's stored value from an earlier page; it may be a login
+  saved: string | null // the value in the site's localStorage, which may be a login
 }
 
 export interface PanelState {
