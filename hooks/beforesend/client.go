@@ -381,7 +381,7 @@ func (g *activeHook) fallback(q *question) *problem.Problem {
 // noAnswer returns the refusal for a message about which the hook did not answer. It has status 503, like that of an
 // overloaded node, since the client did not cause it and may try again.
 func noAnswer() *problem.Problem {
-	p := problem.New(problem.RateLimited, "The service that checks the messages of this room does not answer, or has failed; try again.")
+	p := problem.New(problem.RateLimited, "The service that checks the messages of this room does not answer; try again.")
 	return p.NotByClient().After(retryAfter)
 }
 
