@@ -107,7 +107,7 @@ $(KEYCLOAK):
 	rm -rf $(@D)
 	mvn --batch-mode --quiet --strict-checksums dependency:copy -DoutputDirectory=$(@D) \
 		-Dartifact=org.keycloak:keycloak-quarkus-dist:$(KEYCLOAK_VERSION):tar.gz
-	cd $(@D) && tar -xzf *.tar.gz --strip-components=1 && rm *.tar.gz
+	cd $(@D) && tar -xzf *.tar.gz --strip-components=1 --no-same-owner && rm *.tar.gz
 	DBUS_SYSTEM_BUS_ADDRESS=unix:path=$(@D)/no-bus scripts/isolated.sh $(@D)/bin/kc.sh build --db=dev-mem
 	touch $@
 
