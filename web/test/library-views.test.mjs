@@ -292,7 +292,7 @@ test('a mention in a thread outlasts the timeline, but not the view of all messa
   const same = bob.room('asked')
   const mention = async () => {
     const answer = await room.thread(seq).post({ data: { text: 'you?' }, mentions: ['bob'] })
-    await until(() => same.mentions === 1 && same.last?.seq === answer.seq, same)
+    await until(() => same.mentions === 1 && same.unread > 0, same)
     return answer.seq
   }
   const storedMentions = async () => (await bob.call('room.get', { room: 'asked' })).mentions ?? 0
