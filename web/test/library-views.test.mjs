@@ -307,6 +307,6 @@ test('a mention in a thread outlasts the timeline, but not the view of all messa
   const last = await mention()
   same.markRead(last)
   await same.thread(seq).open()
-  await until(() => same.thread(seq).root?.answers?.read === last, same.thread(seq))
+  await until(() => same.thread(seq).readUntil === last, same.thread(seq))
   assert.equal(await storedMentions(), 0)
 })
