@@ -199,7 +199,7 @@ func TestKotlinClientKeepsItsOutbox(t *testing.T) {
 
 func TestKotlinClientRenewsItsToken(t *testing.T) {
 	t.Parallel()
-	k := startKotlinChat(t, "--set", "auth.login_ttl=62s") // token_expiring comes after 2 s
+	k := startKotlinChat(t, "--set", "auth.login_ttl=20s") // token_expiring comes at once, and then after each 10 s
 	losses := len(k.app.events("OFFLINE"))
 	// The broker warns once for each token of a connection, so a third one shows that it has accepted the second.
 	logins := map[string]bool{}
