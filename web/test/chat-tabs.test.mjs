@@ -13,7 +13,7 @@ async function awaitRotations(page, count) {
 }
 
 test('a duplicated tab stays logged in, also after it has missed rotations', async (t) => {
-  const node = await start({ set: ['auth.login_ttl=63s'] }) // the page renews a minute before the end
+  const node = await start({ set: ['auth.login_ttl=10s'] }) // the page renews halfway
   t.after(() => node.stop())
   const browser = await openBrowser(node.url)
   t.after(() => browser.close())
@@ -34,7 +34,7 @@ test('a duplicated tab stays logged in, also after it has missed rotations', asy
 })
 
 test('two tabs of a node for development with the same name both renew their logins', async (t) => {
-  const node = await start({ set: ['auth.login_ttl=63s'] })
+  const node = await start({ set: ['auth.login_ttl=10s'] })
   t.after(() => node.stop())
   const browser = await openBrowser(node.url)
   t.after(() => browser.close())

@@ -6,7 +6,7 @@ import { launch } from './browser.mjs'
 import { start } from './madang.mjs'
 
 let node, browser
-before(async () => { [node, browser] = await Promise.all([start({ set: ['auth.login_ttl=63s'] }), launch()]) }) // pages renew every 3 s
+before(async () => { [node, browser] = await Promise.all([start({ set: ['auth.login_ttl=10s'] }), launch()]) }) // pages renew every 5 s
 after(() => Promise.all([browser.close(), node.stop()]))
 
 for (const [path, area, key, fields] of [
