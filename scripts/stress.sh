@@ -25,7 +25,7 @@ fi
 step go run ./internal/test/runner stress -since "$since" -simulated "${SIMULATED:-200}" -real "$rounds" -- "$@"
 
 changed() { git diff --name-only --diff-filter=d "$since" -- "$@" && git ls-files --others --exclude-standard -- "$@"; }
-for_node=$(changed '*.test.mjs')
+for_node=$(changed '*.test.mjs' ':!web/test/services' ':!web/test/engines') # those need servers and browsers of their own
 for_jest=$(changed '*.test.ts' '*.test.tsx')
 [ -n "$for_node$for_jest" ] || exit 0
 make build library
