@@ -15,7 +15,7 @@ const (
 	badgePause = 5 * time.Minute
 	// maxBadgeUsers is the number of users whose badges the leader remembers; a further one replaces a random one.
 	maxBadgeUsers = 200_000
-	// maxPhones limits the badges of one user, since nothing removes those of former phones.
+	// maxPhones limits the badges of one user.
 	maxPhones = 32
 	// unknownBadge is the badge of a phone that this leader has not reached.
 	unknownBadge = -1
@@ -87,7 +87,24 @@ func (s *sentBadges) get(to *target) sentBadge {
 	return sentBadge{badge: unknownBadge, at: -badgePause}
 }
 
-// highest returns the highest badge among the phones of a user. isKnown is false if this leader has reached none.
+// forgetOthers removes the badges of the phones that a user no longer has.
+func (s *sentBadges) forgetOthers(k storage.UserKey, devices []storage.PushOf) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	kept := slices.DeleteFunc(s.byUser[k], func(b sentBadge) bool {
+		return !slices.ContainsFunc(devices, func(d storage.PushOf) bool {
+			return d.Device == b.device && slices.ContainsFunc(d.Tokens, func(p storage.Push) bool { return p.Provider == b.provider })
+		})
+	})
+	if len(kept) == 0 {
+		delete(s.byUser, k)
+	} else {
+		s.byUser[k] = kept
+	}
+}
+
+// highest returns the highest badge among the phones of a user. isKnown is false if this leader has reached none of them,
+// or if the last push to one has failed.
 func (s *sentBadges) highest(k storage.UserKey) (badge int, isKnown bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -98,7 +115,7 @@ func (s *sentBadges) highest(k storage.UserKey) (badge int, isKnown bool) {
 	return badge, isKnown
 }
 
-// suspect has the badges of a user checked.
+// suspect queues the badges of a user for the next correction.
 func (s *sentBadges) suspect(k storage.UserKey, d doubt) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -38,3 +38,20 @@ func TestOnlyLargeBadgesAreKeptForASecond(t *testing.T) {
 		}
 	})
 }
+
+func TestBadgeOfAFormerPhoneIsForgotten(t *testing.T) {
+	var sent sentBadges
+	old := &target{room: storage.RoomKey{NS: "chat"}, user: "ann", provider: "fcm", device: "old"}
+	current := &target{room: old.room, user: "ann", provider: "fcm", device: "new"}
+	sent.set(old, 7, 0)
+	sent.set(current, 2, 0)
+	sent.forgetOthers(old.userKey(), []storage.PushOf{
+		{Device: "new", Tokens: []storage.Push{{Provider: "fcm"}}}, {Device: "old", Tokens: []storage.Push{{Provider: "apns"}}},
+	})
+	if badge, isKnown := sent.highest(old.userKey()); badge != 2 || !isKnown {
+		t.Errorf("the highest badge is %d, known: %t", badge, isKnown)
+	}
+	if sent.forgetOthers(old.userKey(), nil); len(sent.byUser) != 0 {
+		t.Errorf("a user without phones has the badges %v", sent.byUser)
+	}
+}

@@ -64,7 +64,8 @@ func (c *correction) pass(ctx context.Context, enough int) (ok bool) {
 	return ok
 }
 
-// suspectMembers adds the members of a room whose badges its change may concern. Mentions have changes of their own.
+// suspectMembers adds the members of a room whose badges its change may concern. A changed mention is reported
+// for its user, so it needs no search here.
 func (c *correction) suspectMembers(k storage.RoomKey, change roomDoubt) {
 	room, _ := c.cfg.Store.Room(k)
 	if room == nil {
@@ -91,6 +92,9 @@ func (c *correction) correctBadge(k storage.UserKey, d doubt) {
 	switch highest, isKnown := c.badges.highest(k); {
 	case d&mayBeLower != 0 && highest > 0:
 		j.due = now
+		if devices, err := c.cfg.Store.PushDevices(k.NS, k.User); err == nil {
+			c.badges.forgetOthers(k, devices)
+		}
 	case d == mayBeLower && isKnown, c.badgeJobs[k] > now, !c.cfg.Store.MayHavePush(k.NS, k.User):
 		return
 	}

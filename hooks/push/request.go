@@ -87,7 +87,10 @@ func (s *Sender) isRepeat(inbox storage.RoomKey, r *request) bool {
 // have written them.
 func (a *attempt) fillRequest(note *provider.Note) bool {
 	inbox, user, now := a.to.room, a.to.user, a.cfg.Store.Now()
-	for seq := a.seq; seq >= max(a.from, 1) && a.seq-seq < lookBack && a.isActive(inbox.NS, user); seq-- {
+	if !a.isActive(inbox.NS, user) {
+		return false
+	}
+	for seq := a.seq; seq >= max(a.from, 1) && a.seq-seq < lookBack; seq-- {
 		r := a.openRequest(inbox, user, seq)
 		if r == nil || a.timeToLive(r.entry, now) <= 0 || a.choices.Silent(time.UnixMilli(r.entry.TS)) || a.isRepeat(inbox, r) {
 			continue

@@ -106,7 +106,7 @@ func (s *shownPushes) removeLocked(p *shownPush) bool {
 	return true
 }
 
-// suspect has the push of a room checked, if the user has one.
+// suspect queues the user's push of a room for the next correction, if there is one.
 func (s *shownPushes) suspect(k storage.RoomKey, user string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -34,7 +34,7 @@ type Request struct {
 	InvitedTo string `json:"invited_to,omitempty"`
 }
 
-// noRoom stands in a clear that names no room. Apps expect one there, and no room can have this name.
+// noRoom is the room of a clear that only sets the badge. Apps expect a room in each push, and none can have this name.
 const noRoom = "~"
 
 const (
