@@ -80,7 +80,10 @@ func (ch Choices) EffectiveNotify(r *Room) command.Notify {
 }
 
 // IsNearLarge reports whether the last joins or leavings may have changed the default of notify.
-func (r *Room) IsNearLarge() bool { return r.Members >= largeRoom-10 && r.Members <= largeRoom+50 }
+func (r *Room) IsNearLarge() bool {
+	const leavings, joins = 10, 50 // that may come between two looks of a reader
+	return r.Members >= largeRoom-leavings && r.Members <= largeRoom+joins
+}
 
 // Badge returns what a room adds to the badge of its member at a log time.
 func (r *MarkedRoom) Badge(now int64) uint64 {

@@ -60,12 +60,16 @@ func (t *tx) extraAfterRead(d *draft, m *draftMark, seq uint64) *markExtra {
 	if len(unread) < len(m.extra.mentions) {
 		t.recountInbox(d.key.NS, m.user)
 	}
-	for i, x := range unread {
-		if end := t.now + threadMentionMs; x.by <= seq && (x.expiry == 0 || x.expiry > end) {
-			unread = slices.Clone(unread)
-			unread[i].expiry = end
-			t.changed.list(d.key, m.user) // clients expect that the mark has cleared it
+	end := t.now + threadMentionMs
+	outlasts := func(x mention) bool { return x.by <= seq && (x.expiry == 0 || x.expiry > end) }
+	if slices.ContainsFunc(unread, outlasts) {
+		unread = slices.Clone(unread)
+		for i := range unread {
+			if outlasts(unread[i]) {
+				unread[i].expiry = end
+			}
 		}
+		t.changed.list(d.key, m.user) // clients expect that the mark has cleared them
 	}
 	if !ch.MarkedUnread && slices.Equal(unread, m.extra.mentions) {
 		return m.extra
