@@ -11,6 +11,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -218,14 +219,18 @@ func TestPictures(t *testing.T) {
 		damaged := located[:45]
 		c.refused(c.ask(c.ann, uploadLine, damaged), "bad_payload", "original=true")
 		huge := withChunk(plain[:8]+strings.Repeat("x", 25)+plain[33:], "IHDR\x00\x0f\x00\x00\x00\x0f\x00\x00\x08\x00\x00\x00\x00")
-		for body, want := range map[string][2]string{
+		ofEmptyHEIC := []string{"", "metadata_kept"}
+		if _, err := exec.LookPath("vips"); err == nil && !sim.IsActive() { // the node then tries to decode it
+			ofEmptyHEIC = append(ofEmptyHEIC, "no_preview")
+		}
+		for body, want := range map[string][]string{
 			damaged:              {"?original=true", "no_preview"},
 			huge[:8] + huge[33:]: {"", "no_preview"},
-			"\x00\x00\x00\x18ftypheic\x00\x00\x00\x00mif1heic": {"", "metadata_kept"},
+			"\x00\x00\x00\x18ftypheic\x00\x00\x00\x00mif1heic": ofEmptyHEIC,
 		} {
 			f := c.upload(want[0], body)
 			if !slices.Equal(f.Warnings, want[1:]) || f.Thumb {
-				t.Errorf("%+v, want %s", f, want[1])
+				t.Errorf("%+v, want %s", f, want[1:])
 			}
 			c.refused(c.ask(c.ann, "GET /rooms/club/files/"+f.ID+"/thumb", ""), "not_found", "no preview")
 		}
