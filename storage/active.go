@@ -33,7 +33,7 @@ func decodeActive(b []byte) (int64, error) {
 
 func (t *tx) active(c *command.Active) command.Result {
 	for _, u := range c.Users {
-		if t.level >= 2 && t.deleted(u.NS, u.User) { // nodes commit activity up to a minute late
+		if !t.serves(u.NS) || t.level >= 2 && t.deleted(u.NS, u.User) { // nodes commit activity up to a minute late
 			continue
 		}
 		k := activeKey(u.NS, u.User)

@@ -100,6 +100,9 @@ func (t *tx) applyCommand(data []byte) []byte {
 }
 
 func (t *tx) dispatch(c command.Command) command.Result {
+	if r := t.checkServed(c); r.Outcome != command.Done {
+		return r
+	}
 	if r := t.checkActor(c); r.Outcome != command.Done {
 		return r
 	}
@@ -164,6 +167,10 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.forgetCIDs(c)
 	case *command.SetRules:
 		return t.setRules(c)
+	case *command.Place:
+		return t.place(c)
+	case *command.DropNamespace:
+		return t.dropNamespace(c)
 	case *command.Decline:
 		return t.decline(c)
 	case *command.Report:
@@ -271,10 +278,12 @@ type tx struct {
 	meta          meta
 	feed          feed
 	rules         *rulesByNamespace
-	level         int   // level whose rules apply to the batch (level.go)
-	isMigrated    bool  // see migration.go
-	ownBatch      bool  // the batch has one entry with one command
-	now           int64 // log time of the current entry
+	placements    *placements
+	dropped       string // the namespace that this batch deletes; the batch then holds Store.indexing
+	level         int    // level whose rules apply to the batch (level.go)
+	isMigrated    bool   // see migration.go
+	ownBatch      bool   // the batch has one entry with one command
+	now           int64  // log time of the current entry
 	group         group
 	resultSlots   []resultSlot           // ring slots read or written by this batch
 	lags          map[SessionID][][]byte // keys written by this batch
@@ -315,7 +324,7 @@ func (m *txMemory) reset() {
 
 func (s *Store) begin() *tx {
 	t := &tx{s: s, batch: s.db.NewBatch(), meta: s.current(), feed: s.feed, level: s.level, isMigrated: s.isMigrated, rules: s.rules.Load()}
-	t.txMemory, s.txMemory = s.txMemory, txMemory{}
+	t.placements, t.txMemory, s.txMemory = s.placements.Load(), s.txMemory, txMemory{}
 	t.txMemory.reset()
 	t.plain.head, t.maxSpans = s.plain.head, s.removed.freeSpans()
 	return t
@@ -360,6 +369,10 @@ func (t *tx) publish() {
 	s.tail.trim(t.meta.Time)
 	s.activity.add(t.order, t.meta.Time)
 	s.rules.Store(t.rules)
+	if t.dropped != "" {
+		s.forgetNamespace(t.dropped)
+	}
+	s.placements.Store(t.placements)
 	if len(t.changed.Users) > 0 {
 		s.users.forget(maps.Keys(t.changed.Users))
 	}
@@ -387,6 +400,9 @@ const scratchKept = 2 << 20
 func (t *tx) close() {
 	if t.batch != nil {
 		t.err = errors.Join(t.err, t.batch.Close())
+	}
+	if t.dropped != "" {
+		t.s.indexing.Unlock()
 	}
 	t.txMemory.reset()
 	t.s.txMemory = t.txMemory

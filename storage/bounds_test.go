@@ -13,7 +13,7 @@ import (
 
 // bounds says what limits the work of each command. The size of a room, of a namespace or of the store must not.
 var bounds = map[string]string{
-	"a fixed number of records": `RoomSet Join Leave Clear Decline Moderate SetChoices ReadThread Contact InboxRead SetRules Report
+	"a fixed number of records": `RoomSet Join Leave Clear Decline Moderate SetChoices ReadThread Contact InboxRead SetRules Report Place
 		ResolveReport Secret Renew PutSettings PutDeviceKeys DropPush AddFile SetAvatar AbandonFile PlainComplete PlainForgetLoss Compare`,
 	"maxMentions, maxEdits and MaxFiles":         "Append FireWill",
 	"the command inside":                         "Claimed",
@@ -33,6 +33,7 @@ var bounds = map[string]string{
 	"limits.shared_groups, and their members":    "NodeUp NodeLost PlainPublish PlainSave PlainDrain",
 	"scanWork":                                   "PlainCount PlainEvict",
 	"MaxWebhooks and their dead letters":         "FeedHooks SaveHookPositions FeedDead FeedRetry",
+	"maxDroppedEvents and outboxLook":            "DropNamespace",
 	"one range of keys":                          "FeedTrim PlainTrim",
 	"the page that its proposer chooses":         "Trim ForgetCIDs Marks Active SavePositions SeeUsers Import",
 }

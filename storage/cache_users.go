@@ -2,6 +2,7 @@ package storage
 
 import (
 	"iter"
+	"maps"
 	"strings"
 	"sync"
 )
@@ -57,6 +58,14 @@ func (c *userCache[V]) forget(changed iter.Seq[UserKey]) {
 	for k := range changed {
 		delete(c.records, k)
 	}
+}
+
+// forgetNamespace removes the records of all users of a namespace.
+func (c *userCache[V]) forgetNamespace(ns string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.changes++
+	maps.DeleteFunc(c.records, func(k UserKey, _ V) bool { return k.NS == ns })
 }
 
 // read returns the record of a user from the cache, or else from the store.

@@ -32,7 +32,7 @@ func (s *Store) NewEraAfter(others int) error {
 	err := s.headKeys(func(k RoomKey) { rooms = append(rooms, k) })
 	for err == nil && len(rooms) > 0 {
 		n := min(len(rooms), eraRooms)
-		err = s.newEra(rooms[:n], jump)
+		err = s.changeOffline(func(t *tx) { t.newEra(rooms[:n], jump) })
 		rooms = rooms[n:]
 	}
 	return err
@@ -48,7 +48,8 @@ func (s *Store) headKeys(f func(RoomKey)) error {
 	})
 }
 
-func (s *Store) newEra(rooms []RoomKey, jump uint64) error {
+// changeOffline commits a batch that is no entry of the log. No cluster may use the store.
+func (s *Store) changeOffline(change func(*tx)) error {
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
 	s.dbMu.RLock()
@@ -56,6 +57,13 @@ func (s *Store) newEra(rooms []RoomKey, jump uint64) error {
 	t := s.begin()
 	defer t.close()
 	t.now = t.meta.Time
+	if change(t); t.err != nil {
+		return t.err
+	}
+	return t.commit()
+}
+
+func (t *tx) newEra(rooms []RoomKey, jump uint64) {
 	for _, k := range rooms {
 		d := t.room(k)
 		hole := Hole{From: d.head.Seq + 1, To: d.head.Seq + jump}
@@ -74,8 +82,4 @@ func (s *Store) newEra(rooms []RoomKey, jump uint64) error {
 		tail = append(strconv.AppendUint(append(tail, `,"to":`...), hole.To, 10), '}')
 		t.push(d, TypeSystem, command.Actor{}, "", "", tail, 0)
 	}
-	if t.err != nil {
-		return t.err
-	}
-	return t.commit()
 }

@@ -451,17 +451,9 @@ func (s *Store) DeadLetters(hook string, after uint64, limit int) (out []DeadLet
 
 // feedEra starts a new era of the feed, so that ids known to receivers are not assigned again.
 func (s *Store) feedEra(jump uint64) error {
-	s.applyMu.Lock()
-	defer s.applyMu.Unlock()
-	s.dbMu.RLock()
-	defer s.dbMu.RUnlock()
-	t := s.begin()
-	defer t.close()
-	f := t.feed
-	f.Next += jump
-	t.setFeed(f)
-	if t.err != nil {
-		return t.err
-	}
-	return t.commit()
+	return s.changeOffline(func(t *tx) {
+		f := t.feed
+		f.Next += jump
+		t.setFeed(f)
+	})
 }

@@ -101,8 +101,11 @@ func (t *tx) dropFiles(c *command.DropFiles) (r command.Result) {
 	var rooms []RoomKey
 	for _, k := range c.Files {
 		f, room := t.file(k), t.roomFiles(k.Room)
-		if f == nil || !f.isDue(room, t.room(k.Room).head.First, t.now) {
+		if f == nil || !f.isDue(room, t.room(k.Room).head.First, t.now) && !t.placement(k.Room.NS).IsDropping {
 			continue
+		}
+		if room.Avatar == k.ID { // only in a namespace that is being deleted
+			room.Avatar = ""
 		}
 		t.detachFile(k, f)
 		t.setFile(k, f, nil)

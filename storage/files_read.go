@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -156,6 +157,11 @@ func eachMessageFiles(r pebble.Reader, k RoomKey, newest, oldest uint64, f func(
 // EachFile calls f for the record of every file, also if it is due, until f fails. f may be slow and use the store.
 func (s *Store) EachFile(f func(File) error) error { return s.eachFile([]byte{prefixFile}, f) }
 
+// EachFileIn is EachFile for one namespace.
+func (s *Store) EachFileIn(ns string, f func(File) error) error {
+	return s.eachFile(key(prefixFile, ns), f)
+}
+
 // EachFileOf is EachFile for the files that a user has uploaded and that are not due.
 func (s *Store) EachFileOf(u UserKey, f func(File) error) error {
 	if used, err := s.FileBytesOf(u.NS, u.User); used == 0 || err != nil {
@@ -200,15 +206,18 @@ func (s *Store) FileBytesOf(ns, user string) (n int64, err error) {
 }
 
 // DueFiles returns at most limit files that are due at a log time. They stay due until DropFiles removes them.
+//
+// All files of a namespace that is being deleted are due. If it has moved, they have no InBucket, since their objects
+// belong to the new cluster. For the same reason no file of another namespace that is not served is due.
 func (s *Store) DueFiles(now int64, limit int) ([]File, error) {
-	page := duePage{limit: limit, seen: map[command.FileKey]bool{}}
+	page := duePage{limit: limit, seen: map[command.FileKey]bool{}, placements: *s.placements.Load()}
 	prefix := []byte{prefixFileIndex, fileKindDue}
 	end := kv.AppendNumber(prefix[:2:2], uint64(min(max(now, dueAtOnce), math.MaxInt64-1)+1))
 	err := s.snapshot(func(r pebble.Reader) error {
-		return kv.ScanRange(r, prefix, end, func(k, _ []byte) (bool, error) {
+		err := kv.ScanRange(r, prefix, end, func(k, _ []byte) (bool, error) {
 			name, err := splitFileKey(k, len(prefix)+kv.NumberBytes)
 			switch {
-			case err != nil:
+			case err != nil, page.placements.at(name.Room.NS, now).State != command.NamespaceServed:
 			case name.ID == "":
 				err = page.addRoom(r, name.Room)
 			default:
@@ -216,6 +225,7 @@ func (s *Store) DueFiles(now int64, limit int) ([]File, error) {
 			}
 			return page.hasSpace(), err
 		})
+		return cmp.Or(err, page.addDropped(r))
 	})
 	return page.files, err
 }
@@ -225,6 +235,26 @@ type duePage struct {
 	limit int
 	files []File
 	seen  map[command.FileKey]bool
+
+	placements placements
+}
+
+// addDropped adds the files of the namespaces that are being deleted.
+func (p *duePage) addDropped(r pebble.Reader) (err error) {
+	for ns, at := range p.placements {
+		if !at.IsDropping || !p.hasSpace() || err != nil {
+			continue
+		}
+		err = kv.Scan(r, key(prefixFile, ns), nil, func(k, b []byte) (bool, error) {
+			name, f, err := decodeFile(k, b)
+			if err == nil {
+				f.InBucket = f.InBucket && at.State == command.NamespaceDeleted
+				p.files = append(p.files, f.public(name))
+			}
+			return p.hasSpace(), err
+		})
+	}
+	return err
 }
 
 func (p *duePage) hasSpace() bool { return len(p.files) < p.limit }

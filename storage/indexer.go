@@ -128,6 +128,8 @@ func (s *Store) updateIndex(f func(r pebble.Reader, b *pebble.Batch) error) erro
 	if s.db == nil {
 		return ErrClosed
 	}
+	s.indexing.Lock()
+	defer s.indexing.Unlock()
 	snapshot, b := s.db.NewSnapshot(), s.db.NewBatch()
 	err := f(snapshot, b)
 	if err == nil && !b.Empty() {

@@ -60,6 +60,7 @@ const (
 	prefixNamingRoom    = 'I'
 	prefixNamingSection = '3'
 	prefixPurged        = '4'
+	prefixPlacement     = '5'
 	prefixClaim         = 'n'
 	prefixPlain         = 't'
 	prefixSearch        = search.Prefix

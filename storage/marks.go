@@ -135,7 +135,12 @@ func (t *tx) beginMark(d *draft, user string, member bool, since uint64) {
 func (t *tx) marks(c *command.Marks) (r command.Result) {
 	t.changed.Marks = slices.Grow(t.changed.Marks, len(c.Marks))
 	for i := range c.Marks {
-		r = t.moveMark(&c.Marks[i])
+		ns := c.Marks[i].Room.NS
+		if p := t.placement(ns); p.IsServed() {
+			r = t.moveMark(&c.Marks[i])
+		} else {
+			r = p.Refusal(ns)
+		}
 	}
 	return r
 }

@@ -308,6 +308,9 @@ func otherRecords() []recordKind {
 		{ // z ns 00: rules of a namespace (namespace.go)
 			prefix: string(prefixRules), owner: ofCluster, cbor: []any{Rules{}}, check: isRecord[Rules], showsNamespace: true,
 		},
+		{ // 5 ns 00: whether this cluster serves a namespace; without a name, all that have no record (placement.go)
+			prefix: string(prefixPlacement), owner: ofCluster, cbor: []any{Placement{}}, check: isRecord[Placement],
+		},
 		{ // O id: item of the outbox, until the leader has proposed its follow-up (outbox.go)
 			prefix: string(prefixOutbox), owner: ofCluster, cbor: []any{outboxItem{}}, check: (*verifier).outbox, isNumbered: true,
 			deleteUser: duty{by: "followUp"}, exportUser: isDelivery,

@@ -394,6 +394,9 @@ func (t *tx) deleteLags(id SessionID) {
 // for any message. If the room refuses the will, it is discarded.
 
 func (t *tx) publishWill(id SessionID, rec *sessionRecord) command.Result {
+	if p := t.placement(id.NS); !p.IsServed() {
+		return p.Refusal(id.NS)
+	}
 	user := id.User
 	if t.level >= 3 {
 		user = strings.TrimPrefix(user, command.PlainUser)

@@ -120,6 +120,9 @@ type Store struct {
 		log   rate.Sometimes
 	}
 
+	placements atomic.Pointer[placements]
+	indexing   sync.Mutex // held during a change of the search index, after dbMu
+
 	pushUsers    *keyFilter // guarded like db
 	hasPushUsers atomic.Bool
 }
@@ -311,7 +314,7 @@ func (s *Store) load() error {
 	s.meta, s.feed, s.level, s.isMigrated = m, f, level, level >= command.MigratedLevel && b == nil
 	s.metaMu.Unlock()
 	s.chain.opened()
-	if err := errors.Join(s.loadPlain(), s.loadClaims(), s.loadBlocks(), s.loadPushUsers(), s.loadRules()); err != nil {
+	if err := errors.Join(s.loadPlain(), s.loadClaims(), s.loadBlocks(), s.loadPushUsers(), s.loadRules(), s.loadPlacements()); err != nil {
 		return err
 	}
 	return s.scanNodes(func(name string, st nodeState) { s.nodes[name] = st })

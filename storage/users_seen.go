@@ -71,7 +71,9 @@ func (s *Seen) after(u *command.SeenUser) *Seen {
 
 func (t *tx) seeUsers(c *command.SeeUsers) command.Result {
 	for i := range c.Users {
-		t.seeUser(&c.Users[i])
+		if u := &c.Users[i]; t.serves(u.Key.NS) {
+			t.seeUser(u)
+		}
 	}
 	return command.Result{}
 }

@@ -29,6 +29,7 @@ type Changes struct {
 	FollowedUp bool                   // FollowUps were applied
 	Wills      bool                   // a will waits for its delay
 	Secrets    bool
+	Placed     bool         // the state of a namespace has changed
 	Nodes      []NodeChange // in log order
 	Reset      bool         // Swap replaced the store: everything read before may be wrong
 
@@ -228,6 +229,7 @@ func (c *Changes) add(n *Changes) {
 	c.FollowedUp = c.FollowedUp || n.FollowedUp
 	c.Wills = c.Wills || n.Wills
 	c.Secrets = c.Secrets || n.Secrets
+	c.Placed = c.Placed || n.Placed
 	c.Nodes = append(c.Nodes, n.Nodes...)
 	c.Reset = c.Reset || n.Reset
 }

@@ -29,11 +29,13 @@ const (
 	Banned
 	SlowMode
 	Outdated // the Condition of the command does not hold
+	Paused   // the namespace takes no writes for a moment
+	Moved    // another cluster serves the namespace
 )
 
 var outcomeNames = [...]string{
 	"done", "fenced", "not_found", "not_member", "forbidden", "guest_read_only", "room_frozen", "cid_conflict", "conflict", "limit",
-	"muted", "banned", "slow_mode", "conflict",
+	"muted", "banned", "slow_mode", "conflict", "no_quorum", "moved",
 }
 
 // String returns the code that clients get.

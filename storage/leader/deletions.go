@@ -74,6 +74,8 @@ func (d *Deletions) work(ctx context.Context) {
 				d.Logger.Info("audit: a user's deletion is done", "user", all[i].Key.NS+"/"+all[i].Key.User, "mode", all[i].Mode)
 			case errors.Is(err, errNotLeader), ctx.Err() != nil:
 				return
+			case d.Store.Placement(all[i].Key.NS).State != command.NamespaceServed: // its new cluster continues the deletion
+				failed[all[i].Key] = true
 			default:
 				d.Logger.Error("delete a user", "user", all[i].Key.NS+"/"+all[i].Key.User, "err", err)
 				failed[all[i].Key] = true

@@ -112,10 +112,18 @@ func Delete(r pebble.Reader, b *pebble.Batch, k command.RoomKey) (err error) {
 
 // DeleteAll deletes the indexes of all rooms, as r has them.
 func DeleteAll(r pebble.Reader, b *pebble.Batch) (err error) {
-	for _, kind := range kinds {
-		err = errors.Join(err, deletePrefix(r, b, []byte{Prefix, kind}))
+	for _, prefix := range Prefixes() {
+		err = errors.Join(err, deletePrefix(r, b, prefix))
 	}
 	return err
+}
+
+// Prefixes returns the beginnings of all keys of the index. The namespace follows each.
+func Prefixes() (all [][]byte) {
+	for _, kind := range kinds {
+		all = append(all, []byte{Prefix, kind})
+	}
+	return all
 }
 
 func deletePrefix(r pebble.Reader, b *pebble.Batch, prefix []byte) error {
