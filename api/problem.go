@@ -54,6 +54,7 @@ func problemSchema() *huma.Schema {
 			"code":        {Type: huma.TypeString, Enum: codes},
 			"detail":      text("explanation of this occurrence"),
 			"retry_after": {Type: huma.TypeInteger, Description: "seconds after which the same request may succeed"},
+			"location":    text("with moved: the URL of the cluster that serves the namespace"),
 			"revoked":     {Type: huma.TypeBoolean, Description: "with unauthenticated: somebody has ended the login or the user"},
 		},
 		Required:             []string{"type", "title", "status", "code"},

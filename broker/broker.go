@@ -189,6 +189,9 @@ func (b *Broker) dispatch(watch *storage.Watcher) {
 		for _, t := range ch.Taken {
 			b.fence(t)
 		}
+		if ch.Placed {
+			b.goIfRunning(b.endUnserved)
+		}
 		if ch.Reset {
 			b.goIfRunning(b.Recheck) // a snapshot does not say which users changed: check all clients
 			b.goIfRunning(b.recheckHiding)

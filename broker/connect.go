@@ -127,6 +127,8 @@ func (b *Broker) refuse(conn *transport.Conn, version byte, most uint32, err err
 	case errors.As(err, &ar):
 		code := problem.Code(ar.Code)
 		r = &refusal{v5: code.ConnackReason(), v3: code.V3Connack(), why: ar.Title, delayed: code == problem.RateLimited}
+		r.reference = serverReference(ar.URLs, conn.Transport())
+		r.delayed = r.delayed || ar.IsUnserved && ar.RetryAfter > 0
 	case errors.As(err, &p):
 		r = &refusal{v5: p.Code.ConnackReason(), v3: p.Code.V3Connack(), why: p.Sentence(), delayed: p.Code == problem.RateLimited}
 		b.count(p)

@@ -302,7 +302,7 @@ func (c *client) committed(a *delivery.Answer, r command.Result, err error) {
 			return
 		}
 	}
-	if err != nil || r.Outcome == command.Fenced {
+	if err != nil || r.Outcome == command.Fenced || r.Outcome == command.Paused || r.Outcome == command.Moved {
 		c.Fail(a)
 		return
 	}

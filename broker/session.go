@@ -245,6 +245,9 @@ func (b *Broker) usersChanged(users map[storage.UserKey]storage.UserChange) {
 func (b *Broker) recheck(c *client) {
 	old := c.ID.Load()
 	id, err := b.cfg.Auth.Recheck(*old)
+	if c.leaveIfUnserved(err) {
+		return
+	}
 	if err != nil {
 		c.closeAfterAnswer(frame.ReasonNotAuthorized)
 		return
@@ -258,6 +261,9 @@ func (b *Broker) recheck(c *client) {
 func (b *Broker) disconnectIfEnded(c *client) {
 	old := c.Identity()
 	now, err := b.cfg.Auth.Recheck(old)
+	if c.leaveIfUnserved(err) {
+		return
+	}
 	if err != nil {
 		c.Disconnect(frame.ReasonNotAuthorized)
 	} else if now.Admin != old.Admin || now.Auditor != old.Auditor || now.Scopes != old.Scopes { // a reload came during the login

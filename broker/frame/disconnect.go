@@ -27,6 +27,7 @@ const (
 	ReasonQuota          = 0x97
 	ReasonAdministrative = 0x98
 	ReasonUseAnother     = 0x9c // use another server
+	ReasonServerMoved    = 0x9d
 	ReasonTokenExpired   = 0xa0 // maximum connect time
 )
 

@@ -39,6 +39,9 @@ func (c *Chain) hashOf(id Identity) (hash *passwordHash, known bool, refusal *Re
 		hash, known = users.lookup(id.Login())
 		return hash, known, nil
 	}
+	if refusal := c.refuseUnserved(id); refusal != nil {
+		return nil, false, refusal
+	}
 	u, refusal := c.account(id.Namespace, id.User)
 	if refusal != nil {
 		return nil, false, refusal
@@ -58,6 +61,9 @@ func (c *Chain) hashOf(id Identity) (hash *passwordHash, known bool, refusal *Re
 // begin returns the identity of an authenticated user with the current name and level, which replace those of a token.
 // It refuses deleted users, and tokens that were issued before a logout.
 func (c *Chain) begin(id Identity) (Identity, error) {
+	if refusal := c.refuseUnserved(id); refusal != nil {
+		return Identity{}, refusal
+	}
 	if id.Guest || id.Service {
 		return id, nil
 	}
@@ -90,6 +96,9 @@ func (c *Chain) withAccount(id Identity, u *storage.User) (Identity, error) {
 
 // now is begin for a user who authenticates at this moment, so earlier logouts do not apply.
 func (c *Chain) now(id Identity) (Identity, error) {
+	if refusal := c.refuseUnserved(id); refusal != nil {
+		return Identity{}, refusal
+	}
 	u, refusal := c.account(id.Namespace, id.User)
 	if refusal != nil {
 		return Identity{}, refusal

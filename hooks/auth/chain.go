@@ -137,6 +137,9 @@ func (c *Chain) GuestsAdmitted() bool { return c.cfg.Guest != GuestOff }
 // a *Refusal. It may wait for other logins to be hashed, for as long as ctx allows, and at most 10 s.
 func (c *Chain) Authenticate(ctx context.Context, cr Credentials) (Identity, error) {
 	id, err := c.authenticate(ctx, cr)
+	if err == nil {
+		err = c.CheckNamespace(id.Namespace) // also for admins, who manage a cluster over HTTP
+	}
 	if err != nil || id.Guest {
 		return id, err
 	}
@@ -351,7 +354,7 @@ func (c *Chain) Guest() (Identity, error) {
 	if !c.GuestsAdmitted() {
 		return Identity{}, unauthenticated("a username is needed here (auth.guest is off)")
 	}
-	return Identity{Namespace: c.cfg.DefaultNamespace, User: newGuestName(), Guest: true, Method: MethodGuest}, nil
+	return c.begin(Identity{Namespace: c.cfg.DefaultNamespace, User: newGuestName(), Guest: true, Method: MethodGuest})
 }
 
 // GuestToken returns a token for a new guest, who keeps the same user name while it is valid. name is the display name,
@@ -380,6 +383,9 @@ func (c *Chain) GuestToken(name string, ttl time.Duration) (token, user string, 
 // Recheck returns an identity with its current roles, or a *Refusal if it has ended or its user is gone. It is cheap,
 // and is called for connections that stay open across a Reload.
 func (c *Chain) Recheck(id Identity) (Identity, error) {
+	if refusal := c.refuseUnserved(id); refusal != nil {
+		return Identity{}, refusal
+	}
 	if id.Expired(clock.Now()) {
 		return Identity{}, errExpired()
 	}

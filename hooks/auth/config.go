@@ -8,6 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/outbound"
+	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -68,6 +69,8 @@ type Config struct {
 	Auditors         []string    // logins that are auditor of their namespace, likewise
 	Desks            hooks.Desks // namespaces that have visitors
 	BackOff          bool        // slow down password guessing; off in --dev
+
+	Placement func(ns string) storage.Placement // nil = all namespaces are served
 
 	Hook         hooks.LoginHook // asked before Trust and the stored passwords; nil = none
 	Remote       hooks.LoginHook // asked after Hook, for users without a stored password; nil = none

@@ -44,6 +44,9 @@ type Refusal struct {
 	Subject    string // ns/user of a refused token whose signature is valid, for the log
 	Hint       string // compares a token with the configuration; only for operators
 	IsRevoked  bool   // somebody has ended the login or the user, so no setting or clock causes the refusal
+
+	IsUnserved bool     // this cluster does not serve the namespace, or not now
+	URLs       []string // of the cluster that does; the first is for HTTP
 }
 
 func (r *Refusal) withHint(format string, args ...any) *Refusal {

@@ -115,6 +115,9 @@ func (c *Chain) Renew(
 	ctx context.Context, secret string, addr netip.Addr, use func(Renewal) (Renewed, error),
 ) (token string, expires time.Time, err error) {
 	id, refusal := c.ownerOfRenewal(secret)
+	if refusal == nil {
+		refusal = c.refuseNamespace(id.Namespace)
+	}
 	if refusal != nil {
 		return "", time.Time{}, refusal
 	}

@@ -140,7 +140,11 @@ func looksLikeServiceKey(s string) bool { return strings.HasPrefix(s, serviceKey
 // nothing.
 func (c *Chain) service(key string) (Identity, error) {
 	sum := sha256.Sum256([]byte(key))
-	return c.serviceOf(sum)
+	id, err := c.serviceOf(sum)
+	if err != nil {
+		return Identity{}, err
+	}
+	return c.begin(id)
 }
 
 func (c *Chain) serviceOf(sum [sha256.Size]byte) (Identity, error) {

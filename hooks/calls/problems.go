@@ -70,6 +70,8 @@ func ProblemOf(r command.Result) *problem.Problem {
 	switch r.Outcome {
 	case command.Muted, command.Banned, command.SlowMode:
 		return p.After(time.Duration(r.TS) * time.Millisecond)
+	case command.Paused:
+		return p.After(retrySoon)
 	case command.Outdated:
 		p.Status = http.StatusPreconditionFailed
 	}
@@ -128,7 +130,9 @@ func ProblemFrom(err error) *problem.Problem {
 	}
 	if r := (*auth.Refusal)(nil); errors.As(err, &r) {
 		p := problem.New(problem.Code(r.Code), "%s", sentence(r.Title)).After(r.RetryAfter)
-		p.IsRevoked = r.IsRevoked
+		if p.IsRevoked = r.IsRevoked; len(r.URLs) > 0 {
+			p.Location = r.URLs[0]
+		}
 		return p
 	}
 	return problem.New(Internal, "")

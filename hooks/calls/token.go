@@ -107,6 +107,9 @@ func (c *Calls) GuestToken(_ context.Context, in GuestInput) (GuestToken, error)
 func (c *Calls) Identify(ctx context.Context, token string) (auth.Identity, error) {
 	if token == "" {
 		id, err := c.cfg.Auth.Guest()
+		if err != nil && auth.AsRefusal(err).IsUnserved {
+			return auth.Identity{}, ProblemFrom(err)
+		}
 		if err != nil {
 			return auth.Identity{}, problem.New(problem.Unauthenticated, "A token is needed here; get one with POST /auth/login.")
 		}

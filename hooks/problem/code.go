@@ -27,6 +27,7 @@ const (
 	NoQuorum        Code = "no_quorum"
 	StorageFull     Code = "storage_full"
 	OutcomeUnknown  Code = "outcome_unknown"
+	Moved           Code = "moved"
 )
 
 // Internal is the code for a fault of the broker. It is not in the public list, because a client cannot react to it.
@@ -46,6 +47,7 @@ const (
 	reasonPacketTooLarge   = 0x95
 	reasonQuota            = 0x97
 	reasonPayloadInvalid   = 0x99
+	reasonServerMoved      = 0x9D
 	reasonNoShared         = 0x9E
 	reasonConnectRate      = 0x9F
 )
@@ -161,6 +163,10 @@ var table = [...]meaning{
 	{
 		OutcomeUnknown, 503, reasonUnspecified, reasonUnspecified, reasonUnavailable, v3Unavailable, true,
 		"It is not known whether this took effect; check that, or send a message again with the same cid.",
+	},
+	{
+		Moved, 421, reasonImplementation, reasonImplementation, reasonServerMoved, v3Unavailable, false,
+		"Another cluster serves this namespace; use its address.",
 	},
 }
 

@@ -37,8 +37,12 @@ func (s *Sender) appendDrafts(drafts []draft, k storage.RoomKey, user string, j 
 // takesClears is false for Web Push, because browsers end a subscription whose pushes show nothing.
 func takesClears(p provider.Provider) bool { return p.Name() != provider.WebPush }
 
-// currentToken returns the token that a target has now, or nil if it has none or it is suspended.
+// currentToken returns the token that a target has now, or nil if it has none or it is suspended. A namespace that has
+// moved or was deleted has none.
 func (s *Sender) currentToken(to *target) *storage.Push {
+	if p := s.cfg.Store.Placement(to.room.NS); p.IsGone() {
+		return nil
+	}
 	devices, _ := s.cfg.Store.PushDevices(to.room.NS, to.user)
 	for _, d := range devices {
 		for i := range d.Tokens {

@@ -29,6 +29,8 @@ type VisitorStore interface {
 
 // Visitors implements the calls that describe a desk and admit its visitors. Its fields must not change after the first use.
 type Visitors struct {
+	CheckNamespace func(ns string) error // refuses a namespace that this cluster does not serve
+
 	Desks      func() []Desk // a reload replaces their secrets
 	ClusterKey func() []byte // a secret that never changes; nil until the log has it
 	Calls      *calls.Calls
@@ -76,6 +78,9 @@ func (v *Visitors) find(name string) (*Desk, error) {
 	i := slices.IndexFunc(desks, func(d Desk) bool { return d.Namespace == name })
 	if i < 0 {
 		return nil, problem.New(problem.NotFound, "There is no support desk %.60q; the key support of the configuration lists the desks.", name)
+	}
+	if err := v.CheckNamespace(name); err != nil {
+		return nil, calls.ProblemFrom(err)
 	}
 	return &desks[i], nil
 }

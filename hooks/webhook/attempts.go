@@ -105,7 +105,10 @@ func (s *sender) probeReceiver(ctx context.Context, l *lane) {
 func (s *sender) send(ctx context.Context, l *lane, p *pending, tries int, last bool) (r result) {
 	r.lane = l
 	ev, err := s.event(p)
-	switch {
+	switch place := s.feed.Placement(p.item.Room.NS); {
+	case p.gap == 0 && place.IsDropped: // a gap in its place could hide the event of the namespace's new cluster
+		r.done = true
+		return r
 	case err != nil:
 		r.reason = "the event cannot be read: " + err.Error()
 		return r

@@ -49,6 +49,7 @@ type Feed interface {
 	FeedItems(from uint64, limit int) ([]storage.FeedItem, error)
 	Entries(k storage.RoomKey, from, to uint64, limit, maxBytes int) ([]*storage.Entry, error)
 	Now() int64 // log time
+	Placement(ns string) storage.Placement
 }
 
 // watcher is implemented by *storage.Watcher.

@@ -81,6 +81,8 @@ type fakeFeed struct {
 
 func (f *fakeFeed) Feed() (first, next uint64, on bool) { return f.first, f.next, true }
 
+func (*fakeFeed) Placement(string) storage.Placement { return storage.Placement{} }
+
 func (f *fakeFeed) FeedItems(from uint64, limit int) (out []storage.FeedItem, err error) {
 	for id := max(from, f.first); id < f.next && len(out) < limit; id++ {
 		out = append(out, f.items[id])

@@ -96,7 +96,7 @@ func (h health) Ready(context.Context) []ops.Check {
 	if err := h.node.Stalled(); err != nil {
 		out = append(out, ops.Check{Name: "disk", Err: fmt.Errorf("%w in %s: nothing is acknowledged until it ends", err, h.space.dir)})
 	}
-	if h.cfg.Dev {
+	if p := h.store.Placement(Lobby.NS); h.cfg.Dev && p.IsServed() {
 		c := ops.Check{Name: "lobby"}
 		if r, err := h.store.Room(Lobby); err != nil || r == nil {
 			c.Err = errors.New("room lobby does not exist yet")

@@ -55,7 +55,7 @@ func (a *App) visitorRows() []*calls.Call {
 	v := &support.Visitors{
 		Desks: func() []support.Desk { return *a.desks.Load() }, ClusterKey: a.tokenSecret, Calls: a.calls, Store: a.store,
 		Online: online{a}, Token: a.auth.VisitorToken, Barrier: a.barrier, Arrivals: a.quotas.arrivals,
-		MaxTickets: func() int { return a.limits().Tickets }, Files: a.cfg.Files.Enabled,
+		MaxTickets: func() int { return a.limits().Tickets }, Files: a.cfg.Files.Enabled, CheckNamespace: a.auth.CheckNamespace,
 	}
 	return v.Rows()
 }

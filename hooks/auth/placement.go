@@ -1,0 +1,44 @@
+package auth
+
+import (
+	"time"
+
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// CheckNamespace returns a *Refusal if this cluster does not serve a namespace now.
+func (c *Chain) CheckNamespace(ns string) error {
+	if r := c.refuseNamespace(ns); r != nil {
+		return r
+	}
+	return nil
+}
+
+func (c *Chain) refuseNamespace(ns string) *Refusal {
+	if c.cfg.Placement == nil {
+		return nil
+	}
+	p := c.cfg.Placement(ns)
+	if p.IsServed() {
+		return nil
+	}
+	write := p.Refusal(ns)
+	r := &Refusal{Code: write.Outcome.String(), Title: write.Detail, IsUnserved: true, URLs: p.URLs}
+	switch p.State {
+	case command.NamespacePaused:
+		r.RetryAfter = time.Second
+	case command.NamespaceDeleted:
+		r.Code, r.IsRevoked = CodeUnauthenticated, true
+	default:
+	}
+	return r
+}
+
+// refuseUnserved is refuseNamespace for an identity with its roles. Admins of the default namespace pass, since they manage
+// each cluster. Call it before any check of a user's record: a deleted copy would end a login that is valid elsewhere.
+func (c *Chain) refuseUnserved(id Identity) *Refusal {
+	if id.Admin && id.Namespace == c.cfg.DefaultNamespace {
+		return nil
+	}
+	return c.refuseNamespace(id.Namespace)
+}
