@@ -29,6 +29,7 @@ type Report struct {
 	Gone     int // without bytes, because they were deleted or still being uploaded during the backup
 
 	Missing, Damaged int
+	Absent           []command.FileKey // the files that are gone or missing
 	named            []error
 }
 
@@ -40,6 +41,9 @@ type place interface {
 
 // note counts a file whose part is missing or damaged. It returns any other error.
 func (r *Report) note(d place, p Part, err error) error {
+	if errors.Is(err, errMissing) {
+		r.Absent = append(r.Absent, p.file.Key)
+	}
 	switch {
 	case errors.Is(err, errMissing) && d.isGone(p):
 		r.Gone++

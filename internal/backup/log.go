@@ -21,8 +21,8 @@ const (
 	// quietEvery is the time between the empty segments of a quiet cluster. They distinguish silence from a gap.
 	quietEvery   = time.Minute
 	flushTimeout = 2 * time.Second // for the last uploads of a node that stops
-	// clusterIDName is the secret that identifies a cluster, also after a restore.
-	clusterIDName = "backup"
+	// ClusterIDName is the secret that identifies a cluster, also after a restore.
+	ClusterIDName = "backup"
 )
 
 var errOtherCluster = errors.New("backup.url has the backup of another cluster, so this one writes nothing there; " +
@@ -34,7 +34,7 @@ func (t *term) findTimeline(ctx context.Context) (l timeline, at cluster.Positio
 	if err != nil {
 		return l, at, err
 	}
-	id, err := t.Store.Secret(clusterIDName)
+	id, err := t.Store.Secret(ClusterIDName)
 	if err != nil {
 		return l, at, err
 	}
@@ -58,8 +58,8 @@ func (t *term) findTimeline(ctx context.Context) (l timeline, at cluster.Positio
 func (t *term) startTimeline(ctx context.Context) (l timeline, at cluster.Position, err error) {
 	id := make([]byte, 8)
 	_, _ = rand.Read(id) // never fails (crypto/rand)
-	if _, err = command.Wait(ctx, t.Log, &command.Secret{Name: clusterIDName, Value: id}); err == nil {
-		id, err = t.Store.Secret(clusterIDName)
+	if _, err = command.Wait(ctx, t.Log, &command.Secret{Name: ClusterIDName, Value: id}); err == nil {
+		id, err = t.Store.Secret(ClusterIDName)
 	}
 	if err != nil {
 		return l, at, err

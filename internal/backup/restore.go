@@ -150,7 +150,7 @@ func (p *Plan) apply(store *storage.Store, raw []cluster.RawEntry) error {
 }
 
 // Uploads returns the uploaded files of the backup.
-func (p *Plan) Uploads() archive.Source { return uploadSource{p.chains[0].timeline.target} }
+func (p *Plan) Uploads() archive.Source { return Uploads(p.chains[0].timeline.target) }
 
 type uploadSource struct{ target Target }
 
