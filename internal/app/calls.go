@@ -3,6 +3,7 @@ package app
 import (
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/reports"
+	"github.com/madang-chat/madang/internal/shard"
 )
 
 // joinCalls builds the node's table of calls. Each package that has calls adds its rows here.
@@ -15,6 +16,7 @@ func (a *App) joinCalls(o *Options) (err error) {
 	rows = append(rows, a.uploads.Rows()...)
 	rows = append(rows, reports.Rows(a.calls, a.store, func() int { return a.limits().ReportsPerDay })...)
 	rows = append(rows, a.inspect.Rows()...)
+	rows = append(rows, (&shard.Calls{Calls: a.calls, Store: a.store}).Rows()...)
 	if o.Calls != nil {
 		rows = append(rows, o.Calls(a.calls, a.store)...)
 	}

@@ -31,10 +31,8 @@ func createData(c *config.Config, o storage.Options, build func(storage.Options)
 		return err
 	}
 	defer lock.Close()
-	for _, name := range []string{storeDir, logDir} {
-		if _, err := os.Stat(filepath.Join(dir, name)); err == nil {
-			return fmt.Errorf("there is data in %s already: choose another directory, or move it away", dir)
-		}
+	if err := checkNoData(dir); err != nil {
+		return err
 	}
 	o.Dir, o.Memory = filepath.Join(dir, restoreDir), nodeMemory()
 	if err := os.RemoveAll(o.Dir); err != nil { // left by an interrupted call
@@ -52,4 +50,13 @@ func createData(c *config.Config, o storage.Options, build func(storage.Options)
 	o.Dir = filepath.Join(dir, storeDir)
 	_, err = refound(c, o, true)
 	return err
+}
+
+func checkNoData(dir string) error {
+	for _, name := range []string{storeDir, logDir, moveDir} {
+		if exists(filepath.Join(dir, name)) {
+			return fmt.Errorf("there is data in %s already: choose another directory, or move it away", dir)
+		}
+	}
+	return nil
 }

@@ -33,6 +33,7 @@ const (
 	logDir      = "raft"
 	keysFile    = "jwks.json"
 	restoreDir  = "restoring"  // a backup that is being unpacked
+	moveDir     = "moving"     // exists while the move of a namespace to this node has begun and not ended
 	recoverFile = "recovering" // exists while a recovery has begun and not ended
 )
 
@@ -222,8 +223,11 @@ func writeMark(name, dir string) error {
 	return errors.Join(f.Sync(), f.Close(), cluster.OSDisk().SyncDir(dir))
 }
 
-// checkRecovered returns an error if a recovery was interrupted.
+// checkRecovered returns an error if a recovery or a move was interrupted.
 func checkRecovered(dir string) error {
+	if exists(filepath.Join(dir, moveDir)) {
+		return errors.New("the move of a namespace to this node has not ended: run `madang namespace move` again")
+	}
 	if _, err := os.Stat(filepath.Join(dir, recoverFile)); err != nil {
 		return nil //nolint:nilerr // no recovery is under way
 	}

@@ -178,8 +178,13 @@ func refusal(resp *http.Response, data []byte) error {
 	if p.RetryAfter != nil {
 		text += fmt.Sprintf("; try again in %g s", *p.RetryAfter)
 	}
-	return errors.New(text)
+	return &refusalError{p.Code, text}
 }
+
+// refusalError is an answer of the broker that has an error code.
+type refusalError struct{ code, text string }
+
+func (e *refusalError) Error() string { return e.text }
 
 // newTable returns a command that prints the answer of a path. show writes it as columns separated by tabs; with --json
 // the answer is printed unchanged.

@@ -50,8 +50,8 @@ func (p Program) newRootCommand() *cobra.Command {
 	root.SetVersionTemplate("{{.Version}}\n")
 	root.AddCommand(
 		newInitCommand(), p.newServeCommand(), p.newConfigCommand(), newUserCommand(), p.newAuthCommand(), newTokenCommand(), newRoomCommand(),
-		newClusterCommand(), newClientsCommand(), newTraceCommand(), newAlertCommand(), newBackupCommand(), newRestoreCommand(), newVerifyCommand(),
-		pubsub.NewPubCommand(), pubsub.NewSubCommand(), newBenchCommand(), p.newVersionCommand(),
+		newNamespaceCommand(), newClusterCommand(), newClientsCommand(), newTraceCommand(), newAlertCommand(), newBackupCommand(),
+		newRestoreCommand(), newVerifyCommand(), pubsub.NewPubCommand(), pubsub.NewSubCommand(), newBenchCommand(), p.newVersionCommand(),
 	)
 	return root
 }

@@ -1,0 +1,77 @@
+package app
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+
+	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/files/archive"
+	"github.com/madang-chat/madang/hooks/outbound"
+	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/shard"
+	"github.com/madang-chat/madang/storage"
+)
+
+// MoveNamespace creates the data of this node by a move, and completes m for that. The node must have no data, except those
+// of an interrupted call. It cannot start before a call has succeeded. dial may be nil.
+func MoveNamespace(ctx context.Context, c *config.Config, m *shard.Move, dial outbound.Dial, fatal func(error)) error {
+	dir, disk := c.Node.DataDir, cluster.OSDisk()
+	lock, err := lockDir(dir)
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+	work := filepath.Join(dir, moveDir)
+	if !exists(work) {
+		if err := checkNoData(dir); err != nil {
+			return err
+		}
+		if err := os.Mkdir(work, 0o750); err != nil {
+			return err
+		}
+		if err := disk.SyncDir(dir); err != nil {
+			return err
+		}
+	}
+	final := storage.Options{Dir: filepath.Join(dir, storeDir), Logger: m.Logger, Fatal: fatal, Memory: nodeMemory()}
+	if !exists(final.Dir) {
+		m.Store, m.Files = final, archive.Dir(c.FilesDir())
+		m.Store.Dir = filepath.Join(work, storeDir)
+		if err := runMove(ctx, c, m, dial); err != nil {
+			return err
+		}
+		if err := disk.Rename(m.Store.Dir, final.Dir); err != nil {
+			return err
+		}
+	}
+	if err := os.RemoveAll(filepath.Join(dir, logDir)); err != nil { // of an interrupted call; the node has never run
+		return err
+	}
+	if _, err := refound(c, final, true); err != nil {
+		return err
+	}
+	if err := disk.SyncDir(dir); err != nil {
+		return err
+	}
+	if err := os.RemoveAll(work); err != nil {
+		return err
+	}
+	return disk.SyncDir(dir)
+}
+
+func runMove(ctx context.Context, c *config.Config, m *shard.Move, dial outbound.Dial) error {
+	switch bucket, err := filesBucket(c, dial, nil); {
+	case err != nil:
+		return err
+	case bucket != nil:
+		defer bucket.Close()
+		m.Bucket = bucket
+	}
+	return m.Run(ctx)
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
