@@ -1,6 +1,7 @@
 import { defineConfig } from 'vite'
 import { appFiles } from './scripts/app-files.ts'
 import { emojiData } from './scripts/emoji-data.ts'
+import { markedLexer } from './scripts/marked-lexer.ts'
 
 const source = (path: string) => new URL(path, import.meta.url).pathname
 
@@ -16,7 +17,7 @@ export default defineConfig({
     name: 'plain-imports',
     enforce: 'pre',
     load: (id) => (id.includes('vite/preload-helper') ? 'export const __vitePreload = (load) => load()' : undefined),
-  }, emojiData, appFiles],
+  }, emojiData, appFiles, markedLexer],
   resolve: { tsconfigPaths: true },
   build: {
     outDir: 'dist',

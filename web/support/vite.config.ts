@@ -1,4 +1,5 @@
 import { defineConfig, type Plugin, type UserConfig } from 'vite'
+import { markedLexer } from '../scripts/marked-lexer.ts'
 
 const source = (path: string) => new URL(path, import.meta.url).pathname
 
@@ -41,7 +42,7 @@ const shop: Plugin = {
 // The loader is a classic script, which a site of any origin can load without CORS.
 const loader: UserConfig = {
   publicDir: false,
-  plugins: [shop],
+  plugins: [shop, markedLexer],
   build: {
     outDir: source('../dist'),
     emptyOutDir: false,

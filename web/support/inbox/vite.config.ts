@@ -1,5 +1,6 @@
 import { defineConfig, type Plugin } from 'vite'
 import { bundle } from '../../scripts/app-files.ts'
+import { markedLexer } from '../../scripts/marked-lexer.ts'
 
 const source = (path: string) => new URL(path, import.meta.url).pathname
 
@@ -16,7 +17,7 @@ const appFiles: Plugin = {
 export default defineConfig({
   base: './',
   publicDir: false,
-  plugins: [appFiles],
+  plugins: [appFiles, markedLexer],
   resolve: { tsconfigPaths: true },
   build: {
     outDir: '../../dist/support/inbox',
