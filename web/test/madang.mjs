@@ -26,12 +26,12 @@ export async function freePort() {
 }
 
 // start returns a running node. kill ends it as a crash does, run starts it again with the same data and ports.
-// fill gets the data directory before the first start.
+// fill gets the data directory and the URL before the first start.
 export async function start({ set = [], env = {}, config, dev = true, clusterPort, fill } = {}) {
   const dir = await mkdtemp(join(tmpdir(), 'madang-web-'))
-  await fill?.(dir)
   const [mqtt, web, ops, cluster] = await Promise.all([freePort(), freePort(), freePort(), clusterPort ?? freePort()])
   const url = `http://127.0.0.1:${web}`
+  await fill?.(dir, url)
   const args = ['serve', `--dev=${dev}`, '--data-dir', dir]
   const settings = [
     `listeners.mqtt.bind=127.0.0.1:${mqtt}`, `listeners.web.bind=127.0.0.1:${web}`, `listeners.ops.bind=127.0.0.1:${ops}`,

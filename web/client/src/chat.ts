@@ -32,7 +32,7 @@ export class MadangChat extends Session implements Chat {
     resources: this.resources,
     connection: this.connection,
     storage: this.options.storage,
-    store: new Store(this.options.storage, `madang:${this.connection.url}:`),
+    store: new Store(this.options.storage, `madang:${this.connection.firstURL}:`),
     namespace: () => this.namespace,
   })
 

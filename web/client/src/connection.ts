@@ -3,7 +3,7 @@ import { browser, randomID } from './globals.js'
 import { Link } from './link.js'
 import { whyRefused } from './login.js'
 import { asError, ChatError, endsLogin } from './problem.js'
-import { unreachable } from './request.js'
+import { mayFollow, unreachable } from './request.js'
 import { isText, maybe, shape } from './shape.js'
 import { pause } from './time.js'
 import type { Client, Login, Options } from './types/index.js'
@@ -18,7 +18,10 @@ export interface Handlers {
   loggedOut(problem: ChatError): void
 }
 
-interface Connack { properties?: { maximumPacketSize?: number | undefined } | undefined }
+interface Connack {
+  reasonCode?: number | undefined
+  properties?: { maximumPacketSize?: number | undefined; serverReference?: string | undefined } | undefined
+}
 
 // React Native without Expo has no TextDecoder. There, the Buffer of MQTT.js decodes itself.
 const decoder = typeof TextDecoder === 'function' && new TextDecoder()
@@ -26,6 +29,8 @@ const text = (payload: unknown) => decoder && typeof payload !== 'string' ? deco
 
 /** Reason codes of a CONNACK that a new token can cure: bad user name or password, not authorized, banned. */
 const refusedLogin: unknown[] = [0x86, 0x87, 0x8a]
+
+const serverMoved = 0x9d
 
 const refusedToken = new ChatError('unauthenticated', 'The server has refused the login. Check the token, or whether guests may connect.')
 
@@ -55,10 +60,11 @@ export class Connection {
   #hurried = false // retry was called since the last attempt began
   #endPause = () => {}
   drop = () => {}  // closes a connection that no longer answers, and opens a new one
-  readonly url: string
+  readonly firstURL: string // it names the user's data in the storage
+  url: string // of the cluster that serves the namespace
 
   constructor(readonly options: Options, readonly handlers: Handlers) {
-    this.url = options.url ?? browser.location?.origin ?? ''
+    this.url = this.firstURL = options.url ?? browser.location?.origin ?? ''
   }
 
   /** link is the open connection, if there is one. */
@@ -228,6 +234,13 @@ export class Connection {
         client.on('connect', connack => {
           opened = true
           this.#open(client, connack).catch(reject)
+        })
+        client.on('packetreceive', packet => {
+          const { reasonCode, properties } = packet as Connack
+          const moved = properties?.serverReference?.replace(/^ws(.*)\/mqtt$/, 'http$1')
+          if (reasonCode !== serverMoved || !mayFollow(this.url, moved)) return
+          this.url = moved
+          resolve()
         })
         const failed = ({ message = '', code }: { message?: string; code?: unknown }) => {
           if (opened) resolve()

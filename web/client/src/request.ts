@@ -18,7 +18,7 @@ export interface RequestOptions {
 }
 
 /** request returns the JSON of the answer, or throws a ChatError. That error has a cause if no whole answer came. */
-export async function request<T>(url: string, path: string, options: RequestOptions = {}): Promise<T> {
+export async function request<T>(url: string, path: string, options: RequestOptions = {}, hops = 3): Promise<T> {
   const { body, token, headers, timeout = 20_000, ...rest } = options
   const stop = new AbortController() // React Native has no AbortSignal.timeout
   const init = {
@@ -50,7 +50,14 @@ export async function request<T>(url: string, path: string, options: RequestOpti
   })
   const result = fromJSON(text)
   if (answer.ok && result) return result as T
+  const moved = (result as Partial<Failure> | undefined)?.location
+  if (hops && mayFollow(url, moved)) return request(moved, path, options, hops - 1)
   throw errorOfAnswer(answer.status, result)
+}
+
+/** mayFollow reports whether a login may go to the cluster to which its namespace has moved. It never leaves TLS. */
+export function mayFollow(from: string, to: string | undefined): to is string {
+  return !!to && (!/^(http|ws)s/.test(from) || to.startsWith('https'))
 }
 
 /** errorOfAnswer reads the JSON of a failed request. A proxy or the login page of a Wi-Fi answers without a code. */

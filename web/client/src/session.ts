@@ -135,7 +135,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
 
   /** store returns the part of the storage that this user has for one use. */
   store(use: 'out' | 'bot' | 'app'): Store {
-    return new Store(this.options.storage, `madang:${this.connection.url}:${this.namespace}:${this.me.id}:${use}:`, error => {
+    return new Store(this.options.storage, `madang:${this.connection.firstURL}:${this.namespace}:${this.me.id}:${use}:`, error => {
       this.report(new ChatError('not_saved', `Cannot write to the storage, so a restart loses unsent messages: ${asError(error).title}`))
     })
   }

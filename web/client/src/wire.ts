@@ -221,6 +221,7 @@ export interface Failure {
   status: number
   retry_after?: number
   revoked?: boolean
+  location?: string
 }
 
 export interface Reply {
