@@ -196,6 +196,15 @@ func (r *messenger) usage() usage {
 	return u
 }
 
+// usageOfEach returns the usage of each of the broker's processes, with zeros for one that has ended.
+func (r *messenger) usageOfEach() []usage {
+	all := make([]usage, len(r.o.PIDs))
+	for i, pid := range r.o.PIDs {
+		all[i], _ = measure([]int{pid})
+	}
+	return all
+}
+
 // ownCPU returns the CPU seconds that the load generator has used.
 func ownCPU() float64 {
 	u, _ := measure([]int{os.Getpid()}) // without /proc the figure is left out
@@ -239,6 +248,7 @@ func (r *messenger) load(ctx context.Context, rep *Report, warmup time.Duration)
 		t.cpu, t.rss = end.cpu-r.usageAtStart.cpu, end.rss
 	}
 	t.fill(rep)
+	rep.Messenger.Nodes = nodeReports(r.o.PIDs, r.eachAtStart, r.usageOfEach(), rep.Published)
 	r.locked(func() {
 		r.end(r.tick())
 		rep.Messenger.divide(rep, r.packets, r.marks, r.reads-r.readsAtStart, own-r.ownAtStart)
@@ -250,7 +260,7 @@ func (r *messenger) totals() totals { return r.sum }
 
 func (r *messenger) resetHistograms() {
 	r.say(measuringLine)
-	r.usageAtStart, r.ownAtStart, r.readsAtStart = r.usage(), ownCPU(), r.reads
+	r.usageAtStart, r.eachAtStart, r.ownAtStart, r.readsAtStart = r.usage(), r.usageOfEach(), ownCPU(), r.reads
 	r.from, r.packets, r.marks = r.tick(), [packetKinds]uint64{}, 0
 }
 

@@ -29,6 +29,8 @@ type MessengerReport struct {
 	Reads        float64            `json:"reads_per_message"`   // reads from sockets that returned these packets
 	ByKind       map[string]float64 `json:"packets_per_message_by_kind,omitempty"`
 
+	Nodes []NodeReport `json:"nodes,omitempty"` // in the order of the process ids
+
 	Lateness    *Latency  `json:"generator_lateness_ms,omitempty"` // from the time when a message is due until it is sent
 	P99BySecond []float64 `json:"p99_ms_by_second"`                // by the second in which the messages were due; 0 = no delivery
 	Pages       uint64    `json:"pages,omitempty"`
@@ -43,6 +45,23 @@ type MessengerReport struct {
 	Forgotten   int    `json:"sessions_forgotten"`
 	Errors      uint64 `json:"errors"` // events on chat/me/error, and refused pages
 	ErrorsWhy   string `json:"errors_why,omitempty"`
+}
+
+// NodeReport contains what one process of the broker has used in the measured part.
+type NodeReport struct {
+	PID int     `json:"pid"`
+	CPU float64 `json:"cpu_ms_per_message"` // for each message of the cluster
+	RSS int     `json:"rss_bytes"`          // at the end
+}
+
+// nodeReports returns a report for each process that has run from before until after.
+func nodeReports(pids []int, before, after []usage, messages uint64) (all []NodeReport) {
+	for i, pid := range pids {
+		if messages > 0 && i < len(before) && before[i].rss > 0 && after[i].rss > 0 {
+			all = append(all, NodeReport{PID: pid, CPU: (after[i].cpu - before[i].cpu) * 1000 / float64(messages), RSS: after[i].rss})
+		}
+	}
+	return all
 }
 
 // divide sets the averages for one message.
@@ -105,6 +124,10 @@ func (m *MessengerReport) rows(row func(name, format string, args ...any)) {
 	row("", "%s", strings.Join(kinds, ", "))
 	if m.CPU > 0 {
 		row("", "%.3f ms of the broker's CPU", m.CPU)
+	}
+	for i := 0; i < len(m.Nodes) && len(m.Nodes) > 1; i++ {
+		n := &m.Nodes[i]
+		row("", "process %d: %.3f ms of CPU, %.1f MB resident", n.PID, n.CPU, float64(n.RSS)/1e6)
 	}
 	if m.PageLatency != nil {
 		row("history", "%d pages, %s", m.Pages, m.PageLatency)

@@ -95,6 +95,7 @@ type traffic struct {
 type measuredPart struct {
 	from, to     int64
 	usageAtStart usage
+	eachAtStart  []usage
 	ownAtStart   float64
 	readsAtStart uint64
 	packets      [packetKinds]uint64

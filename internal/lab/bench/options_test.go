@@ -8,6 +8,7 @@ import (
 	"errors"
 	"math"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -197,5 +198,13 @@ func TestProgressLine(t *testing.T) {
 		if got := progressLine(3e9, 2e9, tt.now, tt.before); got != tt.want {
 			t.Errorf("%q, want %q", got, tt.want)
 		}
+	}
+}
+
+func TestEachNodeThatStillRunsHasAReport(t *testing.T) {
+	before, after := []usage{{1, 10}, {2, 20}, {3, 30}}, []usage{{1.5, 11}, {}, {4, 33}}
+	want := []NodeReport{{PID: 7, CPU: 0.5, RSS: 11}, {PID: 9, CPU: 1, RSS: 33}}
+	if got := nodeReports([]int{7, 8, 9}, before, after, 1000); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -15,6 +16,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -27,6 +29,9 @@ type deployment struct {
 	ops   []string // addresses of the nodes' ops listeners, in a cluster
 	flags []string // arguments of madang bench that name the addresses and processes
 }
+
+// voters is the number of nodes that vote. Further ones are replicas.
+const voters = 3
 
 // deploy starts a broker as a row needs it, with its files in dir, which must not exist. It returns when all nodes
 // accept clients. The caller must stop the deployment. After an error, no process is left.
@@ -56,8 +61,11 @@ func deploy(ctx context.Context, b *broker, w *row, dir string) (d *deployment, 
 		node := b
 		if n > 1 {
 			node = b.with("--set", "node.name="+nodeName(i), "--set", "cluster.bind="+addresses[n+i],
-				"--set", fmt.Sprintf("cluster.bootstrap_expect=%d", n), "--set", "cluster.join="+strings.Join(addresses[n:2*n], ","),
-				"--set", "listeners.ops.bind="+d.ops[i])
+				"--set", fmt.Sprintf("cluster.bootstrap_expect=%d", min(n, voters)),
+				"--set", "cluster.join="+strings.Join(addresses[n:n+min(n, voters)], ","), "--set", "listeners.ops.bind="+d.ops[i])
+		}
+		if i >= voters {
+			node = node.with("--set", "node.role=replica", "--set", "cluster.bootstrap_expect=1")
 		}
 		p, err := launch(ctx, node, place{port: ports[i], dir: filepath.Join(dir, fmt.Sprint(i+1))})
 		if err != nil {
@@ -71,17 +79,23 @@ func deploy(ctx context.Context, b *broker, w *row, dir string) (d *deployment, 
 	}
 	for _, p := range d.nodes {
 		if err := p.ready(ctx); err != nil {
+			err = cmp.Or(d.exitError(), err) // p may have waited for a node that has ended
 			d.stop()
 			return nil, err
 		}
 	}
-	if w.follower {
+	if w.follower || w.leader {
 		leader, err := d.leader(ctx)
 		if err != nil {
 			d.stop()
 			return nil, err
 		}
-		d.flags = []string{fmt.Sprintf("--port=%d", ports[(leader+1)%n])}
+		if w.follower {
+			d.flags = []string{fmt.Sprintf("--port=%d", ports[(leader+1)%n])}
+			return d, nil
+		}
+		d.flags[0] = fmt.Sprintf("--port=%d", ports[leader])
+		d.flags = slices.DeleteFunc(d.flags, func(flag string) bool { return strings.HasPrefix(flag, "--nodes=") })
 	}
 	return d, nil
 }

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -33,6 +34,46 @@ type messengerReport struct {
 	PageLatency *latency  `json:"page_latency_ms"`
 	Unacked     int64     `json:"unacked"`
 	Misdirected int64     `json:"misdirected"`
+
+	Nodes []nodeReport `json:"nodes"`
+}
+
+type nodeReport struct {
+	CPU float64 `json:"cpu_ms_per_message"`
+	RSS float64 `json:"rss_bytes"`
+}
+
+// ofNode returns a figure of the node that pick chooses by its CPU time.
+func ofNode(name string, pick func([]nodeReport, func(a, b nodeReport) int) nodeReport, of func(nodeReport) float64) figure {
+	return cost(name, func(m *messengerReport) float64 {
+		if len(m.Nodes) == 0 {
+			return 0
+		}
+		return of(pick(m.Nodes, func(a, b nodeReport) int { return cmp.Compare(a.CPU, b.CPU) }))
+	})
+}
+
+// Figures of single nodes.
+var (
+	busiestCPU = ofNode("CPU for a message on the busiest node, ms", slices.MaxFunc, func(n nodeReport) float64 { return n.CPU })
+	idlestCPU  = ofNode("CPU for a message on a follower, ms", slices.MinFunc, func(n nodeReport) float64 { return n.CPU })
+	idlestRSS  = ofNode("resident on that follower, MB", slices.MinFunc, func(n nodeReport) float64 { return n.RSS / 1e6 })
+)
+
+// scalingGroup returns the rows that show what a further node adds.
+func scalingGroup() group {
+	var rows []row
+	add := func(name, title string, nodes int, figures ...figure) {
+		w := messengerRow(name, title, 5000, 600, nil)
+		w.only, w.nodes, w.figures = []string{ours}, nodes, append(figures, p99)
+		rows = append(rows, w)
+	}
+	add("spread-1", "one node", 1, busiestCPU)
+	add("spread-3", "users on three nodes", 3, busiestCPU)
+	add("spread-6", "users on three voters and three replicas", 6, busiestCPU)
+	add("follower", "three nodes, all users on the leader", 3, busiestCPU, idlestCPU, idlestRSS)
+	rows[len(rows)-1].leader = true
+	return group{"A messenger on more nodes", "5,000 users send 600 messages/s. All nodes share the cores and the disk.", rows}
 }
 
 // cost returns a figure of the messenger for which a lower value is better. 0 means that it was not measured.

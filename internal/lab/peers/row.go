@@ -34,6 +34,7 @@ type row struct {
 
 	busy     int  // processes that use the CPU meanwhile
 	follower bool // all clients connect to a node that is not the leader
+	leader   bool // all clients connect to the leader
 	kill     bool // the leader is killed during the measured part
 
 	rates  []int  // messages a second of a messenger, in the order of their measurement
@@ -134,6 +135,7 @@ func rowGroups() []group {
 			"Madang has the same topics as the other brokers here. One publisher with 16 messages in flight, or 256 for many topics.",
 			slices.Concat(plainTopics(0), plainTopics(1)),
 		},
+		scalingGroup(),
 	}
 }
 
