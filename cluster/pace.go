@@ -10,29 +10,30 @@ import (
 // of its rooms then costs a round of delivery.
 const (
 	paceGoal    = 8                      // an entry with this many commands is sent at once
-	paceLongest = 500 * time.Microsecond // of a wait for more commands; timers of an idle process make it about 1 ms
-	paceFrom    = 500                    // commands a second below which no entry waits
-	paceMemory  = 50 * time.Millisecond  // period over which the rate is averaged
-	paceDoubt   = 2                      // useless waits in a row that a stream of random arrivals has too
-	paceMostOff = 7                      // at most 2^7 entries skip the wait after a useless one
+	paceLongest = 4 * time.Millisecond   // of a wait for more commands; timers of an idle process add up to 1 ms
+	paceEntries = 16                     // no wait is longer than so many entries take
+	paceFrom    = 400                    // commands a second below which no entry waits
+	paceMemory  = 200 * time.Millisecond // period over which the rate is averaged
+	paceDoubt   = 2                      // useless waits that a stream of random arrivals has too
+	paceMostOff = 11                     // at most 2^11 entries skip the wait after a useless one
 )
 
 // pace decides how long commands wait on the leader for more commands, before they become an entry.
 //
 // Below paceFrom commands a second they do not wait. Above it, an entry waits until it has paceGoal commands, or for
 // paceLongest. A fast stream never waits, since enough commands arrive during the disk sync. Where entries cost little,
-// waiting saves little: no wait is longer than two entries take.
+// waiting saves little.
 //
 // A client that sends its next command only after the answer would be slowed down for nothing. A wait is useless if no
-// command arrives in its last three quarters. After more than paceDoubt of them in a row, the next entries do not wait:
-// first 2, then 4, and so on.
+// command arrives in its last three quarters. When useless waits outnumber the others by more than paceDoubt, the next
+// entries do not wait: first 2, then 4, and so on. So a few other writers do not slow that client down either.
 type pace struct {
 	rate    float64       // commands a second
 	took    time.Duration // from the proposal of the newest answered entry to its answer
 	taken   time.Time     // when the newest entry was taken
 	began   time.Time     // start of the current wait; zero = no wait
 	newest  time.Time     // when the newest command of that wait arrived
-	useless int           // useless waits in a row
+	useless int           // by how many useless waits outnumber the others
 	skip    int           // entries that skip the wait
 }
 
@@ -40,7 +41,7 @@ func (p *pace) isWaiting() bool { return !p.began.IsZero() }
 
 // hold returns how much longer n commands should wait; 0 means that they should be sent.
 func (p *pace) hold(now time.Time, n int) time.Duration {
-	longest := min(paceLongest, 2*p.took)
+	longest := min(paceLongest, paceEntries*p.took)
 	if n >= paceGoal || longest <= 0 || p.skip > 0 || !p.isWaiting() && p.rateAt(now, 0) < paceFrom {
 		return 0
 	}
@@ -62,10 +63,10 @@ func (p *pace) take(now time.Time, n int) {
 	switch {
 	case !p.isWaiting():
 	case n >= paceGoal || p.newest.Sub(p.began) >= now.Sub(p.began)/4:
-		p.useless = 0
+		p.useless = max(p.useless-1, 0)
 	default:
-		if p.useless++; p.useless > paceDoubt {
-			p.skip = 1 << min(p.useless-paceDoubt, paceMostOff)
+		if p.useless = min(p.useless+1, paceDoubt+paceMostOff); p.useless > paceDoubt {
+			p.skip = 1 << (p.useless - paceDoubt)
 		}
 	}
 	p.began = time.Time{}

@@ -43,19 +43,19 @@ func TestPaceLeavesQuietNodesAlone(t *testing.T) {
 	}
 }
 
-func TestPaceWaitsNoLongerThanTwoEntriesTake(t *testing.T) {
-	for _, took := range []time.Duration{0, 200 * time.Microsecond} {
-		if longest, _ := play(&pace{took: took}, time.Unix(1, 0), 2000, 5000); longest != 2*took {
+func TestPaceWaitsNoLongerThanSomeEntriesTake(t *testing.T) {
+	for _, took := range []time.Duration{0, 50 * time.Microsecond} {
+		if longest, _ := play(&pace{took: took}, time.Unix(1, 0), 2000, 5000); longest != paceEntries*took {
 			t.Errorf("entries take %v, and the longest wait was %v", took, longest)
 		}
 	}
 }
 
-// expectGathering checks that a stream of 2,000 commands a second needs 30 % fewer entries than without waits.
+// expectGathering checks that a stream of 2,000 commands a second needs at most 40 % of the entries without waits.
 func expectGathering(t *testing.T, p *pace, now time.Time) {
 	t.Helper()
 	_, without := play(&pace{skip: math.MaxInt}, now, 2000, 10_000)
-	if longest, entries := play(p, now, 2000, 10_000); longest != paceLongest || entries > without*7/10 {
+	if longest, entries := play(p, now, 2000, 10_000); longest != paceLongest || entries > without*4/10 {
 		t.Errorf("%d entries instead of %d, and the longest wait was %v", entries, without, longest)
 	}
 }
@@ -71,7 +71,7 @@ func TestPaceDoesNotSlowTurnsDown(t *testing.T) {
 		p := pace{took: syncTime}
 		var waited time.Duration
 		now := time.Unix(1, 0)
-		const turns = 5000
+		const turns = 10_000
 		for range turns {
 			left := p.hold(now, window)
 			waited, now = waited+left, now.Add(left)
@@ -82,5 +82,32 @@ func TestPaceDoesNotSlowTurnsDown(t *testing.T) {
 			t.Errorf("%d in flight: %v of waiting for nothing in %d turns", window, waited, turns)
 		}
 		expectGathering(t, &p, now)
+	}
+}
+
+func TestPaceGathersTheLoadOfAMessenger(t *testing.T) {
+	const n = 10_000
+	if longest, entries := play(&pace{took: syncTime}, time.Unix(1, 0), 600, n); longest != paceLongest || entries > n/3 {
+		t.Errorf("%d entries for %d commands, and the longest wait was %v", entries, n, longest)
+	}
+}
+
+// A bot sends one message at a time, beside people who send 100 a second.
+func TestPaceDoesNotSlowTurnsDownBesideOtherWriters(t *testing.T) {
+	p, random := pace{took: syncTime}, rand.New(rand.NewPCG(1, 2))
+	var waited time.Duration
+	now := time.Unix(1, 0)
+	const turns = 50_000
+	for range turns {
+		left := p.hold(now, 1)
+		if other := time.Duration(random.ExpFloat64() / 100 * 1e9); other < left {
+			p.newest = now.Add(other)
+		}
+		waited, now = waited+left, now.Add(left)
+		p.take(now, 1)
+		now = now.Add(syncTime)
+	}
+	if waited > turns*syncTime/20 {
+		t.Errorf("%v of waiting in %d turns", waited, turns)
 	}
 }
