@@ -145,7 +145,7 @@ func (s *Store) forgetNamespace(ns string) {
 	s.users.forgetNamespace(ns)
 	s.pushes.forgetNamespace(ns)
 	maps.DeleteFunc(s.accounts, func(k UserKey, _ *account) bool { return k.NS == ns })
-	maps.DeleteFunc(s.epochs, func(id SessionID, _ uint64) bool { return id.NS == ns })
+	maps.DeleteFunc(s.epochs, func(id SessionID, _ cachedEpoch) bool { return id.NS == ns })
 	s.indexedNames = nil
 	s.names.invalidate()
 }

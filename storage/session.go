@@ -54,30 +54,44 @@ func (t *tx) session(id SessionID) *sessionRecord {
 func (t *tx) setSession(id SessionID, rec *sessionRecord) {
 	t.set(sessionKey(id), encodeRecord(rec))
 	delete(t.plain.members, id)
-	t.cacheEpoch(id, rec.Epoch)
+	t.cacheEpoch(id, rec)
 }
 
-func (t *tx) cacheEpoch(id SessionID, epoch uint64) {
+// cachedEpoch is the part of a session that most commands need. The record is slow to read.
+type cachedEpoch struct {
+	epoch       uint64 // 0 = the session has ended
+	isConnected bool   // no command has ended its connection
+}
+
+func (t *tx) cacheEpoch(id SessionID, rec *sessionRecord) (e cachedEpoch) {
+	if rec != nil {
+		e = cachedEpoch{rec.Epoch, rec.EndedAt == 0}
+	}
 	if _, ok := t.s.epochs[id]; !ok {
 		if len(t.s.epochs) >= epochsKept {
 			clear(t.s.epochs)
 		}
 		id = SessionID{NS: strings.Clone(id.NS), User: strings.Clone(id.User), Client: strings.Clone(id.Client)}
 	}
-	t.s.epochs[id] = epoch
+	t.s.epochs[id] = e
+	return e
+}
+
+// epochOf returns the epoch of a session. ok is false if it neither exists nor is cached.
+func (t *tx) epochOf(id SessionID) (e cachedEpoch, ok bool) {
+	if e, ok = t.s.epochs[id]; ok {
+		return e, true
+	}
+	if rec := t.session(id); rec != nil {
+		return t.cacheEpoch(id, rec), true
+	}
+	return e, false
 }
 
 // fenced reports whether a command with this epoch comes from a connection that no longer owns the session.
 func (t *tx) fenced(id SessionID, epoch uint64) bool {
-	if e, ok := t.s.epochs[id]; ok {
-		return e != epoch
-	}
-	rec := t.session(id)
-	if rec == nil {
-		return true
-	}
-	t.cacheEpoch(id, rec.Epoch)
-	return rec.Epoch != epoch
+	e, ok := t.epochOf(id)
+	return !ok || e.epoch != epoch
 }
 
 // position returns the position of the session, and the log time at which its connection ended (0 = connected). p is
@@ -211,7 +225,7 @@ func (t *tx) endSession(id SessionID, rec *sessionRecord) {
 	t.deleteLags(id)
 	t.endPlain(id, rec)
 	t.deletePushTokens(id)
-	t.cacheEpoch(id, 0)
+	t.cacheEpoch(id, nil)
 	t.changed.Taken = append(t.changed.Taken, Taken{Session: id})
 	n := t.counts(id.NS, id.User)
 	n.Sessions = max(n.Sessions-1, 0)
@@ -319,15 +333,10 @@ func (rec *sessionRecord) mayBeRepeated(all []command.Unacknowledged) []command.
 }
 
 func (t *tx) savePositions(c *command.SavePositions) command.Result {
-	connected := map[SessionID]uint64{} // epochs; a session lags in many rooms at once, and its record is slow to read
 	for _, l := range c.Lags {
-		if epoch, ok := connected[l.Session]; !ok || epoch != l.Epoch {
-			if rec := t.ownedSession(l.Session, l.Epoch); rec == nil || rec.EndedAt != 0 {
-				continue
-			}
-			connected[l.Session] = l.Epoch
+		if e, _ := t.epochOf(l.Session); e.isConnected && e.epoch == l.Epoch {
+			t.setLag(l.Session, l.Room, l.Seq)
 		}
-		t.setLag(l.Session, l.Room, l.Seq)
 	}
 	if c.Pos == 0 {
 		return command.Result{}

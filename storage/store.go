@@ -85,7 +85,7 @@ type Store struct {
 	meta     meta                         // committed state; written under applyMu, read through metaMu
 	nodes    map[string]nodeState         // numbering of commands; owned by Apply
 	clock    atomic.Pointer[func() int64] // see Clock
-	epochs   map[SessionID]uint64         // epochs of sessions that published recently; owned by Apply
+	epochs   map[SessionID]cachedEpoch    // epochs of sessions that published recently; owned by Apply
 	accounts map[UserKey]*account         // recently active users, nil = the user does not exist; owned by Apply
 	feed     feed                         // guarded like meta
 	level    int                          // guarded like meta; see level.go
@@ -255,7 +255,7 @@ func (s *Store) open(mustExist bool) error {
 	wal.SetDB(db)
 	s.nodes = map[string]nodeState{}
 	s.indexedNames = nil
-	s.epochs = map[SessionID]uint64{}
+	s.epochs = map[SessionID]cachedEpoch{}
 	s.users.reset(usersKept)
 	s.pushes.reset(pushUsersKept)
 	s.accounts = map[UserKey]*account{}

@@ -8,22 +8,29 @@ import (
 // tailBudget limits the memory and the age of the recent entries of all rooms. The oldest entry of all rooms is removed
 // first. Only Apply adds and removes entries, and readers never wait for the budget.
 type tailBudget struct {
-	mu    sync.Mutex
-	limit int64
+	mu     sync.Mutex
+	limit  int64
+	read   tailQueue // entries of rooms whose tail was read on this node within tailAge
+	unread tailQueue // entries of other rooms
+}
+
+type tailQueue struct {
+	deque[tailItem]
+
 	bytes int64
-	queue deque[tailItem]
 }
 
 type tailItem struct {
-	c    *cachedRoom
-	seq  uint64
-	size int64
-	at   int64 // log time at which the entry was added
+	c        *cachedRoom
+	seq, pos uint64
+	size     int64
+	at       int64 // log time at which the entry was added
 }
 
 const (
-	tailAge      = 60_000 // ms of log time that an entry stays; enough for slow clients and quick reconnects
-	agedPerBatch = 1024   // entries that one batch removes for their age, so that the first one after a pause is not slow
+	tailAge      = 60_000  // ms of log time that an entry stays; enough for slow clients and quick reconnects
+	agedPerBatch = 1024    // entries that one batch removes for their age, so that the first one after a pause is not slow
+	unreadBytes  = 4 << 20 // for rooms that nobody reads on this node; the first message after a pause is delivered from them
 )
 
 // entryOverhead is the memory in bytes that an Entry needs besides its JSON: the struct, its names, and its item in the
@@ -33,7 +40,7 @@ const entryOverhead = 288
 func (b *tailBudget) reset(limit int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.limit, b.bytes, b.queue = limit, 0, deque[tailItem]{}
+	b.limit, b.read, b.unread = limit, tailQueue{}, tailQueue{}
 }
 
 func (b *tailBudget) setLimit(limit int64) {
@@ -46,7 +53,7 @@ func (b *tailBudget) setLimit(limit int64) {
 func (b *tailBudget) size() int64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.bytes
+	return b.read.bytes + b.unread.bytes
 }
 
 // addToTail adds entries to the room's tail and removes entries below first. Callers hold c.mu, and have not yet set the
@@ -65,13 +72,20 @@ func (c *cachedRoom) addToTail(entries []*Entry, first uint64, b *tailBudget, no
 	if len(entries) == 0 {
 		return
 	}
+	if c.wasRead {
+		c.wasRead, c.readUntil = false, now+tailAge
+	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	q := &b.unread
+	if now < c.readUntil {
+		q = &b.read
+	}
 	for _, e := range entries {
 		c.entries.push(e)
 		size := int64(len(e.JSON)) + entryOverhead
-		b.queue.push(tailItem{c, e.Seq, size, now})
-		b.bytes += size
+		q.push(tailItem{c, e.Seq, e.Pos, size, now})
+		q.bytes += size
 	}
 }
 
@@ -95,20 +109,33 @@ func (c *cachedRoom) removeBelow(seq uint64) {
 // holding the lock of a room.
 func (b *tailBudget) trim(now int64) {
 	for n := 0; ; n++ {
-		b.mu.Lock()
-		if b.queue.len() == 0 || b.bytes <= b.limit && (n >= agedPerBatch || now-b.queue.at(0).at < tailAge) {
-			b.mu.Unlock()
+		it, ok := b.takeSurplus(now, n < agedPerBatch)
+		if !ok {
 			return
 		}
-		it := b.queue.at(0)
-		b.queue.pop()
-		b.bytes -= it.size
-		b.mu.Unlock()
-
 		it.c.mu.Lock()
 		it.c.removeBelow(it.seq + 1)
 		it.c.mu.Unlock()
 	}
+}
+
+// takeSurplus removes the next entry that exceeds a limit from the budget.
+func (b *tailBudget) takeSurplus(now int64, checksAge bool) (it tailItem, ok bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	q, isUnreadFull := &b.unread, b.unread.bytes > unreadBytes
+	if !isUnreadFull && b.read.len() > 0 && (q.len() == 0 || b.read.at(0).pos < q.at(0).pos) {
+		q = &b.read
+	}
+	if q.len() == 0 {
+		return it, false
+	}
+	it = q.at(0)
+	if ok = isUnreadFull || b.read.bytes+b.unread.bytes > b.limit || checksAge && now-it.at >= tailAge; ok {
+		q.pop()
+		q.bytes -= it.size
+	}
+	return it, ok
 }
 
 // recent appends the entries from..to in the tail to dst, and reports whether the tail has from. limit and maxBytes
@@ -116,6 +143,7 @@ func (b *tailBudget) trim(now int64) {
 func (c *cachedRoom) recent(dst []*Entry, from, to uint64, limit, maxBytes int) ([]*Entry, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.wasRead = true
 	n := c.entries.len()
 	if n == 0 || from < c.entries.at(0).Seq {
 		return dst, false

@@ -38,7 +38,7 @@ func TestTailMemoryIsLimited(t *testing.T) {
 	if s.TailBytes() < budget/2 {
 		t.Fatalf("the tail holds only %d of %d bytes", s.TailBytes(), budget)
 	}
-	if n := len(s.tail.queue.chunks); n > 2 {
+	if n := len(s.tail.unread.chunks); n > 2 {
 		t.Fatalf("the queue grew to %d pieces", n)
 	}
 }
@@ -96,6 +96,31 @@ func TestOldEntriesLeaveTail(t *testing.T) {
 		if _, ok := l.s.rooms.cached(room("quiet")).seqAfter(uint64(pos)); seq != want || err != nil || ok != (pos > 0) {
 			t.Errorf("after position %d comes %d, want %d; from memory %t, %v", pos, seq, want, ok, err)
 		}
+	}
+}
+
+func TestRoomsWithoutReadersGetLittleOfTheTail(t *testing.T) {
+	l, text := newTestLog(t), strings.Repeat("x", 60_000)
+	inMemory := func(r string, seq uint64) bool {
+		_, ok := l.s.Recent(nil, room(r), seq, seq, 1, 1)
+		return ok
+	}
+	write := func() {
+		for range 2 * unreadBytes / len(text) {
+			l.as("a", say("read", "ann", text), say("unread", "ann", text))
+		}
+	}
+	l.done(say("read", "ann", "one"))
+	if !inMemory("read", 1) {
+		t.Fatal("the first message of a room is not in memory")
+	}
+	if write(); l.s.tail.unread.bytes > unreadBytes || !inMemory("read", 2) || l.s.TailBytes() != held(l.s) {
+		t.Fatalf("%d bytes for the room without a reader; %d in all, %d held", l.s.tail.unread.bytes, l.s.TailBytes(), held(l.s))
+	}
+	l.done(say("read", "ann", "the reader has left"))
+	l.now += tailAge
+	if write(); l.s.TailBytes() > unreadBytes {
+		t.Fatalf("%d bytes after the reader has left", l.s.TailBytes())
 	}
 }
 
