@@ -13,6 +13,8 @@ export const routes: Record<keyof HttpCalls, [method: string, path: string, ...q
   'cluster.add': ['POST', '/cluster/add'],
   'cluster.alerts': ['GET', '/cluster/alerts'],
   'cluster.drain': ['POST', '/cluster/drain'],
+  'cluster.namespace.set': ['PUT', '/cluster/namespaces/{namespace}'],
+  'cluster.namespaces': ['GET', '/cluster/namespaces', 'consistency'],
   'cluster.promote': ['POST', '/cluster/promote'],
   'cluster.remove': ['POST', '/cluster/remove', 'force'],
   'cluster.series': ['GET', '/cluster/series', 'since'],

@@ -1198,6 +1198,35 @@ export interface HttpCalls {
     }
     result: ClusterStatus
   }
+  /** Pause, redirect, delete or resume a namespace, for `madang namespace` */
+  'cluster.namespace.set': {
+    params: {
+      namespace: string
+      /** the name again; needed for all but a move and the end of its pause */
+      confirm?: string
+      /** id of the move, for a pause and its end */
+      move?: string
+      /** deleted also deletes the records of a namespace that has moved */
+      state: 'served' | 'paused' | 'moved' | 'deleted'
+      /** with moved: until of the pause, which must not have ended */
+      until?: number
+      /**
+       * with moved: the new cluster's https:// URL, and optionally mqtts:// and mqtt://
+       *
+       * @maxItems 3
+       */
+      urls?: string[] | null
+    }
+    result: NamespaceState
+  }
+  /** List the namespaces of the cluster, with those that have moved or were deleted */
+  'cluster.namespaces': {
+    params: {
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: NamespaceStates
+  }
   /** Give a replica a vote */
   'cluster.promote': {
     params: {
@@ -3284,6 +3313,25 @@ export interface AlertList {
   silent: string[]
 }
 
+export interface NamespaceState {
+  /** whether this cluster has its records */
+  data: 'stored' | 'deleting' | 'deleted'
+  /** the namespace of users and rooms */
+  namespace: string
+  /** who may set state keys */
+  state: 'served' | 'paused' | 'moved' | 'deleted'
+  /** when the pause ends, in ms since the epoch */
+  until?: number
+  /** of the cluster to which it has moved */
+  urls?: string[]
+}
+
+export interface NamespaceStates {
+  /** index of the last log entry that this node has applied */
+  applied: number
+  namespaces: NamespaceState[]
+}
+
 export interface ClusterSeries {
   /** the nodes that answered, by name */
   nodes: NodeSeries[]
@@ -4241,8 +4289,11 @@ export interface Problem {
     | 'no_quorum'
     | 'storage_full'
     | 'outcome_unknown'
+    | 'moved'
   /** explanation of this occurrence */
   detail?: string
+  /** with moved: the URL of the cluster that serves the namespace */
+  location?: string
   /** seconds after which the same request may succeed */
   retry_after?: number
   /** with unauthenticated: somebody has ended the login or the user */
