@@ -37,7 +37,7 @@ test('a chat follows its namespace with its login, its files and its unsent mess
   } })
   t.after(() => moved.stop())
   await madang('namespace', 'delete', 'shop', '--confirm', 'shop', ...admin)
-  room.send({ text: 'after', files: [new File(['hello'], 'a.txt', { type: 'text/plain' })] })
+  room.send({ text: 'after', files: [new globalThis.File(['hello'], 'a.txt', { type: 'text/plain' })] })
   await until(() => room.messages.length === 3 && room.messages.every(({ status }) => status === 'sent'), room)
   const { messages } = await chat.call('history', { room: 'r' })
   assert.deepEqual(messages.map(({ data }) => data.text), ['before', 'between', 'after'])
@@ -56,7 +56,7 @@ test('a chat follows its namespace with its login, its files and its unsent mess
 
 test('a request follows no address without TLS, and no circle', async (t) => {
   let location
-  const fetched = t.mock.method(globalThis, 'fetch', async () => Response.json({ code: 'moved', title: 'Moved.', location }, { status: 421 }))
+  const fetched = t.mock.method(globalThis, 'fetch', async () => globalThis.Response.json({ code: 'moved', title: 'Moved.', location }, { status: 421 }))
   for (const [to, requests] of [['http://new.example', 1], [undefined, 1], ['https://old.example', 4]]) {
     location = to
     fetched.mock.resetCalls()

@@ -27,6 +27,7 @@ const codes: Record<Problem['code'], string> = {
   limit: 'A configured limit was reached.',
   no_quorum: 'The cluster had no leader, or the node was not ready.',
   storage_full: 'A disk of the cluster was nearly full.',
+  moved: 'The namespace has moved to another cluster.',
   outcome_unknown: 'The cluster did not confirm the request in time. It may have taken effect.',
   internal: 'The node had an internal error. Its log has the cause.',
 }
