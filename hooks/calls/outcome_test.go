@@ -177,6 +177,12 @@ func TestProblemOf(t *testing.T) {
 			}
 			continue
 		}
+		if o == command.Paused { // the only refusal that ends by itself
+			if p.Code != problem.NoQuorum || p.Status != 503 || p.RetryAfter == 0 {
+				t.Errorf("%s: %v", o, p)
+			}
+			continue
+		}
 		if p == nil || !p.Code.Known() || p.Status < 400 || p.Status >= 500 {
 			t.Errorf("%s: %v", o, p)
 		}

@@ -17,7 +17,7 @@ import (
 // The public list of codes, in its order.
 const contract = "unauthenticated token_expired guest_read_only not_member muted banned room_frozen slow_mode " +
 	"rate_limited too_large bad_payload cid_conflict conflict not_found forbidden unsupported limit token_expiring " +
-	"filtered no_quorum storage_full outcome_unknown"
+	"filtered no_quorum storage_full outcome_unknown moved"
 
 func TestTableIsTheContract(t *testing.T) {
 	var got []string
@@ -62,9 +62,9 @@ func TestReasonsAreLegal(t *testing.T) {
 }
 
 func TestContractFigures(t *testing.T) {
-	for _, c := range Codes()[19:] {
+	for _, c := range Codes()[19:22] {
 		if c.Status() != 503 || !c.Retry() {
-			t.Errorf("%s: status %d, retry %v; the last three are 503 and worth another try", c, c.Status(), c.Retry())
+			t.Errorf("%s: status %d, retry %v; these three are 503 and worth another try", c, c.Status(), c.Retry())
 		}
 	}
 	for _, c := range Codes()[:19] {
@@ -74,6 +74,9 @@ func TestContractFigures(t *testing.T) {
 	}
 	if NoQuorum.ConnackReason() != 0x88 || NoQuorum.V3Connack() != 3 {
 		t.Error("no_quorum at CONNECT is 0x88 or code 3")
+	}
+	if Moved.Status() != 421 || Moved.Retry() || Moved.ConnackReason() != 0x9D {
+		t.Error("moved is 421 or 0x9D, and not worth another try here")
 	}
 	if StorageFull.Reason() != 0x97 {
 		t.Error("storage_full is 0x97")

@@ -55,7 +55,7 @@ type NamespaceState struct {
 
 // NamespaceStates is the list of a cluster's namespaces.
 type NamespaceStates struct {
-	Namespaces []NamespaceState `json:"namespaces"`
+	Namespaces []NamespaceState `json:"namespaces" doc:"in byte order"`
 	Applied    uint64           `json:"applied" doc:"index of the last log entry that this node has applied"`
 }
 

@@ -274,6 +274,9 @@ var elsewhere = map[string]string{
 	"POST /cluster/tokens/rotate": "TestClusterIsTheAdmins",
 	"POST /cluster/tokens/retire": "TestClusterIsTheAdmins",
 
+	"GET /cluster/namespaces":             "TestClusterIsTheAdmins",
+	"PUT /cluster/namespaces/{namespace}": "TestClusterIsTheAdmins",
+
 	"DELETE /me/devices/{device}":           "package broker: TestDevices",
 	"DELETE /users/{user}/devices/{device}": "the same rule as DELETE /users/{user}/devices",
 	"GET /webhooks":                         "TestWebhooksAreTheAdmins",

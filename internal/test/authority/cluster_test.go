@@ -24,6 +24,8 @@ func TestClusterIsTheAdmins(t *testing.T) {
 				switch {
 				case op == "POST /cluster/backup/files":
 					params["files"] = []any{}
+				case op == "PUT /cluster/namespaces/{namespace}":
+					params = map[string]any{"namespace": "shop", "state": "deleted", "confirm": "shop"}
 				case strings.HasPrefix(op, "POST "):
 					params["node"] = "n9"
 				}

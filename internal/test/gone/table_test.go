@@ -216,6 +216,6 @@ var others = []string{
 	"replay",        // it delivers as the filters do
 	"room.clear",    // TestHiddenHistoryCannotBeRead checks its answer
 	"user.delete",
-	"namespace.get", "invitations.remove",
+	"namespace.get", "invitations.remove", "cluster.namespaces", "cluster.namespace.set",
 	"files.quota", "user.avatar.remove", "room.avatar.remove",
 }
