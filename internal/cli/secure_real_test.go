@@ -43,6 +43,13 @@ func clientCommands(dir string) map[string][]string {
 			args = append(args, "-t", "t", "-m", "m", "-u", "alice", "-P", "secret")
 		case "sub":
 			args = append(args, "-t", "t", "-u", "alice", "-P", "secret")
+		case "namespace":
+			const to = "--to=https://shop.example.com"
+			args = map[string][]string{
+				"list": args, "delete": {"namespace", "delete", "x", "--confirm=x"}, "resume": {"namespace", "resume", "x", "--confirm=x"},
+				"redirect": {"namespace", "redirect", "x", "--confirm=x", to},
+				"move":     {"namespace", "move", "x", filepath.Join(dir, "backup"), to, "--dev", "--data-dir", filepath.Join(dir, "moved")},
+			}[args[1]]
 		case "bench":
 			if args[1] == "messenger" { // it needs many users
 				args = append(args, "-c", "20", "-u", "alice%i", "-P", "secret")
