@@ -3329,6 +3329,7 @@ export interface NamespaceState {
 export interface NamespaceStates {
   /** index of the last log entry that this node has applied */
   applied: number
+  /** in byte order */
   namespaces: NamespaceState[]
 }
 
