@@ -11,15 +11,23 @@ import (
 	"github.com/madang-chat/madang/internal/test/sim"
 )
 
-// followBackup runs the commands of the page about backups, beside a node that writes a continuous one.
-func followBackup(t *testing.T, file string) {
-	root, dir := built(t), t.TempDir()
+// startWithBackup starts a node that writes a continuous backup to dir/backup. It returns the node's HTTP address once the
+// backup has a base.
+func startWithBackup(t *testing.T, root, dir string) (web string) {
+	t.Helper()
 	_, banner := start(t, root, "make", isBuilt, "run", "ARGS=--data-dir "+t.TempDir()+freePorts+" --set backup.url="+dir+"/backup")
 	addressIn(t, banner, "MQTT")
 	sim.Eventually(t, "the first base", func() bool {
 		bases, _ := filepath.Glob(dir + "/backup/timelines/*/bases/*")
 		return len(bases) > 0
 	})
+	return addressIn(t, banner, "HTTP API")
+}
+
+// followBackup runs the commands of the page about backups, beside a node that writes a continuous one.
+func followBackup(t *testing.T, file string) {
+	root, dir := built(t), t.TempDir()
+	startWithBackup(t, root, dir)
 	shell, out := startShell(t, root)
 	local := strings.NewReplacer("/mnt/backup/madang", dir+"/backup", "rehearsal", dir+"/rehearsal")
 	for _, c := range slices.Concat(commands(t, file)...) {

@@ -3,25 +3,18 @@
 package docs_test
 
 import (
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 // followScaling runs the commands of the page about scaling, beside a node that has the namespace shop.
 func followScaling(t *testing.T, file string) {
 	root, dir := built(t), t.TempDir()
-	_, banner := start(t, root, "make", isBuilt, "run", "ARGS=--data-dir "+t.TempDir()+freePorts+" --set backup.url="+dir+"/backup")
-	web := addressIn(t, banner, "HTTP API")
+	web := startWithBackup(t, root, dir)
 	webtest.Login(t, web, "shop/ann", "x")
-	sim.Eventually(t, "the first base", func() bool {
-		bases, _ := filepath.Glob(dir + "/backup/timelines/*/bases/*")
-		return len(bases) > 0
-	})
 	shell, out := startShell(t, root)
 	login := "export MADANG_SERVER=http://" + web + " MADANG_TOKEN=" + webtest.Login(t, web, "admin", "x").Token
 	ask(t, shell, out, nil, file, command{}, login)
