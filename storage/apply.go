@@ -49,7 +49,7 @@ func (s *Store) applyBatch(entries []logentry.Entry, results []logentry.Results)
 		if e.Index <= t.meta.Applied {
 			continue
 		}
-		t.now = max(e.Time, t.meta.Time)
+		t.index, t.now = e.Index, max(e.Time, t.meta.Time)
 		results[i] = make(logentry.Results, len(e.Groups))
 		for g := range e.Groups {
 			results[i][g] = t.applyGroup(&e.Groups[g])
@@ -59,6 +59,9 @@ func (s *Store) applyBatch(entries []logentry.Entry, results []logentry.Results)
 		}
 		t.plain.endEntry(&s.plain.head)
 		t.meta.Applied, t.meta.Time = e.Index, t.now
+		if t.meta.Era == 0 && t.level >= stampLevel {
+			t.meta.Era = t.now
+		}
 		t.stats.Entries++
 	}
 	if t.stats.Entries == 0 {
@@ -284,6 +287,7 @@ type tx struct {
 	isMigrated    bool   // see migration.go
 	ownBatch      bool   // the batch has one entry with one command
 	now           int64  // log time of the current entry
+	index         uint64 // its raft index
 	group         group
 	resultSlots   []resultSlot           // ring slots read or written by this batch
 	lags          map[SessionID][][]byte // keys written by this batch
@@ -383,6 +387,7 @@ func (t *tx) publish() {
 	s.plain.add(&t.plain)
 	s.plain.erase(t.erasedUpto)
 	s.rooms.evict(t.drafts)
+	t.changed.Revision = t.meta.revision()
 	s.watchers.add(&t.changed)
 	if len(t.newNames) > 0 {
 		s.names.add(t.newNames)

@@ -35,7 +35,7 @@ type cachedRoom struct {
 	wasRead   bool           // the tail, since its last new entry
 	access    atomic.Uint32  // see Pinned.AccessMark
 	stored    *Room          // like room, but also for a deleted room; nil = the room never existed
-	members   []cachedMember // by name
+	members   []cachedMember // by hash, then by name
 	changes   uint64         // incremented when Apply changes members or marks, so that readers cache no old ones
 	entries   deque[*Entry]  // newest entries of the room: ascending, without gaps
 	posBefore uint64         // no entry of the room before those has a higher position
@@ -196,12 +196,18 @@ func (s *Store) Room(k RoomKey) (*Room, error) {
 	return r, nil
 }
 
+// CachedRoom returns a room if memory has it, or else nil.
+func (s *Store) CachedRoom(k RoomKey) *Room {
+	if c := s.rooms.cached(k); c != nil {
+		return c.room.Load()
+	}
+	return nil
+}
+
 // PeekRoom is Room for housekeeping. It neither adds the room to the cache nor keeps it there.
 func (s *Store) PeekRoom(k RoomKey) (room *Room, err error) {
-	if c := s.rooms.cached(k); c != nil {
-		if room = c.room.Load(); room != nil {
-			return room, nil
-		}
+	if room = s.CachedRoom(k); room != nil {
+		return room, nil
 	}
 	err = s.snapshot(func(r pebble.Reader) error {
 		room, err = readRoom(r, k)

@@ -23,8 +23,12 @@ const (
 	keptUserBytes = 1 << 10 // of a stored record; larger ones are read each time
 )
 
-// reset empties the cache. No reader may run.
-func (c *userCache[V]) reset(limit int) { c.limit, c.records = limit, map[UserKey]V{} }
+// reset empties the cache.
+func (c *userCache[V]) reset(limit int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.limit, c.records = limit, map[UserKey]V{}
+}
 
 // get returns a cached record, and the number of changes so far.
 func (c *userCache[V]) get(k UserKey) (v V, cached bool, changes uint64) {

@@ -112,7 +112,7 @@ func (t *tx) setChoices(c *command.SetChoices) command.Result {
 	now := was.With(c, t.now, d.head.N)
 	if now != was {
 		m.setExtra(now, m.mentions())
-		t.changed.list(d.key, c.User)
+		t.changeRow(d, c.User)
 	}
 	return command.Result{TS: t.now, Present: now == was}
 }

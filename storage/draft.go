@@ -19,6 +19,7 @@ type draft struct {
 	rewritten                                   bool // earlier entries were rewritten
 	kindChanged                                 bool
 	described                                   bool // an owner changed the settings
+	isStamped                                   bool
 }
 
 // room returns the draft of k. If the store cannot be read, the draft is empty and t.err is set.
@@ -80,7 +81,9 @@ func (t *tx) setMember(d *draft, user string, m command.Member) {
 	was := t.member(d, user)
 	if joins := m.Role != ""; joins != (was.Role != "") {
 		t.beginMark(d, user, joins, m.Since)
+		t.stampRoom(d) // rows have the number of members
 	}
+	t.stampMember(t.mark(d, user))
 	if m.Role != "" || m.Banned > t.now {
 		t.endInvitation(d, user)
 	}

@@ -56,7 +56,7 @@ func (s *Store) changeOffline(change func(*tx)) error {
 	defer s.dbMu.RUnlock()
 	t := s.begin()
 	defer t.close()
-	t.now = t.meta.Time
+	t.index, t.now, t.meta.Era = t.meta.Applied, t.meta.Time, 0 // another log may have used the next indexes
 	if change(t); t.err != nil {
 		return t.err
 	}

@@ -159,4 +159,5 @@ func (t *tx) replaceEntry(d *draft, e *Entry) {
 		d.replaced = map[uint64]*Entry{}
 	}
 	d.replaced[e.Seq] = e
+	t.stampRoom(d)
 }

@@ -25,7 +25,8 @@ type Head struct {
 	GoneN   uint64 // number of messages up to the newest trimmed entry
 	Removed uint64 // newest message that was removed or can expire, by its N (unread_removed.go)
 
-	OldestTS int64 // no stored entry is older; 0 before level 4
+	OldestTS int64  // no stored entry is older; 0 before level 4
+	Stamp    uint64 // see stamps.go
 
 	Holes []Hole // ascending, between First and Seq; made by new eras (era.go) and imports
 }
@@ -110,12 +111,13 @@ func (h *Head) trimTo(seq uint64) {
 }
 
 // Versions of the stored head. A head with holes is rare. Version 3 has the fields of level 2, and may have holes.
-// Version 4 also has OldestTS.
+// Version 4 also has OldestTS, and version 5 Stamp.
 const (
 	headVersion       = 1
 	headVersionHoles  = 2
 	headVersionUnread = 3
 	headVersionOldest = 4
+	headVersionStamp  = 5
 )
 
 // appendTo appends the stored head: version, then uvarints in the order of the fields. Every batch that touches the
@@ -132,6 +134,9 @@ func (h Head) appendTo(b []byte) []byte {
 	if h.OldestTS != 0 {
 		version = headVersionOldest
 	}
+	if h.Stamp != 0 {
+		version = headVersionStamp
+	}
 	b = append(b, version)
 	for _, v := range [...]uint64{h.Seq, h.N, uint64(h.TS), h.First, h.Pos, h.Total, h.Gone, h.GonePos} {
 		b = binary.AppendUvarint(b, v)
@@ -141,8 +146,11 @@ func (h Head) appendTo(b []byte) []byte {
 			b = binary.AppendUvarint(b, v)
 		}
 	}
-	if version == headVersionOldest {
+	if version >= headVersionOldest {
 		b = binary.AppendUvarint(b, uint64(h.OldestTS))
+	}
+	if version >= headVersionStamp {
+		b = binary.AppendUvarint(b, h.Stamp)
 	}
 	for _, hole := range h.Holes {
 		b = binary.AppendUvarint(binary.AppendUvarint(b, hole.From), hole.To)
@@ -152,7 +160,7 @@ func (h Head) appendTo(b []byte) []byte {
 
 func decodeHead(b []byte) (Head, error) {
 	version := byte(headVersion)
-	if len(b) > 0 && b[0] >= headVersionHoles && b[0] <= headVersionOldest {
+	if len(b) > 0 && b[0] >= headVersionHoles && b[0] <= headVersionStamp {
 		version = b[0]
 	}
 	r := readRecord(b, version)
@@ -163,8 +171,11 @@ func decodeHead(b []byte) (Head, error) {
 	if version >= headVersionUnread {
 		h.Said, h.SaidTS, h.GoneN, h.Removed = r.Uvarint(), int64(r.Uvarint()), r.Uvarint(), r.Uvarint()
 	}
-	if version == headVersionOldest {
+	if version >= headVersionOldest {
 		h.OldestTS = int64(r.Uvarint())
+	}
+	if version >= headVersionStamp {
+		h.Stamp = r.Uvarint()
 	}
 	at := h.First
 	for version != headVersion && !r.Bad && len(r.Rest) > 0 {

@@ -68,7 +68,7 @@ func (t *tx) clear(c *command.Clear) command.Result {
 	// The read mark would not clear a mention in a thread, or one that a later edit has added.
 	t.removeMentions(d, c.By.User, func(x mention) bool { return x.seq <= seq })
 	t.moveMark(&command.MarkOf{Room: d.key, User: c.By.User, Read: seq})
-	t.changed.list(d.key, c.By.User)
+	t.changeRow(d, c.By.User)
 	return command.Result{Seq: seq}
 }
 

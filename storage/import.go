@@ -138,6 +138,7 @@ func (t *tx) importLine(d *draft, p *Imported, l *command.ImportLine, by command
 		st.Pinned = st.Pinned[:min(len(st.Pinned), MaxPinned)]
 		t.importMentions(d)
 		d.accessChanged, d.described = true, true
+		t.stampRoom(d)
 		p.Room = nil
 	default:
 		return refused("this version does not know this kind of line")

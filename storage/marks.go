@@ -18,13 +18,15 @@ type Mark struct {
 	own ownRuns // messages after Read that the member wrote; since level 2
 
 	extra *markExtra // choices and unread mentions; nil = none
+	stamp uint64     // see stamps.go
 }
 
 // Marks are CBOR until level 2. The newer form is shorter and faster, because a member's message changes their mark.
-// Only a mark with an extra has version 3.
+// Only a mark with an extra has version 3. A stamp adds 2 to the version.
 const (
 	markVersionOwn   = 2
 	markVersionExtra = 3
+	markWithStamp    = 2
 )
 
 func markKey(ns, user, room string) []byte { return appendName(key(prefixMark, ns, user), room) }
@@ -35,7 +37,11 @@ func (m *Mark) appendTo(b []byte) []byte {
 	if m.extra != nil {
 		version = markVersionExtra
 	}
-	b = append(b, version)
+	if m.stamp == 0 {
+		b = append(b, version)
+	} else {
+		b = binary.AppendUvarint(append(b, version+markWithStamp), m.stamp)
+	}
 	for _, v := range [...]uint64{m.Read, m.N, m.Delivered} {
 		b = binary.AppendUvarint(b, v)
 	}
@@ -46,13 +52,17 @@ func (m *Mark) appendTo(b []byte) []byte {
 }
 
 func decodeMark(b []byte) (m Mark, err error) {
-	if len(b) == 0 || b[0] != markVersionOwn && b[0] != markVersionExtra {
-		err = decodeRecord(b, &m)
-		return m, err
+	if len(b) == 0 || b[0] < markVersionOwn || b[0] > markVersionExtra+markWithStamp {
+		var old Mark // m stays on the stack
+		err = decodeRecord(b, &old)
+		return old, err
 	}
-	r := readRecord(b, b[0])
+	r, version := readRecord(b, b[0]), b[0]
+	if version > markVersionExtra {
+		m.stamp, version = r.Uvarint(), version-markWithStamp
+	}
 	m.Read, m.N, m.Delivered = r.Uvarint(), r.Uvarint(), r.Uvarint()
-	if b[0] == markVersionExtra {
+	if version == markVersionExtra {
 		m.extra = readMarkExtra(&r)
 	}
 	if len(r.Rest) > 0 {
@@ -79,6 +89,7 @@ type draftMark struct {
 	exists  bool // only members have a mark
 	changed bool
 
+	isStamped bool
 	isIndexed bool // the store lists the member among those who chose NotifyAll
 }
 
@@ -98,12 +109,18 @@ func (t *tx) mark(d *draft, user string) *draftMark {
 	return m
 }
 
-func (m *draftMark) set(to Mark) { m.Mark, m.exists, m.changed = to, true, true }
+func (m *draftMark) set(to Mark) {
+	to.stamp = m.stamp
+	m.Mark, m.exists, m.changed = to, true, true
+}
 
 // writeMarks writes the changed marks, each once per batch. Their rooms cache them, so nothing else may write or delete
 // a mark.
 func (t *tx) writeMarks() {
 	for of, m := range t.draftMarks {
+		if m.isStamped && (m.exists || m.changed) {
+			t.changed.Stamped = append(t.changed.Stamped, ListChange{Room: of.room.key, User: m.user})
+		}
 		if !m.changed {
 			continue
 		}
@@ -135,10 +152,10 @@ func (t *tx) beginMark(d *draft, user string, member bool, since uint64) {
 func (t *tx) marks(c *command.Marks) (r command.Result) {
 	t.changed.Marks = slices.Grow(t.changed.Marks, len(c.Marks))
 	for i := range c.Marks {
-		ns := c.Marks[i].Room.NS
-		if p := t.placement(ns); p.IsServed() {
+		if ns := c.Marks[i].Room.NS; t.serves(ns) {
 			r = t.moveMark(&c.Marks[i])
 		} else {
+			p := t.placement(ns)
 			r = p.Refusal(ns)
 		}
 	}
@@ -162,7 +179,9 @@ func (t *tx) moveMark(c *command.MarkOf) command.Result {
 	}
 	now.Delivered = max(now.Delivered, min(c.Delivered, d.head.Seq), now.Read)
 	if now != was {
-		m.set(now)
+		if m.set(now); now.Read != was.Read {
+			t.stampMember(m)
+		}
 		t.changed.Marks = append(t.changed.Marks, MarkChange{Room: d.key, User: c.User, Mark: now, Read: now.Read != was.Read})
 	}
 	return command.Result{Seq: now.Read, Present: now == was}

@@ -69,7 +69,7 @@ func (t *tx) extraAfterRead(d *draft, m *draftMark, seq uint64) *markExtra {
 				unread[i].expiry = end
 			}
 		}
-		t.changed.list(d.key, m.user) // clients expect that the mark has cleared them
+		t.changeRow(d, m.user) // clients expect that the mark has cleared them
 	}
 	if !ch.MarkedUnread && slices.Equal(unread, m.extra.mentions) {
 		return m.extra

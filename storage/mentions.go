@@ -105,7 +105,7 @@ func (t *tx) addMention(d *draft, user string, message, by *Entry) {
 	kept := withoutMentions(m.mentions(), func(old mention) bool { return old.seq == x.seq })
 	kept = kept[max(0, len(kept)-maxUnreadMentions+1):]
 	m.setExtra(m.Choices(), append(slices.Clip(kept), x))
-	t.changed.list(d.key, user)
+	t.changeRow(d, user)
 }
 
 // importMentions gives the members of an imported room their unread mentions. Their inboxes get no entry.
@@ -138,7 +138,7 @@ func (t *tx) removeMentions(d *draft, user string, isGone func(mention) bool) {
 	m := t.mark(d, user)
 	if kept := withoutMentions(m.mentions(), isGone); len(kept) < len(m.mentions()) {
 		m.setExtra(m.Choices(), kept)
-		t.changed.list(d.key, user)
+		t.changeRow(d, user)
 		t.recountInbox(d.key.NS, user)
 	}
 }

@@ -169,6 +169,7 @@ func (t *tx) pushAt(d *draft, e *Entry, ts int64, from command.Actor, role Role,
 	h.Total += uint64(len(e.JSON))
 	e.Total = h.Total
 	d.headChanged = true
+	t.stampRoom(d)
 	if d.entries = append(d.entries, e); h.First == h.Seq {
 		t.noteOldest(d)
 	}

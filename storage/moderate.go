@@ -243,7 +243,7 @@ func (t *tx) checkRestricted(d *draft, m command.Member) command.Result {
 func (t *tx) setRestriction(d *draft, user string, m command.Member) {
 	t.setMember(d, user, m)
 	if m.Role != "" {
-		t.changed.list(d.key, user)
+		t.changeRow(d, user)
 	}
 }
 

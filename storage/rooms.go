@@ -137,6 +137,7 @@ func (t *tx) roomSet(c *command.RoomSet) command.Result {
 	t.endUnusedAvatar(d.key, AttributePicture, d.settings.Attributes, attributes)
 	st := d.changeSettings()
 	st.Attributes, d.described = attributes, true
+	t.stampRoom(d)
 	if historyFrom != st.HistoryFrom {
 		st.HistoryFrom, d.accessChanged = historyFrom, true
 	}

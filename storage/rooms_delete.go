@@ -71,4 +71,5 @@ func (t *tx) emptyHead(x *deleteTarget) {
 	d.head.First, d.head.Gone, d.head.GonePos = d.head.Seq+1, d.head.Total, d.head.Pos
 	d.head.Holes = nil
 	d.headChanged = true
+	t.stampRoom(d)
 }

@@ -138,10 +138,11 @@ type meta struct {
 	FollowedUp uint64 // last outbox item whose FollowUp was applied
 
 	Sum uint64 // checksum of all entries since level 2 (compare.go)
+	Era int64  // see Revision
 }
 
 // Versions of the meta record. Levels above 1 use the second version, which has Sum. Builds that know no levels refuse
-// it.
+// it. From level 4 on, Era may follow.
 const (
 	metaVersion       = 1
 	metaVersionLevels = 2
@@ -158,6 +159,9 @@ func (m meta) encode(level int) []byte {
 	}
 	if version == metaVersionLevels {
 		b = binary.BigEndian.AppendUint64(b, m.Sum)
+		if m.Era != 0 {
+			b = binary.AppendUvarint(b, uint64(m.Era))
+		}
 	}
 	return b
 }
@@ -177,6 +181,10 @@ func decodeMeta(b []byte) (meta, error) {
 	if b[0] == metaVersionLevels {
 		if sum := r.Fixed(8); !r.Bad {
 			m.Sum = binary.BigEndian.Uint64(sum)
+		}
+		if len(r.Rest) > 0 {
+			m.Era = int64(r.Uvarint())
+			r.Bad = r.Bad || m.Era == 0
 		}
 	}
 	if !r.End() || m.FollowedUp > m.Outbox {

@@ -32,6 +32,7 @@ func (t *tx) trim(c *command.Trim) command.Result {
 		d.head.GoneN = e.N
 	}
 	d.headChanged = true
+	t.stampRoom(d)
 	t.changed.indexed(d.key)
 	return command.Result{Seq: c.Upto}
 }

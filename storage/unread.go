@@ -35,7 +35,7 @@ func (t *tx) countMessage(d *draft, e *Entry) {
 	} else { // the member has read everything, so the mark follows
 		extra := t.extraAfterRead(d, m, e.Seq)
 		if extra != m.extra {
-			t.changed.list(d.key, e.User)
+			t.changeRow(d, e.User)
 		}
 		m.set(Mark{Read: e.Seq, N: e.N, Delivered: max(m.Delivered, e.Seq), extra: extra})
 	}

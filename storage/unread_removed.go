@@ -122,6 +122,7 @@ func (t *tx) changeRemoved(d *draft, n uint64) *removedMessages {
 	r := t.removedIn(d, n)
 	r.changed = true
 	d.head.Removed, d.headChanged = max(d.head.Removed, n), true
+	t.stampRoom(d)
 	return r
 }
 

@@ -45,6 +45,7 @@ type userRecord struct {
 	Spared     *command.Login      `cbor:"20,keyasint,omitempty"` // since level 3: the login that EndedAll does not end
 	Seen       *Seen               `cbor:"80,keyasint,omitempty"` // since level 3: the user has logged in
 	Privacy    command.Privacy     `cbor:"81,keyasint,omitempty"` // since level 3: a copy of the private setting
+	Stamp      uint64              `cbor:"82,keyasint,omitempty"` // since level 4: of the name, avatar and level (stamps.go)
 }
 
 func userKey(k UserKey) []byte { return appendName(key(prefixUser, k.NS), k.User) }
@@ -75,6 +76,9 @@ func (t *tx) user(k UserKey) *userRecord {
 }
 
 func (t *tx) setUser(k UserKey, rec *userRecord, change UserChange) {
+	if change.Renamed {
+		rec.Stamp = t.stamp()
+	}
 	t.set(userKey(k), encodeRecord(rec))
 	t.cacheAccount(k, rec)
 	t.changed.user(UserKey{NS: strings.Clone(k.NS), User: strings.Clone(k.User)}, change)

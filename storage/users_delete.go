@@ -52,6 +52,7 @@ func (t *tx) deleteUser(c *command.DeleteUser) command.Result {
 	}
 	next := &userRecord{
 		Deleted: c.Mode, Updated: max(t.now, 1), Logouts: rec.Logouts + 1, Page: &command.DeletedTo{}, GoneEpoch: t.meta.Epoch,
+		Stamp: rec.Stamp,
 	}
 	t.cacheAccount(c.Key, next) // before the sessions end, so that they publish no wills
 	t.endTokens(next)

@@ -32,6 +32,8 @@ type User struct {
 	NotBefore int64          // log time (ms) of that logout
 	Spared    *command.Login // the login that it did not end; nil = none
 	Endings   []Ending
+
+	stamp uint64
 }
 
 // Deletion is an unfinished deletion.
@@ -66,7 +68,7 @@ func (rec *userRecord) asUser(k UserKey) *User {
 		Key: k, There: rec.Created != 0, Name: rec.shownName(), Hash: rec.Hash, Attributes: rec.Attributes, Level: levelOf(rec.Attributes),
 		Created: rec.Created, Updated: rec.Updated, Disabled: rec.Disabled, Deleted: rec.Deleted, Removed: rec.Removed,
 		Logouts: rec.Logouts, EndedAll: rec.EndedAll, NotBefore: rec.NotBefore, Spared: rec.Spared, Endings: rec.Endings,
-		Seen: rec.Seen, Privacy: rec.Privacy, IsNameClaimed: rec.shownName() != rec.Name,
+		Seen: rec.Seen, Privacy: rec.Privacy, IsNameClaimed: rec.shownName() != rec.Name, stamp: rec.Stamp,
 	}
 	if rec.Page != nil {
 		u.Deletion = &Deletion{Key: k, Mode: rec.Deleted, Run: rec.Logouts, To: *rec.Page}

@@ -33,6 +33,9 @@ type Changes struct {
 	Nodes      []NodeChange // in log order
 	Reset      bool         // Swap replaced the store: everything read before may be wrong
 
+	Stamped  []ListChange // members with a new stamp, and former members
+	Revision Revision     // after the newest of the changes
+
 	ThreadMarks []ThreadMarkChange // in log order
 
 	AddedFiles   []command.FileKey // in log order
@@ -92,6 +95,7 @@ type RoomChange struct {
 	Kind      bool // the kind changed, for example from public to private
 	Settings  bool // any setting changed: name, kind, guests, number of members; also for a new or deleted room
 	Described bool // an owner changed the settings: the members' lists of rooms show another name or kind
+	Stamped   bool // the rows of all members may have changed
 }
 
 // NodeChange reports that a boot of a node is up (again), or was lost.
@@ -122,7 +126,7 @@ type Taken struct {
 
 func (c *Changes) addDraft(d *draft) {
 	rc := RoomChange{Entries: len(d.entries) > 0, Access: d.accessChanged, Settings: d.settingsChanged, Rewritten: d.rewritten, Kind: d.kindChanged, Described: d.described}
-	if rc != (RoomChange{}) {
+	if rc.Stamped = d.isStamped; rc != (RoomChange{}) {
 		c.addRoom(d.key, rc)
 	}
 }
@@ -134,7 +138,7 @@ func (c *Changes) addRoom(k RoomKey, rc RoomChange) {
 	old := c.Rooms[k]
 	c.Rooms[k] = RoomChange{
 		Entries: old.Entries || rc.Entries, Access: old.Access || rc.Access, Settings: old.Settings || rc.Settings, Rewritten: old.Rewritten || rc.Rewritten,
-		Kind: old.Kind || rc.Kind, Described: old.Described || rc.Described,
+		Kind: old.Kind || rc.Kind, Described: old.Described || rc.Described, Stamped: old.Stamped || rc.Stamped,
 	}
 }
 
@@ -200,6 +204,7 @@ func (c *Changes) add(n *Changes) {
 	c.Marks = append(c.Marks, n.Marks...)
 	c.ThreadMarks = append(c.ThreadMarks, n.ThreadMarks...)
 	c.Lists = append(c.Lists, n.Lists...)
+	c.Stamped, c.Revision = append(c.Stamped, n.Stamped...), n.Revision
 	c.AddedFiles = append(c.AddedFiles, n.AddedFiles...)
 	c.DroppedFiles = append(c.DroppedFiles, n.DroppedFiles...)
 	c.FilesDue = c.FilesDue || n.FilesDue

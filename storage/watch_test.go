@@ -22,14 +22,14 @@ func TestWatcherReportsChanges(t *testing.T) {
 		"message": {
 			[]command.Command{say("r", "olga", "x")},
 			say("r", "ann", "hi"),
-			Changes{Rooms: map[RoomKey]RoomChange{r: {Entries: true}}},
+			Changes{Rooms: map[RoomKey]RoomChange{r: {Entries: true, Stamped: true}}},
 		},
 		"refused message": {
 			[]command.Command{&command.RoomCreate{Room: r, By: from("olga"), Kind: command.Private}}, say("r", "ann", "hi"), Changes{},
 		},
 		"first message makes the room": {nil, say("r", "ann", "hi"), Changes{
-			Rooms: map[RoomKey]RoomChange{r: {Entries: true, Access: true, Settings: true}}, Outbox: true,
-			Members: []MemberChange{{r, "ann", command.RoleOwner, 0}},
+			Rooms: map[RoomKey]RoomChange{r: {Entries: true, Access: true, Settings: true, Stamped: true}}, Outbox: true,
+			Members: []MemberChange{{r, "ann", command.RoleOwner, 0}}, Stamped: []ListChange{{r, "ann"}},
 		}},
 		"room made": {nil, &command.RoomCreate{Room: r, Kind: command.Public}, Changes{
 			Rooms: map[RoomKey]RoomChange{r: {Access: true, Settings: true}},
@@ -37,29 +37,29 @@ func TestWatcherReportsChanges(t *testing.T) {
 		"room renamed": {
 			[]command.Command{say("r", "olga", "x")},
 			&command.RoomSet{Room: r, By: from("olga"), Name: new("new")},
-			Changes{Rooms: map[RoomKey]RoomChange{r: {Settings: true, Described: true}}},
+			Changes{Rooms: map[RoomKey]RoomChange{r: {Settings: true, Described: true, Stamped: true}}},
 		},
 		"room closed": {
 			[]command.Command{say("r", "olga", "x")},
 			&command.RoomSet{Room: r, By: from("olga"), Kind: new(command.Private)},
-			Changes{Rooms: map[RoomKey]RoomChange{r: {Access: true, Settings: true, Kind: true, Described: true}}},
+			Changes{Rooms: map[RoomKey]RoomChange{r: {Access: true, Settings: true, Kind: true, Described: true, Stamped: true}}},
 		},
 		"room deleted": {[]command.Command{say("r", "olga", "x")}, &command.RoomDelete{Room: r, By: from("olga")}, Changes{
-			Rooms: map[RoomKey]RoomChange{r: {Access: true, Settings: true}}, Outbox: true,
-			Members: []MemberChange{{r, "olga", "", 1}}, Indexed: map[RoomKey]struct{}{r: {}},
+			Rooms: map[RoomKey]RoomChange{r: {Access: true, Settings: true, Stamped: true}}, Outbox: true,
+			Members: []MemberChange{{r, "olga", "", 1}}, Indexed: map[RoomKey]struct{}{r: {}}, Stamped: []ListChange{{r, "olga"}},
 		}},
 		"join": {[]command.Command{say("r", "olga", "x")}, &command.Join{Room: r, By: from("ann")}, Changes{
-			Rooms: map[RoomKey]RoomChange{r: {Entries: true, Access: true, Settings: true}}, Outbox: true,
-			Members: []MemberChange{{r, "ann", command.RoleMember, 2}},
+			Rooms: map[RoomKey]RoomChange{r: {Entries: true, Access: true, Settings: true, Stamped: true}}, Outbox: true,
+			Members: []MemberChange{{r, "ann", command.RoleMember, 2}}, Stamped: []ListChange{{r, "ann"}},
 		}},
 		"leave": {[]command.Command{say("r", "olga", "x")}, &command.Leave{Room: r, By: from("olga")}, Changes{
-			Rooms: map[RoomKey]RoomChange{r: {Entries: true, Access: true, Settings: true}}, Outbox: true,
-			Members: []MemberChange{{r, "olga", "", 2}},
+			Rooms: map[RoomKey]RoomChange{r: {Entries: true, Access: true, Settings: true, Stamped: true}}, Outbox: true,
+			Members: []MemberChange{{r, "olga", "", 2}}, Stamped: []ListChange{{r, "olga"}},
 		}},
 		"follow-up": {[]command.Command{say("r", "olga", "x")}, &command.FollowUp{ID: 1}, Changes{
 			FollowedUp: true, Members: []MemberChange{{r, "olga", command.RoleOwner, 0}}, Lists: []ListChange{{r, "olga"}},
 		}},
-		"trim":      {[]command.Command{say("r", "olga", "x"), say("r", "olga", "y")}, &command.Trim{Room: r, Upto: 1, MaxCount: 1}, Changes{Indexed: map[RoomKey]struct{}{r: {}}}},
+		"trim":      {[]command.Command{say("r", "olga", "x"), say("r", "olga", "y")}, &command.Trim{Room: r, Upto: 1, MaxCount: 1}, Changes{Rooms: map[RoomKey]RoomChange{r: {Stamped: true}}, Indexed: map[RoomKey]struct{}{r: {}}}},
 		"take":      {nil, taking(phone, 60), Changes{Taken: []Taken{{phone, 1, "a", 1}}}},
 		"drop":      {[]command.Command{taking(phone, 60)}, &command.Drop{Session: phone}, Changes{Taken: []Taken{{Session: phone}}}},
 		"subscribe": {[]command.Command{taking(phone, 60)}, &command.Subscribe{Session: phone, Epoch: 1, Add: []command.Subscription{{Filter: "f"}}}, Changes{}},
@@ -76,6 +76,7 @@ func TestWatcherReportsChanges(t *testing.T) {
 			w := l.s.Watch()
 			defer w.Close()
 			l.do(tc.c)
+			tc.want.Revision = l.s.Revision()
 			if d := cmp.Diff(tc.want, w.Take()); d != "" {
 				t.Fatalf("changes (-want +got):\n%s", d)
 			}
@@ -107,13 +108,14 @@ func TestWatcherMergesChanges(t *testing.T) {
 		t.Fatal("the watcher is woken once for all that waits")
 	default:
 	}
-	all := RoomChange{Entries: true, Access: true, Settings: true}
+	all := RoomChange{Entries: true, Access: true, Settings: true, Stamped: true}
 	renamed := all
 	renamed.Described = true
 	want := Changes{
 		Rooms: map[RoomKey]RoomChange{room("r0"): renamed, room("r1"): all}, Outbox: true, Wills: true,
 		Members: []MemberChange{{room("r0"), "ann", command.RoleOwner, 0}, {room("r1"), "ann", command.RoleOwner, 0}},
 		Nodes:   []NodeChange{{"a", 1, true}, {"a", 2, true}},
+		Stamped: []ListChange{{room("r0"), "ann"}, {room("r1"), "ann"}}, Revision: l.s.Revision(),
 	}
 	if d := cmp.Diff(want, slow.Take()); d != "" {
 		t.Fatalf("changes (-want +got):\n%s", d)

@@ -1,0 +1,110 @@
+package storage
+
+import (
+	"slices"
+
+	"github.com/madang-chat/madang/storage/kv"
+)
+
+// A row of a user's list of rooms is made from the room, the user's membership with its mark, and the peer of a direct
+// room. From level 4 on, each of the three has a stamp: the raft index of its last change that a row can show.
+
+// stampLevel is the first level with stamps.
+const stampLevel = 4
+
+// Revision names the state of the store after a raft entry. It is the same on all nodes.
+type Revision struct {
+	Era   int64 // log time of the first entry with stamps since the last restore; 0 = the store has no stamps
+	Index uint64
+	Time  int64 // log time
+}
+
+func (m meta) revision() Revision { return Revision{m.Era, m.Applied, m.Time} }
+
+// Revision returns the present revision. Later reads see all its changes.
+func (s *Store) Revision() Revision { return s.current().revision() }
+
+// stamp returns the stamp for a change by the current entry.
+func (t *tx) stamp() uint64 { return countIf(t.level >= stampLevel) * t.index }
+
+// stampRoom records that the rows of all members may have changed.
+func (t *tx) stampRoom(d *draft) {
+	if d.isStamped = d.key.IsRoom(); d.isStamped && t.level >= stampLevel {
+		d.head.Stamp, d.headChanged = t.index, true
+	}
+}
+
+// stampMember records that the row of one member may have changed.
+func (t *tx) stampMember(m *draftMark) {
+	if m.isStamped = true; m.exists && t.level >= stampLevel {
+		m.stamp, m.changed = t.index, true
+	}
+}
+
+// changeRow is stampMember for a change that me/rooms reports too.
+func (t *tx) changeRow(d *draft, user string) {
+	t.stampMember(t.mark(d, user))
+	t.changed.list(d.key, user)
+}
+
+// HasRowChanged reports whether the row of a member may differ from that at a revision of this era. m is the member's mark.
+func (s *Store) HasRowChanged(r *Room, user string, m *Mark, since Revision) (bool, error) {
+	if max(r.Head.Stamp, m.stamp) > since.Index || m.Choices().NotifyUntil > since.Time ||
+		slices.ContainsFunc(m.mentions(), func(x mention) bool { return x.expiry != 0 }) {
+		return true, nil
+	}
+	if peer := peerOf(r.Key, user); peer != "" {
+		if u, err := s.User(r.Key.NS, peer); err != nil || u != nil && u.stamp > since.Index {
+			return true, err
+		}
+	}
+	if r.Restricted > 0 {
+		if member, err := s.Member(r.Key, user); err != nil || member.Muted > since.Time || member.Banned != 0 {
+			return true, err
+		}
+	}
+	return s.hasExpiredInRow(r, m)
+}
+
+// peerOf returns the user whom the row of a direct room shows, or "" for another room.
+func peerOf(k RoomKey, user string) string {
+	a, b, _ := directPair(k.Room)
+	return otherUser(a, b, user)
+}
+
+// hasExpiredInRow reports whether an unread or one of the newest messages has expired. The room gets its stamp only when
+// the leader removes that message.
+func (s *Store) hasExpiredInRow(r *Room, m *Mark) (found bool, err error) {
+	h := &r.Head
+	if h.Removed == 0 || h.Removed <= m.N && h.Removed < h.N {
+		return false, nil
+	}
+	now, depth := s.Now(), min(max(h.N-min(h.N, m.N), lastMessageReads), maxCounted, h.N)
+	from := removedKey(r.Key, (h.N-depth)/removedBlock)
+	err = s.scan(slices.Clip(from[:len(from)-kv.NumberBytes]), from, func(_, v []byte) (bool, error) {
+		block, err := decodeRemoved(v)
+		found = err == nil && slices.ContainsFunc(block.expiring, func(x expiring) bool { return x.expiry <= now })
+		return !found, err
+	})
+	return found, err
+}
+
+// IsRowCached reports whether memory has all parts of a member's row.
+func (s *Store) IsRowCached(k RoomKey, user string) bool {
+	c := s.rooms.cached(k)
+	if c == nil {
+		return false
+	}
+	r := c.room.Load()
+	if m, _ := c.known(user); r == nil || !m.knowsMember || !m.knowsMark || r.CountsOnDisk(&m.mark) {
+		return false
+	}
+	if peer := peerOf(k, user); peer != "" {
+		if _, isCached, _ := s.users.get(UserKey{NS: k.NS, User: peer}); !isCached {
+			return false
+		}
+	}
+	var buf [1]*Entry
+	newest, _ := c.recent(buf[:0], r.Head.Seq, r.Head.Seq, 1, 1)
+	return len(newest) == 1 && newest[0].Message() && newest[0].Erased == 0 && newest[0].Expiry == 0
+}
