@@ -110,6 +110,10 @@ channels:
     address: "{ns}/me/rooms"
     description: "Sent to all devices of the user when a room in their list is new, has changed or has gone: membership, role, name, settings and read mark. New messages come on head."
     messages: {listed: {$ref: "#/components/messages/listed"}}
+  meChanges:
+    address: "{ns}/me/changes"
+    description: "The rooms of the user's list that have changed since the token in $since/{token}/, or all of them, and then each change. No wildcard matches this topic. It replaces me/rooms and the marks of rooms on me/read for its connection."
+    messages: {changes: {$ref: "#/components/messages/changes"}}
   meSettings:
     address: "{ns}/me/settings"
     description: "The private settings of the user. A new subscriber gets all of them as a retained message, if there are any. Then all devices of the user get each change."
@@ -155,6 +159,7 @@ operations:
   tellRead: {action: send, channel: {$ref: "#/channels/meRead"}}
   tellRooms: {action: send, channel: {$ref: "#/channels/meRooms"}}
   sendSettings: {action: send, channel: {$ref: "#/channels/meSettings"}}
+  sendChanges: {action: send, channel: {$ref: "#/channels/meChanges"}}
   sendThreadMark: {action: send, channel: {$ref: "#/channels/meThreads"}}
   sendSignal: {action: send, channel: {$ref: "#/channels/meSignal"}}
 components:
@@ -200,6 +205,7 @@ components:
     sync: {payload: {$ref: "#/components/schemas/sync"}}
     read: {payload: {$ref: "#/components/schemas/read"}}
     listed: {payload: {$ref: "#/components/schemas/listed"}}
+    changes: {payload: {$ref: "#/components/schemas/changes"}}
     settings: {payload: {$ref: "#/components/schemas/settings"}}
     threadMark: {payload: {$ref: "#/components/schemas/threadMark"}}
     signal: {payload: {$ref: "#/components/schemas/signal"}}
@@ -209,6 +215,15 @@ components:
     room: {type: string, pattern: '^[A-Za-z0-9._:@|=~-]{1,128}$'}
     cid: {type: string, minLength: 1, maxLength: 64}
     role: {type: string, enum: [owner, operator, member, guest, admin, service]}
+    changes:
+      type: object
+      required: [rooms]
+      properties:
+        reset: {type: boolean, description: "This update has the whole list. Drop the rooms that it lacks."}
+        rooms: {type: array, items: {$ref: "#/components/schemas/listed"}}
+        more: {type: boolean, description: "The update continues in the next packet."}
+        total: {type: integer, minimum: 0, description: "The number of rooms in the list, in the last packet of an update."}
+        next: {type: string, description: "The sync token, in the last packet of an update."}
     listed:
       oneOf:
         - description: "The room as in the result of the call rooms.list."

@@ -42,6 +42,7 @@ func (w *worker) serve(c *Subscriber) {
 	w.sendPending(c)
 	w.sendPendingUsers(c)
 	w.sendPendingRows(c)
+	w.scheduleSync(c.listSync)
 	w.sendPendingSettings(c)
 	for turns, progress := 0, true; progress && len(c.behind) > 0; turns++ {
 		if turns == servedTurns {

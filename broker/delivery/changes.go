@@ -50,6 +50,9 @@ func (w *worker) changed(ch *storage.Changes) {
 			w.tasks = append(w.tasks, func() { w.roomDescribed(k, "") })
 		}
 	}
+	if w.syncs.isUsed.Load() {
+		w.tasks = append(w.tasks, func() { w.rowsChanged(ch) })
+	}
 	if lists := ch.Lists; len(lists) > 0 {
 		w.tasks = append(w.tasks, func() { w.listsChanged(lists) })
 	}
@@ -104,6 +107,7 @@ func (w *worker) reset() {
 		}
 	}
 	w.resetLists()
+	w.resetListSyncs()
 	w.resetSettings()
 	w.recheckWatchers("")
 	for _, clients := range w.presenceWatchersContacts {

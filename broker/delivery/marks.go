@@ -61,11 +61,15 @@ func (w *worker) sendMarks() (more bool) {
 
 // sendMark sends a mark. It returns false, having done nothing, if that needs a count from the disk and count is nil.
 func (w *worker) sendMark(m *storage.MarkChange, count *counted) bool {
+	hasReader, r := w.hasMarkReader(m), w.withValues(m.Room)
+	if _, hasList := w.lists.users[presence.User{NS: m.Room.NS, User: m.User}]; !hasReader && !hasList && r == nil {
+		return true
+	}
 	st, err := w.p.cfg.Store.Room(m.Room)
 	if err != nil || st == nil || w.isOutdated(m) {
 		return true // the user's list gets a row for the end of the membership
 	}
-	if devices := w.markReaders[presence.User{NS: m.Room.NS, User: m.User}]; devices.Len() > 0 {
+	if hasReader {
 		if count == nil && st.CountsOnDisk(&m.Mark) {
 			return false
 		}
@@ -80,13 +84,13 @@ func (w *worker) sendMark(m *storage.MarkChange, count *counted) bool {
 			}
 		}
 		w.payload = calls.ReadMark{Room: m.Room.Room, Seq: m.Mark.Read, Delivered: m.Mark.Delivered, Unread: count.unread}.AppendJSON(w.payload[:0])
-		for c := range devices.All() {
-			if !c.detached {
+		for c := range w.markReaders.of(presence.User{NS: m.Room.NS, User: m.User}) {
+			if c.readsMark(m) {
 				w.sendMe(c, topic.MeRead, w.payload, 0, nil)
 			}
 		}
 	}
-	if r := w.withValues(m.Room); r != nil && r.values.receipts.Len() > 0 && hooks.HasReceipts(st) {
+	if r != nil && r.values.receipts.Len() > 0 && hooks.HasReceipts(st) {
 		w.receipt(r, m)
 	}
 	if m.Read && m.Room.IsRoom() {
@@ -95,13 +99,27 @@ func (w *worker) sendMark(m *storage.MarkChange, count *counted) bool {
 	return true
 }
 
+// readsMark reports whether a subscriber to me/read gets a mark. The rows of me/changes replace those of rooms.
+func (c *Subscriber) readsMark(m *storage.MarkChange) bool {
+	return !c.detached && (c.listSync == nil || !m.Room.IsRoom())
+}
+
+func (w *worker) hasMarkReader(m *storage.MarkChange) bool {
+	for c := range w.markReaders.of(presence.User{NS: m.Room.NS, User: m.User}) {
+		if c.readsMark(m) {
+			return true
+		}
+	}
+	return false
+}
+
 // countUnread counts for the next marks outside the worker. It does not wait behind the reads of clients that catch up.
 func (w *worker) countUnread() {
 	q := &w.marks
 	q.counting = true
 	marks := slices.Clone(q.due[:min(len(q.due), sliceMarks)])
-	for i, m := range marks {
-		if devices := w.markReaders[presence.User{NS: m.Room.NS, User: m.User}]; devices.Len() == 0 {
+	for i := range marks {
+		if !w.hasMarkReader(&marks[i]) {
 			marks[i].User = "" // nobody here needs its count
 		}
 	}

@@ -64,6 +64,7 @@ func (w *worker) flushPaced() {
 	w.pacing.Store(false)
 	w.flushHeads()
 	w.flushReceipts()
+	w.flushListSyncs()
 	now := w.p.cfg.Clock.Elapsed()
 	for _, r := range rooms {
 		r.values.paced = false

@@ -155,13 +155,13 @@ func (p *Pool) SetLimits(l Limits) {
 
 // Changed passes the changes of a committed batch to the workers. The store has no other changes up to pos.
 func (p *Pool) Changed(ch *storage.Changes, pos uint64) {
-	for _, w := range p.workers {
-		w.changed(ch)
-	}
 	for u, x := range ch.Users {
 		if x.Renamed {
-			p.peerRenamed(u)
+			p.peerRenamed(u) // first, since it holds the revision before the batch
 		}
+	}
+	for _, w := range p.workers {
+		w.changed(ch)
 	}
 	p.dispatchedPos.Store(pos)
 }

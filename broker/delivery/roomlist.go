@@ -39,7 +39,7 @@ const rowsPerBatch = 128
 
 // followRooms begins to send a client the changes of its user's list of rooms.
 func (w *worker) followRooms(c *Subscriber) {
-	if w.lists.users.has(c.user(), c) || !hooks.HasRooms(c.Identity()) {
+	if c.listSync != nil || w.lists.users.has(c.user(), c) || !hooks.HasRooms(c.Identity()) {
 		return
 	}
 	w.lists.users.add(c.user(), c)
@@ -137,7 +137,16 @@ func (w *worker) roomDescribed(k storage.RoomKey, except string) {
 
 // peerRenamed sends the direct rooms of a user to the other users, whose lists show the name and avatar.
 func (p *Pool) peerRenamed(u storage.UserKey) {
+	releases := make([]func(), len(p.workers))
+	for i, w := range p.workers {
+		releases[i] = w.holdRevision()
+	}
 	p.readFor(presence.User{NS: u.NS, User: u.User}, func() {
+		defer func() {
+			for _, release := range releases {
+				release()
+			}
+		}()
 		for after := topic.BeforeDirect; after < topic.AfterDirect; {
 			page, err := p.cfg.Store.UserRooms(u.NS, u.User, after, roomsPage)
 			if err != nil {
@@ -151,7 +160,9 @@ func (p *Pool) peerRenamed(u storage.UserKey) {
 			for _, w := range p.workers {
 				w.post(func() {
 					for _, r := range page {
-						w.roomDescribed(storage.RoomKey{NS: u.NS, Room: r.Room}, u.User)
+						k := storage.RoomKey{NS: u.NS, Room: r.Room}
+						w.roomDescribed(k, u.User)
+						w.endWatches(k)
 					}
 				})
 			}
@@ -247,7 +258,7 @@ func (p *Pool) fillRows(batch []row) {
 // sendRow sends a client a row, or notes that it is to get the room when its socket has space.
 func (w *worker) sendRow(r *row) {
 	c := r.client
-	if c.detached || c.wants(topic.MeRooms) == nil {
+	if c.detached || c.listSync != nil || c.wants(topic.MeRooms) == nil {
 		return
 	}
 	if r.JSON == nil { // the store failed: the client must not miss the change

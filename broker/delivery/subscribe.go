@@ -273,6 +273,9 @@ func (w *worker) finishSubscribe(c *Subscriber, r *Request, pos uint64) {
 			w.sendUsers(c, s)
 			w.settingsDue(c, s, r.settings)
 		}
+		if s.Filter.MatchMe(topic.MeChanges) {
+			w.startListSync(c)
+		}
 		if c.notice != nil && s.Filter.MatchMe(topic.MeError) {
 			w.sendError(c, *c.notice)
 			c.notice = nil

@@ -89,6 +89,7 @@ type Subscriber struct {
 	followed     followed
 	listedRooms  []storage.RoomKey            // the rooms of its user's list, while it follows that
 	rowsPending  map[storage.RoomKey]struct{} // rooms of the list to be sent when the socket has room
+	listSync     *listSync                    // nil = me/changes does not deliver
 	settings     sentSettings
 	plain        *plain.Session // nil = it has not used plain topics
 }
@@ -263,6 +264,7 @@ func (c *Subscriber) RecheckRooms(old *auth.Identity) {
 		return
 	}
 	c.w.post(func() {
+		c.w.restartListSync(c)
 		for r := range c.cursors.All() {
 			if cur := c.w.reattach(c, r.key); cur != nil { // the user may have lost a role that gave access
 				c.w.setAccess(cur, cur.room.swept+1)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -86,6 +87,9 @@ const anyType = "\x01"
 func (w *worker) addSub(c *Subscriber, s *Subscription) (existed bool) {
 	room, _ := s.Filter.Room()
 	s.values = valuesOf(s, storage.RoomKey{NS: c.Session.NS, Room: room})
+	if s.Filter.MatchMe(topic.MeChanges) {
+		w.addListSync(c, calls.ParseSyncToken(s.Filter.Replay.Token))
+	}
 	for i, old := range c.subs {
 		if old.Filter.Raw == s.Filter.Raw {
 			subs := slices.Clone(c.subs)
@@ -123,6 +127,9 @@ func (w *worker) leaveUnusedIndexes(c *Subscriber) {
 	}
 	if c.wants(topic.MeSettings) == nil {
 		w.settingsReaders.remove(c.user(), c)
+	}
+	if c.listSync != nil && c.wants(topic.MeChanges) == nil {
+		w.leaveListSync(c)
 	}
 	if c.wants(topic.MeRooms) == nil {
 		w.unfollowRooms(c)

@@ -82,7 +82,7 @@ func (w *worker) deliverSlice(r *room) {
 		withHead := cur.sweepsHead()
 		switch {
 		case cur.behind: // serve delivers to it, in its client's turn
-		case whole && cur.next == first && !withHead && !cur.needsStubs(w.entries) && w.sendShared(cur):
+		case whole && cur.next == first && !withHead && !cur.client.hasRowsReady() && !cur.needsStubs(w.entries) && w.sendShared(cur):
 			cur.next = head + 1
 		case !w.advance(cur, w.entries, head, math.MaxInt):
 			w.leaveBehind(cur)

@@ -44,6 +44,7 @@ type worker struct {
 	presenceReads            uint64               // number of the newest check of visibility
 
 	lists     roomLists
+	syncs     listSyncs
 	rooms     map[storage.RoomKey]*room
 	drowsy    []*room           // see room.maySleep
 	recheckAt map[*cursor]int64 // cursors without access, and the log time at which to check it again
@@ -61,7 +62,7 @@ type worker struct {
 	headLoads   []*headLoad // asked for in this round
 	tallies     []*room     // rooms with reactions or cheers to send
 	paced       []*room     // rooms with values that wait for their interval
-	pacing      atomic.Bool // paced, heads or receiptsDue is not empty
+	pacing      atomic.Bool // paced, heads, receiptsDue or syncs.paced is not empty
 	scratch     []byte
 	user        []byte
 	payload     []byte
@@ -93,6 +94,7 @@ func newWorker(p *Pool) *worker {
 		presenceWatchers: index[presence.User]{}, presenceWatchersNamed: index[presence.User]{},
 		presenceWatchersContacts: index[presence.User]{}, presenceWatchersAll: index[string]{},
 	}
+	w.syncs.users, w.syncs.watches = index[presence.User]{}, map[storage.RoomKey]small.Map[*listSync, int64]{}
 	w.plain = plain.NewRouter(plain.Config{Store: p.cfg.Store, Log: p.cfg.Log, Post: w.post, Read: p.read, SysFilters: &p.sysFilters})
 	return w
 }
@@ -138,6 +140,7 @@ func (w *worker) round() {
 	w.sweep()
 	morePlain := w.plain.Step()
 	w.serveSome(dirty)
+	w.sendListSyncs()
 	w.loadHeads()
 	w.touchGathered()
 	for i, c := range w.touched {
@@ -154,7 +157,7 @@ func (w *worker) round() {
 	w.submit()
 	w.observeDeliveries()
 	w.touched = w.touched[:0]
-	if moreChores || morePlain || len(w.sweeping) > 0 || len(w.waiting) > 0 || len(w.gathered.due) > 0 {
+	if moreChores || morePlain || len(w.sweeping) > 0 || len(w.waiting) > 0 || len(w.syncs.ready) > 0 || len(w.gathered.due) > 0 {
 		w.signal() // the next round continues, together with the new inbox
 	}
 	w.sent.moveTo(&w.p.Stats)
@@ -248,5 +251,6 @@ func (w *worker) adopt(c *Subscriber, sess *storage.Session) {
 		}
 		w.addSub(c, &Subscription{Filter: filter, QoS: f.QoS, ID: f.ID, NoLocal: f.NoLocal, RetainAsPublished: f.RAP, pos: f.Pos})
 	}
+	w.startListSync(c)
 	w.resume(c, sess)
 }

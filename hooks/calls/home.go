@@ -19,7 +19,8 @@ const (
 
 // HomeInput are the params of Home.
 type HomeInput struct {
-	Limit int `json:"limit,omitempty" minimum:"0" doc:"rooms, 50 by default, at most 1000"`
+	Limit   int  `json:"limit,omitempty" minimum:"0" doc:"rooms, 50 by default, at most 1000"`
+	NoRooms bool `json:"no_rooms,omitempty" doc:"leave out the rooms and their totals, for an app that gets them on me/changes"`
 
 	PageSize
 }
@@ -59,6 +60,10 @@ func (c *Calls) Home(ctx context.Context, id auth.Identity, in HomeInput) (out H
 	for i := range out.Requests {
 		r := &out.Requests[i]
 		left -= 200 + len(r.User) + 6*(len(r.Name)+len(r.Avatar)) // an upper bound of its size as JSON
+	}
+	if in.NoRooms {
+		out.Rooms = []ListedRoom{}
+		return out, nil
 	}
 	out.RoomsPage, err = c.RoomsList(ctx, id, RoomsListInput{Limit: in.Limit, Sort: sortNewest, PageSize: PageSize{left}})
 	return out, err

@@ -7,7 +7,7 @@ import (
 )
 
 // OwnFields are the fields of a room that differ between its readers. Lists and RoomGet show the same. A command that
-// changes one calls Changes.list of package storage, so that the user's devices get the room on me/rooms.
+// changes one calls changeRow of package storage, so that the user's devices get the room on me/rooms and me/changes.
 type OwnFields struct {
 	VisibleFrom uint64 `json:"visible_from,omitempty" doc:"the first seq that you can read, if the room hides its history or you have cleared it"`
 

@@ -36,7 +36,11 @@ type Replay struct {
 	Mode  ReplayMode
 	Last  int    // 1..MaxLast
 	Since uint64 // 0..MaxSeq
+	Token string // in place of Since, for me/changes
 }
+
+// SyncTokenPrefix begins each sync token of me/changes.
+const SyncTokenPrefix = "s-"
 
 // Filter is a parsed subscription filter. Two filters are the same subscription if their Raw is equal. Filters may be
 // compared and copied.
@@ -75,8 +79,8 @@ func ParseFilter(s string) (Filter, *problem.Problem) {
 	if p := f.levels(); p != nil {
 		return Filter{}, p
 	}
-	if f.Replay.Mode == ReplaySince && !f.oneLog() {
-		return Filter{}, sinceNeedsRoom()
+	if p := f.checkSince(f.Replay); p != nil {
+		return Filter{}, p
 	}
 	return f, nil
 }
@@ -168,6 +172,9 @@ func ParseReplay(name, value string) (Replay, *problem.Problem) {
 		}
 		return Replay{}, problem.New(problem.BadPayload, "last takes a number from 1 to %d, not %q.", MaxLast, cut(value))
 	case "since":
+		if strings.HasPrefix(value, SyncTokenPrefix) {
+			return Replay{Mode: ReplaySince, Token: value}, nil
+		}
 		if n, ok := decimal(value); ok && n <= MaxSeq {
 			return Replay{Mode: ReplaySince, Since: n}, nil
 		}
@@ -190,7 +197,16 @@ func decimal(s string) (uint64, bool) {
 	return n, err == nil
 }
 
-func sinceNeedsRoom() *problem.Problem {
+// checkSince refuses a since that does not fit the filter.
+func (f Filter) checkSince(r Replay) *problem.Problem {
+	switch isList := f.MatchMe(MeChanges); {
+	case r.Mode != ReplaySince, isList && r.Since == 0, r.Token == "" && f.oneLog():
+		return nil
+	case isList:
+		return problem.New(problem.BadPayload, "For me/changes, since takes the value of next from its last packet, or 0 for the whole list.")
+	case r.Token != "":
+		return problem.New(problem.BadPayload, "A sync token is only for {ns}/me/changes; other filters take a seq.")
+	}
 	return problem.New(problem.BadPayload, "since needs a filter that names one room, an inbox or broadcast, as in $since/42/{ns}/rooms/{room}/#.")
 }
 
@@ -206,8 +222,8 @@ func (f Filter) WithReplay(r Replay) (Filter, *problem.Problem) {
 	if f.All {
 		return f, problem.New(problem.Unsupported, "$last, $since and $all do not combine; use one of them.")
 	}
-	if r.Mode == ReplaySince && !f.oneLog() {
-		return f, sinceNeedsRoom()
+	if p := f.checkSince(r); p != nil {
+		return f, p
 	}
 	f.Replay = r
 	return f, nil

@@ -61,6 +61,8 @@ func readable(pattern string) reads {
 		return readsRoom | readsInbox | readsPresence | readsBroadcast | readsMe
 	case ns != "+" && !ValidNamespace(ns):
 		return 0
+	case ns != "+" && w.rest == "me/"+MeChanges:
+		return readsMe
 	}
 	var all reads
 	for _, f := range forms {
@@ -187,7 +189,7 @@ func (f Filter) unreadable() *problem.Problem {
 		}
 		return problem.New(problem.NotFound, "No topic of a user matches this; there are users/{user}/inbox and presence.")
 	case "me":
-		return problem.New(problem.NotFound, "No topic under me matches this; there are reply, ack, error, sync, read, rooms, settings, signal and threads.")
+		return problem.New(problem.NotFound, "No topic under me matches this; there are reply, ack, error, sync, read, rooms, changes, settings, signal and threads.")
 	case "broadcast":
 		return problem.New(problem.NotFound, "Broadcasts arrive on {ns}/broadcast/{type}; subscribe to {ns}/broadcast/#.")
 	}

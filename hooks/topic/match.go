@@ -95,5 +95,8 @@ func (f Filter) ReadsBroadcasts() bool { return f.reads&readsBroadcast != 0 }
 // MatchMe reports whether the filter matches a topic of its reader, such as MeReply. It does not check the namespace,
 // since a filter for another namespace is never granted.
 func (f Filter) MatchMe(name string) bool {
+	if name == MeChanges { // released clients subscribe to me/#, and must not get it
+		return f.reads == readsMe && f.place == MeChanges && !f.All
+	}
 	return f.reads&readsMe != 0 && matchLevels(f.pattern, f.Namespace, "me", name)
 }

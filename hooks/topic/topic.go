@@ -36,6 +36,7 @@ const (
 	MeSettings = "settings"
 	MeSignal   = "signal"
 	MeThreads  = "threads"
+	MeChanges  = "changes" // no wildcard matches it
 )
 
 // Limits of MQTT and of this broker.
@@ -68,8 +69,7 @@ func UserTopic(ns, user, name string) string { return ns + "/users/" + user + "/
 // BroadcastTopic returns the topic on which broadcasts are delivered.
 func BroadcastTopic(ns, typ string) string { return ns + "/broadcast/" + typ }
 
-// MeTopic returns a topic of the client's own connection: MeReply, MeAck, MeError, MeSync, MeRead, MeRooms,
-// MeSettings, MeSignal or MeThreads. It is the same for every client.
+// MeTopic returns a topic of the client's own connection, such as MeReply. It is the same for every client.
 func MeTopic(ns, name string) string { return ns + "/me/" + name }
 
 // SendTopic returns the topic to which messages for a room are published.

@@ -33,6 +33,7 @@ var harmless = map[string]string{
 	"hooks/auth/brokerkey.go: bytes.Equal(d.from, secret)":                                                  "of the node's own secret with its own",
 	`hooks/auth/keys.go: bytes.HasPrefix(secret, []byte("-----BEGIN "))`:                                    "whether a file is a PEM, at a start",
 	"hooks/auth/servicekeys.go: o.sum == k.sum":                                                             "two lines of one file",
+	"hooks/calls/list_changes.go: digest != token.Digest":                                                   "of the caller's own rooms",
 	"hooks/calls/search.go: p.For != in.hash()":                                                             "of what is searched, which the caller sends as well",
 	"storage/command/append.go: c.Hash != [16]byte{}":                                                       "of a message: whether there is one",
 	"cluster/transfer.go: name == withSum(keptName(f), sum.Sum32())":                                        "a checksum of a file",

@@ -198,13 +198,13 @@ var reads = []read{
 // filters cover all topics that a client can subscribe to, each with its past.
 var filters = []string{
 	"$since/0/chat/rooms/r/#", "$since/0/chat/rooms/left/#", "$last/50/chat/rooms/large/#", "$since/0/chat/rooms/" + direct + "/#",
-	"$since/0/chat/users/bob/inbox", "$since/0/chat/broadcast/#", "chat/users/+/presence", "chat/me/#", "plain/#",
+	"$since/0/chat/users/bob/inbox", "$since/0/chat/broadcast/#", "chat/users/+/presence", "chat/me/#", "chat/me/changes", "plain/#",
 }
 
 // subscribed are the other topics of AsyncAPI. The filters cover them, except for rpc, whose calls are those of HTTP.
 var subscribed = []string{
 	"msg", "meta", "head", "roomPresence", "occupancy", "receipts", "tally", "userPresence", "inbox", "broadcast",
-	"ack", "error", "reply", "sync", "meRead", "meRooms", "meSettings", "meSignal", "meThreads", "rpc",
+	"ack", "error", "reply", "sync", "meRead", "meRooms", "meChanges", "meSettings", "meSignal", "meThreads", "rpc",
 }
 
 // others are the calls that neither store nor return a name or a text of another user.

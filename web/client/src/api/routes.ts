@@ -42,7 +42,7 @@ export const routes: Record<keyof HttpCalls, [method: string, path: string, ...q
   'guest': ['POST', '/auth/guest'],
   'health': ['GET', '/health', 'check'],
   'history': ['GET', '/rooms/{room}/messages', 'before', 'after', 'around', 'limit', 'view', 'type', 'thread', 'mention', 'from_ts', 'until_ts', 'consistency'],
-  'home': ['GET', '/me/home', 'limit', 'consistency'],
+  'home': ['GET', '/me/home', 'limit', 'no_rooms', 'consistency'],
   'inbox': ['GET', '/me/inbox', 'before', 'after', 'limit', 'consistency'],
   'inbox.read': ['POST', '/me/inbox/read'],
   'invitations.list': ['GET', '/me/invitations', 'limit', 'after', 'consistency'],

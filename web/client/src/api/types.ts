@@ -220,6 +220,8 @@ export interface MqttCalls {
     params: {
       /** rooms, 50 by default, at most 1000 */
       limit?: number
+      /** leave out the rooms and their totals, for an app that gets them on me/changes */
+      no_rooms?: boolean
     }
     result: Home
   }
@@ -1494,6 +1496,8 @@ export interface HttpCalls {
     params: {
       /** rooms, 50 by default, at most 1000 */
       limit?: number
+      /** leave out the rooms and their totals, for an app that gets them on me/changes */
+      no_rooms?: boolean
       /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
       consistency?: 'strong'
     }

@@ -1,0 +1,162 @@
+package delivery
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/storage"
+)
+
+const (
+	updateBytes    = 32 << 10 // of the rows in one packet, unless it has a single row
+	updateOverhead = 256      // bytes of a packet beside its rows
+	inlineRows     = 4        // the worker makes so many rows of a client itself, if memory has their parts
+)
+
+// listUpdate is the update that a client is getting, or got last.
+type listUpdate struct {
+	rooms    []string // not sent yet
+	revision storage.Revision
+	isOpen   bool
+	isReset  bool // the next packet begins the whole list
+}
+
+func (c *Subscriber) hasRowsReady() bool { return c.listSync != nil && c.listSync.isReady }
+
+// sendListSyncs sends one packet each to the next ready subscriptions. It follows the sweeps, so that a row and its
+// message share a send.
+func (w *worker) sendListSyncs() {
+	if len(w.syncs.ready) == 0 {
+		return
+	}
+	defer w.gather()()
+	maker := rowMaker{calls: w.p.cfg.Calls}
+	for _, s := range take(&w.syncs.ready, rowsPerBatch) {
+		if s.isReady = false; s.hasEnded.Load() || !w.hasRoom(s.client) { // serve schedules it again
+			continue
+		}
+		if !s.update.isOpen {
+			w.beginUpdate(s)
+		}
+		if !w.isUpdateCached(s) {
+			w.readUpdate(s)
+		} else if rows, err := maker.rows(s, s.update.rooms); w.p.checkSyncRead(s, err) {
+			w.sendUpdate(s, rows)
+			w.scheduleSync(s)
+		}
+	}
+}
+
+// beginUpdate takes the due rooms. It watches them before their rows are read.
+func (w *worker) beginUpdate(s *listSync) {
+	s.update = listUpdate{isOpen: true, revision: later(s.update.revision, w.syncs.settled()), rooms: make([]string, len(s.due))}
+	now := w.p.cfg.Clock.Now()
+	for i, room := range s.due {
+		s.update.rooms[i] = room.name
+		w.watch(s, room.name, now+room.interval)
+	}
+	s.due = nil
+}
+
+func (w *worker) isUpdateCached(s *listSync) bool {
+	return len(s.update.rooms) <= inlineRows && !slices.ContainsFunc(s.update.rooms, func(room string) bool {
+		return !w.p.cfg.Store.IsRowCached(s.key(room), s.client.Session.User)
+	})
+}
+
+// readUpdate makes the rows of the next packet outside the worker.
+func (w *worker) readUpdate(s *listSync) {
+	var rows []calls.UserRow
+	rooms := s.update.rooms
+	w.readForSync(s, func() (err error) {
+		rows, err = (&rowMaker{calls: w.p.cfg.Calls}).rows(s, rooms)
+		return err
+	}, func() { w.sendUpdate(s, rows) })
+}
+
+// rowMaker makes rows. Consecutive clients share the read of their room.
+type rowMaker struct {
+	calls  Calls
+	room   storage.RoomKey
+	change *calls.RoomChange
+}
+
+// rows returns the rows of the first rooms, as many as fit into a packet.
+func (m *rowMaker) rows(s *listSync, rooms []string) (rows []calls.UserRow, err error) {
+	left := updateBytes
+	if most := s.client.MaxPacket; most > 0 {
+		left = int(min(most, updateBytes)) - updateOverhead
+	}
+	for _, room := range rooms {
+		if k := s.key(room); m.change == nil || k != m.room {
+			if m.change, err = m.calls.RoomChange(k); err != nil {
+				return nil, err
+			}
+			m.room = k
+		}
+		row, err := m.change.For(s.client.Identity())
+		if left -= len(row.JSON) + 1; err != nil || left < 0 && len(rows) > 0 {
+			return rows, err
+		}
+		rows = append(rows, row)
+	}
+	return rows, nil
+}
+
+// sendUpdate sends the rows of the first rooms of an update.
+func (w *worker) sendUpdate(s *listSync, rows []calls.UserRow) {
+	u := &s.update
+	for i, row := range rows {
+		w.setListed(s, u.rooms[i], row.Listed)
+	}
+	if u.rooms = u.rooms[len(rows):]; len(u.rooms) == 0 {
+		u.rooms, u.isOpen, s.token = nil, false, calls.SyncToken{Revision: u.revision, Digest: s.digest}
+	}
+	w.payload = s.appendPacket(w.payload[:0], rows)
+	if w.sendMe(s.client, topic.MeChanges, w.payload, 0, nil) == tooLarge {
+		s.hasLeftOut = true
+		w.sendMe(s.client, topic.MeChanges, s.appendPacket(nil, nil), 0, nil)
+	}
+	if u.isReset = false; s.hasLeftOut {
+		s.token = calls.SyncToken{}
+	}
+}
+
+// setListed records whether the client's list has a room.
+func (w *worker) setListed(s *listSync, room string, isListed bool) {
+	switch at, wasListed := slices.BinarySearch(s.rooms, room); {
+	case isListed && !wasListed:
+		s.rooms, s.digest = slices.Insert(s.rooms, at, room), s.digest+calls.RoomDigest(room)
+	case !isListed && wasListed:
+		s.rooms, s.digest = slices.Delete(s.rooms, at, at+1), s.digest-calls.RoomDigest(room)
+	}
+	if !isListed {
+		w.unwatch(s, room)
+	}
+}
+
+// appendPacket appends a payload of me/changes.
+func (s *listSync) appendPacket(b []byte, rows []calls.UserRow) []byte {
+	b = append(b, '{')
+	if s.update.isReset {
+		b = append(b, `"reset":true,`...)
+	}
+	b = append(b, `"rooms":[`...)
+	for i, row := range rows {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = append(b, row.JSON...)
+	}
+	if s.update.isOpen {
+		return append(b, `],"more":true}`...)
+	}
+	token := s.token
+	if s.hasLeftOut {
+		token = calls.SyncToken{}
+	}
+	b = strconv.AppendInt(append(b, `],"total":`...), int64(len(s.rooms)), 10)
+	return append(token.AppendTo(append(b, `,"next":"`...)), `"}`...)
+}

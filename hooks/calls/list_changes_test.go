@@ -1,0 +1,22 @@
+package calls
+
+import (
+	"testing"
+
+	"github.com/madang-chat/madang/storage"
+)
+
+func FuzzParseSyncToken(f *testing.F) {
+	want := SyncToken{storage.Revision{Era: 1, Index: 300, Time: 2}, 3}
+	if got := ParseSyncToken("s-AawCAgM"); got != want {
+		f.Fatalf("a saved token is read as %v, want %v", got, want)
+	}
+	f.Add("s-AawCAgM")
+	f.Add("s-AawCAgMA")
+	f.Fuzz(func(t *testing.T, text string) {
+		token := ParseSyncToken(text)
+		if again := ParseSyncToken(string(token.AppendTo(nil))); again != token {
+			t.Errorf("%v is read back as %v", token, again)
+		}
+	})
+}
