@@ -46,6 +46,7 @@ func newBenchMessengerCommand() *cobra.Command {
 	fl.DurationVar(&o.UntilP99, "until-p99", 0, "stop after the first rate whose p99 is not below this `time`")
 	fl.BoolVar(&f.progressLines, "progress", false, "print the progress as lines, also if standard error is not a terminal")
 	fl.BoolVarP(&o.Clean, "clean", "C", false, "use clean sessions; if false, the broker keeps them (with -V 5 for an hour)")
+	fl.BoolVar(&o.Changes, "changes", false, "follow the list of rooms by me/changes, as the library does, and not by head and me/rooms")
 	fl.Float64Var(&o.Offline, "offline", 0, "`share` of the users that is offline, such as 0.5; stored sessions catch up at the end")
 	fl.Float64Var(&o.History, "history", 0, "`pages` of history that the users read a second; not with --plain")
 	fl.BoolVar(&o.Reconnect, "reconnect", false, "connect to another node when a connection is lost; a repeat then does not fail the run")

@@ -32,8 +32,9 @@ const (
 // that each reader gets each message once.
 type Messenger struct {
 	Target
-	Others []Target // further nodes, of which only the addresses are used; the users connect to all nodes in turn
-	Plain  bool     // use plain topics instead of Madang's rooms
+	Others  []Target // further nodes, of which only the addresses are used; the users connect to all nodes in turn
+	Plain   bool     // use plain topics instead of Madang's rooms
+	Changes bool     // follow the list of rooms by me/changes; no effect with Plain
 
 	Users     int
 	Rates     []float64     // messages a second, on average; measured in turn on the same connections

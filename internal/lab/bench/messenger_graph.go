@@ -80,17 +80,18 @@ func (u *user) isConnected() bool { return u.conn != nil && u.conn.state == runn
 
 // graph contains the users and their rooms.
 type graph struct {
-	users  []user
-	rooms  []chatRoom
-	online []int32 // users that are not offline
-	plain  bool
+	users   []user
+	rooms   []chatRoom
+	online  []int32 // users that are not offline
+	plain   bool
+	changes bool
 }
 
 // newGraph returns random rooms for the users of o. Groups are smaller than their size if it does not divide the number
 // of users.
 func newGraph(o *Messenger, random *rand.Rand) *graph {
 	n := o.Users
-	g := &graph{users: make([]user, n), plain: o.Plain}
+	g := &graph{users: make([]user, n), plain: o.Plain, changes: o.Changes && !o.Plain}
 	for i, at := range random.Perm(n) {
 		u := &g.users[at]
 		u.name, u.open, u.offline = o.expand(o.User, at), random.IntN(roomsOfUser), i < o.offlineUsers()
@@ -162,6 +163,9 @@ func (g *graph) base(room string) string {
 // overlap, because a broker may deliver a message once for each filter.
 func (g *graph) filters(u *user) [][]string {
 	open := g.base(g.rooms[u.rooms[u.open].room].name) + "#"
+	if g.changes {
+		return [][]string{{"chat/me/changes", "chat/me/#", open}, {"chat/users/+/inbox"}, {"chat/rooms/+/msg/#"}}
+	}
 	if !g.plain {
 		return [][]string{{"chat/me/#", open}, {"chat/rooms/+/head", "chat/users/+/inbox"}, {"chat/rooms/+/msg/#"}}
 	}

@@ -251,6 +251,7 @@ const (
 	kindHead
 	kindOwnMark
 	kindListRow
+	kindChanges
 	kindAck
 	kindPuback
 	kindReply
@@ -261,7 +262,7 @@ const (
 
 // packetNames are the names of the kinds in the report.
 var packetNames = [packetKinds]string{
-	"msg", "typing", "receipts", "head", "me/read", "me/rooms", "me/ack", "puback", "me/reply", "me/error", "other",
+	"msg", "typing", "receipts", "head", "me/read", "me/rooms", "me/changes", "me/ack", "puback", "me/reply", "me/error", "other",
 }
 
 // kindOf returns the kind of a PUBLISH by its topic.
@@ -271,6 +272,8 @@ func kindOf(topic []byte) packetKind {
 		return kindOwnMark
 	case "chat/me/rooms":
 		return kindListRow
+	case "chat/me/changes":
+		return kindChanges
 	case "chat/me/ack":
 		return kindAck
 	case "chat/me/reply":
@@ -309,6 +312,9 @@ func (r *messenger) message(c *conn, p *publication) {
 		r.deliver(int32(c.number), p)
 	case kind == kindHead && u.heads != 0:
 		r.firstHead(u, p.at)
+	case kind == kindChanges && u.heads != 0 && numberAfter(p.rest, `],"total":`) >= roomsOfUser:
+		u.heads = 0
+		r.noteFirstValue(u)
 	case kind == kindError:
 		r.noteError(p)
 	case kind == kindReply:

@@ -68,7 +68,10 @@ func scalingGroup() group {
 		w.only, w.nodes, w.figures = []string{ours}, nodes, append(figures, p99)
 		rows = append(rows, w)
 	}
-	add("spread-1", "one node", 1, busiestCPU)
+	add("spread-1", "one node", 1, busiestCPU, resident)
+	rows[0].only = []string{ours, "mosquitto"}
+	add("changes", "one node, with me/changes", 1, busiestCPU, resident)
+	rows[1].only, rows[1].args = rows[0].only, append(rows[1].args, "--changes")
 	add("spread-3", "users on three nodes", 3, busiestCPU)
 	add("spread-6", "users on three voters and three replicas", 6, busiestCPU)
 	add("follower", "three nodes, all users on the leader", 3, busiestCPU, idlestCPU, idlestRSS)

@@ -182,3 +182,6 @@ func (n *Node) Get(url string) []byte {
 	}
 	return body
 }
+
+// PID returns the id of the process.
+func (n *Node) PID() int { return n.cmd.Process.Pid }
