@@ -199,10 +199,11 @@ crash: ## kill and power-cut tests, ROUNDS (30) of each
 	MADANG_CRASH_ROUNDS=$(ROUNDS) $(call real-suite,crash,-timeout 60m)
 
 CHAOS ?= Chaos
+REPLICAS ?= 0
 .PHONY: chaos
-chaos: ## process, network, power and disk failures in clusters, ROUNDS (30) of each; more tests as root
+chaos: ## process, network, power and disk failures in clusters, ROUNDS (30) of each, with REPLICAS (0); more tests as root
 	scripts/deps.sh chaos
-	MADANG_CHAOS_ROUNDS=$(ROUNDS) $(call measuring-suite,chaos,-timeout 120m -run '$(CHAOS)')
+	MADANG_CHAOS_ROUNDS=$(ROUNDS) MADANG_CHAOS_REPLICAS=$(REPLICAS) $(call measuring-suite,chaos,-timeout 120m -run '$(CHAOS)')
 
 .PHONY: upgrade
 upgrade: ## rolling upgrade from the last release and back under load, ROUNDS (30) times

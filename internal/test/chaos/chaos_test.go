@@ -199,7 +199,7 @@ func TestChaosRollingRestart(t *testing.T) {
 	l.Await(t, 100)
 	var p pauses
 	for range rounds {
-		for _, h := range w.hosts[:founders] {
+		for _, h := range w.serving() {
 			l.Pause()
 			h.term()
 			l.Await(t, 100)
@@ -251,10 +251,10 @@ func TestChaosPowerCut(t *testing.T) {
 	l := w.load(t, mqtttest.LoadOptions{Senders: 4, Readers: 3})
 	for range max(rounds, 5) {
 		l.Await(t, 1+rng.IntN(1000))
-		for _, h := range w.hosts[:founders] {
+		for _, h := range w.serving() {
 			w.must(h.cutPower())
 		}
-		for _, h := range w.hosts[:founders] {
+		for _, h := range w.serving() {
 			h.kill()
 			w.must(h.remount())
 			h.start()
@@ -398,7 +398,7 @@ func TestChaosMonkey(t *testing.T) {
 		if k.apart && !w.apart {
 			continue
 		}
-		h := w.hosts[rng.IntN(founders)]
+		h := w.serving()[rng.IntN(founders+replicas)]
 		if rng.IntN(2) == 0 {
 			h = w.leader()
 		}

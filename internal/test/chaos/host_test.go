@@ -10,6 +10,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -164,14 +166,25 @@ func (h *host) at() mqtttest.Addresses {
 	return mqtttest.Addresses{MQTT: net.JoinHostPort(h.clients(), "1883"), Web: net.JoinHostPort(h.clients(), "8080")}
 }
 
-// founded starts three nodes and waits until they have formed a cluster.
+// replicas is the number of nodes without a vote. make chaos sets MADANG_CHAOS_REPLICAS.
+var replicas, _ = strconv.Atoi(os.Getenv("MADANG_CHAOS_REPLICAS"))
+
+func (w *world) replicas() []*host { return w.hosts[min(founders+1, len(w.hosts)):] }
+
+// serving returns the founders and the replicas.
+func (w *world) serving() []*host { return slices.Concat(w.replicas(), w.hosts[:founders]) }
+
+// founded starts three voters and the replicas, and waits until they have formed a cluster.
 func founded(t *testing.T) *world {
 	t.Helper()
-	w := newWorld(t, founders+1) // the additional host can replace a node
-	for _, h := range w.hosts[:founders] {
+	w := newWorld(t, founders+1+replicas) // the host after the founders can replace one
+	for _, h := range w.replicas() {
+		h.more = []string{"node.role=replica"}
+	}
+	for _, h := range w.serving() {
 		h.start()
 	}
-	for _, h := range w.hosts[:founders] {
+	for _, h := range w.serving() {
 		sim.Eventually(t, h.name+" knows a leader", func() bool { return h.Status().Leader != "" })
 	}
 	return w
@@ -212,11 +225,11 @@ func (w *world) clients() (at []mqtttest.Addresses) {
 	return at
 }
 
-// load starts a load on the founders.
+// load starts a load on the founders and the replicas.
 func (w *world) load(t *testing.T, o mqtttest.LoadOptions) *mqtttest.Load {
 	t.Helper()
 	var at []mqtttest.Addresses
-	for _, h := range w.hosts[:founders] {
+	for _, h := range w.serving() {
 		at = append(at, h.at())
 	}
 	o.Room, o.Nodes = "r", func() []mqtttest.Addresses { return at }
@@ -228,7 +241,7 @@ func (w *world) agree(t *testing.T, l *mqtttest.Load, hosts ...*host) [][]byte {
 	t.Helper()
 	entries := l.Finish(t)
 	if hosts == nil {
-		hosts = w.hosts[:founders]
+		hosts = w.serving()
 	}
 	sim.Eventually(t, "all nodes hold the same", func() bool {
 		first := hosts[0].Digest("r")
