@@ -20,7 +20,11 @@ export interface Handlers {
 
 interface Connack {
   reasonCode?: number | undefined
-  properties?: { maximumPacketSize?: number | undefined; serverReference?: string | undefined } | undefined
+  properties?: {
+    maximumPacketSize?: number | undefined
+    serverReference?: string | undefined
+    userProperties?: Record<string, unknown> | undefined
+  } | undefined
 }
 
 // React Native without Expo has no TextDecoder. There, the Buffer of MQTT.js decodes itself.
@@ -101,7 +105,9 @@ export class Connection {
   }
 
   #open(client: Client, connack?: Connack): Promise<void> {
-    this.#link = new Link(client, () => this.handlers.namespace(), connack?.properties?.maximumPacketSize)
+    const { maximumPacketSize, userProperties } = connack?.properties ?? {}
+    const hasChanges = !this.options.mqtt && !!userProperties?.['changes'] // it would take me/rooms from the owner of a shared client
+    this.#link = new Link(client, () => this.handlers.namespace(), maximumPacketSize, hasChanges)
     return this.handlers.opened(this.#link)
   }
 
@@ -224,7 +230,7 @@ export class Connection {
       reconnectPeriod: 0,
       keepalive: 240,
       timerVariant: 'native', // the default timers need a blob: worker, which strict pages forbid
-      ...this.login && { username: '-', password: this.login.token },
+      ...this.login && { username: '-', password: this.login.token, properties: { userProperties: { changes: 'on' } } },
     })
     let opened = false
     try {

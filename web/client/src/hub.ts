@@ -36,6 +36,8 @@ export interface Hub {
   readonly resources: Resources
   readonly topics: Topics
   readonly list: {
+    /** Without this sync token, the next connection loads the whole list. */
+    token: string | undefined
     /** add lists a room from the answer to a call. */
     add(answered: Listed): void
     /** put takes over a change of the list. */

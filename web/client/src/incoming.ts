@@ -19,6 +19,7 @@ interface Payloads {
   'me/error': wire.Refused
   'me/read': wire.Mark
   'me/rooms': wire.Listed | wire.Removed
+  'me/changes': wire.ListChanges
   'me/settings': { ver: number }
   'me/signal': wire.Signalled
   'me/sync': wire.Gap
@@ -95,6 +96,8 @@ const row = shape({
   visible_from: count,
 })
 
+const rowChange = either(shape({ room: isText, removed: is(true) }), row)
+
 const roomPresence = either(
   shape({ mode: is('full'), v: isCount, online: listOf(from) }),
   shape({ mode: is('count') }),
@@ -118,7 +121,8 @@ const kinds: Record<keyof Payloads, [number, Check]> = {
   'me/ack': [2, shape({ cid: text, room: isText, seq: isCount, ts: isNumber })],
   'me/error': [2, shape({ op: isText, topic: text, cid: text, ...failure })],
   'me/read': [2, shape({ room: isText, seq: isCount, unread: isCount })],
-  'me/rooms': [2, either(shape({ room: isText, removed: is(true) }), row)],
+  'me/rooms': [2, rowChange],
+  'me/changes': [2, shape({ rooms: listOf(rowChange), next: text })],
   'me/settings': [2, shape({ ver: isCount })],
   'me/signal': [2, shape({ from: shape({ ...person, device: text }), ts: isNumber })],
   'me/sync': [2, shape({ room: isText })],

@@ -24,7 +24,7 @@ export function badLevel(path: Path): ChatError | undefined {
  * connection, or would reach another topic than it names.
  */
 export class Link {
-  constructor(readonly client: Client, readonly namespace: () => string, readonly largestPacket = defaultPacket) {}
+  constructor(readonly client: Client, readonly namespace: () => string, readonly largestPacket = defaultPacket, readonly hasChanges = false) {}
 
   topic(path: Path): string {
     return [this.namespace(), ...path].join('/')
@@ -49,6 +49,13 @@ export class Link {
   /** subscribe takes filters that the library has written. What is refused, such as a guest's list of rooms, also fails as a call. */
   subscribe(...filters: string[]): void {
     if (isLevel(this.namespace())) this.client.subscribe(filters.map(filter => this.topic([filter])), { qos: 1 }, () => {})
+  }
+
+  /** subscribeChanges also subscribes to the other topics below me, so that me/error reports its refusal. */
+  subscribeChanges(token: string | undefined): void {
+    const me = this.topic(['me'])
+    if (!isLevel(this.namespace())) return
+    this.client.subscribe([`$since/${token ?? 0}/${me}/changes`, `${me}/#`], { qos: 1 }, () => {})
   }
 
   unsubscribe(filter: string): void {

@@ -15,7 +15,8 @@ export class Rooms {
   // Ids of the rooms that were put since the list was asked for. The broker answers calls in any order, so a page may be older.
   readonly #found = new Set<string>()
   #sorted: readonly ChatRoom[] | undefined
-  #totals: Pick<Home, 'unread' | 'badge'> | undefined // until all rooms are loaded
+  totals: Pick<Home, 'unread' | 'badge'> | undefined // until all rooms are loaded
+  token: string | undefined // of me/changes; missing unless the rows are at least as new
 
   constructor(readonly hub: Hub, readonly changed: () => void) {}
 
@@ -27,11 +28,11 @@ export class Rooms {
   }
 
   get unread(): number {
-    return this.#totals?.unread ?? this.joined.reduce((sum, room) => sum + room.unread, 0)
+    return this.totals?.unread ?? this.joined.reduce((sum, room) => sum + room.unread, 0)
   }
 
   get badge(): number {
-    return this.#totals?.badge ?? this.joined.reduce((sum, room) => sum + room.listing.badge, 0)
+    return this.totals?.badge ?? this.joined.reduce((sum, room) => sum + room.listing.badge, 0)
   }
 
   get all(): ChatRoom[] {
@@ -81,7 +82,7 @@ export class Rooms {
   /** reset empties the list and all rooms when the user changes. */
   reset(): void {
     this.#found.clear()
-    this.#totals = undefined
+    this.token = this.totals = undefined
     for (const room of this.all) room.reset()
   }
 
@@ -118,6 +119,7 @@ export class Rooms {
 
   put(change: Listed | Removed, isNew = false): void {
     this.#found.add(change.room)
+    if ('peer' in change) this.hub.people.learn(change.peer)
     this.get(change.room)
     for (const room of this.known(change.room)) room.list('removed' in change ? undefined : change, isNew)
   }
@@ -129,7 +131,7 @@ export class Rooms {
 
   /** load takes over the first page of the list and loads the others. */
   async load(home: Home): Promise<void> {
-    this.#totals = home
+    this.token = undefined
     let page: Pick<Home, 'rooms' | 'more' | 'next'> = home
     for (;;) {
       for (const row of page.rooms) {
@@ -139,7 +141,12 @@ export class Rooms {
       if (!page.more) break
       page = await this.hub.calls.call('rooms.list', { sort: 'newest', after: page.next, limit: roomsPerPage })
     }
-    this.#totals = undefined
+    this.endList()
+  }
+
+  /** endList removes the rooms that a whole list did not have. */
+  endList(): void {
+    this.totals = undefined
     for (const { id } of this.joined.filter(({ id }) => !this.#found.has(id))) this.put({ room: id, removed: true })
     this.sort()
   }

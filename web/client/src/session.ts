@@ -10,6 +10,7 @@ import { readPacket, type Incoming } from './incoming.js'
 import { keyOf } from './item.js'
 import type { Keeper } from './keeper.js'
 import type { Link } from './link.js'
+import { ListSync } from './list-sync.js'
 import { Outbox } from './outbox.js'
 import { People, personOf } from './people.js'
 import { asError, ChatError, hasCode, problemFrom } from './problem.js'
@@ -24,6 +25,7 @@ import type { Broadcast, Chat, Notice, Options, Problem, Signal, User } from './
 import type { From, Home, Listed, Refused, Removed, Signalled } from './wire.js'
 
 const silence = 5000 // ms without an answer after which a connection counts as dead
+const allHeads = 'rooms/+/head'
 const markedRooms = 100 // the newest rooms, whose marks are sent after a connect
 
 interface ChatEvents {
@@ -72,6 +74,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   namespace: string
   #transfers: Promise<Transfers> | undefined
   #loadingHome: Promise<void> | undefined // ends when a new connection has sent the read marks
+  #sync: ListSync | undefined // missing if the connection uses me/rooms and head
   #wasOpened = false // since the last loss
 
   /** wake checks the connection when the page or the network returns. */
@@ -207,9 +210,10 @@ export class Session extends Emitter<ChatEvents> implements Hub {
 
   async #opened(link: Link): Promise<void> {
     this.#wasOpened = true
-    link.subscribe('me/#')
+    if (link.hasChanges) this.#sync = new ListSync(link, this.list, { listed: change => { this.#listed(change) }, silent: this.calls.silent })
+    else link.subscribe('me/#')
     this.topics.opened(link)
-    link.subscribe('rooms/+/head', 'users/+/inbox', 'broadcast/#')
+    link.subscribe(...this.#sync ? [] : [allHeads], 'users/+/inbox', 'broadcast/#')
     this.calls.opened(link)
     this.resources.opened()
     await (this.#loadingHome = this.#loadHome())
@@ -221,8 +225,10 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   }
 
   async #loadHome(): Promise<void> {
+    const sync = this.#sync
     this.list.expectList()
-    const home = await this.calls.call<Home>('home').catch((error: unknown) => {
+    const params = sync && (this.list.token ? { no_rooms: true } : { limit: 1 }) // the totals stand in until a whole list has come
+    const home = await this.calls.call<Home>('home', params).catch((error: unknown) => {
       if (!hasCode(error, 'guest_read_only')) throw error
     })
     if (!home) { // a guest, who has no rooms, and without a token another name on each connection
@@ -235,8 +241,15 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     this.#identify(home.user.user)
     this.me = this.people.learn(personOf(home.user))
     this.topics.follow(['users', this.me.id], 'presence', this) // it has the user's own name and avatar
-    this.#goOnline()
-    await this.list.load(home)
+    this.list.totals = home
+    if (!sync) {
+      this.#goOnline()
+      await this.list.load(home)
+    } else if (!await sync.load(() => { this.#goOnline() })) {
+      this.#sync = undefined
+      sync.link.subscribe(allHeads)
+      return this.#loadHome()
+    }
     for (const room of this.list.joined.slice(0, markedRooms)) room.listing.sendMarks()
     await this.account.catchUp(home.inbox.seq)
   }
@@ -250,6 +263,8 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     if (problem && this.status === 'connecting') this.report(problem) // later losses are ordinary
     if (this.#wasOpened) this.resources.losses++
     this.#wasOpened = false
+    this.#sync?.end('closed')
+    this.#sync = undefined
     this.calls.closed()
     this.outbox.closed()
     this.topics.closed()
@@ -290,6 +305,9 @@ export class Session extends Emitter<ChatEvents> implements Hub {
       case 'me/rooms':
         this.#listed(packet.value)
         break
+      case 'me/changes':
+        this.#sync?.received(packet.value)
+        break
       case 'me/sync':
         for (const room of packet.value.gap ? list.known(packet.value.room) : []) room.reload()
         break
@@ -320,6 +338,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   #listed(change: Listed | Removed): void {
     const old = this.list.known(change.room)[0]?.listed
     this.list.put(change, true)
+    for (const room of this.#sync ? this.list.known(change.room) : []) room.advanced(old)
     if (!old || 'removed' in change) this.account.invitations.invalidate()
     if (old?.mentions) this.account.inbox.marked()
   }
@@ -331,6 +350,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   #refused(error: Refused): void {
     if (error.code === 'token_expiring') this.connection.renew(token => this.calls.call('auth.renew', { token })).catch(() => {})
     else if (error.op === 'publish') this.outbox.refused(error)
+    else if (error.topic?.endsWith('/me/changes')) this.#sync?.end('refused')
     if (/\/(live\/(?!typing\/)|cheer\/)/.test(error.topic ?? '')) this.report(problemFrom(error)) // there is no message to show it at
   }
 }

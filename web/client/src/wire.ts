@@ -103,6 +103,14 @@ export interface Removed {
   removed: true
 }
 
+/** ListChanges is a packet of me/changes. Only the last packet of an update has next and total. */
+export interface ListChanges {
+  reset?: boolean
+  rooms: (Listed | Removed)[]
+  total?: number
+  next?: string
+}
+
 export interface RoomInfo extends Listed {
   notify_default?: Notify
   announcement?: { seq: number; ts: number; from: From; data: { announcement?: unknown } }

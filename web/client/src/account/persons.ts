@@ -11,6 +11,7 @@ const mostIdle = 100 // subscriptions to the presence of users who have no liste
 class ChatPerson extends Loader implements Person {
   #profile: Profile | null | undefined // null: the broker has no profile of this id
   #presence: UserPresence | undefined
+  #named: User | undefined // as of the last profile or presence; a list may have brought a newer name since
 
   constructor(readonly id: string, readonly hub: Hub, readonly follow: (person: ChatPerson) => void) {
     super(hub.resources)
@@ -45,7 +46,9 @@ class ChatPerson extends Loader implements Person {
     return !this.hasListeners
   }
 
-  received(presence: UserPresence): void {
+  received(presence: UserPresence, named: User): void {
+    if (this.#named && named !== this.#named) this.invalidate() // other attributes may have changed with the name
+    this.#named = named
     this.#presence = presence
     this.changed()
   }
@@ -58,7 +61,8 @@ class ChatPerson extends Loader implements Person {
       this.#askPresence(),
     ])
     this.#profile = profile ?? null
-    if (profile) this.hub.people.learn(personOf(profile))
+    const { people } = this.hub
+    this.#named = profile ? people.learn(personOf(profile)) : people.of({ user: this.id })
     if (this.#presence === before) this.#presence = presence // otherwise a packet has come, which is at least as new
   }
 
@@ -86,11 +90,8 @@ export class Persons {
   }
 
   received(id: string, presence: UserPresence): void {
-    const { people } = this.hub
-    const { renames } = people
-    people.learn({ ...presence, user: id })
-    this.#byID.get(id)?.received(presence)
-    if (people.renames !== renames) this.invalidate(id) // other attributes may have changed with the name
+    const named = this.hub.people.learn({ ...presence, user: id })
+    this.#byID.get(id)?.received(presence, named)
   }
 
   invalidate(id: string): void {

@@ -26,6 +26,7 @@ const isPerson = shape({ user: isText })
 export class Archive {
   readonly rooms = new Map<string, SavedRoom>()
   readonly people = new Map<string, SavedPerson>()
+  token: string | undefined // of the list; it is saved in the first room, so that a shelf needs no place for it
   // The content of the shelf. It changes only after a write has succeeded, so the next write includes a failed one.
   #roomsWritten = new Map<string, string>()
   #peopleWritten = new Map<string, string>()
@@ -38,7 +39,8 @@ export class Archive {
       this.#roomsWritten.set(id, json)
       const value = fromJSON(json)
       if (!isRoom(value)) continue
-      const { listed, read, bounds } = value as SavedRoom & { bounds?: Bounds }
+      const { listed, read, bounds, token } = value as SavedRoom & { bounds?: Bounds; token?: unknown }
+      if (typeof token === 'string' && /^[\w-]+$/.test(token)) this.token = token
       const range = bounds && new Range(bounds, me, () => this.#readRows(id))
       this.rooms.set(id, { listed, read, range })
       this.#rangesWritten.set(id, range)
@@ -83,7 +85,7 @@ export class Archive {
     const ranges = new Map<string, Range | undefined>()
     const changedRows = new Map<Range, readonly SavedRow[]>()
     for (const [id, { listed, read, range }] of this.rooms) {
-      const json = JSON.stringify({ listed, read, bounds: range?.bounds })
+      const json = JSON.stringify({ listed, read, bounds: range?.bounds, token: rooms.size === 0 ? this.token : undefined })
       rooms.set(id, json)
       ranges.set(id, range)
       if (json !== this.#roomsWritten.get(id)) change.rooms.push({ id, json, seen: range?.seen ?? 0 })

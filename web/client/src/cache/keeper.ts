@@ -30,11 +30,13 @@ export class ChatKeeper implements Keeper {
     this.#ranges = new Ranges(session, archive, id => { this.#changed(id) })
     this.#people = new SavedPeople(session, archive, this.#ranges)
     this.#prune()
-    this.#people.restore()
+    session.list.token = archive.token
     for (const { listed, read } of archive.rooms.values()) {
       session.list.put(listed)
       if (read > (listed.read ?? 0)) session.list.get(listed.room).listing.markRead(read, false)
     }
+    session.list.expectList() // the list may already be on its way, and must remove saved rooms too
+    this.#people.restore() // after the rows, whose names may be older
     this.#unlisten = session.on('change', () => {
       this.#planWrite()
       void this.#update()
@@ -86,6 +88,7 @@ export class ChatKeeper implements Keeper {
     if (this.#isStopped) return
     const ids = new Set([...this.archive.rooms.keys(), ...this.session.list.joined.map(({ id }) => id)])
     for (const id of ids) this.#room(id)
+    this.archive.token = this.session.list.token
     this.#prune()
     this.#people.collect()
   }
@@ -101,6 +104,7 @@ export class ChatKeeper implements Keeper {
 
   forget(): Promise<void> {
     this.stop()
+    this.archive.token = undefined
     this.archive.rooms.clear()
     this.archive.people.clear()
     return this.#save()

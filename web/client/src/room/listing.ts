@@ -94,7 +94,7 @@ export class Listing {
   received(head: Head): void {
     const { row } = this
     this.headed(head)
-    if (this.#sendDelivered() || !row || row.members > smallRoom) return
+    if (this.sendDelivered() || !row || row.members > smallRoom) return
     const hasOtherEntries = head.seq - row.head > (head.n ?? 0) - row.n // one may be the deletion of an unread message
     if (hasOtherEntries) this.recount()
   }
@@ -122,6 +122,7 @@ export class Listing {
     this.#readThreads()
     if (this.row?.marked_unread) {
       this.row = { ...this.row, marked_unread: false }
+      this.channel.hub.list.token = undefined // the broker may never learn of it
       this.write('list.set', { marked_unread: false }).catch(() => {}) // the next row brings the flag back
       this.changed()
     }
@@ -141,7 +142,7 @@ export class Listing {
   /** sendMarks publishes the marks of a time without a connection. */
   sendMarks(): void {
     this.#sendRead()
-    this.#sendDelivered()
+    this.sendDelivered()
   }
 
   /** recount asks for the number of unread messages, with a mark that does not move. */
@@ -171,8 +172,8 @@ export class Listing {
     if (this.row?.role && this.#read > (this.row.read ?? 0)) this.channel.publish(['read'], { seq: this.#read })
   }
 
-  /** sendDelivered marks the newest message as delivered. The broker answers with the exact number of unread messages. */
-  #sendDelivered(): boolean {
+  /** sendDelivered marks the newest message as delivered. On me/read the broker answers with the exact number of unread messages. */
+  sendDelivered(): boolean {
     const { members = 0, last, unread = 0 } = this.row ?? {}
     if (!last || !unread || last.seq <= this.#delivered || members > smallRoom) return false
     if (!this.channel.publish(['read'], { delivered: last.seq })) return false

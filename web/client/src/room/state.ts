@@ -26,6 +26,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
   protected described: Described | undefined // the name stays when the user has left
   protected meta: Meta | undefined
   #head = 0 // seq of the last packet on the topic head
+  #counted = 0 // the number of members includes the entries up to this seq
 
   constructor(id: string, protected readonly hub: Hub) {
     super()
@@ -64,6 +65,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
   list(row: Listed | undefined, isNew = false): void {
     const old = this.listed
     this.listing.take(row, isNew)
+    this.#counted = row?.head ?? 0
     this.described = row ?? this.described
     if (old && !row) this.views.forget()
     if (old?.role !== row?.role || old?.members !== row?.members) this.#membersChanged()
@@ -126,6 +128,13 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     this.changed()
   }
 
+  /** advanced is called after a row of me/changes, which stands in for the topic head. */
+  advanced(old: Listed | undefined): void {
+    const row = this.listed
+    this.listing.sendDelivered()
+    if (old && row && row.head > old.head) this.#outdateLists(old, row.head, row.n)
+  }
+
   threadMarked(mark: ThreadMark): void {
     this.views.threadMarked(mark)
     this.lists.threadsChanged()
@@ -161,29 +170,33 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     this.presence.typed(entry.from.user, false)
     if (isMessage(entry)) this.listing.headed(headOf(entry))
     if (entry.target && ['edit', 'delete'].includes(entry.type)) this.emit('revised', entry.target)
-    if (entry.type === 'system') this.#happened(eventOf(entry.data, this.hub.people).type)
+    if (entry.type === 'system') this.#happened(eventOf(entry.data, this.hub.people).type, entry.seq)
   }
 
-  #happened(event: string): void {
+  #happened(event: string, seq: number): void {
     if (event === 'announced') this.lists.settingsChanged()
     const added = memberChanges.get(event)
     if (added === undefined) return
     const members = this.listed?.members ?? 0
-    if (members > smallRoom) this.listing.counted(members + added) // small rooms load their members again
+    if (members > smallRoom && seq > this.#counted) this.listing.counted(members + added) // small rooms load their members again
     this.#membersChanged()
   }
 
-  /** headed also makes the lists of a closed room stale, since it gets no entries that would say more. */
   #headed(head: Head): void {
     const old = this.listed
     const isNew = head.seq > this.#head
     this.#head = head.seq
     this.listing.received(head)
-    if (this.views.isOpen || !old || !isNew) return
+    if (old && isNew) this.#outdateLists(old, head.seq, head.n ?? 0)
+  }
+
+  /** outdateLists makes the lists of a closed room stale, since it gets no entries that would say more. */
+  #outdateLists(old: Listed, seq: number, n: number): void {
+    if (this.views.isOpen) return
     this.lists.filesChanged()
     this.lists.threadsChanged()
     this.lists.reactionsChanged()
-    if (head.seq - old.head > (head.n ?? 0) - old.n && old.members <= smallRoom) this.lists.eventHappened()
+    if (seq - old.head > n - old.n && old.members <= smallRoom) this.lists.eventHappened()
   }
 
   #membersChanged(): void {
