@@ -202,7 +202,8 @@ test('a visitor who logs in keeps the conversation on each device, and the next 
   await say(panel, 'Thanks')
   assert.deepEqual((await storedKeys(panel)).filter((key) => key.endsWith(':login')), [])
   await bubble(await identify(await pages.visit(t, shop), sign('customer-7')), 'Thanks').waitFor()
-  await changeTicket(mina, conversation, { status: 'closed' })
+  const { head } = await mina.call('room.get', { room: `talk.${conversation}` }) // that of the ticket may lag, and "Thanks" would reopen it
+  await changeTicket(mina, conversation, { status: 'closed', head })
   await inbox.getByText('This conversation is closed.').waitFor()
   await inbox.reload()
   await shows(verified, ['customer-7'])
