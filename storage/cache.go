@@ -35,7 +35,7 @@ type cachedRoom struct {
 	wasRead   bool           // the tail, since its last new entry
 	access    atomic.Uint32  // see Pinned.AccessMark
 	stored    *Room          // like room, but also for a deleted room; nil = the room never existed
-	members   []cachedMember // by hash, then by name
+	members   []cachedMember // by name
 	changes   uint64         // incremented when Apply changes members or marks, so that readers cache no old ones
 	entries   deque[*Entry]  // newest entries of the room: ascending, without gaps
 	posBefore uint64         // no entry of the room before those has a higher position

@@ -348,11 +348,11 @@ const (
 // returns nil if the newest 256 entries contain no such message.
 func (s *Store) LastMessage(k RoomKey) (last, edit *Entry, err error) {
 	r, err := s.Room(k)
-	if err != nil || r == nil {
+	if err != nil || r == nil || r.Head.N == r.Head.GoneN {
 		return nil, nil, err
 	}
 	now := s.Now()
-	for before, looked, chunk := r.Head.Seq+1, 0, 1; looked < lastMessageReads; chunk = min(lastChunk, lastMessageReads-looked) {
+	for before, looked, chunk := r.Head.Seq+1, 0, 1; looked < lastMessageReads; chunk = min(4*chunk, lastChunk, lastMessageReads-looked) {
 		es, err := s.EntriesBefore(k, before, chunk, int(^uint(0)>>1))
 		if err != nil || len(es) == 0 {
 			return nil, nil, err
