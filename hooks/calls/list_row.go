@@ -109,7 +109,7 @@ func (x *RoomChange) For(id auth.Identity) (out UserRow, err error) {
 		return out, err
 	}
 	if out.Listed = isListed; isListed {
-		out.JSON, err = encode(room)
+		out.JSON, err = encodeRow(&room)
 	} else {
 		out.JSON, err = encode(UnlistedRoom{Room: x.key.Room, Removed: true})
 	}
@@ -130,5 +130,8 @@ func (x *RoomChange) listedFor(id auth.Identity) (room ListedRoom, isListed bool
 		return room, false, err
 	}
 	room, err = x.row.forUser(id, m, peer)
+	if !id.May(auth.ScopeRead) {
+		room.Last = nil
+	}
 	return room, true, err
 }

@@ -141,3 +141,18 @@ func TestScopes(t *testing.T) {
 		}
 	})
 }
+
+func TestKeyWithoutReadGetsNoPreviews(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		o, keys := withKeys(t)
+		n := testcluster.Start(t, o)
+		chat.MustRequest(t, n, keys["rooms"], "POST /rooms", `{"room":"own"}`)
+		chat.MustRequest(t, n, keys["all"], "POST /rooms/own/messages", `{"data":{"text":"confidential"}}`)
+		c := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "-", Password: keys["rooms"], ClientID: "c"})
+		c.Subscribe(changesTopic)
+		if got := string(c.Next().Payload); !strings.Contains(got, `"room":"own"`) || strings.Contains(got, "confidential") {
+			t.Errorf("got %s, want the room without its message", got)
+		}
+	})
+}

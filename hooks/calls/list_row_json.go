@@ -1,0 +1,76 @@
+package calls
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/madang-chat/madang/hooks/problem"
+)
+
+// encodeRow returns the same bytes as encode. Each message makes a row for each member, so it writes the usual fields
+// without reflection.
+func encodeRow(r *ListedRoom) ([]byte, error) {
+	if r.Role == "" || r.Read == nil || r.Unread == nil || r.Recent != 0 {
+		return encode(*r)
+	}
+	b := make(jsonText, 0, 384).text(`{"room":`, r.Room).text(`,"kind":`, r.Kind).text(`,"name":`, r.Name).text(`,"role":`, string(r.Role)).
+		number(`,"members":`, r.Members).number(`,"head":`, r.Head).number(`,"n":`, r.N).number(`,"read":`, *r.Read).number(`,"unread":`, *r.Unread)
+	if m := r.Last; m != nil {
+		b = b.number(`,"last":{"seq":`, m.Seq).signed(`,"ts":`, m.TS).text(`,"type":`, m.Type)
+		if m.From != nil {
+			b = append(b.text(`,"from":{"user":`, m.From.User).optional(`,"name":`, m.From.Name), '}')
+		}
+		if b = b.optional(`,"text":`, m.Text).optional(`,"file":`, m.File); m.ExpiresAt != 0 {
+			b = b.signed(`,"expires_at":`, m.ExpiresAt)
+		}
+		b = append(b, '}')
+	}
+	if len(r.Attributes) > 0 {
+		attributes, err := encode(r.Attributes)
+		if err != nil {
+			return nil, err
+		}
+		b = append(append(b, `,"attributes":`...), attributes...)
+	}
+	if p := r.Peer; p != nil {
+		if b = b.text(`,"peer":{"user":`, p.User).optional(`,"name":`, p.Name).optional(`,"avatar":`, p.Avatar); p.Level != nil {
+			b = b.signed(`,"level":`, *p.Level)
+		}
+		b = append(b, '}')
+	}
+	if r.OwnFields == (OwnFields{}) {
+		return append(b, '}'), nil
+	}
+	own, err := encode(r.OwnFields)
+	if err != nil {
+		return nil, err
+	}
+	return append(append(b, ','), own[1:]...), nil
+}
+
+// jsonText is JSON that is being written. Its methods append a start, such as a key, and a value.
+type jsonText []byte
+
+func (b jsonText) number(start string, v uint64) jsonText {
+	return strconv.AppendUint(append(b, start...), v, 10)
+}
+
+func (b jsonText) signed(start string, v int64) jsonText {
+	return strconv.AppendInt(append(b, start...), v, 10)
+}
+
+func (b jsonText) text(start, v string) jsonText {
+	b = append(b, start...)
+	if strings.ContainsFunc(v, func(r rune) bool { return r == '\b' || r == '\f' || r == '\x7f' || r == '\ufffd' }) {
+		quoted, _ := encode(v) // it escapes these in another way, and cannot fail for a string
+		return append(b, quoted...)
+	}
+	return problem.AppendString(b, v)
+}
+
+func (b jsonText) optional(start, v string) jsonText {
+	if v == "" {
+		return b
+	}
+	return b.text(start, v)
+}
