@@ -18,6 +18,7 @@ import (
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/gcpace"
 )
 
 // stopTime bounds a graceful shutdown. With the last second for raft it takes less than ten; systemd's TimeoutStopSec
@@ -54,6 +55,11 @@ func (p Program) newServeCommand() *cobra.Command {
 
 // serve runs a node until ctx ends or the node cannot continue.
 func (p Program) serve(ctx context.Context, f *configFlags, c *config.Config, stdout io.Writer, log *slog.Logger, level *slog.LevelVar) error {
+	ctx, cancel := context.WithCancel(ctx)
+	var pacing sync.WaitGroup
+	defer pacing.Wait()
+	defer cancel()
+	pacing.Go(func() { gcpace.Run(ctx) })
 	hup := make(chan os.Signal, 1)
 	signal.Notify(hup, syscall.SIGHUP) // before other programs can read the pid file
 	defer signal.Stop(hup)

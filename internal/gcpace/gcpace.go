@@ -1,0 +1,50 @@
+// Package gcpace lowers GOGC while a node allocates little.
+//
+// Go lets the heap grow to twice its live size. Much of a node's heap is Pebble's caches, which have no pointers and cost
+// a collection nothing. So a node that allocates slowly can collect more often, and needs less memory for garbage.
+package gcpace
+
+import (
+	"context"
+	"os"
+	"runtime/debug"
+	"runtime/metrics"
+	"time"
+
+	"github.com/madang-chat/madang/internal/clock"
+)
+
+const (
+	minPercent = 25
+	maxPercent = 100 // Go's default
+
+	scanRate   = 20 << 20 // bytes a second that collections should scan at most; about a twentieth of a core
+	minSeconds = 2        // between two collections
+)
+
+// Run sets GOGC once a second until ctx ends. It returns at once if the environment sets GOGC.
+func Run(ctx context.Context) {
+	if os.Getenv("GOGC") != "" {
+		return
+	}
+	samples := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/total:bytes"}}
+	current, before, rate := maxPercent, 0.0, 0.0
+	defer debug.SetGCPercent(maxPercent)
+	clock.Every(ctx, time.Second, func(context.Context) {
+		metrics.Read(samples)
+		value := func(i int) float64 { return float64(samples[i].Value.Uint64()) }
+		rate, before = max(value(0)-before, rate/2), value(0)
+		if next := percentFor(rate, value(1), value(2)); next != current {
+			current = next
+			debug.SetGCPercent(next)
+		}
+	})
+}
+
+// percentFor returns GOGC for the allocated bytes a second, the live bytes, and those that a collection scans. It has
+// few values, since each change stops all goroutines for a moment.
+func percentFor(rate, live, scanned float64) int {
+	garbage := rate * max(scanned/scanRate, minSeconds)
+	percent := int(min(100*garbage/max(live, 1), maxPercent))
+	return max(percent/minPercent, 1) * minPercent
+}

@@ -1,0 +1,49 @@
+package gcpace
+
+import (
+	"context"
+	"runtime/debug"
+	"runtime/metrics"
+	"testing"
+	"time"
+
+	"github.com/madang-chat/madang/internal/test/sim"
+)
+
+func TestPercent(t *testing.T) {
+	const mb = 1 << 20
+	for _, tt := range []struct {
+		name                string
+		rate, live, scanned float64
+		want                int
+	}{
+		{"before the first collection", mb, 0, 0, 100},
+		{"an idle node", 0, 100 * mb, 50 * mb, 25},
+		{"a messenger", 20 * mb, 180 * mb, 100 * mb, 50},
+		{"the same with a large block cache", 20 * mb, 900 * mb, 100 * mb, 25},
+		{"a room at full load", 100 * mb, 60 * mb, 5 * mb, 100},
+		{"a heap that takes long to scan", 50 * mb, 4000 * mb, 3000 * mb, 100},
+	} {
+		if got := percentFor(tt.rate, tt.live, tt.scanned); got != tt.want {
+			t.Errorf("%s: GOGC is %d, want %d", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestEnvironmentDecidesFirst(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(100))
+	for variable, want := range map[string]uint64{"": minPercent, "100": 100} {
+		t.Setenv("GOGC", variable)
+		debug.FreeOSMemory() // the live size is known after a collection
+		sim.Always(t, func(t *testing.T) {
+			ctx, stop := context.WithCancel(t.Context())
+			defer stop()
+			go Run(ctx)
+			sim.Sleep(t, time.Minute)
+			percent := []metrics.Sample{{Name: "/gc/gogc:percent"}}
+			if metrics.Read(percent); percent[0].Value.Uint64() != want {
+				t.Errorf("with GOGC=%s an idle process has %d, want %d", variable, percent[0].Value.Uint64(), want)
+			}
+		})
+	}
+}
