@@ -127,7 +127,10 @@ func (w *worker) findFirstUpdate(s *listSync, list *calls.RoomList) {
 	w.readForSync(s, func() (err error) {
 		first.rooms, first.isReset, err = list.Since(token)
 		return err
-	}, func() { s.update = first })
+	}, func() {
+		s.update = first
+		w.touch(s.client) // the first screen waits for it, so it is not gathered
+	})
 }
 
 func (w *worker) refuseListSync(c *Subscriber, most int) {
