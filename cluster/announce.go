@@ -1,14 +1,18 @@
 package cluster
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/madang-chat/madang/internal/logentry"
 )
 
 // A follower delivers a message when it knows that the entry is committed. Raft sends the commit index only with the next
 // append, or after Config.CommitTimeout. So the transport announces each commit at once, by an empty append whose answer
-// it discards.
+// it discards. Under load the next append often follows within paceLongest. Then only followers with commands in the
+// entry get an announcement, since their clients wait for answers.
 //
 // A follower commits all of its entries up to LeaderCommitIndex, but compares only the entry PrevLogEntry. Both must
 // therefore name the same entry. With a lower PrevLogEntry it would commit entries of a replaced leader.
@@ -81,7 +85,7 @@ func (a *announcer) next() *raft.AppendEntriesRequest {
 // announce sends commits to a follower until end is closed. Commits during a call share the next one.
 func (t *raftTransport) announce(id raft.ServerID, at raft.ServerAddress, end <-chan struct{}) *announcer {
 	a := &announcer{wake: make(chan struct{}, 1)}
-	t.announcers.Store(a, nil)
+	t.announcers.Store(a, string(id))
 	go func() {
 		defer t.announcers.Delete(a)
 		for {
@@ -98,9 +102,27 @@ func (t *raftTransport) announce(id raft.ServerID, at raft.ServerAddress, end <-
 	return a
 }
 
-// commit passes a committed entry to the announcers of all followers. It does not block.
-func (t *raftTransport) commit(p position) {
-	for a := range t.announcers.Range {
-		a.(*announcer).commit(p)
+// commit passes a committed entry to the announcers of the followers for which isUrgent is true. It does not block.
+func (t *raftTransport) commit(p position, isUrgent func(node string) bool) {
+	for a, node := range t.announcers.Range {
+		if isUrgent(node.(string)) {
+			a.(*announcer).commit(p)
+		}
 	}
+}
+
+func (n *Node) announceBy(t *raftTransport) func(position, []logentry.Entry) {
+	return func(p position, entries []logentry.Entry) {
+		t.commit(p, func(node string) bool { return n.prop.isUrgent(node, entries) })
+	}
+}
+
+// isUrgent reports whether a follower must learn at once that entries are committed.
+func (p *proposer) isUrgent(node string, entries []logentry.Entry) bool {
+	p.mu.Lock()
+	isAppendDue := p.pace.isWaiting()
+	p.mu.Unlock()
+	return !isAppendDue || slices.ContainsFunc(entries, func(e logentry.Entry) bool {
+		return slices.ContainsFunc(e.Groups, func(g logentry.Group) bool { return g.Node == node })
+	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/internal/test/sim"
 )
 
@@ -54,7 +55,7 @@ func TestAnnouncementSparesStaleTail(t *testing.T) {
 		}
 		defer p.Close()
 
-		leader.commit(position{2, 4})
+		leader.commit(position{2, 4}, func(string) bool { return true })
 		for _, step := range []struct {
 			args *raft.AppendEntriesRequest
 			want []position
@@ -101,5 +102,19 @@ func TestAnnouncerStaysSilent(t *testing.T) {
 		if args := a.next(); args != nil {
 			t.Errorf("%s, and it sends %+v", name, args)
 		}
+	}
+}
+
+func TestCommitWaitsOnlyForADueAppend(t *testing.T) {
+	p, entries := new(proposer), []logentry.Entry{{Groups: []logentry.Group{{Node: "n1"}, {Node: "n2"}}}}
+	if !p.isUrgent("n3", entries) {
+		t.Error("a commit waits although no append follows")
+	}
+	p.pace.began = time.Unix(1, 0)
+	if !p.isUrgent("n2", entries) {
+		t.Error("the answers of a follower wait for the next append")
+	}
+	if p.isUrgent("n3", entries) {
+		t.Error("a follower without commands gets an announcement right before an append")
 	}
 }

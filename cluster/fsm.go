@@ -53,10 +53,10 @@ type fsm struct {
 	logs  *logStore
 
 	resolve          func(first uint64, commands, results [][]byte)
-	repeatUnanswered func()                // some results were missed: propose every command without a result again
-	applied          func(entryTime int64) // an entry with this log time was applied
-	announce         func(position)        // an entry is committed; nil = there are no followers
-	seen             func(index uint64)    // everything up to this raft index is applied
+	repeatUnanswered func()                           // some results were missed: propose every command without a result again
+	applied          func(entryTime int64)            // an entry with this log time was applied
+	announce         func(position, []logentry.Entry) // entries are committed; nil = there are no followers
+	seen             func(index uint64)               // everything up to this raft index is applied
 
 	entries []logentry.Entry // scratch
 
@@ -70,9 +70,6 @@ type fsm struct {
 // ApplyBatch implements raft.BatchingFSM. Raft sends configuration entries too.
 func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 	trace.Mark(trace.Commit)
-	if last := logs[len(logs)-1]; f.announce != nil {
-		f.announce(position{last.Term, last.Index})
-	}
 	responses := make([]any, len(logs))
 	err := f.fail.get()
 	if err == nil {
@@ -113,6 +110,9 @@ func (f *fsm) applyBatch(logs []*raft.Log) error {
 		last = max(last, e.Time)
 		e.Time = last
 		f.entries = append(f.entries, e)
+	}
+	if newest := logs[len(logs)-1]; f.announce != nil {
+		f.announce(position{newest.Term, newest.Index}, f.entries)
 	}
 	if missed {
 		f.repeatUnanswered()
