@@ -15,11 +15,13 @@ import (
 )
 
 const (
-	minPercent = 25
-	maxPercent = 100 // Go's default
+	minPercent  = 30
+	percentStep = 10
+	maxPercent  = 100 // Go's default
 
-	scanRate   = 20 << 20 // bytes a second that collections should scan at most; about a twentieth of a core
+	scanRate   = 10 << 20 // bytes a second that collections should scan at most; about a twentieth of a core
 	minSeconds = 2        // between two collections
+	minGarbage = 32 << 20 // bytes; a burst can begin a second before GOGC rises
 )
 
 // Run sets GOGC once a second until ctx ends. It returns at once if the environment sets GOGC.
@@ -44,7 +46,7 @@ func Run(ctx context.Context) {
 // percentFor returns GOGC for the allocated bytes a second, the live bytes, and those that a collection scans. It has
 // few values, since each change stops all goroutines for a moment.
 func percentFor(rate, live, scanned float64) int {
-	garbage := rate * max(scanned/scanRate, minSeconds)
+	garbage := max(rate*max(scanned/scanRate, minSeconds), minGarbage)
 	percent := int(min(100*garbage/max(live, 1), maxPercent))
-	return max(percent/minPercent, 1) * minPercent
+	return max((percent+percentStep/2)/percentStep*percentStep, minPercent)
 }

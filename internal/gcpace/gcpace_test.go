@@ -2,6 +2,7 @@ package gcpace
 
 import (
 	"context"
+	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"testing"
@@ -18,9 +19,11 @@ func TestPercent(t *testing.T) {
 		want                int
 	}{
 		{"before the first collection", mb, 0, 0, 100},
-		{"an idle node", 0, 100 * mb, 50 * mb, 25},
-		{"a messenger", 20 * mb, 180 * mb, 100 * mb, 50},
-		{"the same with a large block cache", 20 * mb, 900 * mb, 100 * mb, 25},
+		{"an idle node", 0, 100 * mb, 50 * mb, 30},
+		{"a messenger", 20 * mb, 180 * mb, 100 * mb, 100},
+		{"a quieter one", 9 * mb, 180 * mb, 100 * mb, 50},
+		{"a small heap", 0, 20 * mb, 10 * mb, 100},
+		{"the same with a large block cache", 20 * mb, 900 * mb, 100 * mb, 30},
 		{"a room at full load", 100 * mb, 60 * mb, 5 * mb, 100},
 		{"a heap that takes long to scan", 50 * mb, 4000 * mb, 3000 * mb, 100},
 	} {
@@ -32,6 +35,8 @@ func TestPercent(t *testing.T) {
 
 func TestEnvironmentDecidesFirst(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(100))
+	cache := make([]byte, 4*minGarbage)
+	defer runtime.KeepAlive(cache)
 	for variable, want := range map[string]uint64{"": minPercent, "100": 100} {
 		t.Setenv("GOGC", variable)
 		debug.FreeOSMemory() // the live size is known after a collection
