@@ -63,7 +63,8 @@ func (s *Store) HasRowChanged(r *Room, user string, m *Mark, since Revision) (bo
 			return true, err
 		}
 	}
-	return s.hasExpiredInRow(r, m)
+	expiry, err := s.firstExpiry(r, m, 0)
+	return expiry != 0, err
 }
 
 // peerOf returns the user whom the row of a direct room shows, or "" for another room.
@@ -72,21 +73,44 @@ func peerOf(k RoomKey, user string) string {
 	return otherUser(a, b, user)
 }
 
-// hasExpiredInRow reports whether an unread or one of the newest messages has expired. The room gets its stamp only when
-// the leader removes that message.
-func (s *Store) hasExpiredInRow(r *Room, m *Mark) (found bool, err error) {
-	h := &r.Head
-	if h.Removed == 0 || h.Removed <= m.N && h.Removed < h.N {
-		return false, nil
+// expiryHorizon is how many ms ahead the expiry of a message counts for a row. A later one shows with the room's stamp,
+// when the leader removes the message.
+const expiryHorizon = 60_000
+
+// NextRowExpiry returns the log time at which an expiring message soon changes a member's row, 0 = none.
+func (s *Store) NextRowExpiry(k RoomKey, user string) (int64, error) {
+	r, err := s.Room(k)
+	if r == nil || r.Head.Removed == 0 {
+		return 0, err
 	}
-	now, depth := s.Now(), min(max(h.N-min(h.N, m.N), lastMessageReads), maxCounted, h.N)
+	m, err := s.Mark(k, user)
+	if err != nil {
+		return 0, err
+	}
+	return s.firstExpiry(r, &m, s.Now())
+}
+
+// firstExpiry returns the first expiry between a log time and the horizon, of the unread and the newest messages; 0 = none.
+func (s *Store) firstExpiry(r *Room, m *Mark, after int64) (first int64, err error) {
+	h := &r.Head
+	if h.Removed == 0 || !r.CountsOnDisk(m) && h.Removed < h.N {
+		return 0, nil
+	}
+	until, depth := s.Now()+expiryHorizon, min(max(h.N-min(h.N, m.N), lastMessageReads), maxCounted, h.N)
 	from := removedKey(r.Key, (h.N-depth)/removedBlock)
 	err = s.scan(slices.Clip(from[:len(from)-kv.NumberBytes]), from, func(_, v []byte) (bool, error) {
 		block, err := decodeRemoved(v)
-		found = err == nil && slices.ContainsFunc(block.expiring, func(x expiring) bool { return x.expiry <= now })
-		return !found, err
+		if err != nil {
+			return false, err
+		}
+		for _, x := range block.expiring {
+			if x.expiry > after && x.expiry <= until {
+				first, until = x.expiry, x.expiry
+			}
+		}
+		return true, nil
 	})
-	return found, err
+	return first, err
 }
 
 // IsRowCached reports whether memory has all parts of a member's row.

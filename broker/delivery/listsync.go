@@ -25,6 +25,7 @@ type listSyncs struct {
 	watches  map[storage.RoomKey]small.Map[*listSync, int64] // with the time in ms before which a change waits
 	revision storage.Revision                                // all changes up to it have ended their watches
 	holds    []storage.Revision                              // see holdRevision
+	expiring map[storage.RoomKey]int64                       // see endWatchesAt
 	ready    []*listSync
 	paced    []*listSync // with rooms that wait for their time
 }

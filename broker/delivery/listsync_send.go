@@ -32,7 +32,7 @@ func (w *worker) sendListSyncs() {
 		return
 	}
 	defer w.gather()()
-	maker := rowMaker{calls: w.p.cfg.Calls}
+	maker := rowMaker{cfg: &w.p.cfg}
 	for _, s := range take(&w.syncs.ready, rowsPerBatch) {
 		if s.isReady = false; s.hasEnded.Load() || !w.hasRoom(s.client) { // serve schedules it again
 			continue
@@ -68,48 +68,61 @@ func (w *worker) isUpdateCached(s *listSync) bool {
 
 // readUpdate makes the rows of the next packet outside the worker.
 func (w *worker) readUpdate(s *listSync) {
-	var rows []calls.UserRow
+	var rows []syncRow
 	rooms := s.update.rooms
 	w.readForSync(s, func() (err error) {
-		rows, err = (&rowMaker{calls: w.p.cfg.Calls}).rows(s, rooms)
+		rows, err = (&rowMaker{cfg: &w.p.cfg}).rows(s, rooms)
 		return err
 	}, func() { w.sendUpdate(s, rows) })
 }
 
+type syncRow struct {
+	calls.UserRow
+
+	expiry int64 // log time at which an expiring message changes the row; 0 = not soon
+}
+
 // rowMaker makes rows. Consecutive clients share the read of their room.
 type rowMaker struct {
-	calls  Calls
+	cfg    *Config
 	room   storage.RoomKey
 	change *calls.RoomChange
 }
 
 // rows returns the rows of the first rooms, as many as fit into a packet.
-func (m *rowMaker) rows(s *listSync, rooms []string) (rows []calls.UserRow, err error) {
+func (m *rowMaker) rows(s *listSync, rooms []string) (rows []syncRow, err error) {
 	left := updateBytes
 	if most := s.client.MaxPacket; most > 0 {
 		left = int(min(most, updateBytes)) - updateOverhead
 	}
 	for _, room := range rooms {
 		if k := s.key(room); m.change == nil || k != m.room {
-			if m.change, err = m.calls.RoomChange(k); err != nil {
+			if m.change, err = m.cfg.Calls.RoomChange(k); err != nil {
 				return nil, err
 			}
 			m.room = k
+		}
+		expiry, err := m.cfg.Store.NextRowExpiry(m.room, s.client.Session.User) // first, so the row has each earlier one
+		if err != nil {
+			return nil, err
 		}
 		row, err := m.change.For(s.client.Identity())
 		if left -= len(row.JSON) + 1; err != nil || left < 0 && len(rows) > 0 {
 			return rows, err
 		}
-		rows = append(rows, row)
+		rows = append(rows, syncRow{row, expiry})
 	}
 	return rows, nil
 }
 
 // sendUpdate sends the rows of the first rooms of an update.
-func (w *worker) sendUpdate(s *listSync, rows []calls.UserRow) {
+func (w *worker) sendUpdate(s *listSync, rows []syncRow) {
 	u := &s.update
 	for i, row := range rows {
 		w.setListed(s, u.rooms[i], row.Listed)
+		if row.expiry != 0 {
+			w.endWatchesAt(s.key(u.rooms[i]), row.expiry)
+		}
 	}
 	if u.rooms = u.rooms[len(rows):]; len(u.rooms) == 0 {
 		u.rooms, u.isOpen, s.token = nil, false, calls.SyncToken{Revision: u.revision, Digest: s.digest}
@@ -138,7 +151,7 @@ func (w *worker) setListed(s *listSync, room string, isListed bool) {
 }
 
 // appendPacket appends a payload of me/changes.
-func (s *listSync) appendPacket(b []byte, rows []calls.UserRow) []byte {
+func (s *listSync) appendPacket(b []byte, rows []syncRow) []byte {
 	b = append(b, '{')
 	if s.update.isReset {
 		b = append(b, `"reset":true,`...)

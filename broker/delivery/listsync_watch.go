@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/madang-chat/madang/broker/presence"
@@ -81,6 +82,12 @@ func (w *worker) endWatches(k storage.RoomKey) {
 	}
 }
 
+// endWatchesAt calls endWatches at a log time. Of several times the earliest counts, since its rows name the next one.
+func (w *worker) endWatchesAt(k storage.RoomKey, at int64) {
+	w.syncs.expiring[k] = min(cmp.Or(w.syncs.expiring[k], at), at)
+	w.pacing.Store(true)
+}
+
 // scheduleSync lets sendListSyncs serve a subscription, once it has something to send.
 func (w *worker) scheduleSync(s *listSync) {
 	switch {
@@ -93,8 +100,18 @@ func (w *worker) scheduleSync(s *listSync) {
 	}
 }
 
-// flushListSyncs schedules the subscriptions whose rooms have waited for their interval.
+// flushListSyncs schedules the subscriptions whose rooms have waited for their interval, or for an expiry.
 func (w *worker) flushListSyncs() {
+	now := w.p.cfg.Store.Now()
+	for k, at := range w.syncs.expiring {
+		if at <= now {
+			delete(w.syncs.expiring, k)
+			w.endWatches(k)
+		}
+	}
+	if len(w.syncs.expiring) > 0 {
+		w.pacing.Store(true)
+	}
 	for _, s := range take(&w.syncs.paced, len(w.syncs.paced)) {
 		s.isPaced = false
 		w.scheduleSync(s)

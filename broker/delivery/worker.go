@@ -62,7 +62,7 @@ type worker struct {
 	headLoads   []*headLoad // asked for in this round
 	tallies     []*room     // rooms with reactions or cheers to send
 	paced       []*room     // rooms with values that wait for their interval
-	pacing      atomic.Bool // paced, heads, receiptsDue or syncs.paced is not empty
+	pacing      atomic.Bool // flushPaced has work
 	scratch     []byte
 	user        []byte
 	payload     []byte
@@ -95,6 +95,7 @@ func newWorker(p *Pool) *worker {
 		presenceWatchersContacts: index[presence.User]{}, presenceWatchersAll: index[string]{},
 	}
 	w.syncs.users, w.syncs.watches = index[presence.User]{}, map[storage.RoomKey]small.Map[*listSync, int64]{}
+	w.syncs.expiring = map[storage.RoomKey]int64{}
 	w.plain = plain.NewRouter(plain.Config{Store: p.cfg.Store, Log: p.cfg.Log, Post: w.post, Read: p.read, SysFilters: &p.sysFilters})
 	return w
 }

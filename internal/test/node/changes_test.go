@@ -224,6 +224,25 @@ func TestBusyRoomDelaysNoOtherChanges(t *testing.T) {
 	})
 }
 
+func TestChangesFollowExpiry(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		ann, bob := withRooms(t, n, "a")
+		l := newSyncedList(t)
+		for _, payload := range []string{`{"data":"one","ttl":5}`, `{"data":"two","ttl":10}`, "this one hides their times"} {
+			bob.Say("a", payload)
+		}
+		began := time.Now()
+		for _, ttl := range []time.Duration{5 * time.Second, 10 * time.Second} {
+			l.connect(n, mqtttest.Options{})
+			l.expect("an expiry", l.update(), "a")
+			sim.ExpectTime(t, "its update", began, ttl-50*time.Millisecond, ttl+300*time.Millisecond)
+			l.check(ann)
+		}
+	})
+}
+
 func TestChangesFitTheClient(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
