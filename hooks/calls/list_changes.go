@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/base64"
 	"encoding/binary"
@@ -12,7 +13,6 @@ import (
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/topic"
-	"github.com/madang-chat/madang/internal/wire"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -46,12 +46,15 @@ func (t SyncToken) AppendTo(b []byte) []byte {
 // ParseSyncToken returns the zero token for a text that it cannot read. A newer release may have written it.
 func ParseSyncToken(text string) SyncToken {
 	raw, err := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(text, topic.SyncTokenPrefix))
-	r := wire.Reader{Rest: raw}
-	t := SyncToken{storage.Revision{Era: int64(r.Uvarint()), Index: r.Uvarint(), Time: int64(r.Uvarint())}, r.Uvarint()}
-	if err != nil || !r.End() {
+	var v [4]uint64
+	r := bytes.NewReader(raw)
+	for i := 0; i < len(v) && err == nil; i++ {
+		v[i], err = binary.ReadUvarint(r)
+	}
+	if err != nil || r.Len() > 0 {
 		return SyncToken{}
 	}
-	return t
+	return SyncToken{storage.Revision{Era: int64(v[0]), Index: v[1], Time: int64(v[2])}, v[3]}
 }
 
 // RoomList has the rooms of a user. It includes all changes up to its revision.

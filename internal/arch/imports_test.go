@@ -77,6 +77,7 @@ var own = []struct {
 	{"broker", []string{"hooks", "storage", "internal/clock", "internal/histogram", "internal/logs", "internal/panics", "internal/small", "internal/textfile", "internal/trace", "internal/turns", "internal/wildcard", "internal/wire"}, "delivery sees the store and the rules, never the cluster"},
 	{"api", []string{"files", "hooks", "storage", "internal/clock", "internal/histogram", "internal/logs", "internal/panics", "internal/textfile", "internal/turns"}, "HTTP stands beside the broker, over the same interfaces"},
 	{"internal/clock", nil, "every package imports it"},
+	{"internal/gcpace", []string{"internal/clock"}, "it knows only the Go runtime"},
 	{"internal/trace", []string{"internal/clock"}, "each package on the way of a message imports it"},
 	{"internal/logs", []string{"hooks/identity", "hooks/limit", "hooks/problem", "internal/clock", "internal/text"}, "whatever records an event imports it"},
 	{"internal/histogram", nil, "each package that times its work imports it"},
