@@ -181,9 +181,11 @@ func TestAsyncAPI(t *testing.T) {
 			ask(bob, "replay", `{"room":"r","last":100}`)
 			ask(ann, "settings.set", `{"settings":{"theme":"dark"}}`)
 			ask(ann, "signal", `{"user":"bob","data":{"offer":"v=0"}}`)
+			list := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "bob", ClientID: "list"})
+			list.Subscribe("chat/me/changes")
 			deadline := time.After(patience)
 			for len(seen.missing()) > 0 {
-				for _, c := range []*mqtttest.Client{ann, bob} {
+				for _, c := range []*mqtttest.Client{ann, bob, list} {
 					for c.Waiting() > 0 {
 						pk := c.Next()
 						seen.got(t, pk.TopicName, pk.Payload)
