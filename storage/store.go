@@ -142,10 +142,11 @@ type meta struct {
 }
 
 // Versions of the meta record. Levels above 1 use the second version, which has Sum. Builds that know no levels refuse
-// it. From level 4 on, Era may follow.
+// it. The third also has Era.
 const (
 	metaVersion       = 1
 	metaVersionLevels = 2
+	metaVersionEra    = 3
 )
 
 func (m meta) encode(level int) []byte {
@@ -153,11 +154,14 @@ func (m meta) encode(level int) []byte {
 	if level > 1 {
 		version = metaVersionLevels
 	}
+	if m.Era != 0 {
+		version = metaVersionEra
+	}
 	b := append(make([]byte, 0, 64), version)
 	for _, v := range [...]uint64{m.Applied, uint64(m.Time), m.Pos, m.Outbox, m.Epoch, m.FollowedUp} {
 		b = binary.AppendUvarint(b, v)
 	}
-	if version == metaVersionLevels {
+	if version >= metaVersionLevels {
 		b = binary.BigEndian.AppendUint64(b, m.Sum)
 		if m.Era != 0 {
 			b = binary.AppendUvarint(b, uint64(m.Era))
@@ -170,19 +174,19 @@ func decodeMeta(b []byte) (meta, error) {
 	if len(b) == 0 {
 		return meta{}, fmt.Errorf("%w: empty meta record", ErrEntry)
 	}
-	if b[0] > metaVersionLevels {
-		return meta{}, fmt.Errorf("%w (format %d, this build reads up to %d)", ErrFormat, b[0], metaVersionLevels)
+	if b[0] > metaVersionEra {
+		return meta{}, fmt.Errorf("%w (format %d, this build reads up to %d)", ErrFormat, b[0], metaVersionEra)
 	}
 	r := readRecord(b, max(b[0], metaVersion))
 	m := meta{
 		Applied: r.Uvarint(), Time: int64(r.Uvarint()), Pos: r.Uvarint(), Outbox: r.Uvarint(), Epoch: r.Uvarint(),
 		FollowedUp: r.Uvarint(),
 	}
-	if b[0] == metaVersionLevels {
+	if b[0] >= metaVersionLevels {
 		if sum := r.Fixed(8); !r.Bad {
 			m.Sum = binary.BigEndian.Uint64(sum)
 		}
-		if len(r.Rest) > 0 {
+		if b[0] == metaVersionEra {
 			m.Era = int64(r.Uvarint())
 			r.Bad = r.Bad || m.Era == 0
 		}
@@ -302,7 +306,7 @@ func (s *Store) load() error {
 	if err != nil {
 		return err
 	}
-	if (level > 1) != (version == metaVersionLevels) {
+	if (level > 1) != (version >= metaVersionLevels) {
 		return fmt.Errorf("%w: level %d, and a meta record of version %d", ErrEntry, level, version)
 	}
 	if b, err = s.get(feedMetaKey()); err != nil {
