@@ -5,8 +5,8 @@ import (
 	"cmp"
 	"encoding/base64"
 	"encoding/binary"
+	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/cespare/xxhash/v2"
@@ -26,9 +26,9 @@ type SyncToken struct {
 	Digest uint64 // EmptyDigest plus the RoomDigest of each room
 }
 
-// EmptyDigest returns the digest of a list without rooms. Admins get other rows, so their role is a part of it.
+// EmptyDigest returns the digest of a list without rooms. It includes the rights on which rows depend.
 func EmptyDigest(id auth.Identity) uint64 {
-	return xxhash.Sum64String(id.Namespace + "/" + id.User + "/" + strconv.FormatBool(id.Admin))
+	return xxhash.Sum64String(fmt.Sprint(id.Login(), "/", id.Admin, getsPreviews(id)))
 }
 
 // RoomDigest returns what a room adds to the digest of a list.

@@ -3,6 +3,7 @@ package calls
 import (
 	"testing"
 
+	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -19,4 +20,15 @@ func FuzzParseSyncToken(f *testing.F) {
 			t.Errorf("%v is read back as %v", token, again)
 		}
 	})
+}
+
+func TestNewRightsChangeTheDigest(t *testing.T) {
+	key := auth.Identity{Namespace: "chat", User: "svc~bot", Service: true, Scopes: auth.ScopeSendAs}
+	reader, admin := key, key
+	reader.Scopes, admin.Admin = auth.ScopeRead, true
+	for _, changed := range []auth.Identity{reader, admin} {
+		if EmptyDigest(changed) == EmptyDigest(key) {
+			t.Errorf("%+v keeps the rows that it got with fewer rights", changed)
+		}
+	}
 }

@@ -36,7 +36,7 @@ func (row *listRow) forUser(id auth.Identity, m command.Member, peer *Peer) (out
 	out = row.ListedRoom
 	out.Role, out.Peer = m.Role, peer
 	x := reader{room: row.room.From(hooks.VisibleFrom(id, row.room, m)), user: id.User, isAdmin: id.Admin, member: m}
-	if out.Last != nil && out.Last.Seq < x.room.VisibleFrom {
+	if out.Last != nil && out.Last.Seq < x.room.VisibleFrom || !getsPreviews(id) {
 		out.Last = nil
 	}
 	if m.Role != "" {
@@ -51,8 +51,12 @@ func (row *listRow) forUser(id auth.Identity, m command.Member, peer *Peer) (out
 	return out, err
 }
 
-// ownRow returns a room as the caller's list shows it, for the result of a write. A service key that may not read rooms
-// does not get the newest message.
+// getsPreviews reports whether rows have the newest message. A service key needs the scope read, also when it acts for a user.
+func getsPreviews(id auth.Identity) bool {
+	return !id.Service && id.By == "" || id.Scopes&(auth.ScopeRead|auth.ScopeAdmin) != 0
+}
+
+// ownRow returns a room as the caller's list shows it, for the result of a write.
 func (c *Calls) ownRow(id auth.Identity, k storage.RoomKey) (ListedRoom, error) {
 	change, err := c.RoomChange(k)
 	if err != nil {
@@ -64,8 +68,6 @@ func (c *Calls) ownRow(id auth.Identity, k storage.RoomKey) (ListedRoom, error) 
 		return ListedRoom{}, c.StoreError(err)
 	case !isListed:
 		return ListedRoom{}, problem.New(problem.NotMember, "The room is no longer in your list; join it first.")
-	case id.By != "" && id.Scopes&(auth.ScopeRead|auth.ScopeAdmin) == 0:
-		out.Last = nil
 	}
 	return out, nil
 }
@@ -130,8 +132,5 @@ func (x *RoomChange) listedFor(id auth.Identity) (room ListedRoom, isListed bool
 		return room, false, err
 	}
 	room, err = x.row.forUser(id, m, peer)
-	if !id.May(auth.ScopeRead) {
-		room.Last = nil
-	}
 	return room, true, err
 }
