@@ -24,23 +24,32 @@ const (
 	minGarbage = 32 << 20 // bytes; a burst can begin a second before GOGC rises
 )
 
-// Run sets GOGC once a second until ctx ends. It returns at once if the environment sets GOGC.
+// Run sets GOGC once a second until ctx ends. It leaves a value of the environment or of the program unchanged.
 func Run(ctx context.Context) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
 	samples := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/total:bytes"}}
 	current, before, rate := maxPercent, 0.0, 0.0
-	defer debug.SetGCPercent(maxPercent)
+	set := func(next int) {
+		if next != current && percentNow() == current {
+			current = next
+			debug.SetGCPercent(next)
+		}
+	}
+	defer set(maxPercent)
 	clock.Every(ctx, time.Second, func(context.Context) {
 		metrics.Read(samples)
 		value := func(i int) float64 { return float64(samples[i].Value.Uint64()) }
 		rate, before = max(value(0)-before, rate/2), value(0)
-		if next := percentFor(rate, value(1), value(2)); next != current {
-			current = next
-			debug.SetGCPercent(next)
-		}
+		set(percentFor(rate, value(1), value(2)))
 	})
+}
+
+func percentNow() int {
+	sample := []metrics.Sample{{Name: "/gc/gogc:percent"}}
+	metrics.Read(sample)
+	return int(sample[0].Value.Uint64())
 }
 
 // percentFor returns GOGC for the allocated bytes a second, the live bytes, and those that a collection scans. It has

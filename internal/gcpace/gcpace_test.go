@@ -4,7 +4,6 @@ import (
 	"context"
 	"runtime"
 	"runtime/debug"
-	"runtime/metrics"
 	"testing"
 	"time"
 
@@ -33,21 +32,24 @@ func TestPercent(t *testing.T) {
 	}
 }
 
-func TestEnvironmentDecidesFirst(t *testing.T) {
+func TestEnvironmentAndProgramDecideFirst(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(100))
 	cache := make([]byte, 4*minGarbage)
 	defer runtime.KeepAlive(cache)
-	for variable, want := range map[string]uint64{"": minPercent, "100": 100} {
-		t.Setenv("GOGC", variable)
+	for _, tt := range []struct {
+		variable      string
+		program, want int
+	}{{"", 100, minPercent}, {"100", 100, 100}, {"", 250, 250}} {
+		t.Setenv("GOGC", tt.variable)
+		debug.SetGCPercent(tt.program)
 		debug.FreeOSMemory() // the live size is known after a collection
 		sim.Always(t, func(t *testing.T) {
 			ctx, stop := context.WithCancel(t.Context())
 			defer stop()
 			go Run(ctx)
 			sim.Sleep(t, time.Minute)
-			percent := []metrics.Sample{{Name: "/gc/gogc:percent"}}
-			if metrics.Read(percent); percent[0].Value.Uint64() != want {
-				t.Errorf("with GOGC=%s an idle process has %d, want %d", variable, percent[0].Value.Uint64(), want)
+			if got := percentNow(); got != tt.want {
+				t.Errorf("%+v: an idle process has %d", tt, got)
 			}
 		})
 	}
