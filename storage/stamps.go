@@ -73,8 +73,8 @@ func peerOf(k RoomKey, user string) string {
 	return otherUser(a, b, user)
 }
 
-// expiryHorizon is how many ms ahead the expiry of a message counts for a row. A later one shows with the room's stamp,
-// when the leader removes the message.
+// expiryHorizon limits how many ms ahead NextRowExpiry looks. A message that expires later updates the row when the
+// leader removes it.
 const expiryHorizon = 60_000
 
 // NextRowExpiry returns the log time at which an expiring message soon changes a member's row, 0 = none.

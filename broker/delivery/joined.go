@@ -1,7 +1,6 @@
 package delivery
 
 import (
-	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
 )
@@ -35,12 +34,7 @@ func (w *worker) joinRooms(c *Subscriber, r *Request, committed uint64) {
 			for _, r := range read.requests {
 				c.joining -= int32(r.joining)
 			}
-			switch {
-			case c.detached:
-			case err != nil:
-				w.p.log.Error("read room list", "user", c.Session.NS+"/"+c.Session.User, "err", err)
-				c.Disconnect(frame.ReasonImplementation)
-			default:
+			if !c.detached && w.p.checkListRead(c, err) {
 				w.finishJoin(c, read.requests, starts)
 			}
 		})

@@ -146,7 +146,7 @@ func (w *worker) refuseListSync(c *Subscriber, most int) {
 func (w *worker) readForSync(s *listSync, read func() error, done func()) {
 	s.isReading = true
 	w.p.readFor(s.client.user(), func() {
-		if s.hasEnded.Load() || !w.p.checkSyncRead(s, read()) {
+		if s.hasEnded.Load() || !w.p.checkListRead(s.client, read()) {
 			return
 		}
 		w.postChore(func() {
@@ -158,9 +158,9 @@ func (w *worker) readForSync(s *listSync, read func() error, done func()) {
 	})
 }
 
-// checkSyncRead ends the connection after an error of the store, since the client must not miss a change.
-func (p *Pool) checkSyncRead(s *listSync, err error) (ok bool) {
-	if c := s.client; err != nil {
+// checkListRead ends the connection after an error of the store, since the client must not miss a change.
+func (p *Pool) checkListRead(c *Subscriber, err error) (ok bool) {
+	if err != nil {
 		p.log.Error("read room list", "user", c.Session.NS+"/"+c.Session.User, "err", err)
 		c.Disconnect(frame.ReasonImplementation)
 	}

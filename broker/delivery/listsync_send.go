@@ -42,7 +42,7 @@ func (w *worker) sendListSyncs() {
 		}
 		if !w.isUpdateCached(s) {
 			w.readUpdate(s)
-		} else if rows, err := maker.rows(s, s.update.rooms); w.p.checkSyncRead(s, err) {
+		} else if rows, err := maker.rows(s, s.update.rooms); w.p.checkListRead(s.client, err) {
 			w.sendUpdate(s, rows)
 			w.scheduleSync(s)
 		}
@@ -102,7 +102,7 @@ func (m *rowMaker) rows(s *listSync, rooms []string) (rows []syncRow, err error)
 			}
 			m.room = k
 		}
-		expiry, err := m.cfg.Store.NextRowExpiry(m.room, s.client.Session.User) // first, so the row has each earlier one
+		expiry, err := m.cfg.Store.NextRowExpiry(m.room, s.client.Session.User) // before the row, so no expiry falls between the reads
 		if err != nil {
 			return nil, err
 		}

@@ -82,7 +82,7 @@ func (w *worker) endWatches(k storage.RoomKey) {
 	}
 }
 
-// endWatchesAt calls endWatches at a log time. Of several times the earliest counts, since its rows name the next one.
+// endWatchesAt calls endWatches at a log time. Only the earliest time is kept: the rows sent then schedule the next.
 func (w *worker) endWatchesAt(k storage.RoomKey, at int64) {
 	w.syncs.expiring[k] = min(cmp.Or(w.syncs.expiring[k], at), at)
 	w.pacing.Store(true)

@@ -70,10 +70,7 @@ func (w *worker) loadRooms(c *Subscriber, all bool) {
 			rooms = append(rooms, k)
 			return err
 		})
-		if err != nil {
-			w.p.log.Error("read room list", "user", c.Session.NS+"/"+c.Session.User, "err", err)
-			c.Disconnect(frame.ReasonImplementation)
-		}
+		w.p.checkListRead(c, err)
 		w.postChore(func() {
 			delete(w.lists.loads, load)
 			for _, k := range rooms {
