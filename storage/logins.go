@@ -177,6 +177,7 @@ func mergeOldest(endings []Ending) []Ending {
 // newer than at. The caller stores rec.
 func (t *tx) endAllLogins(k UserKey, rec *userRecord, at int64, spared *command.Login) {
 	rec.Logouts++
+	rec.Link = nil
 	t.endTokens(rec)
 	if t.level >= 3 {
 		rec.NotBefore, rec.Spared = at, spared

@@ -107,7 +107,7 @@ func userRecords() []recordKind {
 			prefix: string(prefixUserIndex), owner: ofUser, check: (*verifier).userIndex,
 			deleteUser: duty{run: (*tx).listAsDeleting, by: "deletePage"}, exportUser: isDerived,
 		},
-		{ // P ns 00 user: name, password, attributes, claims and logouts (users.go)
+		{ // P ns 00 user: name, password and its link, attributes, claims and logouts (users.go)
 			prefix: string(prefixUser), owner: ofUser, cbor: []any{userRecord{}}, check: (*verifier).user, showsNamespace: true,
 			deleteUser: duty{run: (*tx).replaceUser, reason: "a record without the profile blocks the name"}, exportUser: duty{line: "profile claims"},
 		},

@@ -46,6 +46,7 @@ type userRecord struct {
 	Seen       *Seen               `cbor:"80,keyasint,omitempty"` // since level 3: the user has logged in
 	Privacy    command.Privacy     `cbor:"81,keyasint,omitempty"` // since level 3: a copy of the private setting
 	Stamp      uint64              `cbor:"82,keyasint,omitempty"` // since level 4: of the name, avatar and level (stamps.go)
+	Link       *PasswordLink       `cbor:"83,keyasint,omitempty"` // since level 4
 }
 
 func userKey(k UserKey) []byte { return appendName(key(prefixUser, k.NS), k.User) }
@@ -186,6 +187,9 @@ func (t *tx) putUser(c *command.PutUser) command.Result {
 		return command.Result{Outcome: command.Forbidden, Detail: "only the user and admins can change a user"}
 	}
 	rec := t.user(c.Key)
+	if r := t.checkPasswordLink(c, rec); r.Outcome != command.Done {
+		return r
+	}
 	if r := checkPutUser(c, rec); r.Outcome != command.Done {
 		return r
 	}
@@ -215,6 +219,9 @@ func (t *tx) putUser(c *command.PutUser) command.Result {
 	}
 	if c.Disabled != nil {
 		next.Disabled = *c.Disabled
+	}
+	if c.Link != nil {
+		next.Link = &PasswordLink{Sum: c.Link, Until: t.now + min(c.LinkTTL, maxTTL*1000)}
 	}
 	if rec != nil && !created && equalUsers(rec, &next) {
 		return command.Result{Present: true, TS: rec.Updated}
@@ -250,7 +257,7 @@ func checkPutUser(c *command.PutUser, rec *userRecord) command.Result {
 }
 
 func equalUsers(a, b *userRecord) bool {
-	return a.Name == b.Name && a.Hash == b.Hash && a.Disabled == b.Disabled && a.Deleted == b.Deleted &&
+	return a.Name == b.Name && a.Hash == b.Hash && a.Disabled == b.Disabled && a.Deleted == b.Deleted && a.Link == b.Link &&
 		slices.EqualFunc(a.Attributes, b.Attributes, func(x, y command.Attribute) bool { return x.Name == y.Name && bytes.Equal(x.Value, y.Value) })
 }
 

@@ -15,8 +15,9 @@ type User struct {
 	There         bool // has a stored profile; otherwise only data of logins, logouts or a deletion
 	IsNameClaimed bool // Name is that of Seen
 	Name          string
-	Seen          *Seen  // nil = no login is recorded
-	Hash          string // of the password, "" = none
+	Seen          *Seen         // nil = no login is recorded
+	Hash          string        // of the password, "" = none
+	Link          *PasswordLink // nil = none
 	Attributes    []command.Attribute
 	Level         *int64
 	Created       int64 // ms
@@ -68,7 +69,7 @@ func (rec *userRecord) asUser(k UserKey) *User {
 		Key: k, There: rec.Created != 0, Name: rec.shownName(), Hash: rec.Hash, Attributes: rec.Attributes, Level: levelOf(rec.Attributes),
 		Created: rec.Created, Updated: rec.Updated, Disabled: rec.Disabled, Deleted: rec.Deleted, Removed: rec.Removed,
 		Logouts: rec.Logouts, EndedAll: rec.EndedAll, NotBefore: rec.NotBefore, Spared: rec.Spared, Endings: rec.Endings,
-		Seen: rec.Seen, Privacy: rec.Privacy, IsNameClaimed: rec.shownName() != rec.Name, stamp: rec.Stamp,
+		Seen: rec.Seen, Privacy: rec.Privacy, IsNameClaimed: rec.shownName() != rec.Name, stamp: rec.Stamp, Link: rec.Link,
 	}
 	if rec.Page != nil {
 		u.Deletion = &Deletion{Key: k, Mode: rec.Deleted, Run: rec.Logouts, To: *rec.Page}

@@ -88,9 +88,19 @@ type PutUser struct {
 
 	// Login is the user's own login, which stays when Hash ends all others. Since level 3.
 	Login *Login `cbor:"11,keyasint,omitempty"`
+
+	// Since level 4.
+	Link    []byte `cbor:"12,keyasint,omitempty"` // hash of a new password link
+	LinkTTL int64  `cbor:"13,keyasint,omitempty"` // ms
+	IfLink  []byte `cbor:"14,keyasint,omitempty"` // hash of the link that the user must have now
 }
 
-func (c *PutUser) fieldsSince() int { return sinceLogin(c.Login) }
+func (c *PutUser) fieldsSince() int {
+	if c.Link != nil || c.LinkTTL != 0 || c.IfLink != nil {
+		return 4
+	}
+	return sinceLogin(c.Login)
+}
 
 func (c *PutUser) valid() bool {
 	for i := range c.Set {
