@@ -39,7 +39,7 @@ func (c *Chain) hashOf(id Identity) (hash *passwordHash, known bool, refusal *Re
 		hash, known = users.lookup(id.Login())
 		return hash, known, nil
 	}
-	if refusal := c.refuseUnserved(id); refusal != nil {
+	if refusal := c.refuseUnserved(c.withRoles(id)); refusal != nil {
 		return nil, false, refusal
 	}
 	u, refusal := c.account(id.Namespace, id.User)
@@ -259,6 +259,20 @@ func (c *Chain) VerifyRegister(ctx context.Context, s string) (ns, user string, 
 		return "", "", unauthenticated("the token's subject (claim sub) is not a valid user name")
 	}
 	return ns, user, nil
+}
+
+// SetsFirstPassword reports whether a registration token may give an existing user their first password. The token must
+// name the user, and must not be older than the user or their last logout from everything. u may be nil.
+func (c *Chain) SetsFirstPassword(ctx context.Context, token string, u *storage.User) bool {
+	if u == nil || !u.There || u.Hash != "" {
+		return false
+	}
+	if ns, user, err := c.VerifyRegister(ctx, token); err != nil || u.Key != (storage.UserKey{NS: ns, User: user}) {
+		return false
+	}
+	t, _ := parseToken(token) // it is verified
+	issued, _ := claims(decodeObject(t.payload)).count("iat")
+	return int64(issued) >= max(u.Created, u.NotBefore)/1000
 }
 
 var _ Accounts = (*storage.Store)(nil)

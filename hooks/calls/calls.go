@@ -93,6 +93,10 @@ type Config struct {
 	Store Store
 	Auth  Tokens
 
+	// Only password links need these two.
+	Barrier   func(context.Context) error // waits until this node has all acknowledged writes
+	LoginPage func(ns string) string      // the URL at which the users of a namespace log in
+
 	Level             func() int                 // of the cluster; nil = 2
 	Files             func() bool                // reports whether files are enabled; nil = never
 	Directory         Directory                  // for the list of all rooms; nil = not offered

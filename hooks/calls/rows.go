@@ -27,6 +27,12 @@ func (c *Calls) rows() []*Call {
 			Define("user.get", "GET /users/{user}", auth.ScopeUsers, "Get a user", c.UserGet, Strong),
 			Define("profiles", "POST /profiles", auth.ScopeUsers, "Get up to 100 users at once", c.Profiles, Strong, NoQuota),
 			Define("user.set", "PATCH /users/{user}", auth.ScopeUsers, "Change a user", c.UserSet, Conflict, Conditional, NeedsBody),
+			Define("password.link", "POST /users/{user}/password-link", auth.ScopeUsers, "Get a link that invites a user or resets their password, as an admin\n"+
+				"It works once. It ends the user's last link.", c.CreatePasswordLink, Creates, Conflict, NoQuota),
+			Define("password.check", "POST /auth/password-link", 0, "Get the user of a password link, without using it up",
+				c.CheckPasswordLink, NoRPC, NoLogin, NoQuota, NotFound, Conflict),
+			Define("password.set", "POST /auth/password", 0, "Set a password with a link\nAll logins of the user end.",
+				c.UsePasswordLink, NoRPC, NoLogin, NoQuota, NotFound, Conflict),
 			Define("user.delete", "DELETE /users/{user}", auth.ScopeUsers, "Delete a user", c.UserDelete, Conflict, Conditional),
 		),
 		About("people",

@@ -231,16 +231,24 @@ func (c *Calls) RegisterToken(_ context.Context, id auth.Identity, in RegisterTo
 	if err := c.cfg.Auth.MaySetPassword(id, id.Namespace, in.User); err != nil {
 		return Token{}, ProblemFrom(err)
 	}
-	ttl := time.Duration(in.TTL) * time.Second
-	if in.TTL < 0 || in.TTL > int64(maxInvite/time.Second) {
-		return Token{}, problem.New(problem.BadPayload, "ttl must be between 0 and %d seconds.", int64(maxInvite/time.Second))
-	}
-	if in.TTL == 0 {
-		ttl = defaultInvite
+	ttl, err := invitationTTL(in.TTL)
+	if err != nil {
+		return Token{}, err
 	}
 	token, expires, err := c.cfg.Auth.RegisterToken(id.Namespace, in.User, ttl)
 	if err != nil {
 		return Token{}, ProblemFrom(err)
 	}
 	return Token{Token: token, ExpiresAt: expires.UnixMilli()}, nil
+}
+
+// invitationTTL returns the lifetime of a registration token or a password link.
+func invitationTTL(seconds int64) (time.Duration, error) {
+	switch most := int64(maxInvite / time.Second); {
+	case seconds < 0 || seconds > most:
+		return 0, problem.New(problem.BadPayload, "ttl must be between 0 and %d seconds.", most)
+	case seconds == 0:
+		return defaultInvite, nil
+	}
+	return time.Duration(seconds) * time.Second, nil
 }

@@ -43,6 +43,7 @@ type Passwords interface {
 	TokenLife() time.Duration
 	RegisterToken(ns, user string, ttl time.Duration) (token string, expires time.Time, err error)
 	VerifyRegister(ctx context.Context, token string) (ns, user string, err error)
+	SetsFirstPassword(ctx context.Context, token string, u *storage.User) bool
 }
 
 // Profile describes a user. The user, admins and service keys see all of it. Other users see the name, the level, and
@@ -154,13 +155,13 @@ func (c *Calls) UserSet(ctx context.Context, id auth.Identity, in UserSetInput) 
 	return c.profile(u, true), nil
 }
 
-// setPassword sets a new password. Users need their old password for that, admins do not. It ends all
+// setPassword sets a new password. Users need their old password for that; admins may omit it. It ends all
 // logins of the user but the one that sets it.
 func (c *Calls) setPassword(ctx context.Context, id auth.Identity, cmd *command.PutUser, in *UserSetInput) error {
 	if err := c.cfg.Auth.MaySetPassword(id, cmd.Key.NS, cmd.Key.User); err != nil {
 		return ProblemFrom(err)
 	}
-	if !id.Admin {
+	if !id.Admin || id.User == cmd.Key.User && in.OldPassword != "" {
 		old, err := c.cfg.Auth.CheckPassword(ctx, id, in.OldPassword, AddrOf(ctx))
 		if err != nil {
 			p := ProblemFrom(err)

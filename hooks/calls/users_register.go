@@ -54,6 +54,8 @@ func (c *Calls) UserRegister(ctx context.Context, id auth.Identity, in UserRegis
 	cmd := &command.PutUser{Key: storage.UserKey{NS: ns, User: user}, By: command.Actor{User: user}, Register: true}
 	if id.Admin {
 		cmd.By, cmd.Again = ActorOf(id), true
+	} else if u, err := c.cfg.Store.User(ns, user); err == nil && c.cfg.Auth.SetsFirstPassword(ctx, in.Token, u) {
+		cmd.Register, cmd.IfHash = false, new("")
 	}
 	if in.Name != "" {
 		if err := c.setName(id, cmd, in.Name); err != nil {

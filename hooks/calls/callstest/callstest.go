@@ -287,6 +287,9 @@ func (t *Tokens) RegisterToken(ns, user string, _ time.Duration) (string, time.T
 	return "register " + ns + "/" + user, time.UnixMilli(1_795_440_000_000), nil
 }
 
+// SetsFirstPassword reports false: these tokens only create users.
+func (*Tokens) SetsFirstPassword(context.Context, string, *storage.User) bool { return false }
+
 // VerifyRegister parses a token of RegisterToken.
 func (t *Tokens) VerifyRegister(_ context.Context, token string) (ns, user string, err error) {
 	login, ok := strings.CutPrefix(token, "register ")

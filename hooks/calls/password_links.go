@@ -1,0 +1,178 @@
+package calls
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base32"
+	"strings"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+const (
+	linkSecretBytes = 16
+	maxLinkRooms    = 20
+)
+
+// linkEncoding has only letters and digits, so that no messenger takes a part of a link for markup.
+var linkEncoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
+
+// PasswordLinkInput are the params of password.link.
+type PasswordLinkInput struct {
+	User  string   `json:"user" doc:"name of the user; one who does not exist is created"`
+	TTL   int64    `json:"ttl,omitempty" doc:"seconds for which the link is valid; 0 = 7 days"`
+	Rooms []string `json:"rooms,omitempty" doc:"rooms to which the user is invited at once"`
+}
+
+// PasswordLink is a new link that sets a password.
+type PasswordLink struct {
+	URL       string `json:"url" doc:"the page that sets the password" example:"https://chat.example.com/chat/#password=k3vq5xw2m7hc4t6y"`
+	Token     string `json:"token" doc:"the secret in the url, for a page of your own" example:"k3vq5xw2m7hc4t6y"`
+	ExpiresAt int64  `json:"expires_at"`
+}
+
+// PasswordCheckInput are the params of password.check.
+type PasswordCheckInput struct {
+	Token string `json:"token" doc:"the secret of the link"`
+}
+
+// PasswordSetInput are the params of password.set.
+type PasswordSetInput struct {
+	Token    string `json:"token" doc:"the secret of the link"`
+	Password string `json:"password" doc:"new password"`
+	Name     string `json:"name,omitempty" doc:"new display name"`
+}
+
+// LinkedUser is the user of a password link.
+type LinkedUser struct {
+	Login   string `json:"login" doc:"user name for the login, with the namespace unless that is the default one" example:"ann"`
+	Name    string `json:"name,omitempty" doc:"display name"`
+	IsReset bool   `json:"reset" doc:"the link replaces a password" example:"false"`
+}
+
+// CreatePasswordLink returns a link that sets the password of a user once. It ends the user's last link.
+func (c *Calls) CreatePasswordLink(ctx context.Context, id auth.Identity, in PasswordLinkInput) (PasswordLink, error) {
+	if err := c.mayCreateLink(id, &in); err != nil {
+		return PasswordLink{}, err
+	}
+	ttl, err := invitationTTL(in.TTL)
+	if err != nil {
+		return PasswordLink{}, err
+	}
+	for _, room := range in.Rooms {
+		if _, err := c.RoomInvite(ctx, id, OnUserInput{Room: room, User: in.User}); err != nil {
+			return PasswordLink{}, err
+		}
+	}
+	raw := make([]byte, linkSecretBytes)
+	_, _ = rand.Read(raw) // never fails
+	raw = append(raw, id.Namespace+"/"+in.User...)
+	sum := sha256.Sum256(raw)
+	u, err := c.putUser(ctx, &command.PutUser{
+		Key: storage.UserKey{NS: id.Namespace, User: in.User}, By: ActorOf(id), Link: sum[:], LinkTTL: ttl.Milliseconds(),
+	})
+	if err != nil {
+		return PasswordLink{}, err
+	}
+	token := linkEncoding.EncodeToString(raw)
+	return PasswordLink{URL: c.cfg.LoginPage(id.Namespace) + "#password=" + token, Token: token, ExpiresAt: u.Updated + ttl.Milliseconds()}, nil
+}
+
+func (c *Calls) mayCreateLink(id auth.Identity, in *PasswordLinkInput) error {
+	if _, _, err := c.userKey(id, in.User); err != nil {
+		return err
+	}
+	switch {
+	case !id.Admin:
+		return problem.New(problem.Forbidden, "Only admins and service keys with the scope users may create password links.")
+	case c.cfg.Level() < 4:
+		return logProblem(command.ErrLevel)
+	case c.cfg.Desks.ReservesUser(id.Namespace, in.User) || topic.IsDots(in.User) || in.User == auth.TokenUser:
+		return problem.New(problem.Forbidden, "The name %s cannot have a password; choose another.", in.User)
+	case len(in.Rooms) > maxLinkRooms:
+		return problem.New(problem.BadPayload, "rooms must have at most %d items.", maxLinkRooms)
+	case len(in.Rooms) > 0 && (id.Service || id.By != "") && id.Scopes&(auth.ScopeRooms|auth.ScopeAdmin) == 0:
+		return problem.New(problem.Forbidden, "With rooms, a service key also needs the scope rooms.")
+	}
+	if err := c.cfg.Auth.MaySetPassword(id, id.Namespace, in.User); err != nil {
+		return ProblemFrom(err)
+	}
+	return c.protectConfigured(id, id.Namespace, in.User)
+}
+
+// CheckPasswordLink returns the user of a valid link. The link stays valid.
+func (c *Calls) CheckPasswordLink(ctx context.Context, _ auth.Identity, in PasswordCheckInput) (LinkedUser, error) {
+	u, err := c.userOfLink(ctx, in.Token)
+	if err != nil {
+		return LinkedUser{}, err
+	}
+	return c.linkedUser(u), nil
+}
+
+// UsePasswordLink sets a password, and ends the link and all logins of its user. The log admits one of several uses.
+func (c *Calls) UsePasswordLink(ctx context.Context, _ auth.Identity, in PasswordSetInput) (LinkedUser, error) {
+	u, err := c.userOfLink(ctx, in.Token)
+	if err != nil {
+		return LinkedUser{}, err
+	}
+	cmd, out := &command.PutUser{Key: u.Key, By: command.Actor{User: u.Key.User}, IfLink: u.Link.Sum}, c.linkedUser(u)
+	if in.Name != "" {
+		if err := c.setName(auth.Identity{}, cmd, in.Name); err != nil {
+			return LinkedUser{}, err
+		}
+		out.Name = *cmd.Name
+	}
+	hash, err := c.cfg.Auth.HashPassword(ctx, in.Password)
+	if err != nil {
+		return LinkedUser{}, ProblemFrom(err)
+	}
+	cmd.Hash = &hash
+	if res, err := c.Write(ctx, cmd); res.Outcome == command.Outdated {
+		return LinkedUser{}, endedLink()
+	} else if err != nil {
+		return LinkedUser{}, err
+	}
+	return out, c.cfg.Barrier(ctx) // a login on this node can follow at once
+}
+
+func (c *Calls) linkedUser(u *storage.User) LinkedUser {
+	return LinkedUser{Login: strings.TrimPrefix(u.Key.NS+"/"+u.Key.User, c.cfg.DefaultNamespace+"/"), Name: u.Name, IsReset: u.Hash != ""}
+}
+
+// endedLink is the same for all tokens that match no link, so it does not reveal which users exist.
+func endedLink() error {
+	return problem.New(problem.NotFound, "This link was used or replaced, or is incomplete; ask an admin for a new one.")
+}
+
+// userOfLink returns the user who has the link of a token, as all nodes know them.
+func (c *Calls) userOfLink(ctx context.Context, token string) (*storage.User, error) {
+	raw, err := linkEncoding.DecodeString(token)
+	if err != nil || len(raw) < linkSecretBytes {
+		return nil, endedLink()
+	}
+	ns, user, err := auth.SplitLogin(string(raw[linkSecretBytes:]), c.cfg.DefaultNamespace)
+	if err != nil {
+		return nil, endedLink()
+	}
+	if err := c.cfg.Barrier(ctx); err != nil {
+		return nil, err
+	}
+	u, err := c.cfg.Store.User(ns, user)
+	switch sum := sha256.Sum256(raw); {
+	case err != nil:
+		return nil, c.StoreError(err)
+	case u == nil || !u.Link.Matches(sum[:]):
+		return nil, endedLink()
+	case u.Link.Until <= c.cfg.Store.Now():
+		return nil, problem.New(problem.TokenExpired, "This link has expired; ask an admin for a new one.")
+	}
+	if err := c.cfg.Auth.MaySetPassword(auth.Identity{}, ns, user); err != nil {
+		return nil, ProblemFrom(err)
+	}
+	return u, nil
+}
