@@ -15,6 +15,8 @@ type userTable struct {
 	spellings map[string]string        // of the escaped names, by "ns/user"
 	dummies   []*passwordHash          // one per user, with the cost of that user's hash
 	seed      maphash.Seed
+
+	firstHashes map[string]string // see Chain.FirstPasswords
 }
 
 // weakShown is how many users with a weak hash a log line names.
@@ -35,8 +37,12 @@ func loadUsers(path, namespace string, log *slog.Logger) (*userTable, error) {
 	}
 	t := &userTable{byLogin: make(map[string]*passwordHash, len(f.byName)), spellings: map[string]string{}, seed: maphash.MakeSeed()}
 	byCost := map[cost]*passwordHash{}
+	t.firstHashes = map[string]string{}
 	var weak []string
 	for i, l := range f.lines {
+		if l.firstHash != "" && f.byName[l.name] == i {
+			t.firstHashes[l.name] = l.firstHash
+		}
 		if l.hash == nil {
 			continue
 		}

@@ -39,6 +39,8 @@ type usersLine struct {
 	hash    *passwordHash
 	problem error
 
+	firstHash string // replaces hash in a line with firstPasswordPrefix
+
 	skippable bool // mosquitto starts in spite of the problem, and ignores the line
 }
 
@@ -99,6 +101,11 @@ func linesOf(text string) iter.Seq[string] {
 }
 
 func parseUsersLine(raw string) usersLine {
+	if rest, ok := strings.CutPrefix(raw, firstPasswordPrefix); ok && len(raw) <= maxUsersLine {
+		if l := parseUsersLine(rest); l.hash != nil {
+			return usersLine{raw: raw, name: l.name, firstHash: strings.TrimSpace(rest[strings.LastIndex(rest, ":$")+1:])}
+		}
+	}
 	l := usersLine{raw: raw}
 	text := strings.TrimRight(raw, " \t\r\n")
 	if content := strings.TrimSpace(text); content == "" || content[0] == '#' {

@@ -319,6 +319,7 @@ func (a *App) becomeReady() {
 	}
 	first = append(first, a.webhooks.StartCommands()...)
 	first = append(first, a.pushStartCommands()...)
+	first = append(first, a.firstUserCommands()...)
 	if a.cfg.Dev {
 		first = append(first, &command.RoomCreate{Room: Lobby, Kind: command.Public})
 	}

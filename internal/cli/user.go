@@ -20,7 +20,7 @@ import (
 const maxPassword = 64 << 10 // bytes read from stdin; package auth checks the password itself
 
 func newUserCommand() *cobra.Command {
-	group := shell.NewGroup("user", "Edit the file with users and passwords")
+	group := shell.NewGroup("user", "Edit the file with users and passwords, or restore a user's access")
 	var f userFile
 	sub := func(use, short string, args int, run func(cmd *cobra.Command, args []string) error) {
 		cmd := &cobra.Command{Use: use, Short: short, Args: shell.ExactArgs(args), RunE: run}
@@ -31,6 +31,7 @@ func newUserCommand() *cobra.Command {
 	sub("passwd NAME", "Change a user's password; it is the first line of stdin", 1, f.passwd)
 	sub("del NAME", "Remove a user", 1, f.del)
 	sub("list", "List the users", 0, f.list)
+	group.AddCommand(newUserRecover())
 	return group
 }
 
@@ -116,10 +117,13 @@ func setPassword(cmd *cobra.Command, u *auth.UsersFile, name string) error {
 	return u.Save()
 }
 
-func (f *userFile) del(_ *cobra.Command, args []string) error {
+func (f *userFile) del(cmd *cobra.Command, args []string) error {
 	u, _, err := f.open(false)
 	if err != nil {
 		return err
+	}
+	if u.HasFirstPassword(args[0]) {
+		fmt.Fprintf(cmd.ErrOrStderr(), "A node that has run has registered %s, who can still log in. Disable the user in the console.\n", args[0])
 	}
 	if err := u.Delete(args[0]); err != nil {
 		return err

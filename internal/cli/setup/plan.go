@@ -104,13 +104,13 @@ func New(o Options) (*Plan, error) {
 
 // logins returns the files that admit the admin and the key for backups.
 func (p *Plan) logins() ([]file, error) {
-	users := auth.NewUsersFile("")
-	if err := users.Set(p.Admin, []byte(p.Password)); err != nil {
+	users, err := auth.FirstPasswordLine(p.Admin, []byte(p.Password))
+	if err != nil {
 		return nil, fmt.Errorf("--admin: %w", err)
 	}
 	key, line, err := auth.NewServiceKey("backup", topic.DefaultNamespace, auth.ScopeAdmin)
 	p.BackupKey = key
-	return []file{{"users", users.Bytes(), forNode}, {"service.keys", []byte(line + "\n"), forNode}}, err
+	return []file{{"users", users, forNode}, {"service.keys", []byte(line + "\n"), forNode}}, err
 }
 
 func (p *Plan) add(dir string, files ...file) {
