@@ -50,6 +50,11 @@ require (
 )
 
 require (
+	github.com/kyokomi/emoji/v2 v2.2.14 // indirect
+	github.com/mholt/acmez/v3 v3.2.0 // indirect
+)
+
+require (
 	github.com/DataDog/zstd v1.5.7 // indirect
 	github.com/RaduBerinde/axisds v0.1.0 // indirect
 	github.com/RaduBerinde/btreemap v0.0.0-20250419174037-3d62b7205d54 // indirect

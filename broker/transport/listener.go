@@ -27,6 +27,8 @@ type ListenerConfig struct {
 	Bind     string // host:port; :port is all addresses
 	CertFile string // PEM; with it the port speaks TLS and nothing else
 	KeyFile  string
+	// see tls.Config.GetConfigForClient; nil = none
+	ConfigForClient func(*tls.ClientHelloInfo) (*tls.Config, error)
 	// request a certificate from TLS clients; the caller verifies it, and clients without one are accepted too
 	AskClientCert bool
 	ProxyProtocol bool // every connection starts with a PROXY protocol v2 header
@@ -118,6 +120,7 @@ func Listen(cfg ListenerConfig, log *slog.Logger) (*Listener, error) {
 		if cfg.AskClientCert {
 			cert.config.ClientAuth = tls.RequestClientCert
 		}
+		cert.config.GetConfigForClient = cfg.ConfigForClient
 		l.cert = cert
 		cert.warn(log)
 	}

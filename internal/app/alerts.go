@@ -92,6 +92,13 @@ func (a *App) alertFacts() alert.Facts {
 // certificateFaults returns one sentence for each certificate in use that has expired or expires soon.
 func (a *App) certificateFaults() (faults []string) {
 	listeners := a.allListeners()
+	if a.acme != nil {
+		delete(listeners, "web")
+		delete(listeners, "mqtts")
+		if a.acme.Failure() != nil {
+			faults = append(faults, "The order of a certificate for acme.domain has failed. Check its DNS record and the ports 80 and 443; the log has the reason.")
+		}
+	}
 	for _, name := range slices.Sorted(maps.Keys(listeners)) {
 		if err := listeners[name].CheckValidity(); err != nil {
 			faults = append(faults, fmt.Sprintf("Renew listeners.%s.cert_file; the node loads it within 30 s: %v.", name, err))

@@ -55,6 +55,7 @@ import (
 	"github.com/madang-chat/madang/hooks/push"
 	"github.com/madang-chat/madang/hooks/support"
 	"github.com/madang-chat/madang/hooks/webhook"
+	"github.com/madang-chat/madang/internal/acme"
 	"github.com/madang-chat/madang/internal/alert"
 	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/clock"
@@ -162,6 +163,8 @@ type App struct {
 	listeners map[string]*transport.Listener
 	web       *webServer
 	ops       *webServer
+	redirect  *webServer    // nil without acme.bind
+	acme      *acme.Manager // nil without acme.domain
 
 	ctx     context.Context // ends when Stop begins to take the node down
 	cancel  context.CancelFunc
@@ -226,7 +229,9 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 			err = errors.Join(err, a.Stop(context.Background()))
 		}
 	}()
-	for _, step := range []func(*Options) error{a.openFiles, a.openData, a.openBlobs, a.openBackup, a.openRules, a.openReloads, a.openPorts, a.handlePeers} {
+	for _, step := range []func(*Options) error{
+		a.openFiles, a.openData, a.openBlobs, a.openBackup, a.openRules, a.openReloads, a.openACME, a.openPorts, a.openRedirect, a.handlePeers,
+	} {
 		if err := step(&o); err != nil {
 			return nil, err
 		}
@@ -269,6 +274,7 @@ func (a *App) Start() {
 	}
 	a.web.start(a)
 	a.ops.start(a)
+	a.startACME()
 	duties := &leader.Duties{
 		Store: a.store, Log: a.commands(), Cluster: a.node, Logger: a.log.With("component", "duties"),
 		Retention: leader.Retention{

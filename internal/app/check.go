@@ -69,6 +69,7 @@ func (k *checker) addNamed(err error) {
 
 func (k *checker) listeners() {
 	eachCertificate(k.cfg, func(key string, l *config.Listener) { k.add(key, checkCertificate(l.CertFile, l.KeyFile)) })
+	k.add("acme.ca_file", checkAuthorities(k.cfg.ACME.CAFile))
 	ops := &k.cfg.Listeners.Ops
 	_, err := readOpsTokens(ops.TokenFile)
 	k.add("listeners.ops.token_file", err)
@@ -112,7 +113,7 @@ func (k *checker) receiver(prefix string, t webhook.Target) {
 	k.add(prefix+"ca_file", checkAuthorities(t.CAFile))
 }
 
-// eachCertificate calls f for each open listener with TLS, with the configuration key of its certificate.
+// eachCertificate calls f for each open listener with a cert_file, with the configuration key of its certificate.
 func eachCertificate(c *config.Config, f func(key string, l *config.Listener)) {
 	for _, part := range []struct {
 		name string
@@ -120,7 +121,7 @@ func eachCertificate(c *config.Config, f func(key string, l *config.Listener)) {
 	}{
 		{"mqtt", &c.Listeners.MQTT}, {"mqtts", &c.Listeners.MQTTS}, {"web", &c.Listeners.Web.Listener}, {"ops", &c.Listeners.Ops.Listener},
 	} {
-		if part.l.TLS() && slices.Contains(c.Opened(), part.name) {
+		if part.l.CertFile != "" && slices.Contains(c.Opened(), part.name) {
 			f("listeners."+part.name+".cert_file", part.l)
 		}
 	}

@@ -1,7 +1,6 @@
 package app
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/madang-chat/madang/api"
@@ -24,7 +23,7 @@ func (a *App) pagesURL() string {
 
 // loginPage returns the page on which the users of a namespace log in.
 func (a *App) loginPage(ns string) string {
-	if slices.Contains(deskNames(a.cfg), ns) {
+	if deskNames(a.cfg).Has(ns) {
 		return a.pagesURL() + "/support/inbox/"
 	}
 	return a.pagesURL() + web.ChatPath

@@ -72,12 +72,16 @@ func (a *App) openPorts(o *Options) error {
 }
 
 func (a *App) listenerConfig(name string, l *config.Listener) transport.ListenerConfig {
-	return transport.ListenerConfig{
+	c := transport.ListenerConfig{
 		Name: name, Bind: l.Bind, CertFile: l.CertFile, KeyFile: l.KeyFile, ProxyProtocol: l.ProxyProtocol,
 		TrustedProxies: prefixes(l.TrustedProxies), Total: a.places,
 		PerAddress: a.cfg.Limits.ConnectionsPerAddress, QueueLimit: queueLimit(a.cfg), SendBuffer: sendBuffer, Refusals: a.refusals,
 		Events: a.events, Traffic: a.broker.Traffic, Listen: a.listen,
 	}
+	if l.HasACME {
+		c.CertFile, c.KeyFile, c.ConfigForClient = acmeFile(a.cfg), acmeFile(a.cfg), a.acme.ConfigForClient
+	}
+	return c
 }
 
 // sendBuffer is the kernel's send buffer of one client. The kernel doubles it for its own overhead. Without a limit the

@@ -91,6 +91,7 @@ var own = []struct {
 	{"internal/textfile", nil, "whatever reads text that people write imports it"},
 	{"internal/config", []string{"internal/textfile"}, "what a value means to a package is decided where the packages are wired"},
 	{"web", nil, "it serves built files and knows nothing of the node"},
+	{"internal/acme", []string{"internal/clock"}, "it writes a certificate, and knows no listener"},
 	{"internal/alert", []string{"hooks/outbound", "hooks/webhook", "internal/clock", "internal/config", "internal/text", "internal/textfile"}, "it must work when the log and the store do not"},
 	{"internal/backup", []string{"cluster", "files/archive", "storage", "internal/clock", "internal/logentry"}, "it copies log, store and files, and knows nothing of clients"},
 	{"internal/shard", []string{"cluster", "files/archive", "files/blob", "hooks", "storage", "internal/backup", "internal/clock"}, "it moves a namespace, and knows nothing of connections"},

@@ -31,7 +31,7 @@ func newInitCommand() *cobra.Command {
 		Long: "Write the files of a new installation, check them, and print the next commands. No file is overwritten.\n" +
 			"Alone, init fills " + setup.DefaultDir + " for one node: configuration, certificate, secrets, an admin and a key for backups.\n" +
 			"With --nodes and --out, it writes a directory for each node, and a job for Prometheus.",
-		Example: "  madang init --domain chat.example.com\n" +
+		Example: "  madang init --domain chat.example.com --acme\n" +
 			"  madang init --domain chat.example.com --nodes 10.0.0.1,10.0.0.2,10.0.0.3 --proxy haproxy --out cluster",
 		Args: shell.ExactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -54,6 +54,7 @@ func newInitCommand() *cobra.Command {
 	fl.StringVar(&o.Admin, "admin", "admin", "`name` of the first admin")
 	fl.StringVar(&o.CertFile, "cert", "", "`file` with the certificate chain (PEM) to copy (default: a self-signed certificate)")
 	fl.StringVar(&o.KeyFile, "key", "", "`file` with the key (PEM) of --cert")
+	fl.BoolVar(&o.HasACME, "acme", false, "let a single node get its certificate from Let's Encrypt, and serve HTTPS on port 443")
 	fl.StringVar(&o.Dir, "dir", setup.DefaultDir, "`directory` in which a node reads its files")
 	fl.StringSliceVar(&o.Nodes, "nodes", nil, "the 3 or 5 `nodes` of a cluster, each as HOST or NAME=HOST")
 	fl.StringVar(&out, "out", "", "`directory` for the files of a cluster")
@@ -82,10 +83,32 @@ func initNode(stdout io.Writer, o setup.Options) error {
 	if errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("%w; run this as root, or choose a directory with --dir", err)
 	}
+	if err == nil && o.HasACME && (group == setup.NoGroup || o.Dir != setup.DefaultDir || allowLowPorts() != nil) {
+		_, err = fmt.Fprintf(stdout, "The node needs the right to open ports below 1024. With systemd, copy %s to %s.\n", lowPortsFile, dropInDir)
+	}
 	if err == nil && group == setup.NoGroup && o.Dir == setup.DefaultDir {
 		_, err = fmt.Fprintf(stdout, "The files do not have the group %s, which the systemd unit needs. A container needs no group.\n", serviceGroup)
 	}
 	return err
+}
+
+const (
+	lowPortsFile = "/usr/share/madang/drop-ins/low-ports.conf"
+	dropInDir    = "/etc/systemd/system/madang.service.d"
+)
+
+// allowLowPorts activates the drop-in with which the service may open the ports 80 and 443.
+func allowLowPorts() error {
+	if _, err := os.Stat(lowPortsFile); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dropInDir, 0o750); err != nil {
+		return err
+	}
+	if err := os.Symlink(lowPortsFile, path.Join(dropInDir, path.Base(lowPortsFile))); !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	return nil
 }
 
 // initialise writes and checks the files, and prints the password. It keeps no files if the password cannot be printed.

@@ -20,6 +20,7 @@ type Config struct {
 
 	Node      Node
 	Listeners Listeners
+	ACME      ACME
 	Cluster   Cluster
 	Auth      Auth
 	Limits    Limits
@@ -67,12 +68,13 @@ type Listener struct {
 	Bind           string // host:port; "" = closed
 	CertFile       string // together with KeyFile it enables TLS
 	KeyFile        string
+	HasACME        bool     // it has the certificate of acme.domain instead
 	ProxyProtocol  bool     // every connection starts with a PROXY protocol v2 header from a trusted proxy
 	TrustedProxies []string // addresses and networks of proxies whose information about the client's address is used
 }
 
 // TLS reports whether the listener uses TLS.
-func (l *Listener) TLS() bool { return l.CertFile != "" }
+func (l *Listener) TLS() bool { return l.CertFile != "" || l.HasACME }
 
 // Listeners configures all ports for clients and operators.
 type Listeners struct {

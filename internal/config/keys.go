@@ -97,7 +97,7 @@ var table = func() []*Key {
 	keys = append(keys, listenerKeys("mqtt", "127.0.0.1:1883", "MQTT over TCP",
 		func(c *Config) *Listener { return &c.Listeners.MQTT })...)
 	keys = append(keys, advertiseKey("mqtt", func(a *Advertise) *string { return &a.MQTT }))
-	keys = append(keys, listenerKeys("mqtts", "127.0.0.1:8883", "MQTT over TLS, opened only with a cert_file",
+	keys = append(keys, listenerKeys("mqtts", "127.0.0.1:8883", "MQTT over TLS, opened only with a cert_file or acme.domain",
 		func(c *Config) *Listener { return &c.Listeners.MQTTS })...)
 	keys = append(keys, advertiseKey("mqtts", func(a *Advertise) *string { return &a.MQTTS }))
 	keys = append(keys, listenerKeys("web", "127.0.0.1:8080", "HTTP API and MQTT over WebSocket (/mqtt)",
@@ -121,6 +121,7 @@ var table = func() []*Key {
 		Doc: "Certificates (PEM) of the authorities whose client certificates are accepted. SIGHUP reads the file again. " +
 			"Empty = no client certificate is needed.",
 	})
+	keys = append(keys, acmeKeys()...)
 	keys = append(keys, restKeys()...)
 	keys = slices.Insert(keys, slices.IndexFunc(keys, func(k *Key) bool { return k.Name == "auth.login_ttl" }), authHTTPKeys()...)
 	keys = append(keys, hookKeys()...)
@@ -162,7 +163,7 @@ func listenerKeys(name, bind, what string, l func(*Config) *Listener) []*Key {
 func advertiseKey(name string, field func(*Advertise) *string) *Key {
 	return &Key{
 		Name: "listeners." + name + ".advertise", field: func(c *Config) any { return field(&c.Listeners.Advertise) },
-		Doc: "host:port or URL under which clients reach the listener, for GET /api/v1/connect and server references. Empty = " +
+		Doc: "host:port or URL under which clients reach the listener, for GET /api/v1/connect, server references and links. Empty = " +
 			"bind, if that names a host.",
 	}
 }

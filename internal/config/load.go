@@ -77,6 +77,7 @@ func Load(o Options) (*Config, error) {
 		return nil, err
 	}
 	c.inheritLimits()
+	c.applyACME()
 	if err := c.fill(); err != nil {
 		return nil, err
 	}
@@ -131,7 +132,7 @@ func (l *Limits) LargestMessage() int64 {
 // fill sets the values that depend on the machine, and closes the listeners that are "off".
 func (c *Config) fill() error {
 	for _, bind := range []*string{
-		&c.Listeners.MQTT.Bind, &c.Listeners.MQTTS.Bind, &c.Listeners.Web.Bind, &c.Listeners.Ops.Bind,
+		&c.Listeners.MQTT.Bind, &c.Listeners.MQTTS.Bind, &c.Listeners.Web.Bind, &c.Listeners.Ops.Bind, &c.ACME.Bind,
 	} {
 		if strings.EqualFold(*bind, "off") {
 			*bind = ""

@@ -149,7 +149,7 @@ func (r *yamlReader) pushProviders(n *yaml.Node) {
 // push checks the section push.
 func (v *validator) push() {
 	c := &v.c.Push
-	if c.Contact != "" && !isContact(c.Contact) {
+	if c.Contact != "" && !IsPushContact(c.Contact) {
 		v.fail("push.contact", "must be mailto:you@example.com or https://example.com, with a public domain; Apple refuses others")
 	}
 	if c.TTL > maxPushTTL {
@@ -207,8 +207,8 @@ func (v *validator) pushService(i int, p *PushProvider) {
 	}
 }
 
-// isContact reports whether a text is a contact of RFC 8292 whose domain may be public.
-func isContact(s string) bool {
+// IsPushContact reports whether a text is a contact of RFC 8292 whose domain may be public.
+func IsPushContact(s string) bool {
 	var domain string
 	if address, ok := strings.CutPrefix(s, "mailto:"); ok {
 		if a, err := mail.ParseAddress(address); err != nil || a.Address != address {

@@ -27,6 +27,7 @@ func (c *Config) Validate() error {
 	v := validator{c: c}
 	v.node()
 	v.listeners()
+	v.acme()
 	v.open()
 	v.auth()
 	v.authHTTP()

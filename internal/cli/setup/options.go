@@ -23,6 +23,7 @@ type Options struct {
 
 	Domain            string // name under which clients reach the service; "" = unknown
 	CertFile, KeyFile string // "" = make a self-signed certificate
+	HasACME           bool   // the node orders its certificate instead
 
 	Proxy          string   // haproxy, nginx or ""
 	ProxyAddresses []string // none = the proxy runs on the machine of a node
@@ -76,6 +77,10 @@ func (o *Options) check() error {
 		return errors.New("--proxy-address needs --proxy")
 	case len(o.Nodes) == 0 && len(o.ProxyAddresses) > 0:
 		return errors.New("--proxy-address needs --nodes: a single node expects its proxy on the same machine")
+	case o.HasACME && (o.Domain == "" || isIP(o.Domain)):
+		return errors.New("--acme needs --domain with a name that points at this machine")
+	case o.HasACME && (o.CertFile != "" || o.Proxy != "" || len(o.Nodes) > 0):
+		return errors.New("--acme is for a single node, and cannot be combined with --cert, --proxy or --nodes")
 	case (o.CertFile == "") != (o.KeyFile == ""):
 		return errors.New("--cert and --key must be given together")
 	case o.CertFile != "" && o.Domain == "":

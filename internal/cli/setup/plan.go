@@ -17,6 +17,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/config"
 )
 
 const (
@@ -80,9 +81,11 @@ func New(o Options) (*Plan, error) {
 		return nil, err
 	}
 	shared = append(shared, file{"cluster.secret", newSecret(), forNode})
-	if p.Proxy == "" {
+	switch {
+	case p.HasACME:
+	case p.Proxy == "":
 		shared = append(shared, file{"tls/fullchain.pem", chain, forNode}, file{"tls/privkey.pem", key, forNode})
-	} else {
+	default:
 		name := proxyFiles[p.Proxy]
 		p.add(p.Proxy, file{name, render(name, p), forOwner}, file{"madang.pem", slices.Concat(chain, key), forOwner})
 	}
@@ -161,10 +164,18 @@ func (p *Plan) Public(port string) string {
 
 // Web returns the host of the chat page's URL, with its port unless that is 443.
 func (p *Plan) Web() string {
-	if p.Proxy != "" {
+	if p.Proxy != "" || p.HasACME {
 		return strings.TrimSuffix(p.Public("443"), ":443")
 	}
 	return p.Public("8443")
+}
+
+// PushContact returns the value of push.contact, or "" without a public domain.
+func (p *Plan) PushContact() string {
+	if contact := "https://" + p.Domain; !isIP(p.Domain) && config.IsPushContact(contact) {
+		return contact
+	}
+	return ""
 }
 
 // Instructions returns the admin's password and the next commands, for files that were written to out.

@@ -3,6 +3,11 @@
 
 node:
   name: {{quote .Node.Name}} # do not change it after the first start
+{{- if .HasACME}}
+
+acme: # the certificate comes from Let's Encrypt; port 80 redirects
+  domain: {{quote .Domain}}
+{{- end}}
 
 listeners:
 {{- if .Proxy}}
@@ -16,6 +21,13 @@ listeners:
     bind: {{quote (.Node.Bind "8080")}}
     trusted_proxies: {{list .TrustedProxies}}
     advertise: {{quote (print "wss://" .Web "/mqtt")}}
+{{- else if .HasACME}}
+  mqtt:
+    bind: "off" # no MQTT without TLS
+  mqtts:
+    bind: ":8883"
+  web: # HTTP API and MQTT over WebSocket
+    bind: ":443"
 {{- else}}
   mqtt:
     bind: "off" # no MQTT without TLS
@@ -61,4 +73,9 @@ auth:
     refuse_anonymous: true # takes effect if you add Firebase or Supabase as issuer
 
 files:
-  enabled: false # true = users can upload pictures and files
+  enabled: true # users can upload pictures and files
+{{- with .PushContact}}
+
+push:
+  contact: {{quote .}} # turns on Web Push
+{{- end}}
