@@ -13,6 +13,7 @@ import (
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/smtp"
 	"github.com/madang-chat/madang/internal/text"
 )
 
@@ -31,8 +32,9 @@ const (
 // Settings are the part of a Monitor that a reload changes.
 type Settings struct {
 	config.Alerts
-	Cluster string        // name for titles; "" = the names of the first members
-	Dial    outbound.Dial // nil = the operating system's
+	MailSection string        // the section of the configuration that has the server of Mail
+	Cluster     string        // name for titles; "" = the names of the first members
+	Dial        outbound.Dial // nil = the operating system's
 }
 
 // sender sends a notice and returns the answer of the receiver.
@@ -50,11 +52,11 @@ type Channels struct {
 func NewChannels(s Settings) (_ *Channels, err error) {
 	c := &Channels{settings: s, senders: map[string]sender{}}
 	if s.Mail.Server != "" {
-		m, err := newMailer(s.Mail, s.Dial)
+		client, err := smtp.New(s.Mail, s.MailSection, s.Dial)
 		if err != nil {
 			return nil, err
 		}
-		c.senders[byMail] = m.send
+		c.senders[byMail] = (&mailer{s.Mail, client}).send
 	}
 	w := s.Webhook
 	if _, err := outbound.TLS(w.CAFile); err != nil {

@@ -51,6 +51,7 @@ func (a *App) openAlerts(fs vfs.FS, dir string) error {
 // alertChannels returns the receivers of a configuration. The host under which clients reach the node names the cluster.
 func alertChannels(c *config.Config, dial outbound.Dial) (*alert.Channels, error) {
 	s := alert.Settings{Alerts: c.Alerts, Dial: dial}
+	s.Mail, s.MailSection = c.AlertMail()
 	address := cmp.Or(c.Listeners.Advertise.Web, c.Listeners.Advertise.MQTTS, c.Listeners.Advertise.MQTT)
 	if !strings.Contains(address, "://") {
 		address = "//" + address

@@ -32,6 +32,7 @@ type Config struct {
 	Log       Log
 	Hooks     Hooks
 	Push      Push
+	Mail      Mail
 	Alerts    Alerts
 	Webhooks  []Webhook // only in the file; not part of the key table
 	Support   []Desk    // likewise

@@ -128,6 +128,7 @@ var table = func() []*Key {
 	keys = append(keys, fileKeys()...)
 	keys = append(keys, backupKeys()...)
 	keys = append(keys, pushKeys()...)
+	keys = append(keys, mailKeys()...)
 	keys = append(keys, alertKeys()...)
 	return append(keys, limitKeys()...)
 }()

@@ -36,6 +36,7 @@ func (c *Config) Validate() error {
 	v.bucket()
 	v.backup()
 	v.push()
+	v.mail()
 	v.alerts()
 	v.support()
 	return errors.Join(v.errs...)
