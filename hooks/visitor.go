@@ -19,6 +19,7 @@ import (
 const (
 	DeskRoom      = "desk"                // the private room of the operators
 	DeskSettings  = "settings"            // the state key of that room that admins set
+	MailRoom      = "desk.mail"           // has no members; its state says which addresses may get mail
 	TalkPrefix    = command.TalkPrefix    // with an id, the room of a conversation
 	VisitorPrefix = command.VisitorPrefix // with the same id, its visitor
 	SupportUser   = command.SupportUser   // the owner of these rooms
@@ -37,7 +38,7 @@ func (d Desks) ReservesUser(ns, user string) bool {
 
 // ReservesRoom reports whether only a desk may create the room.
 func (d Desks) ReservesRoom(k storage.RoomKey) bool {
-	return d.Has(k.NS) && (k.Room == DeskRoom || strings.HasPrefix(k.Room, TalkPrefix))
+	return d.Has(k.NS) && (k.Room == DeskRoom || k.Room == MailRoom || strings.HasPrefix(k.Room, TalkPrefix))
 }
 
 // CheckRecipient refuses to address a visitor outside their conversation, as an invitation or a direct message does.

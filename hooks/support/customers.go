@@ -30,9 +30,11 @@ const (
 	maxAdopted  = 16        // the customer's user has an attribute for each, with the name of the room
 )
 
-func attributeOf(r *storage.Room, name string) (value string) {
-	if i := slices.IndexFunc(r.Attributes, func(a command.Attribute) bool { return a.Name == name }); i >= 0 {
-		readFields(r.Attributes[i].Value, &value)
+func attributeOf(r *storage.Room, name string) string { return textOf(r.Attributes, name) }
+
+func textOf(attributes []command.Attribute, name string) (value string) {
+	if i := slices.IndexFunc(attributes, func(a command.Attribute) bool { return a.Name == name }); i >= 0 {
+		readFields(attributes[i].Value, &value)
 	}
 	return value
 }

@@ -29,6 +29,7 @@ type Job struct {
 	Store  *storage.Store
 	Log    command.Log
 	Leader feed.Leader
+	Mailer Mailer
 	Logger *slog.Logger
 }
 

@@ -173,6 +173,7 @@ func (p *planner) serve() {
 		p.setTicket(t)
 	}
 	next.Status, next.Place, next.Operator = t.Status, 0, p.operatorNamed(t.Operator)
+	next.Delayed = t.Status == statusWaiting && p.hasPassed(t.Since+escalateAfter.Milliseconds())
 	serving := t.Operator
 	switch t.Status {
 	case statusBot:
@@ -204,7 +205,7 @@ func (p *planner) isHandedOver(t ticket) bool {
 // idle keeps a conversation that has no ticket. The bot joins before the first message, so that its subscription delivers it.
 func (p *planner) idle(next roomStatus) {
 	if p.status.ver != 0 {
-		next.Status, next.Place = statusClosed, 0
+		next.Status, next.Place, next.Delayed = statusClosed, 0, false
 	}
 	if next != p.status.value {
 		p.setStatus(next)

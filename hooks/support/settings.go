@@ -34,6 +34,10 @@ type Settings struct {
 	Color    string `json:"color"`
 	Bot      string `json:"bot"` // the user who answers first; "" = none
 	Hours    Hours  `json:"-"`
+	Email    string `json:"email"` // the mailbox that gets replies to mails
+	Language string `json:"lang"`  // of mails to operators
+
+	Texts map[string]map[string]any `json:"texts"` // of panel and mails, by language and key
 }
 
 func deskRoomOf(ns string) storage.RoomKey { return storage.RoomKey{NS: ns, Room: hooks.DeskRoom} }
@@ -106,13 +110,16 @@ func CountTickets(store DeskState, ns string) (n int, err error) {
 	return n, err
 }
 
-// CheckSettings returns why a desk would misread the office hours in new settings, or nil.
+// CheckSettings returns why a desk would misread the office hours or the mailbox in new settings, or nil.
 func CheckSettings(data []byte) error {
 	var settings struct {
 		Hours *writtenHours `json:"hours"`
+		Email any           `json:"email"`
 	}
 	err := json.Unmarshal(data, &settings)
-	switch {
+	switch email, _ := settings.Email.(string); {
+	case email != "" && !isAddress(email):
+		return errors.New("email must be a plain address, such as help@shop.example")
 	case settings.Hours == nil: // the decoder allocates it also for a value of another type
 		return nil
 	case err != nil:

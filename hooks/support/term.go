@@ -40,6 +40,7 @@ type term struct {
 
 	situation situation
 	notes     noteIndex
+	mail      *mailQueue
 	tickets   map[string]ticket
 	named     map[string]bool  // users whose deletion concerns a compared conversation
 	backlog   ids              // to compare when no change waits
@@ -51,8 +52,13 @@ type term struct {
 func runTerm(ctx context.Context, j *Job) error {
 	t := &term{
 		Job: j, news: news{conversations: ids{}, isTeam: true, isAll: true}, situation: situation{ns: j.Desk.Namespace, keep: j.Desk.Keep},
-		tickets: map[string]ticket{}, named: map[string]bool{}, backlog: ids{}, due: map[string]int64{}, nextDue: math.MaxInt64,
+		tickets: map[string]ticket{}, named: map[string]bool{}, backlog: ids{}, due: map[string]int64{}, nextDue: math.MaxInt64, mail: newMailQueue(j),
 	}
+	ctx, cancel := context.WithCancel(ctx)
+	var mailing sync.WaitGroup
+	defer mailing.Wait()
+	defer cancel()
+	mailing.Go(func() { t.mail.run(ctx) })
 	watch := j.Store.WatchFor(t.collect)
 	defer watch.Close()
 	for ctx.Err() == nil {
@@ -223,6 +229,7 @@ func (t *term) runRound(ctx context.Context, work ids) {
 		}
 	}
 	t.updateQueue(read)
+	t.mail.add(read, t.situation.team)
 	errs := make([]error, len(read))
 	var running sync.WaitGroup
 	for i, c := range read {

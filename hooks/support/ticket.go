@@ -39,7 +39,8 @@ type ticket struct {
 // roomStatus is the value of the state key status of a conversation.
 type roomStatus struct {
 	Status   string   `json:"status"`
-	Place    int      `json:"place,omitempty"` // in the queue, from 1
+	Place    int      `json:"place,omitempty"`   // in the queue, from 1
+	Delayed  bool     `json:"delayed,omitempty"` // the visitor has waited for escalateAfter
 	Operator operator `json:"operator,omitzero"`
 	Seq      uint64   `json:"seq,omitempty"`   // head of the last close
 	Rated    bool     `json:"rated,omitempty"` // the visitor has rated the last close

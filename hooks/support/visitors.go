@@ -41,6 +41,7 @@ type Visitors struct {
 	Arrivals   *quota.Quotas                                                    // limits.visitors_per_hour
 	MaxTickets func() int                                                       // limits.tickets
 	Files      bool                                                             // uploads are enabled
+	HasMail    func() bool
 }
 
 // Rows returns the calls for the node's table.
@@ -52,6 +53,8 @@ func (v *Visitors) Rows() []*calls.Call {
 			"With a visitor's token in the header, the call renews it. The token is valid only in that conversation. "+
 			"With an anonymous visitor's token and an identity, the customer keeps that conversation, and the anonymous token ends.",
 			v.Admit, calls.NoRPC, calls.NoLogin, calls.NoQuota, calls.Conflict),
+		calls.Define("support.unsubscribe", "POST /support/{desk}/unsubscribe", 0, "Stop the mails of a desk to one address",
+			v.Unsubscribe, calls.NoRPC, calls.NoLogin, calls.NoQuota),
 	)
 }
 
@@ -69,6 +72,9 @@ type DeskInfo struct {
 	Open     bool   `json:"open" doc:"it is within the office hours, and an operator on duty can be reached" example:"true"`
 	OpensAt  int64  `json:"opens_at,omitempty" doc:"outside the office hours, their next start in ms since the epoch" example:"1798177753000"`
 	Files    bool   `json:"files" doc:"uploads are enabled" example:"true"`
+	Mail     bool   `json:"mail" doc:"the desk mails the answers that a visitor has missed" example:"true"`
+
+	Texts map[string]map[string]any `json:"texts,omitempty" doc:"the desk's own texts, by language and key"`
 
 	Origins []string `json:"origins,omitempty" doc:"sites that may show the panel; the inbox links only their pages"`
 }
@@ -95,7 +101,7 @@ func (v *Visitors) Describe(_ context.Context, _ auth.Identity, in DeskInput) (D
 	if err != nil {
 		return DeskInfo{}, v.Calls.StoreError(err)
 	}
-	out := DeskInfo{Desk: in.Desk, Name: s.Name, Greeting: s.Greeting, Color: s.Color, Files: v.Files, Origins: desk.Origins}
+	out := DeskInfo{Desk: in.Desk, Name: s.Name, Greeting: s.Greeting, Color: s.Color, Files: v.Files, Mail: v.HasMail(), Texts: s.Texts, Origins: desk.Origins}
 	if now := time.UnixMilli(v.Store.Now()); !s.Hours.IsOpen(now) {
 		if next := s.Hours.NextOpening(now); !next.IsZero() {
 			out.OpensAt = next.UnixMilli()

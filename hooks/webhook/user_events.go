@@ -57,6 +57,8 @@ type UserEventsConfig struct {
 	IsPushed func(ns, provider string) bool
 	// CurrentForm returns a message with its fold and its newest edit (nil = none), as pages of history show it.
 	CurrentForm func(e *storage.Entry, f *storage.Fold, edit *storage.Entry) []byte
+	// EmailOf returns the address that a visitor has left in a conversation, or "".
+	EmailOf func(k storage.RoomKey, user string) (string, error)
 }
 
 // userKey identifies a user.
@@ -361,5 +363,9 @@ func (p *UserEvents) offlineData(k storage.RoomKey, user string, seq uint64) []b
 			}
 		}
 	}
-	return encode(map[string]any{"user": user, "devices": devices, "message": json.RawMessage(p.cfg.CurrentForm(e, &f, edit))})
+	data := map[string]any{"user": user, "devices": devices, "message": json.RawMessage(p.cfg.CurrentForm(e, &f, edit))}
+	if email, err := p.cfg.EmailOf(k, user); err == nil && email != "" {
+		data["email"] = email
+	}
+	return encode(data)
 }

@@ -62,6 +62,7 @@ import (
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/inspect"
 	"github.com/madang-chat/madang/internal/logs"
+	"github.com/madang-chat/madang/internal/smtp"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/leader"
@@ -147,6 +148,7 @@ type App struct {
 	limited   atomic.Pointer[config.Config] // the configuration whose limits are in effect
 	policy    atomic.Pointer[acl.Policy]
 	desks     atomic.Pointer[[]support.Desk]
+	mail      atomic.Pointer[smtp.Client] // nil without mail.server
 	secret    atomic.Pointer[[]byte]
 	closing   atomic.Bool                     // the log accepts no more commands
 	full      atomic.Bool                     // the disk is nearly full

@@ -35,7 +35,9 @@ func Check(c *config.Config) error {
 	k.addNamed(err)
 	_, err = BackupTarget(c, nil)
 	k.addNamed(err)
-	_, err = alertChannels(c, nil)
+	if _, err = mailClient(c, nil); err == nil { // alerts may have the same server
+		_, err = alertChannels(c, nil)
+	}
 	k.addNamed(err)
 	_, err = readDesks(c)
 	k.addNamed(err)

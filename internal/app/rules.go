@@ -96,7 +96,7 @@ func (a *App) openRules(o *Options) error {
 		Limits: a.brokerLimits(c), Logger: a.log.With("component", "broker"), Alone: !c.Node.IOUring, Version: a.version,
 		Events: a.events, CopyPerID: c.Plain.Overlap == "each",
 	})
-	return errors.Join(a.loadTokenSecrets(), a.loadPolicy(), a.loadDesks())
+	return errors.Join(a.loadTokenSecrets(), a.loadPolicy(), a.loadDesks(), a.loadMail(c))
 }
 
 // endWithdrawnKeys closes the connections whose token's key has left auth.jwt.jwks_url, until the node stops.

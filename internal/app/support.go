@@ -8,6 +8,7 @@ import (
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/support"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/storage"
 )
 
 // deskNames returns the namespaces that have a support desk.
@@ -55,7 +56,7 @@ func (a *App) visitorRows() []*calls.Call {
 	v := &support.Visitors{
 		Desks: func() []support.Desk { return *a.desks.Load() }, ClusterKey: a.tokenSecret, Calls: a.calls, Store: a.store,
 		Online: online{a}, Token: a.auth.VisitorToken, Barrier: a.barrier, Arrivals: a.quotas.arrivals,
-		MaxTickets: func() int { return a.limits().Tickets }, Files: a.cfg.Files.Enabled, CheckNamespace: a.auth.CheckNamespace,
+		MaxTickets: func() int { return a.limits().Tickets }, Files: a.cfg.Files.Enabled, CheckNamespace: a.auth.CheckNamespace, HasMail: a.hasMail,
 	}
 	return v.Rows()
 }
@@ -64,6 +65,16 @@ func (a *App) visitorRows() []*calls.Call {
 func (a *App) startDeskJobs() {
 	for _, d := range *a.desks.Load() {
 		job := &support.Job{Desk: d, Store: a.store, Log: a.commands(), Leader: a.node, Logger: a.log.With("component", "support")}
+		job.Mailer = support.Mailer{IsEnabled: a.hasMail, Send: a.sendMail, PagesURL: a.pagesURL(), ClusterKey: a.tokenSecret, Token: a.auth.VisitorToken}
 		a.running.Go(func() { job.Run(a.ctx) })
 	}
+}
+
+// visitorEmail returns the address that a visitor has left in a conversation, and "" for any other user.
+func (a *App) visitorEmail(k storage.RoomKey, user string) (string, error) {
+	if !deskNames(a.cfg).ReservesUser(k.NS, user) {
+		return "", nil
+	}
+	contact, err := support.ReadContact(a.store, k, user)
+	return contact.Email, err
 }

@@ -16,7 +16,7 @@ func (a *App) openWebhooks() error {
 	a.follower = feed.New(feed.Config{Store: a.store, Log: a.commands(), Leader: a.node, Logger: a.log.With("component", "webhooks")})
 	a.webhooks = webhook.New(webhook.Config{Store: a.store, Follower: a.follower, Logger: a.log, Program: a.custom.Event})
 	a.people = webhook.NewUserEvents(webhook.UserEventsConfig{
-		Hooks: a.webhooks, Store: a.store, Leader: a.node, Grace: a.cfg.Rooms.Grace, CurrentForm: calls.CurrentForm,
+		Hooks: a.webhooks, Store: a.store, Leader: a.node, Grace: a.cfg.Rooms.Grace, CurrentForm: calls.CurrentForm, EmailOf: a.visitorEmail,
 		IsPushed: func(ns, provider string) bool { return a.pushSender.Serves(ns, provider) },
 	})
 	a.before = beforesend.New(a.store, a.log)
@@ -61,5 +61,5 @@ func (a *App) ReloadHooks(c *config.Config) error {
 	if err := a.checkFeedReaders(c); err != nil {
 		return err
 	}
-	return errors.Join(a.reloadPush(c), a.reloadAlerts(c), a.webhooks.Set(a.webhooksOf(c)), a.before.Set(a.beforeSendOf(c)))
+	return errors.Join(a.reloadPush(c), a.loadMail(c), a.reloadAlerts(c), a.webhooks.Set(a.webhooksOf(c)), a.before.Set(a.beforeSendOf(c)))
 }

@@ -1,0 +1,196 @@
+package support
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/feed"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+const (
+	mailAfter          = 2 * time.Minute    // for which the visitor has not read an answer
+	mailWithin         = 7 * 24 * time.Hour // an older answer is not mailed
+	visitorMailsPerDay = 10
+	alertMailsPerDay   = 50
+	mailKey            = "mail"
+)
+
+// Statuses of a mail.
+const (
+	mailSent         = "sent"
+	mailDelayed      = "delayed" // it is tried again
+	mailLimited      = "limited" // it waits for the next day
+	mailFailed       = "failed"
+	mailUnsubscribed = "unsubscribed"
+)
+
+// mailState is the value of the state key mail of a conversation.
+type mailState struct {
+	Status  string `json:"status,omitempty"`  // of the last mail to the visitor
+	At      int64  `json:"at,omitempty"`      // log time at which it got that status
+	Seq     uint64 `json:"seq,omitempty"`     // answers up to it need no further mail
+	Alerted int64  `json:"alerted,omitempty"` // Since of the last ticket for which the operators got a mail
+}
+
+// mailCheck sends the mails that are due in one conversation.
+type mailCheck struct {
+	*mailQueue
+
+	id    string
+	staff team
+	room  *storage.Room
+	state mailState
+	next  int64 // log time of the next check; 0 = at the next change
+}
+
+func (c *mailCheck) checkAt(at int64) { c.next = min(cmp.Or(c.next, at), at) }
+
+func (c *mailCheck) run(ctx context.Context) (err error) {
+	if c.room, err = c.Store.Room(storage.RoomKey{NS: c.Desk.Namespace, Room: hooks.TalkPrefix + c.id}); err != nil || c.room == nil {
+		return err
+	}
+	was, err := readStored[mailState](c.Store, c.room.Key, mailKey)
+	if err != nil {
+		return err
+	}
+	c.state = was.value
+	if err = errors.Join(c.mailVisitor(ctx), c.mailOperators(ctx)); c.state == was.value {
+		return err
+	}
+	return errors.Join(err, c.commit(ctx, &command.SetState{Room: c.room.Key, From: supportActor, Key: mailKey, Data: jsonOf(c.state)}))
+}
+
+func (c *mailCheck) mailVisitor(ctx context.Context) error {
+	now := c.Leader.LogTime()
+	answers, err := c.missedAnswers(now)
+	if err != nil {
+		return err
+	}
+	if len(answers) == 0 {
+		if c.state.Status == mailDelayed || c.state.Status == mailLimited {
+			c.state.Status, c.state.At = "", 0
+		}
+		return nil
+	}
+	if at := answers[0].TS + mailAfter.Milliseconds(); at > now {
+		c.checkAt(at)
+		return nil
+	}
+	contact, err := ReadContact(c.Store, c.room.Key, visitorOf(c.id))
+	if err != nil || contact.Email == "" {
+		return err
+	}
+	result, err := c.mailAnswers(ctx, contact, answers)
+	if err != nil {
+		return err
+	}
+	if result.status != c.state.Status || result.retryAt == 0 {
+		c.state.Status, c.state.At = result.status, now
+	}
+	if result.retryAt != 0 {
+		c.checkAt(result.retryAt)
+	} else {
+		c.state.Seq = answers[len(answers)-1].Seq
+	}
+	return nil
+}
+
+// missedAnswers returns the texts of human operators that the visitor has neither read nor got by mail.
+func (c *mailCheck) missedAnswers(now int64) ([]*storage.Entry, error) {
+	k, head, oldest := c.room.Key, c.room.Head.Seq, now-mailWithin.Milliseconds()
+	if c.room.Head.SaidTS < oldest {
+		return nil, nil
+	}
+	mark, err := c.Store.Mark(k, visitorOf(c.id))
+	done := max(mark.Read, c.state.Seq)
+	if err != nil || done >= head {
+		return nil, err
+	}
+	entries, err := c.Store.EntriesBefore(k, head+1, int(min(head-done, entriesRead)), math.MaxInt)
+	return slices.DeleteFunc(entries, func(e *storage.Entry) bool {
+		if e.Seq <= done || e.Type != "text" || e.TS < oldest || c.staff.operators[e.User] == "" || !command.HasInbox(e.User) {
+			return true
+		}
+		_, isNews := feed.IsNews(c.Store, k, visitorOf(c.id), e)
+		return !isNews || feed.ReadableMessage(c.Store, k, e.Seq) == nil
+	}), err
+}
+
+func (c *mailCheck) mailAnswers(ctx context.Context, to Contact, answers []*storage.Entry) (tried, error) {
+	ns := c.Desk.Namespace
+	mailbox := mailboxOf(c.Mailer.ClusterKey(), ns, to.Email)
+	if _, ver, err := stateData(c.Store, mailRoomOf(ns), unsubscribedKey(mailbox)); err != nil || ver != 0 {
+		return tried{status: mailUnsubscribed}, err
+	}
+	m, err := c.composeAnswers(to, mailbox, answers)
+	if err != nil {
+		return tried{}, err
+	}
+	m.ID = c.mailID(to.Email, answers[len(answers)-1].Seq)
+	return c.deliver(ctx, c.id, m, mailbox, visitorMailsPerDay)
+}
+
+func (c *mailCheck) mailID(to string, about any) string {
+	return keyedHash(c.Mailer.ClusterKey(), "id", c.Desk.Namespace, c.id, to, fmt.Sprint(about))
+}
+
+func (c *mailCheck) mailOperators(ctx context.Context) error {
+	stored, err := readStored[ticket](c.Store, deskRoomOf(c.Desk.Namespace), ticketPrefix+c.id)
+	t := stored.value
+	if err != nil || t.Status != statusWaiting || t.Since == 0 || t.Since == c.state.Alerted {
+		return err
+	}
+	if at := c.staff.hours.after(t.Since, escalateAfter); at > c.Leader.LogTime() {
+		c.checkAt(at)
+		return nil
+	}
+	settings, err := ReadSettings(c.Store, c.Desk.Namespace)
+	if err != nil {
+		return err
+	}
+	addresses, err := c.operatorAddresses(settings.Email)
+	isDone := err == nil && len(addresses) > 0
+	for _, to := range addresses {
+		m := c.composeAlert(&settings, to)
+		m.ID = c.mailID(to, t.Since)
+		// Alerts have their own count, which a visitor who types an operator's address cannot use up.
+		result, err := c.deliver(ctx, c.id, m, keyedHash(c.Mailer.ClusterKey(), "alerts", to), alertMailsPerDay)
+		if err != nil {
+			return err
+		}
+		if result.status == mailDelayed {
+			isDone = false
+			c.checkAt(result.retryAt)
+		}
+	}
+	if isDone {
+		c.state.Alerted = t.Since
+	}
+	return err
+}
+
+// operatorAddresses returns the attribute email of each operator. If none has one, it returns the desk's mailbox.
+func (c *mailCheck) operatorAddresses(mailbox string) (all []string, err error) {
+	for _, user := range slices.Sorted(maps.Keys(c.staff.operators)) {
+		u, err := c.Store.User(c.Desk.Namespace, user)
+		if err != nil {
+			return nil, err
+		}
+		if u != nil && isAddress(textOf(u.Attributes, "email")) {
+			all = append(all, textOf(u.Attributes, "email"))
+		}
+	}
+	if all == nil && isAddress(mailbox) {
+		all = []string{mailbox}
+	}
+	return all, nil
+}

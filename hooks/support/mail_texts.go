@@ -1,0 +1,109 @@
+package support
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// This file writes the mails. None has a word of the visitor: no name, quote or address of a page.
+
+const maxSubject = 150 // characters
+
+// mailTexts has the texts by language and key. {0} is the name of the desk.
+var mailTexts = map[string]map[string]string{
+	"en": {
+		"subject": "{0} has answered you", "open": "Read the conversation and reply:", "attachment": "(with an attachment)",
+		"unsubscribe": "Somebody left this address in our chat. To get no more of these mails:",
+		"waiting":     "A visitor of {0} is waiting",
+	},
+	"ko": {
+		"subject": "{0}에서 답변이 도착했습니다", "open": "대화를 확인하고 답장하려면:", "attachment": "(첨부 파일이 있습니다)",
+		"unsubscribe": "채팅 상담에 남겨진 주소로 보내는 메일입니다. 더 이상 받지 않으려면:",
+		"waiting":     "{0}에 상담을 기다리는 고객이 있습니다",
+	},
+}
+
+// mailText returns one line of a mail. The desk's own text comes first, and English last.
+func (c *mailCheck) mailText(s *Settings, language, key string) string {
+	primary, _, _ := strings.Cut(language, "-")
+	own := func(language string) string {
+		line, _ := s.Texts[language]["mail."+key].(string)
+		return line
+	}
+	line := cmp.Or(own(language), own(primary), mailTexts[primary][key], own("en"), mailTexts["en"][key])
+	return strings.Join(strings.Fields(strings.ReplaceAll(line, "{0}", cmp.Or(s.Name, c.Desk.Namespace))), " ")
+}
+
+func (c *mailCheck) panelURL() string {
+	return c.Mailer.PagesURL + "/support/panel/?desk=" + c.Desk.Namespace
+}
+
+func (c *mailCheck) composeAnswers(to Contact, mailbox string, answers []*storage.Entry) (Mail, error) {
+	s, err := ReadSettings(c.Store, c.Desk.Namespace)
+	if err != nil {
+		return Mail{}, err
+	}
+	line := func(key string) string { return c.mailText(&s, to.Language, key) }
+	var body strings.Builder
+	for _, e := range answers {
+		said, err := c.currentText(e)
+		if err != nil {
+			return Mail{}, err
+		}
+		if text.Member(e.JSON, "files") != nil {
+			said = strings.TrimSpace(said + "\n" + line("attachment"))
+		}
+		fmt.Fprintf(&body, "%s:\n%s\n\n", c.staff.operators[e.User], said)
+	}
+	link, err := c.conversationURL()
+	if err != nil {
+		return Mail{}, err
+	}
+	if link != "" {
+		fmt.Fprintf(&body, "%s\n%s\n\n", line("open"), link)
+	}
+	m := Mail{To: to.Email, Subject: text.First(line("subject"), maxSubject)}
+	m.UnsubscribeURL = c.panelURL() + "#unsubscribe=" + unsubscribeToken(c.Mailer.ClusterKey(), c.Desk.Namespace, mailbox)
+	m.Body = fmt.Sprintf("%s-- \n%s\n%s\n", &body, line("unsubscribe"), m.UnsubscribeURL)
+	if isAddress(s.Email) {
+		m.ReplyTo = s.Email
+	}
+	return m, nil
+}
+
+func (c *mailCheck) currentText(e *storage.Entry) (string, error) {
+	f, err := c.Store.Fold(c.room.Key, e.Seq)
+	if err != nil {
+		return "", err
+	}
+	edit, err := c.Store.EditOf(c.room.Key, &f)
+	return fieldOf[string](cmp.Or(edit, e).JSON, "data", "text"), err
+}
+
+// conversationURL returns a link that logs an anonymous visitor in. Only the site can identify a customer, so a customer
+// gets the first origin of the desk, or "" if all have wildcards.
+func (c *mailCheck) conversationURL() (string, error) {
+	if attributeOf(c.room, attributeCustomer) != "" || command.AnonymousVisitorOf(c.room.Key.Room) == "" {
+		if i := slices.IndexFunc(c.Desk.Origins, func(o string) bool { return !strings.Contains(o, "*") }); i >= 0 {
+			return c.Desk.Origins[i], nil
+		}
+		return "", nil
+	}
+	token, _, err := c.Mailer.Token(auth.Identity{Namespace: c.Desk.Namespace, User: visitorOf(c.id), Visitor: true, Method: auth.MethodVisitor})
+	// Mail programs leave a last - or _ of a token out of the link.
+	return c.panelURL() + "#visitor=" + token + "&by=mail", err
+}
+
+func (c *mailCheck) composeAlert(s *Settings, to string) Mail {
+	waiting := text.First(c.mailText(s, s.Language, "waiting"), maxSubject)
+	link := c.Mailer.PagesURL + "/support/inbox/?desk=" + c.Desk.Namespace + "#" + hooks.TalkPrefix + c.id
+	return Mail{To: to, Subject: waiting, Body: fmt.Sprintf("%s.\n\n%s\n%s\n", waiting, c.mailText(s, s.Language, "open"), link)}
+}
