@@ -35,7 +35,7 @@ var bounds = map[string]string{
 	"MaxWebhooks and their dead letters":         "FeedHooks SaveHookPositions FeedDead FeedRetry",
 	"maxDroppedEvents and outboxLook":            "DropNamespace",
 	"one range of keys":                          "FeedTrim PlainTrim",
-	"the page that its proposer chooses":         "Trim ForgetCIDs Marks Active SavePositions SeeUsers Import",
+	"the page that its proposer chooses":         "Trim ForgetCIDs Marks Active SavePositions SeeUsers Import ImportHistory",
 }
 
 func TestEveryCommandHasABound(t *testing.T) {

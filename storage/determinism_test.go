@@ -122,7 +122,22 @@ func drawCommand(t *rapid.T) command.Command {
 		a.Target, a.Reason = small("target", 6), "spam"
 		a.Emoji, a.Off = rapid.SampledFrom([]string{"", "x", "y", "x\ufe0f"}).Draw(t, "emoji"), rapid.Bool().Draw(t, "off")
 		return a
-	case 54, 55, 56:
+	case 56:
+		c := &command.ImportHistory{
+			Room: r, By: command.Actor{User: "root", Admin: true}, Source: "other", Begin: &command.ImportRoom{Kind: command.Public},
+			Head: small("head", 2), LastID: small("last id", 1), End: rapid.Bool().Draw(t, "end"),
+			Members: []command.HistoryMember{{User: user.User, Role: command.RoleMember}},
+		}
+		for range small("messages", 2) {
+			c.Messages = append(c.Messages, command.HistoryMessage{
+				ID: 1, IsPinned: rapid.Bool().Draw(t, "pinned"), Reactions: []command.ImportReaction{{User: user.User, Emoji: "x"}},
+				Entry: command.ImportEntry{
+					TS: int64(small("ts", 3)), Type: TypeText, From: command.Actor{User: user.User}, Tail: []byte(`,"thread":1,"data":{"text":"old"}`),
+				},
+			})
+		}
+		return c
+	case 54, 55:
 		c := &command.Import{Room: room(rapid.SampledFrom([]string{"r", "s", "imported", "imported"}).Draw(t, "into")), File: hashOf("f"), From: 1 + small("from line", 5)}
 		c.By = command.Actor{User: "root", Admin: small("by admin", 9) > 0}
 		for range 1 + small("lines", 5) {

@@ -16,6 +16,10 @@ type Imported struct {
 	Room  *command.ImportRoom `cbor:"4,keyasint,omitempty"` // settings that the room gets at the end; nil = the import has ended
 
 	MadePos uint64 `cbor:"5,keyasint"` // position at which the import created the room
+
+	// Since level 4.
+	Base    uint64           `cbor:"6,keyasint,omitempty"` // the last seq of a deleted room of the same name
+	History *ImportedHistory `cbor:"7,keyasint,omitempty"` // nil = the file is an export of Madang
 }
 
 // maxHoles limits the holes that an import may leave in a room, because the head stores all of them.
@@ -54,10 +58,10 @@ func (t *tx) importLines(c *command.Import) command.Result {
 	}
 	same := p.Lines > 0 && p.File == c.File && d.exists() && d.settings.MadePos == p.MadePos
 	if c.From == 1 && !same {
-		if d.exists() || d.head.Seq > 0 || d.settings.isBeingDeleted() {
-			return command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf("room %q exists or has existed; an import needs a new name", c.Room.Room)}
+		if r := t.checkImportName(d); r.Outcome != command.Done {
+			return r
 		}
-		p = Imported{File: c.File}
+		p = Imported{File: c.File, Base: d.head.Seq}
 	} else if !same {
 		return command.Result{Outcome: command.Conflict, Detail: "the room no longer belongs to this import"}
 	}
@@ -71,7 +75,7 @@ func (t *tx) importLines(c *command.Import) command.Result {
 			continue
 		}
 		r.Duplicate = false
-		if refused := t.importLine(d, &p, &c.Lines[i], c.By); refused.Outcome != command.Done || t.err != nil {
+		if refused := t.importLine(d, &p, renumbering(p.Base).line(c.Lines[i]), c.By); refused.Outcome != command.Done || t.err != nil {
 			r = refused
 			r.Detail = fmt.Sprintf("line %d: %s", p.Lines+1+uint64(c.Lines[i].FileLines), refused.Detail)
 			break
@@ -84,6 +88,19 @@ func (t *tx) importLines(c *command.Import) command.Result {
 	}
 	r.Seq = p.Lines
 	return r
+}
+
+// checkImportName refuses a name that is in use. Below level 4 that includes the name of a deleted room with entries.
+func (t *tx) checkImportName(d *draft) command.Result {
+	switch {
+	case t.level < 4 && (d.exists() || d.head.Seq > 0):
+		return refused("room %q exists or has existed; an import needs a new name", d.key.Room)
+	case d.exists():
+		return refused("room %q exists; delete it, or give the import a new name", d.key.Room)
+	case d.settings.isBeingDeleted():
+		return refused("the deletion of room %q has not finished; try again in a moment", d.key.Room)
+	}
+	return command.Result{}
 }
 
 // deleteImport deletes the progress of an import, which can have the settings of the room.
@@ -108,7 +125,7 @@ func (t *tx) importLine(d *draft, p *Imported, l *command.ImportLine, by command
 	case l.Room != nil:
 		return t.importRoom(d, p, l.Room, by)
 	case l.Entry != nil:
-		return t.importEntry(d, l.Entry)
+		return t.importEntry(d, l.Entry, p.Base)
 	case l.State != nil:
 		return t.importState(d, l.State)
 	case l.Member != nil:
@@ -123,27 +140,32 @@ func (t *tx) importLine(d *draft, p *Imported, l *command.ImportLine, by command
 	case l.Reaction != nil:
 		t.importReaction(d, l.Reaction.Seq, l.Reaction.User, l.Reaction.Emoji)
 	case l.End:
-		r, st := p.Room, d.changeSettings()
-		for _, u := range t.directUsers(d.key.Room) {
-			if was := t.member(d, u); was.Role == "" {
-				t.importMember(d, &command.ImportMember{User: u, Member: command.Member{Role: command.RoleMember, Since: d.head.First, At: t.now}})
-			}
-		}
-		st.Kind, st.Guest, st.Frozen, st.Slow = r.Kind, r.Guest, r.Frozen, max(r.Slow, 0)
-		st.HistoryFrom = min(r.HistoryFrom, d.head.Seq+1)
-		st.Pinned = slices.DeleteFunc(slices.Clone(r.Pinned), func(seq uint64) bool {
-			e, _ := t.referencedMessage(d, seq)
-			return e == nil || e.Erased > 0
-		})
-		st.Pinned = st.Pinned[:min(len(st.Pinned), MaxPinned)]
-		t.importMentions(d)
-		d.accessChanged, d.described = true, true
-		t.stampRoom(d)
-		p.Room = nil
+		t.openImported(d, p)
 	default:
 		return refused("this version does not know this kind of line")
 	}
 	return command.Result{}
+}
+
+// openImported gives a room its settings at the end of its import.
+func (t *tx) openImported(d *draft, p *Imported) {
+	r, st := p.Room, d.changeSettings()
+	for _, u := range t.directUsers(d.key.Room) {
+		if was := t.member(d, u); was.Role == "" {
+			t.importMember(d, &command.ImportMember{User: u, Member: command.Member{Role: command.RoleMember, Since: d.head.First, At: t.now}})
+		}
+	}
+	st.Kind, st.Guest, st.Frozen, st.Slow = r.Kind, r.Guest, r.Frozen, max(r.Slow, 0)
+	st.HistoryFrom = min(r.HistoryFrom, d.head.Seq+1)
+	st.Pinned = slices.DeleteFunc(slices.Clone(r.Pinned), func(seq uint64) bool {
+		e, _ := t.referencedMessage(d, seq)
+		return e == nil || e.Erased > 0
+	})
+	st.Pinned = st.Pinned[:min(len(st.Pinned), MaxPinned)]
+	t.importMentions(d)
+	d.accessChanged, d.described = true, true
+	t.stampRoom(d)
+	p.Room = nil
 }
 
 func (t *tx) importRoom(d *draft, p *Imported, r *command.ImportRoom, by command.Actor) command.Result {
@@ -184,14 +206,14 @@ func (t *tx) importRoom(d *draft, p *Imported, r *command.ImportRoom, by command
 // maxImported limits imported numbers, so that the room stays below 2^53 even after new eras.
 const maxImported = 1 << 52
 
-// importEntry writes an entry with its original number and time.
-func (t *tx) importEntry(d *draft, c *command.ImportEntry) command.Result {
+// importEntry writes an entry with its original number and time. base is Imported.Base.
+func (t *tx) importEntry(d *draft, c *command.ImportEntry, base uint64) command.Result {
 	h := &d.head
 	seq := c.Seq
 	if seq == 0 {
 		seq = h.Seq + 1
 	}
-	first := h.Seq == 0
+	first := h.Seq == base
 	switch {
 	case !command.ValidName(c.From.User) || !command.ValidName(c.Type) || c.Type == "" || !command.ValidName(string(c.Role)):
 		return command.Result{Outcome: command.Forbidden, Detail: "a name has a character that names must not have"}
@@ -199,7 +221,7 @@ func (t *tx) importEntry(d *draft, c *command.ImportEntry) command.Result {
 		return refused("seq %d is taken, or does not come after %d", seq, h.Seq)
 	case seq >= maxImported || c.N > seq:
 		return refused("seq %d with n %d cannot be", seq, c.N)
-	case c.TS < h.TS:
+	case c.TS < h.TS && (!first || base == 0):
 		return refused("its ts %d is below that of the entry before, %d", c.TS, h.TS)
 	case c.TS > t.now:
 		return refused("its ts %d lies in the future", c.TS)
@@ -221,6 +243,8 @@ func (t *tx) importEntry(d *draft, c *command.ImportEntry) command.Result {
 		}
 	case seq > h.Seq+1:
 		h.Holes = append(slices.Clip(h.Holes), Hole{h.Seq + 1, seq - 1})
+	}
+	if seq > h.Seq+1 {
 		if d.replaced == nil {
 			d.replaced = map[uint64]*Entry{}
 		}

@@ -87,6 +87,7 @@ var rulesOfLevels = map[string]string{
 
 	"isStrangerTo":    "TestStrangersReachNoInboxFromLevel4",
 	"isHiddenFrom":    "TestHiddenMessagesCannotBeChangedFromLevel4",
+	"checkImportName": "TestDeletedRoomIsImportedFromLevel4",
 	"markRoomDeleted": "TestDeletedRoomLosesItsNameFromLevel4",
 	"isStateOfDesk":   "TestErasureLeavesTheStateOfADeskFromLevel4",
 	"eraseVisitorOf":  "TestAnonymousVisitorGoesWithTheConversationFromLevel4",

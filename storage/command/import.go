@@ -2,8 +2,8 @@ package command
 
 import "slices"
 
-// Import adds lines of an export to a room. The first line creates the room, which must never have had an entry. All
-// entries therefore keep their numbers, and references between them stay valid. Until the last line the room is
+// Import adds lines of an export to a room. The first line creates the room, and the entries keep their numbers. From level 4
+// on the name may be that of a deleted room, whose last seq is then added to all numbers. Until the last line the room is
 // private, and it gets its members only after all entries.
 //
 // Lines are counted, and each has the hash of the file up to it. An interrupted import can therefore resume, and a

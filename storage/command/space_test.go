@@ -19,6 +19,7 @@ func TestFullDiskAcceptsDeletions(t *testing.T) {
 		{&Contact{On: true}, &Contact{}},
 		{&RoomSet{Attributes: set}, &RoomSet{Attributes: remove}},
 		{&RoomCreate{}, &RoomDelete{}},
+		{&ImportHistory{}, &RoomDelete{}},
 		{&Join{}, &Leave{}},
 		{&AddFile{}, &DropFiles{}},
 		{&SeeUsers{}, &DeleteUser{}},
