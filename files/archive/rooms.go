@@ -4,6 +4,7 @@ package archive
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -20,7 +21,8 @@ import (
 // Node has the files of a running node. It implements calls.Archive.
 type Node struct {
 	*storage.Store
-	Blobs *blob.Store
+	Blobs    *blob.Store
+	Pictures *picture.Maker
 
 	MaxSize       func() int64 // limits.file
 	AvatarAddress func(command.FileKey) string
@@ -91,8 +93,14 @@ func (i *fileImport) Discard() {
 
 // Finish implements calls.FileImport.
 func (i *fileImport) Finish(ctx context.Context, write func(context.Context, command.Command) (command.Result, error)) error {
+	isForeign := i.add.File.Type == "" && i.add.File.Thumb == nil && !i.add.Avatar // no node has seen the file before
 	if err := i.checkContents(); err != nil {
 		return err
+	}
+	if isForeign && picture.HasPreview(i.add.File.Type) {
+		if err := i.addPreview(ctx); err != nil {
+			return err
+		}
 	}
 	add, key := i.add, command.FileKey{Room: i.add.Room, ID: i.add.File.ID}
 	if add.Avatar {
@@ -110,6 +118,21 @@ func (i *fileImport) Finish(ctx context.Context, write func(context.Context, com
 		return problemOf(err)
 	}
 	_, err := write(ctx, &command.SetAvatar{Room: key.Room, By: add.From, ID: key.ID, Address: i.node.AvatarAddress(key)})
+	return err
+}
+
+// addPreview gives a picture its thumbnail. A damaged picture is imported without one.
+func (i *fileImport) addPreview(ctx context.Context) error {
+	f := &i.add.File
+	preview, err := i.node.Pictures.Preview(ctx, io.NewSectionReader(i.staged[0], 0, f.Size), f.Type)
+	if err != nil {
+		return ctx.Err()
+	}
+	f.Width, f.Height, f.Blurhash = preview.Width, preview.Height, preview.Blurhash
+	f.Thumb = &command.Content{Type: preview.Type, Size: int64(len(preview.Thumb)), SHA256: sha256.Sum256(preview.Thumb)}
+	if err = i.stage(f.Thumb); err == nil {
+		_, err = i.Write(preview.Thumb)
+	}
 	return err
 }
 

@@ -48,7 +48,6 @@ type Store interface {
 	States(k storage.RoomKey, after string, deleted bool, f func(storage.StateValue) (more bool)) error
 	RoomUsers(k storage.RoomKey, after string, limit int) ([]storage.RoomMember, error)
 	Reactions(k storage.RoomKey, after storage.UserReaction, limit int) ([]storage.UserReaction, error)
-	Import(k storage.RoomKey) (*storage.Imported, error)
 	SeqAfter(k storage.RoomKey, pos uint64) (uint64, error)
 	SeqSince(k storage.RoomKey, h *storage.Head, ts int64) (uint64, error)
 	Delivered(item uint64) (bool, error)
@@ -70,6 +69,7 @@ type Store interface {
 	People
 	UserData
 	ThreadStore
+	ImportStore
 	MemberSearch
 }
 
@@ -93,7 +93,7 @@ type Config struct {
 	Store Store
 	Auth  Tokens
 
-	// Only password links need these two.
+	// Only password links and imports of histories need these two.
 	Barrier   func(context.Context) error // waits until this node has all acknowledged writes
 	LoginPage func(ns string) string      // the URL at which the users of a namespace log in
 

@@ -3,6 +3,7 @@ package calls
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -31,10 +32,13 @@ type ImportedRoom struct {
 	Lines   uint64 `json:"lines"`   // lines of the file that are imported
 	Skipped uint64 `json:"skipped"` // lines of these that an earlier try had imported
 	Done    bool   `json:"done"`    // the last line is imported
+
+	Added   uint64 `json:"added,omitempty" doc:"new messages of a history" example:"120"`
+	Retimed uint64 `json:"retimed,omitempty" doc:"those of them that got the later time of the entry before them" example:"2"`
 }
 
-// ImportRoom creates a room from an export, for admins. The room must never have had an entry. Every entry keeps its
-// seq, time and writer.
+// ImportRoom creates a room from an export, or from the history of another system, for admins. Every entry keeps its
+// time and writer.
 //
 // After an error the same file can be sent again, and the import continues where it stopped. Importing a complete file
 // again changes nothing. An error names the line at which the import stopped; the lines before it are imported.
@@ -55,9 +59,13 @@ func (c *Calls) ImportRoom(ctx context.Context, id auth.Identity, name string, f
 	if before != nil && (room == nil || room.MadePos != before.MadePos) {
 		before = nil
 	}
-	i := &importer{c: c, cmd: command.Import{Room: k, By: ActorOf(id), From: 1}, out: &out, before: before}
-	defer i.files.discard()
-	if err := i.run(ctx, file); err != nil {
+	i := &importer{c: c, cmd: command.Import{Room: k, By: ActorOf(id), From: 1}, out: &out, before: before, members: map[string]bool{}}
+	defer func() {
+		if i.files.discard(); i.history != nil {
+			i.history.file.discard()
+		}
+	}()
+	if err := i.run(ctx, file); err != nil || i.history != nil {
 		return out, err
 	}
 	err = c.Settle(ctx, func() (bool, error) {
@@ -81,6 +89,12 @@ type importer struct {
 	cmd   command.Import
 	bytes int
 	files importedFiles
+
+	// held are the lines from the first member on. They wait for the last line, since members would see the room.
+	held    []command.ImportLine
+	members map[string]bool
+
+	history *historyImport // replaces cmd if the file is a history
 }
 
 // run reads the file line by line.
@@ -149,6 +163,9 @@ func (i *importer) refuseLine(ctx context.Context, cause error) error {
 }
 
 func (i *importer) line(ctx context.Context, text []byte) error {
+	if i.history != nil || i.n == 0 && isHistoryHead(text) {
+		return i.historyLine(ctx, text)
+	}
 	h := sha256.New()
 	h.Write(i.upto[:])
 	h.Write(text)
@@ -176,27 +193,75 @@ func (i *importer) line(ctx context.Context, text []byte) error {
 		if err := i.flush(ctx); err != nil {
 			return err
 		}
-		return problem.New(problem.BadPayload, "line %d: the file has %d lines and says %d; export the room again, and import that "+
-			"under another name. The %d lines before it were imported, and the room is not opened.", i.n+1, i.n+1, lines, i.out.Lines)
+		return problem.New(problem.BadPayload, "line %d: the file has %d lines and says %d; export the room again, delete this one, "+
+			"and import the new file. The %d lines before it were imported, and the room is not opened.", i.n+1, i.n+1, lines, i.out.Lines)
 	}
 	if err == nil {
-		err = i.files.addTo(&l)
+		err = cmp.Or(i.files.addTo(&l), i.checkMember(l.Member))
 	}
 	if err != nil {
 		return i.refuseLine(ctx, err)
 	}
-	if i.bytes += len(text); len(i.cmd.Lines) > 0 && (len(i.cmd.Lines) == importLines || i.bytes > importBytes) {
+	l.Upto = i.upto
+	i.n++
+	// Only small lines wait, and only so many.
+	isSmall := l.Member != nil || l.Mark != nil || l.ThreadMark != nil
+	if isSmall && (l.Member != nil || len(i.held) > 0) && len(i.held) < maxImportedMembers && l.FileLines == 0 {
+		i.held = append(i.held, l)
+		return nil
+	}
+	first := i.n - uint64(l.FileLines)
+	for ; len(i.held) > 0; i.held = i.held[1:] {
+		if err := i.queue(ctx, i.held[0], first-uint64(len(i.held)), 0); err != nil {
+			return err
+		}
+	}
+	return i.queue(ctx, l, first, len(text))
+}
+
+// checkMember finds the usual faults of a member before the log does, so that no earlier member sees the room. m may be nil.
+func (i *importer) checkMember(m *command.ImportMember) error {
+	switch {
+	case m == nil:
+	case i.members[m.User]:
+		return problem.New(problem.Conflict, "member %s occurs twice", m.User)
+	case !m.Member.Known() || !validRole(m.Member.Role) || m.Member.Role == command.RoleGuest:
+		return problem.New(problem.Conflict, "the role, position, mute or ban of %s is not possible", m.User)
+	case len(i.members) < maxImportedMembers:
+		i.members[m.User] = true
+	}
+	return nil
+}
+
+// queue adds a line to the next command. first is its number, or that of the first line of its files.
+func (i *importer) queue(ctx context.Context, l command.ImportLine, first uint64, size int) error {
+	if i.bytes += size; len(i.cmd.Lines) > 0 && (len(i.cmd.Lines) == importLines || i.bytes > importBytes) {
 		if err := i.flush(ctx); err != nil {
 			return err
 		}
-		i.bytes = len(text)
+		i.bytes = size
 	}
 	if len(i.cmd.Lines) == 0 {
-		i.cmd.From = i.n + 1 - uint64(l.FileLines)
+		i.cmd.From = first
 	}
-	l.Upto = i.upto
 	i.cmd.Lines = append(i.cmd.Lines, l)
-	i.n++
+	return nil
+}
+
+func (i *importer) historyLine(ctx context.Context, text []byte) (err error) {
+	if i.history == nil {
+		if i.history, err = i.c.beginHistory(ctx, &i.cmd, text, i.out); errors.As(err, new(*problem.Problem)) {
+			return err
+		}
+	} else {
+		err = i.history.line(ctx, text)
+	}
+	if err != nil {
+		return i.refuseLine(ctx, err)
+	}
+	if i.n++; i.history.isFull() {
+		return i.flush(ctx)
+	}
 	return nil
 }
 
@@ -209,7 +274,7 @@ func (i *importer) skip() error {
 	if i.upto != i.before.Upto {
 		i.out.Lines, i.n = i.before.Lines, 0
 		return problem.New(problem.Conflict,
-			"%d lines of a different file with the same first line were imported. Send that file again, or give the room another name.",
+			"%d lines of a different file with the same first line were imported. Send that file again, or delete the room, or give it another name.",
 			i.before.Lines)
 	}
 	i.out.Lines, i.out.Skipped = i.n, i.n
@@ -219,6 +284,10 @@ func (i *importer) skip() error {
 
 // flush proposes the collected lines.
 func (i *importer) flush(ctx context.Context) error {
+	if i.history != nil {
+		i.out.Lines = i.n
+		return i.history.flush(ctx)
+	}
 	if len(i.cmd.Lines) == 0 {
 		return nil
 	}

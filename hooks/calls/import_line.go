@@ -2,6 +2,7 @@ package calls
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -39,10 +40,10 @@ func parseImportHead(b []byte) (*command.ImportRoom, error) {
 		return nil, fmt.Errorf(`it is no export of a room of version %d or %d: the first line is {"madang":"room","version":%d,"room":{"kind":"private"}}`,
 			exportVersion, exportWithFiles, exportVersion)
 	}
-	if h.Room == nil {
-		h.Room = &ExportRoom{}
-	}
-	r := h.Room
+	return parseImportRoom(cmp.Or(h.Room, &ExportRoom{}))
+}
+
+func parseImportRoom(r *ExportRoom) (*command.ImportRoom, error) {
 	out := &command.ImportRoom{
 		Kind: command.Private, Name: r.Name, Frozen: r.Frozen, Slow: r.SlowMode, Pinned: r.Pinned, StateMS: r.StateInterval,
 		LiveMS: r.LiveInterval, Made: r.CreatedAt, Owner: r.Owner, HistoryFrom: r.HistoryFrom,

@@ -166,9 +166,11 @@ func (c *Calls) rows() []*Call {
 				"as an owner, an admin, an auditor or a service\n"+
 				"The lines are the room, its entries in order, state, reactions, members and marks. The last line confirms that the export "+
 				"is complete. It does not contain later entries."),
-			Declare("room.import", "POST /rooms/{room}/import", auth.ScopeAdmin, "Create a room from an export, as an admin\n"+
+			Declare("room.import", "POST /rooms/{room}/import", auth.ScopeAdmin, "Create a room from an export or a history, as an admin\n"+
 				"The room must be new. Entries keep their numbers, times and senders. To continue an interrupted import, send it again "+
-				"from the beginning.", Conflict),
+				"from the beginning. The history of another system can also add newer messages to its room.", Conflict),
+			Define("imports.list", "GET /imports", auth.ScopeAdmin, "List the rooms that have the history of another system, as an admin",
+				c.Imports, Strong, NoRPC),
 			Declare("user.export", "GET /users/{user}/export", auth.ScopeUsers, "Export the data of a user as lines of JSON, "+
 				"as that user, an admin or a service"),
 		),

@@ -1,0 +1,138 @@
+package calls
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"strconv"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/storage"
+)
+
+// This file finds what earlier imports of a history have left.
+
+// historyIndex has the seqs of imported messages by their ids. It reads those of earlier imports only if it needs one.
+type historyIndex struct {
+	store  Store
+	room   storage.RoomKey
+	unread uint64 // the entries up to this seq are not loaded
+
+	earlier, added []importedSeq // ascending by id
+	departed       map[string]bool
+}
+
+type importedSeq struct {
+	id  HistoryID
+	seq uint64
+}
+
+func (x *historyIndex) add(id HistoryID, seq uint64) { x.added = append(x.added, importedSeq{id, seq}) }
+
+func (x *historyIndex) dropLast(n int) { x.added = x.added[:len(x.added)-n] }
+
+// seqOf returns 0 for an unknown id.
+func (x *historyIndex) seqOf(id HistoryID) (seq uint64, err error) {
+	all := x.added
+	if id != 0 && (len(all) == 0 || id < all[0].id) {
+		err = x.load()
+		all = x.earlier
+	}
+	if i, ok := slices.BinarySearchFunc(all, id, func(m importedSeq, id HistoryID) int { return cmp.Compare(m.id, id) }); ok {
+		seq = all[i].seq
+	}
+	return seq, err
+}
+
+func (x *historyIndex) load() error {
+	if x.unread == 0 {
+		return nil
+	}
+	room, err := x.store.Room(x.room)
+	if room == nil {
+		return err
+	}
+	x.departed = map[string]bool{}
+	for from := room.Head.First; from <= x.unread; {
+		entries, err := x.store.Entries(x.room, from, x.unread, 1024, importBytes)
+		if err != nil {
+			return err
+		}
+		from = x.unread + 1
+		for _, e := range entries {
+			x.note(e)
+			from = e.Seq + 1
+		}
+	}
+	// Any writer can set meta. The sort is stable, so the older message with an id counts.
+	slices.SortStableFunc(x.earlier, func(a, b importedSeq) int { return cmp.Compare(a.id, b.id) })
+	x.unread = 0
+	return nil
+}
+
+func (x *historyIndex) note(e *storage.Entry) {
+	var fields struct {
+		ID    HistoryID `json:"import_id"`
+		Event string    `json:"event"`
+		User  string    `json:"user"`
+	}
+	if e.Message() && json.Unmarshal(text.Member(e.JSON, "meta"), &fields) == nil && fields.ID != 0 {
+		x.earlier = append(x.earlier, importedSeq{fields.ID, e.Seq})
+	}
+	if e.Type == storage.TypeSystem && json.Unmarshal(text.Member(e.JSON, "data"), &fields) == nil &&
+		slices.Contains([]string{"left", "removed", "banned"}, fields.Event) {
+		x.departed[fields.User] = true
+	}
+}
+
+const importsPage = 500
+
+// ImportsInput are the params of imports.list.
+type ImportsInput struct {
+	After string `json:"after,omitempty" doc:"next of the last page"`
+}
+
+// ImportedSource is a room with the history of another system.
+type ImportedSource struct {
+	Room   string `json:"room"`
+	Source string `json:"source" doc:"name of the room in the other system" example:"slack:C024BE91L"`
+	LastID string `json:"last_id" doc:"id of the newest imported message, in decimal" example:"1798177753000200"`
+	Done   bool   `json:"done" doc:"an import has ended, so the room is open" example:"true"`
+}
+
+// ImportsPage is a page of imports.list.
+type ImportsPage struct {
+	Rooms      []ImportedSource `json:"rooms" doc:"in the order of their ids"`
+	More       bool             `json:"more"`
+	Next       string           `json:"next,omitempty"`
+	MaxMessage int              `json:"max_message" doc:"bytes of data that an imported message may have; 0 = no limit" example:"65536"`
+}
+
+// Imports lists the imported histories, so that a converter can leave out what a room has.
+func (c *Calls) Imports(_ context.Context, id auth.Identity, in ImportsInput) (ImportsPage, error) {
+	if !id.Admin {
+		return ImportsPage{}, problem.New(problem.Forbidden, "Only admins may import rooms.")
+	}
+	out := ImportsPage{Rooms: []ImportedSource{}, MaxMessage: c.limits().Message}
+	err := c.cfg.Store.Histories(id.Namespace, in.After, func(room string, p *storage.Imported) bool {
+		if out.More = len(out.Rooms) == importsPage; out.More {
+			out.Next = out.Rooms[importsPage-1].Room
+		} else {
+			out.Rooms = append(out.Rooms, ImportedSource{room, p.History.Source, strconv.FormatUint(p.History.LastID, 10), p.Room == nil})
+		}
+		return !out.More
+	})
+	if err != nil {
+		return ImportsPage{}, c.StoreError(err)
+	}
+	return out, nil
+}
+
+// ImportStore is the part of the store that has the progress of imports.
+type ImportStore interface {
+	Import(k storage.RoomKey) (*storage.Imported, error)
+	Histories(ns, after string, f func(room string, p *storage.Imported) (more bool)) error
+}
