@@ -149,7 +149,7 @@ func endedLink() error {
 	return problem.New(problem.NotFound, "This link was used or replaced, or is incomplete; ask an admin for a new one.")
 }
 
-// userOfLink returns the user who has the link of a token, as all nodes know them.
+// userOfLink returns the user who has the link of a token.
 func (c *Calls) userOfLink(ctx context.Context, token string) (*storage.User, error) {
 	raw, err := linkEncoding.DecodeString(token)
 	if err != nil || len(raw) < linkSecretBytes {
@@ -159,11 +159,16 @@ func (c *Calls) userOfLink(ctx context.Context, token string) (*storage.User, er
 	if err != nil {
 		return nil, endedLink()
 	}
-	if err := c.cfg.Barrier(ctx); err != nil {
-		return nil, err
-	}
+	sum := sha256.Sum256(raw)
 	u, err := c.cfg.Store.User(ns, user)
-	switch sum := sha256.Sum256(raw); {
+	// This node may not have a new link yet. The wait costs the cluster, so it counts like a registration.
+	if (u == nil || !u.Link.Matches(sum[:])) && c.takeRegistration(ctx) == 0 {
+		if err := c.cfg.Barrier(ctx); err != nil {
+			return nil, err
+		}
+		u, err = c.cfg.Store.User(ns, user)
+	}
+	switch {
 	case err != nil:
 		return nil, c.StoreError(err)
 	case u == nil || !u.Link.Matches(sum[:]):

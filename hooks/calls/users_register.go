@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"strings"
+	"time"
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/limit"
@@ -100,9 +101,7 @@ func (c *Calls) mayRegister(ctx context.Context, id auth.Identity, in *UserRegis
 		}
 		return ns, user, nil
 	}
-	q := c.cfg.Registers.Acquire(quota.Address(AddrOf(ctx)))
-	defer q.Done()
-	if wait := q.Take(0); wait > 0 {
+	if wait := c.takeRegistration(ctx); wait > 0 {
 		return "", "", problem.Over(problem.RateLimited, limit.RegisterRate, "Too many registrations from this address; try again later.").After(wait)
 	}
 	switch {
@@ -130,6 +129,13 @@ func (c *Calls) mayRegister(ctx context.Context, id auth.Identity, in *UserRegis
 		return ns, user, c.refuseNameOfACL(ns, user)
 	}
 	return ns, user, nil
+}
+
+// takeRegistration counts a registration of the caller's address. Above the limit it returns the time to wait.
+func (c *Calls) takeRegistration(ctx context.Context) time.Duration {
+	q := c.cfg.Registers.Acquire(quota.Address(AddrOf(ctx)))
+	defer q.Done()
+	return q.Take(0)
 }
 
 // refuseNameOfACL refuses a name that the caller has chosen if the ACL file gives it rights.
