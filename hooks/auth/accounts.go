@@ -39,7 +39,11 @@ func (c *Chain) hashOf(id Identity) (hash *passwordHash, known bool, refusal *Re
 		hash, known = users.lookup(id.Login())
 		return hash, known, nil
 	}
-	if refusal := c.refuseUnserved(c.withRoles(id)); refusal != nil {
+	if refusal := c.refuseUnserved(id); refusal != nil {
+		// The cluster of a moved namespace lacks the default one, so it cannot register its admin.
+		if hash, err := parseHash(c.FirstPasswords()[id.User]); err == nil && id.Namespace == c.cfg.DefaultNamespace {
+			return hash, true, nil
+		}
 		return nil, false, refusal
 	}
 	u, refusal := c.account(id.Namespace, id.User)

@@ -1,7 +1,7 @@
 package auth
 
 // firstPasswordPrefix marks a line of the users file whose user a node registers at its start, unless the log knows them.
-// The line has no other effect, so the user can change the password. Mosquitto and older releases take it for a comment.
+// The registered password then counts, so the user can change it. Mosquitto and older releases take it for a comment.
 const firstPasswordPrefix = "#first-password "
 
 // FirstPasswordLine returns the line of a users file that registers a user with a password.
