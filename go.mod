@@ -29,6 +29,8 @@ require (
 	github.com/hashicorp/go-msgpack/v2 v2.1.5
 	github.com/hashicorp/raft v1.8.0
 	github.com/hashicorp/raft-wal v0.4.1
+	github.com/kyokomi/emoji/v2 v2.2.14
+	github.com/mholt/acmez/v3 v3.2.0
 	github.com/minio/minio-go/v7 v7.4.1
 	github.com/mochi-mqtt/server/v2 v2.7.9
 	github.com/prometheus/client_golang v1.25.0
@@ -47,11 +49,6 @@ require (
 	golang.org/x/text v0.45.0
 	golang.org/x/time v0.16.0
 	pgregory.net/rapid v1.3.0
-)
-
-require (
-	github.com/kyokomi/emoji/v2 v2.2.14 // indirect
-	github.com/mholt/acmez/v3 v3.2.0 // indirect
 )
 
 require (

@@ -175,14 +175,19 @@ func refusal(resp *http.Response, data []byte) error {
 	if p.Code != "" {
 		text += " (" + p.Code + ")"
 	}
+	var wait time.Duration
 	if p.RetryAfter != nil {
+		wait = time.Duration(*p.RetryAfter * float64(time.Second))
 		text += fmt.Sprintf("; try again in %g s", *p.RetryAfter)
 	}
-	return &refusalError{p.Code, text}
+	return &refusalError{p.Code, text, wait}
 }
 
 // refusalError is an answer of the broker that has an error code.
-type refusalError struct{ code, text string }
+type refusalError struct {
+	code, text string
+	retryAfter time.Duration // 0 = the broker names no time
+}
 
 func (e *refusalError) Error() string { return e.text }
 

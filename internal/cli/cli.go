@@ -50,7 +50,7 @@ func (p Program) newRootCommand() *cobra.Command {
 	root.SetVersionTemplate("{{.Version}}\n")
 	root.AddCommand(
 		newInitCommand(), p.newServeCommand(), p.newConfigCommand(), newUserCommand(), p.newAuthCommand(), newTokenCommand(), newRoomCommand(),
-		newNamespaceCommand(), newClusterCommand(), newClientsCommand(), newTraceCommand(), newAlertCommand(), newBackupCommand(),
+		newImportCommand(), newNamespaceCommand(), newClusterCommand(), newClientsCommand(), newTraceCommand(), newAlertCommand(), newBackupCommand(),
 		newRestoreCommand(), newVerifyCommand(), pubsub.NewPubCommand(), pubsub.NewSubCommand(), newBenchCommand(), p.newVersionCommand(),
 	)
 	return root

@@ -48,7 +48,8 @@ func newRoomImport(c *apiClient) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "import ROOM", Short: "Create a room from an export on stdin, as an admin",
 		Long: "Create a room from an export on stdin, as an admin. The room must not exist. Entries keep their numbers, times and\n" +
-			"writers. After an interruption run the command again with the same file: it resumes.",
+			"writers. After an interruption run the command again with the same file: it resumes.\n" +
+			"The file can also be the history of another system, which then adds its newer messages to its room.",
 		Args: shell.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			in := cmd.InOrStdin()
@@ -72,11 +73,13 @@ func newRoomImport(c *apiClient) *cobra.Command {
 				return err
 			}
 			defer resp.Body.Close()
-			var got struct{ Lines, Skipped uint64 }
+			var got struct{ Lines, Skipped, Retimed uint64 }
 			if err := json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(&got); err != nil {
 				return fmt.Errorf("%s did not answer with JSON: %w", c.server, err)
 			}
-			p.done()
+			if p.done(); got.Retimed > 0 {
+				fmt.Fprintf(cmd.ErrOrStderr(), retimedNote, args[0], got.Retimed)
+			}
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s: %d lines imported, %d of them by an earlier attempt\n", args[0], got.Lines, got.Skipped)
 			return err
 		},

@@ -1,0 +1,167 @@
+package cli
+
+import (
+	"cmp"
+	"encoding/csv"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/madang-chat/madang/files"
+	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/internal/slack"
+)
+
+// maxImportWaits limits how often one request of an import is repeated.
+const maxImportWaits = 20
+
+// importTarget is the namespace into which an export goes.
+type importTarget struct {
+	client apiClient
+	cmd    *cobra.Command
+
+	users    map[string]calls.Profile
+	roomIDs  map[string]string // of earlier imports, by source
+	hasFiles bool
+}
+
+// repeat runs a request again while the node names a time to wait. Each request of an import can be repeated.
+func (t *importTarget) repeat(request func() error) error {
+	for waits := 0; ; waits++ {
+		err := request()
+		refused, ok := errors.AsType[*refusalError](err)
+		if !ok || refused.retryAfter == 0 || waits == maxImportWaits {
+			return err
+		}
+		select {
+		case <-t.cmd.Context().Done():
+			return err
+		case <-time.After(refused.retryAfter):
+		}
+	}
+}
+
+func (t *importTarget) call(method, path string, body, result any) error {
+	return t.repeat(func() error { return t.client.call(t.cmd, method, path, body, result) })
+}
+
+func isRefusal(err error, code string) bool {
+	refused, ok := errors.AsType[*refusalError](err)
+	return ok && refused.code == code
+}
+
+// slackIDOf returns the id in Slack of a user whom an import has created.
+func slackIDOf(p calls.Profile) string { return strings.Trim(string(p.Attributes["slack_id"]), `"`) }
+
+// load reads the limits, the users and the earlier imports.
+func (t *importTarget) load(o *slack.Options) error {
+	t.users, t.roomIDs = map[string]calls.Profile{}, map[string]string{}
+	o.KnownUserIDs, o.LastIDs = map[string]string{}, map[string]uint64{}
+	for page := (calls.ImportsPage{More: true}); page.More; {
+		if err := t.call(http.MethodGet, "/imports?consistency=strong&after="+url.QueryEscape(page.Next), nil, &page); err != nil {
+			return fmt.Errorf("list earlier imports: %w", err)
+		}
+		for _, r := range page.Rooms {
+			t.roomIDs[r.Source] = r.Room
+			o.LastIDs[r.Source], _ = strconv.ParseUint(r.LastID, 10, 64) // the node skips known messages too
+		}
+		o.MaxMessage = page.MaxMessage
+	}
+	for after, hasMore := "", true; hasMore; {
+		var page struct {
+			Users []calls.Profile `json:"users"`
+			Next  string          `json:"next"`
+			More  bool            `json:"more"`
+		}
+		if err := t.call(http.MethodGet, "/users?limit=200&after="+url.QueryEscape(after), nil, &page); err != nil {
+			return fmt.Errorf("list the users: %w", err)
+		}
+		for _, p := range page.Users {
+			if t.users[p.User] = p; slackIDOf(p) != "" { // a new name in Slack makes no second user
+				o.KnownUserIDs[slackIDOf(p)] = p.User
+			}
+		}
+		after, hasMore = page.Next, page.More
+	}
+	var quota files.FileQuota
+	err := t.call(http.MethodGet, "/me/files", nil, &quota)
+	t.hasFiles, o.MaxFile = quota.Enabled, quota.MaxSize
+	return err
+}
+
+func (t *importTarget) hasRoom(id string) (bool, error) {
+	err := t.call(http.MethodGet, roomPath(id), nil, nil)
+	if isRefusal(err, "not_found") {
+		return false, nil
+	}
+	return true, err
+}
+
+// createUser adds a user who is missing. It does not register them, since that would bring a deleted user back.
+func (t *importTarget) createUser(u *slack.User) error {
+	if _, exists := t.users[u.ID]; exists {
+		return nil
+	}
+	var p calls.Profile
+	err := t.call(http.MethodPatch, "/users/"+url.PathEscape(u.ID), map[string]any{"name": u.Name, "attributes": map[string]string{"slack_id": u.SlackID}}, &p)
+	if t.users[u.ID] = p; isRefusal(err, "not_found") {
+		return nil
+	}
+	return err
+}
+
+// importRoom sends the lines of write to a room.
+func (t *importTarget) importRoom(id string, write func(io.Writer) error) (got calls.ImportedRoom, err error) {
+	token, err := t.client.login(t.cmd.Context(), t.cmd)
+	if err != nil {
+		return got, err
+	}
+	err = t.repeat(func() error {
+		r, w := io.Pipe()
+		done := make(chan struct{})
+		go func() {
+			defer close(done)
+			w.CloseWithError(write(w))
+		}()
+		defer func() { <-done }()
+		defer r.Close()
+		resp, err := t.client.stream(t.cmd.Context(), http.MethodPost, roomPath(id)+"/import", token, "application/x-ndjson", r)
+		if err != nil {
+			return err
+		}
+		defer resp.Body.Close()
+		return json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(&got)
+	})
+	return got, err
+}
+
+// writeLinks writes a password link for each person whom an import has created, and who has no password yet.
+func (t *importTarget) writeLinks(name string, users []*slack.User) error {
+	cell := func(s string) string { return strings.TrimLeft(s, "=+-@\t\r ") } // a spreadsheet would run a formula
+	rows := [][]string{{"user", "name", "email", "link"}}
+	for _, u := range users {
+		if p := t.users[u.ID]; !u.IsActive || slackIDOf(p) != u.SlackID || p.Password {
+			continue
+		}
+		var link calls.PasswordLink
+		if err := t.call(http.MethodPost, "/users/"+url.PathEscape(u.ID)+"/password-link", struct{}{}, &link); err == nil {
+			rows = append(rows, []string{cell(u.ID), cell(u.Name), cell(u.Email), link.URL})
+		} else if !isRefusal(err, "conflict") { // the user is disabled, or is in the users file
+			return fmt.Errorf("link for %s: %w", u.ID, err)
+		}
+	}
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	return cmp.Or(csv.NewWriter(file).WriteAll(rows), file.Close())
+}

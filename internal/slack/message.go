@@ -1,0 +1,216 @@
+package slack
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/envelope"
+	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// message has the fields of Slack's messages since 2015.
+type message struct {
+	Subtype     string   `json:"subtype"`
+	TS          stamp    `json:"ts"`
+	Thread      stamp    `json:"thread_ts"`
+	Text        string   `json:"text"`
+	User        string   `json:"user"`
+	UserProfile profile  `json:"user_profile"`
+	BotID       string   `json:"bot_id"`
+	BotProfile  profile  `json:"bot_profile"`
+	Username    string   `json:"username"`
+	PinnedTo    []string `json:"pinned_to"`
+	Files       []file   `json:"files"`
+	File        *file    `json:"file"`
+	Blocks      []block  `json:"blocks"`
+	Comment     struct {
+		User string `json:"user"`
+	} `json:"comment"`
+	Attachments []attachment `json:"attachments"`
+	Reactions   []struct {
+		Name  string   `json:"name"`
+		Users []string `json:"users"`
+	} `json:"reactions"`
+}
+
+type file struct {
+	ID        string `json:"id"`
+	Name      string `json:"name"`
+	Title     string `json:"title"`
+	Permalink string `json:"permalink"`
+	URL       string `json:"url_private"`
+}
+
+// attachment is a card of an app, a quoted message or the preview of a link.
+type attachment struct {
+	Pretext  string  `json:"pretext"`
+	Title    string  `json:"title"`
+	Text     string  `json:"text"`
+	Fallback string  `json:"fallback"`
+	FromURL  string  `json:"from_url"`
+	IsShare  bool    `json:"is_share"`
+	Blocks   []block `json:"blocks"`
+}
+
+// block is a part of an app's layout.
+type block struct {
+	Text   blockText   `json:"text"`
+	Fields []blockText `json:"fields"`
+}
+
+type blockText struct {
+	Text string `json:"text"`
+}
+
+// isNotice reports whether Slack itself has written the message, or has only logged a change.
+func (m *message) isNotice() bool {
+	return strings.HasPrefix(m.Subtype, "channel_") || strings.HasPrefix(m.Subtype, "group_") || slices.Contains([]string{
+		"message_changed", "message_deleted", "message_replied", "pinned_item", "unpinned_item", "bot_add", "bot_remove", "reminder_add",
+	}, m.Subtype)
+}
+
+// fullText returns the text with that of its cards.
+func (m *message) fullText() string {
+	lines := []string{cmp.Or(m.Text, textOfBlocks(m.Blocks))}
+	for _, a := range m.Attachments {
+		if a.FromURL == "" || a.IsShare {
+			lines = append(lines, cmp.Or(joinLines(a.Pretext, a.Title, a.Text, textOfBlocks(a.Blocks)), a.Fallback))
+		}
+	}
+	return joinLines(lines...)
+}
+
+func textOfBlocks(blocks []block) string {
+	var lines []string
+	for _, b := range blocks {
+		for _, part := range append([]blockText{b.Text}, b.Fields...) {
+			lines = append(lines, part.Text)
+		}
+	}
+	return joinLines(lines...)
+}
+
+func joinLines(lines ...string) string {
+	return strings.Join(slices.DeleteFunc(lines, func(l string) bool { return l == "" }), "\n")
+}
+
+// convert returns the line of a message, and the paths of its files in the export.
+func (c *Converter) convert(r *Room, dir string, m *message) (out *calls.HistoryMessage, paths []string, err error) {
+	from := c.user(cmp.Or(m.User, m.Comment.User, m.BotID, "app"), cmp.Or(m.UserProfile.shownName(), m.BotProfile.Name, m.Username))
+	out = &calls.HistoryMessage{
+		ID: calls.HistoryID(m.TS), TS: m.TS.milliseconds(), User: from.ID, Name: from.Name, InRoom: m.Subtype == "thread_broadcast",
+		Pinned: slices.Contains(m.PinnedTo, r.listed.ID) || slices.Contains(r.listed.Pins, pin{m.TS}),
+	}
+	if m.User == "" {
+		out.Name = cmp.Or(cleanName(m.Username, maxUserName), out.Name)
+	}
+	if m.Thread != m.TS {
+		out.Thread = calls.HistoryID(m.Thread)
+	}
+	out.Text, out.Mentions = c.markdown(m.fullText())
+	for _, given := range m.Reactions {
+		reaction := calls.HistoryReaction{Emoji: text.FirstBytes(emojiOf(given.Name), envelope.MaxEmoji)}
+		for _, id := range given.Users {
+			reaction.Users = append(reaction.Users, c.user(id, "").ID)
+		}
+		out.Reactions = append(out.Reactions, reaction)
+	}
+	if m.Files == nil && m.File != nil && m.Subtype == "file_share" {
+		m.Files = []file{*m.File}
+	}
+	for _, f := range m.Files {
+		if found, err := c.attach(out, dir, f); err != nil {
+			return nil, nil, err
+		} else if found != "" {
+			paths = append(paths, found)
+		}
+	}
+	if fitted := fit(out.Text, c.Options.MaxMessage); fitted != out.Text {
+		out.Text = fitted
+		c.Options.Note(fmt.Sprintf("text cut to limits.message: %s, message %d", dir, m.TS))
+	}
+	return out, paths, nil
+}
+
+// fit returns as much of a text as its data can have in limit bytes; 0 = no limit.
+func fit(s string, limit int) string {
+	const frame, longestEscape = len(`{"text":""}`), len(`\u0000`)
+	for limit > 0 && s != "" && longestEscape*len(s)+frame > limit {
+		over := len(envelope.AppendString(nil, s)) - len(`""`) + frame - limit
+		if over <= 0 {
+			break
+		}
+		s = text.FirstBytes(s, len(s)-min(len(s), 1+over/longestEscape))
+	}
+	return s
+}
+
+// attach adds a file to a message, and returns its path. A file that cannot be imported becomes a line of the text.
+func (c *Converter) attach(to *calls.HistoryMessage, dir string, f file) (string, error) {
+	name := cmp.Or(cleanName(text.FirstBytes(cmp.Or(f.Name, f.Title), command.MaxFileName), command.MaxFileName), "file")
+	found, size := c.findFile(dir, f)
+	why := "file is only a link"
+	switch o := &c.Options; {
+	case found == "":
+	case o.SkipsFiles:
+		why = "file skipped"
+	case size == 0 || o.MaxFile > 0 && size > o.MaxFile:
+		why = "file is empty or above limits.file"
+	case len(to.Files) == command.MaxFiles:
+		why = "file is one too many for its message"
+	default:
+		sum := sha256.New()
+		if err := c.copyFile(sum, found); err != nil {
+			return "", err
+		}
+		to.Files = append(to.Files, calls.HistoryFile{Name: name, Size: size, SHA256: hex.EncodeToString(sum.Sum(nil))})
+		return found, nil
+	}
+	address, _, _ := strings.Cut(cmp.Or(f.Permalink, f.URL), "?") // the query has a token for all files of the export
+	c.Options.Note(fmt.Sprintf("%s: %s, %s %s", why, dir, name, address))
+	if address == "" || !strings.Contains(to.Text, address) {
+		to.Text = joinLines(to.Text, strings.TrimSpace(name+" "+address))
+	}
+	return "", nil
+}
+
+// findFile looks where tools that complete an export put the files. Slack itself exports only links.
+func (c *Converter) findFile(dir string, f file) (name string, size int64) {
+	if f.ID == "" || strings.ContainsAny(f.ID, "/.") {
+		return "", 0
+	}
+	places := []string{dir + "/attachments/" + f.ID + "-" + f.Name, dir + "/" + f.ID + "-" + f.Name}
+	uploads, _ := fs.ReadDir(c.export, "__uploads/"+f.ID) // tools change the name
+	for _, e := range uploads {
+		if !strings.HasPrefix(e.Name(), ".") || e.Name() == f.Name {
+			places = append(places, path.Join("__uploads", f.ID, e.Name()))
+		}
+	}
+	for _, name := range places {
+		if info, err := fs.Stat(c.export, name); err == nil && info.Mode().IsRegular() {
+			return name, info.Size()
+		}
+	}
+	return "", 0
+}
+
+func (c *Converter) copyFile(to io.Writer, name string) error {
+	file, err := c.export.Open(name)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	if _, err := io.Copy(to, file); err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	return nil
+}

@@ -1,0 +1,133 @@
+package slack
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/envelope"
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+const (
+	maxRoomName   = 128 // characters
+	maxTopicBytes = 600 // escaped, it still fits into the attributes of a room
+)
+
+// Room is a channel or a direct chat.
+type Room struct {
+	ID     string
+	Source string
+
+	listed   *listedRoom
+	settings calls.ExportRoom
+	members  []*User
+	messages []spooled // ascending by id
+}
+
+// Len returns the number of messages to import.
+func (r *Room) Len() int { return len(r.messages) }
+
+type listedRoom struct {
+	ID         string   `json:"id"`
+	Name       string   `json:"name"`
+	Created    stamp    `json:"created"`
+	Creator    string   `json:"creator"`
+	IsArchived bool     `json:"is_archived"`
+	IsPrivate  bool     `json:"is_private"`
+	Members    []string `json:"members"`
+	Topic      label    `json:"topic"`
+	Purpose    label    `json:"purpose"`
+	Pins       []pin    `json:"pins"`
+}
+
+type label struct {
+	Value string `json:"value"`
+}
+
+type pin struct {
+	ID stamp `json:"id"`
+}
+
+func (c *Converter) readRooms() error {
+	for _, list := range []string{"channels.json", "groups.json", "mpims.json", "dms.json"} {
+		err := eachItem(c.export, list, func(in *listedRoom) error {
+			switch {
+			case in.ID == "":
+				return errors.New("a conversation has no id")
+			case len(c.Rooms) >= maxListItems:
+				return fmt.Errorf("it has more than %d conversations", maxListItems)
+			case c.rooms[in.ID] == nil:
+				c.rooms[in.ID] = c.newRoom(list, in)
+				c.Rooms = append(c.Rooms, c.rooms[in.ID])
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	if len(c.Rooms) == 0 {
+		return errors.New("the export lists no conversation; channels.json is missing or empty")
+	}
+	return nil
+}
+
+func (c *Converter) newRoom(list string, in *listedRoom) *Room {
+	r := &Room{ID: fallbackID(in.ID), Source: "slack:" + in.ID, listed: in}
+	var names []string
+	for _, id := range slices.Compact(slices.Sorted(slices.Values(in.Members))) {
+		u := c.user(id, "")
+		r.members, names = append(r.members, u), append(names, cmp.Or(u.Name, u.ID))
+	}
+	r.settings = calls.ExportRoom{Kind: "private", Name: in.Name, Frozen: in.IsArchived, CreatedAt: in.Created.milliseconds()}
+	if list == "dms.json" || list == "mpims.json" {
+		r.settings.Name = strings.Join(names, ", ")
+		if n := len(r.members); list == "dms.json" && (n == 1 || n == 2) {
+			r.ID = topic.DirectRoom(r.members[0].ID, r.members[n-1].ID)
+		}
+		return r
+	}
+	if list == "channels.json" && !in.IsPrivate {
+		r.settings.Kind, r.settings.Guest = "public", "none" // only the workspace could read it
+	}
+	if topic.MayName(in.Name) {
+		r.ID = in.Name
+	}
+	if about, _ := c.markdown(cmp.Or(in.Topic.Value, in.Purpose.Value)); about != "" {
+		r.settings.Attributes = map[string]json.RawMessage{"topic": envelope.AppendString(nil, text.FirstBytes(about, maxTopicBytes))}
+	}
+	return r
+}
+
+// UseFallbackID gives up an id that another room has. A direct chat then becomes a private room of its users.
+func (r *Room) UseFallbackID() { r.ID = fallbackID(r.listed.ID) }
+
+func (r *Room) isDirect() bool { return !topic.ValidRoom(r.ID) }
+
+func (r *Room) head() calls.HistoryHead {
+	room := r.settings
+	if room.Name = cleanName(room.Name, maxRoomName); r.isDirect() {
+		room = calls.ExportRoom{Kind: "direct", CreatedAt: room.CreatedAt}
+	}
+	return calls.HistoryHead{Madang: calls.HistoryFormat, Version: 1, Source: r.Source, Room: room}
+}
+
+func (r *Room) memberLines() (lines []calls.HistoryLine) {
+	for _, u := range r.members {
+		m := &calls.HistoryMember{User: u.ID}
+		if u.SlackID == r.listed.Creator {
+			m.Role = command.RoleOwner
+		}
+		if u.IsActive && !r.isDirect() {
+			lines = append(lines, calls.HistoryLine{Member: m})
+		}
+	}
+	return lines
+}
