@@ -170,7 +170,7 @@ func TestOpenAPIOperations(t *testing.T) {
 					}
 				}
 			}
-			open := path == healthPath || strings.HasPrefix(path, "/auth/") && path != "/auth/logout" && path != "/auth/register_token"
+			open := path == healthPath || path == "/auth/login" || path == "/auth/renew" || path == "/auth/guest"
 			if open != (len(op.Security) == 0) {
 				t.Errorf("%s: security %v", name, op.Security)
 			}

@@ -173,6 +173,8 @@ var table = []one{
 		return !r.isGuest() && r != foreign // the admin of the other namespace has just created a user of this name there
 	}, once: true},
 	{rpc: "user.register", http: "POST /users", params: newName, may: anybody, once: true},
+	{rpc: "password.link", http: "POST /users/{user}/password-link", params: with("user", registered), may: administers, once: true},
+	{http: "GET /imports", may: administers, once: true},
 	{rpc: "register_token", http: "POST /auth/register_token", params: with("user", "invited"), may: administers, once: true},
 	{http: "GET /users/{user}/export", params: with("user", registered), may: administers, once: true},
 	{rpc: "user.delete", http: "DELETE /users/{user}", params: newUser, may: administers, once: true},
@@ -305,6 +307,10 @@ var elsewhere = map[string]string{
 
 	"GET /support/{desk}":          "open to anybody",
 	"POST /support/{desk}/visitor": "TestVisitorCalls, which also has the calls of visitors",
+
+	"POST /support/{desk}/unsubscribe": "desk.TestMailboxHasADailyLimitAndCanUnsubscribe",
+	"POST /auth/password-link":         "movein.TestWhatEndsALink",
+	"POST /auth/password":              "movein.TestWhatEndsALink",
 
 	"POST /auth/logout": "package broker: TestLogout",
 	"logout":            "package broker: TestLogout",

@@ -87,6 +87,11 @@ var endings = []ending{
 	{"a new password by a login with the same device name", "", byRegistration, func(v *victim) {
 		v.call(v.logIn("phone").Token, "PATCH /users/{user}", `{"old_password":"pw","password":"new"}`)
 	}, nil},
+	{"a new password by a link", "password.set", byRegistration, func(v *victim) {
+		var link struct{ Token string }
+		chat.Post(v.t, v.acting, "/users/"+v.room+"/password-link", v.admin, "{}", &link)
+		v.call("", "POST /auth/password", `{"password":"new","token":"`+link.Token+`"}`)
+	}, nil},
 	{"a new password by this login", "", byRegistration, func(v *victim) {
 		v.call(v.token, "PATCH /users/{user}", `{"old_password":"pw","password":"new"}`)
 	}, []column{token, renewal, connections, session, pushToken, otherPushToken, keys, delivery, stream, poll, links, will, waitingWill}},
@@ -147,7 +152,7 @@ var endsNoRight = strings.Fields(`
 	register_token auth.renew session.set user.register profiles contacts.add blocks.remove settings.set inbox.read signal
 	room.search room.create room.join room.invite message.post sync replay read mod.delete publish publish.bulk state.set
 	files.upload files.put files.get files.links user.avatar.set user.avatar.remove room.avatar.set room.avatar.remove
-	report reports.resolve threads.read list.set push.room push.send support.visitor
+	report reports.resolve threads.read list.set push.room push.send support.visitor support.unsubscribe password.link password.check
 	mod.unfreeze mod.unmute mod.unban mod.pin mod.announce broadcast.post room.import webhooks.retry`)
 
 // TestEveryEnding ends a right on one node of three, and checks on another node what depends on it.

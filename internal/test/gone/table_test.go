@@ -211,7 +211,8 @@ var subscribed = []string{
 var others = []string{
 	"whoami", "logout", "register_token", "auth.renew", "session.set", "contacts.remove", "blocks.remove", "room.delete",
 	"devices.kick", "devices.kickAll", "devices.kickOf", "devices.kickAllOf", "webhooks", "webhooks.retry",
-	"support.get", "support.visitor",
+	"support.get", "support.visitor", "support.unsubscribe",
+	"password.link", "password.check", "password.set", "imports.list", // internal/test/movein tries them after a deletion
 	"webhooks.dead", // it lists ids; TestUserIsDeletedAsTheTableSays checks the events
 	"replay",        // it delivers as the filters do
 	"room.clear",    // TestHiddenHistoryCannotBeRead checks its answer
