@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/http"
 	"net/mail"
-	"net/textproto"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -18,6 +17,7 @@ import (
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/internal/test/smtptest"
 )
 
 func TestNamesStayTextInMail(t *testing.T) {
@@ -73,43 +73,19 @@ func TestSilentMailServerDelaysNoExit(t *testing.T) {
 	})
 }
 
-// serveMail is an SMTP server that answers RCPT with the next code for the mailbox, and else with 250. It reports each RCPT.
-func serveMail(l net.Listener, codes map[string][]string, asked chan<- string) {
-	for {
-		conn, err := l.Accept()
-		if err != nil {
-			return
-		}
-		c := textproto.NewConn(conn)
-		for answer := "220"; c.PrintfLine("%s text", answer) == nil; {
-			line, err := c.ReadLine()
-			if err != nil {
-				break
-			}
-			mailbox, isRecipient := strings.CutPrefix(line, "RCPT TO:<")
-			mailbox, _, _ = strings.Cut(mailbox, "@")
-			if answer = "250"; len(codes[mailbox]) > 0 {
-				answer, codes[mailbox] = codes[mailbox][0], codes[mailbox][1:]
-			}
-			switch {
-			case isRecipient:
-				asked <- mailbox + " " + answer
-			case line == "DATA":
-				_ = c.PrintfLine("354 go on")
-				_, _ = c.ReadDotBytes()
-			case line == "QUIT":
-				answer = "221"
-			}
-		}
-		conn.Close()
-	}
-}
-
 func TestOneMailboxStopsNoOther(t *testing.T) {
 	story(t, "closed and full", 1, func(w *world) {
 		server, asked := sim.MustListen(w.t, "127.0.0.1:0"), make(chan string, 100)
 		defer server.Close()
-		go serveMail(server, map[string][]string{"closed": {"550", "550"}, "full": {"452", "452"}}, asked)
+		codes := map[string][]string{"closed": {"550", "550"}, "full": {"452", "452"}}
+		go smtptest.Serve(server, func(address string) (answer string) {
+			mailbox, _, _ := strings.Cut(address, "@")
+			if answer = "250"; len(codes[mailbox]) > 0 {
+				answer, codes[mailbox] = codes[mailbox][0], codes[mailbox][1:]
+			}
+			asked <- mailbox + " " + answer
+			return answer
+		}, func([]byte) {})
 		w.startAll()
 		w.setChannels("n1", config.Alerts{Mail: config.Mail{
 			Server: server.Addr().String(), TLS: "none", From: "a@example.com", To: []string{"closed@example.com", "ops@example.com", "full@example.com"},
