@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -26,6 +27,7 @@ import (
 type uploads struct {
 	mu   sync.Mutex
 	sums map[string][32]byte
+	most atomic.Int64 // uploads pause at this count; else each slow round would make the next one longer
 }
 
 func (u *uploads) count() int {
@@ -43,6 +45,9 @@ func (u *uploads) run(ctx context.Context, h *host, token string) {
 		case <-tick.C:
 		case <-ctx.Done():
 			return
+		}
+		if int64(u.count()) >= u.most.Load() {
+			continue
 		}
 		_, _ = rand.Read(content[8:]) // never fails (crypto/rand); the zeros keep it from looking like a picture
 		request, _ := http.NewRequest(http.MethodPost, "http://"+h.at().Web+"/api/v1/rooms/lobby/files", bytes.NewReader(bytes.Clone(content)))
@@ -78,6 +83,7 @@ func TestChaosUploadsWhileNodesAreKilled(t *testing.T) {
 	}
 	awaitUploads := func() {
 		before := u.count()
+		u.most.Store(int64(before) + 50)
 		sim.Eventually(t, "uploads are acknowledged", func() bool { return u.count() >= before+8 })
 	}
 	checked := map[string]bool{} // paths of good copies
