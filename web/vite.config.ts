@@ -31,6 +31,7 @@ export default defineConfig({
         'examples/board/board': source('examples/board/index.html'),
         'lib/madang-chat': source('client/src/index.ts'),
         'lib/element': source('chat/element.tsx'),
+        'lib/widget': source('lib/widget.ts'),
         'lib/mqtt': source('lib/mqtt.ts'),
         'lib/parts/emoji': source('lib/emoji.ts'),
       },

@@ -2,6 +2,7 @@
 import type { Login } from '@madang/chat'
 import { render } from 'preact'
 import { preferredLanguage } from '../ui/context'
+import type { Extensions } from '../ui/extensions'
 import base from '../ui/styles/base.css?inline'
 import { App } from './app'
 import { AppState } from './context'
@@ -26,6 +27,7 @@ export class MadangChatElement extends HTMLElement {
   #listeners: AbortController | undefined
   #login: LoginSource | undefined
   #identity: LoginSource | string | undefined // the source of the running session; '' for the login form
+  #extensions: Extensions = {}
   #usedToken: string | null = null
   #language: string | undefined               // the attribute lang as it was last applied
   #isInUse = false                            // the last click or focus was in this element
@@ -33,8 +35,22 @@ export class MadangChatElement extends HTMLElement {
   constructor() {
     super()
     this.#root.adoptedStyleSheets = [sheet]
-    this.#login = this.login // a value that was set before this script loaded hides the accessor
-    Reflect.deleteProperty(this, 'login')
+    const { login, texts, renderers, actions } = this // a value that was set before this script loaded hides its accessor
+    for (const name of ['login', 'texts', 'renderers', 'actions']) Reflect.deleteProperty(this, name)
+    this.#login = login
+    this.#extensions = { texts, renderers, actions }
+  }
+
+  get texts(): Extensions['texts'] { return this.#extensions.texts }
+  set texts(texts: Extensions['texts']) { this.#extend({ texts }) }
+  get renderers(): Extensions['renderers'] { return this.#extensions.renderers }
+  set renderers(renderers: Extensions['renderers']) { this.#extend({ renderers }) }
+  get actions(): Extensions['actions'] { return this.#extensions.actions }
+  set actions(actions: Extensions['actions']) { this.#extend({ actions }) }
+
+  #extend(change: Extensions): void {
+    this.#extensions = { ...this.#extensions, ...change }
+    this.#planUpdate()
   }
 
   get login(): LoginSource | undefined { return this.#login }
@@ -61,6 +77,7 @@ export class MadangChatElement extends HTMLElement {
     app.route.onlyRoom.value = this.getAttribute('room') ?? ''
     if (this.#language !== this.lang) app.ui.language.value = this.lang || preferredLanguage()
     this.#language = this.lang
+    app.ui.extensions.value = this.#extensions
     this.#updateSession(app)
     render(<App app={app} onUnread={this.#reportUnread} />, this.#root)
   }

@@ -98,7 +98,7 @@ export function LogIn({ ended }: { ended: boolean }) {
         {password === 'needed' && register !== 'closed' && <button type="button" class="link" onClick={turn}>{signingUp.value ? t.haveAccount : t.signUp}</button>}
         {guest && <button type="button" class="link" onClick={() => { session.lookAround() }}>{t.lookAround}</button>}
       </div>
-      <button type="button" class="link" lang={t.otherLanguageCode} onClick={() => { ui.chooseLanguage(t.otherLanguageCode) }}>{t.otherLanguage}</button>
+      {!t.own && <button type="button" class="link" lang={t.otherLanguageCode} onClick={() => { ui.chooseLanguage(t.otherLanguageCode) }}>{t.otherLanguage}</button>}
     </div>
   )
 }

@@ -4,6 +4,7 @@ import { useSignal } from '@preact/signals'
 import { useOverlay } from '../ui/context'
 import { read } from '../ui/form'
 import { useChanges } from '../ui/live'
+import { withOwn } from '../ui/texts/own'
 import { useTexts } from './context'
 import { DialogForm } from './dialog-form'
 
@@ -33,7 +34,7 @@ interface Props { chat: Chat; room: Room; seq: number; writer: User; close: () =
 
 export function Report({ chat, room, seq, writer, close }: Props) {
   const texts = useTexts()
-  const t = texts.code === 'ko' ? ko : en
+  const t = withOwn(texts.code === 'ko' ? ko : en, texts, 'reportForm.')
   const { toast } = useOverlay()
   const reason = useSignal<ReportReason | undefined>(undefined)
   useChanges(chat.blocks)

@@ -6,6 +6,7 @@ const source = (path: string) => new URL(path, import.meta.url).pathname
 // The panel imports the library, MQTT.js and the emoji data from /lib/ of its node.
 const panel: UserConfig = {
   base: './',
+  plugins: [markedLexer],
   publicDir: false,
   resolve: { tsconfigPaths: true, alias: [{ find: /^\.\/formatted$/, replacement: source('panel/formatted.tsx') }] },
   build: {
@@ -42,7 +43,7 @@ const shop: Plugin = {
 // The loader is a classic script, which a site of any origin can load without CORS.
 const loader: UserConfig = {
   publicDir: false,
-  plugins: [shop, markedLexer],
+  plugins: [shop],
   build: {
     outDir: source('../dist'),
     emptyOutDir: false,

@@ -20,6 +20,8 @@ export interface DeskInfo {
   open: boolean
   opens_at?: number
   files: boolean
+  mail?: boolean
+  texts?: Record<string, Record<string, unknown> | undefined> // by language and key
   origins?: string[]
 }
 
@@ -45,6 +47,9 @@ export interface Settings {
   greeting?: string
   color?: string
   bot?: string
+  email?: string
+  lang?: string
+  texts?: Record<string, unknown>
   hours?: Hours // without hours the desk is always open
 }
 
@@ -103,12 +108,16 @@ export interface CustomerAttributes {
 export interface Status {
   status: 'bot' | 'waiting' | 'open' | 'closed'
   place?: number // 1 is next
+  delayed?: boolean // the visitor has waited for 3 minutes
   operator?: { id: string; name: string }
   seq?: number   // head of the last close
   rated?: boolean
 }
 
+// The state key mail of a conversation.
+export interface MailState { status?: 'sent' | 'delayed' | 'limited' | 'failed' | 'unsubscribed'; at?: number }
+
 // A visitor sends text, contact, rating and handover. A text can have the address of the visitor's page in meta.page.
 
-export interface Contact { email: string; name?: string }
+export interface Contact { email: string; name?: string; lang?: string }
 export interface Rating { score: number; text?: string }

@@ -3,9 +3,11 @@ import { computed, signal } from '@preact/signals'
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
 import { Drafts } from './drafts'
+import type { Extensions } from './extensions'
 import { keep, kept } from './memory'
 import { Overlay } from './overlay'
 import { textsFor, type Texts } from './texts'
+import { inLanguage } from './texts/own'
 
 export interface Place {
   url: string             // address of the node, without a slash at its end
@@ -17,7 +19,8 @@ export const preferredLanguage = (): string => kept('language') ?? navigator.lan
 
 export class Ui {
   readonly language = signal(preferredLanguage())
-  readonly texts = computed(() => textsFor(this.language.value))
+  readonly extensions = signal<Extensions>({})
+  readonly texts = computed(() => inLanguage(textsFor(this.language.value), this.language.value, this.extensions.value.texts))
   readonly overlay = new Overlay(this.texts)
   readonly drafts: Drafts
 

@@ -7,9 +7,11 @@ import { IconButton } from './icons'
 import { useChanges } from './live'
 import type { Dialog, Toast } from './overlay'
 import { PopupLayer } from './popup'
+import { directionOf } from './texts/own'
 
 // Frame fills its parent. It takes the focus at a click on its background, so that its key listeners get the next keys.
 export function Frame({ ui, chat, children }: { ui: Ui; chat: Chat | null; children: ComponentChildren }) {
+  const { code } = ui.texts.value
   const popup = ui.overlay.popup.value
   const dialogs = ui.overlay.dialogs.value
   const guard = (event: DragEvent) => { // the browser would leave the chat for a file that nothing takes
@@ -19,7 +21,7 @@ export function Frame({ ui, chat, children }: { ui: Ui; chat: Chat | null; child
   }
   return (
     <UiContext.Provider value={ui}>
-      <div class="frame" ref={ui.overlay.frame} lang={ui.texts.value.code} tabIndex={-1} onDragOver={guard} onDrop={guard}>
+      <div class="frame" ref={ui.overlay.frame} lang={code} dir={directionOf(code)} tabIndex={-1} onDragOver={guard} onDrop={guard}>
         <div class="frame-content" inert={dialogs.length > 0}>{children}</div>
         {dialogs.map(dialog => <DialogLayer key={dialog} {...dialog} isCovered={dialog !== dialogs.at(-1)} />)}
         {popup && <PopupLayer key={popup} {...popup} />}

@@ -12,6 +12,7 @@ import { isVisual } from './files/kinds'
 import { Formatted } from './formatted'
 import { Reactions } from './reactions'
 import { Delivery, UnreadCount } from './receipts'
+import { Rendered } from './rendered'
 import type { Actions, RowProps } from './row-props'
 import { explain } from './texts'
 import { ThreadOrigin, ThreadSummary } from './thread-links'
@@ -99,13 +100,16 @@ function Bubble({ message, quoted, root, actions, view, inThread }: RowProps) {
   const text = textOf(message, t)
   const { replyTo, thread, deleted, files } = message
   const isPlain = replyTo === undefined && (inThread || thread === undefined)
-  const isBig = !deleted && isPlain && files.length === 0 && isOnlyEmoji(text)
+  const { renderers } = actions.ui.extensions.value
+  const renderer = !deleted && renderers && Object.hasOwn(renderers, message.type) && renderers[message.type]
+  const isBig = !deleted && !renderer && isPlain && files.length === 0 && isOnlyEmoji(text)
   const album = files.filter(isVisual)
   const width = album.length > 0 ? `${widthOf(album, text !== '' || !isPlain || album.length < files.length)}px` : undefined
   const kind = ['bubble', deleted && 'bubble-deleted', isBig && 'bubble-emoji', width && 'bubble-album']
+  const formatted = <Formatted text={text} hasMentions={message.mentions.length > 0} />
   const content = (
     <>
-      <Formatted text={text} hasMentions={message.mentions.length > 0} />
+      {renderer ? <Rendered message={message} renderer={renderer}>{formatted}</Rendered> : formatted}
       {message.edited && !deleted && <span class="edited">{t.edited}</span>}
     </>
   )
@@ -114,7 +118,7 @@ function Bubble({ message, quoted, root, actions, view, inThread }: RowProps) {
       {thread !== undefined && !inThread && !deleted && <ThreadOrigin seq={thread} root={root} actions={actions} />}
       {replyTo !== undefined && !deleted && <Quote seq={replyTo} quoted={quoted} actions={actions} />}
       {files.length > 0 && <Attached room={actions.room} view={view} message={message} />}
-      {files.length > 0 ? text && <div>{content}</div> : content}
+      {files.length > 0 ? (text || renderer) && <div>{content}</div> : content}
       {inThread && message.meta?.['in_room'] === true && <span class="also-sent">{t.threadLink.alsoSent}</span>}
     </div>
   )

@@ -10,7 +10,7 @@ export interface Actions {
   me: string
   isGuest: boolean
   canModerate: boolean
-  isPlain?: boolean // the rows have no tools, and ticks instead of the number of readers
+  isPlain?: boolean // the rows have only the actions of the app, and ticks instead of the number of readers
   reply(message: Message): void
   edit(message: Message): void
   jump(seq: number): void

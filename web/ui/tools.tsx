@@ -3,6 +3,7 @@ import { textOf } from './content'
 import { useTexts, type Ui } from './context'
 import { showEmoji } from './emoji'
 import { commonEmoji } from './emoji-text'
+import { actionsFor, plainOf } from './extensions'
 import { IconButton } from './icons'
 import { MenuItem } from './menu-item'
 import { toggleReaction } from './reactions'
@@ -12,7 +13,9 @@ import { exactTime } from './time'
 
 type Props = Pick<RowProps, 'message' | 'actions' | 'view' | 'pinned' | 'inThread' | 'hasCounts'>
 
-export const hasTools = ({ message, actions }: Props): boolean => !actions.isPlain && message.seq !== undefined && !message.deleted && !message.event
+export const hasTools = ({ message, actions }: Props): boolean => (
+  (!actions.isPlain || actionsFor(actions.ui.extensions.value, message).length > 0) && message.seq !== undefined && !message.deleted && !message.event
+)
 
 function pickReaction({ message, actions: { ui, room } }: Props, anchor: Element): void {
   showEmoji(ui.overlay, anchor, ui.texts.value.react, emoji => { toggleReaction(room, message, emoji) })
@@ -51,7 +54,7 @@ function Menu({ anchor, isHeld, ...props }: Props & { anchor: Element; isHeld: b
   const { ui, room, linkTo, markUnread, report } = actions
   const t = useTexts()
   const text = textOf(message, t)
-  const isOwn = message.from.id === actions.me
+  const isOwn = message.from.id === actions.me && !actions.isPlain
   const hasReaders = hasCounts && message.readBy.length + message.unreadBy.length > 0
   const showReaders = () => { ui.overlay.showPopup(anchor, t.receipt.title, () => <Readers message={message} view={view} />) }
   const remove = async () => {
@@ -60,6 +63,7 @@ function Menu({ anchor, isHeld, ...props }: Props & { anchor: Element; isHeld: b
   return (
     <div class="menu">
       {isHeld && !actions.isGuest && <QuickActions {...props} anchor={anchor} />}
+      {actionsFor(ui.extensions.value, message).map(own => <MenuItem key={own} icon="chevron" label={own.label} run={() => own.run(plainOf(message))} />)}
       {text && <MenuItem icon="copy" label={t.copy} run={() => copy(ui, text, t.textCopied)} />}
       {linkTo && <MenuItem icon="link" label={t.copyLink} run={() => copy(ui, linkTo(message), t.linkCopied)} />}
       {hasReaders && <MenuItem icon="checks" label={t.receipt.title} run={showReaders} />}

@@ -1,3 +1,4 @@
+import { withOwn } from '../../ui/texts/own'
 import { useTexts } from '../context'
 import type { Texts } from '../texts'
 import { account as en } from '../texts/account.en'
@@ -8,5 +9,5 @@ export type AccountTexts = Texts & { account: typeof en }
 // useAccountTexts returns the texts of the page, and those that load with the dialogs.
 export function useAccountTexts(): AccountTexts {
   const t = useTexts()
-  return { ...t, account: t.code === 'ko' ? ko : en }
+  return { ...t, account: withOwn(t.code === 'ko' ? ko : en, t, 'account.') }
 }

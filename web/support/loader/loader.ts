@@ -8,7 +8,8 @@ const patience = 4000 // ms from the frame's load event to the panel's answer
 const { src, dataset } = document.currentScript as HTMLScriptElement
 const address = new URL(`panel/?desk=${dataset.desk ?? ''}`, src)
 const language = dataset.lang ?? (document.documentElement.lang || navigator.language)
-const [label, failure] = /^ko\b/i.test(language) ? ['채팅 상담', '지금은 채팅을 열 수 없습니다.'] : ['Support chat', 'The chat is not available.']
+const isKorean = /^ko\b/i.test(language)
+const { label = isKorean ? '채팅 상담' : 'Support chat', failure = isKorean ? '지금은 채팅을 열 수 없습니다.' : 'The chat is not available.' } = dataset
 
 // stored reads this desk's value, after it has written one or deleted it with ''.
 function stored(area: 'localStorage' | 'sessionStorage', value?: string): string | null {

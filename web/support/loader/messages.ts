@@ -1,4 +1,5 @@
 // The messages between the loader in a site's page and the panel in its frame. Each carries the sender's whole state.
+import type { Extensions, MessageAction, PlainMessage } from '../../ui/extensions'
 
 export interface PageState {
   isOpen: boolean
@@ -15,4 +16,17 @@ export interface PanelState {
   login?: string | undefined // of an anonymous visitor, for the loader to store
   color?: string | undefined
   wantsClose?: boolean
+}
+
+// lib/widget.ts sends an ExtensionOffer as JSON in the field extensions, with a port for the calls.
+export interface ExtensionOffer {
+  texts: Extensions['texts']
+  renderers: string[] // their types
+  actions: Omit<MessageAction, 'run'>[]
+}
+
+// A call without an action asks for a card, and has a port for it.
+export interface ExtensionCall {
+  action?: number
+  message: PlainMessage
 }

@@ -1,4 +1,4 @@
-// The two HTTP routes of the desk that this frame's address names.
+// The HTTP routes of the desk that this frame's address names.
 import { ChatError, request } from '@madang/chat'
 import type { DeskInfo, VisitorLogin } from '../wire'
 
@@ -14,5 +14,7 @@ export const describeDesk = (): Promise<DeskInfo> => request(url, path)
 export function logInVisitor({ token, identity }: { token?: string; identity?: string | undefined }): Promise<VisitorLogin> {
   return request(url, `${path}/visitor`, { token, body: { identity } })
 }
+
+export const unsubscribe = (token: string): Promise<unknown> => request(url, `${path}/unsubscribe`, { body: { token } })
 
 export const isEndedLogin = (error: unknown): boolean => error instanceof ChatError && ['unauthenticated', 'token_expired'].includes(error.code)

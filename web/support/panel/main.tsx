@@ -1,12 +1,13 @@
 // The panel's page. It follows the loader of the site around it. Without a site, it is a chat page of its own.
 import { effect, signal } from '@preact/signals'
 import { render } from 'preact'
+import { keepInTab, keptInTab } from '../../ui/memory'
 import type { PageState, PanelState } from '../loader/messages'
-import type { DeskInfo } from '../wire'
 import { describeDesk } from './desk'
 import { Panel } from './panel'
+import { extensionsOf } from './site-extensions'
 import { PanelUi } from './ui'
-import { Visit } from './visit'
+import { scope, Visit } from './visit'
 import './panel.css'
 
 const refreshEvery = 60_000
@@ -15,7 +16,7 @@ const longestPage = 500 // characters; the address counts against the size of a 
 const isFramed = parent !== window
 const visit = new Visit()
 const ui = new PanelUi(visit)
-const info = signal<DeskInfo | undefined>(undefined)
+const { info } = ui
 const isOpen = signal(!isFramed)
 const unread = signal(0)
 let site: string | undefined // the origin of the page around the frame
@@ -36,8 +37,10 @@ function refresh(): void {
 }
 
 // The node's policy lets only the desk's origins be the parent. Messages of other windows and origins are ignored.
-addEventListener('message', ({ source, origin, data }: MessageEvent<Partial<PageState> | null>) => {
-  if (source !== parent || origin !== (site ?? origin) || typeof data?.page !== 'string') return
+addEventListener('message', ({ source, origin, data, ports: [port] }: MessageEvent<Partial<PageState & { extensions: string }> | null>) => {
+  if (source !== parent || origin !== (site ?? origin)) return
+  if (data?.extensions && port) ui.extensions.value = extensionsOf(data.extensions, port)
+  if (typeof data?.page !== 'string') return
   if (!site && data.saved) visit.restore(data.saved) // later messages may have a login that has just ended
   site = origin
   if (data.mustReset) {
@@ -74,9 +77,25 @@ effect(() => {
   return () => { clearInterval(timer) }
 })
 
-if (isFramed) refresh()
-else visit.identify(undefined)
-render(
-  <Panel ui={ui} visit={visit} info={info} isOpen={isOpen} close={isFramed ? () => { report(true) } : undefined} />,
-  document.body.appendChild(document.createElement('main')),
-)
+const main = document.body.appendChild(document.createElement('main'))
+const link = new URLSearchParams(isFramed ? '' : location.hash.slice(1)) // of a mail
+const stopToken = link.get('unsubscribe')
+const visitorToken = link.get('visitor') ?? keptInTab(`${scope}link`)
+addEventListener('hashchange', () => { location.reload() })
+
+if (stopToken !== null) {
+  void import('./unsubscribe').then(page => { page.showUnsubscribe(ui, stopToken, main) })
+} else {
+  if (isFramed) refresh()
+  else if (visitorToken) followLink(visitorToken)
+  else visit.identify(undefined)
+  render(<Panel ui={ui} visit={visit} info={info} isOpen={isOpen} close={isFramed ? () => { report(true) } : undefined} />, main)
+}
+
+// followLink moves the token from the address into the tab.
+function followLink(token: string): void {
+  keepInTab(`${scope}link`, token)
+  history.replaceState(null, '', location.search)
+  visit.linkToken = token
+  void visit.start()
+}

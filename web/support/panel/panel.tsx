@@ -13,7 +13,9 @@ import { Icon, IconButton } from '../../ui/icons'
 import { useChanges } from '../../ui/live'
 import type { Actions } from '../../ui/row-props'
 import { explain } from '../../ui/texts'
+import { withOwn } from '../../ui/texts/own'
 import type { DeskInfo, Status } from '../wire'
+import { isEndedLogin } from './desk'
 import { Away, Progress } from './progress'
 import { usePanelTexts, type PanelUi } from './ui'
 import type { Connection, Visit } from './visit'
@@ -119,11 +121,12 @@ function Header({ info, status, isOffline, close }: { info: DeskInfo | undefined
 }
 
 function Welcome({ info, visit, isLoading, hasEnded }: { info: DeskInfo | undefined; visit: Visit; isLoading: boolean; hasEnded: boolean }) {
-  const t = usePanelTexts().panel
+  const texts = usePanelTexts()
+  const t = texts.panel
   if (isLoading) return <div class="welcome"><p class="hint" role="status">{t.loading}</p></div>
   return (
     <div class="welcome">
-      <p class="greeting" dir="auto">{info?.greeting || t.greeting}</p>
+      <p class="greeting" dir="auto">{withOwn({ greeting: info?.greeting || t.greeting }, texts, 'panel.').greeting}</p>
       <p class="hint">{hasEnded && visit.hasWritten.value ? t.ended : t.hint}</p>
       {info && !info.open && <div class="card"><Away info={info} /><p class="hint">{t.leaveMessage}</p></div>}
     </div>
@@ -140,7 +143,7 @@ function Held({ visit }: { visit: Visit }) {
       {held.map(draft => 'text' in draft && <div class="line" key={draft}><p class="bubble" dir="auto">{draft.text}</p></div>)}
       {problem !== undefined && (
         <div class="refusal">
-          <span role="alert">{explain(problem, t, t.panel.start)}</span>
+          <span role="alert">{visit.linkToken && isEndedLogin(problem) ? t.panel.badLink : explain(problem, t, t.panel.start)}</span>
           <button type="button" class="link" onClick={() => { void visit.start() }}>{t.retry}</button>
         </div>
       )}

@@ -45,12 +45,15 @@ function Step({ visit, room, info, status }: Props) {
       </>
     )
   }
-  if (!info || info.open) return status ? <p class="step"><Icon name="clock" />{t.place(status.place)}</p> : null
+  const place = status?.place === 1 ? t.next : status?.place ? t.place(status.place) : t.soon
+  if (!info || (info.open && !status?.delayed)) return status ? <p class="step"><Icon name="clock" />{place}</p> : null
   const contact = lastOf(room, 'contact')?.data as Contact | undefined
   return (
     <div class="card">
-      <Away info={info} />
-      {contact ? <p class="hint">{t.answerTo(contact.email)}</p> : <ContactForm send={data => { visit.send({ type: 'contact', data }) }} />}
+      {info.open ? <p class="card-title"><Icon name="clock" />{place}</p> : <Away info={info} />}
+      {contact
+        ? <p class="hint">{(info.mail ? t.answerTo : t.hasContact)(contact.email)}</p>
+        : <ContactForm hint={info.mail ? t.leaveAddress : t.leaveContact} send={data => { visit.send({ type: 'contact', data }) }} />}
     </div>
   )
 }
@@ -69,11 +72,11 @@ const submitted = (field: string, work: (text: string) => void) => (event: Event
   work((new FormData(event.currentTarget as HTMLFormElement).get(field) as string).trim())
 }
 
-function ContactForm({ send }: { send: (contact: Contact) => void }) {
-  const { panel: t, save } = usePanelTexts()
+function ContactForm({ hint, send }: { hint: string; send: (contact: Contact) => void }) {
+  const { panel: t, save, code: lang } = usePanelTexts()
   return (
-    <form onSubmit={submitted('email', email => { send({ email }) })}>
-      <p class="hint">{t.leaveAddress}</p>
+    <form onSubmit={submitted('email', email => { send({ email, lang }) })}>
+      <p class="hint">{hint}</p>
       <div class="field card-row">
         <input name="email" type="email" required maxLength={254} autocomplete="email" aria-label={t.email} placeholder={t.email} />
         <button type="submit" class="button button-main">{save}</button>

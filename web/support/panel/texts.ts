@@ -1,5 +1,6 @@
 // The texts of the panel. They replace those shared texts that speak of rooms, logins or admins.
 import { textsFor, type Texts } from '../../ui/texts'
+import { inLanguage, withOwn, type OwnTexts } from '../../ui/texts/own'
 
 const en = {
   title: 'Support chat',
@@ -11,7 +12,9 @@ const en = {
   helping: (name: string) => `${name} is helping you`,
   connecting: 'Reconnecting…',
   loading: 'Loading your conversation…',
-  place: (n: number | undefined): string => n === 1 ? 'You’re next in line.' : n ? `You’re number ${n} in line.` : 'Someone will be with you soon.',
+  next: 'You’re next in line.',
+  place: (n: number) => `You’re number ${n} in line.`,
+  soon: 'Someone will be with you soon.',
   typing: (name: string) => `${name} is typing…`,
   bot: 'A bot is answering.',
   person: 'Talk to a person',
@@ -21,6 +24,12 @@ const en = {
   leaveAddress: 'Leave your e-mail address to get our answer there.',
   email: 'E-mail address',
   answerTo: (address: string) => `We’ll also answer to ${address}.`,
+  leaveContact: 'Our answer will appear here. You can also leave an address for our team.',
+  hasContact: (address: string) => `Our team has your address, ${address}.`,
+  unsubscribeAsk: 'Stop all mail from this chat to your address?',
+  unsubscribe: 'Stop mail',
+  unsubscribed: 'You’ll get no more mail from this chat.',
+  badLink: 'This link is incomplete or no longer valid.',
   closed: 'This conversation is closed. Write to reopen it.',
   rate: 'How did we do?',
   score: (n: number) => `${n} of 5`,
@@ -58,7 +67,9 @@ const ko: typeof en = {
   helping: name => `${name} 님이 상담 중입니다`,
   connecting: '다시 연결하는 중…',
   loading: '대화를 불러오는 중…',
-  place: n => n === 1 ? '다음 차례입니다.' : n ? `대기 순서는 ${n}번째입니다.` : '곧 상담원이 연결됩니다.',
+  next: '다음 차례입니다.',
+  place: n => `대기 순서는 ${n}번째입니다.`,
+  soon: '곧 상담원이 연결됩니다.',
   typing: name => `${name} 님이 입력 중…`,
   bot: '챗봇이 답변하고 있습니다.',
   person: '상담원 연결',
@@ -68,6 +79,12 @@ const ko: typeof en = {
   leaveAddress: '이메일 주소를 남기시면 메일로도 답변드립니다.',
   email: '이메일 주소',
   answerTo: address => `${address} 주소로도 답변드립니다.`,
+  leaveContact: '답변은 이곳에 표시됩니다. 담당자에게 연락처를 남기실 수도 있습니다.',
+  hasContact: address => `${address} 주소를 담당자에게 전달했습니다.`,
+  unsubscribeAsk: '이 채팅의 메일을 더 이상 받지 않으시겠어요?',
+  unsubscribe: '수신 거부',
+  unsubscribed: '이 채팅의 메일을 더 이상 보내지 않습니다.',
+  badLink: '잘못되었거나 만료된 링크입니다.',
   closed: '상담이 종료되었습니다. 메시지를 보내면 다시 시작됩니다.',
   rate: '상담은 어떠셨나요?',
   score: n => `5점 만점에 ${n}점`,
@@ -96,9 +113,9 @@ const ko: typeof en = {
 
 export type PanelTexts = Texts & { panel: typeof en }
 
-export function panelTextsFor(language: string): PanelTexts {
-  const shared = textsFor(language)
-  const panel = shared.code === 'ko' ? ko : en
+export function panelTextsFor(language: string, own?: OwnTexts): PanelTexts {
+  const shared = inLanguage(textsFor(language), language, own)
+  const panel = withOwn(shared.code === 'ko' ? ko : en, shared, 'panel.')
   return {
     ...shared,
     panel,

@@ -1,7 +1,8 @@
 // The state of the shared parts, with the panel's texts and drafts.
-import { computed } from '@preact/signals'
+import { computed, signal } from '@preact/signals'
 import { Ui, useTexts } from '../../ui/context'
 import { Drafts } from '../../ui/drafts'
+import type { DeskInfo } from '../wire'
 import { url } from './desk'
 import { panelTextsFor, type PanelTexts } from './texts'
 import { scope, type Visit } from './visit'
@@ -24,7 +25,14 @@ class VisitDrafts extends Drafts {
 }
 
 export class PanelUi extends Ui {
-  override readonly texts = computed(() => panelTextsFor(this.language.value))
+  readonly info = signal<DeskInfo | undefined>(undefined)
+  // The texts of the site replace those of the desk.
+  override readonly texts = computed(() => {
+    const language = this.language.value
+    const all = this.info.value?.texts
+    const layers = [all?.[language.replace(/-.*/, '')], all?.[language], this.extensions.value.texts]
+    return panelTextsFor(language, layers.reduce((own, more) => more ? { ...own, ...more } : own))
+  })
   override readonly drafts: VisitDrafts
 
   constructor(visit: Visit) {

@@ -34,6 +34,8 @@ export class Visit {
   readonly hasWritten = signal(kept(writtenKey) !== null)
   readonly stored = signal(kept(loginKey))                   // the anonymous login, as JSON
   page = ''
+  // From a mail. Its login is not stored, or a stranger's link would replace this browser's own conversation.
+  linkToken: string | undefined
   private identity: string | undefined
   private turn = 0 // rises when the visitor changes, so that a late answer for the last one is dropped
   private isStarting = false
@@ -118,6 +120,7 @@ export class Visit {
   }
 
   private async logIn(isNewIdentity: boolean): Promise<VisitorLogin> {
+    if (this.linkToken) return logInVisitor({ token: this.linkToken })
     const { identity } = this
     const current = isNewIdentity ? undefined : this.connection.value.login
     const last = identity ? current : storedLogin() ?? current // another tab may have written first
@@ -152,7 +155,7 @@ export class Visit {
   }
 
   private adopt(login: VisitorLogin): void {
-    this.isAnonymous = !this.identity
+    this.isAnonymous = !this.identity && !this.linkToken
     if (this.isAnonymous) this.store(login)
     const named = (next: VisitorLogin) => ({ ...next, user: `${next.namespace}/${next.user}` })
     const chat = connect({ url, user: named(login).user, login: async last => named(last ? await this.renew({ ...login, token: last.token }) : login) })

@@ -1,5 +1,6 @@
 // The texts of the tray, the viewer and the choice of an avatar. They load with these parts.
 import { useTexts } from '../context'
+import { withOwn } from '../texts/own'
 
 const en = {
   tray: 'Files to send',
@@ -47,4 +48,7 @@ const ko: typeof en = {
   badAvatar: '사용할 수 없는 사진입니다. JPEG, PNG, GIF, WebP 파일을 선택하세요.',
 }
 
-export const useFileTexts = (): typeof en => useTexts().code === 'ko' ? ko : en
+export function useFileTexts(): typeof en {
+  const t = useTexts()
+  return withOwn(t.code === 'ko' ? ko : en, t, 'fileTools.')
+}

@@ -15,6 +15,7 @@ export const en = {
   messages: 'Messages',
   cancel: 'Cancel',
   close: 'Close',
+  changePassword: 'Change password',
 
   // a room
   newMessages: 'New messages',

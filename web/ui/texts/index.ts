@@ -1,8 +1,9 @@
 // The texts of the shared parts.
-import { en, type Texts } from './en'
+import { en } from './en'
 import { ko } from './ko'
+import type { Language } from './own'
 
-export type { Texts }
+export type Texts = typeof en & Language
 
 export const textsFor = (language: string): Texts => /^ko\b/i.test(language) ? ko : en
 

@@ -12,6 +12,7 @@ export const ko: Texts = {
   messages: '메시지',
   cancel: '취소',
   close: '닫기',
+  changePassword: '비밀번호 변경',
 
   newMessages: '여기부터 새 메시지',
   toNewest: '최신 메시지로',

@@ -536,6 +536,18 @@ export interface MqttCalls {
     }
     result: OccupiedRoomsPage
   }
+  /** Get a link that invites a user or resets their password, as an admin */
+  'password.link': {
+    params: {
+      /** rooms to which the user is invited at once */
+      rooms?: string[] | null
+      /** seconds for which the link is valid; 0 = 7 days */
+      ttl?: number
+      /** name of the user; one who does not exist is created */
+      user: string
+    }
+    result: PasswordLink
+  }
   /** Get whether a user is online */
   'presence.get': {
     params: {
@@ -1503,6 +1515,16 @@ export interface HttpCalls {
     }
     result: Home
   }
+  /** List the rooms that have the history of another system, as an admin */
+  'imports.list': {
+    params: {
+      /** next of the last page */
+      after?: string
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: ImportsPage
+  }
   /** Get a page of your inbox: invitations, removals, roles, mentions, contacts */
   inbox: {
     params: {
@@ -1882,6 +1904,38 @@ export interface HttpCalls {
       after?: string
     }
     result: OccupiedRoomsPage
+  }
+  /** Get the user of a password link, without using it up */
+  'password.check': {
+    params: {
+      /** the secret of the link */
+      token: string
+    }
+    result: LinkedUser
+  }
+  /** Get a link that invites a user or resets their password, as an admin */
+  'password.link': {
+    params: {
+      /** name of the user; one who does not exist is created */
+      user: string
+      /** rooms to which the user is invited at once */
+      rooms?: string[] | null
+      /** seconds for which the link is valid; 0 = 7 days */
+      ttl?: number
+    }
+    result: PasswordLink
+  }
+  /** Set a password with a link */
+  'password.set': {
+    params: {
+      /** new display name */
+      name?: string
+      /** new password */
+      password: string
+      /** the secret of the link */
+      token: string
+    }
+    result: LinkedUser
   }
   /** Get whether a user is online */
   'presence.get': {
@@ -2318,6 +2372,16 @@ export interface HttpCalls {
       desk: string
     }
     result: DeskInfo
+  }
+  /** Stop the mails of a desk to one address */
+  'support.unsubscribe': {
+    params: {
+      /** namespace of the desk */
+      desk: string
+      /** from the last link of a mail */
+      token: string
+    }
+    result: Unsubscribed
   }
   /** Get a visitor's token and conversation */
   'support.visitor': {
@@ -2877,6 +2941,15 @@ export interface OccupiedRoomsPage {
   rooms: OccupiedRoom[]
 }
 
+export interface PasswordLink {
+  /** when the token expires, in ms since the epoch */
+  expires_at: number
+  /** the secret in the url, for a page of your own */
+  token: string
+  /** the page that sets the password */
+  url: string
+}
+
 export interface PresenceOf {
   /** the attribute avatar or the claim picture, if it is a string of at most 1024 bytes */
   avatar?: string
@@ -3380,6 +3453,26 @@ export interface Health {
   status: 'ok'
 }
 
+export interface ImportsPage {
+  /** bytes of data that an imported message may have; 0 = no limit */
+  max_message: number
+  /** further pages follow */
+  more: boolean
+  /** pass this on to get the next page; absent on the last page */
+  next?: string
+  /** in the order of their ids */
+  rooms: ImportedSource[]
+}
+
+export interface LinkedUser {
+  /** user name for the login, with the namespace unless that is the default one */
+  login: string
+  /** display name */
+  name?: string
+  /** the link replaces a password */
+  reset: boolean
+}
+
 export interface PublishProperties {
   /** ignored in chat: put it into data or meta */
   content_type?: string
@@ -3426,6 +3519,8 @@ export interface DeskInfo {
   files: boolean
   /** first text of the panel; empty if no admin has set one */
   greeting: string
+  /** the desk mails the answers that a visitor has missed */
+  mail: boolean
   /** title of the panel; empty if no admin has set one */
   name: string
   /** it is within the office hours, and an operator on duty can be reached */
@@ -3434,6 +3529,17 @@ export interface DeskInfo {
   opens_at?: number
   /** sites that may show the panel; the inbox links only their pages */
   origins?: string[]
+  /** the desk's own texts, by language and key */
+  texts?: {
+    [k: string]: {
+      [k: string]: any
+    }
+  }
+}
+
+export interface Unsubscribed {
+  /** namespace of the desk */
+  desk: string
 }
 
 export interface VisitorLogin {
@@ -4168,6 +4274,17 @@ export interface Server {
   ws?: string
   /** zone of the node */
   zone?: string
+}
+
+export interface ImportedSource {
+  /** an import has ended, so the room is open */
+  done: boolean
+  /** id of the newest imported message, in decimal */
+  last_id: string
+  /** id of the room */
+  room: string
+  /** name of the room in the other system */
+  source: string
 }
 
 export interface AccessVerdict {

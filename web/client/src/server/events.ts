@@ -23,7 +23,7 @@ export interface WebhookData {
   'message.deleted': Change
   'message.reaction': Change
   'message.reported': { room: string; seq: number; ts: number; reason: ReportReason; count: number }
-  'message.offline': { user: string; devices: { device: string; provider: string; token: string }[]; message: Message }
+  'message.offline': { user: string; devices: { device: string; provider: string; token: string }[]; message: Message; email?: string }
   'message.before_send': Unsent
   'member.joined': SystemEntry
   'member.left': SystemEntry
