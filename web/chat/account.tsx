@@ -4,6 +4,7 @@ import { PersonAvatar } from '../ui/avatar'
 import { useOverlay } from '../ui/context'
 import { Icon } from '../ui/icons'
 import { useChanges, useValue } from '../ui/live'
+import { ChangePasswordItem } from '../ui/password/menu-item'
 import { useApp, useTexts } from './context'
 import { useDialogs } from './dialog'
 import { PersonRow } from './entry'
@@ -28,9 +29,11 @@ function Account({ chat }: { chat: Chat }) {
   return (
     <div class="menu account-menu">
       {!session.isGuest.value && <UserItems chat={chat} />}
-      <button type="button" lang={t.otherLanguageCode} onClick={() => { closePopup(); ui.chooseLanguage(t.otherLanguageCode) }}>
-        <Icon name="globe" />{t.otherLanguage}
-      </button>
+      {!t.own && (
+        <button type="button" lang={t.otherLanguageCode} onClick={() => { closePopup(); ui.chooseLanguage(t.otherLanguageCode) }}>
+          <Icon name="globe" />{t.otherLanguage}
+        </button>
+      )}
       {!session.isHosted.value && <MenuItem icon="logOut" label={session.isGuest.value ? t.logIn : t.logOut} run={() => session.leave()} />}
     </div>
   )
@@ -41,6 +44,7 @@ function UserItems({ chat }: { chat: Chat }) {
   useChanges(chat.rules)
   const t = useTexts().accountMenu
   const show = useDialogs(chat)
+  const { session } = useApp()
   return (
     <>
       <ul><PersonRow user={chat.me} /></ul>
@@ -50,6 +54,7 @@ function UserItems({ chat }: { chat: Chat }) {
       <MenuItem icon="bell" label={t.notifications} run={() => show('Notifications', t.notifications)} />
       <MenuItem icon="lock" label={t.privacy} run={() => show('Privacy', t.privacy)} />
       <MenuItem icon="device" label={t.devices} run={() => show('Devices', t.devices)} />
+      {!session.isHosted.value && !session.isTrial.value && <ChangePasswordItem chat={chat} />}
       {chat.rules.isAdmin && <MenuItem icon="sliders" label={t.rules} run={() => show('Rules', t.rules)} />}
       <hr />
     </>

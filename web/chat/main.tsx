@@ -1,6 +1,7 @@
 // The chat page of a node. It owns the window: its title, its address and all keys.
 import { effect } from '@preact/signals'
 import { render } from 'preact'
+import { followPasswordLink } from '../ui/password/link'
 import { workerAddress } from '../ui/worker-address'
 import { App } from './app'
 import { AppState } from './context'
@@ -21,5 +22,7 @@ function showUnread({ badge }: Unread): void {
 const app = new AppState({ url, scope: '', mayFocus: () => true }, new HashRoute(), window, workerAddress())
 
 effect(() => { document.documentElement.lang = app.texts.value.code })
-app.session.resume()
-render(<App app={app} onUnread={showUnread} />, document.body.appendChild(document.createElement('main')))
+followPasswordLink(app.ui, (user, password) => app.session.enter(user, password), () => {
+  app.session.resume()
+  render(<App app={app} onUnread={showUnread} />, document.body.appendChild(document.createElement('main')))
+})

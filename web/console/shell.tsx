@@ -1,8 +1,9 @@
 // The menu, and the screen that the address selects.
 import type { FunctionComponent } from 'preact'
 import { useLayoutEffect } from 'preact/hooks'
-import { useOverlay } from '../ui/context'
+import { useUi } from '../ui/context'
 import { Icon, IconButton, type IconName } from '../ui/icons'
+import { showChangePassword } from '../ui/password/change-password'
 import { useTexts } from './context'
 import { Page } from './parts/page'
 import { addressOf, useRoute, type Route } from './route'
@@ -33,7 +34,8 @@ const screens: Screen[] = [
 
 export function Shell({ login, logOut }: { login: Login; logOut: () => Promise<boolean> }) {
   const t = useTexts()
-  const overlay = useOverlay()
+  const ui = useUi()
+  const { overlay } = ui
   const route = useRoute()
   const allowed = screens.filter(screen => login.mayOperate || !screen.isOfCluster)
   const open = allowed.find(screen => screen.name === route.screen) ?? allowed[0] ?? clients
@@ -50,6 +52,7 @@ export function Shell({ login, logOut }: { login: Login; logOut: () => Promise<b
   const account = (
     <>
       <span class="account wide-only">{login.mayOperate ? login.user : `${login.namespace}/${login.user}`}</span>
+      <IconButton icon="key" label={ui.texts.value.changePassword} onClick={() => { void showChangePassword(ui, login.user, params => login.api.call('user.set', params)) }} />
       <IconButton icon="logOut" label={t.login.logOut} onClick={() => { void leave() }} />
     </>
   )

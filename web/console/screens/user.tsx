@@ -11,6 +11,7 @@ import { Trace } from './trace'
 import { Access } from './user-access'
 import { Devices, hasAccount } from './user-devices'
 import { Events } from './user-events'
+import { ResetPassword } from './user-links'
 
 // loadProfile returns null for a user who is not stored.
 async function loadProfile(api: Api, user: string): Promise<Profile | null> {
@@ -68,6 +69,7 @@ function Actions({ user, isDisabled }: { user: string; isDisabled: boolean }) {
   }
   return (
     <>
+      {!isDisabled && <ResetPassword user={user} />}
       <Action label={logOut.action} onClick={() => { confirm(logOut) }} />
       <Action label={toggle.action} isDangerous={!isDisabled} onClick={() => { confirm(toggle) }} />
     </>

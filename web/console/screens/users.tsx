@@ -9,6 +9,7 @@ import { UserLink } from '../parts/names'
 import { Table, type Column } from '../parts/table'
 import { addressOf, type Route } from '../route'
 import { usePoll } from '../use-poll'
+import { Invite } from './user-links'
 
 export function Users({ route }: { route: Route }) {
   const t = useTexts()
@@ -23,7 +24,7 @@ export function Users({ route }: { route: Route }) {
   ]
   return (
     <>
-      <Head title={t.screens.users} about={t.user.about} />
+      <Head title={t.screens.users} about={t.user.about}><Invite /></Head>
       <div class="toolbar toolbar-start">
         <Search route={route} label={t.user.search} onEnter={open} />
         {q && <a class="button" href={addressOf('users', q)}>{t.user.open(q)}</a>}

@@ -164,6 +164,19 @@ export const en = {
     onlyFirst: (n: number) => `These are the first ${n}. Search to find others.`,
   },
 
+  link: {
+    invite: 'Invite',
+    user: 'User name',
+    name: 'Display name (optional)',
+    rooms: 'Rooms to join (optional)',
+    findRoom: 'Search rooms',
+    reset: 'Reset password',
+    resetText: (user: string) => `You get a link with which ${user} sets a new password. Until then, the old password and all logins stay valid.`,
+    create: 'Create link',
+    link: 'Link',
+    passOn: (until: string) => `Send this link privately. It works once, until ${until}, and is not shown again.`,
+  },
+
   user: {
     user: 'User',
     about: 'Open a user to see why something was refused.',

@@ -1,9 +1,11 @@
-// The operator's own menu: notifications, language and logout.
+// The operator's own menu: notifications, password, language and logout.
 import { PersonAvatar } from '../../ui/avatar'
 import { useChanges, useValue } from '../../ui/live'
 import { MenuItem } from '../../ui/menu-item'
+import { ChangePasswordItem } from '../../ui/password/menu-item'
 import { useApp, useDesk, useTexts } from './context'
 import type { Desk } from './desk'
+import { isMuted, toggleSound } from './sound'
 
 export function AccountButton() {
   const { ui } = useApp()
@@ -18,7 +20,8 @@ export function AccountButton() {
   )
 }
 
-function Menu({ desk: { chat: { me, push } } }: { desk: Desk }) {
+function Menu({ desk: { chat } }: { desk: Desk }) {
+  const { me, push } = chat
   const { ui, session, worker } = useApp()
   const t = useTexts()
   useChanges(push)
@@ -33,6 +36,8 @@ function Menu({ desk: { chat: { me, push } } }: { desk: Desk }) {
       {state === 'off' && <MenuItem icon="bell" label={t.pushOn} run={turnOn} />}
       {state === 'on' && <MenuItem icon="bellOff" label={t.pushOff} run={() => push.disable()} />}
       {state !== 'on' && state !== 'off' && <p class="hint">{t.noPush[state]}</p>}
+      <MenuItem icon="megaphone" label={isMuted.value ? t.soundOn : t.soundOff} run={toggleSound} />
+      <ChangePasswordItem chat={chat} />
       <MenuItem icon="globe" label={t.otherLanguage} run={() => { ui.chooseLanguage(t.otherLanguageCode) }} />
       <MenuItem icon="logOut" label={t.logOut} run={() => session.leave()} />
     </div>

@@ -1,11 +1,12 @@
-// Draws the operator's attention to conversations: the title of the tab, toasts, and the tap on a notification.
+// Draws the operator's attention to conversations: the title of the tab, a sound, toasts, and the tap on a notification.
 import type { Page } from '@madang/chat/api'
-import { useEffect } from 'preact/hooks'
+import { useEffect, useRef } from 'preact/hooks'
 import { useValue } from '../../ui/live'
 import { explain } from '../../ui/texts'
 import { deskRoom, roomOf } from '../wire'
 import { useApp } from './context'
 import { textIn, type Desk } from './desk'
+import { playSound } from './sound'
 
 export function useAlerts(desk: Desk): void {
   const { route, texts, ui: { overlay } } = useApp()
@@ -15,6 +16,13 @@ export function useAlerts(desk: Desk): void {
   const unread = useValue(chat, c => c?.rooms.filter(other => other !== room && other.unread > 0).length) ?? 0
   const count = desk.waiting.value.length + unread
   useEffect(() => { document.title = count ? `(${count}) ${title}` : title }, [count, title])
+
+  const news = (useValue(chat, c => c?.rooms.reduce((sum, other) => sum + (other === room ? 0 : other.unread), 0)) ?? 0) + desk.waiting.value.length
+  const heard = useRef(Infinity)
+  useEffect(() => {
+    if (news > heard.current && desk.isOnDuty(desk.me)) playSound()
+    if (isLoaded) heard.current = news
+  }, [news, isLoaded])
 
   useEffect(() => {
     // The node pushes an alert that stays unread. An operator who looks at the inbox needs none.

@@ -17,6 +17,7 @@ import { Details } from './details'
 import { Header } from './header'
 import { useIsOnline } from './loading'
 import { Notes, useNotes } from './notes'
+import { Reach } from './reach'
 import { Transcript } from './transcript'
 import { lineOf, signedName, visitorName } from './visitor'
 
@@ -95,6 +96,7 @@ export function Conversation({ id }: { id: string }) {
         {isLoaded
           ? <><Feed ref={feed} view={transcript} actions={actions} target={route.target} language={t.code} line={0} /><Announcer view={transcript} me={me} /></>
           : <p class="nothing" role="status">{t.loadingPart}</p>}
+        <Reach key={id} id={id} />
         <Answer id={id} room={room} intent={intent} sent={() => { feed.current?.toNewest() }} />
       </section>
       <section class={showsSide.value ? 'side is-open' : 'side'} aria-label={t.details}>

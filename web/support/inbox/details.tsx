@@ -1,23 +1,13 @@
 // What is known of the visitor. Only the name and the id that the shop has signed are verified; the visitor has typed or sent all the rest.
-import { request, type Message } from '@madang/chat'
+import type { Message } from '@madang/chat'
 import { cut } from '@madang/chat/display'
 import { useEffect, useState } from 'preact/hooks'
-import { roomOf, type CustomerAttributes, type DeskInfo } from '../wire'
-import { useApp, useDesk, useTexts } from './context'
+import { roomOf, type CustomerAttributes } from '../wire'
+import { useDesk, useTexts } from './context'
 import { isVisitor, textIn } from './desk'
+import { useDeskInfo } from './desk-info'
 import { useIsOnline, usePages } from './loading'
 import { linkTo } from './visitor'
-
-// useOrigins returns the origins of the desk's sites. Until they have loaded, no address is a link.
-function useOrigins(): string[] {
-  const { ui, namespace } = useApp()
-  const [origins, setOrigins] = useState<string[]>([])
-  useEffect(() => {
-    request<DeskInfo>(ui.place.url, `/api/v1/support/${encodeURIComponent(namespace)}`)
-      .then(desk => { setOrigins(desk.origins ?? []) }, () => undefined)
-  }, [])
-  return origins
-}
 
 // useCustomer reads the customer from the room, since a closed conversation has no ticket. A ticket only reports a change.
 function useCustomer(id: string): CustomerAttributes {
@@ -39,7 +29,7 @@ export function Details({ id, name, messages }: { id: string; name: string; mess
   const customer = textIn(known, 'customer')
   const written = messages.filter(({ from }) => isVisitor(from.id))
   const page = written.map(({ meta }) => textIn(meta, 'page')).findLast(Boolean)
-  const link = linkTo(page ?? '', useOrigins())
+  const link = linkTo(page ?? '', useDeskInfo()?.origins ?? [])
   const newest = written.findLast(({ type }) => type === 'contact')?.seq
   const { entries } = usePages('history', { room: roomOf(id), type: 'contact', limit: 1 }, 'before', String(newest))
   const contact = entries.findLast(({ from }) => isVisitor(from.user))?.data

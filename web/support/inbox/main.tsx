@@ -1,6 +1,7 @@
 // The inbox of a desk's operators.
 import { effect } from '@preact/signals'
 import { render } from 'preact'
+import { followPasswordLink } from '../../ui/password/link'
 import '../../ui/styles/base.css'
 import './styles/index.css'
 import { App } from './app'
@@ -10,5 +11,7 @@ import { AppState } from './context'
 const app = new AppState(new URL('../..', location.href).href.replace(/\/$/, ''))
 
 effect(() => { document.documentElement.lang = app.texts.value.code })
-app.resume()
-render(<App app={app} />, document.body.appendChild(document.createElement('main')))
+followPasswordLink(app.ui, (user, password) => app.logIn(user, password), () => {
+  app.resume()
+  render(<App app={app} />, document.body.appendChild(document.createElement('main')))
+})

@@ -1,4 +1,4 @@
-// The screen of admins: operators, the look of the panel, the bot and office hours.
+// The screen of admins: operators, the look of the panel, the bot, office hours, mail and texts.
 import { PersonAvatar } from '../../ui/avatar'
 import { read } from '../../ui/form'
 import { IconButton } from '../../ui/icons'
@@ -6,6 +6,8 @@ import { useApp, useDesk, useTexts } from './context'
 import { isVisitor, textIn } from './desk'
 import { Form } from './form'
 import { OfficeHours } from './hours'
+import { MailSettings } from './settings-mail'
+import { TextSettings } from './settings-texts'
 
 const defaultColor = '#1d6b50'
 
@@ -17,6 +19,8 @@ export function SettingsScreen() {
       <Operators />
       <Look />
       <OfficeHours />
+      <MailSettings />
+      <TextSettings />
     </div>
   )
 }

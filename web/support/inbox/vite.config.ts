@@ -31,7 +31,8 @@ export default defineConfig({
       output: {
         comments: { legal: true },
         paths: { mqtt: '../../lib/mqtt.js', '#emoji': '../../lib/parts/emoji.js' },
-        codeSplitting: { groups: [{ name: 'app', tags: ['$initial'] }] },
+        // Small parts that load later compress better together.
+        codeSplitting: { groups: [{ name: 'app', tags: ['$initial'] }, { name: 'later', test: /\/ui\/(password\/|files\/|card\.)/ }] },
         entryFileNames: '[name].js',
         chunkFileNames: '[name].js',
         assetFileNames: '[name][extname]',
