@@ -96,7 +96,7 @@ KEYCLOAK_VERSION = 26.7.3
 KEYCLOAK = bin/keycloak/.done-$(KEYCLOAK_VERSION)
 .PHONY: test-services
 test-services: testdata/webpush/node_modules/.done $(KEYCLOAK) library build ## tests against servers and tools that others wrote, such as SeaweedFS and Keycloak; installs them, with micromamba and Maven
-	scripts/deps.sh services
+	scripts/deps.sh services browser
 	scripts/services.sh
 	MADANG_TEST_SERVICES=1 $(call real-suite,services,-parallel 2 -exec '$(CURDIR)/scripts/isolated.sh')
 	scripts/isolated.sh env $(NODE_TEST) $(wildcard web/test/services/*.test.mjs)
@@ -141,7 +141,7 @@ bin/clients/python/.done: testdata/python/requirements.txt
 
 DEBIAN_ROOT ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/madang/debian
 .PHONY: test-packages
-test-packages: web/node_modules/.done ## as root on Debian: the .deb under real systemd, the image with runc, the file for Kubernetes
+test-packages: library ## as root on Debian: the .deb under real systemd, the image with runc, the file for Kubernetes
 	scripts/deps.sh packages browser
 	scripts/services.sh kubernetes
 	scripts/debian-root.sh '$(DEBIAN_ROOT)'

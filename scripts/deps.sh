@@ -60,6 +60,7 @@ for what in "${@:-test}"; do
 		need ffmpeg ffmpeg
 		need vips libvips-tools
 		need promtool prometheus
+		need pebble pebble
 		need java default-jdk-headless # for Keycloak
 		need mvn maven
 		[ -x /usr/sbin/haproxy ] || need haproxy haproxy
@@ -75,6 +76,9 @@ for what in "${@:-test}"; do
 		[ -d /usr/share/ca-certificates/mozilla ] || missing="$missing ca-certificates"
 		need systemd-nspawn systemd-container
 		need umoci umoci
+		need pebble pebble
+		need certutil libnss3-tools
+		need mosquitto_sub mosquitto-clients
 		need rpm rpm
 		need openssl openssl
 		;;

@@ -51,7 +51,7 @@ type Manager struct {
 	failure    atomic.Pointer[error]
 }
 
-// Open reads the certificate. If there is none, it writes a self-signed one, so that the listeners can open.
+// Open reads the certificate. Without a usable file it writes a self-signed certificate, so that the listeners can open.
 func (m *Manager) Open() error {
 	content, _ := m.Certificate.Read() // a missing or damaged file is replaced
 	if pair, err := tls.X509KeyPair(content, content); err == nil {

@@ -138,7 +138,7 @@ test('outside office hours the panel names the next opening and takes an address
   await checkAccess(panel, 'away')
   await screenshot(page, 'widget-away')
   await button(panel, 'Save').click()
-  await panel.getByText('We’ll also answer to hana@example.com.').waitFor()
+  await panel.getByText('Our team has your address, hana@example.com.').waitFor()
   await say(panel, 'Thank you')
 })
 

@@ -5,6 +5,7 @@ import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { connect, logIn } from '@madang/chat'
 import { launch } from './browser.mjs'
+import { checkAccess } from './people.mjs'
 import { until } from './until.mjs'
 
 const patience = 60_000 // for a slow, loaded machine
@@ -91,6 +92,17 @@ export async function openPages() {
 export async function screenshot(page, name) {
   const dir = process.env.MADANG_SCREENSHOTS
   if (dir) await page.screenshot({ path: join(dir, `${name}.png`), animations: 'disabled' })
+}
+
+// look checks the accessibility of a page or its frame, and that the page fits a phone. It saves both widths.
+export async function look(page, name, checked = page, part) {
+  if (checked) await checkAccess(checked, name)
+  for (const width of [360, 1280]) {
+    await page.setViewportSize({ width, height: 800 })
+    await until(() => page.evaluate(() => document.documentElement.scrollWidth <= window.innerWidth))
+    await part?.scrollIntoViewIfNeeded()
+    await screenshot(page, `${name}-${width}`)
+  }
 }
 
 // startShop serves a page with the loader of a node under a strict content policy, and returns its address.

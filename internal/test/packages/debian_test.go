@@ -10,19 +10,24 @@ import (
 	"time"
 )
 
-// TestDebian follows the life of the .deb on an empty Debian: installation, login, backups, upgrade and removal.
-func TestDebian(t *testing.T) {
-	host := newShell(t)
+// bootDebian starts an empty Debian that has the .deb in /opt. enter begins a command in its namespaces, and server runs a script there.
+func bootDebian(t *testing.T) (host shell, enter string, server func(script string) string) {
+	host = newShell(t)
 	host.run(`cp -a "$1" "$WORK/debian"; cp dist/madang_*.deb "$WORK/debian/opt/madang.deb"
 		echo 127.0.0.1 localhost chat.example.com >"$WORK/debian/etc/hosts"`, debianRoot)
 	nspawn := host.start(syscall.SIGTERM,
 		`systemd-nspawn --boot --register=no --keep-unit --private-network --link-journal=no --directory "$WORK/debian"`)
-	enter := fmt.Sprintf(`nsenter -t "$(pgrep -x -P %d systemd)" `, nspawn)
+	enter = fmt.Sprintf(`nsenter -t "$(pgrep -x -P %d systemd)" `, nspawn)
 	host.await(enter + "-a systemctl is-active multi-user.target")
-	server := func(script string) string {
+	return host, enter, func(script string) string {
 		t.Helper()
 		return host.run(enter+`-a env -i PATH=/usr/sbin:/usr/bin sh -ec "$1"`, "("+script+") || { journalctl -n 30 -u 'madang*'; exit 1; }")
 	}
+}
+
+// TestDebian follows the life of the .deb on an empty Debian: installation, login, backups, upgrade and removal.
+func TestDebian(t *testing.T) {
+	host, enter, server := bootDebian(t)
 	expect := func(script, want string) {
 		t.Helper()
 		if got := server(script); got != want {
