@@ -267,7 +267,7 @@ func rpcParams(t *testing.T, n *testcluster.Node) map[string][]string {
 	}
 	out := map[string][]string{}
 	for _, method := range ask("none", `{}`) {
-		names := ask(method, `{"rooms":{},"?":1}`)
+		names := ask(method, `{"?":1,"rooms":{}}`)
 		if slices.Equal(names, []string{"none"}) {
 			names = nil
 		}
