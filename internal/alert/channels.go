@@ -52,7 +52,7 @@ type Channels struct {
 func NewChannels(s Settings) (_ *Channels, err error) {
 	c := &Channels{settings: s, senders: map[string]sender{}}
 	if s.Mail.Server != "" {
-		client, err := smtp.New(s.Mail, s.MailSection, s.Dial)
+		client, err := smtp.New(s.Mail.Mail, s.MailSection, s.Dial)
 		if err != nil {
 			return nil, err
 		}

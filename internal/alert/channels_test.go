@@ -22,7 +22,7 @@ import (
 
 func TestNamesStayTextInMail(t *testing.T) {
 	const name = "<b>x</b>\r\nBcc: eve@example.com\u202e"
-	m := &mailer{Mail: config.Mail{From: "a@example.com", To: []string{"b@example.com"}}}
+	m := &mailer{AlertMail: config.AlertMail{Mail: config.Mail{From: "a@example.com"}, To: []string{"b@example.com"}}}
 	message, err := m.compose(&notice{Alert: Alert{Name: NodeLags, Node: name, Text: name}, state: firing, cluster: name, sender: name, detail: name}, m.To[0])
 	if err != nil {
 		t.Fatal(err)
@@ -63,8 +63,8 @@ func TestSilentMailServerDelaysNoExit(t *testing.T) {
 			accepted <- conn
 		}()
 		w.startAll()
-		w.setChannels("n1", config.Alerts{Mail: config.Mail{
-			Server: server.Addr().String(), TLS: "starttls", From: "a@example.com", To: []string{"b@example.com"},
+		w.setChannels("n1", config.Alerts{Mail: config.AlertMail{
+			Mail: config.Mail{Server: server.Addr().String(), TLS: "starttls", From: "a@example.com"}, To: []string{"b@example.com"},
 		}})
 		began := time.Now()
 		w.nodes["n1"].ReportFailure(errors.New("damaged"))
@@ -87,8 +87,8 @@ func TestOneMailboxStopsNoOther(t *testing.T) {
 			return answer
 		}, func([]byte) {})
 		w.startAll()
-		w.setChannels("n1", config.Alerts{Mail: config.Mail{
-			Server: server.Addr().String(), TLS: "none", From: "a@example.com", To: []string{"closed@example.com", "ops@example.com", "full@example.com"},
+		w.setChannels("n1", config.Alerts{Mail: config.AlertMail{
+			Mail: config.Mail{Server: server.Addr().String(), TLS: "none", From: "a@example.com"}, To: []string{"closed@example.com", "ops@example.com", "full@example.com"},
 		}})
 		w.change(func() { w.nodes["n1"].facts.IsDiskLow = true })
 		w.wait(10 * time.Minute)

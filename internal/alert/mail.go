@@ -14,7 +14,7 @@ import (
 
 // mailer sends notices by mail.
 type mailer struct {
-	config.Mail
+	config.AlertMail
 	client *smtp.Client
 }
 

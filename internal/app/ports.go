@@ -78,7 +78,7 @@ func (a *App) listenerConfig(name string, l *config.Listener) transport.Listener
 		PerAddress: a.cfg.Limits.ConnectionsPerAddress, QueueLimit: queueLimit(a.cfg), SendBuffer: sendBuffer, Refusals: a.refusals,
 		Events: a.events, Traffic: a.broker.Traffic, Listen: a.listen,
 	}
-	if l.HasACME {
+	if l.HasACME() {
 		c.CertFile, c.KeyFile, c.ConfigForClient = acmeFile(a.cfg), acmeFile(a.cfg), a.acme.ConfigForClient
 	}
 	return c

@@ -52,7 +52,7 @@ func (c *Config) applyACME() {
 	}
 	l := &c.Listeners
 	for listener, advertise := range map[*Listener]*string{&l.Web.Listener: &l.Advertise.Web, &l.MQTTS: &l.Advertise.MQTTS} {
-		listener.HasACME = true
+		listener.hasACME = true
 		if _, port, err := net.SplitHostPort(listener.Bind); err == nil && port != "0" {
 			*advertise = cmp.Or(*advertise, strings.TrimSuffix(c.ACME.Domain+":"+port, ":443"))
 		}

@@ -4,7 +4,7 @@ import "time"
 
 // Alerts configures where a node reports faults. Without a mail server and a webhook it only lists them.
 type Alerts struct {
-	Mail         Mail
+	Mail         AlertMail
 	Webhook      AlertWebhook
 	HeartbeatURL string        // "" = no heartbeat
 	BackupAge    time.Duration // 0 = no alert for an old backup

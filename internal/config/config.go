@@ -69,13 +69,17 @@ type Listener struct {
 	Bind           string // host:port; "" = closed
 	CertFile       string // together with KeyFile it enables TLS
 	KeyFile        string
-	HasACME        bool     // it has the certificate of acme.domain instead
 	ProxyProtocol  bool     // every connection starts with a PROXY protocol v2 header from a trusted proxy
 	TrustedProxies []string // addresses and networks of proxies whose information about the client's address is used
+
+	hasACME bool
 }
 
 // TLS reports whether the listener uses TLS.
-func (l *Listener) TLS() bool { return l.CertFile != "" || l.HasACME }
+func (l *Listener) TLS() bool { return l.CertFile != "" || l.hasACME }
+
+// HasACME reports whether the listener has the certificate of acme.domain.
+func (l *Listener) HasACME() bool { return l.hasACME }
 
 // Listeners configures all ports for clients and operators.
 type Listeners struct {

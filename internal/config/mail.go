@@ -14,16 +14,21 @@ type Mail struct {
 	User         string // "" = no login
 	PasswordFile string
 	From         string
-	To           []string // only alerts have fixed recipients
+}
+
+// AlertMail configures the mail of alerts.
+type AlertMail struct {
+	Mail
+	To []string
 }
 
 // AlertMail returns the server and the recipients of alerts, and the section that has the server.
-func (c *Config) AlertMail() (m Mail, section string) {
+func (c *Config) AlertMail() (m AlertMail, section string) {
 	own := c.Alerts.Mail
 	if own.Server != "" || len(own.To) == 0 {
 		return own, "alerts.mail"
 	}
-	m = c.Mail
+	m.Mail = c.Mail
 	m.From, m.To = cmp.Or(own.From, m.From), own.To
 	return m, "mail"
 }
@@ -32,7 +37,7 @@ func (c *Config) AlertMail() (m Mail, section string) {
 func mailKeys() []*Key {
 	return slices.Concat(
 		serverKeys("mail", "the SMTP server for alerts and [support desks](support.md#mail). Empty = no mail.", func(c *Config) *Mail { return &c.Mail }),
-		serverKeys("alerts.mail", "an SMTP server for alerts alone. Empty = that of the section mail.", func(c *Config) *Mail { return &c.Alerts.Mail }),
+		serverKeys("alerts.mail", "an SMTP server for alerts alone. Empty = that of the section mail.", func(c *Config) *Mail { return &c.Alerts.Mail.Mail }),
 	)
 }
 
@@ -67,7 +72,7 @@ func serverKeys(section, server string, m func(*Config) *Mail) []*Key {
 func (v *validator) mail() {
 	shared, alerts := &v.c.Mail, &v.c.Alerts.Mail
 	v.mailServer("mail", shared)
-	v.mailServer("alerts.mail", alerts)
+	v.mailServer("alerts.mail", &alerts.Mail)
 	if shared.Server != "" && shared.From == "" {
 		v.fail("mail.server", "needs mail.from")
 	}
