@@ -259,7 +259,7 @@ func TestChanged(t *testing.T) {
 	if len(reload) != 1 || reload[0].Name != "log.level" || len(restart) != 1 || restart[0].Name != "limits.disk_reserve" {
 		t.Errorf("reload %v, restart %v", reload, restart)
 	}
-	if diff := cmp.Diff(a, b, cmpopts.IgnoreUnexported(Config{}, Auth{})); diff == "" {
+	if diff := cmp.Diff(a, b, cmpopts.IgnoreUnexported(Config{}, Auth{}, Listener{})); diff == "" {
 		t.Error("both are equal")
 	}
 }
