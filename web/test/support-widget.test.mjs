@@ -273,3 +273,15 @@ test('a site outside origins cannot show the panel, and the loader logs why', as
   assert.match(pages.faults.splice(0).join('\n'), /frame-ancestors/)
   assert.equal(await page.locator('iframe').count(), 0)
 })
+
+test('an open desk asks for an address after three minutes, and without a mail server promises no mail', async (t) => {
+  await setSettings({})
+  await mina.call('state.set', { room: 'desk', key: 'duty', data: { mina: true } })
+  const panel = await openPanel(await pages.visit(t, shop))
+  await say(panel, 'Is anybody there?')
+  await panel.getByText('in line.').waitFor()
+  assert.equal(await panel.getByLabel('E-mail address').count(), 0)
+  await changeTicket(mina, await conversationOf(panel), { since: Date.now() - 180_000 })
+  await panel.getByText('Our answer will appear here.').waitFor()
+  await panel.getByText('We’re online').waitFor()
+})
