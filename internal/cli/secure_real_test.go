@@ -125,7 +125,7 @@ func TestPasswordsAreEncrypted(t *testing.T) {
 				if args[0] == "bench" && (args[1] == "storm" || args[1] == "flood") {
 					connects = false // they only use plain TCP
 				}
-				if slices.Contains(line, "--password-stdin") && slices.Contains(args, "import") {
+				if slices.Contains(line, "--password-stdin") && name == "madang room import" {
 					connects = false // stdin is the export
 				}
 				if !connects {
