@@ -64,6 +64,11 @@ func (c *Calls) CreatePasswordLink(ctx context.Context, id auth.Identity, in Pas
 	if err != nil {
 		return PasswordLink{}, err
 	}
+	for _, room := range in.Rooms { // a mistyped room must not leave the user in the others
+		if _, err := c.RoomGet(ctx, id, RoomInput{Room: room}); err != nil {
+			return PasswordLink{}, err
+		}
+	}
 	for _, room := range in.Rooms {
 		if _, err := c.RoomInvite(ctx, id, OnUserInput{Room: room, User: in.User}); err != nil {
 			return PasswordLink{}, err
@@ -96,7 +101,7 @@ func (c *Calls) mayCreateLink(id auth.Identity, in *PasswordLinkInput) error {
 		return problem.New(problem.Forbidden, "The name %s cannot have a password; choose another.", in.User)
 	case len(in.Rooms) > maxLinkRooms:
 		return problem.New(problem.BadPayload, "rooms must have at most %d items.", maxLinkRooms)
-	case len(in.Rooms) > 0 && (id.Service || id.By != "") && id.Scopes&(auth.ScopeRooms|auth.ScopeAdmin) == 0:
+	case len(in.Rooms) > 0 && lacksScope(id, auth.ScopeRooms):
 		return problem.New(problem.Forbidden, "With rooms, a service key also needs the scope rooms.")
 	}
 	if err := c.cfg.Auth.MaySetPassword(id, id.Namespace, in.User); err != nil {

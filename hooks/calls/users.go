@@ -223,9 +223,13 @@ func (c *Calls) profile(u *storage.User, full bool) Profile {
 	return p
 }
 
+// AttributeSlackID has the id in Slack of an imported user. It decides who gets that person's history, so users cannot set it.
+const AttributeSlackID = "imported_slack_id"
+
 // ownAttribute reports whether users may set this attribute for themselves.
 func (c *Calls) ownAttribute(name string) bool {
-	return name != storage.AttributeLevel && (slices.Contains(c.cfg.OwnAttributes, name) || slices.Contains(c.cfg.OwnAttributes, "*"))
+	return name != storage.AttributeLevel && name != AttributeSlackID &&
+		(slices.Contains(c.cfg.OwnAttributes, name) || slices.Contains(c.cfg.OwnAttributes, "*"))
 }
 
 // checkAttribute refuses an attribute of users that the caller may not set.

@@ -60,7 +60,9 @@ func isRefusal(err error, code string) bool {
 }
 
 // slackIDOf returns the id in Slack of a user whom an import has created.
-func slackIDOf(p calls.Profile) string { return strings.Trim(string(p.Attributes["slack_id"]), `"`) }
+func slackIDOf(p calls.Profile) string {
+	return strings.Trim(string(p.Attributes[calls.AttributeSlackID]), `"`)
+}
 
 // load reads the limits, the users and the earlier imports.
 func (t *importTarget) load(o *slack.Options) error {
@@ -112,7 +114,8 @@ func (t *importTarget) createUser(u *slack.User) error {
 		return nil
 	}
 	var p calls.Profile
-	err := t.call(http.MethodPatch, "/users/"+url.PathEscape(u.ID), map[string]any{"name": u.Name, "attributes": map[string]string{"slack_id": u.SlackID}}, &p)
+	attributes := map[string]string{calls.AttributeSlackID: u.SlackID}
+	err := t.call(http.MethodPatch, "/users/"+url.PathEscape(u.ID), map[string]any{"name": u.Name, "attributes": attributes}, &p)
 	if t.users[u.ID] = p; isRefusal(err, "not_found") {
 		return nil
 	}

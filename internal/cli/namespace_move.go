@@ -89,7 +89,7 @@ func (c oldCluster) Set(ctx context.Context, in shard.NamespaceStateInput) (stat
 	path := namespacesPath + "/" + url.PathEscape(in.Namespace)
 	in.Namespace = ""
 	err = c.send(ctx, http.MethodPut, path, c.token, in, &state)
-	if r, ok := errors.AsType[*refusalError](err); ok && r.code == string(problem.Conflict) {
+	if isRefusal(err, string(problem.Conflict)) {
 		err = fmt.Errorf("%w: %w", shard.ErrRefused, err)
 	}
 	return state, err

@@ -262,7 +262,7 @@ func restKeys() []*Key {
 		{
 			Name: "auth.own_attributes", Default: "avatar,bio,lang,status,timezone",
 			field: func(c *Config) any { return &c.Auth.OwnAttributes },
-			Doc: "Attributes that users may set for themselves and that everybody sees. `*` = all except `level`. Admins and service " +
+			Doc: "Attributes that users may set for themselves and that everybody sees. `*` = all except `level` and `imported_slack_id`. Admins and service " +
 				"keys set the others.",
 		},
 		{

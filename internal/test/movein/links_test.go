@@ -47,7 +47,8 @@ func TestLinkInvitesAndResets(t *testing.T) {
 		boss := nobody.logIn("boss", "first")
 		boss.expect("POST /rooms", `{"room":"team","kind":"private"}`)
 		boss.expect("POST /users/ann/password-link", "", `"url":"https://chat.example.com/team/chat/#password=`)
-		boss.expect("POST /users/ann/password-link", `{"rooms":["missing"]}`, code("not_found"))
+		boss.expect("POST /users/ann/password-link", `{"rooms":["team","missing"]}`, code("not_found"))
+		boss.expect("GET /rooms/team/members", "", "boss", "!ann")
 		token := boss.link("ann", `{"rooms":["team"]}`)
 		for range 2 {
 			nobody.expect("POST /auth/password-link", `{"token":"`+token+`"}`, `"login":"ann"`, `"reset":false`)
@@ -164,5 +165,14 @@ func TestLinksAndHistoriesNeedLevel4(t *testing.T) {
 		admin := caller{t: t, node: testcluster.Start(t, testcluster.Options{Level: 3})}.as("admin")
 		admin.expect("POST /users/ann/password-link", "{}", code("conflict"), "cluster upgrade")
 		admin.expect("POST /rooms/r/import", history("public", end), code("conflict"), "cluster upgrade")
+	})
+}
+
+func TestUserCannotClaimASlackID(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		eve := caller{t: t, node: testcluster.Start(t, testcluster.Options{Set: []string{"auth.own_attributes=*"}})}.as("eve")
+		eve.expect("PATCH /users/eve", `{"attributes":{"colour":"red"}}`, "red")
+		eve.expect("PATCH /users/eve", `{"attributes":{"imported_slack_id":"U01"}}`, code("forbidden"))
 	})
 }
