@@ -169,6 +169,19 @@ func (t *tx) openImported(d *draft, p *Imported) {
 }
 
 func (t *tx) importRoom(d *draft, p *Imported, r *command.ImportRoom, by command.Actor) command.Result {
+	if bad := t.importSettings(d, p, r); bad.Outcome != command.Done {
+		return bad
+	}
+	if d.head.Said > 0 {
+		d.head.SaidTS = d.settings.Made
+	}
+	t.setUncached(auditKey(d.key, t.meta.Pos+1), encodeRecord(AuditRecord{At: t.now, By: by.User, Act: "import"}))
+	t.meta.Pos++ // the position of the audit record
+	return command.Result{}
+}
+
+// importSettings sets what an unfinished room has of r. It creates the room at the start of an import.
+func (t *tx) importSettings(d *draft, p *Imported, r *command.ImportRoom) command.Result {
 	isDirect := t.directUsers(d.key.Room) != nil
 	switch {
 	case !d.key.IsRoom() || r.Kind != command.Public && r.Kind != command.Private && r.Kind != command.Direct || !r.Guest.Known() || r.StateBy > command.StateByOperators || r.BeforeSend > command.BeforeSendClosed || r.StateMS < 0 || r.LiveMS < 0 || r.Made < 0:
@@ -186,20 +199,17 @@ func (t *tx) importRoom(d *draft, p *Imported, r *command.ImportRoom, by command
 	if bad.Outcome != command.Done {
 		return bad
 	}
-	t.makeRoom(d, "", command.Private, r.Name, command.GuestDefault)
+	if !d.exists() {
+		t.makeRoom(d, "", command.Private, r.Name, command.GuestDefault)
+	}
 	st := d.changeSettings()
-	st.Attributes, st.Notify = attributes, r.Notify
+	st.Name, st.Attributes, st.Notify = r.Name, attributes, r.Notify
 	st.Owner, st.StateBy, st.StateMS, st.LiveMS, st.BeforeSend = r.Owner, r.StateBy, r.StateMS, r.LiveMS, r.BeforeSend
 	t.indexName(d.key, r.Owner, 0)
 	if r.Made > 0 {
 		st.Made = min(r.Made, t.now)
 	}
-	if d.head.Said > 0 {
-		d.head.SaidTS = st.Made
-	}
 	p.Room, p.MadePos = r, st.MadePos
-	t.setUncached(auditKey(d.key, t.meta.Pos+1), encodeRecord(AuditRecord{At: t.now, By: by.User, Act: "import"}))
-	t.meta.Pos++ // the position of the audit record
 	return command.Result{}
 }
 

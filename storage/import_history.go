@@ -55,9 +55,8 @@ func (t *tx) importHistory(c *command.ImportHistory) command.Result {
 // beginHistory creates the room, or checks that it has the source of c.
 func (t *tx) beginHistory(d *draft, p *Imported, c *command.ImportHistory) command.Result {
 	switch isSame := d.exists() && p.History != nil && p.History.Source == c.Source; {
-	case isSame && c.Begin != nil && p.Room != nil && p.Room.Kind == command.Public && c.Begin.Kind == command.Private:
-		p.Room.Kind = command.Private // a corrected file must not open the room to everybody
-		return command.Result{}
+	case isSame && c.Begin != nil && p.Room != nil: // the room is not open yet, so a corrected file replaces its settings
+		return t.importSettings(d, p, new(*c.Begin))
 	case isSame:
 		return command.Result{}
 	case c.Begin == nil:

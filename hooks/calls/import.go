@@ -148,6 +148,9 @@ func (i *importer) run(ctx context.Context, file io.Reader) error {
 
 // failed returns a refusal that says how far the import got.
 func (i *importer) failed(code problem.Code, err error) error {
+	if i.history != nil { // its members wait for the last line, so a count of lines would mislead
+		return problem.New(code, "line %d: %s. %d new messages before it were imported; correct it and send the file again.", i.n+1, err, i.out.Added)
+	}
 	return problem.New(code, "line %d: %s. The %d lines before it were imported; correct it and send the file again.", i.n+1, err, i.out.Lines)
 }
 
@@ -204,7 +207,7 @@ func (i *importer) line(ctx context.Context, text []byte) error {
 	}
 	l.Upto = i.upto
 	i.n++
-	// Only small lines wait, and only so many.
+	// Only members and marks are held, up to a limit, which bounds the memory.
 	isSmall := l.Member != nil || l.Mark != nil || l.ThreadMark != nil
 	if isSmall && (l.Member != nil || len(i.held) > 0) && len(i.held) < maxImportedMembers && l.FileLines == 0 {
 		i.held = append(i.held, l)

@@ -75,6 +75,15 @@ func TestHalfImportedRoomIsInvisible(t *testing.T) {
 	})
 }
 
+func TestCorrectedHistoryReplacesTheSettings(t *testing.T) {
+	asAdmin(t, func(t *testing.T, admin caller) {
+		admin.expect("POST /rooms/r/import", history(`public","name":"Tpyo`, members, message(1, "ann", "")), code("bad_payload"), "1 new messages")
+		admin.expect("POST /rooms/r/import", history("direct", end), code("conflict"))
+		admin.expect("POST /rooms/r/import", history(`private","name":"Typo`, members, message(1, "ann", ""), end), `"done":true`)
+		admin.as("ann").expect("GET /rooms/r", "", `"name":"Typo"`, `"kind":"private"`)
+	})
+}
+
 func TestBadLinesOfAHistory(t *testing.T) {
 	asAdmin(t, func(t *testing.T, admin caller) {
 		for line, why := range map[string]string{
