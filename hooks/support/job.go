@@ -97,12 +97,19 @@ func (j *Job) createDesk(ctx context.Context) error {
 		return err
 	case room == nil:
 		return fmt.Errorf("the room %s was deleted", k.Room)
-	case room.Owner != hooks.SupportUser:
-		return fmt.Errorf("user %q has created the room %s; delete it, or give the desk another namespace", room.Owner, k.Room)
-	case isDeskIntact(room):
-		return nil
+	}
+	if err := checkOwnRoom(room); err != nil || isDeskIntact(room) {
+		return err
 	}
 	return j.commit(ctx, &command.RoomSet{Room: k, By: supportActor, Kind: new(command.Private), Notify: new(command.NotifyMentions)})
+}
+
+// checkOwnRoom refuses a room that a user created before the namespace had a desk.
+func checkOwnRoom(r *storage.Room) error {
+	if r.Owner != hooks.SupportUser {
+		return fmt.Errorf("user %q has created the room %s; delete it, or give the desk another namespace", r.Owner, r.Key.Room)
+	}
+	return nil
 }
 
 // isDeskIntact reports whether the room desk is as the job needs it. An admin may choose another notify.

@@ -24,7 +24,7 @@ import (
 
 const (
 	maxAddress   = 254
-	contactPages = 16 // of entriesRead entries, in which an address is found
+	contactPages = 16 // ReadContact searches this many pages of entriesRead entries
 	hashLength   = 32 // characters
 	dayMS        = int64(24 * time.Hour / time.Millisecond)
 )

@@ -124,7 +124,8 @@ func (q *mailQueue) check(ctx context.Context, id string, t team) {
 	}
 }
 
-// deliver sends a mail of a conversation, unless an earlier try decides. Its mailbox gets at most perDay mails a day.
+// deliver sends a mail of a conversation, unless it is sent, has failed or waits for its next try.
+// Its mailbox gets at most perDay mails a day.
 func (q *mailQueue) deliver(ctx context.Context, id string, m Mail, mailbox string, perDay int) (tried, error) {
 	now := q.Leader.LogTime()
 	last, ok := q.tries[id][m.ID]
@@ -152,6 +153,8 @@ func (q *mailQueue) commitCount(ctx context.Context, count *command.SetState) er
 	room, err := q.Store.Room(count.Room)
 	if err == nil && room == nil {
 		err = q.commit(ctx, &command.RoomCreate{Room: count.Room, By: supportActor, Kind: command.Private})
+	} else if err == nil {
+		err = checkOwnRoom(room)
 	}
 	if err == nil {
 		err = q.commit(ctx, count)

@@ -36,6 +36,9 @@ func (a *App) sendMail(ctx context.Context, m support.Mail) error {
 		return errors.New("mail.server is not set")
 	}
 	message, err := smtp.Compose(m.ID, client.From, m.To, m.Subject, m.Body)
+	if err == nil {
+		err = smtp.HideTag(message, m.To)
+	}
 	if err == nil && m.ReplyTo != "" {
 		err = message.ReplyTo(m.ReplyTo)
 	}
@@ -48,7 +51,7 @@ func (a *App) sendMail(ctx context.Context, m support.Mail) error {
 	switch err := client.Send(ctx, message); {
 	case message.IsDelivered(): // a failed QUIT must not repeat the mail
 		return nil
-	case smtp.IsRecipientRefused(message):
+	case smtp.IsRecipientRefused(message) && !smtp.IsRelayRefused(message):
 		return fmt.Errorf("%w: %w", support.ErrBadRecipient, err)
 	case message.HasSendError():
 		return fmt.Errorf("%w: %w", support.ErrMailDeferred, err)

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -115,4 +116,23 @@ func Compose(id, from, to, subject, body string) (*mail.Msg, error) {
 func IsRecipientRefused(message *mail.Msg) bool {
 	refusal, ok := errors.AsType[*mail.SendError](message.SendError())
 	return ok && refusal.Reason == mail.ErrSMTPRcptTo && refusal.ErrorCode() >= 500
+}
+
+// IsRelayRefused reports whether the server refuses to pass a mail on. The settings are then at fault, not the address.
+func IsRelayRefused(message *mail.Msg) bool {
+	return IsRecipientRefused(message) && relayRefusal.MatchString(message.SendError().Error())
+}
+
+// relayRefusal matches a missing login (RFC 4954), a policy (RFC 3463), and Exim's answer, which has only words.
+var relayRefusal = regexp.MustCompile(`(?i)\b530 |\b5\.7\.\d+ |relay not permitted`)
+
+// HideTag keeps the +tag of the recipient out of the headers. Anybody can put words there, and the mailbox still gets the mail.
+func HideTag(message *mail.Msg, to string) error {
+	local, domain, _ := strings.Cut(to, "@")
+	local, _, hasTag := strings.Cut(local, "+")
+	if !hasTag {
+		return nil
+	}
+	message.SetGenHeaderPreformatted("To", "<"+cmp.Or(local, "recipient")+"@"+domain+">")
+	return errors.Join(message.To(), message.Bcc(to))
 }

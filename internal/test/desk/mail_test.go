@@ -27,6 +27,8 @@ type postbox struct {
 	t        *testing.T
 	listener net.Listener
 	mails    chan []byte
+	refusal  atomic.Pointer[string] // the answer for the next recipient
+	lastTo   atomic.Value
 	onMail   atomic.Pointer[func()] // runs once, before the server confirms a mail
 }
 
@@ -40,6 +42,10 @@ func newPostbox(t *testing.T) *postbox {
 func (p *postbox) open(address string) {
 	p.listener = sim.MustListen(p.t, address)
 	go smtptest.Serve(p.listener, func(to string) string {
+		p.lastTo.Store(to)
+		if answer := p.refusal.Swap(nil); answer != nil {
+			return *answer
+		}
 		if to == "nobody@example.com" {
 			return "550"
 		}
@@ -188,6 +194,29 @@ func TestMailboxHasADailyLimitAndCanUnsubscribe(t *testing.T) {
 		c.say("ann")
 		box.after(time.Second, 0)
 		c.expectMailStatus("unsubscribed")
+	})
+}
+
+func TestTagOfAnAddressIsNotInTheMail(t *testing.T) {
+	withMail(t, func(t *testing.T, s *shop, box *postbox) {
+		const address = "kim+BUY_PILLS@example.com"
+		s.answeredTalk(address)
+		m := box.after(mailAfter+time.Second, 1)[0]
+		if fmt.Sprint(m.Header["To"]) != "[<kim@example.com>]" || strings.Contains(fmt.Sprint(m), "PILLS") || box.lastTo.Load() != address {
+			t.Errorf("%s got %v", box.lastTo.Load(), m)
+		}
+	})
+}
+
+func TestRefusedRelayLosesNoMail(t *testing.T) {
+	withMail(t, func(t *testing.T, s *shop, box *postbox) {
+		for _, answer := range []string{"554 5.7.1 Relay access denied", "550 relay not permitted", "530"} {
+			box.refusal.Store(&answer)
+			c, _ := s.answeredTalk("kim@example.com")
+			box.after(mailAfter+time.Second, 0)
+			c.expectMailStatus("delayed")
+			box.after(time.Minute, 1)
+		}
 	})
 }
 
