@@ -208,6 +208,8 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.dropPush(c)
 	case *command.PutSettings:
 		return t.putSettings(c)
+	case *command.EndStream:
+		return t.endStream(c)
 	case *command.PutDeviceKeys:
 		return t.putDeviceKeys(c)
 	case *command.EndDevice:

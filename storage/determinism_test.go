@@ -59,7 +59,11 @@ func drawCommand(t *rapid.T) command.Command {
 		}
 		return a
 	}
-	switch rapid.IntRange(0, 60).Draw(t, "command") {
+	switch rapid.IntRange(0, 62).Draw(t, "command") {
+	case 62:
+		return asStream(appendOf())
+	case 61:
+		return &command.EndStream{Room: r, Seq: small("stream", 4), End: command.StreamStopped, Text: "so far"}
 	case 60:
 		return rapid.SampledFrom([]command.Command{
 			crowd(r.Room, MaxPageUsers+1, command.Member{Role: command.RoleMember}), &command.EndRestrictions{Room: r, Users: testUsers},

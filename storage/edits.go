@@ -4,6 +4,7 @@ import "github.com/madang-chat/madang/internal/text"
 
 // addEdit adds an edit to the fold of its message, and stores the fold.
 func (t *tx) addEdit(d *draft, f *Fold, edit *Entry) {
+	t.unlistStream(d.key, f.Seq)
 	f.Edits = append(f.Edits, edit.Seq)
 	if t.level >= 3 && text.Member(edit.JSON, "mentions") != nil {
 		f.MentionsEdit = edit.Seq

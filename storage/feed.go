@@ -48,6 +48,7 @@ type FeedItem struct {
 	Data  []byte  `cbor:"6,keyasint,omitempty"` // JSON
 	Only  string  `cbor:"7,keyasint,omitempty"` // the only webhook that gets the item; "" = all
 	Was   uint64  `cbor:"8,keyasint,omitempty"` // id of the original item, if this is a retry
+	Ends  uint64  `cbor:"9,keyasint,omitempty"` // seq of the stream that the entry ends; from level 4 on
 }
 
 // First returns the id that the event had at first. Retries do not change it.
@@ -144,7 +145,7 @@ func (t *tx) appendFeed(it FeedItem) {
 // appendFeedEntry adds an entry to the feed. Inboxes and broadcasts are not rooms, and webhooks get no events of them.
 func (t *tx) appendFeedEntry(d *draft, e *Entry) {
 	if t.feed.On && isRoomLog(d) {
-		t.appendFeed(FeedItem{Room: d.key, At: e.TS, Seq: e.Seq, Type: e.Type})
+		t.appendFeed(FeedItem{Room: d.key, At: e.TS, Seq: e.Seq, Type: e.Type, Ends: e.EndedStream()})
 	}
 }
 

@@ -61,6 +61,7 @@ const (
 	prefixNamingSection = '3'
 	prefixPurged        = '4'
 	prefixPlacement     = '5'
+	prefixStream        = '6'
 	prefixClaim         = 'n'
 	prefixPlain         = 't'
 	prefixSearch        = search.Prefix

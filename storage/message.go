@@ -64,8 +64,12 @@ func (t *tx) appendMessage(c *command.Append) command.Result {
 	if refusal = t.checkSlowMode(d, c, role); refusal.Outcome != command.Done {
 		return refusal
 	}
+	tail, ok := t.tailWithEnd(c)
+	if !ok {
+		return command.Result{Outcome: command.Outdated, Detail: "the stream has ended"}
+	}
 	e := &Entry{Type: c.Type, User: c.From.User, Device: c.Device, Collapse: c.Collapse, Expiry: t.inheritedExpiry(d, c.Type, c.Target)}
-	t.pushEntry(d, e, c.From, role, tailWithFiles(c.Tail, files), c.TTL)
+	t.pushEntry(d, e, c.From, role, tailWithFiles(tail, files), c.TTL)
 	t.attachFiles(d.key, e, files)
 	if c.CID != "" {
 		t.storeCID(d, c, e)
@@ -182,6 +186,7 @@ func (t *tx) pushAt(d *draft, e *Entry, ts int64, from command.Actor, role Role,
 	if e.Message() {
 		t.countMessage(d, e)
 		t.addToThread(d, e)
+		t.listStream(d.key, e, tail)
 	} else {
 		t.recordAnnouncement(d, e)
 	}

@@ -23,6 +23,7 @@ type Rules struct {
 	ForbiddenLinks []string     `cbor:"8,keyasint,omitempty"`
 	OnForbidden    command.Rule `cbor:"9,keyasint,omitempty"`
 	AllowedWords   []string     `cbor:"10,keyasint,omitempty"`
+	StreamWriters  []string     `cbor:"11,keyasint,omitempty"`
 }
 
 // rulesByNamespace has the rules of all namespaces that have changed one. A batch that changes rules replaces the whole map.
@@ -75,6 +76,9 @@ func (t *tx) setRules(c *command.SetRules) command.Result {
 	}
 	if c.ForbiddenLinks != nil {
 		next.ForbiddenLinks = c.ForbiddenLinks.Items
+	}
+	if c.StreamWriters != nil {
+		next.StreamWriters = c.StreamWriters.Items
 	}
 	if c.AllowedWords != nil {
 		next.AllowedWords = c.AllowedWords.Items

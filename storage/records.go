@@ -227,6 +227,11 @@ func roomRecords() []recordKind {
 			deleteUser: duty{by: "removeReaction"}, exportUser: isDerived,
 			endMessage: duty{run: func(t *tx, x *deleteTarget) { t.removeFold(x.room, x.message) }, reason: "the count of replies stays with the replies"},
 		},
+		{ // 6 ns 00 room 00 seq: a stream that has not ended (streams.go)
+			prefix: string(prefixStream), owner: ofRoom, check: hasVersion(recordVersion), isNumbered: true,
+			deleteRoom: wholeRoom, exportRoom: isDerived,
+			endMessage: duty{run: func(t *tx, x *deleteTarget) { t.unlistStream(x.room.key, x.message.Seq) }},
+		},
 		{ // V ns 00 room 00 seq user 00 emoji: a user's reaction to a message; the check of the fold reads it
 			prefix: string(prefixReaction), onlyGrows: true, owner: ofRoom, check: checkedElsewhere, migrate: (*tx).migrateReaction,
 			deleteRoom: duty{by: "deleteFolds"}, exportRoom: duty{line: "reaction"},

@@ -101,6 +101,7 @@ func sampleAt(t *testing.T, fs vfs.FS, level int) *testLog {
 		&command.SetChoices{Room: r, User: SampleUser, Notify: new(command.NotifyAll)},
 		&command.Marks{Marks: []command.MarkOf{{Room: r, User: SampleUser, Read: 2}}},
 		inThread(&command.Append{Room: r, From: command.Actor{User: SampleUser, Admin: true}, Type: TypeText, Tail: []byte(`,"data":{}`)}, sampleSeq),
+		asStream(say(SampleRoom, "gil", "")),
 		&command.ReadThread{Room: r, User: SampleUser, Thread: sampleSeq, Seq: 99},
 		&command.Moderate{Room: r, By: admin, Act: command.ActMute, User: SampleUser},
 		&command.Import{Room: room(SampleRoom + "2"), By: admin, From: 1, Lines: []command.ImportLine{

@@ -31,6 +31,7 @@ type SetRules struct {
 	ForbiddenLinks *List `cbor:"9,keyasint,omitempty"`
 	OnForbidden    *Rule `cbor:"10,keyasint,omitempty"`
 	AllowedWords   *List `cbor:"11,keyasint,omitempty"` // from level 4
+	StreamWriters  *List `cbor:"12,keyasint,omitempty"` // from level 4
 }
 
 // List is a new list of texts. It is a struct, so that an empty list differs from none.

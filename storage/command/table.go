@@ -104,6 +104,7 @@ var table = []row{
 	kind[Place](173, 4),
 	alone(kind[DropNamespace](174, 4)),
 	fillsDisk(kind[ImportHistory](175, 4)),
+	kind[EndStream](176, 4),
 	// RaiseLevel belongs to level 1, because it leads from level 1 to 2. Package cluster proposes it once all members
 	// know the new level.
 	alone(kind[RaiseLevel](90, 1)),

@@ -16,7 +16,7 @@ import (
 // newFields are fields that a release does not know, as "Command.Field", with the level that writes them first.
 var newFields = map[string]int{
 	"Forget.From": 4, "ForgetCIDs.From": 4, "SetRules.AllowedWords": 4, "Renew.Signer": 4, "Renew.IsRetired": 4,
-	"PutUser.Link": 4, "PutUser.LinkTTL": 4, "PutUser.IfLink": 4,
+	"PutUser.Link": 4, "PutUser.LinkTTL": 4, "PutUser.IfLink": 4, "SetRules.StreamWriters": 4,
 
 	"RoomCreate.Members": 3, "RoomCreate.MaxMembers": 3, "RoomCreate.Attributes": 3, "Append.ByService": 3, "Take.Will.ByService": 3,
 	"Append.Files": 3, "Take.Will.Files": 3, "Import.Lines.Entry.Files": 3, "Import.Lines.FileLines": 3,
