@@ -21,17 +21,18 @@ type Filter struct {
 	words   wordList
 	allowed wordList
 	links   *hostSet
+	reach   int // code points of the longest item
 }
 
 // New returns the filter for the lists. A forbidden word within an allowed one stays. New ignores items that CheckWord or
 // CheckHost refuse.
 func New(words, links []string, allowed ...string) *Filter {
-	return &Filter{words: newWordList(words), allowed: newWordList(allowed), links: newHostSet(links)}
+	return &Filter{words: newWordList(words), allowed: newWordList(allowed), links: newHostSet(links), reach: reachOf(words, links, allowed)}
 }
 
 // WithoutLinks returns a filter with the same words that forbids no link.
 func (f *Filter) WithoutLinks() *Filter {
-	return &Filter{words: f.words, allowed: f.allowed, links: newHostSet(nil)}
+	return &Filter{words: f.words, allowed: f.allowed, links: newHostSet(nil), reach: f.reach}
 }
 
 // Mask returns s with a * for each character of its forbidden words and links, and whether it has found any.
