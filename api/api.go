@@ -20,6 +20,7 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/quota"
+	growing "github.com/madang-chat/madang/hooks/stream"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/logs"
 	"github.com/madang-chat/madang/internal/panics"
@@ -60,6 +61,7 @@ type Config struct {
 	Level       func() int                                        // of the cluster; default: command.Newest
 	Accounts    Accounts                                          // for clients that show a login form
 	Files       *files.Service                                    // uploads and downloads, whose rows must be in Table; nil = not served
+	Streams     *growing.Service                                  // messages that grow, whose rows must be in Table; nil = not served
 	Tracer      Tracer                                            // traces of users, whose row must be in Table; nil = not served
 	Members     Members                                           // the cluster, for admins; nil = not served
 	Alerts      Alerts                                            // nil = not served
@@ -177,6 +179,7 @@ func (a *API) register(h huma.API) (err error) {
 	a.registerTokens(h)
 	a.registerCalls(h)
 	a.registerMessages(h)
+	a.registerMessageStream(h)
 	a.registerPresence(h)
 	a.registerExport(h)
 	a.registerFiles(h)

@@ -70,6 +70,10 @@ channels:
     address: "{ns}/rooms/{room}/cheer/{name}"
     description: "A cheer is counted and not stored. The payload has no meaning."
     messages: {cheer: {$ref: "#/components/messages/cheer"}}
+  stream:
+    address: "{ns}/rooms/{room}/stream"
+    description: "Pieces of messages that grow, joined every 50 ms and delivered at most once. New subscribers get the text so far as a retained message."
+    messages: {piece: {$ref: "#/components/messages/piece"}}
   tally:
     address: "{ns}/rooms/{room}/tally"
     description: "New cheers, and reactions in large rooms. At most once a second."
@@ -144,6 +148,8 @@ operations:
   tellUserPresence: {action: send, channel: {$ref: "#/channels/userPresence"}}
   tellReceipts: {action: send, channel: {$ref: "#/channels/receipts"}}
   takeCheer: {action: receive, channel: {$ref: "#/channels/cheer"}}
+  takePiece: {action: receive, channel: {$ref: "#/channels/stream"}}
+  sendPiece: {action: send, channel: {$ref: "#/channels/stream"}}
   tellTally: {action: send, channel: {$ref: "#/channels/tally"}}
   tellInbox: {action: send, channel: {$ref: "#/channels/inbox"}}
   broadcast: {action: receive, channel: {$ref: "#/channels/broadcast"}, messages: [{$ref: "#/channels/broadcast/messages/posted"}]}
@@ -193,6 +199,16 @@ components:
     cheer:
       payload: true
       examples: [{payload: {}}]
+    piece:
+      payload:
+        type: object
+        required: [seq, text]
+        additionalProperties: false
+        properties:
+          seq: {$ref: "#/components/schemas/number"}
+          offset: {description: "bytes of UTF-8 before this piece; a writer may omit it", type: integer, minimum: 0}
+          text: {type: string}
+      examples: [{payload: {seq: 3, offset: 0, text: Hel}}]
     tally: {payload: {$ref: "#/components/schemas/tally"}}
     told: {payload: {$ref: "#/components/schemas/told"}}
     broadcast: {payload: {$ref: "#/components/schemas/broadcast"}}
@@ -397,6 +413,8 @@ components:
         ttl: {description: "seconds after which the message expires", $ref: "#/components/schemas/number"}
         collapse_key: {description: "of one writer's messages with the same key, only the newest counts", type: string}
         meta: {description: "JSON object of the app"}
+        open: {description: "the message is a stream, whose text follows in an edit", type: boolean}
+        end: {description: "how a stream has ended", type: string, enum: [done, stopped, interrupted]}
         files:
           description: "the files of the message, as their uploads returned them"
           type: array

@@ -239,6 +239,8 @@ func (a *API) publish(ctx context.Context, line *beforesend.Queue, p *published,
 		cmd, room = action.State, action.State.Room
 	case action.Mark != nil:
 		cmd, room = &command.Marks{Marks: []command.MarkOf{*action.Mark}}, action.Mark.Room
+	case action.Piece != nil && a.cfg.Streams != nil:
+		return func() (publishAnswer, error) { return publishAnswer{}, nil }, a.cfg.Streams.Publish(identityOf(ctx), action.Piece.Room, payload)
 	case action.Call != nil && alone:
 		return func() (publishAnswer, error) { return a.call(ctx, action.Call) }, nil
 	case action.Call != nil:

@@ -38,6 +38,10 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		defer out.upload.finish(r)
 		r = r.WithContext(r.Context())
 		r.Body = decompress(encodingOf(r.Header), out.upload)
+	case pattern == messageStreamRoute:
+		w.Header().Set("Connection", "close") // an early answer must not wait for the rest of the body
+		r = r.WithContext(r.Context())
+		r.Body = decompress(encodingOf(r.Header), r.Body)
 	case isImport(r):
 		body := decompress(encodingOf(r.Header), &steady{r.Body, http.NewResponseController(w)})
 		r = r.WithContext(r.Context())
@@ -82,7 +86,7 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	ctx := r.Context()
-	if way == 0 && !isLong(r) {
+	if way == 0 && !isLong(r) && pattern != messageStreamRoute {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, a.cfg.Timeout)
 		defer cancel()

@@ -69,18 +69,19 @@ type client struct {
 	closing        closeAfterCall
 
 	// Owned by the reader. While publishes are delayed, their goroutine owns hookQueue, replies and live.
-	filters        *topic.Held // granted, counted against limits.filters_per_session
-	aliases        map[uint16]string
-	hookQueue      *beforesend.Queue                 // messages that wait for the before-send hook; nil = none so far
-	replies        *calls.Replies                    // answers to calls that it may repeat; nil = no call so far
-	previous       map[uint16]command.Unacknowledged // publishes of the previous connection that the client may repeat
-	live           small.Set[live.Key]               // its live values, which end with it
-	countedFilters int32                             // in stats.filters
-	partBytes      int32                             // of incomplete packets since they last counted as a packet
-	controlRate    *rate.Limiter                     // for packets that are not messages
-	replays        bool                              // it asked for the last entries of a room ($last/)
-	pings          uint8                             // PINGREQs since the reader last waited for the worker
-	releasing      bool                              // a Release or a will was proposed; set before finished fires
+	filters         *topic.Held // granted, counted against limits.filters_per_session
+	aliases         map[uint16]string
+	hookQueue       *beforesend.Queue                 // messages that wait for the before-send hook; nil = none so far
+	wasPieceRefused bool                              // the next piece counts as a message, which slows a flood of refusals
+	replies         *calls.Replies                    // answers to calls that it may repeat; nil = no call so far
+	previous        map[uint16]command.Unacknowledged // publishes of the previous connection that the client may repeat
+	live            small.Set[live.Key]               // its live values, which end with it
+	countedFilters  int32                             // in stats.filters
+	partBytes       int32                             // of incomplete packets since they last counted as a packet
+	controlRate     *rate.Limiter                     // for packets that are not messages
+	replays         bool                              // it asked for the last entries of a room ($last/)
+	pings           uint8                             // PINGREQs since the reader last waited for the worker
+	releasing       bool                              // a Release or a will was proposed; set before finished fires
 }
 
 // shutdown says how the node disconnects a client.

@@ -99,6 +99,7 @@ type Config struct {
 	Rules   *publish.Rules
 	Calls   Calls
 	Table   *calls.Table       // the rpc methods
+	Streams publish.Streams    // nil = none
 	Before  *beforesend.Client // the before-send hook; nil = none
 	Quotas  *quota.Quotas      // what a user, or a guest's address, may send; nil = no limits
 	Logins  *quota.Quotas      // how often an address may connect; nil = no limits

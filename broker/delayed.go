@@ -296,6 +296,9 @@ func (c *client) attempt(p *publication) (wait time.Duration) {
 			c.Answers.StartTimeout(p.answer, c.b.now())
 		}
 		if exceeded = c.decide(p); exceeded == nil {
+			if isPiece(p.Topic) {
+				c.wasPieceRefused = p.refusal != nil
+			}
 			c.countUseless(p)
 			return 0
 		}
@@ -314,18 +317,22 @@ func (c *client) attempt(p *publication) (wait time.Duration) {
 // takeQuota counts a publish against the quotas of its user and address, each once. It returns the limit that does not
 // permit it yet, nil for none.
 func (c *client) takeQuota(p *publication) (exceeded *problem.Problem) {
+	spend := (*quota.Quota).Spend
+	if isPiece(p.Topic) && !c.wasPieceRefused {
+		spend = (*quota.Quota).SpendBytes
+	}
 	if !p.ofUser {
 		q := c.quota
 		if p.plain != nil {
 			q = p.plainQuota
 		}
-		if exceeded = q.Spend(p.size); exceeded != nil {
+		if exceeded = spend(q, p.size); exceeded != nil {
 			return exceeded
 		}
 		p.ofUser = true
 	}
 	if !p.ofAddress { // second: a client above its own quota uses nothing of its address's quota
-		if exceeded = c.address.Spend(p.size); exceeded != nil {
+		if exceeded = spend(c.address, p.size); exceeded != nil {
 			return exceeded
 		}
 		p.ofAddress = true

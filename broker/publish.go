@@ -206,6 +206,9 @@ func (c *client) decide(p *publication) (exceeded *problem.Problem) {
 	case action.Live != nil:
 		c.b.publishLive(c, action.Live, true)
 		c.SetAnswer(a, command.Result{}, nil)
+	case action.Piece != nil:
+		p.refusal = c.publishPiece(action.Piece)
+		c.SetAnswer(a, command.Result{}, p.refusal)
 	case action.Cheer != nil:
 		c.SetAnswer(a, command.Result{}, c.b.Cheer(action.Cheer.Room, action.Cheer.Name))
 	case action.Mark != nil:

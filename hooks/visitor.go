@@ -84,7 +84,7 @@ func RefuseVisitor(id identity.Identity, what string) *problem.Problem {
 // visitorCalls has the rpc methods and the HTTP operations of visitors. The client library needs them in one room.
 var visitorCalls = []string{
 	"support.get", "support.visitor", "whoami", "auth.renew", "logout",
-	"home", "rooms.list", "room.get", "members", "history", "sync", "read", "state.get",
+	"home", "rooms.list", "room.get", "members", "history", "sync", "read", "state.get", "stream.get", "stream.stop",
 	"files.quota", "files.upload", "files.put", "files.links", "files.download", "files.thumb", "files.get",
 }
 

@@ -48,6 +48,7 @@ func (w *worker) setAccess(cur *cursor, next uint64) {
 		w.wait(cur)
 		w.markPending(cur, cur.values, true)
 		w.sendStates(cur, nil)
+		w.sendOpenStreams(cur, cur.values)
 		for _, l := range w.liveValuesOf(cur) {
 			w.sendLive(cur.client, cur.filters, &l, nil, true)
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/histogram"
 	"github.com/madang-chat/madang/internal/logs"
@@ -64,6 +65,7 @@ type Config struct {
 	Peers      Peers
 	Presence   *presence.Table
 	Live       *live.Values
+	Streams    publish.Streams // nil = none
 	Clock      *clock.Coarse
 	Refusals   *limit.Refusals // counts refusals by limit
 	Limits     Limits          // initial limits; see SetLimits

@@ -76,6 +76,7 @@ func (w *worker) sendRetainedOf(cur *cursor, readers *retainedReaders) {
 			}
 		}
 	}
+	w.sendOpenStreams(cur, readers.values)
 	w.markPending(cur, readers.values, true)
 	for _, s := range readers.state {
 		w.sendStates(cur, s)

@@ -25,7 +25,7 @@ const (
 	valueTally    // counts, sent as they come (tally.go)
 	valuePresence // users in the room (roompresence.go)
 	valueOccupancy
-	valueLive // sent as they come (live.go)
+	valueLive // sent as they come (live.go), like pieces (pieces.go)
 
 	valuesPending = valueMeta | valueHead | valuePresence | valueOccupancy // may wait until the socket has room
 )
@@ -70,7 +70,7 @@ func valuesOf(s *Subscription, k storage.RoomKey) (v values) {
 	if s.Filter.MatchRoom(k.NS, k.Room, topic.Receipts) {
 		v |= valueReceipts
 	}
-	if s.Filter.ReadsLive() {
+	if s.Filter.ReadsLive() || s.Filter.MatchRoom(k.NS, k.Room, topic.Stream) {
 		v |= valueLive
 	}
 	if s.Filter.ReadsState() {

@@ -91,16 +91,18 @@ func (t *Table) method(name string) Method {
 	if call == nil || !call.isRPC() {
 		return nil
 	}
-	return func(ctx context.Context, id auth.Identity, params json.RawMessage) (any, error) {
-		in := call.NewParams()
-		if err := Params(params, in); err != nil {
-			return nil, err
-		}
-		if p, ok := in.(interface{ limitPage(bytes int) }); ok {
-			p.limitPage(maxResult - pageAround)
-		}
-		return call.Do(ctx, id, in)
+	return call.method
+}
+
+func (c *Call) method(ctx context.Context, id auth.Identity, params json.RawMessage) (any, error) {
+	in := c.NewParams()
+	if err := Params(params, in); err != nil {
+		return nil, err
 	}
+	if p, ok := in.(interface{ limitPage(bytes int) }); ok {
+		p.limitPage(maxResult - pageAround)
+	}
+	return c.Do(ctx, id, in)
 }
 
 // names lists all methods, for the error about an unknown one.

@@ -67,6 +67,19 @@ func (c *Calls) filterMessage(cmd *command.Append) error {
 	return problem.New(problem.Filtered, "")
 }
 
+// FilterGrowing refuses or masks the first used bytes of a text that will continue; see filter.Filter.MaskGrowing.
+func (c *Calls) FilterGrowing(ns, text string) (masked string, used int, err error) {
+	rules := c.cfg.Store.Rules(ns)
+	if len(rules.ForbiddenWords)+len(rules.ForbiddenLinks) == 0 {
+		return text, len(text), nil
+	}
+	masked, used, found := c.filters.of(ns, rules).MaskGrowing(text)
+	if found && rules.OnForbidden != command.Mask {
+		return "", 0, problem.New(problem.Filtered, "")
+	}
+	return masked, used, nil
+}
+
 // FilterFileName refuses the name of a file with a forbidden word, or masks the word. It looks for no links, since many
 // extensions are also top-level domains.
 func (c *Calls) FilterFileName(ns, name string) (string, error) {

@@ -288,6 +288,13 @@ func parseImportEntry(b []byte) (*command.ImportEntry, error) {
 			err = as(&e.Erased)
 			deleted = put
 			continue
+		case "open":
+			if string(f.value) == "true" {
+				tail = append([]byte(command.OpenTail), tail...)
+			}
+			continue
+		case "end":
+			err = as(new(string))
 		case "cid", "thread", "if_ver", "meta":
 		default:
 			return nil, fmt.Errorf("entry: unknown field %.40q", f.name)

@@ -53,7 +53,7 @@ func (row *listRow) forUser(id auth.Identity, m command.Member, peer *Peer) (out
 
 // getsPreviews reports whether rows have the newest message. A service key needs the scope read, also when it acts for a user.
 func getsPreviews(id auth.Identity) bool {
-	return !lacksScope(id, auth.ScopeRead)
+	return !LacksScope(id, auth.ScopeRead)
 }
 
 // ownRow returns a room as the caller's list shows it, for the result of a write.

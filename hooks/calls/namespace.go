@@ -10,6 +10,7 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/filter"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -41,6 +42,7 @@ type NamespaceRules struct {
 	ForbiddenWords []string `json:"forbidden_words,omitempty" doc:"only for admins; * at an end matches the rest of a word"`
 	AllowedWords   []string `json:"allowed_words,omitempty" doc:"only for admins; words that stay although a forbidden word matches within them"`
 	ForbiddenLinks []string `json:"forbidden_links,omitempty" doc:"only for admins; hosts with their subdomains, or * for all links"`
+	StreamWriters  []string `json:"stream_writers,omitempty" doc:"only for admins; users who may stream in rooms with a before-send hook"`
 	Admin          bool     `json:"admin,omitempty" doc:"the caller is an admin of the namespace"`
 }
 
@@ -55,6 +57,7 @@ type NamespaceSetInput struct {
 
 	ForbiddenWords *[]string `json:"forbidden_words,omitempty" doc:"replaces the list; * at an end matches the rest of a word"`
 	AllowedWords   *[]string `json:"allowed_words,omitempty" doc:"replaces the list; words that stay although a forbidden word matches within them"`
+	StreamWriters  *[]string `json:"stream_writers,omitempty" doc:"replaces the list; users who may stream in rooms with a before-send hook"`
 	ForbiddenLinks *[]string `json:"forbidden_links,omitempty" doc:"replaces the list; hosts with their subdomains, or * for all links"`
 }
 
@@ -121,6 +124,7 @@ func (c *Calls) Namespace(_ context.Context, id auth.Identity, _ NamespaceInput)
 	}
 	if id.Admin {
 		out.Admin, out.ForbiddenWords, out.AllowedWords, out.ForbiddenLinks = true, r.ForbiddenWords, r.AllowedWords, r.ForbiddenLinks
+		out.StreamWriters = r.StreamWriters
 	}
 	return out, nil
 }
@@ -133,7 +137,7 @@ func (c *Calls) SetNamespace(ctx context.Context, id auth.Identity, in Namespace
 	if in == (NamespaceSetInput{}) {
 		return NamespaceRules{}, problem.New(problem.BadPayload, `There is nothing to change; give a rule, such as {"create_rooms":"admins"}.`)
 	}
-	if in.AllowedWords != nil && c.cfg.Level() < 4 {
+	if (in.AllowedWords != nil || in.StreamWriters != nil) && c.cfg.Level() < 4 {
 		return NamespaceRules{}, logProblem(command.ErrLevel)
 	}
 	cmd := &command.SetRules{NS: id.Namespace, By: ActorOf(id), AcceptInvitations: in.AcceptInvitations}
@@ -145,6 +149,7 @@ func (c *Calls) SetNamespace(ctx context.Context, id auth.Identity, in Namespace
 		onForbiddenRule.read(in.OnForbidden, &cmd.OnForbidden),
 		readList("forbidden_words", in.ForbiddenWords, filter.CheckWord, &cmd.ForbiddenWords),
 		readList("allowed_words", in.AllowedWords, filter.CheckWord, &cmd.AllowedWords),
+		readList("stream_writers", in.StreamWriters, checkSender, &cmd.StreamWriters),
 		readList("forbidden_links", in.ForbiddenLinks, filter.CheckHost, &cmd.ForbiddenLinks),
 	); err != nil {
 		return NamespaceRules{}, ProblemFrom(err)
@@ -157,4 +162,11 @@ func (c *Calls) SetNamespace(ctx context.Context, id auth.Identity, in Namespace
 		return NamespaceRules{}, c.StoreError(err)
 	}
 	return c.Namespace(ctx, id, NamespaceInput{})
+}
+
+func checkSender(user string) error {
+	if !topic.IsSender(user) {
+		return errors.New("it must be the name of a user, or svc~ and that of a service key")
+	}
+	return nil
 }

@@ -101,7 +101,7 @@ func (c *Calls) mayCreateLink(id auth.Identity, in *PasswordLinkInput) error {
 		return problem.New(problem.Forbidden, "The name %s cannot have a password; choose another.", in.User)
 	case len(in.Rooms) > maxLinkRooms:
 		return problem.New(problem.BadPayload, "rooms must have at most %d items.", maxLinkRooms)
-	case len(in.Rooms) > 0 && lacksScope(id, auth.ScopeRooms):
+	case len(in.Rooms) > 0 && LacksScope(id, auth.ScopeRooms):
 		return problem.New(problem.Forbidden, "With rooms, a service key also needs the scope rooms.")
 	}
 	if err := c.cfg.Auth.MaySetPassword(id, id.Namespace, in.User); err != nil {

@@ -31,8 +31,10 @@ func present(dst []byte, e *storage.Entry, f *storage.Fold, edit *storage.Entry,
 		} else {
 			dst = append(dst, edit.JSON[from:len(edit.JSON)-1]...)
 		}
-		dst = strconv.AppendUint(append(dst, `,"edited":{"seq":`...), edit.Seq, 10)
-		dst = append(strconv.AppendInt(append(dst, `,"ts":`...), edit.TS, 10), '}')
+		if edit.EndedStream() == 0 {
+			dst = strconv.AppendUint(append(dst, `,"edited":{"seq":`...), edit.Seq, 10)
+			dst = append(strconv.AppendInt(append(dst, `,"ts":`...), edit.TS, 10), '}')
+		}
 	}
 	for i, r := range f.Reactions {
 		if i == 0 {
@@ -62,8 +64,9 @@ func present(dst []byte, e *storage.Entry, f *storage.Fold, edit *storage.Entry,
 	return append(dst, '}')
 }
 
-// withEditedKeys returns a message with the mentions and the meta of its edit, if the edit has them.
+// withEditedKeys returns a message with the mentions, the meta and the end of its edit, if the edit has them.
 func withEditedKeys(message, edit []byte) []byte {
+	message = storage.WithEnvelopeKey(storage.WithEnvelopeKey(message, "open", nil), "end", text.Member(edit, "end"))
 	switch mentions := text.Member(edit, "mentions"); string(mentions) {
 	case "":
 	case "[]":

@@ -38,7 +38,7 @@ func (t *Table) Allow(id auth.Identity, call string) (auth.Identity, error) {
 // users file or in the ACL file. Otherwise a key with the scope users could take over the name of an admin, and so become
 // admin for good. Keys with the scope admin, and admins, gain nothing by that and are allowed.
 func (c *Calls) protectConfigured(id auth.Identity, ns, user string) error {
-	if !lacksScope(id, auth.ScopeAdmin) || !c.cfg.Auth.Taken(ns, user) && !c.cfg.InACL(ns, user) {
+	if !LacksScope(id, auth.ScopeAdmin) || !c.cfg.Auth.Taken(ns, user) && !c.cfg.InACL(ns, user) {
 		return nil
 	}
 	return problem.New(problem.Forbidden, "%s is an admin, an auditor or a user of auth.users_file or auth.acl_file; for that a service key needs the scope %s.",
@@ -51,7 +51,7 @@ func (c *Calls) mayExportUser(id auth.Identity, user string) error {
 	switch {
 	case user != id.User && !id.Admin && !id.Service:
 		return problem.New(problem.Forbidden, "Only the user, admins and service keys may export the data of a user.")
-	case lacksScope(id, auth.ScopeRead):
+	case LacksScope(id, auth.ScopeRead):
 		return problem.New(problem.Forbidden, "The export has the user's messages, so a service key needs the scope read beside users.")
 	}
 	return c.protectConfigured(id, id.Namespace, user)
@@ -70,7 +70,7 @@ func AddrOf(ctx context.Context) netip.Addr {
 	return addr
 }
 
-// lacksScope reports whether the caller is a service key without a scope, also when it acts for a user.
-func lacksScope(id auth.Identity, s auth.Scope) bool {
+// LacksScope reports whether the caller is a service key without a scope, also when it acts for a user.
+func LacksScope(id auth.Identity, s auth.Scope) bool {
 	return (id.Service || id.By != "") && id.Scopes&(s|auth.ScopeAdmin) == 0
 }

@@ -223,3 +223,11 @@ func (r *round) run() {
 		}
 	}
 }
+
+// NeedLevel refuses a call until the cluster has a level.
+func (c *Calls) NeedLevel(level int) error {
+	if c.cfg.Level() < level {
+		return logProblem(command.ErrLevel)
+	}
+	return nil
+}

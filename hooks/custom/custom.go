@@ -42,6 +42,9 @@ func New(values []any, log *slog.Logger) (h Hooks, err error) {
 		switch v.(type) {
 		case hooks.LoginHook, hooks.MessageHook, hooks.EventHook:
 		default:
+			if v != nil && reflect.ValueOf(v).MethodByName("UseNode").IsValid() { // its type belongs to the root package
+				continue
+			}
 			return h, fmt.Errorf("%w: %T must have one of the methods CheckLogin, CheckMessage and HandleEvent", ErrInvalid, v)
 		}
 	}

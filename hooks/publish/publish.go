@@ -59,6 +59,20 @@ type Action struct {
 	Mark   *command.MarkOf
 	State  *command.SetState
 	Cheer  *Cheer
+	Piece  *Piece
+}
+
+// Piece is a part of a message that grows.
+type Piece struct {
+	Room    storage.RoomKey
+	Seq     uint64 // of the message; 0 = the payload is a writer's, and not parsed yet
+	Payload []byte
+}
+
+// Streams has the messages that grow; *stream.Service implements it.
+type Streams interface {
+	Publish(id identity.Identity, room storage.RoomKey, payload []byte) error
+	EachOpen(room storage.RoomKey, f func(*Piece) (more bool))
 }
 
 // Cheer is a reaction that is only counted, never stored.
@@ -139,6 +153,11 @@ func (r *Rules) Decide(p *Packet) (Action, *problem.Problem) {
 		return p.from(a, err)
 	case topic.Live:
 		return r.live(p, k, t)
+	case topic.Piece:
+		if p.Will {
+			return Action{}, problem.New(problem.Unsupported, "A will cannot be a piece; a silent stream ends by itself.")
+		}
+		return Action{Piece: &Piece{Room: k, Payload: p.Payload}}, hooks.RefuseGuestTopic(p.From)
 	case topic.Cheer:
 		if bad := r.mayWriteLive(p.From, k); bad != nil {
 			return Action{}, bad

@@ -38,11 +38,13 @@ func (s *Sender) findMessage(state *storage.Room, user string, choices Choices, 
 	}
 	for seq := to; seq >= max(from, 1) && to-seq < lookBack; seq-- {
 		by = feed.ReadableMessage(store, k, seq)
-		if by == nil || by.User == user || s.timeToLive(by, now) <= 0 || choices.Silent(time.UnixMilli(by.TS)) {
+		if by == nil || by.User == user || by.OpensStream() || s.timeToLive(by, now) <= 0 || choices.Silent(time.UnixMilli(by.TS)) {
 			continue
 		}
 		e := by
-		if by.Type == storage.TypeEdit {
+		if stream := by.EndedStream(); stream != 0 {
+			e = feed.ReadableMessage(store, k, stream)
+		} else if by.Type == storage.TypeEdit {
 			if target, users, _ := store.AddedMentions(k, by); slices.Contains(users, user) && mark.IsMentionedBy(target, now) {
 				e = feed.ReadableMessage(store, k, target)
 			}

@@ -66,7 +66,7 @@ func (q *roomQueue) add(it *storage.FeedItem, now time.Duration) {
 	if r.news.item == 0 {
 		r.news = span{from: it.Seq, item: it.ID}
 	}
-	r.news.to, r.news.hasMessages = it.Seq, r.news.hasMessages || feed.IsMessage(it)
+	r.news.to, r.news.hasMessages = it.Seq, r.news.hasMessages || feed.IsMessage(it) || it.Ends != 0
 }
 
 // endRound sets the time of a room's next round.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -133,7 +134,9 @@ func (r *round) readMessages() error {
 		}
 		for _, e := range entries {
 			switch {
-			case e.Erased > 0 || r.timeToLive(e, now) <= 0:
+			case e.Erased > 0 || r.timeToLive(e, now) <= 0 || e.OpensStream():
+			case e.EndedStream() != 0:
+				r.addStream(e)
 			case e.Message():
 				if m := parseMessage(e.JSON); m.notifies {
 					r.addMessage(e, &m)
@@ -149,6 +152,15 @@ func (r *round) readMessages() error {
 		from = entries[len(entries)-1].Seq + 1
 	}
 	return nil
+}
+
+// addStream adds the message of a stream, which notifies at its end.
+func (r *round) addStream(end *storage.Entry) {
+	if e := feed.ReadableMessage(r.cfg.Store, r.room.Key, end.EndedStream()); e != nil {
+		if m := r.currentMessage(r.room.Key, e); m != nil && m.notifies {
+			r.addMessage(end, m)
+		}
+	}
 }
 
 func (r *round) addMessage(e *storage.Entry, m *message) {

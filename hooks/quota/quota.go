@@ -179,13 +179,21 @@ func (h *Quota) Limited() bool { return h != nil && h.of.Enabled() }
 // Take counts one message of that many bytes. It returns 0 if the message is allowed. Otherwise it counts nothing and
 // returns how long to wait before the next try.
 func (h *Quota) Take(bytes int) time.Duration {
-	wait, _ := h.take(bytes)
+	wait, _ := h.take(bytes, true)
 	return wait
 }
 
 // Spend counts a message against the quota, like Take. It returns a refusal if the quota is used up.
-func (h *Quota) Spend(bytes int) *problem.Problem {
-	wait, inBytes := h.take(bytes)
+func (h *Quota) Spend(bytes int) *problem.Problem { return h.spend(bytes, true) }
+
+// minBytes is the least that SpendBytes counts, which limits the rate of small pieces.
+const minBytes = 64
+
+// SpendBytes is Spend for a piece of a stream, which does not count as a message.
+func (h *Quota) SpendBytes(bytes int) *problem.Problem { return h.spend(max(bytes, minBytes), false) }
+
+func (h *Quota) spend(bytes int, isMessage bool) *problem.Problem {
+	wait, inBytes := h.take(bytes, isMessage)
 	if wait == 0 {
 		return nil
 	}
@@ -196,7 +204,7 @@ func (h *Quota) Spend(bytes int) *problem.Problem {
 	return problem.Over(problem.RateLimited, l.MessagesKey, "%s %d messages a second; slow down.", l.Says, l.Messages).After(wait)
 }
 
-func (h *Quota) take(bytes int) (wait time.Duration, inBytes bool) {
+func (h *Quota) take(bytes int, isMessage bool) (wait time.Duration, inBytes bool) {
 	if h == nil {
 		return 0, false
 	}
@@ -205,7 +213,7 @@ func (h *Quota) take(bytes int) (wait time.Duration, inBytes bool) {
 		return 0, false
 	}
 	now, cost := h.of.now(), int64(0)
-	if l.Messages > 0 {
+	if l.Messages > 0 && isMessage {
 		period, deep := time.Second, burst*time.Second
 		if l.Period > 0 {
 			period, deep = l.Period, l.Period

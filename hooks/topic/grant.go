@@ -42,7 +42,7 @@ var forms = []form{
 	{readsMsg, []func(string) bool{is("rooms"), IsRoom, is("msg"), ValidType}},
 	{readsLive, []func(string) bool{is("rooms"), IsRoom, is("live"), ValidType, IsSender}},
 	{readsState, []func(string) bool{is("rooms"), IsRoom, is("state"), ValidType}},
-	{readsRoomValue, []func(string) bool{is("rooms"), IsRoom, is(Meta, Head, Presence, Occupancy, Tally)}},
+	{readsRoomValue, []func(string) bool{is("rooms"), IsRoom, is(Meta, Head, Presence, Occupancy, Tally, Stream)}},
 	{readsReceipts, []func(string) bool{is("rooms"), IsRoom, is(Receipts)}},
 	{readsInbox, []func(string) bool{is("users"), IsSender, is(Inbox)}},
 	{readsPresence, []func(string) bool{is("users"), IsSender, is(Presence)}},

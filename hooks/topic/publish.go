@@ -24,10 +24,11 @@ const (
 	RPC                   // Method
 	Reserved              // a topic that only the broker publishes to
 	Plain                 // outside the topics of the API
+	Piece                 // Room
 )
 
 var kindNames = [...]string{
-	"unknown", "send", "live", "state", "read", "cheer", "user_send", "broadcast", "rpc", "reserved", "plain",
+	"unknown", "send", "live", "state", "read", "cheer", "user_send", "broadcast", "rpc", "reserved", "plain", "piece",
 }
 
 // String returns the name of the kind for metrics and logs.
@@ -162,6 +163,10 @@ func parseRooms(ns, rest string) (Publish, *problem.Problem) {
 		if p.Kind = Read; !more {
 			return p, nil
 		}
+	case Stream:
+		if p.Kind = Piece; !more {
+			return p, nil
+		}
 	case "msg":
 		return Publish{Kind: Reserved, Namespace: ns}, problem.New(problem.Forbidden,
 			"Only the broker writes msg; write to %s/rooms/%s/send/{type} instead.", ns, room)
@@ -182,7 +187,7 @@ func parseRooms(ns, rest string) (Publish, *problem.Problem) {
 			"Only the broker writes %s; messages go to %s/rooms/%s/send.", verb, ns, room)
 	}
 	return Publish{}, problem.New(problem.NotFound,
-		"A room has no such topic; it takes send, read, live/{name}/{user}, state/{key} and cheer/{name}.")
+		"A room has no such topic; it takes send, read, stream, live/{name}/{user}, state/{key} and cheer/{name}.")
 }
 
 func parseUsers(ns, rest string) (Publish, *problem.Problem) {

@@ -5,6 +5,7 @@
 //	{ns}/rooms/{room}/live/{name}/{user}   both         {ns}/rooms/{room}/state/{key}    both
 //	{ns}/rooms/{room}/read                 written      {ns}/rooms/{room}/meta|head|presence|receipts|occupancy|tally
 //	{ns}/rooms/{room}/cheer/{name}         written                                       read
+//	{ns}/rooms/{room}/stream               both
 //	{ns}/users/{user}/send[/{type}]        written      {ns}/users/{user}/inbox|presence read
 //	{ns}/broadcast/{type}                  both
 //	{ns}/me/rpc/{method}                   written      {ns}/me/reply|ack|error|sync|read|rooms|settings|signal|threads  read
@@ -20,6 +21,7 @@ const (
 	Receipts  = "receipts"
 	Occupancy = "occupancy"
 	Tally     = "tally"
+	Stream    = "stream" // writers publish to it too
 )
 
 // Inbox is the last level of the topic of a user's inbox, for UserTopic and MatchUser.

@@ -84,6 +84,8 @@ type offlineCheck struct {
 	seq  uint64
 	last bool // second check, of the users in left, who were online in the first one
 	left []string
+
+	hasEnded bool // the message is a stream, and this check follows its end
 }
 
 // NewUserEvents returns a UserEvents without online users; Run does the work.
@@ -224,6 +226,8 @@ func (p *UserEvents) readFeed(next uint64) {
 			p.next = it.ID + 1
 			if feed.IsMessage(it) {
 				p.schedule(offlineCheck{at: at, room: it.Room, seq: it.Seq})
+			} else if it.Ends != 0 && it.Only == "" {
+				p.schedule(offlineCheck{at: at, room: it.Room, seq: it.Ends, hasEnded: true})
 			}
 		}
 	}
@@ -246,7 +250,7 @@ func (p *UserEvents) schedule(a offlineCheck) {
 // are checked once more after the grace period, since their device may have been cut off.
 func (p *UserEvents) check(a *offlineCheck, now time.Time) {
 	e := feed.ReadableMessage(p.cfg.Store, a.room, a.seq)
-	if e == nil {
+	if e == nil || e.OpensStream() && !a.hasEnded {
 		return
 	}
 	users := a.left
@@ -264,7 +268,7 @@ func (p *UserEvents) check(a *offlineCheck, now time.Time) {
 		}
 	}
 	if !a.last && len(online) > 0 {
-		p.schedule(offlineCheck{at: now.Add(p.cfg.Grace + secondCheck), room: a.room, seq: a.seq, last: true, left: online})
+		p.schedule(offlineCheck{at: now.Add(p.cfg.Grace + secondCheck), room: a.room, seq: a.seq, hasEnded: a.hasEnded, last: true, left: online})
 	}
 }
 

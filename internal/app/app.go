@@ -53,6 +53,7 @@ import (
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/push"
+	"github.com/madang-chat/madang/hooks/stream"
 	"github.com/madang-chat/madang/hooks/support"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/acme"
@@ -132,6 +133,7 @@ type App struct {
 	calls     *calls.Calls
 	table     *calls.Table
 	uploads   *files.Service
+	streams   *stream.Service
 	inspect   *inspect.Service
 	rules     *publish.Rules
 	custom    custom.Hooks
@@ -185,6 +187,8 @@ type App struct {
 	askStop                 *peer.Question[struct{}, struct{}] // see announceStop
 	checkClusterCertificate func() error
 	isStarted               atomic.Bool
+
+	programCalls programCalls
 
 	closers []closer // run in reverse order by Stop
 }
@@ -291,6 +295,7 @@ func (a *App) Start() {
 	a.running.Go(func() { a.follower.Run(a.ctx) })
 	a.running.Go(func() { a.webhooks.Run(a.ctx) })
 	a.running.Go(func() { a.people.Run(a.ctx) })
+	a.running.Go(func() { a.streams.Run(a.ctx) })
 	a.startDeskJobs()
 	a.running.Go(a.endOldPasswords)
 	a.running.Go(a.endWithdrawnKeys)

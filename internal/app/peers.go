@@ -35,6 +35,10 @@ func (a *App) handlePeers(*Options) error {
 				return []peer.Value{{Slot: name, Data: data}}
 			},
 		}),
+		peers.HandleValues(streamsKey, peer.ValueHandler{
+			Receive: func(_, _ string, data []byte) { a.streams.Receive(data) },
+			Current: func(string) []peer.Value { return nil },
+		}),
 		peers.HandleValues("", peer.ValueHandler{
 			Receive: a.broker.ReceiveLive,
 			Current: func(key string) (kept []peer.Value) {

@@ -187,6 +187,7 @@ var table = []one{
 		return r.writes(h) && (r.belongs(h) || r == admin)
 	}},
 	{http: "POST /rooms/{room}/messages", params: with("data", "hi"), may: role.writes},
+	{rpc: "stream.start", http: "POST /rooms/{room}/streams", may: func(r role, h hall) bool { return r.writes(h) && !r.isGuest() }},
 	{http: "POST /rooms/{room}/files", may: uploads},
 	{rpc: "files.put", http: "POST /rooms/{room}/uploads", params: with("size", 2, "data", "aGk="), may: uploads},
 	{rpc: "files.get", http: "GET /rooms/{room}/files/{id}", params: firstFile, may: role.sees},
@@ -288,6 +289,14 @@ var elsewhere = map[string]string{
 	"webhooks.dead":                         "TestWebhooksAreTheAdmins",
 	"webhooks.retry":                        "TestWebhooksAreTheAdmins",
 	"POST /rooms/{room}/import":             "calls.TestExportRoundTrip",
+
+	"POST /rooms/{room}/messages/stream":    "streams.TestChunkedBody",
+	"GET /rooms/{room}/streams/{seq}":       "streams.TestOnlyReadersOfTheMessageGetPieces",
+	"stream.get":                            "streams.TestOnlyReadersOfTheMessageGetPieces",
+	"POST /rooms/{room}/streams/{seq}/end":  "streams.TestPiecesReachEarlyAndLateReaders",
+	"stream.end":                            "streams.TestPiecesReachEarlyAndLateReaders",
+	"POST /rooms/{room}/streams/{seq}/stop": "streams.TestWhatStopsThePieces",
+	"stream.stop":                           "streams.TestWhatStopsThePieces",
 
 	"POST /rooms/{room}/links":             "TestLinksAreForReaders",
 	"files.links":                          "TestLinksAreForReaders",

@@ -153,7 +153,8 @@ var endsNoRight = strings.Fields(`
 	room.search room.create room.join room.invite message.post sync replay read mod.delete publish publish.bulk state.set
 	files.upload files.put files.get files.links user.avatar.set user.avatar.remove room.avatar.set room.avatar.remove
 	report reports.resolve threads.read list.set push.room push.send support.visitor support.unsubscribe password.link password.check
-	mod.unfreeze mod.unmute mod.unban mod.pin mod.announce broadcast.post room.import webhooks.retry`)
+	mod.unfreeze mod.unmute mod.unban mod.pin mod.announce broadcast.post room.import webhooks.retry
+	message.stream stream.start stream.end stream.stop`)
 
 // TestEveryEnding ends a right on one node of three, and checks on another node what depends on it.
 func TestEveryEnding(t *testing.T) {

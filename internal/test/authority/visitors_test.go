@@ -24,6 +24,7 @@ var ofVisitors = struct{ inRoom, other, withoutToken []string }{
 		"GET /rooms/{room}", "GET /rooms/{room}/members", "GET /rooms/{room}/messages", "POST /rooms/{room}/read",
 		"GET /rooms/{room}/state/{key}", "POST /rooms/{room}/files", "POST /rooms/{room}/uploads", "POST /rooms/{room}/links",
 		"GET /rooms/{room}/files/{id}", "GET /rooms/{room}/files/{id}/thumb",
+		"stream.get", "stream.stop", "GET /rooms/{room}/streams/{seq}", "POST /rooms/{room}/streams/{seq}/stop",
 	},
 	other: []string{
 		"whoami", "auth.renew", "logout", "home", "rooms.list", "sync", "files.quota",
@@ -56,7 +57,7 @@ func TestVisitorCalls(t *testing.T) {
 					body = "{" + fields[row.Name][1:] + "}"
 				}
 			}
-			if strings.HasPrefix(name, "GET") {
+			if strings.HasPrefix(name, "GET") || strings.HasSuffix(name, "/stop") {
 				body = ""
 			}
 			line := regexp.MustCompile(`\{\w+\}`).ReplaceAllString(strings.ReplaceAll(name, "{room}", room), "1")

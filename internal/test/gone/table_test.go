@@ -203,7 +203,7 @@ var filters = []string{
 
 // subscribed are the other topics of AsyncAPI. The filters cover them, except for rpc, whose calls are those of HTTP.
 var subscribed = []string{
-	"msg", "meta", "head", "roomPresence", "occupancy", "receipts", "tally", "userPresence", "inbox", "broadcast",
+	"msg", "meta", "head", "roomPresence", "occupancy", "receipts", "tally", "stream", "userPresence", "inbox", "broadcast",
 	"ack", "error", "reply", "sync", "meRead", "meRooms", "meChanges", "meSettings", "meSignal", "meThreads", "rpc",
 }
 
@@ -213,6 +213,7 @@ var others = []string{
 	"devices.kick", "devices.kickAll", "devices.kickOf", "devices.kickAllOf", "webhooks", "webhooks.retry",
 	"support.get", "support.visitor", "support.unsubscribe",
 	"password.link", "password.check", "password.set", "imports.list", // internal/test/movein tries them after a deletion
+	"message.stream", "stream.start", "stream.get", "stream.end", "stream.stop", // internal/test/streams tries deletions and hidden history
 	"webhooks.dead", // it lists ids; TestUserIsDeletedAsTheTableSays checks the events
 	"replay",        // it delivers as the filters do
 	"room.clear",    // TestHiddenHistoryCannotBeRead checks its answer

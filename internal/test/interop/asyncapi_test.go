@@ -162,7 +162,10 @@ func TestAsyncAPI(t *testing.T) {
 			ask(ann, "room.get", `{"room":"none"}`)
 			seen.await(t, ann, "reply")
 			ann.Publish(mqtttest.Message("chat/rooms/r/send", "first", 1))
+			ask(ann, "stream.start", `{"room":"r"}`)
+			seen.await(t, ann, "reply")
 			seen.publishAll(t, ann, mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "admin", ClientID: "admin"}))
+			seen.await(t, bob, "stream")
 			for _, p := range []string{
 				`edit {"target":3,"data":{"text":"changed"}}`, `reaction {"target":3,"data":{"emoji":"👍","on":true}}`,
 				`delete {"target":3,"data":{}}`, "raw \xff\xfe",

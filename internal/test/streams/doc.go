@@ -1,0 +1,2 @@
+// Package streams tests messages that grow on whole nodes.
+package streams
