@@ -19,7 +19,7 @@ const exampleDir = "examples/hooks"
 
 // buildExample builds the example module in a workspace with this one. So it needs no copy of the requirements, and
 // the build cache already has all other packages.
-func buildExample(t *testing.T) string {
+func buildExample(t *testing.T, name string) string {
 	t.Helper()
 	root, err := os.Getwd()
 	if err != nil {
@@ -29,7 +29,7 @@ func buildExample(t *testing.T) string {
 	binary := filepath.Join(dir, "hooks")
 	for _, args := range [][]string{
 		{"work", "init", root, filepath.Join(root, exampleDir)},
-		{"build", "-ldflags=-s", "-o", binary, "example.com/hooks"},
+		{"build", "-ldflags=-s", "-o", binary, name},
 	} {
 		cmd := exec.CommandContext(t.Context(), "go", args...)
 		cmd.Dir, cmd.Env = dir, append(os.Environ(), "CGO_ENABLED=0", "GOWORK="+filepath.Join(dir, "go.work"))
@@ -43,7 +43,7 @@ func buildExample(t *testing.T) string {
 func TestExample(t *testing.T) {
 	t.Setenv("PASSWORD_ANN", "first")
 	t.Setenv("PASSWORD_BOB", "second")
-	binary := buildExample(t)
+	binary := buildExample(t, "example.com/hooks")
 	check := exec.CommandContext(t.Context(), binary, "config", "--check", "--set", "listeners.mqtt.bind=0.0.0.0:1883")
 	if out, err := check.CombinedOutput(); err != nil {
 		t.Errorf("the login hook does not count as authentication: %v\n%s", err, out)
@@ -82,6 +82,22 @@ func TestExample(t *testing.T) {
 	}
 	ann.Send(t, "POST /rooms/club/messages", `{"data":{"text":"darn it"}}`)
 	expect(`"name":"Ann Lee"`, `"text":"*** it"`)
+}
+
+func TestBotOfTheManual(t *testing.T) {
+	source := readFile(t, exampleDir+"/bot/main.go")
+	if strings.Count(source, "\n") > 40 || !strings.Contains(readFile(t, "docs/go.md"), "```go\n"+source+"```\n") {
+		t.Error("docs/go.md must show the bot as it is, in at most 40 lines")
+	}
+	n := process.Start(t, buildExample(t, "example.com/hooks/bot"), t.TempDir())
+	defer n.Stop()
+	ann := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "ann"})
+	ann.Subscribe("chat/rooms/lobby/msg/#")
+	ann.Say("lobby", "!ping")
+	ann.Next()
+	if got := string(ann.Next().Payload); !strings.Contains(got, `"reply_to":1,"data":{"text":"pong"}`) {
+		t.Errorf("the bot answers %s", got)
+	}
 }
 
 func readFile(t *testing.T, path string) string {

@@ -1,6 +1,6 @@
 // Package madang runs Madang, an MQTT broker made for chat, inside a Go program with its own hooks.
 //
-// A hook is a value that implements at least one of [LoginHook], [MessageHook] and [EventHook]. Hooks of one kind are
+// A hook is a value that implements at least one of [LoginHook], [MessageHook], [EventHook] and [NodeHook]. Hooks of one kind are
 // called in the order of the arguments. Their methods must be safe for concurrent use, and should return when their
 // context ends. docs/go.md has an example and the guarantees.
 //
@@ -20,28 +20,46 @@ import (
 type (
 	// LoginHook checks the user name and password of an MQTT CONNECT or an HTTP login.
 	LoginHook = hooks.LoginHook
-	// Login is an attempt to log in.
+	// Login is an attempt to log in. It has User ("ann" or "acme/ann"), Password, ClientID and Addr, the client's address.
 	Login = hooks.Login
 	// Account is the user whom a LoginHook accepts.
 	Account = hooks.Account
 
 	// MessageHook checks a message before it is stored.
 	MessageHook = hooks.MessageHook
-	// Message is a message or an edit that is not stored yet.
+	// Message is a message or an edit that is not stored yet. It has Namespace, Room, Type, the sender's User, Name, Guest and Device,
+	// and the other keys of the envelope in Fields. A hook may change only Data, the content; Text and SetText help with that.
 	Message = hooks.Message
 
 	// EventHook receives the events of all rooms, in the order of the log and at least once.
 	EventHook = hooks.EventHook
-	// Event is a change in a room.
+	// Event is a change in a room. It has an ID that stays in each attempt, a Type such as "message.created", Time, Namespace
+	// and Room. Data is the entry as subscribers get it.
 	Event = hooks.Event
 )
+
+// NodeHook gets the node, also under Main, so that a hook can make calls.
+type NodeHook interface {
+	// UseNode is called once, before any other hook. The node starts when it returns, so calls need another goroutine.
+	UseNode(n *Node)
+}
+
+func programOf(all []any) cli.Program {
+	return cli.Program{Hooks: all, OnNode: func(n *cli.Node) {
+		for _, hook := range all {
+			if hook, ok := hook.(NodeHook); ok {
+				hook.UseNode(&Node{n})
+			}
+		}
+	}}
+}
 
 // Refuse returns the error with which a hook refuses a login or a message. The client sees the first 200 characters of
 // the reason.
 func Refuse(reason string) error { return hooks.Refuse(reason) }
 
 // Main runs the command line of madang, and ends the process. The node of the command serve uses the hooks.
-func Main(hooks ...any) { cli.Program{Hooks: hooks}.Main() }
+func Main(hooks ...any) { programOf(hooks).Main() }
 
 // Config has the sources of a node's configuration. Start does not read the MADANG_ variables of the environment.
 type Config struct {
@@ -57,7 +75,7 @@ type Node struct{ node *cli.Node }
 // Start starts a node and returns when it accepts clients. A node of a cluster needs a quorum for that. If ctx ends
 // first, Start stops the node; afterwards ctx has no effect. Start handles no signals and writes no pid file.
 func Start(ctx context.Context, c Config, hooks ...any) (*Node, error) {
-	n, err := cli.Program{Hooks: hooks}.Start(ctx, config.Options{File: c.File, Set: c.Set, Dev: c.Dev}, c.Logger)
+	n, err := programOf(hooks).Start(ctx, config.Options{File: c.File, Set: c.Set, Dev: c.Dev}, c.Logger)
 	if err != nil {
 		return nil, err
 	}

@@ -30,6 +30,15 @@ Account
   Name string
   Admin bool
   Expires time.Time
+CallError
+  Code string
+  Status int
+  Message string
+  RetryAfter time.Duration
+  Error func(*CallError) string
+Caller
+  Namespace string
+  User string
 Config
   File string
   Set []string
@@ -68,8 +77,11 @@ MessageHook
   CheckMessage func(context.Context, *Message) error
 Node
   Addr func(*Node, string) string
+  Call func(*Node, context.Context, Caller, string, interface {}, interface {}) error
   Stop func(*Node) error
   Wait func(*Node) error
+NodeHook
+  UseNode func(*Node)
 Refuse func(string) error
 Start func(context.Context, Config, ...interface {}) (*Node, error)
 `
@@ -78,6 +90,7 @@ var types = map[string]reflect.Type{
 	"Account": reflect.TypeFor[madang.Account](), "Config": reflect.TypeFor[madang.Config](), "Event": reflect.TypeFor[madang.Event](),
 	"EventHook": reflect.TypeFor[madang.EventHook](), "Login": reflect.TypeFor[madang.Login](), "LoginHook": reflect.TypeFor[madang.LoginHook](),
 	"Message": reflect.TypeFor[madang.Message](), "MessageHook": reflect.TypeFor[madang.MessageHook](), "Node": reflect.TypeFor[madang.Node](),
+	"CallError": reflect.TypeFor[madang.CallError](), "Caller": reflect.TypeFor[madang.Caller](), "NodeHook": reflect.TypeFor[madang.NodeHook](),
 	"Main": reflect.TypeOf(madang.Main), "Refuse": reflect.TypeOf(madang.Refuse), "Start": reflect.TypeOf(madang.Start),
 }
 

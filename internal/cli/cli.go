@@ -25,8 +25,9 @@ var lasting = []error{
 
 // Program is the command line of one binary.
 type Program struct {
-	Version, Commit string // set by the linker; if empty, they come from the build information in the binary
-	Hooks           []any  // of the node; see package custom
+	Version, Commit string      // set by the linker; if empty, they come from the build information in the binary
+	Hooks           []any       // of the node; see package custom
+	OnNode          func(*Node) // is called before the node starts; may be nil
 }
 
 // Main executes the arguments of the process, and ends the process with the exit code.

@@ -34,13 +34,14 @@ func (p Program) Start(ctx context.Context, o config.Options, log *slog.Logger) 
 		own, _ := newLogger(c, os.Stderr)
 		log, closeLog = own.Logger, own.Close
 	}
-	a, err := p.startNode(c, log)
+	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	n, err := p.startNode(c, log, cancel)
 	if err != nil {
+		cancel()
 		closeLog()
 		return nil, err
 	}
-	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	n := &Node{app: a, cancel: cancel, stopped: make(chan struct{})}
+	a := n.app
 	go func() {
 		defer close(n.stopped)
 		defer closeLog()
@@ -75,4 +76,9 @@ func (n *Node) Stop() error {
 func (n *Node) Wait() error {
 	<-n.stopped
 	return n.err
+}
+
+// Call makes a call with params in JSON; see app.App.Call.
+func (n *Node) Call(ctx context.Context, ns, user, name string, params []byte) ([]byte, error) {
+	return n.app.Call(ctx, ns, user, name, params)
 }

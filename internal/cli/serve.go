@@ -73,29 +73,36 @@ func (p Program) serve(ctx context.Context, f *configFlags, c *config.Config, st
 		log.Warn("this system is for development: each connection costs more memory and time, and no disk space is reserved; "+
 			"run Linux for real users", "system", runtime.GOOS)
 	}
-	a, err := p.startNode(c, log)
+	node, err := p.startNode(c, log, cancel)
 	if err != nil {
 		pid.giveBack()
 		return err
 	}
+	defer close(node.stopped)
+	a := node.app
 	announce(stdout, log, c, a)
 	n := newNotifier(log)
 	err = n.run(ctx, a, func() { reload(f, a, level) }, hup)
 	n.stopping()
-	return shutDown(a, err, log)
+	node.err = shutDown(a, err, log)
+	return node.err
 }
 
 // startNode opens and starts a node. It does not wait until the node is ready.
-func (p Program) startNode(c *config.Config, log *slog.Logger) (*app.App, error) {
+func (p Program) startNode(c *config.Config, log *slog.Logger, cancel context.CancelFunc) (*Node, error) {
 	a, err := app.New(c, app.Options{Logger: log, Version: p.build().version, Hooks: p.Hooks})
 	if err != nil {
 		return nil, err
+	}
+	n := &Node{app: a, cancel: cancel, stopped: make(chan struct{})}
+	if p.OnNode != nil {
+		p.OnNode(n)
 	}
 	a.Start()
 	for _, w := range c.Warnings() {
 		log.Warn("configuration warning", "warning", w)
 	}
-	return a, nil
+	return n, nil
 }
 
 // shutDown stops a node. It returns failure, the reason why the node cannot continue, or else the error of the stop.
