@@ -18,6 +18,7 @@ export function Announcer({ view, me }: { view: Feed; me: string }) {
     let seen = newest()
     let inHistory = view.hasNewer // messages that are added then come from pages of history
     const pending: Message[] = []
+    let growing: Message['seq'][] = []
     let timer = 0
     const announce = () => {
       const [first, ...more] = pending.splice(0)
@@ -27,7 +28,9 @@ export function Announcer({ view, me }: { view: Feed; me: string }) {
       announcement.value = { key: first.key, text: more.length ? t.manyNew(more.length + 1) : t.said(first.from.name, cut(summaryOf(first, t), longest)) }
     }
     const stop = view.on('change', () => {
-      if (!inHistory) pending.push(...view.messages.filter(m => (m.seq ?? 0) > seen && (!m.event || m.event.type === 'announced') && m.from.id !== me))
+      const isNew = (m: Message) => m.stream !== 'open' && ((m.seq ?? 0) > seen || growing.includes(m.seq))
+      if (!inHistory) pending.push(...view.messages.filter(m => isNew(m) && (!m.event || m.event.type === 'announced') && m.from.id !== me))
+      growing = view.messages.filter(m => m.stream === 'open').map(m => m.seq)
       seen = Math.max(seen, newest())
       inHistory = view.hasNewer
       if (!timer) announce()

@@ -11,10 +11,11 @@ import { parseMarkdown, type Part } from './markdown'
 const shownAtFirst = 3000
 const longestFormatted = 16_000
 
-export function Formatted({ text, hasMentions }: { text: string; hasMentions: boolean }) {
+export function Formatted({ text, hasMentions, isGrowing = false }: { text: string; hasMentions: boolean; isGrowing?: boolean }) {
   const t = useTexts()
   const [isExpanded, setExpanded] = useState(false)
-  const shown = isExpanded ? text : cut(text, shownAtFirst)
+  const [most] = useState(isGrowing ? longestFormatted : shownAtFirst) // the end of a stream must not fold it
+  const shown = isExpanded ? text : cut(text, most)
   const content = useMemo(() => {
     if (shown.length > longestFormatted) return pieces(shown)
     return draw(parseMarkdown(shown), plain => withLinks(plain, hasMentions))

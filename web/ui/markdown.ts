@@ -4,21 +4,20 @@ import { safeAddress } from './links'
 
 export type Part =
   | string // text in which addresses and mentions are still to be found
-  | { kind: 'p' | 'blockquote' | 'ul' | 'ol' | 'strong' | 'em' | 's'; parts: Part[] }
+  | { kind: 'p' | 'blockquote' | 'ul' | 'ol' | 'strong' | 'em' | 's' | 'h3' | 'table' | 'tr' | 'th' | 'td'; parts: Part[] }
   | { kind: 'li'; parts: Part[]; number: number | undefined }
   | { kind: 'code' | 'pre'; text: string }
   | { kind: 'link'; label: Part[]; address: string; href: string }
 
 // The lexer needs more than linear time for many marks or deep nesting. A text beyond these limits stays plain.
 const mostMarks = 400
+const mostCells = 1000
 const deepest = 8
 
-// ChatTokenizer knows no headings, rules, tables, HTML, references or indented code.
+// ChatTokenizer knows no underlined headings, rules, HTML, references or indented code.
 class ChatTokenizer extends Tokenizer {
-  override heading(): undefined { return undefined }
   override lheading(): undefined { return undefined }
   override hr(): undefined { return undefined }
-  override table(): undefined { return undefined }
   override html(): undefined { return undefined }
   override tag(): undefined { return undefined }
   override def(): undefined { return undefined }
@@ -28,6 +27,17 @@ class ChatTokenizer extends Tokenizer {
   // Words after the opening fence would be lost as the name of a language.
   override fences(source: string): Tokens.Code | undefined {
     return /^ *`{3,}[\w+#.-]* *\n/.test(source) ? super.fences(source) : undefined
+  }
+
+  // "# 1" is a number.
+  override heading(source: string): Tokens.Heading | undefined {
+    return /^#+ .*\p{L}/u.test(source) ? super.heading(source) : undefined
+  }
+
+  // The lexer would drop the cells that the header lacks, and add those that a row lacks.
+  override table(source: string): Tokens.Table | undefined {
+    const [head = [], ...rows] = this.rules.block.table.exec(source)?.[0].trim().split('\n').map(row => row.trim().slice(1, -1).split('|')) ?? []
+    return rows.length * head.length <= mostCells && rows.every(row => row.length <= head.length) ? super.table(source) : undefined
   }
 
   // ">_<" is a face.
@@ -60,7 +70,7 @@ class ChatLexer extends Lexer {
 
 // parseMarkdown returns the text itself as the only part if it has no formatting.
 export function parseMarkdown(text: string): Part[] {
-  const marks = text.match(/[*_~`[>]|^ *(?:-|\d+[.)]) /gm)?.length ?? 0
+  const marks = text.match(/[*_~`[>]|^ *(?:-|#+|\d+[.)]) |-:? ?\|/gm)?.length ?? 0
   if (marks === 0 || marks > mostMarks) return [text]
   try {
     const parts = blocks(new ChatLexer({ gfm: true, tokenizer: new ChatTokenizer() }).lex(text))
@@ -82,11 +92,17 @@ function blocks(tokens: Token[]): Part[] {
       case 'code': return [{ kind: 'pre', text: token.text.replace(/```$/, '') }] // people close a fence on the last line of code
       case 'blockquote': return [{ kind: 'blockquote', parts: blocks(token.tokens) }]
       case 'list': return [{ kind: token.ordered ? 'ol' : 'ul', parts: token.items.map(listItem) }]
+      case 'heading': return [{ kind: 'h3', parts: spans(token.tokens) }]
+      case 'table': return [{ kind: 'table', parts: [token.header, ...token.rows].map(tableRow) }]
       case 'paragraph':
       case 'text': return [{ kind: 'p', parts: spans(token.tokens ?? []) }]
       default: return [token.raw]
     }
   })
+}
+
+function tableRow(cells: Tokens.TableCell[]): Part {
+  return { kind: 'tr', parts: cells.map(cell => ({ kind: cell.header ? 'th' : 'td', parts: spans(cell.tokens) })) }
 }
 
 function listItem({ raw, tokens }: Tokens.ListItem): Part {

@@ -14,6 +14,7 @@ import { Reactions } from './reactions'
 import { Delivery, UnreadCount } from './receipts'
 import { Rendered } from './rendered'
 import type { Actions, RowProps } from './row-props'
+import { StreamState } from './stream'
 import { explain } from './texts'
 import { ThreadOrigin, ThreadSummary } from './thread-links'
 import { dayOf, exactTime, timeOf } from './time'
@@ -106,10 +107,11 @@ function Bubble({ message, quoted, root, actions, view, inThread }: RowProps) {
   const album = files.filter(isVisual)
   const width = album.length > 0 ? `${widthOf(album, text !== '' || !isPlain || album.length < files.length)}px` : undefined
   const kind = ['bubble', deleted && 'bubble-deleted', isBig && 'bubble-emoji', width && 'bubble-album']
-  const formatted = <Formatted text={text} hasMentions={message.mentions.length > 0} />
+  const formatted = <Formatted text={text} hasMentions={message.mentions.length > 0} isGrowing={message.stream === 'open'} />
   const content = (
     <>
       {renderer ? <Rendered message={message} renderer={renderer}>{formatted}</Rendered> : formatted}
+      {message.stream && <StreamState message={message} quoted={quoted} actions={actions} />}
       {message.edited && !deleted && <span class="edited">{t.edited}</span>}
     </>
   )

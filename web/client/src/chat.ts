@@ -115,6 +115,7 @@ export class MadangChat extends Session implements Chat {
       this.handler?.stop()
       this.handler = new Handler({
         calls: this.calls,
+        me: () => this.me.id,
         store: () => this.store('bot'),
         report: problem => { this.report(problem) },
         work: async entry => {

@@ -5,13 +5,14 @@ import { isCount } from './shape.js'
 import type { Store } from './store.js'
 import { pause } from './time.js'
 import type { Message, Problem, Room } from './types/index.js'
-import type { Entry, Listed, StateValue, Synced } from './wire.js'
+import type { Entry, Listed, Page, StateValue, Synced } from './wire.js'
 
 export type Work = (message: Message, room: Room) => Promise<void>
 
 /** Bot is what a handler needs of its chat. */
 export interface Bot {
   readonly calls: Calls
+  me(): string
   store(): Store
   report(problem: Problem): void
   work(entry: Entry): Promise<void>
@@ -88,7 +89,8 @@ export class Handler {
     while (!this.isStopped()) {
       const entry = line.queue.shift()
       if (entry) {
-        if (isMessage(entry) && !entry.deleted) await this.#handle(entry)
+        const message = entry.end ? await this.#streamOf(entry) : entry
+        if (message && isMessage(message) && !message.deleted && !message.open) await this.#handle(message)
         if (!this.isStopped()) this.store.set(room, entry.seq)
       } else if (line.complete || !await this.#load(room, line)) break
     }
@@ -122,6 +124,13 @@ export class Handler {
     if (status?.from.user !== 'svc~support') return undefined
     const seq = (status.data as { seq?: unknown } | undefined)?.seq
     return isCount(seq) ? seq : 0
+  }
+
+  /** streamOf returns the message that an edit has ended, unless it is the bot's own or cannot be read. */
+  async #streamOf({ room, from, target = 1 }: Entry): Promise<Entry | undefined> {
+    if (from.user === this.bot.me()) return undefined
+    const page = await this.bot.calls.read<Page>('history', { room, after: target - 1, limit: 1 }).catch(() => null)
+    return page?.messages.find(({ seq }) => seq === target)
   }
 
   async #handle(entry: Entry): Promise<void> {

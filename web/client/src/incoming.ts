@@ -10,6 +10,7 @@ interface Payloads {
   'rooms/occupancy': { users: number }
   'rooms/receipts': wire.Receipt
   'rooms/tally': wire.Tally
+  'rooms/stream': wire.Piece
   'rooms/state': wire.StateValue
   'rooms/live': { name: string; user: string; payload: string }
   'users/inbox': wire.Notified
@@ -113,6 +114,7 @@ const kinds: Record<keyof Payloads, [number, Check]> = {
   'rooms/occupancy': [3, shape({ users: isCount })],
   'rooms/receipts': [3, shape({ seq: isCount, delivered: isCount, ...person })],
   'rooms/tally': [3, shape({ reactions: maybe(mapOf(mapOf(isCount))), cheer: maybe(mapOf(isCount)) })],
+  'rooms/stream': [3, shape({ seq: isCount, offset: isCount, text: isText })],
   'rooms/state': [4, shape({ key: isText, ver: isCount, ts: isNumber, from })],
   'rooms/live': [5, () => true], // any text
   'users/inbox': [3, shape({ seq: isCount, type: isText, ts: isNumber, data: shape({ room: text, by: maybe(from) }) })],

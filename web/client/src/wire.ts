@@ -27,12 +27,27 @@ export interface Entry {
   ttl?: number
   collapse_key?: string
   deleted?: true
+  open?: true | undefined
+  end?: StreamState['end']
   // Only pages of history have the following fields.
   edited?: object
   reactions?: Record<string, number>
   mine?: string[]
   replies?: number
   answers?: Answers
+}
+
+export interface Piece {
+  seq: number
+  offset: number // bytes of UTF-8
+  text: string
+}
+
+export interface StreamState {
+  seq: number
+  ts: number
+  text: string
+  end?: 'done' | 'stopped' | 'interrupted' | undefined
 }
 
 export interface Answers {

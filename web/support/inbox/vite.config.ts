@@ -27,12 +27,12 @@ export default defineConfig({
     modulePreload: false,
     rolldownOptions: {
       input: { inbox: source('index.html') },
-      external: ['mqtt', '#emoji'],
+      external: ['mqtt', '#emoji', './handler.js', './stream-writer.js'], // only bots load the last two
       output: {
         comments: { legal: true },
         paths: { mqtt: '../../lib/mqtt.js', '#emoji': '../../lib/parts/emoji.js' },
         // Small parts that load later compress better together.
-        codeSplitting: { groups: [{ name: 'app', tags: ['$initial'] }, { name: 'later', test: /\/ui\/(password\/|files\/|card\.)/ }] },
+        codeSplitting: { groups: [{ name: 'app', tags: ['$initial'] }, { name: 'later', test: /\/ui\/(password\/|files\/|card\.)|fast-blurhash/ }] },
         entryFileNames: '[name].js',
         chunkFileNames: '[name].js',
         assetFileNames: '[name][extname]',

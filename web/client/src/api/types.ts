@@ -521,6 +521,8 @@ export interface MqttCalls {
       invite?: 'operators' | 'members' | 'owners'
       /** what happens to a message with a forbidden word or link */
       on_forbidden?: 'refuse' | 'mask'
+      /** replaces the list; users who may stream in rooms with a before-send hook */
+      stream_writers?: string[]
       /** contacts: a new direct room needs mutual contacts */
       write_to_strangers?: 'all' | 'contacts'
     }
@@ -948,6 +950,60 @@ export interface MqttCalls {
       room: string
     }
     result: StateSet
+  }
+  /** Store the whole text of your message that grows */
+  'stream.end': {
+    params: {
+      /** the writer has failed; the message keeps the text that readers have */
+      interrupted?: boolean
+      /** id of the room */
+      room: string
+      /** seq of the message */
+      seq: number
+      /** the whole text */
+      text: string
+    }
+    result: StreamState
+  }
+  /** Get the text so far of a message that grows */
+  'stream.get': {
+    params: {
+      /** id of the room */
+      room: string
+      /** seq of the message */
+      seq: number
+    }
+    result: StreamState
+  }
+  /** Start a message that grows */
+  'stream.start': {
+    params: {
+      /** your id of the message; a repeat returns the first stream */
+      cid?: string
+      /** up to 50 users that the message names */
+      mentions?: string[] | null
+      /** an object of up to 4 KiB for your app */
+      meta?: any
+      /** seq of the question, whose writer may stop the stream */
+      reply_to?: number
+      /** id of the room */
+      room: string
+      /** seq of the message that began the thread */
+      thread?: number
+      /** seconds after which the message expires */
+      ttl?: number
+    }
+    result: StreamState
+  }
+  /** Stop a message that grows, as its asker or a moderator */
+  'stream.stop': {
+    params: {
+      /** id of the room */
+      room: string
+      /** seq of the message */
+      seq: number
+    }
+    result: StreamState
   }
   /** Get the missing entries of up to 100 rooms */
   sync: {
@@ -1890,6 +1946,8 @@ export interface HttpCalls {
       invite?: 'operators' | 'members' | 'owners'
       /** what happens to a message with a forbidden word or link */
       on_forbidden?: 'refuse' | 'mask'
+      /** replaces the list; users who may stream in rooms with a before-send hook */
+      stream_writers?: string[]
       /** contacts: a new direct room needs mutual contacts */
       write_to_strangers?: 'all' | 'contacts'
     }
@@ -2364,6 +2422,60 @@ export interface HttpCalls {
       if_ver?: number
     }
     result: StateSet
+  }
+  /** Store the whole text of your message that grows */
+  'stream.end': {
+    params: {
+      /** id of the room */
+      room: string
+      /** seq of the message */
+      seq: number
+      /** the writer has failed; the message keeps the text that readers have */
+      interrupted?: boolean
+      /** the whole text */
+      text: string
+    }
+    result: StreamState
+  }
+  /** Get the text so far of a message that grows */
+  'stream.get': {
+    params: {
+      /** id of the room */
+      room: string
+      /** seq of the message */
+      seq: number
+    }
+    result: StreamState
+  }
+  /** Start a message that grows */
+  'stream.start': {
+    params: {
+      /** id of the room */
+      room: string
+      /** your id of the message; a repeat returns the first stream */
+      cid?: string
+      /** up to 50 users that the message names */
+      mentions?: string[] | null
+      /** an object of up to 4 KiB for your app */
+      meta?: any
+      /** seq of the question, whose writer may stop the stream */
+      reply_to?: number
+      /** seq of the message that began the thread */
+      thread?: number
+      /** seconds after which the message expires */
+      ttl?: number
+    }
+    result: StreamState
+  }
+  /** Stop a message that grows, as its asker or a moderator */
+  'stream.stop': {
+    params: {
+      /** id of the room */
+      room: string
+      /** seq of the message */
+      seq: number
+    }
+    result: StreamState
   }
   /** Get the greeting of a support desk, and whether it is open */
   'support.get': {
@@ -2928,6 +3040,8 @@ export interface NamespaceRules {
   invite: 'operators' | 'members' | 'owners'
   /** what happens to a message with a forbidden word or link */
   on_forbidden: 'refuse' | 'mask'
+  /** only for admins; users who may stream in rooms with a before-send hook */
+  stream_writers?: string[]
   /** contacts: a new direct room needs mutual contacts */
   write_to_strangers: 'all' | 'contacts'
 }
@@ -3239,6 +3353,17 @@ export interface StateSet {
   ts: number
   /** version of the value, for if_ver */
   ver: number
+}
+
+export interface StreamState {
+  /** absent while the stream is open */
+  end?: 'done' | 'stopped' | 'interrupted'
+  /** number of the entry in the room */
+  seq: number
+  /** the text so far, or the whole text; a service key needs the scope read for that of a user */
+  text: string
+  /** time in ms since the epoch */
+  ts: number
 }
 
 export interface Synced {
@@ -3758,6 +3883,8 @@ export interface Message {
   }
   /** data has bytes that are not UTF-8, in base64 */
   encoding?: 'base64'
+  /** how a stream has ended */
+  end?: 'done' | 'stopped' | 'interrupted'
   /**
    * the files of the message, as their uploads returned them
    *
@@ -3799,6 +3926,8 @@ export interface Message {
   mine?: string[]
   /** number of the message among the messages of the room; other entries have that of the message before them */
   n: number
+  /** the message is a stream, whose text follows in an edit */
+  open?: boolean
   /** how many users chose each emoji; only in pages and searches */
   reactions?: {
     [k: string]: number

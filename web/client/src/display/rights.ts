@@ -1,6 +1,6 @@
 // The rights of the user in a room. The broker decides; a client only hides the controls that it would refuse.
 
-import type { Room, Rules } from '../types/index.js'
+import type { Message, Room, Rules } from '../types/index.js'
 
 export interface Rights {
   /** A moderator can act on the members whose rankOf is lower. Admins rank above all roles. */
@@ -39,4 +39,9 @@ export function rightsOf(room: Room, { isAdmin, values }: Rules): Rights {
   const canWrite = isInside(room) && !isMuted && !isFrozen
   const canInvite = rank >= rankOf(inviters[values.invite]) && (canModerate || canWrite)
   return { rank, canModerate, canManage: rank >= rankOf('owner'), canInvite, canWrite, isMuted, isFrozen }
+}
+
+/** canStop reports whether a user is the writer or the asker of a message that grows. Moderators can stop it too. */
+export function canStop(room: Room, message: Message, question: Message | undefined, user: string): boolean {
+  return room.peer !== undefined || message.from.id === user || question?.from.id === user
 }

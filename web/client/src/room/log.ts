@@ -208,7 +208,7 @@ export class Log {
     row.asOf = entry.seq
     if (entry.type === 'edit') {
       row.entry = withEdit(row.entry, entry)
-      row.edited = true
+      row.edited = !entry.end
     } else if (entry.type === 'delete') {
       this.#delete(row, entry)
     } else if (entry.type === 'reaction') {

@@ -13,6 +13,7 @@ export interface Scene {
   people: People
   readers?: readonly Reader[]
   hasAllReaders?: boolean
+  streams?: ReadonlyMap<number, { text: string }>
 }
 
 /** messageOf returns a message as it will be after the user's own changes that are still on their way. */
@@ -21,6 +22,7 @@ export function messageOf(stored: Row, changes: readonly Item[], scene: Scene, s
   const { entry } = row
   const { me, people } = scene
   const isMine = entry.from.user === me.id
+  const stream = !row.deleted && (entry.open && !row.edited ? 'open' : entry.end)
   return {
     key: isMine && entry.cid ? entry.cid : String(entry.seq), // only the user's own messages are shown before they have a seq
     room: entry.room,
@@ -29,7 +31,8 @@ export function messageOf(stored: Row, changes: readonly Item[], scene: Scene, s
     from: isMine ? me : people.of(entry.from),
     at: entry.ts,
     type: entry.type,
-    data: entry.data,
+    data: stream === 'open' ? { text: scene.streams?.get(entry.seq)?.text ?? '' } : entry.data,
+    ...stream && { stream },
     files: filesOf(entry.files).map((file, i) => sending?.local ? { ...file, local: sending.local[i] } : file),
     meta: isObject(entry.meta) ? entry.meta : undefined,
     event: entry.type === 'system' ? eventOf(entry.data, people) : undefined,

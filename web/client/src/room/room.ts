@@ -1,7 +1,7 @@
 import { asError } from '../problem.js'
 import type {
   Announcement, Draft, EditOptions, Feed, DiskFile, FileLink, Hold, LinkListener, List, Member, Message, Moderation, Notify, Room, RoomChange, RoomFile,
-  ReportReason, TextDraft, Thread, User, Value,
+  ReportReason, StreamOptions, StreamSource, TextDraft, Thread, User, Value,
 } from '../types/index.js'
 import type { Listed, RoomInfo } from '../wire.js'
 import { History } from './history.js'
@@ -143,6 +143,14 @@ export class ChatRoom extends RoomState implements Room {
 
   async post(message: string | Draft | TextDraft): Promise<Message> {
     return this.views.sender.post(draftOf(message))
+  }
+
+  async stream(source: StreamSource, options: StreamOptions = {}): Promise<Message> {
+    return (await import('./stream-writer.js')).writeStream(this, this.channel, source, options)
+  }
+
+  async stopStream({ seq }: Message): Promise<void> {
+    await this.channel.read('stream.stop', { seq })
   }
 
   edit(message: Message, data: unknown, options?: EditOptions): void {

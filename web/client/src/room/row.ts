@@ -49,8 +49,8 @@ export function rowOf(entry: Entry, asOf = entry.seq): Row {
 }
 
 /** withEdit returns a message after an edit. It keeps the mentions and the meta unless the edit has some. */
-export function withEdit(entry: Entry, { data, mentions, meta }: { data: unknown; mentions?: string[] | undefined; meta?: unknown }): Entry {
-  return asStored({ ...entry, data, ...mentions && { mentions }, ...meta !== undefined && { meta } })
+export function withEdit(entry: Entry, { data, mentions, meta, end }: Pick<Entry, 'data' | 'meta' | 'end'> & { mentions?: string[] | undefined }): Entry {
+  return asStored({ ...entry, data, open: undefined, end, ...mentions && { mentions }, ...meta !== undefined && { meta } })
 }
 
 /** withoutContent returns the stub of a deleted message. */

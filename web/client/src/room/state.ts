@@ -99,6 +99,9 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
       case 'rooms/head':
         this.#headed(value)
         return
+      case 'rooms/stream':
+        if (this.views.isOpen) this.views.streams.received(value)
+        return
       case 'rooms/meta':
         if (this.meta) this.lists.settingsChanged()
         this.meta = value

@@ -8,6 +8,7 @@ import type { Scene } from './messages.js'
 import { Readers } from './readers.js'
 import { expiryOf } from './row.js'
 import { Sender } from './sender.js'
+import { Streams } from './streams.js'
 import { ChatThread, type ThreadOwner } from './thread.js'
 
 const mostMissed = 1000 // after more missed entries, the newest page is loaded instead
@@ -30,6 +31,7 @@ export class Views implements ThreadOwner {
   readonly chat: ChatFeed
   readonly sender: Sender
   readonly readers: Readers
+  readonly streams: Streams
   #timeline: ChatFeed | undefined
   readonly #threads = new Map<number, ChatThread>()
   #missed = 0
@@ -38,6 +40,9 @@ export class Views implements ThreadOwner {
   constructor(readonly channel: Channel, readonly owner: ViewsOwner) {
     this.chat = new ChatFeed(this, new History(channel))
     this.sender = new Sender(channel)
+    this.streams = new Streams(channel, seq => {
+      for (const feed of this.#open) feed.rebuild(seq - 1, seq)
+    })
     this.readers = new Readers(channel, {
       moved: (after, upTo) => {
         for (const feed of this.#open) feed.rebuild(after, upTo)
@@ -76,7 +81,7 @@ export class Views implements ThreadOwner {
 
   get scene(): Scene {
     const { me, people } = this.channel.hub
-    return { me, people, readers: this.readers.all, hasAllReaders: this.readers.isComplete }
+    return { me, people, readers: this.readers.all, hasAllReaders: this.readers.isComplete, streams: this.streams.texts }
   }
 
   get isMember(): boolean {
@@ -95,6 +100,7 @@ export class Views implements ThreadOwner {
     }
     hub.topics.unfollow(this)
     this.readers.clear()
+    this.streams.texts.clear()
     this.#hasReaders = false
     this.owner.closed()
   }
@@ -142,6 +148,7 @@ export class Views implements ThreadOwner {
 
   arrived(entry: Entry): void {
     for (const feed of this.#open) feed.arrived(entry)
+    this.streams.arrived(entry)
     this.#watchExpiry(entry)
   }
 

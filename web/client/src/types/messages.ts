@@ -21,6 +21,8 @@ export interface Message {
   readonly meta: Readonly<Record<string, any>> | undefined
   /** Set for the type system, which only the timeline has. */
   readonly event: RoomEvent | undefined
+  /** Set for a message that grows or has grown. While it is open, data has the text so far. */
+  readonly stream?: 'open' | 'done' | 'stopped' | 'interrupted'
   readonly edited: boolean
   readonly deleted: boolean
   /** When a message with a ttl leaves all views. */
@@ -89,6 +91,11 @@ export interface Draft {
 export interface TextDraft extends Omit<Draft, 'data'> {
   text?: string
 }
+
+/** StreamSource has the strings of a message that grows. A function gets a signal, which aborts when the message ends. */
+export type StreamSource = Iterable<string> | AsyncIterable<string> | ((signal: AbortSignal) => AsyncIterable<string>)
+
+export type StreamOptions = Pick<Draft, 'cid' | 'replyTo' | 'thread' | 'mentions' | 'meta' | 'ttl'>
 
 /** EditOptions has what an edit replaces beside the data. A missing field stays as it is. */
 export interface EditOptions {

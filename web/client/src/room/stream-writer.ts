@@ -1,0 +1,154 @@
+// Writes a message that grows. It loads at its first use, since pages only read such messages.
+import type { Link } from '../link.js'
+import { asError, hasCode, isTemporary } from '../problem.js'
+import { pause } from '../time.js'
+import type { Message, Room, StreamOptions, StreamSource } from '../types/index.js'
+import type { StreamState } from '../wire.js'
+import type { Channel } from './channel.js'
+import { foundMessage } from './messages.js'
+import { byteLength } from './streams.js'
+
+const retryPause = 1000 // ms
+
+/** repeat makes a call that is safe to repeat, until it has a final answer. */
+async function repeat(channel: Channel, method: string, params: object): Promise<StreamState> {
+  for (;;) {
+    try {
+      return await channel.read<StreamState>(method, params)
+    } catch (thrown) {
+      const error = asError(thrown)
+      if (!isTemporary(error)) throw error
+      await pause((error.retryAfter ?? 1) * 1000)
+    }
+  }
+}
+
+/** Pieces keeps one piece in flight. After a refusal, and on a new connection, it sends all text again. */
+class Pieces {
+  text = ''
+  #sent = 0 // UTF-16 units of text
+  #offset = 0
+  #link: Link | undefined
+  #isBusy = false
+
+  constructor(
+    readonly channel: Channel,
+    readonly seq: number,
+    readonly control: AbortController,
+  ) {}
+
+  /** send with isEmpty sends a piece even without new text, which keeps the stream open. */
+  send(isEmpty = false): void {
+    const { link } = this.channel.hub
+    if (link !== this.#link) [this.#link, this.#sent, this.#offset, this.#isBusy] = [link, 0, 0, false]
+    if (!link || this.#isBusy || this.control.signal.aborted) return
+    const text = this.text.slice(this.#sent).replace(/[\ud800-\udbff]$/, '') // its second half is still to come
+    if (!text && !isEmpty) return
+    const payload = JSON.stringify({ seq: this.seq, offset: this.#offset, text })
+    this.#isBusy = true
+    this.#sent += text.length
+    this.#offset += byteLength(text)
+    link.publish(['rooms', this.channel.id, 'stream'], payload, 1, problem => {
+      if (link !== this.#link) return
+      this.#isBusy = !!problem
+      if (problem) void this.#recover()
+      else this.send()
+    })
+  }
+
+  async #recover(): Promise<void> {
+    try {
+      if ((await this.channel.read<StreamState>('stream.get', { seq: this.seq })).end) this.control.abort()
+    } catch (error) {
+      if (!isTemporary(asError(error))) this.control.abort()
+    }
+    await pause(retryPause)
+    this.#link = undefined
+    this.send()
+  }
+}
+
+async function* tokensOf(source: StreamSource, signal: AbortSignal): AsyncGenerator<string, undefined> {
+  for await (const token of typeof source === 'function' ? source(signal) : source) {
+    if (typeof token !== 'string')
+      throw new TypeError('A stream takes strings; decode bytes, or yield the text of a chunk.')
+    yield token
+  }
+}
+
+/** writeStream starts the message at the first token, so a source that fails at once leaves none. */
+export async function writeStream(
+  room: Room,
+  channel: Channel,
+  source: StreamSource,
+  options: StreamOptions,
+): Promise<Message> {
+  const { hub } = channel
+  const { cid = Math.random().toString(36).slice(2), replyTo, thread, mentions, meta, ttl } = options
+  const envelope = { cid, reply_to: replyTo, thread, mentions, meta, ttl }
+  const control = new AbortController()
+  const tokens = tokensOf(source, control.signal)
+  try {
+    const { value: first = '' } = await tokens.next()
+    await channel.named
+    hub.topics.follow(['rooms', channel.id], 'msg/#', control) // its entries report a stop
+    let state = await repeat(channel, 'stream.start', envelope)
+    if (!state.end) state = await copy(room, new Pieces(channel, state.seq, control), first, tokens)
+    const entry = {
+      ...envelope,
+      ...state,
+      room: channel.id,
+      n: 0,
+      type: 'text',
+      from: { user: hub.me.id },
+      data: { text: state.text },
+    }
+    return foundMessage(entry as Parameters<typeof foundMessage>[0], hub)
+  } finally {
+    hub.topics.unfollow(control)
+    control.abort()
+    tokens.return(undefined).catch(() => {}) // an aborted source fails
+  }
+}
+
+async function copy(
+  room: Room,
+  pieces: Pieces,
+  first: string,
+  tokens: AsyncIterator<string, undefined>,
+): Promise<StreamState> {
+  const { channel, seq, control } = pieces
+  const aborted = new Promise<undefined>(resolve => {
+    control.signal.addEventListener('abort', () => {
+      resolve(undefined)
+    })
+  })
+  const stopListening = room.on('revised', revised => {
+    if (revised === seq) control.abort()
+  })
+  const end = (interrupted: boolean) =>
+    repeat(channel, 'stream.end', { seq, text: interrupted ? '' : pieces.text, interrupted })
+  try {
+    for (
+      let token: string | undefined = first;
+      token !== undefined;
+      token = (await Promise.race([aborted, tokens.next()]))?.value
+    ) {
+      pieces.text += token
+      pieces.send(true)
+    }
+  } catch (error) {
+    if (!control.signal.aborted) {
+      await end(true).catch(() => {}) // the node ends a silent stream too
+      throw error
+    }
+  } finally {
+    stopListening()
+  }
+  const wasAborted = control.signal.aborted
+  control.abort()
+  return end(wasAborted).catch(async (error: unknown) => {
+    if (hasCode(error, 'too_large')) await end(true) // the call itself may have been too large
+    throw error
+  })
+}
