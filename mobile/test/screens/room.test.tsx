@@ -40,6 +40,21 @@ function scrollTo(y: number): void {
 
 const lastOf = (room: Room, expected: object) => until(() => { expect(room.messages.at(-1)).toMatchObject(expected) })
 
+test('an answer grows, and its asker stops it', async () => {
+  const { ann, id, theirs, watch } = await trip()
+  await watch()
+  const { seq } = await ann.room(id).post('Where to?')
+  const result = theirs.stream(async function* (signal) {
+    yield 'To the'
+    await new Promise(resolve => { signal.addEventListener('abort', resolve) })
+  }, { replyTo: seq })
+  await sees('To the ▍')
+  await press('Stop')
+  await sees('stopped')
+  expect(await result).toMatchObject({ stream: 'stopped', data: { text: 'To the' } })
+  expect(screen.queryByText('edited')).toBeNull()
+})
+
 test('a message is answered, edited and deleted, with receipts, typing and reactions', async () => {
   const { theirs, open } = await trip()
   const { seq } = await theirs.post('Where to?')

@@ -30,8 +30,8 @@ export function Bubble({ message, scene, quoted, isMine, isBlocked, startsGroup 
   const { attempt } = useOverlay()
   const { deleted, replyTo, files } = message
   const isHidden = deleted || isBlocked
-  const own = textOf(message) ?? ''
-  const standIn = deleted ? t.deletedMessage : isBlocked ? t.blockedMessage : !own && files.length === 0 ? t.unknownMessage : undefined
+  const own = (textOf(message) ?? '') + (message.stream === 'open' ? ' ▍' : '')
+  const standIn = deleted ? t.deletedMessage : isBlocked ? t.blockedMessage : !own && !message.stream && files.length === 0 ? t.unknownMessage : undefined
   const text = standIn ?? cut(own, longestText)
   const hasQuote = replyTo !== undefined && !isHidden
   const isLarge = !hasQuote && text.length < 100 && onlyEmoji.test(text)

@@ -10,6 +10,7 @@ import { cut, explain, longestText, nameOf, sentenceOf } from '../words'
 import { Bubble } from './bubble'
 import type { Scene } from './context'
 import type { Item } from './items'
+import { Stop } from './stop'
 
 interface Props extends Item {
   scene: Scene
@@ -77,6 +78,7 @@ function Written({ message, scene, quoted, startsGroup, hasTime }: Props) {
           {isPlain ? bubble : scene.renderMessage?.(message, bubble)}
           <State message={message} scene={scene} isMine={isMine} hasTime={hasTime} />
         </View>
+        {message.stream === 'open' && <Stop message={message} quoted={quoted} scene={scene} />}
         {message.problem && <Label kind="small" color={theme.danger}>{explain(message.problem, t)}</Label>}
         {message.reactions.length > 0 && <Reactions message={message} scene={scene} isMine={isMine} />}
       </View>
@@ -87,7 +89,7 @@ function Written({ message, scene, quoted, startsGroup, hasTime }: Props) {
 function State({ message, scene, isMine, hasTime }: { message: Message; scene: Scene; isMine: boolean; hasTime: boolean }) {
   const theme = useTheme()
   const t = useTexts()
-  const { status, unreadCount = 0, edited, deleted, at } = message
+  const { status, unreadCount = 0, edited, deleted, at, stream } = message
   const style = [styles.state, isMine && styles.ownColumn]
   if (status === 'refused') {
     return <View style={style}><IconButton icon="alert" label={t.refused} color={theme.danger} onPress={() => { scene.showMenu(message) }} /></View>
@@ -99,6 +101,7 @@ function State({ message, scene, isMine, hasTime }: { message: Message; scene: S
         <View accessible role="img" aria-label={t.unreadBy(unreadCount)}><Label color={theme.accent} style={[styles.tiny, styles.count]}>{unreadCount}</Label></View>
       )}
       {edited && !deleted && <Label kind="small" style={styles.tiny}>{t.edited}</Label>}
+      {(stream === 'stopped' || stream === 'interrupted') && <Label kind="small" style={styles.tiny}>{t[stream]}</Label>}
       {hasTime && <Label kind="small" style={styles.tiny}>{t.time(new Date(at))}</Label>}
     </View>
   )

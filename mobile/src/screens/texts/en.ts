@@ -143,6 +143,9 @@ export const en = {
   // a message
   said: (who: string, text: string) => `${who}: ${text}`,
   edited: 'edited',
+  stop: 'Stop',
+  stopped: 'stopped',
+  interrupted: 'interrupted',
   deletedMessage: 'This message was deleted.',
   blockedMessage: 'Message from a blocked user',
   unknownMessage: 'Unsupported message',

@@ -131,6 +131,9 @@ export const ko: Texts = {
 
   said: (who, text) => `${who}: ${text}`,
   edited: '수정됨',
+  stop: '중지',
+  stopped: '중지됨',
+  interrupted: '중단됨',
   deletedMessage: '삭제된 메시지입니다.',
   blockedMessage: '차단한 사용자의 메시지입니다.',
   unknownMessage: '지원하지 않는 메시지입니다.',
