@@ -353,6 +353,7 @@ components:
         status: {type: string, enum: [online, offline]}
         devices: {$ref: "#/components/schemas/number"}
         last_active_at: {$ref: "#/components/schemas/number"}
+        keys_ver: {description: "changes when a device of the user publishes, changes or loses its keys", $ref: "#/components/schemas/number"}
     posted:
       anyOf:
         - type: object

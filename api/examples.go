@@ -38,6 +38,8 @@ var callExamples = map[string]struct{ query, body string }{
 	"search":           {query: "q=hello"},
 	"threads.read":     {body: `{"seq":42}`},
 	"settings.set":     {body: `{"settings":{"theme":"dark"}}`},
+	"keys.upload":      {body: `{"packages":["AAEAAQ"]}`},
+	"keys.claim":       {body: `{"device":"phone"}`},
 	"keys.set":         {body: `{"keys":{"x25519":"3p7b"}}`},
 	"signal":           {body: `{"device":"phone","data":{"offer":"video"}}`},
 	"state.set":        {body: `{"data":{"home":1},"if_ver":0}`},

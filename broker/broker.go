@@ -179,7 +179,7 @@ func (b *Broker) dispatch(watch *storage.Watcher) {
 		b.forgetDeleted(ch.Users)
 		b.usersChanged(ch.Users) // before their sessions, so that clients get the right reason
 		for k, u := range ch.Users {
-			if u.Renamed {
+			if u.Renamed || u.Rekeyed {
 				b.presence.Renamed(presence.User(k))
 			}
 			if u.Hiding {

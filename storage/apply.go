@@ -98,6 +98,7 @@ func (t *tx) applyCommand(data []byte) []byte {
 	r := command.Result{Outcome: command.Forbidden, Detail: "a name has a character that names must not have"}
 	if command.Valid(c) {
 		r = t.dispatch(c)
+		t.countKeyChanges()
 	}
 	return r.Encode()
 }
@@ -212,6 +213,10 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.endStream(c)
 	case *command.PutDeviceKeys:
 		return t.putDeviceKeys(c)
+	case *command.AddKeyPackages:
+		return t.addKeyPackages(c)
+	case *command.ClaimKeyPackage:
+		return t.claimKeyPackage(c)
 	case *command.EndDevice:
 		return t.endDevice(c)
 	case *command.FeedHooks:
@@ -280,6 +285,7 @@ type tx struct {
 	batch         *pebble.Batch
 	removedRanges []keyRange // ranges deleted by this batch; written has no older values in them
 	sets          setKeys
+	rekeyed       []UserKey  // users whose published keys the current command has changed
 	spans         []keyRange // deletions of this batch, for ReclaimSpace
 	maxSpans      int
 	meta          meta

@@ -41,11 +41,43 @@ func (t *tx) deviceKeys(k UserKey) (rec deviceKeysRecord) {
 }
 
 func (t *tx) setDeviceKeys(k UserKey, rec deviceKeysRecord) {
+	t.noteKeyChanges(k, rec)
 	if len(rec.Devices) == 0 {
 		t.del(deviceKeysKey(k))
 		return
 	}
 	t.set(deviceKeysKey(k), encodeRecord(rec))
+}
+
+// noteKeyChanges compares the next keys of a user with the stored ones. Key packages end with the keys that have signed them.
+func (t *tx) noteKeyChanges(k UserKey, next deviceKeysRecord) {
+	if t.level < 4 {
+		return
+	}
+	old := t.deviceKeys(k).Devices
+	hasChanged := len(old) != len(next.Devices)
+	for _, d := range old {
+		if i, has := next.find(d.Device); !has || string(next.Devices[i].Keys) != string(d.Keys) {
+			t.del(keyPackagesKey(SessionID{NS: k.NS, User: k.User, Client: d.Device}))
+			hasChanged = true
+		}
+	}
+	if hasChanged {
+		t.rekeyed = append(t.rekeyed, k)
+	}
+}
+
+// countKeyChanges raises the KeysVer of users. It follows the command, since a logout writes its own copy of their record.
+func (t *tx) countKeyChanges() {
+	for _, k := range t.rekeyed {
+		if rec := cmp.Or(t.user(k), &userRecord{}); rec.Deleted == "" {
+			rec.KeysVer++
+			t.setUser(k, rec, UserChange{Rekeyed: true})
+		} else {
+			t.changed.user(k, UserChange{Rekeyed: true})
+		}
+	}
+	t.rekeyed = nil
 }
 
 // find returns the index of a device, or where it would be.
@@ -95,7 +127,7 @@ func (t *tx) deleteDeviceKeys(id SessionID) bool {
 // deleteAllDeviceKeys removes the keys of all devices of a user.
 func (t *tx) deleteAllDeviceKeys(k UserKey) {
 	if t.get(deviceKeysKey(k)) != nil {
-		t.del(deviceKeysKey(k))
+		t.setDeviceKeys(k, deviceKeysRecord{})
 	}
 }
 

@@ -81,3 +81,17 @@ func TestDeviceKeysEnd(t *testing.T) {
 		}
 	}
 }
+
+func TestKeyChangesAreCountedFromLevel4(t *testing.T) {
+	beforeAndAtLevel4(t, func(l *testLog, level int) {
+		phone := SessionID{NS: "chat", User: "ann", Client: "phone"}
+		for _, keys := range []string{"1", "1", "2"} {
+			l.done(&command.PutDeviceKeys{Device: phone, Keys: []byte(keys)})
+		}
+		l.done(&command.Logout{Key: UserKey{NS: "chat", User: "ann"}, All: true})
+		if u, err := l.s.User("chat", "ann"); err != nil || u.KeysVer != 3*countIf(level == 4) {
+			t.Errorf("level %d: %+v, %v", level, u, err)
+		}
+		l.verify()
+	})
+}

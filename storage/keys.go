@@ -62,6 +62,7 @@ const (
 	prefixPurged        = '4'
 	prefixPlacement     = '5'
 	prefixStream        = '6'
+	prefixKeyPackages   = '7'
 	prefixClaim         = 'n'
 	prefixPlain         = 't'
 	prefixSearch        = search.Prefix

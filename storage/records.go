@@ -84,6 +84,10 @@ func userRecords() []recordKind {
 			prefix: string(prefixDeviceKeys), owner: ofUser, cbor: []any{deviceKeysRecord{}}, check: (*verifier).deviceKeys,
 			deleteUser: duty{run: func(t *tx, x *deleteTarget) { t.deleteAllDeviceKeys(x.user) }}, exportUser: duty{line: "keys"},
 		},
+		{ // 7 ns 00 user 00 device: one-time keys (key_packages.go)
+			prefix: string(prefixKeyPackages), owner: ofUser, cbor: []any{KeyPackages{}}, check: (*verifier).keyPackages,
+			deleteUser: duty{by: "noteKeyChanges"}, exportUser: duty{line: "key_package"},
+		},
 		{ // S ns 00 user 00 client: session (session.go)
 			prefix: string(prefixSession), owner: ofUser, cbor: []any{sessionRecord{}}, check: (*verifier).session, showsNamespace: true,
 			deleteUser: duty{run: func(t *tx, x *deleteTarget) { t.endSessions(x.user) }, by: "drop"},

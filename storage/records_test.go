@@ -131,6 +131,9 @@ func sampleAt(t *testing.T, fs vfs.FS, level int) *testLog {
 		l.done(c)
 		l.carry()
 	}
+	if level >= 4 {
+		l.done(&command.AddKeyPackages{Device: device, Packages: []string{"1"}})
+	}
 	l.done(&command.RoomCreate{Room: room("cellar"), By: user, Kind: command.Private})
 	return l
 }

@@ -85,6 +85,7 @@ var rulesOfLevels = map[string]string{
 	"readAnswers":       "TestMentionFollowsItsThreadFromLevel4",
 	"unreadThreadOf":    "TestMentionFollowsItsThreadFromLevel4",
 
+	"noteKeyChanges":  "TestKeyChangesAreCountedFromLevel4",
 	"listStream":      "TestStreamsAreListedFromLevel4",
 	"isStrangerTo":    "TestStrangersReachNoInboxFromLevel4",
 	"isHiddenFrom":    "TestHiddenMessagesCannotBeChangedFromLevel4",

@@ -47,6 +47,7 @@ type userRecord struct {
 	Privacy    command.Privacy     `cbor:"81,keyasint,omitempty"` // since level 3: a copy of the private setting
 	Stamp      uint64              `cbor:"82,keyasint,omitempty"` // since level 4: of the name, avatar and level (stamps.go)
 	Link       *PasswordLink       `cbor:"83,keyasint,omitempty"` // since level 4
+	KeysVer    uint64              `cbor:"84,keyasint,omitempty"` // since level 4: number of changes of the published keys
 }
 
 func userKey(k UserKey) []byte { return appendName(key(prefixUser, k.NS), k.User) }

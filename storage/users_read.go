@@ -23,6 +23,7 @@ type User struct {
 	Created       int64 // ms
 	Updated       int64 // ms; for a deleted user, the time of the deletion
 	Privacy       command.Privacy
+	KeysVer       uint64 // number of changes of the published keys
 	Disabled      bool
 	Deleted       command.DeleteMode
 	Deletion      *Deletion // nil unless a deletion is in progress
@@ -69,7 +70,7 @@ func (rec *userRecord) asUser(k UserKey) *User {
 		Key: k, There: rec.Created != 0, Name: rec.shownName(), Hash: rec.Hash, Attributes: rec.Attributes, Level: levelOf(rec.Attributes),
 		Created: rec.Created, Updated: rec.Updated, Disabled: rec.Disabled, Deleted: rec.Deleted, Removed: rec.Removed,
 		Logouts: rec.Logouts, EndedAll: rec.EndedAll, NotBefore: rec.NotBefore, Spared: rec.Spared, Endings: rec.Endings,
-		Seen: rec.Seen, Privacy: rec.Privacy, IsNameClaimed: rec.shownName() != rec.Name, stamp: rec.Stamp, Link: rec.Link,
+		Seen: rec.Seen, Privacy: rec.Privacy, IsNameClaimed: rec.shownName() != rec.Name, stamp: rec.Stamp, Link: rec.Link, KeysVer: rec.KeysVer,
 	}
 	if rec.Page != nil {
 		u.Deletion = &Deletion{Key: k, Mode: rec.Deleted, Run: rec.Logouts, To: *rec.Page}

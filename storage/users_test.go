@@ -43,6 +43,12 @@ func drawOfUser(t *rapid.T, room string, by command.Actor) command.Command {
 		return c
 	case 10:
 		c := &command.PutDeviceKeys{Device: SessionID{NS: k.NS, User: k.User, Client: rapid.SampledFrom([]string{"x", "x\x00y"}).Draw(t, "device")}}
+		switch small("packages", 3) {
+		case 0:
+			return &command.AddKeyPackages{Device: c.Device, Packages: []string{fmt.Sprint(small("package", 3))}}
+		case 1:
+			return &command.ClaimKeyPackage{Device: c.Device, Upload: small("upload", 20)}
+		}
 		if rapid.Bool().Draw(t, "with keys") {
 			c.Keys = fmt.Append(nil, small("keys", 1))
 		}

@@ -70,6 +70,7 @@ type UserChange struct {
 	Ended   bool // connections of the user may have to be closed
 	Renamed bool // the name, the avatar or the level changed
 	Hiding  bool // the user began or ceased to hide their presence
+	Rekeyed bool // a device has published, changed or lost its keys
 }
 
 // StateName identifies a state key that changed. The store has the new value.
@@ -168,7 +169,7 @@ func (c *Changes) user(k UserKey, u UserChange) {
 		c.Users = map[UserKey]UserChange{}
 	}
 	old := c.Users[k]
-	c.Users[k] = UserChange{Ended: old.Ended || u.Ended, Renamed: old.Renamed || u.Renamed, Hiding: old.Hiding || u.Hiding}
+	c.Users[k] = UserChange{Ended: old.Ended || u.Ended, Renamed: old.Renamed || u.Renamed, Hiding: old.Hiding || u.Hiding, Rekeyed: old.Rekeyed || u.Rekeyed}
 }
 
 func (c *Changes) addReacted(k Reacted) {

@@ -321,6 +321,9 @@ func (p *Pool) UserPresence(k presence.User) calls.UserPresence {
 func (p *Pool) userPresence(k presence.User, devices int, active int64) calls.UserPresence {
 	out := calls.NewUserPresence(devices, active)
 	out.Display = p.displayOf(k.NS, k.User)
+	if u, _ := p.cfg.Store.User(k.NS, k.User); u != nil { // displayOf has logged an error
+		out.KeysVer = u.KeysVer
+	}
 	return out
 }
 

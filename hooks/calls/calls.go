@@ -59,6 +59,7 @@ type Store interface {
 	PushDevices(ns, user string) ([]storage.PushOf, error)
 	Renewals(ns, user string) ([]storage.Renewal, error)
 	UserSettings(k storage.UserKey) (storage.UserSettings, error)
+	KeyPackages(id storage.SessionID) (storage.KeyPackages, error)
 	DeviceKeys(k storage.UserKey) ([]storage.DeviceKeys, error)
 	Applied() (index uint64, logTime int64)
 	Now() int64 // log time
@@ -165,6 +166,7 @@ type Calls struct {
 	follows    follows
 	allowances allowances
 	filters    filters
+	keyClaims  *quota.Quotas
 	created    rate.Sometimes // limits the log lines about new rooms
 }
 
@@ -192,6 +194,7 @@ func New(cfg Config) *Calls {
 	}
 	c := &Calls{cfg: cfg, log: cfg.Logger.With("component", "calls")}
 	c.created = rate.Sometimes{First: 10, Interval: time.Second}
+	c.keyClaims = quota.New(quota.Limits{Messages: claimsPerHour, Period: time.Hour})
 	c.SetLimits(cfg.Limits)
 	c.commits.watch, c.follows.watch = cfg.Store.Watch, cfg.Store.Watch
 	if c.cfg.Online == nil {

@@ -74,30 +74,18 @@ func (c *Calls) Keys(_ context.Context, id auth.Identity, in KeysInput) (KeysOfU
 
 // SetKeys publishes the keys of one of the caller's devices, or removes them.
 func (c *Calls) SetKeys(ctx context.Context, id auth.Identity, in KeysSetInput) (KeysSet, error) {
-	if err := onlyUsers(id, "devices"); err != nil {
+	device, err := c.keyDevice(id, in.Device)
+	if err != nil {
 		return KeysSet{}, err
 	}
-	if err := c.protectConfigured(id, id.Namespace, id.User); err != nil {
+	cmd := &command.PutDeviceKeys{Device: device, Login: c.LoginOf(id)}
+	if cmd.Keys, err = compactKeys("keys", in.Keys, maxDeviceKeys); err != nil {
 		return KeysSet{}, err
-	}
-	if in.Device == "" || !topic.ValidClientID(in.Device) {
-		return KeysSet{}, badDevice()
-	}
-	cmd := &command.PutDeviceKeys{Device: storage.SessionID{NS: id.Namespace, User: id.User, Client: in.Device}, Login: c.LoginOf(id)}
-	if in.Keys != nil && string(in.Keys) != "null" {
-		keys, err := compactJSON(in.Keys)
-		if err != nil {
-			return KeysSet{}, problem.New(problem.BadPayload, "keys: %s.", jsonFault(err))
-		}
-		if len(keys) > maxDeviceKeys {
-			return KeysSet{}, problem.New(problem.TooLarge, "The keys of a device have at most %d bytes; these have %d.", maxDeviceKeys, len(keys))
-		}
-		cmd.Keys = keys
 	}
 	if _, err := c.Write(ctx, cmd); err != nil {
 		return KeysSet{}, err
 	}
-	err := c.Settle(ctx, func() (bool, error) {
+	err = c.Settle(ctx, func() (bool, error) {
 		all, err := c.cfg.Store.DeviceKeys(storage.UserKey{NS: id.Namespace, User: id.User})
 		return keysIn(all, in.Device) == string(cmd.Keys), err
 	})
@@ -115,4 +103,34 @@ func keysIn(all []storage.DeviceKeys, device string) string {
 		}
 	}
 	return ""
+}
+
+// keyDevice returns a device whose keys the caller may change.
+func (c *Calls) keyDevice(id auth.Identity, name string) (storage.SessionID, error) {
+	device := storage.SessionID{NS: id.Namespace, User: id.User, Client: name}
+	if err := onlyUsers(id, "devices"); err != nil {
+		return device, err
+	}
+	if err := c.protectConfigured(id, id.Namespace, id.User); err != nil {
+		return device, err
+	}
+	if name == "" || !topic.ValidClientID(name) {
+		return device, badDevice()
+	}
+	return device, nil
+}
+
+// compactKeys returns the stored form of the keys in a field, and nil for null.
+func compactKeys(field string, sent json.RawMessage, most int) ([]byte, error) {
+	if sent == nil || string(sent) == "null" {
+		return nil, nil
+	}
+	keys, err := compactJSON(sent)
+	if err != nil {
+		return nil, problem.New(problem.BadPayload, "%s: %s.", field, jsonFault(err))
+	}
+	if len(keys) > most {
+		return nil, problem.New(problem.TooLarge, "A value of %s has at most %d bytes; this one has %d.", field, most, len(keys))
+	}
+	return keys, nil
 }

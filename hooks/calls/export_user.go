@@ -79,11 +79,22 @@ func (x *userExport) account() error {
 	return x.line("active", map[string]int64{"at": at})
 }
 
+func (x *userExport) keyPackages(device string) error {
+	stored, err := x.s.KeyPackages(storage.SessionID{NS: x.NS, User: x.User, Client: device})
+	for i, one := range append(stored.Unused, stored.LastResort) {
+		if err == nil && one != "" {
+			err = x.line("key_package", ClaimedPackage{Device: device, Package: []byte(one), IsLastResort: i == len(stored.Unused)})
+		}
+	}
+	return err
+}
+
 // devices writes the keys, stored sessions and renewal secrets of the user's devices, without the secrets themselves.
 func (x *userExport) devices() error {
 	keys, err := x.s.DeviceKeys(x.UserKey)
 	for i := 0; i < len(keys) && err == nil; i++ {
 		err = x.line("keys", DeviceKeys{Device: keys[i].Device, Keys: keys[i].Keys, SetAt: keys[i].At})
+		err = cmp.Or(err, x.keyPackages(keys[i].Device))
 	}
 	if err != nil {
 		return err

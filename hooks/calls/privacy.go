@@ -62,6 +62,6 @@ func (e *Export) hidesMarks(user string) (bool, error) {
 // Hidden returns the presence that others get of a user who hides it.
 func (p UserPresence) Hidden() UserPresence {
 	hidden := NewUserPresence(0, 0)
-	hidden.Display = p.Display
+	hidden.Display, hidden.KeysVer = p.Display, p.KeysVer
 	return hidden
 }

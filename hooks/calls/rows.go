@@ -64,6 +64,8 @@ func (c *Calls) rows() []*Call {
 				"It is not stored. The device gets it on me/signal.", c.Signal),
 			Define("keys.set", "PUT /me/devices/{device}/keys", auth.ScopeUsers, "Publish the public keys of one of your devices", c.SetKeys, Conflict),
 			Define("keys.get", "GET /users/{user}/keys", auth.ScopeUsers, "Get the public keys of a user's devices", c.Keys, Strong),
+			Define("keys.upload", "POST /me/devices/{device}/keys/packages", auth.ScopeUsers, "Add one-time key packages to one of your devices, or count them", c.UploadKeys, LargeBody, Conflict),
+			Define("keys.claim", "POST /users/{user}/keys/claim", auth.ScopeUsers, "Take one key package of each device of a user", c.ClaimKeys, Conflict),
 		),
 		About("presence",
 			Define("presence.get", "GET /users/{user}/presence", auth.ScopeRead, "Get whether a user is online", c.Presence, OwnRoute),

@@ -105,6 +105,8 @@ var table = []row{
 	alone(kind[DropNamespace](174, 4)),
 	fillsDisk(kind[ImportHistory](175, 4)),
 	kind[EndStream](176, 4),
+	fillsDisk(kind[AddKeyPackages](177, 4)),
+	kind[ClaimKeyPackage](178, 4),
 	// RaiseLevel belongs to level 1, because it leads from level 1 to 2. Package cluster proposes it once all members
 	// know the new level.
 	alone(kind[RaiseLevel](90, 1)),

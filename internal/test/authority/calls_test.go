@@ -165,6 +165,8 @@ var table = []one{
 		may: func(r role, _ hall) bool { return r == owner }, // for service keys see TestWhoMaySendPush
 	},
 	{rpc: "keys.set", http: "PUT /me/devices/{device}/keys", params: with("device", "phone", "keys", "k"), may: user, once: true},
+	{rpc: "keys.upload", http: "POST /me/devices/{device}/keys/packages", params: with("device", "phone"), may: user, once: true},
+	{rpc: "keys.claim", http: "POST /users/{user}/keys/claim", params: with("user", string(owner), "device", "none"), may: user, once: true},
 	{rpc: "keys.get", http: "GET /users/{user}/keys", params: with("user", string(owner)), may: knowsOwner, once: true},
 	{rpc: "user.search", http: "GET /users", params: with("q", "own"), may: user, once: true},
 	{rpc: "profiles", http: "POST /profiles", params: with("users", []string{registered}), may: user, once: true},

@@ -1,0 +1,166 @@
+package calls
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/quota"
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+const (
+	maxKeyPackage = 7 << 10 // bytes; a reply over MQTT has space for one of each device
+	claimsPerHour = 20      // of one user at one device, on each node
+	claimTries    = 5
+)
+
+// KeysUploadInput are the params of keys.upload.
+type KeysUploadInput struct {
+	Device     string            `json:"device" doc:"a device with published keys, percent-encoded in a path"`
+	Packages   []json.RawMessage `json:"packages,omitempty" doc:"one-time keys in any JSON form, at most 7 KiB each; a repeat adds none twice"`
+	LastResort json.RawMessage   `json:"last_resort,omitempty" doc:"the package that claims get when no other is left"`
+	Replaces   bool              `json:"replace,omitempty" doc:"first remove the stored packages and the last resort"`
+}
+
+// KeysUploaded is the result of keys.upload.
+type KeysUploaded struct {
+	Device        string `json:"device"`
+	Unused        int    `json:"unused" doc:"number of packages that nobody has claimed" example:"20"`
+	HasLastResort bool   `json:"last_resort" doc:"the device has a last resort"`
+}
+
+// KeysClaimInput are the params of keys.claim.
+type KeysClaimInput struct {
+	User   string `json:"user" doc:"name of the user"`
+	Device string `json:"device,omitempty" doc:"only this device; absent = all"`
+}
+
+// ClaimedPackage is the key package of one device.
+type ClaimedPackage struct {
+	Device       string          `json:"device"`
+	Package      json.RawMessage `json:"package,omitempty" doc:"absent if the device has none"`
+	IsLastResort bool            `json:"last_resort,omitempty" doc:"other callers can get the same package"`
+}
+
+// KeysClaimed is the result of keys.claim.
+type KeysClaimed struct {
+	User    string           `json:"user"`
+	Devices []ClaimedPackage `json:"devices" doc:"the devices that have published keys"`
+}
+
+// UploadKeys adds key packages to one of the caller's devices. Without any, it only counts them.
+func (c *Calls) UploadKeys(ctx context.Context, id auth.Identity, in KeysUploadInput) (KeysUploaded, error) {
+	device, err := c.keyDevice(id, in.Device)
+	if err := cmp.Or(err, c.NeedLevel(4)); err != nil {
+		return KeysUploaded{}, err
+	}
+	if len(in.Packages) > storage.MaxKeyPackages {
+		return KeysUploaded{}, problem.New(problem.Limit, "A device stores at most %d key packages; upload fewer.", storage.MaxKeyPackages)
+	}
+	cmd := &command.AddKeyPackages{Device: device, Replaces: in.Replaces, Login: c.LoginOf(id)}
+	for _, sent := range in.Packages {
+		one, err := compactKeys("packages", sent, maxKeyPackage)
+		if one == nil {
+			return KeysUploaded{}, cmp.Or[error](err, problem.New(problem.BadPayload, "packages must not contain null."))
+		}
+		cmd.Packages = append(cmd.Packages, string(one))
+	}
+	last, err := compactKeys("last_resort", in.LastResort, maxKeyPackage)
+	if err != nil {
+		return KeysUploaded{}, err
+	}
+	var res command.Result
+	if cmd.LastResort = string(last); last != nil || cmd.Packages != nil || cmd.Replaces {
+		if res, err = c.Write(ctx, cmd); err != nil {
+			return KeysUploaded{}, err
+		}
+	}
+	stored, err := c.keyPackagesAfter(ctx, device, res.Epoch)
+	return KeysUploaded{Device: in.Device, Unused: len(stored.Unused), HasLastResort: stored.LastResort != ""}, err
+}
+
+// keyPackagesAfter returns the packages of a device once this node has an upload.
+func (c *Calls) keyPackagesAfter(ctx context.Context, device storage.SessionID, upload uint64) (stored storage.KeyPackages, _ error) {
+	err := c.Settle(ctx, func() (_ bool, err error) {
+		stored, err = c.cfg.Store.KeyPackages(device)
+		return stored.Upload >= upload, err
+	})
+	if err != nil {
+		return stored, c.StoreError(err)
+	}
+	return stored, nil
+}
+
+// ClaimKeys takes one key package of each device of a user.
+func (c *Calls) ClaimKeys(ctx context.Context, id auth.Identity, in KeysClaimInput) (KeysClaimed, error) {
+	if err := cmp.Or(c.mayClaim(id, in.User), c.NeedLevel(4)); err != nil {
+		return KeysClaimed{}, err
+	}
+	devices, err := c.cfg.Store.DeviceKeys(storage.UserKey{NS: id.Namespace, User: in.User})
+	if err != nil {
+		return KeysClaimed{}, c.StoreError(err)
+	}
+	devices = slices.DeleteFunc(devices, func(d storage.DeviceKeys) bool { return in.Device != "" && d.Device != in.Device })
+	for _, d := range devices { // before the first claim, so that a refusal uses up no package
+		q := c.keyClaims.Acquire(quota.Name{NS: id.Namespace, Name: id.User + "/" + in.User + "/" + d.Device})
+		wait := q.Take(0)
+		if q.Done(); wait > 0 {
+			return KeysClaimed{}, problem.New(problem.RateLimited, "You can claim %d key packages of a device in an hour; try again later.", claimsPerHour).After(wait)
+		}
+	}
+	out := KeysClaimed{User: in.User, Devices: make([]ClaimedPackage, len(devices))}
+	for i, d := range devices {
+		if out.Devices[i], err = c.claimPackage(ctx, storage.SessionID{NS: id.Namespace, User: in.User, Client: d.Device}); err != nil {
+			return KeysClaimed{}, err
+		}
+	}
+	return out, nil
+}
+
+// mayClaim admits the users who see a user's keys, and strangers who may begin a direct room.
+func (c *Calls) mayClaim(id auth.Identity, user string) error {
+	if err := onlyUsers(id, "devices"); err != nil {
+		return err
+	}
+	if !topic.ValidUser(user) {
+		return badUser(user)
+	}
+	sees, err := c.visibility().SeesUser(id, user)
+	isBlocked, blockErr := c.visibility().EitherBlocks(id.Namespace, id.User, user)
+	if err := cmp.Or(err, blockErr); err != nil {
+		return c.StoreError(err)
+	}
+	if isBlocked || !sees && c.cfg.Store.Rules(id.Namespace).WriteToStrangers == command.OnlyContacts {
+		return problem.New(problem.Forbidden, "You cannot claim keys of %q, because you cannot write to this user.", user)
+	}
+	return nil
+}
+
+func (c *Calls) claimPackage(ctx context.Context, device storage.SessionID) (ClaimedPackage, error) {
+	out := ClaimedPackage{Device: device.Client}
+	var res command.Result
+	for range claimTries {
+		stored, err := c.keyPackagesAfter(ctx, device, res.Epoch)
+		if err == nil {
+			res, err = c.Write(ctx, &command.ClaimKeyPackage{Device: device, Upload: stored.Upload})
+		}
+		switch {
+		case err != nil || res.Epoch == 0:
+			return out, err
+		case res.Epoch != stored.Upload || res.Seq > uint64(len(stored.Unused)):
+			continue
+		case res.Seq > 0:
+			out.Package = json.RawMessage(stored.Unused[len(stored.Unused)-int(res.Seq)])
+		default:
+			out.Package, out.IsLastResort = json.RawMessage(stored.LastResort), stored.LastResort != ""
+		}
+		return out, nil
+	}
+	return out, problem.New(problem.NoQuorum, "The key packages have changed during the claim; try again.")
+}

@@ -1,0 +1,25 @@
+package command
+
+// AddKeyPackages stores one-time keys of a device that has published its keys.
+type AddKeyPackages struct {
+	Device     SessionID `cbor:"1,keyasint"`
+	Packages   []string  `cbor:"2,keyasint,omitempty"` // JSON, which only apps understand
+	LastResort string    `cbor:"3,keyasint,omitempty"` // "" keeps the stored one
+	Replaces   bool      `cbor:"4,keyasint,omitempty"` // the stored packages, with the last resort
+	Login      *Login    `cbor:"5,keyasint,omitempty"`
+}
+
+func (c *AddKeyPackages) valid() bool { return ValidName(c.Device.NS) && validPerson(c.Device.User) }
+
+// Actor returns the user of the device.
+func (c *AddKeyPackages) Actor() UserKey { return UserKey{NS: c.Device.NS, User: c.Device.User} }
+
+// ClaimKeyPackage removes the oldest key package of a device. The Seq of its result is the number of packages before.
+// So the proposer finds the package in its own copy of the list, and no result stores a user's data.
+// If an upload has come after that copy, nothing is removed, and the Epoch of the result differs from Upload.
+type ClaimKeyPackage struct {
+	Device SessionID `cbor:"1,keyasint"`
+	Upload uint64    `cbor:"2,keyasint"`
+}
+
+func (c *ClaimKeyPackage) valid() bool { return ValidName(c.Device.NS) && validPerson(c.Device.User) }
