@@ -369,6 +369,7 @@ components:
             mentions: {type: array, maxItems: 50, items: {$ref: "#/components/schemas/user"}}
             ttl: {$ref: "#/components/schemas/number"}
             collapse_key: {type: string}
+            silent: {description: "needs a cid", type: boolean}
             if_ver: {$ref: "#/components/schemas/number"}
             meta: true
         - {description: "an envelope with files may omit data", type: object, required: [files]}
@@ -414,6 +415,7 @@ components:
         ttl: {description: "seconds after which the message expires", $ref: "#/components/schemas/number"}
         collapse_key: {description: "of one writer's messages with the same key, only the newest counts", type: string}
         meta: {description: "JSON object of the app"}
+        silent: {description: "the message is not unread, and has no preview and no push", type: boolean}
         open: {description: "the message is a stream, whose text follows in an edit", type: boolean}
         end: {description: "how a stream has ended", type: string, enum: [done, stopped, interrupted]}
         files:
@@ -559,6 +561,7 @@ components:
         text: {type: string, maxLength: 80}
         file: {description: "media type of the message's first file", type: string}
         expires_at: {description: "when the message expires, if it has a ttl", $ref: "#/components/schemas/number"}
+        silent: {description: "number of silent messages after the message, which n includes", $ref: "#/components/schemas/number"}
     receipt:
       type: object
       required: [user, seq, delivered]

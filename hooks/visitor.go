@@ -121,8 +121,8 @@ func CheckVisitorMessage(id identity.Identity, m *envelope.Message) error {
 	switch {
 	case !slices.Contains(visitorTypes, m.Type):
 		return problem.New(problem.Forbidden, "Visitors can send only messages of the types %s.", strings.Join(visitorTypes, ", "))
-	case len(m.Mentions) > 0, m.TTL != 0, m.CollapseKey != "", m.Thread != 0:
-		return RefuseVisitor(id, "send mentions, ttl, collapse_key or thread")
+	case len(m.Mentions) > 0, m.TTL != 0, m.CollapseKey != "", m.Thread != 0, m.IsSilent:
+		return RefuseVisitor(id, "send mentions, ttl, silent, collapse_key or thread")
 	}
 	return nil
 }

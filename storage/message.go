@@ -184,7 +184,11 @@ func (t *tx) pushAt(d *draft, e *Entry, ts int64, from command.Actor, role Role,
 	}
 	t.indexNamesOf(d.key, e)
 	if e.Message() {
-		t.countMessage(d, e)
+		if bytes.HasPrefix(tail, []byte(command.SilentTail)) {
+			t.countSilent(d, e)
+		} else {
+			t.countMessage(d, e)
+		}
 		t.addToThread(d, e)
 		t.listStream(d.key, e, tail)
 	} else {

@@ -27,7 +27,7 @@ func (s *Store) NewestAt(r *Room, pos uint64) (ts int64, err error) {
 			return r.Made, nil
 		}
 		for _, e := range slices.Backward(es) {
-			if e.Message() {
+			if e.Message() && !e.IsSilent() {
 				return e.TS, nil
 			}
 		}

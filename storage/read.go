@@ -344,7 +344,7 @@ const (
 	lastChunk        = 16
 )
 
-// LastMessage returns the newest message of the room that is neither deleted nor expired, and its newest edit. It
+// LastMessage returns the newest message of the room that is not silent, deleted or expired, and its newest edit. It
 // returns nil if the newest 256 entries contain no such message.
 func (s *Store) LastMessage(k RoomKey) (last, edit *Entry, err error) {
 	r, err := s.Room(k)
@@ -358,7 +358,7 @@ func (s *Store) LastMessage(k RoomKey) (last, edit *Entry, err error) {
 			return nil, nil, err
 		}
 		for _, e := range slices.Backward(es) {
-			if e.Message() && e.Erased == 0 && (e.Expiry == 0 || e.Expiry > now) {
+			if e.HasPreview() && (e.Expiry == 0 || e.Expiry > now) {
 				if e.Seq == r.Head.Seq { // an edit would be a later entry
 					return e, nil, nil
 				}

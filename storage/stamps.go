@@ -130,5 +130,5 @@ func (s *Store) IsRowCached(k RoomKey, user string) bool {
 	}
 	var buf [1]*Entry
 	newest, _ := c.recent(buf[:0], r.Head.Seq, r.Head.Seq, 1, 1)
-	return len(newest) == 1 && newest[0].Message() && newest[0].Erased == 0 && newest[0].Expiry == 0
+	return len(newest) == 1 && newest[0].HasPreview() && newest[0].Expiry == 0
 }

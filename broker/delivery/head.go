@@ -79,7 +79,7 @@ func (w *worker) makeHead(r *room) bool {
 	}
 	var buf [1]*storage.Entry
 	newest, _ := r.wake().Recent(buf[:0], st.Head.Seq, st.Head.Seq, 1, 1)
-	if len(newest) == 0 || !newest[0].Message() || newest[0].Erased > 0 || newest[0].Expiry != 0 {
+	if len(newest) == 0 || !newest[0].HasPreview() || newest[0].Expiry != 0 {
 		return false
 	}
 	h.payload, h.of = w.p.cfg.Calls.Head(st.Head, newest[0], nil), headOfRoom(st) // an edit would be a later entry

@@ -76,6 +76,9 @@ func broadcastOf(id auth.Identity, m *envelope.Message) (*command.Append, error)
 	if p := m.RefuseFiles("A broadcast"); p != nil {
 		return nil, p
 	}
+	if m.IsSilent {
+		return nil, problem.New(problem.BadPayload, "A broadcast cannot be silent; it has no unread count and no push.")
+	}
 	cmd := draftOf(id, command.BroadcastLog(id.Namespace), m)
 	cmd.AutoCreate, cmd.Mentions = command.Broadcast, nil
 	return cmd, nil

@@ -288,9 +288,9 @@ func parseImportEntry(b []byte) (*command.ImportEntry, error) {
 			err = as(&e.Erased)
 			deleted = put
 			continue
-		case "open":
+		case "open", "silent": // Apply looks for them at the start
 			if string(f.value) == "true" {
-				tail = append([]byte(command.OpenTail), tail...)
+				tail = append(put, tail...)
 			}
 			continue
 		case "end":

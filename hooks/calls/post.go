@@ -139,7 +139,7 @@ func (c *Calls) appendOf(id auth.Identity, k storage.RoomKey, m *envelope.Messag
 
 // commandOf is appendOf without the quota of the room.
 func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Message) (*command.Append, error) {
-	if len(m.Files) > 0 && c.cfg.Level() < 3 {
+	if len(m.Files) > 0 && c.cfg.Level() < 3 || m.IsSilent && c.cfg.Level() < 4 {
 		return nil, logProblem(command.ErrLevel)
 	}
 	if c.cfg.Desks.Has(k.NS) {

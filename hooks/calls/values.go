@@ -59,7 +59,8 @@ type Head struct {
 	Text string  `json:"text,omitempty"` // its first 80 characters
 	File string  `json:"file,omitempty"` // media type of its first file
 
-	ExpiresAt int64 `json:"expires_at,omitempty"` // ms since the epoch, if the message has a ttl
+	ExpiresAt int64  `json:"expires_at,omitempty"` // ms since the epoch, if the message has a ttl
+	Silent    uint64 `json:"silent,omitempty"`     // number of silent messages after it, which N includes
 }
 
 // Sender is the writer of a message.
@@ -75,6 +76,9 @@ func HeadOf(h storage.Head, last, edit *storage.Entry) Head {
 		return out
 	}
 	out.Type, out.ExpiresAt, out.File = last.Type, last.Expiry, firstFileType(last)
+	if last.Pos == h.Said && last.N < h.N {
+		out.Silent = h.N - last.N
+	}
 	message := last.JSON
 	if edit != nil {
 		message = present(nil, last, &storage.Fold{}, edit, nil)

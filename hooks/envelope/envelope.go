@@ -61,12 +61,16 @@ type Message struct {
 	CollapseKey string   // empty = none
 	IfVer       *uint64  // nil = unconditional; 0 = only if the key is not set
 	Meta        []byte   // a JSON object as sent; nil = none
+	IsSilent    bool     // it is not unread, and has no preview and no push
 	Files       []string // ids of uploads, without duplicates; the log adds their objects to the tail
 }
 
-// AppendTail appends the members that follow "from" in the delivered form, beginning with a comma. These are cid, the
+// AppendTail appends the members that follow "from" in the delivered form, beginning with a comma. These are silent, cid, the
 // other given keys, encoding, and at the end data as sent. The caller adds the closing brace.
 func (m *Message) AppendTail(dst []byte) []byte {
+	if m.IsSilent {
+		dst = append(dst, `,"silent":true`...)
+	}
 	if m.CID != "" {
 		dst = append(dst, `,"cid":`...)
 		dst = AppendString(dst, m.CID)
@@ -121,7 +125,7 @@ func appendNumber(dst []byte, key string, n uint64) []byte {
 // message sends the remaining time. Hashes are stored, so the input must never change.
 //
 //	sha256( len type | len collapse_key | target | reply_to | thread | 0 or 1+if_ver | base64
-//	      | count, len mention ... | sha256(meta) | sha256(data) | ids of files ), the first 16 bytes; numbers as uvarint
+//	      | count, len mention ... | sha256(meta) | sha256(data) | ids of files | 1 if silent ), the first 16 bytes; numbers as uvarint
 func (m *Message) Hash() [16]byte {
 	var room [512]byte
 	b := room[:0]
@@ -150,6 +154,9 @@ func (m *Message) Hash() [16]byte {
 	b = append(b, sum[:]...)
 	for _, id := range m.Files {
 		b = append(b, id...)
+	}
+	if m.IsSilent {
+		b = append(b, 1)
 	}
 	sum = sha256.Sum256(b)
 	return [16]byte(sum[:16])

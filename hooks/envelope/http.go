@@ -55,7 +55,7 @@ func parseJSON(typ string, body []byte, opt Options) (Message, *problem.Problem)
 		}
 		return Message{}, problem.New(problem.BadPayload,
 			"The body has an unknown key %s; it takes type, cid, target, reply_to, thread, mentions, ttl, collapse_key, "+
-				"if_ver, meta, files and data.", shortKey(o.unknown))
+				"if_ver, meta, silent, files and data.", shortKey(o.unknown))
 	}
 	if v, ok := o.optional(keyType); ok {
 		said := ""

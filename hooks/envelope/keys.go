@@ -26,13 +26,14 @@ const (
 	keyIfVer
 	keyMeta
 	keyData
-	keyType  // HTTP only
-	keyFiles // see Options.Files
+	keyType   // HTTP only
+	keyFiles  // see Options.Files
+	keySilent // over MQTT only beside a cid, since an object without one can be content
 	keyCount
 )
 
 var keyNames = [keyCount]string{
-	"cid", "target", "reply_to", "thread", "mentions", "ttl", "collapse_key", "if_ver", "meta", "data", "type", "files",
+	"cid", "target", "reply_to", "thread", "mentions", "ttl", "collapse_key", "if_ver", "meta", "data", "type", "files", "silent",
 }
 
 func keyOf(name string) (key, bool) {
@@ -108,6 +109,9 @@ func readObject(b []byte, opt Options, isStrict bool) (object, verdict) {
 			if v == valid && m.i != len(b) {
 				v = invalid
 			}
+			if !isStrict && o.has(keySilent) && !o.has(keyCID) {
+				o.unknown = []byte(`"silent"`)
+			}
 			return o, checkSyntax(b, v)
 		}
 		k, known := keyOf(string(name[1 : len(name)-1]))
@@ -174,6 +178,11 @@ func (m *Message) open(o *object) *problem.Problem {
 		if !printable(m.CollapseKey, MaxCollapseKey) {
 			return problem.New(problem.BadPayload, "collapse_key must be a string of 1-%d characters without control characters.",
 				MaxCollapseKey)
+		}
+	}
+	if v, ok := o.optional(keySilent); ok {
+		if m.IsSilent = string(v) == "true"; !m.IsSilent && string(v) != "false" {
+			return problem.New(problem.BadPayload, "silent must be true or false.")
 		}
 	}
 	if v, ok := o.optional(keyMeta); ok {

@@ -101,7 +101,7 @@ func (m *Message) read(payload []byte, opt Options) *problem.Problem {
 				}
 				return problem.New(problem.BadPayload,
 					"An envelope has no key %s; it takes cid, target, reply_to, thread, mentions, ttl, collapse_key, if_ver, "+
-						"meta and data.", shortKey(o.unknown))
+						"meta, silent and data.", shortKey(o.unknown))
 			default:
 				m.Data = body
 				return nil
@@ -187,6 +187,9 @@ func (m *Message) finish(opt Options) *problem.Problem {
 	if isTime(m.TTL) {
 		return problem.New(problem.BadPayload, "ttl and the Message Expiry Interval are durations in seconds, and %d is the time at which "+
 			"the message should end: subtract the current time.", m.TTL)
+	}
+	if m.IsSilent && (m.Target != 0 || m.ReplyTo != 0 || m.Thread != 0 || len(m.Mentions) > 0) {
+		return problem.New(problem.BadPayload, "A silent message cannot have target, reply_to, thread or mentions, since people would notice them.")
 	}
 	switch m.Type {
 	case TypeEdit, TypeDelete, TypeReaction:

@@ -38,6 +38,9 @@ func ReadableMessage(s Rooms, k storage.RoomKey, seq uint64) *storage.Entry {
 // member who is not banned, has not read the message or its mention, and has not blocked its sender. A member's mark is
 // never before the history that is hidden from them.
 func IsNews(s Rooms, k storage.RoomKey, user string, e *storage.Entry) (choices storage.Choices, ok bool) {
+	if e.IsSilent() {
+		return choices, false
+	}
 	if m, err := s.Member(k, user); err != nil || m.Role == "" || m.Banned > s.Now() {
 		return choices, false
 	}

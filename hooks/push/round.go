@@ -134,7 +134,7 @@ func (r *round) readMessages() error {
 		}
 		for _, e := range entries {
 			switch {
-			case e.Erased > 0 || r.timeToLive(e, now) <= 0 || e.OpensStream():
+			case e.Erased > 0 || r.timeToLive(e, now) <= 0 || e.OpensStream() || e.IsSilent():
 			case e.EndedStream() != 0:
 				r.addStream(e)
 			case e.Message():

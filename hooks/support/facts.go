@@ -144,7 +144,7 @@ func (c *conversation) readMessages(store *storage.Store, s *situation) error {
 	closed := c.status.value.Seq
 	entries, err := store.EntriesBefore(c.room.Key, head+1, int(min(head-closed, entriesRead)), math.MaxInt)
 	for _, e := range entries {
-		if e.Seq > closed && e.Message() {
+		if e.Seq > closed && e.Message() && !e.IsSilent() {
 			c.messages = append(c.messages, messageOf(e, visitorOf(c.id), s))
 		}
 	}

@@ -45,6 +45,9 @@ type Append struct {
 	Files []string `cbor:"140,keyasint,omitempty"` // ids of the sender's uploads to the room; from level 3 on
 }
 
+// SilentTail begins the tail of a silent message.
+const SilentTail = `,"silent":true`
+
 func (c *Append) fieldsSince() int {
 	if len(c.Files) > 0 {
 		return 3

@@ -1,6 +1,9 @@
 package command
 
-import "slices"
+import (
+	"bytes"
+	"slices"
+)
 
 // Import adds lines of an export to a room. The first line creates the room, and the entries keep their numbers. From level 4
 // on the name may be that of a deleted room, whose last seq is then added to all numbers. Until the last line the room is
@@ -21,6 +24,11 @@ type Import struct {
 func (c *Import) valid() bool { return validRoom(c.Room) && ValidName(c.By.User) }
 
 func (c *Import) fieldsSince() int {
+	if slices.ContainsFunc(c.Lines, func(l ImportLine) bool {
+		return l.Entry != nil && (bytes.HasPrefix(l.Entry.Tail, []byte(OpenTail)) || bytes.HasPrefix(l.Entry.Tail, []byte(SilentTail)))
+	}) {
+		return 4
+	}
 	if slices.ContainsFunc(c.Lines, func(l ImportLine) bool {
 		return l.ThreadMark != nil || l.FileLines > 0 || l.Entry != nil && len(l.Entry.Files) > 0
 	}) {
