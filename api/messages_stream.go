@@ -41,6 +41,9 @@ func (a *API) registerMessageStream(h huma.API) {
 		if strings.HasPrefix(in.ContentType, "application/json") {
 			return nil, fail(problem.New(problem.BadPayload, "The body is the text itself; send it as text/plain."))
 		}
+		if in.CID != "" && in.IdempotencyKey != "" && in.CID != in.IdempotencyKey {
+			return nil, fail(problem.New(problem.BadPayload, "Idempotency-Key and the cid in the query differ; give only one, or make them equal."))
+		}
 		return &huma.StreamResponse{Body: func(hc huma.Context) { a.streamMessage(hc, in) }}, nil
 	})
 	described := h.OpenAPI().Paths[op.Path].Post
@@ -57,9 +60,10 @@ func (a *API) streamMessage(hc huma.Context, in *messageStreamRequest) {
 	_ = control.SetWriteDeadline(time.Time{})
 	abort := func() { _ = control.SetReadDeadline(long) }
 	defer context.AfterFunc(a.streams.ctx, abort)()
-	limit := a.cfg.Quotas.Acquire(holderOf(ctx))
-	defer limit.Done()
-	body := &whileLoggedIn{r: &throttled{r.Body, limit}, calls: a.cfg.Calls, id: identityOf(ctx)}
+	ofUser, ofAddress := a.cfg.Quotas.Acquire(holderOf(ctx)), a.ofAddress(remoteAddr(r))
+	defer ofUser.Done()
+	defer ofAddress.Done()
+	body := &whileLoggedIn{r: &throttled{&throttled{r.Body, ofUser}, ofAddress}, calls: a.cfg.Calls, id: identityOf(ctx)}
 	start := growing.StreamStartInput{Room: in.Room, CID: cmp.Or(in.IdempotencyKey, in.CID), ReplyTo: in.ReplyTo, Thread: in.Thread, TTL: in.TTL}
 	state, err := a.cfg.Streams.Copy(ctx, identityOf(ctx), start, body, abort)
 	_ = control.SetReadDeadline(clock.Deadline(time.Second)) // net/http reads the rest of the body

@@ -67,6 +67,9 @@ func (t *Table) dispatch(
 		return nil, t.asProblem(method, err)
 	}
 	out, err := encode(result)
+	if long, ok := result.(interface{ Shortened() any }); ok && len(out) > maxResult {
+		out, err = encode(long.Shortened()) // a refusal would hide that the call has succeeded
+	}
 	if err != nil {
 		return nil, t.asProblem(method, err)
 	}

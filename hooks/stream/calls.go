@@ -37,8 +37,8 @@ type StreamStartInput struct {
 	ReplyTo  uint64          `json:"reply_to,omitempty" doc:"seq of the question, whose writer may stop the stream"`
 	Thread   uint64          `json:"thread,omitempty" doc:"seq of the message that began the thread"`
 	TTL      uint64          `json:"ttl,omitempty" doc:"seconds after which the message expires"`
-	Mentions []string        `json:"mentions,omitempty" query:"-" doc:"up to 50 users that the message names"`
-	Meta     json.RawMessage `json:"meta,omitempty" query:"-" doc:"an object of up to 4 KiB for your app"`
+	Mentions []string        `json:"mentions,omitempty" doc:"up to 50 users that the message names"`
+	Meta     json.RawMessage `json:"meta,omitempty" doc:"an object of up to 4 KiB for your app"`
 }
 
 // StreamInput names a stream.
@@ -61,6 +61,14 @@ type StreamState struct {
 	TS   int64  `json:"ts"`
 	Text string `json:"text" doc:"the text so far, or the whole text; a service key needs the scope read for that of a user" example:"Hello"`
 	End  string `json:"end,omitempty" enum:"done,stopped,interrupted" doc:"absent while the stream is open"`
+
+	IsTruncated bool `json:"truncated,omitempty" doc:"text has only its first 32 KiB, because a reply over MQTT has no space for all"`
+}
+
+// Shortened returns the state with the start of its text.
+func (s StreamState) Shortened() any {
+	s.Text, s.IsTruncated = text.FirstBytes(s.Text, 32<<10), true
+	return s
 }
 
 // Start stores a message without text.

@@ -21,7 +21,7 @@ type frame struct {
 	Offset   uint            `json:"offset"`
 	Text     string          `json:"text,omitempty"`
 	Asks     bool            `json:"asks,omitempty"`   // for the text from Offset on
-	IsAnswer bool            `json:"answer,omitempty"` // to such a frame, so it does not end a silence
+	IsAnswer bool            `json:"answer,omitempty"` // another node has asked for it, so it does not show that the writer is there
 }
 
 func (s *Service) sendFrameLocked(f frame) {

@@ -1,6 +1,6 @@
 // Package stream has messages that grow. The log stores their start and their end. The pieces between are only in memory.
 //
-//	writer -> Write -> every 50 ms: rights and forbidden words -> all nodes -> readers
+//	writer -> Publish or Copy -> every 50 ms: rights and forbidden words -> all nodes -> readers
 //
 // No node owns a stream. Each has the text so far, so a writer can continue on any node, and any leader can end a silent stream.
 package stream
@@ -67,7 +67,8 @@ type stream struct {
 	activeAt  time.Time
 	askedAt   time.Time // when this node last asked the others for missing text
 
-	source *source // nil = the writer has sent nothing to this node
+	source  *source // nil = the writer has sent nothing to this node
+	counted int     // bytes of the writer's share; a new source frees none, since shown keeps its text
 }
 
 // source is what a writer has sent. A writer who starts again at offset 0 gets a new one.

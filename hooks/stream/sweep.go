@@ -82,7 +82,10 @@ func isFinal(err error) bool {
 }
 
 func (s *Service) forgetLocked(st *stream) {
-	s.dropSourceLocked(st)
+	if st.source != nil {
+		s.countLocked(st.source.writer, -st.counted)
+		st.source = nil
+	}
 	s.shownBytes -= len(st.shown)
 	if delete(s.rooms[st.room], st.seq); len(s.rooms[st.room]) == 0 {
 		delete(s.rooms, st.room)

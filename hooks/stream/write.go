@@ -42,13 +42,12 @@ func (s *Service) write(id auth.Identity, room storage.RoomKey, seq uint64, offs
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	st := s.streamLocked(room, seq)
-	src, cost := st.source, 0
+	src := st.source
 	if src != nil && src.refusal != nil {
 		return nil, src.refusal
 	}
 	if src == nil || offset != nil && *offset == 0 {
-		s.dropSourceLocked(st)
-		src, cost = &source{writer: id}, streamBytes
+		src = &source{writer: id}
 	}
 	if offset != nil {
 		var fits bool
@@ -59,10 +58,12 @@ func (s *Service) write(id auth.Identity, room storage.RoomKey, seq uint64, offs
 	if bad := s.cfg.Calls.CheckSize(len(src.text) + len(text)); bad != nil {
 		return nil, bad
 	}
-	if cost += len(text); s.writtenBytes+cost > maxBytes || s.userBytes[id.Login()]+cost > maxUserBytes {
+	cost := max(0, streamBytes+len(src.text)+len(text)-st.counted)
+	if s.writtenBytes+cost > maxBytes || s.userBytes[id.Login()]+cost > maxUserBytes {
 		return nil, problem.New(problem.Limit, "Open streams hold too much text; end some, or give this text to stream.end.")
 	}
 	s.countLocked(id, cost)
+	st.counted += cost
 	src.text, st.source, st.activeAt = append(src.text, text...), src, clock.Now()
 	s.toCheck.addLocked(st)
 	return st, nil
@@ -82,13 +83,6 @@ func (s *Service) countLocked(writer auth.Identity, size int) {
 	s.writtenBytes += size
 	if s.userBytes[login] += size; s.userBytes[login] == 0 {
 		delete(s.userBytes, login)
-	}
-}
-
-func (s *Service) dropSourceLocked(st *stream) {
-	if src := st.source; src != nil {
-		s.countLocked(src.writer, -streamBytes-len(src.text))
-		st.source = nil
 	}
 }
 

@@ -43,17 +43,9 @@ func inRoom(t *testing.T, o testcluster.Options, f func(t *testing.T, r room)) {
 	sim.Always(t, func(t *testing.T) { f(t, newRoom(t, testcluster.Start(t, o))) })
 }
 
-// expect makes a request whose answer must have each text, or with a ! before it must lack it.
 func (r room) expect(user, line, body string, texts ...string) string {
 	r.t.Helper()
-	got := chat.Request(r.t, r.Node, chat.Login(r.t, r.Node, user), line, body).Body
-	for _, text := range texts {
-		if text, mustLack := strings.CutPrefix(text, "!"); strings.Contains(got, text) == mustLack {
-			r.t.Fatalf("%s: want %q in %s", line, texts, got)
-		}
-	}
-	sim.Settle()
-	return got
+	return chat.ExpectTexts(r.t, r.Node, user, line, body, texts...)
 }
 
 func (r room) dial(user string, filters ...string) *mqtttest.Client {
@@ -322,5 +314,53 @@ func TestPiecesCountOnlyAsBytes(t *testing.T) {
 			size += len(got.Text)
 		}
 		sim.ExpectTime(t, "2,000 tokens", began, 2*time.Second, 5*time.Second)
+	})
+}
+
+func TestWriterKeepsToItsShareOfMemory(t *testing.T) {
+	inRoom(t, testcluster.Options{}, func(t *testing.T, r room) {
+		bot, long := r.dial("bot"), strings.Repeat("x", 255<<10)
+		fill := func(seq int) (isTaken bool) {
+			ack, _ := bot.TryPublish(mqtttest.Message(pieces, fmt.Sprintf(`{"seq":%d,"text":%q}`, seq, long), 1))
+			return ack.ReasonCode < 0x80
+		}
+		for seq := 2; seq <= 34; seq++ {
+			r.expect("bot", "POST /rooms/r/streams", "{}", fmt.Sprintf(`"seq":%d`, seq))
+			if fill(seq) != (seq < 34) {
+				t.Fatalf("stream %d: want 32 streams in 8 MiB", seq)
+			}
+		}
+		bot.Next()
+		if r.write(bot, 0, "", ""); fill(34) {
+			t.Error("a new start has freed text that readers still have")
+		}
+		r.expect("bot", "POST /rooms/r/streams/2/end", `{"text":"x"}`, "done")
+		if sim.Sleep(t, 2*time.Second); !fill(34) {
+			t.Error("the end has freed nothing")
+		}
+	})
+}
+
+func TestLongTextFitsIntoAReply(t *testing.T) {
+	inRoom(t, testcluster.Options{}, func(t *testing.T, r room) {
+		r.start()
+		params := fmt.Appendf(nil, `{"room":"r","seq":2,"text":%q}`, strings.Repeat("x", 256<<10-100))
+		got, err := r.Calls().Dispatch(t.Context(), auth.Identity{Namespace: "chat", User: "bot"}, "stream.end", params)
+		if !strings.HasSuffix(string(got), `x","end":"done","truncated":true}`) {
+			t.Errorf("%.80s, %v", got, err)
+		}
+	})
+}
+
+func TestExpiryStopsThePieces(t *testing.T) {
+	inRoom(t, testcluster.Options{}, func(t *testing.T, r room) {
+		r.expect("bot", "POST /rooms/r/streams", `{"ttl":5}`, `"seq":2`)
+		bot := r.dial("bot")
+		r.write(bot, 0, "secret", "")
+		sim.Sleep(t, 6*time.Second)
+		r.write(bot, 6, "!", "not_found")
+		chat.ExpectNothing(t, r.dial("late", pieces))
+		sim.Sleep(t, 70*time.Second)
+		r.expect("admin", "GET /rooms/r/export", "", "why?", "!secret")
 	})
 }
