@@ -2,6 +2,7 @@ package madang_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/madang-chat/madang"
@@ -45,4 +46,15 @@ func TestCall(t *testing.T) {
 		t.Error(err)
 	}
 	expect(service, "whoami", nil, "no_quorum")
+}
+
+type wrongNodeHook struct{}
+
+func (wrongNodeHook) UseNode(madang.Node) {}
+
+func TestWrongNodeHookIsRefused(t *testing.T) {
+	t.Parallel()
+	if _, err := madang.Start(t.Context(), configOf(t), wrongNodeHook{}); err == nil || !strings.Contains(err.Error(), "must be a func(*madang.Node)") {
+		t.Errorf("error: %v", err)
+	}
 }

@@ -39,10 +39,14 @@ func New(values []any, log *slog.Logger) (h Hooks, err error) {
 		return h, err
 	}
 	for _, v := range values {
+		usesNode, err := hasUseNode(v)
+		if err != nil {
+			return h, err
+		}
 		switch v.(type) {
 		case hooks.LoginHook, hooks.MessageHook, hooks.EventHook:
 		default:
-			if v != nil && reflect.ValueOf(v).MethodByName("UseNode").IsValid() { // its type belongs to the root package
+			if usesNode {
 				continue
 			}
 			return h, fmt.Errorf("%w: %T must have one of the methods CheckLogin, CheckMessage and HandleEvent", ErrInvalid, v)
@@ -127,4 +131,21 @@ func (h eventHooks) HandleEvent(ctx context.Context, e hooks.Event) error {
 		own.Data = bytes.Clone(e.Data)
 		return false, hook.HandleEvent(ctx, own)
 	})
+}
+
+// hasUseNode reports whether a value is a NodeHook. It compares names, since this package cannot import the root package.
+func hasUseNode(v any) (bool, error) {
+	const name, want = "UseNode", "func(*madang.Node)"
+	if v == nil {
+		return false, nil
+	}
+	method := reflect.ValueOf(v).MethodByName(name)
+	_, hasPointerReceiver := reflect.PointerTo(reflect.TypeOf(v)).MethodByName(name)
+	switch {
+	case method.IsValid() && method.Type().String() != want:
+		return false, fmt.Errorf("%w: the method %s of %T must be a %s", ErrInvalid, name, v, want)
+	case !method.IsValid() && hasPointerReceiver:
+		return false, fmt.Errorf("%w: the method %s of %T has a pointer receiver; pass a pointer", ErrInvalid, name, v)
+	}
+	return method.IsValid(), nil
 }

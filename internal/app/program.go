@@ -29,7 +29,7 @@ func (p *programCalls) begin(ctx context.Context) bool {
 	return true
 }
 
-// wait must follow the end of the context that begin gets.
+// wait returns when all calls have ended. The node's context must have ended before, so that no new call begins.
 func (p *programCalls) wait() {
 	p.begin(context.Background()) // all earlier calls are counted after this
 	p.running.Done()
