@@ -76,7 +76,7 @@ func HeadOf(h storage.Head, last, edit *storage.Entry) Head {
 		return out
 	}
 	out.Type, out.ExpiresAt, out.File = last.Type, last.Expiry, firstFileType(last)
-	if last.Pos == h.Said && last.N < h.N {
+	if h.Said != 0 && last.Pos == h.Said && last.N < h.N {
 		out.Silent = h.N - last.N
 	}
 	message := last.JSON

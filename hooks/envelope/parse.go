@@ -188,8 +188,8 @@ func (m *Message) finish(opt Options) *problem.Problem {
 		return problem.New(problem.BadPayload, "ttl and the Message Expiry Interval are durations in seconds, and %d is the time at which "+
 			"the message should end: subtract the current time.", m.TTL)
 	}
-	if m.IsSilent && (m.Target != 0 || m.ReplyTo != 0 || m.Thread != 0 || len(m.Mentions) > 0) {
-		return problem.New(problem.BadPayload, "A silent message cannot have target, reply_to, thread or mentions, since people would notice them.")
+	if m.IsSilent && (m.Target != 0 || m.ReplyTo != 0 || m.Thread != 0 || len(m.Mentions) > 0 || m.CollapseKey != "") {
+		return problem.New(problem.BadPayload, "A silent message cannot have target, reply_to, thread, mentions or collapse_key, since people would notice them.")
 	}
 	switch m.Type {
 	case TypeEdit, TypeDelete, TypeReaction:

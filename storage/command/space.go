@@ -23,6 +23,8 @@ func FreesSpace(c Command) bool {
 		return onlyRemoves(c.Set)
 	case *PutDeviceKeys:
 		return c.Keys == nil
+	case *AddKeyPackages:
+		return len(c.Packages) == 0 && c.LastResort == ""
 	case *Contact:
 		return !c.On
 	case *RoomSet:

@@ -15,6 +15,7 @@ func TestFullDiskAcceptsDeletions(t *testing.T) {
 		{&PlainPublish{Retain: true, Payload: []byte("x")}, &PlainPublish{Retain: true}},
 		{&PlainPublish{}, &PlainPublish{Retain: true}},
 		{&PutSettings{Set: set}, &PutSettings{Set: remove}},
+		{&AddKeyPackages{LastResort: "1"}, &AddKeyPackages{Replaces: true}},
 		{&PutDeviceKeys{Keys: []byte("{}")}, &PutDeviceKeys{}},
 		{&Contact{On: true}, &Contact{}},
 		{&RoomSet{Attributes: set}, &RoomSet{Attributes: remove}},

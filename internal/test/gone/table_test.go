@@ -81,7 +81,7 @@ var writes = []write{
 	{"settings.set", user, params{"settings": params{"draft": "MARKsetting"}}},
 	{"devices.push", user, params{"device": "MARKdevice", "provider": "fcm", "token": "MARKpush"}},
 	{"keys.set", user, params{"device": "MARKdevice", "keys": "MARKkeys"}},
-	{"keys.upload", user, params{"device": "MARKdevice", "packages": []string{"MARKpackage"}, "last_resort": "MARKlast"}},
+	{"keys.upload", user, params{"device": "MARKdevice", "last_resort": "MARKlast"}},
 	{"files.put", user, params{"room": "r", "name": "MARKunsent", "size": 2, "data": "aGk="}},
 	{"push.send", user, params{"user": user, "title": "MARKtestpush"}},
 	{"signal", user, params{"user": "bob", "data": "MARKsignal"}},
