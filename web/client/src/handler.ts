@@ -1,5 +1,6 @@
 import type { Calls } from './calls.js'
 import { asError } from './problem.js'
+import { repeat } from './repeat.js'
 import { isMessage } from './room/row.js'
 import { isCount } from './shape.js'
 import type { Store } from './store.js'
@@ -129,7 +130,7 @@ export class Handler {
   /** streamOf returns the message that an edit has ended, unless it is the bot's own or cannot be read. */
   async #streamOf({ room, from, target = 1 }: Entry): Promise<Entry | undefined> {
     if (from.user === this.bot.me()) return undefined
-    const page = await this.bot.calls.read<Page>('history', { room, after: target - 1, limit: 1 }).catch(() => null)
+    const page = await repeat(() => this.bot.calls.read<Page>('history', { room, after: target - 1, limit: 1 })).catch(() => null)
     return page?.messages.find(({ seq }) => seq === target)
   }
 

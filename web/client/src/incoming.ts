@@ -44,7 +44,7 @@ const person = { user: isText, ...looks }
 const from = shape(person)
 const failure = { code: isText, title: text, detail: text, retry_after: maybe(isNumber) }
 const described = { kind: isText, name: text, attributes: maybe(isObject) }
-const head = shape({ seq: isCount, n: count, ts: isNumber, from: maybe(from), text, type: text, file: text, expires_at: time })
+const head = shape({ seq: isCount, n: count, ts: isNumber, from: maybe(from), text, type: text, file: text, expires_at: time, silent: count })
 const logged = { seq: isCount, n: count, ts: isNumber, type: isText, from }
 
 const entry = shape({
@@ -118,7 +118,7 @@ const kinds: Record<keyof Payloads, [number, Check]> = {
   'rooms/state': [4, shape({ key: isText, ver: isCount, ts: isNumber, from })],
   'rooms/live': [5, () => true], // any text
   'users/inbox': [3, shape({ seq: isCount, type: isText, ts: isNumber, data: shape({ room: text, by: maybe(from) }) })],
-  'users/presence': [3, shape({ status: isText, last_active_at: time, ...looks })],
+  'users/presence': [3, shape({ status: isText, last_active_at: time, keys_ver: count, ...looks })],
   'me/reply': [2, either(shape({ id: isCount, ok: is(true) }), shape({ id: isCount, error: shape(failure) }))],
   'me/ack': [2, shape({ cid: text, room: isText, seq: isCount, ts: isNumber })],
   'me/error': [2, shape({ op: isText, topic: text, cid: text, ...failure })],

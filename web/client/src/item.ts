@@ -27,6 +27,7 @@ export interface Content {
   mentions?: string[] | undefined
   meta?: unknown
   ttl?: number | undefined
+  silent?: boolean | undefined
 }
 
 export function contentOf(item: Item): Content {

@@ -26,6 +26,7 @@ export interface Entry {
   mentions?: string[]
   ttl?: number
   collapse_key?: string
+  silent?: boolean
   deleted?: true
   open?: true | undefined
   end?: StreamState['end']
@@ -47,6 +48,7 @@ export interface StreamState {
   seq: number
   ts: number
   text: string
+  truncated?: boolean
   end?: 'done' | 'stopped' | 'interrupted' | undefined
 }
 
@@ -148,6 +150,7 @@ export interface Head {
   type?: string
   file?: string | undefined // the type of its first file
   expires_at?: number
+  silent?: number // silent messages after the one that it shows
 }
 
 export interface Profile {
@@ -206,6 +209,7 @@ export type PresenceEvent =
 export interface UserPresence extends Omit<From, 'user'> {
   status: string
   last_active_at?: number
+  keys_ver?: number
 }
 
 export interface StateValue {

@@ -42,6 +42,11 @@ class ChatPerson extends Loader implements Person {
     return this.#presence?.last_active_at
   }
 
+  get keysVersion(): number | undefined {
+    this.use()
+    return this.#presence?.keys_ver
+  }
+
   get isIdle(): boolean {
     return !this.hasListeners
   }

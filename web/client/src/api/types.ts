@@ -257,6 +257,16 @@ export interface MqttCalls {
     }
     result: Declined
   }
+  /** Take one key package of each device of a user */
+  'keys.claim': {
+    params: {
+      /** only this device; absent = all */
+      device?: string
+      /** name of the user */
+      user: string
+    }
+    result: KeysClaimed
+  }
   /** Get the public keys of a user's devices */
   'keys.get': {
     params: {
@@ -274,6 +284,20 @@ export interface MqttCalls {
       keys?: any
     }
     result: KeysSet
+  }
+  /** Add one-time key packages to one of your devices, or count them */
+  'keys.upload': {
+    params: {
+      /** a device with published keys, percent-encoded in a path */
+      device: string
+      /** the package that claims get when no other is left */
+      last_resort?: any
+      /** one-time keys in any JSON form, at most 7 KiB each; a repeat adds none twice */
+      packages?: any[] | null
+      /** first remove the stored packages and the last resort */
+      replace?: boolean
+    }
+    result: KeysUploaded
   }
   /** Pin, archive or hide a room in your list, or mark it as unread */
   'list.set': {
@@ -1220,6 +1244,8 @@ export interface HttpCalls {
       }
       /** seq of the message that this one answers */
       reply_to?: number
+      /** the message is not unread, and has no preview and no push */
+      silent?: boolean
       /** seq of the message that an edit, a deletion or a reaction changes */
       target?: number
       /** seq of the message that began the thread */
@@ -1623,6 +1649,16 @@ export interface HttpCalls {
     }
     result: Declined
   }
+  /** Take one key package of each device of a user */
+  'keys.claim': {
+    params: {
+      /** name of the user */
+      user: string
+      /** only this device; absent = all */
+      device?: string
+    }
+    result: KeysClaimed
+  }
   /** Get the public keys of a user's devices */
   'keys.get': {
     params: {
@@ -1642,6 +1678,20 @@ export interface HttpCalls {
       keys?: any
     }
     result: KeysSet
+  }
+  /** Add one-time key packages to one of your devices, or count them */
+  'keys.upload': {
+    params: {
+      /** a device with published keys, percent-encoded in a path */
+      device: string
+      /** the package that claims get when no other is left */
+      last_resort?: any
+      /** one-time keys in any JSON form, at most 7 KiB each; a repeat adds none twice */
+      packages?: any[] | null
+      /** first remove the stored packages and the last resort */
+      replace?: boolean
+    }
+    result: KeysUploaded
   }
   /** Pin, archive or hide a room in your list, or mark it as unread */
   'list.set': {
@@ -1722,6 +1772,8 @@ export interface HttpCalls {
       }
       /** seq of the message that this one answers */
       reply_to?: number
+      /** the message is not unread, and has no preview and no push */
+      silent?: boolean
       /** seq of the message that an edit, a deletion or a reaction changes */
       target?: number
       /** seq of the message that began the thread */
@@ -2723,6 +2775,8 @@ export interface Envelope {
   }
   /** seq of the message that this one answers */
   reply_to?: number
+  /** the message is not unread, and has no preview and no push */
+  silent?: boolean
   /** seq of the message that an edit, a deletion or a reaction changes */
   target?: number
   /** seq of the message that began the thread */
@@ -2903,6 +2957,13 @@ export interface Declined {
   room: string
 }
 
+export interface KeysClaimed {
+  /** the devices that have published keys */
+  devices: ClaimedPackage[]
+  /** id of the user */
+  user: string
+}
+
 export interface KeysOfUser {
   /** number of connected devices */
   devices: DeviceKeys[]
@@ -2915,6 +2976,15 @@ export interface KeysSet {
   device: string
   /** false if the token was deleted */
   set: boolean
+}
+
+export interface KeysUploaded {
+  /** client id of the device */
+  device: string
+  /** the device has a last resort */
+  last_resort: boolean
+  /** number of packages that nobody has claimed */
+  unused: number
 }
 
 export interface ListedRoom {
@@ -3069,6 +3139,8 @@ export interface PresenceOf {
   avatar?: string
   /** number of connected devices */
   devices: number
+  /** changes when a device of the user publishes, changes or loses its keys */
+  keys_ver?: number
   /** when the user was last online, in ms since the epoch; absent if unknown */
   last_active_at?: number
   /** the attribute level of the user */
@@ -3362,6 +3434,8 @@ export interface StreamState {
   seq: number
   /** the text so far, or the whole text; a service key needs the scope read for that of a user */
   text: string
+  /** text has only its first 32 KiB, because a reply over MQTT has no space for all */
+  truncated?: boolean
   /** time in ms since the epoch */
   ts: number
 }
@@ -3940,6 +4014,8 @@ export interface Message {
   room: string
   /** number of the entry in the room */
   seq: number
+  /** the message is not unread, and has no preview and no push */
+  silent?: boolean
   /** seq of the message that this entry changes */
   target?: number
   /** seq of the message that began the thread */
@@ -3987,6 +4063,15 @@ export interface Invitation {
   room: string
   /** time of the invitation, in ms since the epoch */
   ts: number
+}
+
+export interface ClaimedPackage {
+  /** client id of the device */
+  device: string
+  /** other callers can get the same package */
+  last_resort?: boolean
+  /** absent if the device has none */
+  package?: any
 }
 
 export interface DeviceKeys {

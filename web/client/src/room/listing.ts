@@ -73,10 +73,10 @@ export class Listing {
   /** headed records the newest message. The number of unread ones is an estimate until the broker's answer to sendDelivered. */
   headed(head: Head): void {
     const { row } = this
-    const { seq, n = 0, from } = head
+    const { seq, n = 0, from, silent = 0 } = head
     if (!row || seq < row.head) return
     this.#hasHead = true
-    const added = Math.max(0, n - row.n)
+    const added = Math.max(0, n - silent - row.n)
     const isOwn = from?.user === this.channel.hub.me.id
     const unread = (row.unread ?? 0) + (isOwn || !from ? 0 : added)
     // Without a new message the head shows an edit or a deletion, and its seq and time are those of that entry.
@@ -85,7 +85,7 @@ export class Listing {
     const last = hasExpired && added === 0 ? row.last : from && shown
     const hidden = !!row.hidden && !(added > 0 && row.kind === 'direct')
 
-    this.row = { ...row, head: seq, n: row.n + added, unread, hidden, last }
+    this.row = { ...row, head: seq, n: Math.max(n, row.n), unread, hidden, last }
     this.#checkAt(head.expires_at)
     this.changed()
   }

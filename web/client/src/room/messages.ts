@@ -33,6 +33,7 @@ export function messageOf(stored: Row, changes: readonly Item[], scene: Scene, s
     type: entry.type,
     data: stream === 'open' ? { text: scene.streams?.get(entry.seq)?.text ?? '' } : entry.data,
     ...stream && { stream },
+    ...entry.silent && { silent: true },
     files: filesOf(entry.files).map((file, i) => sending?.local ? { ...file, local: sending.local[i] } : file),
     meta: isObject(entry.meta) ? entry.meta : undefined,
     event: entry.type === 'system' ? eventOf(entry.data, people) : undefined,
@@ -57,8 +58,8 @@ export function foundMessage(entry: Entry, scene: Scene): Message {
 /** sentMessage returns a message of the outbox, or one that was just stored. */
 export function sentMessage(item: Item, changes: readonly Item[], scene: Scene): Message {
   const { room, type, at, files, seq = 0 } = item
-  const { cid, data, reply_to, thread, mentions, meta } = contentOf(item)
-  const entry = { cid, data, files, reply_to, thread, mentions, meta, room, type, seq, ts: Math.floor(at), from: { user: scene.me.id } } as Entry
+  const { cid, data, reply_to, thread, mentions, meta, silent } = contentOf(item)
+  const entry = { cid, data, files, reply_to, thread, mentions, meta, silent, room, type, seq, ts: Math.floor(at), from: { user: scene.me.id } } as Entry
   return messageOf(rowOf(entry), changes, scene, item)
 }
 

@@ -52,8 +52,8 @@ export class Sender {
     return this.channel.publish(['live', name, this.channel.hub.me.id], data)
   }
 
-  #add({ data, type = 'text', cid, replyTo, thread, inRoom, mentions, meta, ttl, files }: Draft): Item {
-    const content = { cid, data, reply_to: replyTo, thread, mentions, ttl, meta: inRoom ? { ...meta, in_room: true } : meta }
+  #add({ data, type = 'text', cid, replyTo, thread, inRoom, mentions, meta, ttl, silent, files }: Draft): Item {
+    const content = { cid, data, reply_to: replyTo, thread, mentions, ttl, silent, meta: inRoom ? { ...meta, in_room: true } : meta }
     const item = this.channel.hub.outbox.add(this.channel.id, type, content, files?.length ? attach(files) : {})
     if (this.#typedAt) this.setLive('typing', undefined)
     this.#typedAt = 0

@@ -171,7 +171,8 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     this.views.arrived(entry)
     this.lists.arrived(entry)
     this.presence.typed(entry.from.user, false)
-    if (isMessage(entry)) this.listing.headed(headOf(entry))
+    if (entry.silent) this.listing.headed({ ts: 0, ...this.listed?.last, seq: entry.seq, n: entry.n, silent: 1 })
+    else if (isMessage(entry)) this.listing.headed(headOf(entry))
     if (entry.target && ['edit', 'delete'].includes(entry.type)) this.emit('revised', entry.target)
     if (entry.type === 'system') this.#happened(eventOf(entry.data, this.hub.people).type, entry.seq)
   }

@@ -1,6 +1,8 @@
 // Writes a message that grows. It loads at its first use, since pages only read such messages.
+import { randomID } from '../globals.js'
 import type { Link } from '../link.js'
 import { asError, hasCode, isTemporary } from '../problem.js'
+import { repeat } from '../repeat.js'
 import { pause } from '../time.js'
 import type { Message, Room, StreamOptions, StreamSource } from '../types/index.js'
 import type { StreamState } from '../wire.js'
@@ -9,19 +11,6 @@ import { foundMessage } from './messages.js'
 import { byteLength } from './streams.js'
 
 const retryPause = 1000 // ms
-
-/** repeat makes a call that is safe to repeat, until it has a final answer. */
-async function repeat(channel: Channel, method: string, params: object): Promise<StreamState> {
-  for (;;) {
-    try {
-      return await channel.read<StreamState>(method, params)
-    } catch (thrown) {
-      const error = asError(thrown)
-      if (!isTemporary(error)) throw error
-      await pause((error.retryAfter ?? 1) * 1000)
-    }
-  }
-}
 
 /** Pieces keeps one piece in flight. After a refusal, and on a new connection, it sends all text again. */
 class Pieces {
@@ -60,7 +49,8 @@ class Pieces {
     try {
       if ((await this.channel.read<StreamState>('stream.get', { seq: this.seq })).end) this.control.abort()
     } catch (error) {
-      if (!isTemporary(asError(error))) this.control.abort()
+      // A key without the scope read learns of an end from stream.end.
+      if (!isTemporary(asError(error)) && !hasCode(error, 'forbidden')) this.control.abort()
     }
     await pause(retryPause)
     this.#link = undefined
@@ -84,7 +74,7 @@ export async function writeStream(
   options: StreamOptions,
 ): Promise<Message> {
   const { hub } = channel
-  const { cid = Math.random().toString(36).slice(2), replyTo, thread, mentions, meta, ttl } = options
+  const { cid = randomID(), replyTo, thread, mentions, meta, ttl } = options
   const envelope = { cid, reply_to: replyTo, thread, mentions, meta, ttl }
   const control = new AbortController()
   const tokens = tokensOf(source, control.signal)
@@ -92,7 +82,7 @@ export async function writeStream(
     const { value: first = '' } = await tokens.next()
     await channel.named
     hub.topics.follow(['rooms', channel.id], 'msg/#', control) // its entries report a stop
-    let state = await repeat(channel, 'stream.start', envelope)
+    let state = await repeat(() => channel.read<StreamState>('stream.start', envelope))
     if (!state.end) state = await copy(room, new Pieces(channel, state.seq, control), first, tokens)
     const entry = {
       ...envelope,
@@ -127,7 +117,7 @@ async function copy(
     if (revised === seq) control.abort()
   })
   const end = (interrupted: boolean) =>
-    repeat(channel, 'stream.end', { seq, text: interrupted ? '' : pieces.text, interrupted })
+    repeat(() => channel.read<StreamState>('stream.end', { seq, text: interrupted ? '' : pieces.text, interrupted }))
   try {
     for (
       let token: string | undefined = first;
@@ -147,8 +137,9 @@ async function copy(
   }
   const wasAborted = control.signal.aborted
   control.abort()
-  return end(wasAborted).catch(async (error: unknown) => {
+  const state = await end(wasAborted).catch(async (error: unknown) => {
     if (hasCode(error, 'too_large')) await end(true) // the call itself may have been too large
     throw error
   })
+  return state.truncated && state.end === 'done' ? { ...state, text: pieces.text } : state
 }

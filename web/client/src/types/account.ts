@@ -12,6 +12,8 @@ export interface Person extends Resource {
   /** Only contacts, and users who share a direct or private room, see the presence. For others it is missing. */
   readonly online: boolean | undefined
   readonly lastActiveAt: number | undefined
+  /** Changes when a device of the user publishes, changes or loses its keys. */
+  readonly keysVersion?: number | undefined
 }
 
 export interface ProfileChange {

@@ -21,6 +21,7 @@ export interface Message {
   readonly meta: Readonly<Record<string, any>> | undefined
   /** Set for the type system, which only the timeline has. */
   readonly event: RoomEvent | undefined
+  readonly silent?: true
   /** Set for a message that grows or has grown. While it is open, data has the text so far. */
   readonly stream?: 'open' | 'done' | 'stopped' | 'interrupted'
   readonly edited: boolean
@@ -83,6 +84,8 @@ export interface Draft {
   meta?: Record<string, unknown>
   /** Seconds after which the message expires. */
   ttl?: number
+  /** For programs: the message is not unread, and has no preview and no push. */
+  silent?: boolean
   /** Up to 10 files. The message is sent when they are uploaded; later messages without files do not wait for that. */
   files?: readonly (Blob | Attachment)[]
 }
