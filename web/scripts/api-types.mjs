@@ -1,8 +1,9 @@
-// Writes the types and routes of all calls into client/src/api, from the OpenAPI document of bin/madang. make api-types runs it.
+// Writes the types and routes of all calls into client/src/api and the SDKs, from the OpenAPI document of bin/madang. make api-types runs it.
 import { writeFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { compile } from 'json-schema-to-typescript'
 import { start } from '../test/madang.mjs'
+import { kotlinFiles, pythonFiles } from './sdk-types.mjs'
 
 const banner = '// Generated from the OpenAPI document of a node. After a change of the calls run: make api-types\n'
 const json = 'application/json'
@@ -14,13 +15,19 @@ const options = {
   style: { semi: false, singleQuote: true, printWidth: 140 },
 }
 
-export const directory = new URL('../client/src/api/', import.meta.url)
+export const directory = new URL('../../', import.meta.url)
 
-// generate returns the content of the files by their names.
+// generate returns the content of the files by their paths in the repository.
 export async function generate() {
   const document = await readDocument()
   const routes = jsonRoutes(document)
-  return { 'types.ts': await typesOf(document, routes), 'routes.ts': tableOf(routes) }
+  const methods = Object.entries(document['x-rpc']).map(([name, method]) => ({ name, ...method }))
+  return {
+    'web/client/src/api/types.ts': await typesOf(document, methods, routes),
+    'web/client/src/api/routes.ts': tableOf(routes),
+    ...pythonFiles(document, methods, routes),
+    ...kotlinFiles(document, methods),
+  }
 }
 
 async function readDocument() {
@@ -73,8 +80,7 @@ function schemaOfCalls(description, calls) {
 }
 
 // typesOf returns the two tables of calls, and each schema that they refer to.
-async function typesOf(document, routes) {
-  const methods = Object.entries(document['x-rpc']).map(([name, method]) => ({ name, ...method }))
+async function typesOf(document, methods, routes) {
   const schemas = new Map([
     ['MqttCalls', schemaOfCalls('The calls over MQTT, by name.', methods)],
     ['HttpCalls', schemaOfCalls('The calls over HTTP, by name.', routes)],

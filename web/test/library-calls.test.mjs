@@ -9,7 +9,7 @@ import { compile, newProject, web } from './package.mjs'
 test('the generated files match the calls of the node', async () => {
   for (const [name, text] of Object.entries(await generate())) {
     const isCurrent = text === await readFile(new URL(name, directory), 'utf8')
-    assert.ok(isCurrent, `web/client/src/api/${name} is not up to date; run: make api-types`)
+    assert.ok(isCurrent, `${name} is not up to date; run: make api-types`)
   }
 })
 
