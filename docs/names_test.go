@@ -115,7 +115,7 @@ func documents(t *testing.T) (files []string) {
 		switch {
 		case err != nil:
 			return err
-		case d.IsDir() && (d.Name() == "node_modules" || d.Name() == "testdata" || d.Name() == "madang-data" || d.Name() == ".vitepress"):
+		case d.IsDir() && (d.Name() == "node_modules" || d.Name() == "bin" || d.Name() == "testdata" || d.Name() == "madang-data" || d.Name() == ".vitepress"):
 			return filepath.SkipDir
 		case strings.HasSuffix(path, ".md"):
 			files = append(files, path)

@@ -1,0 +1,140 @@
+"""A logged-in user, such as a bot."""
+
+import asyncio
+import os
+import ssl
+from collections.abc import Awaitable, Callable
+from typing import Any, Self
+
+from ._calls import MqttCalls
+from ._connection import Connection, Status
+from ._errors import AuthenticationError, MadangError, log
+from ._handler import Handler
+from ._http import Api
+from ._login import Issuer, Login
+from ._message import Message
+from ._outbox import Outbox
+from ._room import Parts, Room
+from ._room_list import RoomList
+from ._store import Store
+from ._timelines import Timelines
+from .types import ListedRoom
+
+
+class Chat(MqttCalls):
+    """Keeps one user connected inside `async with`. Use it from one event loop.
+
+    user is `name` or `namespace/name`. secret is the password, or an async function that returns a token of your own issuer.
+    storage is a file for the login, the outbox and the positions of handle. With saves_messages it has the newest messages too.
+    """
+
+    def __init__(
+        self,
+        url: str,
+        user: str,
+        secret: str | Issuer | None = None,
+        *,
+        storage: str | os.PathLike[str] | None = None,
+        saves_messages: bool = False,
+        device: str | None = None,
+        tls: ssl.SSLContext | None = None,
+    ) -> None:
+        api = Api(url, tls)
+        self._store = store = Store(storage, f"{api.url} {user}")
+        self._connection = connection = Connection(api, Login(api, store, user, secret, device), user)
+        listed, outbox = RoomList(connection), Outbox(connection, store)
+        self._parts = Parts(connection, listed, outbox, Timelines(connection, listed, store if saves_messages else None))
+        self._running: asyncio.Task[None] | None = None
+        self._is_handling = False
+
+    async def __aenter__(self) -> Self:
+        """Begin to connect. All operations wait for the connection by themselves."""
+        self._connection.raise_if_ended()
+        self._running = self._running or asyncio.create_task(self._run())
+        return self
+
+    async def __aexit__(self, raised: object, *_: object) -> None:
+        """Send the outbox for up to 5 s, and disconnect."""
+        try:
+            if not raised:
+                await asyncio.wait_for(self._parts.outbox.drain(), 5)
+        except (TimeoutError, MadangError):
+            log.warning("the chat closes with unsent messages; only a storage keeps them")
+        finally:
+            await self._stop(MadangError("closed", "The chat is closed; create another one."))
+            self._store.close()
+            await self._connection.api.close()
+
+    @property
+    def status(self) -> Status:
+        return self._connection.status
+
+    @property
+    def rooms(self) -> list[ListedRoom]:
+        """The user's rooms, with the newest messages first."""
+        return self._parts.listed.newest_first()
+
+    def room(self, room: str) -> Room:
+        self._need_start()
+        return Room(room, self._parts)
+
+    def direct(self, user: str) -> Room:
+        """Return the room with another user. Its first message creates it."""
+        return self.room("~".join(["dm", *sorted([self._connection.user, user])]))
+
+    async def changed(self) -> None:
+        """Wait until status, rooms or messages may have changed."""
+        self._need_start()
+        await self._connection.changed()
+
+    async def handle(self, work: Callable[[Message, Room], Awaitable[object]]) -> None:
+        """Give work each message of others at least once, until the chat ends. It also runs without `async with`."""
+        if not self._running:
+            async with self:
+                return await self.handle(work)
+        if self._is_handling:
+            raise RuntimeError("a chat has one handler at a time")
+        self._is_handling = True
+        try:
+            handler = Handler(self._connection, self._store, lambda entry: work(Message(entry), self.room(entry["room"])))
+            await handler.run(self._parts.listed.newest_first)
+        finally:
+            self._is_handling = False
+
+    def pause(self) -> None:
+        """Disconnect when the broker has answered all that is in flight."""
+        self._connection.set_paused(True)
+
+    def resume(self) -> None:
+        """Connect at once, or check the open connection."""
+        self._connection.set_paused(False)
+
+    async def log_out(self) -> None:
+        """Delete the user's data, and end the login. After an UnavailableError, call it again later."""
+        await self._stop(AuthenticationError("unauthenticated", "The user has logged out."))
+        self._store.clear()
+        await self._connection.login.log_out()
+
+    async def _call(self, name: str, params: dict[str, Any]) -> Any:
+        self._need_start()
+        return await (await self._connection.online()).call(name, params)
+
+    def _need_start(self) -> None:
+        if not self._running:
+            raise RuntimeError("the chat has not started; use it inside `async with chat:`")
+
+    async def _run(self) -> None:
+        try:
+            await self._connection.run()
+        except Exception as error:
+            self._connection.end(error)
+            if isinstance(error, AuthenticationError) and error.is_revoked:
+                self._parts.timelines.save()  # so that no timer writes after the deletion
+                self._store.clear()
+
+    async def _stop(self, reason: MadangError) -> None:
+        if self._running:
+            self._running.cancel()
+            await asyncio.wait([self._running])
+        self._connection.end(reason)
+        self._parts.timelines.save()

@@ -1,0 +1,162 @@
+"""Passes the messages of all joined rooms to a bot."""
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from dataclasses import dataclass, field
+from typing import Any
+
+from ._connection import Connection
+from ._errors import MadangError, NotFoundError, error_of, log
+from ._link import Link
+from ._message import is_message
+from ._store import Store
+from .types import Entry, ListedRoom
+
+_ENTRIES = "rooms/+/msg/#"
+_MAX_WAITING = 1000  # later entries are loaded when their turn comes
+
+
+@dataclass
+class _Backlog:
+    head: int = 0
+    waiting: dict[int, Entry] = field(default_factory=dict)
+
+    def has_deleted(self, message: Entry) -> bool:
+        return any(entry["type"] == "delete" and entry["target"] == message["seq"] for entry in self.waiting.values())
+
+
+class Handler:
+    """Works on the messages of a room in order, and on rooms at the same time. It stores its position after each message."""
+
+    def __init__(self, connection: Connection, store: Store, work: Callable[[Entry], Awaitable[object]]) -> None:
+        self._connection, self._store, self._work = connection, store, work
+        self._positions: dict[str, int] = store.all("position")
+        self._backlogs: dict[str, _Backlog] = {}  # of the rooms that have a task
+        self._tasks = asyncio.TaskGroup()
+
+    async def run(self, rooms: Callable[[], list[ListedRoom]]) -> None:
+        connection = self._connection
+        connection.follow(_ENTRIES)
+        connection.on_online.append(self._went_online)
+        connection.on_packet.append(self._received)
+        try:
+            async with self._tasks:
+                if connection.link:
+                    self._went_online(connection.link, rooms())
+                while True:
+                    await connection.changed()
+        except ExceptionGroup as errors:
+            raise errors.exceptions[0] from None
+        finally:
+            connection.on_online.remove(self._went_online)
+            connection.on_packet.remove(self._received)
+            connection.unfollow(_ENTRIES)
+
+    def _went_online(self, _link: Link, rooms: list[ListedRoom]) -> None:
+        if not self._store.all("started"):  # the first start begins with new messages
+            for row in rooms:
+                self._advance(row["room"], row["head"])
+            self._store.set("started", "", True)
+        for room in self._positions.keys() - {row["room"] for row in rooms}:
+            self._forget(room)
+        for row in rooms:
+            self._wake(row["room"], row["head"], row.get("read", row["head"]))
+
+    def _received(self, path: list[str], event: Any) -> None:
+        match path:
+            case ["rooms", room, "msg", _]:
+                self._wake(room, event["seq"], event["seq"] - 1)
+                if (backlog := self._backlogs.get(room)) and len(backlog.waiting) < _MAX_WAITING:
+                    backlog.waiting[event["seq"]] = event
+            case ["rooms", room, "head"] if room in self._positions:
+                self._wake(room, event["seq"], 0)
+            case ["me", "rooms"] if event.get("removed"):
+                self._forget(event["room"])
+            case ["me", "rooms"]:
+                self._wake(event["room"], event["head"], event.get("read", event["head"]))
+
+    def _wake(self, room: str, head: int, joined: int) -> None:
+        if backlog := self._backlogs.get(room):
+            backlog.head = max(backlog.head, head)
+        elif head > self._positions.get(room, -1):
+            backlog = self._backlogs[room] = _Backlog(head)
+            self._tasks.create_task(self._catch_up(room, backlog, joined))
+
+    def _advance(self, room: str, seq: int) -> None:
+        self._store.set("position", room, seq)
+        self._positions[room] = seq
+
+    def _forget(self, room: str) -> None:
+        self._store.delete("position", room)
+        self._positions.pop(room, None)
+        self._backlogs.pop(room, None)  # its task ends after the current message
+
+    async def _catch_up(self, room: str, backlog: _Backlog, joined: int) -> None:
+        def advance(seq: int) -> bool:
+            if is_current := self._backlogs.get(room) is backlog:
+                self._advance(room, seq)
+            return is_current
+
+        try:
+            if room not in self._positions:
+                advance(await self._last_close(room, joined))
+            while self._backlogs.get(room) is backlog and (position := self._positions[room]) < backlog.head:
+                entries, end = await self._entries_after(room, position, backlog)
+                for entry in entries:
+                    await self._handle(entry)
+                    if not advance(entry["seq"]):
+                        return
+                if end <= position:  # this node is behind; the entry follows live
+                    return
+                advance(end)
+        except MadangError as error:
+            self._connection.raise_if_ended()
+            log.warning("cannot read %s: %s", room, error)
+        finally:
+            if self._backlogs.get(room) is backlog:
+                del self._backlogs[room]
+
+    async def _entries_after(self, room: str, position: int, backlog: _Backlog) -> tuple[list[Entry], int]:
+        if entry := backlog.waiting.pop(position + 1, None):
+            return [entry], position + 1
+        backlog.waiting.clear()
+        position = max(position, await self._last_close(room, 0))
+        part = (await self._connection.repeat("sync", {"rooms": {room: position}, "limit": 100}))["rooms"][0]
+        if "error" in part:
+            raise error_of(part["error"])
+        if part["gap"]:
+            log.warning("%s no longer has all entries after %d", room, position)
+        return part["messages"], part["to"]
+
+    async def _last_close(self, room: str, otherwise: int) -> int:
+        """Return the seq at which a support desk has closed a conversation. It admits its bot after the next message."""
+        if room.startswith("talk."):
+            with suppress(NotFoundError):
+                status = await self._connection.repeat("state.get", {"room": room, "key": "status"})
+                if status["from"]["user"] == "svc~support":
+                    return int(status["data"].get("seq", 0))
+        return otherwise
+
+    async def _handle(self, entry: Entry) -> None:
+        if entry["type"] == "system" or entry["from"]["user"] == self._connection.user:
+            return
+        if "end" in entry:  # a stream is handled at its end
+            page = await self._connection.repeat("history", {"room": entry["room"], "after": entry["target"] - 1, "limit": 1})
+            entry = next((found for found in page["messages"] if found["seq"] == entry["target"]), entry)
+        if is_message(entry) and not entry.get("deleted") and not entry.get("open"):
+            await self._work_until_done(entry)
+
+    async def _work_until_done(self, entry: Entry) -> None:
+        seconds, backlog = 1, self._backlogs.get(entry["room"])
+        while backlog and self._backlogs.get(entry["room"]) is backlog and not backlog.has_deleted(entry):
+            try:
+                await self._work(entry)
+                return
+            except Exception as error:
+                self._connection.raise_if_ended()
+                log.exception("the handler has failed at message %d of %s", entry["seq"], entry["room"])
+                if isinstance(error, MadangError) and not error.is_temporary:  # a repeat would be refused too
+                    return
+            await asyncio.sleep(seconds)
+            seconds = min(2 * seconds, 30)

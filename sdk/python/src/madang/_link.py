@@ -1,0 +1,145 @@
+"""One connection with a clean session, and the work that ends with it (rules 5, 7 and 8 of docs/clients.md)."""
+
+import asyncio
+import itertools
+import json
+import secrets
+from collections.abc import Awaitable, Callable, Coroutine, Iterator
+from contextlib import contextmanager
+from typing import Any, TypeVar
+
+from ._caller import encode
+from ._errors import BadRequestError, MadangError, error_of, log, offline
+from ._http import Api
+from ._mqtt import Connack, Puback, Socket
+
+T = TypeVar("T")
+
+
+def resolve(future: asyncio.Future[T], value: T) -> None:
+    if not future.done():
+        future.set_result(value)
+
+
+class Link:
+    def __init__(
+        self,
+        namespace: str,
+        on_packet: Callable[[list[str], Any], None],
+        over_http: Callable[[str, dict[str, Any]], Awaitable[Any]],
+    ) -> None:
+        self._over_http = over_http
+        self.closed = asyncio.Future[object]()  # has the reason
+        self._prefix, self._on_packet = f"{namespace}/", on_packet
+        self._socket = Socket(secrets.token_hex(11), self._received, self.close)
+        self._replies: dict[int, asyncio.Future[Any]] = {}
+        self._refusal = {"code": "outcome_unknown"}  # the newest of a call, which comes before its PUBACK
+        self._ids = itertools.count(1)
+        self._tasks: set[asyncio.Task[object]] = set()
+        self._max_packet = self._busy = 0
+        self._closes_when_idle = False
+
+    async def open(self, api: Api, token: str) -> Connack:
+        answer = asyncio.Future[Connack]()
+        self._socket.connect(api.url, api.tls, token, lambda connack: resolve(answer, connack))
+        connack = await self.wait(answer, 15)
+        self._max_packet = connack.max_packet
+        return connack
+
+    def close(self, reason: object = None) -> None:
+        """End the connection. Without a reason it sends a DISCONNECT."""
+        if not self.closed.done():
+            self.closed.set_result(reason or "the chat has disconnected")
+            self._socket.close(sends_disconnect=reason is None)
+            for task in self._tasks:
+                task.cancel()
+
+    def close_when_idle(self, closes: bool) -> None:
+        self._closes_when_idle = closes
+        asyncio.get_running_loop().call_soon(self._close_if_idle)  # after the first step of new tasks
+
+    def _close_if_idle(self) -> None:
+        if self._closes_when_idle and not self._busy:
+            self.close()
+
+    @contextmanager
+    def _in_use(self) -> Iterator[None]:
+        self._busy += 1
+        try:
+            yield
+        finally:
+            self._busy -= 1
+            self.close_when_idle(self._closes_when_idle)
+
+    def spawn(self, work: Coroutine[Any, Any, object]) -> asyncio.Task[object]:
+        """Run work until the connection ends. If it fails, the next connection starts afresh."""
+        task = asyncio.create_task(work)
+        self._tasks.add(task)
+        task.add_done_callback(self._ended)
+        return task
+
+    def _ended(self, task: asyncio.Task[object]) -> None:
+        self._tasks.remove(task)
+        if not task.cancelled() and (error := task.exception()):
+            if not isinstance(error, MadangError):
+                log.error("a task of the connection has failed", exc_info=error)
+            self.close(error)
+
+    async def wait(self, answer: asyncio.Future[T], seconds: float | None) -> T:
+        """Wait for an answer. Close the connection if none comes in time."""
+        either: list[asyncio.Future[Any]] = [answer, self.closed]
+        with self._in_use():
+            await asyncio.wait(either, timeout=seconds, return_when=asyncio.FIRST_COMPLETED)
+        if answer.done():
+            return answer.result()
+        self.close("the connection is silent")
+        raise offline(self.closed.result())
+
+    def check(self) -> None:
+        self.spawn(self.call("whoami", {}, 5))
+
+    def subscribe(self, topic: str) -> None:
+        self._socket.subscribe(self._prefix + topic)
+
+    def unsubscribe(self, topic: str) -> None:
+        self._socket.unsubscribe(self._prefix + topic)
+
+    def publish(self, topic: str, payload: str, on_ack: Callable[[Puback], None] | None = None) -> None:
+        """Publish at QoS 1 if on_ack is given, else at QoS 0."""
+        topic, content = self._prefix + topic, payload.encode()
+        if len(topic) + len(content) + 16 > self._max_packet:  # the broker would close each connection
+            raise BadRequestError("too_large", f"The broker takes {self._max_packet} bytes at once; upload a file instead.")
+        self._socket.publish(topic, content, on_ack)
+
+    async def call(self, name: str, params: dict[str, Any], seconds: float = 15) -> Any:
+        number, reply = next(self._ids), asyncio.Future[Any]()
+        self._replies[number] = reply
+
+        def acked(ack: Puback) -> None:
+            if ack.reason >= 0x80:  # no reply follows
+                resolve(reply, {"error": self._refusal})
+
+        try:
+            self.publish(f"me/rpc/{name}", encode({"id": number, "params": params}), acked)
+            answer = await self.wait(reply, seconds)
+        finally:
+            del self._replies[number]
+        if "error" in answer:
+            raise error_of(answer["error"])
+        result = answer["result"]
+        pages = result["rooms"] if name == "sync" else [result] if name == "history" else []
+        if any("omitted" in entry for page in pages for entry in page.get("messages", [])):  # too large for a reply
+            return await self._over_http(name, params)
+        return result
+
+    def _received(self, topic: str, payload: bytes) -> None:
+        path = topic.split("/")[1:]
+        if self.closed.done() or not payload or path[2:3] == ["live"]:  # live values need not be JSON
+            return
+        event = json.loads(payload)
+        if path == ["me", "error"] and "/me/rpc/" in event.get("topic", ""):
+            self._refusal = event
+        elif path != ["me", "reply"]:
+            self._on_packet(path, event)
+        elif reply := self._replies.get(event.get("id")):
+            resolve(reply, event)

@@ -1,0 +1,63 @@
+"""The token of a user (rules 1 to 4 of docs/clients.md)."""
+
+import asyncio
+import secrets
+import time
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+
+from ._errors import AuthenticationError, ForbiddenError, offline
+from ._http import Api, bearer
+from ._store import Store
+from .types import Token
+
+Issuer = Callable[[], Awaitable[str]]
+
+
+class Login:
+    def __init__(self, api: Api, store: Store, user: str, secret: str | Issuer | None, device: str | None) -> None:
+        self._api, self._store, self._user, self._secret = api, store, user, secret
+        saved = store.all("login")
+        self._current: Token | None = saved.get("token")
+        self._device = device or saved.get("device") or f"Python {secrets.token_hex(4)}"
+        self._renewing = asyncio.Lock()
+        store.set("login", "device", self._device)
+
+    def forget_password(self) -> None:
+        """Let a logout end this process too, once a refresh token has replaced the password."""
+        if isinstance(self._secret, str) and self._current and "renewal" in self._current:
+            self._secret = None
+
+    async def token(self, must_renew: bool = False) -> str:
+        if callable(self._secret):
+            try:
+                return await self._secret()
+            except AuthenticationError:
+                raise
+            except Exception as error:
+                raise offline(f"the function for tokens has raised {error!r}") from error
+        async with self._renewing:
+            if must_renew or not self._current or self._current["expires_at"] < (time.time() + 60) * 1000:
+                self._current = await self._next()
+                self._store.set("login", "token", self._current)
+            return self._current["token"]
+
+    async def _next(self) -> Token:
+        if self._current and "renewal" in self._current:
+            try:
+                return await self._post("renew", renewal=self._current["renewal"])
+            except (AuthenticationError, ForbiddenError):
+                if self._secret is None:
+                    raise
+        if self._secret is None:
+            raise AuthenticationError("unauthenticated", f"{self._user} is not logged in; give Chat the password.")
+        return await self._post("login", user=self._user, password=self._secret, device=self._device)
+
+    async def _post(self, path: str, **body: object) -> Token:
+        token: Token = await self._api.request("POST", f"/auth/{path}", {}, json=body)
+        return token
+
+    async def log_out(self) -> None:
+        with suppress(AuthenticationError):  # it has ended already
+            await self._api.request("POST", "/auth/logout", bearer(await self.token()), json={})
+        self._store.delete("login", "token")

@@ -1,0 +1,99 @@
+"""One connection of paho-mqtt, with its callbacks on the event loop."""
+
+import asyncio
+import socket
+import ssl
+import threading
+from collections.abc import Callable
+from contextlib import suppress
+from typing import Any, NamedTuple
+from urllib.parse import urlsplit
+
+from paho.mqtt.client import Client, MQTTv5
+from paho.mqtt.enums import CallbackAPIVersion
+
+
+class Connack(NamedTuple):
+    reason: int
+    text: str = ""
+    max_packet: int = 1 << 28
+    server: str = ""  # to which the namespace has moved
+
+
+class Puback(NamedTuple):
+    reason: int
+    seq: int = 0
+
+
+class _Client(Client):
+    def _sock_send(self, buf: bytes | bytearray) -> int:
+        """Keep a packet that a WebSocket has written only in part. paho-mqtt 2.2 drops it if this returns 0."""
+        if sent := super()._sock_send(buf):
+            return sent
+        raise BlockingIOError
+
+
+class Socket:
+    def __init__(self, client_id: str, on_packet: Callable[[str, bytes], None], on_lost: Callable[[object], None]) -> None:
+        self._loop = asyncio.get_running_loop()
+        self._on_lost = on_lost
+        self._acks: dict[int, Callable[[Puback], None]] = {}
+        self._is_closed = False
+        client = _Client(
+            CallbackAPIVersion.VERSION2, client_id, protocol=MQTTv5, transport="websockets", reconnect_on_failure=False
+        )
+        client.on_message = lambda _client, _data, packet: self._post(on_packet, packet.topic, packet.payload)
+        client.on_publish = lambda _client, _data, mid, reason, properties: self._post(self._acked, mid, reason.value, properties)
+        client.on_disconnect = lambda _client, _data, _flags, reason, _properties: self._post(on_lost, reason)
+        self._client = client
+
+    def connect(self, url: str, tls: ssl.SSLContext, token: str, on_connack: Callable[[Connack], None]) -> None:
+        def connected(_client: Client, _data: object, _flags: object, reason: Any, properties: object) -> None:
+            has = vars(properties) if properties else {}
+            text, max_packet = has.get("ReasonString", str(reason)), has.get("MaximumPacketSize", 1 << 28)
+            self._post(on_connack, Connack(reason.value, text, max_packet, has.get("ServerReference", "")))
+
+        address = urlsplit(url)
+        if address.scheme == "https":
+            self._client.tls_set_context(tls)
+        self._client.ws_set_options(f"{address.path}/mqtt")
+        self._client.username_pw_set("-", token)
+        self._client.on_connect = connected
+        port = address.port or (443 if address.scheme == "https" else 80)
+        threading.Thread(target=self._open, args=(address.hostname, port), daemon=True).start()
+
+    def _open(self, host: str, port: int) -> None:
+        try:
+            self._client.connect(host, port, keepalive=30, clean_start=True)
+            self._client.loop_start()
+            if self._is_closed:
+                self._client.disconnect()
+        except (OSError, ValueError) as error:
+            self._post(self._on_lost, error)
+
+    def subscribe(self, topic: str) -> None:
+        self._client.subscribe(topic, qos=1)
+
+    def unsubscribe(self, topic: str) -> None:
+        self._client.unsubscribe(topic)
+
+    def publish(self, topic: str, payload: bytes, on_ack: Callable[[Puback], None] | None) -> None:
+        mid = self._client.publish(topic, payload, qos=1 if on_ack else 0).mid
+        if on_ack:
+            self._acks[mid] = on_ack
+
+    def close(self, sends_disconnect: bool) -> None:
+        self._is_closed = True
+        if sends_disconnect:
+            self._client.disconnect()
+        elif open_socket := self._client.socket():  # paho's thread then reads the end, and closes it
+            with suppress(OSError), socket.fromfd(open_socket.fileno(), socket.AF_INET, socket.SOCK_STREAM) as copy:
+                copy.shutdown(socket.SHUT_RDWR)
+
+    def _acked(self, mid: int, reason: int, properties: object) -> None:
+        if on_ack := self._acks.pop(mid, None):
+            on_ack(Puback(reason, int(dict(getattr(properties, "UserProperty", [])).get("seq", 0))))
+
+    def _post(self, callback: Callable[..., None], *args: object) -> None:
+        with suppress(RuntimeError):  # the loop has ended
+            self._loop.call_soon_threadsafe(callback, *args)

@@ -1,0 +1,115 @@
+"""What a user does in one room."""
+
+import re
+import time
+from dataclasses import dataclass
+from typing import Unpack
+
+from ._caller import given
+from ._connection import Connection
+from ._errors import BadRequestError, NotFoundError
+from ._http import File, bearer
+from ._message import Envelope, Message, StreamEnvelope, envelope_of, is_message
+from ._outbox import Item, Outbox
+from ._room_list import RoomList
+from ._stream import StreamWriter, Tokens
+from ._timelines import Timelines
+from .types import StreamState, UploadedFile
+
+_TYPING_INTERVAL = 3
+
+
+@dataclass(frozen=True)
+class Parts:
+    """The parts of a chat that all its rooms share."""
+
+    connection: Connection
+    listed: RoomList
+    outbox: Outbox
+    timelines: Timelines
+
+
+class Room:
+    """A room, as Chat.room returns it. Only `messages` needs `open`."""
+
+    def __init__(self, room: str, parts: Parts) -> None:
+        self.id = _topic_level("room", room)
+        self._parts, self._connection = parts, parts.connection
+        self._typed_at = 0.0
+
+    async def post(self, text: str | None = None, **fields: Unpack[Envelope]) -> Message:
+        """Return when the message is stored, or raise its refusal. It waits through lost connections and rate limits."""
+        item = self._add(text, fields)
+        while not item.seq:
+            if item.is_refused and item.error:
+                self._parts.outbox.remove(item)
+                raise item.error
+            await self._connection.changed()
+        return item.message(self._connection.user)
+
+    def send(self, text: str | None = None, **fields: Unpack[Envelope]) -> Message:
+        """Put a message into the outbox. After a refusal it stays in `messages`, until retry or discard."""
+        return self._add(text, fields).message(self._connection.user)
+
+    def retry(self, message: Message) -> None:
+        if item := self._refused(message):
+            self._parts.outbox.retry(item)
+
+    def discard(self, message: Message) -> None:
+        if item := self._refused(message):
+            self._parts.outbox.remove(item)
+
+    async def stream(self, tokens: Tokens, **fields: Unpack[StreamEnvelope]) -> StreamState:
+        """Send a message that grows, and return its end. Stop cancels the source."""
+        return await StreamWriter(self._connection, self.id, tokens).write(given(fields))
+
+    async def upload(self, file: File, name: str | None = None) -> UploadedFile:
+        """Upload bytes, or the file at a path. Give its id to post."""
+        return await self._connection.api.upload(bearer(await self._connection.login.token()), self.id, file, name)
+
+    async def open(self) -> None:
+        """Load the newest page into `messages`, and keep them current until close."""
+        timeline = self._parts.timelines.open(self.id)
+        while timeline.is_open and timeline.held is not None:
+            await self._connection.changed()
+        is_new_direct = isinstance(timeline.refusal, NotFoundError) and self.id.startswith("dm~")
+        if timeline.refusal and not is_new_direct:
+            self.close()
+            raise timeline.refusal
+
+    def close(self) -> None:
+        self._parts.timelines.close(self.id)
+
+    @property
+    def messages(self) -> list[Message]:
+        """The loaded messages with their edits and reactions, and then those of the outbox."""
+        user = self._connection.user
+        stored = [Message(entry) for entry in self._parts.timelines.entries(self.id)]
+        own = {message.entry.get("cid") for message in stored if message.user == user}
+        unsent = [
+            item.message(user) for item in self._parts.outbox.items.values() if item.room == self.id and item.cid not in own
+        ]
+        return stored + [message for message in unsent if is_message(message.entry) or message.status == "refused"]
+
+    def mark_read(self, message: Message) -> None:
+        self._parts.listed.mark_read(self.id, message.seq)
+
+    def typing(self) -> None:
+        """Show the typing indicator for 6 s. Without a connection nothing happens."""
+        if (link := self._connection.link) and time.time() - self._typed_at >= _TYPING_INTERVAL:
+            self._typed_at = time.time()
+            link.publish(f"rooms/{self.id}/live/typing/{self._connection.user}", "1")
+
+    def _add(self, text: str | None, fields: Envelope) -> Item:
+        envelope = envelope_of(text, fields)
+        return self._parts.outbox.add(self.id, _topic_level("type", envelope.pop("type", "text")), envelope)
+
+    def _refused(self, message: Message) -> Item | None:
+        item = self._parts.outbox.items.get(f"{self.id}/{message.entry.get('cid')}")
+        return item if item and item.is_refused else None
+
+
+def _topic_level(what: str, name: str) -> str:
+    if not re.fullmatch(r"[\w.:@=|~-]{1,300}", name, re.ASCII):
+        raise BadRequestError("bad_payload", f"{name!r} is not a valid {what}; use letters, digits and . _ : -")
+    return name

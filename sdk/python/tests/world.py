@@ -1,0 +1,111 @@
+"""Real nodes, child programs and the manual's code for the tests."""
+
+import asyncio
+import functools
+import itertools
+import random
+import re
+import socket
+import subprocess
+import threading
+import time
+from contextlib import contextmanager, suppress
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+import httpx
+
+ROOT = Path(__file__).parents[3]
+BINARY = ROOT / "bin/madang"
+PATIENCE = 120
+HTTP = httpx.Client(trust_env=False, timeout=PATIENCE)
+# The kernel assigns none of these ports, so no other socket gets one while its node is down.
+_ports = itertools.count(random.randrange(10_000, 19_000))
+
+
+def free_address():
+    for port in _ports:
+        with suppress(OSError), socket.create_server(("127.0.0.1", port)):
+            return f"127.0.0.1:{port}"
+
+
+class Program:
+    def __init__(self, *command, **options):
+        self.start = lambda: subprocess.Popen(command, **options)
+
+    def __enter__(self):
+        self.process = self.start()
+        return self
+
+    def __exit__(self, *_):
+        self.process.kill()
+        self.process.wait()
+
+    def kill_and_restart(self):
+        self.__exit__()
+        self.__enter__()
+
+
+class Node(Program):
+    def __init__(self, directory, *settings, config="{}"):
+        web, self.ops = free_address(), free_address()
+        self.url = f"http://{web}"
+        (directory / "madang.yaml").write_text(config)
+        settings += (f"listeners.web.bind={web}", f"listeners.ops.bind={self.ops}", f"listeners.mqtt.bind={free_address()}")
+        flags = [f"--set={setting}" for setting in settings]
+        super().__init__(BINARY, "serve", "--dev", "--data-dir=data", "--config=madang.yaml", *flags, cwd=directory)
+
+    def __enter__(self):
+        super().__enter__()
+        deadline = time.monotonic() + PATIENCE
+        while time.monotonic() < deadline and self.process.poll() is None:
+            with suppress(httpx.HTTPError):
+                if HTTP.get(f"http://{self.ops}/readyz").is_success:
+                    return self
+            time.sleep(0.02)
+        self.__exit__()
+        raise AssertionError("the node has not started")
+
+    def program_of_manual(self, number):
+        programs = re.findall(r"```python\n(.*?)```", (ROOT / "docs/python.md").read_text(), re.DOTALL)
+        return programs[number].replace("http://127.0.0.1:8080", self.url)
+
+
+@contextmanager
+def serving(post):
+    with ThreadingHTTPServer(("127.0.0.1", 0), type("Handler", (BaseHTTPRequestHandler,), {"do_POST": post})) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        try:
+            yield f"http://127.0.0.1:{server.server_port}"
+        finally:
+            server.shutdown()
+
+
+def story(test):
+    """Let pytest run a coroutine."""
+
+    @functools.wraps(test)
+    def run(**fixtures):
+        asyncio.run(asyncio.wait_for(test(**fixtures), PATIENCE))
+
+    return run
+
+
+async def until(read):
+    while True:
+        if value := await found if asyncio.iscoroutine(found := read()) else found:
+            return value
+        await asyncio.sleep(0.02)
+
+
+async def wait_for_bot(chat, bot):
+    """Return when a bot handles new messages. It marks a message as delivered when it has its list of rooms."""
+    room = chat.direct(bot)
+    await room.post(type="probe")
+
+    async def is_delivered():
+        return any(m["user"] == bot and m.get("delivered") for m in (await chat.call("members", room=room.id))["members"])
+
+    await until(is_delivered)
+    await room.open()
+    return room
