@@ -13,20 +13,9 @@
 
   <dependencies>
     <dependency>
-      <groupId>org.jetbrains.kotlin</groupId>
-      <artifactId>kotlin-stdlib</artifactId>
-      <version>${kotlin.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>com.hivemq</groupId>
-      <artifactId>hivemq-mqtt-client</artifactId>
-      <version>1.4.2</version>
-    </dependency>
-    <!-- Android's own org.json, for the JVM. An app does not need it. -->
-    <dependency>
-      <groupId>com.vaadin.external.google</groupId>
-      <artifactId>android-json</artifactId>
-      <version>0.0.20131108.vaadin1</version>
+      <groupId>chat.madang</groupId>
+      <artifactId>madang-kotlin</artifactId>
+      <version>0.3.0</version>
     </dependency>
   </dependencies>
 
@@ -43,22 +32,6 @@
         </configuration>
         <executions>
           <execution><goals><goal>compile</goal></goals></execution>
-        </executions>
-      </plugin>
-      <!-- Fails if the code uses a class or method that Android 7 lacks. -->
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>animal-sniffer-maven-plugin</artifactId>
-        <version>1.24</version>
-        <configuration>
-          <signature>
-            <groupId>net.sf.androidscents.signature</groupId>
-            <artifactId>android-api-level-24</artifactId>
-            <version>7.0_r2</version>
-          </signature>
-        </configuration>
-        <executions>
-          <execution><phase>process-classes</phase><goals><goal>check</goal></goals></execution>
         </executions>
       </plugin>
       <plugin>

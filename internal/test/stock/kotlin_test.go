@@ -4,9 +4,12 @@ package stock
 
 import (
 	"fmt"
+	"net/url"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -28,17 +31,14 @@ func readKotlinFile(t *testing.T, name string) string {
 	return string(text)
 }
 
-func TestKotlinClientHasAtMost400Lines(t *testing.T) {
-	files, err := os.ReadDir(kotlinExample + "/src/main/kotlin/client")
-	if err != nil {
-		t.Fatal(err)
-	}
-	lines := 0
-	for _, file := range files {
-		lines += strings.Count(readKotlinFile(t, "src/main/kotlin/client/"+file.Name()), "\n")
-	}
-	if lines == 0 || lines > 400 {
-		t.Errorf("the client has %d lines", lines)
+func TestKotlinOnAndroid(t *testing.T) {
+	t.Parallel()
+	web := porttest.Free(t)
+	process.Start(t, process.Build(t), t.TempDir(), "--set", "listeners.web.bind="+web, "--set", "limits.file=1MiB")
+	maven := exec.CommandContext(t.Context(), "mvn", "--batch-mode", "--quiet", "test", "-Dmadang.url=http://"+web)
+	maven.Dir = root + "/sdk/kotlin/robolectric"
+	if out, err := maven.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
 	}
 }
 
@@ -55,9 +55,9 @@ type kotlinChat struct {
 
 func startKotlinChat(t *testing.T, args ...string) *kotlinChat {
 	t.Helper()
-	binary, data, mqtt := process.Build(t), t.TempDir(), porttest.Free(t)
-	k := &kotlinChat{t: t, web: porttest.Free(t), network: relay.Start(t, mqtt), appData: t.TempDir()}
-	args = append(args, "--set", "listeners.mqtt.bind="+mqtt, "--set", "listeners.web.bind="+k.web)
+	binary, data, web := process.Build(t), t.TempDir(), porttest.Free(t)
+	k := &kotlinChat{t: t, web: web, network: relay.Start(t, web), appData: t.TempDir()}
+	args = append(args, "--set", "listeners.web.bind="+k.web)
 	k.runNode = func() *process.Node { return process.Start(t, binary, data, args...) }
 	k.node = k.runNode()
 	k.call("bob", "POST /rooms", `{"room":"team","kind":"public"}`)
@@ -68,13 +68,21 @@ func startKotlinChat(t *testing.T, args ...string) *kotlinChat {
 	return k
 }
 
-// startApp starts the class that the README of the example names.
+// kotlinCommand starts the class that the README of the example names.
+func kotlinCommand(t *testing.T) []string {
+	t.Helper()
+	command := regexp.MustCompile(`(?m)^java -cp '(\S+)' (\S+) `).FindStringSubmatch(readKotlinFile(t, "README.md"))
+	return java(strings.ReplaceAll(command[1], "target/", kotlinExample+"/target/"), command[2])
+}
+
 func (k *kotlinChat) startApp(login ...string) {
 	k.t.Helper()
-	command := regexp.MustCompile(`(?m)^java -cp '(\S+)' (\S+) `).FindStringSubmatch(readKotlinFile(k.t, "README.md"))
-	classPath := strings.ReplaceAll(command[1], "target/", kotlinExample+"/target/")
-	args := append([]string{"http://" + k.web, "mqtt://" + k.network.Addr, k.appData}, login...)
-	k.app = startProgram(k.t, append(java(classPath, command[2]), args...)...)
+	k.app = startProgram(k.t, slices.Concat(kotlinCommand(k.t), []string{"http://" + k.network.Addr, k.appData}, login)...)
+}
+
+// secretFile returns the name of the file in which the app keeps a secret.
+func (k *kotlinChat) secretFile(name string) string {
+	return url.QueryEscape("http://" + k.network.Addr + " secret/" + name)
 }
 
 func (k *kotlinChat) call(user, line, body string) string {
@@ -126,7 +134,7 @@ func TestKotlinClientFoldsAndCatchesUp(t *testing.T) {
 	k.node.Kill()
 	k.app.send(t, "no node")
 	k.app.send(t, "/read")
-	k.expect("OFFLINE | team (1)" + messages + " | text waiting")
+	k.expect("OFFLINE | team (0)" + messages + " | text waiting") // the mark counts at once
 	k.runNode()
 	k.expect("ONLINE | team (0)" + messages + ", 9 ann: no node |")
 }
@@ -193,7 +201,7 @@ func TestKotlinClientKeepsItsOutbox(t *testing.T) {
 	k.expect("LOGGED_OUT |  |  |")
 	sim.Eventually(t, "the app has only the name of its device", func() bool {
 		files, err := os.ReadDir(k.appData)
-		return err == nil && len(files) == 1 && files[0].Name() == "device"
+		return err == nil && len(files) == 1 && files[0].Name() == k.secretFile("device")
 	})
 }
 
@@ -204,7 +212,7 @@ func TestKotlinClientRenewsItsToken(t *testing.T) {
 	// The broker warns once for each token of a connection, so a third one shows that it has accepted the second.
 	logins := map[string]bool{}
 	sim.Eventually(t, "the app has stored several tokens", func() bool {
-		login, err := os.ReadFile(filepath.Join(k.appData, "login"))
+		login, err := os.ReadFile(filepath.Join(k.appData, k.secretFile("login")))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -215,5 +223,54 @@ func TestKotlinClientRenewsItsToken(t *testing.T) {
 		t.Error("the app has reconnected")
 	}
 	k.call("ann", "POST /auth/logout", `{"all":true}`)
-	k.expect("LOGGED_OUT | team (0) |  |")
+	k.expect("LOGGED_OUT |  |  |") // a revoked login loses its saved data
+}
+
+func TestKotlinClientLosesNothingAtKills(t *testing.T) {
+	t.Parallel()
+	k := startKotlinChat(t)
+	var rows []string
+	for round := range 4 {
+		k.app.send(t, "/pause")
+		k.expect("PAUSED | team (0) | " + strings.Join(rows, ", ") + " |")
+		stored := strings.Join(rows, ", ")
+		for range 12 { // all rounds fit into one page
+			k.app.send(t, len(rows))
+			rows = append(rows, fmt.Sprintf("%d ann: %d", len(rows)+2, len(rows)))
+		}
+		k.expect("PAUSED | team (0) | " + stored + " | text waiting" + strings.Repeat(", text waiting", 11))
+		k.app.send(t, "/resume")
+		sim.Eventually(t, "the first message is stored", func() bool { return strings.Contains(k.app.stdout.String(), rows[12*round]) })
+		if round%2 == 0 {
+			k.node.Kill()
+			k.node = k.runNode()
+		} else {
+			k.app.kill()
+			k.startApp()
+			k.app.send(t, "/open team")
+		}
+		k.expect("ONLINE | team (0) | " + strings.Join(rows, ", ") + " |")
+	}
+	if page := k.call("bob", "GET /rooms/team/messages?limit=1", ""); !strings.Contains(page, `"head":49`) {
+		t.Errorf("want 48 messages: %s", page)
+	}
+}
+
+func TestKotlinClientOverTLS(t *testing.T) {
+	t.Parallel()
+	dir, web := t.TempDir(), porttest.Free(t)
+	certify := exec.Command("sh", "-ec", `openssl req -x509 -newkey rsa:2048 -nodes -keyout key -out cert -subj /CN=test -addext subjectAltName=IP:127.0.0.1
+		keytool -importcert -noprompt -file cert -keystore trusted -storetype jks -storepass secret`)
+	certify.Dir = dir
+	if out, err := certify.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	process.Start(t, process.Build(t), t.TempDir(), "--set", "listeners.web.bind="+web,
+		"--set", "listeners.web.cert_file="+dir+"/cert", "--set", "listeners.web.key_file="+dir+"/key")
+	command := append(kotlinCommand(t), "https://"+web, t.TempDir())
+	k := &kotlinChat{t: t, app: startProgram(t, slices.Concat(command[:1], []string{"-Djavax.net.ssl.trustStore=" + dir + "/trusted"}, command[1:], []string{"ann", "x"})...)}
+	k.expect("ONLINE |  |  |")
+	k.app.kill()
+	wary := startProgram(t, command...)
+	sim.Eventually(t, "the app refuses an unknown certificate", func() bool { return strings.Contains(wary.stderr.String(), "SSLHandshakeException") })
 }

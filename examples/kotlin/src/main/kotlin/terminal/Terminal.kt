@@ -1,19 +1,32 @@
 package madang.terminal
 
-import madang.client.Chat
-import madang.client.Login
-import madang.client.State
-import madang.client.Store
+import kotlinx.coroutines.Dispatchers
+import kotlinx.coroutines.flow.MutableStateFlow
+import kotlinx.coroutines.flow.collectLatest
+import kotlinx.coroutines.flow.combine
+import kotlinx.coroutines.flow.distinctUntilChanged
+import kotlinx.coroutines.flow.flowOf
+import kotlinx.coroutines.launch
+import kotlinx.coroutines.runBlocking
+import kotlinx.coroutines.withContext
+import madang.Chat
+import madang.Delivery
+import madang.Message
+import madang.Room
+import madang.Status
+import madang.Store
+import madang.api.ListedRoom
 import java.io.File
 import java.io.FileOutputStream
-import java.net.URI
+import java.net.URLDecoder
 import java.net.URLEncoder
-import java.util.concurrent.atomic.AtomicReference
 import kotlin.system.exitProcess
 
-/** Files keeps each text in a file of its own. */
+/** Files keeps each text in a file of its own. On Android, SqliteStore takes its place. */
 class Files(private val directory: File) : Store {
     private fun file(key: String) = File(directory.apply { mkdirs() }, URLEncoder.encode(key, "UTF-8"))
+
+    override fun keys() = directory.list().orEmpty().filter { it != "next" }.map { URLDecoder.decode(it, "UTF-8") }
 
     override fun get(key: String) = file(key).takeIf { it.exists() }?.readText()
 
@@ -22,7 +35,7 @@ class Files(private val directory: File) : Store {
             file(key).delete()
             return
         }
-        val next = file("$key.next")
+        val next = file("next")
         FileOutputStream(next).use {
             it.write(value.toByteArray())
             it.fd.sync()
@@ -31,43 +44,59 @@ class Files(private val directory: File) : Store {
     }
 }
 
-private fun show(state: State) {
-    val rooms = state.rooms.joinToString { "${it.id} (${it.unread})" }
-    val messages = state.messages.joinToString {
-        "${it.seq} ${it.by}: ${if (it.deleted) "(deleted)" else it.text}${if (it.edited) " (edited)" else ""}"
+private fun describe(status: Status, rooms: List<ListedRoom>, messages: List<Message>): String {
+    val (stored, unsent) = messages.partition { it.delivery == Delivery.SENT }
+    val lines = stored.joinToString {
+        "${it.seq} ${it.from.user}: ${if (it.isDeleted) "(deleted)" else it.text}${if (it.isEdited) " (edited)" else ""}"
     }
-    val unsent = state.unsent.joinToString { "${it.type} ${it.refusal ?: "waiting"}" }
-    println("${state.status} | $rooms | $messages | $unsent")
+    val outbox = unsent.joinToString { "${it.entry.type} ${it.problem?.code ?: "waiting"}" }
+    return "$status | ${rooms.joinToString { "${it.room} (${it.unread})" }} | $lines | $outbox"
+}
+
+private suspend fun act(room: Room, line: String) {
+    val words = line.split(" ", limit = 3)
+    val messages = room.messages.value
+    val target = { messages.first { "${it.seq}" == words[1] } }
+    when (words[0]) {
+        "/edit" -> room.edit(target(), words[2])
+        "/delete" -> room.delete(target())
+        "/read" -> messages.maxByOrNull { it.seq }?.let(room::markRead)
+        "/retry" -> messages.forEach { room.retry(it) }
+        "/discard" -> messages.forEach { room.discard(it) }
+        else -> room.send(line)
+    }
 }
 
 /** main is a chat in a terminal. It prints the state after each change, and reads commands and messages. */
-fun main(args: Array<String>) {
-    require(args.size == 3 || args.size == 5) { "The arguments must be: URL BROKER DIRECTORY [USER PASSWORD]" }
-    val store = Files(File(args[2]))
-    val login = Login(args[0], store)
-    if (args.size == 5) login.logIn(args[3], args[4])
-    val shown = AtomicReference<State>() // the chat's thread writes it
-    val chat = Chat(login, URI(args[1]), store, System.err::println) { state ->
-        shown.set(state)
-        show(state)
-    }
-    chat.resume().get()
-    for (line in generateSequence(::readlnOrNull)) {
-        val words = line.split(" ", limit = 3)
-        val state = shown.get()
-        val refused = state.unsent.filter { it.refusal != null }.map { it.cid }
-        when (words[0]) {
-            "/open" -> chat.open(words[1])
-            "/edit" -> chat.edit(words[1].toLong(), words[2])
-            "/delete" -> chat.delete(words[1].toLong())
-            "/read" -> state.messages.lastOrNull()?.let(chat::markRead)
-            "/retry" -> refused.forEach(chat::retry)
-            "/discard" -> refused.forEach(chat::discard)
-            "/pause" -> chat.pause()
-            "/resume" -> chat.resume()
-            "/logout" -> chat.forget().get().also { login.logOut() }
-            else -> chat.send(line)
+fun main(args: Array<String>): Unit = runBlocking {
+    require(args.size == 2 || args.size == 4) { "The arguments must be: URL DIRECTORY [USER PASSWORD]" }
+    val chat = Chat(args[0], Files(File(args[1])))
+    if (args.size == 4) chat.logIn(args[2], args[3])
+    chat.resume()
+    val room = MutableStateFlow<Room?>(null)
+    launch { chat.problem.collect { it?.let(System.err::println) } }
+    launch {
+        room.collectLatest {
+            combine(
+                chat.status,
+                chat.rooms,
+                it?.messages ?: flowOf(emptyList()),
+                ::describe,
+            ).distinctUntilChanged().collect(::println)
         }
     }
+    while (true) {
+        val line = withContext(Dispatchers.IO) { readlnOrNull() } ?: break
+        runCatching {
+            when (line.substringBefore(" ")) {
+                "/open" -> room.value.use { room.value = chat.open(line.substringAfter(" ")) }
+                "/pause" -> chat.pause()
+                "/resume" -> chat.resume()
+                "/logout" -> chat.logOut()
+                else -> act(checkNotNull(room.value) { "Open a room first: /open lobby" }, line)
+            }
+        }.onFailure { System.err.println(it.message) }
+    }
+    chat.close()
     exitProcess(0)
 }

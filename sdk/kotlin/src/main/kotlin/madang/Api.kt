@@ -1,0 +1,45 @@
+package madang
+
+import kotlinx.serialization.json.JsonObject
+import kotlinx.serialization.json.jsonObject
+import kotlinx.serialization.json.jsonPrimitive
+import madang.api.Call
+import madang.api.Problem
+import madang.api.decode
+import madang.api.json
+import madang.api.string
+import java.io.InputStream
+import java.net.URLEncoder
+
+/** Api makes requests over HTTP. Its url is that of the cluster that serves the namespace. */
+internal class Api(var url: String, private val platform: Platform) {
+    suspend fun post(path: String, body: JsonObject, token: String? = null) =
+        request(path, token, JSON_TYPE) { "$body".byteInputStream() }
+
+    /** Makes the call history or sync. Another node may answer, so it must have all acknowledged entries. */
+    suspend fun readEntries(call: Call<*>, token: String): JsonObject {
+        if (call.name == "sync") return post("/sync?consistency=strong", call.params, token)
+        val params = call.params.mapValues { URLEncoder.encode(it.value.jsonPrimitive.content, "UTF-8") }
+        val query = (params - "room").entries.joinToString("") { "&${it.key}=${it.value}" }
+        return request("/rooms/${params["room"]}/messages?consistency=strong$query", token, JSON_TYPE, null)
+    }
+
+    suspend fun request(path: String, token: String?, type: String, body: (() -> InputStream)?): JsonObject {
+        repeat(3) {
+            val (text, isSuccess) = platform.request("$url/api/v1$path", token, type, body)
+            val answer = runCatching { json.parseToJsonElement(text).jsonObject }.getOrNull()
+            if (answer != null && isSuccess) return answer
+            if (answer?.string("code") == null) throw offline("$url has sent another page") // as a captive portal does
+            val problem = answer.decode<Problem>()
+            if (problem.code != "moved" || !follow(problem.location.orEmpty())) throw problem.toException()
+        }
+        throw offline("the clusters refer to each other")
+    }
+
+    /** Changes to the cluster to which the namespace has moved, but never leaves TLS. */
+    fun follow(moved: String): Boolean {
+        val isSafe = moved.startsWith("https://") || moved.startsWith(url.substringBefore("//") + "//")
+        if (isSafe) url = moved.trimEnd('/')
+        return isSafe
+    }
+}

@@ -1,0 +1,70 @@
+package madang
+
+import kotlinx.coroutines.sync.Mutex
+import kotlinx.coroutines.sync.withLock
+import madang.api.Token
+import madang.api.decode
+import madang.api.jsonOf
+import java.util.UUID
+
+/** Login has the tokens of this device (rules 1 to 4 of docs/clients.md). */
+internal class Login(
+    private val api: Api,
+    private val secrets: Section,
+    private val platform: Platform,
+    private val issuer: (suspend () -> String)?,
+) {
+    private val lock = Mutex()
+    private val ending = secrets.section("logout") // logins whose logout has not reached the broker, by user
+    val exists get() = secrets.load<Token>("login") != null
+    val device get() = secrets.load<String>("device") ?: "Android ${UUID.randomUUID()}".also { secrets.save("device", it) }
+
+    /** Returns a new login, which counts only after [keep]. */
+    suspend fun create(user: String, password: String?, name: String?): Token = lock.withLock {
+        val body = jsonOf("user" to user, "password" to password, "device" to (name ?: device))
+        val token = if (password != null) api.post("/auth/login", body).decode() else issued()
+        if (name != null) secrets.save("device", name)
+        ending.delete(user) // it would end the new login of this device too
+        token
+    }
+
+    fun keep(token: Token) = secrets.save("login", token)
+
+    suspend fun token(mustRenew: Boolean = false): String = lock.withLock {
+        val saved = secrets.load<Token>("login") ?: throw loggedOut()
+        val next = if (issuer != null && saved.renewal == null) issued() else fresh(saved, mustRenew)
+        if (secrets.load<Token>("login") != saved) throw loggedOut() // meanwhile
+        if (next != saved) keep(next)
+        next.token
+    }
+
+    private suspend fun issued(): Token {
+        val issue = requireNotNull(issuer) { "Give logIn a password, or Chat an issuer." }
+        val token = runCatching { issue() }.getOrElse { throw it as? MadangException ?: offline(it) }
+        return Token(token = token, expiresAt = Long.MAX_VALUE)
+    }
+
+    private suspend fun fresh(saved: Token, mustRenew: Boolean): Token {
+        if (!mustRenew && saved.expiresAt > platform.now() + 60_000) return saved
+        return api.post("/auth/renew", jsonOf("renewal" to (saved.renewal ?: throw loggedOut()))).decode()
+    }
+
+    fun end(user: String) {
+        secrets.load<Token>("login")?.let { ending.save(user, it) }
+        secrets.delete("login")
+    }
+
+    /** Sends the logouts of [end]. Without a network they wait for the next call. */
+    suspend fun sendLogouts() = lock.withLock {
+        for (user in ending.keys()) {
+            val saved = ending.load<Token>(user) ?: continue
+            try {
+                val body = jsonOf("device" to device.takeIf { saved.device == null }) // the token of an issuer names none
+                api.post("/auth/logout", body, fresh(saved, mustRenew = false).token)
+            } catch (error: MadangException) {
+                if (error.isTemporary) continue
+            }
+            ending.delete(user)
+        }
+    }
+}

@@ -1,0 +1,83 @@
+package madang
+
+import kotlinx.serialization.json.JsonElement
+import kotlinx.serialization.json.JsonObject
+import madang.api.Entry
+import madang.api.EntryEdited
+import madang.api.Problem
+import madang.api.UploadedFile
+import madang.api.isTrue
+import madang.api.jsonOf
+import madang.api.string
+
+enum class Delivery { WAITING, REFUSED, SENT }
+
+/**
+ * A message with its edits and reactions. [entry] has all fields; its `seq` is 0 until the broker has stored it.
+ * [key] stays the same meanwhile, for a list on the screen. [delivery] and [problem] also cover your changes of the message.
+ */
+data class Message(val key: String, val entry: Entry, val delivery: Delivery = Delivery.SENT, val problem: Problem? = null) {
+    val seq get() = entry.seq
+    val from get() = entry.from
+
+    /** null if the data has no text. While [isStreaming], it is the text so far. */
+    val text get() = entry.data.string("text")
+    val isEdited get() = entry.edited != null
+    val isDeleted get() = entry.deleted == true
+    val isStreaming get() = entry.open == true
+}
+
+/** A message to send, with the fields of the envelope in docs/mqtt.md. [data] replaces [text]. */
+data class Draft(
+    val text: String? = null,
+    val files: List<UploadedFile> = emptyList(),
+    val type: String = "text",
+    val data: JsonElement? = null,
+    val replyTo: Long? = null,
+    val thread: Long? = null,
+    val mentions: List<String>? = null,
+    val ttl: Long? = null,
+    val meta: JsonObject? = null,
+    val isSilent: Boolean = false,
+) {
+    internal fun envelope() = jsonOf(
+        "data" to (data ?: jsonOf("text" to text)),
+        "files" to files.map { it.id }.ifEmpty { null },
+        "reply_to" to replyTo,
+        "thread" to thread,
+        "mentions" to mentions,
+        "ttl" to ttl,
+        "meta" to meta,
+        "silent" to isSilent.takeIf { it },
+    )
+}
+
+internal val Entry.isMessage get() = type !in listOf("edit", "delete", "reaction", "system")
+
+internal val Entry.expiresAt get() = ttl?.let { ts + it * 1000 } ?: Long.MAX_VALUE
+
+/** Returns the message after an edit, a deletion or a reaction (rule 11 of docs/clients.md). */
+internal fun Entry.changedBy(change: Entry, me: String): Entry = when (change.type.takeIf { deleted != true }) {
+    "delete" -> Entry(room = room, seq = seq, n = n, ts = ts, type = type, from = from, cid = cid, ttl = ttl, deleted = true)
+
+    "edit" -> copy(
+        data = change.data,
+        meta = change.meta ?: meta,
+        mentions = change.mentions ?: mentions,
+        open = null,
+        end = change.end ?: end,
+        edited = EntryEdited(seq = change.seq, ts = change.ts).takeIf { change.end == null },
+    )
+
+    "reaction" -> reacted(change.data.string("emoji").orEmpty(), change.data.isTrue("on", true), change.from.user == me)
+
+    else -> this
+}
+
+private fun Entry.reacted(emoji: String, isOn: Boolean, isMine: Boolean): Entry {
+    val own = mine.orEmpty()
+    if (isMine && isOn == emoji in own) return this
+    val count = (reactions?.get(emoji) ?: 0) + if (isOn) 1 else -1
+    val counted = copy(reactions = (reactions.orEmpty() + (emoji to count)).filterValues { it > 0 })
+    return if (isMine) counted.copy(mine = if (isOn) own + emoji else own - emoji) else counted
+}

@@ -1,0 +1,68 @@
+package madang
+
+import kotlinx.coroutines.CoroutineDispatcher
+import kotlinx.coroutines.CoroutineScope
+import kotlinx.coroutines.Dispatchers
+import kotlinx.coroutines.async
+import kotlinx.coroutines.currentCoroutineContext
+import kotlinx.coroutines.ensureActive
+import java.io.IOException
+import java.io.InputStream
+import java.io.OutputStream
+import java.net.HttpURLConnection
+import java.net.URI
+import kotlin.random.Random
+
+/** Platform has the thread, the clock and the network of a chat. Tests replace them. */
+internal open class Platform {
+    /** All state of a chat belongs to this dispatcher, so it needs no locks. */
+    open val dispatcher: CoroutineDispatcher = Dispatchers.IO.limitedParallelism(1)
+
+    open fun now() = System.currentTimeMillis()
+
+    open fun randomUpTo(most: Long) = Random.nextLong(most + 1)
+
+    open fun socket(url: String, clientId: String, listener: Socket.Listener): Socket = HiveSocket(URI(url), clientId, listener)
+
+    /** Returns the body of the answer, and whether its status is a success. A request without a body is a GET. */
+    open suspend fun request(url: String, token: String?, type: String, body: (() -> InputStream)?): Pair<String, Boolean> {
+        // A cancelled caller must not wait for a blocked socket, so the work is not its child.
+        val work = CoroutineScope(Dispatchers.IO).async { body?.invoke().use { exchange(url, token, type, it) } }
+        try {
+            return work.await()
+        } finally {
+            work.cancel()
+        }
+    }
+
+    private suspend fun exchange(url: String, token: String?, type: String, content: InputStream?): Pair<String, Boolean> {
+        val http = URI(url).toURL().openConnection() as HttpURLConnection
+        try {
+            http.connectTimeout = 15_000
+            http.readTimeout = 45_000 // a node waits 30 s for its quorum
+            http.instanceFollowRedirects = false
+            http.doOutput = content != null
+            http.setRequestProperty("Content-Type", type)
+            if (token != null) http.setRequestProperty("Authorization", "Bearer $token")
+            if (type != JSON_TYPE) http.setChunkedStreamingMode(0)
+            if (content != null) send(content, http.outputStream)
+            val isSuccess = http.responseCode < 300
+            return (if (isSuccess) http.inputStream else http.errorStream)?.reader()?.readText().orEmpty() to isSuccess
+        } catch (error: IOException) {
+            throw offline(error)
+        } finally {
+            http.disconnect()
+        }
+    }
+
+    /** Stops at a failed write, since an early refusal may wait. A failed read throws, so that no half of a file is stored. */
+    private suspend fun send(content: InputStream, out: OutputStream) {
+        val buffer = ByteArray(32 * 1024)
+        do {
+            currentCoroutineContext().ensureActive()
+            val size = content.read(buffer)
+        } while (size >= 0 && runCatching { out.write(buffer, 0, size) }.isSuccess)
+    }
+}
+
+internal const val JSON_TYPE = "application/json"

@@ -1,0 +1,34 @@
+package madang
+
+import kotlinx.coroutines.launch
+import kotlinx.coroutines.sync.Mutex
+import kotlinx.coroutines.sync.withLock
+import madang.api.Calls
+
+/** PushTokens keeps the tokens of this device, and gives them to the broker for each login. */
+internal class PushTokens(private val connection: Connection, private val saved: Section) {
+    private val sent = HashMap<String, String>() // by provider
+    private val sending = Mutex()
+
+    fun set(provider: String, token: String) {
+        saved.save(provider, token)
+        send()
+    }
+
+    fun forgetSent() = sent.clear()
+
+    fun send() {
+        val link = connection.link ?: return
+        link.scope.launch { sending.withLock { saved.keys().forEach { send(link, it) } } }
+    }
+
+    private suspend fun send(link: Link, provider: String) {
+        val token = saved.load<String>(provider)?.takeIf { it != sent[provider] } ?: return
+        try {
+            link.call(Calls.devicesPush(device = connection.login.device, provider = provider, token = token))
+            sent[provider] = token
+        } catch (error: MadangException) {
+            connection.problem.value = error // the next connection tries again
+        }
+    }
+}

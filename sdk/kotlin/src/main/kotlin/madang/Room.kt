@@ -1,0 +1,115 @@
+package madang
+
+import kotlinx.coroutines.NonCancellable
+import kotlinx.coroutines.flow.StateFlow
+import kotlinx.coroutines.flow.asStateFlow
+import kotlinx.coroutines.launch
+import kotlinx.coroutines.withContext
+import kotlinx.serialization.json.JsonObject
+import madang.api.Calls
+import madang.api.EntryFilesItem
+import madang.api.UploadedFile
+import madang.api.decode
+import madang.api.json
+import madang.api.jsonOf
+import java.io.Closeable
+import java.io.InputStream
+import java.net.URLEncoder
+import java.util.concurrent.atomic.AtomicBoolean
+
+/** An open room. Its messages stay current until [close]. Any thread can call it. */
+class Room internal constructor(private val open: OpenRoom, private val account: Account) : Closeable {
+    private val connection = account.connection
+    private val isClosed = AtomicBoolean()
+    val id = open.id
+
+    /** The oldest first, and those of the outbox last. */
+    val messages: StateFlow<List<Message>> = open.messages.asStateFlow()
+
+    /** The other users who type. */
+    val typing: StateFlow<Set<String>> = open.typing.asStateFlow()
+
+    /** Why the user cannot read the room. */
+    val problem: StateFlow<MadangException?> = open.problem.asStateFlow()
+
+    suspend fun send(text: String) = send(Draft(text))
+
+    /** Returns when the outbox has the message on disk. It throws if the store fails, so keep the user's text until then. */
+    suspend fun send(draft: Draft) = write {
+        val files = json.decodeFromString<List<EntryFilesItem>>(json.encodeToString(draft.files))
+        add(id, topicLevel(draft.type), draft.envelope(), files.ifEmpty { null })
+    }
+
+    suspend fun edit(message: Message, text: String) = change(message, "edit", jsonOf("text" to text))
+
+    suspend fun delete(message: Message) = change(message, "delete", jsonOf())
+
+    /** Give the emoji with its variation selector, as keyboards do, since the broker counts that form. */
+    suspend fun react(message: Message, emoji: String, isOn: Boolean = true) =
+        change(message, "reaction", jsonOf("emoji" to emoji, "on" to isOn))
+
+    /** Sends a refused message again, or the refused changes of a stored one. */
+    suspend fun retry(message: Message) = write { refused(message).forEach { retry(it) } }
+
+    suspend fun discard(message: Message) = write { refused(message).forEach { remove(it) } }
+
+    /** Takes the newest message that the user has seen. */
+    fun markRead(message: Message) = later {
+        account.list.markRead(id, message.seq)
+        account.changed(id)
+    }
+
+    /** Call it at each key press. */
+    fun type() = later(open::type)
+
+    /** Adds a page of older messages, and returns whether there are more. */
+    suspend fun loadOlder() = confined {
+        open.timeline.loadOlder(connection.online()).also {
+            account.changed(id)
+            account.show()
+        }
+    }
+
+    /** Uploads a file for [Draft.files]. It needs a network, and closes the stream. */
+    suspend fun upload(name: String, content: () -> InputStream): UploadedFile = confined {
+        val path = "/rooms/${URLEncoder.encode(id, "UTF-8")}/files?name=${URLEncoder.encode(name, "UTF-8")}"
+        connection.api.request(path, connection.login.token(), "application/octet-stream", content).decode()
+    }
+
+    /** Returns the address of a file or of its preview, which needs no login for some hours. null means that there is none. */
+    suspend fun fileUrl(fileId: String, isPreview: Boolean = false): String? = confined {
+        val link = connection.online().call(Calls.filesLinks(room = id, ids = listOf(fileId))).links[fileId]
+        (if (isPreview) link?.thumb else link?.url)?.let { connection.api.url + it }
+    }
+
+    override fun close() {
+        if (!isClosed.getAndSet(true)) later { account.close(open) }
+    }
+
+    private suspend fun change(message: Message, type: String, data: JsonObject) = write {
+        require(message.seq > 0) { "Only a stored message can change; wait until it has a seq." }
+        add(id, type, jsonOf("target" to message.seq, "data" to data))
+    }
+
+    private fun refused(message: Message) =
+        account.outbox.of(id).filter { it.isRefused && (it.entry.cid == message.entry.cid || it.entry.target == message.seq) }
+
+    /** A screen that closes must not cancel the last message of its user. */
+    private suspend fun write(work: Outbox.() -> Unit) = withContext(NonCancellable) {
+        confined {
+            account.outbox.work()
+            account.show()
+        }
+    }
+
+    private suspend fun <T> confined(work: suspend () -> T) =
+        withContext(connection.platform.dispatcher) { if (account.isActive) work() else throw loggedOut() }
+
+    private fun later(work: () -> Unit) {
+        connection.scope.launch { if (account.isActive) work() }
+    }
+}
+
+internal fun topicLevel(name: String) = name.also {
+    require(it.matches(Regex("[A-Za-z0-9_.:@=|~-]{1,300}"))) { "\"$it\" is no room or type; use letters, digits and . _ : -" }
+}

@@ -1,0 +1,27 @@
+package madang
+
+import kotlinx.coroutines.Deferred
+
+internal class Connack(val reason: Int, val text: String = "", val server: String = "")
+
+internal class Puback(val reason: Int, val seq: Long? = null)
+
+/** Socket is one MQTT connection with a clean session. An answer that the end of the connection has lost never completes. */
+internal interface Socket {
+    /** Any thread calls it. */
+    interface Listener {
+        fun received(topic: String, payload: String)
+
+        fun lost(reason: Any?)
+    }
+
+    fun connect(token: String): Deferred<Connack>
+
+    fun subscribe(filter: String): Deferred<Unit>
+
+    fun unsubscribe(filter: String)
+
+    fun publish(topic: String, payload: String, qos: Int): Deferred<Puback>
+
+    fun close(isPlanned: Boolean)
+}
