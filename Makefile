@@ -112,9 +112,9 @@ $(KEYCLOAK):
 	touch $@
 
 .PHONY: test-clients
-test-clients: bin/clients/phones/.done bin/clients/python/.done examples/kotlin/target/.done ## the HiveMQ client, Paho Java, Paho Python and examples/kotlin against real nodes; installs them, with Maven and pip
+test-clients: bin/clients/phones/.done bin/clients/python/.done ## the HiveMQ client, Paho Java and Paho Python against real nodes; installs them, with Maven and pip
 	scripts/deps.sh clients
-	MADANG_TEST_CLIENTS=1 $(call real-suite,clients)
+	MADANG_TEST_CLIENTS=1 $(call real-suite,clients,-skip Kotlin)
 
 bin/clients/jvm/.done: testdata/jvm/pom.xml
 	scripts/deps.sh clients
@@ -126,18 +126,41 @@ bin/clients/phones/.done: bin/clients/jvm/.done $(wildcard testdata/jvm/*.java)
 	javac -Xlint:all,-classfile -Werror -cp 'bin/clients/jvm/*' -d $(@D) testdata/jvm/*.java
 	touch $@
 
-# The build also runs ktlint, and checks that Android has each class that the example uses.
-examples/kotlin/target/.done: examples/kotlin/pom.xml examples/kotlin/.editorconfig $(wildcard examples/kotlin/src/main/kotlin/*/*.kt)
-	scripts/deps.sh clients
-	rm -rf $(@D)
-	cd examples/kotlin && mvn --batch-mode --quiet process-classes
-	touch $@
-
 bin/clients/python/.done: testdata/python/requirements.txt
 	scripts/deps.sh clients
 	rm -rf $(@D)
 	python3 -m pip install --quiet --target $(@D) --requirement $<
 	touch $@
+
+VENV = $(CURDIR)/bin/sdk/python
+PYTEST = PYTHONPATH=$(CURDIR)/sdk/python/src $(VENV)/bin/pytest --quiet -p no:cacheprovider
+# A build is too short to gain from the optimising compiler of the JVM.
+export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms512m
+
+.PHONY: test-python
+test-python: $(VENV)/.done build ## the Python SDK: ruff, mypy, the recordings, and the manual's programs against a node
+	cd sdk/python && $(VENV)/bin/ruff format --no-cache --check && $(VENV)/bin/ruff check --no-cache && $(VENV)/bin/mypy --cache-dir $(VENV)/mypy
+	$(PYTEST) $(wildcard sdk/python/tests/test_*.py)
+
+$(VENV)/.done: sdk/python/requirements-dev.txt
+	scripts/deps.sh clients
+	python3 -m venv --clear $(@D)
+	$(@D)/bin/pip install --quiet --no-compile --requirement $<
+	touch $@
+
+.PHONY: test-kotlin
+test-kotlin: ## the Kotlin SDK: ktlint, the API of Android 7 and the recordings; installs it into your local Maven repository
+	scripts/deps.sh clients
+	rm -rf sdk/kotlin/target
+	mvn --batch-mode --quiet --file sdk/kotlin install
+	for app in examples/kotlin sdk/kotlin/robolectric; do mvn --batch-mode --quiet --file $$app ktlint:check || exit; done
+
+.PHONY: test-sdks
+test-sdks: test-python test-kotlin ## also both SDKs from their packages, with killed nodes and restarts, and Kotlin in Robolectric
+	$(PYTEST) $(wildcard sdk/python/tests/long/test_*.py)
+	rm -rf examples/kotlin/target sdk/kotlin/robolectric/target
+	mvn --batch-mode --quiet --file examples/kotlin process-classes
+	MADANG_TEST_CLIENTS=1 $(call real-suite,clients,-run Kotlin)
 
 DEBIAN_ROOT ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/madang/debian
 .PHONY: test-packages
@@ -268,7 +291,7 @@ web-check: library
 	cd web && npm run check
 
 .PHONY: api-types
-api-types: web/node_modules/.done build ## write the types of all calls into the client library, after a change of a call
+api-types: web/node_modules/.done build ## write the types of all calls into the client library and the SDKs, after a change of a call
 	node web/scripts/api-types.mjs
 
 RULES ?=

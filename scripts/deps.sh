@@ -53,6 +53,8 @@ for what in "${@:-test}"; do
 		need javac default-jdk-headless
 		need mvn maven
 		python3 -m pip --version >/dev/null 2>&1 || missing="$missing python3-pip"
+		python3 -c 'import ensurepip' 2>/dev/null || missing="$missing python3-venv"
+		need openssl openssl
 		;;
 	services)
 		need exiftool libimage-exiftool-perl

@@ -19,6 +19,7 @@ check test-full
 check race
 check test-library
 check test-clients
+check test-sdks
 check test-services
 if [ -n "${SUITES:-}" ]; then check conformance; else echo "SKIPPED: make conformance needs SUITES=DIR"; fi
 if [ "$(id -u)" -eq 0 ]; then check test-packages; else echo "SKIPPED: make test-packages needs root"; fi

@@ -58,6 +58,10 @@ func TestEveryTestFileHasATarget(t *testing.T) {
 			hasTarget = hasTarget || !testFunc.Match(text) // helpers for other systems, or for the race detector
 		case jest.MatchString(file):
 			hasTarget = strings.Contains(commands, "cd mobile && npm test")
+		case strings.HasPrefix(file, "sdk/kotlin/src/test/"):
+			hasTarget = strings.Contains(commands, "--file sdk/kotlin install")
+		case strings.HasPrefix(file, "sdk/kotlin/robolectric/src/test/"): // TestKotlinOnAndroid starts them
+			hasTarget = strings.Contains(commands, "-run Kotlin")
 		case script.MatchString(file):
 			hasTarget = slices.Contains(strings.Fields(commands), file)
 		}
