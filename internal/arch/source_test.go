@@ -17,7 +17,7 @@ import (
 const root = "../.."
 
 // skipped contains directories without source files of this repository.
-var skipped = []string{".git", "bin", "node_modules", "madang-data", "dist"}
+var skipped = []string{".git", "bin", "node_modules", "madang-data", "dist", "target", "__pycache__"}
 
 // files calls do for every file of the source tree, with its path relative to the root.
 func files(t *testing.T, do func(path string, text []byte)) {
