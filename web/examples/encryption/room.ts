@@ -1,4 +1,5 @@
 // One MLS group in one room. Neither this example nor ts-mls is audited.
+import type { Draft } from '@madang/chat'
 import * as mls from 'ts-mls'
 import { decode, type Device, encode, suite } from './device.js'
 
@@ -44,8 +45,13 @@ export class EncryptedRoom {
       this.#state = sealed.newState
       const message = encode({ wireformat: 'mls_private_message', privateMessage: sealed.privateMessage })
       this.#ownTexts.set(message, text)
-      await this.device.chat.room(this.id).post({ type: 'mls', data: { message }, meta: { push: true } })
+      await this.#post({ type: 'mls', data: { message }, meta: { push: true } })
     })
+  }
+
+  async #post(draft: Draft): Promise<void> {
+    const { seq = 0 } = await this.device.chat.room(this.id).post(draft)
+    while (this.#seen < seq) await this.#catchUp() // a follower can acknowledge an entry before it shows it
   }
 
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
@@ -63,8 +69,7 @@ export class EncryptedRoom {
       const { commit, welcome, newState } = await mls.createCommit({ state, cipherSuite: suite }, options)
       const data = { message: encode(commit), welcome: welcome && encode({ wireformat: 'mls_welcome', welcome }) }
       this.#ownCommit = { sent: data.message, state: newState }
-      const { seq = 0 } = await this.device.chat.room(this.id).post({ type: 'mls.commit', data, silent: true })
-      while (this.#seen < seq) await this.#catchUp() // a follower can acknowledge an entry before it shows it
+      await this.#post({ type: 'mls.commit', data, silent: true })
     }
   }
 
