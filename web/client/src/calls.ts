@@ -1,5 +1,5 @@
 import type { Link } from './link.js'
-import { hasCode, problemFrom, sendError, type ChatError } from './problem.js'
+import { asError, hasCode, isTemporary, problemFrom, sendError, type ChatError } from './problem.js'
 import { pause } from './time.js'
 import type { Reply } from './wire.js'
 
@@ -79,6 +79,19 @@ export class Calls {
         if (this.#ended || !hasCode(error, 'offline')) throw error
         await pause(20) // the end of a connection may be reported late
       }
+    }
+  }
+}
+
+/** repeat makes a call that is safe to repeat, until it has a final answer. */
+export async function repeat<T>(call: () => Promise<T>): Promise<T> {
+  for (;;) {
+    try {
+      return await call()
+    } catch (thrown) {
+      const error = asError(thrown)
+      if (!isTemporary(error)) throw error
+      await pause((error.retryAfter ?? 1) * 1000)
     }
   }
 }

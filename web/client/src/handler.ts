@@ -1,6 +1,5 @@
-import type { Calls } from './calls.js'
+import { repeat, type Calls } from './calls.js'
 import { asError } from './problem.js'
-import { repeat } from './repeat.js'
 import { isMessage } from './room/row.js'
 import { isCount } from './shape.js'
 import type { Store } from './store.js'

@@ -1,8 +1,8 @@
 // Writes a message that grows. It loads at its first use, since pages only read such messages.
+import { repeat } from '../calls.js'
 import { randomID } from '../globals.js'
 import type { Link } from '../link.js'
 import { asError, hasCode, isTemporary } from '../problem.js'
-import { repeat } from '../repeat.js'
 import { pause } from '../time.js'
 import type { Message, Room, StreamOptions, StreamSource } from '../types/index.js'
 import type { StreamState } from '../wire.js'

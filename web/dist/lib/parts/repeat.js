@@ -1,1 +1,0 @@
-import{C as e,E as t,w as n}from"../madang-chat.js";async function r(r){for(;;)try{return await r()}catch(r){let i=n(r);if(!t(i))throw i;await e((i.retryAfter??1)*1e3)}}export{r as t};
