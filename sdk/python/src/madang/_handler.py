@@ -84,8 +84,9 @@ class Handler:
             self._tasks.create_task(self._catch_up(room, backlog, joined))
 
     def _advance(self, room: str, seq: int) -> None:
-        self._store.set("position", room, seq)
-        self._positions[room] = seq
+        if self._positions.get(room) != seq:
+            self._store.set("position", room, seq)
+            self._positions[room] = seq
 
     def _forget(self, room: str) -> None:
         self._store.delete("position", room)
