@@ -251,6 +251,7 @@ func TestImportLines(t *testing.T) {
 		head + `{"entry":{"data":1,"from":{"user":"a"}}}`:                       "ts",
 		head + `{"entry":{"data":1,"ts":1,"from":{"user":"a","deleted":true}}}`: "deleted",
 		head + `{"entry":{"data":1,"data":2}}`:                                  "twice",
+		head + `{"entry":{"data":1,"open":true,"silent":true}}`:                 "cannot be silent",
 		head + `{"entry":{"data":1,"x":2}}`:                                     "unknown field",
 		head + `{"entry":{"data":1,"ts":1,"type":"a b"}}`:                       "not a valid type",
 		head + `{"entry":{"data":1,"ts":1,"seq":-1}}`:                           "number -1",

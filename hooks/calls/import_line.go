@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -240,7 +241,7 @@ func parseImportEntry(b []byte) (*command.ImportEntry, error) {
 		Device  string       `json:"device"`
 		Deleted bool         `json:"deleted"` // the name then stands for all deleted users
 	}
-	var tail, encoding, data, deleted []byte
+	var flag, tail, encoding, data, deleted []byte
 	var mentions json.RawMessage
 	for _, f := range fields {
 		as := func(into any) error { return json.Unmarshal(f.value, into) }
@@ -289,9 +290,13 @@ func parseImportEntry(b []byte) (*command.ImportEntry, error) {
 			deleted = put
 			continue
 		case "open", "silent": // Apply looks for them at the start
-			if string(f.value) == "true" {
-				tail = append(put, tail...)
+			if string(f.value) != "true" {
+				continue
 			}
+			if flag != nil {
+				return nil, errors.New("entry: a stream cannot be silent; remove open or silent")
+			}
+			flag = put
 			continue
 		case "end":
 			err = as(new(string))
@@ -337,7 +342,7 @@ func parseImportEntry(b []byte) (*command.ImportEntry, error) {
 			e.Emoji, e.Off = r.Emoji, r.On != nil && !*r.On
 		}
 	}
-	e.Tail = append(append(append(tail, encoding...), data...), deleted...)
+	e.Tail = slices.Concat(flag, tail, encoding, data, deleted)
 	if !e.Erased && deleted != nil {
 		return nil, errors.New("entry: deleted must be true or absent")
 	}
