@@ -131,12 +131,15 @@ func (c *Calls) mayClaim(id auth.Identity, user string) error {
 	if !topic.ValidUser(user) {
 		return badUser(user)
 	}
-	sees, err := c.visibility().SeesUser(id, user)
-	isBlocked, blockErr := c.visibility().EitherBlocks(id.Namespace, id.User, user)
-	if err := cmp.Or(err, blockErr); err != nil {
+	isBlocked, err := c.visibility().EitherBlocks(id.Namespace, id.User, user)
+	mayWrite := err == nil && !isBlocked
+	if mayWrite && c.cfg.Store.Rules(id.Namespace).WriteToStrangers == command.OnlyContacts {
+		mayWrite, err = c.visibility().SeesUser(id, user)
+	}
+	if err != nil {
 		return c.StoreError(err)
 	}
-	if isBlocked || !sees && c.cfg.Store.Rules(id.Namespace).WriteToStrangers == command.OnlyContacts {
+	if !mayWrite {
 		return problem.New(problem.Forbidden, "You cannot claim keys of %q, because you cannot write to this user.", user)
 	}
 	return nil
