@@ -73,18 +73,26 @@ func pick[H any](values []any) (all []H, err error) {
 			all = append(all, h)
 			continue
 		}
-		t := reflect.TypeOf(v)
-		if t == nil {
-			continue
-		}
-		if _, named := t.MethodByName(want.Name); named {
-			return nil, fmt.Errorf("%w: the method %s of %T must be a %v", ErrInvalid, want.Name, v, want.Type)
-		}
-		if _, named := reflect.PointerTo(t).MethodByName(want.Name); named {
-			return nil, fmt.Errorf("%w: the method %s of %T has a pointer receiver; pass a pointer", ErrInvalid, want.Name, v)
+		if err := refuseMisfit(v, want.Name, want.Type.String()); err != nil {
+			return nil, err
 		}
 	}
 	return all, nil
+}
+
+// refuseMisfit takes a value that lacks a method. It fails if the value or its pointer has another method of that name.
+func refuseMisfit(v any, name, signature string) error {
+	t := reflect.TypeOf(v)
+	if t == nil {
+		return nil
+	}
+	if _, named := t.MethodByName(name); named {
+		return fmt.Errorf("%w: the method %s of %T must be a %s", ErrInvalid, name, v, signature)
+	}
+	if _, named := reflect.PointerTo(t).MethodByName(name); named {
+		return fmt.Errorf("%w: the method %s of %T has a pointer receiver; pass a pointer", ErrInvalid, name, v)
+	}
+	return nil
 }
 
 type (
@@ -139,13 +147,8 @@ func hasUseNode(v any) (bool, error) {
 	if v == nil {
 		return false, nil
 	}
-	method := reflect.ValueOf(v).MethodByName(name)
-	_, hasPointerReceiver := reflect.PointerTo(reflect.TypeOf(v)).MethodByName(name)
-	switch {
-	case method.IsValid() && method.Type().String() != want:
-		return false, fmt.Errorf("%w: the method %s of %T must be a %s", ErrInvalid, name, v, want)
-	case !method.IsValid() && hasPointerReceiver:
-		return false, fmt.Errorf("%w: the method %s of %T has a pointer receiver; pass a pointer", ErrInvalid, name, v)
+	if method := reflect.ValueOf(v).MethodByName(name); method.IsValid() && method.Type().String() == want {
+		return true, nil
 	}
-	return method.IsValid(), nil
+	return false, refuseMisfit(v, name, want)
 }
