@@ -23,7 +23,7 @@ type KeyPackages struct {
 	Unused     []string `cbor:"1,keyasint,omitempty"` // oldest first
 	LastResort string   `cbor:"2,keyasint,omitempty"`
 	Upload     uint64   `cbor:"3,keyasint"`           // rises with each upload; 0 = none
-	Claimed    []uint64 `cbor:"4,keyasint,omitempty"` // hashes, so that a repeated upload brings none back
+	Claimed    []uint64 `cbor:"4,keyasint,omitempty"` // hashes of the last claimed packages, which a repeated upload must skip
 }
 
 func keyPackagesKey(id SessionID) []byte {

@@ -5,7 +5,7 @@ type AddKeyPackages struct {
 	Device     SessionID `cbor:"1,keyasint"`
 	Packages   []string  `cbor:"2,keyasint,omitempty"` // JSON, which only apps understand
 	LastResort string    `cbor:"3,keyasint,omitempty"` // "" keeps the stored one
-	Replaces   bool      `cbor:"4,keyasint,omitempty"` // the stored packages, with the last resort
+	Replaces   bool      `cbor:"4,keyasint,omitempty"` // first delete the stored packages and the last resort
 	Login      *Login    `cbor:"5,keyasint,omitempty"`
 }
 
