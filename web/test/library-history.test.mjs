@@ -109,3 +109,19 @@ test('a message leaves on a new connection if the old one is dead without an end
   room.send('hello')
   await until(() => room.messages[0].status === 'sent', room)
 })
+
+test('history and sync bring a message that is too large for a reply', async (t) => {
+  const [ann, bob] = await Promise.all([user(t, 'ann'), user(t, 'bob')])
+  const room = await ann.create('largest', { kind: 'public' })
+  await fillRoom(node, 'ann', 'largest', ['before'])
+  await room.open()
+  await ann.pause()
+  const size = 256 * 1024 - 100
+  await fillRoom(node, 'ann', 'largest', ['x'.repeat(size), 'after'])
+  ann.resume()
+  const late = bob.room('largest')
+  await late.open()
+  while (late.hasOlder) await late.older()
+  await until(() => room.messages.length === 3, room)
+  for (const each of [room, late]) assert.deepEqual(texts(each).map((text) => text?.length), [6, size, 5])
+})

@@ -1,9 +1,11 @@
 import type { Link } from './link.js'
+import { loadOmitted, type Call } from './omitted.js'
 import { asError, hasCode, isTemporary, problemFrom, sendError, type ChatError } from './problem.js'
+import type { Node } from './request.js'
 import { pause } from './time.js'
 import type { Reply } from './wire.js'
 
-interface Pending {
+interface Pending extends Call {
   resolve: (result: any) => void
   reject: (error: Error) => void
   timer: ReturnType<typeof setTimeout>
@@ -19,8 +21,8 @@ export class Calls {
   readonly #pending = new Map<number, Pending>()
   #waiting: (() => void)[] = []
 
-  /** silent is called when an answer does not come in time: the connection is dead. */
-  constructor(readonly silent: () => void) {}
+  /** silent is called when an answer does not come in time: the connection is dead. node has the address for HTTP. */
+  constructor(readonly silent: () => void, readonly node: () => Node) {}
 
   opened(link: Link): void {
     this.#link = link
@@ -47,9 +49,14 @@ export class Calls {
   }
 
   replied(reply: Reply): void {
-    const pending = this.#take(reply.id)
-    if (reply.ok) pending?.resolve(reply.result)
-    else pending?.reject(problemFrom(reply.error))
+    const pending = this.#pending.get(reply.id)
+    if (!reply.ok) this.#take(reply.id)?.reject(problemFrom(reply.error))
+    if (!reply.ok || !pending) return
+    clearTimeout(pending.timer)
+    const resolve = (result: unknown) => this.#take(reply.id)?.resolve(result) // unless the connection has ended meanwhile
+    const loading = loadOmitted(this.node(), pending, reply.result)
+    if (loading) void loading.then(resolve)
+    else resolve(reply.result)
   }
 
   async call<T>(method: string, params: object = {}, limit = longest): Promise<T> {
@@ -63,7 +70,7 @@ export class Calls {
       }
       const id = ++this.#next
       const payload = JSON.stringify({ id, params }) // it may throw, so it comes before the timer
-      this.#pending.set(id, { resolve, reject, timer: setTimeout(this.silent, limit) })
+      this.#pending.set(id, { method, params, resolve, reject, timer: setTimeout(this.silent, limit) })
       this.#link.publish(['me', 'rpc', method], payload, 1, problem => {
         if (problem) this.#take(id)?.reject(problem)
       })

@@ -5,6 +5,12 @@ import { ChatError, problemFrom } from './problem.js'
 import { fromJSON } from './shape.js'
 import type { Failure } from './wire.js'
 
+/** Node is the address of the broker, and the present login. A chat on a client that was handed in has no login. */
+export interface Node {
+  readonly url: string
+  readonly login: { token: string } | null | undefined
+}
+
 export interface RequestOptions {
   /** Default: POST with a body, and GET without one. */
   method?: string

@@ -41,7 +41,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   status: Chat['status'] = 'connecting'
   me: User = { id: '', name: '' }
   keeper: Keeper | undefined
-  readonly calls = new Calls(() => { this.connection.drop() })
+  readonly calls: Calls = new Calls(() => { this.connection.drop() }, () => this.connection)
   readonly clock = new Clock()
   readonly people = new People(users => this.calls.call('profiles', { users }), () => { this.#renamed() })
   readonly recent = new Recent<Row>()

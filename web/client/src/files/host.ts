@@ -1,4 +1,5 @@
 import type { Hub } from '../hub.js'
+import type { Node } from '../request.js'
 import type { Store } from '../store.js'
 import type { Options } from '../types/index.js'
 
@@ -6,12 +7,6 @@ import type { Options } from '../types/index.js'
 export interface Host extends Hub {
   readonly options: Pick<Options, 'vault'>
   store(use: 'out'): Store
-}
-
-/** Node is the address of the broker, and the present login. A chat on a client that was handed in has no login. */
-export interface Node {
-  readonly url: string
-  readonly login: { token: string } | null | undefined
 }
 
 /** addressOf returns the absolute address of a path on the node. */

@@ -2,8 +2,9 @@
 
 import type { Transfers } from '../hub.js'
 import { ChatError } from '../problem.js'
+import type { Node } from '../request.js'
 import type { DiskFile, FileLimits, FileLink, LinkListener } from '../types/index.js'
-import { addressOf, roomPath, type Host, type Node } from './host.js'
+import { addressOf, roomPath, type Host } from './host.js'
 import { limitsOf } from './limits.js'
 import { Links } from './links.js'
 import { request } from './request.js'

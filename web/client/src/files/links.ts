@@ -1,8 +1,9 @@
 import { asError, ChatError, isTemporary } from '../problem.js'
+import type { Node } from '../request.js'
 import { isObject, maybe, shape } from '../shape.js'
 import { Alarm, pause } from '../time.js'
 import type { FileLink, LinkListener } from '../types/index.js'
-import { addressOf, type Host, type Node } from './host.js'
+import { addressOf, type Host } from './host.js'
 
 const idsPerCall = 100
 const mostKept = 2000

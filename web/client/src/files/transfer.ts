@@ -2,8 +2,9 @@
 
 import { isFile } from '../file.js'
 import { ChatError } from '../problem.js'
+import type { Node } from '../request.js'
 import type { Attachment, MessageFile } from '../types/index.js'
-import { addressOf, roomPath, type Host, type Node } from './host.js'
+import { addressOf, roomPath, type Host } from './host.js'
 import { isOnDisk, partOf, request, type Request } from './request.js'
 
 const partSize = 128 << 10

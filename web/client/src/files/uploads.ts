@@ -1,5 +1,6 @@
 import type { Item } from '../item.js'
-import type { Host, Node } from './host.js'
+import type { Node } from '../request.js'
+import type { Host } from './host.js'
 import { Upload } from './upload.js'
 import { BrowserVault, type Keeper } from './vault.js'
 
