@@ -158,6 +158,23 @@ async def test_largest_message_through_a_small_socket(url, tmp_path, monkeypatch
 
 
 @story
+async def test_token_of_another_user_sends_no_outbox(url, tmp_path):
+    def chat_with_token_of(user):
+        token = HTTP.post(f"{url}/api/v1/auth/login", json={"user": user, "password": "x"}).json()["token"]
+        return Chat(url, "lea", lambda: asyncio.sleep(0, token), storage=tmp_path / "db")
+
+    async with chat_with_token_of("lea") as chat:
+        await chat.room("own").post("first")
+    async with chat_with_token_of("max") as chat:
+        with pytest.raises(AuthenticationError, match="belongs to max"):
+            await chat.room("own").post("second")
+    async with chat_with_token_of("lea") as chat:
+        await chat.room("own").post("third")
+        await chat.room("own").open()
+        assert [(m.user, m.text) for m in chat.room("own").messages] == [("lea", text) for text in ("first", "second", "third")]
+
+
+@story
 async def test_deletion_frees_a_failing_handler(url):
     async def work(message, _):
         handled.append(message.text)
@@ -171,7 +188,10 @@ async def test_deletion_frees_a_failing_handler(url):
         await room.post("next")
         await until(lambda: handled.count("poison") > 1)
         assert "next" not in handled
+        bot.pause()  # so it misses the live entry
+        await until(lambda: bot.status == "paused")
         await room.post(type="delete", target=poison.seq)
+        bot.resume()
         await until(lambda: "next" in handled)
         handling.cancel()
 

@@ -142,6 +142,7 @@ class Connection:
         for topic in (*self._topics, "rooms/+/head"):
             link.subscribe(topic)
         page = await link.call("home", {})
+        self.login.check_user(page["user"]["user"])
         self.user, rooms = page["user"]["user"], page["rooms"]
         while page["more"]:
             page = await link.call("rooms.list", {"sort": "newest", "limit": 1000, "after": page["next"]})

@@ -105,7 +105,7 @@ class Handler:
             while self._backlogs.get(room) is backlog and (position := self._positions[room]) < backlog.head:
                 entries, end = await self._entries_after(room, position, backlog)
                 for entry in entries:
-                    await self._handle(entry)
+                    await self._handle(entry, backlog)
                     if not advance(entry["seq"]):
                         return
                 if end <= position:  # this node is behind; the entry follows live
@@ -139,25 +139,31 @@ class Handler:
                     return int(status["data"].get("seq", 0))
         return otherwise
 
-    async def _handle(self, entry: Entry) -> None:
+    async def _handle(self, entry: Entry, backlog: _Backlog) -> None:
         if entry["type"] == "system" or entry["from"]["user"] == self._connection.user:
             return
-        if "end" in entry:  # a stream is handled at its end
-            page = await self._connection.repeat("history", {"room": entry["room"], "after": entry["target"] - 1, "limit": 1})
-            entry = next((found for found in page["messages"] if found["seq"] == entry["target"]), entry)
-        if is_message(entry) and not entry.get("deleted") and not entry.get("open"):
-            await self._work_until_done(entry)
-
-    async def _work_until_done(self, entry: Entry) -> None:
-        seconds, backlog = 1, self._backlogs.get(entry["room"])
-        while backlog and self._backlogs.get(entry["room"]) is backlog and not backlog.has_deleted(entry):
+        room, seconds = entry["room"], 1
+        message = await self._load(room, entry["target"]) if "end" in entry else entry  # a stream is handled at its end
+        while message and _needs_work(message) and self._backlogs.get(room) is backlog and not backlog.has_deleted(message):
             try:
-                await self._work(entry)
+                await self._work(message)
                 return
             except Exception as error:
                 self._connection.raise_if_ended()
-                log.exception("the handler has failed at message %d of %s", entry["seq"], entry["room"])
+                log.exception("the handler has failed at message %d of %s", message["seq"], room)
                 if isinstance(error, MadangError) and not error.is_temporary:  # a repeat would be refused too
                     return
             await asyncio.sleep(seconds)
             seconds = min(2 * seconds, 30)
+            current = await self._load(room, message["seq"])
+            if not current or current.get("deleted"):
+                return
+
+    async def _load(self, room: str, seq: int) -> Entry | None:
+        """Return a message with its edits, or None if the room no longer has it."""
+        page = await self._connection.repeat("history", {"room": room, "after": seq - 1, "limit": 1})
+        return next((found for found in page["messages"] if found["seq"] == seq), None)
+
+
+def _needs_work(entry: Entry) -> bool:
+    return is_message(entry) and not entry.get("deleted") and not entry.get("open")

@@ -28,6 +28,13 @@ class Login:
         if isinstance(self._secret, str) and self._current and "renewal" in self._current:
             self._secret = None
 
+    def check_user(self, user: str) -> None:
+        """Refuse an issuer's token for another user, who must not send the stored outbox."""
+        if not (owner := self._store.all("user").get("id")):
+            self._store.set("user", "id", user)
+        elif owner != user:
+            raise AuthenticationError("unauthenticated", f"The token belongs to {user}, not {owner}; give each their own Chat.")
+
     async def token(self, must_renew: bool = False) -> str:
         if callable(self._secret):
             try:

@@ -1,8 +1,8 @@
 """What a user does in one room."""
 
+import asyncio
 import re
-import time
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Unpack
 
 from ._caller import given
@@ -27,6 +27,7 @@ class Parts:
     listed: RoomList
     outbox: Outbox
     timelines: Timelines
+    typing: set[str] = field(default_factory=set)  # rooms whose indicator is too new to repeat
 
 
 class Room:
@@ -35,7 +36,6 @@ class Room:
     def __init__(self, room: str, parts: Parts) -> None:
         self.id = _topic_level("room", room)
         self._parts, self._connection = parts, parts.connection
-        self._typed_at = 0.0
 
     async def post(self, text: str | None = None, **fields: Unpack[Envelope]) -> Message:
         """Return when the message is stored, or raise its refusal. It waits through lost connections and rate limits."""
@@ -96,8 +96,9 @@ class Room:
 
     def typing(self) -> None:
         """Show the typing indicator for 6 s. Without a connection nothing happens."""
-        if (link := self._connection.link) and time.time() - self._typed_at >= _TYPING_INTERVAL:
-            self._typed_at = time.time()
+        if (link := self._connection.link) and self.id not in self._parts.typing:
+            self._parts.typing.add(self.id)
+            asyncio.get_running_loop().call_later(_TYPING_INTERVAL, self._parts.typing.discard, self.id)
             link.publish(f"rooms/{self.id}/live/typing/{self._connection.user}", "1")
 
     def _add(self, text: str | None, fields: Envelope) -> Item:
