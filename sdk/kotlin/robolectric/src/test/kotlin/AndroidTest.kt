@@ -1,6 +1,7 @@
 package app
 
 import kotlinx.coroutines.CoroutineScope
+import kotlinx.coroutines.delay
 import kotlinx.coroutines.flow.StateFlow
 import kotlinx.coroutines.flow.first
 import kotlinx.coroutines.launch
@@ -170,6 +171,28 @@ class AndroidTest {
             synced.shows("short", long)
         }
         app("third", "jo") { it.open("long").shows("short", long) }
+    }
+
+    @Test fun pagesThroughMoreTextThanARoomKeeps() = story {
+        val token = tokenOf("admin")
+        repeat(36) {
+            val request = post("/rooms/heavy/messages", token).apply { setRequestProperty("Content-Type", "text/plain") }
+            request.outputStream.write("x".repeat(250_000).toByteArray())
+            assertEquals(201, request.responseCode)
+        }
+        app("phone", "max") { chat ->
+            val room = chat.open("heavy").apply { messages.until { it.isNotEmpty() } }
+            assertTrue((1..36).any { !room.loadOlder() })
+            assertEquals(36, room.messages.value.size)
+        }
+    }
+
+    @Test fun newDeviceNameEndsTheOldLogin() = story {
+        app("phone") { chat ->
+            for (device in listOf("old phone", "new phone")) chat.logIn("ned", "x", device)
+            chat.resume()
+            while (chat.call(Calls.devicesList()).devices.map { it.device } != listOf("new phone")) delay(100)
+        }
     }
 
     @Test fun tokenOfAnotherUserSendsNoOutbox() = story {

@@ -23,7 +23,9 @@ internal class Account(
     private val opened = LinkedHashMap<String, OpenRoom>()
     private val updates = HashMap<String, Job>()
     private val unsaved = HashSet<String>()
-    private val expiries = saved.load<Map<String, Long>>("expiries").orEmpty().toMutableMap() // the first of each saved room
+
+    /** When the first saved message of each room expires. */
+    private val expiries = saved.load<Map<String, Long>>("expiries").orEmpty().toMutableMap()
     private val unshown = HashSet<String>()
     private var saving: Job? = null
     private var showing: Job? = null

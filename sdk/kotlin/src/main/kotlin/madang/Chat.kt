@@ -1,5 +1,6 @@
 package madang
 
+import kotlinx.coroutines.CancellationException
 import kotlinx.coroutines.CoroutineExceptionHandler
 import kotlinx.coroutines.CoroutineScope
 import kotlinx.coroutines.Job
@@ -84,8 +85,9 @@ class Chat internal constructor(
         val token = login.create(name, password, device)
         stop()
         if (ofUser.load<String>("name") != name) forget()
+        if (device != null && device != login.device) login.end(name)
         ofUser.save("name", name)
-        login.keep(token)
+        login.keep(token, device)
         start(name)
         scope.launch { login.sendLogouts() }
     }
@@ -114,8 +116,17 @@ class Chat internal constructor(
     fun setPushToken(provider: String, token: String) = later { pushTokens.set(provider, token) }
 
     /** Returns a room with its saved messages. It needs no network. */
-    suspend fun open(room: String): Room = withContext(NonCancellable) {
-        withContext(platform.dispatcher) { (account ?: throw loggedOut()).let { Room(it.open(topicLevel(room)), it) } }
+    suspend fun open(room: String): Room {
+        var opened: Room? = null
+        try {
+            return withContext(platform.dispatcher) {
+                val current = account ?: throw loggedOut()
+                Room(current.open(topicLevel(room)), current).also { opened = it }
+            }
+        } catch (cancelled: CancellationException) {
+            opened?.close() // withContext has dropped its result
+            throw cancelled
+        }
     }
 
     /** Opens the room with another user. Its first message creates it. */

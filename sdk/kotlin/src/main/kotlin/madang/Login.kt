@@ -15,7 +15,7 @@ internal class Login(
     private val issuer: (suspend () -> String)?,
 ) {
     private val lock = Mutex()
-    private val ending = secrets.section("logout") // logins whose logout has not reached the broker, by user
+    private val ending = secrets.section("logout") // logins whose logout has not reached the broker, by "user device"
     val exists get() = secrets.load<Token>("login") != null
     val device get() = secrets.load<String>("device") ?: "Android ${UUID.randomUUID()}".also { secrets.save("device", it) }
 
@@ -23,12 +23,14 @@ internal class Login(
     suspend fun create(user: String, password: String?, name: String?): Token = lock.withLock {
         val body = jsonOf("user" to user, "password" to password, "device" to (name ?: device))
         val token = if (password != null) api.post("/auth/login", body).decode() else issued()
-        if (name != null) secrets.save("device", name)
-        ending.delete(user) // it would end the new login of this device too
+        ending.delete("$user ${name ?: device}") // it would end the new login of this device too
         token
     }
 
-    fun keep(token: Token) = secrets.save("login", token)
+    fun keep(token: Token, name: String? = null) {
+        if (name != null) secrets.save("device", name)
+        secrets.save("login", token)
+    }
 
     suspend fun token(mustRenew: Boolean = false): String = lock.withLock {
         val saved = secrets.load<Token>("login") ?: throw loggedOut()
@@ -50,21 +52,21 @@ internal class Login(
     }
 
     fun end(user: String) {
-        secrets.load<Token>("login")?.let { ending.save(user, it) }
+        secrets.load<Token>("login")?.let { ending.save("$user $device", it) }
         secrets.delete("login")
     }
 
     /** Sends the logouts of [end]. Without a network they wait for the next call. */
     suspend fun sendLogouts() = lock.withLock {
-        for (user in ending.keys()) {
-            val saved = ending.load<Token>(user) ?: continue
+        for (key in ending.keys()) {
+            val saved = ending.load<Token>(key) ?: continue
             try {
-                val body = jsonOf("device" to device.takeIf { saved.device == null }) // the token of an issuer names none
-                api.post("/auth/logout", body, fresh(saved, mustRenew = false).token)
+                val name = key.substringAfter(" ").takeIf { saved.device == null } // the token of an issuer names no device
+                api.post("/auth/logout", jsonOf("device" to name), fresh(saved, mustRenew = false).token)
             } catch (error: MadangException) {
                 if (error.isTemporary) continue
             }
-            ending.delete(user)
+            ending.delete(key)
         }
     }
 }

@@ -31,11 +31,13 @@ internal class Timeline(private val room: String, saved: SavedRange, private val
     private val held = ArrayList<Entry>()
     private val loading = Mutex()
     private var maxRows = MAX_ENTRIES
+    private var maxCharacters = MAX_CHARACTERS // both limits grow with the pages that the user asks for
     private var older: Long? = null // the cursor of the next older page
+    private val characters get() = rows.values.sumOf { it.size }
 
     fun prune(now: Long, visibleFrom: Long) {
         rows.values.removeAll { it.entry.expiresAt <= now || it.entry.seq < visibleFrom }
-        val kept = newest(maxRows, MAX_CHARACTERS)
+        val kept = newest(maxRows, maxCharacters)
         if (kept.size < rows.size) older = kept[0].entry.seq.also { rows.headMap(it).clear() }
         acked.removeAll { it.seq <= seen }
     }
@@ -69,12 +71,13 @@ internal class Timeline(private val room: String, saved: SavedRange, private val
         val page = link.call(Calls.history(room = room, before = older ?: rows.keys.firstOrNull(), limit = PAGE_SIZE))
         add(page)
         maxRows = maxOf(maxRows, rows.size + MAX_ENTRIES)
+        maxCharacters = maxOf(maxCharacters, characters + MAX_CHARACTERS)
         page.more
     }
 
     private suspend fun sync(link: Link): Boolean {
         val start = seen
-        while (seen - start < MAX_ENTRIES && rows.values.sumOf { it.size } < MAX_CHARACTERS) {
+        while (seen - start < MAX_ENTRIES && characters < maxCharacters) {
             val part = link.call(Calls.sync(rooms = mapOf(room to seen), limit = MAX_ENTRIES.toLong())).rooms.first()
             if (part.gap != false) break // or an error
             part.messages?.forEach(::fold)
@@ -129,8 +132,8 @@ internal class Timeline(private val room: String, saved: SavedRange, private val
         rows[seq ?: 0]?.let { rows[it.entry.seq] = it.copy(entry = to(it)) }
     }
 
-    private fun newest(count: Int, characters: Int): List<Row> {
-        var left = characters
+    private fun newest(count: Int, budget: Int): List<Row> {
+        var left = budget
         return rows.values.toList().takeLast(count).takeLastWhile { row -> (left > 0).also { left -= row.size } }
     }
 
