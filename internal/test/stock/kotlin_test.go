@@ -274,3 +274,33 @@ func TestKotlinClientOverTLS(t *testing.T) {
 	wary := startProgram(t, command...)
 	sim.Eventually(t, "the app refuses an unknown certificate", func() bool { return strings.Contains(wary.stderr.String(), "SSLHandshakeException") })
 }
+
+func TestKotlinClientFollowsItsNamespace(t *testing.T) {
+	t.Parallel()
+	binary, backup, data, oldWeb, newWeb := process.Build(t), t.TempDir(), t.TempDir(), porttest.Free(t), porttest.Free(t)
+	process.Start(t, binary, t.TempDir(), "--set", "listeners.web.bind="+oldWeb, "--set", "backup.url="+backup)
+	k := &kotlinChat{t: t, web: oldWeb, network: relay.Start(t, oldWeb), appData: t.TempDir()}
+	k.startApp("shop/ann", "x")
+	k.expect("ONLINE |  |  |")
+	k.app.send(t, "/open team")
+	k.app.send(t, "before")
+	k.expect("ONLINE | team (0) | 1 ann: before |")
+	sim.Eventually(t, "the backup has a base", func() bool {
+		bases, err := filepath.Glob(backup + "/timelines/*/bases/*")
+		return err == nil && len(bases) > 0
+	})
+	move := exec.Command(binary, "namespace", "move", "shop", backup, "--to", "http://"+newWeb, "--dev", "--data-dir", data,
+		"--server", "http://"+oldWeb, "--token", webtest.Login(t, oldWeb, "admin", "x").Token)
+	if out, err := move.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	k.app.send(t, "between")
+	process.Start(t, binary, data, "--set", "listeners.web.bind="+newWeb)
+	k.expect("ONLINE | team (0) | 1 ann: before, 2 ann: between |")
+
+	k.app.kill()
+	k.startApp() // at the old address
+	k.app.send(t, "/open team")
+	k.app.send(t, "after")
+	k.expect("ONLINE | team (0) | 1 ann: before, 2 ann: between, 3 ann: after |")
+}
