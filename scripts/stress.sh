@@ -25,6 +25,12 @@ fi
 step go run ./internal/test/runner stress -since "$since" -simulated "${SIMULATED:-200}" -real "$rounds" -- "$@"
 
 changed() { git diff --name-only --diff-filter=d "$since" -- "$@" && git ls-files --others --exclude-standard -- "$@"; }
+for _ in $(seq "$rounds"); do
+	[ -z "$(changed sdk/python/tests)" ] || step make test-python
+	[ -z "$(changed sdk/kotlin/src/test)" ] || step make test-kotlin
+done
+[ -z "$(changed sdk/python/tests/long sdk/kotlin/robolectric)" ] || echo "SKIPPED: the long tests of the SDKs; repeat make test-sdks"
+
 for_node=$(changed '*.test.mjs' ':!web/test/services' ':!web/test/engines') # those need servers and browsers of their own
 for_jest=$(changed '*.test.ts' '*.test.tsx')
 [ -n "$for_node$for_jest" ] || exit 0
