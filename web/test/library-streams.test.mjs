@@ -21,7 +21,7 @@ async function begin(t, reader, id) {
   await room.open()
   const bot = await openChat(t, node, 'bot')
   const tokens = new PassThrough({ objectMode: true })
-  const stream = { room, tokens }
+  const stream = { room, tokens, bot }
   stream.result = bot.room(id).stream((signal) => {
     stream.signal = signal
     return tokens
@@ -40,7 +40,7 @@ test('an early reader, a late one and a killed node end with the same text', asy
   await node.kill()
   await node.run()
   for (const half of '👍'.split('')) tokens.write(half)
-  await until(() => tokens.write('') && texts(room)[0] === '안녕 👍')
+  await shows(() => texts(room), ['안녕 👍'], room)
   tokens.end('!')
   assert.equal((await result).data.text, '안녕 👍!')
   for (const view of [room, late]) await shows(() => view.messages.map((m) => [m.data.text, m.stream, m.edited]), [['안녕 👍!', 'done', false]], view)
@@ -65,6 +65,13 @@ test('a source that fails interrupts its message', async (t) => {
   tokens.write({ not: 'text' })
   await assert.rejects(result, /takes strings/)
   await shows(() => room.messages[0].stream, 'interrupted', room)
+})
+
+test('a closed chat aborts a silent source', async (t) => {
+  const { room, bot, result, signal } = await begin(t, await openChat(t, node, 'ann'), 'closed')
+  await shows(() => texts(room), ['안녕 '], room)
+  await Promise.all([assert.rejects(result, { code: 'closed' }), bot.close()])
+  assert.ok(signal.aborted)
 })
 
 test('the library of 0.3.0 shows the final text', async (t) => {

@@ -54,25 +54,39 @@ export class Handler {
 
   /** listed continues in each room where the bot has stopped. Its first start begins with new messages. */
   listed(rooms: readonly Listed[]): void {
+    this.#continue(rooms)
+    // That list is older than the bot's subscription. A message between the two has put its room at the top.
+    repeat(() => this.bot.calls.call<{ rooms: Listed[] }>('rooms.list', { sort: 'newest', limit: pageSize })).then(page => {
+      if (!this.isStopped()) this.#continue(page.rooms)
+    }, () => {}) // the next connection lists the rooms again
+  }
+
+  #continue(rooms: readonly Listed[]): void {
     const isFirst = !this.store.get(started)
     this.store.set(started, true)
     for (const { room, head, read = head } of rooms) {
       const stored = this.store.get(room)
       const line = this.#lines.get(room) ?? this.#begin(room, isFirst ? head : isCount(stored) ? stored : read, !isFirst && !isCount(stored))
-      line.complete = !line.isNew && line.tail >= head
+      line.complete &&= line.tail >= head
       void this.#run(room, line)
     }
   }
 
   arrived(entry: Entry): void {
     if (this.isStopped()) return
-    const line = this.#lines.get(entry.room) ?? this.#begin(entry.room, entry.seq - 1, true)
+    const line = this.#lines.get(entry.room) ?? this.#beginBefore(entry)
     if (entry.seq <= line.tail) return
     if (line.complete && entry.seq === line.tail + 1 && line.queue.length < longestQueue) {
       line.queue.push(entry)
       line.tail = entry.seq
     } else line.complete = false
     void this.#run(entry.room, line)
+  }
+
+  /** beginBefore keeps a stored position, since an entry of an open room can arrive before the list. */
+  #beginBefore({ room, seq }: Entry): Line {
+    const stored = this.store.get(room)
+    return isCount(stored) && stored < seq ? this.#begin(room, stored, false) : this.#begin(room, seq - 1, true)
   }
 
   #begin(room: string, position: number, hasJoined: boolean): Line {
@@ -103,7 +117,7 @@ export class Handler {
     if (closed !== undefined) line.tail = line.isNew ? closed : Math.max(line.tail, closed)
     line.isNew = false
     line.complete = true // an entry that arrives during the call and does not fit makes it false again
-    const answer = await this.bot.calls.read<Synced>('sync', { rooms: { [room]: line.tail }, limit: pageSize }).catch(() => null)
+    const answer = await repeat(() => this.bot.calls.read<Synced>('sync', { rooms: { [room]: line.tail }, limit: pageSize })).catch(() => null)
     const part = answer?.rooms[0]
     if (!part || part.error) {
       this.#lines.delete(room)
@@ -127,10 +141,13 @@ export class Handler {
   }
 
   /** streamOf returns the message that an edit has ended, unless it is the bot's own or cannot be read. */
-  async #streamOf({ room, from, target = 1 }: Entry): Promise<Entry | undefined> {
-    if (from.user === this.bot.me()) return undefined
-    const page = await repeat(() => this.bot.calls.read<Page>('history', { room, after: target - 1, limit: 1 })).catch(() => null)
-    return page?.messages.find(({ seq }) => seq === target)
+  async #streamOf({ room, from, seq: end, target = 1 }: Entry): Promise<Entry | undefined> {
+    while (from.user !== this.bot.me() && !this.isStopped()) {
+      const page = await repeat(() => this.bot.calls.read<Page>('history', { room, after: target - 1, limit: 1 })).catch(() => null)
+      if (!page || page.head >= end) return page?.messages.find(({ seq }) => seq === target)
+      await pause(1000) // the node of a new connection is behind
+    }
+    return undefined
   }
 
   async #handle(entry: Entry): Promise<void> {
@@ -140,6 +157,7 @@ export class Handler {
         return
       } catch (error) {
         this.bot.report(asError(error))
+        if (asError(error).isFinal) return
         await pause(wait)
       }
     }

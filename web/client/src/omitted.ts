@@ -15,9 +15,16 @@ interface Part {
 const omits = (part: Part): boolean => !!part.omitted || !!(part.rooms ?? part.messages)?.some(omits)
 
 /** loadOmitted repeats a call over HTTP if its result omits an entry. After a failure it returns the first result. */
-export function loadOmitted({ url, login }: Node, { method, params }: Call, result: unknown): Promise<unknown> | undefined {
+export function loadOmitted(
+  { url, login }: Node,
+  { method, params }: Call,
+  result: unknown,
+): Promise<unknown> | undefined {
   if (!login || !['history', 'sync'].includes(method) || !omits(result as Part)) return undefined
   const { room = '', ...query } = JSON.parse(JSON.stringify(params)) as Record<string, string> // without undefined
   const path = room ? `rooms/${encodeURIComponent(room)}/messages?${String(new URLSearchParams(query))}&` : 'sync?'
-  return request(url, `/api/v1/${path}consistency=strong`, { token: login.token, body: room ? undefined : params }).catch(() => result)
+  return request(url, `/api/v1/${path}consistency=strong`, {
+    token: login.token,
+    body: room ? undefined : params,
+  }).catch(() => result)
 }

@@ -24,7 +24,9 @@ class Pieces {
     readonly channel: Channel,
     readonly seq: number,
     readonly control: AbortController,
-  ) {}
+  ) {
+    this.#link = channel.hub.link
+  }
 
   /** send with isEmpty sends a piece even without new text, which keeps the stream open. */
   send(isEmpty = false): void {
@@ -45,6 +47,14 @@ class Pieces {
     })
   }
 
+  /** watch notices a lost connection or a closed chat while the source is silent. */
+  async watch(): Promise<void> {
+    while (!this.control.signal.aborted) {
+      const { link } = this.channel.hub
+      await (link && link === this.#link ? pause(retryPause) : this.#recover())
+    }
+  }
+
   async #recover(): Promise<void> {
     try {
       if ((await this.channel.read<StreamState>('stream.get', { seq: this.seq })).end) this.control.abort()
@@ -56,6 +66,13 @@ class Pieces {
     this.#link = undefined
     this.send()
   }
+}
+
+/** call marks a refusal as final, so that a bot does not ask its model again. */
+function call(channel: Channel, method: string, params: object): Promise<StreamState> {
+  return repeat(() => channel.read<StreamState>(method, params)).catch((error: unknown) => {
+    throw Object.assign(asError(error), { isFinal: true })
+  })
 }
 
 async function* tokensOf(source: StreamSource, signal: AbortSignal): AsyncGenerator<string, undefined> {
@@ -82,7 +99,7 @@ export async function writeStream(
     const { value: first = '' } = await tokens.next()
     await channel.named
     hub.topics.follow(['rooms', channel.id], 'msg/#', control) // its entries report a stop
-    let state = await repeat(() => channel.read<StreamState>('stream.start', envelope))
+    let state = await call(channel, 'stream.start', envelope)
     if (!state.end) state = await copy(room, new Pieces(channel, state.seq, control), first, tokens)
     const entry = {
       ...envelope,
@@ -117,7 +134,8 @@ async function copy(
     if (revised === seq) control.abort()
   })
   const end = (interrupted: boolean) =>
-    repeat(() => channel.read<StreamState>('stream.end', { seq, text: interrupted ? '' : pieces.text, interrupted }))
+    call(channel, 'stream.end', { seq, text: interrupted ? '' : pieces.text, interrupted })
+  void pieces.watch()
   try {
     for (
       let token: string | undefined = first;
