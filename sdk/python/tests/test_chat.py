@@ -92,6 +92,28 @@ async def test_failed_source_interrupts_its_stream(url):
 
 
 @story
+async def test_silent_source_ends_after_a_stop_while_offline(url):
+    async def tokens():
+        yield "half"
+        await asyncio.Event().wait()
+
+    async def is_shown():
+        return (await asker.call("stream.get", room=room.id, seq=seq))["text"] == "half"
+
+    async with Chat(url, "nia", "x") as asker, Chat(url, "oz", "x") as bot:
+        room = asker.direct("oz")
+        await room.open()
+        writing = asyncio.create_task(bot.direct("nia").stream(tokens()))
+        seq = (await until(lambda: room.messages))[0].seq
+        await until(is_shown)
+        bot.pause()
+        await until(lambda: bot.status == "paused")
+        await asker.call("stream.stop", room=room.id, seq=seq)
+        bot.resume()
+        assert (await writing)["end"] == "stopped"
+
+
+@story
 async def test_logout_from_another_device_ends_a_bot(url, tmp_path):
     storage = tmp_path / "bot.db"
     async with Chat(url, "admin", "x") as admin:

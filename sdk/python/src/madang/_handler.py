@@ -143,7 +143,7 @@ class Handler:
         if entry["type"] == "system" or entry["from"]["user"] == self._connection.user:
             return
         room, seconds = entry["room"], 1
-        message = await self._load(room, entry["target"]) if "end" in entry else entry  # a stream is handled at its end
+        message = await self._load(entry) if "end" in entry else entry  # a stream is handled at its end
         while message and _needs_work(message) and self._backlogs.get(room) is backlog and not backlog.has_deleted(message):
             try:
                 await self._work(message)
@@ -155,13 +155,18 @@ class Handler:
                     return
             await asyncio.sleep(seconds)
             seconds = min(2 * seconds, 30)
-            current = await self._load(room, message["seq"])
+            current = await self._load(entry)
             if not current or current.get("deleted"):
                 return
 
-    async def _load(self, room: str, seq: int) -> Entry | None:
-        """Return a message with its edits, or None if the room no longer has it."""
-        page = await self._connection.repeat("history", {"room": room, "after": seq - 1, "limit": 1})
+    async def _load(self, entry: Entry) -> Entry | None:
+        """Return the message of an entry with its edits, or None if the room no longer has it."""
+        seq = entry["target"] if "end" in entry else entry["seq"]
+        while True:
+            page = await self._connection.repeat("history", {"room": entry["room"], "after": seq - 1, "limit": 1})
+            if page["head"] >= entry["seq"]:
+                break
+            await asyncio.sleep(1)  # the node of a new connection is behind
         return next((found for found in page["messages"] if found["seq"] == seq), None)
 
 

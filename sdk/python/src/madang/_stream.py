@@ -27,7 +27,7 @@ class StreamWriter:
         self._seq = 0
         self._grown = asyncio.Event()
         self._reading = asyncio.create_task(self._read(tokens))  # a stop cancels it, also while the source waits
-        self._reading.add_done_callback(lambda _: self._grown.set())
+        self._reading.add_done_callback(self._wake)
 
     async def write(self, envelope: dict[str, Any]) -> StreamState:
         """Start the message at the first token, so a source that fails at once leaves none."""
@@ -65,6 +65,7 @@ class StreamWriter:
     async def _send_pieces(self, link: Link) -> None:
         """Send all text from offset 0, until the source ends or a piece fails."""
         sent = offset = 0
+        link.closed.add_done_callback(self._wake)  # a silent source must not hide a lost connection
         with suppress(MadangError):
             while not self._reading.done():
                 self._grown.clear()
@@ -74,10 +75,14 @@ class StreamWriter:
                 sent, offset = sent + len(text), offset + len(whole(text).encode())
                 await asyncio.sleep(_JOIN_INTERVAL)
                 await self._grown.wait()
+        link.closed.remove_done_callback(self._wake)
         if not self._reading.done():
             if "end" in await self._call("stream.get", seq=self._seq):
                 self._reading.cancel()
             await asyncio.wait([self._reading], timeout=1)
+
+    def _wake(self, _: object) -> None:
+        self._grown.set()
 
     async def _send_piece(self, link: Link, offset: int, text: str) -> bool:
         answer = asyncio.Future[Puback]()
