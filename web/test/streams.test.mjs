@@ -35,6 +35,24 @@ test('the page shows an answer that grows, also after a reload, and stops it', a
   })
 })
 
+test('the page marks an answer as read only at its end', async (t) => {
+  const browser = await openBrowser(node.url)
+  t.after(() => browser.close())
+  const [bot, phone] = await Promise.all(['bot', 'cat'].map((name) => elsewhere(t, node.url, name)))
+  const [room, read] = [bot.room('dm~bot~cat'), phone.room('dm~bot~cat')]
+  await room.post('One moment')
+  const tokens = new PassThrough({ objectMode: true })
+  const result = room.stream(tokens)
+  tokens.write('')
+  await until(() => read.unread === 2, phone)
+  await browser.enter('Cat', { hash: `#${room.id}` })
+  await until(() => read.readUntil > 0, phone)
+  assert.equal(read.readUntil, 1)
+  tokens.end('Here')
+  await result
+  await until(() => read.unread === 0, phone)
+})
+
 test('a visitor stops an answer in the widget', async (t) => {
   const bot = await member(t, node.url, 'helper')
   await (await deskAdmin(t, node.url)).call('state.set', { room: 'desk', key: 'settings', data: { bot: 'helper' } })

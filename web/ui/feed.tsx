@@ -216,7 +216,8 @@ this.loading = false
     const { view, actions: { room } } = this.props
     const bottom = this.scroller.current?.getBoundingClientRect().bottom ?? 0
     const stored = this.rows().filter(row => row.dataset.seq)
-    const row = stored.findLast(r => r.getBoundingClientRect().bottom <= bottom + nearEnd)
+    // A mark on a message that still grows would prevent the push at its end.
+    const row = stored.findLast(r => r.getBoundingClientRect().bottom <= bottom + nearEnd && !r.querySelector('.cursor'))
     const seq = Number(row?.dataset.seq ?? 0)
     const isAtEnd = row === stored.at(-1) && this.state.last === null && !view.hasNewer
     if (this.thread) this.thread.markRead(seq)

@@ -49,9 +49,11 @@ test('an answer grows, and its asker stops it', async () => {
     await new Promise(resolve => { signal.addEventListener('abort', resolve) })
   }, { replyTo: seq })
   await sees('To the ▍')
+  expect(ann.room(id).readUntil).toBeLessThanOrEqual(seq)
   await press('Stop')
   await sees('stopped')
   expect(await result).toMatchObject({ stream: 'stopped', data: { text: 'To the' } })
+  await until(() => { expect(ann.room(id).readUntil).toBeGreaterThan(seq) })
   expect(screen.queryByText('edited')).toBeNull()
 })
 

@@ -27,7 +27,7 @@ export function firstUnreadOf({ messages, hasOlder }: Feed, line: number | undef
 export function useReadMark({ id, role, unread, mentions }: Room, { messages }: Pick<Feed, 'messages'>, isAtEnd: boolean): void {
   const chat = useChat()
   const isOnline = chat.status === 'online'
-  const newest = messages.findLast(({ seq }) => seq !== undefined)?.seq
+  const newest = messages.findLast(({ seq, stream }) => seq !== undefined && stream !== 'open')?.seq // a mark would prevent the push at its end
   useEffect(() => {
     if (!isAtEnd || role === undefined || newest === undefined) return undefined
     const room = chat.room(id)
