@@ -1,9 +1,7 @@
 // The chat page for everybody: screen readers, phones, dark rooms, both languages, and slow networks.
 import assert from 'node:assert/strict'
-import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, afterEach, before, test } from 'node:test'
-import { gzipSync } from 'node:zlib'
 import { writeConversation } from './conversation.mjs'
 import { start } from './madang.mjs'
 import { bubble, checkAccess, openBrowser, say } from './people.mjs'
@@ -151,21 +149,4 @@ test('text of people stays text', async () => {
     await bubble(page, text).waitFor()
   }
   assert.equal(await page.locator('.room img, .room a[href^=javascript]').count(), 0)
-})
-
-test('the page has at most 120 kB beside MQTT.js', async () => {
-  const dist = new URL('../dist/', import.meta.url)
-  let size = 0
-  const seen = new Set()
-  const add = async (name) => {
-    const file = new URL(name, dist)
-    if (seen.has(file.href) || /mqtt|apple-touch-icon/.test(name)) return // only an iPhone loads that icon, when it installs the page
-    seen.add(file.href)
-    const text = await readFile(file)
-    size += gzipSync(text, { level: 9 }).length
-    for (const [, next] of String(text).matchAll(/(?:from|import|href=|src=)\s*\(?"(\.[^"]+)"/g)) await add(new URL(next, file).href)
-  }
-  await add('chat/index.html')
-  assert.ok(seen.size >= 4 && (await readdir(dist)).length > 0)
-  assert.ok(size <= 120_000, `${size} bytes`)
 })

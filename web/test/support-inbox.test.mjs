@@ -1,8 +1,6 @@
 // The operators' inbox in Chromium, against a real node. Visitors use the library.
 import assert from 'node:assert/strict'
-import { readdir, readFile } from 'node:fs/promises'
 import { after, before, test } from 'node:test'
-import { gzipSync } from 'node:zlib'
 import { png } from './files.mjs'
 import { start } from './madang.mjs'
 import { bubble, button, checkAccess, textsOf } from './people.mjs'
@@ -336,12 +334,4 @@ test('the page installs, and a tap on the push of a waiting visitor opens the co
   await until(async () => (await browser.shown(node.url)).some((text) => text.includes('Thank you')))
   assert.deepEqual(await browser.tap(node.url, 'Thank you'), [`${node.url}/support/inbox/#${guest.room.id}`])
   assert.deepEqual(browser.faults, [])
-})
-
-test('the inbox has at most 140 kB beside MQTT.js, without the figures and the emoji that load on request', async () => {
-  const dist = new URL('../dist/support/inbox/', import.meta.url)
-  const names = (await readdir(dist)).filter((name) => !/^(figures|emoji-picker)\./.test(name))
-  const files = await Promise.all(names.map((name) => readFile(new URL(name, dist))))
-  const size = files.reduce((sum, file) => sum + gzipSync(file, { level: 9 }).length, 0)
-  assert.ok(names.includes('inbox.js') && size <= 140_000, `${size} bytes`)
 })

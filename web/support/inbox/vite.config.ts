@@ -32,7 +32,7 @@ export default defineConfig({
         comments: { legal: true },
         paths: { mqtt: '../../lib/mqtt.js', '#emoji': '../../lib/parts/emoji.js' },
         // Small parts that load later compress better together.
-        codeSplitting: { groups: [{ name: 'app', tags: ['$initial'] }, { name: 'later', test: /\/ui\/(password\/|files\/|card\.)|fast-blurhash/ }] },
+        codeSplitting: { groups: [{ name: 'app', tags: ['$initial'] }, { name: 'later', test: /\/ui\/(password\/|card\.)|\/(ui|src)\/files\/|fast-blurhash/ }] },
         entryFileNames: '[name].js',
         chunkFileNames: '[name].js',
         assetFileNames: '[name][extname]',
