@@ -43,7 +43,7 @@ const lastOf = (room: Room, expected: object) => until(() => { expect(room.messa
 test('an answer grows, and its asker stops it', async () => {
   const { ann, id, theirs, watch } = await trip()
   await watch()
-  const { seq } = await ann.room(id).post('Where to?')
+  const { seq = 0 } = await ann.room(id).post('Where to?')
   const result = theirs.stream(async function* (signal) {
     yield 'To the'
     await new Promise(resolve => { signal.addEventListener('abort', resolve) })
