@@ -257,7 +257,7 @@ func nextBoot(d Disk, dir, node string, floor int64) (uint64, error) {
 	case err != nil:
 		return 0, fmt.Errorf("read boot number: %w", err)
 	case owner != node:
-		return 0, fmt.Errorf("%w: %s is node %q, started as %q", ErrOtherNode, dir, owner, node)
+		return 0, fmt.Errorf("%w: %s is node %q, started as %q; set node.name to %q", ErrOtherNode, dir, owner, node, owner)
 	}
 	boot := max(last+1, uint64(max(floor, 0)))
 	line := fmt.Sprintf("%s %d %s\n", bootMagic, boot, node)

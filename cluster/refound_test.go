@@ -108,3 +108,19 @@ func TestVerifyAfterAPowerCut(t *testing.T) {
 		}
 	})
 }
+
+func TestRestoredNodeRefusesAnotherName(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		cfg := testConfig(t, "a")
+		if _, err := cluster.Refound(cfg, machineOf(t, cfg), true); err != nil {
+			t.Fatal(err)
+		}
+		other := cfg
+		other.NodeID = "b"
+		if _, err := tryOpen(other); !errors.Is(err, cluster.ErrOtherNode) {
+			t.Fatalf("under another name: %v", err)
+		}
+		open(t, cfg).put(t, "x")
+	})
+}

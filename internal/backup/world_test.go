@@ -89,8 +89,13 @@ func (w *world) restore(at time.Time, timeline string) (string, error) {
 	c := w.config
 	c.Node.DataDir = w.t.TempDir()
 	_, err = app.RestoreMoment(w.t.Context(), &c, plan, sim.Dial, slog.New(slog.DiscardHandler), w.must)
-	if err == nil || strings.Contains(err.Error(), "all else is restored") {
+	if err == nil {
 		w.must(app.Verify(&c, io.Discard))
+	} else if strings.Contains(err.Error(), "all else is restored") {
+		// Verify checks the files only if the log and the store are intact.
+		if err := app.Verify(&c, io.Discard); err == nil || !strings.Contains(err.Error(), "this node has the only copy") {
+			w.t.Errorf("verify after a restore without a file: %v", err)
+		}
 	} else if left, _ := filepath.Glob(c.Node.DataDir + "/[a-z]*"); len(left) > 0 {
 		w.t.Errorf("a failed restore has left %q", left)
 	}
