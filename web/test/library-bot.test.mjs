@@ -93,3 +93,12 @@ test('a deleted answer does not block the next question', async (t) => {
   await shows(() => texts(room).at(-1), 'fine', room)
   assert.deepEqual(handled, ['first', 'second'])
 })
+
+test('a deletion frees a handler that keeps failing', async (t) => {
+  const { room, handled } = await startBot(t, 'poisoned', ({ data }) => assert.notEqual(data.text, 'poison'))
+  const poison = await room.post('poison')
+  await room.post('next')
+  await shows(() => handled.slice(0, 2), ['poison', 'poison'])
+  room.delete(poison)
+  await shows(() => handled.at(-1), 'next')
+})

@@ -143,7 +143,7 @@ export class Handler {
   /** streamOf returns the message that an edit has ended, unless it is the bot's own or cannot be read. */
   async #streamOf({ room, from, seq: end, target = 1 }: Entry): Promise<Entry | undefined> {
     while (from.user !== this.bot.me() && !this.isStopped()) {
-      const page = await repeat(() => this.bot.calls.read<Page>('history', { room, after: target - 1, limit: 1 })).catch(() => null)
+      const page = await repeat(() => this.#pageAt(room, target)).catch(() => null)
       if (!page || page.head >= end) return page?.messages.find(({ seq }) => seq === target)
       await pause(1000) // the node of a new connection is behind
     }
@@ -159,7 +159,18 @@ export class Handler {
         this.bot.report(asError(error))
         if (asError(error).isFinal) return
         await pause(wait)
+        if (await this.#isDeleted(entry)) return
       }
     }
+  }
+
+  /** isDeleted asks the node, since the bot may have missed the deletion's entry. */
+  async #isDeleted({ room, seq }: Entry): Promise<boolean> {
+    const page = await this.#pageAt(room, seq).catch(() => null)
+    return !!page?.messages.some(message => message.seq === seq && message.deleted)
+  }
+
+  #pageAt(room: string, seq: number): Promise<Page> {
+    return this.bot.calls.read<Page>('history', { room, after: seq - 1, limit: 1 })
   }
 }
