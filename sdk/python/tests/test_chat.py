@@ -196,22 +196,24 @@ async def test_token_of_another_user_sends_no_outbox(url, tmp_path):
         assert [(m.user, m.text) for m in chat.room("own").messages] == [("lea", text) for text in ("first", "second", "third")]
 
 
+@pytest.mark.parametrize(("name", "misses_entry"), [("kim", True), ("kit", False)])
 @story
-async def test_deletion_frees_a_failing_handler(url):
+async def test_deletion_frees_a_failing_handler(url, name, misses_entry):
     async def work(message, _):
         handled.append(message.text)
         assert message.text != "poison"
 
     handled = []
-    async with Chat(url, "jo", "x") as jo, Chat(url, "kim", "x") as bot:
+    async with Chat(url, "jo", "x") as jo, Chat(url, name, "x") as bot:
         handling = asyncio.create_task(bot.handle(work))
-        room = await wait_for_bot(jo, "kim")
+        room = await wait_for_bot(jo, name)
         poison = await room.post("poison")
         await room.post("next")
         await until(lambda: handled.count("poison") > 1)
         assert "next" not in handled
-        bot.pause()  # so it misses the live entry
-        await until(lambda: bot.status == "paused")
+        if misses_entry:
+            bot.pause()
+            await until(lambda: bot.status == "paused")
         await room.post(type="delete", target=poison.seq)
         bot.resume()
         await until(lambda: "next" in handled)

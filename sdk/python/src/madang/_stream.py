@@ -5,7 +5,7 @@ import re
 import secrets
 from collections.abc import AsyncGenerator, AsyncIterable, Iterable
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from typing import Any
 
 from ._caller import encode, whole
@@ -65,8 +65,9 @@ class StreamWriter:
     async def _send_pieces(self, link: Link) -> None:
         """Send all text from offset 0, until the source ends or a piece fails."""
         sent = offset = 0
-        link.closed.add_done_callback(self._wake)  # a silent source must not hide a lost connection
-        with suppress(MadangError):
+        with suppress(MadangError), ExitStack() as cleanup:
+            link.closed.add_done_callback(self._wake)  # a silent source must not hide a lost connection
+            cleanup.callback(link.closed.remove_done_callback, self._wake)
             while not self._reading.done():
                 self._grown.clear()
                 text = re.sub("[\ud800-\udbff]\\Z", "", self._text[sent:])  # its second half is still to come
@@ -75,7 +76,6 @@ class StreamWriter:
                 sent, offset = sent + len(text), offset + len(whole(text).encode())
                 await asyncio.sleep(_JOIN_INTERVAL)
                 await self._grown.wait()
-        link.closed.remove_done_callback(self._wake)
         if not self._reading.done():
             if "end" in await self._call("stream.get", seq=self._seq):
                 self._reading.cancel()
