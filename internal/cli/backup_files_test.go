@@ -58,7 +58,7 @@ func TestBackupHasUploadedFiles(t *testing.T) {
 	expect(shell.ExitFailure, damaged, "verify", first)
 	expect(shell.ExitFailure, damaged, "verify", "--data-dir", base+"/old")
 	expect(shell.ExitFailure, damaged, append([]string{"restore", first}, nodeArgs(base+"/third", "--dev")[1:]...)...)
-	expect(shell.ExitOK, "ok\n", "verify", "--data-dir", base+"/third")
+	expect(shell.ExitFailure, "is missing: file "+file.ID, "verify", "--data-dir", base+"/third")
 
 	if err := os.RemoveAll(base + "/old/files"); err != nil {
 		t.Fatal(err)
