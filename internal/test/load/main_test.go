@@ -3,8 +3,6 @@
 package load
 
 import (
-	"fmt"
-	"os"
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
@@ -24,13 +22,4 @@ func eachFlavour(t *testing.T, f func(t *testing.T, n *testcluster.Node, as mqtt
 	}
 }
 
-func TestMain(m *testing.M) {
-	if order := os.Getenv(readersEnv); order != "" {
-		if err := readersMain(order); err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			os.Exit(1)
-		}
-		return
-	}
-	testcluster.VerifyTestMain(m)
-}
+func TestMain(m *testing.M) { testcluster.VerifyTestMain(m) }
