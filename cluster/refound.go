@@ -113,7 +113,7 @@ func Refound(cfg Config, sm StateMachine, restored bool) (out Refounded, err err
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fail(err)
 	}
-	if restored { // record the name, since a node with another one would wait for this voter for ever
+	if restored { // record the name, since a node with another one would never become ready
 		if _, err := nextBoot(cfg.Disk, cfg.Dir, cfg.NodeID, 0); err != nil {
 			return fail(err)
 		}
