@@ -20,7 +20,7 @@ func TestWritesPerMessage(t *testing.T) {
 		name         string
 		absent, live int
 	}{
-		{"nobody", 0, 0}, {"absent sessions", scale.Of(100, 1000), 0}, {"live sessions", 0, scale.Of(200, 10_000)},
+		{"nobody", 0, 0}, {"absent sessions", scale.Of(100, 1000), 0}, {"live sessions", 0, scale.Of(1000, 10_000)},
 	} {
 		sim.Run(t, tc.name, func(t *testing.T) {
 			sim.Only(t)
@@ -31,7 +31,13 @@ func TestWritesPerMessage(t *testing.T) {
 			}
 			readers := subscribeSessions(t, n, room, tc.live)
 			alice := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "a"})
-			sim.Sleep(t, 2*time.Minute) // the writes that connections and subscriptions cause are over
+			sim.Sleep(t, 2*time.Minute) // connections and subscriptions cause delayed writes, which must not count
+			for i := range tc.absent {
+				s, err := n.Store().Session(chat.SessionID(fmt.Sprint("reader", i), "phone"))
+				if err != nil || s == nil || s.Connected || len(s.Filters) != 1 {
+					t.Fatalf("absent session %d: %+v, %v", i, s, err)
+				}
+			}
 
 			log, store := n.Node().Stats(), n.Store().Stats()
 			for seq := uint64(1); seq <= messages; seq++ {
@@ -43,7 +49,7 @@ func TestWritesPerMessage(t *testing.T) {
 			}
 			sim.Sleep(t, 10*time.Second)
 
-			const periodic = 10 // commands in 25 s; one every 5 s has the positions of all live sessions
+			const periodic = 10 // extra commands allowed in these 25 s; the node commits session positions every 5 s
 			commands, keys := n.Node().Stats().Answered-log.Answered, n.Store().Stats().BatchKeys-store.BatchKeys
 			t.Logf("%d messages: %d commands in the log, %d keys in the store", messages, commands, keys)
 			if commands > messages+periodic {
