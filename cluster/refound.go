@@ -113,7 +113,7 @@ func Refound(cfg Config, sm StateMachine, restored bool) (out Refounded, err err
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fail(err)
 	}
-	if restored { // record the name, since a node with another one would never become ready
+	if restored { // store the node name, so that a start under a different name fails instead of hanging
 		if _, err := nextBoot(cfg.Disk, cfg.Dir, cfg.NodeID, 0); err != nil {
 			return fail(err)
 		}
