@@ -27,6 +27,13 @@ type Data struct {
 	Downloads   []Answer      // files, previews and avatars
 	Rotated     string        // secret of carl's laptop, after a rotation
 	Reported    time.Time     // a node removes reports after 90 days
+
+	// From level 4 on:
+	Link       string        // secret of mia's password link
+	SyncToken  string        // of ann, before the last message in cellar
+	Moment     time.Time     // also before that message
+	Continuous []golden.File // the directory of backup.url
+	Series     []golden.File // the directory of backup --keep
 }
 
 // Answer is the body of a GET.

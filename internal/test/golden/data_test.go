@@ -44,6 +44,10 @@ func TestData(t *testing.T) {
 			if level >= 3 {
 				checkRecordsOfLevel3(t, n, &data)
 			}
+			if level >= 4 {
+				checkSyncToken(t, n, &data)
+				checkRecordsOfLevel4(t, n, &data)
+			}
 			post(t, webtest.Login(t, n.Web, "ann", "x"), "fruit", `{"data":{"text":"from the new build"}}`)
 			n.Stop()
 			run(t, today, "verify", "--data-dir", dir)
@@ -72,7 +76,7 @@ func TestData(t *testing.T) {
 				}
 			}
 			run(t, today, "verify", backup)
-			run(t, today, "restore", backup, "--data-dir", filepath.Join(dir, "data"), "--set", "node.name=n1", "--set", "limits.disk_reserve=0")
+			run(t, today, append(restoreInto(filepath.Join(dir, "data")), backup)...)
 			n := process.Start(t, today, filepath.Join(dir, "data"))
 			admin := webtest.Login(t, n.Web, "admin", "x")
 			webCall(t, admin, "POST /rooms/copy/import", string(data.Export))
@@ -81,6 +85,9 @@ func TestData(t *testing.T) {
 			}
 			if level >= 3 {
 				checkRecordsOfLevel3(t, n, &data)
+			}
+			if level >= 4 {
+				checkRecordsOfLevel4(t, n, &data)
 			}
 
 			i := slices.IndexFunc(data.Answers, func(a Answer) bool { return strings.Contains(a.Path, "view=log") })
@@ -119,6 +126,12 @@ func raise(t *testing.T, binary string, level int, data *Data) {
 	} else {
 		checkRecordsOfLevel3(t, n, data)
 	}
+	if level < 4 {
+		talkAtLevel4(t, n, data)
+	} else {
+		checkSyncToken(t, n, data)
+	}
+	checkRecordsOfLevel4(t, n, data)
 	n.Stop()
 	run(t, binary, "verify", "--data-dir", dir)
 }

@@ -90,10 +90,16 @@ func checkRecordsOfLevel3(t *testing.T, n *process.Node, data *Data) {
 	if time.Since(data.Reported) < 89*24*time.Hour { // later, verify and TestLogs still check these records
 		want = append(want, Answer{"admin", "/reports?status=open", "too many apples"})
 	}
+	expectParts(t, n, want)
+	webtest.Caller{Addr: n.Web}.Must(t, "POST /auth/renew", map[string]any{"renewal": data.Rotated, "rotate": true})
+}
+
+// expectParts checks that the answer to each question contains its Body.
+func expectParts(t *testing.T, n *process.Node, want []Answer) {
+	t.Helper()
 	for i, got := range ask(t, n.Web, want) {
 		if !strings.Contains(got.Body, want[i].Body) {
 			t.Errorf("GET %s lacks %q: %s", got.Path, want[i].Body, got.Body)
 		}
 	}
-	webtest.Caller{Addr: n.Web}.Must(t, "POST /auth/renew", map[string]any{"renewal": data.Rotated, "rotate": true})
 }

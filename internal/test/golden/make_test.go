@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/madang-chat/madang/internal/test/golden"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
@@ -46,6 +47,8 @@ var questions = []Answer{
 	{User: "ann", Path: "/rooms/cellar/invitations"},
 	{User: "ann", Path: "/rooms/attic"},
 	{User: "admin", Path: "/namespace"},
+	{User: "admin", Path: "/imports"},
+	{User: "admin", Path: "/rooms/old/messages"},
 }
 
 // lasting are the settings that keep sessions, renewal secrets and plain messages for as long as tests open them.
@@ -66,21 +69,30 @@ func TestMake(t *testing.T) {
 	talk(t, n)
 	data := Data{Renewal: talkAtLevel2(t, n)}
 	talkAtLevel3(t, n, &data)
+	talkAtLevel4(t, n, &data)
 	sim.Eventually(t, "a snapshot", func() bool {
 		snapshots, err := os.ReadDir(filepath.Join(dir, "raft", "snapshots"))
 		return err == nil && len(snapshots) > 0
 	})
 	n.Stop()
 
-	n = process.Start(t, binary, dir, settings...)
+	continuous, series := t.TempDir(), t.TempDir()
+	n = process.Start(t, binary, dir, append(settings, "--set", "backup.url="+continuous)...)
+	awaitBackup(t, n, binary, continuous) // the base has the data so far, and the log gets the rest
 	ann := webtest.Login(t, n.Web, "ann", "x")
 	for i := range 20 {
 		post(t, ann, "fruit", fmt.Sprintf(`{"data":{"text":"after the restart %d"}}`, i))
 	}
+	data.Moment = time.Now()
+	data.SyncToken = syncRooms(t, n, "0").Next
+	post(t, ann, "cellar", `{"data":{"text":"`+lastText+`"}}`)
 	data.Answers = ask(t, n.Web, questions)
 	backup := filepath.Join(t.TempDir(), "backup")
-	run(t, binary, "backup", backup, "--server", "http://"+n.Web, "--token", webtest.Login(t, n.Web, "admin", "x").Token)
-	data.Export = webCall(t, webtest.Login(t, n.Web, "admin", "x"), "GET /rooms/fruit/export", "")
+	admin := webtest.Login(t, n.Web, "admin", "x")
+	run(t, binary, "backup", backup, "--server", "http://"+n.Web, "--token", admin.Token)
+	run(t, binary, "backup", series, "--keep", "2", "--server", "http://"+n.Web, "--token", admin.Token)
+	data.Export = webCall(t, admin, "GET /rooms/fruit/export", "")
+	awaitBackup(t, n, binary, continuous)
 	n.Kill()
 	if out, err := exec.CommandContext(t.Context(), binary, "verify", "--data-dir", dir).CombinedOutput(); err != nil {
 		t.Fatalf("verify: %v\n%s", err, out)
@@ -89,15 +101,20 @@ func TestMake(t *testing.T) {
 	if data.Backup, err = os.ReadFile(backup); err != nil {
 		t.Fatal(err)
 	}
-	if data.BackupFiles, err = golden.Pack(backup + ".files"); err != nil {
-		t.Fatal(err)
-	}
-	if data.Folder, err = golden.Pack(dir); err != nil {
-		t.Fatal(err)
-	}
+	data.Folder, data.BackupFiles = pack(t, dir), pack(t, backup+".files")
+	data.Continuous, data.Series = pack(t, continuous), pack(t, series)
 	if err := golden.Write(filepath.Join(to, "data.gob.gz"), data); err != nil {
 		t.Fatal(err)
 	}
+}
+
+func pack(t *testing.T, dir string) []golden.File {
+	t.Helper()
+	files, err := golden.Pack(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
 }
 
 // talk stores some data of every kind that level 1 has.

@@ -16,6 +16,7 @@ var All = []Release{
 	{"0.1.0", "5798eb32c6b24024dc5fe1d66eab42e42e08b8d9", 1},
 	{"0.2.0", "10e6f18c9af5f2200a7fda3a7120d4d69c64c145", 2},
 	{"0.3.0", "bc1337aebd175b0b478b01b0643c63a6065dbd85", 3},
+	{"0.4.0", "192c577017d8974bca73f2d9d0f07f160e7b648f", 4},
 }
 
 // Last is the last release. Today's build shares a cluster with it.
