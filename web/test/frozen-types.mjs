@@ -16,6 +16,7 @@ const facts = new Set(frozen.map((row) => row.split(' ## ')[0])) // a reason aft
 const inputs = new RegExp(`(Options|Props|Draft)$|^(${[
   'Client', 'Login', 'LoginSource', 'Attachment', 'DiskFile', 'Vault', 'Shelf', 'ProfileChange', 'Outgoing', 'WebhookHeaders', 'Registration',
   'Phone', 'Databases', 'Database', 'Secrets', 'Lifecycle', 'Notifications', 'PushToken', 'PushTarget', 'Pictures', 'Folder', 'RenderMessage',
+  'LoginStore', 'CacheFolder', 'Extensions', 'Card', 'MessageAction', 'Drawing', 'StreamSource',
 ].join('|')})$`)
 
 // entries maps each name that apps import to its source file.
@@ -26,6 +27,15 @@ const entries = new Map(['web/client', 'mobile'].flatMap((dir) => {
 const element = join(root, 'web/chat/element.tsx')
 const loader = join(root, 'web/support/loader/loader.ts')
 entries.set('/lib/element.js', element)
+entries.set('/lib/widget.js', join(root, 'web/lib/widget.ts'))
+
+// texts has the file, the variable and the prefix of the English texts that a site can replace (docs/customize.md).
+const texts = [
+  ['ui/texts/en.ts', 'en', ''], ['ui/files/texts.ts', 'en', 'fileTools.'], ['support/panel/texts.ts', 'en', 'panel.'],
+  ['chat/texts/en.ts', 'en', ''], ['chat/texts/room.en.ts', 'roomEn', ''], ['chat/texts/account.en.ts', 'account', 'account.'],
+  ['chat/texts/panels.en.ts', 'panelsEn', 'sidePanels.'], ['chat/report.tsx', 'en', 'reportForm.'],
+  ['ui/password/texts.ts', 'en', 'passwordForm.'],
+].map(([path, name, prefix]) => ({ path: join(root, 'web', path), name, prefix }))
 
 // Other packages stay unresolved, so the rows do not depend on what is installed.
 const options = {
@@ -33,7 +43,7 @@ const options = {
   paths: Object.fromEntries([...entries].map(([name, path]) => [name, [path]])),
 }
 const host = { ...ts.createCompilerHost(options), fileExists: (path) => !path.includes('/node_modules/') && ts.sys.fileExists(path) }
-const program = ts.createProgram([...entries.values(), loader], options, host)
+const program = ts.createProgram([...entries.values(), loader, ...texts.map(({ path }) => path)], options, host)
 const checker = program.getTypeChecker()
 const printer = ts.createPrinter({ removeComments: true })
 const print = (node) => printer.printNode(ts.EmitHint.Unspecified, node, node.getSourceFile()).replace(/\s+/g, ' ').replaceAll("'", '"')
@@ -156,6 +166,20 @@ walk(program.getSourceFile(loader), (node) => {
   if (ts.isPropertyAccessExpression(node) && node.expression.text === 'dataset') add('widget attribute', `data-${node.name.text}`)
   if (ts.isPropertyAssignment(node) && node.name.text === 'Madang') addTypeOf('widget window.Madang', node, false)
 })
+
+function addTextKeys(prefix, type) {
+  for (const key of type.getProperties()) {
+    const inner = checker.getTypeOfSymbol(key)
+    if (inner.symbol?.flags & ts.SymbolFlags.ObjectLiteral) addTextKeys(`${prefix}${key.name}.`, inner)
+    else add('text key', prefix + key.name)
+  }
+}
+
+for (const { path, name, prefix } of texts) {
+  walk(program.getSourceFile(path), (node) => {
+    if (ts.isVariableDeclaration(node) && node.name.text === name) addTextKeys(prefix, checker.getTypeAtLocation(node))
+  })
+}
 
 for (const node of declarations) { // it also visits those that it adds
   const place = (node.getSourceFile().fileName.includes('/mobile/src/') ? 'phone:' : '') + node.name.text
