@@ -110,6 +110,7 @@ func (l *life) begin(t testing.TB, n *node) {
 	must(t, me, "PUT /rooms/"+lifeRoom+"/state/"+l.user, `{"data":{"text":"a state"}}`)
 
 	l.useLevel3(t, me, reply)
+	l.useLevel4(t, me, admin)
 
 	for device, filter := range map[string]string{"display": "meters/#", "worker": "$share/" + l.user + "/meters/#"} {
 		c := l.connect(t, n, device, nil)
@@ -140,9 +141,9 @@ func (l *life) begin(t testing.TB, n *node) {
 func (l *life) useLevel3(t testing.TB, me webtest.Caller, reply int) {
 	t.Helper()
 	post(t, me, `{"type":"edit","target":%d,"mentions":[],"meta":{"a":1},"data":{"text":"hello"}}`, l.first) // older levels take its data
-	own, accepted := "of-"+l.user, false
+	own := "of-" + l.user
 	must(t, me, "POST /rooms", `{"room":"`+own+`"}`)
-	for i, call := range [][2]string{
+	expectAllOrNone(t, me, [][2]string{
 		{"PUT /rooms/" + lifeRoom + "/push", `{"notify":"all"}`},
 		{"PATCH /me/rooms/" + lifeRoom, `{"pinned":true,"marked_unread":true}`},
 		{fmt.Sprintf("POST /rooms/%s/threads/%d/read", lifeRoom, l.first), fmt.Sprintf(`{"seq":%d}`, reply)},
@@ -151,13 +152,37 @@ func (l *life) useLevel3(t testing.TB, me webtest.Caller, reply int) {
 		{"POST /rooms/" + own + "/clear", `{}`},
 		{"POST /rooms", `{"room":"group-` + own + `","members":["admin"],"attributes":{"topic":"tea"}}`},
 		{"POST /rooms/dm~" + l.user + "~" + l.user + "/messages", `{"data":{"text":"a note"}}`},
-	} {
-		status, answer := me.Send(t, call[0], call[1])
+	})
+}
+
+// useLevel4 does the same for level 4. The stream is still open when its writer is deleted.
+func (l *life) useLevel4(t testing.TB, me, admin webtest.Caller) {
+	t.Helper()
+	expectAllOrNone(t, me, [][2]string{
+		{"POST /me/devices/phone/keys/packages", `{"packages":["one","two"],"last_resort":"spare"}`},
+		{"POST /users/" + l.user + "/keys/claim", `{"device":"phone"}`},
+		{"POST /rooms/" + lifeRoom + "/streams", `{"cid":"stream"}`},
+	})
+	expectAllOrNone(t, admin, [][2]string{
+		{"POST /users/" + l.user + "/password-link", `{}`},
+		{"POST /rooms/old-" + l.user + "/import", `{"madang":"history","version":1,"source":"forum","room":{"kind":"public"}}
+{"message":{"id":1,"ts":1700000000000,"user":"` + l.user + `","text":"an old message"}}
+{"end":{}}
+`},
+	})
+}
+
+// expectAllOrNone makes calls of one level, and checks that the cluster accepts all of them or refuses all of them.
+func expectAllOrNone(t testing.TB, by webtest.Caller, calls [][2]string) {
+	t.Helper()
+	var accepted bool
+	for i, call := range calls {
+		status, answer := by.Send(t, call[0], call[1])
 		if i == 0 {
 			accepted = status < http.StatusMultipleChoices
 		}
 		if status >= http.StatusInternalServerError || accepted != (status < http.StatusMultipleChoices) {
-			t.Errorf("%s %s: %d %s; push.room was accepted: %t", call[0], call[1], status, answer, accepted)
+			t.Errorf("%s %s: %d %s; %s was accepted: %t", call[0], call[1], status, answer, calls[0][0], accepted)
 		}
 	}
 }

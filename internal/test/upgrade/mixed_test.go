@@ -26,6 +26,13 @@ func TestMixedClusterHasEqualData(t *testing.T) {
 	mix(t, release.Last)
 }
 
+// TestMixedClusterAtLevel3 does the same with a release that has the rules that level 4 replaces. Its data is migrated
+// when the level rises. Only its full form takes the way back.
+func TestMixedClusterAtLevel3(t *testing.T) {
+	t.Parallel()
+	mix(t, release.OfLevel(3))
+}
+
 // TestMixedClusterAtLevel2 does the same with a release that knows no files, and has the rules that level 3 replaces.
 // Only its full form takes the way back.
 func TestMixedClusterAtLevel2(t *testing.T) {
