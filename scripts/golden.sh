@@ -1,16 +1,18 @@
 #!/usr/bin/env bash
 # golden.sh COMMIT writes data of a release to internal/test/golden/testdata/COMMIT, which tests of all later versions
 # open. The script runs testdata/make of internal/test/golden in the source of the release. It then runs
-# TestMake with the binary of the release, and records what the clients of the release save on a device.
+# TestMake with the binary of the release, and records what the clients of the release save on a device. It also adds
+# the names of the SDKs to internal/test/frozen/testdata.
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
 commit=${1:?usage: golden.sh COMMIT}
 here=$PWD/internal/test/golden
 data=$here/testdata/$commit
 [ ! -e "$data" ] || { echo "$data exists, and data of a release never change; remove it to write it again" >&2; exit 1; }
-git diff --quiet "$commit" -- web/client/src mobile/src ||
-	{ echo "the clients are recorded in this tree, so web/client/src and mobile/src must be those of $commit" >&2; exit 1; }
-make web/node_modules/.done mobile/node_modules/.done
+clients=(web/client/src mobile/src sdk/python/src sdk/kotlin/src/main)
+git diff --quiet "$commit" -- "${clients[@]}" ||
+	{ echo "the clients are recorded in this tree, so ${clients[*]} must be those of $commit" >&2; exit 1; }
+make web/node_modules/.done mobile/node_modules/.done "$PWD/bin/sdk/python/.done"
 mkdir -p "$data"
 
 source=$(mktemp -d)
@@ -30,7 +32,7 @@ sed -i 's/^func (s \*Store) Apply(/func (s *Store) apply(/' "$source/storage/app
 # Skips tests that apply megabytes to reach a limit, and those with thousands of random logs.
 cd "$source"
 MADANG_GOLDEN=$data go test -vet=off -count=1 -run '^TestEveryCommand$' ./storage/command
-MADANG_GOLDEN=$data go test -vet=off -count=1 ./storage -rapid.seed=1 -rapid.checks=30 \
+MADANG_GOLDEN=$data go test -vet=off -count=1 -timeout 60m ./storage -rapid.seed=1 -rapid.checks=30 \
 	-skip '^Fuzz|ApplyIsDeterministic|TestWritesPerMessage|TestPowerCut|TestMentionsAreLimited'
 cd - >/dev/null
 MADANG_GOLDEN=$data MADANG_GOLDEN_BINARY=$source/madang go test -vet=off -count=1 -tags real -run '^TestMake$' ./internal/test/golden
@@ -39,4 +41,7 @@ export MADANG_GOLDEN=$data MADANG=$source/madang
 (cd web/client && npm run prepack)
 node --test web/test/golden/record-*.mjs
 (cd mobile && npm test -- --testMatch '**/golden/record.ts')
+# With MADANG_GOLDEN, these tests record before they check.
+bin/sdk/python/bin/pytest --quiet -p no:cacheprovider sdk/python/tests/test_{frozen,golden}.py
+mvn --batch-mode --quiet --file sdk/kotlin test -Dtest=FrozenTest,GoldenTest
 ls -l "$data"

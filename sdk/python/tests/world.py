@@ -3,6 +3,7 @@
 import asyncio
 import functools
 import itertools
+import os
 import random
 import re
 import socket
@@ -16,7 +17,7 @@ from pathlib import Path
 import httpx
 
 ROOT = Path(__file__).parents[3]
-BINARY = ROOT / "bin/madang"
+BINARY = os.environ.get("MADANG", ROOT / "bin/madang")
 PATIENCE = 120
 HTTP = httpx.Client(trust_env=False, timeout=PATIENCE)
 # The kernel assigns none of these ports, so no other socket gets one while its node is down.

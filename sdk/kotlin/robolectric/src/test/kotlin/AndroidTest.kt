@@ -1,5 +1,6 @@
 package app
 
+import android.database.sqlite.SQLiteDatabase
 import kotlinx.coroutines.CoroutineScope
 import kotlinx.coroutines.delay
 import kotlinx.coroutines.flow.StateFlow
@@ -94,6 +95,15 @@ class AndroidTest {
             it["long"] = ""
             assertEquals(listOf("", null, "long"), listOf(it["long"], it["other"]) + it.keys())
         }
+    }
+
+    /** Release 0.4.0 writes this table, with parts in UTF-8. GoldenTest of the SDK checks the keys and values. */
+    @Test fun readsTheTableOfTheFirstRelease() {
+        SQLiteDatabase.openOrCreateDatabase(fileOf("released"), null).use {
+            it.execSQL("CREATE TABLE madang (name TEXT, start INTEGER, part BLOB, PRIMARY KEY (name, start))")
+            it.execSQL("INSERT INTO madang VALUES ('key', 524288, x'959c'), ('key', 0, x'61ed')")
+        }
+        SqliteStore(fileOf("released")).use { assertEquals(listOf("a한", "key"), listOf(it["key"]) + it.keys()) }
     }
 
     @Test fun keepsMessagesAndOutboxUntilTheLogout() = story {

@@ -38,7 +38,7 @@ class ContractTest(private val recording: File) {
     }
 }
 
-private class MemoryStore : Store {
+internal class MemoryStore : Store {
     val values = HashMap<String, String>()
 
     override fun keys() = values.keys.toList()
