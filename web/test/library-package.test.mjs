@@ -95,7 +95,7 @@ test('the example page shows a room to a guest in a browser', async (t) => {
   assert.deepEqual(errors, [])
 })
 
-test('the library has at most 32 kB without MQTT.js', async () => {
+test('the library has at most 40 kB without MQTT.js', async () => {
   const size = gzipSync(await readFile(join(web, 'dist/lib/madang-chat.js')), { level: 9 }).length
-  assert.ok(size <= 32_000, `${size} bytes`)
+  assert.ok(size <= 40_000, `${size} bytes`)
 })

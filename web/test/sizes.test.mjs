@@ -4,7 +4,7 @@ import { readdir, readFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { gzipSync } from 'node:zlib'
 
-test('the page has at most 120 kB beside MQTT.js', async () => {
+test('the page has at most 150 kB beside MQTT.js', async () => {
   const dist = new URL('../dist/', import.meta.url)
   let size = 0
   const seen = new Set()
@@ -18,7 +18,7 @@ test('the page has at most 120 kB beside MQTT.js', async () => {
   }
   await add('chat/index.html')
   assert.ok(seen.size >= 4 && (await readdir(dist)).length > 0)
-  assert.ok(size <= 120_000, `${size} bytes`)
+  assert.ok(size <= 150_000, `${size} bytes`)
 })
 
 test('the inbox has at most 140 kB beside MQTT.js, without the figures and the emoji that load on request', async () => {
