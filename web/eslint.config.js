@@ -13,6 +13,10 @@ export default ts.config(
       '@typescript-eslint/no-explicit-any': 'off', // messages and values hold any JSON, as the app decides
       '@typescript-eslint/no-invalid-void-type': 'off', // an event without a value has the type void
       '@typescript-eslint/no-unsafe-enum-assignment': 'off', // there are no enums, and it takes a tenth of the time of all rules
+      'no-restricted-syntax': ['error', {
+        selector: 'JSXOpeningElement[name.name=/^[A-Z]/] > JSXAttribute[name.name="ref"]',
+        message: 'Preact does not set the ref of a component. Pass a signal, or a property with another name.',
+      }],
     },
   },
   {

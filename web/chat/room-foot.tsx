@@ -9,7 +9,7 @@ import { durationOf } from '../ui/time'
 import { useApp, useTexts } from './context'
 import { useRights } from './rights'
 
-interface Props { chat: Chat; room: Room; thread?: Thread; intent: Signal<Intent | null>; sent: () => void }
+interface Props { chat: Chat; room: Room; thread?: Thread; intent: Signal<Intent | null>; sent: Signal<number> }
 
 export function Foot({ chat, room, thread, intent, sent }: Props) {
   const t = useTexts()

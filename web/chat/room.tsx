@@ -27,7 +27,7 @@ export function RoomView({ chat, room }: { chat: Chat; room: Room }) {
   const t = useTexts()
   const intent = useSignal<Intent | null>(null)
   const panel = useSignal<Panel | null>(null)
-  const feed = useRef<Feed>(null)
+  const sent = useSignal(0)
   const section = useRef<HTMLElement>(null)
   const opening = useOpening(chat, room)
   const actions = useActions(chat, room, intent, panel)
@@ -36,6 +36,8 @@ export function RoomView({ chat, room }: { chat: Chat; room: Room }) {
     const isCovered = section.current?.offsetWidth === 0
     if (wanted?.room === room.id && isCovered) panel.value = null
   }), [room])
+  // A room that was opened offline loads at its first unread message, which can be far above a message sent meanwhile.
+  useEffect(() => { if (sent.peek() > 0 && room.timeline.hasNewer) sent.value++ }, [opening.isLoaded])
 
   if (opening.problem) return <Unavailable chat={chat} opening={opening} />
   const hasFeed = room.timeline.messages.length > 0 && (opening.isLoaded || opening.wasOffline)
@@ -46,11 +48,11 @@ export function RoomView({ chat, room }: { chat: Chat; room: Room }) {
         {me && <AnnouncementBar chat={chat} room={room} />}
         <Pins chat={chat} room={room} jump={seq => { actions.jump(seq) }} />
         {hasFeed
-          ? <Feed ref={feed} target={route.target} actions={actions} view={room.timeline} language={t.code} line={opening.line} />
+          ? <Feed sent={sent} target={route.target} actions={actions} view={room.timeline} language={t.code} line={opening.line} />
           : <Empty chat={chat} room={room} isLoaded={opening.isLoaded} />}
         {session.isTrial.value && room.online < 2 && !room.peer && <Alone />}
         {opening.isLoaded && <Announcer view={room.timeline} me={me} />}
-        {me && <Foot chat={chat} room={room} intent={intent} sent={() => { feed.current?.toNewest() }} />}
+        {me && <Foot chat={chat} room={room} intent={intent} sent={sent} />}
       </section>
       {panel.value && <SidePanel chat={chat} room={room} panel={panel} />}
     </>

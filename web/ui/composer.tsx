@@ -27,7 +27,7 @@ interface Props {
   gate?: (send: () => void) => void // It decides when the content is sent. Until then it stays in the field.
   limits?: FileLimits | undefined // With limits the composer takes files.
   intent: Signal<Intent | null> // Each composer has its own signal. Set it in reply and edit of the feed's Actions.
-  sent: () => void              // Call toNewest of the feed here.
+  sent: Signal<number>          // It counts the sent messages. Give the feed the same signal.
   outlet?: { send(draft: TextDraft): { key: string } } // It takes new messages instead of the room or thread.
 }
 
@@ -80,7 +80,7 @@ function Field({ room, me, thread, label, gate, limits, intent, sent, outlet }: 
     const destination = outlet ?? thread ?? room
     const { key } = destination.send({ text, files, inRoom, ...ids.length && { mentions: ids }, ...replyTo && { replyTo } })
     watchMask(key, text)
-    sent()
+    sent.value++
   }
   const postFiles = async (text: string, replyTo: number | undefined, inRoom: boolean) => {
     const groups = groupsOf(picked.value)

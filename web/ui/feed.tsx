@@ -24,6 +24,7 @@ interface Props {
   actions: Actions
   language: string
   line: number                   // the "new messages" line stands below this seq; 0 for no line
+  sent: Signal<number>           // the composer's count of sent messages; the feed scrolls to its end when the count rises
   target?: Signal<Target | null> // the feed scrolls there as soon as the view has the message, and then clears it
 }
 
@@ -41,6 +42,7 @@ export class Feed extends Component<Props, State> {
   private loading = false
   private reading = 0 // timer of the read mark
   private newestShown = 0 // highest seq that has been in the page
+  private sentShown = 0 // the count of sent messages at the last scroll to one
   private atStart = true // the feed was just opened
   private hadNewer = false // at the last update the loaded part ended before the newest message
   private isOnScreen = false // a host page can hide the feed, or scroll it away
@@ -67,9 +69,10 @@ export class Feed extends Component<Props, State> {
   private get messages(): readonly Message[] { return this.lines.messages }
 
   override componentDidMount(): void {
-    const { view, actions, target } = this.props
+    const { view, actions, sent, target } = this.props
     const update = () => { this.forceUpdate() }
-    this.stops = [view.on('change', update), actions.room.on('change', update), ...target ? [target.subscribe(update)] : []]
+    this.stops = [view.on('change', update), actions.room.on('change', update), sent.subscribe(update)]
+    if (target) this.stops.push(target.subscribe(update))
     if (this.scroller.current) {
       this.screenWatcher.observe(this.scroller.current)
       this.stops.push(onLongPress(this.scroller.current, '.bubble', this.held))
@@ -129,12 +132,17 @@ export class Feed extends Component<Props, State> {
 
   private rows(): HTMLElement[] { return [...this.scroller.current?.querySelectorAll('article') ?? []] }
 
-  // arrive scrolls to the message that was asked for, or at first to the first unread one.
+  // arrive scrolls to a message that was sent or asked for, or at first to the first unread one.
   private arrive(): void {
-    const { actions, line, target } = this.props
+    const { actions, line, sent, target, view } = this.props
     const { messages } = this
     const wanted = target?.peek()
-    if (target && wanted?.room === actions.room.id) {
+    if (sent.peek() > this.sentShown) {
+      this.sentShown = sent.peek()
+      this.atStart = false
+      if (view.hasNewer) this.toNewest()
+      this.toEnd() // the unsent message is the last row, also while the newest page cannot load
+    } else if (target && wanted?.room === actions.room.id) {
       const index = messages.findIndex(m => m.seq === wanted.seq)
       if (index < 0) return
       target.value = null
@@ -159,12 +167,15 @@ export class Feed extends Component<Props, State> {
     box.scrollTop += top - box.getBoundingClientRect().top - Math.max(0, box.clientHeight - height) * position
   }
 
+  private readonly toEnd = (): void => {
+    this.setState({ last: null, marked: null }, () => { this.scroller.current?.scrollTo({ top: 0 }) })
+  }
+
   // toNewest shows the newest messages, also those that came while older ones were read.
-  readonly toNewest = (): void => {
+  private readonly toNewest = (): void => {
     const { view } = this.props
-    const show = () => { this.setState({ last: null, marked: null }, () => { this.scroller.current?.scrollTo({ top: 0 }) }) }
-    if (view.hasNewer) void this.props.actions.ui.overlay.attempt(() => view.open().then(show))
-    else show()
+    if (view.hasNewer) void this.props.actions.ui.overlay.attempt(() => view.open().then(this.toEnd))
+    else this.toEnd()
   }
 
   private readonly scrolled = (): void => {

@@ -1,7 +1,7 @@
 // One thread: its first message, the answers, and a text field of its own.
 import type { Thread } from '@madang/chat'
 import { useSignal } from '@preact/signals'
-import { useEffect, useMemo, useRef } from 'preact/hooks'
+import { useEffect, useMemo } from 'preact/hooks'
 import { Announcer } from '../../ui/announcer'
 import type { Intent } from '../../ui/composer'
 import { Feed, type Target } from '../../ui/feed'
@@ -32,7 +32,7 @@ export function ThreadPanel({ chat, room, panel, seq, answer }: PanelProps & { s
   useChanges(thread)
   const isOffline = useValue(chat, c => c?.status === 'offline')
   const { line, isLoaded, problem } = useOpenThread(thread, answer)
-  const feed = useRef<Feed>(null)
+  const sent = useSignal(0)
   const intent = useSignal<Intent | null>(null)
   const target = useSignal<Target | null>(answer === undefined ? null : { room: room.id, seq: answer })
   const roomActions = useActions(chat, room, intent, panel)
@@ -53,10 +53,10 @@ export function ThreadPanel({ chat, room, panel, seq, answer }: PanelProps & { s
   return (
     <PanelFrame title={own.thread} class="thread-panel" panel={panel} parent={{ kind: 'threads' }}>
       {hasFeed
-        ? <Feed ref={feed} target={target} actions={actions} view={thread} language={t.code} line={line} />
+        ? <Feed sent={sent} target={target} actions={actions} view={thread} language={t.code} line={line} />
         : <div class="nothing"><p role="status">{note()}</p></div>}
       {isLoaded && <Announcer view={thread} me={actions.me} />}
-      {(hasFeed || !isLoaded) && <Foot chat={chat} room={room} thread={thread} intent={intent} sent={() => { feed.current?.toNewest() }} />}
+      {(hasFeed || !isLoaded) && <Foot chat={chat} room={room} thread={thread} intent={intent} sent={sent} />}
     </PanelFrame>
   )
 }

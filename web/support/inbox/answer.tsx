@@ -10,7 +10,7 @@ import { useApp, useDesk, useTexts } from './context'
 import { isFree } from './desk'
 import { isAsShown } from './header'
 
-interface Props { id: string; room: Room; intent: Signal<Intent | null>; sent: () => void }
+interface Props { id: string; room: Room; intent: Signal<Intent | null>; sent: Signal<number> }
 
 export function Answer({ id, room, intent, sent }: Props) {
   const { ui: { overlay } } = useApp()

@@ -1,7 +1,7 @@
 // One conversation: its header, its messages and the answer, with the visitor's details and the notes beside them.
 import type { Message, Room, User } from '@madang/chat'
 import { useSignal } from '@preact/signals'
-import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useMemo } from 'preact/hooks'
 import { Announcer } from '../../ui/announcer'
 import type { Intent } from '../../ui/composer'
 import { Feed } from '../../ui/feed'
@@ -52,7 +52,7 @@ export function Conversation({ id }: { id: string }) {
   const notes = useNotes(id)
   const showsSide = useSignal(false) // where the frame is too narrow for both
   const intent = useSignal<Intent | null>(null)
-  const feed = useRef<Feed>(null)
+  const sent = useSignal(0)
 
   const name = visitorName(id, signedName(ticket) ?? transcript.stored.findLast(({ from }) => isVisitor(from.id))?.from.name, t)
   useLayoutEffect(() => {
@@ -94,10 +94,10 @@ export function Conversation({ id }: { id: string }) {
           </span>
         </Header>
         {isLoaded
-          ? <><Feed ref={feed} view={transcript} actions={actions} target={route.target} language={t.code} line={0} /><Announcer view={transcript} me={me} /></>
+          ? <><Feed sent={sent} view={transcript} actions={actions} target={route.target} language={t.code} line={0} /><Announcer view={transcript} me={me} /></>
           : <p class="nothing" role="status">{t.loadingPart}</p>}
         <Reach key={id} id={id} />
-        <Answer id={id} room={room} intent={intent} sent={() => { feed.current?.toNewest() }} />
+        <Answer id={id} room={room} intent={intent} sent={sent} />
       </section>
       <section class={showsSide.value ? 'side is-open' : 'side'} aria-label={t.details}>
         <div class="bar">

@@ -1,7 +1,7 @@
 // The panel: the desk's header, the greeting or the conversation, and the text field.
 import type { Message } from '@madang/chat'
 import { useSignal, type ReadonlySignal } from '@preact/signals'
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { useEffect, useMemo, useState } from 'preact/hooks'
 import { Announcer } from '../../ui/announcer'
 import { Avatar } from '../../ui/avatar'
 import { Composer, type Intent } from '../../ui/composer'
@@ -60,7 +60,7 @@ function Content({ ui, visit, info: { value: info }, isOpen: { value: isOpen }, 
   const isLoaded = useConversation(connection)
   const limits = useFileLimits(chat)
   const intent = useSignal<Intent | null>(null)
-  const feed = useRef<Feed>(null)
+  const sent = useSignal(0)
   const me = chat.me.id
   const actions = useMemo((): Actions => {
     const nothing = () => undefined
@@ -90,14 +90,14 @@ function Content({ ui, visit, info: { value: info }, isOpen: { value: isOpen }, 
   return (
     <div class="panel" onKeyDown={escape}>
       <Header info={info} status={status} isOffline={!!login && chat.status === 'offline'} close={close} />
-      {hasFeed && <Feed key={room} ref={feed} view={room} actions={actions} language={t.code} line={0} />}
+      {hasFeed && <Feed key={room} sent={sent} view={room} actions={actions} language={t.code} line={0} />}
       {!hasFeed && <Welcome info={info} visit={visit} isLoading={!!login && !isLoaded && !hasEnded} hasEnded={hasEnded} />}
       <Held visit={visit} />
       {isLoaded && <Announcer view={room} me={me} />}
       {hasFeed && <Progress visit={visit} room={room} info={info} status={status} />}
       <Composer
-        room={room} me={me} label={t.write} intent={intent} outlet={visit} limits={info?.files && isAnswered ? limits : undefined}
-        sent={() => { feed.current?.toNewest() }}
+        room={room} me={me} label={t.write} intent={intent} outlet={visit} sent={sent}
+        limits={info?.files && isAnswered ? limits : undefined}
       />
     </div>
   )
