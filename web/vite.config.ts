@@ -1,7 +1,6 @@
 import { defineConfig } from 'vite'
 import { appFiles } from './scripts/app-files.ts'
 import { emojiData } from './scripts/emoji-data.ts'
-import { markedLexer } from './scripts/marked-lexer.ts'
 
 const source = (path: string) => new URL(path, import.meta.url).pathname
 
@@ -12,12 +11,13 @@ const releasedChunks = ['base', 'handler', 'mqtt.esm']
 export default defineConfig({
   base: './',
   publicDir: false,
-  // The library loads MQTT.js when it connects. Vite's preload helper for such an import is larger than some modules here.
+  // The library and the element run in other sites, so they must not use Vite's preload helper. After a failed import it
+  // dispatches vite:preloadError on the window, and sites that are built with Vite often reload at that event.
   plugins: [{
     name: 'plain-imports',
     enforce: 'pre',
     load: (id) => (id.includes('vite/preload-helper') ? 'export const __vitePreload = (load) => load()' : undefined),
-  }, emojiData, appFiles, markedLexer],
+  }, emojiData, appFiles],
   resolve: { tsconfigPaths: true },
   build: {
     outDir: 'dist',

@@ -1,12 +1,10 @@
 import { defineConfig, type Plugin, type UserConfig } from 'vite'
-import { markedLexer } from '../scripts/marked-lexer.ts'
 
 const source = (path: string) => new URL(path, import.meta.url).pathname
 
 // The panel imports the library, MQTT.js and the emoji data from /lib/ of its node.
 const panel: UserConfig = {
   base: './',
-  plugins: [markedLexer],
   publicDir: false,
   resolve: { tsconfigPaths: true, alias: [{ find: /^\.\/formatted$/, replacement: source('panel/formatted.tsx') }] },
   build: {

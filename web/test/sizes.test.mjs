@@ -21,10 +21,10 @@ test('the page has at most 150 kB beside MQTT.js', async () => {
   assert.ok(size <= 150_000, `${size} bytes`)
 })
 
-test('the inbox has at most 140 kB beside MQTT.js, without the figures and the emoji that load on request', async () => {
+test('the inbox has at most 150 kB beside MQTT.js, without the figures and the emoji that load on request', async () => {
   const dist = new URL('../dist/support/inbox/', import.meta.url)
   const names = (await readdir(dist)).filter((name) => !/^(figures|emoji-picker)\./.test(name))
   const files = await Promise.all(names.map((name) => readFile(new URL(name, dist))))
   const size = files.reduce((sum, file) => sum + gzipSync(file, { level: 9 }).length, 0)
-  assert.ok(names.includes('inbox.js') && size <= 140_000, `${size} bytes`)
+  assert.ok(names.includes('inbox.js') && size <= 150_000, `${size} bytes`)
 })

@@ -1,6 +1,5 @@
 import { defineConfig, type Plugin } from 'vite'
 import { bundle } from '../../scripts/app-files.ts'
-import { markedLexer } from '../../scripts/marked-lexer.ts'
 
 const source = (path: string) => new URL(path, import.meta.url).pathname
 
@@ -17,7 +16,7 @@ const appFiles: Plugin = {
 export default defineConfig({
   base: './',
   publicDir: false,
-  plugins: [appFiles, markedLexer],
+  plugins: [appFiles],
   resolve: { tsconfigPaths: true },
   build: {
     outDir: '../../dist/support/inbox',
@@ -27,7 +26,7 @@ export default defineConfig({
     modulePreload: false,
     rolldownOptions: {
       input: { inbox: source('index.html') },
-      external: ['mqtt', '#emoji', './handler.js', './stream-writer.js'], // only bots load the last two
+      external: ['mqtt', '#emoji'],
       output: {
         comments: { legal: true },
         paths: { mqtt: '../../lib/mqtt.js', '#emoji': '../../lib/parts/emoji.js' },
