@@ -204,8 +204,14 @@ test-portable: ## the tests of the broker, with the sockets that it uses on macO
 	MADANG_TEST_SOCKETS=1 $(call suite,portable,-count=1 -tags portable)
 
 .PHONY: lint
-lint: ## golangci-lint with .golangci.yml, gofumpt included
+lint: lint-dense ## lint-dense, then golangci-lint with .golangci.yml, gofumpt included
 	$(GOLANGCI) run ./...
+
+# The lines of this commit may keep their dense forms until they change.
+DENSE_SINCE = 192c5770
+.PHONY: lint-dense
+lint-dense: ## in new and changed Go lines: state changed in an if header, && mixed with ||, more than 120 columns
+	$(GO) run ./internal/test/dense $(DENSE_SINCE)
 
 .PHONY: vulnerabilities
 vulnerabilities: ## govulncheck, where its database can be reached
