@@ -15,6 +15,7 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/quota"
+	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -142,10 +143,7 @@ func (c *client) handleDelayed(d *delayed, p publication, wait time.Duration) {
 			continue
 		}
 		c.countDelayed(d, -p.memory())
-		select {
-		case d.progress <- struct{}{}:
-		default:
-		}
+		wakeup.Send(d.progress)
 		d.mu.Lock()
 		if d.ended = len(d.queue) == 0; d.ended {
 			d.mu.Unlock()

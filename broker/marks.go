@@ -8,6 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/small"
+	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -53,10 +54,7 @@ func (b *Broker) addMark(m *command.MarkOf) {
 		r = &roomMarks{room: m.Room, since: clock.Now()}
 		q.byRoom[m.Room] = r
 		if q.queue = append(q.queue, r); len(q.queue) == 1 {
-			select {
-			case q.added <- struct{}{}:
-			default:
-			}
+			wakeup.Send(q.added)
 		}
 	}
 	old := r.byUser.Get(m.User)

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/madang-chat/madang/internal/logentry"
+	"github.com/madang-chat/madang/internal/wakeup"
 )
 
 // A follower delivers a message when it knows that the entry is committed. Raft sends the commit index only with the next
@@ -60,7 +61,7 @@ func (a *announcer) commit(p position) {
 
 func (a *announcer) wakeLocked() {
 	if min(a.confirmed.index, a.committed.index) > a.known {
-		signal(a.wake)
+		wakeup.Send(a.wake)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/wakeup"
 )
 
 // answer is a pending call of a command's done function.
@@ -83,9 +84,9 @@ func (p *proposer) advance() {
 	if p.head == p.tail && len(p.ring) > 1<<16 {
 		p.ring = make([]command, 256)
 	}
-	signal(p.answers)
+	wakeup.Send(p.answers)
 	if p.closing {
-		signal(p.idle)
+		wakeup.Send(p.idle)
 	}
 }
 

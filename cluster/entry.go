@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 
 	"github.com/madang-chat/madang/internal/logentry"
+	"github.com/madang-chat/madang/internal/wakeup"
 )
 
 // takeEntry takes the commands of the next entry: groups of other nodes first, then this node's own, which go into
@@ -99,7 +100,7 @@ func (p *proposer) offer(f forwardedGroup) bool {
 	}
 	p.mu.Unlock()
 	if wake {
-		signal(p.kick)
+		wakeup.Send(p.kick)
 	}
 	return ok
 }

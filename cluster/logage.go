@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/wakeup"
 )
 
 // The log has the text of every message, also of erased ones. Config.LogAge limits how long it stays. Only whole
@@ -57,7 +58,7 @@ func (n *Node) deleteOldSegments() error {
 	case err != nil || last == 0 || mark.Received:
 		return err
 	case mark.Index <= last:
-		signal(n.grown)
+		wakeup.Send(n.grown)
 		return nil
 	}
 	return n.logs.compact(last)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/madang-chat/madang/cluster/link"
 	"github.com/madang-chat/madang/cluster/peer"
+	"github.com/madang-chat/madang/internal/wakeup"
 )
 
 // Node is a running raft node. All methods are safe for concurrent use.
@@ -100,7 +101,7 @@ func newNode(cfg Config, boot uint64, sm StateMachine, fail *failure, logs *logS
 	n.peers = n.newPeers()
 	n.forwardMost.Store(mostEntryBytes)
 	logs.stalls = n.stalls
-	logs.grown = func() { signal(n.grown) }
+	logs.grown = func() { wakeup.Send(n.grown) }
 	n.ctx, n.stop = context.WithCancel(context.Background())
 	_, n.applied = sm.Applied()
 	n.time.start(time.Duration(n.applied)*time.Millisecond, cfg.Monotonic())

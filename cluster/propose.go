@@ -10,6 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/trace"
+	"github.com/madang-chat/madang/internal/wakeup"
 )
 
 // applier is the part of raft that the proposer needs. Apply must return answers in the order of the calls, or errors.
@@ -188,7 +189,7 @@ func (p *proposer) propose(data []byte, done func([]byte, error)) {
 	wake := p.arrived()
 	p.mu.Unlock()
 	if wake {
-		signal(p.kick)
+		wakeup.Send(p.kick)
 	}
 }
 
@@ -205,7 +206,7 @@ func (p *proposer) refuse(a answer) {
 	p.stats.refusals++
 	if p.head == p.tail {
 		p.out = append(p.out, a)
-		signal(p.answers)
+		wakeup.Send(p.answers)
 		return
 	}
 	p.refused[p.tail-1] = append(p.refused[p.tail-1], a)
@@ -240,8 +241,8 @@ func (p *proposer) lead(leading bool) {
 	for _, f := range refused {
 		f.done(raft.ErrNotLeader)
 	}
-	signal(p.kick)
-	signal(p.idle)
+	wakeup.Send(p.kick)
+	wakeup.Send(p.idle)
 }
 
 // follow sets the carrier to the leader; nil means that the leader cannot be reached. Everything without a result is
@@ -253,8 +254,8 @@ func (p *proposer) follow(via carrier) {
 		p.broken, p.failures = true, 0
 	}
 	p.mu.Unlock()
-	signal(p.kick)
-	signal(p.idle)
+	wakeup.Send(p.kick)
+	wakeup.Send(p.idle)
 }
 
 // repeatUnanswered proposes everything without a result again. It is for entries whose results this node will never see.
@@ -262,7 +263,7 @@ func (p *proposer) repeatUnanswered() {
 	p.mu.Lock()
 	p.broken = true
 	p.mu.Unlock()
-	signal(p.kick)
+	wakeup.Send(p.kick)
 }
 
 // giveUp refuses command n as too large, because the leader does not accept it. The state machine accepts numbers
@@ -383,10 +384,10 @@ func (p *proposer) wait() {
 				g.done(err)
 			}
 			if more {
-				signal(p.kick)
+				wakeup.Send(p.kick)
 			}
 			if ending {
-				signal(p.idle)
+				wakeup.Send(p.idle)
 			}
 		case <-p.stopped:
 			return
@@ -431,20 +432,12 @@ func (p *proposer) stop(giveUp <-chan struct{}) {
 		p.ended = true
 		p.mu.Unlock()
 		close(p.stopped)
-		signal(p.answers)
+		wakeup.Send(p.answers)
 	})
 	p.wg.Wait()
 	select {
 	case <-p.waited:
 	case <-giveUp:
 	case <-time.After(stuckAfter):
-	}
-}
-
-// signal wakes the receiver of a 1-buffered channel.
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
 	}
 }

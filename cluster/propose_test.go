@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/madang-chat/madang/internal/logentry"
+	"github.com/madang-chat/madang/internal/wakeup"
 )
 
 // fate is what flakyRaft does with an entry.
@@ -249,7 +250,7 @@ func TestWhatArrivesGathersWhileEntriesAreInFlight(t *testing.T) {
 	p.mu.Lock()
 	p.inFlight--
 	p.mu.Unlock()
-	signal(p.kick)
+	wakeup.Send(p.kick)
 	e, err := logentry.Decode(1, <-r.taken)
 	if err != nil || e.Groups[0].First != 2 || len(e.Groups[0].Commands) != 12 {
 		t.Fatalf("second entry %+v, %v", e, err)

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/madang-chat/madang/internal/wakeup"
 )
 
 // stalls detects a disk that hangs: a write begins and does not end. Raft does not notice that. Its main loop waits in
@@ -156,6 +158,6 @@ func (n *Node) watchStalls() {
 				n.suspendTransport(false)
 			}
 		}
-		signal(n.stallSeen)
+		wakeup.Send(n.stallSeen)
 	}
 }

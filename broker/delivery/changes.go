@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/broker/presence"
+	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -72,7 +73,7 @@ func (w *worker) changed(ch *storage.Changes) {
 		w.tasks = append(w.tasks, func() { w.stateChanged(n, by) })
 	}
 	w.mu.Unlock()
-	w.signal()
+	wakeup.Send(w.wake)
 }
 
 // reset handles a store that was replaced by a snapshot, so that everything may have changed. Rooms that the user

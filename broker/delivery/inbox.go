@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -40,7 +41,7 @@ func (w *worker) postChore(f func()) {
 	if stopped {
 		w.post(f)
 	} else {
-		w.signal()
+		wakeup.Send(w.wake)
 	}
 }
 
@@ -68,7 +69,7 @@ func (w *worker) post(f func()) {
 	if mine {
 		w.finishTasks()
 	} else {
-		w.signal()
+		wakeup.Send(w.wake)
 	}
 }
 
@@ -102,12 +103,5 @@ func (w *worker) enqueue(c *Subscriber) {
 	w.mu.Lock()
 	w.dirty = append(w.dirty, c)
 	w.mu.Unlock()
-	w.signal()
-}
-
-func (w *worker) signal() {
-	select {
-	case w.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(w.wake)
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/internal/turns"
+	"github.com/madang-chat/madang/internal/wakeup"
 )
 
 // catchUpReaders is the number of goroutines that read for cursors that are behind. Two keep a disk busy and leave the
@@ -56,8 +57,5 @@ func (p *Pool) readFor(user presence.User, f func()) {
 	}
 	q.waiting.Push(owner, f)
 	q.mu.Unlock()
-	select {
-	case q.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(q.wake)
 }

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/madang-chat/madang/broker/plain"
+	"github.com/madang-chat/madang/internal/wakeup"
 )
 
 // TestPubacksWake checks that the next id wakes a waiting worker, whether it comes before or after the worker begins to
@@ -47,10 +48,7 @@ func TestPubacksKeepTheOrder(t *testing.T) {
 	wg.Go(func() {
 		for id := range count {
 			if p.add(plain.Ack{PacketID: uint16(id)}) {
-				select {
-				case wake <- struct{}{}:
-				default:
-				}
+				wakeup.Send(wake)
 			}
 		}
 	})

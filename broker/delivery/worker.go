@@ -12,6 +12,7 @@ import (
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/small"
 	"github.com/madang-chat/madang/internal/trace"
+	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -159,7 +160,7 @@ func (w *worker) round() {
 	w.observeDeliveries()
 	w.touched = w.touched[:0]
 	if moreChores || morePlain || len(w.sweeping) > 0 || len(w.waiting) > 0 || len(w.syncs.ready) > 0 || len(w.gathered.due) > 0 {
-		w.signal() // the next round continues, together with the new inbox
+		wakeup.Send(w.wake) // the next round continues, together with the new inbox
 	}
 	w.sent.moveTo(&w.p.Stats)
 	if moreChores || len(w.gathered.due) > 0 {

@@ -3,6 +3,7 @@ package presence
 import (
 	"slices"
 
+	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/internal/wire"
 	"github.com/madang-chat/madang/storage"
 )
@@ -67,14 +68,6 @@ func (p *peer) restart() {
 	p.needsSnapshot, p.snapshotLeft, p.queue, p.queued, p.sent = true, 0, nil, map[item]struct{}{}, nil
 }
 
-// signal makes Wake ready.
-func (p *peer) signal() {
-	select {
-	case p.wake <- struct{}{}:
-	default:
-	}
-}
-
 // queueForPeers queues an item for every other node.
 func (t *Table) queueForPeers(it item) {
 	for _, p := range t.peers {
@@ -99,7 +92,7 @@ func (p *peer) enqueue(it item) {
 func (t *Table) wakePeers() {
 	for _, p := range t.peers {
 		if len(p.queue) > 0 {
-			p.signal()
+			wakeup.Send(p.wake)
 		}
 	}
 }

@@ -3,6 +3,8 @@ package peer
 import (
 	"context"
 	"time"
+
+	"github.com/madang-chat/madang/internal/wakeup"
 )
 
 // askTimeout is how long Ask waits for answers. A node that takes longer is marked late, and Ask does not wait for it
@@ -76,7 +78,7 @@ func (n *peer) queueFrameLocked(frame []byte) bool {
 		return false
 	}
 	n.queued = append(n.queued, frame...)
-	signal(n.wake)
+	wakeup.Send(n.wake)
 	return true
 }
 

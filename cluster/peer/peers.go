@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/cluster/link"
+	"github.com/madang-chat/madang/internal/wakeup"
 )
 
 // Protocol carries short-lived values between nodes without the log: at most once, and only to nodes that subscribed
@@ -161,7 +162,7 @@ func (p *Peers) want(key string, by int) {
 	for _, n := range p.nodes {
 		if n.up {
 			n.delta[key] = after
-			signal(n.wake)
+			wakeup.Send(n.wake)
 		}
 	}
 }
@@ -196,7 +197,7 @@ func (n *peer) put(k valueKey, data []byte) {
 		n.bytes -= size(oldest, n.values[oldest])
 		delete(n.values, oldest)
 	}
-	signal(n.wake)
+	wakeup.Send(n.wake)
 }
 
 // queueValues queues all current values of a key for a node. p.mu is not held, because the handler takes other locks.
@@ -232,7 +233,7 @@ func (p *Peers) connected(id string) *peer {
 	for _, key := range keys {
 		p.queueValues(id, key)
 	}
-	signal(n.wake)
+	wakeup.Send(n.wake)
 	if p.onReachable != nil {
 		p.onReachable(id)
 	}
@@ -265,12 +266,4 @@ func (p *Peers) take(n *peer) []byte {
 	}
 	n.clear()
 	return out
-}
-
-// signal wakes the receiver of a 1-buffered channel.
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }

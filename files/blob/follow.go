@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -28,7 +29,7 @@ type wantedFile struct {
 // nobody waits for the watcher.
 func (s *Store) noteChanges(ch *storage.Changes) bool {
 	if ch.FilesDue {
-		signal(s.wakeDrop)
+		wakeup.Send(s.wakeDrop)
 	}
 	if len(ch.AddedFiles) == 0 && len(ch.DroppedFiles) == 0 && !ch.Reset {
 		return false
@@ -37,7 +38,7 @@ func (s *Store) noteChanges(ch *storage.Changes) bool {
 	defer s.mu.Unlock()
 	if len(ch.DroppedFiles) > 0 {
 		s.dropped = append(s.dropped, ch.DroppedFiles...)
-		signal(s.wakeUnlink)
+		wakeup.Send(s.wakeUnlink)
 	}
 	for _, k := range ch.AddedFiles {
 		s.wantLocked(k, wantedFile{at: clock.Now().Add(uploadTime)})
@@ -113,7 +114,7 @@ func (s *Store) wantLocked(k command.FileKey, w wantedFile) {
 		s.retryRepairLocked()
 	default:
 		s.wanted[k] = w
-		signal(s.wakeWanted)
+		wakeup.Send(s.wakeWanted)
 	}
 }
 

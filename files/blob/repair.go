@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -39,7 +40,7 @@ func (s *Store) restartRepairLocked() {
 	if s.repairs.cancel != nil {
 		s.repairs.cancel()
 	}
-	signal(s.wakeRepair)
+	wakeup.Send(s.wakeRepair)
 }
 
 // retryRepair asks for a pass after a pause.
@@ -51,7 +52,7 @@ func (s *Store) retryRepair() {
 
 func (s *Store) retryRepairLocked() {
 	s.repairs.wantRetry = true
-	signal(s.wakeRepair)
+	wakeup.Send(s.wakeRepair)
 }
 
 // keepRepairing runs the repair pass: at the start, after a snapshot, when the node gets a vote, and hourly.

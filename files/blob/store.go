@@ -246,11 +246,3 @@ func (s slots) tryAcquire() bool {
 }
 
 func (s slots) release() { <-s }
-
-// signal wakes the goroutine that waits on a 1-buffered channel.
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}

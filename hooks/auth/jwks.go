@@ -19,6 +19,7 @@ import (
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/textfile"
+	"github.com/madang-chat/madang/internal/wakeup"
 )
 
 const (
@@ -277,10 +278,7 @@ func (s *keySet) fetch(ctx context.Context) error {
 	set := &loadedKeys{byID: keys, at: now}
 	if s.keys.Swap(set).containsFunc(func(k setKey) bool { return !set.hasSigner(k.signer) }) {
 		s.log.Info("a key has left the key set; connections with its tokens are closed")
-		select {
-		case s.withdrawn <- struct{}{}:
-		default:
-		}
+		wakeup.Send(s.withdrawn)
 	}
 	if err := s.file.write(body, now); err != nil {
 		s.log.Warn("cannot store the key set for the next start", "file", s.file.path, "error", err)
@@ -363,8 +361,5 @@ func (s *keySet) wakeLocked() {
 		return
 	}
 	s.pending = true
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(s.wake)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/madang-chat/madang/hooks/identity"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -104,22 +105,15 @@ func (q *seenQueue) add(u command.SeenUser, isUrgent bool) (done <-chan struct{}
 		}
 		b = q.batches[len(q.batches)-1]
 		b.users, q.byUser[u] = append(b.users, u), b
-		wake(q.added)
+		wakeup.Send(q.added)
 	}
 	if isUrgent || len(b.users) == seenPerCommand {
-		wake(q.urgent)
+		wakeup.Send(q.urgent)
 	}
 	if q.proposed.IsZero() {
 		return b.done, seenPatience
 	}
 	return b.done, seenPatience - clock.Since(q.proposed)
-}
-
-func wake(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }
 
 // take removes the oldest batch, and reports whether others wait behind it. It returns nil for an empty queue.
@@ -159,7 +153,7 @@ func (q *seenQueue) run(ctx context.Context, log command.Log) {
 		_, _ = command.Wait(ctx, log, &command.SeeUsers{Users: b.users}) // after an error, the next login is queued again
 		q.finish(b)
 		if more {
-			wake(q.urgent)
+			wakeup.Send(q.urgent)
 		}
 		select {
 		case <-time.After(seenPause):

@@ -17,6 +17,7 @@ import (
 	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -89,10 +90,7 @@ type queue struct {
 
 func (q *queue) addLocked(st *stream) {
 	q.streams[st] = true
-	select {
-	case q.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(q.wake)
 }
 
 // New returns a service, which needs Run.

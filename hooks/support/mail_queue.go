@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -80,10 +81,7 @@ func (q *mailQueue) add(conversations []*conversation, t team) {
 		q.changed[c.id] = struct{}{}
 	}
 	q.team = t
-	select {
-	case q.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(q.wake)
 }
 
 func (q *mailQueue) run(ctx context.Context) {

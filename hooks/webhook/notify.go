@@ -5,6 +5,8 @@ import (
 	"hash/fnv"
 	"log/slog"
 	"sync"
+
+	"github.com/madang-chat/madang/internal/wakeup"
 )
 
 // notifyQueue is how many events outside the log may wait for one webhook. When it is full, the oldest event is
@@ -55,10 +57,7 @@ func (n *notifier) add(user string, e *Event, data func() []byte) {
 		n.stats.dropped.Add(1)
 	}
 	l.queue = append(l.queue, notice{*e, data})
-	select {
-	case l.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(l.wake)
 }
 
 // run sends queued events until ctx ends.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/wakeup"
 )
 
 const heartbeatEvery = time.Minute
@@ -128,7 +129,7 @@ func (m *Monitor) evaluate() {
 		maps.DeleteFunc(m.peers, func(name string, p *peer) bool { return !p.isHeard(now) && !slices.Contains(m.members, name) })
 		if m.state.Crashes > 0 && now.Sub(m.startedAt) >= stableAfter {
 			m.state.Crashes = 0
-			signal(m.changed)
+			wakeup.Send(m.changed)
 		}
 		m.summarizeErrorsLocked(facts.Panics, now)
 		m.findFaultsLocked(&facts, now)

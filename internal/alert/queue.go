@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/wakeup"
 )
 
 const (
@@ -39,7 +40,7 @@ func (m *Monitor) enqueueLocked(channel string, n *notice, c *change) {
 	if q.items = append(q.items, &item{notice: n, change: c, due: n.at}); len(q.items) > queueSize {
 		q.items = slices.Delete(q.items, 0, 1)
 	}
-	signal(q.wake)
+	wakeup.Send(q.wake)
 }
 
 // deliver sends the notices of a channel until ctx ends. A notice that fails does not delay those of other alerts.
@@ -99,12 +100,4 @@ func (m *Monitor) finish(channel string, it *item, err error) {
 	}
 	q := m.queues[channel]
 	q.items = slices.DeleteFunc(q.items, func(other *item) bool { return other == it })
-}
-
-// signal wakes the goroutine that waits on a 1-buffered channel.
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/wakeup"
 )
 
 // File holds the state of a Monitor between starts. It is apart from the store, which may be what has failed.
@@ -51,7 +52,7 @@ func (m *Monitor) load(now time.Time) {
 // commitLocked passes a change of the state to the other nodes and to the file.
 func (m *Monitor) commitLocked() {
 	m.updateReportLocked()
-	signal(m.changed)
+	wakeup.Send(m.changed)
 }
 
 // keepSaving writes the state after each change until ctx ends. No other work waits for it, since the disk may hang.

@@ -154,14 +154,6 @@ func (a *App) stepDown() {
 	}
 }
 
-// signal wakes the goroutine that waits on a 1-buffered channel.
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
-
 // othersHaveRoom reports whether another voter is up, is not draining and has space on its disk.
 func (a *App) othersHaveRoom() bool {
 	for _, n := range a.roster.All() {

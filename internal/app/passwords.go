@@ -15,6 +15,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -77,10 +78,7 @@ func (a *App) notePasswords() {
 			p.accepted[filePassword{login, registeredPassword}] = false
 		}
 	}
-	select {
-	case p.changed <- struct{}{}:
-	default:
-	}
+	wakeup.Send(p.changed)
 }
 
 func (a *App) hasRegisteredPassword(login string) bool {

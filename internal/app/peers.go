@@ -14,6 +14,7 @@ import (
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/cluster/peer"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -195,7 +196,7 @@ func (a *App) drainSelf(on bool) error {
 			return asItWas("No other node can take the clients of %q.", a.nodeName())
 		}
 		a.broker.Drain(true)
-		signal(a.giveWay)
+		wakeup.Send(a.giveWay)
 		a.log.Info("sending clients to other nodes")
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/internal/wakeup"
 )
 
 // A disk that fills up is handled in steps. Below limits.disk_free a node hands leadership to another voter that has
@@ -148,7 +149,7 @@ func (a *App) seeSpace(free, total, least uint64) {
 	switch {
 	case !full && free < least:
 		a.full.Store(true)
-		signal(a.giveWay)
+		wakeup.Send(a.giveWay)
 		a.log.Error("the disk is nearly full: free some space; writes need a majority of nodes with free space",
 			"alert", "disk_low", "dir", a.space.dir, "free_mib", free>>20, "of_mib", total>>20, "disk_free_mib", least>>20)
 	case full && free >= least+least*spaceAgain/100:

@@ -57,8 +57,11 @@ func list(t *testing.T) []*pkg {
 	}
 }
 
-// own lists the packages of this module that the packages of a tree may import besides their own tree. The test fails
-// for a package without a row, so that each new package needs a decision.
+// leaves lists the small helpers that every package may import. A leaf imports no other package of this module.
+var leaves = []string{"internal/wakeup"}
+
+// own lists the packages of this module that the packages of a tree may import besides their own tree and the leaves.
+// The test fails for a package without a row, so that each new package needs a decision.
 var own = []struct {
 	tree string
 	may  []string
@@ -115,6 +118,12 @@ func TestOwnImports(t *testing.T) {
 		if len(p.GoFiles) == 0 || p.forTests() {
 			continue
 		}
+		if slices.Contains(leaves, p.path()) {
+			if slices.ContainsFunc(p.Imports, func(imp string) bool { return strings.HasPrefix(imp, module) }) {
+				t.Errorf("%s is a leaf, and must import no package of this module", p.path())
+			}
+			continue
+		}
 		i := slices.IndexFunc(own, func(r struct {
 			tree string
 			may  []string
@@ -130,7 +139,10 @@ func TestOwnImports(t *testing.T) {
 		row := own[i]
 		for _, imp := range p.Imports {
 			to, ours := strings.CutPrefix(imp, module+"/")
-			if !ours || under(to, []string{row.tree}) || slices.Contains(row.may, "") || under(to, row.may) {
+			if !ours || slices.Contains(leaves, to) {
+				continue
+			}
+			if under(to, []string{row.tree}) || slices.Contains(row.may, "") || under(to, row.may) {
 				continue
 			}
 			t.Errorf("%s imports %s; %s may import %v only: %s", p.path(), to, row.tree, row.may, row.why)

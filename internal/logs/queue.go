@@ -5,6 +5,8 @@ import (
 	"math"
 	"sync"
 	"time"
+
+	"github.com/madang-chat/madang/internal/wakeup"
 )
 
 // A line is dropped when so many bytes wait for the output. Audit lines are never dropped. Instead the node refuses the
@@ -58,15 +60,8 @@ func (l lane) Write(line []byte) (int, error) {
 	}
 	q.lines = append(q.lines, line...)
 	q.waiting += len(line)
-	q.notify()
+	wakeup.Send(q.wake)
 	return len(line), nil
-}
-
-func (q *queue) notify() {
-	select {
-	case q.wake <- struct{}{}:
-	default:
-	}
 }
 
 // run writes the lines until the queue is closed and empty. It calls report when it writes again after lines were dropped.
@@ -121,7 +116,7 @@ func (q *queue) close(wait time.Duration) {
 	q.mu.Lock()
 	q.isClosed = true
 	q.mu.Unlock()
-	q.notify()
+	wakeup.Send(q.wake)
 	late := time.NewTimer(wait)
 	defer late.Stop()
 	select {

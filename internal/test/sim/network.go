@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/porttest"
+	"github.com/madang-chat/madang/internal/wakeup"
 )
 
 // All ports in memory have the address serverHost. No real server uses it, so a real dial by mistake reaches nothing.
@@ -99,10 +100,7 @@ func Dial(ctx context.Context, kind, address string) (net.Conn, error) {
 	}
 	client, server := connect(nextLocked(clientHost, &network.clientPort), at)
 	l.waiting = append(l.waiting, server)
-	select {
-	case l.arrived <- struct{}{}:
-	default:
-	}
+	wakeup.Send(l.arrived)
 	return client, nil
 }
 
