@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/madang-chat/madang/internal/leading"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -32,8 +33,7 @@ type Store interface {
 
 // Leader is the part of the cluster that a Follower needs.
 type Leader interface {
-	IsLeader() bool
-	LeaderChanges() <-chan struct{}
+	leading.Node
 	LogTime() int64        // ms
 	DestructionHeld() bool // the clock jumped: nothing may be removed for now
 }
@@ -115,35 +115,7 @@ func (f *Follower) Positions(group string) (out []command.HookPosition) {
 }
 
 // Run follows the feed whenever this node leads, until ctx ends.
-func (f *Follower) Run(ctx context.Context) {
-	for ctx.Err() == nil {
-		f.serveTerm(ctx)
-	}
-}
-
-// serveTerm runs until this node begins or ceases to lead.
-func (f *Follower) serveTerm(ctx context.Context) {
-	ctx, cancel := context.WithCancel(ctx)
-	var leading sync.WaitGroup
-	defer leading.Wait()
-	defer cancel()
-	changes := f.cfg.Leader.LeaderChanges()
-	leads := f.cfg.Leader.IsLeader()
-	if leads {
-		leading.Go(func() { f.lead(ctx) })
-	}
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-changes:
-			changes = f.cfg.Leader.LeaderChanges() // before the check, so that no change falls between the two
-			if f.cfg.Leader.IsLeader() != leads {
-				return
-			}
-		}
-	}
-}
+func (f *Follower) Run(ctx context.Context) { leading.Run(ctx, f.cfg.Leader, f.lead) }
 
 // Propose commits a command and waits for its result. ok is false if it failed or took too long.
 func (f *Follower) Propose(ctx context.Context, cmd command.Command) (r command.Result, ok bool) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/feed"
+	"github.com/madang-chat/madang/internal/leading"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -34,30 +35,10 @@ type Job struct {
 }
 
 // Run does the work whenever this node leads, until ctx ends.
-func (j *Job) Run(ctx context.Context) {
-	for ctx.Err() == nil {
-		changes := j.Leader.LeaderChanges()
-		if j.Leader.IsLeader() {
-			j.leadUntil(ctx, changes)
-		}
-		select {
-		case <-ctx.Done():
-		case <-changes:
-		}
-	}
-}
+func (j *Job) Run(ctx context.Context) { leading.Run(ctx, j.Leader, j.lead) }
 
-// leadUntil runs terms until the leader changes. A term ends early if the room desk is missing or the store fails.
-func (j *Job) leadUntil(ctx context.Context, changes <-chan struct{}) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	go func() {
-		defer cancel()
-		select {
-		case <-ctx.Done():
-		case <-changes:
-		}
-	}()
+// lead runs terms until ctx ends. A term ends early if the room desk is missing or the store fails.
+func (j *Job) lead(ctx context.Context) {
 	for j.awaitLevel(ctx); ctx.Err() == nil; {
 		err := j.createDesk(ctx)
 		if err == nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/files/archive"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/leading"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -48,31 +49,7 @@ func (w *Writer) Lag() (lag time.Duration, cause error) {
 }
 
 // Run writes the backup during each leadership of this node, until ctx ends.
-func (w *Writer) Run(ctx context.Context) {
-	for w.awaitRole(ctx, true) {
-		leading, stop := context.WithCancel(ctx)
-		var running sync.WaitGroup
-		running.Go(func() { w.lead(leading) })
-		w.awaitRole(ctx, false)
-		stop()
-		running.Wait()
-	}
-}
-
-// awaitRole waits until the node leads or follows. It returns false if ctx ends first.
-func (w *Writer) awaitRole(ctx context.Context, isLeader bool) bool {
-	for ctx.Err() == nil {
-		changes := w.Node.LeaderChanges()
-		if w.Node.IsLeader() == isLeader {
-			return true
-		}
-		select {
-		case <-changes:
-		case <-ctx.Done():
-		}
-	}
-	return false
-}
+func (w *Writer) Run(ctx context.Context) { leading.Run(ctx, w.Node, w.lead) }
 
 // term is the work of one leadership.
 type term struct {
