@@ -196,10 +196,6 @@ func (d *Deletions) waitForOutbox(ctx context.Context) error {
 		}
 		select {
 		case <-watch.Wake():
-		case <-d.Cluster.LeaderChanges():
-			if !d.Cluster.IsLeader() {
-				return errNotLeader
-			}
 		case <-ctx.Done():
 			return ctx.Err()
 		}

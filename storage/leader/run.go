@@ -12,13 +12,13 @@ import (
 	"math"
 	"time"
 
+	"github.com/madang-chat/madang/internal/leading"
 	"github.com/madang-chat/madang/storage"
 )
 
 // Cluster is the part of the cluster that the leader's work needs.
 type Cluster interface {
-	IsLeader() bool
-	LeaderChanges() <-chan struct{}
+	leading.Node
 	LogTime() int64        // ms
 	DestructionHeld() bool // the clock jumped: expire and remove nothing for a while
 	// Silent returns the nodes that have not answered the leader for at least d.
@@ -33,26 +33,21 @@ const defaultEvery = time.Minute
 const never = time.Duration(math.MaxInt64)
 
 // runOnLeader runs a job on the leader until ctx ends. The job runs when this node becomes the leader, after each change
-// that concerns it, and after the pause that its last run returned.
+// that concerns it, and after the pause that its last run returned. Its context ends with the leadership.
 func runOnLeader(
 	ctx context.Context, store *storage.Store, cluster Cluster,
 	concerns func(*storage.Changes) bool, job func(context.Context) time.Duration,
 ) {
-	watch := store.WatchFor(concerns)
-	defer watch.Close()
-	next := time.NewTimer(never)
-	defer next.Stop()
-	for {
-		changes := cluster.LeaderChanges()
-		if cluster.IsLeader() {
-			next.Reset(job(ctx))
+	leading.Run(ctx, cluster, func(ctx context.Context) {
+		watch := store.WatchFor(concerns)
+		defer watch.Close()
+		for ctx.Err() == nil {
+			pause := job(ctx)
+			select {
+			case <-ctx.Done():
+			case <-time.After(pause):
+			case <-watch.Wake():
+			}
 		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-changes:
-		case <-next.C:
-		case <-watch.Wake():
-		}
-	}
+	})
 }
