@@ -11,6 +11,7 @@ import (
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/publish"
+	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
 )
@@ -273,7 +274,7 @@ func (b *Broker) loadNodes() {
 // ends.
 func (b *Broker) sendPresence(ctx context.Context, node string) {
 	m := b.presence.SyncWith(node)
-	pause := presenceRetry
+	retry := backoff.New(presenceRetry, maxPresenceRetry)
 	for {
 		var wait <-chan time.Time
 		page := m.Page()
@@ -286,11 +287,10 @@ func (b *Broker) sendPresence(ctx context.Context, node string) {
 			}
 			m.Answered(answer)
 			if answer != 0 {
-				pause = presenceRetry
+				retry.Reset()
 				continue
 			}
-			wait = time.After(pause)
-			pause = min(2*pause, maxPresenceRetry)
+			wait = time.After(retry.Next())
 		}
 		wake := m.Wake()
 		if wait != nil {

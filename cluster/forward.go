@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/madang-chat/madang/cluster/link"
+	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/logentry"
 )
@@ -227,23 +228,23 @@ func (l *forwardLink) end(err error) {
 // forward keeps a stream to the current leader, until Close. It backs off while that leader acknowledges nothing: a leader
 // that stops still accepts streams, and closes each at its first batch.
 func (n *Node) forward() {
-	pause := time.Duration(0)
+	retry := backoff.New(forwardRetry, forwardRetryMax)
 	var refused refusal
 	var last raft.ServerID
 	for n.ctx.Err() == nil {
 		changed := n.LeaderChanges()
 		address, leader := n.raft.LeaderWithID()
 		if leader != last {
-			last, pause = leader, 0
+			last = leader
+			retry.Reset()
 		}
 		var again <-chan time.Time
 		if leader != "" && string(leader) != n.cfg.NodeID {
 			if n.forwardTo(string(address), string(leader), &refused) {
-				pause = 0
+				retry.Reset()
 				continue
 			}
-			pause = min(max(2*pause, forwardRetry), forwardRetryMax)
-			again = time.After(pause)
+			again = time.After(retry.Next())
 		}
 		select {
 		case <-changed:

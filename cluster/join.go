@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/madang-chat/madang/internal/backoff"
 )
 
 // A node with an empty disk joins a cluster as follows, whatever the order in which nodes start:
@@ -43,7 +45,7 @@ const (
 
 // join brings the node into a cluster. It returns when the node is a member, or with an error that a retry cannot fix.
 func (n *Node) join(ctx context.Context) error {
-	pause, loggedAt := joinFirst, time.Duration(0)
+	retry, loggedAt := backoff.New(joinFirst, joinMost), time.Duration(0)
 	for {
 		if !n.fresh.Load() {
 			if err := n.updateAddress(ctx); err != nil {
@@ -66,10 +68,9 @@ func (n *Node) join(ctx context.Context) error {
 			n.log.Info("waiting for a cluster", "why", why)
 			loggedAt = now
 		}
-		if !sleep(ctx, pause) {
+		if !sleep(ctx, retry.Next()) {
 			return nil
 		}
-		pause = min(2*pause, joinMost)
 	}
 }
 
@@ -304,7 +305,7 @@ func (n *Node) readPromise() (*foundingPromise, error) {
 
 // updateAddress sends this node's address to the leader if the cluster has an old one.
 func (n *Node) updateAddress(ctx context.Context) error {
-	for pause := joinFirst; ; pause = min(2*pause, joinMost) {
+	for retry := backoff.New(joinFirst, joinMost); ; {
 		if m, found := n.member(n.cfg.NodeID); !found || m.Address == n.cfg.Address {
 			return nil
 		}
@@ -328,7 +329,7 @@ func (n *Node) updateAddress(ctx context.Context) error {
 				return err
 			}
 		}
-		if !sleep(ctx, pause) {
+		if !sleep(ctx, retry.Next()) {
 			return nil
 		}
 	}

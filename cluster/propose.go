@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/trace"
 	"github.com/madang-chat/madang/internal/wakeup"
@@ -350,7 +351,7 @@ func (p *proposer) run() {
 
 // pauseLength returns the delay after consecutive broken attempts. p.mu is held.
 func (p *proposer) pauseLength() time.Duration {
-	return min(p.retries.first<<min(p.failures-1, 20), p.retries.most)
+	return backoff.Pause(p.retries.first, p.retries.most, p.failures-1)
 }
 
 // wait processes the answers of raft until stop.

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/madang-chat/madang/internal/backoff"
 )
 
 // Limits and delays of appends to a follower.
@@ -52,7 +54,7 @@ func isHeartbeat(args *raft.AppendEntriesRequest) bool {
 func (t *raftTransport) appendUntilAnswered(id raft.ServerID, at raft.ServerAddress, args *raft.AppendEntriesRequest,
 	resp *raft.AppendEntriesResponse,
 ) error {
-	pause := appendRetry
+	retry := backoff.New(appendRetry, appendRetryMax)
 	for {
 		answered := t.heartbeats.answered(id)
 		err := t.NetworkTransport.AppendEntries(id, target(id, at), args, resp)
@@ -61,10 +63,9 @@ func (t *raftTransport) appendUntilAnswered(id raft.ServerID, at raft.ServerAddr
 		}
 		*resp = raft.AppendEntriesResponse{}
 		for waits := true; waits; waits = t.heartbeats.failing(id) {
-			timer := time.NewTimer(pause)
+			timer := time.NewTimer(retry.Next())
 			select {
 			case <-timer.C:
-				pause = min(2*pause, appendRetryMax)
 			case <-answered:
 				timer.Stop()
 				return err

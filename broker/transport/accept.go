@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
 )
 
@@ -20,20 +21,20 @@ const (
 // that connection. No other error ends the loop. Without free descriptors or memory it waits 5 ms, later up to 1 s,
 // and tries again; the kernel keeps the clients in its queue meanwhile.
 func (l *Listener) accept(next func() error) {
-	var wait time.Duration
+	retry := backoff.New(minBackoff, maxBackoff)
 	arriving := yielder{traffic: l.cfg.Traffic}
 	for {
 		l.sleep(arriving.pause(0))
 		err := next()
 		if err == nil {
-			wait = 0
+			retry.Reset()
 			continue
 		}
 		if errors.Is(err, net.ErrClosed) {
 			return
 		}
 		l.acceptErrors.Add(1)
-		wait = min(max(2*wait, minBackoff), maxBackoff)
+		wait := retry.Next()
 		if n, ok := l.acceptGate.pass(); ok {
 			l.log.Error("cannot accept connections, trying again", "listener", l.cfg.Name, "err", err, "wait", wait,
 				"since_last", n)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/cluster/link"
+	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
 )
 
@@ -136,21 +137,20 @@ func (p *Peers) Run(ctx context.Context) {
 
 // keepStream keeps a stream open to one member until ctx ends.
 func (p *Peers) keepStream(ctx context.Context, m Member) {
-	pause := firstPause
+	retry := backoff.New(firstPause, maxPause)
 	for ctx.Err() == nil {
 		c, err := p.cfg.Dial(ctx, m)
 		if err == nil {
-			pause = firstPause
+			retry.Reset()
 			err = p.writeStream(ctx, c, p.connected(m.ID))
 			p.disconnected(m.ID)
 		}
 		if ctx.Err() == nil {
 			p.cfg.Logger.Debug("cannot open or keep the stream to another node", "node", m.ID, "err", err)
 			select {
-			case <-time.After(pause):
+			case <-time.After(retry.Next()):
 			case <-ctx.Done():
 			}
-			pause = min(2*pause, maxPause)
 		}
 	}
 }

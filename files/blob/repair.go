@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage"
@@ -57,7 +58,7 @@ func (s *Store) retryRepairLocked() {
 
 // keepRepairing runs the repair pass: at the start, after a snapshot, when the node gets a vote, and hourly.
 func (s *Store) keepRepairing() {
-	for retry, lastLogged := firstRetry, (time.Time{}); s.ctx.Err() == nil; {
+	for failures, lastLogged := 0, (time.Time{}); s.ctx.Err() == nil; {
 		ctx, cancel := context.WithCancel(s.ctx)
 		s.mu.Lock()
 		s.repairs = repairs{cancel: cancel}
@@ -69,15 +70,17 @@ func (s *Store) keepRepairing() {
 		switch {
 		case ctx.Err() != nil:
 		case err == nil:
-			retry = firstRetry
+			failures = 0
 		default:
-			pause, retry = retry, min(2*retry, lastRetry)
+			pause = backoff.Pause(firstRetry, lastRetry, failures)
+			failures++
 			if clock.Since(lastLogged) > repairEvery {
 				lastLogged = clock.Now()
 				s.log.Warn("the repair of files is incomplete; the node keeps trying", "missing", s.Stats().Missing, "err", err)
 			}
 		}
 		cancel()
+		retry := backoff.Pause(firstRetry, lastRetry, failures)
 		s.awaitRepair(max(pause, least), max(retry, least), isVoter)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/limit"
+	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
 )
 
@@ -78,10 +79,7 @@ func (b *backOff) failed(key backOffKey) (pause time.Duration, first bool) {
 		run.count++
 		run.last = now
 		if over := run.count - freeFailures; over >= 0 {
-			pause = longestPause
-			if over < 6 {
-				pause = firstPause << over
-			}
+			pause = backoff.Pause(firstPause, longestPause, over)
 			run.until = now.Add(pause)
 			first = over == 0
 		}

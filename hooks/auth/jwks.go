@@ -17,6 +17,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/madang-chat/madang/hooks/outbound"
+	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/textfile"
 	"github.com/madang-chat/madang/internal/wakeup"
@@ -189,15 +190,15 @@ func loopback(host string) bool {
 
 // run fetches the key set until ctx ends.
 func (s *keySet) run(ctx context.Context) {
-	retry := jwksRetry
+	retry := backoff.New(jwksRetry, jwksRefresh)
 	for {
 		next := jwksRefresh
 		err := s.fetch(ctx)
 		if err != nil && ctx.Err() == nil {
-			next, retry = retry, min(2*retry, jwksRefresh)
+			next = retry.Next()
 			s.warn(err, next)
 		} else {
-			retry = jwksRetry
+			retry.Reset()
 		}
 		s.done(err)
 		timer := time.NewTimer(next)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/push/provider"
+	"github.com/madang-chat/madang/internal/backoff"
 )
 
 const (
@@ -249,7 +250,7 @@ const maxDoublings = 6
 
 // retryPause returns the pause after an attempt that followed the given number of failures.
 func retryPause(failures uint8) time.Duration {
-	pause := min(firstRetry<<min(failures, maxDoublings), lastRetry)
+	pause := backoff.Pause(firstRetry, lastRetry, int(failures))
 	return pause + time.Duration(float64(pause)*jitter*rand.Float64())
 }
 

@@ -11,12 +11,16 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage/command"
 )
 
 // mailRetry is the shortest time between two tries of a mail, and between two connections to a server that is down.
 const mailRetry = time.Minute
+
+// longestMailRetry is the longest time between two tries of a mail that the server defers.
+const longestMailRetry = 64 * time.Minute
 
 // Mail is one mail of plain text.
 type Mail struct {
@@ -176,7 +180,8 @@ func (q *mailQueue) send(ctx context.Context, m Mail, earlierTries int) tried {
 	case errors.Is(err, ErrBadRecipient):
 		return tried{status: mailFailed}
 	case errors.Is(err, ErrMailDeferred):
-		return tried{mailDelayed, now + mailRetry.Milliseconds()<<min(earlierTries, 6), earlierTries + 1}
+		pause := backoff.Pause(mailRetry, longestMailRetry, earlierTries)
+		return tried{mailDelayed, now + pause.Milliseconds(), earlierTries + 1}
 	}
 	q.downUntil = now + mailRetry.Milliseconds()
 	return tried{status: mailDelayed, retryAt: q.downUntil}

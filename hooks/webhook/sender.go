@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/feed"
+	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -73,19 +74,19 @@ type sender struct {
 	stats      *counters
 	commitDead func(ctx context.Context, c *command.FeedDead) bool // commits a dead letter; false if the commit failed
 
-	next     uint64 // next feed id to read
-	order    []*pending
-	overflow int // events of order that wait in their lanes beyond laneShare
-	ahead    int // events of order that are done
-	lanes    map[storage.RoomKey]*lane
-	ready    []*lane
-	waiting  map[*lane]struct{} // for their next attempt
-	inFlight int
-	failures int           // consecutive failed attempts
-	pause    time.Time     // no attempts before this time
-	backoff  time.Duration // current pause for an overloaded receiver
-	probe    time.Time     // next extra attempt while the receiver is down
-	results  chan result
+	next      uint64 // next feed id to read
+	order     []*pending
+	overflow  int // events of order that wait in their lanes beyond laneShare
+	ahead     int // events of order that are done
+	lanes     map[storage.RoomKey]*lane
+	ready     []*lane
+	waiting   map[*lane]struct{} // for their next attempt
+	inFlight  int
+	failures  int       // consecutive failed attempts
+	pause     time.Time // no attempts before this time
+	overloads int       // consecutive pauses for an overloaded receiver
+	probe     time.Time // next extra attempt while the receiver is down
+	results   chan result
 
 	mu    sync.Mutex
 	state command.HookPosition // read by other goroutines
@@ -272,9 +273,11 @@ func (s *sender) handle(r result) {
 	now := clock.Now()
 	if r.overloaded {
 		if !s.pause.After(now) { // of several answers in flight, only the first doubles the pause
-			s.backoff = min(max(2*s.backoff, minBackoff), maxBackoff)
+			s.overloads++
 		}
-		r.after = max(r.after, s.backoff)
+		if s.overloads > 0 {
+			r.after = max(r.after, backoff.Pause(minBackoff, maxBackoff, s.overloads-1))
+		}
 	}
 	switch {
 	case r.done:
@@ -307,7 +310,7 @@ func (s *sender) handle(r result) {
 			}
 		}
 		if s.failures = 0; !s.pause.After(now) {
-			s.backoff = 0
+			s.overloads = 0
 		}
 		s.update(func(p *command.HookPosition) { p.Error = "" })
 		return

@@ -18,6 +18,7 @@ import (
 	"github.com/mholt/acmez/v3"
 	protocol "github.com/mholt/acmez/v3/acme"
 
+	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
 )
 
@@ -78,7 +79,7 @@ func (m *Manager) Failure() error {
 // Run orders a certificate whenever one is due, until ctx ends.
 func (m *Manager) Run(ctx context.Context) {
 	defer m.Client.CloseIdleConnections()
-	for retry := firstRetry; ; {
+	for failures := 0; ; {
 		pause := min(m.untilRenewal(), maxPause)
 		if pause <= 0 {
 			err := m.renew(ctx)
@@ -86,10 +87,11 @@ func (m *Manager) Run(ctx context.Context) {
 				return
 			}
 			if m.failure.Store(&err); err == nil {
-				retry = firstRetry
+				failures = 0
 				m.Logger.Info("a new certificate is in use", "domain", m.Domain, "until", m.leaf.NotAfter)
 			} else {
-				pause, retry = retry, min(4*retry, maxPause)
+				pause = backoff.Pause(firstRetry, maxPause, 2*failures) // each pause is four times the last
+				failures++
 				m.Logger.Warn("cannot get a certificate; check that the domain points at this machine, and that port 80 or 443 is open",
 					"domain", m.Domain, "retry_in", pause, "err", err)
 			}

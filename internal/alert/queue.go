@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/wakeup"
 )
@@ -93,7 +94,7 @@ func (m *Monitor) finish(channel string, it *item, err error) {
 		it.change = nil
 	}
 	if err != nil {
-		pause := min(firstRetry<<min(it.attempts, 8), lastRetry)
+		pause := backoff.Pause(firstRetry, lastRetry, it.attempts)
 		it.attempts++
 		it.due = now.Add(pause - rand.N(pause/4)) // so that two nodes do not retry at the same moment
 		return

@@ -12,6 +12,7 @@ import (
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/files/archive"
+	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -33,12 +34,13 @@ type baseKeeper struct {
 
 func (t *term) keepBases(ctx context.Context, l timeline) {
 	k := baseKeeper{term: t, timeline: l, pruner: pruner{own: l}, unlisted: map[string]objectID{}}
-	for wait, backoff := time.Duration(0), time.Second; pause(ctx, wait); {
+	retry := backoff.New(time.Second, maxBackoff)
+	for wait := time.Duration(0); pause(ctx, wait); {
 		var err error
 		if wait, err = k.maintain(ctx); err != nil {
-			wait, backoff = backoff, min(2*backoff, maxBackoff)
+			wait = retry.Next()
 		} else {
-			backoff = time.Second
+			retry.Reset()
 		}
 		t.report(ctx, &t.baseJob, err)
 	}

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/madang-chat/madang/files/archive"
+	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -145,9 +146,11 @@ func (t *term) putParts(ctx context.Context, parts []archive.Part) error {
 }
 
 func (t *term) keepSweeping(ctx context.Context) {
+	retry := backoff.New(time.Second, maxBackoff)
 	for wait := time.Duration(0); pause(ctx, wait); {
 		if !t.uploads.needsSweep.Swap(false) {
 			wait = time.Second
+			retry.Reset()
 			continue
 		}
 		err := t.sweep(ctx)
@@ -157,7 +160,7 @@ func (t *term) keepSweeping(ctx context.Context) {
 		}
 		t.sweepJob.fallBehind()
 		t.uploads.needsSweep.Store(true)
-		wait = min(2*wait+time.Second, maxBackoff)
+		wait = retry.Next()
 	}
 }
 

@@ -19,6 +19,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/madang-chat/madang/internal/backoff"
 )
 
 // Patience is how long a test waits for something that must happen. Only a fault exceeds it, not a busy machine.
@@ -126,8 +128,8 @@ const shortestPoll = 5 * time.Millisecond
 func poll(t testing.TB, what string, longest time.Duration, ok func() bool) {
 	t.Helper()
 	deadline := time.After(Patience)
-	for pause := shortestPoll; ; pause = min(2*pause, longest) {
-		next := time.After(pause)
+	for pauses := backoff.New(shortestPoll, longest); ; {
+		next := time.After(pauses.Next())
 		if ok() {
 			return
 		}
