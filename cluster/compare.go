@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/madang-chat/madang/internal/clock"
 )
 
 // The nodes compare their data to find a node whose data are wrong. A fault of its disk, its memory or its build can
@@ -60,7 +62,7 @@ func (n *Node) keepComparing() {
 		if err := n.commitComparison(); err != nil && n.ctx.Err() == nil {
 			n.log.Warn("the data of the nodes were not compared", "err", err)
 		}
-		sleep(n.ctx, min(compareTime, n.cfg.CompareEvery/2))
+		clock.Sleep(n.ctx, min(compareTime, n.cfg.CompareEvery/2))
 		n.compareMembers()
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/madang-chat/madang/internal/backoff"
+	"github.com/madang-chat/madang/internal/clock"
 )
 
 // A node with an empty disk joins a cluster as follows, whatever the order in which nodes start:
@@ -68,7 +69,7 @@ func (n *Node) join(ctx context.Context) error {
 			n.log.Info("waiting for a cluster", "why", why)
 			loggedAt = now
 		}
-		if !sleep(ctx, retry.Next()) {
+		if !clock.Sleep(ctx, retry.Next()) {
 			return nil
 		}
 	}
@@ -80,18 +81,6 @@ func (n *Node) Waiting() string {
 		return *why
 	}
 	return ""
-}
-
-// sleep returns false if ctx ended first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 // tryJoin makes one attempt to join. why says what is missing.
@@ -329,7 +318,7 @@ func (n *Node) updateAddress(ctx context.Context) error {
 				return err
 			}
 		}
-		if !sleep(ctx, retry.Next()) {
+		if !clock.Sleep(ctx, retry.Next()) {
 			return nil
 		}
 	}

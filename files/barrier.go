@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/internal/clock"
 )
 
 const (
@@ -61,7 +62,7 @@ func (s *Service) catchUp(ctx context.Context) bool {
 }
 
 func (s *Service) runBarriers() {
-	for b := &s.barrier; ; s.pause(barrierPause) {
+	for b := &s.barrier; ; clock.Sleep(s.ctx, barrierPause) {
 		b.mu.Lock()
 		round := b.next
 		b.next, b.running = nil, round != nil
@@ -73,15 +74,5 @@ func (s *Service) runBarriers() {
 		round.err = s.cfg.Barrier(ctx)
 		cancel()
 		close(round.done)
-	}
-}
-
-// pause waits for d, or until Close.
-func (s *Service) pause(d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-s.ctx.Done():
 	}
 }

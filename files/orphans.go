@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -29,7 +30,7 @@ func (s *Service) abandon(k command.FileKey) {
 func (s *Service) abandonFrom(k command.FileKey) {
 	for more := true; more && s.ctx.Err() == nil; {
 		if _, err := s.cfg.Calls.Write(s.ctx, &command.AbandonFile{File: k}); err != nil && calls.ProblemFrom(err).Code.Retry() {
-			s.pause(retrySoon)
+			clock.Sleep(s.ctx, retrySoon)
 			continue
 		}
 		k, more = s.orphans.advance()

@@ -147,10 +147,7 @@ func (p *Peers) keepStream(ctx context.Context, m Member) {
 		}
 		if ctx.Err() == nil {
 			p.cfg.Logger.Debug("cannot open or keep the stream to another node", "node", m.ID, "err", err)
-			select {
-			case <-time.After(retry.Next()):
-			case <-ctx.Done():
-			}
+			clock.Sleep(ctx, retry.Next())
 		}
 	}
 }

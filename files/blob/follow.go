@@ -128,9 +128,7 @@ func (s *Store) keepFetching() {
 			return
 		}
 		for s.fetchWanted() {
-			select {
-			case <-time.After(time.Second):
-			case <-s.ctx.Done():
+			if !clock.Sleep(s.ctx, time.Second) {
 				return
 			}
 		}

@@ -190,9 +190,7 @@ func (s *Store) urgeToFetch(ctx context.Context, node string, k command.FileKey,
 		if err == nil || errors.Is(err, ErrFull) || attempts == mostAttempts {
 			return err
 		}
-		select {
-		case <-time.After(retryPause):
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, retryPause) {
 			return err
 		}
 	}

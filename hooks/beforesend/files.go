@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -48,9 +49,7 @@ func (a *Client) isRepeat(c *command.Append) bool {
 // awaitFiles returns when this node has the files of a message, after filesWait, or when the Client is closed.
 func (a *Client) awaitFiles(c *command.Append) {
 	for waited := time.Duration(0); waited < filesWait && a.lacksFiles(c); waited += filesPoll {
-		select {
-		case <-time.After(filesPoll):
-		case <-a.ctx.Done():
+		if !clock.Sleep(a.ctx, filesPoll) {
 			return
 		}
 	}

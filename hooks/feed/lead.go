@@ -33,10 +33,7 @@ func (f *Follower) lead(ctx context.Context) {
 	defer f.stopReaders(nil)
 	for ctx.Err() == nil {
 		if !f.serveList(ctx) {
-			select {
-			case <-ctx.Done():
-			case <-time.After(positionTick):
-			}
+			clock.Sleep(ctx, positionTick)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/feed"
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/leading"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -46,10 +47,7 @@ func (j *Job) lead(ctx context.Context) {
 		}
 		if err != nil && ctx.Err() == nil {
 			j.Logger.Error("the desk cannot keep its tickets", "desk", j.Desk.Namespace, "err", err)
-			select {
-			case <-ctx.Done():
-			case <-time.After(retryPause):
-			}
+			clock.Sleep(ctx, retryPause)
 		}
 	}
 }

@@ -96,10 +96,8 @@ func (m *Manager) Run(ctx context.Context) {
 					"domain", m.Domain, "retry_in", pause, "err", err)
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, pause) {
 			return
-		case <-time.After(pause):
 		}
 	}
 }

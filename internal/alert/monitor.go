@@ -99,10 +99,7 @@ func (m *Monitor) Run(ctx context.Context) {
 		case <-ctx.Done():
 		}
 		if clock.Since(last) > 3*evaluateEvery { // the process was paused: it must hear the other nodes first
-			select {
-			case <-time.After(evaluateEvery):
-			case <-ctx.Done():
-			}
+			clock.Sleep(ctx, evaluateEvery)
 		}
 	}
 }

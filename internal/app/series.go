@@ -72,9 +72,7 @@ func (a *App) readTotals() totals {
 // recordSeries adds a point at each multiple of seriesStep on the wall clock, so that the points of all nodes line up.
 func (a *App) recordSeries() {
 	for last := a.readTotals(); ; {
-		select {
-		case <-time.After(last.at.Round(seriesStep).Add(seriesStep).Sub(last.at)):
-		case <-a.ctx.Done():
+		if !clock.Sleep(a.ctx, last.at.Round(seriesStep).Add(seriesStep).Sub(last.at)) {
 			return
 		}
 		now := a.readTotals()

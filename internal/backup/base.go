@@ -13,6 +13,7 @@ import (
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/files/archive"
 	"github.com/madang-chat/madang/internal/backoff"
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -35,7 +36,7 @@ type baseKeeper struct {
 func (t *term) keepBases(ctx context.Context, l timeline) {
 	k := baseKeeper{term: t, timeline: l, pruner: pruner{own: l}, unlisted: map[string]objectID{}}
 	retry := backoff.New(time.Second, maxBackoff)
-	for wait := time.Duration(0); pause(ctx, wait); {
+	for wait := time.Duration(0); clock.Sleep(ctx, wait); {
 		var err error
 		if wait, err = k.maintain(ctx); err != nil {
 			wait = retry.Next()

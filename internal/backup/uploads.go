@@ -104,7 +104,7 @@ func (t *term) keepUploading(leading context.Context) {
 	var copies errgroup.Group
 	copies.SetLimit(transfers)
 	for isLeading := true; isLeading; {
-		isLeading = pause(leading, uploadEvery)
+		isLeading = clock.Sleep(leading, uploadEvery)
 		due, oldest := t.uploads.take()
 		t.uploadJob.setSince(oldest)
 		for _, k := range due {
@@ -147,7 +147,7 @@ func (t *term) putParts(ctx context.Context, parts []archive.Part) error {
 
 func (t *term) keepSweeping(ctx context.Context) {
 	retry := backoff.New(time.Second, maxBackoff)
-	for wait := time.Duration(0); pause(ctx, wait); {
+	for wait := time.Duration(0); clock.Sleep(ctx, wait); {
 		if !t.uploads.needsSweep.Swap(false) {
 			wait = time.Second
 			retry.Reset()

@@ -76,7 +76,7 @@ func (w *Writer) lead(ctx context.Context) {
 		} else {
 			t.report(ctx, &t.logJob, err)
 		}
-		pause(ctx, segmentEvery)
+		clock.Sleep(ctx, segmentEvery)
 	}
 }
 
@@ -102,15 +102,6 @@ func (t *term) writeTimeline(ctx context.Context, l timeline, at cluster.Positio
 	running.Go(func() { t.keepUploading(ctx) })
 	running.Go(func() { t.keepSweeping(ctx) })
 	t.streamLog(ctx, l, at)
-}
-
-// pause waits, and reports whether ctx is still active.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
 }
 
 // job is the state of one part of the work.

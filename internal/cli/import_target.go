@@ -12,12 +12,12 @@ import (
 	"os"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/madang-chat/madang/files"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/slack"
 )
 
@@ -42,10 +42,8 @@ func (t *importTarget) repeat(request func() error) error {
 		if !ok || refused.retryAfter == 0 || waits == maxImportWaits {
 			return err
 		}
-		select {
-		case <-t.cmd.Context().Done():
+		if !clock.Sleep(t.cmd.Context(), refused.retryAfter) {
 			return err
-		case <-time.After(refused.retryAfter):
 		}
 	}
 }

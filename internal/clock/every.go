@@ -18,3 +18,12 @@ func Every(ctx context.Context, interval time.Duration, job func(context.Context
 		}
 	}
 }
+
+// Sleep waits for d, or until ctx ends. It reports whether ctx is still active.
+func Sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}

@@ -105,9 +105,7 @@ func (t *trace) run(ctx context.Context, write func([]any) error) {
 		if hasMore {
 			pause /= 10
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, pause) {
 			return
 		}
 	}

@@ -194,10 +194,7 @@ func (m *Move) followUntil(ctx context.Context, timeout time.Duration, isDone fu
 		} else if err == nil && isDone() {
 			return nil
 		}
-		select {
-		case <-time.After(pollEvery):
-		case <-ctx.Done():
-		}
+		clock.Sleep(ctx, pollEvery)
 	}
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return ctx.Err()

@@ -19,9 +19,7 @@ func (d *Duties) migrate(ctx context.Context) time.Duration {
 		if r, ok := d.propose(ctx, &command.Migrate{}); !ok || r.Outcome != command.Done || !d.Cluster.IsLeader() {
 			return time.Minute
 		}
-		select {
-		case <-time.After(2 * clock.Since(began)):
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, 2*clock.Since(began)) {
 			return never
 		}
 	}

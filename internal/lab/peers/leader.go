@@ -12,6 +12,8 @@ import (
 	"net/http"
 	"slices"
 	"time"
+
+	"github.com/madang-chat/madang/internal/clock"
 )
 
 const (
@@ -108,10 +110,7 @@ func (d *deployment) killLeaderLater(ctx context.Context, measuring <-chan struc
 		case <-measuring:
 		case <-ctx.Done():
 		}
-		select {
-		case <-time.After(secondsBeforeKill * time.Second):
-		case <-ctx.Done():
-		}
+		clock.Sleep(ctx, secondsBeforeKill*time.Second)
 		leader, err := d.leader(ctx) // fails if ctx has ended
 		if err == nil {
 			d.nodes[leader].stop()
