@@ -188,8 +188,13 @@ race-short: ## those of them that start goroutines, with one MQTT version and tr
 	CGO_ENABLED=1 $(call suite,concurrent,$(RACE) -short)
 
 .PHONY: nightly
-nightly: ## all checks; longer with ROUNDS=30 DURATION=10m FUZZTIME=30s
+nightly: ## all checks, or some with STEPS='race chaos' or STEPS=failed; longer with ROUNDS=30 DURATION=10m FUZZTIME=30s
 	scripts/nightly.sh
+
+# go list -export compiles into the build cache. Unlike go test it links nothing, which would take most of the time.
+.PHONY: compile
+compile: ## compile all Go packages and their tests with each build tag, and run nothing
+	for tags in '' real portable,trace; do $(GO) list -export -test -tags "$$tags" ./... >/dev/null || exit; done
 
 # Code that never runs needs no optimisation, which saves a third of the time.
 UNOPTIMISED = -gcflags='all=-N -l -dwarf=false'

@@ -2,23 +2,23 @@
 # Functions for .ci/run, nightly.sh and stress.sh.
 set -o pipefail
 
-step_times=
 step_logs=$(mktemp -d)
 background=
 trap '[ -z "$background" ] || kill -- "-$background" 2>/dev/null || true; print_failures; rm -rf "$step_logs"' EXIT
 
 # step runs a command and prints how long it took. It returns the command's exit code.
 step() {
-	local start=$SECONDS status=0
+	local start=$SECONDS status=0 log
+	log=$(mktemp "$step_logs/step.XXXXXX") # a step in the background needs another file
 	echo "=== $*"
-	"$@" 2>&1 | tee "$step_logs/step" || status=$?
-	end_step "$*" "$start" $status "$step_logs/step"
+	"$@" 2>&1 | tee "$log" || status=$?
+	end_step "$*" "$start" $status "$log"
 }
 
 # end_step records a step by its name, start, exit code and output. It returns the exit code.
 end_step() {
 	echo "=== $1: $((SECONDS - $2)) s, exit code $3"
-	step_times+=$(printf '\n%6d s  %s' $((SECONDS - $2)) "$1")
+	printf '%6d s  %s\n' $((SECONDS - $2)) "$1" >>"$step_logs/times"
 	[ "$3" -eq 0 ] || {
 		echo "=== this step has failed: $1"
 		# A linter or a compiler prints no summary.
@@ -27,27 +27,24 @@ end_step() {
 	return "$3"
 }
 
-print_times() { echo "=== all steps: $SECONDS s$step_times"; }
+print_times() { echo "=== all steps: $SECONDS s" && cat "$step_logs/times"; }
 
 has_failures() { [ -e "$step_logs/failures" ]; }
 
 # print_failures repeats the failures as the last lines of the script.
 print_failures() { ! has_failures || cat "$step_logs/failures"; }
 
-# in_background starts a command at the lowest priority. The end of the script ends it.
+# in_background starts a function that runs steps. The end of the script ends it.
 in_background() {
-	background_name=$*
 	set -m # the job gets a process group, so that it can be ended as a whole
-	nice -n 19 "$@" >"$step_logs/background" 2>&1 &
+	"$@" >"$step_logs/background" 2>&1 &
 	background=$!
 	set +m
 }
 
-# await_background waits for that command, prints its output and returns its exit code.
+# await_background waits for that function and prints its output. Its steps have recorded their own failures.
 await_background() {
-	local start=$SECONDS status=0
-	wait "$background" || status=$?
+	wait "$background"
 	background=
 	cat "$step_logs/background"
-	end_step "the rest of $background_name" "$start" $status "$step_logs/background"
 }

@@ -12,17 +12,14 @@ import (
 	"testing"
 )
 
-// nightlyCommands returns the commands of all targets that scripts/nightly.sh names.
+// nightlyCommands returns the commands of all targets that scripts/nightly.sh runs.
 func nightlyCommands(t *testing.T) string {
 	t.Helper()
-	script, err := os.ReadFile(root + "/scripts/nightly.sh")
-	if err != nil {
-		t.Fatal(err)
+	whole := newNightly(t).run("ROUNDS=1", "SUITES=suites", "USER_ID=0")
+	if !whole.passed {
+		t.Fatal(whole.output)
 	}
-	args := []string{"--dry-run", "-C", root}
-	for _, m := range regexp.MustCompile(`(?m)^[^#\n]*\b(?:check|make -k)((?: [a-z-]+)+)`).FindAllSubmatch(script, -1) {
-		args = append(args, strings.Fields(string(m[1]))...)
-	}
+	args := append([]string{"--dry-run", "-C", root}, whole.targets...)
 	cmd := exec.CommandContext(t.Context(), "make", args...)
 	cmd.Env = append(os.Environ(), "MAKEFLAGS=")
 	out, err := cmd.CombinedOutput()
