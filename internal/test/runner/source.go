@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/build"
 	"go/parser"
+	"go/scanner"
 	"go/token"
 	"io"
 	"io/fs"
@@ -22,8 +23,8 @@ var tags = []string{"", "real", "portable", "trace"}
 // test is a function that go test runs.
 type test struct {
 	dir, name     string
-	tag           string // the build tag that its file needs
-	source        string // with that of the helpers in its package
+	tag           string   // the build tag that its file needs
+	code          []string // of the function and of each helper in its package; see codeOf
 	isSimulated   bool
 	isConcurrent  bool // the function itself starts goroutines
 	startsProgram bool
@@ -31,10 +32,10 @@ type test struct {
 
 // function is a function of a test file or of a helper package. Methods are left out, since a call names no type.
 type function struct {
-	dir, tag, source string
-	isTest           bool
-	startsGoroutine  bool
-	uses             []string // keys of functions
+	dir, tag, code  string
+	isTest          bool
+	startsGoroutine bool
+	uses            []string // keys of functions
 }
 
 // functions has keys such as "internal/test/sim.Test" and "os/exec.Command".
@@ -102,12 +103,12 @@ func (funcs functions) parse(tree fs.FS, file, tag string) error {
 	if err != nil {
 		return err
 	}
-	imports := map[string]string{}
+	imports, isOwn := map[string]string{}, map[string]bool{}
 	for _, spec := range parsed.Imports {
-		imported := strings.TrimPrefix(strings.Trim(spec.Path.Value, `"`), module+"/")
-		imports[path.Base(imported)] = imported
+		imported, inModule := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), module+"/")
+		imports[path.Base(imported)], isOwn[path.Base(imported)] = imported, inModule
 		if spec.Name != nil {
-			imports[spec.Name.Name] = imported
+			imports[spec.Name.Name], isOwn[spec.Name.Name] = imported, inModule
 		}
 	}
 	for _, decl := range parsed.Decls {
@@ -115,12 +116,36 @@ func (funcs functions) parse(tree fs.FS, file, tag string) error {
 		if !ok || d.Recv != nil || d.Name.Name == "TestMain" {
 			continue
 		}
-		f := &function{dir: path.Dir(file), tag: tag, source: string(text[d.Pos()-parsed.FileStart : d.End()-parsed.FileStart])}
+		source := text[d.Pos()-parsed.FileStart : d.End()-parsed.FileStart]
+		f := &function{dir: path.Dir(file), tag: tag, code: codeOf(source, isOwn)}
 		f.isTest = strings.HasSuffix(file, "_test.go") && testName.MatchString(d.Name.Name)
 		f.inspect(d, imports)
 		funcs[f.dir+"."+d.Name.Name] = f
 	}
 	return nil
+}
+
+// codeOf returns the tokens of a function in a form that stays equal when code moves between packages of the module.
+// It leaves out comments and the names of those packages, and ignores whether a name is exported.
+func codeOf(source []byte, isOwnPackage map[string]bool) string {
+	var s scanner.Scanner
+	s.Init(token.NewFileSet().AddFile("", -1, len(source)), source, nil, 0)
+	var words []string
+	for {
+		_, tok, literal := s.Scan()
+		switch {
+		case tok == token.EOF:
+			return strings.Join(words, " ")
+		case tok == token.PERIOD && isOwnPackage[words[len(words)-1]]:
+			words = words[:len(words)-1]
+		case tok == token.IDENT:
+			words = append(words, strings.ToLower(literal))
+		case tok.IsLiteral():
+			words = append(words, literal)
+		default:
+			words = append(words, tok.String())
+		}
+	}
 }
 
 // inspect records the names that the code uses. A variable with the name of a function counts as that function.
@@ -157,7 +182,7 @@ func (funcs functions) describe(key string) *test {
 		reached[key] = true
 		if f := funcs[key]; f != nil && (f.tag == "" || f.tag == t.tag) {
 			if f.dir == t.dir {
-				t.source += f.source
+				t.code = append(t.code, f.code)
 			}
 			for _, used := range f.uses {
 				follow(used)

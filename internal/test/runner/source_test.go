@@ -65,6 +65,34 @@ func TestChangedHelperChangesItsTests(t *testing.T) {
 	}
 }
 
+func TestMoveToAnotherPackageIsNoChange(t *testing.T) {
+	file := func(imported, code string) *fstest.MapFile {
+		return &fstest.MapFile{Data: []byte("package p\nimport \"" + module + "/" + imported + "\"\n" + code)}
+	}
+	before := mustFind(t, fstest.MapFS{
+		"a/a_test.go": file("calls", `
+			func TestMoved() { room := calls.New(); check(room, "x") }
+			func TestEdited() { check(calls.New(), "x") }
+			func check() { calls.Check(limit) }`),
+		"b/b_test.go": file("calls", `
+			func TestStays() { room(calls.Limit) }
+			func room() {}`),
+	})
+	// In its new package, the variable room of TestMoved has the name of a helper.
+	now := mustFind(t, fstest.MapFS{
+		"b/a_test.go": file("accounts", `
+			func TestMoved() { room := accounts.New(); /* a comment */ check(room, "x") }
+			func TestEdited() { check(accounts.New(), "X") }
+			func check() { Check(accounts.Limit) }`),
+		"b/b_test.go": file("accounts", `
+			func TestStays() { room(accounts.Limit) }
+			func room() {}`),
+	})
+	if got := names(changedTests(before, now)); got != "[TestEdited]" {
+		t.Errorf("changed: %s, want TestEdited", got)
+	}
+}
+
 func TestUnitTestsStartNoProgram(t *testing.T) {
 	all, err := findTests(os.DirFS(root))
 	if err != nil || len(all) == 0 {

@@ -61,11 +61,16 @@ func testsAt(commit string) ([]*test, error) {
 	return findTests(tree)
 }
 
-// changedTests returns the tests whose code, or that of a helper in their package, is new. A move is no change.
+// changedTests returns the tests whose code, or that of a helper in their package, is new.
+// A move to another file or package is no change.
 func changedTests(before, now []*test) []*test {
 	known := map[string]bool{}
 	for _, t := range before {
-		known[t.dir+t.source] = true
+		for _, code := range t.code {
+			known[code] = true
+		}
 	}
-	return filter(now, func(t *test) bool { return !known[t.dir+t.source] })
+	return filter(now, func(t *test) bool {
+		return slices.ContainsFunc(t.code, func(code string) bool { return !known[code] })
+	})
 }
