@@ -89,7 +89,7 @@ test-faults: ## real nodes under faults, under load and during an upgrade
 	$(call real-suite,faults)
 
 .PHONY: stress
-stress: ## repeat new and changed tests beside busy processes: make stress SINCE=COMMIT SIMULATED=200 REAL=10
+stress: ## new and changed tests once in each mode, then repeated beside busy processes: make stress SINCE=COMMIT SIMULATED=200 REAL=10
 	scripts/stress.sh -p $(PACKAGES) -parallel $(PARALLEL) $(ARGS)
 
 KEYCLOAK_VERSION = 26.7.3

@@ -5,6 +5,7 @@
 //	runner stress [-since COMMIT] [-simulated ROUNDS] [-real ROUNDS] [-- flags of go test]
 //
 // With MADANG_TEST_RESULTS=FILE it appends the result, name and time of each test to that file.
+// With MADANG_CHANGED_SINCE=COMMIT a suite runs only its tests that are new or changed since that commit.
 package main
 
 import (
@@ -40,7 +41,11 @@ func run(args []string) error {
 	if args[0] == "stress" {
 		return stress(all, args[1:])
 	}
-	return goTest(filter(all, suites[args[0]]), all, args[1:])
+	selected := filter(all, suites[args[0]])
+	if since := os.Getenv("MADANG_CHANGED_SINCE"); since != "" {
+		return goTestChanged(since, selected, all, args[1:])
+	}
+	return goTest(selected, all, args[1:])
 }
 
 // goTest runs the selected tests, and reports their results.

@@ -14,6 +14,8 @@ import (
 	"strings"
 )
 
+var errNoTest = errors.New("no test has run; check the flags, and the pattern of -run")
+
 // event is a line of go test -json.
 type event struct {
 	Action, Package, Test, Output string
@@ -133,7 +135,7 @@ func (r *report) summarize() error {
 	case len(failures) > 0:
 		return errFailed
 	case len(tests) == 0:
-		return errors.New("no test has run; check the flags, and the pattern of -run")
+		return errNoTest
 	}
 	return nil
 }

@@ -46,6 +46,24 @@ func stress(all []*test, args []string) error {
 	return errors.Join(repeat("simulated", inSimulation, *simulated), repeat("real", inRealTime, *others))
 }
 
+// goTestChanged runs those of the selected tests that are new or changed since a commit. There may be none.
+func goTestChanged(since string, selected, all []*test, flags []string) error {
+	before, err := testsAt(since)
+	if err != nil {
+		return err
+	}
+	changed := changedTests(before, selected)
+	fmt.Printf("%d new or changed Go tests in this suite\n", len(changed))
+	if len(changed) == 0 {
+		return nil
+	}
+	err = goTest(changed, all, flags)
+	if errors.Is(err, errNoTest) { // the tag portable leaves out some files of its suite
+		return nil
+	}
+	return err
+}
+
 // testsAt returns the tests of a commit.
 func testsAt(commit string) ([]*test, error) {
 	cmd := exec.Command("git", "archive", "--format=zip", "-0", commit)
