@@ -10,6 +10,8 @@ import (
 	"hash/crc32"
 	"io"
 	"path/filepath"
+
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 // A backup is one file. It has a header, followed by the store in the format of snapshot_stream.go.
@@ -62,7 +64,7 @@ func (n *Node) WithCheckpoint(version string, f func(dir string, info BackupInfo
 	return f(db, info)
 }
 
-func writeBackup(w io.Writer, d Disk, db string, info BackupInfo, check func(name string) error) error {
+func writeBackup(w io.Writer, d disk.Disk, db string, info BackupInfo, check func(name string) error) error {
 	payload, err := json.Marshal(info)
 	if err != nil {
 		return err
@@ -82,7 +84,7 @@ func writeBackup(w io.Writer, d Disk, db string, info BackupInfo, check func(nam
 
 // ReadBackup creates dir, writes the store of a backup into it and syncs it. It checks every byte. An error that
 // matches ErrBackup means that the backup is damaged.
-func ReadBackup(r io.Reader, d Disk, dir string) (BackupInfo, error) {
+func ReadBackup(r io.Reader, d disk.Disk, dir string) (BackupInfo, error) {
 	info, err := readBackupInfo(r)
 	if err != nil {
 		return info, err
@@ -175,13 +177,13 @@ func (c *countingReader) Read(p []byte) (int, error) {
 }
 
 // discardDisk is a Disk that discards everything.
-type discardDisk struct{ Disk }
+type discardDisk struct{ disk.Disk }
 
-func (discardDisk) MkdirAll(string) error       { return nil }
-func (discardDisk) SyncDir(string) error        { return nil }
-func (discardDisk) Create(string) (File, error) { return discardFile{}, nil }
+func (discardDisk) MkdirAll(string) error            { return nil }
+func (discardDisk) SyncDir(string) error             { return nil }
+func (discardDisk) Create(string) (disk.File, error) { return discardFile{}, nil }
 
-type discardFile struct{ File }
+type discardFile struct{ disk.File }
 
 func (discardFile) Write(p []byte) (int, error) { return len(p), nil }
 func (discardFile) Sync() error                 { return nil }
@@ -196,7 +198,7 @@ type bufferDisk struct {
 	emit func(name string, data []byte) error
 }
 
-func (d *bufferDisk) Create(name string) (File, error) {
+func (d *bufferDisk) Create(name string) (disk.File, error) {
 	d.name = name
 	d.data.Reset()
 	return d, nil

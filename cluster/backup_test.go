@@ -5,16 +5,18 @@ import (
 	"errors"
 	"path/filepath"
 	"testing"
+
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 func backupOf(t testing.TB, files map[string]string) []byte {
 	t.Helper()
-	d, dir := OSDisk(), t.TempDir()
+	d, dir := disk.OS(), t.TempDir()
 	for name, content := range files {
 		if err := d.MkdirAll(filepath.Dir(filepath.Join(dir, name))); err != nil {
 			t.Fatal(err)
 		}
-		if err := writeFile(d, filepath.Join(dir, name), []byte(content)); err != nil {
+		if err := disk.WriteFile(d, filepath.Join(dir, name), []byte(content)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -29,12 +31,12 @@ func TestBackupComesBackAsItWas(t *testing.T) {
 	files := map[string]string{"a": "first", "sub/b": "", "c": "last"}
 	whole := backupOf(t, files)
 	dir := t.TempDir()
-	info, err := ReadBackup(bytes.NewReader(whole), OSDisk(), dir)
+	info, err := ReadBackup(bytes.NewReader(whole), disk.OS(), dir)
 	if err != nil || info != (BackupInfo{Node: "a", Made: 5, Applied: 9, Version: "v"}) {
 		t.Fatal(info, err)
 	}
 	for name, want := range files {
-		if got, err := readFile(OSDisk(), filepath.Join(dir, name), 99); err != nil || string(got) != want {
+		if got, err := disk.ReadFile(disk.OS(), filepath.Join(dir, name), 99); err != nil || string(got) != want {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
 	}

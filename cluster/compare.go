@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 // The nodes compare their data to find a node whose data are wrong. A fault of its disk, its memory or its build can
@@ -180,7 +181,8 @@ func (n *Node) endIfDiffering(ctx context.Context) error {
 	if !n.findDiffering(ctx)[n.cfg.NodeID] {
 		return nil
 	}
-	if err := writeFile(n.cfg.Disk, filepath.Join(n.cfg.Dir, differsFile), []byte("see `madang cluster status`\n")); err != nil {
+	name := filepath.Join(n.cfg.Dir, differsFile)
+	if err := disk.WriteFile(n.cfg.Disk, name, []byte("see `madang cluster status`\n")); err != nil {
 		return fmt.Errorf("mark the data: %w", err)
 	}
 	_ = n.fail.report(n.cfg.differs())

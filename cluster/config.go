@@ -13,6 +13,7 @@ import (
 
 	"github.com/madang-chat/madang/cluster/link"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/logentry"
 )
 
@@ -100,7 +101,7 @@ type Config struct {
 	Clock func() time.Time // the wall clock; nil: clock.Now
 	// Monotonic returns the time since some fixed moment and never jumps; nil: use the monotonic reading of Clock.
 	Monotonic func() time.Duration
-	Disk      Disk // nil: OSDisk
+	Disk      disk.Disk // nil: disk.OS
 }
 
 // mostEntryBytes is the upper limit of Config.MaxEntryBytes.
@@ -210,7 +211,7 @@ func (c *Config) check() error {
 		c.DNS = net.DefaultResolver
 	}
 	if c.Disk == nil {
-		c.Disk = OSDisk()
+		c.Disk = disk.OS()
 	}
 	return nil
 }

@@ -12,8 +12,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/madang-chat/madang/cluster"
-	"github.com/madang-chat/madang/cluster/clustertest"
+	"github.com/madang-chat/madang/internal/disk"
+	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/internal/test/sim"
 )
 
@@ -30,7 +30,7 @@ func TestPowerCutLosesNothingAcknowledged(t *testing.T) {
 		sent := map[string]bool{}
 		for round := range 12 {
 			cfg := testConfig(t, "a")
-			cfg.Disk, cfg.Dir = clustertest.Disk(fs), "/data/raft"
+			cfg.Disk, cfg.Dir = vfsdisk.New(fs), "/data/raft"
 			cfg.SegmentBytes = 8 << 10 // segments change often
 			cfg.SnapshotBytes, cfg.KeepLogBytes, cfg.TrailingLogs = 16<<10, 8<<10, 8
 			cfg.MaxEntryCommands = 4
@@ -107,7 +107,7 @@ func checkAll(t *testing.T, round int, got, acked []string, sent map[string]bool
 
 // faultyDisk fails every write operation after the first left ones.
 type faultyDisk struct {
-	cluster.Disk
+	disk.Disk
 	mu   sync.Mutex
 	left int // operations that still work; negative: all
 	seen int
@@ -135,7 +135,7 @@ func (d *faultyDisk) set(left int) {
 	d.left = left
 }
 
-func (d *faultyDisk) Create(name string) (cluster.File, error) {
+func (d *faultyDisk) Create(name string) (disk.File, error) {
 	if err := d.op(); err != nil {
 		return nil, err
 	}
@@ -143,7 +143,7 @@ func (d *faultyDisk) Create(name string) (cluster.File, error) {
 	return faultyFile{f, d}, err
 }
 
-func (d *faultyDisk) OpenReadWrite(name string) (cluster.File, error) {
+func (d *faultyDisk) OpenReadWrite(name string) (disk.File, error) {
 	f, err := d.Disk.OpenReadWrite(name)
 	return faultyFile{f, d}, err
 }
@@ -160,7 +160,7 @@ func (d *faultyDisk) SyncDir(dir string) error {
 }
 
 type faultyFile struct {
-	cluster.File
+	disk.File
 	d *faultyDisk
 }
 
@@ -188,7 +188,7 @@ func TestFullDiskEndsInOneClearErrorAndARestartIsEnough(t *testing.T) {
 		}
 		for at, survived := 0, false; !survived; at += step {
 			fs := vfs.NewCrashableMem()
-			d := &faultyDisk{Disk: clustertest.Disk(fs), left: -1}
+			d := &faultyDisk{Disk: vfsdisk.New(fs), left: -1}
 			cfg := testConfig(t, "a")
 			cfg.SegmentBytes = 4096
 			cfg.MaxEntryCommands = 5
@@ -230,7 +230,7 @@ func TestFullDiskEndsInOneClearErrorAndARestartIsEnough(t *testing.T) {
 				}
 			}
 			// The store loses its unsynced writes, and the disk has space again.
-			d.Disk = clustertest.Disk(fs.CrashClone(vfs.CrashCloneCfg{}))
+			d.Disk = vfsdisk.New(fs.CrashClone(vfs.CrashCloneCfg{}))
 			d.set(-1)
 			n, err = tryOpen(cfg)
 			if err != nil {

@@ -18,7 +18,7 @@
 //
 // Time. Every entry carries log time. It follows the wall clock with caution and never goes back (logtime.go).
 //
-// Disk. All files are accessed through Disk, so that a test can drop what was not synced:
+// Disk. All files are accessed through disk.Disk, so that a test can drop what was not synced:
 //
 //	<dir>/boot               node id and boot number, rising with every start
 //	<dir>/wal/meta           raft's term and vote, and the list of log segments

@@ -5,6 +5,8 @@ import (
 	"fmt"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 // Errors of proposals. Only the errors marked "not in the log" are refusals. After all other errors the command may
@@ -43,7 +45,7 @@ var (
 	ErrRemoved = errors.New("this node was removed from the cluster: empty its data directory to let it join again")
 
 	// ErrDamaged means that a file does not have the content that the node wrote.
-	ErrDamaged = errors.New("file is damaged")
+	ErrDamaged = disk.ErrDamaged
 
 	// ErrNewer means that a newer release of madang wrote the file.
 	ErrNewer = errors.New("written by a newer madang; run that version")

@@ -14,9 +14,6 @@ func (n *Node) Raft() *raft.Raft { return n.raft }
 // OpenSnapshots opens the snapshot store of a stopped node.
 var OpenSnapshots = openSnapshots
 
-// ReadFile and WriteFile read and replace a whole file.
-var ReadFile, WriteFile = readFile, writeFile
-
 // RestoreOn restores a received snapshot on a stopped node, as raft would.
 func RestoreOn(cfg Config, sm StateMachine, id string) error {
 	if err := cfg.check(); err != nil {

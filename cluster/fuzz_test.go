@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/madang-chat/madang/cluster/link"
+	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/test/sim"
 )
 
@@ -35,10 +36,10 @@ func FuzzFiles(f *testing.F) {
 			}
 			return name
 		}
-		if boot, _, err := readBoot(OSDisk(), write(bootFile, data)); err == nil && boot == 0 {
+		if boot, _, err := readBoot(disk.OS(), write(bootFile, data)); err == nil && boot == 0 {
 			t.Fatalf("%q is boot 0", data)
 		}
-		n := &Node{cfg: Config{Disk: OSDisk(), Dir: dir}}
+		n := &Node{cfg: Config{Disk: disk.OS(), Dir: dir}}
 		write(promiseFile, data)
 		if w, err := n.readPromise(); err == nil {
 			w.promises(nil)
@@ -47,7 +48,7 @@ func FuzzFiles(f *testing.F) {
 		}
 		for _, d := range [][]byte{data, seal(metaMagic, data)} { // most inputs have a wrong checksum
 			write(metaFile, d)
-			m := &metaStore{disk: OSDisk(), failed: func(error) {}}
+			m := &metaStore{disk: disk.OS(), failed: func(error) {}}
 			if _, err := m.Load(dir); err != nil && !damagedOrNewer(err) {
 				t.Fatalf("%q as term and vote: %v", d, err)
 			}

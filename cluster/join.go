@@ -17,6 +17,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 // A node with an empty disk joins a cluster as follows, whatever the order in which nodes start:
@@ -272,13 +273,13 @@ func (n *Node) writePromise(w foundingPromise) error {
 	if err != nil {
 		return err
 	}
-	return writeFile(n.cfg.Disk, n.promisePath(), data)
+	return disk.WriteFile(n.cfg.Disk, n.promisePath(), data)
 }
 
 func (n *Node) promisePath() string { return filepath.Join(n.cfg.Dir, promiseFile) }
 
 func (n *Node) readPromise() (*foundingPromise, error) {
-	data, err := readFile(n.cfg.Disk, n.promisePath(), promiseLimit)
+	data, err := disk.ReadFile(n.cfg.Disk, n.promisePath(), promiseLimit)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}

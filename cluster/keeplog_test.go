@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/test/sim"
 )
 
@@ -27,7 +28,7 @@ func shortensLog(t *testing.T, leader running) bool {
 
 // countingDisk counts the directories that are made with a part in their name. With err it refuses them.
 type countingDisk struct {
-	cluster.Disk
+	disk.Disk
 	part string
 	err  error
 	made atomic.Int64

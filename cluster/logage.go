@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/wakeup"
 )
 
@@ -87,7 +88,7 @@ func (s *logStore) isEntryOlder(index uint64, age time.Duration) bool {
 // agingFiler creates segments that are sealed by age as well as by size.
 type agingFiler struct {
 	types.SegmentFiler
-	disk Disk
+	disk disk.Disk
 	dir  string
 	step time.Duration // 0: only the size counts
 }

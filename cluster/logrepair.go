@@ -15,6 +15,8 @@ import (
 
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
+
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 // repairLog prepares a log for raft-wal, before raft-wal opens it. raft-wal v0.4.1 does not handle four states:
@@ -49,7 +51,7 @@ type segmentScan struct {
 }
 
 // scanSegment reads a segment from its start.
-func scanSegment(f File) (segmentScan, error) {
+func scanSegment(f disk.File) (segmentScan, error) {
 	size, err := f.Size()
 	if err != nil {
 		return segmentScan{}, err
@@ -62,7 +64,7 @@ func scanSegment(f File) (segmentScan, error) {
 }
 
 // scanAppends reads a segment up to the last complete append.
-func scanAppends(f File, size int64) (segmentScan, error) {
+func scanAppends(f disk.File, size int64) (segmentScan, error) {
 	r := bufio.NewReaderSize(io.NewSectionReader(f, 0, size), 1<<18)
 	var whole, cur segmentScan
 	torn := false // a commit did not match
@@ -111,7 +113,7 @@ func scanAppends(f File, size int64) (segmentScan, error) {
 
 // laterAppend looks for a complete append after the last one that can be read. If there is one, the bytes between them
 // are damaged and not a torn append, since only the newest append can be torn.
-func laterAppend(f File, from, size int64) error {
+func laterAppend(f disk.File, from, size int64) error {
 	end, err := lastWritten(f, from, size)
 	if err != nil || end == from {
 		return err
@@ -129,7 +131,7 @@ func laterAppend(f File, from, size int64) error {
 }
 
 // lastWritten returns the offset where the zeros at the end of the file begin, at least from.
-func lastWritten(f File, from, size int64) (int64, error) {
+func lastWritten(f disk.File, from, size int64) (int64, error) {
 	buf, zeros, end := make([]byte, 1<<16), make([]byte, 1<<16), from
 	for at := from; at < size; {
 		n, err := f.ReadAt(buf[:min(int64(len(buf)), size-at)], at)
@@ -170,7 +172,7 @@ func ignoreEOF(err error) error {
 }
 
 // repairLog repairs the log in dir, so that raft-wal can open it and append to it.
-func repairLog(d Disk, dir string, meta *metaStore, segmentBytes int, now time.Time) error {
+func repairLog(d disk.Disk, dir string, meta *metaStore, segmentBytes int, now time.Time) error {
 	state, err := meta.Load(dir)
 	if err != nil {
 		return err
@@ -219,7 +221,7 @@ func repairLog(d Disk, dir string, meta *metaStore, segmentBytes int, now time.T
 }
 
 // repairTail marks the last segment as sealed if its data say so. Otherwise it removes what a torn append left behind.
-func repairTail(f File, info *types.SegmentInfo, now time.Time) error {
+func repairTail(f disk.File, info *types.SegmentInfo, now time.Time) error {
 	scan, err := scanSegment(f)
 	if err != nil {
 		return err
@@ -234,7 +236,7 @@ func repairTail(f File, info *types.SegmentInfo, now time.Time) error {
 }
 
 // zeroFrom overwrites everything from offset at on with zeros.
-func zeroFrom(f File, at int64) error {
+func zeroFrom(f disk.File, at int64) error {
 	size, err := f.Size()
 	if err != nil {
 		return err
@@ -261,7 +263,7 @@ func zeroFrom(f File, at int64) error {
 }
 
 // checkSealed checks a sealed segment.
-func checkSealed(f File, info *types.SegmentInfo) error {
+func checkSealed(f disk.File, info *types.SegmentInfo) error {
 	scan, err := scanSegment(f)
 	if err != nil {
 		return err
@@ -291,7 +293,7 @@ func endsWith(scan segmentScan, info *types.SegmentInfo) error {
 }
 
 // repairIndex writes the index of a segment that was sealed without one, after its last append.
-func repairIndex(f File, info *types.SegmentInfo) error {
+func repairIndex(f disk.File, info *types.SegmentInfo) error {
 	scan, err := scanSegment(f)
 	if err != nil {
 		return err

@@ -15,6 +15,7 @@ import (
 	wal "github.com/hashicorp/raft-wal"
 	"github.com/hashicorp/raft-wal/segment"
 
+	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/histogram"
 	"github.com/madang-chat/madang/internal/trace"
 )
@@ -59,7 +60,7 @@ type logStore struct {
 
 // openLog opens or creates the log in dir.
 func openLog(c *Config, dir string, fail *failure) (*logStore, error) {
-	if err := makeDir(c.Disk, dir); err != nil {
+	if err := disk.MakeDir(c.Disk, dir); err != nil {
 		return nil, err
 	}
 	fs := &walFS{disk: c.Disk}

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
 
+	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/test/scale"
 )
 
@@ -123,7 +124,7 @@ func TestSegmentSealedWithoutIndexOpens(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Close()
-	meta := &metaStore{disk: OSDisk(), failed: func(error) {}}
+	meta := &metaStore{disk: disk.OS(), failed: func(error) {}}
 	state, err := meta.Load(dir)
 	if err != nil {
 		t.Fatal(err)
@@ -132,7 +133,7 @@ func TestSegmentSealedWithoutIndexOpens(t *testing.T) {
 	if sealed.IndexStart == 0 || sealed.MaxIndex != 5 {
 		t.Fatalf("the first segment is %+v; want it sealed after entry 5", sealed)
 	}
-	f, err := OSDisk().OpenReadWrite(filepath.Join(dir, segment.FileName(*sealed)))
+	f, err := disk.OS().OpenReadWrite(filepath.Join(dir, segment.FileName(*sealed)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -159,17 +160,17 @@ func TestTornAppend(t *testing.T) {
 		base := t.TempDir()
 		s := testLog(t, filepath.Join(base, "log"))
 		appendEntries(t, s, 1, count-1)
-		meta, err := readFile(OSDisk(), filepath.Join(base, "log", metaFile), metaLimit)
+		meta, err := disk.ReadFile(disk.OS(), filepath.Join(base, "log", metaFile), metaLimit)
 		if err != nil {
 			t.Fatal(err)
 		}
 		name := "00000000000000000001-0000000000000000.wal"
-		before, err := readFile(OSDisk(), filepath.Join(base, "log", name), 1<<20)
+		before, err := disk.ReadFile(disk.OS(), filepath.Join(base, "log", name), 1<<20)
 		if err != nil {
 			t.Fatal(err)
 		}
 		appendEntries(t, s, count, count)
-		after, err := readFile(OSDisk(), filepath.Join(base, "log", name), 1<<20)
+		after, err := disk.ReadFile(disk.OS(), filepath.Join(base, "log", name), 1<<20)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -186,11 +187,11 @@ func TestTornAppend(t *testing.T) {
 		}
 		rebuild := func(content []byte) (*logStore, error) {
 			dir := filepath.Join(base, fmt.Sprint("again-", time.Now().UnixNano()))
-			if err := makeDir(OSDisk(), dir); err != nil {
+			if err := disk.MakeDir(disk.OS(), dir); err != nil {
 				t.Fatal(err)
 			}
 			for n, data := range map[string][]byte{metaFile: meta, name: content} {
-				if err := writeFile(OSDisk(), filepath.Join(dir, n), data); err != nil {
+				if err := disk.WriteFile(disk.OS(), filepath.Join(dir, n), data); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -228,7 +229,7 @@ func TestTornAppend(t *testing.T) {
 func TestMetaStoreSurvivesAndRefusesDamage(t *testing.T) {
 	dir := t.TempDir()
 	open := func() (*metaStore, error) {
-		m := &metaStore{disk: OSDisk(), failed: func(error) {}}
+		m := &metaStore{disk: disk.OS(), failed: func(error) {}}
 		_, err := m.Load(dir)
 		return m, err
 	}
@@ -249,9 +250,9 @@ func TestMetaStoreSurvivesAndRefusesDamage(t *testing.T) {
 		t.Fatalf("missing value %q, %v", v, err)
 	}
 	name := filepath.Join(dir, metaFile)
-	data, _ := readFile(OSDisk(), name, metaLimit)
+	data, _ := disk.ReadFile(disk.OS(), name, metaLimit)
 	data[len(data)-3] ^= 1
-	if err := writeFile(OSDisk(), name, data); err != nil {
+	if err := disk.WriteFile(disk.OS(), name, data); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := open(); !errors.Is(err, ErrDamaged) {
@@ -263,7 +264,7 @@ func TestBootNumberRises(t *testing.T) {
 	dir := t.TempDir()
 	last := uint64(0)
 	for _, wall := range []int64{100, 50, 101, -1, 1000} {
-		boot, err := nextBoot(OSDisk(), dir, "a b", wall)
+		boot, err := nextBoot(disk.OS(), dir, "a b", wall)
 		if err != nil || boot <= last {
 			t.Fatalf("boot %d after %d, %v", boot, last, err)
 		}
@@ -273,10 +274,10 @@ func TestBootNumberRises(t *testing.T) {
 		t.Fatalf("boot %d does not follow the wall clock", last)
 	}
 	for _, content := range []string{"", "madang-boot 1 \n", "madang-boot 1 x a\n", "madang-boot 0 5 a\n"} {
-		if err := writeFile(OSDisk(), filepath.Join(dir, bootFile), []byte(content)); err != nil {
+		if err := disk.WriteFile(disk.OS(), filepath.Join(dir, bootFile), []byte(content)); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := nextBoot(OSDisk(), dir, "a b", 1); !errors.Is(err, ErrDamaged) {
+		if _, err := nextBoot(disk.OS(), dir, "a b", 1); !errors.Is(err, ErrDamaged) {
 			t.Fatalf("boot file %q: %v", content, err)
 		}
 	}
@@ -286,7 +287,7 @@ func TestBootNumberRises(t *testing.T) {
 // term and nothing else.
 func TestInterruptedBootstrapIsFinished(t *testing.T) {
 	s := testLog(t, t.TempDir())
-	snaps, err := openSnapshots(OSDisk(), t.TempDir(), nil)
+	snaps, err := openSnapshots(disk.OS(), t.TempDir(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -345,11 +346,11 @@ func FuzzMark(f *testing.F) {
 func FuzzSnapshotStream(f *testing.F) {
 	dir := f.TempDir()
 	for n, data := range map[string]string{"one": "1", "two": ""} {
-		if err := writeFile(OSDisk(), filepath.Join(dir, n), []byte(data)); err != nil {
+		if err := disk.WriteFile(disk.OS(), filepath.Join(dir, n), []byte(data)); err != nil {
 			f.Fatal(err)
 		}
 	}
-	w, err := newStreamWriter(OSDisk(), dir, 9, acceptFile)
+	w, err := newStreamWriter(disk.OS(), dir, 9, acceptFile)
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -361,12 +362,12 @@ func FuzzSnapshotStream(f *testing.F) {
 	f.Add(good[:20])
 	f.Fuzz(func(t *testing.T, data []byte) {
 		into := t.TempDir()
-		if _, err := receiveStream(bytes.NewReader(data), OSDisk(), filepath.Join(into, "db")); err == nil {
-			if _, err := walkFiles(OSDisk(), filepath.Join(into, "db")); err != nil {
+		if _, err := receiveStream(bytes.NewReader(data), disk.OS(), filepath.Join(into, "db")); err == nil {
+			if _, err := disk.WalkFiles(disk.OS(), filepath.Join(into, "db")); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if names, err := OSDisk().List(into); err != nil || len(names) > 1 {
+		if names, err := disk.OS().List(into); err != nil || len(names) > 1 {
 			t.Fatalf("files outside: %v, %v", names, err)
 		}
 		for _, p := range []string{"../x", "/x", "a/../b", "", ".", "a\\b", "a//b", "c:x", "a\x00"} {
@@ -393,7 +394,7 @@ func TestSyncedRecordFallsBeforeACut(t *testing.T) {
 			dir := t.TempDir()
 			s := testLog(t, dir)
 			var err error
-			if s.synced, err = openSynced(OSDisk(), dir, func(err error) { t.Error(err) }); err != nil {
+			if s.synced, err = openSynced(disk.OS(), dir, func(err error) { t.Error(err) }); err != nil {
 				t.Fatal(err)
 			}
 			appendEntries(t, s, 1, 3)
@@ -408,7 +409,7 @@ func TestSyncedRecordFallsBeforeACut(t *testing.T) {
 			if err := s.DeleteRange(tc.from, 5); err != nil {
 				t.Fatal(err)
 			}
-			if got, err := readSynced(OSDisk(), dir); got != tc.want || err != nil {
+			if got, err := readSynced(disk.OS(), dir); got != tc.want || err != nil {
 				t.Fatalf("after the cut the disk has %v, %v; want %v", got, err, tc.want)
 			}
 			if err := errors.Join(s.StoreLog(&raft.Log{Index: tc.from, Term: 3}), s.synced.Close()); err != nil {
@@ -418,7 +419,7 @@ func TestSyncedRecordFallsBeforeACut(t *testing.T) {
 			if want.before(tc.want) {
 				want = tc.want
 			}
-			if got, err := readSynced(OSDisk(), dir); got != want || err != nil {
+			if got, err := readSynced(disk.OS(), dir); got != want || err != nil {
 				t.Fatalf("after an append the disk has %v, %v; want %v", got, err, want)
 			}
 		})
@@ -430,7 +431,7 @@ func TestEmptyLogIsCompacted(t *testing.T) {
 	dir := t.TempDir()
 	s := testLog(t, dir)
 	var err error
-	if s.synced, err = openSynced(OSDisk(), dir, func(err error) { t.Error(err) }); err != nil {
+	if s.synced, err = openSynced(disk.OS(), dir, func(err error) { t.Error(err) }); err != nil {
 		t.Fatal(err)
 	}
 	if err := errors.Join(s.DeleteRange(0, 5), s.StoreLog(&raft.Log{Index: 9, Term: 1}), s.synced.Close()); err != nil {
@@ -447,7 +448,7 @@ func TestEntryDamagedAfterTheStartIsNotRead(t *testing.T) {
 	if err := s.StoreLog(&want); err != nil {
 		t.Fatal(err)
 	}
-	f, err := OSDisk().OpenReadWrite(filepath.Join(dir, segment.FileName(types.SegmentInfo{BaseIndex: 1})))
+	f, err := disk.OS().OpenReadWrite(filepath.Join(dir, segment.FileName(types.SegmentInfo{BaseIndex: 1})))
 	if err != nil {
 		t.Fatal(err)
 	}

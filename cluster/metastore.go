@@ -12,6 +12,8 @@ import (
 	"sync"
 
 	"github.com/hashicorp/raft-wal/types"
+
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 // metaStore holds raft's term and vote and the log's list of segments in one small file, which is replaced as a whole.
@@ -24,7 +26,7 @@ import (
 //	8..11   CRC32C of what follows
 //	12..    JSON of metaContent
 type metaStore struct {
-	disk   Disk
+	disk   disk.Disk
 	failed func(error) // called when a write failed
 
 	mu      sync.Mutex
@@ -51,7 +53,7 @@ func (m *metaStore) Load(dir string) (types.PersistentState, error) {
 	defer m.mu.Unlock()
 	m.name = filepath.Join(dir, metaFile)
 	m.content = metaContent{Stable: map[string][]byte{}}
-	data, err := readFile(m.disk, m.name, metaLimit)
+	data, err := disk.ReadFile(m.disk, m.name, metaLimit)
 	if errors.Is(err, os.ErrNotExist) {
 		return types.PersistentState{}, nil
 	}
@@ -107,7 +109,7 @@ func (m *metaStore) write(c metaContent) error {
 	if err != nil {
 		return err
 	}
-	if err := writeFile(m.disk, m.name, seal(metaMagic, payload)); err != nil {
+	if err := disk.WriteFile(m.disk, m.name, seal(metaMagic, payload)); err != nil {
 		err = fmt.Errorf("write %s: %w", m.name, err)
 		m.failed(err)
 		return err

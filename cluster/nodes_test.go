@@ -17,6 +17,8 @@ import (
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/cluster/clustertest"
 	"github.com/madang-chat/madang/cluster/link"
+	"github.com/madang-chat/madang/internal/disk"
+	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/internal/test/sim"
 )
 
@@ -45,9 +47,9 @@ func testLogger() *slog.Logger {
 // emptyDisk gives a node an empty disk: in memory in simulated time, else a directory of the test.
 func emptyDisk(t testing.TB, cfg *cluster.Config) {
 	if sim.IsActive() {
-		cfg.Disk, cfg.Dir = clustertest.Disk(vfs.NewMem()), "/data/raft"
+		cfg.Disk, cfg.Dir = vfsdisk.New(vfs.NewMem()), "/data/raft"
 	} else {
-		cfg.Disk, cfg.Dir = cluster.OSDisk(), filepath.Join(t.TempDir(), "raft")
+		cfg.Disk, cfg.Dir = disk.OS(), filepath.Join(t.TempDir(), "raft")
 	}
 }
 
@@ -235,7 +237,7 @@ func glob(t testing.TB, cfg cluster.Config, pattern ...string) []string {
 
 func readFile(t testing.TB, cfg cluster.Config, name string) []byte {
 	t.Helper()
-	b, err := cluster.ReadFile(cfg.Disk, name, 1<<30)
+	b, err := disk.ReadFile(cfg.Disk, name, 1<<30)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -244,7 +246,7 @@ func readFile(t testing.TB, cfg cluster.Config, name string) []byte {
 
 func writeFile(t testing.TB, cfg cluster.Config, name string, b []byte) {
 	t.Helper()
-	if err := cluster.WriteFile(cfg.Disk, name, b); err != nil {
+	if err := disk.WriteFile(cfg.Disk, name, b); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 // keyCurrentTerm is the key of raft's term in the stable store.
@@ -145,7 +147,7 @@ func open(cfg Config, sm StateMachine) (_ *Node, err error) {
 			_ = undo[i]()
 		}
 	}()
-	if err := makeDir(cfg.Disk, cfg.Dir); err != nil {
+	if err := disk.MakeDir(cfg.Disk, cfg.Dir); err != nil {
 		return nil, err
 	}
 	if err := cfg.checkDiffers(); err != nil {
@@ -249,7 +251,7 @@ const (
 // nextBoot returns the number of this start of the node, which is larger than every earlier one. It syncs the number
 // before it returns, because (node, boot, n) must identify one command only. The number is not below floor, which
 // keeps it rising when the directory was wiped or restored since the last start.
-func nextBoot(d Disk, dir, node string, floor int64) (uint64, error) {
+func nextBoot(d disk.Disk, dir, node string, floor int64) (uint64, error) {
 	name := filepath.Join(dir, bootFile)
 	last, owner, err := readBoot(d, name)
 	switch {
@@ -261,7 +263,7 @@ func nextBoot(d Disk, dir, node string, floor int64) (uint64, error) {
 	}
 	boot := max(last+1, uint64(max(floor, 0)))
 	line := fmt.Sprintf("%s %d %s\n", bootMagic, boot, node)
-	if err := writeFile(d, name, []byte(line)); err != nil {
+	if err := disk.WriteFile(d, name, []byte(line)); err != nil {
 		return 0, fmt.Errorf("write boot number: %w", err)
 	}
 	return boot, nil
@@ -283,8 +285,8 @@ func (n *Node) checkBootNumber() error {
 	return errOldBoot
 }
 
-func readBoot(d Disk, name string) (boot uint64, node string, err error) {
-	data, err := readFile(d, name, 4096)
+func readBoot(d disk.Disk, name string) (boot uint64, node string, err error) {
+	data, err := disk.ReadFile(d, name, 4096)
 	if err != nil {
 		return 0, "", err
 	}

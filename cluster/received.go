@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 // check returns an error if a received store does not open, is damaged or lacks entries.
@@ -122,7 +124,7 @@ func (s *snapshotStore) restore(id string) error {
 	if err != nil {
 		return err
 	}
-	if err := writeFile(s.disk, filepath.Join(dir, markFile), data); err != nil {
+	if err := disk.WriteFile(s.disk, filepath.Join(dir, markFile), data); err != nil {
 		return err
 	}
 	s.mu.Lock()

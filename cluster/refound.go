@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 // refoundJump is how many log indexes a new cluster skips.
@@ -34,7 +36,7 @@ func Refound(cfg Config, sm StateMachine, restored bool) (out Refounded, err err
 	fail := func(err error) (Refounded, error) {
 		return out, fmt.Errorf("begin a new cluster in %s: %w", cfg.Dir, err)
 	}
-	if err := makeDir(cfg.Disk, cfg.Dir); err != nil {
+	if err := disk.MakeDir(cfg.Disk, cfg.Dir); err != nil {
 		return fail(err)
 	}
 	switch _, owner, err := readBoot(cfg.Disk, filepath.Join(cfg.Dir, bootFile)); {

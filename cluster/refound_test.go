@@ -11,6 +11,7 @@ import (
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/cluster/clustertest"
+	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/internal/test/sim"
 )
 
@@ -91,14 +92,14 @@ func TestVerifyAfterAPowerCut(t *testing.T) {
 		for seed := range uint64(10) {
 			mem := vfs.NewCrashableMem()
 			cfg := testConfig(t, "a")
-			cfg.Disk, cfg.Dir = clustertest.Disk(mem), "/data/raft"
+			cfg.Disk, cfg.Dir = vfsdisk.New(mem), "/data/raft"
 			n := open(t, cfg)
 			wait(t, n.Ready(), "ready")
 			for i := range 30 {
 				n.put(t, fmt.Sprint(i))
 			}
 			rng := rand.New(rand.NewPCG(seed, 1))
-			cut := clustertest.Disk(mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: rng.IntN(101), RNG: rng}))
+			cut := vfsdisk.New(mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: rng.IntN(101), RNG: rng}))
 			for range 2 {
 				r, err := cluster.Verify(cut, cfg.Dir, func(err error) { t.Error(err) })
 				if err != nil || r.Commands < 30 || r.Last < 30 {

@@ -15,6 +15,8 @@ import (
 	"sync"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 // snapshotStore is raft's list of snapshots. A snapshot is a directory with the file mark:
@@ -28,7 +30,7 @@ import (
 // A directory gets its final name after its content is durable. The newest snapshot is kept. A received snapshot does
 // not replace the previous snapshot until it is restored.
 type snapshotStore struct {
-	disk Disk
+	disk disk.Disk
 	dir  string
 	sm   StateMachine
 	hold func() (sent func(isComplete bool)) // blocks compaction of the log until some time after the snapshot was sent
@@ -121,8 +123,8 @@ func parseMark(data []byte) (mark, error) {
 }
 
 // openSnapshots reads the marks in dir and removes what a crash left unfinished.
-func openSnapshots(d Disk, dir string, sm StateMachine) (*snapshotStore, error) {
-	if err := makeDir(d, dir); err != nil {
+func openSnapshots(d disk.Disk, dir string, sm StateMachine) (*snapshotStore, error) {
+	if err := disk.MakeDir(d, dir); err != nil {
 		return nil, err
 	}
 	s := &snapshotStore{disk: d, dir: dir, sm: sm, hold: func() func(bool) { return func(bool) {} }, log: slog.New(slog.DiscardHandler)}
@@ -141,7 +143,7 @@ func openSnapshots(d Disk, dir string, sm StateMachine) (*snapshotStore, error) 
 			continue
 		}
 		file := filepath.Join(dir, name, markFile)
-		data, err := readFile(d, file, markLimit)
+		data, err := disk.ReadFile(d, file, markLimit)
 		if errors.Is(err, os.ErrNotExist) {
 			// An interrupted removal: a directory gets its name only after its mark.
 			if err := d.RemoveAll(filepath.Join(dir, name)); err != nil {
@@ -280,7 +282,7 @@ func (s *snapshotStore) publish(m mark, tmp string) error {
 	if err != nil {
 		return err
 	}
-	if err := writeFile(s.disk, filepath.Join(tmp, markFile), data); err != nil {
+	if err := disk.WriteFile(s.disk, filepath.Join(tmp, markFile), data); err != nil {
 		return err
 	}
 	if err := s.disk.Rename(tmp, filepath.Join(s.dir, m.id)); err != nil {

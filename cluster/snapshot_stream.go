@@ -12,6 +12,8 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 // The format of a snapshot that is sent to another node. Integers are big endian.
@@ -38,7 +40,7 @@ type streamFile struct {
 
 // streamWriter returns the stream of the files in a directory. The directory must not change.
 type streamWriter struct {
-	disk    Disk
+	disk    disk.Disk
 	dir     string
 	applied uint64
 	files   []streamFile            // still to be sent
@@ -46,9 +48,9 @@ type streamWriter struct {
 	check   func(name string) error // of each file, before its first byte is sent
 	onClose func() error
 
-	buf  []byte // next bytes of the head or a checksum
-	file File   // file being sent, nil between files
-	left uint64 // bytes of file
+	buf  []byte    // next bytes of the head or a checksum
+	file disk.File // file being sent, nil between files
+	left uint64    // bytes of file
 	sum  hash.Hash32
 
 	isComplete bool // Read has reached the end
@@ -56,8 +58,8 @@ type streamWriter struct {
 
 // newStreamWriter reads the sizes of all files below dir. Their contents are checked and read while the stream is read.
 // Raft opens a snapshot for each attempt to reach a node, so reading the whole store here would be too costly.
-func newStreamWriter(d Disk, dir string, applied uint64, check func(name string) error) (*streamWriter, error) {
-	paths, err := walkFiles(d, dir)
+func newStreamWriter(d disk.Disk, dir string, applied uint64, check func(name string) error) (*streamWriter, error) {
+	paths, err := disk.WalkFiles(d, dir)
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +95,7 @@ func (w *streamWriter) begin() {
 	w.size += int64(len(w.buf))
 }
 
-func fileSize(d Disk, name string) (int64, error) {
+func fileSize(d disk.Disk, name string) (int64, error) {
 	f, err := d.Open(name)
 	if err != nil {
 		return 0, err
@@ -218,7 +220,7 @@ func safePath(p string) bool {
 }
 
 // receiveStream writes the files of a stream into dir and syncs them. The stream must end after the last file.
-func receiveStream(r io.Reader, d Disk, dir string) (applied uint64, err error) {
+func receiveStream(r io.Reader, d disk.Disk, dir string) (applied uint64, err error) {
 	in := bufio.NewReaderSize(r, 1<<16)
 	applied, files, err := readStreamHead(in)
 	if err != nil {
@@ -232,7 +234,9 @@ func receiveStream(r io.Reader, d Disk, dir string) (applied uint64, err error) 
 }
 
 // placeFiles lets place create each file below dir, and syncs the directories. The stream must then be at its end.
-func placeFiles(in *bufio.Reader, d Disk, dir string, files []streamFile, place func(i int, to string) error) error {
+func placeFiles(
+	in *bufio.Reader, d disk.Disk, dir string, files []streamFile, place func(i int, to string) error,
+) error {
 	dirs := map[string]bool{".": true}
 	for _, f := range files {
 		for p := path.Dir(f.path); p != "."; p = path.Dir(p) {
@@ -260,7 +264,7 @@ func placeFiles(in *bufio.Reader, d Disk, dir string, files []streamFile, place 
 	return nil
 }
 
-func receiveFile(r io.Reader, d Disk, name string, size uint64, buf []byte) (checksum uint32, err error) {
+func receiveFile(r io.Reader, d disk.Disk, name string, size uint64, buf []byte) (checksum uint32, err error) {
 	f, err := d.Create(name)
 	if err != nil {
 		return 0, err

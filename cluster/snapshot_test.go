@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/test/sim"
 )
 
@@ -175,7 +176,7 @@ func TestDamagedStreamIsRefused(t *testing.T) {
 
 // breakingDisk fails the first transfer after its last file has arrived, and counts the files that arrive later.
 type breakingDisk struct {
-	cluster.Disk
+	disk.Disk
 	hasFailed atomic.Bool
 	again     atomic.Int32
 }

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 // syncedLog records up to which entry the log was synced. The last append in the log may not match its checksum. Either
@@ -29,7 +31,7 @@ import (
 //	16..23  its index
 //	24..27  CRC32C of all the above
 type syncedLog struct {
-	file File
+	file disk.File
 	warn func(error)
 
 	mu     sync.Mutex
@@ -68,7 +70,7 @@ func (p position) encode() []byte {
 }
 
 // readSynced returns the recorded position, or the zero position if there is no record.
-func readSynced(d Disk, dir string) (p position, err error) {
+func readSynced(d disk.Disk, dir string) (p position, err error) {
 	f, err := d.Open(filepath.Join(dir, syncedFile))
 	if errors.Is(err, os.ErrNotExist) {
 		return p, nil
@@ -96,7 +98,7 @@ func readSynced(d Disk, dir string) (p position, err error) {
 }
 
 // openSynced opens the record, or creates it.
-func openSynced(d Disk, dir string, warn func(error)) (*syncedLog, error) {
+func openSynced(d disk.Disk, dir string, warn func(error)) (*syncedLog, error) {
 	at, err := readSynced(d, dir)
 	if err != nil {
 		return nil, fmt.Errorf("read how far the log was synced: %w", err)
@@ -104,7 +106,7 @@ func openSynced(d Disk, dir string, warn func(error)) (*syncedLog, error) {
 	name := filepath.Join(dir, syncedFile)
 	f, err := d.OpenReadWrite(name)
 	if errors.Is(err, os.ErrNotExist) {
-		if err := writeFile(d, name, make([]byte, syncedLength)); err != nil {
+		if err := disk.WriteFile(d, name, make([]byte, syncedLength)); err != nil {
 			return nil, err
 		}
 		f, err = d.OpenReadWrite(name)

@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 // A transfer of a snapshot resumes. The receiver keeps each whole file under a name with its path, size and checksum
@@ -116,7 +117,7 @@ func (w *streamWriter) skip(ctx context.Context, kept map[string]string) error {
 }
 
 // isKeptAs reports whether the file at a path can be read, and has the checksum in a name of withSum.
-func isKeptAs(d Disk, path string, f streamFile, name string) bool {
+func isKeptAs(d disk.Disk, path string, f streamFile, name string) bool {
 	file, err := d.Open(path)
 	if err != nil {
 		return false

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 // The transfer breaks off in the fifth of six files, and the receiver restarts. Meanwhile one file changes, one goes,
@@ -26,9 +28,9 @@ func TestTransferResumes(t *testing.T) {
 		must(os.WriteFile(filepath.Join(from, fmt.Sprint("table-", i)), bytes.Repeat([]byte{content}, size), 0o600))
 	}
 	transfer := func(limit int64) (sent int64, err error) {
-		s, err := openSnapshots(OSDisk(), snapshots, nil)
+		s, err := openSnapshots(disk.OS(), snapshots, nil)
 		must(err)
-		stream, err := newStreamWriter(OSDisk(), from, 9, acceptFile)
+		stream, err := newStreamWriter(disk.OS(), from, 9, acceptFile)
 		must(err)
 		defer stream.Close()
 		kept := map[string]string{}

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
 
+	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/logentry"
 )
 
@@ -35,7 +36,7 @@ type LogReport struct {
 
 // Replay reads the log of a stopped node. It calls apply with the commands after an entry, in order, and changes
 // nothing.
-func Replay(d Disk, dir string, after uint64, apply func([]logentry.Entry) error) error {
+func Replay(d disk.Disk, dir string, after uint64, apply func([]logentry.Entry) error) error {
 	dir = filepath.Join(dir, "wal")
 	state, err := (&metaStore{disk: d}).Load(dir)
 	if err != nil {
@@ -60,7 +61,7 @@ func Replay(d Disk, dir string, after uint64, apply func([]logentry.Entry) error
 	return nil
 }
 
-func replaySegment(f File, info *types.SegmentInfo, after uint64, apply func([]logentry.Entry) error) error {
+func replaySegment(f disk.File, info *types.SegmentInfo, after uint64, apply func([]logentry.Entry) error) error {
 	scan, err := scanSegment(f)
 	if err != nil {
 		return err
@@ -92,7 +93,7 @@ func replaySegment(f File, info *types.SegmentInfo, after uint64, apply func([]l
 // An error means that the files could not be read.
 //
 // A torn append or an unfinished snapshot is a normal result of a crash and not reported.
-func Verify(d Disk, dir string, report func(what error)) (LogReport, error) {
+func Verify(d disk.Disk, dir string, report func(what error)) (LogReport, error) {
 	var r LogReport
 	intact := true
 	fault := func(what error) {
@@ -125,7 +126,7 @@ func Verify(d Disk, dir string, report func(what error)) (LogReport, error) {
 	return r, err
 }
 
-func (r *LogReport) verifyMarks(d Disk, dir string, fault func(error)) error {
+func (r *LogReport) verifyMarks(d disk.Disk, dir string, fault func(error)) error {
 	names, err := d.List(dir)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
@@ -138,7 +139,7 @@ func (r *LogReport) verifyMarks(d Disk, dir string, fault func(error)) error {
 			continue
 		}
 		file := filepath.Join(dir, name, markFile)
-		data, err := readFile(d, file, markLimit)
+		data, err := disk.ReadFile(d, file, markLimit)
 		if errors.Is(err, os.ErrNotExist) {
 			continue
 		}
@@ -163,7 +164,7 @@ func (r *LogReport) verifyMarks(d Disk, dir string, fault func(error)) error {
 	return nil
 }
 
-func (r *LogReport) verifyLog(d Disk, dir string, fault func(error)) error {
+func (r *LogReport) verifyLog(d disk.Disk, dir string, fault func(error)) error {
 	meta := &metaStore{disk: d, failed: func(error) {}}
 	state, err := meta.Load(dir)
 	if errors.Is(err, ErrDamaged) || errors.Is(err, ErrNewer) {
@@ -208,7 +209,7 @@ func (r *LogReport) verifyLog(d Disk, dir string, fault func(error)) error {
 }
 
 // verifySegment checks a segment and returns how many complete entries it has.
-func (r *LogReport) verifySegment(f File, info *types.SegmentInfo, tail bool) (entries int, err error) {
+func (r *LogReport) verifySegment(f disk.File, info *types.SegmentInfo, tail bool) (entries int, err error) {
 	scan, err := scanSegment(f)
 	if err != nil {
 		return 0, err
@@ -256,7 +257,7 @@ func (r *LogReport) verifySegment(f File, info *types.SegmentInfo, tail bool) (e
 }
 
 // readEntryFrame reads the entry whose frame begins at an offset.
-func readEntryFrame(f File, at int64, entry *raft.Log) error {
+func readEntryFrame(f disk.File, at int64, entry *raft.Log) error {
 	var head [frameHeader]byte
 	if _, err := f.ReadAt(head[:], at); err != nil {
 		return noEOF(err)

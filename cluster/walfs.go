@@ -8,11 +8,13 @@ import (
 	"sync/atomic"
 
 	"github.com/hashicorp/raft-wal/types"
+
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 // walFS stores raft-wal's segments on a Disk.
 type walFS struct {
-	disk   Disk
+	disk   disk.Disk
 	syncs  atomic.Uint64
 	broken atomic.Pointer[error] // the last failed change of segments
 }
@@ -37,7 +39,7 @@ func (w *walFS) Create(dir, name string, size uint64) (types.WritableFile, error
 	return &walFile{File: f, fs: w, newIn: dir, reserved: int64(size)}, nil
 }
 
-func (w *walFS) create(name string, size int64) (File, error) {
+func (w *walFS) create(name string, size int64) (disk.File, error) {
 	f, err := w.disk.Create(name)
 	if err != nil || size == 0 {
 		return f, err
@@ -76,7 +78,7 @@ func (w *walFS) OpenWriter(dir, name string) (types.WritableFile, error) {
 
 // walFile is a segment, which raft-wal only appends to. Its first Sync also makes its name durable.
 type walFile struct {
-	File
+	disk.File
 	fs       *walFS
 	reserved int64 // length of the file before its appends
 

@@ -6,13 +6,15 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 // TestZerosAheadOfAppendsChangeNoData appends small and large pieces to a segment, reopens it at times, and compares
 // the file with the appends.
 func TestZerosAheadOfAppendsChangeNoData(t *testing.T) {
 	const reserved = 5*fillBytes + 100
-	fs, dir, rng := &walFS{disk: OSDisk()}, t.TempDir(), rand.New(rand.NewPCG(1, 2))
+	fs, dir, rng := &walFS{disk: disk.OS()}, t.TempDir(), rand.New(rand.NewPCG(1, 2))
 	f, err := fs.Create(dir, "segment", reserved)
 	if err != nil {
 		t.Fatal(err)
@@ -45,7 +47,7 @@ func TestZerosAheadOfAppendsChangeNoData(t *testing.T) {
 func BenchmarkAppendAndSync(b *testing.B) {
 	for name, size := range map[string]int{"300B": 300, "4KB": 4000} {
 		b.Run(name, func(b *testing.B) {
-			f, err := (&walFS{disk: OSDisk()}).Create(b.TempDir(), "segment", 64<<20)
+			f, err := (&walFS{disk: disk.OS()}).Create(b.TempDir(), "segment", 64<<20)
 			if err != nil {
 				b.Fatal(err)
 			}

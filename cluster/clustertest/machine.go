@@ -1,3 +1,4 @@
+// Package clustertest provides a small state machine for the tests of whole nodes.
 package clustertest
 
 import (
@@ -11,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/logentry"
 )
 
@@ -21,7 +23,7 @@ const Remembered = 64
 // the list (8 bytes, big endian, from 1). Like a store, it loses what was not synced: OpenMachine returns the state of
 // the last Sync.
 type Machine struct {
-	disk cluster.Disk
+	disk disk.Disk
 	file string
 
 	mu    sync.Mutex
@@ -39,7 +41,7 @@ type machineState struct {
 }
 
 // OpenMachine opens the machine that was last synced to dir on d.
-func OpenMachine(d cluster.Disk, dir string) (*Machine, error) {
+func OpenMachine(d disk.Disk, dir string) (*Machine, error) {
 	m := &Machine{disk: d, file: filepath.Join(dir, "state")}
 	if err := d.MkdirAll(dir); err != nil {
 		return nil, err

@@ -9,8 +9,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/files/blob"
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 const (
@@ -101,15 +101,16 @@ func (d Dir) write(path string, fill func(io.Writer) error) error {
 
 // sync makes the names of all files durable.
 func (d Dir) sync() error {
-	disk, root := cluster.OSDisk(), filepath.Clean(string(d))
+	root := filepath.Clean(string(d))
 	for first := range 256 {
-		if err := disk.SyncDir(filepath.Join(root, fmt.Sprintf("%02x", first))); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		err := disk.OS().SyncDir(filepath.Join(root, fmt.Sprintf("%02x", first)))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
-	if err := disk.SyncDir(root); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := disk.OS().SyncDir(root); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	_ = disk.SyncDir(filepath.Dir(root)) // the parent of a directory that existed need not be readable
+	_ = disk.OS().SyncDir(filepath.Dir(root)) // the parent of a directory that existed need not be readable
 	return nil
 }

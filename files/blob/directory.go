@@ -12,7 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 // What files.dir holds. A Store touches no other names in it.
@@ -32,7 +32,7 @@ const (
 
 // directory is files.dir.
 type directory struct {
-	disk    cluster.Disk
+	disk    disk.Disk
 	root    string
 	receipt string
 
@@ -44,8 +44,8 @@ type directory struct {
 	placed map[digest]struct{} // files that were placed since the listing began; nil while none is used
 }
 
-func newDirectory(disk cluster.Disk, root, receipt string) *directory {
-	d := &directory{disk: disk, root: filepath.Clean(root), receipt: receipt}
+func newDirectory(on disk.Disk, root, receipt string) *directory {
+	d := &directory{disk: on, root: filepath.Clean(root), receipt: receipt}
 	for i := range d.locks {
 		d.locks[i] = newSlots(1)
 	}
@@ -67,7 +67,7 @@ func (d *directory) exists(path string) bool {
 }
 
 // createTemporary creates an empty file, and the directories if they are missing.
-func (d *directory) createTemporary() (cluster.File, string, error) {
+func (d *directory) createTemporary() (disk.File, string, error) {
 	path := filepath.Join(d.root, incomingDir, rand.Text()+tempSuffix)
 	f, err := d.disk.Create(path)
 	if !errors.Is(err, fs.ErrNotExist) {

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -27,7 +27,7 @@ func TestNameIsFixed(t *testing.T) {
 func TestCheckedCopyIsSentAsAFile(t *testing.T) {
 	dir := t.TempDir()
 	s := &Store{
-		cfg: Config{Disk: cluster.OSDisk()}, dir: newDirectory(cluster.OSDisk(), dir, ""), wanted: map[command.FileKey]wantedFile{},
+		cfg: Config{Disk: disk.OS()}, dir: newDirectory(disk.OS(), dir, ""), wanted: map[command.FileKey]wantedFile{},
 	}
 	content, path := make([]byte, smallFile+1), filepath.Join(dir, "copy")
 	p := &part{Content: command.Content{Size: int64(len(content)), SHA256: sha256.Sum256(content)}}

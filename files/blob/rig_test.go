@@ -21,9 +21,10 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/madang-chat/madang/cluster"
-	"github.com/madang-chat/madang/cluster/clustertest"
 	"github.com/madang-chat/madang/files/blob"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/disk"
+	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/internal/test/disktest"
 	"github.com/madang-chat/madang/internal/test/process"
@@ -161,7 +162,7 @@ func (n *node) openRecords() {
 		n.rig.t.Fatal(err)
 	}
 	for _, dir := range []string{"/", "/data"} {
-		_ = clustertest.Disk(n.fs).SyncDir(dir)
+		_ = vfsdisk.New(n.fs).SyncDir(dir)
 	}
 }
 
@@ -176,7 +177,7 @@ func (n *node) startUntil(ready <-chan struct{}) {
 	n.rig.change(func() { n.listener = &listener{conns: make(chan net.Conn), closed: make(chan struct{})} })
 	n.Store = blob.New(blob.Config{
 		MaxListed: 2, // so that repairs need several passes
-		Dir:       filesDir, Disk: faultyDisk{clustertest.Disk(n.fs), n}, Receipt: "/data/raft/files", Descriptors: 64,
+		Dir:       filesDir, Disk: faultyDisk{vfsdisk.New(n.fs), n}, Receipt: "/data/raft/files", Descriptors: 64,
 		Usage:    func(string) (uint64, uint64, error) { return n.free.Load(), 1 << 40, nil },
 		DiskFree: func() int64 { return diskFree },
 		Records:  n.records, Log: n.rig, Cluster: n, Ready: ready, Barrier: n.barrier, Bucket: n.rig.bucket,
@@ -311,11 +312,11 @@ func (n *node) step(op string, do func() error) error {
 }
 
 type faultyDisk struct {
-	cluster.Disk
+	disk.Disk
 	node *node
 }
 
-func (d faultyDisk) Create(name string) (cluster.File, error) {
+func (d faultyDisk) Create(name string) (disk.File, error) {
 	f, err := d.Disk.Create(name)
 	if err != nil {
 		return nil, err
@@ -337,7 +338,7 @@ func (d faultyDisk) List(dir string) (names []string, err error) {
 }
 
 type faultyFile struct {
-	cluster.File
+	disk.File
 	node *node
 }
 

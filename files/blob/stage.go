@@ -9,7 +9,7 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 const (
@@ -24,8 +24,8 @@ var buffers = sync.Pool{New: func() any { return new([bufferSize]byte) }}
 // concurrent use, except for ReadAt.
 type Staged struct {
 	store *Store
-	file  cluster.File // nil after finish
-	path  string       // "" after it was placed or discarded
+	file  disk.File // nil after finish
+	path  string    // "" after it was placed or discarded
 	hash  hash.Hash
 	err   error // of the first failed write
 
@@ -85,7 +85,7 @@ func (t *Staged) Write(p []byte) (written int, err error) {
 	buffer := buffers.Get().(*[bufferSize]byte)
 	defer buffers.Put(buffer)
 	for t.err == nil && written < len(p) {
-		n := copy(buffer[:], p[written:]) // a cluster.Disk may use the argument of Write as scratch space
+		n := copy(buffer[:], p[written:]) // a disk.Disk may use the argument of Write as scratch space
 		if t.err = t.write(buffer[:n]); t.err == nil {
 			written += n
 		}

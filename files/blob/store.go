@@ -15,6 +15,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -66,7 +67,7 @@ type Records interface {
 // Config configures New. All fields but Bucket are required.
 type Config struct {
 	Dir  string // made when the first file arrives
-	Disk cluster.Disk
+	Disk disk.Disk
 	// Receipt is the path of a small file that is lost together with the node's log. It records that Dir belongs to these
 	// data. Without it, files that have no record are set aside instead of deleted.
 	Receipt string

@@ -61,6 +61,7 @@ import (
 	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/inspect"
 	"github.com/madang-chat/madang/internal/logs"
 	"github.com/madang-chat/madang/internal/smtp"
@@ -72,10 +73,10 @@ import (
 // Options has the parts of a node that are not in its configuration. Most replace its environment, for tests.
 type Options struct {
 	Logger  *slog.Logger
-	Version string       // sent to clients and operators
-	Hooks   []any        // of a Go program; see package custom
-	FS      vfs.FS       // file system of the store; nil = the operating system's
-	Disk    cluster.Disk // disk of the log; nil = the operating system's
+	Version string    // sent to clients and operators
+	Hooks   []any     // of a Go program; see package custom
+	FS      vfs.FS    // file system of the store; nil = the operating system's
+	Disk    disk.Disk // disk of the log; nil = the operating system's
 	// Clock is the wall clock that log time follows; nil = the machine's.
 	Clock func() time.Time
 	// ShortLog keeps only cluster.trailing_logs entries of the log and truncates it at once. A node that was offline for a

@@ -18,6 +18,7 @@ import (
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/cluster/clustertest"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/test/disktest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage"
@@ -28,7 +29,7 @@ import (
 // open.
 func TestBackupWhoseStoreDoesNotOpenIsRefused(t *testing.T) {
 	dir := t.TempDir()
-	machine, err := clustertest.OpenMachine(cluster.OSDisk(), filepath.Join(dir, "machine"))
+	machine, err := clustertest.OpenMachine(disk.OS(), filepath.Join(dir, "machine"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,8 +9,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/files/blob"
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 const (
@@ -21,9 +21,9 @@ const (
 
 // openBlobs opens the bytes of files. A node that accepts no uploads has them too: it may be a voter of a cluster that does.
 func (a *App) openBlobs(o *Options) error {
-	disk := o.Disk
-	if disk == nil {
-		disk = cluster.OSDisk()
+	d := o.Disk
+	if d == nil {
+		d = disk.OS()
 	}
 	if a.cfg.Files.Dir != "" && o.FS == nil {
 		if err := a.lockFilesDir(a.cfg.Files.Dir); err != nil {
@@ -35,7 +35,7 @@ func (a *App) openBlobs(o *Options) error {
 		return err
 	}
 	a.blobs = blob.New(blob.Config{
-		Dir: a.cfg.FilesDir(), Disk: disk, Receipt: filepath.Join(a.cfg.Node.DataDir, logDir, receiptFile),
+		Dir: a.cfg.FilesDir(), Disk: d, Receipt: filepath.Join(a.cfg.Node.DataDir, logDir, receiptFile),
 		Usage: a.space.usage, DiskFree: func() int64 { return a.limited.Load().Files.DiskFree }, Descriptors: a.transferFiles,
 		Records: a.store, Log: a.commands(), Cluster: a.node, Ready: a.ready, Barrier: a.awaitLog,
 		Bucket: bucket, Logger: a.log.With("component", "files"),

@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -25,7 +25,7 @@ func Create(c *config.Config, log *slog.Logger, fatal func(error), fill func(s *
 
 // createData lets build make a store in a temporary directory, and then makes that the data of a new cluster.
 func createData(c *config.Config, o storage.Options, build func(storage.Options) error) error {
-	dir, d := c.Node.DataDir, cluster.OSDisk()
+	dir, d := c.Node.DataDir, disk.OS()
 	lock, err := lockDir(dir)
 	if err != nil {
 		return err

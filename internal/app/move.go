@@ -5,10 +5,10 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/files/archive"
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/shard"
 	"github.com/madang-chat/madang/storage"
 )
@@ -16,7 +16,7 @@ import (
 // MoveNamespace creates the data of this node by a move, and completes m for that. The node must have no data, except those
 // of an interrupted call. It cannot start before a call has succeeded. dial may be nil.
 func MoveNamespace(ctx context.Context, c *config.Config, m *shard.Move, dial outbound.Dial, fatal func(error)) error {
-	dir, disk := c.Node.DataDir, cluster.OSDisk()
+	dir, d := c.Node.DataDir, disk.OS()
 	lock, err := lockDir(dir)
 	if err != nil {
 		return err
@@ -30,7 +30,7 @@ func MoveNamespace(ctx context.Context, c *config.Config, m *shard.Move, dial ou
 		if err := os.Mkdir(work, 0o750); err != nil {
 			return err
 		}
-		if err := disk.SyncDir(dir); err != nil {
+		if err := d.SyncDir(dir); err != nil {
 			return err
 		}
 	}
@@ -41,7 +41,7 @@ func MoveNamespace(ctx context.Context, c *config.Config, m *shard.Move, dial ou
 		if err := runMove(ctx, c, m, dial); err != nil {
 			return err
 		}
-		if err := disk.Rename(m.Store.Dir, final.Dir); err != nil {
+		if err := d.Rename(m.Store.Dir, final.Dir); err != nil {
 			return err
 		}
 	}
@@ -51,13 +51,13 @@ func MoveNamespace(ctx context.Context, c *config.Config, m *shard.Move, dial ou
 	if _, err := refound(c, final, true); err != nil {
 		return err
 	}
-	if err := disk.SyncDir(dir); err != nil {
+	if err := d.SyncDir(dir); err != nil {
 		return err
 	}
 	if err := os.RemoveAll(work); err != nil {
 		return err
 	}
-	return disk.SyncDir(dir)
+	return d.SyncDir(dir)
 }
 
 func runMove(ctx context.Context, c *config.Config, m *shard.Move, dial outbound.Dial) error {

@@ -15,6 +15,7 @@ import (
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/files/archive"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/storage"
 )
@@ -65,7 +66,7 @@ func Verify(c *config.Config, w io.Writer) error {
 	if _, err := os.Stat(store); errors.Is(err, os.ErrNotExist) {
 		store = storage.OldStorePath(store) // a replacement of the store was interrupted; the next start undoes it
 	}
-	v, err := verifyBoth(cluster.OSDisk(), filepath.Join(dir, logDir), storage.Options{Dir: store}, fault)
+	v, err := verifyBoth(disk.OS(), filepath.Join(dir, logDir), storage.Options{Dir: store}, fault)
 	if err != nil {
 		return err
 	}
@@ -116,7 +117,7 @@ type verified struct {
 
 // verifyBoth checks the log and the store, and whether they fit together. It applies the entries that the store lacks
 // in memory, as a start would. An error means that the log could not be read.
-func verifyBoth(d cluster.Disk, dir string, o storage.Options, fault func(error)) (v verified, err error) {
+func verifyBoth(d disk.Disk, dir string, o storage.Options, fault func(error)) (v verified, err error) {
 	v.wholeLog = true
 	if v.log, err = cluster.Verify(d, dir, func(err error) { v.wholeLog = false; fault(err) }); err != nil {
 		return v, err
@@ -163,7 +164,7 @@ func verifyBoth(d cluster.Disk, dir string, o storage.Options, fault func(error)
 }
 
 // VerifyOn is Verify for data on the file system of a test.
-func VerifyOn(fs vfs.FS, d cluster.Disk, dir string, fault func(error)) error {
+func VerifyOn(fs vfs.FS, d disk.Disk, dir string, fault func(error)) error {
 	_, err := verifyBoth(d, filepath.Join(dir, logDir), storage.Options{Dir: filepath.Join(dir, storeDir), FS: fs}, fault)
 	return err
 }
@@ -195,7 +196,8 @@ func Recover(c *config.Config, log *slog.Logger, fatal func(error)) (out cluster
 	}
 	mark := filepath.Join(dir, recoverFile)
 	if checkRecovered(dir) == nil {
-		if l, err := cluster.Verify(cluster.OSDisk(), filepath.Join(dir, logDir), func(error) {}); err == nil && l.Last == 0 && l.Alone {
+		l, err := cluster.Verify(disk.OS(), filepath.Join(dir, logDir), func(error) {})
+		if err == nil && l.Last == 0 && l.Alone {
 			return out, errors.New("the recovery is already complete; start the node")
 		}
 	}
@@ -211,7 +213,7 @@ func Recover(c *config.Config, log *slog.Logger, fatal func(error)) (out cluster
 	if err := os.Remove(mark); err != nil {
 		return out, err
 	}
-	return out, cluster.OSDisk().SyncDir(dir)
+	return out, disk.OS().SyncDir(dir)
 }
 
 // writeMark creates a file and syncs it. The node does not start while the file exists.
@@ -220,7 +222,7 @@ func writeMark(name, dir string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(f.Sync(), f.Close(), cluster.OSDisk().SyncDir(dir))
+	return errors.Join(f.Sync(), f.Close(), disk.OS().SyncDir(dir))
 }
 
 // checkRecovered returns an error if a recovery or a move was interrupted.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/wakeup"
 )
 
@@ -72,10 +72,10 @@ func (s *space) tooLittle(free uint64) error {
 
 // reserve creates a file and allocates its space, where the file system can reserve space.
 func reserve(name string, size int64) error {
-	disk := cluster.OSDisk()
-	f, err := disk.OpenReadWrite(name)
+	d := disk.OS()
+	f, err := d.OpenReadWrite(name)
 	if errors.Is(err, os.ErrNotExist) {
-		f, err = disk.Create(name)
+		f, err = d.Create(name)
 	}
 	if err != nil {
 		return err

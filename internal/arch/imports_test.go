@@ -58,7 +58,7 @@ func list(t *testing.T) []*pkg {
 }
 
 // leaves lists the small helpers that every package may import. A leaf imports no other package of this module.
-var leaves = []string{"internal/backoff", "internal/leading", "internal/wakeup"}
+var leaves = []string{"internal/backoff", "internal/disk", "internal/leading", "internal/wakeup"}
 
 // own lists the packages of this module that the packages of a tree may import besides their own tree and the leaves.
 // The test fails for a package without a row, so that each new package needs a decision.
@@ -79,6 +79,7 @@ var own = []struct {
 	{"hooks", []string{"storage", "internal/clock", "internal/logs", "internal/panics", "internal/text", "internal/textfile", "internal/turns", "internal/wildcard"}, "the rules of chat are tested without raft, MQTT and sockets"},
 	{"broker", []string{"hooks", "storage", "internal/clock", "internal/histogram", "internal/logs", "internal/panics", "internal/small", "internal/textfile", "internal/trace", "internal/turns", "internal/wildcard", "internal/wire"}, "delivery sees the store and the rules, never the cluster"},
 	{"api", []string{"files", "hooks", "storage", "internal/clock", "internal/histogram", "internal/logs", "internal/panics", "internal/textfile", "internal/turns"}, "HTTP stands beside the broker, over the same interfaces"},
+	{"internal/disk/vfsdisk", nil, "it is apart from internal/disk, so that cluster needs no Pebble"},
 	{"internal/clock", nil, "every package imports it"},
 	{"internal/gcpace", []string{"internal/clock"}, "it knows only the Go runtime"},
 	{"internal/trace", []string{"internal/clock"}, "each package on the way of a message imports it"},
@@ -212,7 +213,11 @@ var foreign = []struct {
 		"sessions and delivery are ours; its server half loses and stalls messages. It is one of those we are measured against",
 	},
 	{"github.com/hashicorp/raft", []string{"cluster", "internal/cli"}, "the log is seen as bytes in, bytes out"},
-	{"github.com/cockroachdb/pebble/v2/vfs", []string{"storage", "internal/cli", "internal/app", "internal/backup"}, "few read the files of the store"},
+	{
+		"github.com/cockroachdb/pebble/v2/vfs",
+		[]string{"storage", "internal/cli", "internal/app", "internal/backup", "internal/disk/vfsdisk"},
+		"few read the files of the store",
+	},
 	{"github.com/cockroachdb/pebble", []string{"storage", "internal/cli", "internal/app"}, "keys and batches are drawn in one place"},
 	{"github.com/danielgtaylor/huma", []string{"api", "internal/cli"}, "HTTP ends in api"},
 	{"github.com/prometheus/procfs", []string{"internal/lab/bench"}, "what a process has used is read where a broker is measured"},

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 // A manifest or a segment is this magic, whose last byte is the version, and then a gob in gzip. Gzip has the checksum,
@@ -140,7 +141,7 @@ func (m *manifest) unpack(ctx context.Context, t Target, nameOf func(content) st
 	if err := copies.Wait(); err != nil {
 		return err
 	}
-	return cluster.OSDisk().SyncDir(dir)
+	return disk.OS().SyncDir(dir)
 }
 
 func createFile(name string, fill func(io.Writer) error) error {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/files/archive"
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 // A split backup is a file with only a manifest. The files of its store are in its directory of files, where backups share
@@ -47,7 +48,7 @@ func WriteSplit(w io.Writer, r io.Reader, files archive.Dir, earlier []archive.D
 		})
 	})
 	if err == nil {
-		err = cluster.OSDisk().SyncDir(StoreDir(files))
+		err = disk.OS().SyncDir(StoreDir(files))
 	}
 	if err != nil {
 		return 0, err
@@ -69,7 +70,7 @@ func IsSplit(r *bufio.Reader) bool {
 func Unpack(backup io.Reader, files archive.Dir, dir string) (cluster.BackupInfo, error) {
 	r := bufio.NewReader(backup)
 	if !IsSplit(r) {
-		return cluster.ReadBackup(r, cluster.OSDisk(), dir)
+		return cluster.ReadBackup(r, disk.OS(), dir)
 	}
 	return withManifest(r, files, func(m *manifest) error { return m.unpack(context.Background(), Dir(files), splitPath, dir) })
 }

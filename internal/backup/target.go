@@ -24,7 +24,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 // Target stores the objects of a continuous backup. Names have slashes.
@@ -76,7 +76,7 @@ func (d Dir) put(name string, r io.Reader, size int64) error {
 	if err != nil {
 		return errors.Join(err, os.Remove(f.Name()))
 	}
-	return cluster.OSDisk().SyncDir(d.path(path.Dir(name)))
+	return disk.OS().SyncDir(d.path(path.Dir(name)))
 }
 
 // makeDir durably creates a directory and its parents, up to d itself.
@@ -92,7 +92,7 @@ func (d Dir) makeDir(name string) error {
 	if err := os.Mkdir(d.path(name), 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	return cluster.OSDisk().SyncDir(filepath.Dir(d.path(name)))
+	return disk.OS().SyncDir(filepath.Dir(d.path(name)))
 }
 
 // Open implements Target.

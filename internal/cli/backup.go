@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/files/archive"
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/cli/shell"
+	"github.com/madang-chat/madang/internal/disk"
 )
 
 func newBackupCommand() *cobra.Command {
@@ -108,7 +108,7 @@ func saveBackup(
 	if isNamed = err == nil; !isNamed {
 		return err
 	}
-	_ = cluster.OSDisk().SyncDir(filepath.Dir(file)) // a directory that accepts files need not be readable
+	_ = disk.OS().SyncDir(filepath.Dir(file)) // a directory that accepts files need not be readable
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s: %d bytes, of node %s, up to entry %d\n%s", file, size, info.Node, info.Applied, &report)
 	return cmp.Or(err, report.Err("the cluster has no good copy of them, and the backup has all else"))
 }

@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/internal/backup"
+	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -60,7 +60,7 @@ func (m *Move) saveProgress() error {
 	if err := os.Rename(f.Name(), name); err != nil {
 		return err
 	}
-	return cluster.OSDisk().SyncDir(filepath.Dir(name))
+	return disk.OS().SyncDir(filepath.Dir(name))
 }
 
 // forgetPause prepares a further attempt after the old cluster has resumed the namespace.

@@ -16,8 +16,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/madang-chat/madang/cluster"
-	"github.com/madang-chat/madang/cluster/clustertest"
 	"github.com/madang-chat/madang/internal/app"
+	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/internal/test/disktest"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -83,7 +83,7 @@ func TestCrashDamagedFiles(t *testing.T) {
 func whatIsLeft(t *testing.T, o testcluster.Options, disk *vfs.MemFS, dir, what string, acked []string) bool {
 	t.Helper()
 	found := 0
-	if err := app.VerifyOn(disk, clustertest.Disk(disk), dir, func(error) { found++ }); err != nil {
+	if err := app.VerifyOn(disk, vfsdisk.New(disk), dir, func(error) { found++ }); err != nil {
 		found++
 	}
 	n, err := testcluster.TryStart(t, o, disk)

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/internal/test/process"
 	"github.com/madang-chat/madang/storage"
@@ -73,7 +74,7 @@ func prepare(tb testing.TB, dir string) (s *storage.Store, measured []logentry.E
 	s, err = storage.Open(o)
 	must(tb, err)
 	applied, _ := s.Applied()
-	must(tb, cluster.Replay(cluster.OSDisk(), filepath.Join(dir, "node", "raft"), applied, func(entries []logentry.Entry) error {
+	must(tb, cluster.Replay(disk.OS(), filepath.Join(dir, "node", "raft"), applied, func(entries []logentry.Entry) error {
 		early := slices.DeleteFunc(slices.Clone(entries), func(e logentry.Entry) bool { return e.Time >= part.From })
 		measured = append(measured, slices.DeleteFunc(slices.Clone(entries), func(e logentry.Entry) bool { return e.Time < part.From || e.Time >= part.To })...)
 		_, err := s.Apply(early)

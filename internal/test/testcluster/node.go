@@ -16,9 +16,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/madang-chat/madang/cluster/clustertest"
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
@@ -172,7 +172,7 @@ func (n *Node) tryStart() error {
 		if n.o.FaultsOf != nil {
 			fs = n.o.FaultsOf(n.o.name, fs)
 		}
-		o.FS, o.Disk = fs, clustertest.Disk(fs)
+		o.FS, o.Disk = fs, vfsdisk.New(fs)
 	}
 	if clock := n.o.Clock; clock != nil {
 		o.Clock = func() time.Time { return clock(n.o.name) }

@@ -1,4 +1,5 @@
-package cluster
+// Package disk writes files so that they survive a power cut, and lets tests replace the file system.
+package disk
 
 import (
 	"bytes"
@@ -11,7 +12,10 @@ import (
 	"sort"
 )
 
-// Disk is the file system of a node. OSDisk is the real one; a test may use one that loses what was not synced. Errors
+// ErrDamaged means that a file does not have the content that was written.
+var ErrDamaged = errors.New("file is damaged")
+
+// Disk is the file system of a node. OS is the real one; a test may use one that loses what was not synced. Errors
 // for files that do not exist match os.ErrNotExist. All methods are safe for concurrent use.
 type Disk interface {
 	// Create creates an empty file for reading and writing, and replaces an existing one. The file survives a power cut
@@ -53,8 +57,8 @@ type File interface {
 	Preallocate(size int64) error
 }
 
-// OSDisk returns the file system of the operating system.
-func OSDisk() Disk { return osDisk{} }
+// OS returns the file system of the operating system.
+func OS() Disk { return osDisk{} }
 
 type osDisk struct{}
 
@@ -123,8 +127,8 @@ func (f osFile) Sync() error { return syncData(f.File) }
 
 func (f osFile) Preallocate(size int64) error { return preallocate(f.File, size) }
 
-// readFile returns the whole content of a file. A file of more than limit bytes is an error.
-func readFile(d Disk, name string, limit int64) ([]byte, error) {
+// ReadFile returns the whole content of a file. A file of more than limit bytes is an error.
+func ReadFile(d Disk, name string, limit int64) ([]byte, error) {
 	f, err := d.Open(name)
 	if err != nil {
 		return nil, err
@@ -145,9 +149,9 @@ func readFile(d Disk, name string, limit int64) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// writeFile replaces the file name by data. After a power cut either the old or the new content is there. The new
+// WriteFile replaces the file name by data. After a power cut either the old or the new content is there. The new
 // content is durable on return.
-func writeFile(d Disk, name string, data []byte) error {
+func WriteFile(d Disk, name string, data []byte) error {
 	tmp := name + ".tmp"
 	f, err := d.Create(tmp)
 	if err != nil {
@@ -169,9 +173,9 @@ func writeFile(d Disk, name string, data []byte) error {
 	return d.SyncDir(filepath.Dir(name))
 }
 
-// makeDir creates dir with all parents and syncs them. It also tries to sync parents that existed before, because their
+// MakeDir creates dir with all parents and syncs them. It also tries to sync parents that existed before, because their
 // creator may not have done so.
-func makeDir(d Disk, dir string) error {
+func MakeDir(d Disk, dir string) error {
 	dir = filepath.Clean(dir)
 	made := dir // the topmost directory that is new
 	for p := dir; p != filepath.Dir(p); p = filepath.Dir(p) {
@@ -193,8 +197,8 @@ func makeDir(d Disk, dir string) error {
 	return nil
 }
 
-// walkFiles returns the files below dir, as slash-separated paths relative to it, in order.
-func walkFiles(d Disk, dir string) ([]string, error) {
+// WalkFiles returns the files below dir, as slash-separated paths relative to it, in order.
+func WalkFiles(d Disk, dir string) ([]string, error) {
 	var files []string
 	var walk func(rel string) error
 	walk = func(rel string) error {
