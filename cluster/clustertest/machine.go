@@ -148,15 +148,7 @@ func (m *Machine) save(name string) error {
 	if err != nil {
 		return err
 	}
-	f, err := m.disk.Create(name + ".tmp")
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	if err := errors.Join(err, f.Sync(), f.Close(), m.disk.Rename(name+".tmp", name)); err != nil {
-		return err
-	}
-	return m.disk.SyncDir(filepath.Dir(name))
+	return disk.WriteFile(m.disk, name, data)
 }
 
 // Checkpoint implements cluster.StateMachine.

@@ -83,20 +83,10 @@ func (d Dir) write(path string, fill func(io.Writer) error) error {
 	if err := errors.Join(os.MkdirAll(filepath.Dir(path), dirMode), os.MkdirAll(temporary, dirMode)); err != nil {
 		return err
 	}
-	f, err := os.CreateTemp(temporary, pattern)
-	if err != nil {
-		return err
-	}
-	if err = fill(f); err == nil {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err == nil {
-		err = os.Rename(f.Name(), path)
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
-	}
-	return nil
+	return disk.Replace(disk.Replacement{
+		Name: path, TempDir: temporary, TempPattern: pattern, SkipDirSync: true,
+		Write: func(f *os.File) error { return fill(f) },
+	})
 }
 
 // sync makes the names of all files durable.

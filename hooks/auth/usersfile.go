@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/textfile"
 )
 
@@ -288,39 +289,22 @@ func (f *UsersFile) unchanged(path string) error {
 
 // replaceFile writes a temporary file beside path and renames it to path. The new file gets the owner of old, the file
 // that it replaces. If old is nil, inheritOwner sets mode and owner.
-func replaceFile(path string, data []byte, mode fs.FileMode, old fs.FileInfo, group int) (err error) {
-	dir := filepath.Dir(path)
-	tmp, err := os.CreateTemp(dir, "."+filepath.Base(path)+".*") // 0600
-	if err != nil {
-		return err
-	}
-	defer func() {
-		if err != nil {
-			_ = tmp.Close() // already closed if a later step failed
-			_ = os.Remove(tmp.Name())
-		}
-	}()
-	if old != nil {
-		keepOwner(tmp, old)
-	} else {
-		mode = inheritOwner(tmp, group)
-	}
-	if err := tmp.Chmod(mode); err != nil {
-		return err
-	}
-	if _, err := tmp.Write(data); err != nil {
-		return err
-	}
-	if err := tmp.Sync(); err != nil {
-		return err
-	}
-	if err := tmp.Close(); err != nil {
-		return err
-	}
-	if err := os.Rename(tmp.Name(), path); err != nil {
-		return err
-	}
-	return syncDir(dir)
+func replaceFile(path string, data []byte, mode fs.FileMode, old fs.FileInfo, group int) error {
+	return disk.Replace(disk.Replacement{
+		Name: path, TempDir: filepath.Dir(path), TempPattern: "." + filepath.Base(path) + ".*",
+		Write: func(tmp *os.File) error {
+			if old != nil {
+				keepOwner(tmp, old)
+			} else {
+				mode = inheritOwner(tmp, group)
+			}
+			if err := tmp.Chmod(mode); err != nil {
+				return err
+			}
+			_, err := tmp.Write(data)
+			return err
+		},
+	})
 }
 
 // readLimited reads a whole file of at most limit bytes. Without an error the result is never nil.

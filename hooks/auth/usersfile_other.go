@@ -12,6 +12,3 @@ func keepOwner(*os.File, fs.FileInfo) {}
 
 // inheritOwner returns the mode of a new file, whose owner is the user of this process.
 func inheritOwner(*os.File, int) fs.FileMode { return 0o600 }
-
-// syncDir does nothing: directories cannot be synced on this system.
-func syncDir(string) error { return nil }

@@ -37,13 +37,3 @@ func inheritOwner(tmp *os.File, group int) fs.FileMode {
 	}
 	return shared
 }
-
-// syncDir makes a rename in dir durable.
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	defer d.Close()
-	return d.Sync()
-}

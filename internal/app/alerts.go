@@ -23,6 +23,8 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/alert"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/disk"
+	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/internal/panics"
 )
 
@@ -202,20 +204,5 @@ func (f replacedFile) Read() ([]byte, error) {
 }
 
 func (f replacedFile) Write(content []byte) error {
-	file, err := f.fs.Create(f.path+".new", vfs.WriteCategoryUnspecified)
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(slices.Clone(content)) // a vfs.File may change its argument
-	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return err
-	}
-	if err := f.fs.Rename(f.path+".new", f.path); err != nil {
-		return err
-	}
-	dir, err := f.fs.OpenDir(f.fs.PathDir(f.path))
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
+	return disk.WriteFileVia(vfsdisk.New(f.fs), f.path+".new", f.path, content)
 }

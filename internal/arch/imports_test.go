@@ -100,7 +100,14 @@ var own = []struct {
 	{"internal/slack", []string{"hooks", "storage", "internal/clock", "internal/text", "internal/textfile"}, "it turns an export into lines, and makes no request"},
 	{"internal/alert", []string{"hooks/outbound", "hooks/webhook", "internal/clock", "internal/config", "internal/smtp", "internal/text"}, "it must work when the log and the store do not"},
 	{"internal/backup", []string{"cluster", "files/archive", "storage", "internal/clock", "internal/logentry"}, "it copies log, store and files, and knows nothing of clients"},
-	{"internal/shard", []string{"cluster", "files/archive", "files/blob", "hooks", "storage", "internal/backup", "internal/clock"}, "it moves a namespace, and knows nothing of connections"},
+	{
+		"internal/shard",
+		[]string{
+			"cluster", "files/archive", "files/blob", "hooks", "storage", "internal/backup", "internal/clock",
+			"internal/disk/vfsdisk",
+		},
+		"it moves a namespace, and knows nothing of connections",
+	},
 	{"internal/inspect", []string{"broker", "cluster/peer", "hooks", "storage", "internal/clock", "internal/logs"}, "it joins the clients of all nodes for admins"},
 	{"internal/app", []string{""}, "it builds a whole node, so that the command and the tests build the same one"},
 	{"internal/lab/bench", []string{"internal/clock"}, "it measures any broker from outside"},

@@ -62,21 +62,14 @@ func (d Dir) put(name string, r io.Reader, size int64) error {
 	if err := d.makeDir(unfinishedDir); err != nil {
 		return err
 	}
-	f, err := os.CreateTemp(d.path(unfinishedDir), "")
-	if err != nil {
-		return err
-	}
-	_, err = io.CopyN(f, r, size)
-	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
-		err = d.makeDir(path.Dir(name))
-	}
-	if err == nil {
-		err = os.Rename(f.Name(), d.path(name))
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
-	}
-	return disk.OS().SyncDir(d.path(path.Dir(name)))
+	return disk.Replace(disk.Replacement{
+		Name: d.path(name), TempDir: d.path(unfinishedDir),
+		Write: func(f *os.File) error {
+			_, err := io.CopyN(f, r, size)
+			return err
+		},
+		BeforeRename: func(string) error { return d.makeDir(path.Dir(name)) }, // late: Delete removes empty directories
+	})
 }
 
 // makeDir durably creates a directory and its parents, up to d itself.

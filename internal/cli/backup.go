@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/files/archive"
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/cli/shell"
@@ -68,44 +69,39 @@ func requestBackup(cmd *cobra.Command, c *apiClient) (resp *http.Response, token
 // uploaded files from the directories of earlier backups where it can.
 func saveBackup(
 	cmd *cobra.Command, c *apiClient, file string, files archive.Dir, write func(io.Writer, io.Reader) (int64, error), earlier ...archive.Dir,
-) (err error) {
+) error {
 	resp, token, err := requestBackup(cmd, c)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
-	part, err := os.CreateTemp(filepath.Dir(file), filepath.Base(file)+".*.part")
+	var size int64
+	var info cluster.BackupInfo
+	var report archive.Report
+	err = disk.Replace(disk.Replacement{
+		Name: file, TempDir: filepath.Dir(file), TempPattern: filepath.Base(file) + ".*.part", SkipDirSync: true,
+		Write: func(part *os.File) (err error) {
+			size, err = write(part, resp.Body)
+			if errors.Is(err, io.ErrUnexpectedEOF) {
+				err = fmt.Errorf("%w: the node did not send all of it; read the node's log, or ask another node", err)
+			}
+			if err != nil {
+				return fmt.Errorf("write the backup: %w", err)
+			}
+			return nil
+		},
+		BeforeRename: func(part string) (err error) {
+			if info, err = app.VerifyBackup(part, files, false); err != nil {
+				return err
+			}
+			if err := files.Link(app.FilesOfBackup(part, files), earlier); err != nil {
+				return fmt.Errorf("take the files of earlier backups: %w", err)
+			}
+			report, err = backupFiles(cmd, c, token, part, files)
+			return err
+		},
+	})
 	if err != nil {
-		return err
-	}
-	isNamed := false
-	defer func() {
-		if !isNamed {
-			err = errors.Join(err, os.Remove(part.Name()))
-		}
-	}()
-	size, err := write(part, resp.Body)
-	if errors.Is(err, io.ErrUnexpectedEOF) {
-		err = fmt.Errorf("%w: the node did not send all of it; read the node's log, or ask another node", err)
-	}
-	if err == nil {
-		err = part.Sync()
-	}
-	if err = errors.Join(err, part.Close()); err != nil {
-		return fmt.Errorf("write the backup: %w", err)
-	}
-	info, err := app.VerifyBackup(part.Name(), files, false)
-	if err != nil {
-		return err
-	}
-	if err := files.Link(app.FilesOfBackup(part.Name(), files), earlier); err != nil {
-		return fmt.Errorf("take the files of earlier backups: %w", err)
-	}
-	report, err := backupFiles(cmd, c, token, part.Name(), files)
-	if err == nil {
-		err = os.Rename(part.Name(), file)
-	}
-	if isNamed = err == nil; !isNamed {
 		return err
 	}
 	_ = disk.OS().SyncDir(filepath.Dir(file)) // a directory that accepts files need not be readable

@@ -149,30 +149,6 @@ func ReadFile(d Disk, name string, limit int64) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// WriteFile replaces the file name by data. After a power cut either the old or the new content is there. The new
-// content is durable on return.
-func WriteFile(d Disk, name string, data []byte) error {
-	tmp := name + ".tmp"
-	f, err := d.Create(tmp)
-	if err != nil {
-		return err
-	}
-	// Some disks use the argument of Write as scratch space, so pass a copy.
-	if _, err := f.Write(bytes.Clone(data)); err != nil {
-		return errors.Join(err, f.Close())
-	}
-	if err := f.Sync(); err != nil {
-		return errors.Join(err, f.Close())
-	}
-	if err := f.Close(); err != nil {
-		return err
-	}
-	if err := d.Rename(tmp, name); err != nil {
-		return err
-	}
-	return d.SyncDir(filepath.Dir(name))
-}
-
 // MakeDir creates dir with all parents and syncs them. It also tries to sync parents that existed before, because their
 // creator may not have done so.
 func MakeDir(d Disk, dir string) error {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/disk"
+	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -49,18 +50,12 @@ func (m *Move) loadProgress() error {
 
 // saveProgress replaces the file atomically.
 func (m *Move) saveProgress() error {
-	name := m.progressFile()
-	f, err := os.Create(name + ".new")
+	text, err := json.Marshal(&m.progress)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(json.NewEncoder(f).Encode(&m.progress), f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(f.Name(), name); err != nil {
-		return err
-	}
-	return disk.OS().SyncDir(filepath.Dir(name))
+	name := m.progressFile()
+	return disk.WriteFileVia(vfsdisk.New(nil), name+".new", name, append(text, '\n'))
 }
 
 // forgetPause prepares a further attempt after the old cluster has resumed the namespace.

@@ -13,7 +13,13 @@ import (
 )
 
 // New returns fs as a disk.Disk. To simulate a power cut with vfs.NewCrashableMem, start a node on a CrashClone.
-func New(fs vfs.FS) disk.Disk { return fsDisk{fs} }
+// nil is the file system of the operating system. Unlike with disk.OS, only the umask limits the mode of its new files.
+func New(fs vfs.FS) disk.Disk {
+	if fs == nil {
+		fs = vfs.Default
+	}
+	return fsDisk{fs}
+}
 
 type fsDisk struct{ fs vfs.FS }
 
