@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"io"
 	"io/fs"
 	"maps"
 	"slices"
@@ -169,12 +168,7 @@ func (a *App) savePasswords() {
 
 // load reads the file. It skips damaged lines, and then returns an error.
 func (p *filePasswords) load() error {
-	f, err := p.disk.Open(p.path)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	text, err := io.ReadAll(f)
+	text, err := replacedFile{p.disk, p.path}.Read()
 	for line := range strings.Lines(string(text)) {
 		_, rest, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
 		fingerprint, login, _ := strings.Cut(rest, " ")
@@ -206,13 +200,5 @@ func (p *filePasswords) save() error {
 	for _, pw := range all {
 		text = append(text, pw.line()...)
 	}
-	f, err := p.disk.Create(p.path+".new", vfs.WriteCategoryUnspecified)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(text)
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return p.disk.Rename(p.path+".new", p.path)
+	return replacedFile{p.disk, p.path}.Write(text)
 }

@@ -42,3 +42,16 @@ func TestFlippedBitInThePasswords(t *testing.T) {
 		}
 	}
 }
+
+// A node that lost the file would not end the logins of a password that is changed before its next start.
+func TestPasswordsSurvivePowerCut(t *testing.T) {
+	fs, name := vfs.NewCrashableMem(), "/"+passwordsFile
+	want := map[filePassword]bool{{"chat/ann", "first"}: true}
+	if err := (&filePasswords{disk: fs, path: name, accepted: want, unsaved: true}).save(); err != nil {
+		t.Fatal(err)
+	}
+	p := &filePasswords{disk: fs.CrashClone(vfs.CrashCloneCfg{}), path: name, accepted: map[filePassword]bool{}}
+	if err := p.load(); err != nil || !maps.Equal(p.accepted, want) {
+		t.Fatalf("after the power cut: %v, %v", p.accepted, err)
+	}
+}
