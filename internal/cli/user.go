@@ -1,14 +1,12 @@
 package cli
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 
 	"github.com/spf13/cobra"
 
@@ -147,14 +145,7 @@ func (f *userFile) list(cmd *cobra.Command, _ []string) error {
 
 // readPassword returns the first line of in without the line end. On a terminal it prints a prompt and hides the input.
 func readPassword(ctx context.Context, in io.Reader, prompt io.Writer) ([]byte, error) {
-	if file, ok := in.(*os.File); ok {
-		if restore, err := shell.HideTyping(file); err == nil {
-			fmt.Fprint(prompt, "Password: ")
-			defer fmt.Fprintln(prompt)
-			defer restore()
-		}
-	}
-	line, err := bufio.NewReader(io.LimitReader(shell.Input(ctx, in), maxPassword+1)).ReadBytes('\n')
+	line, err := shell.ReadPassword(ctx, in, prompt, maxPassword+1)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, fmt.Errorf("read password: %w", err)
 	}

@@ -4,13 +4,9 @@ package shell
 
 import (
 	"context"
-	"errors"
 	"io"
 	"os"
 )
-
-// HideTyping always fails: only Linux hides a typed password (docs/auth.md).
-func HideTyping(*os.File) (restore func(), err error) { return nil, errors.ErrUnsupported }
 
 // waitInput does not wait. The read that follows blocks and cannot be interrupted.
 func waitInput(ctx context.Context, _ io.Reader) error { return ctx.Err() }

@@ -1,0 +1,73 @@
+package shell
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/madang-chat/madang/internal/test/sim"
+)
+
+// openTerminal returns the two ends of a new pseudo-terminal.
+func openTerminal(t *testing.T) (keyboard, terminal *os.File) {
+	t.Helper()
+	keyboard, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
+	if err != nil {
+		t.Skipf("no pseudo-terminal: %v", err)
+	}
+	t.Cleanup(func() { keyboard.Close() })
+	number, err := unix.IoctlGetUint32(int(keyboard.Fd()), unix.TIOCGPTN)
+	if err = errors.Join(err, unix.IoctlSetPointerInt(int(keyboard.Fd()), unix.TIOCSPTLCK, 0)); err != nil {
+		t.Fatal(err)
+	}
+	terminal, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR|unix.O_NOCTTY, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { terminal.Close() })
+	return keyboard, terminal
+}
+
+func TestPasswordIsHiddenAndEchoReturns(t *testing.T) {
+	for _, isInterrupted := range []bool{false, true} {
+		t.Run(fmt.Sprint("interrupted=", isInterrupted), func(t *testing.T) {
+			keyboard, terminal := openTerminal(t)
+			echoes := func() bool {
+				state, err := unix.IoctlGetTermios(int(terminal.Fd()), unix.TCGETS)
+				if err != nil {
+					t.Fatal(err)
+				}
+				return state.Lflag&unix.ECHO != 0
+			}
+			ctx, interrupt := context.WithCancel(t.Context())
+			defer interrupt()
+			var line []byte
+			done := make(chan error, 1)
+			go func() {
+				var err error
+				line, err = ReadPassword(ctx, terminal, io.Discard, 100)
+				done <- err
+			}()
+			sim.Eventually(t, "the echo is off", func() bool { return !echoes() })
+			want, wantErr := "open sesame", error(nil)
+			if isInterrupted {
+				want, wantErr = "", context.Canceled
+				interrupt()
+				defer fmt.Fprintln(keyboard) // ends the abandoned read
+			} else {
+				fmt.Fprintln(keyboard, want)
+			}
+			if err := <-done; !errors.Is(err, wantErr) || string(line) != want {
+				t.Errorf("got %q, %v, want %q, %v", line, err, want, wantErr)
+			}
+			if !echoes() {
+				t.Error("the echo is still off")
+			}
+		})
+	}
+}
