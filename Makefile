@@ -183,9 +183,9 @@ race: ## the tests of make test with the race detector
 	CGO_ENABLED=1 $(call suite,unit,$(RACE))
 
 .PHONY: race-short
-race-short: ## those of them that start goroutines, with one MQTT version and transport
+race-short: ## those of them that start goroutines and one story of each feature, with one MQTT version and transport
 	scripts/deps.sh race
-	CGO_ENABLED=1 $(call suite,concurrent,$(RACE) -short)
+	CGO_ENABLED=1 $(call suite,race-short,$(RACE) -short)
 
 .PHONY: nightly
 nightly: ## all checks, or some with STEPS='race chaos' or STEPS=failed; longer with ROUNDS=30 DURATION=10m FUZZTIME=30s

@@ -42,7 +42,7 @@ func mustFind(t *testing.T, tree fstest.MapFS) []*test {
 func TestSuitesFollowTheSource(t *testing.T) {
 	all := mustFind(t, sampleTree())
 	for suite, want := range map[string]string{
-		"unit": "", "real": "^(TestProgram)$", "simulated": "^(TestTimed)$", "concurrent": "^(TestTimed)$",
+		"unit": "", "real": "^(TestProgram)$", "simulated": "^(TestTimed)$", "race-short": "^(TestTimed)$",
 	} {
 		if packages, pattern := selection(filter(all, suites[suite]), all); pattern != want || !slices.Equal(packages, []string{"./a"}) {
 			t.Errorf("%s runs %q in %v, want %q in ./a", suite, pattern, packages, want)
@@ -101,6 +101,19 @@ func TestUnitTestsStartNoProgram(t *testing.T) {
 	for _, found := range filter(all, suites["unit"]) {
 		if found.startsProgram {
 			t.Errorf("%s of %s starts a program, and make test needs only Go: move it to a file with //go:build real", found.name, found.dir)
+		}
+	}
+}
+
+func TestEveryStoryExists(t *testing.T) {
+	all, err := findTests(os.DirFS(root))
+	if err != nil {
+		t.Fatal(err)
+	}
+	suite := filter(all, suites["race-short"])
+	for name, feature := range stories {
+		if found := filter(suite, func(t *test) bool { return t.name == name }); len(found) != 1 {
+			t.Errorf("%d unit tests are named %s; name a unique test of %q in stories.go", len(found), name, feature)
 		}
 	}
 }

@@ -26,7 +26,7 @@ var suites = map[string]func(*test) bool{
 	"trace":    in("trace"),
 
 	"simulated":  func(t *test) bool { return t.tag == "" && t.isSimulated },
-	"concurrent": func(t *test) bool { return t.tag == "" && t.isConcurrent },
+	"race-short": func(t *test) bool { return t.tag == "" && (t.isConcurrent || stories[t.name] != "") },
 	"portable": func(t *test) bool {
 		return !t.isReal() && (strings.HasPrefix(t.dir, "broker") || t.dir == "internal/test/node")
 	},
