@@ -20,60 +20,6 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// Store is the part of *storage.Store that the calls read.
-type Store interface {
-	Room(k storage.RoomKey) (*storage.Room, error)
-	Member(k storage.RoomKey, user string) (command.Member, error)
-	Entries(k storage.RoomKey, from, to uint64, limit, maxBytes int) ([]*storage.Entry, error)
-	UserRooms(ns, user, after string, limit int) ([]storage.UserRoom, error)
-	Collapsed(k storage.RoomKey, e *storage.Entry) (bool, error)
-	State(k storage.RoomKey, name string) (*storage.StateValue, error)
-	Mark(k storage.RoomKey, user string) (storage.Mark, error)
-	Unread(k storage.RoomKey, user string) (m storage.Mark, unread uint64, err error)
-	MarkedRooms(ns, user string, f func(r storage.MarkedRoom) (more bool)) error
-	NewestAt(r *storage.Room, pos uint64) (ts int64, err error)
-	Pos() uint64
-	IsBeingDeleted(k storage.RoomKey) (bool, error)
-	EndedRestrictions(k storage.RoomKey) (*command.EndRestrictions, error)
-	Folds(k storage.RoomKey, q storage.FoldQuery) (map[uint64]*storage.ReaderFold, error)
-	EditOf(k storage.RoomKey, f *storage.Fold) (*storage.Entry, error)
-	LastMessage(k storage.RoomKey) (last, edit *storage.Entry, err error)
-	PublicRooms(ns, after string, look int, match func(room, name string) bool, limit int) (storage.RoomsPage, error)
-	Members(k storage.RoomKey, after string, limit int) ([]storage.RoomMember, error)
-	Audit(k storage.RoomKey, before uint64, limit int) ([]storage.AuditRecord, error)
-	Feed() (first, next uint64, on bool)
-	Webhooks() ([]storage.Webhook, error)
-	DeadLetters(hook string, after uint64, limit int) ([]storage.DeadLetter, error)
-	Search(k storage.RoomKey, f storage.Find, before uint64) (found []*storage.Entry, next uint64, err error)
-	States(k storage.RoomKey, after string, deleted bool, f func(storage.StateValue) (more bool)) error
-	RoomUsers(k storage.RoomKey, after string, limit int) ([]storage.RoomMember, error)
-	Reactions(k storage.RoomKey, after storage.UserReaction, limit int) ([]storage.UserReaction, error)
-	SeqAfter(k storage.RoomKey, pos uint64) (uint64, error)
-	SeqSince(k storage.RoomKey, h *storage.Head, ts int64) (uint64, error)
-	Delivered(item uint64) (bool, error)
-	User(ns, user string) (*storage.User, error)
-	FindUsers(ns, fold, after string, limit int) (storage.FoundUsers, error)
-	UserLike(ns, id string) (like string, err error)
-	UsersInAnyCase(ns, id string) ([]string, error)
-	SessionsOf(ns, user string, limit int) ([]*storage.Session, error)
-	PushDevices(ns, user string) ([]storage.PushOf, error)
-	Renewals(ns, user string) ([]storage.Renewal, error)
-	UserSettings(k storage.UserKey) (storage.UserSettings, error)
-	KeyPackages(id storage.SessionID) (storage.KeyPackages, error)
-	DeviceKeys(k storage.UserKey) ([]storage.DeviceKeys, error)
-	Applied() (index uint64, logTime int64)
-	Now() int64 // log time
-	Watch() *storage.Watcher
-	Invitations
-	Namespaces
-	Restrictions
-	People
-	UserData
-	ThreadStore
-	ImportStore
-	MemberSearch
-}
-
 // Tokens issues and verifies tokens; *auth.Chain implements it.
 type Tokens interface {
 	LoginOn(ctx context.Context, user, password, device string, addr netip.Addr) (string, time.Time, auth.Identity, error)
@@ -91,7 +37,7 @@ type Tokens interface {
 // field; 0 turns a limit off only where the comment says so.
 type Config struct {
 	Log   command.Log
-	Store Store
+	Store *storage.Store
 	Auth  Tokens
 
 	// Only password links and imports of histories need these two.
@@ -100,7 +46,6 @@ type Config struct {
 
 	Level             func() int                 // of the cluster; nil = 2
 	Files             func() bool                // reports whether files are enabled; nil = never
-	Directory         Directory                  // for the list of all rooms; nil = not offered
 	Archive           Archive                    // the files for exports and imports; nil = none
 	InACL             func(ns, user string) bool // reports whether auth.acl_file has a section for a user; nil = never
 	Before            *beforesend.Client         // the before-send hook, asked before a message is committed; nil = no hook
@@ -168,7 +113,12 @@ type Calls struct {
 	filters    filters
 	keyClaims  *quota.Quotas
 	created    rate.Sometimes // limits the log lines about new rooms
+
+	// readEntries is Store.Entries for pages of history. Tests replace it, to count the reads or to write between them.
+	readEntries entryReader
 }
+
+type entryReader func(k storage.RoomKey, from, to uint64, limit, maxBytes int) ([]*storage.Entry, error)
 
 const (
 	defaultMessage    = 256 << 10
@@ -192,7 +142,7 @@ func New(cfg Config) *Calls {
 	if cfg.InACL == nil {
 		cfg.InACL = func(string, string) bool { return false }
 	}
-	c := &Calls{cfg: cfg, log: cfg.Logger.With("component", "calls")}
+	c := &Calls{cfg: cfg, log: cfg.Logger.With("component", "calls"), readEntries: cfg.Store.Entries}
 	c.created = rate.Sometimes{First: 10, Interval: time.Second}
 	c.keyClaims = quota.New(quota.Limits{Messages: claimsPerHour, Period: time.Hour})
 	c.SetLimits(cfg.Limits)

@@ -33,7 +33,7 @@ func (r *rig) people() *rig {
 func TestListsShowNames(t *testing.T) {
 	r := newRig(t, func(c *Config) {
 		openRegister(c)
-		c.Relations = c.Store.(*storage.Store)
+		c.Relations = c.Store
 	}).rooms().people()
 	r.post("bob", "dm~alice~bob", "hi")
 	r.must("carol", "room.join", `{"room":"pub"}`)

@@ -6,7 +6,7 @@
 //
 // Other packages add calls: Define makes a row from a function, and NewTable joins the rows. Such a function checks
 // access with Calls.Readable, writes with Calls.Write and Calls.Settle, and sizes a page with PageLimit, PageSize and
-// CountFitting. It reads the store through an interface of its own package.
+// CountFitting. It reads the *storage.Store of its node.
 //
 // Every error is a *problem.Problem. A write returns when its outcome is known, or with outcome_unknown. After a
 // successful write, reads on this node show the change. Reads are local, and their cost is bounded whatever the size of

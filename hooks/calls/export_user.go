@@ -14,21 +14,12 @@ import (
 
 // The table in storage/records.go names the lines of a user's export, and docs/auth.md describes them.
 
-// UserData is the part of *storage.Store that only the export of a user reads.
-type UserData interface {
-	RoomsNaming(ctx context.Context, u storage.UserKey, f func(storage.RoomKey) error) error
-	SectionsNaming(k storage.RoomKey, user string) ([]storage.SeqRange, error)
-	LastActive(ns, user string) (int64, error)
-	PlainMessagesOf(ctx context.Context, u storage.UserKey, retained bool, f func(*storage.PlainMessage) error) error
-	ReportsBy(u storage.UserKey, f func(*storage.ReportedMessage, storage.UserReport) (more bool)) error
-}
-
 // userExport writes the export of one user.
 type userExport struct {
 	*Export
 	storage.UserKey
 
-	s      Store
+	s      *storage.Store
 	caller string
 }
 

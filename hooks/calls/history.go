@@ -160,7 +160,8 @@ func afterSeq(seq uint64) uint64 {
 
 // window reads the entries of a room for one page.
 type window struct {
-	store  Store
+	store  *storage.Store
+	read   entryReader
 	room   *storage.Room // its head limits what is read
 	chat   bool          // messages only
 	now    int64         // log time: entries that expired before are left out
@@ -186,7 +187,10 @@ type window struct {
 
 func (c *Calls) windowOf(room *storage.Room, chat bool, budget int) *window {
 	now := c.cfg.Store.Now()
-	return &window{store: c.cfg.Store, room: room, chat: chat, now: now, budget: budget, bytes: budget, work: examined}
+	return &window{
+		store: c.cfg.Store, read: c.readEntries, room: room, chat: chat, now: now,
+		budget: budget, bytes: budget, work: examined,
+	}
 }
 
 func (w *window) wants(e *storage.Entry) bool {
@@ -277,7 +281,7 @@ func (w *window) forward(from, to uint64, limit int) (got []*storage.Entry, next
 		if first > last || err != nil {
 			return got, 0, false, err
 		}
-		es, err := w.store.Entries(w.room.Key, first, last, n, forwardChunkBytes)
+		es, err := w.read(w.room.Key, first, last, n, forwardChunkBytes)
 		if err != nil {
 			return nil, 0, false, err
 		}
@@ -321,7 +325,7 @@ func (w *window) backward(to uint64, limit int) (got []*storage.Entry, next uint
 		if from = max(from, first); from > to {
 			return got, 0, false, nil
 		}
-		es, err := w.store.Entries(w.room.Key, from, to, int(n), int(^uint(0)>>1))
+		es, err := w.read(w.room.Key, from, to, int(n), int(^uint(0)>>1))
 		if err != nil {
 			return nil, 0, false, err
 		}

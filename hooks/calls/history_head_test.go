@@ -11,17 +11,6 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// busyStore calls write before it reads entries, which is after History has read the head.
-type busyStore struct {
-	Store
-	write func()
-}
-
-func (s busyStore) Entries(k storage.RoomKey, from, to uint64, limit, maxBytes int) ([]*storage.Entry, error) {
-	s.write()
-	return s.Store.Entries(k, from, to, limit, maxBytes)
-}
-
 func (r *rig) postBody(who, body string) {
 	r.t.Helper()
 	if _, err := r.Post(r.t.Context(), as(who), PostInput{Room: "pub", ContentType: "application/json", Body: []byte(body)}); err != nil {
@@ -62,9 +51,12 @@ func TestCountsOfPageEndAtItsHead(t *testing.T) {
 		in := rapid.SampledFrom([]HistoryInput{{}, {After: new(second - 2)}, {Around: &second}}).Draw(rt, "page")
 		in.Room, in.Limit = "pub", 12
 		_, want := read(r.Calls, in)
-		cfg := r.cfg
-		cfg.Store = busyStore{cfg.Store, write}
-		_, got := read(New(cfg), in)
+		busy := New(r.cfg)
+		busy.readEntries = func(k storage.RoomKey, from, to uint64, limit, maxBytes int) ([]*storage.Entry, error) {
+			write() // History has read the head already
+			return r.log.Store.Entries(k, from, to, limit, maxBytes)
+		}
+		_, got := read(busy, in)
 		if diff := cmp.Diff(want, got); diff != "" {
 			rt.Fatalf("the page (-quiet room +busy room):\n%s", diff)
 		}

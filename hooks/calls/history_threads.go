@@ -69,7 +69,7 @@ func (w *window) firstMessage(thread uint64) (*storage.Entry, error) {
 	if thread < w.room.Head.First {
 		return nil, nil
 	}
-	es, err := w.store.Entries(w.room.Key, thread, thread, 1, 1)
+	es, err := w.read(w.room.Key, thread, thread, 1, 1)
 	if err != nil || len(es) == 0 || storage.HasExpired(w.store, w.room.Key, es[0], w.now) {
 		return nil, err
 	}
@@ -110,7 +110,7 @@ func (w *window) readAnswers(thread uint64) ([]byte, error) {
 	if a.Last == 0 || err != nil {
 		return []byte{}, err
 	}
-	last, err := w.store.Entries(w.room.Key, a.Last, a.Last, 1, 1)
+	last, err := w.read(w.room.Key, a.Last, a.Last, 1, 1)
 	if len(last) == 0 || err != nil {
 		return []byte{}, err
 	}

@@ -17,7 +17,7 @@ import (
 
 // historyIndex has the seqs of imported messages by their ids. It reads those of earlier imports only if it needs one.
 type historyIndex struct {
-	store  Store
+	store  *storage.Store
 	room   storage.RoomKey
 	unread uint64 // the entries up to this seq are not loaded
 
@@ -129,10 +129,4 @@ func (c *Calls) Imports(_ context.Context, id auth.Identity, in ImportsInput) (I
 		return ImportsPage{}, c.StoreError(err)
 	}
 	return out, nil
-}
-
-// ImportStore is the part of the store that has the progress of imports.
-type ImportStore interface {
-	Import(k storage.RoomKey) (*storage.Imported, error)
-	Histories(ns, after string, f func(room string, p *storage.Imported) (more bool)) error
 }

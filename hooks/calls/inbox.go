@@ -13,16 +13,6 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// People is the part of *storage.Store that the calls about users read.
-type People interface {
-	InboxMark(ns, user string) (storage.Mark, error)
-	Contacts(ns, user, after string, limit int) ([]storage.ContactOf, error)
-	ContactStatus(ns, user, other string) (storage.ContactStatus, error)
-	Blocks(ns, user, after string, limit int) ([]storage.BlockOf, error)
-	BlockCount(ns, user string) (int, error)
-	Blocked(ns, by, other string) (bool, error)
-}
-
 // InboxInput are the params of Inbox. At most one of Before and After may be set. Without them the page ends at the
 // head.
 type InboxInput struct {

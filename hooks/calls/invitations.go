@@ -9,13 +9,6 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// Invitations is the part of the store that has the invitations that wait for an answer.
-type Invitations interface {
-	InvitedUsers(k storage.RoomKey, after string, limit int) ([]storage.Invitation, error)
-	InvitationsOf(ns, user, after string, limit int) ([]storage.Invitation, error)
-	IsInvited(k storage.RoomKey, user string) (bool, error)
-}
-
 // InvitationsInput are the params of invitations.list.
 type InvitationsInput struct {
 	Limit int    `json:"limit,omitempty" minimum:"0" doc:"invitations per page, 100 by default, at most 1000"`

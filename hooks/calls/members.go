@@ -101,11 +101,6 @@ func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (M
 	return page, nil
 }
 
-// MemberSearch is the part of *storage.Store that only the search among members reads.
-type MemberSearch interface {
-	FindMembers(k storage.RoomKey, part, after string, limit int) (found []storage.RoomMember, next string, err error)
-}
-
 // findMembers returns the members of one page, and where the next page begins; "" = this is the last page.
 func (c *Calls) findMembers(k storage.RoomKey, in *MembersInput, limit int) (list []storage.RoomMember, next string, err error) {
 	if !text.Fits(in.Query, maxUserName) || !utf8.ValidString(in.Query) {

@@ -11,15 +11,8 @@ import (
 	"github.com/madang-chat/madang/hooks/filter"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
-	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
-
-// Namespaces is the part of the store that the rules of namespaces need.
-type Namespaces interface {
-	Rules(ns string) *storage.Rules
-	HasCID(k storage.RoomKey, user, cid string) (bool, error)
-}
 
 // Limits for the forbidden words and links of a namespace. Both lists together fit in the answer to an rpc.
 const (

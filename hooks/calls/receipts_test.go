@@ -6,13 +6,12 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/hooks"
-	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
 // Members of small rooms see how far the others have read, as with receipts. Nobody else does, and a block hides it.
 func TestMembersShowMarks(t *testing.T) {
-	r := newRig(t, func(c *Config) { c.Relations = c.Store.(*storage.Store) }).rooms()
+	r := newRig(t, func(c *Config) { c.Relations = c.Store }).rooms()
 	r.must("bob", "room.join", `{"room":"pub"}`)
 	r.post("alice", "pub", "one")
 	r.post("bob", "dm~alice~bob", "hi")

@@ -9,11 +9,6 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// Restrictions is the part of the store that lists muted and banned users.
-type Restrictions interface {
-	RestrictedUsers(r *storage.Room, until func(*command.Member) int64, after string, look, limit int) (storage.RestrictedPage, error)
-}
-
 // restrictedLook limits the members that one page of bans or mutes checks.
 const restrictedLook = 20_000
 

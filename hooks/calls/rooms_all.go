@@ -12,12 +12,6 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// Directory lists all rooms of a namespace; *storage.Store implements it.
-type Directory interface {
-	RoomIDs(ns, after string, limit int) ([]string, error)
-	RecentEntries(ns string) map[string]uint64
-}
-
 // busyPlace is a place in the list of all rooms: most recent entries first, then by id.
 type busyPlace struct {
 	recent uint64
@@ -35,8 +29,6 @@ func (c *Calls) allRooms(id auth.Identity, in RoomsListInput, limit int) (RoomsP
 	switch {
 	case !id.Admin && !id.Auditor:
 		return RoomsPage{}, problem.New(problem.Forbidden, "Only admins and auditors list all rooms; leave out all to get your own.")
-	case c.cfg.Directory == nil:
-		return RoomsPage{}, problem.New(problem.Unsupported, "This node does not list all rooms.")
 	case in.Public || in.Sort != "" && in.Sort != sortID:
 		return RoomsPage{}, problem.New(problem.BadPayload, "all cannot be combined with public, and allows only sort=id.")
 	}
@@ -49,7 +41,7 @@ func (c *Calls) allRooms(id auth.Identity, in RoomsListInput, limit int) (RoomsP
 		}
 		from = busyPlace{recent, room}
 	}
-	recent := c.cfg.Directory.RecentEntries(id.Namespace)
+	recent := c.cfg.Store.RecentEntries(id.Namespace)
 	ranked := recent
 	if in.Sort == sortID {
 		ranked = nil
@@ -98,7 +90,7 @@ func (c *Calls) placesAfter(ns string, ranked map[string]uint64, from busyPlace,
 		from = busyPlace{}
 	}
 	const look = 2 * maxRooms
-	ids, err := c.cfg.Directory.RoomIDs(ns, from.room, look)
+	ids, err := c.cfg.Store.RoomIDs(ns, from.room, look)
 	for _, room := range ids {
 		if ranked[room] == 0 {
 			places = append(places, busyPlace{room: room})

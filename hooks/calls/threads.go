@@ -12,18 +12,6 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// ThreadStore is the part of *storage.Store that only threads read.
-type ThreadStore interface {
-	Answers(r *storage.Room, thread uint64, reader string, read uint64) (storage.Answers, error)
-	Threads(k storage.RoomKey, from, to uint64) ([]uint64, error)
-	OutsideAnswers(k storage.RoomKey, from, to uint64) (map[uint64]uint64, error)
-	NewestThreads(k storage.RoomKey, upto uint64, limit int) ([]storage.ListedThread, error)
-	ThreadsIndexedFrom(r *storage.Room) (uint64, error)
-	ThreadMessageFrom(k storage.RoomKey, thread, from uint64) (uint64, error)
-	ThreadMessageUpTo(k storage.RoomKey, thread, to uint64) (uint64, error)
-	ThreadMarks(k storage.RoomKey, user string) (storage.ThreadMarks, error)
-}
-
 // Limits for a page of threads.
 const (
 	defaultThreads  = 20
@@ -189,7 +177,7 @@ func (c *Calls) ThreadMarkPayload(of storage.ThreadMarkChange) ([]byte, error) {
 }
 
 // threadMarksOf returns a user's marks, or nil if the user is not a member. Answers from before the membership are read.
-func threadMarksOf(s Store, k storage.RoomKey, user string) (*storage.ThreadMarks, error) {
+func threadMarksOf(s *storage.Store, k storage.RoomKey, user string) (*storage.ThreadMarks, error) {
 	member, err := s.Member(k, user)
 	if member.Role == "" || err != nil {
 		return nil, err

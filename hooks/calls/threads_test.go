@@ -237,18 +237,6 @@ func TestThreadMarksEndWithTheMembership(t *testing.T) {
 	r.expectPage("alice", "threads.list", "", "")
 }
 
-// countingStore counts the entries that are read.
-type countingStore struct {
-	Store
-	entries int
-}
-
-func (s *countingStore) Entries(k storage.RoomKey, from, to uint64, limit, maxBytes int) ([]*storage.Entry, error) {
-	es, err := s.Store.Entries(k, from, to, limit, maxBytes)
-	s.entries += len(es)
-	return es, err
-}
-
 func TestWorkForAThreadIsBounded(t *testing.T) {
 	r := threadRig(t)
 	r.post("alice", "pub", "second")
@@ -256,12 +244,16 @@ func TestWorkForAThreadIsBounded(t *testing.T) {
 		r.answer("bob", 1, "")
 	}
 	r.answer("bob", 2, "")
-	store := &countingStore{Store: r.cfg.Store}
-	r.cfg.Store = store
+	read := 0
+	r.readEntries = func(k storage.RoomKey, from, to uint64, limit, maxBytes int) ([]*storage.Entry, error) {
+		es, err := r.log.Store.Entries(k, from, to, limit, maxBytes)
+		read += len(es)
+		return es, err
+	}
 	r.expectPage("alice", "threads.list", "", "2(1 153 bob 1) 1(150 152 bob 100)")
 	r.expectPage("alice", "history", `,"thread":2`, "2(1 153 bob 1) 153")
-	if store.entries > 7 {
-		t.Errorf("%d entries were read", store.entries)
+	if read == 0 || read > 7 {
+		t.Errorf("%d entries were read", read)
 	}
 }
 

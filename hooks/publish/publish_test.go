@@ -5,12 +5,18 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/calls/callstest"
 	"github.com/madang-chat/madang/hooks/hookstest"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/publish"
+	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -216,6 +222,7 @@ func TestDecideWithoutAStore(t *testing.T) {
 		t.Errorf("members cannot be read: %v", bad)
 	}
 	store.Err = errors.New("disk on fire")
+	rules.Posting = calls.New(calls.Config{Store: unreadableStore(t, store.Err)})
 	for _, c := range []struct{ token, topic string }{
 		{"bob", "chat/rooms/pub/live/x/bob"}, {"guest~1", "chat/rooms/open/live/x/guest~1"}, {"guest~1", "chat/rooms/open/send"},
 	} {
@@ -228,4 +235,25 @@ func TestDecideWithoutAStore(t *testing.T) {
 	if a, bad := rules.Decide(&publish.Packet{From: hookstest.As("bob"), Topic: "chat/rooms/pub/send"}); decided(t, a, bad) != "append" {
 		t.Error(bad)
 	}
+}
+
+// unreadableStore returns a store with the room open on its disk. Each read from that disk fails.
+func unreadableStore(t *testing.T, fault error) *storage.Store {
+	t.Helper()
+	disk := &errorfs.Toggle{Injector: errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if op.Kind == errorfs.OpFileReadAt {
+			return fault
+		}
+		return nil
+	})}
+	options := storage.Options{Dir: "data", FS: errorfs.Wrap(vfs.NewMem(), disk)}
+	log := callstest.NewLog(t, options)
+	log.Apply(&command.RoomCreate{Room: hookstest.Key("open"), By: command.Actor{User: "alice"}, Kind: command.Public})
+	if err := log.Store.Close(); err != nil {
+		t.Fatal(err)
+	}
+	reopened := callstest.NewLog(t, options).Store // its caches are empty
+	disk.On()
+	t.Cleanup(disk.Off)
+	return reopened
 }
