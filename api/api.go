@@ -22,6 +22,7 @@ import (
 	"github.com/madang-chat/madang/hooks/quota"
 	growing "github.com/madang-chat/madang/hooks/stream"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/hooks/transfer"
 	"github.com/madang-chat/madang/internal/logs"
 	"github.com/madang-chat/madang/internal/panics"
 	"github.com/madang-chat/madang/storage/command"
@@ -41,10 +42,11 @@ type Readiness interface {
 	Ready() <-chan struct{}
 }
 
-// Config configures New. Calls, Table and Ready are required. Other zero values take the default at the end of the field's
-// comment.
+// Config configures New. The fields up to Ready are required. Other zero values take the default at the end of the
+// field's comment.
 type Config struct {
 	Calls       *calls.Calls
+	Transfer    *transfer.Service
 	Table       *calls.Table // the routes, and the scopes that they need
 	Ready       Readiness
 	Address     func(*http.Request) netip.Addr                    // client address, for the login back-off; default: RemoteAddr

@@ -81,10 +81,10 @@ type transfers struct {
 	mu     sync.Mutex
 	held   int64
 	heldBy map[netip.Addr]int64
-	order  list.List // of *transfer
+	order  list.List // of *inTransit
 }
 
-type transfer struct {
+type inTransit struct {
 	of     *transfers
 	cut    func() // called at most once, with of.mu held; must not block
 	place  *list.Element
@@ -93,17 +93,17 @@ type transfer struct {
 }
 
 // begin adds a transfer, which lasts until its end is called.
-func (t *transfers) begin(origin netip.Addr, cut func()) *transfer {
+func (t *transfers) begin(origin netip.Addr, cut func()) *inTransit {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	mine := &transfer{of: t, cut: cut, origin: origin}
+	mine := &inTransit{of: t, cut: cut, origin: origin}
 	mine.place = t.order.PushBack(mine)
 	return mine
 }
 
 // grow adds bytes to a transfer. If the limit is then exceeded, it cuts the oldest transfers, which may include this
 // one.
-func (x *transfer) grow(bytes int64) {
+func (x *inTransit) grow(bytes int64) {
 	x.of.mu.Lock()
 	defer x.of.mu.Unlock()
 	if x.place == nil {
@@ -117,7 +117,7 @@ func (x *transfer) grow(bytes int64) {
 	}
 }
 
-func (x *transfer) countLocked(bytes int64) {
+func (x *inTransit) countLocked(bytes int64) {
 	t := x.of
 	if t.heldBy == nil {
 		t.heldBy = map[netip.Addr]int64{}
@@ -128,24 +128,24 @@ func (x *transfer) countLocked(bytes int64) {
 	}
 }
 
-func (t *transfers) nextToCutLocked() *transfer {
+func (t *transfers) nextToCutLocked() *inTransit {
 	for e := t.order.Front(); e != nil; e = e.Next() {
-		if x := e.Value.(*transfer); t.heldBy[x.origin] > t.limit/2 {
+		if x := e.Value.(*inTransit); t.heldBy[x.origin] > t.limit/2 {
 			return x
 		}
 	}
-	return t.order.Front().Value.(*transfer)
+	return t.order.Front().Value.(*inTransit)
 }
 
 // end removes the transfer. It may have been cut before.
-func (x *transfer) end() {
+func (x *inTransit) end() {
 	x.of.mu.Lock()
 	defer x.of.mu.Unlock()
 	x.drop()
 }
 
 // drop is end for callers that hold of.mu.
-func (x *transfer) drop() {
+func (x *inTransit) drop() {
 	if x.place == nil {
 		return
 	}
@@ -179,7 +179,7 @@ type body struct {
 	of      *transfers
 	origin  netip.Addr
 	control *http.ResponseController
-	mine    *transfer // nil before the first Read
+	mine    *inTransit // nil before the first Read
 	cut     atomic.Bool
 	left    int64 // bytes that may still follow; below 0 the announced length is too long, and the body is not read
 	err     error // error that ended reading

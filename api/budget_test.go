@@ -70,7 +70,7 @@ func TestSlowestBodyIsCut(t *testing.T) {
 func TestTransfers(t *testing.T) {
 	ts := transfers{limit: 100}
 	var cut []string
-	begin := func(name string, bytes int64) *transfer {
+	begin := func(name string, bytes int64) *inTransit {
 		x := ts.begin(netip.Addr{}, func() { cut = append(cut, name) })
 		x.grow(bytes)
 		return x
@@ -84,7 +84,7 @@ func TestTransfers(t *testing.T) {
 	if got := strings.Join(cut, ""); got != "abd" || ts.held != 300 || ts.order.Len() != 1 {
 		t.Errorf("cut %q, held %d by %d", got, ts.held, ts.order.Len())
 	}
-	for _, x := range []*transfer{a, b, d, e, e} {
+	for _, x := range []*inTransit{a, b, d, e, e} {
 		x.end()
 	}
 	if ts.held != 0 || ts.order.Len() != 0 {

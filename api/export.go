@@ -16,6 +16,7 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/transfer"
 	"github.com/madang-chat/madang/internal/clock"
 )
 
@@ -58,18 +59,18 @@ func (a *API) registerExport(h huma.API) {
 		if err := a.await(ctx, in.Consistency); err != nil {
 			return nil, fail(err)
 		}
-		return a.export(ctx, in.AcceptEncoding, func() (*calls.Export, error) { return a.cfg.Calls.ExportRoom(identityOf(ctx), in.Room) })
+		return a.export(ctx, in.AcceptEncoding, func() (*transfer.Export, error) { return a.cfg.Transfer.ExportRoom(identityOf(ctx), in.Room) })
 	})
 	huma.Register(h, lines("user.export"), func(ctx context.Context, in *exportUserRequest) (*huma.StreamResponse, error) {
 		if err := a.await(ctx, in.Consistency); err != nil {
 			return nil, fail(err)
 		}
-		return a.export(ctx, in.AcceptEncoding, func() (*calls.Export, error) { return a.cfg.Calls.ExportUser(identityOf(ctx), in.User) })
+		return a.export(ctx, in.AcceptEncoding, func() (*transfer.Export, error) { return a.cfg.Transfer.ExportUser(identityOf(ctx), in.User) })
 	})
 	imports := a.operation("room.import")
 	imports.Errors = append(imports.Errors, http.StatusRequestEntityTooLarge)
 	huma.Register(h, imports, func(ctx context.Context, in *roomRequest) (*huma.StreamResponse, error) {
-		if err := a.cfg.Calls.MayImport(identityOf(ctx), in.Room); err != nil {
+		if err := a.cfg.Transfer.MayImport(identityOf(ctx), in.Room); err != nil {
 			return nil, fail(err)
 		}
 		if !a.importing.CompareAndSwap(false, true) {
@@ -77,10 +78,10 @@ func (a *API) registerExport(h huma.API) {
 		}
 		return &huma.StreamResponse{Body: func(hc huma.Context) {
 			r, w := humago.Unwrap(hc)
-			got, err := func() (calls.ImportedRoom, error) {
+			got, err := func() (transfer.ImportedRoom, error) {
 				defer a.importing.Store(false) // before the rest of a refused body is read
 				id := identityOf(hc.Context())
-				return a.cfg.Calls.ImportRoom(r.Context(), id, in.Room, &whileLoggedIn{r: r.Body, calls: a.cfg.Calls, id: id})
+				return a.cfg.Transfer.ImportRoom(r.Context(), id, in.Room, &whileLoggedIn{r: r.Body, calls: a.cfg.Calls, id: id})
 			}()
 			control := http.NewResponseController(w)
 			_ = control.SetWriteDeadline(clock.Deadline(exportStep))
@@ -96,7 +97,7 @@ func (a *API) registerExport(h huma.API) {
 	op := h.OpenAPI().Paths[imports.Path].Post
 	op.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{linesType: {Schema: &huma.Schema{Type: huma.TypeString}}}}
 	op.Responses["200"] = &huma.Response{Description: "OK", Content: map[string]*huma.MediaType{
-		"application/json": {Schema: h.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[calls.ImportedRoom](), true, "ImportedRoom")},
+		"application/json": {Schema: h.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[transfer.ImportedRoom](), true, "ImportedRoom")},
 	}}
 }
 
@@ -107,7 +108,7 @@ func answerJSON(w http.ResponseWriter, v any) {
 
 // export streams an export. If it fails, the connection is cut, so that the client notices that the export is
 // incomplete.
-func (a *API) export(ctx context.Context, accept string, of func() (*calls.Export, error)) (*huma.StreamResponse, error) {
+func (a *API) export(ctx context.Context, accept string, of func() (*transfer.Export, error)) (*huma.StreamResponse, error) {
 	e, err := of()
 	if err != nil {
 		return nil, fail(err)

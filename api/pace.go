@@ -99,7 +99,7 @@ type download struct {
 	control *http.ResponseController
 	check   func() error // called before each part; an error ends the download
 	cut     atomic.Bool
-	slot    *transfer
+	slot    *inTransit
 }
 
 // beginDownload returns the writer for a file. If too many downloads run, it cuts the oldest one. The caller must call end.

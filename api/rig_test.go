@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +21,7 @@ import (
 	"github.com/madang-chat/madang/hooks/calls/callstest"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/publish"
+	"github.com/madang-chat/madang/hooks/transfer"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -51,12 +53,13 @@ func newRig(t testing.TB, changes ...change) *rig {
 		f(&cc, &c)
 	}
 	c.Calls = calls.New(cc)
+	c.Transfer = transfer.New(transfer.Config{Calls: c.Calls, Store: log.Store})
 	c.Files = files.New(files.Config{ // without uploads; the tests of package files have whole nodes
 		Calls: c.Calls, Store: log.Store, Signer: noLinks{}, Logger: slog.New(slog.DiscardHandler),
 		Limits: func() files.Limits { return files.Limits{} }, Barrier: func(context.Context) error { return nil },
 	})
 	t.Cleanup(c.Files.Close)
-	table, err := calls.NewTable(c.Calls, c.Files.Rows()...)
+	table, err := calls.NewTable(c.Calls, slices.Concat(c.Transfer.Rows(), c.Files.Rows())...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/transfer"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -21,7 +22,8 @@ import (
 
 func TestExportsAreAsTheTableSays(t *testing.T) {
 	storage.CheckExports(t, func(s *storage.Store, subject string) []byte {
-		c, admin := calls.New(calls.Config{Store: s, Archive: sampleArchive{Store: s}}), auth.Identity{Namespace: "chat", User: "root", Admin: true}
+		c := transfer.New(transfer.Config{Calls: calls.New(calls.Config{Store: s}), Store: s, Archive: sampleArchive{s}})
+		admin := auth.Identity{Namespace: "chat", User: "root", Admin: true}
 		e, err := c.ExportUser(admin, storage.SampleUser)
 		if subject == "room" {
 			e, err = c.ExportRoom(admin, storage.SampleRoom)
@@ -41,7 +43,7 @@ func (sampleArchive) Open(_ context.Context, f storage.File, _ bool) (io.ReadClo
 	return io.NopCloser(strings.NewReader(f.ID[:1])), nil
 }
 
-func (sampleArchive) BeginImport(*command.AddFile) (calls.FileImport, error) {
+func (sampleArchive) BeginImport(*command.AddFile) (transfer.FileImport, error) {
 	return nil, errors.ErrUnsupported
 }
 

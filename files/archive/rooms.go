@@ -12,13 +12,13 @@ import (
 
 	"github.com/madang-chat/madang/files/blob"
 	"github.com/madang-chat/madang/files/picture"
-	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/transfer"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// Node has the files of a running node. It implements calls.Archive.
+// Node has the files of a running node. It implements transfer.Archive.
 type Node struct {
 	*storage.Store
 	Blobs    *blob.Store
@@ -28,7 +28,7 @@ type Node struct {
 	AvatarAddress func(command.FileKey) string
 }
 
-// Open implements calls.Archive.
+// Open implements transfer.Archive.
 func (n *Node) Open(ctx context.Context, f storage.File, thumb bool) (io.ReadCloser, error) {
 	r, err := n.Blobs.Open(ctx, f, thumb)
 	if errors.Is(err, blob.ErrLost) {
@@ -37,8 +37,8 @@ func (n *Node) Open(ctx context.Context, f storage.File, thumb bool) (io.ReadClo
 	return r, err
 }
 
-// BeginImport implements calls.Archive.
-func (n *Node) BeginImport(add *command.AddFile) (calls.FileImport, error) {
+// BeginImport implements transfer.Archive.
+func (n *Node) BeginImport(add *command.AddFile) (transfer.FileImport, error) {
 	i := &fileImport{node: n, add: add}
 	for _, c := range [...]*command.Content{&add.File.Content, add.File.Thumb} {
 		if c == nil {
@@ -84,14 +84,14 @@ func (i *fileImport) Write(p []byte) (written int, err error) {
 	return written, nil
 }
 
-// Discard implements calls.FileImport.
+// Discard implements transfer.FileImport.
 func (i *fileImport) Discard() {
 	for _, staged := range i.staged {
 		staged.Discard()
 	}
 }
 
-// Finish implements calls.FileImport.
+// Finish implements transfer.FileImport.
 func (i *fileImport) Finish(ctx context.Context, write func(context.Context, command.Command) (command.Result, error)) error {
 	isForeign := i.add.File.Type == "" && i.add.File.Thumb == nil && !i.add.Avatar // no node has seen the file before
 	if err := i.checkContents(); err != nil {

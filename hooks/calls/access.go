@@ -81,3 +81,50 @@ func (c *Calls) isBanned(id auth.Identity, m command.Member) bool {
 	_, banned := c.Access().BanLeft(id, m)
 	return banned
 }
+
+// ExportableRoom returns a room that the caller may export. Owners of the room, admins, auditors and service keys may.
+// An owner gets only the history that the owner sees.
+func (c *Calls) ExportableRoom(id auth.Identity, name string) (*storage.Room, error) {
+	if err := hooks.RefuseGuest(id, "export rooms"); err != nil {
+		return nil, err
+	}
+	k, err := managedRoomKey(id, name)
+	if err != nil {
+		return nil, err
+	}
+	room, err := c.cfg.Store.Room(k)
+	if err != nil {
+		return nil, c.StoreError(err)
+	}
+	if room == nil {
+		return nil, noRoom(name)
+	}
+	m, err := c.cfg.Store.Member(k, id.User)
+	if err != nil {
+		return nil, c.StoreError(err)
+	}
+	switch exportsAll := id.Admin || id.Auditor || id.Service; {
+	case m.Role == command.RoleOwner && !exportsAll:
+		room = room.From(hooks.VisibleFrom(id, room, m))
+	case m.Role == command.RoleOwner:
+	case exportsAll:
+		c.cfg.Audit(AuditedRead{Reader: id, Room: k})
+	default:
+		return nil, problem.New(problem.Forbidden, "Only owners of the room, admins, auditors and service keys may export it.")
+	}
+	return room, nil
+}
+
+// ImportableRoom returns the key of a room that the caller may create by an import.
+func (c *Calls) ImportableRoom(id auth.Identity, name string) (storage.RoomKey, error) {
+	if !id.Admin {
+		return storage.RoomKey{}, problem.New(problem.Forbidden, "Only admins may import rooms.")
+	}
+	if topic.ValidRoom(name) && !topic.MayName(name) {
+		return storage.RoomKey{}, unreachable(problem.BadPayload, "room", name)
+	}
+	if err := c.checkSelfRoom(name); err != nil {
+		return storage.RoomKey{}, err
+	}
+	return roomKey(id, name)
+}

@@ -73,7 +73,7 @@ func (c *Calls) correctMentions(cmd *command.Append, m *envelope.Message) error 
 	if !slices.Equal(members, m.Mentions) {
 		corrected := *m
 		corrected.Mentions = members
-		cmd.Mentions, cmd.Tail = members, tailOf(&corrected)
+		cmd.Mentions, cmd.Tail = members, TailOf(&corrected)
 	}
 	return nil
 }

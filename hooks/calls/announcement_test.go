@@ -60,10 +60,7 @@ func TestRoomHasItsNewestAnnouncement(t *testing.T) {
 	expect(r, "after a later event", true)
 
 	other := newestRig(t)
-	setTime(r, other)
-	if _, err := other.ImportRoom(context.Background(), as("admin"), "pub", strings.NewReader(r.export(t, "admin", "pub"))); err != nil {
-		t.Fatal(err)
-	}
+	other.importFrom(r, "pub")
 	expect(other, "after an import", true)
 	other.must("alice", "room.delete", `{"room":"pub"}`)
 	other.must("alice", "room.create", `{"room":"pub","kind":"public"}`)

@@ -13,9 +13,9 @@ import (
 
 // Attributes are small JSON values that apps store with a user or a room, such as a picture or a topic.
 
-// readAttributes parses changes of attributes, sorted by name. may returns why the caller may not set one; nil = all are
+// ReadAttributes parses changes of attributes, sorted by name. may returns why the caller may not set one; nil = all are
 // allowed.
-func readAttributes(in map[string]json.RawMessage, may func(name string) error) ([]command.Attribute, error) {
+func ReadAttributes(in map[string]json.RawMessage, may func(name string) error) ([]command.Attribute, error) {
 	return readValues("attributes", in, 2*storage.MaxAttributes, func(name string) error {
 		if !topic.ValidRoom(name) || len(name) > maxAttributeName {
 			return problem.New(problem.BadPayload, "attributes: a name must be 1-%d characters of A-Z a-z 0-9 . _ : -", maxAttributeName)
@@ -42,7 +42,7 @@ func readValues(param string, in map[string]json.RawMessage, most int, check fun
 		if string(value) != "null" && value != nil {
 			compact, err := compactJSON(value)
 			if err != nil {
-				return nil, problem.New(problem.BadPayload, "%s: %s: %s.", param, name, jsonFault(err))
+				return nil, problem.New(problem.BadPayload, "%s: %s: %s.", param, name, JSONFault(err))
 			}
 			a.Value = compact
 		}
@@ -52,8 +52,8 @@ func readValues(param string, in map[string]json.RawMessage, most int, check fun
 	return out, nil
 }
 
-// attributesOf returns stored attributes as JSON values by name; nil without attributes.
-func attributesOf(all []command.Attribute) map[string]json.RawMessage {
+// AttributesOf returns stored attributes as JSON values by name; nil without attributes.
+func AttributesOf(all []command.Attribute) map[string]json.RawMessage {
 	if len(all) == 0 {
 		return nil
 	}

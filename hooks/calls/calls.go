@@ -40,13 +40,12 @@ type Config struct {
 	Store *storage.Store
 	Auth  Tokens
 
-	// Only password links and imports of histories need these two.
+	// Only password links need these two.
 	Barrier   func(context.Context) error // waits until this node has all acknowledged writes
 	LoginPage func(ns string) string      // the URL at which the users of a namespace log in
 
 	Level             func() int                 // of the cluster; nil = 2
 	Files             func() bool                // reports whether files are enabled; nil = never
-	Archive           Archive                    // the files for exports and imports; nil = none
 	InACL             func(ns, user string) bool // reports whether auth.acl_file has a section for a user; nil = never
 	Before            *beforesend.Client         // the before-send hook, asked before a message is committed; nil = no hook
 	Push              PushChecks                 // nil = push tokens and madang.push are not checked

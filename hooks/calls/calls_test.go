@@ -1,8 +1,10 @@
 package calls
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
+	"io"
 	"strings"
 	"testing"
 
@@ -22,7 +24,19 @@ type rig struct {
 	*Table
 	log *callstest.Log
 	t   testing.TB
+
+	features Features
 }
+
+// Features are the calls of other packages that these tests use.
+type Features struct {
+	Rows   []*Call
+	Export func(id auth.Identity, room string, to io.Writer) error
+	Import func(id auth.Identity, room string, file io.Reader) error
+}
+
+// NewFeatures is set by features_test.go.
+var NewFeatures func(*Calls, Config) Features
 
 func newRig(t testing.TB, change func(*Config), more ...*Call) *rig {
 	t.Helper()
@@ -32,11 +46,12 @@ func newRig(t testing.TB, change func(*Config), more ...*Call) *rig {
 		change(&cfg)
 	}
 	c := New(cfg)
-	table, err := NewTable(c, more...)
+	features := NewFeatures(c, cfg)
+	table, err := NewTable(c, append(features.Rows, more...)...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &rig{Calls: c, Table: table, log: log, t: t}
+	return &rig{Calls: c, Table: table, log: log, t: t, features: features}
 }
 
 // as returns the identity for a token.
@@ -99,6 +114,20 @@ func (r *rig) post(token, room, body string) Posted {
 		r.t.Fatal(err)
 	}
 	return p
+}
+
+// importFrom imports the export of a room of another rig, at the log time of that rig.
+func (r *rig) importFrom(other *rig, room string) {
+	r.t.Helper()
+	r.log.Now = other.log.Now
+	r.log.Apply(&command.Marks{})
+	var file bytes.Buffer
+	if err := other.features.Export(as("admin"), room, &file); err != nil {
+		r.t.Fatal(err)
+	}
+	if err := r.features.Import(as("admin"), room, &file); err != nil {
+		r.t.Fatal(err)
+	}
 }
 
 func TestCallsAnswer(t *testing.T) {

@@ -22,15 +22,16 @@ type ListChoices struct {
 	MarkedUnread bool   `json:"marked_unread,omitempty" doc:"you have marked the room as unread, and your read mark has not moved since"`
 }
 
-func listChoicesOf(ch storage.Choices) ListChoices {
+// ListChoicesOf returns stored choices as lists show them.
+func ListChoicesOf(ch storage.Choices) ListChoices {
 	return ListChoices{
-		NotifyOwn: notifyName(ch.Notify), NotifyUntil: ch.NotifyUntil, PinnedAt: ch.PinnedAt,
+		NotifyOwn: NotifyName(ch.Notify), NotifyUntil: ch.NotifyUntil, PinnedAt: ch.PinnedAt,
 		Archived: ch.Archived, Hidden: ch.HiddenBefore > 0, MarkedUnread: ch.MarkedUnread,
 	}
 }
 
-// notifyName returns the name of a choice; "" = no choice.
-func notifyName(n command.Notify) string {
+// NotifyName returns the name of a choice; "" = no choice.
+func NotifyName(n command.Notify) string {
 	if n == command.NotifyDefault {
 		return ""
 	}
@@ -57,7 +58,7 @@ func (c *Calls) addChoices(own *OwnFields, x *reader) {
 	if x.mark.HasExtra() {
 		now := c.cfg.Store.Now()
 		ch = x.mark.Choices().At(x.room, now)
-		own.ListChoices, own.Mentions = listChoicesOf(ch), x.mark.Mentions(x.room, now)
+		own.ListChoices, own.Mentions = ListChoicesOf(ch), x.mark.Mentions(x.room, now)
 	}
 	if notify := ch.EffectiveNotify(x.room); notify != command.NotifyAll && c.hasChoices() {
 		own.Notify = notify.String()

@@ -205,7 +205,7 @@ func (c *Calls) checkOtherUser(id auth.Identity, user string) error {
 		return err
 	}
 	if !topic.ValidUser(user) {
-		return invalidUserName(user)
+		return InvalidUserName(user)
 	}
 	if user == id.User {
 		return problem.New(problem.BadPayload, "user must not be your own name.")

@@ -21,7 +21,7 @@ func Decode(b []byte, into any) error {
 		err = refuseDuplicates(b, reflect.TypeOf(into))
 	}
 	if err != nil {
-		return errors.New(jsonFault(cmp.Or(text.CheckJSON(b), err)))
+		return errors.New(JSONFault(cmp.Or(text.CheckJSON(b), err)))
 	}
 	return nil
 }
@@ -29,7 +29,7 @@ func Decode(b []byte, into any) error {
 // strictJSON decodes an object and refuses unknown or duplicate keys.
 func strictJSON(b []byte, into any) error {
 	if !bytes.HasPrefix(bytes.TrimSpace(b), []byte("{")) {
-		return errNoObject
+		return ErrNoObject
 	}
 	d := json.NewDecoder(bytes.NewReader(bytes.TrimSpace(b)))
 	d.DisallowUnknownFields()
@@ -42,13 +42,14 @@ func strictJSON(b []byte, into any) error {
 	return refuseDuplicates(b, reflect.TypeOf(into))
 }
 
+// Faults of a value that must be a JSON object.
 var (
-	errNoObject = errors.New("a JSON object is required")
+	ErrNoObject = errors.New("a JSON object is required")
 	errTrailing = errors.New("something follows the JSON object")
 )
 
-// jsonFault returns the text of an encoding/json error for people.
-func jsonFault(err error) string {
+// JSONFault returns the text of an encoding/json error for people.
+func JSONFault(err error) string {
 	if t := (*json.UnmarshalTypeError)(nil); errors.As(err, &t) {
 		value := "a " + t.Value
 		if strings.HasPrefix(t.Value, "array") || strings.HasPrefix(t.Value, "object") {
@@ -147,4 +148,12 @@ func keyOf(t reflect.Type, key string) (name string, of reflect.Type) {
 		}
 	}
 	return key, nil
+}
+
+// ReadObject reads a JSON object as strictly as the params of a call. The error is a part of a sentence for the caller.
+func ReadObject(b []byte, into any) error {
+	if err := strictJSON(b, into); err != nil {
+		return errors.New(JSONFault(err))
+	}
+	return nil
 }

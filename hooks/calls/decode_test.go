@@ -100,11 +100,6 @@ func TestKeysOnce(t *testing.T) {
 			t.Errorf("%s: %s", payload, answer)
 		}
 	}
-	for line, twice := range map[string]string{`{"end":{},"end":{}}`: "end", `{"mark":{"user":"a","seq":1,"seq":2}}`: "seq"} {
-		if _, _, err := parseImportLine([]byte(line)); err == nil || !strings.Contains(err.Error(), `"`+twice+`" twice`) {
-			t.Errorf("%s: %v", line, err)
-		}
-	}
 }
 
 // Decode returns the same error texts for HTTP bodies.

@@ -111,7 +111,7 @@ func (c *Calls) keyDevice(id auth.Identity, name string) (storage.SessionID, err
 	if err := onlyUsers(id, "devices"); err != nil {
 		return device, err
 	}
-	if err := c.protectConfigured(id, id.Namespace, id.User); err != nil {
+	if err := c.ProtectConfigured(id, id.Namespace, id.User); err != nil {
 		return device, err
 	}
 	if name == "" || !topic.ValidClientID(name) {
@@ -127,7 +127,7 @@ func compactKeys(field string, sent json.RawMessage, most int) ([]byte, error) {
 	}
 	keys, err := compactJSON(sent)
 	if err != nil {
-		return nil, problem.New(problem.BadPayload, "%s: %s.", field, jsonFault(err))
+		return nil, problem.New(problem.BadPayload, "%s: %s.", field, JSONFault(err))
 	}
 	if len(keys) > most {
 		return nil, problem.New(problem.TooLarge, "A value of %s has at most %d bytes; this one has %d.", field, most, len(keys))

@@ -127,7 +127,7 @@ func (c *Calls) deviceOwner(id auth.Identity, user string) (string, error) {
 	case !id.Admin: // includes service keys with the scope users
 		return "", problem.New(problem.Forbidden, "Only admins and services may manage other users' devices; omit user for your own.")
 	}
-	return user, c.protectConfigured(id, id.Namespace, user)
+	return user, c.ProtectConfigured(id, id.Namespace, user)
 }
 
 // Devices lists the devices of a user, in byte order: their connections on all nodes, stored sessions and push tokens.
@@ -225,7 +225,7 @@ func (c *Calls) devicesOf(ctx context.Context, ns, user string, own bool) (out [
 	for _, k := range keys {
 		of(k.Device).Keys = true
 	}
-	renewals, err := c.renewals(ns, user)
+	renewals, err := c.ValidRenewals(ns, user)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -341,7 +341,7 @@ func (c *Calls) SetPush(ctx context.Context, id auth.Identity, in PushInput) (Pu
 	if err := hooks.RefuseGuest(id, "have devices"); err != nil {
 		return PushSet{}, err
 	}
-	if err := c.protectConfigured(id, id.Namespace, id.User); err != nil {
+	if err := c.ProtectConfigured(id, id.Namespace, id.User); err != nil {
 		return PushSet{}, err
 	}
 	switch {

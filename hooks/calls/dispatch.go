@@ -132,7 +132,7 @@ func Params(params json.RawMessage, into any) error {
 	if err == nil {
 		return nil
 	}
-	fault := jsonFault(err)
+	fault := JSONFault(err)
 	if strings.HasPrefix(fault, "unknown field ") {
 		fault += "; there are " + cmp.Or(strings.Join(paramNames(reflect.TypeOf(into).Elem()), " "), "none")
 	}

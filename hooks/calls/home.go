@@ -78,7 +78,7 @@ func (c *Calls) ownProfile(id auth.Identity) (Profile, error) {
 	if !u.HasProfile() {
 		return Profile{User: id.User, Name: id.Name, Attributes: map[string]json.RawMessage{}}, nil
 	}
-	return c.profile(u, id.By == ""), nil
+	return c.ProfileOf(u, id.By == ""), nil
 }
 
 // requests returns contact requests to the caller that are not answered yet.

@@ -18,7 +18,7 @@ type listRow struct {
 func (c *Calls) listRow(r *storage.Room) (*listRow, error) {
 	row := &listRow{c: c, room: r, ListedRoom: ListedRoom{
 		Room: r.Key.Room, Kind: r.Kind.String(), Name: r.Name, Members: r.Members, Head: r.Head.Seq, N: r.Head.N,
-		Attributes: attributesOf(r.Attributes),
+		Attributes: AttributesOf(r.Attributes),
 	}}
 	last, edit, err := c.cfg.Store.LastMessage(r.Key)
 	if err != nil {

@@ -80,7 +80,7 @@ func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (M
 		if l.Display, err = c.DisplayOf(id.Namespace, m.User); err != nil {
 			return MembersPage{}, c.StoreError(err)
 		}
-		hidden, err := c.isHiddenFrom(id, m.User, command.HideReceipts)
+		hidden, err := c.IsHiddenFrom(id, m.User, command.HideReceipts)
 		if err != nil {
 			return MembersPage{}, err
 		}
@@ -103,8 +103,8 @@ func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (M
 
 // findMembers returns the members of one page, and where the next page begins; "" = this is the last page.
 func (c *Calls) findMembers(k storage.RoomKey, in *MembersInput, limit int) (list []storage.RoomMember, next string, err error) {
-	if !text.Fits(in.Query, maxUserName) || !utf8.ValidString(in.Query) {
-		return nil, "", problem.New(problem.BadPayload, "q must be UTF-8 of at most %d characters.", maxUserName)
+	if !text.Fits(in.Query, MaxUserName) || !utf8.ValidString(in.Query) {
+		return nil, "", problem.New(problem.BadPayload, "q must be UTF-8 of at most %d characters.", MaxUserName)
 	}
 	if in.Query != "" {
 		list, next, err = c.cfg.Store.FindMembers(k, in.Query, in.After, limit)

@@ -20,7 +20,7 @@ import (
 const (
 	maxReason       = 512 // characters
 	maxAnnouncement = 16 << 10
-	maxSeconds      = 10 * 365 * 24 * 60 * 60 // ten years, for a mute, a ban and slow mode
+	MaxSeconds      = 10 * 365 * 24 * 60 * 60 // ten years, for a mute, a ban and slow mode
 )
 
 // Acted is the result of a moderation action. The action takes effect at Seq: no later entry of the room violates it.
@@ -277,14 +277,14 @@ func (c *Calls) commitAction(ctx context.Context, id auth.Identity, room string,
 
 func checkUser(user string) error {
 	if !topic.ValidUser(user) && !topic.IsGuest(user) {
-		return invalidUserName(user)
+		return InvalidUserName(user)
 	}
 	return nil
 }
 
 func checkSeconds(n int64) error {
-	if n < 0 || n > maxSeconds {
-		return problem.New(problem.BadPayload, "seconds must be between 0 and %d: a duration, not a time.", maxSeconds)
+	if n < 0 || n > MaxSeconds {
+		return problem.New(problem.BadPayload, "seconds must be between 0 and %d: a duration, not a time.", MaxSeconds)
 	}
 	return nil
 }
@@ -296,6 +296,7 @@ func checkReason(s string) error {
 	return nil
 }
 
-func invalidUserName(user string) error {
+// InvalidUserName refuses a name that no sender can have.
+func InvalidUserName(user string) error {
 	return problem.New(problem.NotFound, "%.40q is not a valid user name.", user)
 }

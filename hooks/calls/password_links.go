@@ -107,7 +107,7 @@ func (c *Calls) mayCreateLink(id auth.Identity, in *PasswordLinkInput) error {
 	if err := c.cfg.Auth.MaySetPassword(id, id.Namespace, in.User); err != nil {
 		return ProblemFrom(err)
 	}
-	return c.protectConfigured(id, id.Namespace, in.User)
+	return c.ProtectConfigured(id, id.Namespace, in.User)
 }
 
 // CheckPasswordLink returns the user of a valid link. The link stays valid.

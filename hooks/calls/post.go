@@ -205,11 +205,12 @@ func (c *Calls) spendRoom(k storage.RoomKey, bytes int) *problem.Problem {
 func draftOf(id auth.Identity, k storage.RoomKey, m *envelope.Message) *command.Append {
 	return &command.Append{
 		Room: k, From: ActorOf(id), Type: m.Type, CID: m.CID, Hash: m.Hash(), TTL: m.TTL, Target: m.Target, ReplyTo: m.ReplyTo, Collapse: m.CollapseKey,
-		Mentions: m.Mentions, Files: m.Files, Tail: tailOf(m),
+		Mentions: m.Mentions, Files: m.Files, Tail: TailOf(m),
 	}
 }
 
-func tailOf(m *envelope.Message) []byte {
+// TailOf returns the part of an entry that its writer has set.
+func TailOf(m *envelope.Message) []byte {
 	return m.AppendTail(make([]byte, 0, len(m.Data)+len(m.Meta)+128))
 }
 

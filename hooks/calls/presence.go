@@ -110,7 +110,7 @@ func (c *Calls) UserPresence(_ context.Context, id auth.Identity, user string) (
 			"To see the presence of %q you must be their contact, or share a direct or private room.", user)
 	}
 	p := c.cfg.Online.UserPresence(id.Namespace, user)
-	hidden, err := c.isHiddenFrom(id, user, command.HidePresence)
+	hidden, err := c.IsHiddenFrom(id, user, command.HidePresence)
 	if hidden {
 		p = p.Hidden()
 	}

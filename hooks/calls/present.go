@@ -2,6 +2,7 @@ package calls
 
 import (
 	"bytes"
+	"math"
 	"strconv"
 
 	"github.com/madang-chat/madang/hooks/envelope"
@@ -22,8 +23,8 @@ func present(dst []byte, e *storage.Entry, f *storage.Fold, edit *storage.Entry,
 		dst = append(dst, message[:len(message)-1]...)
 	} else {
 		message = withEditedKeys(message, edit.JSON)
-		from, said := contentAt(edit.JSON)
-		upto, _ := contentAt(message)
+		from, said := ContentAt(edit.JSON)
+		upto, _ := ContentAt(message)
 		dst = append(dst, message[:upto]...)
 		// In messages of type text, data is always an object.
 		if data := edit.JSON[said : len(edit.JSON)-1]; e.Type == envelope.TypeText && from == said-len(dataName) && data[0] == '"' {
@@ -86,9 +87,9 @@ const (
 	encodingName = `,"encoding":"base64"`
 )
 
-// contentAt returns where the content of a delivered message begins, including the comma before it. The content is the
+// ContentAt returns where the content of a delivered message begins, including the comma before it. The content is the
 // member encoding, if there is one, and data. The second result is where the value of data begins.
-func contentAt(message []byte) (from, data int) {
+func ContentAt(message []byte) (from, data int) {
 	from, data = len(message)-1, len(message)-1
 	text.EachMember(message, func(at int) bool {
 		if !bytes.HasPrefix(message[at:], []byte(dataName)) {
@@ -101,4 +102,17 @@ func contentAt(message []byte) (from, data int) {
 		return false
 	})
 	return from, data
+}
+
+// CurrentForm returns a message as the view chat shows it, and the seqs of its edits.
+func (c *Calls) CurrentForm(room *storage.Room, e *storage.Entry) (form []byte, edits []uint64, err error) {
+	w := c.windowOf(room, true, math.MaxInt)
+	if err := w.fold([]*storage.Entry{e}); err != nil {
+		return nil, nil, err
+	}
+	form = w.jsonOf(e)
+	if f := w.folds[e.Seq]; f != nil {
+		edits = f.Edits
+	}
+	return form, edits, w.err
 }

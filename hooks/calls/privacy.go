@@ -26,7 +26,7 @@ func (c *Calls) privacyIn(set []command.Attribute) (*command.Privacy, error) {
 	}
 	if err := strictJSON(set[i].Value, &in); err != nil {
 		return nil, problem.New(problem.BadPayload,
-			`settings: %s must be an object such as {"hide_receipts":true,"hide_presence":false}; %s.`, privacySetting, jsonFault(err))
+			`settings: %s must be an object such as {"hide_receipts":true,"hide_presence":false}; %s.`, privacySetting, JSONFault(err))
 	}
 	var p command.Privacy
 	if in.HideReceipts {
@@ -38,8 +38,8 @@ func (c *Calls) privacyIn(set []command.Attribute) (*command.Privacy, error) {
 	return &p, nil
 }
 
-// isHiddenFrom reports whether a user hides something from the caller. Users hide nothing from themselves.
-func (c *Calls) isHiddenFrom(id auth.Identity, user string, what command.Privacy) (bool, error) {
+// IsHiddenFrom reports whether a user hides something from the caller. Users hide nothing from themselves.
+func (c *Calls) IsHiddenFrom(id auth.Identity, user string, what command.Privacy) (bool, error) {
 	if id.User == user {
 		return false, nil
 	}
@@ -48,15 +48,6 @@ func (c *Calls) isHiddenFrom(id auth.Identity, user string, what command.Privacy
 		return true, c.StoreError(err)
 	}
 	return u.Hides(what), nil
-}
-
-// hidesMarks reports whether the export of a room leaves out how far a user has read. Admins, auditors and service keys get
-// all marks, because a room that moves to another cluster must lose none.
-func (e *Export) hidesMarks(user string) (bool, error) {
-	if id := &e.reader; id.Admin || id.Auditor || id.Service {
-		return false, nil
-	}
-	return e.c.isHiddenFrom(e.reader, user, command.HideReceipts)
 }
 
 // Hidden returns the presence that others get of a user who hides it.

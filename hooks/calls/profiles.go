@@ -55,7 +55,7 @@ func (c *Calls) Profiles(_ context.Context, id auth.Identity, in ProfilesInput) 
 			out.Missing = append(out.Missing, name)
 			continue
 		}
-		p := c.profile(u, full)
+		p := c.ProfileOf(u, full)
 		if left -= profileSize(&p); left < 0 && len(out.Users) > 0 {
 			out.Rest = in.Users[i:]
 			break

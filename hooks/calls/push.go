@@ -2,7 +2,6 @@ package calls
 
 import (
 	"context"
-	"errors"
 
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage/command"
@@ -45,14 +44,6 @@ func (c *Calls) checkPushSettings(set []command.Attribute) error {
 		if err := c.cfg.Push.CheckSetting(a.Name, a.Value); err != nil {
 			return err
 		}
-	}
-	return nil
-}
-
-// ReadObject reads a JSON object as strictly as the params of a call. The error is a part of a sentence for the caller.
-func ReadObject(b []byte, into any) error {
-	if err := strictJSON(b, into); err != nil {
-		return errors.New(jsonFault(err))
 	}
 	return nil
 }

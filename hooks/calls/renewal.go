@@ -89,8 +89,8 @@ func renewCommand(r *auth.Renewal) *command.Renew {
 	return &command.Renew{Device: r.Device, Sum: r.Sum, Generation: r.Generation, TTL: r.TTL.Milliseconds()}
 }
 
-// renewals returns the devices of a user that can get new tokens, and until when (ms).
-func (c *Calls) renewals(ns, user string) ([]storage.Renewal, error) {
+// ValidRenewals returns the devices of a user that can get new tokens, and until when (ms).
+func (c *Calls) ValidRenewals(ns, user string) ([]storage.Renewal, error) {
 	all, err := c.cfg.Store.Renewals(ns, user)
 	if err != nil {
 		return nil, err

@@ -19,8 +19,8 @@ import (
 // maxRoomName is the maximal length of a room's display name, in characters.
 const maxRoomName = 128
 
-// maxInterval is the maximum of state_interval_ms and live_interval_ms.
-const maxInterval = 60_000
+// MaxInterval is the maximum of state_interval_ms and live_interval_ms.
+const MaxInterval = 60_000
 
 // RoomInput identifies a room.
 type RoomInput struct {
@@ -98,8 +98,8 @@ type RoomDeleted struct {
 	Head uint64 `json:"head"` // a new room of the same name continues after this seq
 }
 
-// beforeSendOf returns a room's setting for the before-send hook; "" = as configured.
-func beforeSendOf(r *storage.Room) string {
+// BeforeSendOf returns a room's setting for the before-send hook; "" = as configured.
+func BeforeSendOf(r *storage.Room) string {
 	if r.BeforeSend == command.BeforeSendDefault {
 		return ""
 	}
@@ -108,11 +108,11 @@ func beforeSendOf(r *storage.Room) string {
 
 func (c *Calls) infoOf(r *storage.Room, role storage.Role) RoomInfo {
 	return RoomInfo{
-		History: historyOf(r), BeforeSend: beforeSendOf(r), Attributes: attributesOf(r.Attributes),
+		History: historyOf(r), BeforeSend: BeforeSendOf(r), Attributes: AttributesOf(r.Attributes),
 		Room: r.Key.Room, Kind: r.Kind.String(), Name: r.Name, Guest: r.GuestMay().String(), Frozen: r.Frozen,
 		SlowMode: r.Slow, State: r.StateBy.String(), StateInterval: r.StateMS, LiveInterval: r.LiveMS,
-		NotifyDefault: notifyName(r.Notify),
-		Pinned:        c.readablePins(r), Members: r.Members, Head: r.Head.Seq, N: r.Head.N, First: r.Head.First, CreatedAt: r.Made, Role: role,
+		NotifyDefault: NotifyName(r.Notify),
+		Pinned:        c.ReadablePins(r), Members: r.Members, Head: r.Head.Seq, N: r.Head.N, First: r.Head.First, CreatedAt: r.Made, Role: role,
 	}
 }
 
@@ -172,7 +172,7 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 	if err := hooks.CheckGuestAccess(kind, guest); err != nil {
 		return RoomInfo{}, err
 	}
-	if err := checkName(in.Name); err != nil {
+	if err := CheckRoomName(in.Name); err != nil {
 		return RoomInfo{}, err
 	}
 	if err := c.roomLeft(id.Namespace, id.User); err != nil {
@@ -180,7 +180,7 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 	}
 	k := storage.RoomKey{NS: id.Namespace, Room: in.Room}
 	cmd := &command.RoomCreate{Room: k, By: ActorOf(id), Kind: kind, Name: in.Name, Guest: guest}
-	if cmd.Attributes, err = readAttributes(in.Attributes, nil); err != nil {
+	if cmd.Attributes, err = ReadAttributes(in.Attributes, nil); err != nil {
 		return RoomInfo{}, err
 	}
 	if err := c.addFirstMembers(cmd, in.Members); err != nil {
@@ -240,7 +240,7 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 		return RoomInfo{}, problem.New(problem.BadPayload,
 			"There is nothing to change; give name, kind, guest, history, attributes, notify, state, state_interval_ms, live_interval_ms or before_send.")
 	}
-	if cmd.Attributes, err = readAttributes(in.Attributes, nil); err != nil {
+	if cmd.Attributes, err = ReadAttributes(in.Attributes, nil); err != nil {
 		return RoomInfo{}, err
 	}
 	if in.Notify != nil {
@@ -259,8 +259,8 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 		cmd.StateBy = &by
 	}
 	for _, ms := range []*int64{in.StateInterval, in.LiveInterval} {
-		if ms != nil && (*ms < 0 || *ms > maxInterval) {
-			return RoomInfo{}, problem.New(problem.BadPayload, "An interval must be between 0 and %d ms.", maxInterval)
+		if ms != nil && (*ms < 0 || *ms > MaxInterval) {
+			return RoomInfo{}, problem.New(problem.BadPayload, "An interval must be between 0 and %d ms.", MaxInterval)
 		}
 	}
 	if in.BeforeSend != nil {
@@ -272,7 +272,7 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 	}
 	cmd.StateMS, cmd.LiveMS = in.StateInterval, in.LiveInterval
 	if in.Name != nil {
-		if err := checkName(*in.Name); err != nil {
+		if err := CheckRoomName(*in.Name); err != nil {
 			return RoomInfo{}, err
 		}
 	}
@@ -376,9 +376,17 @@ func (c *Calls) checkGuestOf(k storage.RoomKey, cmd *command.RoomSet) error {
 	return hooks.CheckGuestAccess(r.Kind, *cmd.Guest)
 }
 
-func checkName(s string) error {
+// CheckRoomName refuses a display name that a room cannot have.
+func CheckRoomName(s string) error {
 	if s != "" && !text.ValidName(s, maxRoomName) {
 		return problem.New(problem.BadPayload, "name must be one line of at most %d visible characters.", maxRoomName)
 	}
 	return nil
+}
+
+// ReadablePins returns the pins of messages that retention has not removed, and that have not expired.
+func (c *Calls) ReadablePins(room *storage.Room) []uint64 {
+	return slices.DeleteFunc(room.VisiblePins(), func(seq uint64) bool {
+		return seq < room.Head.First || storage.MessageHasExpired(c.cfg.Store, room.Key, seq, c.cfg.Store.Now())
+	})
 }

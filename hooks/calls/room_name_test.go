@@ -40,7 +40,7 @@ func TestNoRoomIsAPlaceInAPath(t *testing.T) {
 	for _, name := range []string{".", ".."} {
 		_, err := r.Post(context.Background(), as("alice"), PostInput{Room: name, Body: []byte("x")})
 		_, made := r.call("alice", "room.create", `{"room":"`+name+`"}`)
-		_, imported := r.ImportRoom(context.Background(), as("admin"), name, strings.NewReader(`{"madang":"room","version":1}`+"\n"+`{"end":{}}`))
+		imported := r.features.Import(as("admin"), name, strings.NewReader(`{"madang":"room","version":1}`+"\n"+`{"end":{}}`))
 		for how, c := range map[string]struct {
 			got  *problem.Problem
 			code problem.Code

@@ -163,19 +163,6 @@ func (c *Calls) rows() []*Call {
 				"The body is like that of a message to a room.", c.broadcastJSON, OwnRoute, Creates, Conflict),
 			Define("broadcast.list", "GET /broadcast", auth.ScopeRead, "Get a page of the broadcasts", c.Broadcasts, Strong, Heavy, NotFound),
 		),
-		About("export",
-			Declare("room.export", "GET /rooms/{room}/export", auth.ScopeRead, "Export a room as lines of JSON, "+
-				"as an owner, an admin, an auditor or a service\n"+
-				"The lines are the room, its entries in order, state, reactions, members and marks. The last line confirms that the export "+
-				"is complete. It does not contain later entries."),
-			Declare("room.import", "POST /rooms/{room}/import", auth.ScopeAdmin, "Create a room from an export or a history, as an admin\n"+
-				"The room must be new. Entries keep their numbers, times and senders. To continue an interrupted import, send it again "+
-				"from the beginning. The history of another system can also add newer messages to its room.", Conflict),
-			Define("imports.list", "GET /imports", auth.ScopeAdmin, "List the rooms that have the history of another system, as an admin",
-				c.Imports, Strong, NoRPC),
-			Declare("user.export", "GET /users/{user}/export", auth.ScopeUsers, "Export the data of a user as lines of JSON, "+
-				"as that user, an admin or a service"),
-		),
 		About("webhooks",
 			Define("webhooks", "GET /webhooks", auth.ScopeAdmin, "List the webhooks and their progress, as an admin", c.Webhooks),
 			Define("webhooks.dead", "GET /webhooks/{name}/dead", auth.ScopeAdmin, "List the events that a receiver did not accept", c.WebhookDead),

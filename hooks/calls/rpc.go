@@ -48,7 +48,7 @@ func ParseRequest(payload []byte) (Request, *problem.Problem) {
 		return Request{}, problem.New(problem.BadPayload, "id must be a string or a number of at most %d bytes.", maxRequestID)
 	}
 	if err != nil {
-		return r, problem.New(problem.BadPayload, `A call is {"id":"7","params":{}}; %s.`, jsonFault(err))
+		return r, problem.New(problem.BadPayload, `A call is {"id":"7","params":{}}; %s.`, JSONFault(err))
 	}
 	return r, nil
 }

@@ -34,27 +34,15 @@ func (t *Table) Allow(id auth.Identity, call string) (auth.Identity, error) {
 	return id, nil
 }
 
-// protectConfigured refuses calls of service keys about a user named in the configuration: one with a role, in the
+// ProtectConfigured refuses calls of service keys about a user named in the configuration: one with a role, in the
 // users file or in the ACL file. Otherwise a key with the scope users could take over the name of an admin, and so become
 // admin for good. Keys with the scope admin, and admins, gain nothing by that and are allowed.
-func (c *Calls) protectConfigured(id auth.Identity, ns, user string) error {
+func (c *Calls) ProtectConfigured(id auth.Identity, ns, user string) error {
 	if !LacksScope(id, auth.ScopeAdmin) || !c.cfg.Auth.Taken(ns, user) && !c.cfg.InACL(ns, user) {
 		return nil
 	}
 	return problem.New(problem.Forbidden, "%s is an admin, an auditor or a user of auth.users_file or auth.acl_file; for that a service key needs the scope %s.",
 		user, auth.ScopeAdmin)
-}
-
-// mayExportUser checks who may export the data of a user. The export has direct messages, so a service key needs the
-// scope read beside users.
-func (c *Calls) mayExportUser(id auth.Identity, user string) error {
-	switch {
-	case user != id.User && !id.Admin && !id.Service:
-		return problem.New(problem.Forbidden, "Only the user, admins and service keys may export the data of a user.")
-	case LacksScope(id, auth.ScopeRead):
-		return problem.New(problem.Forbidden, "The export has the user's messages, so a service key needs the scope read beside users.")
-	}
-	return c.protectConfigured(id, id.Namespace, user)
 }
 
 type addrKey struct{}

@@ -21,7 +21,7 @@ import (
 const (
 	defaultFound = 20
 	maxFound     = 100
-	searchWork   = 10_000 // entries read for one page, or steps of equal cost
+	SearchWork   = 10_000 // entries read for one page, or steps of equal cost
 )
 
 // SearchInput are the params of Search. Query or From must be set.
@@ -144,7 +144,7 @@ func (c *Calls) Search(_ context.Context, id auth.Identity, in SearchInput) (Fou
 	limit = min(limit, maxFound)
 	setDefault(&in.budget, pageBytes)
 	work := in.work
-	setDefault(&work, searchWork)
+	setDefault(&work, SearchWork)
 	find.Work = &work
 	s := &searcher{c: c, user: id.User, in: &in, find: find, limit: limit, left: in.budget, page: Found{Messages: []json.RawMessage{}}}
 	if in.Room != "" {

@@ -55,7 +55,7 @@ func (c *Calls) Settings(ctx context.Context, id auth.Identity, _ SettingsInput)
 		return Settings{}, c.StoreError(err)
 	}
 	reportVersion(ctx, &s)
-	return settingsOf(&s), nil
+	return SettingsOf(&s), nil
 }
 
 // SetSettings changes some of the caller's private settings, all or none.
@@ -107,7 +107,8 @@ func onlyUsers(id auth.Identity, what string) error {
 	return nil
 }
 
-func settingsOf(s *storage.UserSettings) Settings {
+// SettingsOf returns stored settings as their user gets them.
+func SettingsOf(s *storage.UserSettings) Settings {
 	out := Settings{Ver: s.Ver, Settings: make(map[string]json.RawMessage, len(s.Values))}
 	for _, v := range s.Values {
 		out.Settings[v.Name] = v.Value
@@ -117,12 +118,12 @@ func settingsOf(s *storage.UserSettings) Settings {
 
 // SettingsPayload returns the payload of me/settings for a new subscriber.
 func (c *Calls) SettingsPayload(s *storage.UserSettings) []byte {
-	return c.settingsPayload(settingsOf(s))
+	return c.settingsPayload(SettingsOf(s))
 }
 
 // SettingsChangePayload returns the payload of me/settings for a change.
 func (c *Calls) SettingsChangePayload(s *storage.SettingsChange) []byte {
-	return c.settingsPayload(SettingsChange{Ver: s.Ver, Changed: attributesOf(s.Set)})
+	return c.settingsPayload(SettingsChange{Ver: s.Ver, Changed: AttributesOf(s.Set)})
 }
 
 func (c *Calls) settingsPayload(v any) []byte {

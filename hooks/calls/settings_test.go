@@ -1,7 +1,6 @@
 package calls
 
 import (
-	"bytes"
 	"context"
 	"strings"
 	"testing"
@@ -64,19 +63,5 @@ func TestSettingsAndKeys(t *testing.T) {
 	}
 	if out, err := r.Dispatch(context.Background(), id, "settings.get", nil); err != nil || !strings.HasPrefix(string(out), `{"ver":2,`) {
 		t.Errorf("a service for bob: %s, %v", out, err)
-	}
-
-	e, err := r.ExportUser(as("bob"), "bob")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var b bytes.Buffer
-	if err := e.WriteTo(context.Background(), &b); err != nil {
-		t.Fatal(err)
-	}
-	for _, line := range []string{`{"settings":{"draft.dm~a~b":{"text":"hi"}}}`, `{"keys":{"device":"phone","keys":{"a":[1]},"set_at":`} {
-		if !strings.Contains(b.String(), "\n"+line) {
-			t.Errorf("the export has no line %s:\n%s", line, &b)
-		}
 	}
 }

@@ -61,7 +61,7 @@ func (c *Calls) Signal(ctx context.Context, id auth.Identity, in SignalInput) (S
 	if in.User == id.User && in.Device == "" {
 		except = senderDevice(id)
 	}
-	hidden, err := c.isHiddenFrom(id, in.User, command.HidePresence)
+	hidden, err := c.IsHiddenFrom(id, in.User, command.HidePresence)
 	if err != nil {
 		return SignalSent{}, err
 	}
@@ -119,7 +119,7 @@ func (c *Calls) signalPayload(id auth.Identity, data json.RawMessage) ([]byte, e
 	}
 	data, err := compactJSON(data)
 	if err != nil {
-		return nil, problem.New(problem.BadPayload, "data: %s.", jsonFault(err))
+		return nil, problem.New(problem.BadPayload, "data: %s.", JSONFault(err))
 	}
 	if len(data) > maxSignal {
 		return nil, problem.New(problem.TooLarge, "The data of a signal has at most %d bytes; this has %d.", maxSignal, len(data))

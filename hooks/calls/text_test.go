@@ -117,8 +117,4 @@ func TestHalvesOfPairsAreRepaired(t *testing.T) {
 	if !strings.HasPrefix(answer, `{"id":"\ufffd","ok":true`) {
 		t.Error(answer)
 	}
-	l, _, err := parseImportLine([]byte(`{"entry":{"seq":1,"ts":1,"type":"text","from":{"user":"a"},"data":{"text":"cut \ud83d"}}}`))
-	if err != nil || !bytes.Contains(l.Entry.Tail, []byte(`cut \ufffd`)) {
-		t.Errorf("%s, %v", l.Entry.Tail, err)
-	}
 }

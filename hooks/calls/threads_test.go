@@ -1,7 +1,6 @@
 package calls
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -201,10 +200,7 @@ func TestThreadsAfterImportAndNewEra(t *testing.T) {
 	r.must("alice", "threads.read", `{"room":"pub","thread":1,"seq":2}`)
 	r.must("alice", "mod.delete", `{"room":"pub","seq":5}`)
 	other := newestRig(t)
-	setTime(r, other)
-	if _, err := other.ImportRoom(context.Background(), as("admin"), "pub", strings.NewReader(r.export(t, "admin", "pub"))); err != nil {
-		t.Fatal(err)
-	}
+	other.importFrom(r, "pub")
 	other.expectTimeline("alice", "1(3 4 cat 1)")
 
 	if err := r.log.Store.NewEra(); err != nil {

@@ -190,7 +190,7 @@ func (c *Calls) Logout(ctx context.Context, id auth.Identity, in LogoutInput) (L
 	case !topic.ValidClientID(in.Device):
 		return LoggedOut{}, problem.New(problem.BadPayload, "device must be UTF-8 of at most %d bytes.", topic.MaxClientID)
 	}
-	if err := c.protectConfigured(id, id.Namespace, in.User); err != nil {
+	if err := c.ProtectConfigured(id, id.Namespace, in.User); err != nil {
 		return LoggedOut{}, err
 	}
 	cmd := &command.Logout{Key: storage.UserKey{NS: id.Namespace, User: in.User}, All: in.All, Device: in.Device}
@@ -225,7 +225,7 @@ func (c *Calls) RegisterToken(_ context.Context, id auth.Identity, in RegisterTo
 	if !id.Admin {
 		return Token{}, problem.New(problem.Forbidden, "Only admins and service keys with the scope users may create registration tokens.")
 	}
-	if err := c.protectConfigured(id, id.Namespace, in.User); err != nil {
+	if err := c.ProtectConfigured(id, id.Namespace, in.User); err != nil {
 		return Token{}, err
 	}
 	if err := c.cfg.Auth.MaySetPassword(id, id.Namespace, in.User); err != nil {

@@ -4,9 +4,9 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// checkTime returns a refusal for a time that is not in milliseconds since the epoch. name is that of its param. Read in
+// CheckTime returns a refusal for a time that is not in milliseconds since the epoch. name is that of its param. Read in
 // the other unit, such a time is one since 2001; as milliseconds it is in 1970, or thousands of years away.
-func checkTime(name string, t int64) *problem.Problem {
+func CheckTime(name string, t int64) *problem.Problem {
 	unit, ms := "", int64(0)
 	switch {
 	case t >= 1e9 && t < 1e10:
@@ -26,8 +26,8 @@ func checkSpan(from, until int64) *problem.Problem {
 	if from < 0 || until < 0 {
 		return problem.New(problem.BadPayload, "from_ts and until_ts must be milliseconds since the epoch, and not negative.")
 	}
-	if p := checkTime("from_ts", from); p != nil {
+	if p := CheckTime("from_ts", from); p != nil {
 		return p
 	}
-	return checkTime("until_ts", until)
+	return CheckTime("until_ts", until)
 }

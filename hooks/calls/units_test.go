@@ -12,12 +12,12 @@ import (
 func TestTimesAreInMilliseconds(t *testing.T) {
 	now := time.Date(2026, 12, 22, 0, 0, 0, 0, time.UTC)
 	for _, wrong := range []int64{now.Unix(), now.UnixMicro(), now.UnixNano()} {
-		if p := checkTime("from_ts", wrong); p == nil || !strings.HasSuffix(p.Detail, "send 1797897600000.") {
+		if p := CheckTime("from_ts", wrong); p == nil || !strings.HasSuffix(p.Detail, "send 1797897600000.") {
 			t.Errorf("%d: %v", wrong, p)
 		}
 	}
 	for _, right := range []int64{0, 1, 1000, now.UnixMilli(), 9_999_999_999_999, 1 << 53, math.MaxInt64} {
-		if p := checkTime("from_ts", right); p != nil {
+		if p := CheckTime("from_ts", right); p != nil {
 			t.Errorf("%d: %v", right, p)
 		}
 	}
@@ -38,7 +38,8 @@ func TestTimesAreInMilliseconds(t *testing.T) {
 		head + `{"entry":{"ts":1797897600,"from":{"user":"a"},"data":1}}`,
 		head + `{"member":{"user":"a","role":"member","joined_at":1797897600}}`,
 	} {
-		if _, err := r.ImportRoom(t.Context(), as("admin"), "from-elsewhere", strings.NewReader(file)); !strings.Contains(ProblemFrom(err).Detail, "send 1797897600000") {
+		err := r.features.Import(as("admin"), "from-elsewhere", strings.NewReader(file))
+		if !strings.Contains(ProblemFrom(err).Detail, "send 1797897600000") {
 			t.Errorf("%s: %v", file, err)
 		}
 	}

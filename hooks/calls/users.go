@@ -23,7 +23,7 @@ import (
 
 // Limits for user profiles.
 const (
-	maxUserName      = 64 // characters
+	MaxUserName      = 64 // characters
 	maxAttributeName = 64
 	maxDepth         = 8 // nesting depth of an attribute's value
 	maxLevel         = 1<<53 - 1
@@ -110,7 +110,7 @@ func (c *Calls) UserGet(ctx context.Context, id auth.Identity, in UserInput) (Pr
 	if full { // the version also covers attributes that other users must not guess
 		reportVersion(ctx, u)
 	}
-	return c.profile(u, full), nil
+	return c.ProfileOf(u, full), nil
 }
 
 // UserSet changes a user. It also creates a profile for a user who is known only from a token or the users file. Users
@@ -127,7 +127,7 @@ func (c *Calls) UserSet(ctx context.Context, id auth.Identity, in UserSetInput) 
 		return Profile{}, problem.New(problem.BadPayload, "There is nothing to change; give name, password, attributes or disabled.")
 	}
 	if in.Password != nil || in.Disabled != nil {
-		if err := c.protectConfigured(id, k.NS, k.User); err != nil {
+		if err := c.ProtectConfigured(id, k.NS, k.User); err != nil {
 			return Profile{}, err
 		}
 	}
@@ -152,7 +152,7 @@ func (c *Calls) UserSet(ctx context.Context, id auth.Identity, in UserSetInput) 
 	if err != nil {
 		return Profile{}, err
 	}
-	return c.profile(u, true), nil
+	return c.ProfileOf(u, true), nil
 }
 
 // setPassword sets a new password. Users need their old password for that; admins may omit it. It ends all
@@ -202,8 +202,8 @@ func (c *Calls) putUser(ctx context.Context, cmd *command.PutUser) (*storage.Use
 	return u, nil
 }
 
-// profile returns a user's profile. Without full it has only what other users may see.
-func (c *Calls) profile(u *storage.User, full bool) Profile {
+// ProfileOf returns a user's profile. Without full it has only what other users may see.
+func (c *Calls) ProfileOf(u *storage.User, full bool) Profile {
 	p := Profile{User: u.Key.User, Name: u.Name, Attributes: map[string]json.RawMessage{}}
 	for _, a := range u.Attributes {
 		if full || a.Name == storage.AttributeLevel || c.ownAttribute(a.Name) {
@@ -244,7 +244,7 @@ func (c *Calls) checkAttribute(id auth.Identity, name string) error {
 
 // attributes parses changes of attributes, and refuses those that the caller may not set.
 func (c *Calls) attributes(id auth.Identity, in map[string]json.RawMessage) ([]command.Attribute, error) {
-	out, err := readAttributes(in, func(name string) error { return c.checkAttribute(id, name) })
+	out, err := ReadAttributes(in, func(name string) error { return c.checkAttribute(id, name) })
 	if err != nil {
 		return nil, err
 	}
@@ -263,7 +263,7 @@ func (c *Calls) attributes(id auth.Identity, in map[string]json.RawMessage) ([]c
 func (c *Calls) setName(id auth.Identity, cmd *command.PutUser, name string) error {
 	name = strings.TrimSpace(name)
 	if name != "" && !auth.ValidDisplayName(name) {
-		return problem.New(problem.BadPayload, "name must be one line of at most %d characters.", maxUserName)
+		return problem.New(problem.BadPayload, "name must be one line of at most %d characters.", MaxUserName)
 	}
 	if err := c.refuseBrokerName(id, cmd.Key, name); err != nil {
 		return err

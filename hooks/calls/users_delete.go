@@ -40,7 +40,7 @@ func (c *Calls) UserDelete(ctx context.Context, id auth.Identity, in UserDeleteI
 	if !full {
 		return UserDeleted{}, problem.New(problem.Forbidden, "Only admins and service keys with the scope users may delete other users.")
 	}
-	if err := c.protectConfigured(id, k.NS, k.User); err != nil {
+	if err := c.ProtectConfigured(id, k.NS, k.User); err != nil {
 		return UserDeleted{}, err
 	}
 	setDefault(&in.Mode, command.Anonymise)

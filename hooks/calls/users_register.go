@@ -38,7 +38,7 @@ func (c *Calls) UserRegister(ctx context.Context, id auth.Identity, in UserRegis
 	if err != nil {
 		return Profile{}, err
 	}
-	if err := c.protectConfigured(id, ns, user); err != nil {
+	if err := c.ProtectConfigured(id, ns, user); err != nil {
 		return Profile{}, err
 	}
 	if c.cfg.Desks.ReservesUser(ns, user) {
@@ -83,7 +83,7 @@ func (c *Calls) UserRegister(ctx context.Context, id auth.Identity, in UserRegis
 	if err != nil {
 		return Profile{}, err
 	}
-	return c.profile(u, true), nil
+	return c.ProfileOf(u, true), nil
 }
 
 // mayRegister returns the namespace and name that a caller may register.

@@ -38,8 +38,8 @@ func (c *Calls) UserSearch(_ context.Context, id auth.Identity, in UserSearchInp
 	if fold == "" && !id.Admin {
 		return UsersPage{}, problem.New(problem.BadPayload, "q: give a part of an id or a name.")
 	}
-	if !text.Fits(fold, maxUserName) || !utf8.ValidString(fold) || strings.ContainsRune(fold, 0) {
-		return UsersPage{}, problem.New(problem.BadPayload, "q must be UTF-8 of at most %d characters.", maxUserName)
+	if !text.Fits(fold, MaxUserName) || !utf8.ValidString(fold) || strings.ContainsRune(fold, 0) {
+		return UsersPage{}, problem.New(problem.BadPayload, "q must be UTF-8 of at most %d characters.", MaxUserName)
 	}
 	if in.Limit <= 0 {
 		in.Limit = defaultUsers
@@ -54,7 +54,7 @@ func (c *Calls) UserSearch(_ context.Context, id auth.Identity, in UserSearchInp
 		if c.cfg.Desks.ReservesUser(id.Namespace, u.Key.User) { // an admin has given the visitor a profile
 			continue
 		}
-		p := c.profile(u, id.Admin || u.Key.User == id.User && !id.Service)
+		p := c.ProfileOf(u, id.Admin || u.Key.User == id.User && !id.Service)
 		size := profileSize(&p)
 		if left -= size; left < 0 && i > 0 {
 			page.Next = found.Positions[i-1]

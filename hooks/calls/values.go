@@ -39,8 +39,8 @@ func (c *Calls) Meta(r *storage.Room) []byte {
 	b, err := encode(Meta{
 		Room: r.Key.Room, Name: r.Name, Kind: r.Kind.String(), Frozen: r.Frozen, SlowMode: r.Slow, Guest: r.GuestMay().String(),
 		State:  r.StateBy.String(),
-		Limits: MetaLimits{Message: c.limits().Message, Members: c.cfg.RoomMembers}, Pinned: c.readablePins(r),
-		History: historyOf(r), Attributes: attributesOf(r.Attributes),
+		Limits: MetaLimits{Message: c.limits().Message, Members: c.cfg.RoomMembers}, Pinned: c.ReadablePins(r),
+		History: historyOf(r), Attributes: AttributesOf(r.Attributes),
 	})
 	if err != nil {
 		c.log.Error("encode meta", "room", r.Key.Room, "err", err)

@@ -55,6 +55,7 @@ import (
 	"github.com/madang-chat/madang/hooks/push"
 	"github.com/madang-chat/madang/hooks/stream"
 	"github.com/madang-chat/madang/hooks/support"
+	"github.com/madang-chat/madang/hooks/transfer"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/acme"
 	"github.com/madang-chat/madang/internal/alert"
@@ -132,6 +133,7 @@ type App struct {
 	httpLogin *httplogin.Client // nil without auth.http.url
 	reloads   reloads
 	calls     *calls.Calls
+	transfer  *transfer.Service
 	table     *calls.Table
 	uploads   *files.Service
 	streams   *stream.Service

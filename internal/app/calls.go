@@ -3,6 +3,7 @@ package app
 import (
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/reports"
+	"github.com/madang-chat/madang/hooks/transfer"
 	"github.com/madang-chat/madang/internal/shard"
 )
 
@@ -11,7 +12,11 @@ func (a *App) joinCalls(o *Options) (err error) {
 	if err := a.openInspect(); err != nil {
 		return err
 	}
-	rows := a.visitorRows()
+	a.transfer = transfer.New(transfer.Config{
+		Calls: a.calls, Store: a.store, Barrier: a.barrier, Archive: a.archive(), AcceptsFiles: a.cfg.Files.Enabled,
+	})
+	rows := a.transfer.Rows()
+	rows = append(rows, a.visitorRows()...)
 	rows = append(rows, a.push.Rows(a.calls)...)
 	rows = append(rows, a.uploads.Rows()...)
 	rows = append(rows, reports.Rows(a.calls, a.store, func() int { return a.limits().ReportsPerDay })...)

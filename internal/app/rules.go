@@ -75,7 +75,7 @@ func (a *App) openRules(o *Options) error {
 		Limits: callLimits(&c.Limits), RoomMembers: c.Rooms.Members, Rooms: a.quotas.rooms, Refusals: a.refusals,
 		Events: a.events, NoSearch: !c.Search.Enabled, Logger: a.log, Online: online{a}, Relations: a.store, Push: a.push,
 		Register: c.Auth.Register, Registers: a.quotas.registers, OwnAttributes: c.Auth.OwnAttributes, Desks: deskNames(c), Visitors: a.quotas.visitors,
-		Files: func() bool { return c.Files.Enabled }, Archive: a.archive(), CheckDeskSettings: support.CheckSettings,
+		Files: func() bool { return c.Files.Enabled }, CheckDeskSettings: support.CheckSettings,
 		Barrier: a.barrier, LoginPage: a.loginPage, Level: a.store.Level, InACL: func(ns, user string) bool { return a.policy.Load().Names(ns, user) },
 	})
 	a.openUploads()

@@ -17,6 +17,7 @@ import (
 
 	"github.com/madang-chat/madang/files"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/transfer"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/slack"
 )
@@ -66,7 +67,7 @@ func slackIDOf(p calls.Profile) string {
 func (t *importTarget) load(o *slack.Options) error {
 	t.users, t.roomIDs = map[string]calls.Profile{}, map[string]string{}
 	o.KnownUserIDs, o.LastIDs = map[string]string{}, map[string]uint64{}
-	for page := (calls.ImportsPage{More: true}); page.More; {
+	for page := (transfer.ImportsPage{More: true}); page.More; {
 		if err := t.call(http.MethodGet, "/imports?consistency=strong&after="+url.QueryEscape(page.Next), nil, &page); err != nil {
 			return fmt.Errorf("list earlier imports: %w", err)
 		}
@@ -121,7 +122,7 @@ func (t *importTarget) createUser(u *slack.User) error {
 }
 
 // importRoom sends the lines of write to a room.
-func (t *importTarget) importRoom(id string, write func(io.Writer) error) (got calls.ImportedRoom, err error) {
+func (t *importTarget) importRoom(id string, write func(io.Writer) error) (got transfer.ImportedRoom, err error) {
 	token, err := t.client.login(t.cmd.Context(), t.cmd)
 	if err != nil {
 		return got, err

@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/transfer"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
 )
@@ -166,7 +166,7 @@ func (c *Converter) add(r *Room, dir string, m *message) error {
 		c.Dropped["messages without text or file"]++
 		return nil
 	}
-	line, err := json.Marshal(calls.HistoryLine{Message: converted})
+	line, err := json.Marshal(transfer.HistoryLine{Message: converted})
 	if err != nil {
 		return err
 	}
@@ -196,7 +196,7 @@ func (c *Converter) WriteHistory(to io.Writer, r *Room, progress func(done int))
 		}
 		progress(i + 1)
 	}
-	for _, line := range append(r.memberLines(), calls.HistoryLine{End: &struct{}{}}) {
+	for _, line := range append(r.memberLines(), transfer.HistoryLine{End: &struct{}{}}) {
 		if err := lines.Encode(line); err != nil {
 			return err
 		}
@@ -209,5 +209,5 @@ type bytesLines struct{ lines *json.Encoder }
 
 // Write implements io.Writer.
 func (b bytesLines) Write(part []byte) (int, error) {
-	return len(part), b.lines.Encode(calls.HistoryLine{Bytes: part})
+	return len(part), b.lines.Encode(transfer.HistoryLine{Bytes: part})
 }

@@ -1,4 +1,4 @@
-// Package slack converts the export of a Slack workspace into histories for calls.ImportRoom.
+// Package slack converts the export of a Slack workspace into histories for transfer.ImportRoom.
 //
 // An export has lists of users and conversations, and for each conversation a folder with a JSON file for each day.
 // A Converter reads all of it into a temporary file first. So a damaged export imports nothing, messages may be in any
@@ -17,7 +17,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/transfer"
 	"github.com/madang-chat/madang/internal/textfile"
 )
 
@@ -110,7 +110,7 @@ func eachItem[T any](files fs.FS, name string, f func(item *T) error) error {
 }
 
 // stamp is a time in microseconds, which is also the id of a message in its conversation. 0 = missing or unreadable.
-type stamp calls.HistoryID
+type stamp transfer.HistoryID
 
 // UnmarshalJSON reads seconds with a fraction, as a string or a number.
 func (s *stamp) UnmarshalJSON(b []byte) error {

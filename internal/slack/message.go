@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/envelope"
+	"github.com/madang-chat/madang/hooks/transfer"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -104,21 +104,21 @@ func joinLines(lines ...string) string {
 }
 
 // convert returns the line of a message, and the paths of its files in the export.
-func (c *Converter) convert(r *Room, dir string, m *message) (out *calls.HistoryMessage, paths []string, err error) {
+func (c *Converter) convert(r *Room, dir string, m *message) (out *transfer.HistoryMessage, paths []string, err error) {
 	from := c.user(cmp.Or(m.User, m.Comment.User, m.BotID, "app"), cmp.Or(m.UserProfile.shownName(), m.BotProfile.Name, m.Username))
-	out = &calls.HistoryMessage{
-		ID: calls.HistoryID(m.TS), TS: m.TS.milliseconds(), User: from.ID, Name: from.Name, InRoom: m.Subtype == "thread_broadcast",
+	out = &transfer.HistoryMessage{
+		ID: transfer.HistoryID(m.TS), TS: m.TS.milliseconds(), User: from.ID, Name: from.Name, InRoom: m.Subtype == "thread_broadcast",
 		Pinned: slices.Contains(m.PinnedTo, r.listed.ID) || slices.Contains(r.listed.Pins, pin{m.TS}),
 	}
 	if m.User == "" {
 		out.Name = cmp.Or(cleanName(m.Username, maxUserName), out.Name)
 	}
 	if m.Thread != m.TS {
-		out.Thread = calls.HistoryID(m.Thread)
+		out.Thread = transfer.HistoryID(m.Thread)
 	}
 	out.Text, out.Mentions = c.markdown(m.fullText())
 	for _, given := range m.Reactions {
-		reaction := calls.HistoryReaction{Emoji: text.FirstBytes(emojiOf(given.Name), envelope.MaxEmoji)}
+		reaction := transfer.HistoryReaction{Emoji: text.FirstBytes(emojiOf(given.Name), envelope.MaxEmoji)}
 		for _, id := range given.Users {
 			reaction.Users = append(reaction.Users, c.user(id, "").ID)
 		}
@@ -155,7 +155,7 @@ func fit(s string, limit int) string {
 }
 
 // attach adds a file to a message, and returns its path. A file that cannot be imported becomes a line of the text.
-func (c *Converter) attach(to *calls.HistoryMessage, dir string, f file) (string, error) {
+func (c *Converter) attach(to *transfer.HistoryMessage, dir string, f file) (string, error) {
 	name := cmp.Or(cleanName(text.FirstBytes(cmp.Or(f.Name, f.Title), command.MaxFileName), command.MaxFileName), "file")
 	found, size := c.findFile(dir, f)
 	why := "file is only a link"
@@ -172,7 +172,7 @@ func (c *Converter) attach(to *calls.HistoryMessage, dir string, f file) (string
 		if err := c.copyFile(sum, found); err != nil {
 			return "", err
 		}
-		to.Files = append(to.Files, calls.HistoryFile{Name: name, Size: size, SHA256: hex.EncodeToString(sum.Sum(nil))})
+		to.Files = append(to.Files, transfer.HistoryFile{Name: name, Size: size, SHA256: hex.EncodeToString(sum.Sum(nil))})
 		return found, nil
 	}
 	address, _, _ := strings.Cut(cmp.Or(f.Permalink, f.URL), "?") // the query has a token for all files of the export

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/envelope"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/hooks/transfer"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -26,7 +26,7 @@ type Room struct {
 	Source string
 
 	listed   *listedRoom
-	settings calls.ExportRoom
+	settings transfer.ExportRoom
 	members  []*User
 	messages []spooled // ascending by id
 }
@@ -86,7 +86,7 @@ func (c *Converter) newRoom(list string, in *listedRoom) *Room {
 		u := c.user(id, "")
 		r.members, names = append(r.members, u), append(names, cmp.Or(u.Name, u.ID))
 	}
-	r.settings = calls.ExportRoom{Kind: "private", Name: in.Name, Frozen: in.IsArchived, CreatedAt: in.Created.milliseconds()}
+	r.settings = transfer.ExportRoom{Kind: "private", Name: in.Name, Frozen: in.IsArchived, CreatedAt: in.Created.milliseconds()}
 	if list == "dms.json" || list == "mpims.json" {
 		r.settings.Name = strings.Join(names, ", ")
 		if n := len(r.members); list == "dms.json" && (n == 1 || n == 2) {
@@ -111,22 +111,22 @@ func (r *Room) UseFallbackID() { r.ID = fallbackID(r.listed.ID) }
 
 func (r *Room) isDirect() bool { return !topic.ValidRoom(r.ID) }
 
-func (r *Room) head() calls.HistoryHead {
+func (r *Room) head() transfer.HistoryHead {
 	room := r.settings
 	if room.Name = cleanName(room.Name, maxRoomName); r.isDirect() {
-		room = calls.ExportRoom{Kind: "direct", CreatedAt: room.CreatedAt}
+		room = transfer.ExportRoom{Kind: "direct", CreatedAt: room.CreatedAt}
 	}
-	return calls.HistoryHead{Madang: calls.HistoryFormat, Version: 1, Source: r.Source, Room: room}
+	return transfer.HistoryHead{Madang: transfer.HistoryFormat, Version: 1, Source: r.Source, Room: room}
 }
 
-func (r *Room) memberLines() (lines []calls.HistoryLine) {
+func (r *Room) memberLines() (lines []transfer.HistoryLine) {
 	for _, u := range r.members {
-		m := &calls.HistoryMember{User: u.ID}
+		m := &transfer.HistoryMember{User: u.ID}
 		if u.SlackID == r.listed.Creator {
 			m.Role = command.RoleOwner
 		}
 		if u.IsActive && !r.isDirect() {
-			lines = append(lines, calls.HistoryLine{Member: m})
+			lines = append(lines, transfer.HistoryLine{Member: m})
 		}
 	}
 	return lines

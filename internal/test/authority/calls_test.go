@@ -290,7 +290,7 @@ var elsewhere = map[string]string{
 	"webhooks":                              "TestWebhooksAreTheAdmins",
 	"webhooks.dead":                         "TestWebhooksAreTheAdmins",
 	"webhooks.retry":                        "TestWebhooksAreTheAdmins",
-	"POST /rooms/{room}/import":             "calls.TestExportRoundTrip",
+	"POST /rooms/{room}/import":             "transfer.TestExportRoundTrip",
 
 	"POST /rooms/{room}/messages/stream":    "streams.TestChunkedBody",
 	"GET /rooms/{room}/streams/{seq}":       "streams.TestOnlyReadersOfTheMessageGetPieces",

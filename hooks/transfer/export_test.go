@@ -1,4 +1,4 @@
-package calls
+package transfer
 
 import (
 	"bytes"
@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/internal/test/scale"
 	"github.com/madang-chat/madang/internal/textfile"
 	"github.com/madang-chat/madang/storage/command"
@@ -38,69 +39,60 @@ func withoutHead(s string) string {
 
 // busy creates a room with records of every kind.
 func busy(r *rig) {
-	r.must("alice", "room.create", `{"room":"old","kind":"public","name":"Old one","guest":"none"}`)
-	r.must("alice", "room.invite", `{"room":"old","user":"bob"}`)
-	r.must("admin", "room.set", `{"room":"old","before_send":"off","attributes":{"topic":"chess","picture":{"url":"/x.png"}}}`)
+	r.Must("alice", "room.create", `{"room":"old","kind":"public","name":"Old one","guest":"none"}`)
+	r.Must("alice", "room.invite", `{"room":"old","user":"bob"}`)
+	r.Must("admin", "room.set", `{"room":"old","before_send":"off","attributes":{"topic":"chess","picture":{"url":"/x.png"}}}`)
 	for _, m := range []struct{ by, body string }{
 		{"alice", `{"data":{"text":"안녕, \"all\""},"cid":"c1","mentions":["bob"],"meta":{"a":[1]}}`},
 		{"bob", "{\"data\":{\"text\":\"line\",\n \"x\":\r\n1},\"reply_to\":2}"},
 		{"bob", `{"data":{"text":"to be deleted"},"collapse_key":"k"}`},
 		{"bob", `{"data":{"text":"for a while"},"ttl":100000000,"thread":2}`},
 	} {
-		p, err := r.Post(context.Background(), as(m.by), PostInput{Room: "old", ContentType: "application/json", Body: []byte(m.body)})
-		if err != nil {
-			r.t.Fatalf("%s: %v", m.body, err)
-		}
-		if p.Seq == 4 {
-			r.must("alice", "mod.delete", `{"room":"old","seq":4}`)
+		if r.post(m.by, "old", m.body).Seq == 4 {
+			r.Must("alice", "mod.delete", `{"room":"old","seq":4}`)
 		}
 	}
 	for _, body := range []string{
 		`{"type":"edit","target":2,"data":{"text":"edited"}}`, `{"type":"reaction","target":2,"data":{"emoji":"👍"}}`, `{"type":"file","data":"aGk="}`,
 	} {
-		if _, err := r.Post(context.Background(), as("alice"), PostInput{Room: "old", ContentType: "application/json", Body: []byte(body)}); err != nil {
-			r.t.Fatal(err)
-		}
+		r.post("alice", "old", body)
 	}
-	r.must("alice", "mod.pin", `{"room":"old","seq":2}`)
-	r.must("alice", "mod.ban", `{"room":"old","user":"eve"}`)
-	r.must("alice", "mod.mute", `{"room":"old","user":"bob"}`)
-	r.must("bob", "read", `{"room":"old","seq":3}`)
-	r.log.Apply(&command.SetState{Room: key("old"), From: command.Actor{User: "alice"}, Key: "score", Data: []byte("{\n\"home\":1}")})
+	r.Must("alice", "mod.pin", `{"room":"old","seq":2}`)
+	r.Must("alice", "mod.ban", `{"room":"old","user":"eve"}`)
+	r.Must("alice", "mod.mute", `{"room":"old","user":"bob"}`)
+	r.Must("bob", "read", `{"room":"old","seq":3}`)
+	r.Log.Apply(&command.SetState{Room: key("old"), From: command.Actor{User: "alice"}, Key: "score", Data: []byte("{\n\"home\":1}")})
 }
 
 // An import restores the mentions that are unread, but not those that were read, deleted or edited away.
 func TestImportRestoresUnreadMentions(t *testing.T) {
-	from, to := newRig(t, nil), newRig(t, nil)
-	to.log.Now += 1_000_000
-	from.log.Apply(&command.RaiseLevel{Level: command.Newest})
-	to.log.Apply(&command.RaiseLevel{Level: command.Newest})
-	from.must("alice", "room.create", `{"room":"old"}`)
-	from.must("alice", "room.invite", `{"room":"old","user":"bob"}`)
+	from, to := newRig(t), newRig(t)
+	to.Log.Now += 1_000_000
+	from.Log.Apply(&command.RaiseLevel{Level: command.Newest})
+	to.Log.Apply(&command.RaiseLevel{Level: command.Newest})
+	from.Must("alice", "room.create", `{"room":"old"}`)
+	from.Must("alice", "room.invite", `{"room":"old","user":"bob"}`)
 	for range 4 {
 		from.post("alice", "old", `{"data":{"text":"you"},"mentions":["bob","alice","eve"]}`)
 	}
-	from.must("bob", "read", `{"room":"old","seq":2}`)
-	from.must("alice", "mod.delete", `{"room":"old","seq":3}`)
-	edit := PostInput{Room: "old", ContentType: "application/json", Body: []byte(`{"type":"edit","target":4,"data":{"text":"nobody"},"mentions":[]}`)}
-	if _, err := from.Post(t.Context(), as("alice"), edit); err != nil {
-		t.Fatal(err)
-	}
+	from.Must("bob", "read", `{"room":"old","seq":2}`)
+	from.Must("alice", "mod.delete", `{"room":"old","seq":3}`)
+	from.post("alice", "old", `{"type":"edit","target":4,"data":{"text":"nobody"},"mentions":[]}`)
 	if _, err := to.ImportRoom(context.Background(), as("admin"), "old", strings.NewReader(from.export(t, "alice", "old"))); err != nil {
 		t.Fatal(err)
 	}
-	if got := to.must("bob", "room.get", `{"room":"old"}`); !strings.Contains(got, `"mentions":1`) {
+	if got := to.Must("bob", "room.get", `{"room":"old"}`); !strings.Contains(got, `"mentions":1`) {
 		t.Errorf("bob: %s", got)
 	}
-	if got := to.must("alice", "room.get", `{"room":"old"}`); strings.Contains(got, `"mentions"`) {
+	if got := to.Must("alice", "room.get", `{"room":"old"}`); strings.Contains(got, `"mentions"`) {
 		t.Errorf("the writer: %s", got)
 	}
 }
 
 // A room that is exported, imported on another node and exported again is unchanged.
 func TestExportRoundTrip(t *testing.T) {
-	from, to := newRig(t, nil), newRig(t, nil)
-	to.log.Now += 1_000_000
+	from, to := newRig(t), newRig(t)
+	to.Log.Now += 1_000_000
 	busy(from)
 	first := from.export(t, "alice", "old")
 	if got, err := to.ImportRoom(context.Background(), as("admin"), "old", strings.NewReader(first)); err != nil || !got.Done || got.Skipped != 0 {
@@ -117,12 +109,12 @@ func TestExportRoundTrip(t *testing.T) {
 		{"alice", "room.get", `{"room":"old"}`},
 		{"alice", "search", `{"q":"edited","room":"old"}`},
 	} {
-		want := strings.ReplaceAll(strings.ReplaceAll(from.must(call.by, call.method, call.params), "\n", " "), "\r", " ")
-		if got := to.must(call.by, call.method, call.params); got != want {
+		want := strings.ReplaceAll(strings.ReplaceAll(from.Must(call.by, call.method, call.params), "\n", " "), "\r", " ")
+		if got := to.Must(call.by, call.method, call.params); got != want {
 			t.Errorf("%s: %s\nwas %s", call.method, got, want)
 		}
 	}
-	if _, p := to.call("eve", "history", `{"room":"old"}`); p == nil || p.Code != "banned" {
+	if _, p := to.Call("eve", "history", `{"room":"old"}`); p == nil || p.Code != "banned" {
 		t.Errorf("who was banned reads it: %v", p)
 	}
 	// Import again, and by users without the right to import.
@@ -142,16 +134,16 @@ func TestExportRoundTrip(t *testing.T) {
 			t.Errorf("%.10q: %+v, %v", file, got, err)
 		}
 	}
-	if _, err := to.ImportRoom(context.Background(), as("admin"), "x", strings.NewReader("{\x00}\x00")); !strings.Contains(ProblemFrom(err).Detail, "UTF-16") {
+	if _, err := to.importRoom("admin", "x", "{\x00}\x00"); !strings.Contains(calls.ProblemFrom(err).Detail, "UTF-16") {
 		t.Error(err)
 	}
-	if _, err := to.ImportRoom(context.Background(), as("alice"), "x", strings.NewReader(first)); ProblemFrom(err).Code != "forbidden" {
+	if _, err := to.importRoom("alice", "x", first); calls.ProblemFrom(err).Code != "forbidden" {
 		t.Error(err)
 	}
 	for _, c := range []struct{ by, room, code string }{
 		{"bob", "old", "forbidden"}, {"carol", "old", "forbidden"}, {"", "old", "guest_read_only"}, {"alice", "none", "not_found"},
 	} {
-		if _, err := from.ExportRoom(as(c.by), c.room); string(ProblemFrom(err).Code) != c.code {
+		if _, err := from.ExportRoom(as(c.by), c.room); string(calls.ProblemFrom(err).Code) != c.code {
 			t.Errorf("%s exports %s: %v", c.by, c.room, err)
 		}
 	}
@@ -206,7 +198,7 @@ func (m *most) Write(p []byte) (int, error) {
 // large export is written line by line.
 func TestImportGoesOn(t *testing.T) {
 	messages := scale.Of(10_000, 100_000)
-	r := newRig(t, nil)
+	r := newRig(t)
 	broken := errors.New("cut")
 	skipped := uint64(0)
 	for _, at := range []int64{10, 40_000, 40_000, 30 * int64(messages)} {
@@ -218,14 +210,14 @@ func TestImportGoesOn(t *testing.T) {
 		skipped = got.Lines
 	}
 	other := strings.NewReader(`{"madang":"room","version":1,"room":{"kind":"public"}}` + "\n" + strings.Repeat(`{"entry":{"ts":1,"from":{"user":"a"},"data":1}}`+"\n", messages))
-	if _, err := r.ImportRoom(context.Background(), as("admin"), "big", other); ProblemFrom(err).Code != "conflict" {
+	if _, err := r.ImportRoom(t.Context(), as("admin"), "big", other); calls.ProblemFrom(err).Code != "conflict" {
 		t.Errorf("another file: %v", err)
 	}
 	got, err := r.ImportRoom(context.Background(), as("admin"), "big", large(messages))
 	if err != nil || !got.Done || got.Skipped != skipped || got.Lines != uint64(messages)+2 {
 		t.Fatalf("%+v, %v", got, err)
 	}
-	room, err := r.log.Store.Room(key("big"))
+	room, err := r.Log.Store.Room(key("big"))
 	if err != nil || room.Head.Seq != uint64(messages) || room.Head.N != uint64(messages) || room.Kind != command.Public {
 		t.Fatalf("%+v, %v", room, err)
 	}
@@ -267,9 +259,9 @@ func TestImportLines(t *testing.T) {
 		head + "\xff\n":                                                         "UTF-8",
 		head + strings.Repeat("x", 1<<20):                                       "bytes",
 	} {
-		r := newRig(t, nil)
+		r := newRig(t)
 		_, err := r.ImportRoom(context.Background(), as("admin"), "r", strings.NewReader(file))
-		if err == nil || !strings.Contains(strings.ToLower(ProblemFrom(err).Sentence()), strings.ToLower(want)) {
+		if err == nil || !strings.Contains(strings.ToLower(calls.ProblemFrom(err).Sentence()), strings.ToLower(want)) {
 			t.Errorf("%.80q: %v, want %s", file, err, want)
 		}
 	}
@@ -278,11 +270,11 @@ func TestImportLines(t *testing.T) {
 // An import with missing lines fails wherever they are missing, and the room is not opened. An export without a line
 // count is accepted.
 func TestImportCountsLines(t *testing.T) {
-	r := newRig(t, nil)
+	r := newRig(t)
 	busy(r)
 	later := func() *rig {
-		to := newRig(t, nil)
-		to.log.Now += 1_000_000
+		to := newRig(t)
+		to.Log.Now += 1_000_000
 		return to
 	}
 	lines := strings.SplitAfter(r.export(t, "alice", "old"), "\n")
@@ -292,12 +284,12 @@ func TestImportCountsLines(t *testing.T) {
 		to := later()
 		file := strings.Join(lines[:lost], "") + strings.Join(lines[lost+1:], "")
 		got, err := to.ImportRoom(context.Background(), as("admin"), "old", strings.NewReader(file))
-		p := ProblemFrom(err)
+		p := calls.ProblemFrom(err)
 		want := fmt.Sprintf("line %d: the file has %d lines and says %d; export the room again", n-1, n-1, n)
 		if err == nil || got.Done || p.Code != "bad_payload" || !strings.Contains(strings.ToLower(p.Sentence()), want) {
 			t.Fatalf("without line %d: %+v, %v", lost+1, got, err)
 		}
-		if at, err := to.log.Store.Import(key("old")); err != nil || at == nil || at.Room == nil {
+		if at, err := to.Log.Store.Import(key("old")); err != nil || at == nil || at.Room == nil {
 			t.Fatalf("without line %d: the import has ended: %+v, %v", lost+1, at, err)
 		}
 	}
@@ -314,7 +306,7 @@ func TestImportCountsLines(t *testing.T) {
 
 // The export of a user has only messages that the user wrote.
 func TestExportUser(t *testing.T) {
-	r := newRig(t, nil)
+	r := newRig(t)
 	busy(r)
 	e, err := r.ExportUser(as("bob"), "bob")
 	if err != nil {
@@ -333,7 +325,7 @@ func TestExportUser(t *testing.T) {
 	if strings.Contains(s, "to be deleted") || strings.Contains(s, `"from":{"user":"alice"`) {
 		t.Error(s)
 	}
-	if _, err := r.ExportUser(as("alice"), "bob"); ProblemFrom(err).Code != "forbidden" {
+	if _, err := r.ExportUser(as("alice"), "bob"); calls.ProblemFrom(err).Code != "forbidden" {
 		t.Error(err)
 	}
 	if _, err := r.ExportUser(as("admin"), "bob"); err != nil {
@@ -365,4 +357,25 @@ func FuzzImportLine(f *testing.F) {
 			t.Fatal(err)
 		}
 	})
+}
+
+func TestExportOfAUserHasSettingsAndKeys(t *testing.T) {
+	r := newRig(t)
+	r.Log.Apply(&command.RaiseLevel{Level: 2})
+	r.Must("bob", "settings.set", `{"settings":{"theme":"dark","draft.dm~a~b":{"text": "hi"}}}`)
+	r.Must("bob", "settings.set", `{"settings":{"theme":null}}`)
+	r.Must("bob", "keys.set", `{"device":"phone","keys":{"a": [1]}}`)
+	e, err := r.ExportUser(as("bob"), "bob")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var b bytes.Buffer
+	if err := e.WriteTo(context.Background(), &b); err != nil {
+		t.Fatal(err)
+	}
+	for _, line := range []string{`{"settings":{"draft.dm~a~b":{"text":"hi"}}}`, `{"keys":{"device":"phone","keys":{"a":[1]},"set_at":`} {
+		if !strings.Contains(b.String(), "\n"+line) {
+			t.Errorf("the export has no line %s:\n%s", line, &b)
+		}
+	}
 }

@@ -1,4 +1,4 @@
-package calls
+package transfer
 
 import (
 	"encoding/json"
@@ -9,23 +9,23 @@ import (
 
 // isDeleted reports whether a user was deleted. If it cannot be read, the user counts as deleted, so that no name is
 // shown by mistake.
-func (c *Calls) isDeleted(ns, user string) bool {
+func (s *Service) isDeleted(ns, user string) bool {
 	if user == "" {
 		return false
 	}
-	u, err := c.cfg.Store.User(ns, user)
+	u, err := s.cfg.Store.User(ns, user)
 	return err != nil || u != nil && u.Deleted != ""
 }
 
 // maxKnownUsers limits the memory of an export for isDeleted.
 const maxKnownUsers = 10_000
 
-// isDeleted is Calls.isDeleted, and remembers the answers.
+// isDeleted is Service.isDeleted, and remembers the answers.
 func (e *Export) isDeleted(ns, user string) bool {
 	k := storage.UserKey{NS: ns, User: user}
 	deleted, known := e.deletedUsers[k]
 	if !known {
-		if deleted = e.c.isDeleted(ns, user); e.deletedUsers == nil || len(e.deletedUsers) == maxKnownUsers {
+		if deleted = e.service.isDeleted(ns, user); e.deletedUsers == nil || len(e.deletedUsers) == maxKnownUsers {
 			e.deletedUsers = map[storage.UserKey]bool{}
 		}
 		e.deletedUsers[k] = deleted

@@ -1,9 +1,10 @@
-package calls
+package transfer
 
 import (
 	"fmt"
 	"slices"
 
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
 )
@@ -18,7 +19,7 @@ type ExportThreadMark struct {
 
 // threadMarks writes a member's marks in the threads of a room. line has the room or the user for each of them.
 func (e *Export) threadMarks(k storage.RoomKey, user string, line ExportThreadMark) error {
-	marks, err := e.c.cfg.Store.ThreadMarks(k, user)
+	marks, err := e.service.cfg.Store.ThreadMarks(k, user)
 	if err != nil {
 		return err
 	}
@@ -38,11 +39,11 @@ func (e *Export) withThreadOfStub(room *storage.Room, x *storage.Entry) ([]byte,
 	if x.Erased == 0 || !room.HasThreads || text.Member(x.JSON, "thread") != nil {
 		return x.JSON, nil
 	}
-	threads, err := e.c.cfg.Store.OutsideAnswers(room.Key, x.Seq, x.Seq)
+	threads, err := e.service.cfg.Store.OutsideAnswers(room.Key, x.Seq, x.Seq)
 	thread := threads[x.Seq]
 	if thread == 0 || thread < room.Head.First {
 		return x.JSON, err
 	}
-	content, _ := contentAt(x.JSON)
+	content, _ := calls.ContentAt(x.JSON)
 	return slices.Concat(x.JSON[:content], fmt.Appendf(nil, `,"thread":%d`, thread), x.JSON[content:]), err
 }

@@ -1,4 +1,4 @@
-package calls
+package transfer
 
 import (
 	"encoding/json"

@@ -1,4 +1,4 @@
-package calls
+package transfer
 
 import (
 	"bytes"
@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/envelope"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -66,24 +67,24 @@ func parseImportRoom(r *ExportRoom) (*command.ImportRoom, error) {
 		return nil, errors.New("room: kind must be public, private or direct, guest none, read or write, state members or operators, " +
 			"before_send off, open or closed")
 	}
-	if r.StateInterval < 0 || r.StateInterval > maxInterval || r.LiveInterval < 0 || r.LiveInterval > maxInterval || r.SlowMode < 0 || r.SlowMode > maxSeconds {
+	if r.StateInterval < 0 || r.StateInterval > calls.MaxInterval || r.LiveInterval < 0 || r.LiveInterval > calls.MaxInterval || r.SlowMode < 0 || r.SlowMode > calls.MaxSeconds {
 		return nil, errors.New("room: an interval is out of range")
 	}
 	if r.Owner != "" && !topic.IsSender(r.Owner) {
 		return nil, errors.New("room: owner is not a valid user name")
 	}
-	if p := checkTime("created_at", r.CreatedAt); p != nil {
+	if p := calls.CheckTime("created_at", r.CreatedAt); p != nil {
 		return nil, errors.New("room: " + p.Detail)
 	}
-	if err := checkName(r.Name); err != nil {
-		return nil, errors.New(ProblemFrom(err).Sentence())
+	if err := calls.CheckRoomName(r.Name); err != nil {
+		return nil, errors.New(calls.ProblemFrom(err).Sentence())
 	}
 	if out.Notify, ok = command.ParseNotify(r.Notify); !ok && r.Notify != "" {
 		return nil, errors.New("room: notify must be all, mentions or none")
 	}
 	var err error
-	if out.Attributes, err = readAttributes(r.Attributes, nil); err != nil {
-		return nil, errors.New(ProblemFrom(err).Sentence())
+	if out.Attributes, err = calls.ReadAttributes(r.Attributes, nil); err != nil {
+		return nil, errors.New(calls.ProblemFrom(err).Sentence())
 	}
 	return out, nil
 }
@@ -99,10 +100,7 @@ func strictLine(b []byte, into any) error {
 	if !utf8.Valid(b) {
 		return errors.New("it is not UTF-8")
 	}
-	if err := strictJSON(b, into); err != nil {
-		return errors.New(jsonFault(err))
-	}
-	return nil
+	return calls.ReadObject(b, into)
 }
 
 // parseImportLine parses a line after the first. The result does not alias b. lines is the number of lines in the file,
@@ -143,7 +141,7 @@ func parseImportLine(b []byte) (l command.ImportLine, lines uint64, err error) {
 			return l, 0, fmt.Errorf("member: %.40q is not a valid user name", m.User)
 		}
 		for name, t := range map[string]int64{"joined_at": m.JoinedAt, "muted_until": m.MutedUntil, "banned_until": m.BannedUntil} {
-			if p := checkTime(name, t); p != nil {
+			if p := calls.CheckTime(name, t); p != nil {
 				return l, 0, errors.New("member: " + p.Detail)
 			}
 		}
@@ -178,7 +176,7 @@ func parseImportEnd(b []byte) (lines uint64, err error) {
 	}
 	switch err := json.Unmarshal(b, &end); {
 	case err != nil:
-		return 0, fmt.Errorf("end: %s", jsonFault(err))
+		return 0, fmt.Errorf("end: %s", calls.JSONFault(err))
 	case end.Lines == nil:
 		return 0, nil
 	case *end.Lines == 0:
@@ -197,7 +195,7 @@ type field struct {
 func fieldsOf(object []byte) (out []field, err error) {
 	d := json.NewDecoder(bytes.NewReader(object))
 	if t, err := d.Token(); err != nil || t != json.Delim('{') {
-		return nil, errNoObject
+		return nil, calls.ErrNoObject
 	}
 	for d.More() {
 		t, err := d.Token()
@@ -226,7 +224,7 @@ const (
 )
 
 // parseImportEntry splits a delivered entry into its fields. It puts the content of a message (encoding and data) at
-// the end, where present expects it.
+// the end, where readers of the log expect it.
 func parseImportEntry(b []byte) (*command.ImportEntry, error) {
 	fields, err := fieldsOf(b)
 	if err != nil {
@@ -263,7 +261,7 @@ func parseImportEntry(b []byte) (*command.ImportEntry, error) {
 			err = as(&e.Type)
 			continue
 		case "from":
-			err = strictJSON(f.value, &from)
+			err = calls.ReadObject(f.value, &from)
 			continue
 		case "target":
 			err = as(&e.Target)
@@ -305,20 +303,20 @@ func parseImportEntry(b []byte) (*command.ImportEntry, error) {
 			return nil, fmt.Errorf("entry: unknown field %.40q", f.name)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("entry: %s: %s", f.name, jsonFault(err))
+			return nil, fmt.Errorf("entry: %s: %s", f.name, calls.JSONFault(err))
 		}
 		tail = append(tail, put...)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("entry: %s", jsonFault(err))
+		return nil, fmt.Errorf("entry: %s", calls.JSONFault(err))
 	}
 	switch {
 	case data == nil:
 		return nil, errors.New("entry: data is missing")
 	case e.TS <= 0 || e.TTL < 0:
 		return nil, errors.New("entry: ts, in ms since the epoch, is missing, or ttl below 0")
-	case checkTime("ts", e.TS) != nil:
-		return nil, errors.New("entry: " + checkTime("ts", e.TS).Detail)
+	case calls.CheckTime("ts", e.TS) != nil:
+		return nil, errors.New("entry: " + calls.CheckTime("ts", e.TS).Detail)
 	case !topic.ValidType(e.Type):
 		return nil, fmt.Errorf("entry: %.40q is not a valid type", e.Type)
 	case from.User != "" && !topic.IsSender(from.User) && from.User != storage.DeletedUser, from.User == "" && e.Type != storage.TypeSystem:

@@ -1,4 +1,4 @@
-package calls
+package transfer
 
 import (
 	"bytes"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
@@ -99,7 +100,7 @@ type ExportReaction struct {
 
 // Export is an export that is ready to be written. Entries that a room gets while it is written are not included.
 type Export struct {
-	c            *Calls
+	service      *Service
 	w            io.Writer
 	lines        int
 	head         ExportHead
@@ -168,52 +169,28 @@ func (e *Export) raw(name string, form []byte, more ...byte) error {
 	return err
 }
 
-// ExportRoom returns the export of a room. Owners of the room, admins, auditors and service keys may export it. The
-// export of an owner has only the history that the owner sees.
-func (c *Calls) ExportRoom(id auth.Identity, name string) (*Export, error) {
-	if err := hooks.RefuseGuest(id, "export rooms"); err != nil {
-		return nil, err
-	}
-	k, err := managedRoomKey(id, name)
+// ExportRoom returns the export of a room, if the caller may have it.
+func (s *Service) ExportRoom(id auth.Identity, name string) (*Export, error) {
+	room, err := s.calls.ExportableRoom(id, name)
 	if err != nil {
 		return nil, err
-	}
-	room, err := c.cfg.Store.Room(k)
-	if err != nil {
-		return nil, c.StoreError(err)
-	}
-	if room == nil {
-		return nil, noRoom(name)
-	}
-	m, err := c.cfg.Store.Member(k, id.User)
-	if err != nil {
-		return nil, c.StoreError(err)
-	}
-	switch exportsAll := id.Admin || id.Auditor || id.Service; {
-	case m.Role == command.RoleOwner && !exportsAll:
-		room = room.From(hooks.VisibleFrom(id, room, m))
-	case m.Role == command.RoleOwner:
-	case exportsAll:
-		c.cfg.Audit(AuditedRead{Reader: id, Room: k})
-	default:
-		return nil, problem.New(problem.Forbidden, "Only owners of the room, admins, auditors and service keys may export it.")
 	}
 	owner := room.Owner
-	if c.isDeleted(k.NS, owner) {
+	if s.isDeleted(id.Namespace, owner) {
 		owner = ""
 	}
-	version, err := c.versionOf(room)
+	version, err := s.versionOf(room)
 	if err != nil {
-		return nil, c.StoreError(err)
+		return nil, s.calls.StoreError(err)
 	}
-	_, now := c.cfg.Store.Applied()
-	e := &Export{c: c, head: ExportHead{
+	_, now := s.cfg.Store.Applied()
+	e := &Export{service: s, head: ExportHead{
 		Madang: "room", Version: version, Head: room.Head.Seq, First: room.Head.First, At: now,
 		Room: &ExportRoom{
 			Room: name, Kind: room.Kind.String(), Name: room.Name, Guest: room.Guest.String(), Frozen: room.Frozen, SlowMode: room.Slow,
-			Pinned: c.readablePins(room), State: room.StateBy.String(), StateInterval: room.StateMS, LiveInterval: room.LiveMS,
-			BeforeSend: beforeSendOf(room), Owner: owner, CreatedAt: room.Made,
-			HistoryFrom: room.HistoryFrom, Attributes: attributesOf(room.Attributes), Notify: notifyName(room.Notify),
+			Pinned: s.calls.ReadablePins(room), State: room.StateBy.String(), StateInterval: room.StateMS, LiveInterval: room.LiveMS,
+			BeforeSend: calls.BeforeSendOf(room), Owner: owner, CreatedAt: room.Made,
+			HistoryFrom: room.HistoryFrom, Attributes: calls.AttributesOf(room.Attributes), Notify: calls.NotifyName(room.Notify),
 		},
 	}}
 	e.reader = id
@@ -221,15 +198,8 @@ func (c *Calls) ExportRoom(id auth.Identity, name string) (*Export, error) {
 	return e, nil
 }
 
-// readablePins returns the pins of messages that retention has not removed, and that have not expired.
-func (c *Calls) readablePins(room *storage.Room) []uint64 {
-	return slices.DeleteFunc(room.VisiblePins(), func(seq uint64) bool {
-		return seq < room.Head.First || storage.MessageHasExpired(c.cfg.Store, room.Key, seq, c.cfg.Store.Now())
-	})
-}
-
 func (e *Export) room(ctx context.Context, room *storage.Room) error {
-	s, k := e.c.cfg.Store, room.Key
+	s, k := e.service.cfg.Store, room.Key
 	if err := e.avatar(ctx, k); err != nil {
 		return err
 	}
@@ -292,7 +262,7 @@ func eachRecord[T any](read func(after T) ([]T, error), f func(T) error) error {
 // states writes the state keys of a room that a user has set; "" = any user.
 func (e *Export) states(k storage.RoomKey, user string) error {
 	return eachRecord(func(after storage.StateValue) (page []storage.StateValue, err error) {
-		err = e.c.cfg.Store.States(k, after.Key, false, func(v storage.StateValue) bool {
+		err = e.service.cfg.Store.States(k, after.Key, false, func(v storage.StateValue) bool {
 			page = append(page, v)
 			return len(page) < exportRecords
 		})
@@ -307,7 +277,7 @@ func (e *Export) states(k storage.RoomKey, user string) error {
 
 // reactions writes the reactions of a user in a range of a room; "" = of any user. It leaves out those to expired messages.
 func (e *Export) reactions(room *storage.Room, user string, seqs storage.SeqRange) error {
-	s, checked, hasExpired := e.c.cfg.Store, uint64(0), false
+	s, checked, hasExpired := e.service.cfg.Store, uint64(0), false
 	return eachRecord(func(after storage.UserReaction) ([]storage.UserReaction, error) {
 		after.Seq = max(after.Seq, seqs.From)
 		page, err := s.Reactions(room.Key, after, exportRecords)
@@ -330,7 +300,7 @@ func (e *Export) reactions(room *storage.Room, user string, seqs storage.SeqRang
 }
 
 func (e *Export) people(k storage.RoomKey) error {
-	s := e.c.cfg.Store
+	s := e.service.cfg.Store
 	if err := eachRecord(func(after storage.RoomMember) ([]storage.RoomMember, error) {
 		return s.RoomUsers(k, after.User, exportRecords)
 	}, func(m storage.RoomMember) error {
@@ -367,18 +337,39 @@ func (e *Export) people(k storage.RoomKey) error {
 }
 
 // ExportUser exports the data of a user; docs/auth.md lists its lines. The user, admins and service keys may call it.
-func (c *Calls) ExportUser(id auth.Identity, user string) (*Export, error) {
+func (s *Service) ExportUser(id auth.Identity, user string) (*Export, error) {
 	if err := hooks.RefuseGuest(id, "export users"); err != nil {
 		return nil, err
 	}
 	if !topic.IsSender(user) {
-		return nil, invalidUserName(user)
+		return nil, calls.InvalidUserName(user)
 	}
-	if err := c.mayExportUser(id, user); err != nil {
+	if err := s.mayExportUser(id, user); err != nil {
 		return nil, err
 	}
-	_, now := c.cfg.Store.Applied()
-	e := &Export{c: c, head: ExportHead{Madang: "user", Version: exportVersion, User: user, At: now}}
+	_, now := s.cfg.Store.Applied()
+	e := &Export{service: s, head: ExportHead{Madang: "user", Version: exportVersion, User: user, At: now}}
 	e.run = func(ctx context.Context) error { return e.user(ctx, id.Namespace, user, id.User) }
 	return e, nil
+}
+
+// hidesMarks reports whether the export of a room leaves out how far a user has read. Admins, auditors and service keys get
+// all marks, because a room that moves to another cluster must lose none.
+func (e *Export) hidesMarks(user string) (bool, error) {
+	if id := &e.reader; id.Admin || id.Auditor || id.Service {
+		return false, nil
+	}
+	return e.service.calls.IsHiddenFrom(e.reader, user, command.HideReceipts)
+}
+
+// mayExportUser checks who may export the data of a user. The export has direct messages, so a service key needs the
+// scope read beside users.
+func (s *Service) mayExportUser(id auth.Identity, user string) error {
+	switch {
+	case user != id.User && !id.Admin && !id.Service:
+		return problem.New(problem.Forbidden, "Only the user, admins and service keys may export the data of a user.")
+	case calls.LacksScope(id, auth.ScopeRead):
+		return problem.New(problem.Forbidden, "The export has the user's messages, so a service key needs the scope read beside users.")
+	}
+	return s.calls.ProtectConfigured(id, id.Namespace, user)
 }

@@ -1,13 +1,13 @@
-package calls
+package transfer
 
 import (
 	"cmp"
 	"context"
-	"errors"
 	"math"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -24,7 +24,7 @@ type userExport struct {
 }
 
 func (e *Export) user(ctx context.Context, ns, user, caller string) error {
-	x := &userExport{Export: e, UserKey: storage.UserKey{NS: ns, User: user}, s: e.c.cfg.Store, caller: caller}
+	x := &userExport{Export: e, UserKey: storage.UserKey{NS: ns, User: user}, s: e.service.cfg.Store, caller: caller}
 	for _, write := range []func() error{x.account, x.devices, x.pushTokens, x.relations, x.inbox, x.memberships, x.invitations, x.files, x.reports} {
 		if err := write(); err != nil {
 			return err
@@ -48,7 +48,7 @@ func (e *Export) user(ctx context.Context, ns, user, caller string) error {
 func (x *userExport) account() error {
 	u, err := x.s.User(x.NS, x.User)
 	if err == nil && u.HasAccount() {
-		err = x.line("profile", x.c.profile(u, true))
+		err = x.line("profile", x.service.calls.ProfileOf(u, true))
 	}
 	if err == nil && u != nil && u.Seen != nil && u.Seen.Claims != (command.Claims{}) {
 		err = x.line("claims", map[string]string{"name": u.Seen.Claims.Name, "picture": u.Picture()})
@@ -58,7 +58,7 @@ func (x *userExport) account() error {
 	}
 	settings, err := x.s.UserSettings(x.UserKey)
 	if err == nil && len(settings.Values) > 0 {
-		err = x.line("settings", settingsOf(&settings).Settings)
+		err = x.line("settings", calls.SettingsOf(&settings).Settings)
 	}
 	if err != nil {
 		return err
@@ -74,7 +74,7 @@ func (x *userExport) keyPackages(device string) error {
 	stored, err := x.s.KeyPackages(storage.SessionID{NS: x.NS, User: x.User, Client: device})
 	for i, one := range append(stored.Unused, stored.LastResort) {
 		if err == nil && one != "" {
-			err = x.line("key_package", ClaimedPackage{Device: device, Package: []byte(one), IsLastResort: i == len(stored.Unused)})
+			err = x.line("key_package", calls.ClaimedPackage{Device: device, Package: []byte(one), IsLastResort: i == len(stored.Unused)})
 		}
 	}
 	return err
@@ -84,7 +84,7 @@ func (x *userExport) keyPackages(device string) error {
 func (x *userExport) devices() error {
 	keys, err := x.s.DeviceKeys(x.UserKey)
 	for i := 0; i < len(keys) && err == nil; i++ {
-		err = x.line("keys", DeviceKeys{Device: keys[i].Device, Keys: keys[i].Keys, SetAt: keys[i].At})
+		err = x.line("keys", calls.DeviceKeys{Device: keys[i].Device, Keys: keys[i].Keys, SetAt: keys[i].At})
 		err = cmp.Or(err, x.keyPackages(keys[i].Device))
 	}
 	if err != nil {
@@ -97,7 +97,7 @@ func (x *userExport) devices() error {
 	if err != nil {
 		return err
 	}
-	renewals, err := x.c.renewals(x.NS, x.User)
+	renewals, err := x.service.calls.ValidRenewals(x.NS, x.User)
 	for i := 0; i < len(renewals) && err == nil; i++ {
 		r := &renewals[i]
 		err = x.line("renewal", map[string]any{"device": r.Device, "used_at": r.Used, "expires_at": r.Until})
@@ -186,13 +186,13 @@ func (x *userExport) mark(k storage.RoomKey) error {
 	if err != nil {
 		return err
 	}
-	var choices ListChoices
+	var choices calls.ListChoices
 	if room != nil {
-		choices = listChoicesOf(m.Choices().At(room, x.s.Now()))
+		choices = calls.ListChoicesOf(m.Choices().At(room, x.s.Now()))
 	}
 	return x.line("mark", struct {
 		ExportMark
-		ListChoices
+		calls.ListChoices
 	}{ExportMark{Room: k.Room, Seq: m.Read, Delivered: m.Delivered}, choices})
 }
 
@@ -247,7 +247,7 @@ func (x *userExport) written(ctx context.Context, k storage.RoomKey) error {
 // messages writes the user's messages in a range of a room, newest first. It uses the search index if there is one.
 func (x *userExport) messages(ctx context.Context, room *storage.Room, seqs storage.SeqRange) error {
 	for before := ^uint64(0); before != 0 && ctx.Err() == nil; {
-		work := searchWork
+		work := calls.SearchWork
 		es, next, err := x.s.Search(room.Key, storage.Find{From: x.User, Low: seqs.From, High: seqs.To, Limit: exportEntries, Work: &work}, before)
 		for i := 0; i < len(es) && err == nil; i++ {
 			err = x.message(room, es[i])
@@ -262,16 +262,12 @@ func (x *userExport) messages(ctx context.Context, room *storage.Room, seqs stor
 
 // message writes a message in its current form, then the versions that its edits have replaced.
 func (x *userExport) message(room *storage.Room, e *storage.Entry) error {
-	w := x.c.windowOf(room, true, math.MaxInt)
-	err := w.fold([]*storage.Entry{e})
+	form, edits, err := x.service.calls.CurrentForm(room, e)
 	if err == nil {
-		err = x.raw("entry", x.withoutDeleted(x.NS, w.jsonOf(e)))
+		err = x.raw("entry", x.withoutDeleted(x.NS, form))
 	}
-	err = errors.Join(err, w.err)
-	if f := w.folds[e.Seq]; f != nil {
-		for i, seq := 0, e.Seq; i < len(f.Edits) && err == nil; i++ {
-			err, seq = x.ownEntry("version", room.Key, seq), f.Edits[i]
-		}
+	for i, seq := 0, e.Seq; i < len(edits) && err == nil; i++ {
+		err, seq = x.ownEntry("version", room.Key, seq), edits[i]
 	}
 	return err
 }

@@ -1,4 +1,4 @@
-package calls
+package transfer
 
 import (
 	"bufio"
@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/textfile"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -42,24 +42,24 @@ type ImportedRoom struct {
 //
 // After an error the same file can be sent again, and the import continues where it stopped. Importing a complete file
 // again changes nothing. An error names the line at which the import stopped; the lines before it are imported.
-func (c *Calls) ImportRoom(ctx context.Context, id auth.Identity, name string, file io.Reader) (ImportedRoom, error) {
+func (s *Service) ImportRoom(ctx context.Context, id auth.Identity, name string, file io.Reader) (ImportedRoom, error) {
 	out := ImportedRoom{Room: name}
-	k, err := c.mayImport(id, name)
+	k, err := s.calls.ImportableRoom(id, name)
 	if err != nil {
 		return out, err
 	}
-	before, err := c.cfg.Store.Import(k)
+	before, err := s.cfg.Store.Import(k)
 	if err != nil {
-		return out, c.StoreError(err)
+		return out, s.calls.StoreError(err)
 	}
-	room, err := c.cfg.Store.Room(k)
+	room, err := s.cfg.Store.Room(k)
 	if err != nil {
-		return out, c.StoreError(err)
+		return out, s.calls.StoreError(err)
 	}
 	if before != nil && (room == nil || room.MadePos != before.MadePos) {
 		before = nil
 	}
-	i := &importer{c: c, cmd: command.Import{Room: k, By: ActorOf(id), From: 1}, out: &out, before: before, members: map[string]bool{}}
+	i := &importer{service: s, cmd: command.Import{Room: k, By: calls.ActorOf(id), From: 1}, out: &out, before: before, members: map[string]bool{}}
 	defer func() {
 		if i.files.discard(); i.history != nil {
 			i.history.file.discard()
@@ -68,21 +68,21 @@ func (c *Calls) ImportRoom(ctx context.Context, id auth.Identity, name string, f
 	if err := i.run(ctx, file); err != nil || i.history != nil {
 		return out, err
 	}
-	err = c.Settle(ctx, func() (bool, error) {
-		p, err := c.cfg.Store.Import(k)
+	err = s.calls.Settle(ctx, func() (bool, error) {
+		p, err := s.cfg.Store.Import(k)
 		return p != nil && p.Lines >= out.Lines, err
 	})
 	if err != nil {
-		return out, c.StoreError(err)
+		return out, s.calls.StoreError(err)
 	}
 	return out, nil
 }
 
 // importer reads a file and proposes its lines.
 type importer struct {
-	c      *Calls
-	out    *ImportedRoom
-	before *storage.Imported // progress of an earlier try; nil = this file is new
+	service *Service
+	out     *ImportedRoom
+	before  *storage.Imported // progress of an earlier try; nil = this file is new
 
 	n     uint64   // lines read
 	upto  [16]byte // hash of the lines read
@@ -99,7 +99,7 @@ type importer struct {
 
 // run reads the file line by line.
 func (i *importer) run(ctx context.Context, file io.Reader) error {
-	most := 2*i.c.limits().Message + importBytes               // JSON and the log make messages larger
+	most := 2*i.service.calls.MaxMessage() + importBytes       // JSON and the log make messages larger
 	r := bufio.NewReaderSize(textfile.NewReader(file), 64<<10) // PowerShell writes UTF-16 into files
 	var line []byte
 	for {
@@ -189,7 +189,7 @@ func (i *importer) line(ctx context.Context, text []byte) error {
 	var err error
 	if i.n == 0 {
 		if l.Room, err = parseImportHead(text); err == nil && announcesFiles(text) {
-			err = i.c.checkImportOfFiles()
+			err = i.service.checkImportOfFiles()
 		}
 	} else if l, lines, err = parseImportLine(text); err == nil && lines != 0 && lines != i.n+1 {
 		// Only the line count detects lost lines, since the entries of a room may begin at any seq and have gaps.
@@ -253,7 +253,7 @@ func (i *importer) queue(ctx context.Context, l command.ImportLine, first uint64
 
 func (i *importer) historyLine(ctx context.Context, text []byte) (err error) {
 	if i.history == nil {
-		if i.history, err = i.c.beginHistory(ctx, &i.cmd, text, i.out); errors.As(err, new(*problem.Problem)) {
+		if i.history, err = i.service.beginHistory(ctx, &i.cmd, text, i.out); errors.As(err, new(*problem.Problem)) {
 			return err
 		}
 	} else {
@@ -294,7 +294,7 @@ func (i *importer) flush(ctx context.Context) error {
 	if len(i.cmd.Lines) == 0 {
 		return nil
 	}
-	res, err := i.c.Write(ctx, &i.cmd)
+	res, err := i.service.calls.Write(ctx, &i.cmd)
 	if res.Seq > 0 {
 		i.out.Lines = res.Seq
 	}
@@ -307,20 +307,7 @@ func (i *importer) flush(ctx context.Context) error {
 }
 
 // MayImport returns an error if id may not import a room of that name. It is called before the file is read.
-func (c *Calls) MayImport(id auth.Identity, name string) error {
-	_, err := c.mayImport(id, name)
+func (s *Service) MayImport(id auth.Identity, name string) error {
+	_, err := s.calls.ImportableRoom(id, name)
 	return err
-}
-
-func (c *Calls) mayImport(id auth.Identity, name string) (storage.RoomKey, error) {
-	if !id.Admin {
-		return storage.RoomKey{}, problem.New(problem.Forbidden, "Only admins may import rooms.")
-	}
-	if topic.ValidRoom(name) && !topic.MayName(name) {
-		return storage.RoomKey{}, unreachable(problem.BadPayload, "room", name)
-	}
-	if err := c.checkSelfRoom(name); err != nil {
-		return storage.RoomKey{}, err
-	}
-	return roomKey(id, name)
 }

@@ -1,4 +1,4 @@
-package calls
+package transfer
 
 import (
 	"cmp"
@@ -74,12 +74,12 @@ func exportFileOf(f *storage.File) ExportFile {
 }
 
 // versionOf returns the version of a room's export. Releases that know no files can import every room without them.
-func (c *Calls) versionOf(room *storage.Room) (int, error) {
-	if c.cfg.Archive == nil {
+func (s *Service) versionOf(room *storage.Room) (int, error) {
+	if s.cfg.Archive == nil {
 		return exportVersion, nil
 	}
-	files, err := c.cfg.Archive.FilesOfRoom(room.Key, room.Head.Seq+1, room.Head.First, 1)
-	_, hasAvatar, avatarErr := c.cfg.Archive.AvatarOf(room.Key)
+	files, err := s.cfg.Archive.FilesOfRoom(room.Key, room.Head.Seq+1, room.Head.First, 1)
+	_, hasAvatar, avatarErr := s.cfg.Archive.AvatarOf(room.Key)
 	if len(files) > 0 || hasAvatar {
 		return exportWithFiles, cmp.Or(err, avatarErr)
 	}
@@ -90,7 +90,7 @@ func (e *Export) avatar(ctx context.Context, k storage.RoomKey) error {
 	if e.head.Version != exportWithFiles {
 		return nil
 	}
-	f, ok, err := e.c.cfg.Archive.AvatarOf(k)
+	f, ok, err := e.service.cfg.Archive.AvatarOf(k)
 	if ok {
 		_, err = e.file(ctx, f)
 	}
@@ -109,7 +109,7 @@ func (e *Export) filesOfEntry(ctx context.Context, k storage.RoomKey, entry []by
 	}
 	var written []byte
 	for _, id := range ids {
-		f, ok, err := e.c.cfg.Archive.File(command.FileKey{Room: k, ID: id})
+		f, ok, err := e.service.cfg.Archive.File(command.FileKey{Room: k, ID: id})
 		if ok {
 			ok, err = e.file(ctx, f)
 		}
@@ -140,7 +140,7 @@ func listedIDs(list []byte) (ids []string, err error) {
 
 // file writes a file with its bytes. If they are lost, it only counts the file. A lost thumbnail is left out.
 func (e *Export) file(ctx context.Context, f storage.File) (isWritten bool, err error) {
-	content, err := e.c.cfg.Archive.Open(ctx, f, false)
+	content, err := e.service.cfg.Archive.Open(ctx, f, false)
 	if errors.Is(err, fs.ErrNotExist) {
 		e.lostFiles++
 		return false, nil
@@ -151,7 +151,7 @@ func (e *Export) file(ctx context.Context, f storage.File) (isWritten bool, err 
 	defer content.Close()
 	var thumb io.ReadCloser
 	if f.Thumb != nil {
-		switch thumb, err = e.c.cfg.Archive.Open(ctx, f, true); {
+		switch thumb, err = e.service.cfg.Archive.Open(ctx, f, true); {
 		case errors.Is(err, fs.ErrNotExist):
 			f.Thumb = nil
 		case err != nil:
@@ -188,10 +188,10 @@ func (e *Export) bytes(r io.Reader, size int64) error {
 
 // files lists the files that the user has uploaded, without their bytes.
 func (x *userExport) files() error {
-	if x.c.cfg.Archive == nil {
+	if x.service.cfg.Archive == nil {
 		return nil
 	}
-	return x.c.cfg.Archive.EachFileOf(x.UserKey, func(f storage.File) error {
+	return x.service.cfg.Archive.EachFileOf(x.UserKey, func(f storage.File) error {
 		return x.line("file", struct {
 			Room string `json:"room"`
 			Seq  uint64 `json:"seq,omitempty"`

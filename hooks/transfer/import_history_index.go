@@ -1,4 +1,4 @@
-package calls
+package transfer
 
 import (
 	"cmp"
@@ -112,12 +112,12 @@ type ImportsPage struct {
 }
 
 // Imports lists the imported histories, so that a converter can leave out what a room has.
-func (c *Calls) Imports(_ context.Context, id auth.Identity, in ImportsInput) (ImportsPage, error) {
+func (s *Service) Imports(_ context.Context, id auth.Identity, in ImportsInput) (ImportsPage, error) {
 	if !id.Admin {
 		return ImportsPage{}, problem.New(problem.Forbidden, "Only admins may import rooms.")
 	}
-	out := ImportsPage{Rooms: []ImportedSource{}, MaxMessage: c.limits().Message}
-	err := c.cfg.Store.Histories(id.Namespace, in.After, func(room string, p *storage.Imported) bool {
+	out := ImportsPage{Rooms: []ImportedSource{}, MaxMessage: s.calls.MaxMessage()}
+	err := s.cfg.Store.Histories(id.Namespace, in.After, func(room string, p *storage.Imported) bool {
 		if out.More = len(out.Rooms) == importsPage; out.More {
 			out.Next = out.Rooms[importsPage-1].Room
 		} else {
@@ -126,7 +126,7 @@ func (c *Calls) Imports(_ context.Context, id auth.Identity, in ImportsInput) (I
 		return !out.More
 	})
 	if err != nil {
-		return ImportsPage{}, c.StoreError(err)
+		return ImportsPage{}, s.calls.StoreError(err)
 	}
 	return out, nil
 }

@@ -1,4 +1,4 @@
-package calls
+package transfer
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/envelope"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/text"
@@ -140,13 +141,13 @@ func checkUserNames(users ...string) error {
 }
 
 func (m *HistoryMessage) check() error {
-	switch bad := checkTime("ts", m.TS); {
+	switch bad := calls.CheckTime("ts", m.TS); {
 	case m.ID == 0 || m.TS <= 0:
 		return errors.New("a message needs an id above 0, and ts in ms since the epoch")
 	case bad != nil:
 		return bad
 	case m.Name != "" && !auth.ValidDisplayName(m.Name):
-		return fmt.Errorf("name must be one line of at most %d characters", maxUserName)
+		return fmt.Errorf("name must be one line of at most %d characters", calls.MaxUserName)
 	case len(m.Mentions) > envelope.MaxMentions || len(m.Files) > command.MaxFiles:
 		return fmt.Errorf("a message has at most %d mentions and %d files", envelope.MaxMentions, command.MaxFiles)
 	}

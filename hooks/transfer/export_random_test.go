@@ -1,4 +1,4 @@
-package calls
+package transfer
 
 import (
 	"context"
@@ -18,9 +18,9 @@ import (
 // one.
 func TestExportRoundTripOfAnything(t *testing.T) {
 	n := 0
-	from, to := newRig(t, nil), newRig(t, nil)
-	from.log.Apply(&command.RaiseLevel{Level: command.Newest})
-	to.log.Apply(&command.RaiseLevel{Level: command.Newest})
+	from, to := newRig(t), newRig(t)
+	from.Log.Apply(&command.RaiseLevel{Level: command.Newest})
+	to.Log.Apply(&command.RaiseLevel{Level: command.Newest})
 	rapid.Check(t, func(t *rapid.T) {
 		n++
 		room := &randomRoom{T: t, rig: from, name: fmt.Sprint("room", n)}
@@ -52,15 +52,15 @@ func TestExportRoundTripOfAnything(t *testing.T) {
 
 // setTime sets the log time of a node to that of another node.
 func setTime(of, on *rig) {
-	on.log.Now = of.log.Now
-	on.log.Apply(&command.Marks{})
+	on.Log.Now = of.Log.Now
+	on.Log.Apply(&command.Marks{})
 }
 
 // messages returns the history of a room without deleted messages: an export does not say when a deleted message
 // expires.
 func messages(t *rapid.T, r *rig, room, view string) (out []map[string]any) {
 	var page struct{ Messages []map[string]any }
-	answer := r.must("admin", "history", `{"room":"`+room+`","limit":100,"view":"`+view+`"}`)
+	answer := r.Must("admin", "history", `{"room":"`+room+`","limit":100,"view":"`+view+`"}`)
 	if err := json.Unmarshal([]byte(answer), &page); err != nil {
 		t.Fatal(err)
 	}
@@ -110,24 +110,24 @@ func (r *randomRoom) fill() {
 		case 6, 7:
 			r.moderate(by)
 		case 8:
-			r.log.Lock()
-			r.log.Now += rapid.Int64Range(0, 100_000).Draw(r.T, "pause")
-			r.log.Unlock()
+			r.rig.Log.Lock()
+			r.rig.Log.Now += rapid.Int64Range(0, 100_000).Draw(r.T, "pause")
+			r.rig.Log.Unlock()
 		case 9:
 			r.deleteUser(rapid.SampledFrom(r.users[1:]).Draw(r.T, "deleted"))
 		}
 	}
 	if rapid.Bool().Draw(r.T, "retention") {
-		r.log.Apply(&command.Trim{Room: key(r.name), Upto: uint64(rapid.IntRange(0, 10).Draw(r.T, "trim")), MaxCount: 1})
+		r.rig.Log.Apply(&command.Trim{Room: key(r.name), Upto: uint64(rapid.IntRange(0, 10).Draw(r.T, "trim")), MaxCount: 1})
 	}
 }
 
 // expire removes the expired messages, as the leader does.
 func (r *randomRoom) expire() {
-	room, err := r.log.Store.Room(key(r.name))
+	room, err := r.rig.Log.Store.Room(key(r.name))
 	if err == nil {
-		err = r.log.Store.ExpiredMessages(room, r.log.Now, func(seqs []uint64) bool {
-			return r.log.Apply(&command.ExpireMessages{Room: room.Key, Seqs: seqs}).Outcome == command.Done
+		err = r.rig.Log.Store.ExpiredMessages(room, r.rig.Log.Now, func(seqs []uint64) bool {
+			return r.rig.Log.Apply(&command.ExpireMessages{Room: room.Key, Seqs: seqs}).Outcome == command.Done
 		})
 	}
 	if err != nil {
@@ -137,7 +137,7 @@ func (r *randomRoom) expire() {
 
 // do makes a call in the room. It ignores refusals.
 func (r *randomRoom) do(by, method, params string) {
-	_, _ = r.call(by, method, `{"room":"`+r.name+`",`+params+`}`)
+	_, _ = r.Call(by, method, `{"room":"`+r.name+`",`+params+`}`)
 }
 
 func (r *randomRoom) post(by string) {
@@ -152,7 +152,7 @@ func (r *randomRoom) post(by string) {
 	if strings.Contains(body, "%d") {
 		body = fmt.Sprintf(body, rapid.IntRange(1, 20).Draw(r.T, "target"))
 	}
-	_, _ = r.Post(context.Background(), as(by), PostInput{Room: r.name, ContentType: "application/json", Body: []byte(body)})
+	_, _ = r.tryPost(by, r.name, body)
 }
 
 func (r *randomRoom) moderate(by string) {
@@ -190,7 +190,7 @@ func (r *randomRoom) moderate(by string) {
 	params := c.params
 	switch c.method {
 	case "room.join", "room.leave":
-		_, _ = r.call(by, c.method, `{"room":"`+r.name+`"}`)
+		_, _ = r.Call(by, c.method, `{"room":"`+r.name+`"}`)
 		return
 	}
 	r.do(by, c.method, params)
@@ -200,23 +200,23 @@ func (r *randomRoom) moderate(by string) {
 func (r *randomRoom) deleteUser(user string) {
 	mode := rapid.SampledFrom([]command.DeleteMode{command.Anonymise, command.Erase}).Draw(r.T, "mode")
 	account := storage.UserKey{NS: "chat", User: user}
-	if res := r.log.Apply(&command.DeleteUser{Key: account, By: command.Actor{User: "admin", Admin: true}, Mode: mode}); res.Outcome != command.Done || res.Present {
+	if res := r.rig.Log.Apply(&command.DeleteUser{Key: account, By: command.Actor{User: "admin", Admin: true}, Mode: mode}); res.Outcome != command.Done || res.Present {
 		return
 	}
-	all, err := r.log.Store.Deletions(1)
+	all, err := r.rig.Log.Store.Deletions(1)
 	if err != nil || len(all) != 1 {
 		r.T.Fatalf("%d deletions, %v", len(all), err)
 	}
-	r.log.Apply(&command.DeletePage{Key: account, Run: all[0].Run, Leave: []string{r.name}, To: command.DeletedTo{Room: r.name}})
+	r.rig.Log.Apply(&command.DeletePage{Key: account, Run: all[0].Run, Leave: []string{r.name}, To: command.DeletedTo{Room: r.name}})
 	page := &command.DeletePage{Key: account, Run: all[0].Run, Room: r.name, States: []string{"a", "b"}, Done: true}
-	room, err := r.log.Store.Room(key(r.name))
+	room, err := r.rig.Log.Store.Room(key(r.name))
 	if err != nil || room == nil {
 		r.T.Fatalf("%+v, %v", room, err)
 	}
 	for seq := room.Head.First; seq <= room.Head.Seq; seq++ {
 		page.Entries = append(page.Entries, seq)
 	}
-	if res := r.log.Apply(page); res.Outcome != command.Done {
+	if res := r.rig.Log.Apply(page); res.Outcome != command.Done {
 		r.T.Fatalf("%+v", res)
 	}
 }

@@ -1,4 +1,4 @@
-package calls
+package transfer
 
 import (
 	"strings"
@@ -10,12 +10,12 @@ import (
 
 // An export names no deleted user: neither as creator of the room nor in bans and mentions. It can be imported.
 func TestExportWithoutDeletedUsers(t *testing.T) {
-	r := newRig(t, nil)
-	r.log.Apply(&command.RaiseLevel{Level: 2})
-	r.must("ann", "room.create", `{"room":"club","kind":"public"}`)
-	r.must("bob", "room.join", `{"room":"club"}`)
-	r.must("ann", "mod.role", `{"room":"club","user":"bob","role":"owner"}`)
-	r.must("bob", "mod.ban", `{"room":"club","user":"eve"}`)
+	r := newRig(t)
+	r.Log.Apply(&command.RaiseLevel{Level: 2})
+	r.Must("ann", "room.create", `{"room":"club","kind":"public"}`)
+	r.Must("bob", "room.join", `{"room":"club"}`)
+	r.Must("ann", "mod.role", `{"room":"club","user":"bob","role":"owner"}`)
+	r.Must("bob", "mod.ban", `{"room":"club","user":"eve"}`)
 	r.post("ann", "club", `{"data":{"text":"hello"}}`)
 	r.post("bob", "club", `{"data":{"text":"look"},"mentions":["ann","bob"]}`)
 	before := r.export(t, "bob", "club")
@@ -25,14 +25,14 @@ func TestExportWithoutDeletedUsers(t *testing.T) {
 		}
 	}
 	for _, user := range []string{"ann", "eve"} {
-		if got := r.must("admin", "user.delete", `{"user":"`+user+`","mode":"erase"}`); got != `{"user":"`+user+`","mode":"erase","deleting":true}` {
+		if got := r.Must("admin", "user.delete", `{"user":"`+user+`","mode":"erase"}`); got != `{"user":"`+user+`","mode":"erase","deleting":true}` {
 			t.Error(got)
 		}
-		u, err := r.log.Store.User("chat", user)
+		u, err := r.Log.Store.User("chat", user)
 		if err != nil {
 			t.Fatal(err)
 		}
-		room, err := r.log.Store.Room(key("club"))
+		room, err := r.Log.Store.Room(key("club"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -40,7 +40,7 @@ func TestExportWithoutDeletedUsers(t *testing.T) {
 		for seq := uint64(1); seq <= room.Head.Seq+1; seq++ {
 			page.Entries = append(page.Entries, seq)
 		}
-		if res := r.log.Apply(page); res.Outcome != command.Done {
+		if res := r.Log.Apply(page); res.Outcome != command.Done {
 			t.Fatalf("%+v", res)
 		}
 	}
@@ -51,7 +51,7 @@ func TestExportWithoutDeletedUsers(t *testing.T) {
 	if got, err := r.ImportRoom(t.Context(), as("admin"), "copy", strings.NewReader(after)); err != nil || !got.Done {
 		t.Errorf("%+v, %v", got, err)
 	}
-	if got := r.must("admin", "user.get", `{"user":"ann"}`); !strings.Contains(got, `"deleted":"erase","removed":{"rooms":1,"messages":1,"states":0,"done_at":`) {
+	if got := r.Must("admin", "user.get", `{"user":"ann"}`); !strings.Contains(got, `"deleted":"erase","removed":{"rooms":1,"messages":1,"states":0,"done_at":`) {
 		t.Error(got)
 	}
 }

@@ -1,4 +1,4 @@
-package calls
+package transfer
 
 import (
 	"cmp"
@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/envelope"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -25,9 +26,9 @@ const (
 
 // historyImport imports the lines of a history.
 type historyImport struct {
-	c   *Calls
-	out *ImportedRoom
-	cmd command.ImportHistory // with the head and the last id that the log has reported
+	service *Service
+	out     *ImportedRoom
+	cmd     command.ImportHistory // with the head and the last id that the log has reported
 
 	index   historyIndex
 	headTS  int64
@@ -47,24 +48,24 @@ type pendingMessage struct {
 }
 
 // beginHistory creates the room of a history, or learns how far earlier imports got.
-func (c *Calls) beginHistory(ctx context.Context, into *command.Import, line []byte, out *ImportedRoom) (*historyImport, error) {
+func (s *Service) beginHistory(ctx context.Context, into *command.Import, line []byte, out *ImportedRoom) (*historyImport, error) {
 	source, room, err := parseHistoryHead(line)
 	if err != nil {
 		return nil, err
 	}
-	if c.cfg.Level() < 4 {
-		return nil, logProblem(command.ErrLevel)
+	if err := s.calls.NeedLevel(4); err != nil {
+		return nil, err
 	}
-	h := &historyImport{c: c, out: out, cmd: command.ImportHistory{Room: into.Room, By: into.By, Source: source}, members: map[string]storage.Role{}}
+	h := &historyImport{service: s, out: out, cmd: command.ImportHistory{Room: into.Room, By: into.By, Source: source}, members: map[string]storage.Role{}}
 	begin := h.cmd
 	begin.Begin = room
-	res, err := c.Write(ctx, &begin)
+	res, err := s.calls.Write(ctx, &begin)
 	if err != nil {
 		return nil, err
 	}
 	h.cmd.Head, h.cmd.LastID, h.headTS = res.Seq, res.Epoch, res.TS
-	h.index = historyIndex{store: c.cfg.Store, room: into.Room, unread: res.Seq}
-	return h, c.cfg.Barrier(ctx)
+	h.index = historyIndex{store: s.cfg.Store, room: into.Room, unread: res.Seq}
+	return h, s.cfg.Barrier(ctx)
 }
 
 func (h *historyImport) line(ctx context.Context, text []byte) error {
@@ -89,10 +90,10 @@ func (h *historyImport) line(ctx context.Context, text []byte) error {
 func (h *historyImport) isFull() bool { return len(h.pending) >= importLines || h.bytes > importBytes }
 
 func (h *historyImport) addMessage(m *HistoryMessage) error {
-	switch most := h.c.limits().Message; {
+	switch most := h.service.calls.MaxMessage(); {
 	case m.ID <= h.readID:
 		return fmt.Errorf("id %d must be above that of the last message, %d", m.ID, h.readID)
-	case m.TS > h.c.cfg.Store.Now():
+	case m.TS > h.service.cfg.Store.Now():
 		return fmt.Errorf("its ts %d lies in the future", m.TS)
 	case most > 0 && len(m.Data) > most:
 		return problem.New(problem.TooLarge, "The message has %d bytes, and limits.message is %d.", len(m.Data), most)
@@ -114,9 +115,9 @@ func (h *historyImport) addMessage(m *HistoryMessage) error {
 
 // deletionOf returns how a user was deleted, or "". An import must not undo that.
 func (h *historyImport) deletionOf(user string) (command.DeleteMode, error) {
-	u, err := h.c.cfg.Store.User(h.cmd.Room.NS, user)
+	u, err := h.service.cfg.Store.User(h.cmd.Room.NS, user)
 	if err != nil {
-		return "", h.c.StoreError(err)
+		return "", h.service.calls.StoreError(err)
 	}
 	if u == nil {
 		return "", nil
@@ -143,10 +144,10 @@ func (h *historyImport) nextFile() (err error) {
 	if m.fileIDs, h.file.left = append(m.fileIDs, info.ID), f.Size; m.isSkipped {
 		return nil
 	}
-	if err := h.c.checkImportOfFiles(); err != nil {
+	if err := h.service.checkImportOfFiles(); err != nil {
 		return err
 	}
-	h.file.open, err = h.c.cfg.Archive.BeginImport(&command.AddFile{Room: h.cmd.Room, From: h.cmd.By, File: info, Imported: true})
+	h.file.open, err = h.service.cfg.Archive.BeginImport(&command.AddFile{Room: h.cmd.Room, From: h.cmd.By, File: info, Imported: true})
 	return err
 }
 
@@ -157,7 +158,7 @@ func (h *historyImport) addBytes(ctx context.Context, part []byte) (err error) {
 	}
 	if f.open != nil {
 		if _, err = f.open.Write(part); err == nil && f.left == 0 {
-			err = f.open.Finish(ctx, h.c.Write)
+			err = f.open.Finish(ctx, h.service.calls.Write)
 		}
 	}
 	if err != nil || f.left > 0 {
@@ -176,7 +177,7 @@ func (h *historyImport) flush(ctx context.Context) error {
 		for i, m := range pending {
 			message, err := h.commandOf(m)
 			if err != nil {
-				return h.c.StoreError(err)
+				return h.service.calls.StoreError(err)
 			}
 			if newest = max(newest, m.TS); m.TS < newest {
 				retimed++
@@ -184,7 +185,7 @@ func (h *historyImport) flush(ctx context.Context) error {
 			cmd.Messages = append(cmd.Messages, message)
 			h.index.add(m.ID, cmd.Head+uint64(i)+1)
 		}
-		res, err := h.c.Write(ctx, &cmd)
+		res, err := h.service.calls.Write(ctx, &cmd)
 		if h.cmd.Head, h.headTS = res.Seq, res.TS; err == nil {
 			h.cmd.LastID, h.out.Added, h.out.Retimed = res.Epoch, h.out.Added+uint64(len(pending)), h.out.Retimed+retimed
 		}
@@ -206,7 +207,7 @@ func (h *historyImport) commandOf(m *pendingMessage) (command.HistoryMessage, er
 	}
 	out := command.HistoryMessage{ID: uint64(m.ID), IsPinned: m.Pinned, Entry: command.ImportEntry{
 		TS: m.TS, Type: m.Type, From: command.Actor{User: m.User, Name: m.Name}, Role: command.RoleMember, ReplyTo: replyTo, Files: m.fileIDs,
-		Tail: tailOf(&envelope.Message{Data: m.Data, Thread: thread, ReplyTo: replyTo, Mentions: m.Mentions, Meta: append(meta, '}')}),
+		Tail: calls.TailOf(&envelope.Message{Data: m.Data, Thread: thread, ReplyTo: replyTo, Mentions: m.Mentions, Meta: append(meta, '}')}),
 	}}
 	for _, r := range m.Reactions {
 		for _, user := range r.Users {
@@ -235,17 +236,17 @@ func (h *historyImport) end(ctx context.Context) error {
 	}
 	readers, err := h.readers()
 	if err != nil {
-		return h.c.StoreError(err)
+		return h.service.calls.StoreError(err)
 	}
 	for cmd := h.cmd; !cmd.End; {
 		n := min(len(readers), importLines)
 		cmd.Members, readers, cmd.End = readers[:n], readers[n:], n == len(readers)
-		if _, err := h.c.Write(ctx, &cmd); err != nil {
+		if _, err := h.service.calls.Write(ctx, &cmd); err != nil {
 			return err
 		}
 	}
 	h.out.Done = true
-	return h.c.cfg.Barrier(ctx)
+	return h.service.cfg.Barrier(ctx)
 }
 
 // readers returns the present members, and those of the file. A user who has left or was removed does not return.
@@ -253,7 +254,7 @@ func (h *historyImport) readers() (all []command.HistoryMember, err error) {
 	if a, b, isDirect := topic.SplitDirect(h.cmd.Room.Room); isDirect {
 		h.members[a], h.members[b] = command.RoleMember, command.RoleMember
 	}
-	present, err := h.c.cfg.Store.Members(h.cmd.Room, "", math.MaxInt)
+	present, err := h.service.cfg.Store.Members(h.cmd.Room, "", math.MaxInt)
 	for _, m := range present {
 		all = append(all, command.HistoryMember{User: m.User})
 		delete(h.members, m.User)

@@ -1,4 +1,4 @@
-package calls
+package transfer
 
 import (
 	"bytes"
@@ -84,11 +84,11 @@ func (c *ExportContent) copyTo(to *command.Content) bool {
 }
 
 // checkImportOfFiles refuses an export with files before its first line creates the room.
-func (c *Calls) checkImportOfFiles() error {
-	if c.cfg.Level() < 3 {
-		return logProblem(command.ErrLevel)
+func (s *Service) checkImportOfFiles() error {
+	if err := s.calls.NeedLevel(3); err != nil {
+		return err
 	}
-	if c.cfg.Archive == nil || c.cfg.Files == nil || !c.cfg.Files() {
+	if s.cfg.Archive == nil || !s.cfg.AcceptsFiles {
 		return problem.New(problem.Unsupported, "The export has files, and this node accepts none; set files.enabled.")
 	}
 	return nil
@@ -126,11 +126,11 @@ func (i *importer) beginFile(add *command.AddFile) (err error) {
 	case !add.Avatar && len(f.ids) == command.MaxFiles:
 		return fmt.Errorf("a message has at most %d files", command.MaxFiles)
 	}
-	if err := i.c.checkImportOfFiles(); err != nil {
+	if err := i.service.checkImportOfFiles(); err != nil {
 		return err
 	}
 	add.Room, add.From = i.cmd.Room, i.cmd.By
-	if f.open, err = i.c.cfg.Archive.BeginImport(add); err != nil {
+	if f.open, err = i.service.cfg.Archive.BeginImport(add); err != nil {
 		return err
 	}
 	f.id, f.left = add.File.ID, add.File.Size
@@ -150,7 +150,7 @@ func (i *importer) finishFile(ctx context.Context) error {
 			return err
 		}
 	}
-	return i.files.open.Finish(ctx, i.c.Write)
+	return i.files.open.Finish(ctx, i.service.calls.Write)
 }
 
 func (f *importedFiles) incomplete() error {

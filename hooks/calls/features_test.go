@@ -1,0 +1,31 @@
+package calls_test
+
+import (
+	"context"
+	"io"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/transfer"
+)
+
+// The tests inside package calls cannot import the packages that import it. This file adds those to their rig.
+func init() {
+	calls.NewFeatures = func(c *calls.Calls, cfg calls.Config) calls.Features {
+		rooms := transfer.New(transfer.Config{Calls: c, Store: cfg.Store})
+		return calls.Features{
+			Rows: rooms.Rows(),
+			Export: func(id auth.Identity, room string, to io.Writer) error {
+				e, err := rooms.ExportRoom(id, room)
+				if err != nil {
+					return err
+				}
+				return e.WriteTo(context.Background(), to)
+			},
+			Import: func(id auth.Identity, room string, file io.Reader) error {
+				_, err := rooms.ImportRoom(context.Background(), id, room, file)
+				return err
+			},
+		}
+	}
+}
