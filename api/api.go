@@ -15,6 +15,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/madang-chat/madang/files"
+	"github.com/madang-chat/madang/hooks/accounts"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
@@ -46,6 +47,7 @@ type Readiness interface {
 // field's comment.
 type Config struct {
 	Calls       *calls.Calls
+	Logins      *accounts.Service
 	Transfer    *transfer.Service
 	Table       *calls.Table // the routes, and the scopes that they need
 	Ready       Readiness

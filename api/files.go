@@ -12,6 +12,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/madang-chat/madang/files"
+	"github.com/madang-chat/madang/hooks/accounts"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 )
@@ -73,7 +74,7 @@ func (a *API) registerFiles(h huma.API) {
 		}
 		return u.Finish(r.Context(), in.Description)
 	})
-	registerUpload(a, h, "user.avatar.set", func(r fileRequest, in *calls.UserInput) (userAvatar, error) {
+	registerUpload(a, h, "user.avatar.set", func(r fileRequest, in *accounts.UserInput) (userAvatar, error) {
 		address, err := a.setAvatar(r, files.Owner{User: in.User})
 		return userAvatar{address}, err
 	})

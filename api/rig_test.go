@@ -16,6 +16,7 @@ import (
 
 	"github.com/madang-chat/madang/files"
 	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/accounts"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/calls/callstest"
@@ -41,7 +42,7 @@ func newRig(t testing.TB, changes ...change) *rig {
 	t.Helper()
 	log := callstest.NewLog(t, storage.Options{Dir: "data", FS: vfs.NewMem()})
 	tokens := &callstest.Tokens{}
-	cc := calls.Config{Log: log, Store: log.Store, Auth: tokens, Node: "n1", Limits: calls.Limits{Message: 1000, AckWait: time.Minute}}
+	cc := calls.Config{Log: log, Store: log.Store, Auth: tokens, Limits: calls.Limits{Message: 1000, AckWait: time.Minute}}
 	ready := make(chan struct{})
 	close(ready)
 	c := Config{
@@ -53,13 +54,15 @@ func newRig(t testing.TB, changes ...change) *rig {
 		f(&cc, &c)
 	}
 	c.Calls = calls.New(cc)
+	c.Logins = accounts.New(accounts.Config{Calls: c.Calls, Store: log.Store, Auth: tokens, Node: "n1"})
 	c.Transfer = transfer.New(transfer.Config{Calls: c.Calls, Store: log.Store})
 	c.Files = files.New(files.Config{ // without uploads; the tests of package files have whole nodes
 		Calls: c.Calls, Store: log.Store, Signer: noLinks{}, Logger: slog.New(slog.DiscardHandler),
 		Limits: func() files.Limits { return files.Limits{} }, Barrier: func(context.Context) error { return nil },
 	})
 	t.Cleanup(c.Files.Close)
-	table, err := calls.NewTable(c.Calls, slices.Concat(c.Transfer.Rows(), c.Files.Rows())...)
+	rows := slices.Concat(c.Logins.Rows(), c.Calls.Rows(), c.Transfer.Rows(), c.Files.Rows())
+	table, err := calls.NewTable(c.Calls, rows...)
 	if err != nil {
 		t.Fatal(err)
 	}

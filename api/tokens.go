@@ -9,8 +9,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
+	"github.com/madang-chat/madang/hooks/accounts"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/calls"
 )
 
 // maxSmallBody limits the size of all bodies that are not messages.
@@ -20,7 +20,7 @@ const maxSmallBody = 64 << 10
 const smallReadTimeout = 5 * time.Second
 
 type loginRequest struct {
-	Body calls.LoginInput
+	Body accounts.LoginInput
 	addr netip.Addr
 }
 
@@ -39,7 +39,7 @@ func (a *API) address(ctx huma.Context, next func(huma.Context)) {
 }
 
 type renewRequest struct {
-	Body calls.RenewInput
+	Body accounts.RenewInput
 	addr netip.Addr
 }
 
@@ -50,7 +50,7 @@ func (r *renewRequest) Resolve(ctx huma.Context) []error {
 }
 
 type guestRequest struct {
-	Body *calls.GuestInput
+	Body *accounts.GuestInput
 }
 
 type answer[T any] struct {
@@ -81,12 +81,12 @@ func bodyErrors(more ...int) []int {
 }
 
 func (a *API) registerTokens(h huma.API) {
-	c := a.cfg.Calls
+	c := a.cfg.Logins
 	huma.Register(h, huma.Operation{
 		OperationID: "login", Method: http.MethodPost, Path: "/auth/login", Tags: []string{"auth"},
 		Summary:      "Get a token for a user and password",
 		MaxBodyBytes: maxSmallBody, Errors: bodyErrors(), Middlewares: huma.Middlewares{a.address},
-	}, func(ctx context.Context, in *loginRequest) (*answer[calls.Token], error) {
+	}, func(ctx context.Context, in *loginRequest) (*answer[accounts.Token], error) {
 		login := &visitOf(ctx).login
 		login.NS, login.User = auth.LoggedLogin(in.Body.User, a.cfg.DefaultNamespace)
 		login.Device = in.Body.Device
@@ -96,16 +96,16 @@ func (a *API) registerTokens(h huma.API) {
 		OperationID: "renew", Method: http.MethodPost, Path: "/auth/renew", Tags: []string{"auth"},
 		Summary:      "Get a new token for a renewal secret, without the password",
 		MaxBodyBytes: maxSmallBody, Errors: bodyErrors(), Middlewares: huma.Middlewares{a.address},
-	}, func(ctx context.Context, in *renewRequest) (*answer[calls.Token], error) {
+	}, func(ctx context.Context, in *renewRequest) (*answer[accounts.Token], error) {
 		return answered(c.Renew(ctx, in.addr, in.Body))
 	})
 	huma.Register(h, huma.Operation{
 		OperationID: "guest", Method: http.MethodPost, Path: "/auth/guest", Tags: []string{"auth"},
 		Summary:       "Get a token that gives a guest a stable identity",
 		DefaultStatus: http.StatusCreated, MaxBodyBytes: maxSmallBody, Errors: bodyErrors(http.StatusForbidden),
-	}, func(ctx context.Context, in *guestRequest) (*answer[calls.GuestToken], error) {
+	}, func(ctx context.Context, in *guestRequest) (*answer[accounts.GuestToken], error) {
 		if in.Body == nil {
-			in.Body = &calls.GuestInput{}
+			in.Body = &accounts.GuestInput{}
 		}
 		return answered(c.GuestToken(ctx, *in.Body))
 	})

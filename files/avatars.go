@@ -6,6 +6,7 @@ import (
 	"net/url"
 
 	"github.com/madang-chat/madang/files/picture"
+	"github.com/madang-chat/madang/hooks/accounts"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
@@ -93,7 +94,7 @@ func (s *Service) setAvatar(ctx context.Context, cmd *command.SetAvatar) error {
 type AvatarRemoved struct{}
 
 // RemoveUserAvatar deletes the avatar of a user, and its attribute.
-func (s *Service) RemoveUserAvatar(ctx context.Context, id auth.Identity, in calls.UserInput) (AvatarRemoved, error) {
+func (s *Service) RemoveUserAvatar(ctx context.Context, id auth.Identity, in accounts.UserInput) (AvatarRemoved, error) {
 	return AvatarRemoved{}, s.removeAvatar(ctx, id, Owner{User: in.User})
 }
 

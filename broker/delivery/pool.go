@@ -31,8 +31,6 @@ type Calls interface {
 	Head(h storage.Head, last, edit *storage.Entry) []byte
 	RoomChange(k storage.RoomKey) (*calls.RoomChange, error) // payloads of me/rooms
 	DisplayOf(ns, user string) (calls.Display, error)
-	SettingsPayload(s *storage.UserSettings) []byte                // payload of me/settings for a new subscriber
-	SettingsChangePayload(s *storage.SettingsChange) []byte        // and for a change
 	ThreadMarkPayload(of storage.ThreadMarkChange) ([]byte, error) // payload of me/threads; nil = none
 }
 

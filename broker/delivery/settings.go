@@ -6,6 +6,7 @@ import (
 
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/presence"
+	"github.com/madang-chat/madang/hooks/accounts"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
 )
@@ -61,7 +62,7 @@ func (w *worker) userSettingsChanged(changes []storage.SettingsChange) {
 				continue
 			}
 			if payload == nil {
-				payload = w.p.cfg.Calls.SettingsChangePayload(x)
+				payload = w.logEncodingError(accounts.SettingsChangePayload(x))
 			}
 			w.sendMe(c, topic.MeSettings, payload, 0, nil)
 		}
@@ -83,10 +84,17 @@ func (w *worker) sendPendingSettings(c *Subscriber) {
 	if c.settings.ver = s.Ver; s.Ver == 0 {
 		return
 	}
-	p := frame.Publish{
-		Topic: topic.MeTopic(c.Session.NS, topic.MeSettings), Payload: w.p.cfg.Calls.SettingsPayload(s), Retain: true, Text: true,
-	}
+	payload := w.logEncodingError(accounts.SettingsPayload(s))
+	p := frame.Publish{Topic: topic.MeTopic(c.Session.NS, topic.MeSettings), Payload: payload, Retain: true, Text: true}
 	w.sendMatched(c, c.subs, &p, func(s *Subscription) bool { return s.Filter.MatchMe(topic.MeSettings) })
+}
+
+// logEncodingError returns the payload of me/settings. It is empty after an error.
+func (w *worker) logEncodingError(payload []byte, err error) []byte {
+	if err != nil {
+		w.p.log.Error("encode settings", "err", err)
+	}
+	return payload
 }
 
 // askSettings reads the settings of a client again, and serves it then.

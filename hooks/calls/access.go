@@ -32,8 +32,8 @@ func managedRoomKey(id auth.Identity, room string) (storage.RoomKey, error) {
 	return roomKey(id, room)
 }
 
-// unreachable refuses to create a room or user (what) whose name cannot stand in the path of a URL.
-func unreachable(code problem.Code, what, name string) error {
+// Unreachable refuses to create a room or user (what) whose name cannot stand in the path of a URL.
+func Unreachable(code problem.Code, what, name string) error {
 	return problem.New(code, "%s: a %[1]s cannot be named %q, which has a special meaning in URL paths; choose another name.", what, name)
 }
 
@@ -44,7 +44,8 @@ func noRoom(room string) error {
 // Access returns the rules by which the calls decide who reads a room.
 func (c *Calls) Access() hooks.Access { return hooks.Access{Rooms: c.cfg.Store, Desks: c.cfg.Desks} }
 
-func (c *Calls) visibility() hooks.Visibility {
+// Visibility returns the rules by which the calls decide who sees a user.
+func (c *Calls) Visibility() hooks.Visibility {
 	return hooks.Visibility{Rooms: c.cfg.Store, Relations: c.cfg.Relations}
 }
 
@@ -121,7 +122,7 @@ func (c *Calls) ImportableRoom(id auth.Identity, name string) (storage.RoomKey, 
 		return storage.RoomKey{}, problem.New(problem.Forbidden, "Only admins may import rooms.")
 	}
 	if topic.ValidRoom(name) && !topic.MayName(name) {
-		return storage.RoomKey{}, unreachable(problem.BadPayload, "room", name)
+		return storage.RoomKey{}, Unreachable(problem.BadPayload, "room", name)
 	}
 	if err := c.checkSelfRoom(name); err != nil {
 		return storage.RoomKey{}, err

@@ -2,21 +2,31 @@ package calls
 
 import (
 	"encoding/json"
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
 // Attributes are small JSON values that apps store with a user or a room, such as a picture or a topic.
 
+// Limits for an attribute.
+const (
+	maxAttributeName = 64
+	maxDepth         = 8 // nesting depth of its value
+)
+
 // ReadAttributes parses changes of attributes, sorted by name. may returns why the caller may not set one; nil = all are
 // allowed.
 func ReadAttributes(in map[string]json.RawMessage, may func(name string) error) ([]command.Attribute, error) {
-	return readValues("attributes", in, 2*storage.MaxAttributes, func(name string) error {
+	return ReadValues("attributes", in, 2*storage.MaxAttributes, func(name string) error {
 		if !topic.ValidRoom(name) || len(name) > maxAttributeName {
 			return problem.New(problem.BadPayload, "attributes: a name must be 1-%d characters of A-Z a-z 0-9 . _ : -", maxAttributeName)
 		}
@@ -27,9 +37,9 @@ func ReadAttributes(in map[string]json.RawMessage, may func(name string) error) 
 	})
 }
 
-// readValues parses changes of JSON values, sorted by name. A null removes the value. param is the name of the param for
+// ReadValues parses changes of JSON values, sorted by name. A null removes the value. param is the name of the param for
 // errors, most the limit of changes, and check returns why a name is refused.
-func readValues(param string, in map[string]json.RawMessage, most int, check func(name string) error) ([]command.Attribute, error) {
+func ReadValues(param string, in map[string]json.RawMessage, most int, check func(name string) error) ([]command.Attribute, error) {
 	var out []command.Attribute
 	if len(in) > most {
 		return nil, problem.New(problem.BadPayload, "%s: one call may change at most %d.", param, most)
@@ -40,7 +50,7 @@ func readValues(param string, in map[string]json.RawMessage, most int, check fun
 		}
 		a := command.Attribute{Name: name}
 		if string(value) != "null" && value != nil {
-			compact, err := compactJSON(value)
+			compact, err := CompactJSON(value)
 			if err != nil {
 				return nil, problem.New(problem.BadPayload, "%s: %s: %s.", param, name, JSONFault(err))
 			}
@@ -74,3 +84,36 @@ func haveAttributes(all, changes []command.Attribute) bool {
 	}
 	return true
 }
+
+// CompactJSON returns a JSON value without white space between tokens, for all parsers; see text.WholeJSON.
+func CompactJSON(b json.RawMessage) ([]byte, error) {
+	depth := 0
+	dec := json.NewDecoder(strings.NewReader(string(b)))
+	for {
+		t, err := dec.Token()
+		if tooLarge := (*json.UnmarshalTypeError)(nil); errors.As(err, &tooLarge) { // a number without a 64-bit float
+			return nil, err
+		}
+		if err != nil {
+			break
+		}
+		switch t {
+		case json.Delim('{'), json.Delim('['):
+			if depth++; depth > maxDepth {
+				return nil, fmt.Errorf("it is nested more than %d deep", maxDepth)
+			}
+		case json.Delim('}'), json.Delim(']'):
+			depth--
+		}
+	}
+	var v json.RawMessage
+	if err := json.Unmarshal(b, &v); err != nil {
+		return nil, err
+	}
+	if !utf8.Valid(b) {
+		return nil, errNotUTF8
+	}
+	return json.Marshal(json.RawMessage(text.WholeJSON(v)))
+}
+
+var errNotUTF8 = errors.New("it must be UTF-8")

@@ -1,9 +1,7 @@
 package calls
 
 import (
-	"context"
 	"log/slog"
-	"net/netip"
 	"sync/atomic"
 	"time"
 
@@ -20,19 +18,6 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// Tokens issues and verifies tokens; *auth.Chain implements it.
-type Tokens interface {
-	LoginOn(ctx context.Context, user, password, device string, addr netip.Addr) (string, time.Time, auth.Identity, error)
-	LoginRenewable(ctx context.Context, user, password, device string, addr netip.Addr) (string, time.Time, auth.Renewal, error)
-	Renew(ctx context.Context, secret string, addr netip.Addr, use func(auth.Renewal) (auth.Renewed, error)) (string, time.Time, error)
-	GuestToken(name string, ttl time.Duration) (token, user string, expires time.Time, err error)
-	Guest() (auth.Identity, error)
-	VerifyToken(ctx context.Context, token string) (auth.Identity, error)
-	Recheck(id auth.Identity) (auth.Identity, error)
-	As(id auth.Identity, login string) (auth.Identity, error)
-	Passwords
-}
-
 // Config configures New. Log, Store and Auth are required. Other zero values take the default in the comment of their
 // field; 0 turns a limit off only where the comment says so.
 type Config struct {
@@ -40,24 +25,16 @@ type Config struct {
 	Store *storage.Store
 	Auth  Tokens
 
-	// Only password links need these two.
-	Barrier   func(context.Context) error // waits until this node has all acknowledged writes
-	LoginPage func(ns string) string      // the URL at which the users of a namespace log in
-
 	Level             func() int                 // of the cluster; nil = 2
 	Files             func() bool                // reports whether files are enabled; nil = never
 	InACL             func(ns, user string) bool // reports whether auth.acl_file has a section for a user; nil = never
 	Before            *beforesend.Client         // the before-send hook, asked before a message is committed; nil = no hook
-	Push              PushChecks                 // nil = push tokens and madang.push are not checked
 	DefaultNamespace  string                     // "chat"
-	Node              string                     // shown by whoami; "" = not shown
 	Limits                                       // initial limits; see SetLimits
 	AutoCreate        command.RoomKind           // kind of rooms that are created by their first message; 0 = off
 	RoomMembers       int                        // of a room; 0 = no limit
 	Rooms             *quota.Quotas              // limits for the messages of a room; nil = no limits
 	Refusals          *limit.Refusals            // counts rpc calls that a limit refuses; nil = not counted
-	Register          string                     // who may register: RegisterOpen, RegisterToken, RegisterClosed (the default)
-	Registers         *quota.Quotas              // limits for registrations per address; nil = no limits
 	Desks             hooks.Desks                // namespaces that have a support desk
 	CheckDeskSettings func(data []byte) error    // nil = all are accepted
 	Visitors          *quota.Quotas              // limits for the messages of a visitor; nil = no limits
@@ -110,7 +87,6 @@ type Calls struct {
 	follows    follows
 	allowances allowances
 	filters    filters
-	keyClaims  *quota.Quotas
 	created    rate.Sometimes // limits the log lines about new rooms
 
 	// readEntries is Store.Entries for pages of history. Tests replace it, to count the reads or to write between them.
@@ -131,7 +107,6 @@ func New(cfg Config) *Calls {
 	setDefault(&cfg.DefaultNamespace, topic.DefaultNamespace)
 	setDefault(&cfg.SettleWait, defaultSettleWait)
 	setDefault(&cfg.RPCWait, defaultRPCWait)
-	setDefault(&cfg.Register, RegisterClosed)
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
@@ -143,7 +118,6 @@ func New(cfg Config) *Calls {
 	}
 	c := &Calls{cfg: cfg, log: cfg.Logger.With("component", "calls"), readEntries: cfg.Store.Entries}
 	c.created = rate.Sometimes{First: 10, Interval: time.Second}
-	c.keyClaims = quota.New(quota.Limits{Messages: claimsPerHour, Period: time.Hour})
 	c.SetLimits(cfg.Limits)
 	c.commits.watch, c.follows.watch = cfg.Store.Watch, cfg.Store.Watch
 	if c.cfg.Online == nil {
@@ -154,6 +128,12 @@ func New(cfg Config) *Calls {
 	}
 	return c
 }
+
+// Config returns the configuration with its defaults, for the calls of other packages. They must not change it.
+func (c *Calls) Config() *Config { return &c.cfg }
+
+// Logger returns the logger of all calls.
+func (c *Calls) Logger() *slog.Logger { return c.log }
 
 // MaxMessage returns the size limit of a message, in bytes as sent.
 func (c *Calls) MaxMessage() int { return c.limits().Message }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 
@@ -41,18 +42,21 @@ var NewFeatures func(*Calls, Config) Features
 func newRig(t testing.TB, change func(*Config), more ...*Call) *rig {
 	t.Helper()
 	log := callstest.NewLog(t, storage.Options{Dir: "data", FS: vfs.NewMem()})
-	cfg := Config{Log: log, Store: log.Store, Auth: &callstest.Tokens{}, Node: "n1"}
+	cfg := Config{Log: log, Store: log.Store, Auth: &callstest.Tokens{}}
 	if change != nil {
 		change(&cfg)
 	}
 	c := New(cfg)
 	features := NewFeatures(c, cfg)
-	table, err := NewTable(c, append(features.Rows, more...)...)
+	table, err := NewTable(c, slices.Concat(features.Rows, c.Rows(), more)...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return &rig{Calls: c, Table: table, log: log, t: t, features: features}
 }
+
+// showAttributes lets users set two attributes, which other users then see.
+func showAttributes(c *Config) { c.OwnAttributes = []string{"bio", "avatar"} }
 
 // as returns the identity for a token.
 func as(token string) auth.Identity {

@@ -105,7 +105,7 @@ func (c *Calls) ListSet(ctx context.Context, id auth.Identity, in ListSetInput) 
 
 // setChoices commits choices of the caller for a room, and returns the room as their list then shows it.
 func (c *Calls) setChoices(ctx context.Context, id auth.Identity, room string, cmd *command.SetChoices) (out ListedRoom, err error) {
-	if err := onlyUsers(id, "choices for rooms"); err != nil {
+	if err := OnlyUsers(id, "choices for rooms"); err != nil {
 		return out, err
 	}
 	if cmd.Room, err = roomKey(id, room); err != nil {

@@ -19,8 +19,8 @@ func WithVersion(ctx context.Context, version *string) context.Context {
 	return context.WithValue(ctx, versionKey{}, version)
 }
 
-// reportVersion reports the version of the record from which a read makes its result.
-func reportVersion(ctx context.Context, record interface{ Version() string }) {
+// ReportVersion reports the version of the record from which a read makes its result.
+func ReportVersion(ctx context.Context, record interface{ Version() string }) {
 	if version, ok := ctx.Value(versionKey{}).(*string); ok {
 		*version = record.Version()
 	}

@@ -28,7 +28,7 @@ var wrong = []string{
 func TestFaultsAreInPlainWords(t *testing.T) {
 	r := newRig(t, nil).rooms()
 	names := map[string]bool{"x": true}
-	for _, call := range r.Rows() {
+	for _, call := range r.Table.Rows() {
 		for _, n := range call.ParamNames() {
 			names[n] = true
 		}

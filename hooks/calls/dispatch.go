@@ -22,6 +22,9 @@ const (
 	maxRequest = 512       // for the members around the result: id, ok
 	maxResult  = maxAnswer - maxRequest
 	pageAround = 256 // for the members of a page around its messages
+
+	// MaxPageItems limits the bytes of all items of a page, so that an rpc can return it.
+	MaxPageItems = maxResult - pageAround
 )
 
 // Method implements one rpc method. params is a JSON object, {} if the caller sent none. The result is encoded as JSON.
@@ -66,9 +69,9 @@ func (t *Table) dispatch(
 	if err != nil {
 		return nil, t.asProblem(method, err)
 	}
-	out, err := encode(result)
+	out, err := Encode(result)
 	if long, ok := result.(interface{ Shortened() any }); ok && len(out) > maxResult {
-		out, err = encode(long.Shortened()) // a refusal would hide that the call has succeeded
+		out, err = Encode(long.Shortened()) // a refusal would hide that the call has succeeded
 	}
 	if err != nil {
 		return nil, t.asProblem(method, err)
@@ -156,7 +159,8 @@ func paramNames(t reflect.Type) (names []string) {
 // appender is a result that writes its own JSON, because messages must be returned byte for byte.
 type appender interface{ AppendJSON(dst []byte) []byte }
 
-func encode(result any) (json.RawMessage, error) {
+// Encode returns the JSON of a result, without escapes for HTML.
+func Encode(result any) (json.RawMessage, error) {
 	switch r := result.(type) {
 	case json.RawMessage:
 		return r, nil

@@ -32,7 +32,7 @@ func (r *rig) people() *rig {
 // Every list of users shows their names and avatars. An avatar that is not a short text is left out.
 func TestListsShowNames(t *testing.T) {
 	r := newRig(t, func(c *Config) {
-		openRegister(c)
+		showAttributes(c)
 		c.Relations = c.Store
 	}).rooms().people()
 	r.post("bob", "dm~alice~bob", "hi")
@@ -87,7 +87,7 @@ func TestListsShowNames(t *testing.T) {
 
 // Pages get smaller when names and avatars are long, and still contain every member.
 func TestMembersFitIntoAnAnswer(t *testing.T) {
-	r := newRig(t, openRegister).rooms()
+	r := newRig(t, showAttributes).rooms()
 	const members = 600
 	var all []command.Command
 	for i := range members {

@@ -4,17 +4,20 @@ import (
 	"context"
 	"io"
 
+	"github.com/madang-chat/madang/hooks/accounts"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/calls/callstest"
 	"github.com/madang-chat/madang/hooks/transfer"
 )
 
 // The tests inside package calls cannot import the packages that import it. This file adds those to their rig.
 func init() {
 	calls.NewFeatures = func(c *calls.Calls, cfg calls.Config) calls.Features {
+		users := accounts.New(accounts.Config{Calls: c, Store: cfg.Store, Auth: &callstest.Tokens{}, Node: "n1"})
 		rooms := transfer.New(transfer.Config{Calls: c, Store: cfg.Store})
 		return calls.Features{
-			Rows: rooms.Rows(),
+			Rows: append(users.Rows(), rooms.Rows()...),
 			Export: func(id auth.Identity, room string, to io.Writer) error {
 				e, err := rooms.ExportRoom(id, room)
 				if err != nil {

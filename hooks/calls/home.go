@@ -47,7 +47,7 @@ func (c *Calls) Home(ctx context.Context, id auth.Identity, in HomeInput) (out H
 	if out.User, err = c.ownProfile(id); err != nil {
 		return Home{}, err
 	}
-	left -= profileSize(&out.User)
+	left -= ProfileSize(&out.User)
 	if hooks.HasOwnLogs(id) {
 		if out.Inbox, err = c.readMark(command.InboxLog(id.Namespace, id.User), id.User); err != nil {
 			return Home{}, err

@@ -40,7 +40,7 @@ type Declined struct {
 
 // InvitationsList returns the invitations that the caller has not answered.
 func (c *Calls) InvitationsList(_ context.Context, id auth.Identity, in InvitationsInput) (InvitationsPage, error) {
-	if err := onlyUsers(id, "invitations"); err != nil {
+	if err := OnlyUsers(id, "invitations"); err != nil {
 		return InvitationsPage{}, err
 	}
 	limit, err := PageLimit(in.Limit, defaultMembers, maxMembers)
@@ -82,7 +82,7 @@ func (c *Calls) appendInvitation(all []Invitation, id auth.Identity, s storage.I
 
 // Decline ends the caller's invitation to a room.
 func (c *Calls) Decline(ctx context.Context, id auth.Identity, in RoomInput) (Declined, error) {
-	if err := onlyUsers(id, "invitations"); err != nil {
+	if err := OnlyUsers(id, "invitations"); err != nil {
 		return Declined{}, err
 	}
 	if hooks.IsStranger(&id, in.Room) {

@@ -113,7 +113,7 @@ func (x *RoomChange) For(id auth.Identity) (out UserRow, err error) {
 	if out.Listed = isListed; isListed {
 		out.JSON, err = encodeRow(&room)
 	} else {
-		out.JSON, err = encode(UnlistedRoom{Room: x.key.Room, Removed: true})
+		out.JSON, err = Encode(UnlistedRoom{Room: x.key.Room, Removed: true})
 	}
 	return out, err
 }

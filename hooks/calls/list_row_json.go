@@ -7,11 +7,11 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// encodeRow returns the same bytes as encode. Each message makes a row for each member, so it writes the usual fields
+// encodeRow returns the same bytes as Encode. Each message makes a row for each member, so it writes the usual fields
 // without reflection.
 func encodeRow(r *ListedRoom) ([]byte, error) {
 	if r.Role == "" || r.Read == nil || r.Unread == nil || r.Recent != 0 {
-		return encode(*r)
+		return Encode(*r)
 	}
 	b := make(jsonText, 0, 384).text(`{"room":`, r.Room).text(`,"kind":`, r.Kind).text(`,"name":`, r.Name).text(`,"role":`, string(r.Role)).
 		number(`,"members":`, r.Members).number(`,"head":`, r.Head).number(`,"n":`, r.N).number(`,"read":`, *r.Read).number(`,"unread":`, *r.Unread)
@@ -26,7 +26,7 @@ func encodeRow(r *ListedRoom) ([]byte, error) {
 		b = append(b, '}')
 	}
 	if len(r.Attributes) > 0 {
-		attributes, err := encode(r.Attributes)
+		attributes, err := Encode(r.Attributes)
 		if err != nil {
 			return nil, err
 		}
@@ -41,7 +41,7 @@ func encodeRow(r *ListedRoom) ([]byte, error) {
 	if r.OwnFields == (OwnFields{}) {
 		return append(b, '}'), nil
 	}
-	own, err := encode(r.OwnFields)
+	own, err := Encode(r.OwnFields)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +62,7 @@ func (b jsonText) signed(start string, v int64) jsonText {
 func (b jsonText) text(start, v string) jsonText {
 	b = append(b, start...)
 	if strings.ContainsFunc(v, func(r rune) bool { return r == '\b' || r == '\f' || r == '\x7f' || r == '\ufffd' }) {
-		quoted, _ := encode(v) // it escapes these in another way, and cannot fail for a string
+		quoted, _ := Encode(v) // it escapes these in another way, and cannot fail for a string
 		return append(b, quoted...)
 	}
 	return problem.AppendString(b, v)

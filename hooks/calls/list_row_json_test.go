@@ -21,7 +21,7 @@ func TestEncodeRowMatchesReflection(t *testing.T) {
 		if rapid.Bool().Draw(t, "without own fields") {
 			r.OwnFields = OwnFields{}
 		}
-		want, _ := encode(r)
+		want, _ := Encode(r)
 		if got, err := encodeRow(&r); err != nil || string(got) != string(want) {
 			t.Fatalf("got  %s, %v\nwant %s", got, err, want)
 		}
@@ -36,7 +36,7 @@ func BenchmarkEncodeRow(b *testing.B) {
 	}
 	b.Run("reflection", func(b *testing.B) {
 		for b.Loop() {
-			_, _ = encode(r)
+			_, _ = Encode(r)
 		}
 	})
 	b.Run("direct", func(b *testing.B) {

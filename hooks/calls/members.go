@@ -66,7 +66,7 @@ func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (M
 	if err != nil {
 		return MembersPage{}, err
 	}
-	marks, err := c.visibility().ReadsReceipts(id, room)
+	marks, err := c.Visibility().ReadsReceipts(id, room)
 	if err != nil {
 		return MembersPage{}, c.StoreError(err)
 	}

@@ -94,7 +94,7 @@ func readList(param string, list *[]string, check func(string) error, into **com
 	if list == nil {
 		return nil
 	}
-	if b, err := encode(*list); err != nil || len(*list) > maxForbidden || len(b) > maxForbiddenBytes {
+	if b, err := Encode(*list); err != nil || len(*list) > maxForbidden || len(b) > maxForbiddenBytes {
 		return problem.New(problem.BadPayload, "%s must have at most %d items, and at most %d bytes as JSON.", param, maxForbidden, maxForbiddenBytes)
 	}
 	items := slices.DeleteFunc(slices.Clone(*list), func(item string) bool { return strings.TrimSpace(item) == "" }) // empty lines of a file

@@ -30,7 +30,7 @@ func PageLimit(limit, def, most int) (int, error) {
 // CountFitting returns how many of the items fit on a page of that many bytes: at least one, so that clients can go on.
 func CountFitting[T any](items []T, budget int) int {
 	for i := range items {
-		b, err := encode(items[i])
+		b, err := Encode(items[i])
 		if budget -= len(b) + 1; i > 0 && (budget < 0 || err != nil) {
 			return i
 		}

@@ -172,7 +172,7 @@ func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Messa
 		cmd.AutoCreate, cmd.RoomsPerDay = c.cfg.AutoCreate, c.limits().RoomsPerDay
 		if room, err := c.cfg.Store.Room(k); err == nil && room == nil { // the message would create it
 			if !topic.MayName(k.Room) {
-				return nil, unreachable(problem.NotFound, "room", k.Room)
+				return nil, Unreachable(problem.NotFound, "room", k.Room)
 			}
 			if err := c.roomLeft(id.Namespace, id.User); err != nil {
 				return nil, err

@@ -31,6 +31,18 @@ type Online interface {
 	Signal(ctx context.Context, ns, user, device, except string, payload []byte) (n int, missing []string)
 }
 
+// Connected is one MQTT connection.
+type Connected struct {
+	Device     string `json:"device"` // client id
+	Node       string `json:"node"`
+	Protocol   string `json:"protocol"`  // mqtt 3.1.1, mqtt 5
+	Transport  string `json:"transport"` // tcp, tls, ws, wss
+	Address    string `json:"address"`
+	Since      int64  `json:"since"`           // ms since the epoch
+	LastActive int64  `json:"last_active"`     // ms since the epoch
+	Login      string `json:"login,omitempty"` // device of its token, if that has another name
+}
+
 // UserPresence is the online status of a user.
 type UserPresence struct {
 	Status       string `json:"status"` // online or offline
@@ -99,9 +111,9 @@ func (c *Calls) UserPresence(_ context.Context, id auth.Identity, user string) (
 		return PresenceOf{}, err
 	}
 	if !topic.ValidUser(user) {
-		return PresenceOf{}, badUser(user)
+		return PresenceOf{}, BadUser(user)
 	}
-	sees, err := c.visibility().SeesUser(id, user)
+	sees, err := c.Visibility().SeesUser(id, user)
 	if err != nil {
 		return PresenceOf{}, c.StoreError(err)
 	}
@@ -133,7 +145,7 @@ func (c *Calls) onlineIn(id auth.Identity, name string) (storage.RoomKey, Online
 	if err != nil {
 		return storage.RoomKey{}, nil, err
 	}
-	blocked, err := c.visibility().IsBlockedRoom(id, room.Key)
+	blocked, err := c.Visibility().IsBlockedRoom(id, room.Key)
 	if err != nil {
 		return room.Key, nil, c.StoreError(err)
 	}
@@ -143,7 +155,13 @@ func (c *Calls) onlineIn(id auth.Identity, name string) (storage.RoomKey, Online
 	return room.Key, c.cfg.Online, nil
 }
 
-func badUser(user string) error {
+// BadDevice refuses a name that no device can have.
+func BadDevice() error {
+	return problem.New(problem.BadPayload, "device must be a client id: UTF-8 of at most %d bytes.", topic.MaxClientID)
+}
+
+// BadUser refuses a name that no user can have.
+func BadUser(user string) error {
 	return problem.New(problem.NotFound, "%.40q is not a valid user: use 1-%d characters of A-Z a-z 0-9 . _ : @ | = -", user, topic.MaxUser)
 }
 

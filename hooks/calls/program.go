@@ -29,7 +29,7 @@ func postMethod(post func(context.Context, auth.Identity, PostInput) (Posted, er
 			return nil, problem.New(problem.BadPayload, `params must be like {"room":"lobby","data":{"text":"hello"}}.`)
 		}
 		delete(keys, "room")
-		body, err := encode(keys)
+		body, err := Encode(keys)
 		if err != nil {
 			return nil, err
 		}

@@ -122,7 +122,7 @@ func (c *Calls) RoomGet(ctx context.Context, id auth.Identity, in RoomInput) (Ro
 	if err != nil {
 		return RoomInfo{}, err
 	}
-	reportVersion(ctx, r)
+	ReportVersion(ctx, r)
 	info, err := c.infoFor(r, id, role)
 	if err != nil {
 		return RoomInfo{}, c.StoreError(err)
@@ -154,7 +154,7 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 		return RoomInfo{}, problem.New(problem.Forbidden, "room: the names desk and talk.* belong to the support desk of this namespace; choose another.")
 	}
 	if !topic.MayName(in.Room) {
-		return RoomInfo{}, unreachable(problem.BadPayload, "room", in.Room)
+		return RoomInfo{}, Unreachable(problem.BadPayload, "room", in.Room)
 	}
 	kind := command.Private
 	var guest command.GuestAccess

@@ -6,34 +6,12 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 )
 
-// rows returns the calls of this package.
-func (c *Calls) rows() []*Call {
+// Rows returns the calls of this package.
+func (c *Calls) Rows() []*Call {
 	return slices.Concat(
 		About("auth",
-			Define("whoami", "GET /whoami", 0, "Get the identity of the caller", c.Whoami),
-			Define("logout", "POST /auth/logout", auth.ScopeUsers, "End a token, a device, or all logins of a user\n"+
-				"All nodes refuse the tokens. Connections, stored sessions, push tokens and keys end.", c.Logout, NotFound),
-			Define("register_token", "POST /auth/register_token", auth.ScopeUsers, "Get a token with which a user can register, as an admin",
-				c.RegisterToken, Creates, NoQuota),
 			Declare("auth.renew", "", 0, "Continue a connection with a new token"),
 			Declare("session.set", "", 0, "Change the settings of a connection"),
-		),
-		About("users",
-			Define("user.register", "POST /users", auth.ScopeUsers, "Register a user\n"+
-				"auth.register sets who may register. Admins, and service keys with the scope users, always may.",
-				c.UserRegister, Creates, Conflict, NoQuota, NoLogin),
-			Define("user.search", "GET /users", auth.ScopeUsers, "Find users by a part of their id or name\n"+
-				"Those whose id or name begins with it come first.", c.UserSearch, Strong, Heavy),
-			Define("user.get", "GET /users/{user}", auth.ScopeUsers, "Get a user", c.UserGet, Strong),
-			Define("profiles", "POST /profiles", auth.ScopeUsers, "Get up to 100 users at once", c.Profiles, Strong, NoQuota),
-			Define("user.set", "PATCH /users/{user}", auth.ScopeUsers, "Change a user", c.UserSet, Conflict, Conditional, NeedsBody),
-			Define("password.link", "POST /users/{user}/password-link", auth.ScopeUsers, "Get a link that invites a user or resets their password, as an admin\n"+
-				"It works once. It ends the user's last link.", c.CreatePasswordLink, Creates, Conflict, NoQuota),
-			Define("password.check", "POST /auth/password-link", 0, "Get the user of a password link, without using it up",
-				c.CheckPasswordLink, NoRPC, NoLogin, NoQuota, NotFound, Conflict),
-			Define("password.set", "POST /auth/password", 0, "Set a password with a link\nAll logins of the user end.",
-				c.UsePasswordLink, NoRPC, NoLogin, NoQuota, NotFound, Conflict),
-			Define("user.delete", "DELETE /users/{user}", auth.ScopeUsers, "Delete a user", c.UserDelete, Conflict, Conditional),
 		),
 		About("people",
 			Define("contacts.list", "GET /me/contacts", auth.ScopeUsers, "List your contacts and the open requests", c.Contacts, Strong),
@@ -44,28 +22,11 @@ func (c *Calls) rows() []*Call {
 			Define("blocks.remove", "DELETE /me/blocks/{user}", auth.ScopeUsers, "Unblock a user", c.BlockRemove, Conflict),
 			Define("inbox", "GET /me/inbox", auth.ScopeUsers, "Get a page of your inbox: invitations, removals, roles, mentions, contacts",
 				c.Inbox, Strong, Heavy),
-			Define("settings.get", "GET /me/settings", auth.ScopeUsers, "Get your private settings", c.Settings, Strong),
-			Define("settings.set", "PATCH /me/settings", auth.ScopeUsers, "Change some of your private settings\n"+
-				"All devices of the user get the change on me/settings.", c.SetSettings, Conflict, Conditional),
 			Define("inbox.read", "POST /me/inbox/read", auth.ScopeUsers, "Move the read mark of your inbox forward", c.InboxRead, NoRPC),
 		),
 		About("devices",
-			Define("devices.list", "GET /me/devices", auth.ScopeUsers, "List your devices", c.Devices, NotFound),
-			Define("devices.listOf", "GET /users/{user}/devices", auth.ScopeUsers, "List the devices of a user, as an admin or a service",
-				c.Devices, NoRPC),
-			Define("devices.kick", "DELETE /me/devices/{device}", auth.ScopeUsers, "Remove one of your devices"+afterKick, c.KickDevices),
-			Define("devices.kickAll", "DELETE /me/devices", auth.ScopeUsers, "Remove your devices"+afterKick, c.KickAllDevices, NoRPC, NotFound),
-			Define("devices.kickOf", "DELETE /users/{user}/devices/{device}", auth.ScopeUsers,
-				"Remove a device of a user, as an admin or a service"+afterKick, c.KickDevices, NoRPC),
-			Define("devices.kickAllOf", "DELETE /users/{user}/devices", auth.ScopeUsers,
-				"Remove the devices of a user, as an admin or a service"+afterKick, c.KickAllDevices, NoRPC),
-			Define("devices.push", "PUT /me/devices/{device}/push", auth.ScopeUsers, "Set the push token of one of your devices", c.SetPush),
 			Define("signal", "POST /users/{user}/signal", auth.ScopeSendAs, "Send data to one connected device of a user, or to all of them\n"+
 				"It is not stored. The device gets it on me/signal.", c.Signal),
-			Define("keys.set", "PUT /me/devices/{device}/keys", auth.ScopeUsers, "Publish the public keys of one of your devices", c.SetKeys, Conflict),
-			Define("keys.get", "GET /users/{user}/keys", auth.ScopeUsers, "Get the public keys of a user's devices", c.Keys, Strong),
-			Define("keys.upload", "POST /me/devices/{device}/keys/packages", auth.ScopeUsers, "Add one-time key packages to one of your devices, or count them", c.UploadKeys, LargeBody, Conflict),
-			Define("keys.claim", "POST /users/{user}/keys/claim", auth.ScopeUsers, "Take one key package of each device of a user", c.ClaimKeys, Conflict),
 		),
 		About("presence",
 			Define("presence.get", "GET /users/{user}/presence", auth.ScopeRead, "Get whether a user is online", c.Presence, OwnRoute),
@@ -173,5 +134,3 @@ func (c *Calls) rows() []*Call {
 }
 
 const shortPages = "\nIn a very large room a page can have few or no users although more follow, because the work for one page is limited."
-
-const afterKick = "\nIts tokens, connection, stored session and renewal secret end, and its push tokens and keys are deleted. missing names the nodes that did not answer."

@@ -51,7 +51,7 @@ func (c *Calls) Signal(ctx context.Context, id auth.Identity, in SignalInput) (S
 		return SignalSent{}, err
 	}
 	if !topic.ValidClientID(in.Device) {
-		return SignalSent{}, badDevice()
+		return SignalSent{}, BadDevice()
 	}
 	payload, err := c.signalPayload(id, in.Data)
 	if err != nil {
@@ -86,7 +86,7 @@ func (c *Calls) maySignal(id auth.Identity, user string) error {
 		return err
 	}
 	if !topic.ValidUser(user) {
-		return badUser(user)
+		return BadUser(user)
 	}
 	if err := c.cfg.Desks.CheckRecipient(id.Namespace, user); err != nil {
 		return err
@@ -94,13 +94,13 @@ func (c *Calls) maySignal(id auth.Identity, user string) error {
 	if id.Service || id.User == user {
 		return nil
 	}
-	if blocked, err := c.visibility().EitherBlocks(id.Namespace, id.User, user); err != nil { // blocks also apply to admins
+	if blocked, err := c.Visibility().EitherBlocks(id.Namespace, id.User, user); err != nil { // blocks also apply to admins
 		return c.StoreError(err)
 	} else if blocked {
 		return noSignal(user)
 	}
 	id.Auditor = false // auditors only read
-	if sees, err := c.visibility().SeesUser(id, user); err != nil {
+	if sees, err := c.Visibility().SeesUser(id, user); err != nil {
 		return c.StoreError(err)
 	} else if !sees {
 		return noSignal(user)
@@ -117,7 +117,7 @@ func (c *Calls) signalPayload(id auth.Identity, data json.RawMessage) ([]byte, e
 	if len(data) == 0 {
 		return nil, problem.New(problem.BadPayload, "data is required.")
 	}
-	data, err := compactJSON(data)
+	data, err := CompactJSON(data)
 	if err != nil {
 		return nil, problem.New(problem.BadPayload, "data: %s.", JSONFault(err))
 	}
@@ -128,7 +128,7 @@ func (c *Calls) signalPayload(id auth.Identity, data json.RawMessage) ([]byte, e
 	if err != nil {
 		return nil, c.StoreError(err)
 	}
-	return encode(Signal{
+	return Encode(Signal{
 		From: SignalFrom{User: id.User, Name: cmp.Or(d.Name, id.Name), Device: senderDevice(id)}, TS: c.cfg.Store.Now(), Data: data,
 	})
 }

@@ -44,7 +44,7 @@ func (c *Calls) State(ctx context.Context, id auth.Identity, in StateInput) (jso
 	if v == nil || v.Deleted {
 		return nil, noStateKey(in.Key)
 	}
-	reportVersion(ctx, v)
+	ReportVersion(ctx, v)
 	return v.JSON, nil
 }
 
@@ -87,7 +87,7 @@ func (c *Calls) PutState(ctx context.Context, id auth.Identity, in StateSetInput
 	var body []byte
 	if in.Data != nil || in.IfVer != nil {
 		var err error
-		body, err = encode(struct {
+		body, err = Encode(struct {
 			Data  json.RawMessage `json:"data,omitempty"`
 			IfVer *uint64         `json:"if_ver,omitempty"`
 		}{in.Data, in.IfVer})

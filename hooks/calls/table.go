@@ -20,10 +20,10 @@ type Table struct {
 	byName map[string]*Call
 }
 
-// NewTable joins the calls of c and the rows of other packages. It fails if a name or a route is used twice, or if a
-// path names a param that its call does not have.
-func NewTable(c *Calls, more ...*Call) (*Table, error) {
-	t := &Table{calls: c, rows: append(c.rows(), more...), byName: map[string]*Call{}}
+// NewTable joins the rows of c and of other packages, in the order of the documents. It fails if a name or a route is
+// used twice, or if a path names a param that its call does not have.
+func NewTable(c *Calls, rows ...*Call) (*Table, error) {
+	t := &Table{calls: c, rows: rows, byName: map[string]*Call{}}
 	byRoute := map[string]*Call{}
 	for _, row := range t.rows {
 		if row.Name == "" || row.Topic == "" {

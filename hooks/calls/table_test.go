@@ -2,6 +2,7 @@ package calls
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 
@@ -10,7 +11,8 @@ import (
 
 // NewTable refuses a row that would hide another call, or that no request could reach.
 func TestNewTableRefusesWrongRows(t *testing.T) {
-	c := newRig(t, nil).Calls
+	r := newRig(t, nil)
+	join := func(rows []*Call) (*Table, error) { return NewTable(r.Calls, slices.Concat(r.Table.Rows(), rows)...) }
 	row := func(name, route string) *Call {
 		return Define(name, route, 0, "A call", func(context.Context, auth.Identity, PersonInput) (int, error) { return 0, nil })
 	}
@@ -23,11 +25,12 @@ func TestNewTableRefusesWrongRows(t *testing.T) {
 		"names {room}, which is not a param":             About("test", row("new", "GET /new/{room}")),
 		"must have a name and a topic":                   {row("new", "")},
 	} {
-		if _, err := NewTable(c, rows...); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := join(rows); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}
-	if _, err := NewTable(c, About("test", row("a", ""), row("b", ""), row("c", "PUT /whoami"), row("d", "GET /new/{user}"))...); err != nil {
+	valid := About("test", row("a", ""), row("b", ""), row("c", "PUT /whoami"), row("d", "GET /new/{user}"))
+	if _, err := join(valid); err != nil {
 		t.Error(err)
 	}
 }

@@ -173,7 +173,7 @@ func (c *Calls) ThreadMarkPayload(of storage.ThreadMarkChange) ([]byte, error) {
 	if mark == nil || err != nil {
 		return nil, err
 	}
-	return encode(mark)
+	return Encode(mark)
 }
 
 // threadMarksOf returns a user's marks, or nil if the user is not a member. Answers from before the membership are read.

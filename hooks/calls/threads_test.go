@@ -123,7 +123,7 @@ func TestAnswersEnd(t *testing.T) {
 	r.must("alice", "mod.delete", `{"room":"pub","seq":6}`)
 	r.expectTimeline("alice", "1(3 5 dan 3)")
 	r.log.Now += 10_000
-	setTime(r, r)
+	r.log.Apply(&command.Marks{})
 	r.expectTimeline("alice", "1(2 4 cat 2)")
 	r.log.Apply(&command.ExpireMessages{Room: key("pub"), Seqs: []uint64{5}})
 	r.expectTimeline("alice", "1(2 4 cat 2)")

@@ -36,7 +36,7 @@ type MetaLimits struct {
 
 // Meta returns the payload of the room's topic meta.
 func (c *Calls) Meta(r *storage.Room) []byte {
-	b, err := encode(Meta{
+	b, err := Encode(Meta{
 		Room: r.Key.Room, Name: r.Name, Kind: r.Kind.String(), Frozen: r.Frozen, SlowMode: r.Slow, Guest: r.GuestMay().String(),
 		State:  r.StateBy.String(),
 		Limits: MetaLimits{Message: c.limits().Message, Members: c.cfg.RoomMembers}, Pinned: c.ReadablePins(r),
@@ -144,7 +144,7 @@ func usualPreview(message []byte) (from Sender, said string, ok bool) {
 
 // Head returns the payload of the room's topic head.
 func (c *Calls) Head(h storage.Head, last, edit *storage.Entry) []byte {
-	b, err := encode(HeadOf(h, last, edit))
+	b, err := Encode(HeadOf(h, last, edit))
 	if err != nil {
 		c.log.Error("encode head", "err", err)
 	}

@@ -18,7 +18,7 @@ func (c *Calls) Write(ctx context.Context, cmd command.Command) (command.Result,
 		return command.Result{}, problem.New(problem.NoQuorum, "The call was cancelled before it changed anything; try again.")
 	}
 	addCondition(ctx, cmd)
-	return c.propose(ctx, cmd)()
+	return c.Propose(ctx, cmd)()
 }
 
 type claimKey struct{}
@@ -49,8 +49,8 @@ func (c *Calls) overloaded() bool {
 	return c.cfg.Log.Space() != nil
 }
 
-// propose passes cmd to the log and returns a function that waits for the result.
-func (c *Calls) propose(ctx context.Context, cmd command.Command) (wait func() (command.Result, error)) {
+// Propose passes cmd to the log and returns a function that waits for the result.
+func (c *Calls) Propose(ctx context.Context, cmd command.Command) (wait func() (command.Result, error)) {
 	return c.Start(ctx, &beforesend.Queue{}, cmd)
 }
 
@@ -223,6 +223,9 @@ func (r *round) run() {
 		}
 	}
 }
+
+// Level returns the level of the cluster.
+func (c *Calls) Level() int { return c.cfg.Level() }
 
 // NeedLevel refuses a call until the cluster has a level.
 func (c *Calls) NeedLevel(level int) error {

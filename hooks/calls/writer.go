@@ -57,12 +57,12 @@ func (c *Calls) ChangeableRoom(id auth.Identity, name string) (storage.RoomKey, 
 
 // ChangeableUser returns the key of a user for whom the caller may set an attribute.
 func (c *Calls) ChangeableUser(id auth.Identity, user, attribute string) (storage.UserKey, error) {
-	k, full, err := c.userKey(id, user)
+	k, full, err := c.UserKey(id, user)
 	switch {
 	case err != nil:
 		return k, err
 	case !full:
 		return k, problem.New(problem.Forbidden, "Only admins and service keys with the scope users may change other users.")
 	}
-	return k, c.checkAttribute(id, attribute)
+	return k, c.CheckAttribute(id, attribute)
 }

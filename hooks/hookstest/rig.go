@@ -33,7 +33,7 @@ func NewRig(t testing.TB, cfg calls.Config) *Rig {
 // Join gives the rig a table that also has the rows of other packages.
 func (r *Rig) Join(rows ...*calls.Call) {
 	r.T.Helper()
-	table, err := calls.NewTable(r.Calls, rows...)
+	table, err := calls.NewTable(r.Calls, append(r.Calls.Rows(), rows...)...)
 	if err != nil {
 		r.T.Fatal(err)
 	}

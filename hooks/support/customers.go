@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/accounts"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -185,7 +185,7 @@ func (v *Visitors) adopt(ctx context.Context, customer, visitor auth.Identity, r
 			return err
 		}
 	}
-	if _, err := v.Calls.Logout(ctx, visitor, calls.LogoutInput{All: true}); err != nil {
+	if _, err := v.Accounts.Logout(ctx, visitor, accounts.LogoutInput{All: true}); err != nil {
 		return err
 	}
 	return v.Barrier(ctx) // the new token must count this logout

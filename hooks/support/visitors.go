@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/accounts"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/limit"
@@ -34,6 +35,7 @@ type Visitors struct {
 	Desks      func() []Desk // a reload replaces their secrets
 	ClusterKey func() []byte // a secret that never changes; nil until the log has it
 	Calls      *calls.Calls
+	Accounts   *accounts.Service
 	Store      VisitorStore
 	Online     calls.Online
 	Token      func(auth.Identity) (token string, expires time.Time, err error) // see auth.Chain.VisitorToken

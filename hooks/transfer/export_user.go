@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/madang-chat/madang/hooks/accounts"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -58,7 +59,7 @@ func (x *userExport) account() error {
 	}
 	settings, err := x.s.UserSettings(x.UserKey)
 	if err == nil && len(settings.Values) > 0 {
-		err = x.line("settings", calls.SettingsOf(&settings).Settings)
+		err = x.line("settings", accounts.SettingsOf(&settings).Settings)
 	}
 	if err != nil {
 		return err
@@ -74,7 +75,7 @@ func (x *userExport) keyPackages(device string) error {
 	stored, err := x.s.KeyPackages(storage.SessionID{NS: x.NS, User: x.User, Client: device})
 	for i, one := range append(stored.Unused, stored.LastResort) {
 		if err == nil && one != "" {
-			err = x.line("key_package", calls.ClaimedPackage{Device: device, Package: []byte(one), IsLastResort: i == len(stored.Unused)})
+			err = x.line("key_package", accounts.ClaimedPackage{Device: device, Package: []byte(one), IsLastResort: i == len(stored.Unused)})
 		}
 	}
 	return err
@@ -84,7 +85,7 @@ func (x *userExport) keyPackages(device string) error {
 func (x *userExport) devices() error {
 	keys, err := x.s.DeviceKeys(x.UserKey)
 	for i := 0; i < len(keys) && err == nil; i++ {
-		err = x.line("keys", calls.DeviceKeys{Device: keys[i].Device, Keys: keys[i].Keys, SetAt: keys[i].At})
+		err = x.line("keys", accounts.DeviceKeys{Device: keys[i].Device, Keys: keys[i].Keys, SetAt: keys[i].At})
 		err = cmp.Or(err, x.keyPackages(keys[i].Device))
 	}
 	if err != nil {
@@ -97,7 +98,7 @@ func (x *userExport) devices() error {
 	if err != nil {
 		return err
 	}
-	renewals, err := x.service.calls.ValidRenewals(x.NS, x.User)
+	renewals, err := accounts.ValidRenewals(x.s, x.NS, x.User)
 	for i := 0; i < len(renewals) && err == nil; i++ {
 		r := &renewals[i]
 		err = x.line("renewal", map[string]any{"device": r.Device, "used_at": r.Used, "expires_at": r.Until})

@@ -4,7 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/madang-chat/madang/hooks/accounts"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/calls/callstest"
 	"github.com/madang-chat/madang/hooks/hookstest"
 )
 
@@ -20,6 +22,7 @@ var (
 
 func newRig(t testing.TB) *rig {
 	r := hookstest.NewRig(t, calls.Config{})
+	r.Join(accounts.New(accounts.Config{Calls: r.Calls, Store: r.Log.Store, Auth: &callstest.Tokens{}}).Rows()...)
 	return &rig{r, New(Config{Calls: r.Calls, Store: r.Log.Store})}
 }
 

@@ -42,6 +42,7 @@ import (
 	"github.com/madang-chat/madang/files/blob"
 	"github.com/madang-chat/madang/files/picture"
 	"github.com/madang-chat/madang/files/s3"
+	"github.com/madang-chat/madang/hooks/accounts"
 	"github.com/madang-chat/madang/hooks/acl"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/beforesend"
@@ -133,6 +134,7 @@ type App struct {
 	httpLogin *httplogin.Client // nil without auth.http.url
 	reloads   reloads
 	calls     *calls.Calls
+	accounts  *accounts.Service
 	transfer  *transfer.Service
 	table     *calls.Table
 	uploads   *files.Service

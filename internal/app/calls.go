@@ -1,6 +1,9 @@
 package app
 
 import (
+	"slices"
+
+	"github.com/madang-chat/madang/hooks/accounts"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/reports"
 	"github.com/madang-chat/madang/hooks/transfer"
@@ -12,10 +15,14 @@ func (a *App) joinCalls(o *Options) (err error) {
 	if err := a.openInspect(); err != nil {
 		return err
 	}
+	a.accounts = accounts.New(accounts.Config{
+		Calls: a.calls, Store: a.store, Auth: a.auth, Barrier: a.barrier, LoginPage: a.loginPage, Push: a.push,
+		Node: a.nodeName(), Register: a.cfg.Auth.Register, Registers: a.quotas.registers,
+	})
 	a.transfer = transfer.New(transfer.Config{
 		Calls: a.calls, Store: a.store, Barrier: a.barrier, Archive: a.archive(), AcceptsFiles: a.cfg.Files.Enabled,
 	})
-	rows := a.transfer.Rows()
+	rows := slices.Concat(a.accounts.Rows(), a.calls.Rows(), a.transfer.Rows())
 	rows = append(rows, a.visitorRows()...)
 	rows = append(rows, a.push.Rows(a.calls)...)
 	rows = append(rows, a.uploads.Rows()...)

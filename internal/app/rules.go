@@ -71,12 +71,12 @@ func (a *App) openRules(o *Options) error {
 	a.quotas = newQuotas(&c.Limits)
 	kind, _ := command.ParseRoomKind(c.Rooms.AutoCreate)
 	a.calls = calls.New(calls.Config{
-		Log: a.logOfCalls(log), Store: a.store, Auth: chain, Before: a.before, Node: a.nodeName(), AutoCreate: kind,
+		Log: a.logOfCalls(log), Store: a.store, Auth: chain, Before: a.before, AutoCreate: kind, Level: a.store.Level,
 		Limits: callLimits(&c.Limits), RoomMembers: c.Rooms.Members, Rooms: a.quotas.rooms, Refusals: a.refusals,
-		Events: a.events, NoSearch: !c.Search.Enabled, Logger: a.log, Online: online{a}, Relations: a.store, Push: a.push,
-		Register: c.Auth.Register, Registers: a.quotas.registers, OwnAttributes: c.Auth.OwnAttributes, Desks: deskNames(c), Visitors: a.quotas.visitors,
+		Events: a.events, NoSearch: !c.Search.Enabled, Logger: a.log, Online: online{a}, Relations: a.store,
+		OwnAttributes: c.Auth.OwnAttributes, Desks: deskNames(c), Visitors: a.quotas.visitors,
 		Files: func() bool { return c.Files.Enabled }, CheckDeskSettings: support.CheckSettings,
-		Barrier: a.barrier, LoginPage: a.loginPage, Level: a.store.Level, InACL: func(ns, user string) bool { return a.policy.Load().Names(ns, user) },
+		InACL: func(ns, user string) bool { return a.policy.Load().Names(ns, user) },
 	})
 	a.openUploads()
 	a.openStreams()

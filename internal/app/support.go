@@ -54,7 +54,8 @@ func (a *App) loadDesks() error {
 // visitorRows returns the calls that admit visitors.
 func (a *App) visitorRows() []*calls.Call {
 	v := &support.Visitors{
-		Desks: func() []support.Desk { return *a.desks.Load() }, ClusterKey: a.tokenSecret, Calls: a.calls, Store: a.store,
+		Accounts: a.accounts,
+		Desks:    func() []support.Desk { return *a.desks.Load() }, ClusterKey: a.tokenSecret, Calls: a.calls, Store: a.store,
 		Online: online{a}, Token: a.auth.VisitorToken, Barrier: a.barrier, Arrivals: a.quotas.arrivals,
 		MaxTickets: func() int { return a.limits().Tickets }, Files: a.cfg.Files.Enabled, CheckNamespace: a.auth.CheckNamespace, HasMail: a.hasMail,
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/madang-chat/madang/files"
+	"github.com/madang-chat/madang/hooks/accounts"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/transfer"
 	"github.com/madang-chat/madang/internal/clock"
@@ -154,7 +155,7 @@ func (t *importTarget) writeLinks(name string, users []*slack.User) error {
 		if p := t.users[u.ID]; !u.IsActive || slackIDOf(p) != u.SlackID || p.Password {
 			continue
 		}
-		var link calls.PasswordLink
+		var link accounts.PasswordLink
 		if err := t.call(http.MethodPost, "/users/"+url.PathEscape(u.ID)+"/password-link", struct{}{}, &link); err == nil {
 			rows = append(rows, []string{cell(u.ID), cell(u.Name), cell(u.Email), link.URL})
 		} else if !isRefusal(err, "conflict") { // the user is disabled, or is in the users file

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/madang-chat/madang/hooks/accounts"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/internal/cli/setup"
 	"github.com/madang-chat/madang/internal/cli/shell"
@@ -35,14 +36,14 @@ func newUserRecover() *cobra.Command {
 			var user calls.Profile
 			err := c.call(cmd, http.MethodGet, path, nil, &user)
 			if user.Deleted != "" {
-				err = c.call(cmd, http.MethodPost, "/users", calls.UserRegisterInput{User: args[0]}, nil)
+				err = c.call(cmd, http.MethodPost, "/users", accounts.UserRegisterInput{User: args[0]}, nil)
 			} else if user.Disabled {
 				err = c.call(cmd, http.MethodPatch, path, map[string]bool{"disabled": false}, nil)
 			}
 			if err != nil {
 				return err
 			}
-			var link calls.PasswordLink
+			var link accounts.PasswordLink
 			if err := c.call(cmd, http.MethodPost, path+"/password-link", map[string]int{"ttl": 3600}, &link); err != nil {
 				return err
 			}

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/madang-chat/madang/hooks/accounts"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -145,7 +145,7 @@ func TestHundredClaimsOnThreeNodes(t *testing.T) {
 		for i := range 100 {
 			claims.Go(func() {
 				answer, err := nodes[i%3].Calls().Dispatch(t.Context(), auth.Identity{Namespace: "chat", User: fmt.Sprint("u", i)}, "keys.claim", []byte(`{"user":"bob"}`))
-				var got calls.KeysClaimed
+				var got accounts.KeysClaimed
 				if json.Unmarshal(answer, &got) != nil || len(got.Devices) != 1 || got.Devices[0].Package == nil || got.Devices[0].IsLastResort {
 					t.Errorf("%s, %v", answer, err)
 				} else if _, isTaken := seen.LoadOrStore(string(got.Devices[0].Package), true); isTaken {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/accounts"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -40,14 +40,14 @@ func TestDevices(t *testing.T) {
 		away.Disconnect()
 		mqtttest.Dial(t, nodes[0].At(), mqtttest.Options{User: "bob", ClientID: "bobs"})
 
-		list := func(n *testcluster.Node, as, path string) (out calls.DeviceList) {
+		list := func(n *testcluster.Node, as, path string) (out accounts.DeviceList) {
 			t.Helper()
 			if status, body := httpCall(t, n, as, "GET", path, ""); status != 200 || json.Unmarshal(body, &out) != nil {
 				t.Fatalf("GET %s as %s: %d %s", path, as, status, body)
 			}
 			return out
 		}
-		names := func(l calls.DeviceList) (out []string) {
+		names := func(l accounts.DeviceList) (out []string) {
 			for _, d := range l.Devices {
 				out = append(out, d.Device)
 			}
@@ -168,7 +168,7 @@ func TestDevicesOfANodeThatIsCutOff(t *testing.T) {
 			return err == nil && s != nil && len(connected(t, []*testcluster.Node{all[1]}, "ann")) == 2
 		})
 		c.Cut(all[0], all[1])
-		var out calls.Kicked
+		var out accounts.Kicked
 		admin := chat.Caller(t, all[1], mqtttest.Flavours[1], "admin")
 		if err := json.Unmarshal(chat.Call(t, admin, "devices.kick", `{"user":"ann","all":true}`), &out); err != nil || fmt.Sprint(out.Missing) != "["+all[0].Name()+"]" {
 			t.Errorf("%+v, %v", out, err)
@@ -177,7 +177,7 @@ func TestDevicesOfANodeThatIsCutOff(t *testing.T) {
 		clean.Ended()
 		c.Heal()
 		sim.Eventually(t, "the node answers", func() bool {
-			var out calls.Kicked
+			var out accounts.Kicked
 			return json.Unmarshal(chat.Call(t, admin, "devices.kick", `{"user":"ann","all":true}`), &out) == nil && len(out.Missing) == 0
 		})
 	})

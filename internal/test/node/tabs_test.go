@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/accounts"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -20,17 +20,17 @@ func TestTabsAreOneDevice(t *testing.T) {
 	sim.Test(t, func(t *testing.T) {
 		nodes := testcluster.StartCluster(t, 3, 0, testcluster.Options{}).Nodes
 		n := nodes[0]
-		login := func(device string) (l calls.Token) {
+		login := func(device string) (l accounts.Token) {
 			chat.Post(t, n, "/auth/login", "", fmt.Sprintf(`{"user":"ann","password":"x","device":%q}`, device), &l)
 			return l
 		}
-		renew := func(l calls.Token) (next calls.Token, status int) {
+		renew := func(l accounts.Token) (next accounts.Token, status int) {
 			status = chat.Post(t, n, "/auth/renew", "", fmt.Sprintf(`{"renewal":%q}`, l.Renewal), &next)
 			return next, status
 		}
-		expectList := func(l calls.Token, want string) {
+		expectList := func(l accounts.Token, want string) {
 			t.Helper()
-			var list calls.DeviceList
+			var list accounts.DeviceList
 			if err := json.Unmarshal([]byte(chat.MustRequest(t, n, l.Token, "GET /me/devices", "")), &list); err != nil {
 				t.Fatal(err)
 			}

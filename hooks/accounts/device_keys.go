@@ -1,4 +1,4 @@
-package calls
+package accounts
 
 import (
 	"context"
@@ -6,6 +6,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
@@ -46,24 +47,24 @@ type KeysSet struct {
 }
 
 // Keys returns the published keys of a user's devices to callers who may see the user's presence.
-func (c *Calls) Keys(_ context.Context, id auth.Identity, in KeysInput) (KeysOfUser, error) {
+func (s *Service) Keys(_ context.Context, id auth.Identity, in KeysInput) (KeysOfUser, error) {
 	if err := hooks.RefuseGuest(id, "read the keys of devices"); err != nil {
 		return KeysOfUser{}, err
 	}
 	if !topic.ValidUser(in.User) {
-		return KeysOfUser{}, badUser(in.User)
+		return KeysOfUser{}, calls.BadUser(in.User)
 	}
-	sees, err := c.visibility().SeesUser(id, in.User)
+	sees, err := s.calls.Visibility().SeesUser(id, in.User)
 	if err != nil {
-		return KeysOfUser{}, c.StoreError(err)
+		return KeysOfUser{}, s.calls.StoreError(err)
 	}
 	if !sees {
 		return KeysOfUser{}, problem.New(problem.Forbidden,
 			"To read the keys of %q you must be their contact, or share a direct or private room.", in.User)
 	}
-	all, err := c.cfg.Store.DeviceKeys(storage.UserKey{NS: id.Namespace, User: in.User})
+	all, err := s.cfg.Store.DeviceKeys(storage.UserKey{NS: id.Namespace, User: in.User})
 	if err != nil {
-		return KeysOfUser{}, c.StoreError(err)
+		return KeysOfUser{}, s.calls.StoreError(err)
 	}
 	out := KeysOfUser{User: in.User, Devices: make([]DeviceKeys, 0, len(all))}
 	for _, d := range all {
@@ -73,24 +74,24 @@ func (c *Calls) Keys(_ context.Context, id auth.Identity, in KeysInput) (KeysOfU
 }
 
 // SetKeys publishes the keys of one of the caller's devices, or removes them.
-func (c *Calls) SetKeys(ctx context.Context, id auth.Identity, in KeysSetInput) (KeysSet, error) {
-	device, err := c.keyDevice(id, in.Device)
+func (s *Service) SetKeys(ctx context.Context, id auth.Identity, in KeysSetInput) (KeysSet, error) {
+	device, err := s.keyDevice(id, in.Device)
 	if err != nil {
 		return KeysSet{}, err
 	}
-	cmd := &command.PutDeviceKeys{Device: device, Login: c.LoginOf(id)}
+	cmd := &command.PutDeviceKeys{Device: device, Login: s.calls.LoginOf(id)}
 	if cmd.Keys, err = compactKeys("keys", in.Keys, maxDeviceKeys); err != nil {
 		return KeysSet{}, err
 	}
-	if _, err := c.Write(ctx, cmd); err != nil {
+	if _, err := s.calls.Write(ctx, cmd); err != nil {
 		return KeysSet{}, err
 	}
-	err = c.Settle(ctx, func() (bool, error) {
-		all, err := c.cfg.Store.DeviceKeys(storage.UserKey{NS: id.Namespace, User: id.User})
+	err = s.calls.Settle(ctx, func() (bool, error) {
+		all, err := s.cfg.Store.DeviceKeys(storage.UserKey{NS: id.Namespace, User: id.User})
 		return keysIn(all, in.Device) == string(cmd.Keys), err
 	})
 	if err != nil {
-		return KeysSet{}, c.StoreError(err)
+		return KeysSet{}, s.calls.StoreError(err)
 	}
 	return KeysSet{Device: in.Device, Set: cmd.Keys != nil}, nil
 }
@@ -106,16 +107,16 @@ func keysIn(all []storage.DeviceKeys, device string) string {
 }
 
 // keyDevice returns a device whose keys the caller may change.
-func (c *Calls) keyDevice(id auth.Identity, name string) (storage.SessionID, error) {
+func (s *Service) keyDevice(id auth.Identity, name string) (storage.SessionID, error) {
 	device := storage.SessionID{NS: id.Namespace, User: id.User, Client: name}
-	if err := onlyUsers(id, "devices"); err != nil {
+	if err := calls.OnlyUsers(id, "devices"); err != nil {
 		return device, err
 	}
-	if err := c.ProtectConfigured(id, id.Namespace, id.User); err != nil {
+	if err := s.calls.ProtectConfigured(id, id.Namespace, id.User); err != nil {
 		return device, err
 	}
 	if name == "" || !topic.ValidClientID(name) {
-		return device, badDevice()
+		return device, calls.BadDevice()
 	}
 	return device, nil
 }
@@ -125,9 +126,9 @@ func compactKeys(field string, sent json.RawMessage, most int) ([]byte, error) {
 	if sent == nil || string(sent) == "null" {
 		return nil, nil
 	}
-	keys, err := compactJSON(sent)
+	keys, err := calls.CompactJSON(sent)
 	if err != nil {
-		return nil, problem.New(problem.BadPayload, "%s: %s.", field, JSONFault(err))
+		return nil, problem.New(problem.BadPayload, "%s: %s.", field, calls.JSONFault(err))
 	}
 	if len(keys) > most {
 		return nil, problem.New(problem.TooLarge, "A value of %s has at most %d bytes; this one has %d.", field, most, len(keys))

@@ -1,4 +1,4 @@
-package calls
+package accounts
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage/command"
@@ -21,41 +22,41 @@ type UserSearchInput struct {
 
 // UsersPage is a page of users.
 type UsersPage struct {
-	Users []Profile `json:"users"`
-	Next  string    `json:"next,omitempty"`
-	More  bool      `json:"more"`
+	Users []calls.Profile `json:"users"`
+	Next  string          `json:"next,omitempty"`
+	More  bool            `json:"more"`
 }
 
 // UserSearch finds users by a part of their id or name. Only admins may list all users.
-func (c *Calls) UserSearch(_ context.Context, id auth.Identity, in UserSearchInput) (UsersPage, error) {
+func (s *Service) UserSearch(_ context.Context, id auth.Identity, in UserSearchInput) (UsersPage, error) {
 	if err := hooks.RefuseGuest(id, "look users up"); err != nil {
 		return UsersPage{}, err
 	}
-	if !id.Admin && c.cfg.Store.Rules(id.Namespace).FindUsers == command.FindNone {
+	if !id.Admin && s.cfg.Store.Rules(id.Namespace).FindUsers == command.FindNone {
 		return UsersPage{}, problem.New(problem.Forbidden, "Only admins may search for users in this namespace (find_users is none); use the exact id.")
 	}
 	fold := text.LowerName(in.Query)
 	if fold == "" && !id.Admin {
 		return UsersPage{}, problem.New(problem.BadPayload, "q: give a part of an id or a name.")
 	}
-	if !text.Fits(fold, MaxUserName) || !utf8.ValidString(fold) || strings.ContainsRune(fold, 0) {
-		return UsersPage{}, problem.New(problem.BadPayload, "q must be UTF-8 of at most %d characters.", MaxUserName)
+	if !text.Fits(fold, calls.MaxUserName) || !utf8.ValidString(fold) || strings.ContainsRune(fold, 0) {
+		return UsersPage{}, problem.New(problem.BadPayload, "q must be UTF-8 of at most %d characters.", calls.MaxUserName)
 	}
 	if in.Limit <= 0 {
 		in.Limit = defaultUsers
 	}
-	found, err := c.cfg.Store.FindUsers(id.Namespace, fold, in.After, min(in.Limit, maxUsers))
+	found, err := s.cfg.Store.FindUsers(id.Namespace, fold, in.After, min(in.Limit, maxUsers))
 	if err != nil {
-		return UsersPage{}, c.StoreError(err)
+		return UsersPage{}, s.calls.StoreError(err)
 	}
-	page := UsersPage{Users: make([]Profile, 0, len(found.Users))}
-	left := maxResult - pageAround
+	page := UsersPage{Users: make([]calls.Profile, 0, len(found.Users))}
+	left := calls.MaxPageItems
 	for i, u := range found.Users {
-		if c.cfg.Desks.ReservesUser(id.Namespace, u.Key.User) { // an admin has given the visitor a profile
+		if s.shared.Desks.ReservesUser(id.Namespace, u.Key.User) { // an admin has given the visitor a profile
 			continue
 		}
-		p := c.ProfileOf(u, id.Admin || u.Key.User == id.User && !id.Service)
-		size := profileSize(&p)
+		p := s.calls.ProfileOf(u, id.Admin || u.Key.User == id.User && !id.Service)
+		size := calls.ProfileSize(&p)
 		if left -= size; left < 0 && i > 0 {
 			page.Next = found.Positions[i-1]
 			break
@@ -67,13 +68,4 @@ func (c *Calls) UserSearch(_ context.Context, id auth.Identity, in UserSearchInp
 	}
 	page.More = page.Next != ""
 	return page, nil
-}
-
-// profileSize returns an upper bound for the size of a profile as JSON.
-func profileSize(p *Profile) int {
-	size := 256 + len(p.User) + 6*len(p.Name)
-	for name, v := range p.Attributes {
-		size += 6*len(name) + len(v) + 4
-	}
-	return size
 }

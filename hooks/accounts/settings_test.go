@@ -1,4 +1,4 @@
-package calls
+package accounts
 
 import (
 	"context"
@@ -12,11 +12,13 @@ import (
 )
 
 func TestSettingsAndKeys(t *testing.T) {
-	r := newRig(t, nil).rooms()
-	if _, p := r.call("bob", "settings.set", `{"settings":{"a":1}}`); p == nil || p.Code != problem.Conflict || !strings.Contains(p.Detail, "upgrade") {
+	r := newRig(t, Config{})
+	r.Must("alice", "room.create", `{"room":"priv"}`)
+	r.Must("alice", "room.invite", `{"room":"priv","user":"bob"}`)
+	if _, p := r.Call("bob", "settings.set", `{"settings":{"a":1}}`); p == nil || p.Code != problem.Conflict || !strings.Contains(p.Detail, "upgrade") {
 		t.Errorf("at level 1: %+v", p)
 	}
-	r.log.Apply(&command.RaiseLevel{Level: 2})
+	r.Log.Apply(&command.RaiseLevel{Level: 2})
 	long := strings.Repeat("x", maxSettingName+1)
 	for _, tc := range []struct {
 		as, method, params string
@@ -48,7 +50,7 @@ func TestSettingsAndKeys(t *testing.T) {
 		{"bob", "keys.set", `{"device":"web","keys":"` + strings.Repeat("x", maxDeviceKeys) + `"}`, problem.TooLarge, "4096 bytes"},
 		{"svc~x:users", "keys.set", `{"device":"web","keys":1}`, problem.Forbidden, "Madang-As"},
 	} {
-		out, p := r.call(tc.as, tc.method, tc.params)
+		out, p := r.Call(tc.as, tc.method, tc.params)
 		switch {
 		case tc.code == "" && (p != nil || !strings.Contains(out, tc.says)):
 			t.Errorf("%s %s %.80s: %s, %v", tc.as, tc.method, tc.params, out, p)

@@ -1,4 +1,4 @@
-package calls
+package accounts
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -55,15 +56,15 @@ type KeysClaimed struct {
 }
 
 // UploadKeys adds key packages to one of the caller's devices. Without any, it only counts them.
-func (c *Calls) UploadKeys(ctx context.Context, id auth.Identity, in KeysUploadInput) (KeysUploaded, error) {
-	device, err := c.keyDevice(id, in.Device)
-	if err := cmp.Or(err, c.NeedLevel(4)); err != nil {
+func (s *Service) UploadKeys(ctx context.Context, id auth.Identity, in KeysUploadInput) (KeysUploaded, error) {
+	device, err := s.keyDevice(id, in.Device)
+	if err := cmp.Or(err, s.calls.NeedLevel(4)); err != nil {
 		return KeysUploaded{}, err
 	}
 	if len(in.Packages) > storage.MaxKeyPackages {
 		return KeysUploaded{}, problem.New(problem.Limit, "A device stores at most %d key packages; upload fewer.", storage.MaxKeyPackages)
 	}
-	cmd := &command.AddKeyPackages{Device: device, Replaces: in.Replaces, Login: c.LoginOf(id)}
+	cmd := &command.AddKeyPackages{Device: device, Replaces: in.Replaces, Login: s.calls.LoginOf(id)}
 	for _, sent := range in.Packages {
 		one, err := compactKeys("packages", sent, maxKeyPackage)
 		if one == nil {
@@ -77,38 +78,38 @@ func (c *Calls) UploadKeys(ctx context.Context, id auth.Identity, in KeysUploadI
 	}
 	var res command.Result
 	if cmd.LastResort = string(last); last != nil || cmd.Packages != nil || cmd.Replaces {
-		if res, err = c.Write(ctx, cmd); err != nil {
+		if res, err = s.calls.Write(ctx, cmd); err != nil {
 			return KeysUploaded{}, err
 		}
 	}
-	stored, err := c.keyPackagesAfter(ctx, device, res.Epoch)
+	stored, err := s.keyPackagesAfter(ctx, device, res.Epoch)
 	return KeysUploaded{Device: in.Device, Unused: len(stored.Unused), HasLastResort: stored.LastResort != ""}, err
 }
 
 // keyPackagesAfter returns the packages of a device once this node has an upload.
-func (c *Calls) keyPackagesAfter(ctx context.Context, device storage.SessionID, upload uint64) (stored storage.KeyPackages, _ error) {
-	err := c.Settle(ctx, func() (_ bool, err error) {
-		stored, err = c.cfg.Store.KeyPackages(device)
+func (s *Service) keyPackagesAfter(ctx context.Context, device storage.SessionID, upload uint64) (stored storage.KeyPackages, _ error) {
+	err := s.calls.Settle(ctx, func() (_ bool, err error) {
+		stored, err = s.cfg.Store.KeyPackages(device)
 		return stored.Upload >= upload, err
 	})
 	if err != nil {
-		return stored, c.StoreError(err)
+		return stored, s.calls.StoreError(err)
 	}
 	return stored, nil
 }
 
 // ClaimKeys takes one key package of each device of a user.
-func (c *Calls) ClaimKeys(ctx context.Context, id auth.Identity, in KeysClaimInput) (KeysClaimed, error) {
-	if err := cmp.Or(c.mayClaim(id, in.User), c.NeedLevel(4)); err != nil {
+func (s *Service) ClaimKeys(ctx context.Context, id auth.Identity, in KeysClaimInput) (KeysClaimed, error) {
+	if err := cmp.Or(s.mayClaim(id, in.User), s.calls.NeedLevel(4)); err != nil {
 		return KeysClaimed{}, err
 	}
-	devices, err := c.cfg.Store.DeviceKeys(storage.UserKey{NS: id.Namespace, User: in.User})
+	devices, err := s.cfg.Store.DeviceKeys(storage.UserKey{NS: id.Namespace, User: in.User})
 	if err != nil {
-		return KeysClaimed{}, c.StoreError(err)
+		return KeysClaimed{}, s.calls.StoreError(err)
 	}
 	devices = slices.DeleteFunc(devices, func(d storage.DeviceKeys) bool { return in.Device != "" && d.Device != in.Device })
 	for _, d := range devices { // before the first claim, so that a refusal uses up no package
-		q := c.keyClaims.Acquire(quota.Name{NS: id.Namespace, Name: id.User + "/" + in.User + "/" + d.Device})
+		q := s.keyClaims.Acquire(quota.Name{NS: id.Namespace, Name: id.User + "/" + in.User + "/" + d.Device})
 		wait := q.Take(0)
 		if q.Done(); wait > 0 {
 			return KeysClaimed{}, problem.New(problem.RateLimited, "You can claim %d key packages of a device in an hour; try again later.", claimsPerHour).After(wait)
@@ -116,7 +117,7 @@ func (c *Calls) ClaimKeys(ctx context.Context, id auth.Identity, in KeysClaimInp
 	}
 	out := KeysClaimed{User: in.User, Devices: make([]ClaimedPackage, len(devices))}
 	for i, d := range devices {
-		if out.Devices[i], err = c.claimPackage(ctx, storage.SessionID{NS: id.Namespace, User: in.User, Client: d.Device}); err != nil {
+		if out.Devices[i], err = s.claimPackage(ctx, storage.SessionID{NS: id.Namespace, User: in.User, Client: d.Device}); err != nil {
 			return KeysClaimed{}, err
 		}
 	}
@@ -124,20 +125,20 @@ func (c *Calls) ClaimKeys(ctx context.Context, id auth.Identity, in KeysClaimInp
 }
 
 // mayClaim admits the users who see a user's keys, and strangers who may begin a direct room.
-func (c *Calls) mayClaim(id auth.Identity, user string) error {
-	if err := onlyUsers(id, "devices"); err != nil {
+func (s *Service) mayClaim(id auth.Identity, user string) error {
+	if err := calls.OnlyUsers(id, "devices"); err != nil {
 		return err
 	}
 	if !topic.ValidUser(user) {
-		return badUser(user)
+		return calls.BadUser(user)
 	}
-	isBlocked, err := c.visibility().EitherBlocks(id.Namespace, id.User, user)
+	isBlocked, err := s.calls.Visibility().EitherBlocks(id.Namespace, id.User, user)
 	mayWrite := err == nil && !isBlocked
-	if mayWrite && c.cfg.Store.Rules(id.Namespace).WriteToStrangers == command.OnlyContacts {
-		mayWrite, err = c.visibility().SeesUser(id, user)
+	if mayWrite && s.cfg.Store.Rules(id.Namespace).WriteToStrangers == command.OnlyContacts {
+		mayWrite, err = s.calls.Visibility().SeesUser(id, user)
 	}
 	if err != nil {
-		return c.StoreError(err)
+		return s.calls.StoreError(err)
 	}
 	if !mayWrite {
 		return problem.New(problem.Forbidden, "You cannot claim keys of %q, because you cannot write to this user.", user)
@@ -145,13 +146,13 @@ func (c *Calls) mayClaim(id auth.Identity, user string) error {
 	return nil
 }
 
-func (c *Calls) claimPackage(ctx context.Context, device storage.SessionID) (ClaimedPackage, error) {
+func (s *Service) claimPackage(ctx context.Context, device storage.SessionID) (ClaimedPackage, error) {
 	out := ClaimedPackage{Device: device.Client}
 	var res command.Result
 	for range claimTries {
-		stored, err := c.keyPackagesAfter(ctx, device, res.Epoch)
+		stored, err := s.keyPackagesAfter(ctx, device, res.Epoch)
 		if err == nil {
-			res, err = c.Write(ctx, &command.ClaimKeyPackage{Device: device, Upload: stored.Upload})
+			res, err = s.calls.Write(ctx, &command.ClaimKeyPackage{Device: device, Upload: stored.Upload})
 		}
 		switch {
 		case err != nil || res.Epoch == 0:

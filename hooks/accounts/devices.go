@@ -1,4 +1,4 @@
-package calls
+package accounts
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
@@ -23,18 +24,6 @@ const (
 
 	maxOldLogouts = 32 // devices whose tokens one call ends at level 2, where a user has at most 64 logouts
 )
-
-// Connected is one MQTT connection.
-type Connected struct {
-	Device     string `json:"device"` // client id
-	Node       string `json:"node"`
-	Protocol   string `json:"protocol"`  // mqtt 3.1.1, mqtt 5
-	Transport  string `json:"transport"` // tcp, tls, ws, wss
-	Address    string `json:"address"`
-	Since      int64  `json:"since"`           // ms since the epoch
-	LastActive int64  `json:"last_active"`     // ms since the epoch
-	Login      string `json:"login,omitempty"` // device of its token, if that has another name
-}
 
 // PushToken is a push token of a device. Only its own user sees the token itself.
 type PushToken struct {
@@ -115,7 +104,7 @@ type PushSet struct {
 }
 
 // deviceOwner returns the owner of the devices that a call is about, if the caller may see them.
-func (c *Calls) deviceOwner(id auth.Identity, user string) (string, error) {
+func (s *Service) deviceOwner(id auth.Identity, user string) (string, error) {
 	if err := hooks.RefuseGuest(id, "have devices"); err != nil {
 		return "", err
 	}
@@ -123,29 +112,29 @@ func (c *Calls) deviceOwner(id auth.Identity, user string) (string, error) {
 	case user == "" || user == id.User:
 		user = id.User
 	case !topic.ValidUser(user):
-		return "", badUser(user)
+		return "", calls.BadUser(user)
 	case !id.Admin: // includes service keys with the scope users
 		return "", problem.New(problem.Forbidden, "Only admins and services may manage other users' devices; omit user for your own.")
 	}
-	return user, c.ProtectConfigured(id, id.Namespace, user)
+	return user, s.calls.ProtectConfigured(id, id.Namespace, user)
 }
 
 // Devices lists the devices of a user, in byte order: their connections on all nodes, stored sessions and push tokens.
-func (c *Calls) Devices(ctx context.Context, id auth.Identity, in DevicesInput) (DeviceList, error) {
-	user, err := c.deviceOwner(id, in.User)
+func (s *Service) Devices(ctx context.Context, id auth.Identity, in DevicesInput) (DeviceList, error) {
+	user, err := s.deviceOwner(id, in.User)
 	if err != nil {
 		return DeviceList{}, err
 	}
-	all, missing, err := c.devicesOf(ctx, id.Namespace, user, user == id.User)
+	all, missing, err := s.devicesOf(ctx, id.Namespace, user, user == id.User)
 	if err != nil {
-		return DeviceList{}, c.StoreError(err)
+		return DeviceList{}, s.calls.StoreError(err)
 	}
 	out := DeviceList{User: user, Devices: make([]Device, 0, len(all)), Missing: missing}
 	size := 0
 	for _, d := range groupByLogin(all) {
 		d.Current = user == id.User && d.Device == cmp.Or(id.TokenDevice, id.Device)
 		size += deviceBytes(d)
-		if len(out.Devices) == maxDevices || size > maxResult-pageAround {
+		if len(out.Devices) == maxDevices || size > calls.MaxPageItems {
 			out.More = true
 			break
 		}
@@ -167,7 +156,7 @@ func deviceBytes(d *Device) int {
 }
 
 // devicesOf returns an item for each client id and each device of a login, in byte order.
-func (c *Calls) devicesOf(ctx context.Context, ns, user string, own bool) (out []*Device, missing []string, err error) {
+func (s *Service) devicesOf(ctx context.Context, ns, user string, own bool) (out []*Device, missing []string, err error) {
 	byID := map[string]*Device{}
 	of := func(id string) *Device {
 		if byID[id] == nil {
@@ -176,7 +165,7 @@ func (c *Calls) devicesOf(ctx context.Context, ns, user string, own bool) (out [
 		}
 		return byID[id]
 	}
-	connected, missing := c.cfg.Online.Connected(ctx, ns, user)
+	connected, missing := s.shared.Online.Connected(ctx, ns, user)
 	for _, x := range connected {
 		d := of(x.Device)
 		if d.Connected && d.Since > x.Since {
@@ -187,24 +176,24 @@ func (c *Calls) devicesOf(ctx context.Context, ns, user string, own bool) (out [
 			Since: x.Since, LastActive: x.LastActive, login: x.Login,
 		}
 	}
-	sessions, err := c.cfg.Store.SessionsOf(ns, user, maxDevices)
+	sessions, err := s.cfg.Store.SessionsOf(ns, user, maxDevices)
 	if err != nil {
 		return nil, nil, err
 	}
-	for _, s := range sessions {
-		d := of(s.ID.Client)
+	for _, session := range sessions {
+		d := of(session.ID.Client)
 		d.Stored = true
 		if !d.Connected {
-			d.LastActive = s.EndedAt
-			if s.LoginDevice != d.Device {
-				d.login = s.LoginDevice
+			d.LastActive = session.EndedAt
+			if session.LoginDevice != d.Device {
+				d.login = session.LoginDevice
 			}
-			if s.Connected { // on a node that did not answer
-				d.Connected, d.Node = slices.Contains(missing, s.Node), s.Node
+			if session.Connected { // on a node that did not answer
+				d.Connected, d.Node = slices.Contains(missing, session.Node), session.Node
 			}
 		}
 	}
-	pushes, err := c.cfg.Store.PushDevices(ns, user)
+	pushes, err := s.cfg.Store.PushDevices(ns, user)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -218,14 +207,14 @@ func (c *Calls) devicesOf(ctx context.Context, ns, user string, own bool) (out [
 			d.Push = append(d.Push, push)
 		}
 	}
-	keys, err := c.cfg.Store.DeviceKeys(storage.UserKey{NS: ns, User: user})
+	keys, err := s.cfg.Store.DeviceKeys(storage.UserKey{NS: ns, User: user})
 	if err != nil {
 		return nil, nil, err
 	}
 	for _, k := range keys {
 		of(k.Device).Keys = true
 	}
-	renewals, err := c.ValidRenewals(ns, user)
+	renewals, err := ValidRenewals(s.cfg.Store, ns, user)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -238,17 +227,17 @@ func (c *Calls) devicesOf(ctx context.Context, ns, user string, own bool) (out [
 
 // KickDevices removes devices on all nodes: it ends their logins and connections, and deletes stored sessions, push
 // tokens, renewal secrets and keys. A device that logs in again counts as new.
-func (c *Calls) KickDevices(ctx context.Context, id auth.Identity, in KickInput) (Kicked, error) {
-	user, err := c.deviceOwner(id, in.User)
+func (s *Service) KickDevices(ctx context.Context, id auth.Identity, in KickInput) (Kicked, error) {
+	user, err := s.deviceOwner(id, in.User)
 	if err != nil {
 		return Kicked{}, err
 	}
 	if (in.Device == "") == !in.All || !topic.ValidClientID(in.Device) || in.Except != "" && !in.All {
 		return Kicked{}, problem.New(problem.BadPayload, `devices.kick takes {"device"}, {"all":true}, or {"all":true,"except"}.`)
 	}
-	all, missing, err := c.devicesOf(ctx, id.Namespace, user, false)
+	all, missing, err := s.devicesOf(ctx, id.Namespace, user, false)
 	if err != nil {
-		return Kicked{}, c.StoreError(err)
+		return Kicked{}, s.calls.StoreError(err)
 	}
 	named := cmp.Or(in.Device, in.Except)
 	login := named // a connection stands for the device of its token
@@ -268,11 +257,11 @@ func (c *Calls) KickDevices(ctx context.Context, id auth.Identity, in KickInput)
 	if in.All {
 		device, except = "", login
 	}
-	closing := c.cfg.Online.Disconnect(ctx, id.Namespace, user, device, except) // first, so that clients get its reason code
+	closing := s.shared.Online.Disconnect(ctx, id.Namespace, user, device, except) // first, so that clients get its reason code
 	tokensStay := false
-	for _, cmd := range c.logoutsOf(id, &in, &out, login) {
-		if _, err := c.Write(ctx, cmd); err != nil {
-			if tokensStay = ProblemFrom(err).Code == problem.Limit; tokensStay {
+	for _, cmd := range s.logoutsOf(id, &in, &out, login) {
+		if _, err := s.calls.Write(ctx, cmd); err != nil {
+			if tokensStay = calls.ProblemFrom(err).Code == problem.Limit; tokensStay {
 				break
 			}
 			return Kicked{}, err
@@ -281,7 +270,7 @@ func (c *Calls) KickDevices(ctx context.Context, id auth.Identity, in KickInput)
 	var waits []func() (command.Result, error)
 	for _, device := range out.Devices {
 		session := storage.SessionID{NS: id.Namespace, User: user, Client: device}
-		waits = append(waits, c.propose(ctx, &command.EndDevice{Session: session}))
+		waits = append(waits, s.calls.Propose(ctx, &command.EndDevice{Session: session}))
 	}
 	for _, wait := range waits {
 		if _, err := wait(); err != nil {
@@ -300,8 +289,8 @@ func (c *Calls) KickDevices(ctx context.Context, id auth.Identity, in KickInput)
 
 // logoutsOf returns the commands that end the tokens of removed devices. login is the device of the token with which
 // the named device is connected, or that device itself.
-func (c *Calls) logoutsOf(id auth.Identity, in *KickInput, out *Kicked, login string) []*command.Logout {
-	base := command.Logout{Key: storage.UserKey{NS: id.Namespace, User: out.User}, Keep: c.cfg.Auth.TokenLife().Milliseconds()}
+func (s *Service) logoutsOf(id auth.Identity, in *KickInput, out *Kicked, login string) []*command.Logout {
+	base := command.Logout{Key: storage.UserKey{NS: id.Namespace, User: out.User}, Keep: s.cfg.Auth.TokenLife().Milliseconds()}
 	if id.Service && id.User == out.User { // a key ends by its file
 		return nil
 	}
@@ -309,7 +298,7 @@ func (c *Calls) logoutsOf(id auth.Identity, in *KickInput, out *Kicked, login st
 		base.Device = login
 		return []*command.Logout{&base}
 	}
-	if c.cfg.Level() < 3 { // a Logout names one device
+	if s.calls.Level() < 3 { // a Logout names one device
 		var all []*command.Logout
 		for _, device := range out.Devices[:min(len(out.Devices), maxOldLogouts)] {
 			one := base
@@ -328,41 +317,37 @@ func (c *Calls) logoutsOf(id auth.Identity, in *KickInput, out *Kicked, login st
 }
 
 // KickAllDevices is KickDevices for all devices of a user, optionally except one.
-func (c *Calls) KickAllDevices(ctx context.Context, id auth.Identity, in KickAllInput) (Kicked, error) {
-	return c.KickDevices(ctx, id, KickInput{User: in.User, All: true, Except: in.Except})
-}
-
-func badDevice() error {
-	return problem.New(problem.BadPayload, "device must be a client id: UTF-8 of at most %d bytes.", topic.MaxClientID)
+func (s *Service) KickAllDevices(ctx context.Context, id auth.Identity, in KickAllInput) (Kicked, error) {
+	return s.KickDevices(ctx, id, KickInput{User: in.User, All: true, Except: in.Except})
 }
 
 // SetPush sets a push token for a device of the caller. An empty token removes it. The device may still be unknown.
-func (c *Calls) SetPush(ctx context.Context, id auth.Identity, in PushInput) (PushSet, error) {
+func (s *Service) SetPush(ctx context.Context, id auth.Identity, in PushInput) (PushSet, error) {
 	if err := hooks.RefuseGuest(id, "have devices"); err != nil {
 		return PushSet{}, err
 	}
-	if err := c.ProtectConfigured(id, id.Namespace, id.User); err != nil {
+	if err := s.calls.ProtectConfigured(id, id.Namespace, id.User); err != nil {
 		return PushSet{}, err
 	}
 	switch {
 	case in.Device == "" || !topic.ValidClientID(in.Device):
-		return PushSet{}, badDevice()
+		return PushSet{}, calls.BadDevice()
 	case !topic.ValidType(in.Provider) || len(in.Provider) > maxProvider:
 		return PushSet{}, problem.New(problem.BadPayload, "provider must be a name such as fcm or apns, of at most %d characters.", maxProvider)
 	case len(in.Token) > maxPush || strings.IndexByte(in.Token, 0) >= 0:
 		return PushSet{}, problem.New(problem.BadPayload, "token must be a text of at most %d bytes.", maxPush)
 	}
-	token, err := c.checkToken(id.Namespace, &in)
+	token, err := s.checkToken(id.Namespace, &in)
 	if err != nil {
 		return PushSet{}, err
 	}
-	_, err = c.Write(ctx, &command.SetPush{
+	_, err = s.calls.Write(ctx, &command.SetPush{
 		Session: storage.SessionID{NS: id.Namespace, User: id.User, Client: in.Device}, Provider: in.Provider, Token: token,
-		Login: c.LoginOf(id),
+		Login: s.calls.LoginOf(id),
 	})
 	if err != nil {
 		return PushSet{}, err
 	}
-	c.awaitPush(ctx, id.Namespace, &in)
+	s.awaitPush(ctx, id.Namespace, &in)
 	return PushSet{Device: in.Device, Provider: in.Provider, Set: in.Token != ""}, nil
 }

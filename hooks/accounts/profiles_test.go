@@ -1,4 +1,4 @@
-package calls
+package accounts
 
 import (
 	"encoding/json"
@@ -13,12 +13,12 @@ import (
 
 // Profiles that do not fit into one answer are named, so that the caller can ask again.
 func TestProfilesFitIntoAnAnswer(t *testing.T) {
-	r := newRig(t, openRegister)
+	r := newRig(t, Config{Register: RegisterOpen})
 	var names []string
 	for i := range maxProfiles {
 		k := storage.UserKey{NS: "chat", User: fmt.Sprint("u", i)}
 		a := command.Attribute{Name: "bio", Value: []byte(`"` + strings.Repeat("x", storage.MaxAttributeBytes-10) + `"`)}
-		r.log.Apply(&command.PutUser{Key: k, By: command.Actor{User: k.User}, Register: true, Set: []command.Attribute{a}})
+		r.Log.Apply(&command.PutUser{Key: k, By: command.Actor{User: k.User}, Register: true, Set: []command.Attribute{a}})
 		names = append(names, k.User)
 	}
 	seen := 0
@@ -28,7 +28,7 @@ func TestProfilesFitIntoAnAnswer(t *testing.T) {
 			t.Fatal(err)
 		}
 		var page Profiles
-		if err := json.Unmarshal([]byte(r.must("bob", "profiles", string(params))), &page); err != nil {
+		if err := json.Unmarshal([]byte(r.Must("bob", "profiles", string(params))), &page); err != nil {
 			t.Fatal(err)
 		}
 		if len(page.Users) == 0 || len(page.Missing) > 0 {
@@ -40,11 +40,11 @@ func TestProfilesFitIntoAnAnswer(t *testing.T) {
 		t.Errorf("%d profiles", seen)
 	}
 	for _, params := range []string{`{}`, `{"users":["a/b"]}`, `{"users":[` + strings.Repeat(`"a",`, maxProfiles) + `"a"]}`} {
-		if _, p := r.call("bob", "profiles", params); p == nil {
+		if _, p := r.Call("bob", "profiles", params); p == nil {
 			t.Errorf("%.20s is accepted", params)
 		}
 	}
-	if _, p := r.call("", "profiles", `{"users":["u1"]}`); p == nil || p.Code != problem.GuestReadOnly {
+	if _, p := r.Call("", "profiles", `{"users":["u1"]}`); p == nil || p.Code != problem.GuestReadOnly {
 		t.Errorf("a guest: %v", p)
 	}
 }

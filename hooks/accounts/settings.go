@@ -1,13 +1,12 @@
-package calls
+package accounts
 
 import (
 	"context"
 	"encoding/json"
 
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -46,27 +45,27 @@ type SettingsSet struct {
 }
 
 // Settings returns the caller's private settings.
-func (c *Calls) Settings(ctx context.Context, id auth.Identity, _ SettingsInput) (Settings, error) {
-	if err := onlyUsers(id, "private settings"); err != nil {
+func (s *Service) Settings(ctx context.Context, id auth.Identity, _ SettingsInput) (Settings, error) {
+	if err := calls.OnlyUsers(id, "private settings"); err != nil {
 		return Settings{}, err
 	}
-	s, err := c.cfg.Store.UserSettings(storage.UserKey{NS: id.Namespace, User: id.User})
+	stored, err := s.cfg.Store.UserSettings(storage.UserKey{NS: id.Namespace, User: id.User})
 	if err != nil {
-		return Settings{}, c.StoreError(err)
+		return Settings{}, s.calls.StoreError(err)
 	}
-	reportVersion(ctx, &s)
-	return SettingsOf(&s), nil
+	calls.ReportVersion(ctx, &stored)
+	return SettingsOf(&stored), nil
 }
 
 // SetSettings changes some of the caller's private settings, all or none.
-func (c *Calls) SetSettings(ctx context.Context, id auth.Identity, in SettingsSetInput) (SettingsSet, error) {
-	if err := onlyUsers(id, "private settings"); err != nil {
+func (s *Service) SetSettings(ctx context.Context, id auth.Identity, in SettingsSetInput) (SettingsSet, error) {
+	if err := calls.OnlyUsers(id, "private settings"); err != nil {
 		return SettingsSet{}, err
 	}
 	if len(in.Settings) == 0 {
 		return SettingsSet{}, problem.New(problem.BadPayload, `settings: there is nothing to change; send names with values, such as {"settings":{"theme":"dark"}}.`)
 	}
-	set, err := readValues("settings", in.Settings, 2*storage.MaxSettings, func(name string) error {
+	set, err := calls.ReadValues("settings", in.Settings, 2*storage.MaxSettings, func(name string) error {
 		if name == "" || len(name) > maxSettingName || !command.ValidName(name) {
 			return problem.New(problem.BadPayload, `settings: a name must have 1-%d bytes without ", \ and control characters.`, maxSettingName)
 		}
@@ -75,36 +74,25 @@ func (c *Calls) SetSettings(ctx context.Context, id auth.Identity, in SettingsSe
 	if err != nil {
 		return SettingsSet{}, err
 	}
-	if err := c.checkPushSettings(set); err != nil {
+	if err := s.checkPushSettings(set); err != nil {
 		return SettingsSet{}, err
 	}
 	cmd := &command.PutSettings{Key: storage.UserKey{NS: id.Namespace, User: id.User}, Set: set, IfVer: in.IfVer}
-	if cmd.Privacy, err = c.privacyIn(set); err != nil {
+	if cmd.Privacy, err = s.privacyIn(set); err != nil {
 		return SettingsSet{}, err
 	}
-	res, err := c.Write(ctx, cmd)
+	res, err := s.calls.Write(ctx, cmd)
 	if err != nil {
 		return SettingsSet{}, err
 	}
-	err = c.Settle(ctx, func() (bool, error) {
-		s, err := c.cfg.Store.UserSettings(cmd.Key)
-		return s.Ver >= res.Epoch, err
+	err = s.calls.Settle(ctx, func() (bool, error) {
+		stored, err := s.cfg.Store.UserSettings(cmd.Key)
+		return stored.Ver >= res.Epoch, err
 	})
 	if err != nil {
-		return SettingsSet{}, c.StoreError(err)
+		return SettingsSet{}, s.calls.StoreError(err)
 	}
 	return SettingsSet{Ver: res.Epoch, Changed: !res.Present}, nil
-}
-
-// onlyUsers refuses guests and service keys, for which nothing is stored.
-func onlyUsers(id auth.Identity, what string) error {
-	if err := hooks.RefuseGuest(id, "have "+what); err != nil {
-		return err
-	}
-	if !topic.ValidUser(id.User) {
-		return problem.New(problem.Forbidden, "Service keys have no %s; name a user in the header Madang-As.", what)
-	}
-	return nil
 }
 
 // SettingsOf returns stored settings as their user gets them.
@@ -117,19 +105,11 @@ func SettingsOf(s *storage.UserSettings) Settings {
 }
 
 // SettingsPayload returns the payload of me/settings for a new subscriber.
-func (c *Calls) SettingsPayload(s *storage.UserSettings) []byte {
-	return c.settingsPayload(SettingsOf(s))
+func SettingsPayload(s *storage.UserSettings) ([]byte, error) {
+	return calls.Encode(SettingsOf(s))
 }
 
 // SettingsChangePayload returns the payload of me/settings for a change.
-func (c *Calls) SettingsChangePayload(s *storage.SettingsChange) []byte {
-	return c.settingsPayload(SettingsChange{Ver: s.Ver, Changed: AttributesOf(s.Set)})
-}
-
-func (c *Calls) settingsPayload(v any) []byte {
-	b, err := encode(v)
-	if err != nil {
-		c.log.Error("encode settings", "err", err)
-	}
-	return b
+func SettingsChangePayload(s *storage.SettingsChange) ([]byte, error) {
+	return calls.Encode(SettingsChange{Ver: s.Ver, Changed: calls.AttributesOf(s.Set)})
 }

@@ -1,4 +1,4 @@
-package calls
+package accounts
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/quota"
@@ -33,62 +34,62 @@ type UserRegisterInput struct {
 
 // UserRegister creates a user. Config.Register decides who may do that. Admins, and service keys with the scope users,
 // always may, even with the name of a deleted user.
-func (c *Calls) UserRegister(ctx context.Context, id auth.Identity, in UserRegisterInput) (Profile, error) {
-	ns, user, err := c.mayRegister(ctx, id, &in)
+func (s *Service) UserRegister(ctx context.Context, id auth.Identity, in UserRegisterInput) (calls.Profile, error) {
+	ns, user, err := s.mayRegister(ctx, id, &in)
 	if err != nil {
-		return Profile{}, err
+		return calls.Profile{}, err
 	}
-	if err := c.ProtectConfigured(id, ns, user); err != nil {
-		return Profile{}, err
+	if err := s.calls.ProtectConfigured(id, ns, user); err != nil {
+		return calls.Profile{}, err
 	}
-	if c.cfg.Desks.ReservesUser(ns, user) {
-		return Profile{}, problem.New(problem.Forbidden, "user: names that begin with visitor. belong to the support desk of this namespace; choose another.")
+	if s.shared.Desks.ReservesUser(ns, user) {
+		return calls.Profile{}, problem.New(problem.Forbidden, "user: names that begin with visitor. belong to the support desk of this namespace; choose another.")
 	}
 	if topic.IsDots(user) {
-		if u, err := c.cfg.Store.User(ns, user); err == nil && !u.HasAccount() {
-			return Profile{}, unreachable(problem.BadPayload, "user", user)
+		if u, err := s.cfg.Store.User(ns, user); err == nil && !u.HasAccount() {
+			return calls.Profile{}, calls.Unreachable(problem.BadPayload, "user", user)
 		}
 	}
-	if err := c.refuseImitation(id, ns, user); err != nil {
-		return Profile{}, err
+	if err := s.refuseImitation(id, ns, user); err != nil {
+		return calls.Profile{}, err
 	}
 	cmd := &command.PutUser{Key: storage.UserKey{NS: ns, User: user}, By: command.Actor{User: user}, Register: true}
 	if id.Admin {
-		cmd.By, cmd.Again = ActorOf(id), true
-	} else if u, err := c.cfg.Store.User(ns, user); err == nil && c.cfg.Auth.SetsFirstPassword(ctx, in.Token, u) {
+		cmd.By, cmd.Again = calls.ActorOf(id), true
+	} else if u, err := s.cfg.Store.User(ns, user); err == nil && s.cfg.Auth.SetsFirstPassword(ctx, in.Token, u) {
 		cmd.Register, cmd.IfHash = false, new("")
 	}
 	if in.Name != "" {
-		if err := c.setName(id, cmd, in.Name); err != nil {
-			return Profile{}, err
+		if err := s.setName(id, cmd, in.Name); err != nil {
+			return calls.Profile{}, err
 		}
 	}
-	if cmd.Set, err = c.attributes(id, in.Attributes); err != nil {
-		return Profile{}, err
+	if cmd.Set, err = s.attributes(id, in.Attributes); err != nil {
+		return calls.Profile{}, err
 	}
 	switch { // last, because hashing is the most expensive step
 	case in.Password != "":
-		if err := c.cfg.Auth.MaySetPassword(id, ns, user); err != nil {
-			return Profile{}, ProblemFrom(err)
+		if err := s.cfg.Auth.MaySetPassword(id, ns, user); err != nil {
+			return calls.Profile{}, calls.ProblemFrom(err)
 		}
-		hash, err := c.cfg.Auth.HashPassword(ctx, in.Password)
+		hash, err := s.cfg.Auth.HashPassword(ctx, in.Password)
 		if err != nil {
-			return Profile{}, ProblemFrom(err)
+			return calls.Profile{}, calls.ProblemFrom(err)
 		}
 		cmd.Hash = &hash
 	case !id.Admin:
-		return Profile{}, problem.New(problem.BadPayload, "password is required.")
+		return calls.Profile{}, problem.New(problem.BadPayload, "password is required.")
 	}
-	u, err := c.putUser(ctx, cmd)
+	u, err := s.putUser(ctx, cmd)
 	if err != nil {
-		return Profile{}, err
+		return calls.Profile{}, err
 	}
-	return c.ProfileOf(u, true), nil
+	return s.calls.ProfileOf(u, true), nil
 }
 
 // mayRegister returns the namespace and name that a caller may register.
-func (c *Calls) mayRegister(ctx context.Context, id auth.Identity, in *UserRegisterInput) (ns, user string, err error) {
-	def := c.cfg.DefaultNamespace
+func (s *Service) mayRegister(ctx context.Context, id auth.Identity, in *UserRegisterInput) (ns, user string, err error) {
+	def := s.shared.DefaultNamespace
 	if id.Admin {
 		def = id.Namespace
 	}
@@ -101,24 +102,24 @@ func (c *Calls) mayRegister(ctx context.Context, id auth.Identity, in *UserRegis
 		}
 		return ns, user, nil
 	}
-	if wait := c.takeRegistration(ctx); wait > 0 {
+	if wait := s.takeRegistration(ctx); wait > 0 {
 		return "", "", problem.Over(problem.RateLimited, limit.RegisterRate, "Too many registrations from this address; try again later.").After(wait)
 	}
 	switch {
-	case c.cfg.Register == RegisterOpen && in.Token == "":
-		if ns != c.cfg.DefaultNamespace {
-			return "", "", problem.New(problem.Forbidden, "Without a token you can register only in the namespace %s.", c.cfg.DefaultNamespace)
+	case s.cfg.Register == RegisterOpen && in.Token == "":
+		if ns != s.shared.DefaultNamespace {
+			return "", "", problem.New(problem.Forbidden, "Without a token you can register only in the namespace %s.", s.shared.DefaultNamespace)
 		}
-		return ns, user, c.refuseNameOfACL(ns, user)
-	case c.cfg.Register == RegisterClosed:
+		return ns, user, s.refuseNameOfACL(ns, user)
+	case s.cfg.Register == RegisterClosed:
 		return "", "", problem.New(problem.Forbidden, "Self-registration is disabled (auth.register is closed); ask an admin.")
 	case in.Token == "":
 		return "", "", problem.New(problem.Forbidden, "Registration needs a token (auth.register is token); ask an admin for one.")
 	}
-	forNS, forUser, err := c.cfg.Auth.VerifyRegister(ctx, in.Token)
+	forNS, forUser, err := s.cfg.Auth.VerifyRegister(ctx, in.Token)
 	switch {
 	case err != nil:
-		return "", "", ProblemFrom(err)
+		return "", "", calls.ProblemFrom(err)
 	case !strings.Contains(in.User, "/"):
 		ns = forNS
 	}
@@ -126,21 +127,21 @@ func (c *Calls) mayRegister(ctx context.Context, id auth.Identity, in *UserRegis
 		return "", "", problem.New(problem.Forbidden, "The token is for another name.")
 	}
 	if forUser == "" {
-		return ns, user, c.refuseNameOfACL(ns, user)
+		return ns, user, s.refuseNameOfACL(ns, user)
 	}
 	return ns, user, nil
 }
 
 // takeRegistration counts a registration of the caller's address. Above the limit it returns the time to wait.
-func (c *Calls) takeRegistration(ctx context.Context) time.Duration {
-	q := c.cfg.Registers.Acquire(quota.Address(AddrOf(ctx)))
+func (s *Service) takeRegistration(ctx context.Context) time.Duration {
+	q := s.cfg.Registers.Acquire(quota.Address(calls.AddrOf(ctx)))
 	defer q.Done()
 	return q.Take(0)
 }
 
 // refuseNameOfACL refuses a name that the caller has chosen if the ACL file gives it rights.
-func (c *Calls) refuseNameOfACL(ns, user string) error {
-	if c.cfg.InACL(ns, user) {
+func (s *Service) refuseNameOfACL(ns, user string) error {
+	if s.shared.InACL(ns, user) {
 		return nameTaken(user)
 	}
 	return nil

@@ -1,4 +1,4 @@
-package calls
+package accounts
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
@@ -56,8 +57,8 @@ type LinkedUser struct {
 }
 
 // CreatePasswordLink returns a link that sets the password of a user once. It ends the user's last link.
-func (c *Calls) CreatePasswordLink(ctx context.Context, id auth.Identity, in PasswordLinkInput) (PasswordLink, error) {
-	if err := c.mayCreateLink(id, &in); err != nil {
+func (s *Service) CreatePasswordLink(ctx context.Context, id auth.Identity, in PasswordLinkInput) (PasswordLink, error) {
+	if err := s.mayCreateLink(id, &in); err != nil {
 		return PasswordLink{}, err
 	}
 	ttl, err := invitationTTL(in.TTL)
@@ -65,12 +66,12 @@ func (c *Calls) CreatePasswordLink(ctx context.Context, id auth.Identity, in Pas
 		return PasswordLink{}, err
 	}
 	for _, room := range in.Rooms { // a mistyped room must not leave the user in the others
-		if _, err := c.RoomGet(ctx, id, RoomInput{Room: room}); err != nil {
+		if _, err := s.calls.RoomGet(ctx, id, calls.RoomInput{Room: room}); err != nil {
 			return PasswordLink{}, err
 		}
 	}
 	for _, room := range in.Rooms {
-		if _, err := c.RoomInvite(ctx, id, OnUserInput{Room: room, User: in.User}); err != nil {
+		if _, err := s.calls.RoomInvite(ctx, id, calls.OnUserInput{Room: room, User: in.User}); err != nil {
 			return PasswordLink{}, err
 		}
 	}
@@ -78,75 +79,75 @@ func (c *Calls) CreatePasswordLink(ctx context.Context, id auth.Identity, in Pas
 	_, _ = rand.Read(raw) // never fails
 	raw = append(raw, id.Namespace+"/"+in.User...)
 	sum := sha256.Sum256(raw)
-	u, err := c.putUser(ctx, &command.PutUser{
-		Key: storage.UserKey{NS: id.Namespace, User: in.User}, By: ActorOf(id), Link: sum[:], LinkTTL: ttl.Milliseconds(),
+	u, err := s.putUser(ctx, &command.PutUser{
+		Key: storage.UserKey{NS: id.Namespace, User: in.User}, By: calls.ActorOf(id), Link: sum[:], LinkTTL: ttl.Milliseconds(),
 	})
 	if err != nil {
 		return PasswordLink{}, err
 	}
 	token := linkEncoding.EncodeToString(raw)
-	return PasswordLink{URL: c.cfg.LoginPage(id.Namespace) + "#password=" + token, Token: token, ExpiresAt: u.Updated + ttl.Milliseconds()}, nil
+	return PasswordLink{URL: s.cfg.LoginPage(id.Namespace) + "#password=" + token, Token: token, ExpiresAt: u.Updated + ttl.Milliseconds()}, nil
 }
 
-func (c *Calls) mayCreateLink(id auth.Identity, in *PasswordLinkInput) error {
-	if _, _, err := c.userKey(id, in.User); err != nil {
+func (s *Service) mayCreateLink(id auth.Identity, in *PasswordLinkInput) error {
+	if _, _, err := s.calls.UserKey(id, in.User); err != nil {
 		return err
 	}
 	switch {
 	case !id.Admin:
 		return problem.New(problem.Forbidden, "Only admins and service keys with the scope users may create password links.")
-	case c.cfg.Level() < 4:
-		return logProblem(command.ErrLevel)
-	case c.cfg.Desks.ReservesUser(id.Namespace, in.User) || topic.IsDots(in.User) || in.User == auth.TokenUser:
+	case s.calls.Level() < 4:
+		return calls.Refused(command.ErrLevel)
+	case s.shared.Desks.ReservesUser(id.Namespace, in.User) || topic.IsDots(in.User) || in.User == auth.TokenUser:
 		return problem.New(problem.Forbidden, "The name %s cannot have a password; choose another.", in.User)
 	case len(in.Rooms) > maxLinkRooms:
 		return problem.New(problem.BadPayload, "rooms must have at most %d items.", maxLinkRooms)
-	case len(in.Rooms) > 0 && LacksScope(id, auth.ScopeRooms):
+	case len(in.Rooms) > 0 && calls.LacksScope(id, auth.ScopeRooms):
 		return problem.New(problem.Forbidden, "With rooms, a service key also needs the scope rooms.")
 	}
-	if err := c.cfg.Auth.MaySetPassword(id, id.Namespace, in.User); err != nil {
-		return ProblemFrom(err)
+	if err := s.cfg.Auth.MaySetPassword(id, id.Namespace, in.User); err != nil {
+		return calls.ProblemFrom(err)
 	}
-	return c.ProtectConfigured(id, id.Namespace, in.User)
+	return s.calls.ProtectConfigured(id, id.Namespace, in.User)
 }
 
 // CheckPasswordLink returns the user of a valid link. The link stays valid.
-func (c *Calls) CheckPasswordLink(ctx context.Context, _ auth.Identity, in PasswordCheckInput) (LinkedUser, error) {
-	u, err := c.userOfLink(ctx, in.Token)
+func (s *Service) CheckPasswordLink(ctx context.Context, _ auth.Identity, in PasswordCheckInput) (LinkedUser, error) {
+	u, err := s.userOfLink(ctx, in.Token)
 	if err != nil {
 		return LinkedUser{}, err
 	}
-	return c.linkedUser(u), nil
+	return s.linkedUser(u), nil
 }
 
 // UsePasswordLink sets a password, and ends the link and all logins of its user. The log admits one of several uses.
-func (c *Calls) UsePasswordLink(ctx context.Context, _ auth.Identity, in PasswordSetInput) (LinkedUser, error) {
-	u, err := c.userOfLink(ctx, in.Token)
+func (s *Service) UsePasswordLink(ctx context.Context, _ auth.Identity, in PasswordSetInput) (LinkedUser, error) {
+	u, err := s.userOfLink(ctx, in.Token)
 	if err != nil {
 		return LinkedUser{}, err
 	}
-	cmd, out := &command.PutUser{Key: u.Key, By: command.Actor{User: u.Key.User}, IfLink: u.Link.Sum}, c.linkedUser(u)
+	cmd, out := &command.PutUser{Key: u.Key, By: command.Actor{User: u.Key.User}, IfLink: u.Link.Sum}, s.linkedUser(u)
 	if in.Name != "" {
-		if err := c.setName(auth.Identity{}, cmd, in.Name); err != nil {
+		if err := s.setName(auth.Identity{}, cmd, in.Name); err != nil {
 			return LinkedUser{}, err
 		}
 		out.Name = *cmd.Name
 	}
-	hash, err := c.cfg.Auth.HashPassword(ctx, in.Password)
+	hash, err := s.cfg.Auth.HashPassword(ctx, in.Password)
 	if err != nil {
-		return LinkedUser{}, ProblemFrom(err)
+		return LinkedUser{}, calls.ProblemFrom(err)
 	}
 	cmd.Hash = &hash
-	if res, err := c.Write(ctx, cmd); res.Outcome == command.Outdated {
+	if res, err := s.calls.Write(ctx, cmd); res.Outcome == command.Outdated {
 		return LinkedUser{}, endedLink()
 	} else if err != nil {
 		return LinkedUser{}, err
 	}
-	return out, c.cfg.Barrier(ctx) // a login on this node can follow at once
+	return out, s.cfg.Barrier(ctx) // a login on this node can follow at once
 }
 
-func (c *Calls) linkedUser(u *storage.User) LinkedUser {
-	return LinkedUser{Login: strings.TrimPrefix(u.Key.NS+"/"+u.Key.User, c.cfg.DefaultNamespace+"/"), Name: u.Name, IsReset: u.Hash != ""}
+func (s *Service) linkedUser(u *storage.User) LinkedUser {
+	return LinkedUser{Login: strings.TrimPrefix(u.Key.NS+"/"+u.Key.User, s.shared.DefaultNamespace+"/"), Name: u.Name, IsReset: u.Hash != ""}
 }
 
 // endedLink is the same for all tokens that match no link, so it does not reveal which users exist.
@@ -155,34 +156,34 @@ func endedLink() error {
 }
 
 // userOfLink returns the user who has the link of a token.
-func (c *Calls) userOfLink(ctx context.Context, token string) (*storage.User, error) {
+func (s *Service) userOfLink(ctx context.Context, token string) (*storage.User, error) {
 	raw, err := linkEncoding.DecodeString(token)
 	if err != nil || len(raw) < linkSecretBytes {
 		return nil, endedLink()
 	}
-	ns, user, err := auth.SplitLogin(string(raw[linkSecretBytes:]), c.cfg.DefaultNamespace)
+	ns, user, err := auth.SplitLogin(string(raw[linkSecretBytes:]), s.shared.DefaultNamespace)
 	if err != nil {
 		return nil, endedLink()
 	}
 	sum := sha256.Sum256(raw)
-	u, err := c.cfg.Store.User(ns, user)
+	u, err := s.cfg.Store.User(ns, user)
 	// This node may not have a new link yet. The wait costs the cluster, so it counts like a registration.
-	if (u == nil || !u.Link.Matches(sum[:])) && c.takeRegistration(ctx) == 0 {
-		if err := c.cfg.Barrier(ctx); err != nil {
+	if (u == nil || !u.Link.Matches(sum[:])) && s.takeRegistration(ctx) == 0 {
+		if err := s.cfg.Barrier(ctx); err != nil {
 			return nil, err
 		}
-		u, err = c.cfg.Store.User(ns, user)
+		u, err = s.cfg.Store.User(ns, user)
 	}
 	switch {
 	case err != nil:
-		return nil, c.StoreError(err)
+		return nil, s.calls.StoreError(err)
 	case u == nil || !u.Link.Matches(sum[:]):
 		return nil, endedLink()
-	case u.Link.Until <= c.cfg.Store.Now():
+	case u.Link.Until <= s.cfg.Store.Now():
 		return nil, problem.New(problem.TokenExpired, "This link has expired; ask an admin for a new one.")
 	}
-	if err := c.cfg.Auth.MaySetPassword(auth.Identity{}, ns, user); err != nil {
-		return nil, ProblemFrom(err)
+	if err := s.cfg.Auth.MaySetPassword(auth.Identity{}, ns, user); err != nil {
+		return nil, calls.ProblemFrom(err)
 	}
 	return u, nil
 }

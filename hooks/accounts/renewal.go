@@ -1,4 +1,4 @@
-package calls
+package accounts
 
 import (
 	"context"
@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -22,10 +23,10 @@ type RenewInput struct {
 
 // loginRenewable issues a token and a renewal secret for a device. While the cluster cannot store the secret, the answer
 // has only the token.
-func (c *Calls) loginRenewable(ctx context.Context, addr netip.Addr, in LoginInput) (Token, error) {
-	token, expires, r, err := c.cfg.Auth.LoginRenewable(ctx, in.User, in.Password, in.Device, addr)
+func (s *Service) loginRenewable(ctx context.Context, addr netip.Addr, in LoginInput) (Token, error) {
+	token, expires, r, err := s.cfg.Auth.LoginRenewable(ctx, in.User, in.Password, in.Device, addr)
 	if err != nil {
-		return Token{}, ProblemFrom(err)
+		return Token{}, calls.ProblemFrom(err)
 	}
 	out := Token{Token: token, ExpiresAt: expires.UnixMilli(), Device: in.Device}
 	if r.Secret == "" {
@@ -37,9 +38,9 @@ func (c *Calls) loginRenewable(ctx context.Context, addr netip.Addr, in LoginInp
 	if cmd.New = true; r.Generation > 0 {
 		cmd.Login = &r.Login
 	}
-	res, err := c.Write(ctx, cmd)
+	res, err := s.calls.Write(ctx, cmd)
 	if err != nil {
-		c.log.Debug("a login gets no renewal secret", "user", r.Device.NS+"/"+r.Device.User, "device", r.Device.Client, "reason", err)
+		s.log.Debug("a login gets no renewal secret", "user", r.Device.NS+"/"+r.Device.User, "device", r.Device.Client, "reason", err)
 		return out, nil
 	}
 	out.Renewal, out.RenewalExpiresAt = r.Secret, res.TS
@@ -48,29 +49,29 @@ func (c *Calls) loginRenewable(ctx context.Context, addr netip.Addr, in LoginInp
 
 // Renew exchanges a renewal secret for a new token of its device. The secret stays the same unless the device asks
 // for a rotation. In both cases a device that lost the answer can ask again.
-func (c *Calls) Renew(ctx context.Context, addr netip.Addr, in RenewInput) (Token, error) {
+func (s *Service) Renew(ctx context.Context, addr netip.Addr, in RenewInput) (Token, error) {
 	var until int64
 	var device string
 	secret := in.Renewal
-	token, expires, err := c.cfg.Auth.Renew(ctx, in.Renewal, addr, func(r auth.Renewal) (auth.Renewed, error) {
+	token, expires, err := s.cfg.Auth.Renew(ctx, in.Renewal, addr, func(r auth.Renewal) (auth.Renewed, error) {
 		device = r.Device.Client
 		cmd := renewCommand(&r)
 		if r.Generation > 0 {
-			cmd.Rotate, cmd.Keep = in.Rotate, c.cfg.Auth.TokenLife().Milliseconds()
+			cmd.Rotate, cmd.Keep = in.Rotate, s.cfg.Auth.TokenLife().Milliseconds()
 		}
-		if c.cfg.Level() >= 4 {
+		if s.calls.Level() >= 4 {
 			cmd.Signer, cmd.IsRetired = r.Signer, r.IsRetired
 		}
-		res, err := c.Write(ctx, cmd)
+		res, err := s.calls.Write(ctx, cmd)
 		if err != nil {
-			switch ProblemFrom(err).Code {
+			switch calls.ProblemFrom(err).Code {
 			case problem.NotFound, problem.Forbidden, problem.Conflict: // no such secret, the user is gone, or a cluster at level 1
 				return auth.Renewed{}, nil
 			}
 			return auth.Renewed{}, err
 		}
 		if res.Present {
-			c.log.Warn("an outdated renewal secret was used, so it may be stolen; the device is logged out",
+			s.log.Warn("an outdated renewal secret was used, so it may be stolen; the device is logged out",
 				"user", r.Device.NS+"/"+r.Device.User, "device", r.Device.Client, "addr", addr)
 			return auth.Renewed{}, nil
 		}
@@ -80,7 +81,7 @@ func (c *Calls) Renew(ctx context.Context, addr netip.Addr, in RenewInput) (Toke
 		return auth.Renewed{Valid: true, Logouts: res.Epoch}, err
 	})
 	if err != nil {
-		return Token{}, ProblemFrom(err)
+		return Token{}, calls.ProblemFrom(err)
 	}
 	return Token{Token: token, ExpiresAt: expires.UnixMilli(), Renewal: secret, RenewalExpiresAt: until, Device: device}, nil
 }
@@ -90,12 +91,12 @@ func renewCommand(r *auth.Renewal) *command.Renew {
 }
 
 // ValidRenewals returns the devices of a user that can get new tokens, and until when (ms).
-func (c *Calls) ValidRenewals(ns, user string) ([]storage.Renewal, error) {
-	all, err := c.cfg.Store.Renewals(ns, user)
+func ValidRenewals(store *storage.Store, ns, user string) ([]storage.Renewal, error) {
+	all, err := store.Renewals(ns, user)
 	if err != nil {
 		return nil, err
 	}
-	now, valid := c.cfg.Store.Now(), all[:0]
+	now, valid := store.Now(), all[:0]
 	for _, r := range all {
 		if r.Until > now {
 			valid = append(valid, r)

@@ -1,14 +1,14 @@
-package calls
+package accounts
 
 import (
+	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"net/netip"
 	"time"
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/clock"
@@ -30,11 +30,11 @@ type Self struct {
 }
 
 // Whoami returns the caller's identity.
-func (c *Calls) Whoami(_ context.Context, id auth.Identity, _ struct{}) (Self, error) {
+func (s *Service) Whoami(_ context.Context, id auth.Identity, _ struct{}) (Self, error) {
 	if !id.Guest && !id.Service { // the connection may be older than the last change of its user
-		u, err := c.cfg.Store.User(id.Namespace, id.User)
+		u, err := s.cfg.Store.User(id.Namespace, id.User)
 		if err != nil {
-			return Self{}, c.StoreError(err)
+			return Self{}, s.calls.StoreError(err)
 		}
 		if u != nil && u.Name != "" {
 			id.Name = u.Name
@@ -43,14 +43,14 @@ func (c *Calls) Whoami(_ context.Context, id auth.Identity, _ struct{}) (Self, e
 			id.Level = u.Level
 		}
 	}
-	s := Self{
+	self := Self{
 		User: id.User, Namespace: id.Namespace, Name: id.Name, Level: id.Level,
-		Guest: id.Guest, Admin: id.Admin, Auditor: id.Auditor, Node: c.cfg.Node,
+		Guest: id.Guest, Admin: id.Admin, Auditor: id.Auditor, Node: s.cfg.Node,
 	}
 	if !id.Expires.IsZero() {
-		s.ExpiresAt = id.Expires.UnixMilli()
+		self.ExpiresAt = id.Expires.UnixMilli()
 	}
-	return s, nil
+	return self, nil
 }
 
 // LoginInput are the fields of Login.
@@ -83,77 +83,25 @@ type GuestToken struct {
 
 // Login issues a token for a user name and password. addr is the caller's address, for the back-off after failed
 // logins.
-func (c *Calls) Login(ctx context.Context, addr netip.Addr, in LoginInput) (Token, error) {
+func (s *Service) Login(ctx context.Context, addr netip.Addr, in LoginInput) (Token, error) {
 	if in.Device != "" {
-		return c.loginRenewable(ctx, addr, in)
+		return s.loginRenewable(ctx, addr, in)
 	}
-	token, expires, _, err := c.cfg.Auth.LoginOn(ctx, in.User, in.Password, "", addr)
+	token, expires, _, err := s.cfg.Auth.LoginOn(ctx, in.User, in.Password, "", addr)
 	if err != nil {
-		return Token{}, ProblemFrom(err)
+		return Token{}, calls.ProblemFrom(err)
 	}
 	return Token{Token: token, ExpiresAt: expires.UnixMilli()}, nil
 }
 
 // GuestToken issues a token with which a guest keeps the same name. The broker stores nothing about it.
-func (c *Calls) GuestToken(_ context.Context, in GuestInput) (GuestToken, error) {
-	token, user, expires, err := c.cfg.Auth.GuestToken(in.Name, 0)
+func (s *Service) GuestToken(_ context.Context, in GuestInput) (GuestToken, error) {
+	token, user, expires, err := s.cfg.Auth.GuestToken(in.Name, 0)
 	if err != nil {
-		return GuestToken{}, ProblemFrom(err)
+		return GuestToken{}, calls.ProblemFrom(err)
 	}
 	return GuestToken{Token: Token{Token: token, ExpiresAt: expires.UnixMilli()}, User: user}, nil
 }
-
-// Identify returns the identity of a bearer token. An empty token is an anonymous guest, if guests are allowed.
-func (c *Calls) Identify(ctx context.Context, token string) (auth.Identity, error) {
-	if token == "" {
-		id, err := c.cfg.Auth.Guest()
-		if err != nil && auth.AsRefusal(err).IsUnserved {
-			return auth.Identity{}, ProblemFrom(err)
-		}
-		if err != nil {
-			return auth.Identity{}, problem.New(problem.Unauthenticated, "A token is needed here; get one with POST /auth/login.")
-		}
-		return id, nil
-	}
-	id, err := c.cfg.Auth.VerifyToken(ctx, token)
-	if err != nil {
-		return auth.Identity{}, fmt.Errorf("%w (%w)", ProblemFrom(err), err) // the log needs the subject in err
-	}
-	return id, nil
-}
-
-// As returns the identity of a user ("alice" or "ns/alice") on whose behalf a service key acts.
-func (c *Calls) As(id auth.Identity, login string) (auth.Identity, error) {
-	id, err := c.cfg.Auth.As(id, login)
-	if err != nil {
-		return auth.Identity{}, ProblemFrom(err)
-	}
-	return id, nil
-}
-
-// StillThere checks an identity that was verified earlier. It returns an error if the identity would now be refused, or
-// would have fewer roles or scopes.
-func (c *Calls) StillThere(id auth.Identity) error {
-	now, err := c.cfg.Auth.Recheck(id)
-	switch {
-	case err != nil:
-		return ProblemFrom(err)
-	case id.Admin && !now.Admin && !id.Service, id.Auditor && !now.Auditor, id.Scopes&^now.Scopes != 0:
-		return problem.New(problem.Forbidden, "A role or scope was revoked; repeat the request to use your remaining rights.")
-	}
-	return nil
-}
-
-// LoginOf returns the login that a command of id carries, so that its records end with the login. It is nil below
-// level 3.
-func (c *Calls) LoginOf(id auth.Identity) *command.Login {
-	if c.cfg.Level() < 3 {
-		return nil
-	}
-	return new(auth.LoginOf(id))
-}
-
-var errNotUTF8 = errors.New("it must be UTF-8")
 
 // LogoutInput selects what to end: all logins, or one device. With neither it is the token of the call and the device
 // that it was issued to.
@@ -171,11 +119,11 @@ type LoggedOut struct {
 }
 
 // Logout ends what was issued to a user before. Every node refuses the tokens, and all that depends on them ends.
-func (c *Calls) Logout(ctx context.Context, id auth.Identity, in LogoutInput) (LoggedOut, error) {
+func (s *Service) Logout(ctx context.Context, id auth.Identity, in LogoutInput) (LoggedOut, error) {
 	if err := hooks.RefuseGuestLogout(id); err != nil {
 		return LoggedOut{}, err
 	}
-	setDefault(&in.User, id.User)
+	in.User = cmp.Or(in.User, id.User)
 	switch {
 	case in.User == id.User && id.Service:
 		return LoggedOut{}, problem.New(problem.Unsupported, "A service key cannot log out; remove it from auth.service_keys_file, or name a user.")
@@ -184,30 +132,30 @@ func (c *Calls) Logout(ctx context.Context, id auth.Identity, in LogoutInput) (L
 	case id.Visitor && in.Device != "": // each name would add a record
 		return LoggedOut{}, hooks.RefuseVisitor(id, "log out other devices")
 	case !topic.ValidUser(in.User):
-		return LoggedOut{}, noUser(in.User)
+		return LoggedOut{}, calls.NoUser(in.User)
 	case in.All && in.Device != "", in.User != id.User && !in.All && in.Device == "":
 		return LoggedOut{}, problem.New(problem.BadPayload, "Give a device, or all.")
 	case !topic.ValidClientID(in.Device):
 		return LoggedOut{}, problem.New(problem.BadPayload, "device must be UTF-8 of at most %d bytes.", topic.MaxClientID)
 	}
-	if err := c.ProtectConfigured(id, id.Namespace, in.User); err != nil {
+	if err := s.calls.ProtectConfigured(id, id.Namespace, in.User); err != nil {
 		return LoggedOut{}, err
 	}
 	cmd := &command.Logout{Key: storage.UserKey{NS: id.Namespace, User: in.User}, All: in.All, Device: in.Device}
 	switch {
 	case in.All:
 	case in.Device != "":
-		cmd.Keep = c.cfg.Auth.TokenLife().Milliseconds()
+		cmd.Keep = s.cfg.Auth.TokenLife().Milliseconds()
 	case id.Visitor:
 		cmd.Device, cmd.Keep = id.TokenDevice, auth.VisitorTTL.Milliseconds()
 	case id.TokenDevice != "":
-		cmd.Device, cmd.Keep = id.TokenDevice, c.cfg.Auth.TokenLife().Milliseconds()
+		cmd.Device, cmd.Keep = id.TokenDevice, s.cfg.Auth.TokenLife().Milliseconds()
 	case id.TokenID == "":
 		return LoggedOut{}, problem.New(problem.BadPayload, "This login has no token to revoke; give a device, or all.")
 	default:
 		cmd.Token, cmd.Keep = id.TokenID, (clock.Until(id.Expires) + time.Minute).Milliseconds()
 	}
-	if _, err := c.Write(ctx, cmd); err != nil {
+	if _, err := s.calls.Write(ctx, cmd); err != nil {
 		return LoggedOut{}, err
 	}
 	return LoggedOut{User: in.User, Device: cmd.Device, All: in.All}, nil
@@ -221,23 +169,23 @@ type RegisterTokenInput struct {
 
 // RegisterToken returns a token with which users can register in the admin's namespace. Without a user name the token
 // works for any name, and more than once, until it expires.
-func (c *Calls) RegisterToken(_ context.Context, id auth.Identity, in RegisterTokenInput) (Token, error) {
+func (s *Service) RegisterToken(_ context.Context, id auth.Identity, in RegisterTokenInput) (Token, error) {
 	if !id.Admin {
 		return Token{}, problem.New(problem.Forbidden, "Only admins and service keys with the scope users may create registration tokens.")
 	}
-	if err := c.ProtectConfigured(id, id.Namespace, in.User); err != nil {
+	if err := s.calls.ProtectConfigured(id, id.Namespace, in.User); err != nil {
 		return Token{}, err
 	}
-	if err := c.cfg.Auth.MaySetPassword(id, id.Namespace, in.User); err != nil {
-		return Token{}, ProblemFrom(err)
+	if err := s.cfg.Auth.MaySetPassword(id, id.Namespace, in.User); err != nil {
+		return Token{}, calls.ProblemFrom(err)
 	}
 	ttl, err := invitationTTL(in.TTL)
 	if err != nil {
 		return Token{}, err
 	}
-	token, expires, err := c.cfg.Auth.RegisterToken(id.Namespace, in.User, ttl)
+	token, expires, err := s.cfg.Auth.RegisterToken(id.Namespace, in.User, ttl)
 	if err != nil {
-		return Token{}, ProblemFrom(err)
+		return Token{}, calls.ProblemFrom(err)
 	}
 	return Token{Token: token, ExpiresAt: expires.UnixMilli()}, nil
 }

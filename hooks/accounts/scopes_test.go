@@ -1,9 +1,10 @@
-package calls
+package accounts
 
 import (
 	"strings"
 	"testing"
 
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
@@ -11,10 +12,10 @@ import (
 // names in the configuration (here "admin"). This applies to the key and to users on whose behalf it acts. Other users
 // and admins are not affected.
 func TestServiceKeysDoNotBecomeAdmins(t *testing.T) {
-	r := newRig(t, openRegister)
+	r := newRig(t, Config{Register: RegisterOpen})
 	call := func(token, method, params string) *problem.Problem {
 		if method != "logout" && method != "register_token" {
-			_, p := r.call(token, method, params)
+			_, p := r.Call(token, method, params)
 			return p
 		}
 		id, err := r.Allow(as(token), method)
@@ -26,7 +27,7 @@ func TestServiceKeysDoNotBecomeAdmins(t *testing.T) {
 		if err == nil {
 			return nil
 		}
-		return ProblemFrom(err)
+		return calls.ProblemFrom(err)
 	}
 	for _, tc := range [...][2]string{
 		{"user.register", `{"user":"USER","password":"pw"}`},
@@ -50,7 +51,7 @@ func TestServiceKeysDoNotBecomeAdmins(t *testing.T) {
 	if p := call("svc~x:users", "user.set", `{"user":"admin","name":"The Admin"}`); p != nil {
 		t.Errorf("what gives no power: %v", p)
 	}
-	id, err := r.cfg.Auth.As(as("svc~x:users,send_as"), "admin")
+	id, err := r.Calls.As(as("svc~x:users,send_as"), "admin")
 	if err != nil {
 		t.Fatal(err)
 	}

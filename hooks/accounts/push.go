@@ -1,4 +1,4 @@
-package calls
+package accounts
 
 import (
 	"context"
@@ -16,11 +16,11 @@ type PushChecks interface {
 }
 
 // checkToken returns the token of devices.push in the form to store.
-func (c *Calls) checkToken(ns string, in *PushInput) (string, error) {
-	if c.cfg.Push == nil || in.Token == "" {
+func (s *Service) checkToken(ns string, in *PushInput) (string, error) {
+	if s.cfg.Push == nil || in.Token == "" {
 		return in.Token, nil
 	}
-	token, err := c.cfg.Push.CheckToken(ns, in.Provider, in.Token)
+	token, err := s.cfg.Push.CheckToken(ns, in.Provider, in.Token)
 	if len(token) > maxPush {
 		return "", problem.New(problem.BadPayload, "token must have at most %d bytes in the form that browsers write.", maxPush)
 	}
@@ -29,19 +29,19 @@ func (c *Calls) checkToken(ns string, in *PushInput) (string, error) {
 
 // awaitPush waits until new messages cause pushes. The leader turns the feed on only after the cluster's first token, and
 // a message before that has no feed item. A broken store is logged elsewhere.
-func (c *Calls) awaitPush(ctx context.Context, ns string, in *PushInput) {
-	if c.cfg.Push != nil && in.Token != "" {
-		_ = c.Settle(ctx, func() (bool, error) { return c.cfg.Push.HasBegun(ns, in.Provider) })
+func (s *Service) awaitPush(ctx context.Context, ns string, in *PushInput) {
+	if s.cfg.Push != nil && in.Token != "" {
+		_ = s.calls.Settle(ctx, func() (bool, error) { return s.cfg.Push.HasBegun(ns, in.Provider) })
 	}
 }
 
 // checkPushSettings checks the new values of settings.set that concern push.
-func (c *Calls) checkPushSettings(set []command.Attribute) error {
+func (s *Service) checkPushSettings(set []command.Attribute) error {
 	for _, a := range set {
-		if c.cfg.Push == nil || a.Value == nil {
+		if s.cfg.Push == nil || a.Value == nil {
 			continue
 		}
-		if err := c.cfg.Push.CheckSetting(a.Name, a.Value); err != nil {
+		if err := s.cfg.Push.CheckSetting(a.Name, a.Value); err != nil {
 			return err
 		}
 	}

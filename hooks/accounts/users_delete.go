@@ -1,20 +1,14 @@
-package calls
+package accounts
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage/command"
 )
-
-// UserRemoved has what the deletion of a user has removed until now.
-type UserRemoved struct {
-	Rooms    uint64 `json:"rooms" doc:"memberships that ended"`
-	Messages uint64 `json:"messages" doc:"messages that lost the user's name and, with erase, their content"`
-	States   uint64 `json:"states" doc:"the same for state keys"`
-	DoneAt   int64  `json:"done_at,omitempty" doc:"when the deletion was complete, in ms since the epoch"`
-}
 
 // UserDeleteInput are the params of user.delete.
 type UserDeleteInput struct {
@@ -32,33 +26,33 @@ type UserDeleted struct {
 
 // UserDelete deletes a user. Users may delete themselves, admins everybody. On return the user is logged out everywhere
 // and can no longer write.
-func (c *Calls) UserDelete(ctx context.Context, id auth.Identity, in UserDeleteInput) (UserDeleted, error) {
-	k, full, err := c.userKey(id, in.User)
+func (s *Service) UserDelete(ctx context.Context, id auth.Identity, in UserDeleteInput) (UserDeleted, error) {
+	k, full, err := s.calls.UserKey(id, in.User)
 	if err != nil {
 		return UserDeleted{}, err
 	}
 	if !full {
 		return UserDeleted{}, problem.New(problem.Forbidden, "Only admins and service keys with the scope users may delete other users.")
 	}
-	if err := c.ProtectConfigured(id, k.NS, k.User); err != nil {
+	if err := s.calls.ProtectConfigured(id, k.NS, k.User); err != nil {
 		return UserDeleted{}, err
 	}
-	setDefault(&in.Mode, command.Anonymise)
+	in.Mode = cmp.Or(in.Mode, command.Anonymise)
 	if in.Mode != command.Anonymise && in.Mode != command.Erase {
 		return UserDeleted{}, problem.New(problem.BadPayload, "mode must be anonymise or erase, not %.40q.", string(in.Mode))
 	}
-	if _, err := c.Write(ctx, &command.DeleteUser{Key: k, By: ActorOf(id), Mode: in.Mode}); err != nil {
+	if _, err := s.calls.Write(ctx, &command.DeleteUser{Key: k, By: calls.ActorOf(id), Mode: in.Mode}); err != nil {
 		return UserDeleted{}, err
 	}
 	deleting := false
-	err = c.Settle(ctx, func() (bool, error) {
-		u, err := c.cfg.Store.User(k.NS, k.User)
+	err = s.calls.Settle(ctx, func() (bool, error) {
+		u, err := s.cfg.Store.User(k.NS, k.User)
 		deleting = u != nil && u.Deletion != nil
 		return u != nil && u.Deleted != "", err
 	})
 	if err != nil {
-		return UserDeleted{}, c.StoreError(err)
+		return UserDeleted{}, s.calls.StoreError(err)
 	}
-	c.log.Info("audit: user deleted", "user", k.NS+"/"+k.User, "mode", in.Mode, "by", id.Login())
+	s.log.Info("audit: user deleted", "user", k.NS+"/"+k.User, "mode", in.Mode, "by", id.Login())
 	return UserDeleted{User: in.User, Mode: in.Mode, Deleting: deleting}, nil
 }

@@ -1,4 +1,4 @@
-package calls
+package accounts
 
 import (
 	"context"
@@ -7,19 +7,16 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
-func openRegister(c *Config) {
-	c.Register, c.OwnAttributes = RegisterOpen, []string{"bio", "avatar"}
-}
-
 // UserRegister checks names, display names and attributes.
 func TestUserRegister(t *testing.T) {
-	r := newRig(t, openRegister)
+	r := newRig(t, Config{Register: RegisterOpen})
 	for _, tc := range []struct {
 		as, params string
 		code       problem.Code
@@ -45,7 +42,7 @@ func TestUserRegister(t *testing.T) {
 		{"svc~x:users", `{"user":"lee","attributes":{"level":-3}}`, "", `"level":-3`},
 		{"svc~x:rooms", `{"user":"min"}`, problem.Forbidden, "users"},
 	} {
-		out, p := r.call(tc.as, "user.register", tc.params)
+		out, p := r.Call(tc.as, "user.register", tc.params)
 		switch {
 		case tc.code == "" && (p != nil || !strings.Contains(out, tc.says)):
 			t.Errorf("%s %s: %s, %v", tc.as, tc.params, out, p)
@@ -57,25 +54,22 @@ func TestUserRegister(t *testing.T) {
 
 // Registrations are limited per address, except for admins.
 func TestRegisterRate(t *testing.T) {
-	r := newRig(t, func(c *Config) {
-		openRegister(c)
-		c.Registers = quota.New(quota.Limits{Messages: 1})
-	})
+	r := newRig(t, Config{Register: RegisterOpen, Registers: quota.New(quota.Limits{Messages: 1})})
 	try := func(who, addr string, i int) error {
 		id := as(who)
-		ctx := WithAddr(context.Background(), netip.MustParseAddr(addr))
+		ctx := calls.WithAddr(context.Background(), netip.MustParseAddr(addr))
 		_, err := r.Dispatch(ctx, id, "user.register", fmt.Appendf(nil, `{"user":"u%d%s%d","password":"pw"}`, len(addr), who, i))
 		return err
 	}
 	refused := 0
 	for i := range 20 {
-		if p := ProblemFrom(try("", "192.0.2.1", i)); p.Code == problem.RateLimited {
+		if p := calls.ProblemFrom(try("", "192.0.2.1", i)); p.Code == problem.RateLimited {
 			refused++
 		}
 	}
 	refused6 := 0
 	for i := range 20 {
-		if p := ProblemFrom(try("", fmt.Sprintf("2001:db8::%x", i+10), i+100)); p.Code == problem.RateLimited {
+		if p := calls.ProblemFrom(try("", fmt.Sprintf("2001:db8::%x", i+10), i+100)); p.Code == problem.RateLimited {
 			refused6++
 		}
 	}
@@ -97,12 +91,12 @@ func TestRegisterRate(t *testing.T) {
 
 // The pages of a user search contain every user once, even if an answer is too small for a whole page.
 func TestUserSearchPages(t *testing.T) {
-	r := newRig(t, openRegister)
+	r := newRig(t, Config{Register: RegisterOpen})
 	const users = 150
 	for i := range users {
 		u := fmt.Sprintf("u%03d", i)
 		a := command.Attribute{Name: "bio", Value: []byte(`"` + strings.Repeat("x", storage.MaxAttributeBytes-10) + `"`)}
-		r.log.Apply(&command.PutUser{Key: storage.UserKey{NS: "chat", User: u}, By: command.Actor{User: u}, Register: true, Set: []command.Attribute{a}})
+		r.Log.Apply(&command.PutUser{Key: storage.UserKey{NS: "chat", User: u}, By: command.Actor{User: u}, Register: true, Set: []command.Attribute{a}})
 	}
 	seen := map[string]bool{}
 	pages := 0
@@ -123,21 +117,21 @@ func TestUserSearchPages(t *testing.T) {
 		t.Errorf("%d users on %d pages", len(seen), pages)
 	}
 	for _, params := range []string{`{}`, `{"q":"` + strings.Repeat("x", 65) + `"}`} {
-		if _, p := r.call("bob", "user.search", params); p == nil || p.Code != problem.BadPayload {
+		if _, p := r.Call("bob", "user.search", params); p == nil || p.Code != problem.BadPayload {
 			t.Errorf("%.20s: %v", params, p)
 		}
 	}
-	if out, p := r.call("admin", "user.search", `{"limit":1}`); p != nil || !strings.Contains(out, `"user":"u000"`) {
+	if out, p := r.Call("admin", "user.search", `{"limit":1}`); p != nil || !strings.Contains(out, `"user":"u000"`) {
 		t.Errorf("%.80s, %v", out, p)
 	}
-	if _, p := r.call("", "user.search", `{"q":"u"}`); p == nil || p.Code != problem.GuestReadOnly {
+	if _, p := r.Call("", "user.search", `{"q":"u"}`); p == nil || p.Code != problem.GuestReadOnly {
 		t.Errorf("a guest: %v", p)
 	}
 }
 
 // Logout names missing or invalid params, and affects no other user.
 func TestLogoutParams(t *testing.T) {
-	r := newRig(t, nil)
+	r := newRig(t, Config{})
 	for _, tc := range []struct {
 		as   string
 		in   LogoutInput
@@ -155,7 +149,7 @@ func TestLogoutParams(t *testing.T) {
 		{"bob", LogoutInput{Device: "d"}, ""},
 	} {
 		_, err := r.Logout(context.Background(), as(tc.as), tc.in)
-		if (err == nil) != (tc.code == "") || err != nil && ProblemFrom(err).Code != tc.code {
+		if (err == nil) != (tc.code == "") || err != nil && calls.ProblemFrom(err).Code != tc.code {
 			t.Errorf("%s %+v: %v, want %s", tc.as, tc.in, err, tc.code)
 		}
 	}

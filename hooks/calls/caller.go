@@ -1,0 +1,82 @@
+package calls
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// Tokens verifies the callers; *auth.Chain implements it.
+type Tokens interface {
+	Guest() (auth.Identity, error)
+	VerifyToken(ctx context.Context, token string) (auth.Identity, error)
+	Recheck(id auth.Identity) (auth.Identity, error)
+	As(id auth.Identity, login string) (auth.Identity, error)
+	Taken(ns, user string) bool
+}
+
+// Identify returns the identity of a bearer token. An empty token is an anonymous guest, if guests are allowed.
+func (c *Calls) Identify(ctx context.Context, token string) (auth.Identity, error) {
+	if token == "" {
+		id, err := c.cfg.Auth.Guest()
+		if err != nil && auth.AsRefusal(err).IsUnserved {
+			return auth.Identity{}, ProblemFrom(err)
+		}
+		if err != nil {
+			return auth.Identity{}, problem.New(problem.Unauthenticated, "A token is needed here; get one with POST /auth/login.")
+		}
+		return id, nil
+	}
+	id, err := c.cfg.Auth.VerifyToken(ctx, token)
+	if err != nil {
+		return auth.Identity{}, fmt.Errorf("%w (%w)", ProblemFrom(err), err) // the log needs the subject in err
+	}
+	return id, nil
+}
+
+// As returns the identity of a user ("alice" or "ns/alice") on whose behalf a service key acts.
+func (c *Calls) As(id auth.Identity, login string) (auth.Identity, error) {
+	id, err := c.cfg.Auth.As(id, login)
+	if err != nil {
+		return auth.Identity{}, ProblemFrom(err)
+	}
+	return id, nil
+}
+
+// StillThere checks an identity that was verified earlier. It returns an error if the identity would now be refused, or
+// would have fewer roles or scopes.
+func (c *Calls) StillThere(id auth.Identity) error {
+	now, err := c.cfg.Auth.Recheck(id)
+	switch {
+	case err != nil:
+		return ProblemFrom(err)
+	case id.Admin && !now.Admin && !id.Service, id.Auditor && !now.Auditor, id.Scopes&^now.Scopes != 0:
+		return problem.New(problem.Forbidden, "A role or scope was revoked; repeat the request to use your remaining rights.")
+	}
+	return nil
+}
+
+// LoginOf returns the login that a command of id carries, so that its records end with the login. It is nil below
+// level 3.
+func (c *Calls) LoginOf(id auth.Identity) *command.Login {
+	if c.cfg.Level() < 3 {
+		return nil
+	}
+	return new(auth.LoginOf(id))
+}
+
+// OnlyUsers refuses guests and service keys, for which nothing is stored.
+func OnlyUsers(id auth.Identity, what string) error {
+	if err := hooks.RefuseGuest(id, "have "+what); err != nil {
+		return err
+	}
+	if !topic.ValidUser(id.User) {
+		return problem.New(problem.Forbidden, "Service keys have no %s; name a user in the header Madang-As.", what)
+	}
+	return nil
+}
