@@ -40,11 +40,7 @@ func (t *tx) blockPair(ns, a, b string) blockPair {
 		return blockPair{}
 	}
 	var p blockPair
-	if v := t.get(bytes.Clone(k)); v != nil { // with the copy, k stays on the stack
-		if err := decodeRecord(v, &p); err != nil {
-			t.fail(fmt.Errorf("blocks of %q and %q: %w", a, b, err))
-		}
-	}
+	t.getRecord(bytes.Clone(k), &p) // with the copy, k stays on the stack
 	return p
 }
 

@@ -71,7 +71,8 @@ func (t *tx) recordClaim(c *command.Claim) {
 	all := &t.s.claims
 	rec := claimRecord{Device: c.Device, Number: c.Number, Count: all.count.Load() + 1}
 	var oldest claimRecord
-	if t.record(claimKey(rec.Count), &oldest); all.byDevice[oldest.Device] == oldest {
+	t.getRecord(claimKey(rec.Count), &oldest)
+	if all.byDevice[oldest.Device] == oldest {
 		delete(all.byDevice, oldest.Device)
 	}
 	t.set(claimKey(rec.Count), encodeRecord(rec))

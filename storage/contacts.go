@@ -22,11 +22,7 @@ func relationKey(ns, user, other string) []byte {
 }
 
 func (t *tx) relation(ns, user, other string) (r relation) {
-	if b := t.get(relationKey(ns, user, other)); b != nil {
-		if err := decodeRecord(b, &r); err != nil {
-			t.fail(fmt.Errorf("contact %q of %q: %w", other, user, err))
-		}
-	}
+	t.getRecord(relationKey(ns, user, other), &r)
 	return r
 }
 

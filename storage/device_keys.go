@@ -32,11 +32,7 @@ type deviceKeysRecord struct {
 func deviceKeysKey(k UserKey) []byte { return appendName(key(prefixDeviceKeys, k.NS), k.User) }
 
 func (t *tx) deviceKeys(k UserKey) (rec deviceKeysRecord) {
-	if b := t.get(deviceKeysKey(k)); b != nil {
-		if err := decodeRecord(b, &rec); err != nil {
-			t.fail(fmt.Errorf("keys of the devices of %q: %w", k.User, err))
-		}
-	}
+	t.getRecord(deviceKeysKey(k), &rec)
 	return rec
 }
 

@@ -42,11 +42,7 @@ type pushRecord struct {
 func pushKey(ns, user string) []byte { return appendName(key(prefixPush, ns), user) }
 
 func (t *tx) readPushRecord(ns, user string) (rec pushRecord) {
-	if b := t.get(pushKey(ns, user)); b != nil {
-		if err := decodeRecord(b, &rec); err != nil {
-			t.fail(fmt.Errorf("devices of %q: %w", user, err))
-		}
-	}
+	t.getRecord(pushKey(ns, user), &rec)
 	return rec
 }
 

@@ -201,15 +201,10 @@ func appendAttributes(b []byte, all []command.Attribute) []byte {
 
 // webhook returns a webhook with the changes of this batch, nil if it does not exist.
 func (t *tx) webhook(name string) *Webhook {
-	b := t.get(webhookKey(name))
-	if b == nil {
-		return nil
+	w := findRecord[Webhook](t, webhookKey(name))
+	if w != nil {
+		w.Name = name
 	}
-	w := &Webhook{}
-	if err := decodeRecord(b, w); err != nil {
-		t.fail(fmt.Errorf("webhook %q: %w", name, err))
-	}
-	w.Name = name
 	return w
 }
 
@@ -222,6 +217,9 @@ func (t *tx) webhooks() map[string]*Webhook {
 	t.eachKey(p, kv.End(p), func(k, _ []byte) { all[string(k[1:])] = nil })
 	for name := range all {
 		all[name] = t.webhook(name)
+		if all[name] == nil { // it is damaged, and the batch has failed
+			delete(all, name)
+		}
 	}
 	return all
 }
@@ -378,14 +376,9 @@ func (t *tx) feedRetry(c *command.FeedRetry) command.Result {
 	n := uint64(0)
 	for _, id := range slices.Compact(ids) {
 		k := letterKey(c.Hook, id)
-		b := t.get(k)
-		if b == nil {
-			continue
-		}
 		var l DeadLetter
-		if err := decodeRecord(b, &l); err != nil {
-			t.fail(fmt.Errorf("dead letter %d of %q: %w", id, c.Hook, err))
-			return command.Result{}
+		if !t.getRecord(k, &l) {
+			continue
 		}
 		l.Item.ID = l.ID
 		it := l.Item

@@ -100,19 +100,6 @@ func (f *fileRecord) isDue(room *roomFiles, first uint64, now int64) bool {
 
 func (f *fileRecord) isUnattached() bool { return f.Seq == 0 && f.Due > dueAtOnce }
 
-// getRecord decodes the value of k into v, and reports whether there is one.
-func (t *tx) getRecord(k []byte, v any) bool {
-	b := t.get(k)
-	if b == nil {
-		return false
-	}
-	if err := decodeRecord(b, v); err != nil {
-		t.fail(fmt.Errorf("record %q: %w", k, err))
-		return false
-	}
-	return true
-}
-
 func (t *tx) file(k command.FileKey) *fileRecord {
 	if f := new(fileRecord); t.getRecord(fileKey(k), f) {
 		return f

@@ -56,11 +56,7 @@ func reactionKey(k RoomKey, seq uint64, user, emoji string) []byte {
 
 func (t *tx) fold(k RoomKey, seq uint64) (f Fold) {
 	f.Seq = seq
-	if b := t.get(foldKey(k, seq)); b != nil {
-		if err := decodeRecord(b, &f); err != nil {
-			t.fail(fmt.Errorf("fold of message %d of room %q: %w", seq, k.Room, err))
-		}
-	}
+	t.getRecord(foldKey(k, seq), &f)
 	return f
 }
 

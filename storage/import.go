@@ -50,12 +50,7 @@ func (t *tx) importLines(c *command.Import) command.Result {
 	}
 	d := t.room(c.Room)
 	var p Imported
-	if b := t.get(importKey(d.key)); b != nil {
-		if err := decodeRecord(b, &p); err != nil {
-			t.fail(fmt.Errorf("import into room %q: %w", c.Room.Room, err))
-			return command.Result{}
-		}
-	}
+	t.getRecord(importKey(d.key), &p)
 	same := p.Lines > 0 && p.File == c.File && d.exists() && d.settings.MadePos == p.MadePos
 	if c.From == 1 && !same {
 		if r := t.checkImportName(d); r.Outcome != command.Done {

@@ -30,7 +30,7 @@ func (t *tx) importHistory(c *command.ImportHistory) command.Result {
 	}
 	d := t.room(c.Room)
 	var p Imported
-	t.record(importKey(d.key), &p)
+	t.getRecord(importKey(d.key), &p)
 	if r := t.beginHistory(d, &p, c); r.Outcome != command.Done {
 		return r
 	}

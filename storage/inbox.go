@@ -130,11 +130,7 @@ func (p *userSummary) mark() Mark { return Mark{Read: p.Read, N: p.ReadN, Delive
 func userSummaryKey(ns, user string) []byte { return appendName(key(prefixUserSummary, ns), user) }
 
 func (t *tx) userSummary(ns, user string) (p userSummary) {
-	if b := t.get(userSummaryKey(ns, user)); b != nil {
-		if err := decodeRecord(b, &p); err != nil {
-			t.fail(fmt.Errorf("user %q: %w", user, err))
-		}
-	}
+	t.getRecord(userSummaryKey(ns, user), &p)
 	return p
 }
 

@@ -43,15 +43,7 @@ func invitationKey(k RoomKey, user string) []byte {
 
 // invitationAt returns the invitation with a key, or nil.
 func (t *tx) invitationAt(k []byte) *Invitation {
-	b := t.get(k)
-	if b == nil {
-		return nil
-	}
-	inv := new(Invitation)
-	if err := decodeRecord(b, inv); err != nil {
-		t.fail(fmt.Errorf("invitation %q: %w", k, err))
-	}
-	return inv
+	return findRecord[Invitation](t, k)
 }
 
 // invitation returns the invitation of a user to a room, or nil. It reads nothing for a room without invitations.

@@ -46,7 +46,7 @@ func (t *tx) addKeyPackages(c *command.AddKeyPackages) command.Result {
 		return refused("the device has no published keys; call keys.set first")
 	}
 	var rec KeyPackages
-	if t.record(keyPackagesKey(c.Device), &rec); c.Replaces {
+	if t.getRecord(keyPackagesKey(c.Device), &rec); c.Replaces {
 		rec.Unused = nil
 	}
 	if c.Replaces || c.LastResort != "" {
@@ -82,7 +82,7 @@ func (p *KeyPackages) isTooLarge() bool {
 
 func (t *tx) claimKeyPackage(c *command.ClaimKeyPackage) command.Result {
 	var rec KeyPackages
-	t.record(keyPackagesKey(c.Device), &rec)
+	t.getRecord(keyPackagesKey(c.Device), &rec)
 	result := command.Result{Seq: uint64(len(rec.Unused)), Epoch: rec.Upload}
 	if rec.Upload == c.Upload && len(rec.Unused) > 0 {
 		rec.Claimed = append(rec.Claimed[max(0, len(rec.Claimed)+1-claimsKept):], hashKeyPackage(rec.Unused[0]))

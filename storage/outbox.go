@@ -61,14 +61,9 @@ func (t *tx) followUp(c *command.FollowUp) command.Result {
 		return command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf("the next outbox item is %d", t.meta.FollowedUp+1)}
 	}
 	k := outboxKey(c.ID)
-	b := t.get(k)
-	if b == nil {
-		t.fail(fmt.Errorf("%w: outbox item %d is missing", ErrEntry, c.ID))
-		return command.Result{}
-	}
 	var it outboxItem
-	if err := decodeRecord(b, &it); err != nil {
-		t.fail(fmt.Errorf("outbox item %d: %w", c.ID, err))
+	if !t.getRecord(k, &it) {
+		t.fail(fmt.Errorf("%w: outbox item %d is missing", ErrEntry, c.ID))
 		return command.Result{}
 	}
 	switch it.Do {

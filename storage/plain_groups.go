@@ -142,7 +142,7 @@ func (t *tx) setGroup(group string, members []groupMember) {
 
 func (t *tx) groupQueue(group string) *groupQueue {
 	q := new(groupQueue)
-	t.record(plainKey(plainKindQueue, group), q)
+	t.getRecord(plainKey(plainKindQueue, group), q)
 	return q
 }
 
@@ -155,7 +155,7 @@ func (t *tx) assignments(id SessionID) *assignments {
 	a := t.plain.assignments[id]
 	if a == nil {
 		a = new(assignments)
-		t.record(plainSessionKey(id, partAssignments), a)
+		t.getRecord(plainSessionKey(id, partAssignments), a)
 	}
 	return a
 }
@@ -262,7 +262,7 @@ func (t *tx) takeBacklog(group string, take func(*groupQueue, backlogItem) bool)
 	first := q.First
 	for ; !q.empty() && t.err == nil; q.First++ {
 		var item backlogItem
-		if t.record(backlogKey(group, q.First), &item); !take(q, item) {
+		if t.getRecord(backlogKey(group, q.First), &item); !take(q, item) {
 			break
 		}
 		t.del(backlogKey(group, q.First))

@@ -2,7 +2,6 @@ package storage
 
 import (
 	"encoding/binary"
-	"fmt"
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -35,20 +34,6 @@ func (t *tx) markPlain(id SessionID) {
 	if k := plainSessionKey(id, partMarker); t.get(k) == nil {
 		t.set(k, []byte{plainVersion})
 	}
-}
-
-// record decodes the record under k into v. It leaves v unchanged for an unknown key.
-func (t *tx) record(k []byte, v any) {
-	if b := t.get(k); b != nil {
-		if err := decodeRecord(b, v); err != nil {
-			t.fail(fmt.Errorf("record %q: %w", k, err))
-		}
-	}
-}
-
-// viewRecord is tx.record for readers.
-func viewRecord(r pebble.Reader, k []byte, v any) error {
-	return kv.View(r, k, func(b []byte) error { return decodeRecord(b, v) })
 }
 
 func (t *tx) plainComplete(c *command.PlainComplete) command.Result {

@@ -66,11 +66,7 @@ type renewalRecord struct {
 func renewalKey(k UserKey) []byte { return appendName(key(prefixRenewal, k.NS), k.User) }
 
 func (t *tx) renewals(k UserKey) (rec renewalRecord) {
-	if b := t.get(renewalKey(k)); b != nil {
-		if err := decodeRecord(b, &rec); err != nil {
-			t.fail(fmt.Errorf("renewal secrets of %q: %w", k.User, err))
-		}
-	}
+	t.getRecord(renewalKey(k), &rec)
 	return rec
 }
 

@@ -127,15 +127,7 @@ func (m *ReportedMessage) listKeys() [2][]byte {
 
 // reportedMessage returns the summary with a key, or nil.
 func (t *tx) reportedMessage(k []byte) *ReportedMessage {
-	b := t.get(k)
-	if b == nil {
-		return nil
-	}
-	m := new(ReportedMessage)
-	if err := decodeRecord(b, m); err != nil {
-		t.fail(fmt.Errorf("reports %q: %w", k, err))
-	}
-	return m
+	return findRecord[ReportedMessage](t, k)
 }
 
 // storeReported stores a summary and lists it. Call unlistReported before LastAt or Resolution changes.
@@ -237,11 +229,7 @@ func (t *tx) countReport(ns, user string, limit int) bool {
 }
 
 func (t *tx) reportCopies(k []byte) (copies reportCopies) {
-	if b := t.get(k); b != nil {
-		if err := decodeRecord(b, &copies); err != nil {
-			t.fail(fmt.Errorf("copies %q: %w", k, err))
-		}
-	}
+	t.getRecord(k, &copies)
 	return copies
 }
 

@@ -38,16 +38,12 @@ func (t *tx) removeMembers(c *command.RemoveMembers) command.Result {
 	if len(c.Users) > MaxPageUsers {
 		return tooManyUsers()
 	}
-	d, stored := t.room(c.Room), t.get(deletingRoomKey(c.Room))
-	if stored == nil {
+	d, by := t.room(c.Room), findRecord[roomDeletion](t, deletingRoomKey(c.Room))
+	if by == nil {
 		return command.Result{Present: true}
 	}
-	var by roomDeletion
-	if err := decodeRecord(stored, &by); err != nil {
-		t.fail(fmt.Errorf("deletion of room %q: %w", c.Room.Room, err))
-	}
 	if t.deleted(c.Room.NS, by.User) {
-		by = roomDeletion{User: DeletedUser}
+		by = &roomDeletion{User: DeletedUser}
 	}
 	for i := 0; i < len(c.Users) && d.settings.isBeingDeleted(); i++ {
 		if t.deleteMember(d, c.Users[i], command.Actor{User: by.User, Name: by.Name}) {

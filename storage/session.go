@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -39,16 +38,7 @@ func (rec *sessionRecord) hasWill() bool { return rec.Will != nil || rec.PlainWi
 const epochsKept = 200_000
 
 func (t *tx) session(id SessionID) *sessionRecord {
-	b := t.get(sessionKey(id))
-	if b == nil {
-		return nil
-	}
-	rec := &sessionRecord{}
-	if err := decodeRecord(b, rec); err != nil {
-		t.fail(fmt.Errorf("session %q of %q: %w", id.Client, id.User, err))
-		return nil
-	}
-	return rec
+	return findRecord[sessionRecord](t, sessionKey(id))
 }
 
 func (t *tx) setSession(id SessionID, rec *sessionRecord) {

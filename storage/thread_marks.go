@@ -89,7 +89,7 @@ func (t *tx) readAnswers(d *draft, user string) {
 		return
 	}
 	var marks ThreadMarks
-	t.threadRecord(threadMarksKey(d.key, user), &marks)
+	t.getRecord(threadMarksKey(d.key, user), &marks)
 	t.removeMentions(d, user, func(x mention) bool { return x.thread != 0 && x.seq <= marks.ReadIn(x.thread) })
 	m := t.mark(d, user)
 	if m.Choices().MarkedUnread {
@@ -119,11 +119,11 @@ func (t *tx) readAnswers(d *draft, user string) {
 // timeline leaves the answer out.
 func (t *tx) unreadThreadOf(d *draft, user string, seq uint64) (thread uint64, isOutside bool) {
 	var of messageThread
-	if t.level < 4 || !d.settings.HasThreads || !t.threadRecord(threadKey(threadKindBySeq, d.key, seq), &of) {
+	if t.level < 4 || !d.settings.HasThreads || !t.getRecord(threadKey(threadKindBySeq, d.key, seq), &of) {
 		return 0, false
 	}
 	var marks ThreadMarks
-	if t.threadRecord(threadMarksKey(d.key, user), &marks); marks.ReadIn(of.Thread) >= seq {
+	if t.getRecord(threadMarksKey(d.key, user), &marks); marks.ReadIn(of.Thread) >= seq {
 		return 0, false
 	}
 	return of.Thread, of.IsOutside
@@ -139,7 +139,7 @@ func (t *tx) isThreadShown(d *draft, user string, thread uint64) bool {
 func (t *tx) moveThreadMark(d *draft, user string, thread, seq uint64) (read uint64, hasMoved bool) {
 	var marks ThreadMarks
 	k := threadMarksKey(d.key, user)
-	t.threadRecord(k, &marks)
+	t.getRecord(k, &marks)
 	if read = min(seq, d.head.Seq); read <= marks.ReadIn(thread) {
 		return marks.ReadIn(thread), false
 	}

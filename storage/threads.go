@@ -3,7 +3,6 @@ package storage
 import (
 	"encoding/binary"
 	"encoding/json"
-	"fmt"
 	"strconv"
 
 	"github.com/madang-chat/madang/internal/text"
@@ -80,19 +79,6 @@ func (e *Entry) isInRoom() bool {
 	return value != nil && json.Unmarshal(value, &meta) == nil && string(meta["in_room"]) == "true"
 }
 
-// threadRecord decodes the record with a key into v. It returns false if the key is missing.
-func (t *tx) threadRecord(k []byte, v any) bool {
-	b := t.get(k)
-	if b == nil {
-		return false
-	}
-	if err := decodeRecord(b, v); err != nil {
-		t.fail(fmt.Errorf("record %q of a thread: %w", k, err))
-		return false
-	}
-	return true
-}
-
 // addToThread indexes a new message that names a thread, and counts it if it is an answer.
 func (t *tx) addToThread(d *draft, e *Entry) {
 	if t.level < 3 {
@@ -106,7 +92,7 @@ func (t *tx) addToThread(d *draft, e *Entry) {
 		d.changeSettings().HasThreads = true
 	}
 	var was threadCounts
-	isAnswer := t.threadRecord(threadKey(threadKindCounts, d.key, thread), &was) || thread < e.Seq && t.mayBeginThread(d, thread)
+	isAnswer := t.getRecord(threadKey(threadKindCounts, d.key, thread), &was) || thread < e.Seq && t.mayBeginThread(d, thread)
 	t.set(threadKey(threadKindBySeq, d.key, e.Seq), encodeRecord(messageThread{Thread: thread, IsOutside: isAnswer && !e.isInRoom()}))
 	if e.Erased > 0 { // an imported stub
 		return
@@ -139,7 +125,7 @@ func (t *tx) storeThread(k RoomKey, thread uint64, was, now threadCounts) {
 // indexingThread returns the thread whose index has a message, or 0.
 func (t *tx) indexingThread(d *draft, seq uint64) uint64 {
 	var of messageThread
-	if !d.settings.HasThreads || !t.threadRecord(threadKey(threadKindBySeq, d.key, seq), &of) || t.get(threadIndexKey(d.key, of.Thread, seq)) == nil {
+	if !d.settings.HasThreads || !t.getRecord(threadKey(threadKindBySeq, d.key, seq), &of) || t.get(threadIndexKey(d.key, of.Thread, seq)) == nil {
 		return 0
 	}
 	return of.Thread
@@ -153,7 +139,7 @@ func (t *tx) removeFromThread(d *draft, e *Entry) {
 	}
 	t.del(threadIndexKey(d.key, thread, e.Seq))
 	var was threadCounts
-	if e.Seq <= thread || !t.threadRecord(threadKey(threadKindCounts, d.key, thread), &was) {
+	if e.Seq <= thread || !t.getRecord(threadKey(threadKindCounts, d.key, thread), &was) {
 		return // it is no answer, or retention has removed the first message
 	}
 	now := threadCounts{Answers: was.Answers - 1, Last: was.Last, Expiring: was.Expiring - countIf(e.Expiry != 0)}
@@ -188,7 +174,7 @@ func (t *tx) trimThreads(d *draft, upto uint64) {
 	})
 	each(threadKindCounts, func(k []byte, thread uint64) {
 		var was threadCounts
-		t.threadRecord(k, &was)
+		t.getRecord(k, &was)
 		t.storeThread(d.key, thread, was, threadCounts{})
 	})
 }

@@ -38,11 +38,7 @@ type SettingsChange struct {
 func userSettingsKey(k UserKey) []byte { return appendName(key(prefixUserSettings, k.NS), k.User) }
 
 func (t *tx) userSettings(k UserKey) (rec UserSettings) {
-	if b := t.get(userSettingsKey(k)); b != nil {
-		if err := decodeRecord(b, &rec); err != nil {
-			t.fail(fmt.Errorf("settings of user %q: %w", k.User, err))
-		}
-	}
+	t.getRecord(userSettingsKey(k), &rec)
 	return rec
 }
 

@@ -65,16 +65,7 @@ func deletingKey(k UserKey) []byte { return appendName(key(prefixUserIndex, "", 
 func foldID(user string) string { return strings.ToLower(user) }
 
 func (t *tx) user(k UserKey) *userRecord {
-	b := t.get(userKey(k))
-	if b == nil {
-		return nil
-	}
-	rec := &userRecord{}
-	if err := decodeRecord(b, rec); err != nil {
-		t.fail(fmt.Errorf("user %q: %w", k.User, err))
-		return nil
-	}
-	return rec
+	return findRecord[userRecord](t, userKey(k))
 }
 
 func (t *tx) setUser(k UserKey, rec *userRecord, change UserChange) {
@@ -348,11 +339,7 @@ const msPerDay = 24 * 60 * 60 * 1000
 
 func (t *tx) counts(ns, user string) userCounts {
 	var n userCounts
-	if b := t.get(appendName(key(prefixUserCounts, ns), user)); b != nil {
-		if err := decodeRecord(b, &n); err != nil {
-			t.fail(fmt.Errorf("counts of user %q: %w", user, err))
-		}
-	}
+	t.getRecord(appendName(key(prefixUserCounts, ns), user), &n)
 	return n
 }
 

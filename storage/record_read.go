@@ -1,0 +1,42 @@
+package storage
+
+import (
+	"fmt"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/madang-chat/madang/storage/kv"
+)
+
+// getRecord decodes the record under k, with the changes of this batch, into v. For an unknown key it returns false,
+// and v stays unchanged. A record that cannot be decoded fails the batch.
+func (t *tx) getRecord(k []byte, v any) bool {
+	b := t.get(k)
+	return b != nil && t.decode(k, b, v)
+}
+
+// findRecord is getRecord for a record that may be absent. It then returns nil, and allocates nothing.
+func findRecord[T any](t *tx, k []byte) *T {
+	b := t.get(k)
+	if b == nil {
+		return nil
+	}
+	v := new(T)
+	if !t.decode(k, b, v) {
+		return nil
+	}
+	return v
+}
+
+func (t *tx) decode(k, b []byte, v any) bool {
+	err := decodeRecord(b, v)
+	if err != nil {
+		t.fail(fmt.Errorf("record %q: %w", k, err))
+	}
+	return err == nil
+}
+
+// viewRecord is tx.getRecord for readers.
+func viewRecord(r pebble.Reader, k []byte, v any) error {
+	return kv.View(r, k, func(b []byte) error { return decodeRecord(b, v) })
+}
