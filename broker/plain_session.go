@@ -196,7 +196,7 @@ func (c *client) takePlainSession(take *command.Take) (present bool, err error) 
 	take.Session, take.Node, take.Boot = c.plainSessionID(), c.b.cfg.Node, c.b.cfg.Boot
 	r, err := c.b.take(c.Context, take)
 	if err == nil {
-		c.plain.owner = &command.Owner{Session: take.Session, Epoch: r.Epoch}
+		c.plain.owner = &command.Owner{Session: take.Session, Epoch: r.Epoch()}
 	}
 	return r.Present, err
 }

@@ -383,10 +383,11 @@ func (b *Broker) takeSession(c *client, pk *packets.Packet, expiry uint32) (pres
 		b.log.Info("a new session has replaced a chat session that was never resumed (limits.sessions_per_user)",
 			"user", c.Identity().Login(), "device", c.Session.Client, "replaced", r.Detail)
 	}
-	b.setEpoch(c, r.Epoch)
+	b.setEpoch(c, r.Epoch())
 	sess, err = b.cfg.Store.Session(c.Session)
-	if err != nil || sess == nil || sess.Epoch != r.Epoch {
-		b.cfg.Log.Propose(&command.Release{Session: c.Session, Epoch: r.Epoch}, command.Ignore) // no effect after a takeover
+	if err != nil || sess == nil || sess.Epoch != r.Epoch() {
+		// The release has no effect after a takeover.
+		b.cfg.Log.Propose(&command.Release{Session: c.Session, Epoch: r.Epoch()}, command.Ignore)
 		return false, nil, errors.Join(err, unavailable("the session was taken over meanwhile"))
 	}
 	for _, u := range sess.Previous {
@@ -409,11 +410,12 @@ func (b *Broker) take(ctx context.Context, cmd *command.Take) (command.Result, e
 			select {
 			case r := <-late:
 				defer end() // not when the broker stops: the Take may still be committed
-				if r.Epoch == 0 {
-					r.Epoch = b.abandonedEpoch(cmd, taker, before)
+				epoch := r.Epoch()
+				if epoch == 0 {
+					epoch = b.abandonedEpoch(cmd, taker, before)
 				}
-				if r.Epoch > 0 {
-					b.cfg.Log.Propose(&command.Release{Session: cmd.Session, Epoch: r.Epoch}, command.Ignore)
+				if epoch > 0 {
+					b.cfg.Log.Propose(&command.Release{Session: cmd.Session, Epoch: epoch}, command.Ignore)
 				}
 			case <-b.ctx.Done():
 			}

@@ -107,6 +107,7 @@ func TestRecordsSurviveEncoding(t *testing.T) {
 func TestFormsAreFixed(t *testing.T) {
 	level := int64(2)
 	e := Entry{Seq: 9, N: 1, Pos: 2, TS: 300, Total: 4, Expiry: 5, Type: "t", User: "u", Device: "d", JSON: []byte("{}")}
+	result := command.Result{Outcome: command.Frozen, Present: true, Seq: 1, TS: 2, Outbox: 4, Detail: "d"}.WithEpoch(3)
 	for name, tc := range map[string]struct {
 		got  []byte
 		want string
@@ -126,7 +127,7 @@ func TestFormsAreFixed(t *testing.T) {
 		"meta 2":     {meta{1, 2, 3, 4, 5, 6, 7, 0}.encode(2), "\x02\x01\x02\x03\x04\x05\x06\x00\x00\x00\x00\x00\x00\x00\x07"},
 		"node":       {nodeState{1, 2, 3, 4, 5}.encode(), "\x01\x01\x02\x03\x04\x05"},
 		"boot place": {bootPosition{1, 2, 3}.encode(), "\x01\x01\x02\x03"},
-		"result":     {(&command.Result{Outcome: command.Frozen, Present: true, Seq: 1, TS: 2, Epoch: 3, Outbox: 4, Detail: "d"}).Encode(), "\x01\x06\x02\x01\x02\x03\x04d"},
+		"result":     {result.Encode(), "\x01\x06\x02\x01\x02\x03\x04d"},
 		"member":     {encodeRecord(command.Member{Role: "m", Since: 1, At: 2}), "\x01\xa3\x01am\x02\x01\x03\x02"},
 		"join":       {command.Encode(&command.Join{Room: RoomKey{NS: "n", Room: "r"}, By: command.Actor{User: "u"}}), "\x01\x05\xa2\x01\xa2\x01an\x02ar\x02\xa1\x01au"},
 		"append": {

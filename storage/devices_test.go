@@ -84,7 +84,7 @@ func TestPush(t *testing.T) {
 	}
 	r := l.done(&command.Take{Session: id("phone"), Node: "n1", Boot: 1, Expiry: 60})
 	expiry := uint32(0)
-	l.done(&command.Release{Session: id("phone"), Epoch: r.Epoch, Expiry: &expiry}) // the client ends its session
+	l.done(&command.Release{Session: id("phone"), Epoch: r.Epoch(), Expiry: &expiry}) // the client ends its session
 	if got := has(); got["phone"] != "" {
 		t.Errorf("the session ended: %v", got)
 	}

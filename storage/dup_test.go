@@ -42,13 +42,13 @@ func TestDUPIsRecognisedWhenCertain(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newTestLog(t)
-			e := l.takes(phone).Epoch
+			e := l.takes(phone).Epoch()
 			tablet := phone
 			tablet.Client = "tablet"
 			l.takes(tablet)
 			first := l.done(sends(phone, e, 7, "hi", false))
 			l.done(&command.Release{Session: phone, Epoch: e, Unacknowledged: []command.Unacknowledged{left}})
-			c := sends(phone, l.takes(phone).Epoch, 7, "hi", true)
+			c := sends(phone, l.takes(phone).Epoch(), 7, "hi", true)
 			tc.change(c)
 			r := l.done(c)
 			if r.Duplicate != tc.want || tc.want && (r.Seq != first.Seq || r.TS != first.TS) {
@@ -60,8 +60,8 @@ func TestDUPIsRecognisedWhenCertain(t *testing.T) {
 
 func TestDUPAfterAConnectionWithoutReleaseIsAppended(t *testing.T) {
 	l := newTestLog(t)
-	l.done(sends(phone, l.takes(phone).Epoch, 7, "hi", false))
-	if r := l.done(sends(phone, l.takes(phone).Epoch, 7, "hi", true)); r.Duplicate || r.Seq != 2 {
+	l.done(sends(phone, l.takes(phone).Epoch(), 7, "hi", false))
+	if r := l.done(sends(phone, l.takes(phone).Epoch(), 7, "hi", true)); r.Duplicate || r.Seq != 2 {
 		t.Fatalf("nobody knows what the lost connection was told, yet: %+v", r)
 	}
 }
@@ -73,15 +73,15 @@ func TestDUPOverTwoConnections(t *testing.T) {
 		t.Run(fmt.Sprint("repeated in between: ", repeated), func(t *testing.T) {
 			l := newTestLog(t)
 			left := []command.Unacknowledged{{PacketID: 1, Hash: hashOf("ok"), Room: "r", Seq: 1, TS: 1_000_000}}
-			e := l.takes(phone).Epoch
+			e := l.takes(phone).Epoch()
 			l.done(sends(phone, e, 1, "ok", false))
 			l.done(&command.Release{Session: phone, Epoch: e, Unacknowledged: left})
-			e = l.takes(phone).Epoch
+			e = l.takes(phone).Epoch()
 			if repeated {
 				l.done(sends(phone, e, 1, "ok", true))
 			}
 			l.done(&command.Release{Session: phone, Epoch: e, Unacknowledged: left})
-			e = l.takes(phone).Epoch
+			e = l.takes(phone).Epoch()
 			if r := l.done(sends(phone, e, 1, "ok", true)); r.Duplicate != repeated {
 				t.Fatalf("%+v", r)
 			}
@@ -136,7 +136,7 @@ func (w *lossyLink) connection() {
 	var unfinished []command.Unacknowledged
 	told := rapid.IntRange(0, received).Draw(w.t, "answers handed to the socket")
 	for i, m := range out[:received] {
-		u := w.publish(r.Epoch, m)
+		u := w.publish(r.Epoch(), m)
 		if i >= told {
 			unfinished = append(unfinished, u)
 		}
@@ -149,7 +149,7 @@ func (w *lossyLink) connection() {
 		w.waiting, w.nextID = nil, 0
 		fallthrough
 	default:
-		w.l.done(&command.Release{Session: phone, Epoch: r.Epoch, Unacknowledged: append(unfinished, w.previous...)})
+		w.l.done(&command.Release{Session: phone, Epoch: r.Epoch(), Unacknowledged: append(unfinished, w.previous...)})
 	}
 }
 

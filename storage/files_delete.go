@@ -94,11 +94,12 @@ func (t *tx) abandonFile(c *command.AbandonFile) command.Result {
 	return command.Result{}
 }
 
-func (t *tx) dropFiles(c *command.DropFiles) (r command.Result) {
+func (t *tx) dropFiles(c *command.DropFiles) command.Result {
 	if len(c.Files) > command.MaxDroppedFiles {
 		return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("a command drops at most %d files", command.MaxDroppedFiles)}
 	}
 	var rooms []RoomKey
+	var dropped uint64
 	for _, k := range c.Files {
 		f, room := t.file(k), t.roomFiles(k.Room)
 		if f == nil || !f.isDue(room, t.room(k.Room).head.First, t.now) && !t.placement(k.Room.NS).IsDropping {
@@ -113,7 +114,8 @@ func (t *tx) dropFiles(c *command.DropFiles) (r command.Result) {
 		room.Stale -= countIf(f.Generation != room.Generation)
 		t.setRoomFiles(k.Room, room)
 		t.changed.DroppedFiles = append(t.changed.DroppedFiles, k)
-		if r.Seq++; !slices.Contains(rooms, k.Room) {
+		dropped++
+		if !slices.Contains(rooms, k.Room) {
 			rooms = append(rooms, k.Room)
 		}
 	}
@@ -122,7 +124,7 @@ func (t *tx) dropFiles(c *command.DropFiles) (r command.Result) {
 			t.del(dueRoomKey(k))
 		}
 	}
-	return r
+	return command.Result{}.WithCount(dropped)
 }
 
 func isUploadOf(_, v []byte, u UserKey) bool {

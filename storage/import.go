@@ -61,7 +61,8 @@ func (t *tx) importLines(c *command.Import) command.Result {
 		return command.Result{Outcome: command.Conflict, Detail: "the room no longer belongs to this import"}
 	}
 	if c.From > p.Lines+1 {
-		return command.Result{Outcome: command.Conflict, Seq: p.Lines, Detail: fmt.Sprintf("the next line must be %d", p.Lines+1)}
+		detail := fmt.Sprintf("the next line must be %d", p.Lines+1)
+		return command.Result{Outcome: command.Conflict, Detail: detail}.WithCount(p.Lines)
 	}
 	r := command.Result{Duplicate: true}
 	n := c.From - 1
@@ -81,8 +82,7 @@ func (t *tx) importLines(c *command.Import) command.Result {
 	if p.Lines > 0 {
 		t.set(importKey(d.key), encodeRecord(p))
 	}
-	r.Seq = p.Lines
-	return r
+	return r.WithCount(p.Lines)
 }
 
 // checkImportName refuses a name that is in use. Below level 4 that includes the name of a deleted room with entries.

@@ -45,11 +45,11 @@ func (t *tx) importHistory(c *command.ImportHistory) command.Result {
 		}
 	}
 	t.set(importKey(d.key), encodeRecord(p))
-	r.Seq, r.Epoch = d.head.Seq, p.History.LastID
+	r.Seq = d.head.Seq
 	if d.head.Seq > p.Base {
 		r.TS = d.head.TS
 	}
-	return r
+	return r.WithLastID(p.History.LastID)
 }
 
 // beginHistory creates the room, or checks that it has the source of c.

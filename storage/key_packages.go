@@ -69,7 +69,7 @@ func (t *tx) addKeyPackages(c *command.AddKeyPackages) command.Result {
 	}
 	rec.Upload = max(t.index, rec.Upload+1) // a moved namespace comes from another log
 	t.set(keyPackagesKey(c.Device), encodeRecord(rec))
-	return command.Result{Epoch: rec.Upload}
+	return command.Result{}.WithUpload(rec.Upload)
 }
 
 func (p *KeyPackages) isTooLarge() bool {
@@ -83,7 +83,7 @@ func (p *KeyPackages) isTooLarge() bool {
 func (t *tx) claimKeyPackage(c *command.ClaimKeyPackage) command.Result {
 	var rec KeyPackages
 	t.getRecord(keyPackagesKey(c.Device), &rec)
-	result := command.Result{Seq: uint64(len(rec.Unused)), Epoch: rec.Upload}
+	result := command.Result{}.WithUpload(rec.Upload).WithUnused(len(rec.Unused))
 	if rec.Upload == c.Upload && len(rec.Unused) > 0 {
 		rec.Claimed = append(rec.Claimed[max(0, len(rec.Claimed)+1-claimsKept):], hashKeyPackage(rec.Unused[0]))
 		rec.Unused = rec.Unused[1:]

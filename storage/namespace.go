@@ -84,14 +84,14 @@ func (t *tx) setRules(c *command.SetRules) command.Result {
 		next.AllowedWords = c.AllowedWords.Items
 	}
 	if bytes.Equal(encodeRecord(&next), encodeRecord(was)) {
-		return command.Result{Present: true, Epoch: was.Ver}
+		return command.Result{Present: true}.WithVersion(was.Ver)
 	}
 	next.Ver++
 	t.setUncached(key(prefixRules, c.NS), encodeRecord(&next))
 	all := maps.Clone(*t.rules)
 	all[c.NS] = &next
 	t.rules = &all
-	return command.Result{TS: t.now, Epoch: next.Ver}
+	return command.Result{TS: t.now}.WithVersion(next.Ver)
 }
 
 // setIfGiven sets a field, unless to is nil.

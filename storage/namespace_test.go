@@ -32,7 +32,7 @@ func TestRulesOfNamespace(t *testing.T) {
 		t.Errorf("the value of another rule: %+v", r)
 	}
 	l.done(set)
-	if r := l.done(set); !r.Present || r.Epoch != 1 {
+	if r := l.done(set); !r.Present || r.Version() != 1 {
 		t.Errorf("the same again: %+v", r)
 	}
 	l.done(ruled(command.SetRules{AcceptInvitations: new(true)}))

@@ -149,7 +149,7 @@ func TestGroupLeavesLostNode(t *testing.T) {
 	var ids []SessionID
 	for _, node := range []string{"n1", "n2"} {
 		id := SessionID{NS: "chat", User: "a", Client: node}
-		epoch := l.as(node, &command.Take{Session: id, Node: node, Boot: 1})[0].Epoch
+		epoch := l.as(node, &command.Take{Session: id, Node: node, Boot: 1})[0].Epoch()
 		l.done(&command.PlainSubscribe{By: command.Owner{Session: id, Epoch: epoch}, Add: []command.Subscription{{Filter: "$share/g/t", QoS: 1}}})
 		ids = append(ids, id)
 	}
@@ -195,7 +195,7 @@ func BenchmarkApplyPlain(b *testing.B) {
 func TestPacketIDHasAHashFromLevel3(t *testing.T) {
 	l := newTestLog(t)
 	l.raise(2)
-	by := &command.Owner{Session: phone, Epoch: l.done(taking(phone, 60)).Epoch}
+	by := &command.Owner{Session: phone, Epoch: l.done(taking(phone, 60)).Epoch()}
 	expect := func(payload string, isFirst, isRepeat bool) {
 		t.Helper()
 		c := &command.PlainPublish{Topic: "t", Payload: []byte(payload), QoS: 2, By: by, PacketID: 1, IsFirst: isFirst}
@@ -258,7 +258,7 @@ func TestRetainedBytesAreCountedFromLevel3(t *testing.T) {
 func absentGroups(t fataler, level, groups int) (*testLog, command.Owner) {
 	l := newLog(t, openOn(t, vfs.NewMem()))
 	l.raise(level)
-	join := &command.PlainSubscribe{By: command.Owner{Session: phone, Epoch: l.done(taking(phone, 60)).Epoch}}
+	join := &command.PlainSubscribe{By: command.Owner{Session: phone, Epoch: l.done(taking(phone, 60)).Epoch()}}
 	for i := range groups {
 		join.Add = append(join.Add, command.Subscription{Filter: fmt.Sprintf("$share/g%d/t", i), QoS: 1})
 	}

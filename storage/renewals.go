@@ -106,11 +106,11 @@ func (t *tx) renew(c *command.Renew) command.Result {
 		rec.Secrets = rec.Secrets[n-MaxRenewals:]
 	}
 	t.setRenewals(k, rec)
-	res := command.Result{TS: next.Until, Seq: next.Generation}
+	var logouts uint64
 	if u := t.user(k); u != nil {
-		res.Epoch = u.Logouts
+		logouts = u.Logouts
 	}
-	return res
+	return command.Result{TS: next.Until}.WithRenewal(next.Generation, logouts)
 }
 
 // deleteRenewal removes the secret of a device and reports whether there was one.

@@ -67,8 +67,10 @@ func TestRenewalEnds(t *testing.T) {
 				renew *command.Renew
 				valid bool
 			}{{renewalOf("phone", "p", false), tc.phone}, {renewalOf("web", "w", false), tc.web}} {
-				if r := l.do(c.renew); (r.Outcome == command.Done) != c.valid || c.valid && r.Epoch != tc.logouts {
-					t.Errorf("%s: %v after %d logouts, want valid %v after %d", c.renew.Device.Client, r.Outcome, r.Epoch, c.valid, tc.logouts)
+				r := l.do(c.renew)
+				if (r.Outcome == command.Done) != c.valid || (c.valid && r.Logouts() != tc.logouts) {
+					t.Errorf("%s: %v after %d logouts, want valid %v after %d",
+						c.renew.Device.Client, r.Outcome, r.Logouts(), c.valid, tc.logouts)
 				}
 			}
 		})

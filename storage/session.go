@@ -186,7 +186,7 @@ func (t *tx) take(c *command.Take) command.Result {
 		t.publishWill(c.Session, rec)
 	}
 	t.changed.Taken = append(t.changed.Taken, Taken{Session: c.Session, Epoch: next.Epoch, Node: c.Node, Boot: c.Boot})
-	return command.Result{Epoch: next.Epoch, Present: present, Detail: admitted.Detail}
+	return command.Result{Present: present, Detail: admitted.Detail}.WithEpoch(next.Epoch)
 }
 
 // sentUntil returns the log time until which earlier connections of a session may have been sent entries after its
@@ -269,7 +269,7 @@ func (t *tx) subscribe(c *command.Subscribe) command.Result {
 	if len(c.Add) > 0 || len(c.Remove) > 0 {
 		t.setSession(c.Session, rec)
 	}
-	return command.Result{Epoch: c.Epoch, Seq: t.meta.Pos}
+	return command.Result{}.WithEpoch(c.Epoch).WithPos(t.meta.Pos)
 }
 
 func (t *tx) release(c *command.Release) command.Result {

@@ -27,7 +27,7 @@ func TestAbandonedSessionsMakeRoom(t *testing.T) {
 		}
 		visit := func(client string) {
 			l.now++
-			l.done(&command.Release{Session: id(client), Epoch: take(client).Epoch})
+			l.done(&command.Release{Session: id(client), Epoch: take(client).Epoch()})
 		}
 		visit("resumed")
 		visit("resumed")
@@ -74,12 +74,12 @@ func TestPlainSessionsAreNotReplaced(t *testing.T) {
 		}
 		add := []command.Subscription{{Filter: filter, QoS: 1}}
 		if filter == "#" || strings.HasPrefix(filter, "chat/") {
-			l.done(&command.Subscribe{Session: id, Epoch: r.Epoch, Add: add})
+			l.done(&command.Subscribe{Session: id, Epoch: r.Epoch(), Add: add})
 		}
 		if filter == "#" || filter == "set" {
-			l.done(&command.PlainSubscribe{By: command.Owner{Session: id, Epoch: r.Epoch}, Add: add})
+			l.done(&command.PlainSubscribe{By: command.Owner{Session: id, Epoch: r.Epoch()}, Add: add})
 		}
-		l.done(&command.Release{Session: id, Epoch: r.Epoch})
+		l.done(&command.Release{Session: id, Epoch: r.Epoch()})
 		return r
 	}
 	expect := func(want string) {

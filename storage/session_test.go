@@ -48,7 +48,7 @@ func TestTakeResumesSession(t *testing.T) {
 	l := newTestLog(t)
 	l.boot("a")
 	first := l.done(taking(phone, 60))
-	if first.Present || first.Epoch != 1 {
+	if first.Present || first.Epoch() != 1 {
 		t.Fatalf("%+v", first)
 	}
 	l.done(&command.Subscribe{Session: phone, Epoch: 1, Add: []command.Subscription{{Filter: "chat/rooms/r/#", QoS: 1}}})
@@ -57,7 +57,7 @@ func TestTakeResumesSession(t *testing.T) {
 	l.done(&command.Release{Session: phone, Epoch: 1, Pos: 1, Lag: []command.RoomSeq{{Room: "r", Seq: 1}}})
 	l.now += 59_999
 	second := l.done(&command.Take{Session: phone, Node: "a", Boot: 1, Expiry: 70, Backlog: 5})
-	if !second.Present || second.Epoch != 2 {
+	if !second.Present || second.Epoch() != 2 {
 		t.Fatalf("%+v", second)
 	}
 	want := &Session{
@@ -86,7 +86,7 @@ func TestTakeWithCleanStart(t *testing.T) {
 			l.now += tc.wait
 			c := taking(phone, 60)
 			c.Clean = tc.clean
-			if r := l.done(c); r.Present || r.Epoch != 2 {
+			if r := l.done(c); r.Present || r.Epoch() != 2 {
 				t.Fatalf("%+v", r)
 			}
 			want := &Session{ID: phone, Epoch: 2, Connected: true, Node: "a", Boot: 1, Expiry: 60, Pos: 1}
@@ -296,7 +296,7 @@ func TestClientIDsOfAnyKind(t *testing.T) {
 	clients := []string{"", "\x00", "\x00\x00", "\x01", "\x01\x01", "\x02", "a", "a\x00", "a\x00r", "a\x01", "ar", "\xff"}
 	for i, c := range clients {
 		id := SessionID{NS: "chat", User: "ann", Client: c}
-		e := l.done(taking(id, 60)).Epoch
+		e := l.done(taking(id, 60)).Epoch()
 		l.done(&command.Subscribe{Session: id, Epoch: e, Positions: []command.RoomSeq{{Room: "r", Seq: uint64(i + 1)}}})
 	}
 	var got []string

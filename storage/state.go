@@ -92,10 +92,11 @@ func (t *tx) setState(c *command.SetState) command.Result {
 		has = ver
 	}
 	if c.IfVer != nil && *c.IfVer != has {
-		return command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf("state %s has version %d, not %d", c.Key, has, *c.IfVer), Epoch: has}
+		detail := fmt.Sprintf("state %s has version %d, not %d", c.Key, has, *c.IfVer)
+		return command.Result{Outcome: command.Conflict, Detail: detail}.WithVersion(has)
 	}
 	if c.Data == nil && !was.set() {
-		return command.Result{Present: true, Seq: d.head.Seq, TS: d.head.TS, Epoch: ver}
+		return command.Result{Present: true, Seq: d.head.Seq, TS: d.head.TS}.WithVersion(ver)
 	}
 	if !was.set() && c.Data != nil && c.MaxKeys > 0 && d.settings.States >= c.MaxKeys {
 		return command.Result{
@@ -123,7 +124,7 @@ func (t *tx) setState(c *command.SetState) command.Result {
 		by = StateWriter{User: strings.Clone(c.From.User), Client: strings.Clone(c.Session)}
 	}
 	t.changed.state(StateName{Room: d.key, Key: strings.Clone(c.Key)}, by)
-	return command.Result{Seq: d.head.Seq, TS: ts, Epoch: ver}
+	return command.Result{Seq: d.head.Seq, TS: ts}.WithVersion(ver)
 }
 
 // beginTombstone returns a stored tombstone without its JSON. From level 3 on a deletion takes a position, which orders it

@@ -37,7 +37,7 @@ func TestState(t *testing.T) {
 		}
 	}
 	head := l.head("r").Seq
-	if r := l.done(set("mia", "topic", `{"a":1}`)); r.Epoch != 1 || r.Seq != head {
+	if r := l.done(set("mia", "topic", `{"a":1}`)); r.Version() != 1 || r.Seq != head {
 		t.Errorf("%+v", r)
 	}
 	want("topic", 1, `"data":{"a":1}`)
@@ -50,7 +50,7 @@ func TestState(t *testing.T) {
 		if outcome == command.Done {
 			continue
 		}
-		if r := l.do(c); r.Outcome != outcome || r.Epoch != 2 {
+		if r := l.do(c); r.Outcome != outcome || r.Version() != 2 {
 			t.Errorf("if_ver %d: %+v", ver, r)
 		}
 	}
@@ -58,7 +58,7 @@ func TestState(t *testing.T) {
 	c.IfVer = new(uint64(2))
 	l.done(c)
 	want("topic", 3, `"data":3`)
-	if r := l.done(set("mia", "topic", "")); r.Epoch != 4 || l.state("topic") != "" {
+	if r := l.done(set("mia", "topic", "")); r.Version() != 4 || l.state("topic") != "" {
 		t.Errorf("deleted: %+v, %s", r, l.state("topic"))
 	}
 	if r := l.done(set("mia", "topic", "")); !r.Present {
@@ -66,7 +66,7 @@ func TestState(t *testing.T) {
 	}
 	c = set("mia", "topic", `5`)
 	c.IfVer = new(uint64(0)) // only if the key is not set
-	if r := l.done(c); r.Epoch != 5 {
+	if r := l.done(c); r.Version() != 5 {
 		t.Errorf("set again: %+v", r)
 	}
 	want("topic", 5, `"data":5`)

@@ -70,7 +70,7 @@ func (t *tx) putSettings(c *command.PutSettings) command.Result {
 	if c.IfVer != nil {
 		if name, changed := rec.changedAfter(*c.IfVer, c.Set); changed {
 			detail := fmt.Sprintf("%q may have changed since version %d; the settings have version %d now, read them again", name, *c.IfVer, rec.Ver)
-			return command.Result{Outcome: command.Conflict, Epoch: rec.Ver, Detail: detail}
+			return command.Result{Outcome: command.Conflict, Detail: detail}.WithVersion(rec.Ver)
 		}
 	}
 	next := UserSettings{Ver: rec.Ver + 1, Removed: rec.Removed, Values: slices.Clone(rec.Values)}
@@ -92,7 +92,7 @@ func (t *tx) putSettings(c *command.PutSettings) command.Result {
 	}
 	if len(changed) == 0 {
 		t.setPrivacy(c.Key, c.Privacy) // the same value had no effect if an older release stored it
-		return command.Result{Present: true, Epoch: rec.Ver}
+		return command.Result{Present: true}.WithVersion(rec.Ver)
 	}
 	if n, size := len(next.Values), next.size(); n > MaxSettings || size > MaxSettingsBytes {
 		return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf(
@@ -101,7 +101,7 @@ func (t *tx) putSettings(c *command.PutSettings) command.Result {
 	t.set(userSettingsKey(c.Key), encodeRecord(next))
 	t.setPrivacy(c.Key, c.Privacy)
 	t.changed.Settings = append(t.changed.Settings, SettingsChange{User: c.Key, Ver: next.Ver, Set: changed})
-	return command.Result{TS: t.now, Epoch: next.Ver}
+	return command.Result{TS: t.now}.WithVersion(next.Ver)
 }
 
 // setPrivacy copies a user's privacy to the user's record, which nodes keep in memory. nil changes nothing.

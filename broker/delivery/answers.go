@@ -303,7 +303,7 @@ func (w *worker) answer(c *Subscriber) {
 			w.p.Stats.PublishTimes.Observe(w.p.Elapsed() - a.ReadAt)
 		}
 		if a.Request != nil {
-			w.finishSubscribe(c, a.Request, a.result.Seq)
+			w.finishSubscribe(c, a.Request, a.result.Pos())
 		}
 		w.touch(c)
 	}

@@ -82,7 +82,7 @@ func (s *Service) UploadKeys(ctx context.Context, id auth.Identity, in KeysUploa
 			return KeysUploaded{}, err
 		}
 	}
-	stored, err := s.keyPackagesAfter(ctx, device, res.Epoch)
+	stored, err := s.keyPackagesAfter(ctx, device, res.Upload())
 	return KeysUploaded{Device: in.Device, Unused: len(stored.Unused), HasLastResort: stored.LastResort != ""}, err
 }
 
@@ -150,17 +150,17 @@ func (s *Service) claimPackage(ctx context.Context, device storage.SessionID) (C
 	out := ClaimedPackage{Device: device.Client}
 	var res command.Result
 	for range claimTries {
-		stored, err := s.keyPackagesAfter(ctx, device, res.Epoch)
+		stored, err := s.keyPackagesAfter(ctx, device, res.Upload())
 		if err == nil {
 			res, err = s.calls.Write(ctx, &command.ClaimKeyPackage{Device: device, Upload: stored.Upload})
 		}
 		switch {
-		case err != nil || res.Epoch == 0:
+		case err != nil || res.Upload() == 0:
 			return out, err
-		case res.Epoch != stored.Upload || res.Seq > uint64(len(stored.Unused)):
+		case res.Upload() != stored.Upload || res.Unused() > len(stored.Unused):
 			continue
-		case res.Seq > 0:
-			out.Package = json.RawMessage(stored.Unused[len(stored.Unused)-int(res.Seq)])
+		case res.Unused() > 0:
+			out.Package = json.RawMessage(stored.Unused[len(stored.Unused)-res.Unused()])
 		default:
 			out.Package, out.IsLastResort = json.RawMessage(stored.LastResort), stored.LastResort != ""
 		}

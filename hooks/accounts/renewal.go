@@ -75,10 +75,11 @@ func (s *Service) Renew(ctx context.Context, addr netip.Addr, in RenewInput) (To
 				"user", r.Device.NS+"/"+r.Device.User, "device", r.Device.Client, "addr", addr)
 			return auth.Renewed{}, nil
 		}
-		if until = res.TS; res.Seq != r.Generation {
-			secret, err = r.SecretOf(res.Seq)
+		until = res.TS
+		if res.Generation() != r.Generation {
+			secret, err = r.SecretOf(res.Generation())
 		}
-		return auth.Renewed{Valid: true, Logouts: res.Epoch}, err
+		return auth.Renewed{Valid: true, Logouts: res.Logouts()}, err
 	})
 	if err != nil {
 		return Token{}, calls.ProblemFrom(err)

@@ -87,12 +87,12 @@ func (s *Service) SetSettings(ctx context.Context, id auth.Identity, in Settings
 	}
 	err = s.calls.Settle(ctx, func() (bool, error) {
 		stored, err := s.cfg.Store.UserSettings(cmd.Key)
-		return stored.Ver >= res.Epoch, err
+		return stored.Ver >= res.Version(), err
 	})
 	if err != nil {
 		return SettingsSet{}, s.calls.StoreError(err)
 	}
-	return SettingsSet{Ver: res.Epoch, Changed: !res.Present}, nil
+	return SettingsSet{Ver: res.Version(), Changed: !res.Present}, nil
 }
 
 // SettingsOf returns stored settings as their user gets them.

@@ -151,7 +151,8 @@ func (c *Calls) SetNamespace(ctx context.Context, id auth.Identity, in Namespace
 	if err != nil {
 		return NamespaceRules{}, err
 	}
-	if err := c.Settle(ctx, func() (bool, error) { return c.cfg.Store.Rules(cmd.NS).Ver >= res.Epoch, nil }); err != nil {
+	isApplied := func() (bool, error) { return c.cfg.Store.Rules(cmd.NS).Ver >= res.Version(), nil }
+	if err := c.Settle(ctx, isApplied); err != nil {
 		return NamespaceRules{}, c.StoreError(err)
 	}
 	return c.Namespace(ctx, id, NamespaceInput{})

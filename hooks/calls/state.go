@@ -66,12 +66,12 @@ func (c *Calls) SetState(ctx context.Context, id auth.Identity, in StateInput, c
 	}
 	err = c.Settle(ctx, func() (bool, error) {
 		v, err := c.cfg.Store.State(cmd.Room, in.Key)
-		return v != nil && v.Ver >= res.Epoch || v == nil && cmd.Data == nil, err
+		return (v != nil && v.Ver >= res.Version()) || (v == nil && cmd.Data == nil), err
 	})
 	if err != nil {
 		return StateSet{}, c.StoreError(err)
 	}
-	return StateSet{Room: in.Room, Key: in.Key, Ver: res.Epoch, Seq: res.Seq, TS: res.TS}, nil
+	return StateSet{Room: in.Room, Key: in.Key, Ver: res.Version(), Seq: res.Seq, TS: res.TS}, nil
 }
 
 // StateSetInput are the params of state.set.

@@ -164,5 +164,5 @@ func (c *Calls) WebhookRetry(ctx context.Context, id auth.Identity, in RetryInpu
 	if err != nil {
 		return Retried{}, err
 	}
-	return Retried{Name: in.Name, Retried: r.Seq}, nil
+	return Retried{Name: in.Name, Retried: r.Count()}, nil
 }

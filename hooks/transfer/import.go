@@ -295,8 +295,8 @@ func (i *importer) flush(ctx context.Context) error {
 		return nil
 	}
 	res, err := i.service.calls.Write(ctx, &i.cmd)
-	if res.Seq > 0 {
-		i.out.Lines = res.Seq
+	if res.Count() > 0 {
+		i.out.Lines = res.Count()
 	}
 	if err != nil {
 		return err

@@ -63,7 +63,7 @@ func (s *Service) beginHistory(ctx context.Context, into *command.Import, line [
 	if err != nil {
 		return nil, err
 	}
-	h.cmd.Head, h.cmd.LastID, h.headTS = res.Seq, res.Epoch, res.TS
+	h.cmd.Head, h.cmd.LastID, h.headTS = res.Seq, res.LastID(), res.TS
 	h.index = historyIndex{store: s.cfg.Store, room: into.Room, unread: res.Seq}
 	return h, s.cfg.Barrier(ctx)
 }
@@ -186,8 +186,11 @@ func (h *historyImport) flush(ctx context.Context) error {
 			h.index.add(m.ID, cmd.Head+uint64(i)+1)
 		}
 		res, err := h.service.calls.Write(ctx, &cmd)
-		if h.cmd.Head, h.headTS = res.Seq, res.TS; err == nil {
-			h.cmd.LastID, h.out.Added, h.out.Retimed = res.Epoch, h.out.Added+uint64(len(pending)), h.out.Retimed+retimed
+		h.cmd.Head, h.headTS = res.Seq, res.TS
+		if err == nil {
+			h.cmd.LastID = res.LastID()
+			h.out.Added += uint64(len(pending))
+			h.out.Retimed += retimed
 		}
 		if res.Outcome != command.Outdated || try == maxImportTries {
 			return err

@@ -71,7 +71,7 @@ func (n notes) put(ctx context.Context, id auth.Identity, in noteInput) (note, e
 	}
 	err = n.calls.Settle(ctx, func() (bool, error) {
 		v, err := n.store.State(room.Key, in.Key)
-		return v != nil && v.Ver >= res.Epoch, err
+		return v != nil && v.Ver >= res.Version(), err
 	})
 	if err != nil {
 		return note{}, n.calls.StoreError(err)

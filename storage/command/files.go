@@ -143,7 +143,7 @@ type AbandonFile struct {
 
 func (c *AbandonFile) valid() bool { return c.File.isValid() }
 
-// DropFiles deletes the records of those files that are due. Result.Seq is their number.
+// DropFiles deletes the records of those files that are due. Result.Count is their number.
 type DropFiles struct {
 	Files []FileKey `cbor:"1,keyasint"`
 }

@@ -50,7 +50,7 @@ func FuzzCommand(f *testing.F) {
 }
 
 func FuzzResult(f *testing.F) {
-	f.Add((&Result{Outcome: CIDConflict, Created: true, Seq: 1, TS: 2, Epoch: 3, Outbox: 4, Detail: "why"}).Encode())
+	f.Add((&Result{Outcome: CIDConflict, Created: true, Seq: 1, TS: 2, number: 3, Outbox: 4, Detail: "why"}).Encode())
 	f.Fuzz(func(t *testing.T, data []byte) {
 		r, err := DecodeResult(data)
 		if err != nil {

@@ -10,7 +10,7 @@ import (
 // private, and it gets its members only after all entries.
 //
 // Lines are counted, and each has the hash of the file up to it. An interrupted import can therefore resume, and a
-// repeated one changes nothing. Result.Seq is the number of lines imported so far, whatever the outcome. If a line is
+// repeated one changes nothing. Result.Count has the lines imported so far, whatever the outcome. If a line is
 // refused, the lines before it in the same command stay imported.
 type Import struct {
 	Room  RoomKey      `cbor:"1,keyasint"`

@@ -3,7 +3,8 @@ package command
 // ImportHistory adds messages of another system to a room. They have rising ids, and the log keeps the last one. So an
 // import can resume, and a newer export adds only newer messages. The room is closed until the first End.
 //
-// Result.Seq and Result.TS are those of the room's head, and Result.Epoch is the last id. Outdated means that the head is not Head.
+// Result.Seq and Result.TS are those of the room's head, and Result.LastID is the last id.
+// Outdated means that the head is not Head.
 type ImportHistory struct {
 	Room   RoomKey `cbor:"1,keyasint"`
 	By     Actor   `cbor:"2,keyasint"`

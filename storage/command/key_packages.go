@@ -14,9 +14,9 @@ func (c *AddKeyPackages) valid() bool { return ValidName(c.Device.NS) && validPe
 // Actor returns the user of the device.
 func (c *AddKeyPackages) Actor() UserKey { return UserKey{NS: c.Device.NS, User: c.Device.User} }
 
-// ClaimKeyPackage removes the oldest key package of a device. The Seq of its result is the number of packages before.
+// ClaimKeyPackage removes the oldest key package of a device. Result.Unused is the number of packages before.
 // So the proposer finds the package in its own copy of the list, and no result stores a user's data.
-// If an upload has come after that copy, nothing is removed, and the Epoch of the result differs from Upload.
+// If an upload has come after that copy, nothing is removed, and Result.Upload differs from Upload.
 type ClaimKeyPackage struct {
 	Device SessionID `cbor:"1,keyasint"`
 	Upload uint64    `cbor:"2,keyasint"`

@@ -51,7 +51,7 @@ func (c *Logout) valid() bool { return validUser(c.Key) }
 // Renew stores the hash of a renewal secret, with which a device gets tokens without the password (New), or records the
 // use of a stored one. Both keep the secret valid for TTL more ms. A device has one secret, which New replaces.
 //
-// All generations of a secret have the same hash. Result.Seq is the generation that the device must use next.
+// All generations of a secret have the same hash. Result.Generation is the one that the device must use next.
 // Result.Present reports that the generation was outdated, and that the command has ended the device's logins.
 type Renew struct {
 	Device SessionID `cbor:"1,keyasint"`

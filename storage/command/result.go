@@ -55,8 +55,9 @@ type Result struct {
 	Pending   bool   // Moderate, RoomCreate: invited users must accept first
 	Seq       uint64 // Append, Join, Leave, Moderate: seq of the entry
 	// TS is the time of the entry in ms. With Muted, Banned and SlowMode it is the remaining time in ms, 0 = no end.
-	TS    int64
-	Epoch uint64 // Take; Renew: number of the user's logouts; SetState, PutSettings: version
+	TS int64
+	// number has another meaning for each command; result_values.go has its constructors and accessors.
+	number uint64
 	// Outbox is the number of the outbox item whose FollowUp updates the lists of the user, 0 = none.
 	Outbox uint64
 	Detail string // explains a refusal to users
@@ -83,7 +84,7 @@ const (
 	resultMinBytes = 7
 )
 
-// Encode returns the stored form: version, outcome, flags, uvarints seq ts epoch outbox, then Text. The limit has no
+// Encode returns the stored form: version, outcome, flags, uvarints seq ts number outbox, then Text. The limit has no
 // bytes of its own, because the releases store and send it in the text.
 func (r *Result) Encode() []byte {
 	b := make([]byte, 3, resultMinBytes+16+len(r.Detail))
@@ -102,7 +103,7 @@ func (r *Result) Encode() []byte {
 	}
 	b = binary.AppendUvarint(b, r.Seq)
 	b = binary.AppendUvarint(b, uint64(r.TS))
-	b = binary.AppendUvarint(b, r.Epoch)
+	b = binary.AppendUvarint(b, r.number)
 	b = binary.AppendUvarint(b, r.Outbox)
 	return append(b, r.Text()...)
 }
@@ -126,7 +127,7 @@ func DecodeResult(b []byte) (Result, error) {
 		Pending:   b[2]&flagPending != 0,
 	}
 	b = b[3:]
-	for _, dst := range []*uint64{&r.Seq, (*uint64)(nil), &r.Epoch, &r.Outbox} {
+	for _, dst := range []*uint64{&r.Seq, (*uint64)(nil), &r.number, &r.Outbox} {
 		v, n := binary.Uvarint(b)
 		if n <= 0 {
 			return Result{}, ErrResult

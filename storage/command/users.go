@@ -112,7 +112,7 @@ func (c *PutUser) valid() bool {
 }
 
 // PutSettings changes private settings of a user. With IfVer it changes nothing if one of them was changed after that
-// version. Result.Epoch is the version of the settings.
+// version. Result.Version is the version of the settings.
 type PutSettings struct {
 	Key   UserKey     `cbor:"1,keyasint"`
 	Set   []Attribute `cbor:"2,keyasint"`

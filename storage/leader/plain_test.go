@@ -36,7 +36,8 @@ func TestPlainLogIsTrimmed(t *testing.T) {
 			n.apply(&command.RaiseLevel{Level: 2})
 			for seq := range uint64(10) {
 				if id := (storage.SessionID{NS: "chat", User: "ann"}); seq == 4 {
-					by := command.Owner{Session: id, Epoch: n.apply(&command.Take{Session: id, Node: "a", Boot: 1, Expiry: storage.NeverExpires}).Epoch}
+					taken := n.apply(&command.Take{Session: id, Node: "a", Boot: 1, Expiry: storage.NeverExpires})
+					by := command.Owner{Session: id, Epoch: taken.Epoch()}
 					n.apply(&command.PlainSubscribe{By: by, Add: []command.Subscription{{Filter: c.filter, QoS: c.qos, Pos: seq}}})
 					n.apply(&command.Release{Session: id, Epoch: by.Epoch})
 				}
