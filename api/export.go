@@ -59,13 +59,17 @@ func (a *API) registerExport(h huma.API) {
 		if err := a.await(ctx, in.Consistency); err != nil {
 			return nil, fail(err)
 		}
-		return a.export(ctx, in.AcceptEncoding, func() (*transfer.Export, error) { return a.cfg.Transfer.ExportRoom(identityOf(ctx), in.Room) })
+		return a.export(ctx, in.AcceptEncoding, func() (*transfer.Export, error) {
+			return a.cfg.Transfer.ExportRoom(identityOf(ctx), in.Room)
+		})
 	})
 	huma.Register(h, lines("user.export"), func(ctx context.Context, in *exportUserRequest) (*huma.StreamResponse, error) {
 		if err := a.await(ctx, in.Consistency); err != nil {
 			return nil, fail(err)
 		}
-		return a.export(ctx, in.AcceptEncoding, func() (*transfer.Export, error) { return a.cfg.Transfer.ExportUser(identityOf(ctx), in.User) })
+		return a.export(ctx, in.AcceptEncoding, func() (*transfer.Export, error) {
+			return a.cfg.Transfer.ExportUser(identityOf(ctx), in.User)
+		})
 	})
 	imports := a.operation("room.import")
 	imports.Errors = append(imports.Errors, http.StatusRequestEntityTooLarge)
@@ -97,7 +101,10 @@ func (a *API) registerExport(h huma.API) {
 	op := h.OpenAPI().Paths[imports.Path].Post
 	op.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{linesType: {Schema: &huma.Schema{Type: huma.TypeString}}}}
 	op.Responses["200"] = &huma.Response{Description: "OK", Content: map[string]*huma.MediaType{
-		"application/json": {Schema: h.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[transfer.ImportedRoom](), true, "ImportedRoom")},
+		"application/json": {
+			Schema: h.OpenAPI().Components.Schemas.Schema(
+				reflect.TypeFor[transfer.ImportedRoom](), true, "ImportedRoom"),
+		},
 	}}
 }
 
@@ -108,7 +115,9 @@ func answerJSON(w http.ResponseWriter, v any) {
 
 // export streams an export. If it fails, the connection is cut, so that the client notices that the export is
 // incomplete.
-func (a *API) export(ctx context.Context, accept string, of func() (*transfer.Export, error)) (*huma.StreamResponse, error) {
+func (a *API) export(
+	ctx context.Context, accept string, of func() (*transfer.Export, error),
+) (*huma.StreamResponse, error) {
 	e, err := of()
 	if err != nil {
 		return nil, fail(err)

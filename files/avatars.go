@@ -94,7 +94,9 @@ func (s *Service) setAvatar(ctx context.Context, cmd *command.SetAvatar) error {
 type AvatarRemoved struct{}
 
 // RemoveUserAvatar deletes the avatar of a user, and its attribute.
-func (s *Service) RemoveUserAvatar(ctx context.Context, id auth.Identity, in accounts.UserInput) (AvatarRemoved, error) {
+func (s *Service) RemoveUserAvatar(
+	ctx context.Context, id auth.Identity, in accounts.UserInput,
+) (AvatarRemoved, error) {
 	return AvatarRemoved{}, s.removeAvatar(ctx, id, Owner{User: in.User})
 }
 

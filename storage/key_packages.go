@@ -46,7 +46,8 @@ func (t *tx) addKeyPackages(c *command.AddKeyPackages) command.Result {
 		return refused("the device has no published keys; call keys.set first")
 	}
 	var rec KeyPackages
-	if t.getRecord(keyPackagesKey(c.Device), &rec); c.Replaces {
+	t.getRecord(keyPackagesKey(c.Device), &rec)
+	if c.Replaces {
 		rec.Unused = nil
 	}
 	if c.Replaces || c.LastResort != "" {

@@ -123,7 +123,8 @@ func TestNoWillBeyondOneCommand(t *testing.T) {
 	var last command.Release
 	for i := range sessionsPerEnd + 1 {
 		last.Session = deviceOf("ann", fmt.Sprintf("d%03d", i))
-		last.Epoch = l.done(&command.Take{Session: last.Session, Node: "a", Boot: 1, Expiry: 60, Will: say("r", "ann", "bye")}).Epoch()
+		take := &command.Take{Session: last.Session, Node: "a", Boot: 1, Expiry: 60, Will: say("r", "ann", "bye")}
+		last.Epoch = l.done(take).Epoch()
 	}
 	l.done(&command.Logout{Key: someone("ann"), All: true})
 	last.KeepWill = true

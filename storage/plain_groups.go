@@ -262,7 +262,8 @@ func (t *tx) takeBacklog(group string, take func(*groupQueue, backlogItem) bool)
 	first := q.First
 	for ; !q.empty() && t.err == nil; q.First++ {
 		var item backlogItem
-		if t.getRecord(backlogKey(group, q.First), &item); !take(q, item) {
+		t.getRecord(backlogKey(group, q.First), &item)
+		if !take(q, item) {
 			break
 		}
 		t.del(backlogKey(group, q.First))

@@ -55,7 +55,8 @@ func (t *tx) tailWithEnd(c *command.Append) (tail []byte, ok bool) {
 
 func (t *tx) endStream(c *command.EndStream) command.Result {
 	var imported Imported
-	if t.getRecord(importKey(c.Room), &imported); imported.Room != nil {
+	t.getRecord(importKey(c.Room), &imported)
+	if imported.Room != nil {
 		return refused("the import of room %q has not finished", c.Room.Room)
 	}
 	if !t.unlistStream(c.Room, c.Seq) {

@@ -123,7 +123,8 @@ func (t *tx) unreadThreadOf(d *draft, user string, seq uint64) (thread uint64, i
 		return 0, false
 	}
 	var marks ThreadMarks
-	if t.getRecord(threadMarksKey(d.key, user), &marks); marks.ReadIn(of.Thread) >= seq {
+	t.getRecord(threadMarksKey(d.key, user), &marks)
+	if marks.ReadIn(of.Thread) >= seq {
 		return 0, false
 	}
 	return of.Thread, of.IsOutside

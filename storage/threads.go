@@ -92,7 +92,8 @@ func (t *tx) addToThread(d *draft, e *Entry) {
 		d.changeSettings().HasThreads = true
 	}
 	var was threadCounts
-	isAnswer := t.getRecord(threadKey(threadKindCounts, d.key, thread), &was) || thread < e.Seq && t.mayBeginThread(d, thread)
+	isAnswer := t.getRecord(threadKey(threadKindCounts, d.key, thread), &was) ||
+		(thread < e.Seq && t.mayBeginThread(d, thread))
 	t.set(threadKey(threadKindBySeq, d.key, e.Seq), encodeRecord(messageThread{Thread: thread, IsOutside: isAnswer && !e.isInRoom()}))
 	if e.Erased > 0 { // an imported stub
 		return
@@ -125,7 +126,8 @@ func (t *tx) storeThread(k RoomKey, thread uint64, was, now threadCounts) {
 // indexingThread returns the thread whose index has a message, or 0.
 func (t *tx) indexingThread(d *draft, seq uint64) uint64 {
 	var of messageThread
-	if !d.settings.HasThreads || !t.getRecord(threadKey(threadKindBySeq, d.key, seq), &of) || t.get(threadIndexKey(d.key, of.Thread, seq)) == nil {
+	if !d.settings.HasThreads || !t.getRecord(threadKey(threadKindBySeq, d.key, seq), &of) ||
+		t.get(threadIndexKey(d.key, of.Thread, seq)) == nil {
 		return 0
 	}
 	return of.Thread

@@ -42,7 +42,8 @@ func TestNewUsersCannotImitateOthers(t *testing.T) {
 func TestDisplayNamesCannotImitateTheBroker(t *testing.T) {
 	r := newRig(t, Config{Register: RegisterOpen})
 	for _, name := range []string{"System", "Ｓystem", "sys\u200btem", "deleted~", "Deleted ~ 1", "guest~ann"} {
-		if _, p := r.Call("", "user.register", `{"user":"ann","password":"pw","name":"`+name+`"}`); p == nil || p.Code != problem.BadPayload {
+		_, p := r.Call("", "user.register", `{"user":"ann","password":"pw","name":"`+name+`"}`)
+		if p == nil || p.Code != problem.BadPayload {
 			t.Errorf("%q: %v", name, p)
 		}
 	}

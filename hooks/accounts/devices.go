@@ -156,7 +156,9 @@ func deviceBytes(d *Device) int {
 }
 
 // devicesOf returns an item for each client id and each device of a login, in byte order.
-func (s *Service) devicesOf(ctx context.Context, ns, user string, own bool) (out []*Device, missing []string, err error) {
+func (s *Service) devicesOf(
+	ctx context.Context, ns, user string, own bool,
+) (out []*Device, missing []string, err error) {
 	byID := map[string]*Device{}
 	of := func(id string) *Device {
 		if byID[id] == nil {
@@ -257,11 +259,13 @@ func (s *Service) KickDevices(ctx context.Context, id auth.Identity, in KickInpu
 	if in.All {
 		device, except = "", login
 	}
-	closing := s.shared.Online.Disconnect(ctx, id.Namespace, user, device, except) // first, so that clients get its reason code
+	// The connections close first, so that clients get this reason code.
+	closing := s.shared.Online.Disconnect(ctx, id.Namespace, user, device, except)
 	tokensStay := false
 	for _, cmd := range s.logoutsOf(id, &in, &out, login) {
 		if _, err := s.calls.Write(ctx, cmd); err != nil {
-			if tokensStay = calls.ProblemFrom(err).Code == problem.Limit; tokensStay {
+			tokensStay = calls.ProblemFrom(err).Code == problem.Limit
+			if tokensStay {
 				break
 			}
 			return Kicked{}, err
@@ -290,7 +294,9 @@ func (s *Service) KickDevices(ctx context.Context, id auth.Identity, in KickInpu
 // logoutsOf returns the commands that end the tokens of removed devices. login is the device of the token with which
 // the named device is connected, or that device itself.
 func (s *Service) logoutsOf(id auth.Identity, in *KickInput, out *Kicked, login string) []*command.Logout {
-	base := command.Logout{Key: storage.UserKey{NS: id.Namespace, User: out.User}, Keep: s.cfg.Auth.TokenLife().Milliseconds()}
+	base := command.Logout{
+		Key: storage.UserKey{NS: id.Namespace, User: out.User}, Keep: s.cfg.Auth.TokenLife().Milliseconds(),
+	}
 	if id.Service && id.User == out.User { // a key ends by its file
 		return nil
 	}

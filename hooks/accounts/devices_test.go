@@ -13,7 +13,9 @@ import (
 
 func TestDeviceIsRemovedAtTheLimitOfLogouts(t *testing.T) {
 	r, ann := newRig(t, Config{}), storage.UserKey{NS: "chat", User: "ann"}
-	r.Log.Apply(&command.SetPush{Session: storage.SessionID{NS: ann.NS, User: ann.User, Client: "phone"}, Provider: "fcm", Token: "abc"})
+	r.Log.Apply(&command.SetPush{
+		Session: storage.SessionID{NS: ann.NS, User: ann.User, Client: "phone"}, Provider: "fcm", Token: "abc",
+	})
 	for i, outcome := 0, command.Done; outcome == command.Done; i++ {
 		outcome = r.Log.Apply(&command.Logout{Key: ann, Device: strconv.Itoa(i), Keep: time.Hour.Milliseconds()}).Outcome
 	}

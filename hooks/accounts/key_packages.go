@@ -87,7 +87,9 @@ func (s *Service) UploadKeys(ctx context.Context, id auth.Identity, in KeysUploa
 }
 
 // keyPackagesAfter returns the packages of a device once this node has an upload.
-func (s *Service) keyPackagesAfter(ctx context.Context, device storage.SessionID, upload uint64) (stored storage.KeyPackages, _ error) {
+func (s *Service) keyPackagesAfter(
+	ctx context.Context, device storage.SessionID, upload uint64,
+) (stored storage.KeyPackages, _ error) {
 	err := s.calls.Settle(ctx, func() (_ bool, err error) {
 		stored, err = s.cfg.Store.KeyPackages(device)
 		return stored.Upload >= upload, err
@@ -117,7 +119,8 @@ func (s *Service) ClaimKeys(ctx context.Context, id auth.Identity, in KeysClaimI
 	}
 	out := KeysClaimed{User: in.User, Devices: make([]ClaimedPackage, len(devices))}
 	for i, d := range devices {
-		if out.Devices[i], err = s.claimPackage(ctx, storage.SessionID{NS: id.Namespace, User: in.User, Client: d.Device}); err != nil {
+		device := storage.SessionID{NS: id.Namespace, User: in.User, Client: d.Device}
+		if out.Devices[i], err = s.claimPackage(ctx, device); err != nil {
 			return KeysClaimed{}, err
 		}
 	}

@@ -57,7 +57,9 @@ type LinkedUser struct {
 }
 
 // CreatePasswordLink returns a link that sets the password of a user once. It ends the user's last link.
-func (s *Service) CreatePasswordLink(ctx context.Context, id auth.Identity, in PasswordLinkInput) (PasswordLink, error) {
+func (s *Service) CreatePasswordLink(
+	ctx context.Context, id auth.Identity, in PasswordLinkInput,
+) (PasswordLink, error) {
 	if err := s.mayCreateLink(id, &in); err != nil {
 		return PasswordLink{}, err
 	}
@@ -80,13 +82,15 @@ func (s *Service) CreatePasswordLink(ctx context.Context, id auth.Identity, in P
 	raw = append(raw, id.Namespace+"/"+in.User...)
 	sum := sha256.Sum256(raw)
 	u, err := s.putUser(ctx, &command.PutUser{
-		Key: storage.UserKey{NS: id.Namespace, User: in.User}, By: calls.ActorOf(id), Link: sum[:], LinkTTL: ttl.Milliseconds(),
+		Key: storage.UserKey{NS: id.Namespace, User: in.User}, By: calls.ActorOf(id),
+		Link: sum[:], LinkTTL: ttl.Milliseconds(),
 	})
 	if err != nil {
 		return PasswordLink{}, err
 	}
 	token := linkEncoding.EncodeToString(raw)
-	return PasswordLink{URL: s.cfg.LoginPage(id.Namespace) + "#password=" + token, Token: token, ExpiresAt: u.Updated + ttl.Milliseconds()}, nil
+	url := s.cfg.LoginPage(id.Namespace) + "#password=" + token
+	return PasswordLink{URL: url, Token: token, ExpiresAt: u.Updated + ttl.Milliseconds()}, nil
 }
 
 func (s *Service) mayCreateLink(id auth.Identity, in *PasswordLinkInput) error {
@@ -147,7 +151,8 @@ func (s *Service) UsePasswordLink(ctx context.Context, _ auth.Identity, in Passw
 }
 
 func (s *Service) linkedUser(u *storage.User) LinkedUser {
-	return LinkedUser{Login: strings.TrimPrefix(u.Key.NS+"/"+u.Key.User, s.shared.DefaultNamespace+"/"), Name: u.Name, IsReset: u.Hash != ""}
+	login := strings.TrimPrefix(u.Key.NS+"/"+u.Key.User, s.shared.DefaultNamespace+"/")
+	return LinkedUser{Login: login, Name: u.Name, IsReset: u.Hash != ""}
 }
 
 // endedLink is the same for all tokens that match no link, so it does not reveal which users exist.

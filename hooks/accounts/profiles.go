@@ -57,7 +57,8 @@ func (s *Service) Profiles(_ context.Context, id auth.Identity, in ProfilesInput
 			continue
 		}
 		p := s.calls.ProfileOf(u, full)
-		if left -= calls.ProfileSize(&p); left < 0 && len(out.Users) > 0 {
+		left -= calls.ProfileSize(&p)
+		if left < 0 && len(out.Users) > 0 {
 			out.Rest = in.Users[i:]
 			break
 		}

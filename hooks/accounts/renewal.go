@@ -40,7 +40,8 @@ func (s *Service) loginRenewable(ctx context.Context, addr netip.Addr, in LoginI
 	}
 	res, err := s.calls.Write(ctx, cmd)
 	if err != nil {
-		s.log.Debug("a login gets no renewal secret", "user", r.Device.NS+"/"+r.Device.User, "device", r.Device.Client, "reason", err)
+		s.log.Debug("a login gets no renewal secret",
+			"user", r.Device.NS+"/"+r.Device.User, "device", r.Device.Client, "reason", err)
 		return out, nil
 	}
 	out.Renewal, out.RenewalExpiresAt = r.Secret, res.TS

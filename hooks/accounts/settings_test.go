@@ -15,7 +15,8 @@ func TestSettingsAndKeys(t *testing.T) {
 	r := newRig(t, Config{})
 	r.Must("alice", "room.create", `{"room":"priv"}`)
 	r.Must("alice", "room.invite", `{"room":"priv","user":"bob"}`)
-	if _, p := r.Call("bob", "settings.set", `{"settings":{"a":1}}`); p == nil || p.Code != problem.Conflict || !strings.Contains(p.Detail, "upgrade") {
+	_, p := r.Call("bob", "settings.set", `{"settings":{"a":1}}`)
+	if p == nil || p.Code != problem.Conflict || !strings.Contains(p.Detail, "upgrade") {
 		t.Errorf("at level 1: %+v", p)
 	}
 	r.Log.Apply(&command.RaiseLevel{Level: 2})

@@ -66,10 +66,12 @@ func (s *Service) UserSet(ctx context.Context, id auth.Identity, in UserSetInput
 		return calls.Profile{}, err
 	}
 	if !full {
-		return calls.Profile{}, problem.New(problem.Forbidden, "Only admins and service keys with the scope users may change other users.")
+		return calls.Profile{}, problem.New(problem.Forbidden,
+			"Only admins and service keys with the scope users may change other users.")
 	}
 	if in.Name == nil && in.Password == nil && in.Attributes == nil && in.Disabled == nil {
-		return calls.Profile{}, problem.New(problem.BadPayload, "There is nothing to change; give name, password, attributes or disabled.")
+		return calls.Profile{}, problem.New(problem.BadPayload,
+			"There is nothing to change; give name, password, attributes or disabled.")
 	}
 	if in.Password != nil || in.Disabled != nil {
 		if err := s.calls.ProtectConfigured(id, k.NS, k.User); err != nil {

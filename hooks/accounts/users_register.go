@@ -43,7 +43,8 @@ func (s *Service) UserRegister(ctx context.Context, id auth.Identity, in UserReg
 		return calls.Profile{}, err
 	}
 	if s.shared.Desks.ReservesUser(ns, user) {
-		return calls.Profile{}, problem.New(problem.Forbidden, "user: names that begin with visitor. belong to the support desk of this namespace; choose another.")
+		return calls.Profile{}, problem.New(problem.Forbidden,
+			"user: names that begin with visitor. belong to the support desk of this namespace; choose another.")
 	}
 	if topic.IsDots(user) {
 		if u, err := s.cfg.Store.User(ns, user); err == nil && !u.HasAccount() {
@@ -88,7 +89,9 @@ func (s *Service) UserRegister(ctx context.Context, id auth.Identity, in UserReg
 }
 
 // mayRegister returns the namespace and name that a caller may register.
-func (s *Service) mayRegister(ctx context.Context, id auth.Identity, in *UserRegisterInput) (ns, user string, err error) {
+func (s *Service) mayRegister(
+	ctx context.Context, id auth.Identity, in *UserRegisterInput,
+) (ns, user string, err error) {
 	def := s.shared.DefaultNamespace
 	if id.Admin {
 		def = id.Namespace
@@ -108,7 +111,8 @@ func (s *Service) mayRegister(ctx context.Context, id auth.Identity, in *UserReg
 	switch {
 	case s.cfg.Register == RegisterOpen && in.Token == "":
 		if ns != s.shared.DefaultNamespace {
-			return "", "", problem.New(problem.Forbidden, "Without a token you can register only in the namespace %s.", s.shared.DefaultNamespace)
+			return "", "", problem.New(problem.Forbidden,
+				"Without a token you can register only in the namespace %s.", s.shared.DefaultNamespace)
 		}
 		return ns, user, s.refuseNameOfACL(ns, user)
 	case s.cfg.Register == RegisterClosed:

@@ -55,7 +55,7 @@ func (s *Service) UserSearch(_ context.Context, id auth.Identity, in UserSearchI
 		if s.shared.Desks.ReservesUser(id.Namespace, u.Key.User) { // an admin has given the visitor a profile
 			continue
 		}
-		p := s.calls.ProfileOf(u, id.Admin || u.Key.User == id.User && !id.Service)
+		p := s.calls.ProfileOf(u, id.Admin || (u.Key.User == id.User && !id.Service))
 		size := calls.ProfileSize(&p)
 		if left -= size; left < 0 && i > 0 {
 			page.Next = found.Positions[i-1]

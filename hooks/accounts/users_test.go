@@ -96,7 +96,10 @@ func TestUserSearchPages(t *testing.T) {
 	for i := range users {
 		u := fmt.Sprintf("u%03d", i)
 		a := command.Attribute{Name: "bio", Value: []byte(`"` + strings.Repeat("x", storage.MaxAttributeBytes-10) + `"`)}
-		r.Log.Apply(&command.PutUser{Key: storage.UserKey{NS: "chat", User: u}, By: command.Actor{User: u}, Register: true, Set: []command.Attribute{a}})
+		r.Log.Apply(&command.PutUser{
+			Key: storage.UserKey{NS: "chat", User: u}, By: command.Actor{User: u}, Register: true,
+			Set: []command.Attribute{a},
+		})
 	}
 	seen := map[string]bool{}
 	pages := 0
@@ -149,7 +152,7 @@ func TestLogoutParams(t *testing.T) {
 		{"bob", LogoutInput{Device: "d"}, ""},
 	} {
 		_, err := r.Logout(context.Background(), as(tc.as), tc.in)
-		if (err == nil) != (tc.code == "") || err != nil && calls.ProblemFrom(err).Code != tc.code {
+		if (err == nil) != (tc.code == "") || (err != nil && calls.ProblemFrom(err).Code != tc.code) {
 			t.Errorf("%s %+v: %v, want %s", tc.as, tc.in, err, tc.code)
 		}
 	}

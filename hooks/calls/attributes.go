@@ -23,8 +23,8 @@ const (
 	maxDepth         = 8 // nesting depth of its value
 )
 
-// ReadAttributes parses changes of attributes, sorted by name. may returns why the caller may not set one; nil = all are
-// allowed.
+// ReadAttributes parses changes of attributes, sorted by name. may returns why the caller may not set one;
+// nil = all are allowed.
 func ReadAttributes(in map[string]json.RawMessage, may func(name string) error) ([]command.Attribute, error) {
 	return ReadValues("attributes", in, 2*storage.MaxAttributes, func(name string) error {
 		if !topic.ValidRoom(name) || len(name) > maxAttributeName {
@@ -37,9 +37,11 @@ func ReadAttributes(in map[string]json.RawMessage, may func(name string) error) 
 	})
 }
 
-// ReadValues parses changes of JSON values, sorted by name. A null removes the value. param is the name of the param for
-// errors, most the limit of changes, and check returns why a name is refused.
-func ReadValues(param string, in map[string]json.RawMessage, most int, check func(name string) error) ([]command.Attribute, error) {
+// ReadValues parses changes of JSON values, sorted by name. A null removes the value. param is the name of
+// the param for errors, most the limit of changes, and check returns why a name is refused.
+func ReadValues(
+	param string, in map[string]json.RawMessage, most int, check func(name string) error,
+) ([]command.Attribute, error) {
 	var out []command.Attribute
 	if len(in) > most {
 		return nil, problem.New(problem.BadPayload, "%s: one call may change at most %d.", param, most)

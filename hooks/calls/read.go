@@ -123,7 +123,8 @@ func (c *Calls) ParseMark(id auth.Identity, room string, payload []byte) (comman
 		err = strictJSON(payload, &in)
 	}
 	if err != nil {
-		return command.MarkOf{}, problem.New(problem.BadPayload, `A read mark must be {"seq":42}, or {"delivered":42}; %s.`, JSONFault(err))
+		return command.MarkOf{}, problem.New(problem.BadPayload,
+			`A read mark must be {"seq":42}, or {"delivered":42}; %s.`, JSONFault(err))
 	}
 	return c.MarkOf(id, ReadInput{Room: room, Seq: in.Seq, Delivered: in.Delivered})
 }

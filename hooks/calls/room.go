@@ -112,7 +112,8 @@ func (c *Calls) infoOf(r *storage.Room, role storage.Role) RoomInfo {
 		Room: r.Key.Room, Kind: r.Kind.String(), Name: r.Name, Guest: r.GuestMay().String(), Frozen: r.Frozen,
 		SlowMode: r.Slow, State: r.StateBy.String(), StateInterval: r.StateMS, LiveInterval: r.LiveMS,
 		NotifyDefault: NotifyName(r.Notify),
-		Pinned:        c.ReadablePins(r), Members: r.Members, Head: r.Head.Seq, N: r.Head.N, First: r.Head.First, CreatedAt: r.Made, Role: role,
+		Pinned:        c.ReadablePins(r), Members: r.Members,
+		Head: r.Head.Seq, N: r.Head.N, First: r.Head.First, CreatedAt: r.Made, Role: role,
 	}
 }
 

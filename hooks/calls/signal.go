@@ -94,7 +94,8 @@ func (c *Calls) maySignal(id auth.Identity, user string) error {
 	if id.Service || id.User == user {
 		return nil
 	}
-	if blocked, err := c.Visibility().EitherBlocks(id.Namespace, id.User, user); err != nil { // blocks also apply to admins
+	// Blocks also apply to admins.
+	if blocked, err := c.Visibility().EitherBlocks(id.Namespace, id.User, user); err != nil {
 		return c.StoreError(err)
 	} else if blocked {
 		return noSignal(user)

@@ -4,8 +4,8 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// CheckTime returns a refusal for a time that is not in milliseconds since the epoch. name is that of its param. Read in
-// the other unit, such a time is one since 2001; as milliseconds it is in 1970, or thousands of years away.
+// CheckTime returns a refusal for a time that is not in milliseconds since the epoch. name is that of its param.
+// Read in the other unit, such a time is one since 2001; as milliseconds it is in 1970, or thousands of years away.
 func CheckTime(name string, t int64) *problem.Problem {
 	unit, ms := "", int64(0)
 	switch {

@@ -188,9 +188,11 @@ func (s *Service) ExportRoom(id auth.Identity, name string) (*Export, error) {
 		Madang: "room", Version: version, Head: room.Head.Seq, First: room.Head.First, At: now,
 		Room: &ExportRoom{
 			Room: name, Kind: room.Kind.String(), Name: room.Name, Guest: room.Guest.String(), Frozen: room.Frozen, SlowMode: room.Slow,
-			Pinned: s.calls.ReadablePins(room), State: room.StateBy.String(), StateInterval: room.StateMS, LiveInterval: room.LiveMS,
+			Pinned: s.calls.ReadablePins(room), State: room.StateBy.String(),
+			StateInterval: room.StateMS, LiveInterval: room.LiveMS,
 			BeforeSend: calls.BeforeSendOf(room), Owner: owner, CreatedAt: room.Made,
-			HistoryFrom: room.HistoryFrom, Attributes: calls.AttributesOf(room.Attributes), Notify: calls.NotifyName(room.Notify),
+			HistoryFrom: room.HistoryFrom, Attributes: calls.AttributesOf(room.Attributes),
+			Notify: calls.NotifyName(room.Notify),
 		},
 	}}
 	e.reader = id

@@ -25,7 +25,8 @@ func (e *Export) isDeleted(ns, user string) bool {
 	k := storage.UserKey{NS: ns, User: user}
 	deleted, known := e.deletedUsers[k]
 	if !known {
-		if deleted = e.service.isDeleted(ns, user); e.deletedUsers == nil || len(e.deletedUsers) == maxKnownUsers {
+		deleted = e.service.isDeleted(ns, user)
+		if e.deletedUsers == nil || len(e.deletedUsers) == maxKnownUsers {
 			e.deletedUsers = map[storage.UserKey]bool{}
 		}
 		e.deletedUsers[k] = deleted

@@ -25,7 +25,8 @@ func TestExportWithoutDeletedUsers(t *testing.T) {
 		}
 	}
 	for _, user := range []string{"ann", "eve"} {
-		if got := r.Must("admin", "user.delete", `{"user":"`+user+`","mode":"erase"}`); got != `{"user":"`+user+`","mode":"erase","deleting":true}` {
+		got := r.Must("admin", "user.delete", `{"user":"`+user+`","mode":"erase"}`)
+		if got != `{"user":"`+user+`","mode":"erase","deleting":true}` {
 			t.Error(got)
 		}
 		u, err := r.Log.Store.User("chat", user)
@@ -51,7 +52,8 @@ func TestExportWithoutDeletedUsers(t *testing.T) {
 	if got, err := r.ImportRoom(t.Context(), as("admin"), "copy", strings.NewReader(after)); err != nil || !got.Done {
 		t.Errorf("%+v, %v", got, err)
 	}
-	if got := r.Must("admin", "user.get", `{"user":"ann"}`); !strings.Contains(got, `"deleted":"erase","removed":{"rooms":1,"messages":1,"states":0,"done_at":`) {
+	got := r.Must("admin", "user.get", `{"user":"ann"}`)
+	if !strings.Contains(got, `"deleted":"erase","removed":{"rooms":1,"messages":1,"states":0,"done_at":`) {
 		t.Error(got)
 	}
 }

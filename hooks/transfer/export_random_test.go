@@ -200,14 +200,18 @@ func (r *randomRoom) moderate(by string) {
 func (r *randomRoom) deleteUser(user string) {
 	mode := rapid.SampledFrom([]command.DeleteMode{command.Anonymise, command.Erase}).Draw(r.T, "mode")
 	account := storage.UserKey{NS: "chat", User: user}
-	if res := r.rig.Log.Apply(&command.DeleteUser{Key: account, By: command.Actor{User: "admin", Admin: true}, Mode: mode}); res.Outcome != command.Done || res.Present {
+	admin := command.Actor{User: "admin", Admin: true}
+	deleted := r.rig.Log.Apply(&command.DeleteUser{Key: account, By: admin, Mode: mode})
+	if deleted.Outcome != command.Done || deleted.Present {
 		return
 	}
 	all, err := r.rig.Log.Store.Deletions(1)
 	if err != nil || len(all) != 1 {
 		r.T.Fatalf("%d deletions, %v", len(all), err)
 	}
-	r.rig.Log.Apply(&command.DeletePage{Key: account, Run: all[0].Run, Leave: []string{r.name}, To: command.DeletedTo{Room: r.name}})
+	r.rig.Log.Apply(&command.DeletePage{
+		Key: account, Run: all[0].Run, Leave: []string{r.name}, To: command.DeletedTo{Room: r.name},
+	})
 	page := &command.DeletePage{Key: account, Run: all[0].Run, Room: r.name, States: []string{"a", "b"}, Done: true}
 	room, err := r.rig.Log.Store.Room(key(r.name))
 	if err != nil || room == nil {

@@ -41,7 +41,8 @@ func withoutHead(s string) string {
 func busy(r *rig) {
 	r.Must("alice", "room.create", `{"room":"old","kind":"public","name":"Old one","guest":"none"}`)
 	r.Must("alice", "room.invite", `{"room":"old","user":"bob"}`)
-	r.Must("admin", "room.set", `{"room":"old","before_send":"off","attributes":{"topic":"chess","picture":{"url":"/x.png"}}}`)
+	r.Must("admin", "room.set",
+		`{"room":"old","before_send":"off","attributes":{"topic":"chess","picture":{"url":"/x.png"}}}`)
 	for _, m := range []struct{ by, body string }{
 		{"alice", `{"data":{"text":"안녕, \"all\""},"cid":"c1","mentions":["bob"],"meta":{"a":[1]}}`},
 		{"bob", "{\"data\":{\"text\":\"line\",\n \"x\":\r\n1},\"reply_to\":2}"},
@@ -61,7 +62,9 @@ func busy(r *rig) {
 	r.Must("alice", "mod.ban", `{"room":"old","user":"eve"}`)
 	r.Must("alice", "mod.mute", `{"room":"old","user":"bob"}`)
 	r.Must("bob", "read", `{"room":"old","seq":3}`)
-	r.Log.Apply(&command.SetState{Room: key("old"), From: command.Actor{User: "alice"}, Key: "score", Data: []byte("{\n\"home\":1}")})
+	r.Log.Apply(&command.SetState{
+		Room: key("old"), From: command.Actor{User: "alice"}, Key: "score", Data: []byte("{\n\"home\":1}"),
+	})
 }
 
 // An import restores the mentions that are unread, but not those that were read, deleted or edited away.

@@ -75,7 +75,9 @@ func (x *userExport) keyPackages(device string) error {
 	stored, err := x.s.KeyPackages(storage.SessionID{NS: x.NS, User: x.User, Client: device})
 	for i, one := range append(stored.Unused, stored.LastResort) {
 		if err == nil && one != "" {
-			err = x.line("key_package", accounts.ClaimedPackage{Device: device, Package: []byte(one), IsLastResort: i == len(stored.Unused)})
+			err = x.line("key_package", accounts.ClaimedPackage{
+				Device: device, Package: []byte(one), IsLastResort: i == len(stored.Unused),
+			})
 		}
 	}
 	return err

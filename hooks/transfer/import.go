@@ -59,7 +59,10 @@ func (s *Service) ImportRoom(ctx context.Context, id auth.Identity, name string,
 	if before != nil && (room == nil || room.MadePos != before.MadePos) {
 		before = nil
 	}
-	i := &importer{service: s, cmd: command.Import{Room: k, By: calls.ActorOf(id), From: 1}, out: &out, before: before, members: map[string]bool{}}
+	i := &importer{
+		service: s, cmd: command.Import{Room: k, By: calls.ActorOf(id), From: 1},
+		out: &out, before: before, members: map[string]bool{},
+	}
 	defer func() {
 		if i.files.discard(); i.history != nil {
 			i.history.file.discard()

@@ -48,7 +48,9 @@ type pendingMessage struct {
 }
 
 // beginHistory creates the room of a history, or learns how far earlier imports got.
-func (s *Service) beginHistory(ctx context.Context, into *command.Import, line []byte, out *ImportedRoom) (*historyImport, error) {
+func (s *Service) beginHistory(
+	ctx context.Context, into *command.Import, line []byte, out *ImportedRoom,
+) (*historyImport, error) {
 	source, room, err := parseHistoryHead(line)
 	if err != nil {
 		return nil, err
@@ -56,7 +58,10 @@ func (s *Service) beginHistory(ctx context.Context, into *command.Import, line [
 	if err := s.calls.NeedLevel(4); err != nil {
 		return nil, err
 	}
-	h := &historyImport{service: s, out: out, cmd: command.ImportHistory{Room: into.Room, By: into.By, Source: source}, members: map[string]storage.Role{}}
+	h := &historyImport{
+		service: s, out: out, cmd: command.ImportHistory{Room: into.Room, By: into.By, Source: source},
+		members: map[string]storage.Role{},
+	}
 	begin := h.cmd
 	begin.Begin = room
 	res, err := s.calls.Write(ctx, &begin)
@@ -147,7 +152,9 @@ func (h *historyImport) nextFile() (err error) {
 	if err := h.service.checkImportOfFiles(); err != nil {
 		return err
 	}
-	h.file.open, err = h.service.cfg.Archive.BeginImport(&command.AddFile{Room: h.cmd.Room, From: h.cmd.By, File: info, Imported: true})
+	h.file.open, err = h.service.cfg.Archive.BeginImport(&command.AddFile{
+		Room: h.cmd.Room, From: h.cmd.By, File: info, Imported: true,
+	})
 	return err
 }
 
@@ -210,7 +217,9 @@ func (h *historyImport) commandOf(m *pendingMessage) (command.HistoryMessage, er
 	}
 	out := command.HistoryMessage{ID: uint64(m.ID), IsPinned: m.Pinned, Entry: command.ImportEntry{
 		TS: m.TS, Type: m.Type, From: command.Actor{User: m.User, Name: m.Name}, Role: command.RoleMember, ReplyTo: replyTo, Files: m.fileIDs,
-		Tail: calls.TailOf(&envelope.Message{Data: m.Data, Thread: thread, ReplyTo: replyTo, Mentions: m.Mentions, Meta: append(meta, '}')}),
+		Tail: calls.TailOf(&envelope.Message{
+			Data: m.Data, Thread: thread, ReplyTo: replyTo, Mentions: m.Mentions, Meta: append(meta, '}'),
+		}),
 	}}
 	for _, r := range m.Reactions {
 		for _, user := range r.Users {

@@ -67,7 +67,8 @@ func parseImportRoom(r *ExportRoom) (*command.ImportRoom, error) {
 		return nil, errors.New("room: kind must be public, private or direct, guest none, read or write, state members or operators, " +
 			"before_send off, open or closed")
 	}
-	if r.StateInterval < 0 || r.StateInterval > calls.MaxInterval || r.LiveInterval < 0 || r.LiveInterval > calls.MaxInterval || r.SlowMode < 0 || r.SlowMode > calls.MaxSeconds {
+	if min(r.StateInterval, r.LiveInterval, r.SlowMode) < 0 ||
+		max(r.StateInterval, r.LiveInterval) > calls.MaxInterval || r.SlowMode > calls.MaxSeconds {
 		return nil, errors.New("room: an interval is out of range")
 	}
 	if r.Owner != "" && !topic.IsSender(r.Owner) {

@@ -107,7 +107,8 @@ func joinLines(lines ...string) string {
 func (c *Converter) convert(r *Room, dir string, m *message) (out *transfer.HistoryMessage, paths []string, err error) {
 	from := c.user(cmp.Or(m.User, m.Comment.User, m.BotID, "app"), cmp.Or(m.UserProfile.shownName(), m.BotProfile.Name, m.Username))
 	out = &transfer.HistoryMessage{
-		ID: transfer.HistoryID(m.TS), TS: m.TS.milliseconds(), User: from.ID, Name: from.Name, InRoom: m.Subtype == "thread_broadcast",
+		ID: transfer.HistoryID(m.TS), TS: m.TS.milliseconds(), User: from.ID, Name: from.Name,
+		InRoom: m.Subtype == "thread_broadcast",
 		Pinned: slices.Contains(m.PinnedTo, r.listed.ID) || slices.Contains(r.listed.Pins, pin{m.TS}),
 	}
 	if m.User == "" {

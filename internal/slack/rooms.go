@@ -86,7 +86,9 @@ func (c *Converter) newRoom(list string, in *listedRoom) *Room {
 		u := c.user(id, "")
 		r.members, names = append(r.members, u), append(names, cmp.Or(u.Name, u.ID))
 	}
-	r.settings = transfer.ExportRoom{Kind: "private", Name: in.Name, Frozen: in.IsArchived, CreatedAt: in.Created.milliseconds()}
+	r.settings = transfer.ExportRoom{
+		Kind: "private", Name: in.Name, Frozen: in.IsArchived, CreatedAt: in.Created.milliseconds(),
+	}
 	if list == "dms.json" || list == "mpims.json" {
 		r.settings.Name = strings.Join(names, ", ")
 		if n := len(r.members); list == "dms.json" && (n == 1 || n == 2) {
