@@ -86,7 +86,7 @@ func (c *cachedRoom) member(s *Store, user string) (command.Member, error) {
 		return known.member, nil
 	}
 	var m command.Member
-	if err := kv.View(s.db, memberKey(c.key, user), func(b []byte) error { return decodeRecord(b, &m) }); err != nil {
+	if err := viewRecord(s.db, memberKey(c.key, user), &m); err != nil {
 		return command.Member{}, fmt.Errorf("member %q of room %q: %w", user, c.key.Room, err)
 	}
 	m.Role = unique.Make(m.Role).Value() // members share the few roles

@@ -248,14 +248,8 @@ func (s *Store) ContactStatus(ns, user, other string) (ContactStatus, error) {
 }
 
 func (s *Store) relation(ns, user, other string) (r relation, err error) {
-	b, err := s.read(relationKey(ns, user, other))
-	if b == nil || err != nil {
-		return r, err
-	}
-	if err := decodeRecord(b, &r); err != nil {
-		return r, fmt.Errorf("contact %q of %q: %w", other, user, err)
-	}
-	return r, nil
+	_, err = s.getRecord(relationKey(ns, user, other), &r)
+	return r, err
 }
 
 // MutualContacts reports whether both users have added each other. A block does not change that; see Blocked.

@@ -129,15 +129,9 @@ func (t *tx) deleteAllDeviceKeys(k UserKey) {
 
 // DeviceKeys returns the published keys of a user's devices, in byte order of the devices.
 func (s *Store) DeviceKeys(k UserKey) ([]DeviceKeys, error) {
-	b, err := s.read(deviceKeysKey(k))
-	if b == nil || err != nil {
-		return nil, err
-	}
 	var rec deviceKeysRecord
-	if err := decodeRecord(b, &rec); err != nil {
-		return nil, fmt.Errorf("keys of the devices of %q: %w", k.User, err)
-	}
-	return rec.Devices, nil
+	_, err := s.getRecord(deviceKeysKey(k), &rec)
+	return rec.Devices, err
 }
 
 // deviceKeys checks that the devices are in order and not too many.

@@ -57,7 +57,7 @@ type roomOfFiles struct {
 }
 
 func readRoomOfFiles(r pebble.Reader, k RoomKey) (room roomOfFiles, err error) {
-	if err := kv.View(r, fileIndexKey(fileKindRoom, k), func(b []byte) error { return decodeRecord(b, &room.roomFiles) }); err != nil {
+	if err := viewRecord(r, fileIndexKey(fileKindRoom, k), &room.roomFiles); err != nil {
 		return room, fmt.Errorf("files of room %q: %w", k.Room, err)
 	}
 	err = kv.View(r, key(prefixHead, k.NS, k.Room), func(b []byte) error {
@@ -195,14 +195,8 @@ func (s *Store) eachFile(prefix []byte, f func(File) error) (failed error) {
 
 // FileBytesOf returns the bytes that count for the quota of a user.
 func (s *Store) FileBytesOf(ns, user string) (n int64, err error) {
-	b, err := s.read(fileBytesKey(ns, user))
-	if b == nil || err != nil {
-		return 0, err
-	}
-	if err := decodeRecord(b, &n); err != nil {
-		return 0, fmt.Errorf("bytes of the files of user %q: %w", user, err)
-	}
-	return n, nil
+	_, err = s.getRecord(fileBytesKey(ns, user), &n)
+	return n, err
 }
 
 // DueFiles returns at most limit files that are due at a log time. They stay due until DropFiles removes them.

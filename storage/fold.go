@@ -205,14 +205,8 @@ const largeRoom = 100
 // Fold returns the fold of a message; the zero Fold if it has none.
 func (s *Store) Fold(k RoomKey, seq uint64) (f Fold, err error) {
 	f.Seq = seq
-	b, err := s.read(foldKey(k, seq))
-	if b == nil || err != nil {
-		return f, err
-	}
-	if err := decodeRecord(b, &f); err != nil {
-		return f, fmt.Errorf("fold of message %d of room %q: %w", seq, k.Room, err)
-	}
-	return f, nil
+	_, err = s.getRecord(foldKey(k, seq), &f)
+	return f, err
 }
 
 // UserReaction is the reaction of a user to a message.

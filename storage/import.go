@@ -33,13 +33,9 @@ const importKind = "I"
 
 // Import returns the progress of the newest import into the room; nil if there was none.
 func (s *Store) Import(k RoomKey) (*Imported, error) {
-	b, err := s.read(importKey(k))
-	if b == nil || err != nil {
-		return nil, err
-	}
 	p := new(Imported)
-	if err := decodeRecord(b, p); err != nil {
-		return nil, fmt.Errorf("import into room %q: %w", k.Room, err)
+	if isFound, err := s.getRecord(importKey(k), p); !isFound {
+		return nil, err
 	}
 	return p, nil
 }

@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
 
@@ -172,14 +171,8 @@ func (s *Store) InboxMark(ns, user string) (Mark, error) {
 }
 
 func (s *Store) userSummary(ns, user string) (p userSummary, err error) {
-	b, err := s.read(userSummaryKey(ns, user))
-	if b == nil || err != nil {
-		return p, err
-	}
-	if err := decodeRecord(b, &p); err != nil {
-		return p, fmt.Errorf("user %q: %w", user, err)
-	}
-	return p, nil
+	_, err = s.getRecord(userSummaryKey(ns, user), &p)
+	return p, err
 }
 
 // ownLog returns the draft of one of the broker's own logs: the inbox of a user, or the broadcasts of a namespace. It

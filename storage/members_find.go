@@ -61,6 +61,6 @@ func (s *Store) userContains(r pebble.Reader, k UserKey, fold string) (bool, err
 		return u != nil && strings.Contains(text.Fold(u.Name), fold), nil
 	}
 	var rec userRecord
-	err := kv.View(r, userKey(k), func(b []byte) error { return decodeRecord(b, &rec) })
+	err := viewRecord(r, userKey(k), &rec)
 	return strings.Contains(text.Fold(rec.shownName()), fold), err
 }

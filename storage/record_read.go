@@ -29,9 +29,9 @@ func findRecord[T any](t *tx, k []byte) *T {
 }
 
 func (t *tx) decode(k, b []byte, v any) bool {
-	err := decodeRecord(b, v)
+	err := decodeRecordAt(k, b, v)
 	if err != nil {
-		t.fail(fmt.Errorf("record %q: %w", k, err))
+		t.fail(err)
 	}
 	return err == nil
 }
@@ -39,4 +39,31 @@ func (t *tx) decode(k, b []byte, v any) bool {
 // viewRecord is tx.getRecord for readers.
 func viewRecord(r pebble.Reader, k []byte, v any) error {
 	return kv.View(r, k, func(b []byte) error { return decodeRecord(b, v) })
+}
+
+// readRecordAt is viewRecord for a caller that must know whether the record exists.
+func readRecordAt(r pebble.Reader, k []byte, v any) (isFound bool, err error) {
+	b, err := kv.Get(r, k)
+	if b == nil || err != nil {
+		return false, err
+	}
+	err = decodeRecordAt(k, b, v)
+	return err == nil, err
+}
+
+// getRecord is readRecordAt for the newest state of the store.
+func (s *Store) getRecord(k []byte, v any) (isFound bool, err error) {
+	b, err := s.read(k)
+	if b == nil || err != nil {
+		return false, err
+	}
+	err = decodeRecordAt(k, b, v)
+	return err == nil, err
+}
+
+func decodeRecordAt(k, b []byte, v any) error {
+	if err := decodeRecord(b, v); err != nil {
+		return fmt.Errorf("record %q: %w", k, err)
+	}
+	return nil
 }

@@ -134,15 +134,9 @@ func (t *tx) deleteRenewals(k UserKey) {
 
 // Renewals returns the renewal secrets of a user, expired ones included.
 func (s *Store) Renewals(ns, user string) ([]Renewal, error) {
-	b, err := s.read(renewalKey(UserKey{NS: ns, User: user}))
-	if b == nil || err != nil {
-		return nil, err
-	}
 	var rec renewalRecord
-	if err := decodeRecord(b, &rec); err != nil {
-		return nil, fmt.Errorf("renewal secrets of %q: %w", user, err)
-	}
-	return rec.Secrets, nil
+	_, err := s.getRecord(renewalKey(UserKey{NS: ns, User: user}), &rec)
+	return rec.Secrets, err
 }
 
 // renewals checks that each device has one secret.

@@ -16,18 +16,6 @@ type ListedReport struct {
 	Reports []UserReport // of the users in Recent
 }
 
-// readRecordAt decodes the record with a key into v, and reports whether it exists.
-func readRecordAt(r pebble.Reader, k []byte, v any) (bool, error) {
-	b, err := kv.Get(r, k)
-	if b == nil || err != nil {
-		return false, err
-	}
-	if err := decodeRecord(b, v); err != nil {
-		return false, fmt.Errorf("record %q: %w", k, err)
-	}
-	return true, nil
-}
-
 // readReported returns the summary with a key, or nil.
 func readReported(r pebble.Reader, k []byte) (*ReportedMessage, error) {
 	m := new(ReportedMessage)

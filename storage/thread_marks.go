@@ -2,7 +2,6 @@ package storage
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/madang-chat/madang/storage/command"
@@ -164,12 +163,6 @@ func (t *tx) deleteThreadMarks(d *draft, user string) {
 
 // ThreadMarks returns the marks of a member. Other users have none.
 func (s *Store) ThreadMarks(k RoomKey, user string) (m ThreadMarks, err error) {
-	b, err := s.read(threadMarksKey(k, user))
-	if b == nil || err != nil {
-		return m, err
-	}
-	if err := decodeRecord(b, &m); err != nil {
-		return m, fmt.Errorf("marks of %q in the threads of room %q: %w", user, k.Room, err)
-	}
-	return m, nil
+	_, err = s.getRecord(threadMarksKey(k, user), &m)
+	return m, err
 }

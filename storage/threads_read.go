@@ -125,11 +125,7 @@ func (s *Store) ThreadsIndexedFrom(r *Room) (uint64, error) {
 		return 0, nil
 	}
 	var pos uint64
-	b, err := s.read([]byte(keyLevel3Pos))
-	if b != nil {
-		err = decodeRecord(b, &pos)
-	}
-	if err != nil || r.MadePos >= pos {
+	if _, err := s.getRecord([]byte(keyLevel3Pos), &pos); err != nil || r.MadePos >= pos {
 		return 1, err
 	}
 	return s.SeqAfter(r.Key, pos)

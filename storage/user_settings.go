@@ -129,14 +129,8 @@ func (s *UserSettings) size() (n int) {
 
 // UserSettings returns the private settings of a user.
 func (s *Store) UserSettings(k UserKey) (rec UserSettings, err error) {
-	b, err := s.read(userSettingsKey(k))
-	if b == nil || err != nil {
-		return rec, err
-	}
-	if err := decodeRecord(b, &rec); err != nil {
-		return rec, fmt.Errorf("settings of user %q: %w", k.User, err)
-	}
-	return rec, nil
+	_, err = s.getRecord(userSettingsKey(k), &rec)
+	return rec, err
 }
 
 // userSettings checks that the settings are sorted, and that no version is above that of the record.

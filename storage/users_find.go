@@ -137,7 +137,7 @@ func (f *userFinder) addBySubstring(rows *nameRows, added []indexedUser, found, 
 			return there, err
 		}
 		var rec userRecord
-		err = kv.View(f.r, userKey(k), func(b []byte) error { return decodeRecord(b, &rec) })
+		err = viewRecord(f.r, userKey(k), &rec)
 		return !strings.HasPrefix(rec.shownFold(), string(f.fold)), err
 	})
 	if rows == nil {

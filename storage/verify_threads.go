@@ -77,7 +77,7 @@ func (c *verifier) listedThread(k, _ []byte) error {
 	}
 	var counts threadCounts
 	listed := listedThreadOf(k)
-	if err := kv.View(c.db, threadKey(threadKindCounts, room, listed.Thread), func(b []byte) error { return decodeRecord(b, &counts) }); err != nil {
+	if err := viewRecord(c.db, threadKey(threadKindCounts, room, listed.Thread), &counts); err != nil {
 		return err
 	}
 	if counts.Last != listed.Last {
