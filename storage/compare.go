@@ -11,6 +11,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
 )
@@ -133,10 +134,7 @@ func (x *comparisons) add(c Comparison, next []byte) {
 		x.next = next
 	}
 	x.mu.Unlock()
-	select {
-	case x.ready <- struct{}{}:
-	default:
-	}
+	wakeup.Send(x.ready)
 }
 
 // end stops a running comparison. It must be called before Pebble is closed.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -123,10 +122,7 @@ func (s *Store) compactAt(ctx context.Context, k []byte) error {
 	if err := s.withDB(func(db *pebble.DB) error { return db.Compact(ctx, k, append(slices.Clip(k), 0), false) }); err != nil {
 		return fmt.Errorf("compact the store: %w", err)
 	}
-	select {
-	case <-time.After(clock.Since(began)):
-	case <-ctx.Done():
-	}
+	clock.Sleep(ctx, clock.Since(began))
 	return ctx.Err()
 }
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -316,9 +317,6 @@ func (ws *watchers) wake(c *Changes) {
 		if w.only != nil && !w.only(c) {
 			continue
 		}
-		select {
-		case w.wake <- struct{}{}:
-		default:
-		}
+		wakeup.Send(w.wake)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -238,9 +239,6 @@ func (s *follows) run(w *storage.Watcher, stop, done chan struct{}) {
 
 func wake(all map[chan struct{}]struct{}) {
 	for c := range all {
-		select {
-		case c <- struct{}{}:
-		default:
-		}
+		wakeup.Send(c)
 	}
 }

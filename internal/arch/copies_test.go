@@ -35,7 +35,7 @@ var mechanisms = []struct {
 	},
 	{
 		"to wake a goroutine, use wakeup.Send",
-		[]string{"internal/wakeup", "hooks/calls/follow.go", "storage/compare.go", "storage/watch.go"},
+		[]string{"internal/wakeup"},
 		wakesGoroutine, `select { case c <- struct{}{}: default: }`,
 	},
 }
