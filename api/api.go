@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -112,13 +113,13 @@ type API struct {
 
 // New returns the handler for /api.
 func New(cfg Config) (*API, error) {
-	setDefault(&cfg.Version, "dev")
-	setDefault(&cfg.DefaultNamespace, topic.DefaultNamespace)
-	setDefault(&cfg.ReadyWait, defaultReadyWait)
+	cfg.Version = cmp.Or(cfg.Version, "dev")
+	cfg.DefaultNamespace = cmp.Or(cfg.DefaultNamespace, topic.DefaultNamespace)
+	cfg.ReadyWait = cmp.Or(cfg.ReadyWait, defaultReadyWait)
 	if cfg.Discard == nil {
 		cfg.Discard = func() int64 { return defaultDiscard }
 	}
-	setDefault(&cfg.Timeout, cfg.Calls.AckWait()+5*time.Second)
+	cfg.Timeout = cmp.Or(cfg.Timeout, cfg.Calls.AckWait()+5*time.Second)
 	if cfg.Level == nil {
 		cfg.Level = func() int { return command.Newest }
 	}
@@ -275,11 +276,4 @@ func remoteAddr(r *http.Request) netip.Addr {
 		return netip.Addr{}
 	}
 	return ap.Addr().Unmap()
-}
-
-func setDefault[T comparable](field *T, value T) {
-	var zero T
-	if *field == zero {
-		*field = value
-	}
 }

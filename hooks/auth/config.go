@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"runtime"
@@ -42,9 +43,9 @@ type JWTConfig struct {
 }
 
 func (c *JWTConfig) setDefaults() {
-	setDefault(&c.UserClaim, claimSubject)
-	setDefault(&c.PictureClaim, "picture")
-	setDefault(&c.RolesClaim, "roles")
+	c.UserClaim = cmp.Or(c.UserClaim, claimSubject)
+	c.PictureClaim = cmp.Or(c.PictureClaim, "picture")
+	c.RolesClaim = cmp.Or(c.RolesClaim, "roles")
 	if len(c.NameClaims) == 0 {
 		c.NameClaims = []string{"name"}
 	}
@@ -94,13 +95,13 @@ type Reloadable struct {
 
 // withDefaults sets the defaults and refuses contradictory settings.
 func (c Config) withDefaults() (Config, error) {
-	setDefault(&c.Guest, GuestOff)
-	setDefault(&c.DefaultNamespace, defaultNamespace)
-	setDefault(&c.HashConcurrency, max(1, runtime.GOMAXPROCS(0)/2))
-	setDefault(&c.CacheTTL, 5*time.Minute)
-	setDefault(&c.LoginTTL, 12*time.Hour)
-	setDefault(&c.RenewalTTL, 30*24*time.Hour)
-	setDefault(&c.GuestTTL, 30*24*time.Hour)
+	c.Guest = cmp.Or(c.Guest, GuestOff)
+	c.DefaultNamespace = cmp.Or(c.DefaultNamespace, defaultNamespace)
+	c.HashConcurrency = cmp.Or(c.HashConcurrency, max(1, runtime.GOMAXPROCS(0)/2))
+	c.CacheTTL = cmp.Or(c.CacheTTL, 5*time.Minute)
+	c.LoginTTL = cmp.Or(c.LoginTTL, 12*time.Hour)
+	c.RenewalTTL = cmp.Or(c.RenewalTTL, 30*24*time.Hour)
+	c.GuestTTL = cmp.Or(c.GuestTTL, 30*24*time.Hour)
 	c.JWT.setDefaults()
 	if c.Level == nil {
 		c.Level = func() int { return 2 }
@@ -123,13 +124,6 @@ func (c Config) withDefaults() (Config, error) {
 			"auth.jwt.hmac_secret_file, public_key_file and jwks_url", ErrBadConfig)
 	}
 	return c, nil
-}
-
-func setDefault[T comparable](field *T, value T) {
-	var zero T
-	if *field == zero {
-		*field = value
-	}
 }
 
 // loginSet returns the logins of a list as a set of "ns/user".

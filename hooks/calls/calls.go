@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"cmp"
 	"log/slog"
 	"sync/atomic"
 	"time"
@@ -64,8 +65,8 @@ type Limits struct {
 
 // SetLimits changes the limits for later calls.
 func (c *Calls) SetLimits(l Limits) {
-	setDefault(&l.Message, defaultMessage)
-	setDefault(&l.AckWait, defaultAckWait)
+	l.Message = cmp.Or(l.Message, defaultMessage)
+	l.AckWait = cmp.Or(l.AckWait, defaultAckWait)
 	c.now.Store(&l)
 }
 
@@ -104,9 +105,9 @@ const (
 
 // New returns Calls that use the parts in cfg. There is nothing to close: no goroutine outlives the calls that need it.
 func New(cfg Config) *Calls {
-	setDefault(&cfg.DefaultNamespace, topic.DefaultNamespace)
-	setDefault(&cfg.SettleWait, defaultSettleWait)
-	setDefault(&cfg.RPCWait, defaultRPCWait)
+	cfg.DefaultNamespace = cmp.Or(cfg.DefaultNamespace, topic.DefaultNamespace)
+	cfg.SettleWait = cmp.Or(cfg.SettleWait, defaultSettleWait)
+	cfg.RPCWait = cmp.Or(cfg.RPCWait, defaultRPCWait)
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
@@ -144,11 +145,4 @@ func (c *Calls) AckWait() time.Duration { return c.limits().AckWait }
 // ActorOf returns the identity in the form that commands store.
 func ActorOf(id auth.Identity) command.Actor {
 	return command.Actor{User: id.User, Name: id.Name, Level: id.Level, Admin: id.Admin, Guest: id.Guest}
-}
-
-func setDefault[T comparable](field *T, value T) {
-	var zero T
-	if *field == zero {
-		*field = value
-	}
 }

@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -117,7 +118,7 @@ func (c *Calls) History(_ context.Context, id auth.Identity, in HistoryInput) (P
 			return Page{}, c.StoreError(err)
 		}
 	}
-	setDefault(&in.budget, pageBytes)
+	in.budget = cmp.Or(in.budget, pageBytes)
 	page := Page{Head: room.Head.Seq, First: room.Head.First}
 	w := c.windowOf(room, in.View != ViewLog, in.budget)
 	w.late, w.reader, w.timeline, w.head = w.chat, id.User, in.View == ViewTimeline, page.Head

@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 
@@ -42,7 +43,7 @@ func (c *Calls) Home(ctx context.Context, id auth.Identity, in HomeInput) (out H
 	if id.By != "" && id.Scopes&(auth.ScopeRead|auth.ScopeAdmin) == 0 {
 		return Home{}, problem.New(problem.Forbidden, "This call also lists rooms, for which a service key needs the scope %s.", auth.ScopeRead)
 	}
-	setDefault(&in.Limit, defaultHomeRooms)
+	in.Limit = cmp.Or(in.Limit, defaultHomeRooms)
 	left := in.Bytes()
 	if out.User, err = c.ownProfile(id); err != nil {
 		return Home{}, err

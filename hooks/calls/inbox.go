@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"strconv"
@@ -78,7 +79,7 @@ func (c *Calls) Inbox(ctx context.Context, id auth.Identity, in InboxInput) (Inb
 	if err != nil {
 		return InboxPage{}, err
 	}
-	setDefault(&in.budget, pageBytes)
+	in.budget = cmp.Or(in.budget, pageBytes)
 	head := room.Head
 	page := InboxPage{Head: head.Seq, First: head.First, Read: mark.Seq, Unread: mark.Unread}
 	w := c.windowOf(room, false, in.budget)

@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"strings"
@@ -99,7 +100,7 @@ func (c *Calls) RoomsList(_ context.Context, id auth.Identity, in RoomsListInput
 	}
 	page := RoomsPage{Rooms: []ListedRoom{}}
 	left := in.budget
-	setDefault(&left, pageBytes)
+	left = cmp.Or(left, pageBytes)
 	l := &roomLister{c: c, id: id, page: &page, limit: limit, left: left}
 	switch {
 	case in.Public:

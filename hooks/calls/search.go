@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -142,9 +143,9 @@ func (c *Calls) Search(_ context.Context, id auth.Identity, in SearchInput) (Fou
 		return Found{}, err
 	}
 	limit = min(limit, maxFound)
-	setDefault(&in.budget, pageBytes)
+	in.budget = cmp.Or(in.budget, pageBytes)
 	work := in.work
-	setDefault(&work, SearchWork)
+	work = cmp.Or(work, SearchWork)
 	find.Work = &work
 	s := &searcher{c: c, user: id.User, in: &in, find: find, limit: limit, left: in.budget, page: Found{Messages: []json.RawMessage{}}}
 	if in.Room != "" {

@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -103,7 +104,7 @@ func (c *Calls) Sync(_ context.Context, id auth.Identity, in SyncInput) (Synced,
 	if len(in.Rooms) > maxSyncRooms {
 		return Synced{}, problem.New(problem.BadPayload, "rooms: at most %d rooms at a time.", maxSyncRooms)
 	}
-	setDefault(&in.budget, pageBytes)
+	in.budget = cmp.Or(in.budget, pageBytes)
 	out := Synced{Rooms: make([]SyncedRoom, 0, len(in.Rooms))}
 	readable := make([]*storage.Room, 0, len(in.Rooms))
 	for _, name := range syncOrder(in.Rooms) {
