@@ -55,15 +55,6 @@ type Cluster interface {
 	Dial(ctx context.Context, id, protocol string) (net.Conn, error)
 }
 
-// Records is the part of storage.Store that a Store needs.
-type Records interface {
-	File(k command.FileKey) (storage.File, bool, error)
-	HasFile(k command.FileKey) (storage.File, bool, error)
-	EachFile(f func(storage.File) error) error
-	DueFiles(now int64, limit int) ([]storage.File, error)
-	WatchFor(only func(*storage.Changes) bool) *storage.Watcher
-}
-
 // Config configures New. All fields but Bucket are required.
 type Config struct {
 	Dir  string // made when the first file arrives
@@ -77,7 +68,7 @@ type Config struct {
 	Descriptors int          // file descriptors for files and their connections
 	MaxListed   int          // names in memory during a repair; 0 = maxListed
 
-	Records Records
+	Records *storage.Store
 	Log     command.Log
 	Cluster Cluster
 	Ready   <-chan struct{}                 // closed when the node has applied what was committed before its start

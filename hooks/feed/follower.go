@@ -23,14 +23,6 @@ const PushName = storage.PushHook
 // commitWait is how long a command may take to commit.
 const commitWait = 10 * time.Second
 
-// Store is the part of *storage.Store that a Follower reads.
-type Store interface {
-	Feed() (first, next uint64, on bool)
-	FeedItems(from uint64, limit int) ([]storage.FeedItem, error)
-	Webhooks() ([]storage.Webhook, error)
-	WatchFor(func(*storage.Changes) bool) *storage.Watcher
-}
-
 // Leader is the part of the cluster that a Follower needs.
 type Leader interface {
 	leading.Node
@@ -40,7 +32,7 @@ type Leader interface {
 
 // Config configures New. All fields are required.
 type Config struct {
-	Store  Store
+	Store  *storage.Store
 	Log    command.Log
 	Leader Leader
 	Logger *slog.Logger

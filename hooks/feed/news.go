@@ -2,19 +2,7 @@ package feed
 
 import (
 	"github.com/madang-chat/madang/storage"
-	"github.com/madang-chat/madang/storage/command"
 )
-
-// Rooms is the part of *storage.Store that decides for which members a message is news.
-type Rooms interface {
-	Entries(k storage.RoomKey, from, to uint64, limit, maxBytes int) ([]*storage.Entry, error)
-	Collapsed(k storage.RoomKey, e *storage.Entry) (bool, error)
-	Member(k storage.RoomKey, user string) (command.Member, error)
-	Mark(k storage.RoomKey, user string) (storage.Mark, error)
-	User(ns, user string) (*storage.User, error)
-	Blocked(ns, by, other string) (bool, error)
-	Now() int64 // log time
-}
 
 // IsMessage reports whether an item is a new message. An item that repeats a dead letter is not.
 func IsMessage(it *storage.FeedItem) bool {
@@ -23,7 +11,7 @@ func IsMessage(it *storage.FeedItem) bool {
 
 // ReadableMessage returns a message, or nil if it was removed, deleted or replaced, or has expired. A broken store is logged
 // elsewhere.
-func ReadableMessage(s Rooms, k storage.RoomKey, seq uint64) *storage.Entry {
+func ReadableMessage(s *storage.Store, k storage.RoomKey, seq uint64) *storage.Entry {
 	es, err := s.Entries(k, seq, seq, 1, 1)
 	if err != nil || len(es) == 0 || es[0].Erased > 0 || storage.HasExpired(s, k, es[0], s.Now()) {
 		return nil
@@ -37,7 +25,7 @@ func ReadableMessage(s Rooms, k storage.RoomKey, seq uint64) *storage.Entry {
 // IsNews reports whether a message is news for a user, and returns their choices for the room. The user must be an active
 // member who is not banned, has not read the message or its mention, and has not blocked its sender. A member's mark is
 // never before the history that is hidden from them.
-func IsNews(s Rooms, k storage.RoomKey, user string, e *storage.Entry) (choices storage.Choices, ok bool) {
+func IsNews(s *storage.Store, k storage.RoomKey, user string, e *storage.Entry) (choices storage.Choices, ok bool) {
 	if e.IsSilent() {
 		return choices, false
 	}

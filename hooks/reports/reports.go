@@ -20,24 +20,14 @@ import (
 // maxText limits the text of a report and the note of a resolution, in characters.
 const maxText = 512
 
-// Store is the part of *storage.Store that the calls read.
-type Store interface {
-	storage.EntryReader
-	Fold(k storage.RoomKey, seq uint64) (storage.Fold, error)
-	EditOf(k storage.RoomKey, f *storage.Fold) (*storage.Entry, error)
-	HasReported(k storage.RoomKey, seq uint64, user string) (bool, error)
-	ReportedMessage(k storage.RoomKey, seq uint64) (*storage.ReportedMessage, error)
-	Reports(list storage.RoomKey, isResolved bool, by storage.ReportReader, after []byte, f func(*storage.ListedReport) bool) error
-}
-
 type service struct {
 	calls  *calls.Calls
-	store  Store
+	store  *storage.Store
 	perDay func() int
 }
 
 // Rows returns the calls of this package. perDay returns the current value of limits.reports_per_day.
-func Rows(c *calls.Calls, store Store, perDay func() int) []*calls.Call {
+func Rows(c *calls.Calls, store *storage.Store, perDay func() int) []*calls.Call {
 	s := &service{calls: c, store: store, perDay: perDay}
 	return calls.About("moderation",
 		calls.Define("report", "POST /rooms/{room}/messages/{seq}/report", auth.ScopeSendAs, "Report a message to the moderators\n"+

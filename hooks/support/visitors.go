@@ -17,17 +17,6 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// VisitorStore is the part of *storage.Store that the calls of visitors read.
-type VisitorStore interface {
-	DeskState
-	Room(k storage.RoomKey) (*storage.Room, error)
-	Unread(k storage.RoomKey, user string) (m storage.Mark, unread uint64, err error)
-	PushDevices(ns, user string) ([]storage.PushOf, error)
-	Delivered(item uint64) (bool, error)
-	Now() int64 // log time
-	Level() int
-}
-
 // Visitors implements the calls that describe a desk and admit its visitors. Its fields must not change after the first use.
 type Visitors struct {
 	CheckNamespace func(ns string) error // refuses a namespace that this cluster does not serve
@@ -36,7 +25,7 @@ type Visitors struct {
 	ClusterKey func() []byte // a secret that never changes; nil until the log has it
 	Calls      *calls.Calls
 	Accounts   *accounts.Service
-	Store      VisitorStore
+	Store      *storage.Store
 	Online     calls.Online
 	Token      func(auth.Identity) (token string, expires time.Time, err error) // see auth.Chain.VisitorToken
 	Barrier    func(context.Context) error                                      // waits until this node has all acknowledged writes

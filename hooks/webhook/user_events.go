@@ -32,24 +32,10 @@ const (
 	syncPage    = 500 // users
 )
 
-// UserEventsStore is the part of *storage.Store that UserEvents reads.
-type UserEventsStore interface {
-	Feed
-	feed.Rooms
-	Room(k storage.RoomKey) (*storage.Room, error)
-	Members(k storage.RoomKey, after string, limit int) ([]storage.RoomMember, error)
-	PushDevices(ns, user string) ([]storage.PushOf, error)
-	Fold(k storage.RoomKey, seq uint64) (storage.Fold, error)
-	EditOf(k storage.RoomKey, f *storage.Fold) (*storage.Entry, error)
-	CurrentMentions(k storage.RoomKey, message *storage.Entry) ([]string, error)
-	Namespaces() ([]string, error)
-	WatchFor(func(*storage.Changes) bool) *storage.Watcher
-}
-
 // UserEventsConfig configures NewUserEvents. All fields are required.
 type UserEventsConfig struct {
 	Hooks  *Hooks
-	Store  UserEventsStore
+	Store  *storage.Store
 	Leader feed.Leader
 	Grace  time.Duration // of presence: how long a disconnected device still counts as online
 
