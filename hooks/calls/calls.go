@@ -84,7 +84,6 @@ type Calls struct {
 	cfg        Config
 	log        *slog.Logger
 	now        atomic.Pointer[Limits]
-	commits    commitWaiter
 	follows    follows
 	allowances allowances
 	filters    filters
@@ -120,7 +119,7 @@ func New(cfg Config) *Calls {
 	c := &Calls{cfg: cfg, log: cfg.Logger.With("component", "calls"), readEntries: cfg.Store.Entries}
 	c.created = rate.Sometimes{First: 10, Interval: time.Second}
 	c.SetLimits(cfg.Limits)
-	c.commits.watch, c.follows.watch = cfg.Store.Watch, cfg.Store.Watch
+	c.follows.watch = cfg.Store.Watch
 	if c.cfg.Online == nil {
 		c.cfg.Online = nobody{}
 	}

@@ -134,7 +134,7 @@ func TestJoinWaitsForItsFollowUp(t *testing.T) {
 		if list := r.must("user7", "rooms.list", ``); !strings.Contains(list, `"pub"`) {
 			t.Error(list)
 		}
-		if r.commits.round != nil || r.commits.waiting != 0 {
+		if r.follows.stop != nil || len(r.follows.rooms) != 0 {
 			t.Error("a watcher is left over")
 		}
 	})

@@ -335,7 +335,7 @@ func (c *Calls) RoomDelete(ctx context.Context, id auth.Identity, in RoomInput) 
 		return r == nil || before == nil || r.Made != before.Made, err
 	})
 	if err == nil { // the caller may create a room of this name next
-		err = c.commits.wait(ctx, c.AckWait()/2, func() (bool, error) {
+		err = c.follows.wait(ctx, c.AckWait()/2, func() (bool, error) {
 			isBusy, err := c.cfg.Store.IsBeingDeleted(k)
 			return !isBusy, err
 		})

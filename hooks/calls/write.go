@@ -2,7 +2,6 @@ package calls
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/madang-chat/madang/hooks/beforesend"
@@ -40,7 +39,7 @@ func claimed(ctx context.Context, cmd command.Command) command.Command {
 // Settle waits after a Write until visible finds the change in this node's store, so that the caller's next read shows
 // it. After SettleWait, or when ctx ends, it returns nil all the same. Its only errors are those of visible.
 func (c *Calls) Settle(ctx context.Context, visible func() (bool, error)) error {
-	return c.commits.wait(ctx, c.cfg.SettleWait, visible)
+	return c.follows.wait(ctx, c.cfg.SettleWait, visible)
 }
 
 // overloaded reports whether too many commands wait for the log. Such a call is refused at once. The log would refuse
@@ -124,103 +123,6 @@ func (c *Calls) BeginIn(
 			c.log.Warn("a committed entry is not readable on this node yet", "room", room.Room, "seq", res.Seq, "err", err)
 		}
 		return res, nil
-	}
-}
-
-// commitWaiter lets calls wait until this node's store shows a committed change. All waiting calls share one watcher.
-// It exists only while calls wait, so that Apply has no watcher to notify otherwise.
-type commitWaiter struct {
-	watch func() *storage.Watcher
-
-	mu      sync.Mutex
-	waiting int
-	round   *round // nil while no call waits
-}
-
-// round is the lifetime of one watcher. The first waiting call starts its goroutine; the last one stops it and waits
-// for its end.
-type round struct {
-	watcher *storage.Watcher
-	stop    chan struct{}
-	done    chan struct{}
-
-	mu      sync.Mutex
-	changed chan struct{} // closed and replaced when the store changed
-}
-
-// wait returns when visible returns true, when limit is over, or when ctx ends. The caller continues in each case: the
-// change is committed, and is at worst not visible yet. wait calls visible again after every change of the store.
-func (s *commitWaiter) wait(ctx context.Context, limit time.Duration, visible func() (bool, error)) error {
-	if ok, err := visible(); ok || err != nil {
-		return err
-	}
-	r := s.enter()
-	defer s.leave(r)
-	timer := time.NewTimer(limit)
-	defer timer.Stop()
-	for {
-		changed := r.next()
-		if ok, err := visible(); ok || err != nil {
-			return err
-		}
-		select {
-		case <-changed:
-		case <-timer.C:
-			return nil
-		case <-ctx.Done():
-			return nil
-		}
-	}
-}
-
-func (s *commitWaiter) enter() *round {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.waiting++
-	if s.round == nil {
-		r := &round{
-			watcher: s.watch(), stop: make(chan struct{}), done: make(chan struct{}), changed: make(chan struct{}),
-		}
-		s.round = r
-		go r.run()
-	}
-	return s.round
-}
-
-func (s *commitWaiter) leave(r *round) {
-	s.mu.Lock()
-	s.waiting--
-	last := s.waiting == 0
-	if last {
-		s.round = nil
-	}
-	s.mu.Unlock()
-	if last {
-		close(r.stop)
-		<-r.done
-	}
-}
-
-func (r *round) next() <-chan struct{} {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.changed
-}
-
-func (r *round) run() {
-	defer close(r.done)
-	defer r.watcher.Close()
-	for {
-		select {
-		case <-r.stop:
-			return
-		case <-r.watcher.Wake():
-			r.watcher.Take()
-			r.mu.Lock()
-			close(r.changed)
-			r.changed = make(chan struct{})
-			r.mu.Unlock()
-		}
 	}
 }
 
