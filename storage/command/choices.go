@@ -19,12 +19,7 @@ var notifyNames = [...]string{"default", "all", "mentions", "none"}
 func (n Notify) Known() bool { return int(n) < len(notifyNames) }
 
 // String returns the name used in JSON.
-func (n Notify) String() string {
-	if n.Known() {
-		return notifyNames[n]
-	}
-	return ""
-}
+func (n Notify) String() string { return nameOf(notifyNames[:], n) }
 
 // ParseNotify parses a name used in JSON; ok is false for any other text.
 func ParseNotify(s string) (n Notify, ok bool) {

@@ -1,5 +1,7 @@
 package command
 
+import "slices"
+
 // RoomKind says who may read and write a room.
 type RoomKind byte
 
@@ -13,22 +15,10 @@ const (
 var kindNames = [...]string{"", "public", "private", "direct"}
 
 // String returns the name used in JSON, "" for an unknown kind.
-func (k RoomKind) String() string {
-	if int(k) < len(kindNames) {
-		return kindNames[k]
-	}
-	return ""
-}
+func (k RoomKind) String() string { return nameOf(kindNames[:], k) }
 
 // ParseRoomKind parses a name used in JSON; ok is false for any other text.
-func ParseRoomKind(s string) (k RoomKind, ok bool) {
-	for i, n := range kindNames {
-		if i > 0 && n == s {
-			return RoomKind(i), true
-		}
-	}
-	return 0, false
-}
+func ParseRoomKind(s string) (k RoomKind, ok bool) { return parseName[RoomKind](kindNames[:], s) }
 
 // Known reports whether k is a kind of room that users can create.
 func (k RoomKind) Known() bool { return k >= Public && k <= Direct }
@@ -47,21 +37,11 @@ const (
 var guestNames = [...]string{"", "none", "read", "write"}
 
 // String returns the name used in JSON, "" for the default.
-func (g GuestAccess) String() string {
-	if int(g) < len(guestNames) {
-		return guestNames[g]
-	}
-	return ""
-}
+func (g GuestAccess) String() string { return nameOf(guestNames[:], g) }
 
 // ParseGuestAccess parses a name used in JSON; ok is false for any other text.
 func ParseGuestAccess(s string) (g GuestAccess, ok bool) {
-	for i, n := range guestNames {
-		if i > 0 && n == s {
-			return GuestAccess(i), true
-		}
-	}
-	return 0, false
+	return parseName[GuestAccess](guestNames[:], s)
 }
 
 // Known reports whether g is a valid value.
@@ -79,22 +59,10 @@ const (
 var stateByNames = [...]string{"members", "operators"}
 
 // String returns the name used in JSON.
-func (s StateBy) String() string {
-	if int(s) < len(stateByNames) {
-		return stateByNames[s]
-	}
-	return ""
-}
+func (s StateBy) String() string { return nameOf(stateByNames[:], s) }
 
 // ParseStateBy parses a name used in JSON; ok is false for any other text.
-func ParseStateBy(s string) (by StateBy, ok bool) {
-	for i, n := range stateByNames {
-		if n == s {
-			return StateBy(i), true
-		}
-	}
-	return 0, false
-}
+func ParseStateBy(s string) (by StateBy, ok bool) { return parseName[StateBy](stateByNames[:], s) }
 
 // BeforeSend says whether the before-send hook checks the messages of a room, and what happens if it does not answer.
 type BeforeSend byte
@@ -110,19 +78,25 @@ const (
 var beforeSendNames = [...]string{"default", "off", "open", "closed"}
 
 // String returns the name used in JSON.
-func (b BeforeSend) String() string {
-	if int(b) < len(beforeSendNames) {
-		return beforeSendNames[b]
+func (b BeforeSend) String() string { return nameOf(beforeSendNames[:], b) }
+
+// ParseBeforeSend parses a name used in JSON; ok is false for any other text.
+func ParseBeforeSend(s string) (b BeforeSend, ok bool) {
+	return parseName[BeforeSend](beforeSendNames[:], s)
+}
+
+// nameOf returns the name of a value; "" = unknown.
+func nameOf[T ~byte](names []string, value T) string {
+	if int(value) < len(names) {
+		return names[value]
 	}
 	return ""
 }
 
-// ParseBeforeSend parses a name used in JSON; ok is false for any other text.
-func ParseBeforeSend(s string) (b BeforeSend, ok bool) {
-	for i, n := range beforeSendNames {
-		if n == s {
-			return BeforeSend(i), true
-		}
+// parseName returns the value that has a name. No value has the empty name.
+func parseName[T ~byte](names []string, name string) (value T, ok bool) {
+	if i := slices.Index(names, name); i >= 0 && name != "" {
+		return T(i), true
 	}
 	return 0, false
 }
