@@ -254,7 +254,7 @@ func (t *tx) feedHooks(c *command.FeedHooks) command.Result {
 	} else {
 		t.dropDone(all)
 	}
-	return command.Result{}.WithFeedID(f.Next)
+	return command.Result{Seq: f.Next}
 }
 
 // dropItems removes all items before an id.
@@ -292,7 +292,7 @@ func (t *tx) saveHookPositions(c *command.SaveHookPositions) command.Result {
 	if len(all) > 0 {
 		t.dropDone(all)
 	}
-	return command.Result{}.WithFeedID(t.feed.First)
+	return command.Result{Seq: t.feed.First}
 }
 
 func (t *tx) feedItem(id uint64) *FeedItem {
@@ -328,7 +328,7 @@ func (t *tx) feedTrim(c *command.FeedTrim) command.Result {
 		return command.Result{Outcome: command.Conflict, Detail: "no limit allows removing this item"}
 	}
 	t.dropItems(c.Upto + 1)
-	return command.Result{}.WithFeedID(c.Upto)
+	return command.Result{Seq: c.Upto}
 }
 
 func (t *tx) feedDead(c *command.FeedDead) command.Result {

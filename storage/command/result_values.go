@@ -56,12 +56,6 @@ func (r Result) WithCount(n uint64) Result { return r.withSeq(n) }
 // Count returns the imported lines, the dropped files or the retried events.
 func (r Result) Count() uint64 { return r.Seq }
 
-// WithFeedID returns r with the id of an item of the feed, for the commands that move or trim it.
-func (r Result) WithFeedID(id uint64) Result { return r.withSeq(id) }
-
-// FeedID returns the id of the item of the feed.
-func (r Result) FeedID() uint64 { return r.Seq }
-
 func (r Result) withNumber(n uint64) Result {
 	r.number = n
 	return r
