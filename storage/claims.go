@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"fmt"
 	"sync/atomic"
 
 	"github.com/madang-chat/madang/storage/command"
@@ -40,14 +39,10 @@ func (c *claims) add(rec claimRecord) {
 // loadClaims reads the claims of a store that was opened.
 func (s *Store) loadClaims() error {
 	loaded := claims{byDevice: map[[16]byte]claimRecord{}}
-	err := kv.Scan(s.db, []byte{prefixClaim}, nil, func(k, v []byte) (bool, error) {
-		var rec claimRecord
-		if err := decodeRecord(v, &rec); err != nil {
-			return false, fmt.Errorf("record %q: %w", k, err)
-		}
-		loaded.add(rec)
-		return true, nil
-	})
+	err := kv.Scan(s.db, []byte{prefixClaim}, nil, decodeEach(func(_ []byte, rec *claimRecord) bool {
+		loaded.add(*rec)
+		return true
+	}))
 	s.claims.byDevice = loaded.byDevice
 	s.claims.count.Store(loaded.count.Load())
 	return err

@@ -286,11 +286,7 @@ func (s *Store) relations(ns, user, after string, f func(other string, r relatio
 	if after != "" {
 		start = append(append(append([]byte(nil), prefix...), after...), separator)
 	}
-	return s.scan(prefix, start, func(k, v []byte) (bool, error) {
-		var r relation
-		if err := decodeRecord(v, &r); err != nil {
-			return false, fmt.Errorf("contact %q: %w", k, err)
-		}
-		return f(string(k[len(prefix):]), r), nil
-	})
+	return s.scan(prefix, start, decodeEach(func(k []byte, r *relation) bool {
+		return f(string(k[len(prefix):]), *r)
+	}))
 }

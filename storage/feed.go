@@ -418,28 +418,21 @@ func (s *Store) FeedItems(from uint64, limit int) (out []FeedItem, err error) {
 
 // Webhooks returns all webhooks that the log knows, by name.
 func (s *Store) Webhooks() (out []Webhook, err error) {
-	err = s.scan([]byte{prefixWebhook}, nil, func(k, v []byte) (bool, error) {
-		w := Webhook{Name: string(k[1:])}
-		if err := decodeRecord(v, &w); err != nil {
-			return false, fmt.Errorf("webhook %q: %w", w.Name, err)
-		}
-		out = append(out, w)
-		return true, nil
-	})
+	err = s.scan([]byte{prefixWebhook}, nil, decodeEach(func(k []byte, w *Webhook) bool {
+		w.Name = string(k[1:])
+		out = append(out, *w)
+		return true
+	}))
 	return out, err
 }
 
 // DeadLetters returns at most limit dead letters of a webhook, oldest first, starting after an id.
 func (s *Store) DeadLetters(hook string, after uint64, limit int) (out []DeadLetter, err error) {
-	err = s.scan(lettersPrefix(hook), letterKey(hook, after+1), func(_, v []byte) (bool, error) {
-		var l DeadLetter
-		if err := decodeRecord(v, &l); err != nil {
-			return false, fmt.Errorf("dead letter of %q: %w", hook, err)
-		}
+	err = s.scan(lettersPrefix(hook), letterKey(hook, after+1), decodeEach(func(_ []byte, l *DeadLetter) bool {
 		l.Item.ID = l.ID
-		out = append(out, l)
-		return len(out) < limit, nil
-	})
+		out = append(out, *l)
+		return len(out) < limit
+	}))
 	return out, err
 }
 

@@ -185,13 +185,11 @@ func (s *Store) IsInvited(k RoomKey, user string) (bool, error) {
 }
 
 func (s *Store) invitations(prefix []byte, after string, limit int) (out []Invitation, err error) {
-	err = s.scan(prefix, append([]byte(string(prefix)+after), separator), func(k, v []byte) (bool, error) {
-		inv := Invitation{Name: string(k[len(prefix):])}
-		if err := decodeRecord(v, &inv); err != nil {
-			return false, fmt.Errorf("invitation %q: %w", k, err)
-		}
-		out = append(out, inv)
-		return len(out) < limit, nil
-	})
+	start := append([]byte(string(prefix)+after), separator)
+	err = s.scan(prefix, start, decodeEach(func(k []byte, inv *Invitation) bool {
+		inv.Name = string(k[len(prefix):])
+		out = append(out, *inv)
+		return len(out) < limit
+	}))
 	return out, err
 }

@@ -173,13 +173,9 @@ func (s *Store) RoomUsers(k RoomKey, after string, limit int) (out []RoomMember,
 	if after != "" {
 		start = append(memberKey(k, after), separator)
 	}
-	err = s.scan(prefix, start, func(key, v []byte) (bool, error) {
-		m := RoomMember{User: string(key[len(prefix):])}
-		if err := decodeRecord(v, &m.Member); err != nil {
-			return false, fmt.Errorf("member %q of room %q: %w", m.User, k.Room, err)
-		}
-		out = append(out, m)
-		return len(out) < limit, nil
-	})
+	err = s.scan(prefix, start, decodeEach(func(key []byte, m *command.Member) bool {
+		out = append(out, RoomMember{User: string(key[len(prefix):]), Member: *m})
+		return len(out) < limit
+	}))
 	return out, err
 }

@@ -44,14 +44,10 @@ func (s *Store) Rules(ns string) *Rules { return s.rules.Load().of(ns) }
 // loadRules reads the rules of all namespaces into memory.
 func (s *Store) loadRules() error {
 	all := rulesByNamespace{}
-	err := kv.Scan(s.db, []byte{prefixRules}, nil, func(k, v []byte) (bool, error) {
-		ns, r := string(bytes.TrimSuffix(k[1:], []byte{separator})), new(Rules)
-		if err := decodeRecord(v, r); err != nil {
-			return false, fmt.Errorf("rules of namespace %q: %w", ns, err)
-		}
-		all[ns] = r
-		return true, nil
-	})
+	err := kv.Scan(s.db, []byte{prefixRules}, nil, decodeEach(func(k []byte, r *Rules) bool {
+		all[string(bytes.TrimSuffix(k[1:], []byte{separator}))] = r
+		return true
+	}))
 	s.rules.Store(&all)
 	return err
 }

@@ -116,15 +116,10 @@ func (s *Store) Outbox(limit int) ([]OutboxItem, error) {
 	var out []OutboxItem
 	// Start at the oldest waiting item. Otherwise each read would step over the tombstones of all earlier items.
 	start := outboxKey(s.current().FollowedUp + 1)
-	err := s.scan(key(prefixOutbox), start, func(k, v []byte) (bool, error) {
-		id := kv.LastNumber(k)
-		var it outboxItem
-		if err := decodeRecord(v, &it); err != nil {
-			return false, fmt.Errorf("outbox item %d: %w", id, err)
-		}
-		out = append(out, OutboxItem{ID: id, Room: it.Room, User: it.User})
-		return len(out) < limit, nil
-	})
+	err := s.scan(key(prefixOutbox), start, decodeEach(func(k []byte, it *outboxItem) bool {
+		out = append(out, OutboxItem{ID: kv.LastNumber(k), Room: it.Room, User: it.User})
+		return len(out) < limit
+	}))
 	return out, err
 }
 

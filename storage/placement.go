@@ -81,15 +81,10 @@ func (s *Store) PlacedNamespaces() []string {
 // loadPlacements reads all placements into memory.
 func (s *Store) loadPlacements() error {
 	all := placements{}
-	err := kv.Scan(s.db, []byte{prefixPlacement}, nil, func(k, v []byte) (bool, error) {
-		ns := string(bytes.TrimSuffix(k[1:], []byte{separator}))
-		var p Placement
-		if err := decodeRecord(v, &p); err != nil {
-			return false, fmt.Errorf("state of namespace %q: %w", ns, err)
-		}
-		all[ns] = p
-		return true, nil
-	})
+	err := kv.Scan(s.db, []byte{prefixPlacement}, nil, decodeEach(func(k []byte, p *Placement) bool {
+		all[string(bytes.TrimSuffix(k[1:], []byte{separator}))] = *p
+		return true
+	}))
 	s.placements.Store(&all)
 	return err
 }

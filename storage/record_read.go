@@ -61,6 +61,15 @@ func (s *Store) getRecord(k []byte, v any) (isFound bool, err error) {
 	return err == nil, err
 }
 
+// decodeEach returns a callback for a scan. It decodes each record, and calls f with it until f returns false.
+func decodeEach[T any](f func(k []byte, rec *T) (more bool)) func(k, v []byte) (bool, error) {
+	return func(k, v []byte) (bool, error) {
+		rec := new(T)
+		err := decodeRecordAt(k, v, rec)
+		return err == nil && f(k, rec), err
+	}
+}
+
 func decodeRecordAt(k, b []byte, v any) error {
 	if err := decodeRecord(b, v); err != nil {
 		return fmt.Errorf("record %q: %w", k, err)
