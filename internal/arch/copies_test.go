@@ -34,6 +34,11 @@ var mechanisms = []struct {
 		growsPause, `pause = min(max(2*pause, first), limit)`,
 	},
 	{
+		"to read a record in a batch, use tx.getRecord or findRecord",
+		[]string{"storage/record_read.go"},
+		readsRecord, `if b := t.get(k); b != nil { err = decodeRecord(b, &rec) }`,
+	},
+	{
 		"to wake a goroutine, use wakeup.Send",
 		[]string{"internal/wakeup"},
 		wakesGoroutine, `select { case c <- struct{}{}: default: }`,
@@ -102,6 +107,17 @@ func replacesFile(n ast.Node) bool {
 }
 
 func followsLeadership(n ast.Node) bool { return calls(n, "LeaderChanges") && calls(n, "IsLeader") }
+
+// readsRecord recognises a function that gets a key of the batch t and decodes a record.
+func readsRecord(n ast.Node) bool {
+	isCallOf := func(name string) func(ast.Node) bool {
+		return func(n ast.Node) bool {
+			call, ok := n.(*ast.CallExpr)
+			return ok && types.ExprString(call.Fun) == name
+		}
+	}
+	return calls(n, "get") && contains(n, isCallOf("t.get")) && contains(n, isCallOf("decodeRecord"))
+}
 
 var pauseName = regexp.MustCompile(`(?i)pause|wait|retr(y|ies)|back_?off|delay|time\.\w*second`)
 
