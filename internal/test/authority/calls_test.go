@@ -292,13 +292,13 @@ var elsewhere = map[string]string{
 	"webhooks.retry":                        "TestWebhooksAreTheAdmins",
 	"POST /rooms/{room}/import":             "transfer.TestExportRoundTrip",
 
-	"POST /rooms/{room}/messages/stream":    "streams.TestChunkedBody",
-	"GET /rooms/{room}/streams/{seq}":       "streams.TestOnlyReadersOfTheMessageGetPieces",
-	"stream.get":                            "streams.TestOnlyReadersOfTheMessageGetPieces",
-	"POST /rooms/{room}/streams/{seq}/end":  "streams.TestPiecesReachEarlyAndLateReaders",
-	"stream.end":                            "streams.TestPiecesReachEarlyAndLateReaders",
-	"POST /rooms/{room}/streams/{seq}/stop": "streams.TestWhatStopsThePieces",
-	"stream.stop":                           "streams.TestWhatStopsThePieces",
+	"POST /rooms/{room}/messages/stream":    "features.TestChunkedBody",
+	"GET /rooms/{room}/streams/{seq}":       "features.TestOnlyReadersOfTheMessageGetPieces",
+	"stream.get":                            "features.TestOnlyReadersOfTheMessageGetPieces",
+	"POST /rooms/{room}/streams/{seq}/end":  "features.TestPiecesReachEarlyAndLateReaders",
+	"stream.end":                            "features.TestPiecesReachEarlyAndLateReaders",
+	"POST /rooms/{room}/streams/{seq}/stop": "features.TestWhatStopsThePieces",
+	"stream.stop":                           "features.TestWhatStopsThePieces",
 
 	"POST /rooms/{room}/links":             "TestLinksAreForReaders",
 	"files.links":                          "TestLinksAreForReaders",
@@ -320,8 +320,8 @@ var elsewhere = map[string]string{
 	"POST /support/{desk}/visitor": "TestVisitorCalls, which also has the calls of visitors",
 
 	"POST /support/{desk}/unsubscribe": "desk.TestMailboxHasADailyLimitAndCanUnsubscribe",
-	"POST /auth/password-link":         "movein.TestWhatEndsALink",
-	"POST /auth/password":              "movein.TestWhatEndsALink",
+	"POST /auth/password-link":         "features.TestWhatEndsALink",
+	"POST /auth/password":              "features.TestWhatEndsALink",
 
 	"POST /auth/logout": "package broker: TestLogout",
 	"logout":            "package broker: TestLogout",

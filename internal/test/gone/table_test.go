@@ -214,8 +214,9 @@ var others = []string{
 	"whoami", "logout", "register_token", "auth.renew", "session.set", "contacts.remove", "blocks.remove", "room.delete",
 	"devices.kick", "devices.kickAll", "devices.kickOf", "devices.kickAllOf", "webhooks", "webhooks.retry",
 	"support.get", "support.visitor", "support.unsubscribe",
-	"password.link", "password.check", "password.set", "imports.list", // internal/test/movein tries them after a deletion
-	"message.stream", "stream.start", "stream.get", "stream.end", "stream.stop", // internal/test/streams tries deletions and hidden history
+	// internal/test/features tries these after a deletion, and streams also with hidden history.
+	"password.link", "password.check", "password.set", "imports.list",
+	"message.stream", "stream.start", "stream.get", "stream.end", "stream.stop",
 	"webhooks.dead", // it lists ids; TestUserIsDeletedAsTheTableSays checks the events
 	"replay",        // it delivers as the filters do
 	"room.clear",    // TestHiddenHistoryCannotBeRead checks its answer

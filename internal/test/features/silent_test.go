@@ -1,4 +1,4 @@
-package encryption
+package features
 
 import (
 	"testing"
@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	post      = "POST /rooms/dm~ann~bob/messages"
-	history   = "GET /rooms/dm~ann~bob/messages"
-	handshake = `{"data":"handshake","silent":true}`
+	post       = "POST /rooms/dm~ann~bob/messages"
+	getHistory = "GET /rooms/dm~ann~bob/messages"
+	handshake  = `{"data":"handshake","silent":true}`
 )
 
 func TestSilentMessageChangesNoList(t *testing.T) {
@@ -32,10 +32,10 @@ func TestSilentMessageChangesNoList(t *testing.T) {
 		sim.Sleep(t, time.Minute)
 		n.expect("ann", post, `{"data":"again"}`, ok)
 		n.expect("bob", "GET /rooms", "", `"unread":2`, "!hidden")
-		n.expect("bob", history, "", "handshake", "!short")
+		n.expect("bob", getHistory, "", "handshake", "!short")
 		n.expect("admin", "DELETE /users/ann?mode=erase", "", ok)
 		sim.Sleep(t, time.Minute)
-		n.expect("bob", history, "", ok, "!handshake")
+		n.expect("bob", getHistory, "", ok, "!handshake")
 	})
 }
 

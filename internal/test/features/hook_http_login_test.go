@@ -1,4 +1,4 @@
-package gohooks
+package features
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package movein
+package features
 
 import (
 	"fmt"

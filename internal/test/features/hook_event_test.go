@@ -1,4 +1,4 @@
-package gohooks
+package features
 
 import (
 	"context"
@@ -174,7 +174,7 @@ func TestEventsSurviveAChangeOfLeader(t *testing.T) {
 func TestOtherHooksStoreNoEvents(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
-		n := testcluster.Start(t, testcluster.Options{Hooks: []any{filter, accounts(nil)}})
+		n := testcluster.Start(t, testcluster.Options{Hooks: []any{filter, loginOf(nil)}})
 		talk(t, n, nil)
 		if _, next, on := n.Store().Feed(); on || next != 1 {
 			t.Errorf("the feed is on: %v, and has %d items", on, next-1)

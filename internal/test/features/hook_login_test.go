@@ -1,4 +1,4 @@
-package gohooks
+package features
 
 import (
 	"context"
@@ -35,8 +35,8 @@ func (f loginFunc) CheckLogin(_ context.Context, l madang.Login) (*madang.Accoun
 	return f(l)
 }
 
-// accounts accepts its users with the password "right", and leaves other users to the next check.
-func accounts(all map[string]madang.Account) loginFunc {
+// loginOf accepts its users with the password "right", and leaves other users to the next check.
+func loginOf(all map[string]madang.Account) loginFunc {
 	return func(l madang.Login) (*madang.Account, error) {
 		a, ok := all[l.User]
 		switch {
@@ -75,8 +75,10 @@ func TestLoginDecidesForMQTTAndHTTP(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
 		n := startWithLogin(t,
-			accounts(map[string]madang.Account{"ann": {Admin: true}, "fake": {User: "svc~billing"}, "guest~x": {}, "gone": {}, "off": {}}),
-			accounts(map[string]madang.Account{"ann": {User: "svc~unused"}, "bob+chat@example.com": {User: "bob"}}))
+			loginOf(map[string]madang.Account{
+				"ann": {Admin: true}, "fake": {User: "svc~billing"}, "guest~x": {}, "gone": {}, "off": {},
+			}),
+			loginOf(map[string]madang.Account{"ann": {User: "svc~unused"}, "bob+chat@example.com": {User: "bob"}}))
 		ann := webtest.Login(t, n.At().Web, "ann", "right")
 		for _, user := range []string{"stored", "gone", "off"} {
 			ann.Must(t, "POST /users", map[string]any{"user": user, "password": "a stored password"})
@@ -119,7 +121,7 @@ func TestTokenKeepsTheAccount(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
 		ends := sim.Start.Add(10 * time.Minute)
-		n := startWithLogin(t, accounts(map[string]madang.Account{
+		n := startWithLogin(t, loginOf(map[string]madang.Account{
 			"mail": {User: "ann", Name: "Ann Lee", Admin: true, Expires: ends}, "bob": {Name: "System"},
 		}))
 		_, answer := logIn(t, n, "mail", "right")
@@ -248,7 +250,7 @@ func TestFailingLoginHookDelaysNobodyElse(t *testing.T) {
 func TestAccountStaysInTheNamespaceOfItsLogin(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
-		n := startWithLogin(t, accounts(map[string]madang.Account{
+		n := startWithLogin(t, loginOf(map[string]madang.Account{
 			"acme/a@example.com": {User: "ann"}, "acme/moved": {User: "other/bob"}, "c@example.com": {User: "cat"},
 		}))
 		for login, want := range map[string][2]string{

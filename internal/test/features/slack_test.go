@@ -1,6 +1,6 @@
 //go:build real && linux
 
-package movein
+package features
 
 import (
 	"archive/zip"

@@ -1,4 +1,4 @@
-package encryption
+package features
 
 import (
 	"encoding/json"

@@ -1,2 +1,0 @@
-// Package encryption tests key packages, changed keys and silent messages on whole nodes.
-package encryption

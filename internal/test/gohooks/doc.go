@@ -1,2 +1,0 @@
-// Package gohooks tests the hooks of Go programs on whole nodes, in simulated time. It contains only tests.
-package gohooks

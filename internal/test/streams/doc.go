@@ -1,2 +1,0 @@
-// Package streams tests messages that grow on whole nodes.
-package streams
