@@ -34,12 +34,9 @@ var fuzzedBy = map[string]string{
 	"hooks/auth.parseKey":               "FuzzParseKeySet",
 	"hooks/auth.parseCost":              "FuzzParseHash",
 	"hooks/auth.parseUsersLine":         "FuzzUsersFile",
+	"hooks/calls.Decode":                "FuzzRequest",
 	"hooks/calls.ParseMark":             "FuzzConnection",
 	"hooks/calls.UnmarshalJSON":         "FuzzDispatch",
-	"hooks/calls.parseImportEntry":      "FuzzImportLine",
-	"hooks/calls.parseImportEnd":        "FuzzImportLine",
-	"hooks/calls.parseImportHead":       "FuzzImportLine",
-	"hooks/calls.parseImportState":      "FuzzImportLine",
 	"hooks/calls.parseNewestPlace":      "FuzzDispatch",
 	"hooks/envelope.parseJSON":          "FuzzParseHTTP",
 	"hooks/envelope.parseUint":          "FuzzParse",
@@ -49,19 +46,25 @@ var fuzzedBy = map[string]string{
 	"hooks/topic.parseMe":               "FuzzParsePublish",
 	"hooks/topic.parseRooms":            "FuzzParsePublish",
 	"hooks/topic.parseUsers":            "FuzzParsePublish",
+	"hooks/transfer.UnmarshalJSON":      "FuzzHistoryLine",
+	"hooks/transfer.parseImportEntry":   "FuzzImportLine",
+	"hooks/transfer.parseImportEnd":     "FuzzImportLine",
+	"hooks/transfer.parseImportState":   "FuzzImportLine",
 	"internal/lab/bench.parseHex":       "FuzzFindStamp",
 	"storage/command.decodeClaimed":     "FuzzCommand",
 	"internal/wire.Unmarshal":           "FuzzCommand",
 	"storage/command.DecodeShared":      "FuzzCommand",
 	"storage/command.decode":            "FuzzCommand",
 	"storage/command.decodeMore":        "FuzzCommand",
+	"storage.decode":                    "FuzzApply",
+	"storage.decodeRecordAt":            "FuzzApply",
 	"storage.parseOwnRuns":              "FuzzMark",
 }
 
 // exact contains decoders that only compare the text with a fixed set of names. They need no fuzz target.
 var exact = []string{
 	"storage/command.ParseRoomKind", "storage/command.ParseGuestAccess", "storage/command.ParseStateBy", "storage/command.ParseBeforeSend",
-	"storage/command.ParseNotify", "files/picture.Decodes",
+	"storage/command.ParseNotify", "storage/command.parseName", "files/picture.Decodes",
 	"files/picture.decodeByVips", // passes the bytes to another program
 }
 

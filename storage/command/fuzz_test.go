@@ -14,7 +14,7 @@ func stable[T any](t *testing.T, v T, again func(T) (T, error)) {
 	if err != nil {
 		t.Fatalf("own form of %+v refused: %v", v, err)
 	}
-	if d := cmp.Diff(v, got, cmpopts.EquateEmpty()); d != "" {
+	if d := cmp.Diff(v, got, cmpopts.EquateEmpty(), cmpopts.EquateComparable(Result{})); d != "" {
 		t.Fatalf("changed (-first +second):\n%s", d)
 	}
 }
