@@ -151,6 +151,7 @@ func (t *tx) replaceEntry(d *draft, e *Entry) {
 	if e.Message() {
 		t.queueReindex(d.key, e.Seq)
 	}
+	t.stampRoom(d)
 	if n := len(d.entries); n > 0 && e.Seq >= d.entries[0].Seq {
 		d.entries[e.Seq-d.entries[0].Seq] = e
 		return
@@ -159,5 +160,4 @@ func (t *tx) replaceEntry(d *draft, e *Entry) {
 		d.replaced = map[uint64]*Entry{}
 	}
 	d.replaced[e.Seq] = e
-	t.stampRoom(d)
 }
