@@ -149,7 +149,7 @@ $(VENV)/.done: sdk/python/requirements-dev.txt
 	touch $@
 
 .PHONY: test-kotlin
-test-kotlin: ## the Kotlin SDK: ktlint, the API of Android 7 and the recordings; installs it into your local Maven repository
+test-kotlin: build ## the Kotlin SDK: ktlint, the API of Android 7 and the recordings; installs it into your local Maven repository
 	scripts/deps.sh clients
 	rm -rf sdk/kotlin/target
 	mvn --batch-mode --quiet --file sdk/kotlin install
