@@ -79,7 +79,7 @@ func (s *schedule[K]) run(ctx context.Context, now int64) (err error) {
 			}
 			return err == nil
 		})
-		err = cmp.Or(err, scanErr)
+		err = cmp.Or(err, scanErr, ctx.Err()) // a scan can stop without an error when the leadership ends
 	}
 	if err == nil {
 		err = s.visitAll(ctx, keys, now)

@@ -53,3 +53,28 @@ func TestScheduleVisitsOnlyWhatIsDue(t *testing.T) {
 		}
 	}
 }
+
+// The end of a leadership can cut a scan short. The next leadership must still find all that is due.
+func TestScheduleScansAgainAfterACancelledScan(t *testing.T) {
+	visited := false
+	s := &schedule[int]{
+		scan: func(ctx context.Context, _ int64, f func(int, int64) bool) error {
+			if ctx.Err() == nil {
+				f(1, 1000)
+			}
+			return nil
+		},
+		visit: func(context.Context, int, int64) (int64, error) {
+			visited = true
+			return storage.Never, nil
+		},
+	}
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := s.run(ended, 0); !errors.Is(err, context.Canceled) {
+		t.Errorf("the cancelled run: %v", err)
+	}
+	if err := s.run(t.Context(), 1000); err != nil || !visited {
+		t.Errorf("the next run: %v; it has visited the item: %t", err, visited)
+	}
+}
