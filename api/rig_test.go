@@ -54,7 +54,11 @@ func newRig(t testing.TB, changes ...change) *rig {
 		f(&cc, &c)
 	}
 	c.Calls = calls.New(cc)
-	c.Logins = accounts.New(accounts.Config{Calls: c.Calls, Store: log.Store, Auth: tokens, Node: "n1"})
+	issuer, ok := cc.Auth.(accounts.Tokens) // a change may have replaced the logins too
+	if !ok {
+		issuer = tokens
+	}
+	c.Logins = accounts.New(accounts.Config{Calls: c.Calls, Store: log.Store, Auth: issuer, Node: "n1"})
 	c.Transfer = transfer.New(transfer.Config{Calls: c.Calls, Store: log.Store})
 	c.Files = files.New(files.Config{ // without uploads; the tests of package files have whole nodes
 		Calls: c.Calls, Store: log.Store, Signer: noLinks{}, Logger: slog.New(slog.DiscardHandler),

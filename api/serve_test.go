@@ -13,6 +13,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/calls/callstest"
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
@@ -175,7 +176,7 @@ func TestNoOutcome(t *testing.T) {
 
 // panicking is an authentication whose calls panic.
 type panicking struct {
-	calls.Tokens
+	*callstest.Tokens
 	with any
 }
 
@@ -188,7 +189,7 @@ func (p panicking) LoginOn(context.Context, string, string, string, netip.Addr) 
 func TestPanics(t *testing.T) {
 	var out strings.Builder
 	r := newRig(t, func(c *calls.Config, a *Config) {
-		c.Auth, a.Logger = panicking{c.Auth, "secret"}, logged(&out)
+		c.Auth, a.Logger = panicking{&callstest.Tokens{}, "secret"}, logged(&out)
 	})
 	w := r.do("alice", "GET /whoami", "")
 	r.refused(w, 500, calls.Internal, "")
@@ -205,7 +206,8 @@ func TestPanics(t *testing.T) {
 			t.Errorf("%v", v)
 		}
 	}()
-	newRig(t, func(c *calls.Config, _ *Config) { c.Auth = panicking{c.Auth, http.ErrAbortHandler} }).do("alice", "GET /whoami", "")
+	aborts := panicking{&callstest.Tokens{}, http.ErrAbortHandler}
+	newRig(t, func(c *calls.Config, _ *Config) { c.Auth = aborts }).do("alice", "GET /whoami", "")
 	t.Error("the abort was swallowed")
 }
 
