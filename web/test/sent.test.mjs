@@ -143,6 +143,30 @@ test('a thread moves to a sent reply', async (t) => {
   await comesIntoView(bubble(thread, 'number 200'))
 })
 
+test('a reply that is sent while a linked thread loads stays in view', async (t) => {
+  const room = await createRoom('slow', 0)
+  const { seq } = await room.post('the plan')
+  await fillRoom(node, 'ann', 'slow', numbered(40), { thread: seq })
+  const page = await enter(t, 'slow')
+  let held, release
+  await page.routeWebSocket(/mqtt/, (socket) => {
+    const server = socket.connectToServer()
+    release = () => { for (const packet of held.splice(0)) server.send(packet); release = undefined }
+    socket.onMessage((packet) => {
+      if (packet.includes(`"thread":${seq}`)) held ??= []
+      if (held && release) held.push(packet)
+      else server.send(packet)
+    })
+  })
+  await page.goto(`${node.url}/chat/?again#slow/${seq + 1}`)
+  const thread = page.locator('.thread-panel')
+  await until(() => held)
+  await send(thread, 'my early reply')
+  release()
+  await comesIntoView(stored(thread, 'my early reply'))
+  await button(thread, 'Jump to latest').waitFor({ state: 'detached' })
+})
+
 test('the inbox moves to a sent answer, also to the one that takes the conversation', async (t) => {
   const { room } = await visitor(t, node.url)
   await room.post(tallText)

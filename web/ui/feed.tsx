@@ -140,6 +140,7 @@ export class Feed extends Component<Props, State> {
     if (sent.peek() > this.sentShown) {
       this.sentShown = sent.peek()
       this.atStart = false
+      if (target && wanted?.room === actions.room.id) target.value = null // or the next update would scroll back to it
       if (view.hasNewer) this.toNewest()
       this.toEnd() // the unsent message is the last row, also while the newest page cannot load
     } else if (target && wanted?.room === actions.room.id) {
