@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+	"golang.org/x/term"
 
 	"github.com/madang-chat/madang/internal/test/sim"
 )
@@ -58,7 +59,6 @@ func TestPasswordIsHiddenAndEchoReturns(t *testing.T) {
 			if isInterrupted {
 				want, wantErr = "", context.Canceled
 				interrupt()
-				defer fmt.Fprintln(keyboard) // ends the abandoned read
 			} else {
 				fmt.Fprintln(keyboard, want)
 			}
@@ -67,6 +67,14 @@ func TestPasswordIsHiddenAndEchoReturns(t *testing.T) {
 			}
 			if !echoes() {
 				t.Error("the echo is still off")
+			}
+			if isInterrupted {
+				// The abandoned read restores the echo when it ends. It must not do that to a later test's descriptor.
+				if _, err := term.MakeRaw(int(terminal.Fd())); err != nil {
+					t.Fatal(err)
+				}
+				fmt.Fprintln(keyboard)
+				sim.Eventually(t, "the abandoned read has ended", echoes)
 			}
 		})
 	}
