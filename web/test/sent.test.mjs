@@ -27,6 +27,7 @@ const tallText = 'line\n'.repeat(80).trim()
 
 // isInView reports whether an element is in the visible part of its feed. Playwright also calls it visible outside that part.
 const isInView = (locator) => locator.evaluateAll((found) => found.some((element) => {
+  if (!element.isConnected) return false // the page has replaced it since the locator found it
   const inner = element.getBoundingClientRect()
   const outer = element.closest('.feed').getBoundingClientRect()
   return inner.top >= outer.top && inner.bottom <= outer.bottom
