@@ -8,20 +8,25 @@ import (
 
 const secretVersion = 1
 
+func secretKey(name string) []byte { return appendName(key(prefixSecret), name) }
+
 // secret stores a secret if it has no value yet: version, the value.
 func (t *tx) secret(c *command.Secret) command.Result {
-	k := appendName(key(prefixSecret), c.Name)
-	if t.get(k) != nil {
+	if t.get(secretKey(c.Name)) != nil {
 		return command.Result{Present: true}
 	}
-	t.set(k, append(append(make([]byte, 0, len(c.Value)+1), secretVersion), c.Value...))
-	t.changed.Secrets = true
+	t.setSecret(c.Name, c.Value)
 	return command.Result{}
+}
+
+func (t *tx) setSecret(name string, value []byte) {
+	t.set(secretKey(name), append([]byte{secretVersion}, value...))
+	t.changed.Secrets = true
 }
 
 // Secret returns a secret of the cluster, nil if it has not been set yet.
 func (s *Store) Secret(name string) ([]byte, error) {
-	b, err := s.read(appendName(key(prefixSecret), name))
+	b, err := s.read(secretKey(name))
 	if b == nil || err != nil {
 		return nil, err
 	}

@@ -41,6 +41,9 @@ func MoveNamespace(ctx context.Context, c *config.Config, m *shard.Move, dial ou
 		if err := runMove(ctx, c, m, dial); err != nil {
 			return err
 		}
+		if err := (successor{namespace: m.Namespace}).begin(m.Store); err != nil {
+			return err
+		}
 		if err := d.Rename(m.Store.Dir, final.Dir); err != nil {
 			return err
 		}

@@ -124,6 +124,9 @@ func restoreData(c *config.Config, o storage.Options, otherEras int, unpack func
 		if files, err = unpack(o); err != nil {
 			return err
 		}
+		if err := (successor{}).begin(o); err != nil {
+			return err
+		}
 		if err := newEra(o, otherEras); err != nil {
 			return fmt.Errorf("open a new era: %w", err)
 		}

@@ -20,7 +20,7 @@ import (
 //	token.N        secret number N, from 2 on: the time from which it signs (ms, 8 bytes, big endian), and the secret
 //	token.N.only   present if all secrets before N are retired
 const (
-	tokenSecretName  = "token"
+	tokenSecretName  = storage.FirstSecretName
 	tokenSecretBytes = 32
 	maxTokenSecrets  = 1000
 

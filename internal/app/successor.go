@@ -1,0 +1,39 @@
+package app
+
+import (
+	"crypto/rand"
+	"encoding/hex"
+	"errors"
+	"fmt"
+
+	"github.com/madang-chat/madang/storage"
+)
+
+// successor describes a cluster that begins with the data of another one. The zero value is a restore.
+type successor struct {
+	isCopy    bool   // for a drill or for staging
+	namespace string // the only one, after a move
+}
+
+// begin gives a closed store its own identity. It can be repeated after an interruption.
+func (n successor) begin(o storage.Options) (err error) {
+	s, err := storage.Open(o)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+	old, err := s.ClusterIdentity()
+	if err != nil {
+		return err
+	}
+	id := make([]byte, 8)
+	_, _ = rand.Read(id) // never fails (crypto/rand)
+	next := storage.ClusterIdentity{ID: hex.EncodeToString(id), Predecessors: old.Predecessors, IsCopy: n.isCopy}
+	if old.ID != "" {
+		next.Predecessors = append(next.Predecessors, old.ID)
+	}
+	if err := s.SetClusterIdentity(next, nil); err != nil {
+		return fmt.Errorf("give the cluster its own identity: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,63 @@
+package storage
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// IdentityLevel is the first level at which tokens, peers and buckets check the identity of a cluster.
+const IdentityLevel = 5
+
+const (
+	// FirstSecretName is the secret that each cluster commits before it serves clients.
+	FirstSecretName = "token"
+
+	identitySecretName = "cluster"
+)
+
+// ClusterIdentity distinguishes a cluster from the clusters that began with its data, by a restore or a move.
+type ClusterIdentity struct {
+	ID           string   `cbor:"1,keyasint"`           // 16 hex digits; not secret
+	Predecessors []string `cbor:"2,keyasint,omitempty"` // ids of the clusters that had these data, the oldest first
+	IsCopy       bool     `cbor:"3,keyasint,omitempty"` // made by `madang restore --copy`
+}
+
+// ClusterIdentity returns the identity of this cluster. A cluster that began empty has no record, and derives its id
+// from its first secret. The id is "" until the store has that secret.
+func (s *Store) ClusterIdentity() (identity ClusterIdentity, err error) {
+	record, err := s.Secret(identitySecretName)
+	if err != nil {
+		return identity, err
+	}
+	if record != nil {
+		if err := decodeRecord(record, &identity); err != nil {
+			return identity, fmt.Errorf("identity of the cluster: %w", err)
+		}
+		return identity, nil
+	}
+	first, err := s.Secret(FirstSecretName)
+	if first != nil {
+		sum := sha256.Sum256(append([]byte("madang cluster id"), first...))
+		identity.ID = hex.EncodeToString(sum[:8])
+	}
+	return identity, err
+}
+
+// SetClusterIdentity makes the store that of another cluster, and raises it to IdentityLevel. In the same batch it
+// replaces the given secrets, and deletes those with a nil value. No cluster may use the store.
+func (s *Store) SetClusterIdentity(identity ClusterIdentity, secrets map[string][]byte) error {
+	return s.changeOffline(func(t *tx) {
+		t.raiseLevel(&command.RaiseLevel{Level: IdentityLevel})
+		t.setSecret(identitySecretName, encodeRecord(&identity))
+		for name, value := range secrets {
+			if value == nil {
+				t.del(secretKey(name))
+			} else {
+				t.setSecret(name, value)
+			}
+		}
+	})
+}
