@@ -18,13 +18,17 @@ var ErrFailed = errors.New("the S3 server cannot be used")
 
 // requestError says which request failed, why, and what the operator can do.
 type requestError struct {
-	text  string
-	cause error // nil if the server has answered
+	text        string
+	cause       error // nil if the server has refused
+	isTransient bool
 }
 
 func (e *requestError) Error() string        { return e.text }
 func (e *requestError) Unwrap() error        { return e.cause }
 func (e *requestError) Is(target error) bool { return target == ErrFailed }
+
+// IsTransient reports whether the same request can succeed later, without a change of the configuration.
+func (e *requestError) IsTransient() bool { return e.isTransient }
 
 const (
 	checkRegion  = "the region is wrong; check {section}.region and {section}.url"
@@ -66,7 +70,8 @@ func (b *Bucket) explain(action string, err error) error {
 		} else if errors.Is(err, context.Canceled) {
 			remedy = ""
 		}
-		return &requestError{fmt.Sprintf("%s: %v%s", failed, err, b.config.withKeys(remedy)), err}
+		text := fmt.Sprintf("%s: %v%s", failed, err, b.config.withKeys(remedy))
+		return &requestError{text: text, cause: err, isTransient: true}
 	}
 	if answer.StatusCode == http.StatusNotFound && answer.XMLName.Local == "" {
 		answer.Code = "" // minio-go has made it up; a proxy answers like this while the server restarts
@@ -79,6 +84,7 @@ func (b *Bucket) explain(action string, err error) error {
 	case errorCode.MatchString(answer.Code):
 		failed += " (" + answer.Code + ")"
 	}
-	return &requestError{text: fmt.Sprintf("%s: the server answered %d %s; check %s.url and the server's log",
-		failed, answer.StatusCode, http.StatusText(answer.StatusCode), b.config.Section)}
+	text := fmt.Sprintf("%s: the server answered %d %s; check %s.url and the server's log",
+		failed, answer.StatusCode, http.StatusText(answer.StatusCode), b.config.Section)
+	return &requestError{text: text, isTransient: !isFinal(err)}
 }

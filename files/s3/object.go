@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"net/http"
 	"strings"
 	"time"
 
@@ -37,6 +39,7 @@ type object struct {
 
 // Open returns a reader for an object of a known size; ctx must last until it is closed. Open makes the first request,
 // so that the caller learns of a failure before it answers its own client. A missing object gives fs.ErrNotExist.
+// An object of another size gives fs.ErrInvalid.
 func (b *Bucket) Open(ctx context.Context, name string, size int64) (io.ReadSeekCloser, error) {
 	o := &object{bucket: b, ctx: ctx, name: name, size: size}
 	if err := o.request(); err != nil {
@@ -63,16 +66,24 @@ func (o *object) request() error {
 	body, info, header, err := b.client.Load().GetObject(ctx, b.bucket, b.prefix+o.name, options)
 	if err != nil {
 		cancel(nil)
+		if minio.ToErrorResponse(err).StatusCode == http.StatusRequestedRangeNotSatisfiable {
+			return o.wrongSize()
+		}
 		return b.explain("read from", err)
 	}
 	o.body, o.cancel = body, cancel
 	hasRange := strings.HasSuffix(header.Get("Content-Range"), fmt.Sprintf(" %d-%d/%d", o.start, o.end-1, o.size))
 	if isPart && !hasRange || !isPart && info.Size != o.size {
 		_ = o.Close()
-		return &requestError{text: fmt.Sprintf("the object %s in the bucket %s does not have %d bytes, or the server ignores ranges",
-			b.prefix+o.name, b.bucket, o.size)}
+		return o.wrongSize()
 	}
 	return nil
+}
+
+func (o *object) wrongSize() error {
+	text := fmt.Sprintf("the object %s in the bucket %s does not have %d bytes, or the server ignores ranges",
+		o.bucket.prefix+o.name, o.bucket.bucket, o.size)
+	return &requestError{text: text, cause: fs.ErrInvalid}
 }
 
 // Read continues with a new request if the connection ends after some progress. Servers close it when the client of the

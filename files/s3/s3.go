@@ -9,7 +9,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"net"
 	"net/http"
@@ -43,6 +42,7 @@ type Config struct {
 	Region          string // "" = from the URL, or ask the server
 	CredentialsFile string
 	CAFile          string // "" = the authorities of the system
+	TempDir         string // for large streams, during their upload; "" = that of the system
 
 	Dial  func(ctx context.Context, network, address string) (net.Conn, error) // nil = the operating system's
 	Proxy func(*url.URL) (*url.URL, error)                                     // nil = none
@@ -115,12 +115,6 @@ func (b *Bucket) Reload() error {
 
 // Close closes the idle connections.
 func (b *Bucket) Close() { b.transport.CloseIdleConnections() }
-
-// Put writes an object with one request. It repeats a failed request if r is an io.Seeker.
-func (b *Bucket) Put(ctx context.Context, name string, r io.Reader, size int64) error {
-	_, err := b.client.Load().Client.PutObject(ctx, b.bucket, b.prefix+name, r, size, minio.PutObjectOptions{DisableMultipart: true})
-	return b.explain("write to", err)
-}
 
 // List calls f with the base name of each object and common prefix directly below dir.
 func (b *Bucket) List(ctx context.Context, dir string, f func(name string, size int64, modified time.Time)) error {

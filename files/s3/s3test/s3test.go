@@ -6,6 +6,8 @@ package s3test
 import (
 	"bufio"
 	"bytes"
+	"crypto/md5"
+	"encoding/base64"
 	"fmt"
 	"io"
 	"maps"
@@ -137,6 +139,11 @@ func (s *Server) put(w http.ResponseWriter, r *http.Request, key string) {
 	object, err := read(r.Body)
 	if err != nil {
 		Fail(w, r, http.StatusBadRequest, "IncompleteBody")
+		return
+	}
+	// A bucket with Object Lock demands the checksum.
+	if sum := md5.Sum(object); r.Header.Get("Content-Md5") != base64.StdEncoding.EncodeToString(sum[:]) {
+		Fail(w, r, http.StatusBadRequest, "BadDigest")
 		return
 	}
 	s.mu.Lock()
