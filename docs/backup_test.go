@@ -29,7 +29,8 @@ func followBackup(t *testing.T, file string) {
 	root, dir := built(t), t.TempDir()
 	startWithBackup(t, root, dir)
 	shell, out := startShell(t, root)
-	local := strings.NewReplacer("/mnt/backup/madang", dir+"/backup", "rehearsal", dir+"/rehearsal")
+	local := strings.NewReplacer("backup.age", dir+"/backup.age",
+		"/mnt/backup/madang", dir+"/backup", "rehearsal", dir+"/rehearsal")
 	for _, c := range slices.Concat(commands(t, file)...) {
 		ask(t, shell, out, nil, file, c, local.Replace(c.text))
 	}

@@ -25,7 +25,8 @@ type Facts struct {
 	HasKeySet       bool              // auth.jwt.jwks_url is set
 	KeysFetched     time.Time         // zero = never
 	ReloadError     error
-	BackupLag       time.Duration // of the continuous backup; only the leader has one
+	BackupLag       time.Duration // of the continuous backup; a follower has one only if the leader writes none
+	IsBackupRefused bool          // BackupError says what the operator must do
 	BackupError     error         // its cause
 	Panics          uint64        // recovered since the process started
 }
@@ -149,7 +150,9 @@ func (m *Monitor) ownFaultsLocked(facts *Facts, now time.Time) (faults []*fault)
 		f := add(NodeLags, "The node is more than 30 s behind the others. Move its clients, and check its CPU, disk and network.")
 		f.grace, f.isMuted = faultGrace, facts.IsDiskStalled || !facts.LeaderLost.IsZero()
 	}
-	if facts.BackupLag > maxBackupLag {
+	if facts.IsBackupRefused {
+		add(BackupLags, "The leader writes no continuous backup: %v.", facts.BackupError)
+	} else if facts.BackupLag > maxBackupLag {
 		add(BackupLags, "The continuous backup is more than a minute behind. Check that backup.url can be reached and has space.").detail = fmt.Sprint(facts.BackupError)
 	}
 	if len(facts.Certificates) > 0 {

@@ -22,6 +22,7 @@ import (
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/alert"
+	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/disk/vfsdisk"
@@ -81,6 +82,7 @@ func (a *App) alertFacts() alert.Facts {
 	f.FailingPushes = a.pushSender.Failing()
 	f.Applied, _ = a.store.Applied()
 	f.BackupLag, f.BackupError = a.backup.Lag()
+	f.IsBackupRefused = backup.IsRefusal(f.BackupError)
 	f.OthersApplied = a.roster.newestApplied()
 	f.KeysFetched, f.HasKeySet = a.auth.KeysFetched()
 	if lost := a.leaderLost.Load(); lost != nil {

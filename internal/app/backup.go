@@ -3,6 +3,7 @@ package app
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/textfile"
 )
 
 // backupStopTimeout limits the wait for a network file system, whose calls cannot be cancelled.
@@ -20,6 +22,22 @@ const backupStopTimeout = 5 * time.Second
 
 // BackupTarget returns the target of backup.url, or nil without one. It makes no request. dial may be nil.
 func BackupTarget(c *config.Config, dial outbound.Dial) (backup.Target, error) {
+	place, err := backupPlace(c, dial)
+	if err != nil || place == nil || c.Backup.KeyFile == "" {
+		return place, err
+	}
+	text, err := textfile.Read(c.Backup.KeyFile)
+	if err != nil {
+		return nil, fmt.Errorf("backup.key_file: %w", err)
+	}
+	encrypted, err := backup.Encrypt(place, text)
+	if err != nil {
+		return nil, fmt.Errorf("backup.key_file: %s %w", c.Backup.KeyFile, err)
+	}
+	return encrypted, nil
+}
+
+func backupPlace(c *config.Config, dial outbound.Dial) (backup.Target, error) {
 	switch b := &c.Backup; {
 	case b.URL == "":
 		return nil, nil
@@ -30,7 +48,7 @@ func BackupTarget(c *config.Config, dial outbound.Dial) (backup.Target, error) {
 	case b.CredentialsFile == "":
 		return nil, errors.New("backup.url: a bucket needs backup.credentials_file; the node uses no variables of AWS and no role of the machine")
 	}
-	return newBucket("backup", c.Backup.S3, dial, nil)
+	return newBucket("backup", c.Backup.S3, c.Node.DataDir, dial, nil)
 }
 
 // openBackup prepares the continuous backup.
@@ -42,6 +60,7 @@ func (a *App) openBackup(o *Options) error {
 	a.backup = &backup.Writer{
 		Target: target, Retention: a.cfg.Backup.Retention, Node: a.node, Store: a.store, FS: cmp.Or(o.FS, vfs.Default),
 		Log: a.proposer(), Files: a.archive(), Version: a.version, Logger: a.log.With("component", "backup"), OnBase: a.alerts.RecordBackup,
+		Interval: a.cfg.Backup.Interval,
 	}
 	a.metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "madang_backup_lag_seconds", Help: "Age of the oldest change that the continuous backup may lack; 0 on a follower, and without backup.url.",
@@ -56,7 +75,7 @@ func (a *App) keepBackup() {
 	if a.backup.Target == nil {
 		return
 	}
-	if bucket, ok := a.backup.Target.(*s3.Bucket); ok {
+	if bucket, ok := backup.Unwrap(a.backup.Target).(*s3.Bucket); ok {
 		defer bucket.Close()
 	}
 	done := make(chan struct{})
@@ -77,7 +96,7 @@ func (a *App) keepBackup() {
 }
 
 func (a *App) reloadBackup() error {
-	if bucket, ok := a.backup.Target.(*s3.Bucket); ok {
+	if bucket, ok := backup.Unwrap(a.backup.Target).(*s3.Bucket); ok {
 		return bucket.Reload()
 	}
 	return nil

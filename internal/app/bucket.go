@@ -14,13 +14,15 @@ func filesBucket(c *config.Config, dial outbound.Dial, keptVersions func(error))
 	if c.Files.S3.URL == "" {
 		return nil, nil
 	}
-	return newBucket("files.s3", c.Files.S3, dial, keptVersions)
+	return newBucket("files.s3", c.Files.S3, c.Node.DataDir, dial, keptVersions)
 }
 
-func newBucket(section string, s config.S3, dial outbound.Dial, keptVersions func(error)) (*s3.Bucket, error) {
+func newBucket(
+	section string, s config.S3, tempDir string, dial outbound.Dial, keptVersions func(error),
+) (*s3.Bucket, error) {
 	return s3.New(s3.Config{
 		Section: section, URL: s.URL, Region: s.Region, CredentialsFile: s.CredentialsFile, CAFile: s.CAFile, Dial: dial, Proxy: outbound.Proxy,
-		KeptVersions: keptVersions,
+		KeptVersions: keptVersions, TempDir: tempDir,
 	})
 }
 

@@ -231,6 +231,7 @@ var foreign = []struct {
 	{"github.com/prometheus", []string{"api", "broker", "cluster", "internal/cli", "hooks", "internal/app"}, "storage reports figures as values"},
 	{"github.com/wneessen/go-mail", []string{"internal/alert", "internal/smtp"}, "the rules of a desk know no mail server"},
 	{"github.com/mholt/acmez", []string{"internal/acme"}, "listeners see only a file"},
+	{"filippo.io/age", []string{"internal/backup"}, "other packages see only a Target"},
 	{"github.com/minio/minio-go", []string{"files/s3"}, "it is used only with static credentials"},
 	{"golang.org/x/image", []string{"files/picture"}, "only the child process decodes pictures"},
 	{"github.com/spf13/cobra", []string{"internal/cli"}, "flags end in the commands"},

@@ -141,7 +141,7 @@ func (k *baseKeeper) putStore(ctx context.Context, dir string, stored inventory)
 				return nil, err
 			}
 			delete(k.unlisted, name)
-			delete(stored, id)
+			delete(stored.sizes, id)
 		}
 	}
 	tables := map[string]content{}
@@ -176,7 +176,9 @@ func (k *baseKeeper) putStoreFile(ctx context.Context, dir, name string, stored 
 	if err := k.Store.CheckFile(path); err != nil {
 		return c, err
 	}
-	k.unlisted[name] = c.ID
+	if _, isReplaced := stored.sizes[c.ID]; !isReplaced { // an earlier base may need a replaced object
+		k.unlisted[name] = c.ID
+	}
 	return c, k.Target.Put(ctx, c.ID.name(), io.NewSectionReader(f, 0, size), size)
 }
 

@@ -37,6 +37,9 @@ type chain struct {
 
 // ReadCatalog lists a target. If only is set, it leaves out the other timelines.
 func ReadCatalog(ctx context.Context, t Target, only string) (*Catalog, error) {
+	if err := CheckKey(ctx, t); err != nil {
+		return nil, err
+	}
 	all, err := listTimelines(ctx, t)
 	c := &Catalog{timelines: all}
 	for i := 0; i < len(all) && err == nil; i++ {

@@ -189,6 +189,7 @@ func TestEmptyNodeLeavesTheBackupAlone(t *testing.T) {
 		w.start("").Stop()
 		before := w.names("")
 		empty := w.start("")
+		expectAlert(t, empty, "move its data directory away, and run `madang restore --at latest`")
 		sim.Sleep(t, 70*time.Second)
 		expectLag(t, empty, true)
 		if after := w.names(""); !slices.Equal(before, after) {

@@ -64,6 +64,9 @@ func encodeRecord(name string, v any) ([]byte, error) {
 }
 
 func decodeRecord(name string, data []byte, v any) error {
+	if bytes.HasPrefix(data, []byte(encryptedMagic)) {
+		return errNoKey
+	}
 	const version = len(magic) - 1
 	if len(data) > version && string(data[:version]) == magic[:version] && data[version] > magic[version] {
 		return fmt.Errorf("%s: %w", name, cluster.ErrNewer)
@@ -102,6 +105,9 @@ func download(ctx context.Context, t Target, name string, size int64, w io.Write
 	r, err := t.Open(ctx, name, size)
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%w: %s is missing", ErrDamaged, name)
+	}
+	if errors.Is(err, fs.ErrInvalid) {
+		return fmt.Errorf("%w: %s has a wrong size", ErrDamaged, name)
 	}
 	if err != nil {
 		return err

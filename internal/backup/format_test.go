@@ -20,8 +20,22 @@ func FuzzDecodeRecord(f *testing.F) {
 	f.Add(seed)
 	f.Add([]byte("madangc2"))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if err := decodeRecord("name", data, new([]cluster.RawEntry)); err != nil && !errors.Is(err, ErrDamaged) && !errors.Is(err, cluster.ErrNewer) {
+		err := decodeRecord("name", data, new([]cluster.RawEntry))
+		if err != nil && !errors.Is(err, ErrKey) && !errors.Is(err, ErrDamaged) && !errors.Is(err, cluster.ErrNewer) {
 			t.Error(err)
+		}
+	})
+}
+
+func FuzzParseKeys(f *testing.F) {
+	seed, err := NewKey()
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Add([]byte(seed))
+	f.Fuzz(func(t *testing.T, text []byte) {
+		if keys, err := parseKeys(text); (err == nil) != (len(keys) > 0) {
+			t.Errorf("%d keys, %v", len(keys), err)
 		}
 	})
 }

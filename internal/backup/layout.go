@@ -60,16 +60,20 @@ func eachObject(ctx context.Context, t Target, f func(id objectID, size int64, m
 }
 
 // inventory has the sizes of a target's shared objects.
-type inventory map[objectID]int64
-
-func takeInventory(ctx context.Context, t Target) (inventory, error) {
-	stored := inventory{}
-	return stored, eachObject(ctx, t, func(id objectID, size int64, _ time.Time) { stored[id] = size })
+type inventory struct {
+	target Target
+	sizes  map[objectID]int64
 }
 
+func takeInventory(ctx context.Context, t Target) (inventory, error) {
+	stored := inventory{t, map[objectID]int64{}}
+	return stored, eachObject(ctx, t, func(id objectID, size int64, _ time.Time) { stored.sizes[id] = size })
+}
+
+// has reports whether an object needs no upload. A plain object in an encrypted backup needs one.
 func (v inventory) has(id objectID, size int64) bool {
-	stored, ok := v[id]
-	return ok && stored == size
+	stored, ok := v.sizes[id]
+	return ok && stored == storedSize(v.target, size)
 }
 
 // timeline is the directory of one unbroken log and its bases.

@@ -26,7 +26,8 @@ const (
 )
 
 var errOtherCluster = errors.New("backup.url has the backup of another cluster, so this one writes nothing there; " +
-	"restore it with `madang restore --at latest`, or choose an empty backup.url")
+	"if this node has lost its data, stop it, move its data directory away, and run `madang restore --at latest` " +
+	"with its configuration; for a new cluster, choose an empty backup.url")
 
 // findTimeline returns the timeline that this node's log continues, or a new one, and the position of its end.
 func (t *term) findTimeline(ctx context.Context) (l timeline, at cluster.Position, err error) {
@@ -48,8 +49,11 @@ func (t *term) findTimeline(ctx context.Context) (l timeline, at cluster.Positio
 			return l, at, err
 		}
 		if own, err := t.Node.PositionAt(head.last.Index); err == nil && own == head.last {
-			return l, own, nil
+			return l, own, t.prepareKey(ctx, all, l)
 		}
+	}
+	if err := t.prepareKey(ctx, all, timeline{}); err != nil {
+		return l, at, err
 	}
 	return t.startTimeline(ctx)
 }
@@ -72,10 +76,10 @@ func (t *term) startTimeline(ctx context.Context) (l timeline, at cluster.Positi
 	return l, at, err
 }
 
-// streamLog uploads new entries each second, until ctx ends or the log lacks the next one.
+// streamLog uploads new entries in each interval, until ctx ends or the log lacks the next one.
 func (t *term) streamLog(ctx context.Context, l timeline, at cluster.Position) {
 	s := logStream{term: t, timeline: l, at: at}
-	tick := time.NewTicker(segmentEvery)
+	tick := time.NewTicker(t.Interval)
 	defer tick.Stop()
 	for ctx.Err() == nil {
 		err := s.upload(ctx)

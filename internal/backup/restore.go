@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"log/slog"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -156,6 +158,21 @@ type uploadSource struct{ target Target }
 
 func (uploadSource) Path(p archive.Part) string { return uploadID(p).name() }
 
+// Open ends a damaged object early. Package archive then finds a wrong hash, names the file and restores the others.
 func (s uploadSource) Open(ctx context.Context, p archive.Part) (io.ReadCloser, error) {
-	return s.target.Open(ctx, s.Path(p), p.Size)
+	r, err := s.target.Open(ctx, s.Path(p), p.Size)
+	if errors.Is(err, ErrDamaged) || errors.Is(err, fs.ErrInvalid) {
+		return io.NopCloser(strings.NewReader("")), nil
+	}
+	return untilDamage{r}, err
+}
+
+type untilDamage struct{ io.ReadCloser }
+
+func (u untilDamage) Read(p []byte) (int, error) {
+	n, err := u.ReadCloser.Read(p)
+	if errors.Is(err, ErrDamaged) {
+		err = io.EOF
+	}
+	return n, err
 }

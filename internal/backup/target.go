@@ -1,11 +1,12 @@
 // Package backup writes and restores the backups that store only what is new.
 //
 // The continuous backup is a base, which is a copy of the store, and the log after it. Apply is deterministic, so the
-// two give the store of any later moment. The leader writes these objects to a Target, and never changes one:
+// two give the store of any later moment. The leader writes these objects to a Target:
 //
 //	timelines/CLUSTER-START/bases/INDEX-TIME                  the manifest of a base
 //	timelines/CLUSTER-START/log/HOUR/AFTER-LAST-TIME-CHECK    a segment: the entries of about one second
 //	objects/XX/ID                                             a file of a store, an uploaded file, or a list of these
+//	keys/ID                                                   names the key of an encrypted backup
 //
 // A timeline is one unbroken log. A leader continues the timeline whose last entry it has, and otherwise starts one.
 // So a restored or rolled-back node never appends to another history. All times are log times in milliseconds.
@@ -31,7 +32,7 @@ import (
 type Target interface {
 	// Put writes an object durably, as a whole or not at all.
 	Put(ctx context.Context, name string, r io.Reader, size int64) error
-	// Open returns fs.ErrNotExist for a missing object.
+	// Open returns fs.ErrNotExist for a missing object, and fs.ErrInvalid for one of another size.
 	Open(ctx context.Context, name string, size int64) (io.ReadSeekCloser, error)
 	// Delete accepts a missing object.
 	Delete(ctx context.Context, name string) error
@@ -89,9 +90,12 @@ func (d Dir) makeDir(name string) error {
 }
 
 // Open implements Target.
-func (d Dir) Open(ctx context.Context, name string, _ int64) (io.ReadSeekCloser, error) {
+func (d Dir) Open(ctx context.Context, name string, size int64) (io.ReadSeekCloser, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
+	}
+	if info, err := os.Stat(d.path(name)); err == nil && info.Size() != size {
+		return nil, fmt.Errorf("%s does not have %d bytes: %w", d.path(name), size, fs.ErrInvalid)
 	}
 	return os.Open(d.path(name))
 }

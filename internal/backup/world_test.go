@@ -151,7 +151,7 @@ func (w *world) nameOf(content string) string {
 func (w *world) flip(name string) {
 	data := slices.Clone(w.server.Objects()["files/"+name])
 	data[len(data)-5] ^= 1
-	w.must(w.target.Put(w.t.Context(), name, bytes.NewReader(data), int64(len(data))))
+	w.must(backup.Unwrap(w.target).Put(w.t.Context(), name, bytes.NewReader(data), int64(len(data))))
 }
 
 // refuseWrites makes the bucket full for the objects whose names contain part.
@@ -215,5 +215,14 @@ func expectLag(t *testing.T, n *testcluster.Node, wantsAlert bool) {
 	lag, alerts := n.Metric("madang_backup_lag_seconds"), fmt.Sprint(n.Alerts())
 	if wantsAlert != strings.Contains(alerts, "backup_lags") || wantsAlert && lag < 60 || !wantsAlert && lag > 2 {
 		t.Errorf("the lag is %v s, with the alerts %s", lag, alerts)
+	}
+}
+
+// expectAlert checks that an alert with some words is open after the next look of the node.
+func expectAlert(t *testing.T, n *testcluster.Node, words string) {
+	t.Helper()
+	sim.Sleep(t, 6*time.Second)
+	if alerts := fmt.Sprint(n.Alerts()); !strings.Contains(alerts, "backup_lags") || !strings.Contains(alerts, words) {
+		t.Errorf("want an alert with %q, got %s", words, alerts)
 	}
 }

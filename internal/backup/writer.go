@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,6 +23,7 @@ import (
 type Writer struct {
 	Target    Target
 	Retention time.Duration
+	Interval  time.Duration // between segments
 	Node      *cluster.Node
 	Store     *storage.Store
 	FS        vfs.FS // of the store
@@ -49,7 +51,22 @@ func (w *Writer) Lag() (lag time.Duration, cause error) {
 }
 
 // Run writes the backup during each leadership of this node, until ctx ends.
-func (w *Writer) Run(ctx context.Context) { leading.Run(ctx, w.Node, w.lead) }
+func (w *Writer) Run(ctx context.Context) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	running.Go(func() {
+		if err := CheckKey(ctx, w.Target); errors.Is(err, ErrKey) && !w.Node.IsLeader() {
+			w.Logger.Error("this node will write no continuous backup when it leads", "err", err)
+		}
+	})
+	leading.Run(ctx, w.Node, w.lead)
+}
+
+// IsRefusal reports whether the cause of a lag lasts until an operator acts. Its text then says what to do.
+func IsRefusal(cause error) bool {
+	refusals := []error{errOtherCluster, ErrKey, errKeyLevel, errOriginalRuns}
+	return slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(cause, refusal) })
+}
 
 // term is the work of one leadership.
 type term struct {
@@ -148,8 +165,14 @@ func (t *term) report(ctx context.Context, j *job, err error) {
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.err = err; err != nil && clock.Since(j.loggedAt) > time.Minute {
-		j.loggedAt = clock.Now()
+	j.err = err
+	if err == nil || clock.Since(j.loggedAt) <= time.Minute {
+		return
+	}
+	j.loggedAt = clock.Now()
+	if IsRefusal(err) {
+		t.Logger.Error("this leader writes no continuous backup", "err", err)
+	} else {
 		t.Logger.Warn("the continuous backup has failed; the leader keeps trying", "part", j.name, "err", err)
 	}
 }

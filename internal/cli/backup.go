@@ -20,7 +20,7 @@ import (
 
 func newBackupCommand() *cobra.Command {
 	var c apiClient
-	var force bool
+	var force, newKey bool
 	var keep int
 	var files filesFlag
 	cmd := &cobra.Command{
@@ -34,6 +34,10 @@ func newBackupCommand() *cobra.Command {
 		Args: shell.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch isSeries := cmd.Flags().Changed("keep"); {
+			case newKey && (isSeries || force || files.dir != ""):
+				return shell.Usagef("--new-key cannot be combined with --keep, --force or --files")
+			case newKey:
+				return writeBackupKey(cmd.OutOrStdout(), args[0])
 			case args[0] == "-" && (isSeries || files.dir != ""):
 				return shell.Usagef("a backup to stdout cannot be combined with --keep or --files")
 			case args[0] == "-":
@@ -52,6 +56,7 @@ func newBackupCommand() *cobra.Command {
 	c.register(cmd)
 	files.register(cmd)
 	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
+	cmd.Flags().BoolVar(&newKey, "new-key", false, "write a key for backup.key_file to FILE, and no backup")
 	cmd.Flags().IntVar(&keep, "keep", 0, "write to the directory FILE, and keep this `number` of backups there")
 	return cmd
 }

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/app"
+	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/shard"
@@ -53,6 +55,10 @@ func moveNamespace(cmd *cobra.Command, c *config.Config, m *shard.Move, backupUR
 	old.Backup.URL = backupURL
 	if m.Backup, err = app.BackupTarget(&old, nil); err != nil || m.Backup == nil {
 		return shell.Usagef("BACKUP must be the old cluster's backup.url: %v", err)
+	}
+	// A move that has copied everything needs no backup, so only a wrong key ends it here.
+	if err := backup.CheckKey(cmd.Context(), m.Backup); errors.Is(err, backup.ErrKey) {
+		return err
 	}
 	if err := actAsOwner(c.Node.DataDir); err != nil {
 		return err

@@ -9,6 +9,8 @@ import (
 type Backup struct {
 	S3
 	Retention time.Duration
+	Interval  time.Duration
+	KeyFile   string
 }
 
 // IsBucket reports whether URL names a server, and not a directory.
@@ -23,6 +25,16 @@ func backupKeys() []*Key {
 		{
 			Name: "backup.retention", Default: "7d", field: func(c *Config) any { return &c.Backup.Retention },
 			Doc: "How far back `madang restore --at` can go; at least 1h. Erased data stays in the backup for this long too.",
+		},
+		{
+			Name: "backup.interval", Default: "1s", field: func(c *Config) any { return &c.Backup.Interval },
+			Doc: "How often the leader uploads the log, from 1s to 30s. A longer time needs fewer requests, " +
+				"and a lost disk costs that much more.",
+		},
+		{
+			Name: "backup.key_file", field: func(c *Config) any { return &c.Backup.KeyFile },
+			Doc: "Encrypt the continuous backup with the age key in this file; `madang backup --new-key FILE` makes one. " +
+				"All voters and each restore need it.",
 		},
 		{
 			Name: "backup.region", field: func(c *Config) any { return &c.Backup.Region },
@@ -40,6 +52,9 @@ func backupKeys() []*Key {
 }
 
 func (v *validator) backup() {
+	if interval := v.c.Backup.Interval; interval < time.Second || interval > 30*time.Second {
+		v.fail("backup.interval", "must be between 1s and 30s")
+	}
 	if v.c.Backup.Retention < time.Hour {
 		v.fail("backup.retention", "must be at least 1h")
 	}
