@@ -102,6 +102,9 @@ type Config struct {
 	// Monotonic returns the time since some fixed moment and never jumps; nil: use the monotonic reading of Clock.
 	Monotonic func() time.Duration
 	Disk      disk.Disk // nil: disk.OS
+
+	// RestoredID is the id that Refound gives to a restored cluster; see identity.go.
+	RestoredID string
 }
 
 // mostEntryBytes is the upper limit of Config.MaxEntryBytes.

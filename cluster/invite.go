@@ -40,7 +40,7 @@ func (n *Node) permit(ctx context.Context, q question) error {
 	if q.Address == "" {
 		return nil
 	}
-	r, err := n.ask(ctx, q.Address, q.ID, question{Ask: askInvite, Address: n.cfg.Address})
+	r, err := n.exchange(ctx, q.Address, q.ID, question{Ask: askInvite, Address: n.cfg.Address})
 	if err == nil {
 		err = r.err()
 	}

@@ -87,18 +87,19 @@ func (n *Node) Waiting() string {
 // tryJoin makes one attempt to join. why says what is missing.
 func (n *Node) tryJoin(ctx context.Context) (why string, err error) {
 	seen, unreachable := n.querySeeds(ctx)
-	leader, address := "", ""
-	var members []Member
-	for _, r := range seen {
-		if len(r.Members) > 0 && r.Leader != "" {
-			leader, address, members = r.Leader, r.LeaderAddress, r.Members
-		}
+	w, err := n.readPromise()
+	if err != nil {
+		return "", err
 	}
-	if leader != "" {
-		w, err := n.readPromise()
-		if err != nil {
-			return "", err
-		}
+	if w != nil && !w.Kept {
+		seen = n.withoutOtherClusters(seen)
+	}
+	found, err := findLeader(seen)
+	if err != nil {
+		return err.Error(), nil
+	}
+	if found != nil {
+		leader, address, members := found.Leader, found.LeaderAddress, found.Members
 		if w.promises(members) { // the cluster is founded, with this node; send the current address, which may be new
 			_, _ = n.ask(ctx, address, leader, question{
 				Ask: askAdd, ID: n.cfg.NodeID, Address: n.cfg.Address, Replica: n.cfg.Replica, Boot: n.boot, levels: n.levels(),
@@ -108,9 +109,9 @@ func (n *Node) tryJoin(ctx context.Context) (why string, err error) {
 		// If an earlier start recorded an admission, this is the disk that was admitted, though it has no entries of the log
 		// yet.
 		taken := w != nil && w.Taken && !w.Kept
-		r, err := n.ask(ctx, address, leader, question{
+		r, err := n.exchange(ctx, address, leader, question{
 			Ask: askAdd, ID: n.cfg.NodeID, Address: n.cfg.Address, Replica: n.cfg.Replica, Fresh: !taken, Boot: n.boot,
-			levels: n.levels(),
+			levels: n.levels(), Cluster: found.Cluster,
 		})
 		if err == nil {
 			err = r.err()
@@ -124,7 +125,7 @@ func (n *Node) tryJoin(ctx context.Context) (why string, err error) {
 			return "", err
 		}
 		if err == nil {
-			err = n.makePromise(foundingPromise{Taken: true})
+			err = n.makePromise(foundingPromise{Taken: true, Cluster: found.Cluster})
 		}
 		if err != nil {
 			return fmt.Sprintf("leader %s did not admit this node: %v", leader, err), nil
@@ -196,6 +197,8 @@ type foundingPromise struct {
 	// Kept means that the node has had data since. If the disk is empty again, the promise is void: the disk was replaced or
 	// wiped.
 	Kept bool `json:"kept,omitempty"`
+
+	Cluster string `json:"cluster,omitempty"` // see identity.go
 }
 
 // promises reports whether this is a promise to found a cluster of these members, and not kept yet.
@@ -230,7 +233,7 @@ func (n *Node) makePromise(w foundingPromise) error {
 	}
 	switch {
 	case old == nil || old.Kept:
-		if err := n.writePromise(w); err != nil {
+		if err := n.cfg.writePromise(w); err != nil {
 			return err
 		}
 		if w.Founder != "" {
@@ -238,8 +241,9 @@ func (n *Node) makePromise(w foundingPromise) error {
 		}
 	case old.Taken != w.Taken || old.Founder != w.Founder || !slices.Equal(old.Voters, w.Voters):
 		return fmt.Errorf("it has promised to join node %s, for a cluster of %s; if that node is lost, remove %s", old.Founder,
-			strings.Join(old.Voters, ", "), n.promisePath())
+			strings.Join(old.Voters, ", "), n.cfg.promisePath())
 	}
+	n.cfg.Port.SetCluster(w.Cluster, protoMembers)
 	n.openTransport()
 	return nil
 }
@@ -248,6 +252,9 @@ func (n *Node) makePromise(w foundingPromise) error {
 func (n *Node) recallPromise() error {
 	w, err := n.readPromise()
 	if w != nil && !w.Kept || !n.fresh.Load() {
+		if w != nil {
+			n.cfg.Port.SetCluster(w.Cluster, protoMembers)
+		}
 		n.openTransport()
 	}
 	if w != nil && !w.Kept && w.Founder != "" {
@@ -265,21 +272,21 @@ func (n *Node) retirePromise() error {
 		return err
 	}
 	w.Kept = true
-	return n.writePromise(*w)
+	return n.cfg.writePromise(*w)
 }
 
-func (n *Node) writePromise(w foundingPromise) error {
+func (c *Config) writePromise(w foundingPromise) error {
 	data, err := json.Marshal(w)
 	if err != nil {
 		return err
 	}
-	return disk.WriteFile(n.cfg.Disk, n.promisePath(), data)
+	return disk.WriteFile(c.Disk, c.promisePath(), data)
 }
 
-func (n *Node) promisePath() string { return filepath.Join(n.cfg.Dir, promiseFile) }
+func (c *Config) promisePath() string { return filepath.Join(c.Dir, promiseFile) }
 
 func (n *Node) readPromise() (*foundingPromise, error) {
-	data, err := disk.ReadFile(n.cfg.Disk, n.promisePath(), promiseLimit)
+	data, err := disk.ReadFile(n.cfg.Disk, n.cfg.promisePath(), promiseLimit)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}
@@ -288,7 +295,7 @@ func (n *Node) readPromise() (*foundingPromise, error) {
 	}
 	var w foundingPromise
 	if err := json.Unmarshal(data, &w); err != nil {
-		return nil, fmt.Errorf("%w: %s", ErrDamaged, n.promisePath())
+		return nil, fmt.Errorf("%w: %s", ErrDamaged, n.cfg.promisePath())
 	}
 	return &w, nil
 }
@@ -305,7 +312,7 @@ func (n *Node) updateAddress(ctx context.Context) error {
 			}
 		}
 		seen, _ := n.querySeeds(ctx)
-		for _, r := range seen {
+		for _, r := range n.withoutOtherClusters(seen) {
 			if r.Leader == "" || r.Leader == n.cfg.NodeID {
 				continue
 			}
@@ -338,16 +345,17 @@ func (n *Node) querySeeds(ctx context.Context) (seen []*reply, unreachable strin
 		go func() {
 			ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 			defer cancel()
-			r, err := n.ask(ctx, a, "", question{Ask: askHello})
+			r, err := n.exchange(ctx, a, "", question{Ask: askHello})
 			answers <- answer{a, r, err}
 		}()
 	}
 	for range addresses {
 		a := <-answers
+		isSame := func(r *reply) bool { return r.ID == a.r.ID && r.Cluster == a.r.Cluster }
 		switch {
 		case a.err != nil:
 			missing = append(missing, fmt.Sprintf("%s (%v)", a.address, a.err))
-		case a.r.ID != n.cfg.NodeID && !slices.ContainsFunc(seen, func(r *reply) bool { return r.ID == a.r.ID }):
+		case a.r.ID != n.cfg.NodeID && !slices.ContainsFunc(seen, isSame):
 			seen = append(seen, a.r)
 		}
 	}

@@ -100,6 +100,7 @@ const (
 // question is a request of one node to another.
 type question struct {
 	Ask     string   `json:"ask"`
+	Cluster string   `json:"cluster,omitempty"`
 	ID      string   `json:"id,omitempty"` // the node concerned
 	Address string   `json:"address,omitempty"`
 	Replica bool     `json:"replica,omitempty"`
@@ -116,6 +117,7 @@ type reply struct {
 	Error         string   `json:"error,omitempty"`
 	Code          string   `json:"code,omitempty"` // names the errors above
 	ID            string   `json:"id"`
+	Cluster       string   `json:"cluster,omitempty"`
 	Address       string   `json:"address"`
 	Replica       bool     `json:"replica,omitempty"`
 	Fresh         bool     `json:"fresh,omitempty"`
@@ -156,9 +158,9 @@ func (r *reply) err() error {
 	return nil
 }
 
-// ask sends a question to the node at an address. want is the node's id, or "" if it is unknown. An error matches
+// exchange sends a question to the node at an address. want is the node's id, or "" if it is unknown. An error matches
 // ErrUnknown if the node may have got the question.
-func (n *Node) ask(ctx context.Context, address, want string, q question) (*reply, error) {
+func (n *Node) exchange(ctx context.Context, address, want string, q question) (*reply, error) {
 	if n.cfg.Port == nil {
 		return nil, errors.New("this node has no port for other nodes")
 	}
@@ -234,12 +236,15 @@ func (n *Node) describeSelf() *reply {
 	return &reply{
 		ID: n.cfg.NodeID, Address: n.cfg.Address, Replica: n.cfg.Replica, Fresh: n.fresh.Load(), Expect: n.cfg.Expect,
 		Applied: n.raft.AppliedIndex(), Leader: string(leader), LeaderAddress: string(address), Members: n.Members(),
-		levels: n.levels(), Comparisons: n.cfg.Comparisons(),
+		levels: n.levels(), Comparisons: n.cfg.Comparisons(), Cluster: n.clusterID(),
 	}
 }
 
 // do carries out the request of a node.
 func (n *Node) do(ctx context.Context, from string, q question) error {
+	if err := n.checkCluster(q); err != nil {
+		return err
+	}
 	switch q.Ask {
 	case askHello, askKept:
 		return nil

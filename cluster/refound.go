@@ -48,6 +48,11 @@ func Refound(cfg Config, sm StateMachine, restored bool) (out Refounded, err err
 	case owner != cfg.NodeID:
 		return fail(fmt.Errorf("%w: it is node %q, not %q (node.name)", ErrOtherNode, owner, cfg.NodeID))
 	}
+	if restored {
+		if err := cfg.writePromise(foundingPromise{Kept: true, Cluster: cfg.RestoredID}); err != nil {
+			return fail(err)
+		}
+	}
 	failure := newFailure()
 	logs, err := openLog(&cfg, filepath.Join(cfg.Dir, "wal"), failure)
 	if err != nil {

@@ -42,6 +42,8 @@ type Port struct {
 	handlers map[string]func(*Conn)
 	open     map[net.Conn]struct{}
 	closed   bool
+
+	cluster, openProtocol string // see SetCluster
 }
 
 // NewPort returns a port that accepts the connections of ln from Serve on. Close closes ln.
@@ -74,7 +76,7 @@ func (p *Port) DialWith(dial func(ctx context.Context, network, address string) 
 // Serve accepts connections until Close.
 func (p *Port) Serve() {
 	p.mu.Lock()
-	config := p.id.config(slices.Sorted(maps.Keys(p.handlers))...)
+	config := p.serverConfig(slices.Sorted(maps.Keys(p.handlers)))
 	p.mu.Unlock()
 	for {
 		c, err := p.ln.Accept()
@@ -127,7 +129,7 @@ func (p *Port) greet(c net.Conn, config *tls.Config) (*Conn, string, error) {
 	}
 	s := t.ConnectionState()
 	peer, err := p.id.peer(&s)
-	return &Conn{Conn: t, Peer: peer}, s.NegotiatedProtocol, err
+	return &Conn{Conn: t, Peer: peer}, protocolOf(s.NegotiatedProtocol), err
 }
 
 // Dial connects to the port of another node. If want is not empty, it must be the id of the node at that address.
@@ -139,6 +141,7 @@ func (p *Port) Dial(ctx context.Context, address, protocol, want string) (*Conn,
 		return nil, err
 	}
 	setKeepAlive(c)
+	protocol = p.alpn(protocol)
 	t := tls.Client(c, p.id.config(protocol))
 	if err := t.HandshakeContext(ctx); err != nil {
 		_ = c.Close()

@@ -161,7 +161,7 @@ func (n *Node) tryStart() error {
 	o.Hooks, o.Level = n.o.Hooks, n.o.Level
 	o.LazyRoutes, o.WeakHashes = true, true
 	if sim.IsActive() {
-		o.Listen, o.DialHooks = sim.Listen, sim.Dial
+		o.Listen, o.Dial, o.DialHooks = sim.Listen, sim.Dial, sim.Dial
 		o.Pictures.InProcess = true
 	}
 	if n.mem != nil {
