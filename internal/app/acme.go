@@ -74,7 +74,7 @@ func (a *App) openRedirect(*Options) error {
 }
 
 func (a *App) startACME() {
-	if a.acme != nil {
+	if a.acme != nil && !a.cfg.IsCopy { // a copy keeps its self-signed certificate
 		a.redirect.start(a)
 		a.running.Go(func() { a.acme.Run(a.ctx) })
 	}

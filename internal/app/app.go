@@ -209,6 +209,7 @@ func (a *App) onStop(name string, f func(ctx context.Context) error) {
 
 // New opens the node's data and its ports. On an error it closes everything that it opened.
 func New(cfg *config.Config, o Options) (app *App, err error) {
+	cfg = EffectiveConfig(cfg)
 	if o.Logger == nil {
 		o.Logger = slog.Default()
 	}
@@ -224,6 +225,9 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 	a.log = a.errorLog.Wrap(a.log)
 	if a.custom, err = custom.New(o.Hooks, a.log); err != nil {
 		return nil, err
+	}
+	if cfg.IsCopy {
+		a.custom.Event = nil // it is the webhook of a program
 	}
 	a.openEvents(o.Logger, backlog)
 	a.newestLevel = cmp.Or(o.Level, command.Newest)

@@ -56,6 +56,9 @@ func (a *App) openData(o *Options) error {
 	}
 	a.store = store
 	a.onStop("store", within(store.Close))
+	if err := a.checkCopy(); err != nil {
+		return dataError(dir, err)
+	}
 
 	cc := cluster.DefaultConfig(filepath.Join(dir, logDir), a.nodeName())
 	cc.Logger, cc.Disk, cc.Protocols = a.log, o.Disk, []string{blob.Protocol}

@@ -77,6 +77,9 @@ func (a *App) ReloadFrom(load func() (*config.Config, error)) error {
 		a.log.Error("cannot reload the configuration; the old one stays in use", "err", err, "alert", "reload_failed")
 		return err
 	}
+	if a.cfg.IsCopy {
+		c = c.ForCopy()
+	}
 	a.warnOfRestart(c)
 	a.ReloadLimits(c)
 	err = errors.Join(a.Reload(), a.ReloadHooks(c))

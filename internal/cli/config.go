@@ -56,7 +56,11 @@ func loadWithHooks(o config.Options, hooks []any) (*config.Config, error) {
 		return nil, err
 	}
 	o.HasLoginHook = h.Login != nil
-	return config.Load(o)
+	c, err := config.Load(o)
+	if err != nil {
+		return nil, err
+	}
+	return app.EffectiveConfig(c), nil
 }
 
 // loadValid is like load, but also checks that a node can run with the configuration and its files.

@@ -16,7 +16,8 @@ import "time"
 
 // Config is a complete configuration. It does not change after Load, so it is safe for concurrent use.
 type Config struct {
-	Dev bool // --dev was given
+	Dev    bool // --dev was given
+	IsCopy bool // see ForCopy
 
 	Node      Node
 	Listeners Listeners
