@@ -123,8 +123,14 @@ func TestFormsAreFixed(t *testing.T) {
 			(&removedMessages{gone: [4]uint64{3}, expiring: []expiring{{2, 5}, {4, 3}}}).appendTo(nil),
 			"\x01\x00\x00\x00\x00\x00\x00\x00\x03" + strings.Repeat("\x00", 24) + "\x02\x0a\x04\x03",
 		},
-		"meta":       {meta{1, 2, 3, 4, 5, 6, 7, 0}.encode(1), "\x01\x01\x02\x03\x04\x05\x06"},
-		"meta 2":     {meta{1, 2, 3, 4, 5, 6, 7, 0}.encode(2), "\x02\x01\x02\x03\x04\x05\x06\x00\x00\x00\x00\x00\x00\x00\x07"},
+		"meta": {meta{1, 2, 3, 4, 5, 6, 7, 0, 0}.encode(1), "\x01\x01\x02\x03\x04\x05\x06"},
+		"meta 2": {
+			meta{1, 2, 3, 4, 5, 6, 7, 0, 0}.encode(2), "\x02\x01\x02\x03\x04\x05\x06\x00\x00\x00\x00\x00\x00\x00\x07",
+		},
+		"meta 4": {
+			meta{1, 2, 3, 4, 5, 6, 7, 8, 9}.encode(5),
+			"\x04\x01\x02\x03\x04\x05\x06\x00\x00\x00\x00\x00\x00\x00\x07\x08\x09",
+		},
 		"node":       {nodeState{1, 2, 3, 4, 5}.encode(), "\x01\x01\x02\x03\x04\x05"},
 		"boot place": {bootPosition{1, 2, 3}.encode(), "\x01\x01\x02\x03"},
 		"result":     {result.Encode(), "\x01\x06\x02\x01\x02\x03\x04d"},

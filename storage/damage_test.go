@@ -169,7 +169,9 @@ func TestADamagedStoreDoesNotOpen(t *testing.T) {
 		change func(db *pebble.DB) error
 		want   error
 	}{
-		"newer format":   {func(db *pebble.DB) error { return db.Set([]byte(keyMetaApplied), []byte{metaVersionEra + 1, 0}, nil) }, ErrFormat},
+		"newer format": {func(db *pebble.DB) error {
+			return db.Set([]byte(keyMetaApplied), []byte{metaVersionFloor + 1, 0}, nil)
+		}, ErrFormat},
 		"meta empty":     {func(db *pebble.DB) error { return db.Set([]byte(keyMetaApplied), nil, nil) }, ErrEntry},
 		"meta cut":       {func(db *pebble.DB) error { return db.Set([]byte(keyMetaApplied), []byte{1, 5}, nil) }, ErrEntry},
 		"meta missing":   {func(db *pebble.DB) error { return db.Delete([]byte(keyMetaApplied), nil) }, ErrEntry},

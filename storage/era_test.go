@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"pgregory.net/rapid"
@@ -95,7 +96,7 @@ func TestNewEra(t *testing.T) {
 		t.Fatal(before, err)
 	}
 	for era := range 2 {
-		if err := l.s.NewEra(); err != nil {
+		if err := l.s.NewEra(time.Time{}); err != nil {
 			t.Fatal(era, err)
 		}
 	}

@@ -47,7 +47,7 @@ type FeedItem struct {
 	Event string  `cbor:"5,keyasint,omitempty"`
 	Data  []byte  `cbor:"6,keyasint,omitempty"` // JSON
 	Only  string  `cbor:"7,keyasint,omitempty"` // the only webhook that gets the item; "" = all
-	Was   uint64  `cbor:"8,keyasint,omitempty"` // id of the original item, if this is a retry
+	Was   uint64  `cbor:"8,keyasint,omitempty"` // number in the id of the event, if it differs from ID
 	Ends  uint64  `cbor:"9,keyasint,omitempty"` // seq of the stream that the entry ends; from level 4 on
 }
 
@@ -137,6 +137,9 @@ func (t *tx) setFeed(f feed) {
 // appendFeed appends an item to the feed.
 func (t *tx) appendFeed(it FeedItem) {
 	f := t.feed
+	if t.meta.Floor > 0 && it.Seq == 0 && it.Was == 0 { // a receiver may know f.Next from an earlier era
+		it.Was = t.meta.Floor + f.Next
+	}
 	t.set(feedItemKey(f.Next), encodeRecord(it))
 	f.Next++
 	t.setFeed(f)
@@ -434,13 +437,4 @@ func (s *Store) DeadLetters(hook string, after uint64, limit int) (out []DeadLet
 		return len(out) < limit
 	}))
 	return out, err
-}
-
-// feedEra starts a new era of the feed, so that ids known to receivers are not assigned again.
-func (s *Store) feedEra(jump uint64) error {
-	return s.changeOffline(func(t *tx) {
-		f := t.feed
-		f.Next += jump
-		t.setFeed(f)
-	})
 }

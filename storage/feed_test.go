@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/google/go-cmp/cmp"
@@ -199,7 +200,7 @@ func TestFeedReopened(t *testing.T) {
 	if got := strings.Join(l.told(0), " "); got != "r/1:text r/2:text" {
 		t.Fatalf("the feed holds %s", got)
 	}
-	if err := l.s.NewEra(); err != nil {
+	if err := l.s.NewEra(time.Time{}); err != nil {
 		t.Fatal(err)
 	}
 	items, err := l.s.FeedItems(3, 10)

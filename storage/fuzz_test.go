@@ -61,7 +61,8 @@ func FuzzLevel(f *testing.F) {
 }
 
 func FuzzMeta(f *testing.F) {
-	f.Add(meta{1, 2, 3, 4, 5, 4, 6, 0}.encode(2))
+	f.Add(meta{1, 2, 3, 4, 5, 4, 6, 0, 0}.encode(2))
+	f.Add(meta{1, 2, 3, 4, 5, 4, 6, 0, 9}.encode(5))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if m, err := decodeMeta(data); err == nil {
 			stable(t, m, func(m meta) (meta, error) { return decodeMeta(m.encode(int(data[0]))) })

@@ -192,6 +192,7 @@ func (t *tx) importSettings(d *draft, p *Imported, r *command.ImportRoom) comman
 	}
 	if !d.exists() {
 		t.makeRoom(d, "", command.Private, r.Name, command.GuestDefault)
+		d.head.Seq, d.head.First = p.Base, p.Base+1 // an export keeps its numbers, also below the floor
 	}
 	st := d.changeSettings()
 	st.Name, st.Attributes, st.Notify = r.Name, attributes, r.Notify
@@ -246,13 +247,7 @@ func (t *tx) importEntry(d *draft, c *command.ImportEntry, base uint64) command.
 		h.Holes = append(slices.Clip(h.Holes), Hole{h.Seq + 1, seq - 1})
 	}
 	if seq > h.Seq+1 {
-		if d.replaced == nil {
-			d.replaced = map[uint64]*Entry{}
-		}
-		for _, e := range d.entries { // d.entries must have no gaps
-			d.replaced[e.Seq] = e
-		}
-		d.entries = nil
+		d.closeRun()
 	}
 	h.Seq = seq - 1
 	e.Erased = countIf(c.Erased)

@@ -65,7 +65,7 @@ func (t *tx) beginHistory(d *draft, p *Imported, c *command.ImportHistory) comma
 	if r := t.checkImportName(d); r.Outcome != command.Done {
 		return r
 	}
-	*p = Imported{Base: d.head.Seq, History: &ImportedHistory{Source: c.Source}}
+	*p = Imported{Base: max(d.head.Seq, t.meta.Floor), History: &ImportedHistory{Source: c.Source}}
 	return t.importRoom(d, p, new(*c.Begin), c.By)
 }
 

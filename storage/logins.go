@@ -127,11 +127,15 @@ func (t *tx) logout(c *command.Logout) command.Result {
 	return command.Result{TS: t.now}
 }
 
+// nextLogouts returns the count of a user's next ending. Tokens from the time that a restore has lost can have higher
+// counts than the record, but none above the floor.
+func (t *tx) nextLogouts(rec *userRecord) uint64 { return max(rec.Logouts, t.meta.Floor) + 1 }
+
 // endLogins adds the ending of c to rec, and removes the records of the logins that it covers. The caller stores rec.
 func (t *tx) endLogins(c *command.Logout, rec *userRecord) command.Result {
 	e := Ending{
 		Device: c.Device, Token: c.Token, Devices: c.Devices, Except: c.Except, Spared: c.Spared, Password: c.Password,
-		Logouts: rec.Logouts + 1, At: t.now, Until: t.now + min(max(c.Keep, 0), maxTTL),
+		Logouts: t.nextLogouts(rec), At: t.now, Until: t.now + min(max(c.Keep, 0), maxTTL),
 	}
 	kept := slices.DeleteFunc(slices.Clone(rec.Endings), func(old Ending) bool { return t.hasExpired(&old) || e.selectsSame(&old) })
 	switch {
@@ -176,7 +180,7 @@ func mergeOldest(endings []Ending) []Ending {
 // endAllLogins ends all logins of a user but spared, which may be nil. Tokens of other issuers end if they are not
 // newer than at. The caller stores rec.
 func (t *tx) endAllLogins(k UserKey, rec *userRecord, at int64, spared *command.Login) {
-	rec.Logouts++
+	rec.Logouts = t.nextLogouts(rec)
 	rec.Link = nil
 	t.endTokens(rec)
 	if t.level >= 3 {

@@ -145,6 +145,7 @@ func (t *tx) push(d *draft, typ string, from command.Actor, device string, role 
 
 // pushEntry is like push, for an entry with type, user, device and maybe a collapse_key.
 func (t *tx) pushEntry(d *draft, e *Entry, from command.Actor, role Role, tail []byte, ttl int64) *Entry {
+	d.skipTo(t.meta.Floor) // an imported room can end below it
 	t.pushAt(d, e, max(t.now, d.head.TS), t.currentSender(d.key.NS, from), role, tail, ttl)
 	t.appendFeedEntry(d, e)
 	return e

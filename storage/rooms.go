@@ -14,6 +14,7 @@ func (t *tx) makeRoom(
 ) (outbox uint64) {
 	st := d.changeSettings()
 	*st = settings{Kind: kind, Name: name, Guest: guest, Owner: owner, Made: t.now, MadePos: t.meta.Pos, Attributes: attributes}
+	d.head.Seq = max(d.head.Seq, t.meta.Floor)
 	d.head.First, d.head.Holes = d.head.Seq+1, nil
 	d.head.Gone = d.head.Total
 	if t.level >= 2 {

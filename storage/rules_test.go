@@ -85,6 +85,8 @@ var rulesOfLevels = map[string]string{
 	"readAnswers":       "TestMentionFollowsItsThreadFromLevel4",
 	"unreadThreadOf":    "TestMentionFollowsItsThreadFromLevel4",
 
+	"beginEra": "TestEraHasAFloorFromLevel5",
+
 	"noteKeyChanges":  "TestKeyChangesAreCountedFromLevel4",
 	"listStream":      "TestStreamsAreListedFromLevel4",
 	"isStrangerTo":    "TestStrangersReachNoInboxFromLevel4",

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"pgregory.net/rapid"
@@ -135,7 +136,7 @@ func TestSearchMatchesScan(t *testing.T) {
 				}
 			case 5:
 				if number("era", 3) == 0 {
-					if err := l.s.NewEra(); err != nil {
+					if err := l.s.NewEra(time.Time{}); err != nil {
 						t.Fatalf("era: %v", err)
 					}
 				}

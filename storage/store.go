@@ -139,14 +139,17 @@ type meta struct {
 
 	Sum uint64 // checksum of all entries since level 2 (compare.go)
 	Era int64  // see Revision
+
+	Floor uint64 // new entries and logouts have higher numbers; 0 until a restore at level 5 (era.go)
 }
 
 // Versions of the meta record. Levels above 1 use the second version, which has Sum. Builds that know no levels refuse
-// it. The third also has Era.
+// it. The third also has Era, and the fourth Floor.
 const (
 	metaVersion       = 1
 	metaVersionLevels = 2
 	metaVersionEra    = 3
+	metaVersionFloor  = 4
 )
 
 func (m meta) encode(level int) []byte {
@@ -157,15 +160,21 @@ func (m meta) encode(level int) []byte {
 	if m.Era != 0 {
 		version = metaVersionEra
 	}
+	if m.Floor != 0 {
+		version = metaVersionFloor
+	}
 	b := append(make([]byte, 0, 64), version)
 	for _, v := range [...]uint64{m.Applied, uint64(m.Time), m.Pos, m.Outbox, m.Epoch, m.FollowedUp} {
 		b = binary.AppendUvarint(b, v)
 	}
 	if version >= metaVersionLevels {
 		b = binary.BigEndian.AppendUint64(b, m.Sum)
-		if m.Era != 0 {
-			b = binary.AppendUvarint(b, uint64(m.Era))
-		}
+	}
+	if version >= metaVersionEra {
+		b = binary.AppendUvarint(b, uint64(m.Era))
+	}
+	if version >= metaVersionFloor {
+		b = binary.AppendUvarint(b, m.Floor)
 	}
 	return b
 }
@@ -174,8 +183,8 @@ func decodeMeta(b []byte) (meta, error) {
 	if len(b) == 0 {
 		return meta{}, fmt.Errorf("%w: empty meta record", ErrEntry)
 	}
-	if b[0] > metaVersionEra {
-		return meta{}, fmt.Errorf("%w (format %d, this build reads up to %d)", ErrFormat, b[0], metaVersionEra)
+	if b[0] > metaVersionFloor {
+		return meta{}, fmt.Errorf("%w (format %d, this build reads up to %d)", ErrFormat, b[0], metaVersionFloor)
 	}
 	r := readRecord(b, max(b[0], metaVersion))
 	m := meta{
@@ -189,6 +198,10 @@ func decodeMeta(b []byte) (meta, error) {
 		if b[0] == metaVersionEra {
 			m.Era = int64(r.Uvarint())
 			r.Bad = r.Bad || m.Era == 0
+		}
+		if b[0] == metaVersionFloor {
+			m.Era, m.Floor = int64(r.Uvarint()), r.Uvarint()
+			r.Bad = r.Bad || m.Floor == 0
 		}
 	}
 	if !r.End() || m.FollowedUp > m.Outbox {

@@ -51,8 +51,8 @@ func (t *tx) deleteUser(c *command.DeleteUser) command.Result {
 		return r
 	}
 	next := &userRecord{
-		Deleted: c.Mode, Updated: max(t.now, 1), Logouts: rec.Logouts + 1, Page: &command.DeletedTo{}, GoneEpoch: t.meta.Epoch,
-		Stamp: rec.Stamp,
+		Deleted: c.Mode, Updated: max(t.now, 1), Logouts: t.nextLogouts(rec), Page: &command.DeletedTo{},
+		GoneEpoch: t.meta.Epoch, Stamp: rec.Stamp,
 	}
 	t.cacheAccount(c.Key, next) // before the sessions end, so that they publish no wills
 	t.endTokens(next)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -30,7 +31,7 @@ func TestVerifyOfAHealthyStore(t *testing.T) {
 	l.done(say("gone", "olga", "x"))
 	l.done(&command.RoomDelete{Room: room("gone"), By: from("olga")})
 	for range 2 {
-		if err := l.s.NewEra(); err != nil {
+		if err := l.s.NewEra(time.Time{}); err != nil {
 			t.Fatal(err)
 		}
 	}

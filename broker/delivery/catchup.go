@@ -212,7 +212,7 @@ func (w *worker) skip(cur *cursor, head uint64) {
 		return
 	}
 	late := l.QoS0LagTime > 0 && w.p.cfg.Clock.Now()-cur.detail().since > l.QoS0LagTime.Milliseconds()
-	far := l.QoS0Lag > 0 && head >= cur.next && head-cur.next >= l.QoS0Lag && w.startOfNewest(cur.room, l.QoS0Lag) > cur.next
+	far := l.QoS0Lag > 0 && head >= cur.next && head-cur.next >= l.QoS0Lag && entriesAhead(cur) > l.QoS0Lag
 	if far || late && head > cur.next {
 		if far {
 			w.p.cfg.Refusals.Add(limit.QoS0Lag)
@@ -222,6 +222,15 @@ func (w *worker) skip(cur *cursor, head uint64) {
 		w.skipTo(cur, head+1)
 		cur.change().since = w.p.cfg.Clock.Now()
 	}
+}
+
+// entriesAhead returns the number of stored entries from a cursor on. A room can begin far above 1, which is no lag.
+func entriesAhead(cur *cursor) uint64 {
+	st := cur.room.state()
+	if st == nil {
+		return 0
+	}
+	return st.Head.Kept() - st.Head.Index(cur.next)
 }
 
 // startOfNewest returns the lowest of the room's newest n seqs. Numbers that were never assigned do not count, since they are

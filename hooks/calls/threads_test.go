@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
@@ -203,7 +204,7 @@ func TestThreadsAfterImportAndNewEra(t *testing.T) {
 	other.importFrom(r, "pub")
 	other.expectTimeline("alice", "1(3 4 cat 1)")
 
-	if err := r.log.Store.NewEra(); err != nil {
+	if err := r.log.Store.NewEra(time.Time{}); err != nil {
 		t.Fatal(err)
 	}
 	r.answer("bob", 1, "")

@@ -9,11 +9,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/files/archive"
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/logentry"
@@ -170,12 +172,12 @@ func VerifyOn(fs vfs.FS, d disk.Disk, dir string, fault func(error)) error {
 }
 
 // newEra begins a new era in a store and syncs it.
-func newEra(o storage.Options, otherEras int) error {
+func newEra(o storage.Options, now time.Time) error {
 	s, err := storage.Open(o)
 	if err != nil {
 		return err
 	}
-	return errors.Join(s.NewEraAfter(otherEras), s.Close())
+	return errors.Join(s.NewEra(now), s.Close())
 }
 
 // Recover turns the data of one node into a new cluster with a new era, when the old cluster has no majority left. If
@@ -207,7 +209,7 @@ func Recover(c *config.Config, log *slog.Logger, fatal func(error)) (out cluster
 	if out, err = refound(c, o, false); err != nil {
 		return out, errors.Join(err, os.Remove(mark)) // the old cluster is unchanged
 	}
-	if err := newEra(o, 0); err != nil {
+	if err := newEra(o, clock.Now()); err != nil {
 		return out, err
 	}
 	if err := os.Remove(mark); err != nil {
@@ -216,7 +218,7 @@ func Recover(c *config.Config, log *slog.Logger, fatal func(error)) (out cluster
 	return out, disk.OS().SyncDir(dir)
 }
 
-// writeMark creates a file and syncs it. The node does not start while the file exists.
+// writeMark creates an empty file in dir and syncs it.
 func writeMark(name, dir string) error {
 	f, err := os.Create(name)
 	if err != nil {
@@ -248,5 +250,15 @@ func refound(c *config.Config, o storage.Options, restored bool) (out cluster.Re
 	if c.Cluster.HasPeers() {
 		cc.Address = c.Cluster.Reached()
 	}
-	return cluster.Refound(cc, s, restored)
+	identity, err := s.ClusterIdentity()
+	if err != nil {
+		return out, err
+	}
+	if len(identity.Predecessors) > 0 {
+		cc.RestoredID = identity.ID
+	}
+	if out, err = cluster.Refound(cc, s, restored); err != nil || !identity.IsCopy {
+		return out, err
+	}
+	return out, writeMark(copyMark(c), cc.Dir)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/madang-chat/madang/files/blob"
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/internal/backup"
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/pebblefs"
@@ -79,7 +80,8 @@ func backupStore(f *os.File, dir archive.Dir) (storage.Options, error) {
 // Restore unpacks a backup as the data of this node, which must have none. The data begin a new cluster and a new era.
 // files has the bytes of the backup's files. If some are missing or damaged, the restore is complete, and the error names them.
 func Restore(c *config.Config, r io.Reader, files archive.Dir, log *slog.Logger, fatal func(error)) (info cluster.BackupInfo, err error) {
-	err = restoreData(c, storage.Options{Logger: log, Fatal: fatal}, 0, func(o storage.Options) (restored archive.Report, err error) {
+	options := storage.Options{Logger: log, Fatal: fatal}
+	err = restoreData(c, options, func(o storage.Options) (restored archive.Report, err error) {
 		if info, err = backup.Unpack(r, files, o.Dir); err != nil {
 			return restored, fmt.Errorf("unpack the backup: %w", err)
 		}
@@ -103,7 +105,8 @@ func RestoreMoment(
 		defer b.Close()
 		bucket = b
 	}
-	err = restoreData(c, storage.Options{Logger: log, Fatal: fatal}, plan.LaterTimelines, func(o storage.Options) (restored archive.Report, err error) {
+	options := storage.Options{Logger: log, Fatal: fatal}
+	err = restoreData(c, options, func(o storage.Options) (restored archive.Report, err error) {
 		if applied, err = plan.Restore(ctx, o); err != nil {
 			return restored, err
 		}
@@ -118,16 +121,16 @@ func RestoreMoment(
 }
 
 // restoreData lets unpack write the store and its files, and begins a new era.
-func restoreData(c *config.Config, o storage.Options, otherEras int, unpack func(storage.Options) (archive.Report, error)) error {
+func restoreData(c *config.Config, o storage.Options, unpack func(storage.Options) (archive.Report, error)) error {
 	var files archive.Report
 	err := createData(c, o, func(o storage.Options) (err error) {
 		if files, err = unpack(o); err != nil {
 			return err
 		}
-		if err := (successor{}).begin(o); err != nil {
+		if err := (successor{isCopy: c.IsCopy}).begin(o); err != nil {
 			return err
 		}
-		if err := newEra(o, otherEras); err != nil {
+		if err := newEra(o, clock.Now()); err != nil {
 			return fmt.Errorf("open a new era: %w", err)
 		}
 		return nil

@@ -17,13 +17,15 @@ import (
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
-	"github.com/madang-chat/madang/storage"
 )
 
 // asAdmin returns the flags with which a command logs in to n as an admin. The password comes from stdin.
 func asAdmin(n *node) []string {
 	return []string{"--user=admin", "--password-stdin", "--server=http://" + n.at().Web}
 }
+
+// floorOf2026 is below the floor of each era that begins now. Package storage tests the exact value.
+const floorOf2026 = 18_938_880_000_000
 
 // era returns the entries of a room before the event that begins a new era. It also returns the seq of that event and
 // the head of the room.
@@ -51,7 +53,7 @@ func era(t testing.TB, n *node, room string) (before []json.RawMessage, restored
 				t.Fatal(err)
 			}
 			if e.Type == "system" && e.Data.Event == "restored" {
-				if e.Data.From != after+1 || e.Data.To != after+storage.EraJump || e.Seq != e.Data.To+1 {
+				if e.Data.From != after+1 || e.Data.To < floorOf2026 || e.Seq != e.Data.To+1 {
 					t.Fatalf("after %d comes %s", after, m)
 				}
 				return before, e.Seq, page.Head

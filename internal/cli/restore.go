@@ -14,12 +14,10 @@ import (
 	"github.com/madang-chat/madang/internal/config"
 )
 
-const afterRestore = "start the node, then the others with empty disks"
-
 type restoreFlags struct {
 	files        filesFlag
 	at, timeline string
-	list         bool
+	list, isCopy bool
 }
 
 func newRestoreCommand() *cobra.Command {
@@ -29,7 +27,7 @@ func newRestoreCommand() *cobra.Command {
 		Use: "restore {FILE | --at TIME [URL] | --list [URL]}", Short: "Create the data of this node from a backup, as the first node of a new cluster",
 		Long: "Create the data of this node from a backup, with the configuration of the node. The node must be stopped and must\n" +
 			"have no data. It becomes a new cluster; the other nodes join it with empty disks. The numbers of every room\n" +
-			"continue a million later (a new era), so that clients do not mistake new messages for lost ones.\n\n" +
+			"continue much higher (a new era), so that clients do not mistake new messages for lost ones.\n\n" +
 			"--at and --list read the continuous backup in URL, a directory or a bucket. The default is backup.url.",
 		Args: r.check,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -50,10 +48,27 @@ func newRestoreCommand() *cobra.Command {
 	cmd.Flags().StringVar(&r.at, "at", "", "restore this `time` of the continuous backup, such as 2026-05-17T09:30:00+09:00, or latest")
 	cmd.Flags().BoolVar(&r.list, "list", false, "print the periods that --at can restore")
 	cmd.Flags().StringVar(&r.timeline, "timeline", "", "use only the timeline with this `name`, if two copies of the cluster ran at once")
+	cmd.Flags().BoolVar(&r.isCopy, "copy", false,
+		"for a drill or staging: a single node with its own secrets and files, which sends no push, mail or webhook")
 	return cmd
 }
 
 func (r *restoreFlags) isContinuous() bool { return r.at != "" || r.list }
+
+// configOf returns the configuration of the restored node.
+func (r *restoreFlags) configOf(c *config.Config) *config.Config {
+	if r.isCopy {
+		return c.ForCopy()
+	}
+	return c
+}
+
+func (r *restoreFlags) nextStep() string {
+	if r.isCopy {
+		return "start this copy as a single node"
+	}
+	return "start the node, then the others with empty disks"
+}
 
 func (r *restoreFlags) check(cmd *cobra.Command, args []string) error {
 	switch {
@@ -93,13 +108,13 @@ func (r *restoreFlags) restoreFile(cmd *cobra.Command, c *config.Config, name st
 		return err
 	}
 	log, _ := newLogger(c, cmd.ErrOrStderr())
-	info, err := app.Restore(c, file, r.files.of(name), log.Logger, exitOnDiskFault)
+	info, err := app.Restore(r.configOf(c), file, r.files.of(name), log.Logger, exitOnDiskFault)
 	log.Close()
 	if err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "restored the backup of node %s from %s, up to entry %d; %s\n",
-		info.Node, time.UnixMilli(info.Made).UTC().Format(time.RFC3339), info.Applied, afterRestore)
+		info.Node, time.UnixMilli(info.Made).UTC().Format(time.RFC3339), info.Applied, r.nextStep())
 	return err
 }
 
@@ -131,12 +146,12 @@ func (r *restoreFlags) restoreMoment(cmd *cobra.Command, c *config.Config) error
 		return err
 	}
 	log, _ := newLogger(c, cmd.ErrOrStderr())
-	applied, err := app.RestoreMoment(cmd.Context(), c, plan, nil, log.Logger, exitOnDiskFault)
+	applied, err := app.RestoreMoment(cmd.Context(), r.configOf(c), plan, nil, log.Logger, exitOnDiskFault)
 	log.Close()
 	if err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "restored the cluster as of %s, up to entry %d; %s\n",
-		plan.Time().UTC().Format(backup.TimeLayout), applied, afterRestore)
+		plan.Time().UTC().Format(backup.TimeLayout), applied, r.nextStep())
 	return err
 }
