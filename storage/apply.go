@@ -241,6 +241,8 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.abandonFile(c)
 	case *command.DropFiles:
 		return t.dropFiles(c)
+	case *command.PostponeDeletions:
+		return t.postponeDeletions(c)
 	case *command.Claimed:
 		return t.claimed(c)
 	case *command.PlainPublish:

@@ -25,7 +25,7 @@ var bounds = map[string]string{
 	"removedBlock":                               "ExpireMessages",
 	"migrationPage":                              "Migrate RaiseLevel",
 	"usersIndexedAtOnce":                         "SetPush",
-	"MaxDroppedFiles and maxDroppedReports":      "DropFiles DropReports",
+	"MaxDroppedFiles and maxDroppedReports":      "DropFiles PostponeDeletions DropReports",
 	"sessionsPerEnd":                             "Logout PutUser EndDevice",
 	"sessionsPerEnd and MaxPageUsers":            "DeleteUser RoomDelete",
 	"limits.rooms_per_user, for a session's lag": "Take Drop Release Expire",

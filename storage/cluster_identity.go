@@ -23,6 +23,21 @@ type ClusterIdentity struct {
 	ID           string   `cbor:"1,keyasint"`           // 16 hex digits; not secret
 	Predecessors []string `cbor:"2,keyasint,omitempty"` // ids of the clusters that had these data, the oldest first
 	IsCopy       bool     `cbor:"3,keyasint,omitempty"` // made by `madang restore --copy`
+
+	Lineage Lineage `cbor:"4,keyasint"`
+}
+
+// Lineage is what package owner needs to know about the restores and moves that have led to a cluster.
+type Lineage struct {
+	BeganAt  int64    `cbor:"1,keyasint,omitempty"` // time of the last one, in ms
+	Subjects []string `cbor:"2,keyasint,omitempty"` // of the markers of files, one for each move
+
+	// Move is the id of the move that has made this cluster, and MovedFrom the id of the old cluster.
+	Move      string `cbor:"3,keyasint,omitempty"`
+	MovedFrom string `cbor:"4,keyasint,omitempty"`
+
+	// HasOldOrigin means that the first predecessor was below IdentityLevel, so it may run without writing markers.
+	HasOldOrigin bool `cbor:"5,keyasint,omitempty"`
 }
 
 // ClusterIdentity returns the identity of this cluster. A cluster that began empty has no record, and derives its id

@@ -28,6 +28,8 @@ const (
 	fileKindDue   = 'd'
 	fileKindRoom  = 'r'
 	fileKindBySeq = 's'
+
+	fileKindPostponed = 'p'
 )
 
 // fileRecord is the stored record of a file.
@@ -41,6 +43,8 @@ type fileRecord struct {
 	Due      int64            `cbor:"7,keyasint,omitempty"` // log time; 0 = none
 
 	Generation uint64 `cbor:"8,keyasint,omitempty"` // of the room at the upload
+
+	IsInherited bool `cbor:"9,keyasint,omitempty"` // another cluster may need its objects; only a restore sets it
 }
 
 // roomFiles counts the files of a room. It is stored while the room has any.
@@ -182,6 +186,8 @@ func (t *tx) addFile(c *command.AddFile) command.Result {
 	if was == nil {
 		room.Count++
 		t.setRoomFiles(c.Room, room)
+	} else {
+		next.IsInherited = was.IsInherited
 	}
 	t.setFile(k, was, next)
 	t.changed.AddedFiles = append(t.changed.AddedFiles, k)
@@ -309,6 +315,9 @@ func fileRecords() []recordKind {
 			prefix: string(prefixFileIndex) + string(fileKindBySeq), owner: ofRoom, check: (*verifier).messageFiles, isNumbered: true,
 			deleteRoom: dropped, exportRoom: isDerived,
 			endMessage: duty{run: func(t *tx, x *deleteTarget) { t.endMessageFiles(x.room.key, x.message) }},
+		},
+		{ // v 'p' ns 00 name 00 subject: an object whose deletion waits; it outlives its namespace (files_inherited.go)
+			prefix: string(postponedPrefix()), owner: ofCluster, check: (*verifier).postponed,
 		},
 		{ // v 'd' time ns 00 room 00 id: a file by the time at which it is due; without an id, a room with files that are due
 			prefix: string(prefixFileIndex) + string(fileKindDue), owner: ofRoom, check: (*verifier).dueFile,

@@ -17,7 +17,7 @@ func (t *tx) endFile(k command.FileKey, was *fileRecord) {
 	t.detachFile(k, was)
 	t.setFile(k, was, &fileRecord{
 		Info: command.FileInfo{ID: k.ID, Content: was.Info.Content, Thumb: was.Info.Thumb},
-		At:   was.At, InBucket: was.InBucket, Due: dueAtOnce, Generation: was.Generation,
+		At:   was.At, InBucket: was.InBucket, Due: dueAtOnce, Generation: was.Generation, IsInherited: was.IsInherited,
 	})
 	t.changed.FilesDue = true
 }

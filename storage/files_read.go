@@ -22,10 +22,15 @@ type File struct {
 	Seq      uint64 // of its message; 0 = none
 	Avatar   bool
 	InBucket bool
+
+	IsInherited bool // the cluster has got the record from a backup, so another cluster may need the objects
 }
 
 func (f *fileRecord) public(k command.FileKey) File {
-	return File{Key: k, FileInfo: f.Info, Uploader: f.Uploader, At: f.At, Seq: f.Seq, Avatar: f.Avatar, InBucket: f.InBucket}
+	return File{
+		Key: k, FileInfo: f.Info, Uploader: f.Uploader, At: f.At, Seq: f.Seq, Avatar: f.Avatar,
+		InBucket: f.InBucket, IsInherited: f.IsInherited,
+	}
 }
 
 func decodeFile(k, b []byte) (command.FileKey, *fileRecord, error) {

@@ -267,6 +267,7 @@ func drawFileCommand(t *rapid.T) command.Command {
 	message.TTL = rapid.Int64Range(0, 1).Draw(t, "ttl")
 	return rapid.SampledFrom([]command.Command{
 		upload(r, user, letter), message, upload(r, user, letter), message, uploadAvatar(owner, user, letter), avatar(owner, user, letter),
+		&command.PostponeDeletions{Objects: []command.Object{{NS: r.NS, Name: k.ID, Subject: "0b"}}, AreDone: seq%2 == 0},
 		&command.DropFiles{Files: []command.FileKey{k, {Room: owner, ID: k.ID}}}, &command.AbandonFile{File: k}, changeOf(r, user, TypeDelete, seq, ""),
 		&command.Trim{Room: r, Upto: seq, MaxAge: 1}, &command.RoomDelete{Room: r, By: from(user)}, &command.ExpireMessages{Room: r, Seqs: []uint64{seq}},
 		&command.DeleteUser{Key: someone("b"), By: from("b"), Mode: command.Erase}, &command.ForgetUser{Key: someone("b"), Run: 1, Keys: [][]byte{fileKey(k)}},

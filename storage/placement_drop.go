@@ -182,11 +182,12 @@ func (t *tx) dropOthers(ns string) {
 			t.del(k)
 		}
 	})
-	for _, prefix := range namespacePrefixes() {
+	for _, prefix := range append(namespacePrefixes(), postponedPrefix()) {
 		kept := namespaceRange(prefix, ns)
 		t.delRange(append(slices.Clip(prefix), separator+1), kept.from)
 		t.delRange(kept.to, kv.End(prefix))
 	}
+	t.delRange([]byte{prefixGroup}, []byte{prefixGroup + 1}) // the texts of refusals name rooms and users
 	t.delRange([]byte{prefixPlain}, []byte{prefixPlain + 1})
 	t.delRange([]byte{prefixPlacement}, []byte{prefixPlacement + 1})
 }

@@ -81,6 +81,7 @@ func TestOnlyAnUnbrokenPauseLetsANamespaceMove(t *testing.T) {
 
 func TestPausedNamespaceTakesOnlyHousekeeping(t *testing.T) {
 	passing := strings.Fields(`Release Expire FireWill Trim ForgetCIDs ExpireMessages RemoveMembers DropReports AbandonFile DropFiles
+		PostponeDeletions
 		SavePositions NodeUp NodeLost Secret FollowUp Active SeeUsers RaiseLevel Compare Migrate FeedHooks SaveHookPositions FeedTrim
 		FeedDead FeedRetry PlainPublish PlainTrim PlainDrain PlainEvict PlainCount`)
 	l := sample(t, vfs.NewMem())
@@ -128,7 +129,8 @@ func recordsOf(t *testing.T, s *Store, ns string) map[string][]byte {
 	all := dump(t, s)
 	maps.DeleteFunc(all, func(k string, v []byte) bool {
 		isNamed := strings.Contains(k, ns+"\x00") || strings.Contains(string(v), string(rune(0x60+len(ns)))+ns) // as a text of CBOR
-		return !isNamed || k[0] == prefixPlacement || k[0] == prefixGroup
+		return !isNamed || k[0] == prefixPlacement || k[0] == prefixGroup ||
+			strings.HasPrefix(k, string(postponedPrefix()))
 	})
 	return all
 }
@@ -262,7 +264,8 @@ func TestKeepOnlyLeavesOneNamespace(t *testing.T) {
 			}
 		}
 		for k, v := range dump(t, l.s) {
-			if now[k] == nil && (kindOf([]byte(k)).owner <= ofRoom && k != string(pushIndexedKey) || strings.Contains(k+string(v), SampleUser) && k[0] != prefixGroup) {
+			isOfNamespace := kindOf([]byte(k)).owner <= ofRoom && k != string(pushIndexedKey)
+			if now[k] == nil && (isOfNamespace || strings.Contains(k+string(v), SampleUser)) {
 				t.Errorf("%s still has %q", kept, k)
 			}
 		}

@@ -51,6 +51,20 @@ func (s *Store) Purge(ctx context.Context) error {
 	})
 }
 
+// PurgeAll removes all deleted and overwritten values from the files, personal or not. It compacts at full speed, so no
+// cluster may use the store.
+func (s *Store) PurgeAll(ctx context.Context) error {
+	if err := s.withDB(func(db *pebble.DB) error {
+		return errors.Join(db.Flush(), db.Compact(ctx, []byte{0}, []byte{0xff}, true))
+	}); err != nil {
+		return fmt.Errorf("compact the store: %w", err)
+	}
+	if err := s.purgeUpperLevels(ctx, true); err != nil {
+		return err
+	}
+	return s.purgeLastLevel(ctx)
+}
+
 // purgeUpperLevels moves the current tables into the last level: all, or those that supersede others.
 func (s *Store) purgeUpperLevels(ctx context.Context, all bool) error {
 	levels, err := s.tables()

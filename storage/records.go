@@ -312,7 +312,7 @@ func otherRecords() []recordKind {
 			prefix: string(prefixMeta), owner: ofCluster, check: checkedElsewhere,
 		},
 		{ // K name: secret of the cluster (secret.go)
-			prefix: string(prefixSecret), owner: ofCluster, check: hasVersion(secretVersion),
+			prefix: string(prefixSecret), owner: ofCluster, cbor: []any{ClusterIdentity{}}, check: hasVersion(secretVersion),
 		},
 		{ // z ns 00: rules of a namespace (namespace.go)
 			prefix: string(prefixRules), owner: ofCluster, cbor: []any{Rules{}}, check: isRecord[Rules], showsNamespace: true,

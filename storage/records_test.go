@@ -84,6 +84,7 @@ func sampleAt(t *testing.T, fs vfs.FS, level int) *testLog {
 	plain := &command.PlainPublish{Topic: "t", Payload: []byte(SampleUser), QoS: 1, Retain: true, Origin: SampleUser + "/phone"}
 	for _, c := range []command.Command{
 		&command.FeedHooks{Names: []string{"h"}}, &command.Secret{Name: "k", Value: []byte("v")},
+		&command.PostponeDeletions{Objects: []command.Object{{NS: "chat", Name: "0a", Subject: "0b"}}},
 		ruled(command.SetRules{OnForbidden: new(command.Mask)}),
 		&command.PutUser{Key: someone(SampleUser), By: user, Register: true, Hash: new("h")}, seen(SampleUser, SampleUser, "", 1),
 		&command.RoomCreate{Room: r, By: user, Kind: command.Public}, &command.FeedDead{Hook: "h", ID: 1, Max: 9},

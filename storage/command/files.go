@@ -151,3 +151,22 @@ type DropFiles struct {
 func (c *DropFiles) valid() bool {
 	return !slices.ContainsFunc(c.Files, func(k FileKey) bool { return !k.isValid() })
 }
+
+// Object names the objects of one file in a bucket.
+type Object struct {
+	NS      string `cbor:"1,keyasint"`
+	Name    string `cbor:"2,keyasint"` // without the ending of a thumbnail
+	Subject string `cbor:"3,keyasint"` // of the markers that name its owner; see package owner
+}
+
+// PostponeDeletions records objects that this cluster must delete once it owns them.
+type PostponeDeletions struct {
+	Objects []Object `cbor:"1,keyasint"`
+	AreDone bool     `cbor:"2,keyasint,omitempty"` // the objects are deleted, so their records go
+}
+
+func (c *PostponeDeletions) valid() bool {
+	return !slices.ContainsFunc(c.Objects, func(o Object) bool {
+		return !ValidName(o.NS) || !ValidName(o.Name) || !ValidName(o.Subject)
+	})
+}

@@ -81,6 +81,7 @@ var table = []row{
 	kind[SetAvatar](141, 3),
 	kind[AbandonFile](142, 3),
 	kind[DropFiles](143, 3),
+	kind[PostponeDeletions](195, 5),
 
 	fillsDisk(kind[PlainPublish](100, 2)),
 	kind[PlainComplete](101, 2),
