@@ -110,12 +110,7 @@ func RestoreMoment(
 		if applied, err = plan.Restore(ctx, o); err != nil {
 			return restored, err
 		}
-		log.Info("copying the uploaded files")
-		restored, err = archive.RestoreFrom(ctx, plan.Uploads(), filesOfStore(o), archive.Dir(c.FilesDir()), bucket)
-		if restored.InBucket > 0 {
-			log.Warn("files that belong in a bucket are left out, because files.s3.url is not set", "files", restored.InBucket)
-		}
-		return restored, err
+		return restoreUploads(ctx, c, plan.Uploads(), o, bucket)
 	})
 	return applied, err
 }

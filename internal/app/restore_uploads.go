@@ -1,0 +1,33 @@
+package app
+
+import (
+	"context"
+	"errors"
+
+	"github.com/madang-chat/madang/files/archive"
+	"github.com/madang-chat/madang/files/blob"
+	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/storage"
+)
+
+// restoreUploads copies the files of a restored store from the backup. Without a bucket, all go to the node's disk.
+func restoreUploads(
+	ctx context.Context, c *config.Config, from archive.Source, o storage.Options, bucket blob.Bucket,
+) (archive.Report, error) {
+	if bucket == nil {
+		if err := changeStore(o, (*storage.Store).LeaveBucket); err != nil {
+			return archive.Report{}, err
+		}
+	}
+	o.Logger.Info("copying the uploaded files", "dir", c.FilesDir(), "has_bucket", bucket != nil)
+	return archive.RestoreFrom(ctx, from, filesOfStore(o), archive.Dir(c.FilesDir()), bucket)
+}
+
+// changeStore opens a closed store for one change.
+func changeStore(o storage.Options, change func(*storage.Store) error) error {
+	s, err := storage.Open(o)
+	if err != nil {
+		return err
+	}
+	return errors.Join(change(s), s.Close())
+}
