@@ -38,6 +38,19 @@ func (a *activity) add(drafts []*draft, now int64) {
 	}
 }
 
+// ForgetRecentEntries removes the counts of a deleted namespace. It replaces the maps, since readers use those
+// of past minutes without the lock.
+func (s *Store) ForgetRecentEntries(ns string) {
+	a := &s.activity
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for i := range a.minutes {
+		kept := maps.Clone(a.minutes[i].entries)
+		maps.DeleteFunc(kept, func(k RoomKey, _ uint32) bool { return k.NS == ns })
+		a.minutes[i].entries = kept
+	}
+}
+
 // RecentEntries returns how many entries the rooms of a namespace got in this minute and the four before it, by room id.
 // It counts only what this process has applied, and may name deleted rooms.
 func (s *Store) RecentEntries(ns string) map[string]uint64 {

@@ -53,6 +53,8 @@ func (x *Indexer) Step() (more bool, err error) {
 	}
 	if ch.Reset {
 		x.scan = []byte{prefixHead}
+	}
+	if ch.Reset || len(ch.Dropped) > 0 {
 		clear(x.next)
 	}
 	for k, rc := range ch.Rooms {

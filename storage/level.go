@@ -86,6 +86,9 @@ func (t *tx) raiseLevel(c *command.RaiseLevel) command.Result {
 	was := t.level
 	t.level = c.Level
 	t.setUncached([]byte(keyLevel), encodeLevel(t.level))
+	if was < IdentityLevel && t.level >= IdentityLevel {
+		t.noteOldTokens(was)
+	}
 	if was < command.MigratedLevel && t.level >= command.MigratedLevel {
 		t.migrateFrom(nil) // a new store needs no further page
 	}

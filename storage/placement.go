@@ -23,6 +23,8 @@ type Placement struct {
 
 	IsDropping bool `cbor:"5,keyasint,omitempty"` // the leader deletes its records
 	IsDropped  bool `cbor:"6,keyasint,omitempty"` // it has done so
+
+	Creation Creation `cbor:"7,keyasint,omitempty"` // since level 5: begins with each deletion; 0 = never deleted
 }
 
 // unlisted is the name of the placement for all namespaces without one. Only a cluster that began by a move has it.
@@ -122,6 +124,7 @@ func (t *tx) place(c *command.Place) command.Result {
 	if why != "" {
 		return refused("namespace %q %s", c.NS, why)
 	}
+	next.Creation = t.creationAfter(&was, &next)
 	t.setPlacement(c.NS, next)
 	t.changed.FilesDue = t.changed.FilesDue || next.IsDropping
 	return command.Result{TS: next.Until}

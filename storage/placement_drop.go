@@ -89,7 +89,7 @@ func (t *tx) dropNamespace(c *command.DropNamespace) command.Result {
 		return command.Result{Present: true}
 	}
 	t.s.indexing.Lock() // until close; a step of the indexer would write its older words again
-	t.dropped = c.NS
+	t.dropped, t.changed.Dropped = c.NS, []string{c.NS}
 	for _, prefix := range namespacePrefixes() {
 		r := namespaceRange(prefix, c.NS)
 		t.delRange(r.from, r.to)
@@ -167,7 +167,8 @@ func (s *Store) KeepOnly(ns string, secrets ...string) error {
 		for _, name := range secrets {
 			t.del(appendName(key(prefixSecret), name))
 		}
-		t.setPlacement(ns, Placement{State: command.NamespaceServed, Move: t.placement(ns).Move})
+		was := t.placement(ns)
+		t.setPlacement(ns, Placement{State: command.NamespaceServed, Move: was.Move, Creation: was.Creation})
 		t.setPlacement(unlisted, Placement{State: command.NamespaceMoved, IsDropped: true})
 	})
 }

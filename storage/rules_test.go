@@ -62,6 +62,8 @@ var rulesOfLevels = map[string]string{
 	"mention":            "TestMentionsBeginAtLevel3",
 	"recountLateMention": "TestMentionsBeginAtLevel3",
 
+	"newCreation": "TestNamesHaveCreationsFromLevel5",
+
 	"checkConditionBy": "TestConditionsFromLevel3",
 	"directUsers":      "TestRoomWithOneselfFromLevel3",
 

@@ -48,6 +48,7 @@ type userRecord struct {
 	Stamp      uint64              `cbor:"82,keyasint,omitempty"` // since level 4: of the name, avatar and level (stamps.go)
 	Link       *PasswordLink       `cbor:"83,keyasint,omitempty"` // since level 4
 	KeysVer    uint64              `cbor:"84,keyasint,omitempty"` // since level 4: number of changes of the published keys
+	Creation   Creation            `cbor:"85,keyasint,omitempty"` // since level 5
 }
 
 func userKey(k UserKey) []byte { return appendName(key(prefixUser, k.NS), k.User) }
@@ -198,6 +199,7 @@ func (t *tx) putUser(c *command.PutUser) command.Result {
 	}
 	if created {
 		next.Created, next.Deleted, next.Disabled, next.Removed = max(t.now, 1), "", false, nil
+		next.Creation = t.newCreation()
 	}
 	var r command.Result
 	if next.Attributes, r = mergeAttributes("user", next.Attributes, c.Set); r.Outcome != command.Done {

@@ -20,8 +20,9 @@ type User struct {
 	Link          *PasswordLink // nil = none
 	Attributes    []command.Attribute
 	Level         *int64
-	Created       int64 // ms
-	Updated       int64 // ms; for a deleted user, the time of the deletion
+	Created       int64    // ms
+	Updated       int64    // ms; for a deleted user, the time of the deletion
+	Creation      Creation // 0 = no account, or one from below level 5
 	Privacy       command.Privacy
 	KeysVer       uint64 // number of changes of the published keys
 	Disabled      bool
@@ -71,6 +72,7 @@ func (rec *userRecord) asUser(k UserKey) *User {
 		Created: rec.Created, Updated: rec.Updated, Disabled: rec.Disabled, Deleted: rec.Deleted, Removed: rec.Removed,
 		Logouts: rec.Logouts, EndedAll: rec.EndedAll, NotBefore: rec.NotBefore, Spared: rec.Spared, Endings: rec.Endings,
 		Seen: rec.Seen, Privacy: rec.Privacy, IsNameClaimed: rec.shownName() != rec.Name, stamp: rec.Stamp, Link: rec.Link, KeysVer: rec.KeysVer,
+		Creation: rec.Creation,
 	}
 	if rec.Page != nil {
 		u.Deletion = &Deletion{Key: k, Mode: rec.Deleted, Run: rec.Logouts, To: *rec.Page}

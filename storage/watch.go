@@ -31,6 +31,7 @@ type Changes struct {
 	Wills      bool                   // a will waits for its delay
 	Secrets    bool
 	Placed     bool         // the state of a namespace has changed
+	Dropped    []string     // namespaces whose records were deleted
 	Nodes      []NodeChange // in log order
 	Reset      bool         // Swap replaced the store: everything read before may be wrong
 
@@ -237,6 +238,7 @@ func (c *Changes) add(n *Changes) {
 	c.Wills = c.Wills || n.Wills
 	c.Secrets = c.Secrets || n.Secrets
 	c.Placed = c.Placed || n.Placed
+	c.Dropped = append(c.Dropped, n.Dropped...)
 	c.Nodes = append(c.Nodes, n.Nodes...)
 	c.Reset = c.Reset || n.Reset
 }
@@ -247,7 +249,7 @@ type Watcher struct {
 	pending Changes
 	wake    chan struct{}
 	only    func(*Changes) bool // see WatchFor; nil for Watch
-	ofRooms bool                // it collects only Rooms, Indexed and Reset
+	ofRooms bool                // it collects only Rooms, Indexed, Dropped and Reset
 	close   func()
 }
 
@@ -301,7 +303,7 @@ func (ws *watchers) add(c *Changes) {
 		}
 		w.mu.Lock()
 		if w.ofRooms {
-			w.pending.add(&Changes{Rooms: c.Rooms, Indexed: c.Indexed, Reset: c.Reset})
+			w.pending.add(&Changes{Rooms: c.Rooms, Indexed: c.Indexed, Dropped: c.Dropped, Reset: c.Reset})
 		} else {
 			w.pending.add(c)
 		}

@@ -1,0 +1,47 @@
+package storage
+
+// The name of an account or a namespace can be used again: after a deletion, a restore or a recovery. From level 5 on,
+// each use has its own Creation, and the broker's tokens name it.
+
+// OldTokensSecretName is present in a cluster that has served clients below level 5. Its first secret may have signed
+// tokens that name no creation.
+const OldTokensSecretName = FirstSecretName + ".old"
+
+// Creation distinguishes the accounts or namespaces that have had one name. It is the log time in ms, followed by three
+// digits of the raft index. An index alone would repeat after a restore.
+type Creation uint64
+
+const creationsPerMs = 1000
+
+// Time returns the log time of the creation, in ms.
+func (c Creation) Time() int64 { return int64(c / creationsPerMs) }
+
+// newCreation returns the creation of the current entry, or 0 below level 5.
+func (t *tx) newCreation() Creation {
+	if t.level < 5 {
+		return 0
+	}
+	return Creation(uint64(max(t.now, 1))*creationsPerMs + t.index%creationsPerMs)
+}
+
+// creationAfter returns the creation of a namespace whose placement changes. A deletion begins the next use of the
+// name. If the records went below level 5 or by a move, that use begins when the namespace is served again.
+func (t *tx) creationAfter(was, next *Placement) Creation {
+	beginsDeletion := next.IsDropping && !was.IsDropping
+	if beginsDeletion || (was.IsDropped && next.IsServed() && was.Creation == 0) {
+		return t.newCreation()
+	}
+	return was.Creation
+}
+
+// noteOldTokens sets OldTokensSecretName when the cluster reaches level 5. A new cluster comes from level 1, and has no
+// entries yet.
+func (t *tx) noteOldTokens(formerLevel int) {
+	if t.get(secretKey(FirstSecretName)) == nil {
+		return
+	}
+	t.changed.Secrets = true // the absence of the note also counts only from now on
+	if formerLevel > 1 || t.meta.Pos > 0 {
+		t.setSecret(OldTokensSecretName, []byte{1})
+	}
+}
