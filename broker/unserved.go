@@ -12,13 +12,14 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// endUnserved disconnects the clients of all namespaces that the cluster does not serve now.
+// endUnserved disconnects the clients of all namespaces that the cluster does not serve now. It also checks the
+// clients of a name that was deleted and is served again, since a node that lags sees both changes at once.
 func (b *Broker) endUnserved() {
 	b.mu.Lock()
 	all := slices.Collect(maps.Keys(b.clients))
 	b.mu.Unlock()
 	for _, c := range all {
-		if p := b.cfg.Store.Placement(c.Session.NS); !p.IsServed() {
+		if p := b.cfg.Store.Placement(c.Session.NS); !p.IsServed() || p.Creation != 0 {
 			b.recheck(c)
 		}
 	}

@@ -169,7 +169,7 @@ type RegisterTokenInput struct {
 
 // RegisterToken returns a token with which users can register in the admin's namespace. Without a user name the token
 // works for any name, and more than once, until it expires.
-func (s *Service) RegisterToken(_ context.Context, id auth.Identity, in RegisterTokenInput) (Token, error) {
+func (s *Service) RegisterToken(ctx context.Context, id auth.Identity, in RegisterTokenInput) (Token, error) {
 	if !id.Admin {
 		return Token{}, problem.New(problem.Forbidden, "Only admins and service keys with the scope users may create registration tokens.")
 	}
@@ -182,6 +182,10 @@ func (s *Service) RegisterToken(_ context.Context, id auth.Identity, in Register
 	ttl, err := invitationTTL(in.TTL)
 	if err != nil {
 		return Token{}, err
+	}
+	if in.User != "" && s.cfg.Barrier != nil {
+		// The token names the account, which another node may just have created. Without a quorum this node's store decides.
+		_ = s.cfg.Barrier(ctx)
 	}
 	token, expires, err := s.cfg.Auth.RegisterToken(id.Namespace, in.User, ttl)
 	if err != nil {

@@ -68,7 +68,8 @@ func (c *Chain) begin(id Identity) (Identity, error) {
 	if refusal := c.refuseUnserved(id); refusal != nil {
 		return Identity{}, refusal
 	}
-	if id.Guest || id.Service {
+	if id.Guest || id.Service { // guests have random names, in a namespace that cannot be deleted
+		id.Source = Source{}
 		return id, nil
 	}
 	u, refusal := c.account(id.Namespace, id.User)
@@ -83,11 +84,14 @@ func (c *Chain) withAccount(id Identity, u *storage.User) (Identity, error) {
 	if refusal := c.refuseVisitorName(&id); refusal != nil {
 		return Identity{}, refusal
 	}
+	if refusal := c.checkSource(&id, u); refusal != nil {
+		return Identity{}, refusal
+	}
+	if id.Source.IsOldForm {
+		id.Source = c.currentSource(&id, u)
+	}
 	if u == nil {
 		return id, nil
-	}
-	if refusal := checkEnded(id, u); refusal != nil {
-		return Identity{}, refusal
 	}
 	if u.Name != "" {
 		id.Name = u.Name
@@ -110,6 +114,7 @@ func (c *Chain) now(id Identity) (Identity, error) {
 	if u != nil {
 		id.Logouts = u.Logouts
 	}
+	id.Source = c.currentSource(&id, u)
 	return c.withAccount(id, u)
 }
 
@@ -229,7 +234,12 @@ func (c *Chain) RegisterToken(ns, user string, ttl time.Duration) (token string,
 	case !ValidUser(user) || user == TokenUser:
 		return "", time.Time{}, refuse(CodeBadPayload, "a user name must be 1-60 of A-Z a-z 0-9 . _ : @ | = -")
 	}
-	return c.broker.issue(Identity{Namespace: ns, User: user}, useRegister, "", max(ttl, time.Second))
+	u, refusal := c.account(ns, user)
+	if refusal != nil {
+		return "", time.Time{}, refusal
+	}
+	source := Source{Namespace: uint64(c.namespaceCreation(ns)), Account: accountCreation(u)}
+	return c.broker.issue(Identity{Namespace: ns, User: user, Source: source}, useRegister, "", max(ttl, time.Second))
 }
 
 // VerifyRegister returns the namespace and user for which a registration token is valid; the user "" stands for any
@@ -239,7 +249,7 @@ func (c *Chain) VerifyRegister(ctx context.Context, s string) (ns, user string, 
 	if refusal != nil {
 		return "", "", refusal
 	}
-	p := claims(decodeObject(t.payload))
+	p := t.claims()
 	switch {
 	case p.text("use") != useRegister:
 		return "", "", unauthenticated("the token is not a registration token")
@@ -262,6 +272,14 @@ func (c *Chain) VerifyRegister(ctx context.Context, s string) (ns, user string, 
 	if !ValidNamespace(ns) {
 		return "", "", unauthenticated("the token's subject (claim sub) is not a valid user name")
 	}
+	bearer := Identity{Namespace: ns, Source: t.source()}
+	if !byBroker {
+		bearer = Identity{Namespace: ns, Method: MethodJWT}
+		bearer.Issued, _ = p.seconds("iat")
+	}
+	if refusal := c.checkNamespaceCreation(&bearer); refusal != nil {
+		return "", "", refusal
+	}
 	return ns, user, nil
 }
 
@@ -275,7 +293,10 @@ func (c *Chain) SetsFirstPassword(ctx context.Context, token string, u *storage.
 		return false
 	}
 	t, _ := parseToken(token) // it is verified
-	issued, _ := claims(decodeObject(t.payload)).count("iat")
+	if _, byBroker := secretName(t.kid); byBroker && !namesAccount(t.source(), u) {
+		return false
+	}
+	issued, _ := t.claims().count("iat")
 	return int64(issued) >= max(u.Created, u.NotBefore)/1000
 }
 

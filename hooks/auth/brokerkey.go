@@ -1,130 +1,171 @@
 package auth
 
 import (
-	"bytes"
-	"crypto/hkdf"
-	"crypto/sha256"
+	"fmt"
 	"slices"
+	"strings"
+	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/storage"
 )
 
-// TokenSecret is a secret for the broker's own tokens that follows the first one of the cluster.
-type TokenSecret struct {
-	Value     []byte
-	SignsFrom time.Time // all nodes know the secret by then
-	IsOnly    bool      // all earlier secrets are retired
+// Key ids of the broker's own tokens.
+const (
+	brokerKeyID     = "madang.broker.1"  // of the old form
+	brokerKeyPrefix = "madang.broker.2." // followed by the name of a secret
+)
+
+// namespaceKeysKept limits the cached keys of one secret. The cache is cleared when it is full.
+const namespaceKeysKept = 4096
+
+// brokerKeys has the keys for the broker's own tokens and links.
+type brokerKeys struct {
+	level   func() int
+	secrets atomic.Pointer[secretList] // nil while this node does not know the cluster's secrets
 }
 
-// brokerKey has the keys for the broker's own tokens. They are derived from the cluster's secrets, which sign nothing
-// themselves. The secrets are numbered from 1.
-type brokerKey struct {
-	secret func() []byte // returns the first secret
-	first  atomic.Pointer[derivedKey]
-	later  atomic.Pointer[laterKeys] // nil = none
+// secretList has the secrets of the cluster and its predecessors. It is immutable.
+type secretList struct {
+	all     []*numberedSecret // the newest first
+	retired uint16            // secrets up to this number verify only renewal secrets
 }
 
-type derivedKey struct {
-	from, key []byte
-	number    uint16
-	signsFrom time.Time
+type numberedSecret struct {
+	TokenSecret
+	number uint16 // from 1 on; a successor continues the numbers
+	name   string // the id of its cluster and its number
+
+	mu     sync.Mutex
+	cached map[string][]byte // keys by namespace
 }
 
-// laterKeys are the keys of the secrets from number 2 on. It is immutable.
-type laterKeys struct {
-	all     []*derivedKey // the newest first
-	retired uint16        // secrets up to this number verify only renewal secrets
+// signingKey signs the tokens and links of one namespace.
+type signingKey struct {
+	key    []byte
+	number uint16 // of its secret
+	name   string // of its secret; "" selects the old form
 }
 
-func deriveKey(secret []byte, number uint16) *derivedKey {
-	key, err := hkdf.Key(sha256.New, secret, nil, "madang broker tokens 1", sha256.Size)
-	if err != nil {
-		panic(err) // cannot happen with this length
-	}
-	return &derivedKey{from: bytes.Clone(secret), key: key, number: number}
-}
-
-// SetTokenSecrets sets the secrets that follow the first one, the oldest first. It reports whether more secrets are retired
-// than before. Open connections then need a Recheck.
+// SetTokenSecrets sets the secrets for the broker's own tokens, the oldest first. Without one, such tokens are neither
+// issued nor accepted (CodeNoQuorum). It reports whether more secrets are retired than before. Open connections then
+// need a Recheck.
 func (c *Chain) SetTokenSecrets(secrets []TokenSecret) (hasRetired bool) {
-	later := &laterKeys{}
-	for i, s := range secrets {
-		k := deriveKey(s.Value, uint16(i+2))
-		k.signsFrom = s.SignsFrom
-		if s.IsOnly {
-			later.retired, k.signsFrom = k.number-1, time.Time{}
-		}
-		later.all = append(later.all, k)
+	if len(secrets) == 0 {
+		return false
 	}
-	slices.Reverse(later.all)
-	hasRetired = later.retired > 0 && !c.broker.isRetired(later.retired)
-	c.broker.later.Store(later)
+	list := &secretList{}
+	for i, s := range secrets {
+		list.all = append(list.all, &numberedSecret{
+			TokenSecret: s, number: uint16(i + 1), name: fmt.Sprintf("%s.%d", s.Cluster, i+1), cached: map[string][]byte{},
+		})
+		if s.IsOnly {
+			list.retired = uint16(i)
+		}
+	}
+	slices.Reverse(list.all)
+	hasRetired = list.retired > 0 && !c.broker.isRetired(list.retired)
+	c.broker.secrets.Store(list)
 	return hasRetired
 }
 
-// firstKey returns the key of the first secret, or nil while this node does not know it.
-func (b *brokerKey) firstKey() *derivedKey {
-	secret := b.secret()
-	if len(secret) < minSecret {
-		return nil
+// cachedKey is namespaceKey with a cache.
+func (s *numberedSecret) cachedKey(ns string) []byte {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	key, isCached := s.cached[ns]
+	if !isCached {
+		if len(s.cached) >= namespaceKeysKept {
+			clear(s.cached)
+		}
+		key = s.namespaceKey(ns)
+		s.cached[strings.Clone(ns)] = key
 	}
-	d := b.first.Load()
-	if d == nil || !bytes.Equal(d.from, secret) {
-		d = deriveKey(secret, 1)
-		b.first.Store(d)
-	}
-	return d
+	return key
 }
 
-// find returns the newest key for which ok is true, or nil.
-func (b *brokerKey) find(ok func(*derivedKey) bool) *derivedKey {
-	if later := b.later.Load(); later != nil {
-		if i := slices.IndexFunc(later.all, ok); i >= 0 {
-			return later.all[i]
+func (b *brokerKeys) isReady() bool { return b.secrets.Load() != nil }
+
+// current returns the key that signs for a namespace now. That is never a key of a predecessor.
+func (b *brokerKeys) current(ns string) (signingKey, *Refusal) {
+	if !b.isReady() {
+		return signingKey{}, errNotReady()
+	}
+	for _, s := range b.secrets.Load().all {
+		isDue := s.IsOnly || !clock.Now().Before(s.SignsFrom)
+		if s.Value == nil || !isDue {
+			continue
+		}
+		if b.level() < storage.IdentityLevel && s.OldKey != nil {
+			return signingKey{key: s.OldKey, number: s.number}, nil
+		}
+		return signingKey{key: s.cachedKey(ns), number: s.number, name: s.name}, nil
+	}
+	return signingKey{}, errNotReady()
+}
+
+// signToken adds the source to the payload, and returns the token.
+func (k signingKey) signToken(payload claims, source Source) (string, error) {
+	if k.name == "" {
+		return sign(k.key, brokerKeyID, payload)
+	}
+	payload.setSource(source)
+	return sign(k.key, brokerKeyPrefix+k.name, payload)
+}
+
+// findSigner returns the number of the secret whose key has signed for a namespace. name is that of a signingKey.
+// Both forms are accepted at each level, since another node may have reached level 5 first.
+func (b *brokerKeys) findSigner(name, ns string, hasSigned func(key []byte) bool) (uint16, *Refusal) {
+	if !b.isReady() {
+		return 0, errNotReady()
+	}
+	if !ValidNamespace(ns) {
+		return 0, errBadSignature()
+	}
+	for _, s := range b.secrets.Load().all {
+		switch {
+		case s.Value == nil && s.Keys[ns] == nil: // the namespace did not come from that predecessor
+		case name == "" && s.OldKey != nil && hasSigned(s.OldKey):
+			return s.number, nil
+		case name == s.name && hasSigned(s.cachedKey(ns)):
+			return s.number, nil
+		case name == s.name:
+			return 0, errBadSignature()
 		}
 	}
-	if first := b.firstKey(); first != nil && ok(first) {
-		return first
+	if name == "" {
+		return 0, errBadSignature()
 	}
-	return nil
-}
-
-// current returns the key that signs now, or nil while this node does not know the cluster's secret.
-func (b *brokerKey) current() *derivedKey {
-	return b.find(func(k *derivedKey) bool { return k.signsFrom.IsZero() || !clock.Now().Before(k.signsFrom) })
-}
-
-// get returns the bytes of the current key, or nil.
-func (b *brokerKey) get() []byte {
-	if k := b.current(); k != nil {
-		return k.key
-	}
-	return nil
+	return 0, unauthenticated("the token's signature is that of another cluster; log in to this one")
 }
 
 // isRetired reports whether the secret with this number is retired. The number 0 stands for no secret.
-func (b *brokerKey) isRetired(number uint16) bool {
-	later := b.later.Load()
-	return number > 0 && later != nil && number <= later.retired
+func (b *brokerKeys) isRetired(number uint16) bool {
+	list := b.secrets.Load()
+	return number > 0 && list != nil && number <= list.retired
 }
 
-// verify checks the signature of a token that has the broker's key id, and sets t.secret. A retired secret still verifies
-// renewal secrets. Its holder cannot forge one, because the log knows the hash of each.
-func (b *brokerKey) verify(t *token) *Refusal {
-	if b.firstKey() == nil {
-		return errNotReady()
+// secretName returns the name of the secret in a key id of the broker, "" for the old form.
+func secretName(kid string) (name string, byBroker bool) {
+	if kid == brokerKeyID {
+		return "", true
 	}
-	k := b.find(func(k *derivedKey) bool { return t.alg == "HS256" && t.verifiedBy([]any{k.key}) })
-	if k == nil {
-		return errBadSignature()
-	}
-	if b.isRetired(k.number) && claims(decodeObject(t.payload)).text("use") != useRenewal {
+	name, byBroker = strings.CutPrefix(kid, brokerKeyPrefix)
+	return name, byBroker && name != ""
+}
+
+// verify checks the signature of a token of the broker, and sets t.secret. A retired secret still verifies renewal
+// secrets. Its holder cannot forge one, because the log knows the hash of each.
+func (b *brokerKeys) verify(t *token, secretName string) (refusal *Refusal) {
+	ns, _, namesNamespace := strings.Cut(t.claims().text(claimSubject), "/")
+	t.secret, refusal = b.findSigner(secretName, ns, func(key []byte) bool {
+		return namesNamespace && t.alg == "HS256" && t.verifiedBy([]any{key})
+	})
+	if b.isRetired(t.secret) && t.claims().text("use") != useRenewal {
 		return errRetired()
 	}
-	t.secret = k.number
-	return nil
+	return refusal
 }
 
 func errRetired() *Refusal {

@@ -23,7 +23,7 @@ import (
 type Chain struct {
 	cfg    Config
 	log    *slog.Logger
-	broker brokerKey
+	broker brokerKeys
 	jwks   *keySet // nil without auth.jwt.jwks_url
 	back   *backOff
 	proven *proven
@@ -46,12 +46,8 @@ type Chain struct {
 
 // New reads the files named in cfg and returns a Chain, which works until Close or until ctx ends. It does not wait for
 // the network. If the key set cannot be fetched, New's goroutine retries, and its tokens are refused with CodeNoQuorum
-// meanwhile.
-//
-// secret returns the cluster's random key of at least 32 bytes, from which the key for the broker's own tokens is
-// derived. While it returns nil, such tokens are neither issued nor accepted (CodeNoQuorum). It is called often and
-// must be fast.
-func New(ctx context.Context, cfg Config, secret func() []byte) (*Chain, error) {
+// meanwhile. The broker's own tokens need SetTokenSecrets.
+func New(ctx context.Context, cfg Config) (*Chain, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
 		return nil, err
@@ -59,7 +55,7 @@ func New(ctx context.Context, cfg Config, secret func() []byte) (*Chain, error) 
 	c := &Chain{
 		cfg:    cfg,
 		log:    cfg.Logger.With("component", "auth"),
-		broker: brokerKey{secret: secret},
+		broker: brokerKeys{level: cfg.Level},
 		proven: newProven(cfg.CacheTTL),
 		gate:   gate{turns.NewFair[netip.Addr](cfg.HashConcurrency, cfg.HashConcurrency)},
 		nobody: cfg.hashCost().dummyHash(),
@@ -195,7 +191,7 @@ func (c *Chain) tokenOf(ctx context.Context, cr Credentials) (Identity, error) {
 	if !found {
 		namespace, user = c.cfg.DefaultNamespace, cr.Username
 	}
-	isClaim := func() bool { return !byBroker && claims(decodeObject(t.payload)).has(c.cfg.JWT.UserClaim, cr.Username) }
+	isClaim := func() bool { return !byBroker && t.claims().has(c.cfg.JWT.UserClaim, cr.Username) }
 	if (id.Namespace != namespace || id.User != user) && id.Spelling != cr.Username && !isClaim() {
 		return Identity{}, unauthenticated(`the token is another user's; the username must be its subject, or "-"`)
 	}
@@ -325,13 +321,16 @@ func (c *Chain) LoginOn(
 	if !topic.ValidClientID(device) {
 		return "", time.Time{}, Identity{}, refuse(CodeBadPayload, "device must be UTF-8 of at most 128 bytes")
 	}
-	key := c.broker.current()
-	if key == nil {
+	if !c.broker.isReady() {
 		return "", time.Time{}, Identity{}, errNotReady()
 	}
 	id, err = c.password(ctx, hooks.Login{User: user, Password: password, ClientID: device, Addr: addr})
 	if err != nil {
 		return "", time.Time{}, Identity{}, err
+	}
+	key, refusal := c.broker.current(id.Namespace)
+	if refusal != nil {
+		return "", time.Time{}, Identity{}, refusal
 	}
 	id.Device, id.TokenDevice, id.TokenSecret = "", device, key.number
 	ttl := c.cfg.LoginTTL
@@ -393,8 +392,8 @@ func (c *Chain) Recheck(id Identity) (Identity, error) {
 		return Identity{}, errRetired()
 	}
 	if !id.Guest && !id.Service {
-		if u, refusal := c.account(id.Namespace, id.User); refusal == nil && u != nil { // else the identity stays valid
-			if refusal := checkEnded(id, u); refusal != nil {
+		if u, refusal := c.account(id.Namespace, id.User); refusal == nil { // else the identity stays valid
+			if refusal := c.checkSource(&id, u); refusal != nil {
 				return Identity{}, refusal
 			}
 		}

@@ -22,17 +22,21 @@ var (
 	home          = netip.MustParseAddr("192.0.2.7")
 )
 
-func knownSecret() []byte { return clusterSecret }
+// firstSecret returns the secrets of a cluster that began empty.
+func firstSecret(value []byte) []TokenSecret {
+	return []TokenSecret{{Cluster: "00000000000000c1", Value: value, OldKey: OldTokenKey(value)}}
+}
 
 func newChain(t testing.TB, cfg Config) *Chain {
 	t.Helper()
 	if cfg.JWT.Dial == nil && sim.IsActive() {
 		cfg.JWT.Dial = sim.Dial
 	}
-	c, err := New(context.Background(), cfg, knownSecret)
+	c, err := New(context.Background(), cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
+	c.SetTokenSecrets(firstSecret(clusterSecret))
 	t.Cleanup(c.Close)
 	return c
 }
@@ -205,7 +209,7 @@ func TestConfig(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			_, err := New(t.Context(), tt.cfg, knownSecret)
+			_, err := New(t.Context(), tt.cfg)
 			if err == nil || !strings.Contains(err.Error(), tt.want) || strings.Contains(err.Error(), "pa55") {
 				t.Errorf("error %v, want one with %q", err, tt.want)
 			}

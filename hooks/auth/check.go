@@ -14,7 +14,7 @@ func CheckToken(ctx context.Context, cfg Config, s string) (Identity, error) {
 	if t, _ := parseToken(s); t.kid == brokerKeyID || looksLikeServiceKey(s) {
 		return Identity{}, errors.New("this is a service key or a token of the broker itself; ask a node with GET /api/v1/whoami")
 	}
-	c, err := New(ctx, cfg, func() []byte { return nil })
+	c, err := New(ctx, cfg)
 	if err != nil {
 		return Identity{}, err
 	}

@@ -10,7 +10,7 @@
 //	alice, ns/alice anything          the login hook, if it decides; else auth.trust; else a stored password
 //
 // A token is a JWT. Tokens that the broker issued itself (POST /auth/login, POST /auth/guest) have the broker's key id.
-// They are checked only with a key that is derived from the cluster's secret. All other tokens are checked with the
+// They are checked only with their namespace's key, derived from a secret. All other tokens are checked with the
 // keys of auth.jwt. Each key verifies exactly one algorithm, so a public key is never used as an HMAC secret.
 //
 // Three measures make guessing expensive: a memory-hard hash, a back-off per user and address, and a limit on

@@ -21,12 +21,9 @@ func TestFirstPasswordCountsOnlyWhereNobodyCanRegister(t *testing.T) {
 		t.Fatal(err)
 	}
 	for state, want := range map[command.NamespaceState]bool{command.NamespaceServed: false, command.NamespaceMoved: true} {
-		c, err := New(t.Context(), Config{
+		c := newChain(t, Config{
 			UsersFile: path, Admins: []string{"boss"}, Accounts: emptyLog{}, Placement: func(string) storage.Placement { return storage.Placement{State: state} },
-		}, func() []byte { return make([]byte, 32) })
-		if err != nil {
-			t.Fatal(err)
-		}
+		})
 		if _, _, _, err := c.LoginOn(t.Context(), "boss", "first", "", netip.Addr{}); (err == nil) != want {
 			t.Errorf("with the default namespace %s: %v", state, err)
 		}

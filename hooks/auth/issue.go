@@ -10,10 +10,9 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 )
 
-// Claims and key id of the tokens that the broker issues. The key id alone selects the key that verifies a token;
+// Claims of the tokens that the broker issues. The key id alone selects the key that verifies a token;
 // issuer and audience are checked in addition.
 const (
-	brokerKeyID  = "madang.broker.1"
 	brokerIssuer = "madang"
 
 	useLogin   = "login"
@@ -94,10 +93,10 @@ func IssueToken(secret []byte, user string, claims TokenClaims, ttl time.Duratio
 const displayNameRule = "a display name must be one line of 1-64 visible characters"
 
 // issue returns a token signed by the broker. It returns a *Refusal while the cluster's secret is unknown.
-func (b *brokerKey) issue(id Identity, use, via string, ttl time.Duration) (string, time.Time, error) {
-	key := b.get()
-	if key == nil {
-		return "", time.Time{}, errNotReady()
+func (b *brokerKeys) issue(id Identity, use, via string, ttl time.Duration) (string, time.Time, error) {
+	key, refusal := b.current(id.Namespace)
+	if refusal != nil {
+		return "", time.Time{}, refusal
 	}
 	now := clock.Now()
 	expires := time.Unix(now.Add(ttl).Unix(), 0)
@@ -130,7 +129,7 @@ func (b *brokerKey) issue(id Identity, use, via string, ttl time.Duration) (stri
 	if id.Logouts > 0 {
 		payload["lo"] = id.Logouts
 	}
-	signed, err := sign(key, brokerKeyID, payload)
+	signed, err := key.signToken(payload, id.Source)
 	if err != nil {
 		return "", time.Time{}, fmt.Errorf("sign token: %w", err)
 	}

@@ -111,7 +111,7 @@ func TestKeySetOfAPrivateAuthority(t *testing.T) {
 		if err := c.KeysReady(); err != nil {
 			t.Error(err)
 		}
-		if _, err := New(t.Context(), Config{JWT: JWTConfig{JWKSURL: srv.URL, JWKSCAFile: dir + "/missing"}}, knownSecret); err == nil ||
+		if _, err := New(t.Context(), Config{JWT: JWTConfig{JWKSURL: srv.URL, JWKSCAFile: dir + "/missing"}}); err == nil ||
 			!strings.Contains(err.Error(), "auth.jwt.jwks_ca_file") {
 			t.Errorf("a file that is missing: %v", err)
 		}

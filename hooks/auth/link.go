@@ -47,15 +47,20 @@ type linkClaims struct {
 	Admin       bool   `json:"a,omitempty"`
 	Auditor     bool   `json:"r,omitempty"`
 	AdminByHook bool   `json:"h,omitempty"`
+
+	// Since level 5.
+	SecretName        string `json:"x,omitempty"` // see signingKey
+	NamespaceCreation uint64 `json:"y,omitempty"`
+	AccountCreation   uint64 `json:"z,omitempty"`
 }
 
 // Links returns a function that makes the link to a resource for id, which must not be a guest. The error is a *Refusal.
 func (c *Chain) Links(id Identity) (link func(resource string) string, expires time.Time, err error) {
-	key := c.broker.get()
-	if key == nil {
-		return nil, time.Time{}, errNotReady()
+	signer, refusal := c.broker.current(id.Namespace)
+	if refusal != nil {
+		return nil, time.Time{}, refusal
 	}
-	key = linkKey(key)
+	key := linkKey(signer.key)
 	expires = clock.Now().Truncate(linkPeriod).Add(2 * linkPeriod)
 	if id.Method == MethodHook && !id.Expires.IsZero() && id.Expires.Before(expires) { // such a login cannot be renewed
 		expires = id.Expires
@@ -63,11 +68,18 @@ func (c *Chain) Links(id Identity) (link func(resource string) string, expires t
 	l := claimsOfLink(id)
 	l.Expires = expires.Unix()
 	u, refusal := c.account(id.Namespace, id.User)
-	if refusal == nil && u != nil {
-		l.Logouts, refusal = max(u.Logouts, id.Logouts), checkEnded(id, u)
+	if refusal == nil {
+		refusal = c.checkSource(&id, u)
 	}
 	if refusal != nil {
 		return nil, time.Time{}, refusal
+	}
+	if u != nil {
+		l.Logouts = max(u.Logouts, id.Logouts)
+	}
+	if signer.name != "" {
+		source := c.currentSource(&id, u)
+		l.SecretName, l.NamespaceCreation, l.AccountCreation = signer.name, source.Namespace, source.Account
 	}
 	raw, err := json.Marshal(l)
 	if err != nil {
@@ -101,16 +113,11 @@ func claimsOfLink(id Identity) linkClaims {
 
 // VerifyLink returns the identity in a link to a resource, with its current roles. The error is a *Refusal.
 func (c *Chain) VerifyLink(resource, link string) (Identity, error) {
-	if c.broker.get() == nil {
+	if !c.broker.isReady() {
 		return Identity{}, errNotReady()
 	}
-	text, signature, _ := strings.Cut(link, ".")
-	signer := c.broker.find(func(k *derivedKey) bool {
-		return !c.broker.isRetired(k.number) && hmac.Equal([]byte(signature), []byte(signLink(linkKey(k.key), resource, text)))
-	})
-	raw, err := base64.RawURLEncoding.DecodeString(text)
-	var l linkClaims
-	if err != nil || signer == nil || json.Unmarshal(raw, &l) != nil {
+	l, isSigned := c.readLink(resource, link)
+	if !isSigned {
 		return Identity{}, unauthenticated("the link is not valid for this file; get a new one with files.links")
 	}
 	id := Identity{
@@ -118,6 +125,7 @@ func (c *Chain) VerifyLink(resource, link string) (Identity, error) {
 		LoginID: l.LoginID, Password: l.Password, Signer: l.Signer, By: l.By, Key: l.Key, Service: l.Service, Admin: l.Admin,
 		Auditor: l.Auditor, AdminByHook: l.AdminByHook, Logouts: l.Logouts, TokenSecret: l.TokenSecret, Expires: time.Unix(l.Expires, 0),
 	}
+	id.Source = Source{Namespace: l.NamespaceCreation, Account: l.AccountCreation, IsOldForm: l.SecretName == ""}
 	id.Visitor = l.Method == MethodVisitor || l.Method == MethodIdentified
 	if id.Expired(clock.Now()) {
 		return Identity{}, refuse(CodeTokenExpired, "the link has expired; get a new one with files.links")
@@ -133,8 +141,25 @@ func (c *Chain) VerifyLink(resource, link string) (Identity, error) {
 	if err != nil {
 		return Identity{}, err
 	}
+	if now.Namespace != l.Namespace { // the key of one namespace must not sign for the service key of another
+		return Identity{}, unauthenticated("the link's service key now belongs to another namespace")
+	}
+	now.Source = c.currentSource(&now, u)
 	now.Expires = id.Expires // a service key has none
 	return now, nil
+}
+
+// readLink returns the claims of a link, and whether a secret that is not retired has signed them for the resource.
+func (c *Chain) readLink(resource, link string) (l linkClaims, isSigned bool) {
+	text, signature, _ := strings.Cut(link, ".")
+	raw, err := base64.RawURLEncoding.DecodeString(text)
+	if err != nil || json.Unmarshal(raw, &l) != nil {
+		return l, false
+	}
+	number, refusal := c.broker.findSigner(l.SecretName, l.Namespace, func(key []byte) bool {
+		return hmac.Equal([]byte(signature), []byte(signLink(linkKey(key), resource, text)))
+	})
+	return l, refusal == nil && !c.broker.isRetired(number)
 }
 
 // mayHaveEnded reports whether an ending that Recheck cannot see may concern the link. The log drops the ending of a token when

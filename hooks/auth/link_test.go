@@ -15,11 +15,8 @@ type sameRecord struct{ record storage.User }
 func (a *sameRecord) User(string, string) (*storage.User, error) { return &a.record, nil }
 
 func linkChain(t *testing.T, secret string, accounts Accounts) *Chain {
-	c, err := New(t.Context(), Config{Trust: true, Accounts: accounts}, func() []byte { return []byte(strings.Repeat(secret, 32)) })
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.Close)
+	c := newChain(t, Config{Trust: true, Accounts: accounts})
+	c.SetTokenSecrets(firstSecret([]byte(strings.Repeat(secret, 32))))
 	return c
 }
 

@@ -8,7 +8,7 @@ func (c *Chain) withSubject(err error, t token, byBroker bool) error {
 	if !ok {
 		return err
 	}
-	p := claims(decodeObject(t.payload))
+	p := t.claims()
 	ns, user, bad := c.userOf(p)
 	if byBroker {
 		ns, user, bad = SplitLogin(p.text(claimSubject), c.cfg.DefaultNamespace)

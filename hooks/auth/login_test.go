@@ -2,7 +2,6 @@ package auth
 
 import (
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -116,13 +115,7 @@ func TestGuestToken(t *testing.T) {
 // TestSecretNotKnownYet checks a node that does not know the cluster's secret yet. Logins that need the secret are
 // refused with a retry time; all others work.
 func TestSecretNotKnownYet(t *testing.T) {
-	var mu sync.Mutex
-	var secret []byte
-	c, err := New(t.Context(), Config{Trust: true, Guest: GuestRead}, func() []byte {
-		mu.Lock()
-		defer mu.Unlock()
-		return secret
-	})
+	c, err := New(t.Context(), Config{Trust: true, Guest: GuestRead})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -147,9 +140,7 @@ func TestSecretNotKnownYet(t *testing.T) {
 	if _, err := c.Guest(); err != nil {
 		t.Error(err)
 	}
-	mu.Lock()
-	secret = clusterSecret
-	mu.Unlock()
+	c.SetTokenSecrets(firstSecret(clusterSecret))
 	if _, err := c.VerifyToken(t.Context(), token); err != nil {
 		t.Errorf("once the secret is known: %v", err)
 	}

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"strings"
 	"time"
 
 	"github.com/madang-chat/madang/storage/command"
@@ -32,6 +33,16 @@ func (c *Chain) refuseNamespace(ns string) *Refusal {
 	default:
 	}
 	return r
+}
+
+// refuseNamespaceOf is refuseUnserved for a token that no key verifies. After a move, a client may bring a token of
+// the new cluster to the old address. It must get the new address, and keep its login.
+func (c *Chain) refuseNamespaceOf(t *token) *Refusal {
+	ns, user, _ := strings.Cut(t.claims().text(claimSubject), "/")
+	if !ValidNamespace(ns) {
+		return nil
+	}
+	return c.refuseUnserved(c.withRoles(Identity{Namespace: ns, User: user}))
 }
 
 // refuseUnserved is refuseNamespace for an identity with its roles. Admins of the default namespace pass, since they manage

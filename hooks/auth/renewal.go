@@ -60,9 +60,9 @@ func (c *Chain) LoginRenewable(
 	if id.Method == MethodHook {
 		return token, expires, Renewal{}, nil
 	}
-	key := c.broker.get()
-	if key == nil {
-		return "", time.Time{}, Renewal{}, errNotReady()
+	key, refusal := c.broker.current(id.Namespace)
+	if refusal != nil {
+		return "", time.Time{}, Renewal{}, refusal
 	}
 	payload := claims{"use": useRenewal, "sub": id.Login(), "dev": device, "jti": newID()}
 	if c.cfg.Level() >= 3 {
@@ -72,7 +72,7 @@ func (c *Chain) LoginRenewable(
 		r.Secret, err = r.SecretOf(1)
 		return token, expires, r, err
 	}
-	secret, err := sign(key, brokerKeyID, payload)
+	secret, err := key.signToken(payload, id.Source)
 	if err != nil {
 		return "", time.Time{}, Renewal{}, err
 	}
@@ -81,14 +81,14 @@ func (c *Chain) LoginRenewable(
 
 // rotatingRenewal returns the place of a secret of level 3 in the log, without the secret. The stored hash does not
 // cover the password, so that the login that changes the password keeps its secret.
-func (c *Chain) rotatingRenewal(id Identity, key []byte, payload claims, generation uint64) Renewal {
+func (c *Chain) rotatingRenewal(id Identity, key signingKey, payload claims, generation uint64) Renewal {
 	r := c.renewal(id, payload.text("jti"), nil)
 	r.Secret, r.Login, r.Generation = "", LoginOf(id), generation
 	r.Login.Token = "" // the secret outlives the token
 	r.SecretOf = func(generation uint64) (string, error) {
 		next := maps.Clone(payload)
 		next["gen"] = generation
-		return sign(key, brokerKeyID, next)
+		return key.signToken(next, id.Source)
 	}
 	return r
 }
@@ -132,10 +132,21 @@ func (c *Chain) Renew(
 	case refusal != nil || !byBroker:
 		return "", time.Time{}, c.renewalFailed(key)
 	}
-	payload, signed := claims(decodeObject(t.payload)), id
+	payload, signed := t.claims(), id
 	signed.LoginID, signed.Password = payload.text("sid"), payload.text("pw")
 	signed.Logouts, _ = payload.count("lo")
 	hasEnded := func() *Refusal { return c.markRevoked(c.renewalFailed(key), signed) }
+	u, refusal := c.account(id.Namespace, id.User)
+	if refusal != nil {
+		return "", time.Time{}, refusal
+	}
+	id.Source, signed.Source = c.currentSource(&id, u), t.source()
+	if refusal := c.checkNamespaceCreation(&signed); refusal != nil {
+		return "", time.Time{}, refusal
+	}
+	if !c.fitsAccount(&signed, u) { // the log decides whether a logout has ended the secret
+		return "", time.Time{}, hasEnded()
+	}
 	var hash *passwordHash
 	if !c.cfg.Trust {
 		known := false
@@ -155,7 +166,11 @@ func (c *Chain) Renew(
 			return "", time.Time{}, hasEnded()
 		}
 		generation, _ := payload.count("gen")
-		r = c.rotatingRenewal(id, c.broker.get(), payload, generation)
+		signer, refusal := c.broker.current(id.Namespace)
+		if refusal != nil {
+			return "", time.Time{}, refusal
+		}
+		r = c.rotatingRenewal(id, signer, payload, generation)
 		r.Signer, r.IsRetired = t.secret-1, c.broker.isRetired(t.secret)
 	}
 	got, err := use(r)
@@ -173,7 +188,7 @@ func (c *Chain) Renew(
 // ownerOfRenewal returns the user and device that a renewal secret names. The signature is not verified yet.
 func (c *Chain) ownerOfRenewal(secret string) (Identity, *Refusal) {
 	t, refusal := parseToken(secret)
-	p := claims(decodeObject(t.payload))
+	p := t.claims()
 	namespace, user, err := SplitLogin(p.text("sub"), c.cfg.DefaultNamespace)
 	if refusal != nil || err != nil || p.text("use") != useRenewal || !topic.ValidClientID(p.text("dev")) {
 		return Identity{}, unauthenticated("this is not a renewal secret; log in with a password and a device (POST /auth/login) to get one")

@@ -31,6 +31,15 @@ type token struct {
 	signature []byte
 	secret    uint16 // set by Chain.verify; see Identity.TokenSecret
 	signer    string // set by Chain.verify; see Identity.Signer
+	decoded   claims // of payload; nil = not yet
+}
+
+// claims returns the decoded payload, or nil if it is not a JSON object.
+func (t *token) claims() claims {
+	if t.decoded == nil {
+		t.decoded = decodeObject(t.payload)
+	}
+	return t.decoded
 }
 
 // looksLikeToken reports whether a password has the form of a JWT. That is three parts in base64url, separated by dots,
@@ -119,7 +128,7 @@ func (t token) verifiedBy(keys []any) bool {
 	return false
 }
 
-// claims is the payload of a token whose signature was verified.
+// claims is the payload of a token.
 type claims map[string]any
 
 func (c claims) text(name string) string {

@@ -392,7 +392,7 @@ func TestKeyFiles(t *testing.T) {
 			} else {
 				cfg.PublicKeyFile = writeFile(t, "public", tt.public)
 			}
-			_, err := New(context.Background(), Config{JWT: cfg}, knownSecret)
+			_, err := New(context.Background(), Config{JWT: cfg})
 			if !errors.Is(err, ErrBadKey) || !strings.Contains(err.Error(), tt.want) || strings.Contains(err.Error(), "too short") {
 				t.Errorf("error %v, want one with %q", err, tt.want)
 			}

@@ -17,7 +17,7 @@ const (
 	hashB = "$6$jIhzRp4c7Ebnw0AU$n/e6HATjj3A8Lb/PcLVAIM7ik9/Pe32hOoeG4P9ODyoiU5EC51hKvFUdcvITLV2F/Gw2n9a5FIFRkvDUBYC4OA=="
 )
 
-func writeFile(t *testing.T, name, content string) string {
+func writeFile(t testing.TB, name, content string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)
 	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {

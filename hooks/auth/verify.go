@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/base64"
@@ -19,8 +20,10 @@ func (c *Chain) verify(ctx context.Context, s string) (t token, byBroker bool, r
 	if refusal != nil {
 		return t, false, refusal
 	}
-	if t.kid == brokerKeyID {
-		refusal = c.broker.verify(&t)
+	if name, ok := secretName(t.kid); ok {
+		if refusal = c.broker.verify(&t, name); refusal != nil {
+			refusal = cmp.Or(c.refuseNamespaceOf(&t), refusal)
+		}
 		return t, true, refusal
 	}
 	loaded := c.files.Load()
@@ -66,7 +69,7 @@ func errBadSignature() *Refusal { return unauthenticated("the token's signature 
 
 // identify returns the identity in the claims of a token whose signature is verified.
 func (c *Chain) identify(t token, byBroker bool) (Identity, error) {
-	payload := claims(decodeObject(t.payload))
+	payload := t.claims()
 	if payload == nil {
 		return Identity{}, unauthenticated("the token's claims are not a JSON object")
 	}
@@ -80,6 +83,7 @@ func (c *Chain) identify(t token, byBroker bool) (Identity, error) {
 	var refusal *Refusal
 	if byBroker {
 		id, refusal = c.identifyOwn(payload)
+		id.Source = t.source()
 	} else {
 		id, refusal = c.identifyExternal(payload)
 	}

@@ -93,7 +93,7 @@ func VerifyCustomer(secrets [][]byte, s string) (sub, name string, err error) {
 	if t.alg != "HS256" || !slices.ContainsFunc(secrets, func(secret []byte) bool { return t.verifiedBy([]any{secret}) }) {
 		return "", "", unauthenticated("the identity must be signed with HS256 and a line of the desk's identity_secret_file")
 	}
-	p, now := claims(decodeObject(t.payload)), clock.Now()
+	p, now := t.claims(), clock.Now()
 	expires, refusal := p.checkTimes(now, false)
 	switch {
 	case refusal != nil:

@@ -16,7 +16,7 @@ func TestNoServiceKeyActsAsADesk(t *testing.T) {
 		if err = errors.Join(err, os.WriteFile(file, []byte(line), 0o600)); err != nil {
 			t.Fatal(err)
 		}
-		c, err := New(t.Context(), Config{ServiceKeysFile: file, Desks: hooks.Desks{"shop"}}, func() []byte { return nil })
+		c, err := New(t.Context(), Config{ServiceKeysFile: file, Desks: hooks.Desks{"shop"}})
 		if !errors.Is(err, want) {
 			t.Errorf("a key named support in %s: %v, want %v", ns, err, want)
 		}

@@ -40,8 +40,16 @@ type Identity struct {
 	Password    string    // fingerprint of the user's hash in the users file at the login, "" = none
 	Signer      string    // fingerprint of the key of auth.jwt that verified the token, "" = none
 	Logouts     uint64    // number of the user's logouts when the identity was established
+	Source      Source
 
 	Claims *Claims // of the login; package auth removes them when it has recorded them
+}
+
+// Source names the namespace and the account from which an identity has its rights, by their creations.
+type Source struct {
+	Namespace uint64 // 0 = the first one with its name
+	Account   uint64 // 0 = the user has no account with a password
+	IsOldForm bool   // the token or link was issued below level 5, and names neither
 }
 
 // Claims are the name and the picture that a token of another issuer, or a login hook, gives a user.

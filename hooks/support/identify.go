@@ -31,7 +31,7 @@ func (v *Visitors) identify(ctx context.Context, d *Desk, token string) (auth.Id
 	if err != nil {
 		return auth.Identity{}, calls.ProblemFrom(err)
 	}
-	key := v.ClusterKey()
+	key := v.ClusterKey(d.Namespace)
 	if key == nil {
 		return auth.Identity{}, problem.New(problem.NoQuorum, "The node is starting; try again in a moment.")
 	}

@@ -123,7 +123,7 @@ func (v *Visitors) Unsubscribe(ctx context.Context, _ auth.Identity, in Unsubscr
 	if _, err := v.find(in.Desk); err != nil {
 		return Unsubscribed{}, err
 	}
-	key, mailbox := v.ClusterKey(), in.Token[:min(len(in.Token), hashLength)]
+	key, mailbox := v.ClusterKey(in.Desk), in.Token[:min(len(in.Token), hashLength)]
 	if key == nil || !hmac.Equal([]byte(in.Token), []byte(unsubscribeToken(key, in.Desk, mailbox))) {
 		return Unsubscribed{}, problem.New(problem.NotFound, "This link is incomplete; copy all of it from the mail.")
 	}

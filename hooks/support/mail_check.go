@@ -127,7 +127,7 @@ func (c *mailCheck) missedAnswers(now int64) ([]*storage.Entry, error) {
 
 func (c *mailCheck) mailAnswers(ctx context.Context, to Contact, answers []*storage.Entry) (tried, error) {
 	ns := c.Desk.Namespace
-	mailbox := mailboxOf(c.Mailer.ClusterKey(), ns, to.Email)
+	mailbox := mailboxOf(c.Mailer.ClusterKey(ns), ns, to.Email)
 	if _, ver, err := stateData(c.Store, mailRoomOf(ns), unsubscribedKey(mailbox)); err != nil || ver != 0 {
 		return tried{status: mailUnsubscribed}, err
 	}
@@ -140,7 +140,7 @@ func (c *mailCheck) mailAnswers(ctx context.Context, to Contact, answers []*stor
 }
 
 func (c *mailCheck) mailID(to string, about any) string {
-	return keyedHash(c.Mailer.ClusterKey(), "id", c.Desk.Namespace, c.id, to, fmt.Sprint(about))
+	return keyedHash(c.Mailer.ClusterKey(c.Desk.Namespace), "id", c.Desk.Namespace, c.id, to, fmt.Sprint(about))
 }
 
 func (c *mailCheck) mailOperators(ctx context.Context) error {
@@ -163,7 +163,8 @@ func (c *mailCheck) mailOperators(ctx context.Context) error {
 		m := c.composeAlert(&settings, to)
 		m.ID = c.mailID(to, t.Since)
 		// Alerts have their own count, which a visitor who types an operator's address cannot use up.
-		result, err := c.deliver(ctx, c.id, m, keyedHash(c.Mailer.ClusterKey(), "alerts", to), alertMailsPerDay)
+		mailbox := keyedHash(c.Mailer.ClusterKey(c.Desk.Namespace), "alerts", to)
+		result, err := c.deliver(ctx, c.id, m, mailbox, alertMailsPerDay)
 		if err != nil {
 			return err
 		}

@@ -41,7 +41,7 @@ type Mailer struct {
 	IsEnabled  func() bool // a reload can change it
 	Send       func(context.Context, Mail) error
 	PagesURL   string
-	ClusterKey func() []byte // see Visitors
+	ClusterKey func(ns string) []byte // see Visitors
 	Token      func(auth.Identity) (token string, expires time.Time, err error)
 }
 

@@ -71,7 +71,8 @@ func (c *mailCheck) composeAnswers(to Contact, mailbox string, answers []*storag
 		fmt.Fprintf(&body, "%s\n%s\n\n", line("open"), link)
 	}
 	m := Mail{To: to.Email, Subject: text.First(line("subject"), maxSubject)}
-	m.UnsubscribeURL = c.panelURL() + "#unsubscribe=" + unsubscribeToken(c.Mailer.ClusterKey(), c.Desk.Namespace, mailbox)
+	ns := c.Desk.Namespace
+	m.UnsubscribeURL = c.panelURL() + "#unsubscribe=" + unsubscribeToken(c.Mailer.ClusterKey(ns), ns, mailbox)
 	m.Body = fmt.Sprintf("%s-- \n%s\n%s\n", &body, line("unsubscribe"), m.UnsubscribeURL)
 	if isAddress(s.Email) {
 		m.ReplyTo = s.Email

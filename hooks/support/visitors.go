@@ -21,8 +21,8 @@ import (
 type Visitors struct {
 	CheckNamespace func(ns string) error // refuses a namespace that this cluster does not serve
 
-	Desks      func() []Desk // a reload replaces their secrets
-	ClusterKey func() []byte // a secret that never changes; nil until the log has it
+	Desks      func() []Desk          // a reload replaces their secrets
+	ClusterKey func(ns string) []byte // a secret that never changes; nil until the log has it
 	Calls      *calls.Calls
 	Accounts   *accounts.Service
 	Store      *storage.Store

@@ -18,7 +18,6 @@ package app
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -156,7 +155,7 @@ type App struct {
 	policy    atomic.Pointer[acl.Policy]
 	desks     atomic.Pointer[[]support.Desk]
 	mail      atomic.Pointer[smtp.Client] // nil without mail.server
-	secret    atomic.Pointer[[]byte]
+	secrets   atomic.Pointer[clusterSecrets]
 	closing   atomic.Bool                     // the log accepts no more commands
 	full      atomic.Bool                     // the disk is nearly full
 	refusing  atomic.Pointer[calls.FullDisks] // nil = writes of clients are accepted; see judgeSpace
@@ -334,10 +333,8 @@ func (a *App) Start() {
 // --dev. When all of it is applied, the node accepts clients.
 func (a *App) becomeReady() {
 	first := []command.Command{a.nodeUp()}
-	if a.tokenSecret() == nil {
-		secret := make([]byte, tokenSecretBytes)
-		_, _ = rand.Read(secret)                                                     // never fails (crypto/rand)
-		first = append(first, &command.Secret{Name: tokenSecretName, Value: secret}) // the first secret in the log wins
+	if len(a.secrets.Load().own) == 0 { // the first secret in the log wins
+		first = append(first, &command.Secret{Name: tokenSecretName, Value: newTokenSecret()})
 	}
 	first = append(first, a.webhooks.StartCommands()...)
 	first = append(first, a.pushStartCommands()...)
@@ -359,11 +356,11 @@ func (a *App) becomeReady() {
 			return
 		}
 	}
+	a.awaitLevel()
 	if err := a.loadTokenSecrets(); err != nil { // followTokenSecrets may lag
 		a.fail(err)
 		return
 	}
-	a.awaitLevel()
 	a.events.Record(logs.Event{Name: logs.NodeReady})
 	close(a.ready)
 }

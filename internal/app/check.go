@@ -165,7 +165,7 @@ func checkAuthorities(path string) error {
 
 // checkAuth reads the files of c as a node does at its start.
 func checkAuth(c auth.Config) error {
-	chain, err := auth.New(context.Background(), c, func() []byte { return nil })
+	chain, err := auth.New(context.Background(), c)
 	if err == nil {
 		chain.Close()
 	}

@@ -52,7 +52,7 @@ func (a *App) openRules(o *Options) error {
 		RenewalTTL: c.Auth.RenewalTTL, Hook: a.custom.Login, Remote: remote, RemoteAdmins: c.Auth.HTTP.Superuser, Log: a.logOfCalls(log),
 		JWT:    jwt,
 		Logger: a.log, WeakHashes: o.WeakHashes,
-	}, a.tokenSecret)
+	})
 	if err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ type successor struct {
 	namespace string // the only one, after a move
 }
 
-// begin gives a closed store its own identity. It can be repeated after an interruption.
+// begin gives a closed store its own identity and secrets. It can be repeated after an interruption.
 func (n successor) begin(o storage.Options) (err error) {
 	s, err := storage.Open(o)
 	if err != nil {
@@ -32,7 +32,11 @@ func (n successor) begin(o storage.Options) (err error) {
 	if old.ID != "" {
 		next.Predecessors = append(next.Predecessors, old.ID)
 	}
-	if err := s.SetClusterIdentity(next, nil); err != nil {
+	secrets, err := n.replaceSecrets(s, o.Logger)
+	if err != nil {
+		return fmt.Errorf("give the cluster its own secrets: %w", err)
+	}
+	if err := s.SetClusterIdentity(next, secrets); err != nil {
 		return fmt.Errorf("give the cluster its own identity: %w", err)
 	}
 	return nil

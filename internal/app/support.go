@@ -55,7 +55,8 @@ func (a *App) loadDesks() error {
 func (a *App) visitorRows() []*calls.Call {
 	v := &support.Visitors{
 		Accounts: a.accounts,
-		Desks:    func() []support.Desk { return *a.desks.Load() }, ClusterKey: a.tokenSecret, Calls: a.calls, Store: a.store,
+		Desks:    func() []support.Desk { return *a.desks.Load() }, ClusterKey: a.hashKey,
+		Calls: a.calls, Store: a.store,
 		Online: online{a}, Token: a.auth.VisitorToken, Barrier: a.barrier, Arrivals: a.quotas.arrivals,
 		MaxTickets: func() int { return a.limits().Tickets }, Files: a.cfg.Files.Enabled, CheckNamespace: a.auth.CheckNamespace, HasMail: a.hasMail,
 	}
@@ -66,7 +67,9 @@ func (a *App) visitorRows() []*calls.Call {
 func (a *App) startDeskJobs() {
 	for _, d := range *a.desks.Load() {
 		job := &support.Job{Desk: d, Store: a.store, Log: a.commands(), Leader: a.node, Logger: a.log.With("component", "support")}
-		job.Mailer = support.Mailer{IsEnabled: a.hasMail, Send: a.sendMail, PagesURL: a.pagesURL(), ClusterKey: a.tokenSecret, Token: a.auth.VisitorToken}
+		job.Mailer = support.Mailer{
+			IsEnabled: a.hasMail, Send: a.sendMail, PagesURL: a.pagesURL(), ClusterKey: a.hashKey, Token: a.auth.VisitorToken,
+		}
 		a.running.Go(func() { job.Run(a.ctx) })
 	}
 }

@@ -1,0 +1,131 @@
+package app
+
+import (
+	"crypto/rand"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/storage"
+)
+
+// The secrets for the broker's own tokens are secrets of the store. Only a restore or a move changes their values.
+//
+//	token            the first secret of this cluster
+//	token.N          its secret number N, from 2 on; see newLaterSecret
+//	token.N.only     present if all secrets before N are retired, with the inherited ones
+//	token.old        see storage.OldTokensSecretName
+//	token.inherited  inheritedSecrets as JSON
+const (
+	tokenSecretName     = storage.FirstSecretName
+	inheritedSecretName = tokenSecretName + ".inherited"
+
+	tokenSecretBytes = 32
+	laterSecretBytes = 8 + tokenSecretBytes
+)
+
+func laterSecretName(number int) string { return fmt.Sprintf("%s.%d", tokenSecretName, number) }
+
+func onlySecretName(number int) string { return laterSecretName(number) + ".only" }
+
+// clusterSecrets are the secrets in a store.
+type clusterSecrets struct {
+	own          []auth.TokenSecret // the oldest first; empty until the log has the first
+	inherited    inheritedSecrets
+	hasOldTokens bool // the cluster serves clients below level 5, or has done so
+}
+
+// inheritedSecrets are the keys that a cluster has from its predecessors.
+type inheritedSecrets struct {
+	Tokens   []auth.TokenSecret `json:"tokens"`    // the oldest first
+	HashKeys map[string][]byte  `json:"hash_keys"` // by namespace
+}
+
+func newTokenSecret() []byte {
+	secret := make([]byte, tokenSecretBytes)
+	_, _ = rand.Read(secret) // never fails (crypto/rand)
+	return secret
+}
+
+// newLaterSecret returns the value of token.N: the time from which it signs (ms, 8 bytes, big endian), and the secret.
+// From level 5 on, a further byte says that it never signs tokens of the old form.
+func newLaterSecret(signsFrom time.Time, level int) []byte {
+	value := append(binary.BigEndian.AppendUint64(nil, uint64(signsFrom.UnixMilli())), newTokenSecret()...)
+	if level >= storage.IdentityLevel {
+		value = append(value, 1)
+	}
+	return value
+}
+
+func readClusterSecrets(s *storage.Store) (*clusterSecrets, error) {
+	all := &clusterSecrets{hasOldTokens: s.Level() < storage.IdentityLevel}
+	first, err := s.Secret(tokenSecretName)
+	if first == nil || err != nil {
+		return all, err
+	}
+	identity, identityErr := s.ClusterIdentity()
+	old, oldErr := s.Secret(storage.OldTokensSecretName)
+	inherited, inheritedErr := s.Secret(inheritedSecretName)
+	if inherited != nil {
+		inheritedErr = json.Unmarshal(inherited, &all.inherited)
+	}
+	if err := errors.Join(identityErr, oldErr, inheritedErr); err != nil {
+		return nil, err
+	}
+	all.hasOldTokens = all.hasOldTokens || old != nil
+	next := &auth.TokenSecret{Value: first}
+	if len(identity.Predecessors) == 0 { // even a new cluster spends its first moments below level 5
+		next.OldKey = auth.OldTokenKey(first)
+	}
+	for number := 1; next != nil; number++ {
+		only, err := s.Secret(onlySecretName(number))
+		if err != nil {
+			return nil, err
+		}
+		next.Cluster, next.IsOnly = identity.ID, only != nil
+		all.own = append(all.own, *next)
+		if next, err = readLaterSecret(s, number+1); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// readLaterSecret decodes a value of newLaterSecret. It returns nil if the store has no secret with this number.
+func readLaterSecret(s *storage.Store, number int) (*auth.TokenSecret, error) {
+	v, err := s.Secret(laterSecretName(number))
+	if v == nil || err != nil {
+		return nil, err
+	}
+	if len(v) != laterSecretBytes && len(v) != laterSecretBytes+1 {
+		return nil, fmt.Errorf("the secret %s has %d bytes", laterSecretName(number), len(v))
+	}
+	secret := &auth.TokenSecret{Value: v[8:laterSecretBytes], SignsFrom: time.UnixMilli(int64(binary.BigEndian.Uint64(v)))}
+	if len(v) == laterSecretBytes {
+		secret.OldKey = auth.OldTokenKey(secret.Value)
+	}
+	return secret, nil
+}
+
+// forTokens returns the inherited and the own secrets, the oldest first.
+func (c *clusterSecrets) forTokens() []auth.TokenSecret {
+	return slices.Concat(c.inherited.Tokens, c.own)
+}
+
+// hashKey returns the key for the stored hashes of a namespace, such as the user ids of a desk's customers. It outlasts
+// rotations, restores and moves. It is nil until the log has the first secret.
+func (c *clusterSecrets) hashKey(ns string) []byte {
+	switch inherited := c.inherited.HashKeys[ns]; {
+	case inherited != nil:
+		return inherited
+	case len(c.own) == 0:
+		return nil
+	case c.hasOldTokens: // release 0.4.0 has stored hashes with the secret itself
+		return c.own[0].Value
+	}
+	return auth.DeriveKey(c.own[0].Value, "madang hashes 1 "+ns)
+}

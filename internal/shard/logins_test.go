@@ -1,0 +1,95 @@
+package shard_test
+
+import (
+	"bytes"
+	"log/slog"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/madang-chat/madang/internal/app"
+	"github.com/madang-chat/madang/internal/shard"
+	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/internal/test/webtest"
+)
+
+// register creates the user kim in the namespace of a prefix such as "shop/", and logs them in.
+func (w *world) register(n *testcluster.Node, prefix string) webtest.Caller {
+	w.t.Helper()
+	w.login(n, prefix+"admin").Must(w.t, "POST /users", map[string]any{"user": "kim", "password": "x"})
+	return w.login(n, prefix+"kim")
+}
+
+func expectLoggedOut(t *testing.T, callers ...webtest.Caller) {
+	t.Helper()
+	for _, c := range callers {
+		expectRefusal(t, c, "GET /whoami", nil, http.StatusUnauthorized, "unauthenticated")
+	}
+}
+
+// eachForm runs a test with tokens of the old and of the new form.
+func eachForm(t *testing.T, test func(t *testing.T, w *world)) {
+	for name, level := range map[string]int{"old": 4, "new": 0} {
+		t.Run(name, func(t *testing.T) {
+			sim.Always(t, func(t *testing.T) { test(t, newWorld(t, 1, testcluster.Options{Level: level})) })
+		})
+	}
+}
+
+func TestRestoredClusterHasItsOwnTokens(t *testing.T) {
+	eachForm(t, func(t *testing.T, w *world) {
+		var backup bytes.Buffer
+		w.must(w.old.Backup(&backup))
+		ann, firstKim, firstOwner := w.login(w.old, "shop/ann"), w.register(w.old, ""), w.login(w.old, "later/admin")
+		sim.Sleep(t, time.Millisecond)
+		_, err := app.Restore(&w.config, &backup, "", slog.New(slog.DiscardHandler), w.must)
+		w.must(err)
+		n := w.startNew(testcluster.Options{})
+		secondKim, admin := w.register(n, ""), w.login(n, "admin")
+		say(t, at(ann, n), "still logged in")
+		expectLoggedOut(t, at(admin, w.old), at(secondKim, w.old), at(firstKim, n), at(firstOwner, n))
+
+		w.must(n.RetireTokenSecrets(t.Context()))
+		expectLoggedOut(t, at(ann, n))
+		w.must(n.RotateTokenSecret(t.Context()))
+		say(t, secondKim, "with the first own secret")
+		w.must(n.RetireTokenSecrets(t.Context()))
+		expectLoggedOut(t, secondKim)
+		say(t, w.login(n, "kim"), "with the second one")
+	})
+}
+
+func TestMovedClusterHasItsOwnTokens(t *testing.T) {
+	eachForm(t, func(t *testing.T, w *world) {
+		ann, neighbour := w.login(w.old, "shop/ann"), w.login(w.old, "other/admin")
+		w.must(w.move("shop"))
+		n := w.startNew(testcluster.Options{})
+		admin := w.login(n, "admin")
+		admin.Must(t, "PUT /cluster/namespaces/other", map[string]any{"state": shard.Served, "confirm": "other"})
+		say(t, at(ann, n), "still logged in")
+		expectLoggedOut(t, at(admin, w.old), at(w.admin, n), at(neighbour, n))
+		expectRefusal(t, at(w.login(n, "shop/ann"), w.old), "GET /whoami", nil, misdirected, "moved")
+	})
+}
+
+func TestTokensEndWithTheirNamespace(t *testing.T) {
+	eachForm(t, func(t *testing.T, w *world) {
+		kim, withoutAccount, loggedOut := w.register(w.old, "shop/"), w.login(w.old, "shop/admin"), w.login(w.old, "shop/bob")
+		loggedOut.Must(t, "POST /auth/logout", map[string]any{"all": true})
+		if w.old.Store().Level() == 4 {
+			w.old.RestartAtNewestLevel()
+			w.admin = at(w.admin, w.old)
+		}
+		w.deleteShop()
+		w.change(shard.Served)
+		next := w.register(w.old, "shop/")
+		say(t, next, "of the next owner")
+		expectLoggedOut(t, at(kim, w.old), at(withoutAccount, w.old), at(loggedOut, w.old))
+
+		w.must(w.move("shop"))
+		n := w.startNew(testcluster.Options{})
+		say(t, at(next, n), "after a move")
+		expectLoggedOut(t, at(withoutAccount, n))
+	})
+}
