@@ -183,6 +183,8 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.resolveReport(c)
 	case *command.DropReports:
 		return t.dropReports(c)
+	case *command.NoteBackup:
+		return t.noteBackup(c)
 	case *command.Secret:
 		return t.secret(c)
 	case *command.PutUser:

@@ -256,6 +256,9 @@ func drawCommand(t *rapid.T) command.Command {
 	case 19:
 		return &command.ForgetCIDs{Room: r, Upto: small("upto", 9), Window: int64(small("window", 1)), Keep: small("keep", 3)}
 	case 20:
+		if at := small("backup", 5); at > 2 {
+			return &command.NoteBackup{State: command.BackupState{At: int64(at)}, IsFirst: at == 5}
+		}
 		return &command.Secret{Name: "k", Value: fmt.Append(nil, small("secret", 9))}
 	}
 	return appendOf()

@@ -314,6 +314,10 @@ func otherRecords() []recordKind {
 		{ // K name: secret of the cluster (secret.go)
 			prefix: string(prefixSecret), owner: ofCluster, cbor: []any{ClusterIdentity{}}, check: hasVersion(secretVersion),
 		},
+		{ // 9: state of the continuous backup (backup_state.go)
+			prefix: string(prefixBackupState), owner: ofCluster, cbor: []any{command.BackupState{}},
+			check: isRecord[command.BackupState],
+		},
 		{ // z ns 00: rules of a namespace (namespace.go)
 			prefix: string(prefixRules), owner: ofCluster, cbor: []any{Rules{}}, check: isRecord[Rules], showsNamespace: true,
 		},

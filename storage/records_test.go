@@ -83,6 +83,7 @@ func sampleAt(t *testing.T, fs vfs.FS, level int) *testLog {
 	file.File.Name = sampleText
 	plain := &command.PlainPublish{Topic: "t", Payload: []byte(SampleUser), QoS: 1, Retain: true, Origin: SampleUser + "/phone"}
 	for _, c := range []command.Command{
+		&command.NoteBackup{State: command.BackupState{At: 1}},
 		&command.FeedHooks{Names: []string{"h"}}, &command.Secret{Name: "k", Value: []byte("v")},
 		&command.PostponeDeletions{Objects: []command.Object{{NS: "chat", Name: "0a", Subject: "0b"}}},
 		ruled(command.SetRules{OnForbidden: new(command.Mask)}),
