@@ -14,6 +14,14 @@ type ClusterStatus struct {
 	UsersOnline int  `json:"users_online" doc:"users who are online on any node, each once"`
 	Users       *int `json:"users,omitempty" doc:"users who have a profile or have logged in; absent until they are counted"`
 	Rooms       *int `json:"rooms,omitempty" doc:"rooms, direct ones included; absent until they are counted"`
+
+	Backup *BackupStatus `json:"backup,omitempty" doc:"absent without a continuous backup, and below level 5"`
+}
+
+// BackupStatus is the state of the continuous backup. The leader renews it once a minute.
+type BackupStatus struct {
+	CompleteUntil int64 `json:"complete_until,omitempty" doc:"time in ms up to which all changes are uploaded"`
+	CheckedUntil  int64 `json:"checked_until,omitempty" doc:"newest time in ms whose base and log were read back intact"`
 }
 
 // ClusterNode is one node of the cluster's configuration.

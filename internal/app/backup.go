@@ -10,6 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/files/s3"
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/internal/backup"
@@ -42,7 +43,7 @@ func backupPlace(c *config.Config, dial outbound.Dial) (backup.Target, error) {
 	case b.URL == "":
 		return nil, nil
 	case !b.IsBucket():
-		return backup.Dir(b.URL), nil
+		return &backup.Mount{Dir: backup.Dir(b.URL)}, nil
 	case !strings.HasPrefix(b.URL, "http"):
 		return nil, errors.New("backup.url: must be the path of a directory, or https://HOST/BUCKET/PREFIX")
 	case b.CredentialsFile == "":
@@ -60,21 +61,40 @@ func (a *App) openBackup(o *Options) error {
 	a.backup = &backup.Writer{
 		Target: target, Retention: a.cfg.Backup.Retention, Node: a.node, Store: a.store, FS: cmp.Or(o.FS, vfs.Default),
 		Log: a.proposer(), Files: a.archive(), Version: a.version, Logger: a.log.With("component", "backup"), OnBase: a.alerts.RecordBackup,
-		Interval: a.cfg.Backup.Interval,
+		Interval: a.cfg.Backup.Interval, URL: a.cfg.Backup.URL,
 	}
 	a.metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "madang_backup_lag_seconds", Help: "Age of the oldest change that the continuous backup may lack; 0 on a follower, and without backup.url.",
+		Name: "madang_backup_lag_seconds",
+		Help: "Age of the oldest change that the continuous backup may lack. " +
+			"It is 0 without backup.url, and on a follower while the leader reports its position.",
 	}, func() float64 {
 		lag, _ := a.backup.Lag()
 		return lag.Seconds()
 	}))
+	a.metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "madang_backup_checked_timestamp_seconds",
+		Help: "Newest moment of the continuous backup whose base and log the leader has read back; 0 = none.",
+	}, func() float64 {
+		state, _ := a.store.BackupState()
+		return float64(state.Checked / 1000)
+	}))
 	return nil
 }
 
-func (a *App) keepBackup() {
-	if a.backup.Target == nil {
-		return
+// backupStatus returns the committed state of the continuous backup, or nil if the cluster has none or has ended it.
+func (a *App) backupStatus() *api.BackupStatus {
+	state, err := a.store.BackupState()
+	hasEnded := a.cfg.Backup.URL == "" && a.node.LogTime()-state.At > a.cfg.Backup.Retention.Milliseconds()
+	switch {
+	case err != nil || state.At == 0 || hasEnded:
+		return nil
+	case state.Place == "":
+		return &api.BackupStatus{}
 	}
+	return &api.BackupStatus{CompleteUntil: state.Position, CheckedUntil: state.Checked}
+}
+
+func (a *App) keepBackup() {
 	if bucket, ok := backup.Unwrap(a.backup.Target).(*s3.Bucket); ok {
 		defer bucket.Close()
 	}

@@ -29,7 +29,7 @@ func (a *App) Cluster() api.ClusterStatus {
 	applied, _ := a.store.Applied()
 	out := api.ClusterStatus{
 		Node: a.nodeName(), Leader: a.node.Leader(), Role: a.node.Role(), Term: a.node.Term(), Applied: applied,
-		Level: a.store.Level(), UsersOnline: a.broker.UsersOnline(),
+		Level: a.store.Level(), UsersOnline: a.broker.UsersOnline(), Backup: a.backupStatus(),
 	}
 	if c := a.countStore(); c != nil {
 		out.Users, out.Rooms = new(c.Users), new(c.Rooms)

@@ -36,14 +36,19 @@ type baseKeeper struct {
 func (t *term) keepBases(ctx context.Context, l timeline) {
 	k := baseKeeper{term: t, timeline: l, pruner: pruner{own: l}, unlisted: map[string]objectID{}}
 	retry := backoff.New(time.Second, maxBackoff)
-	for wait := time.Duration(0); clock.Sleep(ctx, wait); {
-		var err error
-		if wait, err = k.maintain(ctx); err != nil {
-			wait = retry.Next()
-		} else {
-			retry.Reset()
-		}
+	for ctx.Err() == nil {
+		wait, err := k.maintain(ctx)
 		t.report(ctx, &t.baseJob, err)
+		if err != nil {
+			clock.Sleep(ctx, retry.Next())
+			continue
+		}
+		retry.Reset()
+		select {
+		case <-time.After(wait):
+		case <-t.baseIsDue:
+		case <-ctx.Done():
+		}
 	}
 }
 
@@ -56,11 +61,12 @@ func (k *baseKeeper) maintain(ctx context.Context) (time.Duration, error) {
 	interval := min(k.Retention/basesPerRetention, maxBaseInterval)
 	left := -interval // until the next base
 	if len(bases) > 0 {
+		k.hasBase.Store(true)
 		newest := bases[len(bases)-1]
 		if hasGap, err := k.hasGapAfter(ctx, newest); err != nil {
 			return 0, err
-		} else if !hasGap {
-			left = interval - time.Duration(k.Node.LogTime()-newest.time)*time.Millisecond
+		} else if !hasGap && newest.time != k.brokenBase.Load() {
+			left = interval - k.age(newest.time)
 		}
 	}
 	if left <= -interval {
@@ -73,7 +79,7 @@ func (k *baseKeeper) maintain(ctx context.Context) (time.Duration, error) {
 			k.Logger.Error("old parts of the continuous backup were not deleted; the leader tries again", "err", err)
 		}
 	}
-	if left > 0 {
+	if left > 0 && time.Duration(k.replay.Load()) < maxReplay {
 		return min(left, pruneEvery), nil
 	}
 	return segmentEvery, k.writeBase(ctx)
@@ -82,12 +88,8 @@ func (k *baseKeeper) maintain(ctx context.Context) (time.Duration, error) {
 // hasGapAfter reports whether the target has lost a segment since a base.
 func (k *baseKeeper) hasGapAfter(ctx context.Context, b base) (bool, error) {
 	uploaded := k.uploaded.Load()
-	hours, err := k.timeline.hours(ctx)
-	if err != nil {
-		return false, err
-	}
-	segments, err := k.timeline.segments(ctx, slices.DeleteFunc(hours, func(hour string) bool { return hour < firstHour(b.time) })...)
-	last := chainOf(k.timeline, b, segments).last
+	c, err := k.timeline.chainAfter(ctx, b)
+	last := chainOf(k.timeline, b, slices.DeleteFunc(c.segments, func(s segment) bool { return s.size == 0 })).last
 	if err == nil && last < uploaded {
 		k.Logger.Error("backup.url has lost a part of the log; a new base follows", "entry", last+1)
 	}
@@ -100,6 +102,10 @@ func (k *baseKeeper) writeBase(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	for id := range k.damaged.Range {
+		stored.sizes[id.(objectID)] = -1
+	}
+	replay := k.replay.Load()
 	uploaded := k.uploaded.Load() // also counts raft's own entries, which the store never sees
 	return k.Node.WithCheckpoint(k.Version, func(dir string, info cluster.BackupInfo) (err error) {
 		b, m := base{index: max(info.Applied, uploaded), time: k.Node.LogTime()}, manifest{Info: info}
@@ -117,11 +123,14 @@ func (k *baseKeeper) writeBase(ctx context.Context) error {
 		for _, c := range m.Store {
 			if total += c.Size; !stored.has(c.ID, c.Size) {
 				written += c.Size
+				k.damaged.Delete(c.ID)
 			}
 		}
 		k.Logger.Info("the continuous backup has a new base", "entry", b.index, "bytes", total, "new_bytes", written)
 		k.baseJob.setSince(time.Time{})
 		k.uploads.needsSweep.Store(true)
+		k.hasBase.Store(true)
+		k.replay.Add(-replay)
 		k.OnBase()
 		return nil
 	})

@@ -154,6 +154,7 @@ func TestRestoreNamesDamage(t *testing.T) {
 	sim.Always(t, func(t *testing.T) {
 		w := newWorld(t)
 		n := w.start("")
+		sim.Sleep(t, 5*time.Second) // the first note of the leader has a segment too
 		ofBase, a := w.names("/objects/"), adminOf(t, n)
 		a.say("one")
 		w.settle()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"slices"
 
 	"github.com/madang-chat/madang/files/archive"
 	"github.com/madang-chat/madang/storage"
@@ -27,15 +26,10 @@ func (p *Plan) Origin() Origin {
 func Follow(ctx context.Context, t Target, o Origin, store *storage.Store) error {
 	l := timeline{t, o.Timeline}
 	applied, at := store.Applied()
-	hours, err := l.hours(ctx)
+	c, err := l.chainAfter(ctx, base{index: max(o.Index, applied), time: at})
 	if err != nil {
 		return err
 	}
-	segments, err := l.segments(ctx, slices.DeleteFunc(hours, func(hour string) bool { return hour < firstHour(at) })...)
-	if err != nil {
-		return err
-	}
-	c := chainOf(l, base{index: max(o.Index, applied), time: at}, segments)
 	if c.gap != "" {
 		return fmt.Errorf("%w: it has the log up to %s%s", ErrNotKept, formatTime(c.end), c.gap)
 	}

@@ -37,6 +37,9 @@ type manifest struct {
 	Uploads content // the IDs of the uploaded files, without separators; only in a base
 }
 
+// objects returns the shared objects of a base, without the uploaded files.
+func (m *manifest) objects() []content { return append([]content{m.Uploads}, m.Store...) }
+
 // content describes a file whose ID is its SHA-256.
 type content struct {
 	Name string
@@ -86,11 +89,17 @@ func decodeRecord(name string, data []byte, v any) error {
 }
 
 func putRecord(ctx context.Context, t Target, name string, v any) error {
+	_, err := putSizedRecord(ctx, t, name, v)
+	return err
+}
+
+// putSizedRecord is putRecord, and returns the size for getRecord.
+func putSizedRecord(ctx context.Context, t Target, name string, v any) (int64, error) {
 	data, err := encodeRecord(name, v)
 	if err != nil {
-		return err
+		return 0, err
 	}
-	return t.Put(ctx, name, bytes.NewReader(data), int64(len(data)))
+	return storedSize(t, int64(len(data))), t.Put(ctx, name, bytes.NewReader(data), int64(len(data)))
 }
 
 func getRecord(ctx context.Context, t Target, name string, size int64, v any) error {

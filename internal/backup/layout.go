@@ -169,6 +169,17 @@ func orderSegments(all []segment) {
 // first segment can be a little older.
 func firstHour(baseTime int64) string { return hourOf(baseTime - time.Hour.Milliseconds()) }
 
+// chainAfter returns the segments that continue b. It lists only the hours from b on.
+func (l timeline) chainAfter(ctx context.Context, b base) (chain, error) {
+	hours, err := l.hours(ctx)
+	if err != nil {
+		return chain{}, err
+	}
+	hours = slices.DeleteFunc(hours, func(hour string) bool { return hour < firstHour(b.time) })
+	segments, err := l.segments(ctx, hours...)
+	return chainOf(l, b, segments), err
+}
+
 // head returns the last segment, or the zero segment.
 func (l timeline) head(ctx context.Context) (segment, error) {
 	hours, err := l.hours(ctx)

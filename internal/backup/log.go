@@ -12,6 +12,7 @@ import (
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/logentry"
+	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -20,7 +21,8 @@ const (
 	segmentBytes = 8 << 20
 	// quietEvery is the time between the empty segments of a quiet cluster. They distinguish silence from a gap.
 	quietEvery   = time.Minute
-	flushTimeout = 2 * time.Second // for the last uploads of a node that stops
+	hurryTime    = 10 * time.Second // after the pause of a namespace, whose move cannot wait for backup.interval
+	flushTimeout = 2 * time.Second  // for the last uploads of a node that stops
 	// ClusterIDName is the secret that identifies a cluster, also after a restore.
 	ClusterIDName = "backup"
 )
@@ -79,7 +81,7 @@ func (t *term) startTimeline(ctx context.Context) (l timeline, at cluster.Positi
 // streamLog uploads new entries in each interval, until ctx ends or the log lacks the next one.
 func (t *term) streamLog(ctx context.Context, l timeline, at cluster.Position) {
 	s := logStream{term: t, timeline: l, at: at}
-	tick := time.NewTicker(t.Interval)
+	tick := time.NewTicker(segmentEvery)
 	defer tick.Stop()
 	for ctx.Err() == nil {
 		err := s.upload(ctx)
@@ -89,9 +91,14 @@ func (t *term) streamLog(ctx context.Context, l timeline, at cluster.Position) {
 			return
 		}
 		t.report(ctx, &t.logJob, err)
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		for waited := segmentEvery; ctx.Err() == nil; waited += segmentEvery {
+			select {
+			case <-tick.C:
+			case <-ctx.Done():
+			}
+			if waited >= t.Interval || err != nil || clock.UnixMilli() < t.hurryUntil.Load() {
+				break
+			}
 		}
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), flushTimeout)
@@ -107,6 +114,14 @@ type logStream struct {
 	timeline timeline
 	at       cluster.Position
 	wroteAt  time.Time
+}
+
+// quietTime returns the time after which an empty segment is due. The leader's note comes just before that.
+func (s *logStream) quietTime() time.Duration {
+	if s.hasNotes() {
+		return quietEvery + s.Interval + segmentEvery
+	}
+	return quietEvery
 }
 
 // upload writes segments until the timeline has all applied entries.
@@ -128,13 +143,17 @@ func (s *logStream) upload(ctx context.Context) error {
 			}
 			next.time = e.Time
 		}
-		if last != s.at || began.Sub(s.wroteAt) >= quietEvery {
+		if last != s.at || began.Sub(s.wroteAt) >= s.quietTime() {
 			if err := putRecord(ctx, s.Target, s.timeline.segmentName(next), entries); err != nil {
 				return err
 			}
 			s.at, s.wroteAt = last, began
 			s.uploaded.Store(last.Index)
+			if time.Duration(s.replay.Add(int64(replayTime(entries)))) >= maxReplay {
+				wakeup.Send(s.baseIsDue)
+			}
 		}
+		s.hasUploaded.Store(true)
 		s.logJob.setSince(began.Add(time.Duration(next.time-now) * time.Millisecond))
 		if !hasMore {
 			return nil

@@ -48,8 +48,8 @@ type queuedFile struct {
 	isRunning        bool
 }
 
-// add reports whether the queue had room.
-func (q *uploadQueue) add(k command.FileKey) bool {
+// add reports whether the queue had room. lag is how long the file has waited already.
+func (q *uploadQueue) add(k command.FileKey, lag time.Duration) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.files == nil {
@@ -60,7 +60,7 @@ func (q *uploadQueue) add(k command.FileKey) bool {
 		return false
 	}
 	if q.files[k] == nil {
-		q.files[k] = &queuedFile{addedAt: clock.Now(), since: clock.Now()}
+		q.files[k] = &queuedFile{addedAt: clock.Now(), since: clock.Now().Add(-lag)}
 	}
 	return true
 }
@@ -185,7 +185,8 @@ func (t *term) sweep(ctx context.Context) error {
 		copies.Go(func() error {
 			err := t.putParts(ctx, parts)
 			isLost := errors.Is(err, errNoBytes) && isOld
-			if err != nil && !isLost && !t.uploads.add(f.Key) {
+			lag, _ := t.sweepJob.lag()
+			if err != nil && !isLost && !t.uploads.add(f.Key, lag) {
 				return fmt.Errorf("%w: %w", errQueueFull, err)
 			}
 			return nil

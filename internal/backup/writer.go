@@ -3,6 +3,7 @@ package backup
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"slices"
 	"sync"
@@ -21,7 +22,8 @@ import (
 
 // Writer keeps the continuous backup while its node leads. It reads the log from the disk, so no message waits for it.
 type Writer struct {
-	Target    Target
+	Target    Target // nil without backup.url
+	URL       string
 	Retention time.Duration
 	Interval  time.Duration // between segments
 	Node      *cluster.Node
@@ -33,27 +35,42 @@ type Writer struct {
 	Logger    *slog.Logger
 	OnBase    func() // is called after each complete base
 
-	term atomic.Pointer[term]
+	term           atomic.Pointer[term]
+	isLeaderSilent atomic.Bool
 }
 
-// Lag returns the age of the oldest change that a restore would lack, and the cause. It is 0 on a follower.
+// Lag returns the age of the oldest change that a restore would lack, and the cause. A follower has a lag only if the
+// leader commits no position, so that one fault does not alert on all nodes.
 func (w *Writer) Lag() (lag time.Duration, cause error) {
-	t := w.term.Load()
-	if t == nil {
-		return 0, nil
+	if t := w.term.Load(); t != nil {
+		return t.lag()
 	}
-	for _, j := range []*job{&t.logJob, &t.baseJob, &t.sweepJob, &t.uploadJob} {
-		if l, err := j.lag(); l > lag {
-			lag, cause = l, err
+	if w.isLeaderSilent.Load() {
+		return w.age(w.committedState().Position), errSilentLeader
+	}
+	return 0, nil
+}
+
+func (t *term) lag() (lag time.Duration, cause error) {
+	for _, j := range []*job{&t.logJob, &t.baseJob, &t.sweepJob, &t.uploadJob, &t.checkJob} {
+		l, err := j.lag()
+		if l > lag && !IsRefusal(cause) {
+			cause = err
 		}
+		lag = max(lag, l)
 	}
 	return lag, cause
 }
 
 // Run writes the backup during each leadership of this node, until ctx ends.
 func (w *Writer) Run(ctx context.Context) {
+	if w.Target == nil {
+		leading.Run(ctx, w.Node, w.warnOfMissingURL)
+		return
+	}
 	var running sync.WaitGroup
 	defer running.Wait()
+	running.Go(func() { w.watchLeader(ctx) })
 	running.Go(func() {
 		if err := CheckKey(ctx, w.Target); errors.Is(err, ErrKey) && !w.Node.IsLeader() {
 			w.Logger.Error("this node will write no continuous backup when it leads", "err", err)
@@ -64,24 +81,41 @@ func (w *Writer) Run(ctx context.Context) {
 
 // IsRefusal reports whether the cause of a lag lasts until an operator acts. Its text then says what to do.
 func IsRefusal(cause error) bool {
-	refusals := []error{errOtherCluster, ErrKey, errKeyLevel, errOriginalRuns}
+	refusals := []error{errOtherCluster, ErrKey, errKeyLevel, errOriginalRuns, errVanished, errSilentLeader}
 	return slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(cause, refusal) })
 }
 
 // term is the work of one leadership.
 type term struct {
 	*Writer
-	logJob, baseJob, sweepJob, uploadJob job
+	logJob, baseJob, sweepJob, uploadJob, checkJob, uploadCheckJob job
 
 	uploads  uploadQueue
 	uploaded atomic.Uint64 // index of the last entry that the timeline has
 	isReset  atomic.Bool   // a snapshot has replaced the store
+
+	hasUploaded atomic.Bool
+	hurryUntil  atomic.Int64 // ms since the epoch; see hurryTime
+
+	hasBase    atomic.Bool
+	baseIsDue  chan struct{}
+	brokenBase atomic.Int64 // time of a base from which no restore reaches the present
+	damaged    sync.Map     // has the objectID of each object that a base must upload again
+	replay     atomic.Int64 // replayTime of the log after the newest base
+
+	stateMu sync.Mutex
+	state   command.BackupState // for the next note
 }
 
 func (w *Writer) lead(ctx context.Context) {
-	t := &term{Writer: w}
+	t := &term{Writer: w, baseIsDue: make(chan struct{}, 1)}
 	t.logJob.name, t.baseJob.name, t.sweepJob.name, t.uploadJob.name = "log", "base", "older files", "new files"
+	t.checkJob.name, t.uploadCheckJob.name = "check", "check of files"
+	position := t.inheritState()
 	t.logJob.fallBehind()
+	var noting sync.WaitGroup
+	defer noting.Wait()
+	noting.Go(func() { t.keepNoting(ctx, position) })
 	t.uploads.needsSweep.Store(true) // the last leader may have left some
 	defer w.Store.WatchFor(t.noteChanges).Close()
 	w.term.Store(t)
@@ -100,7 +134,10 @@ func (w *Writer) lead(ctx context.Context) {
 // noteChanges queues new files. Apply calls it.
 func (t *term) noteChanges(ch *storage.Changes) bool {
 	for _, k := range ch.AddedFiles {
-		t.uploads.add(k)
+		t.uploads.add(k, 0)
+	}
+	if ch.Placed {
+		t.hurryUntil.Store(clock.UnixMilli() + hurryTime.Milliseconds())
 	}
 	if ch.Reset {
 		t.isReset.Store(true)
@@ -115,11 +152,19 @@ func (t *term) writeTimeline(ctx context.Context, l timeline, at cluster.Positio
 	defer running.Wait()
 	defer stop()
 	t.uploaded.Store(at.Index)
+	t.hasBase.Store(false)
 	running.Go(func() { t.keepBases(ctx, l) })
 	running.Go(func() { t.keepUploading(ctx) })
 	running.Go(func() { t.keepSweeping(ctx) })
+	running.Go(func() { t.keepCheckingUploads(ctx) })
+	running.Go(func() {
+		defer stop()
+		t.keepChecking(ctx, l)
+	})
 	t.streamLog(ctx, l, at)
 }
+
+var errUnfinished = errors.New("has not ended")
 
 // job is the state of one part of the work.
 type job struct {
@@ -153,7 +198,7 @@ func (j *job) lag() (time.Duration, error) {
 	case j.since.IsZero():
 		return 0, nil
 	case j.err == nil:
-		return clock.Since(j.since), errors.New("the upload of the " + j.name + " has not ended")
+		return clock.Since(j.since), fmt.Errorf("the upload of the %s %w", j.name, errUnfinished)
 	}
 	return clock.Since(j.since), j.err
 }

@@ -44,6 +44,7 @@ export function Status() {
           <div class="stack">
             <Totals status={data} series={series.data.value} />
             <Card title={t.status.nodes}><Nodes status={data} /></Card>
+            {data.backup && <Backup backup={data.backup} />}
           </div>
         )}
       </Loaded>
@@ -65,6 +66,22 @@ function verdictOf(status: ClusterStatus | undefined, alerts: Alert[] | undefine
   if (down > 0) return ['bad', t.status.nodesDown(down, status.nodes.length)]
   if (alerts?.length || status.nodes.some(node => node.failed?.length)) return ['warn', t.status.needsAttention]
   return alerts ? ['good', t.status.healthy] : ['plain', '']
+}
+
+function Backup({ backup }: { backup: NonNullable<ClusterStatus['backup']> }) {
+  const t = useTexts()
+  const { complete_until: complete, checked_until: checked } = backup
+  const badge = checked
+    ? <Badge>{t.status.backupChecked(moment(checked, t))}</Badge>
+    : <Badge tone="warn">{t.status.backupUnchecked}</Badge>
+  return (
+    <Card title={t.status.backup} tools={badge}>
+      <div class="inset">
+        <p>{complete ? t.status.backupComplete(moment(complete, t)) : t.status.backupEmpty}</p>
+        <p class="hint"><Commands text={t.status.backupHint} /></p>
+      </div>
+    </Card>
+  )
 }
 
 function AlertRow({ alert }: { alert: Alert }) {
