@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/storage"
@@ -40,6 +41,9 @@ func createData(c *config.Config, o storage.Options, build func(storage.Options)
 	}
 	if err := build(o); err != nil {
 		return errors.Join(err, os.RemoveAll(o.Dir))
+	}
+	if err := backup.DiscardWork(filepath.Join(dir, progressDir)); err != nil {
+		return err
 	}
 	if err := d.Rename(o.Dir, filepath.Join(dir, storeDir)); err != nil {
 		return err

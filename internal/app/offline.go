@@ -35,9 +35,10 @@ const (
 	storeDir    = "db"
 	logDir      = "raft"
 	keysFile    = "jwks.json"
-	restoreDir  = "restoring"  // a backup that is being unpacked
-	moveDir     = "moving"     // exists while the move of a namespace to this node has begun and not ended
-	recoverFile = "recovering" // exists while a recovery has begun and not ended
+	restoreDir  = "restoring"        // a backup that is being unpacked
+	progressDir = "restore-progress" // what a restore from the continuous backup has downloaded
+	moveDir     = "moving"           // exists while the move of a namespace to this node has begun and not ended
+	recoverFile = "recovering"       // exists while a recovery has begun and not ended
 )
 
 // faultsShown is how many faults are printed; all are counted.
@@ -227,8 +228,11 @@ func writeMark(name, dir string) error {
 	return errors.Join(f.Sync(), f.Close(), disk.OS().SyncDir(dir))
 }
 
-// checkRecovered returns an error if a recovery or a move was interrupted.
+// checkRecovered returns an error if a recovery, a restore or a move was interrupted.
 func checkRecovered(dir string) error {
+	if work := filepath.Join(dir, progressDir); exists(work) && !exists(filepath.Join(dir, storeDir)) {
+		return fmt.Errorf("a restore was interrupted: run `madang restore` again, or delete %s to start without data", work)
+	}
 	if exists(filepath.Join(dir, moveDir)) {
 		return errors.New("the move of a namespace to this node has not ended: run `madang namespace move` again")
 	}

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"math"
 	"os"
+	"path/filepath"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -107,7 +108,7 @@ func RestoreMoment(
 	}
 	options := storage.Options{Logger: log, Fatal: fatal}
 	err = restoreData(c, options, func(o storage.Options) (restored archive.Report, err error) {
-		if applied, err = plan.Restore(ctx, o); err != nil {
+		if applied, err = plan.Resume(ctx, o, filepath.Join(c.Node.DataDir, progressDir)); err != nil {
 			return restored, err
 		}
 		return restoreUploads(ctx, c, plan.Uploads(), o, bucket)

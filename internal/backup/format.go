@@ -138,14 +138,21 @@ func (c content) download(ctx context.Context, t Target, name string, w io.Write
 	return nil
 }
 
-// unpack creates dir, and durably writes the files of the store into it.
+// unpack creates dir, and durably writes the files of the store into it. It keeps those of an earlier attempt.
 func (m *manifest) unpack(ctx context.Context, t Target, nameOf func(content) string, dir string) error {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
+		return err
+	}
+	isKept, err := m.keepIntact(ctx, dir)
+	if err != nil {
 		return err
 	}
 	copies, ctx := errgroup.WithContext(ctx)
 	copies.SetLimit(transfers)
 	for _, c := range m.Store {
+		if isKept[c.Name] {
+			continue
+		}
 		copies.Go(func() error {
 			if !filepath.IsLocal(c.Name) {
 				return fmt.Errorf("%w: it has a file named %q", ErrDamaged, c.Name)
@@ -157,6 +164,32 @@ func (m *manifest) unpack(ctx context.Context, t Target, nameOf func(content) st
 		return err
 	}
 	return disk.OS().SyncDir(dir)
+}
+
+// keepIntact removes everything from dir except complete files of the store, and returns their names.
+func (m *manifest) keepIntact(ctx context.Context, dir string) (isKept map[string]bool, err error) {
+	isKept = map[string]bool{}
+	for _, c := range m.Store {
+		isKept[c.Name] = filepath.IsLocal(c.Name) && c.download(ctx, Dir(dir), c.Name, io.Discard) == nil
+	}
+	entries, err := os.ReadDir(dir)
+	err = errors.Join(err, ctx.Err())
+	for i := 0; i < len(entries) && err == nil; i++ {
+		if name := entries[i].Name(); isKept[name] {
+			err = syncFile(filepath.Join(dir, name))
+		} else {
+			err = os.RemoveAll(filepath.Join(dir, name))
+		}
+	}
+	return isKept, err
+}
+
+func syncFile(name string) error {
+	f, err := os.OpenFile(name, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
 }
 
 func createFile(name string, fill func(io.Writer) error) error {

@@ -7,7 +7,6 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -39,24 +38,35 @@ func (p *Plan) Time() time.Time { return time.UnixMilli(p.at) }
 
 // Restore creates the store of the moment in o.Dir, and returns its last entry. If a base is damaged, it uses an older one.
 func (p *Plan) Restore(ctx context.Context, o storage.Options) (applied uint64, err error) {
+	c, err := p.unpackNewest(ctx, o)
+	if err != nil {
+		return 0, err
+	}
+	return p.replay(ctx, c, o, "")
+}
+
+// unpackNewest downloads the newest intact base. After a failure of the network, o.Dir keeps the files so far.
+func (p *Plan) unpackNewest(ctx context.Context, o storage.Options) (_ *chain, err error) {
 	for _, c := range slices.Backward(p.chains) {
 		if err != nil {
 			o.Logger.Warn("a base cannot be used, so the restore starts from the one before", "err", err)
 		}
-		if err = c.unpack(ctx, o); err == nil {
-			return p.replay(ctx, &c, o)
-		}
-		if err := errors.Join(ctx.Err(), os.RemoveAll(o.Dir)); err != nil {
-			return 0, err
+		err = c.unpack(ctx, o)
+		if err == nil || isTransient(err) || ctx.Err() != nil {
+			return &c, err
 		}
 	}
-	return 0, err
+	return nil, err
 }
 
 func (c *chain) unpack(ctx context.Context, o storage.Options) error {
-	o.Logger.Info("downloading a base", "of", formatTime(c.base.time))
 	m, err := c.timeline.manifest(ctx, c.base)
 	if err == nil {
+		var bytes int64
+		for _, file := range m.Store {
+			bytes += file.Size
+		}
+		o.Logger.Info("downloading a base", "of", formatTime(c.base.time), "bytes", bytes)
 		err = m.unpack(ctx, c.timeline.target, func(c content) string { return c.ID.name() }, o.Dir)
 	}
 	if err == nil {
@@ -82,22 +92,33 @@ func (p *Plan) neededSegments(c *chain) (needed []segment) {
 	return needed
 }
 
-func (p *Plan) replay(ctx context.Context, c *chain, o storage.Options) (applied uint64, err error) {
+// replay applies the entries that a store lacks. If copyTo is set, it then makes a copy of the store there.
+func (p *Plan) replay(ctx context.Context, c *chain, o storage.Options, copyTo string) (applied uint64, err error) {
 	store, err := storage.Open(o)
 	if err != nil {
 		return 0, err
 	}
-	if err = p.applySegments(ctx, c, store, o.Logger); errors.Is(err, errReached) {
+	rest := *c
+	applied, _ = store.Applied()
+	rest.base.index = max(rest.base.index, applied)
+	if err = p.applySegments(ctx, &rest, store, o.Logger); errors.Is(err, errReached) {
 		err = nil
+	}
+	if err == nil && copyTo != "" {
+		err = store.Checkpoint(copyTo)
 	}
 	applied, _ = store.Applied()
 	return applied, errors.Join(err, store.Close())
 }
 
 func (p *Plan) applySegments(ctx context.Context, c *chain, store *storage.Store, log *slog.Logger) error {
-	reached, progress := c.base.time, rate.Sometimes{Interval: 10 * time.Second}
-	for page := range slices.Chunk(p.neededSegments(c), segmentsAtOnce) {
-		progress.Do(func() { log.Info("applying the log", "at", formatTime(reached), "until", formatTime(p.at)) })
+	reached, progress := c.base.time, rate.Sometimes{Interval: progressEvery}
+	needed, done := p.neededSegments(c), 0
+	for page := range slices.Chunk(needed, segmentsAtOnce) {
+		progress.Do(func() {
+			log.Info("applying the log", "percent", 100*done/len(needed), "at", formatTime(reached), "until", formatTime(p.at))
+		})
+		done += len(page)
 		entries, errs := c.timeline.download(ctx, page)
 		for i, s := range page {
 			if errors.Is(errs[i], ErrDamaged) {

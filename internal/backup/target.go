@@ -11,6 +11,8 @@
 // A timeline is one unbroken log. A leader continues the timeline whose last entry it has, and otherwise starts one.
 // So a restored or rolled-back node never appends to another history. All times are log times in milliseconds.
 //
+// writer.go starts the jobs of a leader, check.go reads their objects back, and state.go commits their progress.
+// catalog.go plans a restore, and resume.go continues an interrupted one.
 // split.go has the backups of `madang backup --keep`.
 package backup
 

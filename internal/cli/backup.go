@@ -123,10 +123,13 @@ func exitOnDiskFault(err error) {
 func newVerifyCommand() *cobra.Command {
 	var f configFlags
 	var files filesFlag
+	var r restoreFlags
 	cmd := &cobra.Command{
 		Use: "verify [BACKUP]", Short: "Check all data of a stopped node, or a backup",
 		Long: "Check all data of a stopped node, or a backup: checksums, numbers, counts, and that log, snapshot and store\n" +
-			"fit together. The exit code is 1 if something is wrong.",
+			"fit together. The exit code is 1 if something is wrong.\n\n" +
+			"A directory or URL as BACKUP is a continuous backup; with --at, the default is backup.url. The command restores\n" +
+			"one moment into a temporary directory, and reads the objects of all other moments. The cluster can keep running.",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 {
 				return shell.Usagef("want one backup at most")
@@ -134,6 +137,12 @@ func newVerifyCommand() *cobra.Command {
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if r.at != "" || r.timeline != "" || (len(args) == 1 && isContinuousBackup(args[0])) {
+				if files.dir != "" {
+					return shell.Usagef("--files needs a backup in a file; a continuous backup has its files")
+				}
+				return r.verifyMoment(cmd, &f, args)
+			}
 			if len(args) == 1 {
 				return verifyBackup(cmd.OutOrStdout(), args[0], files.of(args[0]))
 			}
@@ -152,6 +161,8 @@ func newVerifyCommand() *cobra.Command {
 	}
 	f.registerServe(cmd)
 	files.register(cmd)
+	cmd.Flags().StringVar(&r.at, "at", "", "check this `time` of the continuous backup, or latest")
+	cmd.Flags().StringVar(&r.timeline, "timeline", "", "check only the timeline with this `name`")
 	return cmd
 }
 

@@ -64,7 +64,7 @@ func moveNamespace(cmd *cobra.Command, c *config.Config, m *shard.Move, backupUR
 		return err
 	}
 	log, _ := newLogger(c, cmd.ErrOrStderr())
-	m.Logger = log.Logger
+	m.Logger, m.Backup = log.Logger, backup.Patient(m.Backup, log.Logger)
 	err = app.MoveNamespace(cmd.Context(), c, m, nil, exitOnDiskFault)
 	log.Close()
 	if err != nil {

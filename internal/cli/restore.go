@@ -123,14 +123,9 @@ func (r *restoreFlags) restoreMoment(cmd *cobra.Command, c *config.Config) error
 	if err != nil {
 		return err
 	}
-	target, err := app.BackupTarget(c, nil)
-	if err != nil {
-		return shell.Usagef("%v", err)
-	}
-	if target == nil {
-		return shell.Usagef("backup.url is not set; give the node's --config, or name the directory or URL of the backup")
-	}
-	catalog, err := backup.ReadCatalog(cmd.Context(), target, r.timeline)
+	log, _ := newLogger(c, cmd.ErrOrStderr())
+	defer log.Close()
+	catalog, err := r.readCatalog(cmd, c, log.Logger)
 	if err != nil {
 		return err
 	}
@@ -145,7 +140,6 @@ func (r *restoreFlags) restoreMoment(cmd *cobra.Command, c *config.Config) error
 	if err != nil {
 		return err
 	}
-	log, _ := newLogger(c, cmd.ErrOrStderr())
 	applied, err := app.RestoreMoment(cmd.Context(), r.configOf(c), plan, nil, log.Logger, exitOnDiskFault)
 	log.Close()
 	if err != nil {

@@ -7,7 +7,9 @@ import (
 	"image"
 	"image/png"
 	"net/http"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -70,11 +72,40 @@ func expectSmallLoss(t *testing.T, flags []string, acked []time.Time) {
 	}
 }
 
+// makeLockedBucket creates a bucket with Object Lock and a default retention.
+func makeLockedBucket(t *testing.T, client *minio.Client, name string) {
+	t.Helper()
+	err := client.MakeBucket(t.Context(), name, minio.MakeBucketOptions{ObjectLocking: true})
+	if err == nil {
+		err = client.SetObjectLockConfig(t.Context(), name, new(minio.Compliance), new(uint(1)), new(minio.Days))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestContinuousBackupInMinIO(t *testing.T) {
-	url, key, _ := startMinIO(t)
+	url, key, client := startMinIO(t)
 	flagsOf := func(prefix string) []string {
 		return []string{"--set", "backup.url=" + url + prefix, "--set", "backup.credentials_file=" + key}
 	}
+	t.Run("with a key and Object Lock", func(t *testing.T) {
+		makeLockedBucket(t, client, "backups-locked")
+		ageKey := filepath.Join(t.TempDir(), "backup.age")
+		run(t, process.Build(t), "backup", "--new-key", ageKey)
+		flags := append(flagsOf("-locked/backup"), "--set", "backup.key_file="+ageKey)
+		files := []string{"--set", "files.s3.url=" + url + "-locked/files", "--set", "files.s3.credentials_file=" + key}
+		n := process.Start(t, process.Build(t), t.TempDir(), slices.Concat(flags, files)...)
+		awaitBase(t, n)
+		logIn(t, n).send(bytes.Repeat([]byte("a large file "), 1<<20)) // above the buffer of an upload
+		acked := sendFor(t, n, 6500*time.Millisecond)
+		n.Kill()
+		expectSmallLoss(t, flags, acked)
+		out := run(t, process.Build(t), append([]string{"verify", "--at", "latest"}, flags...)...)
+		if !strings.Contains(out, "files  1\n") {
+			t.Errorf("verify: %s", out)
+		}
+	})
 	t.Run("one node loses its disk", func(t *testing.T) {
 		flags := flagsOf("/one")
 		n := process.Start(t, process.Build(t), t.TempDir(), flags...)
