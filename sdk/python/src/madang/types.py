@@ -899,6 +899,11 @@ ClientList = TypedDict("ClientList", {
     "silent": list[str],  # nodes that did not answer
 })
 
+BackupStatus = TypedDict("BackupStatus", {
+    "checked_until": NotRequired[int],  # newest time in ms whose base and log were read back intact
+    "complete_until": NotRequired[int],  # time in ms up to which all changes are uploaded
+})
+
 ClusterNode = TypedDict("ClusterNode", {
     "address": str,  # cluster.bind of the node
     "connections": int,  # number of connections
@@ -932,6 +937,7 @@ ClusterStatus = TypedDict("ClusterStatus", {
     "role": str,  # what the node does in Raft
     "term": int,  # term of Raft
     "users_online": int,  # users who are online on any node, each once
+    "backup": NotRequired[BackupStatus],  # absent without a continuous backup, and below level 5
     "rooms": NotRequired[int],  # rooms, direct ones included; absent until they are counted
     "users": NotRequired[int],  # users who have a profile or have logged in; absent until they are counted
 })

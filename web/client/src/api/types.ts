@@ -3562,6 +3562,8 @@ export interface ClientList {
 export interface ClusterStatus {
   /** index of the newest log entry that the store has applied */
   applied: number
+  /** absent without a continuous backup, and below level 5 */
+  backup?: BackupStatus
   /** the node that leads the cluster; empty without a leader */
   leader: string
   /** level of the formats and rules in use; madang cluster upgrade raises it */
@@ -4390,6 +4392,13 @@ export interface ClientRow {
   throttled: number
   /** id of the user */
   user: string
+}
+
+export interface BackupStatus {
+  /** newest time in ms whose base and log were read back intact */
+  checked_until?: number
+  /** time in ms up to which all changes are uploaded */
+  complete_until?: number
 }
 
 export interface ClusterNode {
