@@ -142,6 +142,7 @@ func (c *apiClient) stream(ctx context.Context, method, path, token, contentType
 		return nil, err
 	}
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: conf, DisableKeepAlives: true}
+	transport.DialContext = dialOf(ctx)
 	resp, err := (&http.Client{Transport: transport, CheckRedirect: keepTLS}).Do(req)
 	if err, ok := errors.AsType[*url.Error](err); ok {
 		return nil, pubsub.ConnectError(req.URL.Host, err.Err)

@@ -17,7 +17,7 @@ func TestAuthCheckFailsForAServiceThatAdmitsEverybody(t *testing.T) {
 	defer echo.Close()
 	var out bytes.Buffer
 	args := "auth check ann --set auth.http.format=mosquitto-status --set auth.http.allow_private=true --set auth.http.url=" + echo.URL
-	code := Program{}.run(t.Context(), strings.Fields(args), strings.NewReader("hunter<2>\n"), &out, &out)
+	code := Program{}.Run(t.Context(), strings.Fields(args), strings.NewReader("hunter<2>\n"), &out, &out)
 	if said := out.String(); code != shell.ExitFailure || !strings.Contains(said, "admitted too") || strings.Contains(said, "hunter") {
 		t.Errorf("code %d:\n%s", code, said)
 	}

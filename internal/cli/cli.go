@@ -13,6 +13,7 @@ import (
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/custom"
+	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/internal/cli/pubsub"
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/config"
@@ -28,20 +29,32 @@ type Program struct {
 	Version, Commit string      // set by the linker; if empty, they come from the build information in the binary
 	Hooks           []any       // of the node; see package custom
 	OnNode          func(*Node) // is called before the node starts; may be nil
+
+	// Dial connects commands to nodes and buckets, for tests in simulated time; nil = TCP.
+	Dial outbound.Dial
 }
 
 // Main executes the arguments of the process, and ends the process with the exit code.
 func (p Program) Main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	code := p.run(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr)
+	code := p.Run(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr)
 	stop()
 	os.Exit(code)
 }
 
-// run executes the program and returns the exit code. Everything that it started has ended by then. A cancelled ctx has
+// Run executes the program and returns the exit code. Everything that it started has ended by then. A cancelled ctx has
 // the same effect as SIGTERM.
-func (p Program) run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+func (p Program) Run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+	ctx = context.WithValue(ctx, dialKey{}, p.Dial)
 	return shell.Run(ctx, p.newRootCommand(), args, stdin, stdout, stderr, lasting...)
+}
+
+type dialKey struct{}
+
+// dialOf returns Program.Dial from the context of a command.
+func dialOf(ctx context.Context) outbound.Dial {
+	dial, _ := ctx.Value(dialKey{}).(outbound.Dial)
+	return dial
 }
 
 func (p Program) newRootCommand() *cobra.Command {

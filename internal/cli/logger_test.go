@@ -152,7 +152,7 @@ func TestJSONLogHasOnlyJSON(t *testing.T) {
 	t.Parallel()
 	serve := func(ctx context.Context, out io.Writer, more ...string) int {
 		args := append([]string{"--dev", "--set", "log.format=json", "--set", "log.level=debug"}, more...)
-		return Program{}.run(ctx, nodeArgs(t.TempDir(), args...), nil, out, out)
+		return Program{}.Run(ctx, nodeArgs(t.TempDir(), args...), nil, out, out)
 	}
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()

@@ -140,7 +140,7 @@ func (r *restoreFlags) restoreMoment(cmd *cobra.Command, c *config.Config) error
 	if err != nil {
 		return err
 	}
-	applied, err := app.RestoreMoment(cmd.Context(), r.configOf(c), plan, nil, log.Logger, exitOnDiskFault)
+	applied, err := app.RestoreMoment(cmd.Context(), r.configOf(c), plan, dialOf(cmd.Context()), log.Logger, exitOnDiskFault)
 	log.Close()
 	if err != nil {
 		return err
