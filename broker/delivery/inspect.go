@@ -36,6 +36,7 @@ func (p *Pool) Inspect() {
 // everySecond does the periodic work that needs the worker.
 func (w *worker) everySecond() {
 	w.recheckBans()
+	w.relistUnbanned()
 	w.sleepQuietRooms()
 	w.tickPlain()
 	w.measureLags()

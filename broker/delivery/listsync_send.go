@@ -120,6 +120,7 @@ func (w *worker) sendUpdate(s *listSync, rows []syncRow) {
 	u := &s.update
 	for i, row := range rows {
 		w.setListed(s, u.rooms[i], row.Listed)
+		w.awaitBanEnd(s.client, s.key(u.rooms[i]), row.BanEnd)
 		if row.expiry != 0 {
 			w.endWatchesAt(s.key(u.rooms[i]), row.expiry)
 		}

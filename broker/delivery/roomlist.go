@@ -22,6 +22,8 @@ type roomLists struct {
 	due    index[storage.RoomKey] // clients that are to get the row of a room
 	making bool                   // a batch of rows is being made
 	loads  map[*roomLoad]struct{} // lists that are being read
+
+	banEnds map[storage.ListChange]int64 // see awaitBanEnd
 }
 
 // roomLoad has the rooms that changed while the list of a client was being read.
@@ -30,7 +32,7 @@ type roomLoad struct{ changed map[storage.RoomKey]struct{} }
 func newRoomLists() roomLists {
 	return roomLists{
 		users: index[presence.User]{}, rooms: index[storage.RoomKey]{}, due: index[storage.RoomKey]{},
-		loads: map[*roomLoad]struct{}{},
+		loads: map[*roomLoad]struct{}{}, banEnds: map[storage.ListChange]int64{},
 	}
 }
 
@@ -61,11 +63,15 @@ func (w *worker) loadRooms(c *Subscriber, all bool) {
 	w.lists.loads[load] = struct{}{}
 	w.p.readFor(c.user(), func() {
 		var rooms []storage.RoomKey
+		banEnds, now := map[storage.RoomKey]int64{}, w.p.cfg.Store.Now()
 		err := w.p.eachRoom(c, func(r storage.UserRoom) error {
 			k := storage.RoomKey{NS: c.Session.NS, Room: r.Room}
 			st, err := w.p.cfg.Store.Room(k)
 			if st != nil {
 				k = st.Key // all members share its memory
+			}
+			if st != nil && st.Restricted > 0 && topic.IsDirect(k.Room) {
+				banEnds[k], err = w.p.cfg.Access.BanEnds(c.Identity(), k, now)
 			}
 			rooms = append(rooms, k)
 			return err
@@ -75,6 +81,7 @@ func (w *worker) loadRooms(c *Subscriber, all bool) {
 			delete(w.lists.loads, load)
 			for _, k := range rooms {
 				w.list(c, k)
+				w.awaitBanEnd(c, k, banEnds[k])
 				if _, changed := load.changed[k]; changed || all {
 					w.lists.due.add(k, c)
 				}
@@ -272,6 +279,7 @@ func (w *worker) sendRow(r *row) {
 	if !r.Listed && !w.lists.due.has(r.room, c) {
 		w.unlist(c, r.room)
 	}
+	w.awaitBanEnd(c, r.room, r.BanEnd)
 	w.sendMe(c, topic.MeRooms, r.JSON, 0, nil)
 }
 

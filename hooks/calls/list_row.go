@@ -102,6 +102,7 @@ func (c *Calls) RoomChange(k storage.RoomKey) (*RoomChange, error) {
 type UserRow struct {
 	JSON   []byte // a ListedRoom or an UnlistedRoom
 	Listed bool   // the user's list has the room
+	BanEnd int64  // log time at which a ban runs out that keeps a member's room from the list; 0 = none
 }
 
 // For returns the payload for a user.
@@ -112,9 +113,16 @@ func (x *RoomChange) For(id auth.Identity) (out UserRow, err error) {
 	}
 	if out.Listed = isListed; isListed {
 		out.JSON, err = encodeRow(&room)
-	} else {
-		out.JSON, err = Encode(UnlistedRoom{Room: x.key.Room, Removed: true})
+		return out, err
 	}
+	m, err := x.c.cfg.Store.Member(x.key, id.User)
+	if err != nil {
+		return out, err
+	}
+	if x.row != nil && m.Role != "" && m.Banned != command.Forever {
+		out.BanEnd = m.Banned
+	}
+	out.JSON, err = Encode(UnlistedRoom{Room: x.key.Room, Removed: true})
 	return out, err
 }
 

@@ -366,3 +366,33 @@ func changeListAtRandom(t *testing.T, rng *rand.Rand, ann, bob *mqtttest.Client)
 		t.Fatal(part, r.Error)
 	}
 }
+
+func TestDirectRoomReturnsWhenItsBanRunsOut(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		ann, bob := withRooms(t, n)
+		bob.Say("dm~ann~bob", "hello")
+		var lists []*syncedList
+		var followers []*mqtttest.Client
+		follow := func(device string) {
+			l, c := newSyncedList(t), mqtttest.Dial(t, n.At(), mqtttest.Options{User: "ann"})
+			l.connect(n, mqtttest.Options{ClientID: device})
+			c.Subscribe("chat/me/rooms")
+			lists, followers = append(lists, l), append(followers, c)
+		}
+		sim.Settle()
+		follow("before the ban")
+		chat.ExpectTexts(t, n, "admin", "POST /rooms/dm~ann~bob/ban", `{"user":"ann","seconds":10}`, `"changed":true`)
+		followers[0].Next() // the removal
+		follow("during the ban")
+		lists[0].check(ann)
+		sim.Sleep(t, 10*time.Second)
+		for i, l := range lists {
+			l.check(ann)
+			if got := string(followers[i].Next().Payload); got != l.rows["dm~ann~bob"] {
+				t.Errorf("me/rooms has %s, and me/changes %s", got, l.rows)
+			}
+		}
+	})
+}
