@@ -52,6 +52,13 @@ func (c *Calls) peerIn(id auth.Identity, k storage.RoomKey) (*Peer, error) {
 	case id.User == one:
 		one = two
 	}
+	r, err := c.cfg.Store.Room(k)
+	if err != nil {
+		return nil, err
+	}
+	if r != nil && r.Members < 2 && one != id.User { // the peer was deleted, and another person may have the name now
+		return &Peer{User: one}, nil
+	}
 	d, err := c.DisplayOf(k.NS, one)
 	return &Peer{one, d}, err
 }
