@@ -260,7 +260,7 @@ func TestImportLines(t *testing.T) {
 		head + `{"end":{"lines":0}}`:                                            "lines must be",
 		head + `{"end":{"lines":3}}`:                                            "line 2: the file has 2 lines and says 3",
 		head + "\xff\n":                                                         "UTF-8",
-		head + strings.Repeat("x", 1<<20):                                       "bytes",
+		head + strings.Repeat("x", 2<<20):                                       "bytes",
 	} {
 		r := newRig(t)
 		_, err := r.ImportRoom(context.Background(), as("admin"), "r", strings.NewReader(file))

@@ -93,6 +93,8 @@ type importer struct {
 	bytes int
 	files importedFiles
 
+	isLogEmpty bool // the exported room has used numbers, but has no entry left
+
 	// held are the lines from the first member on. They wait for the last line, since members would see the room.
 	held    []command.ImportLine
 	members map[string]bool
@@ -102,7 +104,7 @@ type importer struct {
 
 // run reads the file line by line.
 func (i *importer) run(ctx context.Context, file io.Reader) error {
-	most := 2*i.service.calls.MaxMessage() + importBytes       // JSON and the log make messages larger
+	most := 6*i.service.calls.MaxMessage() + importBytes       // JSON writes a control character as six bytes
 	r := bufio.NewReaderSize(textfile.NewReader(file), 64<<10) // PowerShell writes UTF-16 into files
 	var line []byte
 	for {
@@ -177,7 +179,7 @@ func (i *importer) line(ctx context.Context, text []byte) error {
 	h.Write(text)
 	copy(i.upto[:], h.Sum(nil))
 	if i.n == 0 {
-		i.cmd.File = i.upto
+		i.cmd.File, i.isLogEmpty = i.upto, announcesEmptyLog(text)
 		if i.before != nil && i.before.File != i.upto {
 			i.before = nil
 		}
@@ -208,6 +210,9 @@ func (i *importer) line(ctx context.Context, text []byte) error {
 	if err != nil {
 		return i.refuseLine(ctx, err)
 	}
+	if l.Member != nil && i.isLogEmpty { // without an entry, the new room does not reach these positions
+		l.Member.Member.Since, l.Member.Member.Cleared = 0, 0
+	}
 	l.Upto = i.upto
 	i.n++
 	// Only members and marks are held, up to a limit, which bounds the memory.
@@ -223,6 +228,13 @@ func (i *importer) line(ctx context.Context, text []byte) error {
 		}
 	}
 	return i.queue(ctx, l, first, len(text))
+}
+
+// announcesEmptyLog reports whether the first line describes a room whose entries are all gone. Retention causes that,
+// and so does the name of a deleted room.
+func announcesEmptyLog(line []byte) bool {
+	var h ExportHead
+	return strictLine(line, &h) == nil && h.Head > 0 && h.First > h.Head
 }
 
 // checkMember finds the usual faults of a member before the log does, so that no earlier member sees the room. m may be nil.
