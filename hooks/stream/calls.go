@@ -121,7 +121,10 @@ func (s *Service) End(ctx context.Context, id auth.Identity, in StreamEndInput) 
 	if !in.IsInterrupted && s.openMessage(room, in.Seq) != nil {
 		err = s.finish(ctx, id, in)
 	}
-	if in.IsInterrupted && s.openMessage(room, in.Seq) != nil || isFinal(err) {
+	switch {
+	case isFinal(err) && s.hasHook(room): // the pieces are a part of the text that the hook has not accepted
+		err = cmp.Or(err, s.endWith(ctx, room, in.Seq, command.StreamInterrupted, ""))
+	case isFinal(err), in.IsInterrupted && s.openMessage(room, in.Seq) != nil:
 		err = cmp.Or(err, s.endEarly(ctx, room, in.Seq, command.StreamInterrupted))
 	}
 	if err != nil {
@@ -202,7 +205,7 @@ func (s *Service) stateOf(id auth.Identity, room storage.RoomKey, seq uint64) (S
 	if e == nil || !e.OpensStream() {
 		return StreamState{}, noStream(seq)
 	}
-	state := StreamState{Seq: seq, TS: e.TS, Text: s.shownText(room, seq)}
+	state := StreamState{Seq: seq, TS: e.TS, Text: s.ShownText(room, seq)}
 	fold, err := s.cfg.Store.Fold(room, seq)
 	edit, editErr := s.cfg.Store.EditOf(room, &fold)
 	if err := cmp.Or(err, editErr); err != nil {

@@ -54,8 +54,8 @@ func (s *Service) EachOpen(room storage.RoomKey, f func(*publish.Piece) (more bo
 	}
 }
 
-// shownText returns the text that readers may see of an open stream.
-func (s *Service) shownText(room storage.RoomKey, seq uint64) string {
+// ShownText returns the text that readers may see of an open stream.
+func (s *Service) ShownText(room storage.RoomKey, seq uint64) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if st := s.rooms[room][seq]; st != nil {

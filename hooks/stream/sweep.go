@@ -95,6 +95,12 @@ func (s *Service) forgetLocked(st *stream) {
 
 // endEarly ends a stream with the text that its readers have.
 func (s *Service) endEarly(ctx context.Context, room storage.RoomKey, seq uint64, end command.StreamEnd) error {
-	_, err := s.cfg.Calls.Begin(ctx, &command.EndStream{Room: room, Seq: seq, End: end, Text: s.shownText(room, seq)}, room)()
+	return s.endWith(ctx, room, seq, end, s.ShownText(room, seq))
+}
+
+func (s *Service) endWith(
+	ctx context.Context, k storage.RoomKey, seq uint64, end command.StreamEnd, text string,
+) error {
+	_, err := s.cfg.Calls.Begin(ctx, &command.EndStream{Room: k, Seq: seq, End: end, Text: text}, k)()
 	return err
 }

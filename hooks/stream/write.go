@@ -91,10 +91,15 @@ func (s *Service) mayStream(id auth.Identity, room storage.RoomKey) error {
 	if err := hooks.RefuseGuest(id, "stream messages"); err != nil {
 		return err
 	}
-	if s.cfg.Before.AppliesTo(&command.Append{Room: room, Type: storage.TypeText}) && !slices.Contains(s.cfg.Store.Rules(room.NS).StreamWriters, id.User) {
+	if s.hasHook(room) && !slices.Contains(s.cfg.Store.Rules(room.NS).StreamWriters, id.User) {
 		return problem.New(problem.Forbidden, "A hook checks the messages of this room; send a whole message, or ask an admin to add %s to stream_writers.", id.User)
 	}
 	return nil
+}
+
+// hasHook reports whether a hook checks the messages of a room.
+func (s *Service) hasHook(room storage.RoomKey) bool {
+	return s.cfg.Before.AppliesTo(&command.Append{Room: room, Type: storage.TypeText})
 }
 
 func (s *Service) mayContinue(id auth.Identity, room storage.RoomKey, seq uint64) error {

@@ -26,7 +26,8 @@ func (a *App) joinCalls(o *Options) (err error) {
 	rows = append(rows, a.visitorRows()...)
 	rows = append(rows, a.push.Rows(a.calls)...)
 	rows = append(rows, a.uploads.Rows()...)
-	rows = append(rows, reports.Rows(a.calls, a.store, func() int { return a.limits().ReportsPerDay })...)
+	reportsPerDay := func() int { return a.limits().ReportsPerDay }
+	rows = append(rows, reports.Rows(a.calls, a.store, a.streams, reportsPerDay)...)
 	rows = append(rows, a.streams.Rows()...)
 	rows = append(rows, a.inspect.Rows()...)
 	rows = append(rows, (&shard.Calls{Calls: a.calls, Store: a.store}).Rows()...)

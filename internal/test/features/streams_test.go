@@ -364,3 +364,31 @@ func TestExpiryStopsThePieces(t *testing.T) {
 		r.expect("admin", "GET /rooms/r/export", "", "why?", "!secret")
 	})
 }
+
+type cardGuard struct{}
+
+func (cardGuard) CheckMessage(_ context.Context, m *hooks.Message) error {
+	if strings.Contains(m.Text(), "card") {
+		return hooks.Refuse("No numbers of cards.")
+	}
+	return nil
+}
+
+func TestDeniedStreamLeavesNoText(t *testing.T) {
+	inRoom(t, testcluster.Options{Hooks: []any{cardGuard{}}}, func(_ *testing.T, r room) {
+		r.expect("admin", "PATCH /namespace", `{"stream_writers":["bot"]}`, `"stream_writers":["bot"]`)
+		r.write(r.start(), 0, "her card is 1234", "")
+		r.expect("bot", "POST /rooms/r/streams/2/end", `{"text":"her card is 1234"}`, code("forbidden"))
+		r.expect("ann", "GET /rooms/r/streams/2", "", `"text":"","end":"interrupted"`)
+		r.expect("admin", "GET /rooms/r/export", "", `"end":"interrupted"`, "!card")
+	})
+}
+
+func TestReportOfAnOpenStreamHasItsText(t *testing.T) {
+	inRoom(t, testcluster.Options{}, func(_ *testing.T, r room) {
+		r.write(r.start(), 0, "an insult", "")
+		r.expect("ann", "POST /rooms/r/messages/2/report", `{"reason":"abuse"}`, `"changed":true`)
+		r.expect("bot", "POST /rooms/r/streams/2/end", `{"text":"a nice day"}`, `"end":"done"`)
+		r.expect("owner", "GET /reports?room=r", "", `"data":{"text":"an insult"}`)
+	})
+}
