@@ -9,7 +9,7 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// This file has the rules by which deletions treat the rooms of a support desk. All of them begin at level 4.
+// This file has the rules for the rooms of a support desk. Those for deletions begin at level 4.
 
 // staffFields are the members of the data of a desk's record that name a user. None is the first member.
 var staffFields = []string{"operator", "bot"}
@@ -55,5 +55,16 @@ func (t *tx) eraseVisitorOf(d *draft) {
 	user := command.AnonymousVisitorOf(d.key.Room)
 	if t.level >= 4 && user != "" && d.settings.Owner == command.SupportUser && !t.deleted(d.key.NS, user) {
 		t.deleteUser(&command.DeleteUser{Key: UserKey{NS: d.key.NS, User: user}, By: command.Actor{Admin: true}, Mode: command.Erase})
+	}
+}
+
+// endMailedLogins logs out the links in earlier mails when a visitor changes or removes their address. That address
+// may have been a stranger's.
+func (t *tx) endMailedLogins(d *draft, e *Entry) {
+	if t.level < 5 || e.Type != command.TypeContact || d.settings.Owner != command.SupportUser {
+		return
+	}
+	if e.User == command.AnonymousVisitorOf(d.key.Room) {
+		t.logout(&command.Logout{Key: UserKey{NS: d.key.NS, User: e.User}, Device: command.MailDevice})
 	}
 }

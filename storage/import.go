@@ -96,6 +96,9 @@ func (t *tx) checkImportName(d *draft) command.Result {
 
 // deleteImport deletes the progress of an import, which can have the settings of the room.
 func (t *tx) deleteImport(x *deleteTarget) {
+	if p := findRecord[Imported](t, importKey(x.room.key)); p != nil && p.History != nil {
+		t.noteDeletedSource(x.room.key.NS, p.History.Source, command.Erase)
+	}
 	if t.level >= 3 {
 		t.del(importKey(x.room.key))
 	}
@@ -142,6 +145,9 @@ func (t *tx) importLine(d *draft, p *Imported, l *command.ImportLine, by command
 func (t *tx) openImported(d *draft, p *Imported) {
 	r, st := p.Room, d.changeSettings()
 	for _, u := range t.directUsers(d.key.Room) {
+		if t.level >= 5 && t.deleted(d.key.NS, u) {
+			continue
+		}
 		if was := t.member(d, u); was.Role == "" {
 			t.importMember(d, &command.ImportMember{User: u, Member: command.Member{Role: command.RoleMember, Since: d.head.First, At: t.now}})
 		}

@@ -24,6 +24,16 @@ type KeyPackages struct {
 	LastResort string   `cbor:"2,keyasint,omitempty"`
 	Upload     uint64   `cbor:"3,keyasint"`           // rises with each upload; 0 = none
 	Claimed    []uint64 `cbor:"4,keyasint,omitempty"` // hashes of the last claimed packages, which a repeated upload must skip
+
+	// Since level 5, each package also ends with the login that has uploaded it.
+	Uploads         []keyUpload    `cbor:"5,keyasint,omitempty"`
+	LastResortLogin *command.Login `cbor:"6,keyasint,omitempty"`
+}
+
+// keyUpload has the packages that one upload has added.
+type keyUpload struct {
+	Login  command.Login `cbor:"1,keyasint"`
+	Hashes []uint64      `cbor:"2,keyasint"`
 }
 
 func keyPackagesKey(id SessionID) []byte {
@@ -53,6 +63,7 @@ func (t *tx) addKeyPackages(c *command.AddKeyPackages) command.Result {
 	if c.Replaces || c.LastResort != "" {
 		rec.LastResort = c.LastResort
 	}
+	before := len(rec.Unused)
 	for _, p := range c.Packages {
 		if !slices.Contains(rec.Unused, p) && !slices.Contains(rec.Claimed, hashKeyPackage(p)) {
 			rec.Unused = append(rec.Unused, p)
@@ -64,13 +75,61 @@ func (t *tx) addKeyPackages(c *command.AddKeyPackages) command.Result {
 			Detail:  fmt.Sprintf("a device stores at most %d key packages, together %d bytes; upload fewer", MaxKeyPackages, MaxKeyPackageBytes),
 		}
 	}
-	if c.Login != nil { // the packages of a stolen login must end with it
+	if t.level >= 5 {
+		rec.noteUpload(c, before)
+	} else if c.Login != nil { // the packages of a stolen login must end with it
 		keys.Devices[i].Login = c.Login
 		t.setDeviceKeys(user, keys)
 	}
 	rec.Upload = max(t.index, rec.Upload+1) // a moved namespace comes from another log
 	t.set(keyPackagesKey(c.Device), encodeRecord(rec))
 	return command.Result{}.WithUpload(rec.Upload)
+}
+
+// noteUpload records the login of the packages from an index on. It forgets the packages that are gone.
+func (p *KeyPackages) noteUpload(c *command.AddKeyPackages, from int) {
+	hashes := make([]uint64, len(p.Unused))
+	for i, one := range p.Unused {
+		hashes[i] = hashKeyPackage(one)
+	}
+	isGone := func(hash uint64) bool { return !slices.Contains(hashes[:from], hash) }
+	for i := range p.Uploads {
+		p.Uploads[i].Hashes = slices.DeleteFunc(p.Uploads[i].Hashes, isGone)
+	}
+	if c.Login != nil {
+		p.Uploads = append(p.Uploads, keyUpload{Login: *c.Login, Hashes: hashes[from:]})
+	}
+	p.Uploads = slices.DeleteFunc(p.Uploads, func(u keyUpload) bool { return len(u.Hashes) == 0 })
+	if c.LastResort != "" {
+		p.LastResortLogin = c.Login
+	}
+}
+
+// endKeyPackages removes the packages of a device whose login ends. That can be the login of another device.
+func (t *tx) endKeyPackages(id SessionID, ends func(device string, by *command.Login) bool) {
+	hasEnded := func(by *command.Login) bool {
+		return by != nil && (ends(id.Client, by) || (by.Client != "" && ends(by.Client, by)))
+	}
+	var rec KeyPackages
+	t.getRecord(keyPackagesKey(id), &rec)
+	var kept []keyUpload
+	var ended []uint64
+	for _, u := range rec.Uploads {
+		if hasEnded(&u.Login) {
+			ended = append(ended, u.Hashes...)
+		} else {
+			kept = append(kept, u)
+		}
+	}
+	if hasEnded(rec.LastResortLogin) {
+		rec.LastResort, rec.LastResortLogin = "", nil
+	} else if ended == nil {
+		return
+	}
+	rec.Uploads = kept
+	rec.Unused = slices.DeleteFunc(rec.Unused, func(p string) bool { return slices.Contains(ended, hashKeyPackage(p)) })
+	rec.Upload = max(t.index, rec.Upload+1) // a claim must read the list again
+	t.set(keyPackagesKey(id), encodeRecord(rec))
 }
 
 func (p *KeyPackages) isTooLarge() bool {

@@ -63,6 +63,7 @@ const (
 	prefixPlacement     = '5'
 	prefixStream        = '6'
 	prefixKeyPackages   = '7'
+	prefixDeletedSource = '8'
 	prefixBackupState   = '9'
 	prefixClaim         = 'n'
 	prefixPlain         = 't'

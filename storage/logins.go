@@ -123,6 +123,9 @@ func (t *tx) logout(c *command.Logout) command.Result {
 	default:
 		return command.Result{Outcome: command.Conflict, Detail: "a logout must name a device or a token, or be for all of them"}
 	}
+	if c.Password != "" { // the line in the users file may now be another person's
+		t.endMadeLinks(rec)
+	}
 	t.setUser(c.Key, rec, UserChange{Ended: true})
 	return command.Result{TS: t.now}
 }
@@ -225,6 +228,9 @@ func (t *tx) endDependants(k UserKey, e *Ending, spared *command.Login) {
 	keys := t.deviceKeys(k)
 	keys.Devices = slices.DeleteFunc(keys.Devices, func(d DeviceKeys) bool { return ends(d.Device, d.Login) })
 	t.setDeviceKeys(k, keys)
+	for _, d := range keys.Devices {
+		t.endKeyPackages(SessionID{NS: k.NS, User: k.User, Client: d.Device}, ends)
+	}
 
 	t.deletePushesIf(k, func(device string, p *Push) bool { return ends(device, p.Login) })
 
@@ -288,6 +294,7 @@ func (t *tx) endLoginsByChange(c *command.PutUser, was, next *userRecord) bool {
 		}
 		return next.Disabled
 	case next.Disabled && !wasDisabled:
+		t.endMadeLinks(next)
 		t.endAllLogins(c.Key, next, t.now, nil)
 	case c.Hash != nil && !c.Register:
 		t.endAllLogins(c.Key, next, t.now, c.Login)

@@ -71,6 +71,7 @@ func (t *tx) appendMessage(c *command.Append) command.Result {
 	e := &Entry{Type: c.Type, User: c.From.User, Device: c.Device, Collapse: c.Collapse, Expiry: t.inheritedExpiry(d, c.Type, c.Target)}
 	t.pushEntry(d, e, c.From, role, tailWithFiles(tail, files), c.TTL)
 	t.attachFiles(d.key, e, files)
+	t.endMailedLogins(d, e)
 	if c.CID != "" {
 		t.storeCID(d, c, e)
 	}

@@ -324,6 +324,10 @@ func otherRecords() []recordKind {
 		{ // 5 ns 00: whether this cluster serves a namespace; without a name, all that have no record (placement.go)
 			prefix: string(prefixPlacement), owner: ofCluster, cbor: []any{Placement{}}, check: isRecord[Placement],
 		},
+		{ // 8 ns 00 hash: an imported user or room that was deleted, by its id in the other system (import_sources.go)
+			prefix: string(prefixDeletedSource), owner: ofCluster,
+			cbor: []any{deletedSource{}}, check: isRecord[deletedSource],
+		},
 		{ // O id: item of the outbox, until the leader has proposed its follow-up (outbox.go)
 			prefix: string(prefixOutbox), owner: ofCluster, cbor: []any{outboxItem{}}, check: (*verifier).outbox, isNumbered: true,
 			deleteUser: duty{by: "followUp"}, exportUser: isDelivery,

@@ -37,6 +37,12 @@ var rulesOfLevels = map[string]string{
 	"trim":             "TestUnreadBeforeLevel2",
 	"writeMarks":       "TestUnreadBeforeLevel2",
 
+	"addKeyPackages":    "TestKeyPackagesNameTheirLoginFromLevel5",
+	"endMadeLinks":      "TestDeletionEndsLinksAndSourcesFromLevel5",
+	"noteDeletedSource": "TestDeletionEndsLinksAndSourcesFromLevel5",
+	"openImported":      "TestImportAddsNoDeletedUserFromLevel5",
+	"endMailedLogins":   "TestContactEndsMailedLoginsFromLevel5",
+
 	"active":       "TestDeletedUserLeavesNoLateRecordsFromLevel2",
 	"deleteCounts": "TestDeletedUserLeavesNoLateRecordsFromLevel2",
 	"setPush":      "TestDeletedUserLeavesNoLateRecordsFromLevel2",

@@ -49,6 +49,9 @@ type userRecord struct {
 	Link       *PasswordLink       `cbor:"83,keyasint,omitempty"` // since level 4
 	KeysVer    uint64              `cbor:"84,keyasint,omitempty"` // since level 4: number of changes of the published keys
 	Creation   Creation            `cbor:"85,keyasint,omitempty"` // since level 5
+
+	// Lapses counts how often the user was deleted or disabled, or their hash left the users file. Since level 5.
+	Lapses uint64 `cbor:"89,keyasint,omitempty"`
 }
 
 func userKey(k UserKey) []byte { return appendName(key(prefixUser, k.NS), k.User) }
@@ -180,6 +183,9 @@ func (t *tx) putUser(c *command.PutUser) command.Result {
 		return command.Result{Outcome: command.Forbidden, Detail: "only the user and admins can change a user"}
 	}
 	rec := t.user(c.Key)
+	if c.IsNew && !t.isNameFree(c, rec) {
+		return refused("the name %s was taken meanwhile; choose another", c.Key.User)
+	}
 	if r := t.checkPasswordLink(c, rec); r.Outcome != command.Done {
 		return r
 	}
@@ -215,7 +221,7 @@ func (t *tx) putUser(c *command.PutUser) command.Result {
 		next.Disabled = *c.Disabled
 	}
 	if c.Link != nil {
-		next.Link = &PasswordLink{Sum: c.Link, Until: t.now + min(c.LinkTTL, maxTTL*1000)}
+		next.Link = t.newPasswordLink(c)
 	}
 	if rec != nil && !created && equalUsers(rec, &next) {
 		return command.Result{Present: true, TS: rec.Updated}

@@ -56,6 +56,9 @@ func (t *tx) deleteUser(c *command.DeleteUser) command.Result {
 	}
 	t.cacheAccount(c.Key, next) // before the sessions end, so that they publish no wills
 	t.endTokens(next)
+	next.Lapses = rec.Lapses
+	t.endMadeLinks(next)
+	t.noteDeletedSource(c.Key.NS, sourceOfUser(rec), c.Mode)
 	t.deleteRecords(&deleteTarget{user: c.Key, was: rec, next: next})
 	t.changed.Deletions = true
 	return command.Result{TS: t.now}

@@ -9,6 +9,12 @@ const (
 	TalkPrefix    = "talk."       // with the same id, the room of their conversation
 )
 
+// TypeContact is the type of the message in which a visitor leaves a mail address.
+const TypeContact = "contact"
+
+// MailDevice is the device of all tokens that a desk has mailed to a visitor.
+const MailDevice = "mail~"
+
 // anonymousIDLength is the length of the random id of an anonymous visitor. The id of a customer is longer.
 const anonymousIDLength = 16
 

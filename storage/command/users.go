@@ -93,9 +93,26 @@ type PutUser struct {
 	Link    []byte `cbor:"12,keyasint,omitempty"` // hash of a new password link
 	LinkTTL int64  `cbor:"13,keyasint,omitempty"` // ms
 	IfLink  []byte `cbor:"14,keyasint,omitempty"` // hash of the link that the user must have now
+
+	// Since level 5.
+	LinkMaker *LinkMaker `cbor:"58,keyasint,omitempty"` // with Link
+	IsNew     bool       `cbor:"59,keyasint,omitempty"` // the name must be free, as Store.IsNameFree defines it
+}
+
+// LinkMaker is the admin or service key that has made a password link. It has the source of their role, and nothing
+// of their login, since the link outlives a logout.
+type LinkMaker struct {
+	User        string `cbor:"1,keyasint"`
+	Method      string `cbor:"2,keyasint"`           // of the authentication
+	Key         string `cbor:"3,keyasint,omitempty"` // hash of the service key
+	Signer      string `cbor:"4,keyasint,omitempty"` // fingerprint of the issuer's key that has signed the role
+	AdminByHook bool   `cbor:"5,keyasint,omitempty"`
 }
 
 func (c *PutUser) fieldsSince() int {
+	if c.LinkMaker != nil || c.IsNew {
+		return 5
+	}
 	if c.Link != nil || c.LinkTTL != 0 || c.IfLink != nil {
 		return 4
 	}
