@@ -111,7 +111,13 @@ func CheckVisitorPublish(id identity.Identity, t topic.Publish, isWill bool) *pr
 }
 
 // TypeContact is the type of the message in which a visitor leaves a mail address.
-const TypeContact = "contact"
+const TypeContact = command.TypeContact
+
+// IsMailedLogin reports whether a visitor has come by the link in a mail. Nobody verifies the address, so this can be
+// a stranger. Such a login must neither outlive a corrected address nor end the visitor's own.
+func IsMailedLogin(id identity.Identity) bool {
+	return id.Visitor && id.TokenDevice == command.MailDevice
+}
 
 // visitorTypes has the types of the messages of visitors.
 var visitorTypes = []string{envelope.TypeText, TypeContact, "rating", "handover"}
@@ -121,6 +127,8 @@ func CheckVisitorMessage(id identity.Identity, m *envelope.Message) error {
 	switch {
 	case !slices.Contains(visitorTypes, m.Type):
 		return problem.New(problem.Forbidden, "Visitors can send only messages of the types %s.", strings.Join(visitorTypes, ", "))
+	case m.Type == TypeContact && IsMailedLogin(id):
+		return problem.New(problem.Forbidden, "The link in a mail cannot change the address; use the chat on the site.")
 	case len(m.Mentions) > 0, m.TTL != 0, m.CollapseKey != "", m.Thread != 0, m.IsSilent:
 		return RefuseVisitor(id, "send mentions, ttl, silent, collapse_key or thread")
 	}

@@ -129,6 +129,8 @@ func (s *Service) Logout(ctx context.Context, id auth.Identity, in LogoutInput) 
 		return LoggedOut{}, problem.New(problem.Unsupported, "A service key cannot log out; remove it from auth.service_keys_file, or name a user.")
 	case in.User != id.User && !id.Admin:
 		return LoggedOut{}, problem.New(problem.Forbidden, "Only admins may log out other users.")
+	case in.All && hooks.IsMailedLogin(id):
+		return LoggedOut{}, problem.New(problem.Forbidden, "The link in a mail cannot end other logins; leave out all.")
 	case id.Visitor && in.Device != "": // each name would add a record
 		return LoggedOut{}, hooks.RefuseVisitor(id, "log out other devices")
 	case !topic.ValidUser(in.User):

@@ -15,7 +15,7 @@ import (
 
 // Lifetimes of the tokens of visitors.
 const (
-	VisitorTTL    = 30 * 24 * time.Hour // of an anonymous visitor; each renewal begins it again
+	VisitorTTL    = 30 * 24 * time.Hour // of an anonymous visitor; a renewal begins it again, except for a mail's link
 	identifiedTTL = 12 * time.Hour      // of a visitor whom the site has identified; only the site can extend it
 
 	maxCustomerTTL = time.Hour // of the token with which a site identifies its customer
@@ -33,9 +33,9 @@ func (c *Chain) VisitorToken(id Identity) (token string, expires time.Time, err 
 	ttl := VisitorTTL
 	if id.Method == MethodIdentified {
 		ttl = identifiedTTL
-		if !id.Expires.IsZero() {
-			ttl = clock.Until(id.Expires) + time.Second/2 // issue rounds down
-		}
+	}
+	if !id.Expires.IsZero() && (id.Method == MethodIdentified || hooks.IsMailedLogin(id)) {
+		ttl = clock.Until(id.Expires) + time.Second/2 // issue rounds down
 	}
 	if id.TokenID == "" {
 		if id, err = c.now(id); err != nil {

@@ -129,7 +129,8 @@ func (v *Visitors) continueAs(ctx context.Context, customer, caller auth.Identit
 		return customer, v.Calls.StoreError(err)
 	}
 	next := all[0]
-	if caller.Method == auth.MethodVisitor && caller.Namespace == customer.Namespace && !next.isBanned {
+	isOwnLogin := caller.Method == auth.MethodVisitor && !hooks.IsMailedLogin(caller)
+	if isOwnLogin && caller.Namespace == customer.Namespace && !next.isBanned {
 		c, err := v.findAdoptable(customer, caller)
 		if err != nil {
 			return customer, v.Calls.StoreError(err)

@@ -135,6 +135,10 @@ func (c *mailCheck) mailAnswers(ctx context.Context, to Contact, answers []*stor
 	if err != nil {
 		return tried{}, err
 	}
+	// A correction of the address ends only older tokens. One that came just before this mail's token must stop the mail.
+	if now, err := ReadContact(c.Store, c.room.Key, visitorOf(c.id)); err != nil || now != to {
+		return tried{status: mailDelayed, retryAt: c.Leader.LogTime()}, err
+	}
 	m.ID = c.mailID(to.Email, answers[len(answers)-1].Seq)
 	return c.deliver(ctx, c.id, m, mailbox, visitorMailsPerDay)
 }

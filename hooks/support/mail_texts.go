@@ -98,7 +98,10 @@ func (c *mailCheck) conversationURL() (string, error) {
 		}
 		return "", nil
 	}
-	token, _, err := c.Mailer.Token(auth.Identity{Namespace: c.Desk.Namespace, User: visitorOf(c.id), Visitor: true, Method: auth.MethodVisitor})
+	token, _, err := c.Mailer.Token(auth.Identity{
+		Namespace: c.Desk.Namespace, User: visitorOf(c.id), Visitor: true, Method: auth.MethodVisitor,
+		TokenDevice: command.MailDevice,
+	})
 	// Mail programs leave a last - or _ of a token out of the link.
 	return c.panelURL() + "#visitor=" + token + "&by=mail", err
 }

@@ -2,6 +2,7 @@ package desk
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"io"
 	"mime"
@@ -14,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/madang-chat/madang/hooks/support"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/smtptest"
@@ -113,6 +115,47 @@ func (c *talk) expectMailStatus(want any) {
 	if state, _ := c.state(c.room, "mail"); state["status"] != want {
 		c.t.Fatalf("the state of the mail is %v, want %v", state, want)
 	}
+}
+
+func TestCorrectedAddressLogsTheStrangerOut(t *testing.T) {
+	withMail(t, func(t *testing.T, s *shop, box *postbox) {
+		c, _ := s.answeredTalk("kim@wrong.example")
+		link := box.after(mailAfter+time.Second, 1)[0].token("visitor")
+		renew := func(token string) (login support.VisitorLogin) {
+			s.check(json.Unmarshal([]byte(chat.MustRequest(t, s.node, token, "POST /support/shop/visitor", "{}")), &login))
+			return login
+		}
+		expectRefusal := func(token, line, body, want string) {
+			t.Helper()
+			if code, _ := chat.Request(t, s.node, token, line, body).Code(); code != want {
+				t.Errorf("%s: %q, want %s", line, code, want)
+			}
+		}
+		first := renew(link)
+		sim.Sleep(t, 5*time.Second)
+		if next := renew(first.Token); next.ExpiresAt != first.ExpiresAt {
+			t.Errorf("a renewal has moved the end from %d to %d", first.ExpiresAt, next.ExpiresAt)
+		}
+		expectRefusal(first.Token, "POST /auth/logout", `{"all":true}`, "forbidden")
+		own := s.tokens[c.visitor]
+		stranger := s.talkOf(c.room.Room, first.Token)
+		if reason := stranger.publish("contact", object{"email": "eve@example.com"}); reason != 0x87 {
+			t.Errorf("the stranger's address gets the reason code %#x", reason)
+		}
+
+		s.tokens[c.visitor] = own
+		c.send(c.visitor, "contact", object{"email": "kim@example.com"})
+		for _, token := range []string{link, first.Token} {
+			expectRefusal(token, "GET /rooms/"+c.room.Room+"/messages", "", "unauthenticated")
+		}
+		sim.Eventually(t, "the stranger is disconnected", func() bool { return !stranger.client.Alive() })
+		c.say(c.visitor)
+		c.say("ann")
+		m := box.after(mailAfter+time.Second, 1)[0]
+		if m.Get("To") != "<kim@example.com>" || renew(m.token("visitor")).Room != c.room.Room {
+			t.Errorf("the next mail is %v", m)
+		}
+	})
 }
 
 func TestMissedAnswerIsMailedOnce(t *testing.T) {
