@@ -30,6 +30,7 @@ type Tokens interface {
 	HashPassword(ctx context.Context, password string) (string, error)
 	MaySetPassword(by auth.Identity, ns, user string) error
 	CheckPassword(ctx context.Context, id auth.Identity, password string, addr netip.Addr) (hash string, err error)
+	RecheckLinkMaker(ns string, link *storage.PasswordLink) (auth.Identity, error)
 	Imitates(ns, user string) bool
 	TokenLife() time.Duration
 	RegisterToken(ns, user string, ttl time.Duration) (token string, expires time.Time, err error)
@@ -51,6 +52,8 @@ type Config struct {
 	Node      string        // shown by whoami; "" = not shown
 	Register  string        // who may register: RegisterOpen, RegisterToken, RegisterClosed (the default)
 	Registers *quota.Quotas // limits for registrations per address; nil = no limits
+
+	MinPasswordLength int // characters of a new password
 }
 
 // Service implements the calls about accounts. It is safe for concurrent use.

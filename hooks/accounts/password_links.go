@@ -28,6 +28,10 @@ type PasswordLinkInput struct {
 	User  string   `json:"user" doc:"name of the user; one who does not exist is created"`
 	TTL   int64    `json:"ttl,omitempty" doc:"seconds for which the link is valid; 0 = 7 days"`
 	Rooms []string `json:"rooms,omitempty" doc:"rooms to which the user is invited at once"`
+
+	IsNew   bool   `json:"new,omitempty" doc:"invite a new person: refuse a name that is in use, also in another case"`
+	Name    string `json:"name,omitempty" doc:"display name"`
+	SlackID string `json:"slack_id,omitempty" doc:"with new: an imported person, whose unused account counts as free"`
 }
 
 // PasswordLink is a new link that sets a password.
@@ -72,25 +76,60 @@ func (s *Service) CreatePasswordLink(
 			return PasswordLink{}, err
 		}
 	}
-	for _, room := range in.Rooms {
-		if _, err := s.calls.RoomInvite(ctx, id, calls.OnUserInput{Room: room, User: in.User}); err != nil {
-			return PasswordLink{}, err
-		}
-	}
 	raw := make([]byte, linkSecretBytes)
 	_, _ = rand.Read(raw) // never fails
 	raw = append(raw, id.Namespace+"/"+in.User...)
 	sum := sha256.Sum256(raw)
-	u, err := s.putUser(ctx, &command.PutUser{
+	cmd := &command.PutUser{
 		Key: storage.UserKey{NS: id.Namespace, User: in.User}, By: calls.ActorOf(id),
 		Link: sum[:], LinkTTL: ttl.Milliseconds(),
-	})
+	}
+	if s.calls.Level() >= 5 {
+		cmd.LinkMaker = auth.LinkMakerOf(id)
+	}
+	if in.Name != "" {
+		if err := s.setName(id, cmd, in.Name); err != nil {
+			return PasswordLink{}, err
+		}
+	}
+	u, err := s.commitLink(ctx, id, cmd, &in)
 	if err != nil {
 		return PasswordLink{}, err
 	}
 	token := linkEncoding.EncodeToString(raw)
 	url := s.cfg.LoginPage(id.Namespace) + "#password=" + token
 	return PasswordLink{URL: url, Token: token, ExpiresAt: u.Updated + ttl.Milliseconds()}, nil
+}
+
+// commitLink stores a link and invites its user to the rooms. A new user comes first, so that the owner of a taken
+// name gets no room. Otherwise the rooms come first, so that a refusal leaves the user's last link valid.
+func (s *Service) commitLink(
+	ctx context.Context, id auth.Identity, cmd *command.PutUser, in *PasswordLinkInput,
+) (*storage.User, error) {
+	if !in.IsNew {
+		if err := s.inviteToRooms(ctx, id, in); err != nil {
+			return nil, err
+		}
+		return s.putUser(ctx, cmd)
+	}
+	u, err := s.putNewUser(ctx, cmd, in.SlackID)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.inviteToRooms(ctx, id, in); err != nil {
+		p := calls.ProblemFrom(err)
+		return nil, problem.New(p.Code, "%s The user was created; reset their password to get a link.", p.Sentence())
+	}
+	return u, nil
+}
+
+func (s *Service) inviteToRooms(ctx context.Context, id auth.Identity, in *PasswordLinkInput) error {
+	for _, room := range in.Rooms {
+		if _, err := s.calls.RoomInvite(ctx, id, calls.OnUserInput{Room: room, User: in.User}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (s *Service) mayCreateLink(id auth.Identity, in *PasswordLinkInput) error {
@@ -104,6 +143,8 @@ func (s *Service) mayCreateLink(id auth.Identity, in *PasswordLinkInput) error {
 		return calls.Refused(command.ErrLevel)
 	case s.shared.Desks.ReservesUser(id.Namespace, in.User) || topic.IsDots(in.User) || in.User == auth.TokenUser:
 		return problem.New(problem.Forbidden, "The name %s cannot have a password; choose another.", in.User)
+	case in.SlackID != "" && !in.IsNew:
+		return problem.New(problem.BadPayload, "slack_id needs new.")
 	case len(in.Rooms) > maxLinkRooms:
 		return problem.New(problem.BadPayload, "rooms must have at most %d items.", maxLinkRooms)
 	case len(in.Rooms) > 0 && calls.LacksScope(id, auth.ScopeRooms):
@@ -137,7 +178,7 @@ func (s *Service) UsePasswordLink(ctx context.Context, _ auth.Identity, in Passw
 		}
 		out.Name = *cmd.Name
 	}
-	hash, err := s.cfg.Auth.HashPassword(ctx, in.Password)
+	hash, err := s.hashNewPassword(ctx, in.Password)
 	if err != nil {
 		return LinkedUser{}, calls.ProblemFrom(err)
 	}
@@ -190,5 +231,25 @@ func (s *Service) userOfLink(ctx context.Context, token string) (*storage.User, 
 	if err := s.cfg.Auth.MaySetPassword(auth.Identity{}, ns, user); err != nil {
 		return nil, calls.ProblemFrom(err)
 	}
-	return u, nil
+	return u, s.checkLinkMaker(u)
+}
+
+// checkLinkMaker refuses a link that its maker could not make now. A link from before level 5 names no maker.
+func (s *Service) checkLinkMaker(u *storage.User) error {
+	if u.Link.Maker == nil {
+		return nil
+	}
+	maker, err := s.cfg.Auth.RecheckLinkMaker(u.Key.NS, u.Link)
+	if err != nil {
+		if r := auth.AsRefusal(err); r.Code != auth.CodeUnauthenticated || r.IsUnserved {
+			return calls.ProblemFrom(err)
+		}
+	}
+	if maker.Service {
+		maker.Admin = maker.Admin || maker.May(auth.ScopeUsers)
+	}
+	if err != nil || maker.Namespace != u.Key.NS || s.mayCreateLink(maker, &PasswordLinkInput{User: u.Key.User}) != nil {
+		return problem.New(problem.NotFound, "This link has ended with the rights of its maker; ask an admin for a new one.")
+	}
+	return nil
 }

@@ -41,12 +41,15 @@ func (s *Service) userRows() []*calls.Call {
 			"Change a user", s.UserSet, calls.Conflict, calls.Conditional, calls.NeedsBody),
 		calls.Define("password.link", "POST /users/{user}/password-link", auth.ScopeUsers,
 			"Get a link that invites a user or resets their password, as an admin\n"+
-				"It works once. It ends the user's last link.",
+				"It works once. It ends the user's last link, and ends with the rights of its maker.",
 			s.CreatePasswordLink, calls.Creates, calls.Conflict, calls.NoQuota),
 		calls.Define("password.check", "POST /auth/password-link", 0,
 			"Get the user of a password link, without using it up", s.CheckPasswordLink, byLink),
 		calls.Define("password.set", "POST /auth/password", 0,
 			"Set a password with a link\nAll logins of the user end.", s.UsePasswordLink, byLink),
+		calls.Define("imports.check", "GET /imports/check", auth.ScopeAdmin,
+			"Check whether a name is free for an import, and whether its source was deleted, as an admin",
+			s.CheckImport, calls.Strong, calls.NoRPC),
 		calls.Define("user.delete", "DELETE /users/{user}", auth.ScopeUsers,
 			"Delete a user", s.UserDelete, calls.Conflict, calls.Conditional),
 	)

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
@@ -119,7 +120,7 @@ func (s *Service) setPassword(ctx context.Context, id auth.Identity, cmd *comman
 		}
 		cmd.IfHash = &old
 	}
-	hash, err := s.cfg.Auth.HashPassword(ctx, *in.Password)
+	hash, err := s.hashNewPassword(ctx, *in.Password)
 	if err != nil {
 		return calls.ProblemFrom(err)
 	}
@@ -127,6 +128,14 @@ func (s *Service) setPassword(ctx context.Context, id auth.Identity, cmd *comman
 		cmd.Login = s.calls.LoginOf(id)
 	}
 	return nil
+}
+
+func (s *Service) hashNewPassword(ctx context.Context, password string) (string, error) {
+	if least := s.cfg.MinPasswordLength; password != "" && utf8.RuneCountInString(password) < least {
+		return "", problem.New(problem.BadPayload,
+			"password must have at least %d characters (auth.min_password_length).", least)
+	}
+	return s.cfg.Auth.HashPassword(ctx, password)
 }
 
 // putUser commits a change and returns the changed user.

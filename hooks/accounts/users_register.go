@@ -73,7 +73,7 @@ func (s *Service) UserRegister(ctx context.Context, id auth.Identity, in UserReg
 		if err := s.cfg.Auth.MaySetPassword(id, ns, user); err != nil {
 			return calls.Profile{}, calls.ProblemFrom(err)
 		}
-		hash, err := s.cfg.Auth.HashPassword(ctx, in.Password)
+		hash, err := s.hashNewPassword(ctx, in.Password)
 		if err != nil {
 			return calls.Profile{}, calls.ProblemFrom(err)
 		}

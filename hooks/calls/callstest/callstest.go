@@ -260,6 +260,11 @@ func (t *Tokens) As(id auth.Identity, login string) (auth.Identity, error) {
 // MaySetPassword allows every password.
 func (*Tokens) MaySetPassword(auth.Identity, string, string) error { return nil }
 
+// RecheckLinkMaker returns the maker as an admin.
+func (t *Tokens) RecheckLinkMaker(ns string, link *storage.PasswordLink) (auth.Identity, error) {
+	return t.Recheck(auth.Identity{Namespace: ns, User: link.Maker.User, Admin: true})
+}
+
 // HashPassword returns "hash of " and the password.
 func (t *Tokens) HashPassword(_ context.Context, password string) (string, error) {
 	return "hash of " + password, nil

@@ -176,6 +176,7 @@ var table = []one{
 	}, once: true},
 	{rpc: "user.register", http: "POST /users", params: newName, may: anybody, once: true},
 	{rpc: "password.link", http: "POST /users/{user}/password-link", params: with("user", registered), may: administers, once: true},
+	{http: "GET /imports/check", may: administers, once: true},
 	{http: "GET /imports", may: administers, once: true},
 	{rpc: "register_token", http: "POST /auth/register_token", params: with("user", "invited"), may: administers, once: true},
 	{http: "GET /users/{user}/export", params: with("user", registered), may: administers, once: true},

@@ -215,7 +215,7 @@ var others = []string{
 	"devices.kick", "devices.kickAll", "devices.kickOf", "devices.kickAllOf", "webhooks", "webhooks.retry",
 	"support.get", "support.visitor", "support.unsubscribe",
 	// internal/test/features tries these after a deletion, and streams also with hidden history.
-	"password.link", "password.check", "password.set", "imports.list",
+	"password.link", "password.check", "password.set", "imports.list", "imports.check",
 	"message.stream", "stream.start", "stream.get", "stream.end", "stream.stop",
 	"webhooks.dead", // it lists ids; TestUserIsDeletedAsTheTableSays checks the events
 	"replay",        // it delivers as the filters do

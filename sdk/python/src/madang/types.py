@@ -1034,6 +1034,11 @@ Health = TypedDict("Health", {
     "status": str,  # the process answers
 })
 
+ImportCheck = TypedDict("ImportCheck", {
+    "free": bool,  # password.link with new accepts the name
+    "deleted": NotRequired[str],  # how the source, or else the user, was deleted
+})
+
 ImportedSource = TypedDict("ImportedSource", {
     "done": bool,  # an import has ended, so the room is open
     "last_id": str,  # id of the newest imported message, in decimal

@@ -43,6 +43,7 @@ export const routes: Record<keyof HttpCalls, [method: string, path: string, ...q
   'health': ['GET', '/health', 'check'],
   'history': ['GET', '/rooms/{room}/messages', 'before', 'after', 'around', 'limit', 'view', 'type', 'thread', 'mention', 'from_ts', 'until_ts', 'consistency'],
   'home': ['GET', '/me/home', 'limit', 'no_rooms', 'consistency'],
+  'imports.check': ['GET', '/imports/check', 'source', 'user', 'consistency'],
   'imports.list': ['GET', '/imports', 'after', 'consistency'],
   'inbox': ['GET', '/me/inbox', 'before', 'after', 'limit', 'consistency'],
   'inbox.read': ['POST', '/me/inbox/read'],

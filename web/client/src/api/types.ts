@@ -565,8 +565,14 @@ export interface MqttCalls {
   /** Get a link that invites a user or resets their password, as an admin */
   'password.link': {
     params: {
+      /** display name */
+      name?: string
+      /** invite a new person: refuse a name that is in use, also in another case */
+      new?: boolean
       /** rooms to which the user is invited at once */
       rooms?: string[] | null
+      /** with new: an imported person, whose unused account counts as free */
+      slack_id?: string
       /** seconds for which the link is valid; 0 = 7 days */
       ttl?: number
       /** name of the user; one who does not exist is created */
@@ -1597,6 +1603,18 @@ export interface HttpCalls {
     }
     result: Home
   }
+  /** Check whether a name is free for an import, and whether its source was deleted, as an admin */
+  'imports.check': {
+    params: {
+      /** a user or room in the other system, such as slack:U024BE7LH */
+      source?: string
+      /** the name that an imported user would get */
+      user?: string
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: ImportCheck
+  }
   /** List the rooms that have the history of another system, as an admin */
   'imports.list': {
     params: {
@@ -2028,8 +2046,14 @@ export interface HttpCalls {
     params: {
       /** name of the user; one who does not exist is created */
       user: string
+      /** display name */
+      name?: string
+      /** invite a new person: refuse a name that is in use, also in another case */
+      new?: boolean
       /** rooms to which the user is invited at once */
       rooms?: string[] | null
+      /** with new: an imported person, whose unused account counts as free */
+      slack_id?: string
       /** seconds for which the link is valid; 0 = 7 days */
       ttl?: number
     }
@@ -3652,6 +3676,13 @@ export interface GuestToken {
 export interface Health {
   /** the process answers */
   status: 'ok'
+}
+
+export interface ImportCheck {
+  /** how the source, or else the user, was deleted */
+  deleted?: 'anonymise' | 'erase'
+  /** password.link with new accepts the name */
+  free: boolean
 }
 
 export interface ImportsPage {
