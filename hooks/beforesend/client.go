@@ -52,6 +52,8 @@ type Client struct {
 	log   *slog.Logger
 	stats counters
 
+	onlyAdminsOverride atomic.Bool
+
 	program         *activeHook    // the hook of a Go program, asked first; nil = none
 	programFailures rate.Sometimes // limits their warnings
 
@@ -120,6 +122,13 @@ func (a *Client) Set(h *Hook) error {
 	a.replace(a.activate(*h, e))
 	return nil
 }
+
+// RestrictOverrides sets whether only admins may override the hook in a room. That holds without a hook too, so that
+// no owner turns a later hook off in advance.
+func (a *Client) RestrictOverrides(toAdmins bool) { a.onlyAdminsOverride.Store(toAdmins) }
+
+// OnlyAdminsOverride returns what RestrictOverrides has set.
+func (a *Client) OnlyAdminsOverride() bool { return a != nil && a.onlyAdminsOverride.Load() }
 
 func (a *Client) activate(h Hook, to poster) *activeHook {
 	return &activeHook{a: a, hook: h, to: httpHook{to}, limit: func() int { return h.Message }, disconnect: to.Close}

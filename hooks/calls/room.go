@@ -265,6 +265,10 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 		}
 	}
 	if in.BeforeSend != nil {
+		if !id.Admin && c.cfg.Before.OnlyAdminsOverride() {
+			return RoomInfo{}, problem.New(problem.Forbidden,
+				"Only admins may set before_send (hooks.before_send.overrides is admins); ask one.")
+		}
 		b, ok := command.ParseBeforeSend(*in.BeforeSend)
 		if !ok {
 			return RoomInfo{}, problem.New(problem.BadPayload, "before_send must be default, off, open or closed, not %.40q.", *in.BeforeSend)

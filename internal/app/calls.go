@@ -18,6 +18,7 @@ func (a *App) joinCalls(o *Options) (err error) {
 	a.accounts = accounts.New(accounts.Config{
 		Calls: a.calls, Store: a.store, Auth: a.auth, Barrier: a.barrier, LoginPage: a.loginPage, Push: a.push,
 		Node: a.nodeName(), Register: a.cfg.Auth.Register, Registers: a.quotas.registers,
+		MinPasswordLength: a.cfg.Auth.MinPasswordLength,
 	})
 	a.transfer = transfer.New(transfer.Config{
 		Calls: a.calls, Store: a.store, Barrier: a.barrier, Archive: a.archive(), AcceptsFiles: a.cfg.Files.Enabled,

@@ -24,7 +24,12 @@ func (a *App) openWebhooks() error {
 		a.before.SetProgram(a.custom.Message, func() int { return int(a.limits().Message) })
 	}
 	a.onStop("before_send", func(context.Context) error { a.before.Close(); return nil })
-	return errors.Join(a.openPushSender(), a.webhooks.Set(a.webhooksOf(a.cfg)), a.before.Set(a.beforeSendOf(a.cfg)))
+	return errors.Join(a.openPushSender(), a.webhooks.Set(a.webhooksOf(a.cfg)), a.setBeforeSend(a.cfg))
+}
+
+func (a *App) setBeforeSend(c *config.Config) error {
+	a.before.RestrictOverrides(c.Hooks.BeforeSend.Overrides == "admins")
+	return a.before.Set(a.beforeSendOf(c))
 }
 
 func (a *App) beforeSendOf(c *config.Config) *beforesend.Hook {
@@ -61,5 +66,6 @@ func (a *App) ReloadHooks(c *config.Config) error {
 	if err := a.checkFeedReaders(c); err != nil {
 		return err
 	}
-	return errors.Join(a.reloadPush(c), a.loadMail(c), a.reloadAlerts(c), a.webhooks.Set(a.webhooksOf(c)), a.before.Set(a.beforeSendOf(c)))
+	return errors.Join(a.reloadPush(c), a.loadMail(c), a.reloadAlerts(c),
+		a.webhooks.Set(a.webhooksOf(c)), a.setBeforeSend(c))
 }

@@ -140,24 +140,25 @@ func (c *Cluster) Reached() string {
 
 // Auth configures logins and rights.
 type Auth struct {
-	Trust           bool // accept any user name with any password
-	TrustNetwork    bool // trust everyone who can reach the ports
-	Guest           string
-	Admins          []string
-	Auditors        []string
-	UsersFile       string
-	ServiceKeysFile string
-	Register        string // "open", "token" or "closed"
-	OwnAttributes   []string
-	JWT             JWT
-	HTTP            AuthHTTP
-	LoginTTL        time.Duration
-	RenewalTTL      time.Duration
-	GuestTTL        time.Duration
-	HashConcurrency int
-	BackOff         bool
-	ACLFile         string
-	PlainTopics     []string
+	Trust             bool // accept any user name with any password
+	TrustNetwork      bool // trust everyone who can reach the ports
+	Guest             string
+	Admins            []string
+	Auditors          []string
+	UsersFile         string
+	ServiceKeysFile   string
+	Register          string // "open", "token" or "closed"
+	MinPasswordLength int
+	OwnAttributes     []string
+	JWT               JWT
+	HTTP              AuthHTTP
+	LoginTTL          time.Duration
+	RenewalTTL        time.Duration
+	GuestTTL          time.Duration
+	HashConcurrency   int
+	BackOff           bool
+	ACLFile           string
+	PlainTopics       []string
 
 	hasHook bool
 }

@@ -260,6 +260,12 @@ func restKeys() []*Key {
 				"always may. Keep `closed` if tokens of auth.jwt name the users, because others could take their names.",
 		},
 		{
+			Name: "auth.min_password_length", Default: "1", Min: 1,
+			field: func(c *Config) any { return &c.Auth.MinPasswordLength },
+			Doc: "Minimum number of characters of a password that a call sets. Stored passwords and the users file are " +
+				"not checked. `madang init` sets 8.",
+		},
+		{
 			Name: "auth.own_attributes", Default: "avatar,bio,lang,status,timezone",
 			field: func(c *Config) any { return &c.Auth.OwnAttributes },
 			Doc: "Attributes that users may set for themselves and that everybody sees. `*` = all except `level` and `imported_slack_id`. Admins and service " +

@@ -36,6 +36,7 @@ type BeforeSend struct {
 	CAFile       string
 	Timeout      time.Duration
 	OnFailure    string   // "open" or "closed"
+	Overrides    string   // "owners" or "admins"
 	Rooms        []string // patterns; empty = all
 	Concurrency  int
 	AllowPrivate bool
@@ -141,6 +142,11 @@ func hookKeys() []*Key {
 		{
 			Name: "hooks.before_send.rooms", Reload: true, field: func(c *Config) any { return &h(c).Rooms },
 			Doc: "Rooms whose messages are checked, such as `public.*`. Empty = all. A room can override this.",
+		},
+		{
+			Name: "hooks.before_send.overrides", Default: "owners", OneOf: []string{"owners", "admins"}, Reload: true,
+			field: func(c *Config) any { return &h(c).Overrides },
+			Doc:   "Who may set `before_send` of a room, which can turn the check off. `madang init` sets `admins`.",
 		},
 		{
 			Name: "hooks.before_send.concurrency", Default: "64", Min: 1, Reload: true, field: func(c *Config) any { return &h(c).Concurrency },

@@ -69,8 +69,13 @@ auth:
   service_keys_file: {{quote (.Path "service.keys")}}
   admins: [{{quote .Admin}}]
   register: closed # only admins add users; open = anybody can register
+  min_password_length: 8
   jwt:
     refuse_anonymous: true # takes effect if you add Firebase or Supabase as issuer
+
+hooks:
+  before_send:
+    overrides: admins # if you add this hook, the owners of rooms cannot turn it off
 
 files:
   enabled: true # users can upload pictures and files

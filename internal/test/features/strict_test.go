@@ -1,0 +1,36 @@
+package features
+
+import (
+	"testing"
+
+	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/internal/test/testcluster"
+)
+
+func TestNewPasswordsHaveTheMinimumLength(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		boss := caller{t: t, node: testcluster.Start(t, installed(t, "auth.min_password_length=8"))}.logIn("boss", "first")
+		const short = "가나다라마바사"
+		refusal := []string{code("bad_payload"), "auth.min_password_length"}
+		boss.expect("POST /users", credentials("ann", short), refusal...)
+		boss.expect("PATCH /users/boss", `{"password":"`+short+`"}`, refusal...)
+		token := boss.link("ann", "{}")
+		boss.useLink(token, short, refusal...)
+		boss.useLink(token, short+"아")
+	})
+}
+
+func TestOnlyAdminsOverrideTheHook(t *testing.T) {
+	asAdmin(t, func(t *testing.T, admin caller) {
+		ann := admin.as("ann")
+		ann.expect("POST /rooms", `{"room":"r","kind":"private"}`)
+		ann.expect("PATCH /rooms/r", `{"before_send":"closed"}`)
+		admin.node.ReloadWith(writeFile(t, []byte("hooks: {before_send: {overrides: admins}}")))
+		for _, value := range []string{"off", "open", "default"} {
+			ann.expect("PATCH /rooms/r", `{"before_send":"`+value+`"}`, code("forbidden"), "hooks.before_send.overrides")
+		}
+		ann.expect("PATCH /rooms/r", `{"name":"Ours"}`, `"before_send":"closed"`)
+		admin.expect("PATCH /rooms/r", `{"before_send":"off"}`, `"before_send":"off"`)
+	})
+}
