@@ -87,12 +87,9 @@ func ProfileSize(p *Profile) int {
 	return size
 }
 
-// AttributeSlackID has the id in Slack of an imported user. It decides who gets that person's history, so users cannot set it.
-const AttributeSlackID = "imported_slack_id"
-
 // ownAttribute reports whether users may set this attribute for themselves.
 func (c *Calls) ownAttribute(name string) bool {
-	return name != storage.AttributeLevel && name != AttributeSlackID &&
+	return name != storage.AttributeLevel && name != storage.AttributeSlackID &&
 		(slices.Contains(c.cfg.OwnAttributes, name) || slices.Contains(c.cfg.OwnAttributes, "*"))
 }
 

@@ -35,6 +35,8 @@ type ImportedRoom struct {
 
 	Added   uint64 `json:"added,omitempty" doc:"new messages of a history" example:"120"`
 	Retimed uint64 `json:"retimed,omitempty" doc:"those of them that got the later time of the entry before them" example:"2"`
+
+	LeftOut []string `json:"left_out,omitempty" doc:"members of a history that were not added, because readers is keep"`
 }
 
 // ImportRoom creates a room from an export, or from the history of another system, for admins. Every entry keeps its
@@ -61,7 +63,7 @@ func (s *Service) ImportRoom(ctx context.Context, id auth.Identity, name string,
 	}
 	i := &importer{
 		service: s, cmd: command.Import{Room: k, By: calls.ActorOf(id), From: 1},
-		out: &out, before: before, members: map[string]bool{},
+		out: &out, before: before, members: map[string]bool{}, named: map[string]bool{},
 	}
 	defer func() {
 		if i.files.discard(); i.history != nil {
@@ -98,6 +100,8 @@ type importer struct {
 	// held are the lines from the first member on. They wait for the last line, since members would see the room.
 	held    []command.ImportLine
 	members map[string]bool
+
+	named map[string]bool // users in the lines so far
 
 	history *historyImport // replaces cmd if the file is a history
 }
@@ -174,6 +178,7 @@ func (i *importer) line(ctx context.Context, text []byte) error {
 	if i.history != nil || i.n == 0 && isHistoryHead(text) {
 		return i.historyLine(ctx, text)
 	}
+	i.noteUsers(text)
 	h := sha256.New()
 	h.Write(i.upto[:])
 	h.Write(text)
@@ -205,7 +210,7 @@ func (i *importer) line(ctx context.Context, text []byte) error {
 			"and import the new file. The %d lines before it were imported, and the room is not opened.", i.n+1, i.n+1, lines, i.out.Lines)
 	}
 	if err == nil {
-		err = cmp.Or(i.files.addTo(&l), i.checkMember(l.Member))
+		err = cmp.Or(i.files.addTo(&l), i.checkMember(l.Member), i.dropDeletedMember(&l))
 	}
 	if err != nil {
 		return i.refuseLine(ctx, err)
@@ -220,6 +225,11 @@ func (i *importer) line(ctx context.Context, text []byte) error {
 	if isSmall && (l.Member != nil || len(i.held) > 0) && len(i.held) < maxImportedMembers && l.FileLines == 0 {
 		i.held = append(i.held, l)
 		return nil
+	}
+	if l.End {
+		if err := i.repeatDeletions(ctx); err != nil {
+			return err
+		}
 	}
 	first := i.n - uint64(l.FileLines)
 	for ; len(i.held) > 0; i.held = i.held[1:] {

@@ -30,6 +30,7 @@ type historyImport struct {
 	out     *ImportedRoom
 	cmd     command.ImportHistory // with the head and the last id that the log has reported
 
+	head    HistoryHead
 	index   historyIndex
 	headTS  int64
 	readID  HistoryID // of the last message in the file
@@ -51,7 +52,7 @@ type pendingMessage struct {
 func (s *Service) beginHistory(
 	ctx context.Context, into *command.Import, line []byte, out *ImportedRoom,
 ) (*historyImport, error) {
-	source, room, err := parseHistoryHead(line)
+	head, room, err := parseHistoryHead(line)
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +60,8 @@ func (s *Service) beginHistory(
 		return nil, err
 	}
 	h := &historyImport{
-		service: s, out: out, cmd: command.ImportHistory{Room: into.Room, By: into.By, Source: source},
+		service: s, out: out, cmd: command.ImportHistory{Room: into.Room, By: into.By, Source: head.Source},
+		head:    head,
 		members: map[string]storage.Role{},
 	}
 	begin := h.cmd
@@ -115,6 +117,11 @@ func (h *historyImport) addMessage(m *HistoryMessage) error {
 		return err != nil || mode != ""
 	})
 	h.readID, h.waiting = m.ID, &pendingMessage{HistoryMessage: m, isSkipped: uint64(m.ID) <= h.cmd.LastID || mode == command.Erase}
+	if !h.waiting.isSkipped && len(h.pending) == 0 { // once for each command
+		if err := h.refuseOpenRoom(); err != nil {
+			return err
+		}
+	}
 	return h.nextFile()
 }
 
@@ -274,10 +281,15 @@ func (h *historyImport) readers() (all []command.HistoryMember, err error) {
 	if err == nil && len(h.members) > 0 {
 		err = h.index.load()
 	}
+	isClosed, roomErr := h.isClosedToNewMembers()
 	for _, user := range slices.Sorted(maps.Keys(h.members)) {
-		if !h.index.departed[user] {
+		switch {
+		case h.index.departed[user]:
+		case isClosed:
+			h.out.LeftOut = append(h.out.LeftOut, user)
+		default:
 			all = append(all, command.HistoryMember{User: user, Role: h.members[user]})
 		}
 	}
-	return all, err
+	return all, cmp.Or(err, roomErr)
 }

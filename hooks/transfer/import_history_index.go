@@ -23,6 +23,7 @@ type historyIndex struct {
 
 	earlier, added []importedSeq // ascending by id
 	departed       map[string]bool
+	hasOwnTexts    bool // a loaded message or edit was written in Madang
 }
 
 type importedSeq struct {
@@ -81,6 +82,8 @@ func (x *historyIndex) note(e *storage.Entry) {
 	}
 	if e.Message() && json.Unmarshal(text.Member(e.JSON, "meta"), &fields) == nil && fields.ID != 0 {
 		x.earlier = append(x.earlier, importedSeq{fields.ID, e.Seq})
+	} else if e.Erased == 0 && (e.Message() || e.Type == storage.TypeEdit) {
+		x.hasOwnTexts = true
 	}
 	if e.Type == storage.TypeSystem && json.Unmarshal(text.Member(e.JSON, "data"), &fields) == nil &&
 		slices.Contains([]string{"left", "removed", "banned"}, fields.Event) {

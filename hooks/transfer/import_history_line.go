@@ -31,7 +31,15 @@ type HistoryHead struct {
 	Version int        `json:"version"`
 	Source  string     `json:"source"`
 	Room    ExportRoom `json:"room"`
+	Readers string     `json:"readers,omitempty"` // ReadersKeep or ReadersWiden
 }
+
+// Values of HistoryHead.Readers, which concern a room of an earlier import. Without one, an import adds members, and
+// refuses messages for a room that is more open than its source.
+const (
+	ReadersKeep  = "keep"  // also add no member who would read texts that the source does not show them
+	ReadersWiden = "widen" // add all messages and members
+)
 
 // HistoryLine is a later line. Exactly one field is set.
 type HistoryLine struct {
@@ -97,20 +105,21 @@ func isHistoryHead(line []byte) bool {
 	return json.Unmarshal(line, &head) == nil && head.Madang == HistoryFormat
 }
 
-func parseHistoryHead(line []byte) (source string, room *command.ImportRoom, err error) {
-	var h HistoryHead
+func parseHistoryHead(line []byte) (h HistoryHead, room *command.ImportRoom, err error) {
 	switch err := strictLine(line, &h); {
 	case err != nil:
-		return "", nil, err
+		return h, nil, err
 	case h.Version != 1:
-		return "", nil, errors.New("this node knows only version 1 of a history")
+		return h, nil, errors.New("this node knows only version 1 of a history")
 	case !text.ValidName(h.Source, maxSource):
-		return "", nil, fmt.Errorf("source must name the room in the other system, in at most %d characters", maxSource)
+		return h, nil, fmt.Errorf("source must name the room in the other system, in at most %d characters", maxSource)
+	case h.Readers != "" && h.Readers != ReadersKeep && h.Readers != ReadersWiden:
+		return h, nil, errors.New("readers must be keep or widen")
 	case h.Room.Pinned != nil || h.Room.HistoryFrom != 0:
-		return "", nil, errors.New("room: a history has no seqs, so pinned and history_from must be absent")
+		return h, nil, errors.New("room: a history has no seqs, so pinned and history_from must be absent")
 	}
 	room, err = parseImportRoom(&h.Room)
-	return h.Source, room, err
+	return h, room, err
 }
 
 func parseHistoryLine(line []byte) (l HistoryLine, err error) {
@@ -163,6 +172,9 @@ func (m *HistoryMessage) check() error {
 		if err := checkUserNames(r.Users...); err != nil {
 			return err
 		}
+	}
+	if m.User == storage.DeletedUser {
+		return checkUserNames(m.Mentions...)
 	}
 	return cmp.Or(checkUserNames(m.User), checkUserNames(m.Mentions...))
 }

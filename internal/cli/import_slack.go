@@ -24,9 +24,10 @@ type slackImport struct {
 	importTarget
 	slack.Options
 
-	isDryRun  bool
-	linksFile string
-	bar       *shell.Bar
+	isDryRun    bool
+	linksFile   string
+	linksGuests bool
+	bar         *shell.Bar
 }
 
 func newImportCommand() *cobra.Command {
@@ -54,6 +55,10 @@ func newImportCommand() *cobra.Command {
 	fl.StringToStringVar(&s.UserIDs, "map", map[string]string{}, "give a user of Slack another name, as `SLACK=USER`; repeat it in each run")
 	fl.BoolVar(&s.SkipsFiles, "skip-files", false, "import only links to the files in the export")
 	fl.StringVar(&s.linksFile, "links", "", "new CSV `file` with a password link for each imported person who has no password")
+	fl.BoolVar(&s.linksGuests, "link-guests", false, "also write links for guests, who can then read all public rooms")
+	fl.BoolVar(&s.MergesUsers, "merge-users", false, "give existing users the history of their names in Slack")
+	fl.BoolVar(&s.IncludesDeleted, "include-deleted", false, "also import users and rooms that were deleted here")
+	fl.BoolVar(&s.WidensAccess, "widen-access", false, "also add messages and members if that gives a text more readers")
 	group := shell.NewGroup("import", "Move the history of another chat into Madang")
 	group.AddCommand(cmd)
 	return group
@@ -99,15 +104,10 @@ func (s *slackImport) run(file string) error {
 	return nil
 }
 
-// matchWithNode gives each room a free id, and reports the users who exist already.
+// matchWithNode gives each room a free id, and leaves out the rooms that must get no messages.
 func (s *slackImport) matchWithNode(c *slack.Converter) error {
 	if c.Files > 0 && !s.hasFiles {
 		return errors.New("the export has files, and the node accepts none; set files.enabled, or give --skip-files")
-	}
-	for _, u := range c.Users {
-		if p, exists := s.users[u.ID]; exists && slackIDOf(p) != u.SlackID {
-			s.printLine(fmt.Sprintf("user %s exists, and gets the rooms of %s (%s); --map gives another person another name", u.ID, u.Name, u.SlackID))
-		}
 	}
 	used := map[string]bool{}
 	for _, r := range c.Rooms {
@@ -121,7 +121,8 @@ func (s *slackImport) matchWithNode(c *slack.Converter) error {
 		}
 		used[r.ID] = true
 	}
-	return nil
+	s.reportOutsiders(c.Users)
+	return s.leaveOutRooms(c)
 }
 
 // report prints the counts, and returns that of the messages.
@@ -155,6 +156,10 @@ func (s *slackImport) importAll(c *slack.Converter, total int) error {
 		if err != nil {
 			return fmt.Errorf("room %s: %w", r.ID, err)
 		}
+		for _, user := range got.LeftOut {
+			s.printLine(fmt.Sprintf("room %s: %s was not added, because the room is private here and differs from Slack; "+
+				"invite them, or give --widen-access", r.ID, user))
+		}
 		if sent, added = sent+r.Len(), added+got.Added; got.Retimed > 0 {
 			s.printLine(fmt.Sprintf(retimedNote, r.ID, got.Retimed))
 		}
@@ -162,5 +167,7 @@ func (s *slackImport) importAll(c *slack.Converter, total int) error {
 	if s.printLine(fmt.Sprintf("imported: %d messages", added)); s.linksFile == "" {
 		return nil
 	}
-	return s.writeLinks(s.linksFile, c.Users)
+	return s.writeLinks(s.linksFile, slices.DeleteFunc(c.Users, func(u *slack.User) bool {
+		return !u.IsActive || (u.IsGuest && !s.linksGuests)
+	}))
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/madang-chat/madang/hooks/transfer"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/slack"
+	"github.com/madang-chat/madang/storage"
 )
 
 // maxImportWaits limits how often one request of an import is repeated.
@@ -59,9 +60,9 @@ func isRefusal(err error, code string) bool {
 	return ok && refused.code == code
 }
 
-// slackIDOf returns the id in Slack of a user whom an import has created.
+// slackIDOf returns the id in Slack of an imported user. That of a merged user has a prefix.
 func slackIDOf(p calls.Profile) string {
-	return strings.Trim(string(p.Attributes[calls.AttributeSlackID]), `"`)
+	return strings.Trim(string(p.Attributes[storage.AttributeSlackID]), `"`)
 }
 
 // load reads the limits, the users and the earlier imports.
@@ -88,16 +89,28 @@ func (t *importTarget) load(o *slack.Options) error {
 			return fmt.Errorf("list the users: %w", err)
 		}
 		for _, p := range page.Users {
-			if t.users[p.User] = p; slackIDOf(p) != "" { // a new name in Slack makes no second user
-				o.KnownUserIDs[slackIDOf(p)] = p.User
+			t.users[p.User] = p
+			id, isMerged := strings.CutPrefix(slackIDOf(p), storage.MergedPrefix)
+			if isMerged || (id != "" && o.KnownUserIDs[id] == "") { // a new name in Slack makes no second user
+				o.KnownUserIDs[id] = p.User
 			}
 		}
 		after, hasMore = page.Next, page.More
 	}
+	o.Check = t.check
 	var quota files.FileQuota
 	err := t.call(http.MethodGet, "/me/files", nil, &quota)
 	t.hasFiles, o.MaxFile = quota.Enabled, quota.MaxSize
 	return err
+}
+
+// check asks whether a name is free, and whether it or a source was deleted. load has waited for the newest writes.
+func (t *importTarget) check(source, user string) (got accounts.ImportCheck, err error) {
+	err = t.call(http.MethodGet, "/imports/check?"+url.Values{"source": {source}, "user": {user}}.Encode(), nil, &got)
+	if isRefusal(err, "not_found") {
+		err = errors.New("the node is too old to check which names are free; upgrade it, or give --server a newer node")
+	}
+	return got, err
 }
 
 func (t *importTarget) hasRoom(id string) (bool, error) {
@@ -108,17 +121,32 @@ func (t *importTarget) hasRoom(id string) (bool, error) {
 	return true, err
 }
 
-// createUser adds a user who is missing. It does not register them, since that would bring a deleted user back.
+// invite gets a link for a person, unless another person has their name. It can be repeated.
+func (t *importTarget) invite(u *slack.User, name string, ttl int) (link accounts.PasswordLink, err error) {
+	body := map[string]any{"new": true, "slack_id": u.SlackID, "name": name, "ttl": ttl}
+	err = t.call(http.MethodPost, "/users/"+url.PathEscape(u.ID)+"/password-link", body, &link)
+	return link, err
+}
+
+// createUser adds a user who is missing. A merged user gets only the id in Slack, so that their deletion covers it.
 func (t *importTarget) createUser(u *slack.User) error {
-	if _, exists := t.users[u.ID]; exists {
+	if u.Deleted != "" || slackIDOf(t.users[u.ID]) != "" {
 		return nil
+	}
+	attributes := map[string]string{storage.AttributeSlackID: u.SlackID}
+	change := map[string]any{"attributes": attributes}
+	if u.IsMerged {
+		attributes[storage.AttributeSlackID] = storage.MergedPrefix + u.SlackID
+	} else {
+		// The invitation claims the name; nobody gets its link. An admin by auth.http may make no links.
+		if _, err := t.invite(u, u.Name, 1); err != nil && !isRefusal(err, "forbidden") {
+			return err
+		}
+		change["name"] = u.Name
 	}
 	var p calls.Profile
-	attributes := map[string]string{calls.AttributeSlackID: u.SlackID}
-	err := t.call(http.MethodPatch, "/users/"+url.PathEscape(u.ID), map[string]any{"name": u.Name, "attributes": attributes}, &p)
-	if t.users[u.ID] = p; isRefusal(err, "not_found") {
-		return nil
-	}
+	err := t.call(http.MethodPatch, "/users/"+url.PathEscape(u.ID), change, &p)
+	t.users[u.ID] = p
 	return err
 }
 
@@ -147,18 +175,20 @@ func (t *importTarget) importRoom(id string, write func(io.Writer) error) (got t
 	return got, err
 }
 
-// writeLinks writes a password link for each person whom an import has created, and who has no password yet.
+// writeLinks writes a password link for each person whom an import has created, and whose account nobody has used.
 func (t *importTarget) writeLinks(name string, users []*slack.User) error {
 	cell := func(s string) string { return strings.TrimLeft(s, "=+-@\t\r ") } // a spreadsheet would run a formula
 	rows := [][]string{{"user", "name", "email", "link"}}
 	for _, u := range users {
-		if p := t.users[u.ID]; !u.IsActive || slackIDOf(p) != u.SlackID || p.Password {
+		if p := t.users[u.ID]; slackIDOf(p) != u.SlackID || p.Password {
 			continue
 		}
-		var link accounts.PasswordLink
-		if err := t.call(http.MethodPost, "/users/"+url.PathEscape(u.ID)+"/password-link", struct{}{}, &link); err == nil {
+		if link, err := t.invite(u, "", 0); err == nil {
 			rows = append(rows, []string{cell(u.ID), cell(u.Name), cell(u.Email), link.URL})
-		} else if !isRefusal(err, "conflict") { // the user is disabled, or is in the users file
+		} else if isRefusal(err, "conflict") {
+			fmt.Fprintf(t.cmd.OutOrStdout(), "user %s gets no link, because the account is in use, disabled or in the "+
+				"configuration; `madang user recover` makes one\n", u.ID)
+		} else {
 			return fmt.Errorf("link for %s: %w", u.ID, err)
 		}
 	}

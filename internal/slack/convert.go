@@ -16,9 +16,11 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/madang-chat/madang/hooks/accounts"
 	"github.com/madang-chat/madang/hooks/transfer"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // Options say what the node has and accepts.
@@ -29,6 +31,12 @@ type Options struct {
 	MaxMessage   int               // bytes; 0 = no limit
 	MaxFile      int64             // likewise
 	SkipsFiles   bool
+
+	MergesUsers     bool // an existing user gets the history of the person with their name in Slack
+	IncludesDeleted bool // users and rooms return although they were deleted in Madang
+	WidensAccess    bool // rooms of an earlier import get all messages and members
+
+	Check func(source, user string) (accounts.ImportCheck, error) // asks the node; nil = all names are free
 
 	Note     func(line string)     // gets each thing that is not imported as it is
 	Progress func(done, total int) // of the rooms that are read
@@ -47,6 +55,9 @@ type Converter struct {
 	export fs.FS
 	users  map[string]*User // by the id in Slack
 	rooms  map[string]*Room // likewise
+
+	taken    map[string]bool // ids of users
+	checkErr error           // the first of Options.Check
 
 	spool  *os.File
 	writer *bufio.Writer
@@ -73,7 +84,7 @@ func Convert(ctx context.Context, export fs.FS, o Options) (_ *Converter, err er
 	}
 	_ = os.Remove(c.spool.Name()) // so a killed process leaves no messages; Windows refuses that until Close
 	c.writer = bufio.NewWriter(c.spool)
-	if err := cmp.Or(c.readFolders(ctx), spoolError(c.writer.Flush())); err != nil {
+	if err := cmp.Or(c.readFolders(ctx), c.checkErr, spoolError(c.writer.Flush())); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
 	return c, nil
@@ -157,6 +168,9 @@ func (c *Converter) add(r *Room, dir string, m *message) error {
 	case uint64(m.TS) <= c.Options.LastIDs[r.Source]:
 		c.Known++
 		return nil
+	case c.writerOf(m).Deleted == command.Erase:
+		c.Dropped["messages of erased users"]++
+		return nil
 	}
 	converted, paths, err := c.convert(r, dir, m)
 	if err != nil {
@@ -182,7 +196,13 @@ func (c *Converter) add(r *Room, dir string, m *message) error {
 func (c *Converter) WriteHistory(to io.Writer, r *Room, progress func(done int)) error {
 	w := bufio.NewWriterSize(to, 64<<10)
 	lines := json.NewEncoder(w)
-	if err := lines.Encode(r.head()); err != nil {
+	head := r.head()
+	if c.Options.WidensAccess {
+		head.Readers = transfer.ReadersWiden
+	} else if _, isImported := c.Options.LastIDs[r.Source]; isImported {
+		head.Readers = transfer.ReadersKeep
+	}
+	if err := lines.Encode(head); err != nil {
 		return err
 	}
 	for i, m := range r.messages {

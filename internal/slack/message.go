@@ -103,15 +103,20 @@ func joinLines(lines ...string) string {
 	return strings.Join(slices.DeleteFunc(lines, func(l string) bool { return l == "" }), "\n")
 }
 
+func (c *Converter) writerOf(m *message) *User {
+	name := cmp.Or(m.UserProfile.shownName(), m.BotProfile.Name, m.Username)
+	return c.user(cmp.Or(m.User, m.Comment.User, m.BotID, "app"), name)
+}
+
 // convert returns the line of a message, and the paths of its files in the export.
 func (c *Converter) convert(r *Room, dir string, m *message) (out *transfer.HistoryMessage, paths []string, err error) {
-	from := c.user(cmp.Or(m.User, m.Comment.User, m.BotID, "app"), cmp.Or(m.UserProfile.shownName(), m.BotProfile.Name, m.Username))
+	from := c.writerOf(m)
 	out = &transfer.HistoryMessage{
 		ID: transfer.HistoryID(m.TS), TS: m.TS.milliseconds(), User: from.ID, Name: from.Name,
 		InRoom: m.Subtype == "thread_broadcast",
 		Pinned: slices.Contains(m.PinnedTo, r.listed.ID) || slices.Contains(r.listed.Pins, pin{m.TS}),
 	}
-	if m.User == "" {
+	if m.User == "" && from.Deleted == "" {
 		out.Name = cmp.Or(cleanName(m.Username, maxUserName), out.Name)
 	}
 	if m.Thread != m.TS {
@@ -121,7 +126,9 @@ func (c *Converter) convert(r *Room, dir string, m *message) (out *transfer.Hist
 	for _, given := range m.Reactions {
 		reaction := transfer.HistoryReaction{Emoji: text.FirstBytes(emojiOf(given.Name), envelope.MaxEmoji)}
 		for _, id := range given.Users {
-			reaction.Users = append(reaction.Users, c.user(id, "").ID)
+			if u := c.user(id, ""); u.Deleted == "" {
+				reaction.Users = append(reaction.Users, u.ID)
+			}
 		}
 		out.Reactions = append(out.Reactions, reaction)
 	}

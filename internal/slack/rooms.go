@@ -12,6 +12,7 @@ import (
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/hooks/transfer"
 	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -33,6 +34,14 @@ type Room struct {
 
 // Len returns the number of messages to import.
 func (r *Room) Len() int { return len(r.messages) }
+
+// IsPublic reports whether all members of the workspace can read the room in Slack.
+func (r *Room) IsPublic() bool { return r.settings.Kind == "public" }
+
+// HasReader reports whether a user of Madang is in the room in Slack. A deactivated user stays only in direct chats.
+func (r *Room) HasReader(id string) bool {
+	return slices.ContainsFunc(r.members, func(u *User) bool { return u.ID == id && (u.IsActive || r.isDirect()) })
+}
 
 type listedRoom struct {
 	ID         string   `json:"id"`
@@ -66,6 +75,8 @@ func (c *Converter) readRooms() error {
 			case c.rooms[in.ID] == nil:
 				c.rooms[in.ID] = c.newRoom(list, in)
 				c.Rooms = append(c.Rooms, c.rooms[in.ID])
+			case list != "channels.json" || in.IsPrivate: // a newer export was unpacked over an older one
+				*c.rooms[in.ID] = *c.newRoom(list, in)
 			}
 			return nil
 		})
@@ -80,7 +91,7 @@ func (c *Converter) readRooms() error {
 }
 
 func (c *Converter) newRoom(list string, in *listedRoom) *Room {
-	r := &Room{ID: fallbackID(in.ID), Source: "slack:" + in.ID, listed: in}
+	r := &Room{ID: fallbackID(in.ID), Source: storage.SlackPrefix + in.ID, listed: in}
 	var names []string
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(in.Members))) {
 		u := c.user(id, "")
@@ -91,7 +102,8 @@ func (c *Converter) newRoom(list string, in *listedRoom) *Room {
 	}
 	if list == "dms.json" || list == "mpims.json" {
 		r.settings.Name = strings.Join(names, ", ")
-		if n := len(r.members); list == "dms.json" && (n == 1 || n == 2) {
+		hasDeleted := slices.ContainsFunc(r.members, func(u *User) bool { return u.Deleted != "" })
+		if n := len(r.members); list == "dms.json" && !hasDeleted && (n == 1 || n == 2) {
 			r.ID = topic.DirectRoom(r.members[0].ID, r.members[n-1].ID)
 		}
 		return r

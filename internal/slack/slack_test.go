@@ -90,9 +90,13 @@ var markup = map[string]string{
 	"<@U1|Ann Lee>:smile::v::skin-tone-2: :ours:":                 "@Ann\u00a0Lee😄✌🏻 :ours:",
 }
 
+func emptyConverter() *Converter {
+	return &Converter{users: map[string]*User{}, taken: map[string]bool{}}
+}
+
 func TestMarkup(t *testing.T) {
 	for written, want := range markup {
-		if got, _ := (&Converter{users: map[string]*User{}}).markdown(written); got != want {
+		if got, _ := emptyConverter().markdown(written); got != want {
 			t.Errorf("%q became %q, want %q", written, got, want)
 		}
 	}
@@ -103,7 +107,7 @@ func FuzzMarkup(f *testing.F) {
 		f.Add(written)
 	}
 	f.Fuzz(func(t *testing.T, written string) {
-		if got, _ := (&Converter{users: map[string]*User{}}).markdown(written); utf8.ValidString(written) && !utf8.ValidString(got) {
+		if got, _ := emptyConverter().markdown(written); utf8.ValidString(written) && !utf8.ValidString(got) {
 			t.Errorf("%q became %q", written, got)
 		}
 	})

@@ -88,7 +88,7 @@ func (c *Converter) reference(r string, mentions *[]string) string {
 		return r
 	case target[0] == '@':
 		u := c.user(target[1:], label)
-		if !slices.Contains(*mentions, u.ID) && len(*mentions) < envelope.MaxMentions {
+		if u.Deleted == "" && !slices.Contains(*mentions, u.ID) && len(*mentions) < envelope.MaxMentions {
 			*mentions = append(*mentions, u.ID)
 		}
 		return "@" + strings.ReplaceAll(cmp.Or(u.Name, u.ID), " ", "\u00a0") // as the chat page writes it

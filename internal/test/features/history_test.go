@@ -114,6 +114,29 @@ func TestImportDoesNotUndoADeletion(t *testing.T) {
 	})
 }
 
+func TestOlderExportDoesNotUndoADeletion(t *testing.T) {
+	asAdmin(t, func(t *testing.T, admin caller) {
+		lines := []string{message(1, "ann", `,"mentions":["dan"]`), message(2, "bob", ""), message(3, "cyd", "")}
+		admin.expect("POST /rooms/r/import", history("private", append(lines, members, end)...))
+		export := admin.expect("GET /rooms/r/export", "")
+		for _, deletion := range []string{"bob?mode=erase", "cyd", "dan"} {
+			admin.expect("DELETE /users/"+deletion, "")
+		}
+		admin.expect("POST /rooms/again/import", export, `"done":true`)
+		admin.expect("GET /rooms/again/export", "", "old 1", "!old 2", "old 3", "!bob", "!cyd", `!"dan"`)
+	})
+}
+
+func TestPrivateHistoryStaysOutOfAPublicRoom(t *testing.T) {
+	asAdmin(t, func(t *testing.T, admin caller) {
+		admin.expect("POST /rooms/r/import", history("public", message(1, "ann", ""), end))
+		newer := history("private", message(2, "ann", ""), end)
+		admin.expect("POST /rooms/r/import", newer, code("conflict"), "widen")
+		admin.expect("GET /rooms/r/messages", "", "old 1", "!old 2")
+		admin.expect("POST /rooms/r/import", strings.Replace(newer, "{", `{"readers":"widen",`, 1), `"added":1`)
+	})
+}
+
 func TestPicturesOfAHistoryGetPreviews(t *testing.T) {
 	asAdmin(t, func(t *testing.T, admin caller) {
 		picture := []byte(chat.Picture(t, 64, 32))

@@ -64,13 +64,16 @@ func TestSlackRehearsalAndMove(t *testing.T) {
 	const export, rename = "../../slack/testdata/export", "--map=bob.kim=bob"
 	w, links := newWorkspace(t), filepath.Join(t.TempDir(), "links.csv")
 	w.expect("bob", "POST /rooms/dm~ann~bob/messages", `{"data":{"text":"already here"}}`, `"seq"`)
-	w.run(w.command(export, rename, "--dry-run"), "user bob exists", "room dm~ann~bob exists, so the history goes to slack-d01", "!imported")
+	w.run(w.command(export, rename, "--dry-run"), "the name ann is taken") // her link would open that room
+	w.run(w.command(export, rename, "--dry-run", "--merge-users"),
+		"user bob exists", "room dm~ann~bob exists, so the history goes to slack-d01", "!imported")
 	w.expect("admin", "GET /users/ann", "", code("not_found"))
 	w.expect("admin", "DELETE /rooms/dm~ann~bob", "", `!"code"`)
 
-	w.run(w.command(export, rename, "--links", links), "imported: 9 messages")
+	w.run(w.command(export, rename, "--merge-users", "--links", links), "imported: 9 messages")
 	content, _ := os.ReadFile(links)
-	expectTexts(t, "the links", string(content), "ann,Ann Lee,ann@example.com,http://"+w.Web+"/chat/#password=", "!bob", "!gone")
+	expectTexts(t, "the links", string(content),
+		"slack-u04,김민지,,http://"+w.Web+"/chat/#password=", "!ann,", "!bob,", "!gone,")
 	w.expect("bob", "GET /rooms", "", `"room":"general"`, `"room":"dm~ann~bob"`, `"name":"공지"`, `!"unread":1`, "!secret")
 	w.expect("bob", "GET /rooms/general/files", "", `"name":"plan.txt"`)
 	w.expect("admin", "DELETE /users/gone?mode=erase", "", `!"code"`)
