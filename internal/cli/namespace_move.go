@@ -64,13 +64,8 @@ func moveNamespace(cmd *cobra.Command, c *config.Config, m *shard.Move, backupUR
 		return err
 	}
 	log, _ := newLogger(c, cmd.ErrOrStderr())
-<<<<<<< HEAD
 	m.Logger, m.Backup = log.Logger, backup.Patient(m.Backup, log.Logger)
-	err = app.MoveNamespace(cmd.Context(), c, m, nil, exitOnDiskFault)
-=======
-	m.Logger = log.Logger
 	err = app.MoveNamespace(cmd.Context(), c, m, dialOf(cmd.Context()), exitOnDiskFault)
->>>>>>> 8eb8444b (cli: let a test run commands on its own network)
 	log.Close()
 	if err != nil {
 		return err
