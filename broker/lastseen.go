@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"maps"
 	"sync"
 	"time"
 
@@ -50,6 +51,14 @@ func (l *lastSeen) forget(at int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.forgotAt = max(at, 1)
+}
+
+func (l *lastSeen) forgetNamespace(ns string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	isGone := func(id storage.SessionID, _ int64) bool { return id.NS == ns }
+	maps.DeleteFunc(l.recent, isGone)
+	maps.DeleteFunc(l.older, isGone)
 }
 
 // answered takes the number of nodes that answered a claim. If it is lower than before, a node may have been lost.

@@ -25,6 +25,14 @@ func (b *Broker) endUnserved() {
 	}
 }
 
+// ForgetNamespace removes what the clients of a deleted namespace have left in memory.
+func (b *Broker) ForgetNamespace(ns string) {
+	b.live.ForgetNamespace(ns)
+	b.cheers.ForgetNamespace(ns)
+	b.presence.ForgetNamespace(ns)
+	b.lastSeen.forgetNamespace(ns)
+}
+
 // leaveIfUnserved disconnects a client if err says that its namespace is not served. It first answers the publishes that the
 // log has taken, so the client repeats only the others. The will is dropped, since the device has not gone.
 func (c *client) leaveIfUnserved(err error) bool {

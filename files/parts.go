@@ -248,6 +248,18 @@ func (p *parts) finish(x *series) {
 	}
 }
 
+// ForgetNamespace ends the uploads in parts of a deleted namespace, and drops the answers of its finished ones.
+func (s *Service) ForgetNamespace(ns string) {
+	s.parts.mu.Lock()
+	defer s.parts.mu.Unlock()
+	for id, x := range s.parts.byID {
+		if x.user.NS == ns {
+			x.end()
+			delete(s.parts.byID, id)
+		}
+	}
+}
+
 // endIdle ends the upload of the user, or of anybody, that has been without progress for the longest time, if that exceeds
 // partsIdle. It reports whether a slot became free. Otherwise a client that crashed would block its user for an hour.
 func (p *parts) endIdle(user storage.UserKey, ofAnybody bool) bool {

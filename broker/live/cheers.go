@@ -122,6 +122,13 @@ func (c *Cheers) Merge(k storage.RoomKey, node string, n Count) {
 	}
 }
 
+// ForgetNamespace removes the counts of a deleted namespace.
+func (c *Cheers) ForgetNamespace(ns string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.rooms, func(k storage.RoomKey, _ *roomCheers) bool { return k.NS == ns })
+}
+
 // Initial returns the starting value for a node that has its first reader of the room, nil = none.
 func (c *Cheers) Initial(k storage.RoomKey) *Count {
 	c.mu.Lock()

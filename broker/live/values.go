@@ -105,6 +105,25 @@ func (v *Values) deleteLocked(k Key) bool {
 	return true
 }
 
+// ForgetNamespace removes the values of a deleted namespace. Their ends are not published, since these name the users.
+func (v *Values) ForgetNamespace(ns string) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for room := range v.rooms {
+		if room.NS != ns {
+			continue
+		}
+		for k := range v.inLocked(room) {
+			v.deleteLocked(k)
+		}
+	}
+	v.leaving = slices.DeleteFunc(v.leaving, func(l Leaving) bool { return l.User.NS == ns })
+	v.leavingCount = 0
+	for _, l := range v.leaving {
+		v.leavingCount += len(l.Keys)
+	}
+}
+
 // Get returns a value. For an unknown key the value has no payload.
 func (v *Values) Get(k Key) Value {
 	v.mu.Lock()

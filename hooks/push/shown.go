@@ -106,6 +106,14 @@ func (s *shownPushes) removeLocked(p *shownPush) bool {
 	return true
 }
 
+func (s *shownPushes) removeNamespaceLocked(ns string) {
+	for _, p := range s.ring {
+		if p.room.NS == ns {
+			s.removeLocked(p)
+		}
+	}
+}
+
 // suspect queues the user's push of a room for the next correction, if there is one.
 func (s *shownPushes) suspect(k storage.RoomKey, user string) {
 	s.mu.Lock()
@@ -125,6 +133,9 @@ func (s *shownPushes) observe(c *storage.Changes) {
 	defer s.mu.Unlock()
 	if len(s.byRoom) == 0 {
 		return
+	}
+	for _, ns := range c.Dropped {
+		s.removeNamespaceLocked(ns)
 	}
 	for i := range c.Marks {
 		if m := &c.Marks[i]; m.Read {

@@ -81,7 +81,25 @@ func isFinal(err error) bool {
 	return ok && p.Status < 500 && p.Code != problem.RateLimited
 }
 
+// ForgetNamespace drops the streams of a deleted namespace. Its next owner may use the same rooms and numbers.
+func (s *Service) ForgetNamespace(ns string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for room, streams := range s.rooms {
+		if room.NS != ns {
+			continue
+		}
+		for _, st := range streams {
+			s.forgetLocked(st)
+			st.delivered = len(st.shown) // it may still wait for its delivery
+		}
+	}
+}
+
 func (s *Service) forgetLocked(st *stream) {
+	if s.rooms[st.room][st.seq] != st { // its namespace was deleted during the sweep
+		return
+	}
 	if st.source != nil {
 		s.countLocked(st.source.writer, -st.counted)
 		st.source = nil

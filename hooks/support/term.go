@@ -112,7 +112,7 @@ func (t *term) collect(c *storage.Changes) (isNews bool) {
 			n.deleted = append(n.deleted, strings.Clone(k.User))
 		}
 	}
-	if c.Reset {
+	if c.Reset || slices.Contains(c.Dropped, ns) { // without the room desk, the term ends
 		n.isTeam, n.isAll = true, true
 	}
 	return n.isTeam || len(n.conversations) > 0

@@ -105,8 +105,13 @@ func (s *sender) probeReceiver(ctx context.Context, l *lane) {
 func (s *sender) send(ctx context.Context, l *lane, p *pending, tries int, last bool) (r result) {
 	r.lane = l
 	ev, err := s.event(p)
-	switch place := s.feed.Placement(p.item.Room.NS); {
+	place := s.feed.Placement(p.item.Room.NS)
+	isOfFormerOwner := place.IsServed() && place.Creation != 0 && p.item.At < place.Creation.Time()
+	switch {
 	case p.gap == 0 && place.IsDropped: // a gap in its place could hide the event of the namespace's new cluster
+		r.done = true
+		return r
+	case p.gap == 0 && isOfFormerOwner: // it has waited in memory while its namespace was deleted
 		r.done = true
 		return r
 	case err != nil:

@@ -308,6 +308,7 @@ func (a *App) Start() {
 	a.running.Go(a.endOldPasswords)
 	a.running.Go(a.endWithdrawnKeys)
 	a.running.Go(a.followTokenSecrets)
+	a.running.Go(a.forgetDeletedNamespaces)
 	a.running.Go(a.becomeReady)
 	a.running.Go(a.watchSpace)
 	a.running.Go(a.watchStore)

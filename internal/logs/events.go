@@ -194,6 +194,20 @@ func (e *Events) Forget(ns, user string) {
 	e.scheduleLocked()
 }
 
+// ForgetNamespace removes the events of a deleted namespace.
+func (e *Events) ForgetNamespace(ns string) {
+	if e == nil {
+		return
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for i, event := range e.ring.events {
+		if event != nil && event.NS == ns {
+			e.ring.events[i] = nil
+		}
+	}
+}
+
 // ForgetAll removes the events of all users.
 func (e *Events) ForgetAll() {
 	if e == nil {
