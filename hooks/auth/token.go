@@ -86,6 +86,19 @@ func decodeObject(s string) map[string]any {
 	return object
 }
 
+// decodeHeader is decodeObject for the header of a token. A header as sign writes it needs no JSON decoder, which saves
+// about a sixth of the time for checking a token of the broker.
+func decodeHeader(s string) map[string]any {
+	raw, err := base64.RawURLEncoding.Strict().DecodeString(s)
+	rest, hasStart := bytes.CutPrefix(raw, []byte(`{"alg":"HS256","kid":"`))
+	kid, hasEnd := bytes.CutSuffix(rest, []byte(`","typ":"JWT"}`))
+	needsDecoder := func(r rune) bool { return r < ' ' || r > '~' || r == '"' || r == '\\' }
+	if err != nil || !hasStart || !hasEnd || bytes.ContainsFunc(kid, needsDecoder) {
+		return decodeObject(s)
+	}
+	return map[string]any{"alg": "HS256", "kid": string(kid), "typ": "JWT"}
+}
+
 // parseToken parses a token, and refuses tokens that no key could verify.
 func parseToken(s string) (token, *Refusal) {
 	if len(s) > maxToken {
@@ -95,7 +108,7 @@ func parseToken(s string) (token, *Refusal) {
 	if len(parts) != 3 {
 		return token{}, unauthenticated("the token is not a JWT")
 	}
-	header := decodeObject(parts[0])
+	header := decodeHeader(parts[0])
 	signature, err := base64.RawURLEncoding.Strict().DecodeString(parts[2])
 	if header == nil || err != nil {
 		return token{}, unauthenticated("the token is not a JWT")
