@@ -60,16 +60,22 @@ func newNodes(t testing.TB, voters, replicas int) (nodes []*node) {
 	return nodes
 }
 
-// start runs a binary as this node.
-func (n *node) start(binary string) {
-	n.t.Helper()
-	args := []string{"serve", "--dev", "--data-dir", filepath.Join(n.dir, "data")}
+// flags returns the configuration of this node for a binary.
+func (n *node) flags(binary string) []string {
+	args := []string{"--dev", "--data-dir", filepath.Join(n.dir, "data")}
 	for _, set := range append([]string{
 		"node.name=" + n.name, "listeners.mqtt.bind=" + n.mqtt, "listeners.web.bind=" + n.web, "listeners.ops.bind=" + string(n.Ops),
 		"cluster.bind=" + n.clusterAt, "limits.disk_reserve=16MiB", "limits.disk_free=0",
 	}, slices.Concat(n.settings, n.settingsOf[binary])...) {
 		args = append(args, "--set", set)
 	}
+	return args
+}
+
+// start runs a binary as this node.
+func (n *node) start(binary string) {
+	n.t.Helper()
+	args := append([]string{"serve"}, n.flags(binary)...)
 	n.binary, n.cmd, n.done = binary, exec.Command(binary, args...), make(chan struct{})
 	n.cmd.Stderr = &n.out
 	for _, kv := range os.Environ() {

@@ -108,11 +108,12 @@ func TestRollingUpgrade(t *testing.T) {
 }
 
 // startRelease founds a cluster of a release.
-func startRelease(t testing.TB, r release.Release) *cluster {
+func startRelease(t testing.TB, r release.Release, settings ...string) *cluster {
 	t.Helper()
 	binary := r.Binary(t)
 	c := &cluster{t: t, nodes: newNodes(t, 3, 1)}
 	for _, n := range c.nodes {
+		n.settings = append(n.settings, settings...)
 		n.start(binary)
 	}
 	for _, n := range c.nodes {
