@@ -53,6 +53,19 @@ test('only an admin gets in, and stays until the login ends', async (t) => {
   await page.getByText('The node did not accept this token.').waitFor()
 })
 
+test('the status shows the newest checked moment of the backup', async (t) => {
+  const dir = await mkdtemp(join(tmpdir(), 'madang-backup-'))
+  const own = await start({ set: [`backup.url=${dir}`] })
+  t.after(async () => {
+    await own.stop()
+    await rm(dir, { recursive: true })
+  })
+  const page = await browser.enter(t, own, '#/')
+  await page.getByText('Checked up to').waitFor({ timeout: 90_000 }) // the leader commits it once a minute
+  await page.getByText('All changes up to').waitFor()
+  await checkAccess(page)
+})
+
 test('an admin moderates a room, whose names and texts stay text', async (t) => {
   await call(node, 'ann', 'POST', '/rooms', { room: 'hall', kind: 'public', name: markup, members: ['bob'] })
   await post(node, 'bob', 'hall', markup)
