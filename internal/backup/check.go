@@ -34,7 +34,7 @@ type checker struct {
 	*term
 	timeline timeline
 
-	base      base              // whose objects were read
+	base      base              // the last intact one
 	reached   base              // the end of the log that was read
 	isRead    map[objectID]bool // in this pass
 	listedAt  time.Time         // of the last search for lost objects
