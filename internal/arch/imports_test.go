@@ -67,7 +67,12 @@ var own = []struct {
 	may  []string
 	why  string
 }{
-	{"files/blob", []string{"cluster", "storage", "internal/clock"}, "it moves and keeps bytes, and knows nothing of rights"},
+	{
+		"files/blob",
+		[]string{"cluster", "storage", "internal/clock", "internal/owner"},
+		"it moves and keeps bytes, and knows nothing of rights",
+	},
+	{"internal/owner", []string{"storage", "internal/clock"}, "files and backups share its markers"},
 	{"files/s3", []string{"internal/clock", "internal/textfile"}, "it moves objects, and knows nothing of their records"},
 	{"files/archive", []string{"cluster", "files/blob", "files/picture", "hooks", "storage"}, "it joins the bytes with exports and backups"},
 	{"files/container", nil, "a leaf: it reads and copies bytes"},
@@ -99,12 +104,16 @@ var own = []struct {
 	{"internal/smtp", []string{"hooks/outbound", "internal/config", "internal/textfile"}, "alerts and support desks share it"},
 	{"internal/slack", []string{"hooks", "storage", "internal/clock", "internal/text", "internal/textfile"}, "it turns an export into lines, and makes no request"},
 	{"internal/alert", []string{"hooks/outbound", "hooks/webhook", "internal/clock", "internal/config", "internal/smtp", "internal/text"}, "it must work when the log and the store do not"},
-	{"internal/backup", []string{"cluster", "files/archive", "storage", "internal/clock", "internal/logentry"}, "it copies log, store and files, and knows nothing of clients"},
+	{
+		"internal/backup",
+		[]string{"cluster", "files/archive", "storage", "internal/clock", "internal/logentry", "internal/owner"},
+		"it copies log, store and files, and knows nothing of clients",
+	},
 	{
 		"internal/shard",
 		[]string{
 			"cluster", "files/archive", "files/blob", "hooks", "storage", "internal/backup", "internal/clock",
-			"internal/disk/vfsdisk",
+			"internal/disk/vfsdisk", "internal/owner",
 		},
 		"it moves a namespace, and knows nothing of connections",
 	},
