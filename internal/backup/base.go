@@ -34,7 +34,8 @@ type baseKeeper struct {
 }
 
 func (t *term) keepBases(ctx context.Context, l timeline) {
-	k := baseKeeper{term: t, timeline: l, pruner: pruner{own: l}, unlisted: map[string]objectID{}}
+	k := baseKeeper{term: t, timeline: l, unlisted: map[string]objectID{}}
+	k.pruner = pruner{own: l, owners: t.Owners()}
 	retry := backoff.New(time.Second, maxBackoff)
 	for ctx.Err() == nil {
 		wait, err := k.maintain(ctx)

@@ -5,9 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/madang-chat/madang/internal/owner"
 )
 
 // TimeLayout is how times are shown, in UTC. `madang restore --at` accepts it.
@@ -22,7 +25,8 @@ var ErrNotKept = errors.New("the backup does not have that moment")
 type Catalog struct {
 	timelines []timeline // all, oldest first
 	chains    []chain    // by the time of their bases
-	newest    int64      // of any object, even one that is in no chain
+	spans     []*span    // oldest first
+	markers   owner.Markers
 }
 
 // chain is a base and the segments that follow it without a gap.
@@ -42,6 +46,9 @@ func ReadCatalog(ctx context.Context, t Target, only string) (*Catalog, error) {
 	}
 	all, err := listTimelines(ctx, t)
 	c := &Catalog{timelines: all}
+	if err == nil {
+		c.markers, err = owner.Read(ctx, t)
+	}
 	for i := 0; i < len(all) && err == nil; i++ {
 		if only == "" || only == all[i].name {
 			err = c.add(ctx, all[i])
@@ -69,11 +76,13 @@ func (c *Catalog) add(ctx context.Context, l timeline) error {
 		return err
 	}
 	segments, err := l.segments(ctx, hours...)
+	written := &span{timeline: l, segments: segments}
+	c.spans = append(c.spans, written)
 	for _, s := range segments {
-		c.newest = max(c.newest, s.reach)
+		written.end = max(written.end, s.reach)
 	}
 	for _, b := range bases {
-		c.chains, c.newest = append(c.chains, chainOf(l, b, segments)), max(c.newest, b.time)
+		c.chains, written.end = append(c.chains, chainOf(l, b, segments)), max(written.end, b.time)
 	}
 	return err
 }
@@ -103,32 +112,28 @@ func (c *Catalog) String() string {
 	return out.String()
 }
 
-// Plan chooses the bases for a moment; the zero time means the latest.
+// Plan chooses the bases for a moment; the zero time means the latest. It takes the timeline of production.
 func (c *Catalog) Plan(at time.Time) (*Plan, error) {
 	p := &Plan{at: at.UnixMilli(), isLatest: at.IsZero()}
 	if p.isLatest {
-		p.at = c.newest
+		p.at = math.MaxInt64
+	}
+	periods := strings.TrimSpace(c.String())
+	production, isCertain := c.production(p.at)
+	if !isCertain {
+		return nil, fmt.Errorf("two copies of the cluster have run at the same time; choose one with --timeline:\n%s", periods)
+	}
+	if p.isLatest {
+		p.at = production.end
 	}
 	for _, ch := range c.chains {
-		if ch.base.time <= p.at && p.at <= ch.end {
+		if production != nil && ch.timeline == production.timeline && ch.base.time <= p.at && p.at <= ch.end {
 			p.chains = append(p.chains, ch)
 		}
 	}
-	periods := strings.TrimSpace(c.String())
 	if len(p.chains) == 0 {
 		return nil, fmt.Errorf("%w (%s); choose --at from these periods:\n%s", ErrNotKept, formatTime(p.at), periods)
 	}
-	if c.hasRival(p) {
-		return nil, fmt.Errorf("two copies of the cluster have run at the same time; choose one with --timeline:\n%s", periods)
-	}
 	p.LaterTimelines = len(c.timelines) - 1 - slices.Index(c.timelines, p.chains[0].timeline)
 	return p, nil
-}
-
-// hasRival reports whether another timeline ran beside that of a plan, before its moment. The one that ended first may
-// be the original, which has lost its disk.
-func (c *Catalog) hasRival(p *Plan) bool {
-	own := p.chains[0].timeline
-	start := c.chains[slices.IndexFunc(c.chains, func(ch chain) bool { return ch.timeline == own })].base.time
-	return slices.ContainsFunc(c.chains, func(ch chain) bool { return ch.timeline != own && ch.base.time <= p.at && ch.end > start })
 }

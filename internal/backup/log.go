@@ -31,19 +31,26 @@ var errOtherCluster = errors.New("backup.url has the backup of another cluster, 
 	"if this node has lost its data, stop it, move its data directory away, and run `madang restore --at latest` " +
 	"with its configuration; for a new cluster, choose an empty backup.url")
 
+// ownTimelines returns all timelines of the target, or errOtherCluster. A node that has lost its disk starts as a new
+// cluster. It must not displace the backup that it needs.
+func (w *Writer) ownTimelines(ctx context.Context) ([]timeline, error) {
+	all, err := listTimelines(ctx, w.Target)
+	if err != nil {
+		return nil, err
+	}
+	id, err := w.Store.Secret(ClusterIDName)
+	isOther := func(l timeline) bool { return !strings.HasPrefix(l.name, hex.EncodeToString(id)+"-") }
+	if err == nil && slices.ContainsFunc(all, isOther) {
+		return nil, errOtherCluster
+	}
+	return all, err
+}
+
 // findTimeline returns the timeline that this node's log continues, or a new one, and the position of its end.
 func (t *term) findTimeline(ctx context.Context) (l timeline, at cluster.Position, err error) {
-	all, err := listTimelines(ctx, t.Target)
+	all, err := t.ownTimelines(ctx)
 	if err != nil {
 		return l, at, err
-	}
-	id, err := t.Store.Secret(ClusterIDName)
-	if err != nil {
-		return l, at, err
-	}
-	// A node that has lost its disk starts as a new cluster. It must not displace the backup that it needs.
-	if slices.ContainsFunc(all, func(l timeline) bool { return !strings.HasPrefix(l.name, hex.EncodeToString(id)+"-") }) {
-		return l, at, errOtherCluster
 	}
 	for _, l := range slices.Backward(all) {
 		head, err := l.head(ctx)

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/madang-chat/madang/internal/owner"
 )
 
 // clockSkew is how far the target's clock may differ. S3 refuses requests beyond it.
@@ -17,37 +19,59 @@ const clockSkew = 15 * time.Minute
 // pruner deletes what no kept moment needs. Manifests go first, so an interruption leaves no base without its parts.
 type pruner struct {
 	own     timeline
+	owners  *owner.Keeper
 	isSwept bool // no base was deleted since the last search for unused objects
 }
 
-// prune keeps all moments from cutoff on, and always the newest base.
+// prune keeps all moments from cutoff on, and always the newest base. Unless this cluster owns the backup, it deletes
+// only manifests and segments of its own timeline.
 func (p *pruner) prune(ctx context.Context, cutoff int64) error {
+	if err := p.pruneTimeline(ctx, p.own, cutoff, false); err != nil {
+		return err
+	}
+	v, err := p.owners.Look(ctx)
+	if err != nil || !v.IsOwner() {
+		return err
+	}
 	all, err := listTimelines(ctx, p.own.target)
 	if err != nil {
 		return err
 	}
-	ownBases, err := p.own.bases(ctx)
-	if err != nil {
+	if maySweep, err := p.pruneOthers(ctx, v, all, cutoff); err != nil || !maySweep || p.isSwept {
 		return err
 	}
-	for _, l := range all {
-		hasExpired := false
-		if l.name != p.own.name && len(ownBases) > 0 {
-			head, err := l.head(ctx)
-			if err != nil {
-				return err
-			}
-			hasExpired = head.time < cutoff
-		}
-		if err := p.pruneTimeline(ctx, l, cutoff, hasExpired); err != nil {
-			return err
-		}
-	}
-	if !p.isSwept {
-		err = deleteUnused(ctx, p.own.target, all, cutoff)
-		p.isSwept = err == nil
-	}
+	err = deleteUnused(ctx, p.own.target, all, cutoff)
+	p.isSwept = err == nil
 	return err
+}
+
+// pruneOthers prunes the timelines that no cluster writes any more. It reports whether unused objects may go. They
+// must stay while another cluster writes its first base, which reuses objects that no manifest may list any more.
+func (p *pruner) pruneOthers(ctx context.Context, v *owner.View, all []timeline, cutoff int64) (bool, error) {
+	ownBases, err := p.own.bases(ctx)
+	if err != nil {
+		return false, err
+	}
+	maySweep := true
+	for _, l := range all {
+		if l.name == p.own.name {
+			continue
+		}
+		head, err := l.head(ctx)
+		switch {
+		case err != nil:
+		case !isInUse(v, l, head.time):
+			err = p.pruneTimeline(ctx, l, cutoff, len(ownBases) > 0 && head.time < cutoff)
+		case v.Now-l.start() < owner.Patience.Milliseconds():
+			var bases []base
+			bases, err = l.bases(ctx)
+			maySweep = maySweep && len(bases) > 0
+		}
+		if err != nil {
+			return false, err
+		}
+	}
+	return maySweep, nil
 }
 
 func (p *pruner) pruneTimeline(ctx context.Context, l timeline, cutoff int64, hasExpired bool) error {

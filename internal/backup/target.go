@@ -6,6 +6,7 @@
 //	timelines/CLUSTER-START/bases/INDEX-TIME                  the manifest of a base
 //	timelines/CLUSTER-START/log/HOUR/AFTER-LAST-TIME-CHECK    a segment: the entries of about one second
 //	objects/XX/ID                                             a file of a store, an uploaded file, or a list of these
+//	owners/MARKER                                             which cluster writes a timeline; see package owner
 //	keys/ID                                                   names the key of an encrypted backup
 //
 // A timeline is one unbroken log. A leader continues the timeline whose last entry it has, and otherwise starts one.

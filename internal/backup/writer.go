@@ -154,6 +154,7 @@ func (t *term) writeTimeline(ctx context.Context, l timeline, at cluster.Positio
 	t.uploaded.Store(at.Index)
 	t.hasBase.Store(false)
 	running.Go(func() { t.keepBases(ctx, l) })
+	running.Go(func() { t.Owners().Run(ctx, l.name) })
 	running.Go(func() { t.keepUploading(ctx) })
 	running.Go(func() { t.keepSweeping(ctx) })
 	running.Go(func() { t.keepCheckingUploads(ctx) })
