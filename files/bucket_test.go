@@ -33,8 +33,8 @@ func TestBucketHasFilesUntilTheirMessageIsDeleted(t *testing.T) {
 		}
 		id := c.upload("?name=a.png", b.String()).ID
 		sent := decode[struct{ Seq int }](t, c.must(c.ann, "POST /rooms/club/messages", `{"files":["`+id+`"]}`))
-		if len(s.Objects()) != 2 {
-			t.Fatalf("the bucket has %d objects, want the file and its thumbnail", len(s.Objects()))
+		if len(s.Files()) != 2 {
+			t.Fatalf("the bucket has %d objects, want the file and its thumbnail", len(s.Files()))
 		}
 		if got := c.must(c.bob, "GET /rooms/club/files/"+id, "", "Range: bytes=1-3"); got != "PNG" {
 			t.Errorf("the range is %q", got)
@@ -50,7 +50,7 @@ func TestBucketHasFilesUntilTheirMessageIsDeleted(t *testing.T) {
 		c.refused(c.ask(c.bob, "GET /rooms/club/files/"+id, ""), "not_found", "")
 		sim.Sleep(t, 30*time.Second)
 		s.Intercept(nil)
-		sim.Eventually(t, "the bucket is empty", func() bool { return len(s.Objects()) == 0 })
+		sim.Eventually(t, "the bucket is empty", func() bool { return len(s.Files()) == 0 })
 	})
 }
 

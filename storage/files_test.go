@@ -277,7 +277,8 @@ func drawFileCommand(t *rapid.T) command.Command {
 func TestFilesAreDeterministic(t *testing.T) {
 	checkDeterministic(t, func(t *rapid.T) []logentry.Entry {
 		l := newLog(t, nil)
-		entries := []logentry.Entry{l.entry(l.group("a", &command.RaiseLevel{Level: 3}))}
+		level := rapid.SampledFrom([]int{3, 5}).Draw(t, "level")
+		entries := []logentry.Entry{l.entry(l.group("a", &command.RaiseLevel{Level: level}))}
 		for range 16 {
 			l.now += rapid.SampledFrom([]int64{0, 1, 1, 1, 1000, UnattachedFileLife / 2}).Draw(t, "time step")
 			entries = append(entries, l.entry(l.group("a", drawFileCommand(t), drawFileCommand(t))))

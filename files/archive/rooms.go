@@ -108,7 +108,10 @@ func (i *fileImport) Finish(ctx context.Context, write func(context.Context, com
 			return nil
 		}
 	}
-	add.InBucket = i.node.Blobs.InBucket()
+	var err error
+	if add.InBucket, err = i.node.Blobs.ImportsToBucket(ctx, key); err != nil {
+		return problemOf(err)
+	}
 	if _, err := write(ctx, add); err != nil {
 		return err
 	}
@@ -117,7 +120,7 @@ func (i *fileImport) Finish(ctx context.Context, write func(context.Context, com
 	if err := i.node.Blobs.Keep(ctx, f, i.staged[0], i.staged[1]); err != nil || !add.Avatar {
 		return problemOf(err)
 	}
-	_, err := write(ctx, &command.SetAvatar{Room: key.Room, By: add.From, ID: key.ID, Address: i.node.AvatarAddress(key)})
+	_, err = write(ctx, &command.SetAvatar{Room: key.Room, By: add.From, ID: key.ID, Address: i.node.AvatarAddress(key)})
 	return err
 }
 

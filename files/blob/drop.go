@@ -1,7 +1,9 @@
 package blob
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -41,7 +43,8 @@ func (s *Store) keepDropping() {
 		if s.ctx.Err() != nil {
 			return
 		}
-		if err := s.dropDue(s.ctx); err != nil && s.ctx.Err() == nil && clock.Since(lastLogged) > 10*time.Minute {
+		err := errors.Join(s.dropDue(s.ctx), s.deletePostponed(s.ctx))
+		if err != nil && s.ctx.Err() == nil && clock.Since(lastLogged) > 10*time.Minute {
 			lastLogged = clock.Now()
 			s.log.Error("cannot delete files that are due; the leader keeps trying", "err", err)
 		}
@@ -93,11 +96,8 @@ func (s *Store) commitDrop(ctx context.Context, page *command.DropFiles, stuck m
 	if len(page.Files) == 0 {
 		return nil
 	}
-	switch r, err := command.Wait(ctx, s.cfg.Log, page); {
-	case err != nil:
+	if err := s.commit(ctx, page); err != nil {
 		return err
-	case r.Outcome != command.Done:
-		return fmt.Errorf("the log refused to drop files: %v: %s", r.Outcome, r.Detail)
 	}
 	for _, k := range page.Files {
 		switch _, found, err := s.cfg.Records.HasFile(k); {
@@ -112,6 +112,14 @@ func (s *Store) commitDrop(ctx context.Context, page *command.DropFiles, stuck m
 	return nil
 }
 
+func (s *Store) commit(ctx context.Context, c command.Command) error {
+	r, err := command.Wait(ctx, s.cfg.Log, c)
+	if err == nil && r.Outcome != command.Done {
+		return fmt.Errorf("the log refused to drop files: %v: %s", r.Outcome, r.Detail)
+	}
+	return err
+}
+
 // deleteDueObjects deletes the objects of the files that are in the bucket, and returns an error for each file. It
 // gives up on the rest when a bucket that hangs has used up deleteTime.
 func (s *Store) deleteDueObjects(ctx context.Context, due []storage.File, isBucketDown bool) []error {
@@ -120,14 +128,15 @@ func (s *Store) deleteDueObjects(ctx context.Context, due []storage.File, isBuck
 	if isBucketDown {
 		cancel()
 	}
-	errs := make([]error, len(due))
+	errs, ownerErr := make([]error, len(due)), s.postponeForeign(ctx, due)
 	var deleting sync.WaitGroup
 	workers := newSlots(deleters)
 	for i := range due {
 		if !due[i].InBucket {
 			continue
 		}
-		if errs[i] = ctx.Err(); errs[i] == nil {
+		errs[i] = cmp.Or(ownerErr, ctx.Err())
+		if errs[i] == nil {
 			errs[i] = workers.acquire(ctx)
 		}
 		if errs[i] == nil {

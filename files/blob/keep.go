@@ -43,11 +43,12 @@ func (s *Store) Keep(ctx context.Context, f storage.File, file, thumb *Staged) e
 			return err
 		}
 	}
-	if _, err := s.awaitRecord(ctx, f.Key); err != nil {
+	record, err := s.awaitRecord(ctx, f.Key)
+	if err != nil {
 		return err
 	}
 	if f.InBucket {
-		return s.putObjects(ctx, parts, staged)
+		return s.putObjects(ctx, parts, staged, record.IsInherited)
 	}
 	hasCopy := s.isVoter()
 	for i, p := range parts {
@@ -65,12 +66,15 @@ func (s *Store) Keep(ctx context.Context, f storage.File, file, thumb *Staged) e
 }
 
 // putObjects writes the parts of a file to the bucket.
-func (s *Store) putObjects(ctx context.Context, parts []*part, staged []*Staged) (err error) {
+func (s *Store) putObjects(ctx context.Context, parts []*part, staged []*Staged, isInherited bool) (err error) {
 	if s.cfg.Bucket == nil {
 		return errNoBucket
 	}
 	for i := 0; i < len(parts) && err == nil; i++ {
 		err = s.cfg.Bucket.Put(ctx, parts[i].name(), io.NewSectionReader(staged[i], 0, parts[i].Size), parts[i].Size)
+	}
+	if isInherited { // a repeated import has written the same bytes, which another cluster may need
+		return err
 	}
 	// If the file became due meanwhile, the leader may have deleted the objects before they were written.
 	if _, isLive, readErr := s.cfg.Records.File(parts[0].key); readErr == nil && !isLive {

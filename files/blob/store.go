@@ -16,6 +16,7 @@ import (
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/internal/disk"
+	"github.com/madang-chat/madang/internal/owner"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -55,7 +56,7 @@ type Cluster interface {
 	Dial(ctx context.Context, id, protocol string) (net.Conn, error)
 }
 
-// Config configures New. All fields but Bucket are required.
+// Config configures New. All fields but Bucket and Owners are required.
 type Config struct {
 	Dir  string // made when the first file arrives
 	Disk disk.Disk
@@ -74,6 +75,7 @@ type Config struct {
 	Ready   <-chan struct{}                 // closed when the node has applied what was committed before its start
 	Barrier func(ctx context.Context) error // waits until the node has applied everything that is committed
 	Bucket  Bucket                          // where new files go; nil = the disks of the voters
+	Owners  *owner.Keeper                   // of Bucket; nil = no other cluster shares it
 	Logger  *slog.Logger
 }
 

@@ -278,6 +278,7 @@ func (a *App) Start() {
 	a.broker.Start()
 	a.blobs.Start()
 	a.running.Go(a.checkBucket)
+	a.running.Go(a.keepFileMarker)
 	a.node.Peers().Start(a.broker.SyncPeer)
 	for name, l := range a.listeners {
 		a.running.Go(func() {

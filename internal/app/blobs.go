@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/madang-chat/madang/files/blob"
+	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/disk"
 )
 
@@ -25,10 +27,12 @@ func (a *App) openBlobs(o *Options) error {
 	if d == nil {
 		d = disk.OS()
 	}
-	if a.cfg.Files.Dir != "" && o.FS == nil {
-		if err := a.lockFilesDir(a.cfg.Files.Dir); err != nil {
+	if o.FS == nil {
+		lock, err := lockFilesDir(a.cfg)
+		if err != nil {
 			return err
 		}
+		a.onStop("lock of files", func(context.Context) error { return lock.Close() })
 	}
 	bucket, err := a.openBucket()
 	if err != nil {
@@ -38,7 +42,7 @@ func (a *App) openBlobs(o *Options) error {
 		Dir: a.cfg.FilesDir(), Disk: d, Receipt: filepath.Join(a.cfg.Node.DataDir, logDir, receiptFile),
 		Usage: a.space.usage, DiskFree: func() int64 { return a.limited.Load().Files.DiskFree }, Descriptors: a.transferFiles,
 		Records: a.store, Log: a.commands(), Cluster: a.node, Ready: a.ready, Barrier: a.awaitLog,
-		Bucket: bucket, Logger: a.log.With("component", "files"),
+		Bucket: bucket, Owners: a.fileOwners(), Logger: a.log.With("component", "files"),
 	})
 	a.onStop("files", within(a.blobs.Close))
 	a.registerBlobs()
@@ -46,21 +50,48 @@ func (a *App) openBlobs(o *Options) error {
 }
 
 // lockFilesDir makes and locks a files.dir of the operator's choice. Two voters with one directory would count one copy
-// twice.
-func (a *App) lockFilesDir(dir string) error {
+// twice, and a restored copy would delete the files of its original.
+func lockFilesDir(c *config.Config) (io.Closer, error) {
 	const remedy = "give this user write access to it (under systemd also ReadWritePaths=)"
+	dir := c.Files.Dir
+	if dir == "" { // the lock of the data directory covers it
+		return io.NopCloser(nil), nil
+	}
+	errInUse := fmt.Errorf("files.dir %s is in use by another madang; give each node its own", dir)
+	if isDefaultOfRunningNode(dir, c.Node.DataDir) {
+		return nil, errInUse
+	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fmt.Errorf("make files.dir %s: %w; %s", dir, err, remedy)
+		return nil, fmt.Errorf("make files.dir %s: %w; %s", dir, err, remedy)
 	}
 	lock, err := lockFile(filepath.Join(dir, filesLock))
 	switch {
 	case errors.Is(err, errLocked):
-		return fmt.Errorf("files.dir %s is in use by another madang; give each node its own", dir)
+		return nil, errInUse
 	case err != nil:
-		return fmt.Errorf("use files.dir %s: %w; %s", dir, err, remedy)
+		return nil, fmt.Errorf("use files.dir %s: %w; %s", dir, err, remedy)
 	}
-	a.onStop("lock of files", func(context.Context) error { return lock.Close() })
-	return nil
+	return lock, nil
+}
+
+// isDefaultOfRunningNode reports whether dir is the default files.dir in the locked data directory of another node.
+func isDefaultOfRunningNode(dir, ownData string) bool {
+	if target, err := filepath.EvalSymlinks(dir); err == nil {
+		dir = target
+	}
+	var other config.Config
+	other.Node.DataDir = filepath.Join(dir, "..")
+	name := filepath.Join(other.Node.DataDir, lockName)
+	found, err := os.Stat(name)
+	own, _ := os.Stat(filepath.Join(ownData, lockName))
+	if err != nil || other.FilesDir() != filepath.Clean(dir) || os.SameFile(found, own) {
+		return false
+	}
+	lock, err := lockFile(name)
+	if err == nil {
+		_ = lock.Close()
+	}
+	return errors.Is(err, errLocked)
 }
 
 // Blobs returns the bytes of the node's files, for tests.

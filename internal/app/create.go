@@ -35,6 +35,11 @@ func createData(c *config.Config, o storage.Options, build func(storage.Options)
 	if err := checkNoData(dir); err != nil {
 		return err
 	}
+	files, err := lockFilesDir(c)
+	if err != nil {
+		return err
+	}
+	defer files.Close()
 	o.Dir, o.Memory = filepath.Join(dir, restoreDir), nodeMemory()
 	if err := os.RemoveAll(o.Dir); err != nil { // left by an interrupted call
 		return err

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/madang-chat/madang/internal/owner"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -29,6 +30,7 @@ func (n successor) begin(o storage.Options) (err error) {
 	id := make([]byte, 8)
 	_, _ = rand.Read(id) // never fails (crypto/rand)
 	next := storage.ClusterIdentity{ID: hex.EncodeToString(id), Predecessors: old.Predecessors, IsCopy: n.isCopy}
+	next.Lineage = owner.NextLineage(s, old, n.namespace)
 	if old.ID != "" {
 		next.Predecessors = append(next.Predecessors, old.ID)
 	}
@@ -39,5 +41,8 @@ func (n successor) begin(o storage.Options) (err error) {
 	if err := s.SetClusterIdentity(next, secrets); err != nil {
 		return fmt.Errorf("give the cluster its own identity: %w", err)
 	}
-	return nil
+	if n.namespace != "" { // the old cluster has given up its own uploads
+		return nil
+	}
+	return s.InheritFiles()
 }

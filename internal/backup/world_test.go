@@ -139,7 +139,7 @@ func (w *world) newest(part string) string { return slices.Max(w.names(part)) }
 
 // nameOf returns the name of an object with this content, or "".
 func (w *world) nameOf(content string) string {
-	for key, data := range w.server.Objects() {
+	for key, data := range w.server.Files() {
 		if string(data) == content {
 			return strings.TrimPrefix(key, "files/")
 		}

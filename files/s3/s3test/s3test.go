@@ -84,6 +84,13 @@ func (s *Server) Objects() map[string][]byte {
 	return maps.Clone(s.objects)
 }
 
+// Files is Objects without the markers of package owner.
+func (s *Server) Files() map[string][]byte {
+	all := s.Objects()
+	maps.DeleteFunc(all, func(key string, _ []byte) bool { return strings.Contains(key, "/owners/") })
+	return all
+}
+
 // Intercept gives each request to f first, which returns whether it has answered. nil ends this.
 func (s *Server) Intercept(f func(http.ResponseWriter, *http.Request) bool) {
 	s.mu.Lock()
