@@ -31,7 +31,7 @@ func (a *App) joinCalls(o *Options) (err error) {
 	rows = append(rows, reports.Rows(a.calls, a.store, a.streams, reportsPerDay)...)
 	rows = append(rows, a.streams.Rows()...)
 	rows = append(rows, a.inspect.Rows()...)
-	rows = append(rows, (&shard.Calls{Calls: a.calls, Store: a.store}).Rows()...)
+	rows = append(rows, (&shard.Calls{Calls: a.calls, Store: a.store, Keepers: a.ownerKeepers()}).Rows()...)
 	if o.Calls != nil {
 		rows = append(rows, o.Calls(a.calls, a.store)...)
 	}

@@ -62,7 +62,7 @@ func TestRestorePutsDeletedFilesBackIntoTheBucket(t *testing.T) {
 		file := a.attach("r", "a picture")
 		before := w.settle()
 		a.Must(t, "DELETE /rooms/r", nil)
-		sim.Eventually(t, "the bucket is empty", func() bool { return len(bucket.Objects()) == 0 })
+		sim.Eventually(t, "the bucket is empty", func() bool { return len(bucket.Files()) == 0 })
 		n.Stop()
 		w.expectAt(before).expectFile(file, "a picture")
 	})
@@ -255,12 +255,13 @@ func TestRetentionDeletesWhatNoMomentNeeds(t *testing.T) {
 	sim.Always(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.start("").Stop()
-		oldTimeline := strings.Split(w.newest("/bases/"), "/")[1]
+		oldTimeline := "/timelines/" + strings.Split(w.newest("/bases/"), "/")[1]
 		dir, err := w.restore(latest, "")
 		w.must(err)
 		n := w.start(dir, "backup.retention=1h")
 		w.must(w.target.Put(t.Context(), "objects/00/README", strings.NewReader("foreign"), 7))
 		a := adminOf(t, n)
+		a.takeOver()
 		kept := a.attach("r", "kept")
 		a.attach("early", "deleted early")
 		late := a.attach("late", "deleted late")

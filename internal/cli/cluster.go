@@ -63,6 +63,8 @@ func newClusterCommand() *cobra.Command {
 		},
 	})
 	add(newRemoveCommand(&c))
+	add(newOwnersCommand(&c))
+	add(newTakeOverCommand(&c))
 	add(&cobra.Command{
 		Use: "transfer [NODE]", Short: "Transfer leadership to a voter, by default to the one with the newest log",
 		Args: func(_ *cobra.Command, args []string) error {

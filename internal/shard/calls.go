@@ -1,5 +1,5 @@
 // Package shard moves a namespace to a cluster of its own. Calls is the part of the old cluster, and Move that of the new
-// one. docs/scaling.md describes the procedure.
+// one. docs/scaling.md describes the procedure. Calls also lets a restored cluster take over shared objects.
 package shard
 
 import (
@@ -13,6 +13,7 @@ import (
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/owner"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -30,8 +31,9 @@ const (
 
 // Calls shows and changes the states of namespaces, for the admins of a cluster.
 type Calls struct {
-	Calls *calls.Calls
-	Store *storage.Store
+	Calls   *calls.Calls
+	Store   *storage.Store
+	Keepers []*owner.Keeper // of the bucket for files and of the backup, if the node has them
 }
 
 // Rows returns the rows for the table of calls.
@@ -41,6 +43,10 @@ func (c *Calls) Rows() []*calls.Call {
 			"List the namespaces of the cluster, with those that have moved or were deleted", c.list, calls.NoRPC, calls.Strong),
 		calls.Define("cluster.namespace.set", "PUT /cluster/namespaces/{namespace}", auth.ScopeAdmin,
 			"Pause, redirect, delete or resume a namespace, for `madang namespace`", c.set, calls.NoRPC, calls.Conflict),
+		calls.Define("cluster.owners", "GET /cluster/owners", auth.ScopeAdmin,
+			"Get which cluster may delete in the bucket for files and in the continuous backup", c.listOwners, calls.NoRPC),
+		calls.Define("cluster.owners.take", "PUT /cluster/owners", auth.ScopeAdmin,
+			"Let a restored cluster delete the files and backups of its original", c.takeOver, calls.NoRPC, calls.Conflict),
 	)
 }
 
@@ -57,6 +63,7 @@ type NamespaceState struct {
 type NamespaceStates struct {
 	Namespaces []NamespaceState `json:"namespaces" doc:"in byte order"`
 	Applied    uint64           `json:"applied" doc:"index of the last log entry that this node has applied"`
+	Cluster    string           `json:"cluster,omitempty" doc:"id of this cluster"`
 }
 
 // NamespaceStateInput is a change of a namespace's state.
@@ -80,6 +87,11 @@ func (c *Calls) list(_ context.Context, id auth.Identity, _ struct{}) (out Names
 	if err := checkOperator(id); err != nil {
 		return out, err
 	}
+	self, err := c.Store.ClusterIdentity()
+	if err != nil {
+		return out, c.Calls.StoreError(err)
+	}
+	out.Cluster = self.ID
 	out.Applied, _ = c.Store.Applied()
 	names, err := c.names()
 	out.Namespaces = make([]NamespaceState, len(names))

@@ -280,6 +280,8 @@ var elsewhere = map[string]string{
 	"POST /cluster/tokens/rotate": "TestClusterIsTheAdmins",
 	"POST /cluster/tokens/retire": "TestClusterIsTheAdmins",
 
+	"GET /cluster/owners":                 "TestClusterIsTheAdmins",
+	"PUT /cluster/owners":                 "TestClusterIsTheAdmins",
 	"GET /cluster/namespaces":             "TestClusterIsTheAdmins",
 	"PUT /cluster/namespaces/{namespace}": "TestClusterIsTheAdmins",
 

@@ -222,5 +222,6 @@ var others = []string{
 	"room.clear",    // TestHiddenHistoryCannotBeRead checks its answer
 	"user.delete",
 	"namespace.get", "invitations.remove", "cluster.namespaces", "cluster.namespace.set",
+	"cluster.owners", "cluster.owners.take",
 	"files.quota", "user.avatar.remove", "room.avatar.remove",
 }

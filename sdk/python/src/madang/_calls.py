@@ -18,6 +18,8 @@ ROUTES = {
     "cluster.drain": ["POST","/cluster/drain"],
     "cluster.namespace.set": ["PUT","/cluster/namespaces/{namespace}"],
     "cluster.namespaces": ["GET","/cluster/namespaces","consistency"],
+    "cluster.owners": ["GET","/cluster/owners"],
+    "cluster.owners.take": ["PUT","/cluster/owners"],
     "cluster.promote": ["POST","/cluster/promote"],
     "cluster.remove": ["POST","/cluster/remove","force"],
     "cluster.series": ["GET","/cluster/series","since"],
@@ -362,6 +364,10 @@ class HttpCalls(Caller):
     async def call(self, call: Literal["cluster.namespace.set"], /, *, namespace: str, state: str, confirm: str | None = None, move: str | None = None, until: int | None = None, urls: list[str] | None = None) -> NamespaceState: ...
     @overload
     async def call(self, call: Literal["cluster.namespaces"], /, *, consistency: str | None = None) -> NamespaceStates: ...
+    @overload
+    async def call(self, call: Literal["cluster.owners"], /) -> Owners: ...
+    @overload
+    async def call(self, call: Literal["cluster.owners.take"], /, *, confirm: str | None = None, namespace: str | None = None) -> Owners: ...
     @overload
     async def call(self, call: Literal["cluster.promote"], /, *, node: str) -> ClusterStatus: ...
     @overload

@@ -966,6 +966,19 @@ NamespaceState = TypedDict("NamespaceState", {
 NamespaceStates = TypedDict("NamespaceStates", {
     "applied": int,  # index of the last log entry that this node has applied
     "namespaces": list[NamespaceState],  # in byte order
+    "cluster": NotRequired[str],  # id of this cluster
+})
+
+PlaceOwner = TypedDict("PlaceOwner", {
+    "owner": str,  # id of the cluster that may delete there
+    "place": str,  # its key in the configuration
+    "reason": NotRequired[str],  # why this cluster waits; absent if it is the owner
+})
+
+Owners = TypedDict("Owners", {
+    "cluster": str,  # id of this cluster
+    "places": list[PlaceOwner],  # those in the configuration of this node
+    "postponed": int,  # deleted files whose objects wait in the bucket
 })
 
 SeriesPoint = TypedDict("SeriesPoint", {

@@ -15,6 +15,8 @@ export const routes: Record<keyof HttpCalls, [method: string, path: string, ...q
   'cluster.drain': ['POST', '/cluster/drain'],
   'cluster.namespace.set': ['PUT', '/cluster/namespaces/{namespace}'],
   'cluster.namespaces': ['GET', '/cluster/namespaces', 'consistency'],
+  'cluster.owners': ['GET', '/cluster/owners'],
+  'cluster.owners.take': ['PUT', '/cluster/owners'],
   'cluster.promote': ['POST', '/cluster/promote'],
   'cluster.remove': ['POST', '/cluster/remove', 'force'],
   'cluster.series': ['GET', '/cluster/series', 'since'],

@@ -1329,6 +1329,21 @@ export interface HttpCalls {
     }
     result: NamespaceStates
   }
+  /** Get which cluster may delete in the bucket for files and in the continuous backup */
+  'cluster.owners': {
+    params: {}
+    result: Owners
+  }
+  /** Let a restored cluster delete the files and backups of its original */
+  'cluster.owners.take': {
+    params: {
+      /** id of this cluster, as cluster.owners returns it */
+      confirm?: string
+      /** also take its files from the cluster to which it had moved */
+      namespace?: string
+    }
+    result: Owners
+  }
   /** Give a replica a vote */
   'cluster.promote': {
     params: {
@@ -3631,8 +3646,19 @@ export interface NamespaceState {
 export interface NamespaceStates {
   /** index of the last log entry that this node has applied */
   applied: number
+  /** id of this cluster */
+  cluster?: string
   /** in byte order */
   namespaces: NamespaceState[]
+}
+
+export interface Owners {
+  /** id of this cluster */
+  cluster: string
+  /** those in the configuration of this node */
+  places: PlaceOwner[]
+  /** deleted files whose objects wait in the bucket */
+  postponed: number
 }
 
 export interface ClusterSeries {
@@ -4488,6 +4514,15 @@ export interface Alert {
   since: number
   /** what is wrong and what to do */
   text: string
+}
+
+export interface PlaceOwner {
+  /** id of the cluster that may delete there */
+  owner: string
+  /** its key in the configuration */
+  place: 'files.s3.url' | 'backup.url'
+  /** why this cluster waits; absent if it is the owner */
+  reason?: string
 }
 
 export interface NodeSeries {
