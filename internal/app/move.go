@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 
@@ -22,9 +23,17 @@ func MoveNamespace(ctx context.Context, c *config.Config, m *shard.Move, dial ou
 		return err
 	}
 	defer lock.Close()
+	files, err := lockFilesDir(c)
+	if err != nil {
+		return err
+	}
+	defer files.Close()
 	work := filepath.Join(dir, moveDir)
 	if !exists(work) {
 		if err := checkNoData(dir); err != nil {
+			return err
+		}
+		if err := m.CheckNewNode(ctx); err != nil {
 			return err
 		}
 		if err := os.Mkdir(work, 0o750); err != nil {
@@ -44,6 +53,10 @@ func MoveNamespace(ctx context.Context, c *config.Config, m *shard.Move, dial ou
 		if err := (successor{namespace: m.Namespace}).begin(m.Store); err != nil {
 			return err
 		}
+		m.Logger.Info("removing the other namespaces and the old secrets from the disk")
+		if err := purgeStore(ctx, m.Store); err != nil {
+			return fmt.Errorf("%w; repeat this command", err)
+		}
 		if err := d.Rename(m.Store.Dir, final.Dir); err != nil {
 			return err
 		}
@@ -61,6 +74,16 @@ func MoveNamespace(ctx context.Context, c *config.Config, m *shard.Move, dial ou
 		return err
 	}
 	return d.SyncDir(dir)
+}
+
+// purgeStore removes all deleted data from the files of a closed store.
+func purgeStore(ctx context.Context, o storage.Options) error {
+	err := changeStore(o, func(s *storage.Store) error { return s.PurgeAll(ctx) })
+	// Pebble's manifest has keys of the old tables. Each opening begins a new manifest, and keeps the one before.
+	for i := 0; i < 2 && err == nil; i++ {
+		err = changeStore(o, func(*storage.Store) error { return nil })
+	}
+	return err
 }
 
 func runMove(ctx context.Context, c *config.Config, m *shard.Move, dial outbound.Dial) error {

@@ -65,6 +65,7 @@ func moveNamespace(cmd *cobra.Command, c *config.Config, m *shard.Move, backupUR
 	}
 	log, _ := newLogger(c, cmd.ErrOrStderr())
 	m.Logger, m.Backup = log.Logger, backup.Patient(m.Backup, log.Logger)
+	m.CanStart = func(ctx context.Context) error { return app.CheckStart(ctx, c, app.Options{DialHooks: dialOf(ctx)}) }
 	err = app.MoveNamespace(cmd.Context(), c, m, dialOf(cmd.Context()), exitOnDiskFault)
 	log.Close()
 	if err != nil {

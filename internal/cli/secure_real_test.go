@@ -48,7 +48,10 @@ func clientCommands(dir string) map[string][]string {
 			args = map[string][]string{
 				"list": args, "delete": {"namespace", "delete", "x", "--confirm=x"}, "resume": {"namespace", "resume", "x", "--confirm=x"},
 				"redirect": {"namespace", "redirect", "x", "--confirm=x", to},
-				"move":     {"namespace", "move", "x", filepath.Join(dir, "backup"), to, "--dev", "--data-dir", filepath.Join(dir, "moved")},
+				"move": {
+					"namespace", "move", "x", filepath.Join(dir, "backup"), to, "--dev", "--data-dir", filepath.Join(dir, "moved"),
+					"--set=listeners.mqtt.bind=127.0.0.1:0", "--set=listeners.web.bind=127.0.0.1:0", "--set=listeners.ops.bind=",
+				},
 			}[args[1]]
 		case "bench":
 			if args[1] == "messenger" { // it needs many users

@@ -68,8 +68,12 @@ func (m *Move) forgetPause() error {
 }
 
 // restore makes the copy of the store, unless an earlier run has made one from the same timeline.
-func (m *Move) restore(ctx context.Context) error {
-	catalog, err := backup.ReadCatalog(ctx, m.Backup, "")
+func (m *Move) restore(ctx context.Context, oldCluster string) error {
+	timeline, err := backup.TimelineOf(ctx, m.Backup, oldCluster) // a restored copy may write there too
+	if err != nil {
+		return err
+	}
+	catalog, err := backup.ReadCatalog(ctx, m.Backup, timeline)
 	if err != nil {
 		return err
 	}

@@ -53,6 +53,7 @@ func TestMoveSurvivesKills(t *testing.T) {
 	ann, admin := webtest.Login(t, old.Web, "shop/ann", "x"), webtest.Login(t, old.Web, "admin", "x")
 	move := func(server string) *exec.Cmd {
 		return exec.CommandContext(t.Context(), binary, "namespace", "move", "shop", backup, "--to", newURLs[0], "--dev", "--data-dir", data,
+			"--set=listeners.mqtt.bind=127.0.0.1:0", "--set=listeners.web.bind=127.0.0.1:0", "--set=listeners.ops.bind=",
 			"--set", "node.name=n1", "--server", server, "--token", admin.Token)
 	}
 	var acked []string

@@ -41,6 +41,8 @@ type Move struct {
 	URLs      []string // of the new cluster
 	Old       Old
 	Backup    backup.Target
+	// CanStart returns an error unless the new node could start now; nil = no check.
+	CanStart func(context.Context) error
 
 	Store  storage.Options // Dir must be in a directory of its own, which also gets the progress
 	Files  archive.Dir
@@ -70,6 +72,9 @@ func (m *Move) Run(ctx context.Context) (err error) {
 	if err := m.prepare(ctx); err != nil {
 		return m.discardIfUseless(err)
 	}
+	if err := m.CheckNewNode(ctx); err != nil { // the download may have taken hours
+		return err
+	}
 	if err = m.copyInPause(ctx); err == nil {
 		err = m.release(ctx)
 	}
@@ -79,12 +84,25 @@ func (m *Move) Run(ctx context.Context) (err error) {
 	return err
 }
 
+// CheckNewNode refuses a move to a node that could not start, since no cluster would then serve the namespace.
+func (m *Move) CheckNewNode(ctx context.Context) error {
+	if m.CanStart == nil {
+		return nil
+	}
+	if err := m.CanStart(ctx); err != nil {
+		return fmt.Errorf("the namespace has not moved, because this node could not serve it; "+
+			"correct that, and repeat this command: %w", err)
+	}
+	return nil
+}
+
 // prepare brings the copy close to the present, while the old cluster serves the namespace.
 func (m *Move) prepare(ctx context.Context) error {
-	if _, err := m.checkOld(ctx); err != nil {
+	old, err := m.checkOld(ctx)
+	if err != nil {
 		return err
 	}
-	if err := m.restore(ctx); err != nil {
+	if err := m.restore(ctx, old.Cluster); err != nil {
 		return err
 	}
 	if err := m.openStore(); err != nil {
@@ -98,32 +116,32 @@ func (m *Move) prepare(ctx context.Context) error {
 	if err := m.follow(ctx); err != nil { // the log of that time
 		return err
 	}
-	applied, err := m.checkOld(ctx)
-	if err != nil {
+	if old, err = m.checkOld(ctx); err != nil {
 		return err
 	}
 	return m.followUntil(ctx, catchUpTimeout, func() bool {
 		index, _ := m.store.Applied()
-		return index >= applied && m.files.isComplete()
+		return index >= old.Applied && m.files.isComplete()
 	})
 }
 
-// checkOld returns the index of the old cluster's log, if that can give up the namespace.
-func (m *Move) checkOld(ctx context.Context) (applied uint64, err error) {
+// checkOld returns the state of the old cluster, if that can give up the namespace.
+func (m *Move) checkOld(ctx context.Context) (NamespaceStates, error) {
 	all, err := m.Old.List(ctx)
 	if err != nil {
-		return 0, fmt.Errorf("ask the old cluster: %w", err)
+		return all, fmt.Errorf("ask the old cluster: %w", err)
 	}
 	for _, ns := range all.Namespaces {
 		switch {
 		case ns.Namespace != m.Namespace:
 		case ns.State == Served || ns.State == Paused:
-			return all.Applied, nil
+			return all, nil
 		default:
-			return 0, fmt.Errorf("namespace %q is %s, so it cannot move from there; see `madang namespace list`", m.Namespace, ns.State)
+			return all, fmt.Errorf("namespace %q is %s, so it cannot move from there; see `madang namespace list`",
+				m.Namespace, ns.State)
 		}
 	}
-	return 0, fmt.Errorf("the old cluster has no namespace %q; see `madang namespace list`", m.Namespace)
+	return all, fmt.Errorf("the old cluster has no namespace %q; see `madang namespace list`", m.Namespace)
 }
 
 // copyInPause stops the writes of the namespace, and makes the copy of all earlier ones durable.

@@ -35,6 +35,8 @@ type world struct {
 	backup  *s3test.Server
 	config  config.Config // of the new node
 
+	canStart func(context.Context) error
+
 	// onCall runs before and after each call to the old cluster.
 	onCall func(in shard.NamespaceStateInput, isAnswered bool)
 }
@@ -114,6 +116,7 @@ func (w *world) move(ns string) error {
 	w.must(err)
 	defer target.(interface{ Close() }).Close()
 	m := &shard.Move{Namespace: ns, URLs: newURLs, Old: w, Backup: target, Logger: slog.New(slog.DiscardHandler)}
+	m.CanStart = w.canStart
 	done := make(chan struct{})
 	err = errKilled
 	go func() {

@@ -290,6 +290,7 @@ func TestKotlinClientFollowsItsNamespace(t *testing.T) {
 		return err == nil && len(bases) > 0
 	})
 	move := exec.Command(binary, "namespace", "move", "shop", backup, "--to", "http://"+newWeb, "--dev", "--data-dir", data,
+		"--set=listeners.mqtt.bind=127.0.0.1:0", "--set=listeners.web.bind=127.0.0.1:0", "--set=listeners.ops.bind=",
 		"--set", "node.name=n1", "--server", "http://"+oldWeb, "--token", webtest.Login(t, oldWeb, "admin", "x").Token)
 	if out, err := move.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
