@@ -11,7 +11,7 @@ import (
 )
 
 // run executes a command line in this process.
-var run = Program{}.run
+var run = Program{}.Run
 
 // call runs the program in this process.
 func call(t *testing.T, stdin string, args ...string) (code int, stdout, stderr string) {
