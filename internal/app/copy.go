@@ -28,6 +28,9 @@ func (a *App) checkCopy() error {
 	case a.cfg.IsCopy:
 		a.log.Warn("this node is a copy: it runs alone, writes no backup, and sends no push, mail, webhook or alert")
 	case identity.IsCopy:
+		if err := a.reloadAlerts(a.cfg.ForCopy()); err != nil { // this failure must not alarm production
+			return err
+		}
 		return fmt.Errorf("the data are a copy, but %s is missing; create that file, or restore again", copyMark(a.cfg))
 	}
 	return nil

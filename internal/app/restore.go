@@ -11,6 +11,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -19,7 +20,6 @@ import (
 	"github.com/madang-chat/madang/files/blob"
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/internal/backup"
-	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/pebblefs"
@@ -89,47 +89,47 @@ func Restore(c *config.Config, r io.Reader, files archive.Dir, log *slog.Logger,
 		if _, err := storage.CheckBlocks(o); err != nil {
 			return restored, fmt.Errorf("cannot restore the store in this backup; use another backup: %w", err)
 		}
-		return files.Restore(filesOfStore(storage.Options{Dir: o.Dir, Logger: log}), archive.Dir(c.FilesDir()))
+		restored, err = files.Restore(filesOfStore(storage.Options{Dir: o.Dir, Logger: log}), archive.Dir(c.FilesDir()))
+		if err != nil {
+			return restored, err
+		}
+		return restored, successor{isCopy: c.IsCopy}.beginWithEra(o, time.UnixMilli(info.Made))
 	})
 	return info, err
 }
 
-// RestoreMoment is Restore for a moment of the continuous backup, and returns its last entry. dial may be nil.
+// RestoreMoment is Restore for a moment of the continuous backup. dial may be nil.
 func RestoreMoment(
 	ctx context.Context, c *config.Config, plan *backup.Plan, dial outbound.Dial, log *slog.Logger, fatal func(error),
-) (applied uint64, err error) {
+) (r Restored, err error) {
 	var bucket blob.Bucket
 	switch b, err := filesBucket(c, dial, nil); {
 	case err != nil:
-		return 0, err
+		return r, err
 	case b != nil:
 		defer b.Close()
 		bucket = b
 	}
 	options := storage.Options{Logger: log, Fatal: fatal}
 	err = restoreData(c, options, func(o storage.Options) (restored archive.Report, err error) {
-		if applied, err = plan.Resume(ctx, o, filepath.Join(c.Node.DataDir, progressDir)); err != nil {
+		work := filepath.Join(c.Node.DataDir, progressDir)
+		if r.Applied, err = plan.Resume(ctx, o, work); err != nil {
 			return restored, err
 		}
-		return restoreUploads(ctx, c, plan.Uploads(), o, bucket)
+		if restored, err = restoreUploads(ctx, c, plan.Uploads(), o, bucket); err != nil {
+			return restored, err
+		}
+		return restored, r.begin(ctx, successor{isCopy: c.IsCopy}, plan, o, work)
 	})
-	return applied, err
+	return r, err
 }
 
-// restoreData lets unpack write the store and its files, and begins a new era.
+// restoreData lets unpack write the store and its files. Missing files do not stop it.
 func restoreData(c *config.Config, o storage.Options, unpack func(storage.Options) (archive.Report, error)) error {
 	var files archive.Report
 	err := createData(c, o, func(o storage.Options) (err error) {
-		if files, err = unpack(o); err != nil {
-			return err
-		}
-		if err := (successor{isCopy: c.IsCopy}).begin(o); err != nil {
-			return err
-		}
-		if err := newEra(o, clock.Now()); err != nil {
-			return fmt.Errorf("open a new era: %w", err)
-		}
-		return nil
+		files, err = unpack(o)
+		return err
 	})
 	return cmp.Or(err, files.Err("all else is restored, and the node can start without them"))
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/owner"
 	"github.com/madang-chat/madang/storage"
 )
@@ -14,6 +15,8 @@ import (
 type successor struct {
 	isCopy    bool   // for a drill or for staging
 	namespace string // the only one, after a move
+
+	laterSecrets []auth.TokenSecret // replace those of the store; see laterTokenSecrets
 }
 
 // begin gives a closed store its own identity and secrets. It can be repeated after an interruption.

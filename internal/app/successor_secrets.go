@@ -51,7 +51,11 @@ func (n successor) inherit(s *storage.Store, old *clusterSecrets) (*inheritedSec
 		namespaces = append(stored, topic.DefaultNamespace)
 	}
 	inherited := &inheritedSecrets{HashKeys: map[string][]byte{}}
-	for _, secret := range old.forTokens() {
+	secrets := n.laterSecrets
+	if secrets == nil {
+		secrets = old.forTokens()
+	}
+	for _, secret := range secrets {
 		if secret.Value != nil && !old.hasOldTokens {
 			secret.OldKey = nil
 		}

@@ -23,10 +23,9 @@ var ErrNotKept = errors.New("the backup does not have that moment")
 
 // Catalog knows which moments a target has. It has read only names.
 type Catalog struct {
-	timelines []timeline // all, oldest first
-	chains    []chain    // by the time of their bases
-	spans     []*span    // oldest first
-	markers   owner.Markers
+	chains  []chain // by the time of their bases
+	spans   []*span // oldest first
+	markers owner.Markers
 }
 
 // chain is a base and the segments that follow it without a gap.
@@ -45,7 +44,7 @@ func ReadCatalog(ctx context.Context, t Target, only string) (*Catalog, error) {
 		return nil, err
 	}
 	all, err := listTimelines(ctx, t)
-	c := &Catalog{timelines: all}
+	c := &Catalog{}
 	if err == nil {
 		c.markers, err = owner.Read(ctx, t)
 	}
@@ -134,6 +133,8 @@ func (c *Catalog) Plan(at time.Time) (*Plan, error) {
 	if len(p.chains) == 0 {
 		return nil, fmt.Errorf("%w (%s); choose --at from these periods:\n%s", ErrNotKept, formatTime(p.at), periods)
 	}
-	p.LaterTimelines = len(c.timelines) - 1 - slices.Index(c.timelines, p.chains[0].timeline)
+	if !p.isLatest {
+		p.later = c.laterPlan(p)
+	}
 	return p, nil
 }

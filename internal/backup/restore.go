@@ -25,12 +25,10 @@ const segmentsAtOnce = 32
 
 // Plan restores one moment.
 type Plan struct {
-	// LaterTimelines counts those that began after the one of the moment. Each can be a restore, whose numbers clients know.
-	LaterTimelines int
-
 	at       int64
 	isLatest bool
 	chains   []chain // each reaches the moment; oldest first
+	later    *Plan   // of the newest state; nil = none is read
 }
 
 // Time returns the moment.

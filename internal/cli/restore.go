@@ -18,6 +18,7 @@ type restoreFlags struct {
 	files        filesFlag
 	at, timeline string
 	list, isCopy bool
+	ignoresLater bool
 }
 
 func newRestoreCommand() *cobra.Command {
@@ -35,6 +36,8 @@ func newRestoreCommand() *cobra.Command {
 			switch {
 			case err != nil:
 				return err
+			case c.IsCopy:
+				return fmt.Errorf("there is a copy in %s already: choose another directory, or move it away", c.Node.DataDir)
 			case !r.isContinuous():
 				return r.restoreFile(cmd, c, args[0])
 			case len(args) > 0:
@@ -50,6 +53,8 @@ func newRestoreCommand() *cobra.Command {
 	cmd.Flags().StringVar(&r.timeline, "timeline", "", "use only the timeline with this `name`, if two copies of the cluster ran at once")
 	cmd.Flags().BoolVar(&r.isCopy, "copy", false,
 		"for a drill or staging: a single node with its own secrets and files, which sends no push, mail or webhook")
+	cmd.Flags().BoolVar(&r.ignoresLater, "ignore-later", false,
+		"do not read the backup after --at; logins, links and keys that have ended since then work again")
 	return cmd
 }
 
@@ -113,6 +118,7 @@ func (r *restoreFlags) restoreFile(cmd *cobra.Command, c *config.Config, name st
 	if err != nil {
 		return err
 	}
+	_, _ = fmt.Fprint(cmd.ErrOrStderr(), describeUnknown(time.UnixMilli(info.Made)))
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "restored the backup of node %s from %s, up to entry %d; %s\n",
 		info.Node, time.UnixMilli(info.Made).UTC().Format(time.RFC3339), info.Applied, r.nextStep())
 	return err
@@ -140,12 +146,19 @@ func (r *restoreFlags) restoreMoment(cmd *cobra.Command, c *config.Config) error
 	if err != nil {
 		return err
 	}
-	applied, err := app.RestoreMoment(cmd.Context(), r.configOf(c), plan, dialOf(cmd.Context()), log.Logger, exitOnDiskFault)
+	if r.ignoresLater {
+		plan.IgnoreLater()
+	}
+	ctx := cmd.Context()
+	restored, err := app.RestoreMoment(ctx, r.configOf(c), plan, dialOf(ctx), log.Logger, exitOnDiskFault)
 	log.Close()
+	if !restored.KnownUntil.IsZero() { // also if only some files are missing
+		_, _ = fmt.Fprint(cmd.ErrOrStderr(), describeUndone(restored))
+	}
 	if err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "restored the cluster as of %s, up to entry %d; %s\n",
-		plan.Time().UTC().Format(backup.TimeLayout), applied, r.nextStep())
+		plan.Time().UTC().Format(backup.TimeLayout), restored.Applied, r.nextStep())
 	return err
 }

@@ -1,0 +1,86 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/internal/backup"
+	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/storage"
+)
+
+// Restored is the result of RestoreMoment.
+type Restored struct {
+	Applied    uint64           // the last entry of the moment
+	KnownUntil time.Time        // revocations up to this time stay in effect
+	Undone     []storage.Undone // changes up to that time that the operator may have to repeat
+}
+
+// begin makes the store of a moment that of a new cluster, with the revocations of the later backup. work is the
+// directory with the progress of the restore.
+func (r *Restored) begin(ctx context.Context, n successor, plan *backup.Plan, o storage.Options, work string) error {
+	later := o
+	later.Dir = filepath.Join(work, "newest")
+	until, hasLater, err := plan.RestoreLater(ctx, later, work)
+	if err != nil {
+		return fmt.Errorf("read the backup after the moment: %w", err)
+	}
+	r.KnownUntil = until
+	if !hasLater {
+		return n.beginWithEra(o, until)
+	}
+	return changeStore(later, func(later *storage.Store) error {
+		err := changeStore(o, func(s *storage.Store) (err error) {
+			if r.Undone, err = s.UndoneSince(later); err == nil {
+				n.laterSecrets, err = laterTokenSecrets(s, later)
+			}
+			return err
+		})
+		if err == nil {
+			err = n.beginWithEra(o, until)
+		}
+		if err != nil {
+			return err
+		}
+		return changeStore(o, func(s *storage.Store) error { return s.KeepRevocations(later) })
+	})
+}
+
+// beginWithEra gives a restored store its identity and a new era. known is the newest time in the backup, which counts
+// if this machine's clock is behind.
+func (n successor) beginWithEra(o storage.Options, known time.Time) error {
+	if err := n.begin(o); err != nil {
+		return err
+	}
+	if err := newEra(o, time.UnixMilli(max(clock.UnixMilli(), known.UnixMilli()))); err != nil {
+		return fmt.Errorf("open a new era: %w", err)
+	}
+	return nil
+}
+
+// laterTokenSecrets returns the secrets of a store with the rotations and retirements of a later one. Of another
+// cluster's secrets it takes only the retirements, since that cluster may have been a drill.
+func laterTokenSecrets(s, later *storage.Store) ([]auth.TokenSecret, error) {
+	own, ownErr := readClusterSecrets(s)
+	next, nextErr := readClusterSecrets(later)
+	identity, err := s.ClusterIdentity()
+	if err := errors.Join(ownErr, nextErr, err); err != nil {
+		return nil, err
+	}
+	secrets := own.forTokens()
+	for i, secret := range next.forTokens() {
+		switch {
+		case i < len(secrets):
+			secrets[i].IsOnly = secrets[i].IsOnly || secret.IsOnly
+		case secret.Cluster == identity.ID:
+			secrets = append(secrets, secret)
+		default:
+			secrets = append(secrets, auth.TokenSecret{Cluster: secret.Cluster, IsOnly: secret.IsOnly})
+		}
+	}
+	return secrets, nil
+}

@@ -1,0 +1,128 @@
+package backup_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/internal/test/webtest"
+)
+
+type params = map[string]any
+
+// replace stops a node, and starts its successor with a moment of its backup.
+func (w *world) replace(n *testcluster.Node, at time.Time) *testcluster.Node {
+	w.t.Helper()
+	w.settle()
+	n.Stop()
+	sim.Sleep(w.t, time.Second)
+	dir, err := w.restore(at, "")
+	w.must(err)
+	return w.start(dir)
+}
+
+func expectStatus(t *testing.T, n *testcluster.Node, c webtest.Caller, want int, op string, p params) {
+	t.Helper()
+	c.Addr = n.At().Web
+	if got, answer := c.Ask(t, op, p); got != want {
+		t.Errorf("%s: %d %v, want %d", op, got, answer, want)
+	}
+}
+
+func TestRestoreKeepsEndedLogins(t *testing.T) {
+	sim.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		n := w.start("")
+		root, users := adminOf(t, n), map[string]webtest.Caller{}
+		for _, name := range []string{"out", "deleted", "disabled", "reset", "stays", "second"} {
+			root.Must(t, "POST /users", params{"user": name, "password": "x"})
+			users[name] = webtest.Login(t, n.At().Web, name, "x")
+		}
+		for _, name := range []string{"closed/ann", "moved/ann"} {
+			users[name] = webtest.Login(t, n.At().Web, name, "x")
+			users[name].Must(t, "POST /rooms", params{"room": "r"})
+		}
+		at := w.settle()
+		users["young"] = webtest.Login(t, n.At().Web, "young", "x")
+		users["young"].Must(t, "POST /auth/logout", nil)
+		users["out"].Must(t, "POST /auth/logout", nil)
+		again := webtest.Login(t, n.At().Web, "out", "x")
+		root.Must(t, "DELETE /users/deleted", params{"mode": "erase"})
+		root.Must(t, "PATCH /users/disabled", params{"disabled": true})
+		root.Must(t, "PATCH /users/reset", params{"password": "y"})
+		root.Must(t, "PUT /cluster/namespaces/closed", params{"state": "deleted", "confirm": "closed"})
+		root.Must(t, "PUT /cluster/namespaces/moved",
+			params{"state": "moved", "confirm": "moved", "urls": []string{"https://new.example"}})
+
+		ended := []string{"young", "out", "deleted", "disabled", "reset", "closed/ann"}
+		for round := range 2 { // the second restore also keeps the logout in the first successor
+			n = w.replace(n, at)
+			for _, name := range ended {
+				expectStatus(t, n, users[name], 401, "GET /rooms", nil)
+				expectStatus(t, n, webtest.Login(t, n.At().Web, name, "x"), 200, "GET /rooms", nil)
+			}
+			expectStatus(t, n, users["moved/ann"], 421, "GET /rooms", nil)
+			expectStatus(t, n, users["stays"], 200, "GET /rooms", nil)
+			expectStatus(t, n, again, 200, "GET /rooms", nil)
+			if round == 0 {
+				adminOf(t, n).Must(t, "POST /auth/logout", params{"user": "second", "all": true})
+				ended = append(ended, "second")
+			}
+		}
+	})
+}
+
+func TestRestoreKeepsUsedLinksKeysAndSecrets(t *testing.T) {
+	sim.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		n := w.start("")
+		root, ann, nobody := adminOf(t, n), webtest.Login(t, n.At().Web, "ann", "x"), webtest.Caller{Addr: n.At().Web}
+		used := root.Must(t, "POST /users/bob/password-link", nil)["token"]
+		unused := root.Must(t, "POST /users/cid/password-link", nil)["token"]
+		ann.Must(t, "PUT /me/devices/phone/keys", params{"keys": "identity"})
+		ann.Must(t, "POST /me/devices/phone/keys/packages", params{"packages": []string{"first", "second"}})
+		outdated := nobody.Must(t, "POST /auth/login", params{"user": "dan", "password": "x", "device": "d"})["renewal"]
+		at := w.settle()
+		nobody.Must(t, "POST /auth/password", params{"token": used, "password": "a long password"})
+		root.Must(t, "POST /users/ann/keys/claim", nil)
+		root.Must(t, "POST /cluster/tokens/rotate", nil)
+		root.Must(t, "POST /cluster/tokens/retire", nil)
+		newest := outdated
+		for range 2 {
+			newest = nobody.Must(t, "POST /auth/renew", params{"renewal": newest, "rotate": true})["renewal"]
+		}
+		afterRetirement := webtest.Login(t, n.At().Web, "ann", "x")
+
+		n = w.replace(n, at)
+		expectStatus(t, n, ann, 401, "GET /rooms", nil)
+		expectStatus(t, n, afterRetirement, 200, "GET /rooms", nil)
+		expectStatus(t, n, nobody, 404, "POST /auth/password-link", params{"token": used})
+		expectStatus(t, n, nobody, 200, "POST /auth/password-link", params{"token": unused})
+		expectStatus(t, n, nobody, 401, "POST /auth/renew", params{"renewal": outdated})
+		expectStatus(t, n, nobody, 200, "POST /auth/renew", params{"renewal": newest})
+		claimed := fmt.Sprint(adminOf(t, n).Must(t, "POST /users/ann/keys/claim", nil))
+		if !strings.Contains(claimed, "second") {
+			t.Errorf("the claim after the restore gets %s", claimed)
+		}
+	})
+}
+
+func TestRestoreKeepsLogoutsBeforeDamage(t *testing.T) {
+	sim.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		n := w.start("")
+		ann := webtest.Login(t, n.At().Web, "ann", "x")
+		at := w.settle()
+		ann.Must(t, "POST /auth/logout", nil)
+		w.settle()
+		adminOf(t, n).say("lost")
+		n.Stop()
+		w.flip(w.newest("/log/"))
+		dir, err := w.restore(at, "")
+		w.must(err)
+		expectStatus(t, testcluster.Start(t, testcluster.Options{Dir: dir}), ann, 401, "GET /rooms", nil)
+	})
+}
