@@ -187,6 +187,7 @@ var special = map[string]func(t *testing.T, file string){
 	"performance.md": measure,
 	"auth-http.md":   followHTTPLogin,
 	"backup.md":      followBackup,
+	"restore.md":     followBackup,
 	"scaling.md":     followScaling,
 	"install.md":     followInstallation,
 }

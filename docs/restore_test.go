@@ -1,0 +1,69 @@
+//go:build unix && real
+
+package docs_test
+
+import (
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/madang-chat/madang/internal/test/process"
+	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/internal/test/tool"
+	"github.com/madang-chat/madang/internal/test/webtest"
+)
+
+// The commands that restore prints must bring the restored node to the state of the lost one.
+func TestCommandsOfRestoreRepeatWhatItUndid(t *testing.T) {
+	t.Parallel()
+	tool.Find(t, "curl")
+	bin, backup, data := built(t)+"/bin", t.TempDir(), t.TempDir()
+	n := process.Start(t, bin+"/madang", t.TempDir(), "--set", "backup.url="+backup)
+	admin := webtest.Login(t, n.Web, "admin", "x")
+	send := func(requests ...string) {
+		for _, request := range requests {
+			line, body, _ := strings.Cut(request, "  ")
+			if status, answer := admin.Send(t, line, body); status >= 300 {
+				t.Fatalf("%s: %d %s", request, status, answer)
+			}
+		}
+	}
+	webtest.Login(t, n.Web, "shop/ann", "x").Must(t, "POST /rooms", map[string]any{"room": "r"})
+	send(`POST /users  {"user":"auth0|ann"}`, `POST /users  {"user":"bob","password":"x"}`, `POST /rooms  {"room":"gone"}`,
+		`POST /rooms  {"room":"r","kind":"public"}`, `POST /rooms/r/messages  {"data":"secret"}`,
+		`POST /rooms/r/invite  {"user":"cid"}`)
+	sim.Eventually(t, "the first base", func() bool { return strings.Contains(n.Log(), "has a new base") })
+	moment := time.Now().Add(50 * time.Millisecond)
+	sim.Eventually(t, "the moment is over", func() bool { return time.Since(moment) > 50*time.Millisecond })
+	send(`DELETE /users/auth0%7Cann?mode=erase`, `PATCH /users/bob  {"password":"y","disabled":true}`,
+		`DELETE /rooms/gone`, `PATCH /rooms/r  {"kind":"private"}`, `DELETE /rooms/r/messages/1`,
+		`POST /rooms/r/kick  {"user":"cid"}`, `POST /rooms/r/ban  {"user":"dan"}`,
+		`POST /rooms/r/ban  {"user":"eve","seconds":900}`,
+		`PUT /cluster/namespaces/shop  {"state":"deleted","confirm":"shop"}`)
+	n.Stop()
+
+	printed, err := exec.CommandContext(t.Context(), bin+"/madang", "restore", "--at", moment.Format(time.RFC3339Nano),
+		backup, "--dev", "--data-dir", data, "--set", "node.name=n1", "--set", "log.level=error").CombinedOutput()
+	script, _, _ := strings.Cut(string(printed), "restored the cluster")
+	if err != nil || strings.Count(script, "\ncurl ") != 9 || !strings.Contains(script, "knows nothing after") {
+		t.Fatalf("%v\n%s", err, printed)
+	}
+	admin.Addr = process.Start(t, bin+"/madang", data).Web
+	shell := exec.CommandContext(t.Context(), "bash", "-ec", `curl() { command curl -sS --fail "$@"; }`+"\n"+script)
+	shell.Env = append(os.Environ(),
+		"PATH="+bin+":"+os.Getenv("PATH"), "MADANG_SERVER=http://"+admin.Addr, "MADANG_TOKEN="+admin.Token)
+	if out, err := shell.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s\n%s", err, script, out)
+	}
+	for _, check := range [][2]string{
+		{"/users/auth0%7Cann", "deleted"}, {"/users/bob", `"disabled":true`}, {"/rooms/gone", `"status":404`},
+		{"/rooms/r", `"private"`}, {"/rooms/r", `"members":1`}, {"/rooms/r/messages", `"deleted"`},
+		{"/rooms/r/bans", `"dan"`}, {"/rooms/r/bans", `"eve"`}, {"/cluster/namespaces", `"delet`},
+	} {
+		if _, answer := admin.Send(t, "GET "+check[0], ""); !strings.Contains(string(answer), check[1]) {
+			t.Errorf("%s lacks %s: %s", check[0], check[1], answer)
+		}
+	}
+}
