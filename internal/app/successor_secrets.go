@@ -40,7 +40,7 @@ func (n successor) replaceSecrets(s *storage.Store, log *slog.Logger) (map[strin
 }
 
 // inherit returns the keys of the namespaces that the successor begins with. A namespace that it creates later is
-// another one than the predecessor's, even with the same name.
+// new, even if the predecessor has a namespace with that name.
 func (n successor) inherit(s *storage.Store, old *clusterSecrets) (*inheritedSecrets, error) {
 	namespaces := []string{n.namespace}
 	if n.namespace == "" {
