@@ -169,7 +169,8 @@ func TestKeyOfANamespaceSignsForNoOther(t *testing.T) {
 			"iss": brokerIssuer, "aud": brokerIssuer, "sub": subject, "use": useRegister, "exp": w.now/1000 + 3600,
 		}, Source{})
 		w.must(err)
-		if _, _, err = w.VerifyRegister(t.Context(), token); subject == "shop/kim" {
+		_, _, err = w.VerifyRegister(t.Context(), token)
+		if subject == "shop/kim" {
 			w.must(err)
 		} else {
 			wantRefusal(t, err, CodeUnauthenticated, "signature")

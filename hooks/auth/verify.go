@@ -21,7 +21,8 @@ func (c *Chain) verify(ctx context.Context, s string) (t token, byBroker bool, r
 		return t, false, refusal
 	}
 	if name, ok := secretName(t.kid); ok {
-		if refusal = c.broker.verify(&t, name); refusal != nil {
+		refusal = c.broker.verify(&t, name)
+		if refusal != nil {
 			refusal = cmp.Or(c.refuseNamespaceOf(&t), refusal)
 		}
 		return t, true, refusal

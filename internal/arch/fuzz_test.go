@@ -29,6 +29,7 @@ var fuzzedBy = map[string]string{
 	"broker/transport.parseHop":         "FuzzForwarded",
 	"hooks/acl.parseRule":               "FuzzACL",
 	"hooks/auth.ParseScopes":            "FuzzServiceKeyLine",
+	"hooks/auth.decodeHeader":           "FuzzVerifyToken",
 	"hooks/auth.decodeObject":           "FuzzVerifyToken",
 	"hooks/auth.parseToken":             "FuzzVerifyToken",
 	"hooks/auth.parseKey":               "FuzzParseKeySet",

@@ -30,7 +30,6 @@ var harmless = map[string]string{
 	"files/archive/dir.go: [sha256.Size]byte(h.Sum(nil)) != p.SHA256":                                       "of a file, which its readers know",
 	"files/archive/rooms.go: i.staged[n].Sum() != c.SHA256":                                                 "of a file, which its sender knows",
 	"hooks/auth/jwksfile.go: bytes.Equal(stored.Sum, sum)":                                                  "of a file of ours",
-	"hooks/auth/brokerkey.go: bytes.Equal(d.from, secret)":                                                  "of the node's own secret with its own",
 	`hooks/auth/keys.go: bytes.HasPrefix(secret, []byte("-----BEGIN "))`:                                    "whether a file is a PEM, at a start",
 	"hooks/auth/servicekeys.go: o.sum == k.sum":                                                             "two lines of one file",
 	"hooks/calls/list_changes.go: digest != token.Digest":                                                   "of the caller's own rooms",
