@@ -47,6 +47,12 @@ export async function teamStory(t, pages, url, admin, password) {
     await request(window.origin, '/api/v1/rooms', { token, body: { room: 'team', name: 'Our team', kind: 'private' } })
   }, { user: admin, password })
 
+  await button(desk, 'Invite').click()
+  await desk.locator('dialog').getByLabel('User name').fill(admin.toUpperCase())
+  await button(desk, 'Create link').click()
+  await desk.locator('dialog').getByText('is taken').waitFor()
+  await button(desk.locator('dialog'), 'Cancel').click()
+
   let page, link
   for (const user of ['ann', 'bob', 'cyd', 'dan', 'eve']) {
     await page?.close()

@@ -1,5 +1,4 @@
 // The dialogs that invite a user and reset a password. Both end with a link that the admin passes on.
-import { hasCode } from '@madang/chat/api'
 import { useSignal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useOverlay, useUi } from '../../ui/context'
@@ -13,14 +12,10 @@ import { explain } from '../texts'
 
 type PasswordLink = Result<'password.link'>
 
-// invite also takes a user without a password, so it can be repeated. It never resets a password.
-async function invite(api: Api, form: HTMLFormElement): Promise<PasswordLink> {
-  const user = read(form, 'user')
+// invite never hands out an account: the node refuses a name that is in use, and an older node refuses the field new.
+function invite(api: Api, form: HTMLFormElement): Promise<PasswordLink> {
   const rooms = new FormData(form).getAll('rooms') as string[]
-  await api.call('user.register', { user, name: read(form, 'name') }).catch(async (error: unknown) => {
-    if (!hasCode(error, 'conflict') || (await api.call('user.get', { user })).password) throw error
-  })
-  return api.call('password.link', { user, rooms })
+  return api.call('password.link', { user: read(form, 'user'), new: true, name: read(form, 'name'), rooms })
 }
 
 export function Invite() {

@@ -23,7 +23,7 @@ export function Progress(props: Props) {
   return (
     <div class="progress">
       <p class="typing">{typist && t.typing(typist.name)}</p>
-      <div aria-live="polite"><Step {...props} /></div>
+      <div aria-live="polite"><Step {...props} /><Address {...props} /></div>
     </div>
   )
 }
@@ -47,13 +47,11 @@ function Step({ visit, room, info, status }: Props) {
   }
   const place = status?.place === 1 ? t.next : status?.place ? t.place(status.place) : t.soon
   if (!info || (info.open && !status?.delayed)) return status ? <p class="step"><Icon name="clock" />{place}</p> : null
-  const contact = lastOf(room, 'contact')?.data as Contact | undefined
+  const asksAddress = !visit.linkToken && !lastOf(room, 'contact')
   return (
     <div class="card">
       {info.open ? <p class="card-title"><Icon name="clock" />{place}</p> : <Away info={info} />}
-      {contact
-        ? <p class="hint">{(info.mail ? t.answerTo : t.hasContact)(contact.email)}</p>
-        : <ContactForm hint={info.mail ? t.leaveAddress : t.leaveContact} send={data => { visit.send({ type: 'contact', data }) }} />}
+      {asksAddress && <ContactForm hint={info.mail ? t.leaveAddress : t.leaveContact} send={data => { visit.send({ type: 'contact', data }) }} />}
     </div>
   )
 }
@@ -72,13 +70,38 @@ const submitted = (field: string, work: (text: string) => void) => (event: Event
   work((new FormData(event.currentTarget as HTMLFormElement).get(field) as string).trim())
 }
 
-function ContactForm({ hint, send }: { hint: string; send: (contact: Contact) => void }) {
+// Address shows the visitor's address in every step, since mails to a mistyped one let a stranger in.
+// The node refuses a change by the link in a mail.
+function Address({ visit, room, info }: Props) {
+  useChanges(room)
+  const t = usePanelTexts().panel
+  const isChanging = useSignal(false)
+  const email = (lastOf(room, 'contact')?.data as Contact | undefined)?.email
+  if (!email || !info) return null
+  const send = (data: Contact) => {
+    if (data.email !== email) visit.send({ type: 'contact', data })
+    isChanging.value = false
+  }
+  if (isChanging.value) return <div class="card" ref={focusField}><ContactForm hint={t.changeAddress} current={email} send={send} /></div>
+  return (
+    <p class="step address">
+      {(info.mail ? t.answerTo : t.hasContact)(email)}
+      {!visit.linkToken && <button type="button" class="link" onClick={() => { isChanging.value = true }}>{t.changeAddress}</button>}
+    </p>
+  )
+}
+
+function focusField(card: HTMLElement | null): void {
+  card?.querySelector('input')?.focus()
+}
+
+function ContactForm({ hint, current = '', send }: { hint: string; current?: string; send: (contact: Contact) => void }) {
   const { panel: t, save, code: lang } = usePanelTexts()
   return (
     <form onSubmit={submitted('email', email => { send({ email, lang }) })}>
       <p class="hint">{hint}</p>
       <div class="field card-row">
-        <input name="email" type="email" required maxLength={254} autocomplete="email" aria-label={t.email} placeholder={t.email} />
+        <input name="email" type="email" defaultValue={current} required maxLength={254} autocomplete="email" aria-label={t.email} placeholder={t.email} />
         <button type="submit" class="button button-main">{save}</button>
       </div>
     </form>
