@@ -21,7 +21,14 @@ func drawOfUser(t *rapid.T, room string, by command.Actor) command.Command {
 	if rapid.Bool().Draw(t, "by themselves") {
 		by = from(k.User)
 	}
-	switch rapid.IntRange(0, 12).Draw(t, "about a user") {
+	switch rapid.IntRange(0, 13).Draw(t, "about a user") {
+	case 13:
+		link, maker := []byte{1}, &command.LinkMaker{User: rapid.SampledFrom(testUsers).Draw(t, "maker")}
+		imported := []command.Attribute{{Name: AttributeSlackID, Value: []byte(`"U1"`)}}
+		return rapid.SampledFrom([]*command.PutUser{
+			{Key: k, By: by, IsNew: true, Set: imported, Link: link, LinkTTL: 1e6, LinkMaker: maker},
+			{Key: k, By: by, IfLink: link, Hash: new("h")},
+		}).Draw(t, "link")
 	case 11, 12:
 		return seen(k.User, rapid.SampledFrom([]string{"", "Abe", "Zed"}).Draw(t, "claim"), rapid.SampledFrom([]string{"", "p", "q"}).Draw(t, "picture"), int64(small("iat", 2)))
 	case 8, 9:
