@@ -130,6 +130,9 @@ func sampleAt(t *testing.T, fs vfs.FS, level int) *testLog {
 		&command.RoomDelete{Room: room(SampleRoom + "3"), By: command.Actor{User: SampleUser, Admin: true}},
 		&command.Claimed{Claim: command.Claim{IsContested: true}, Command: plain},
 	} {
+		if command.Since(command.Encode(c)) > level {
+			continue
+		}
 		l.done(c)
 		l.carry()
 	}
