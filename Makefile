@@ -29,7 +29,7 @@ NODE_TEST = MADANG_TEST_TOOLS=required node --test --test-reporter=./web/test/re
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
 
 # Test nodes live briefly and have small heaps, so the garbage collector would take much of their time.
-test test-simulated test-sockets test-portable race race-short stress: export GOGC = 400
+test test-simulated test-sockets test-portable race race-short stress walk: export GOGC = 400
 
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
@@ -247,6 +247,12 @@ upgrade: ## rolling upgrade from the last release and back under load, ROUNDS (3
 soak: ## random load and faults on three nodes for DURATION (10m, up to 24h), to find leaks; more faults as root
 	scripts/deps.sh chaos
 	MADANG_SOAK=$(DURATION) $(call measuring-suite,soak,-timeout 26h)
+
+SEEDS ?= 1
+.PHONY: walk
+walk: ## the random walk over all calls: new seeds for DURATION (10m), or SEEDS (1) seeds from SEED on
+	$(GO) test ./internal/test/walk -run '^TestWalk$$' -count=1 -v -timeout 25h \
+		$(if $(SEED),-walk.seed=$(SEED) -walk.seeds=$(SEEDS),-walk.duration=$(DURATION)) $(ARGS)
 
 RELEASE ?= $(error usage: make golden RELEASE=COMMIT)
 .PHONY: golden

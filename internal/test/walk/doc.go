@@ -1,0 +1,11 @@
+// Package walk is a random walk over all calls, with time, killed leaders, restores, moves and imports.
+//
+// The model has people, who share four user names. Each token, link and key stays in its holder's bag for ever, and
+// each text has a unique mark. The model predicts no response. It learns from the calls that succeed, and checks:
+//
+//  1. Nobody gets a text that is not theirs (texts_test.go).
+//  2. What has ended stays ended, and no number names two messages (bags_test.go, messages_test.go).
+//  3. All views agree (views_test.go).
+//
+// generators_test.go has a row for each call, and events_test.go one for each other step.
+package walk

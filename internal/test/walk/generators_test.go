@@ -1,0 +1,173 @@
+package walk
+
+// generators has a row for each call of the node's table. The type generator explains the fields.
+var generators map[string]generator
+
+// Some effects make further calls, so the table cannot be the variable's initial value.
+func init() {
+	generators = map[string]generator{
+		// Accounts and logins
+		"whoami":         {},
+		"auth.renew":     {params: "token"},
+		"session.set":    {params: "backlog=20 focus=rooms?"},
+		"logout":         {params: "user?", weight: 4, by: selfOrAdmins, prepare: chooseLogout, then: recordLogout},
+		"register_token": {params: "user? ttl=seconds?", by: admins, then: keepRegisterToken},
+		"user.register":  {params: "password name?", weight: 10, by: admins, prepare: chooseNewUser, then: recordPassword},
+		"user.set":       {params: "user name?", weight: 4, by: selfOrAdmins, prepare: chooseChange, then: recordChange},
+		"user.delete":    {params: "user mode", weight: 4, by: selfOrAdmins, then: recordUserDeletion},
+		"user.get":       {params: "user"},
+		"user.search":    {params: "q"},
+		"user.export":    {params: "user", weight: 3, by: selfOrAdmins},
+		"profiles":       {params: "users"},
+		"password.link":  {params: "user new=true? name? rooms? ttl=seconds?", weight: 6, by: admins, then: keepPasswordLink},
+		"password.check": {prepare: choosePasswordLink},
+		"password.set":   {params: "password", weight: 4, prepare: choosePasswordLink, then: recordUsedLink},
+		"settings.get":   {},
+		"settings.set":   {params: "settings"},
+
+		// Devices
+		"devices.list":      {},
+		"devices.listOf":    {params: "user", by: admins},
+		"devices.kick":      {params: "device", weight: 2, then: recordRemovedDevice},
+		"devices.kickOf":    {params: "user device", by: admins, then: recordRemovedDevice},
+		"devices.kickAll":   {params: "except=device?", then: recordRemovedDevices},
+		"devices.kickAllOf": {params: "user except=device?", by: admins, then: recordRemovedDevices},
+		"devices.push":      {params: "device provider token=push"},
+		"keys.set":          {params: "device keys", weight: 8},
+		"keys.get":          {params: "user"},
+		"keys.upload":       {params: "device packages last_resort=keys?", weight: 10},
+		"keys.claim":        {params: "user device?", weight: 6, then: recordClaim},
+		"signal":            {params: "user data=whisper"},
+		"push.get":          {},
+		"push.send":         {params: "user title=whisper", by: admins, refusedSince: "no push provider is configured"},
+
+		// People
+		"contacts.list":   {},
+		"contacts.add":    {params: "user", weight: 2},
+		"contacts.remove": {params: "user"},
+		"blocks.list":     {},
+		"blocks.add":      {params: "user"},
+		"blocks.remove":   {params: "user"},
+		"inbox":           {weight: 2, by: anybody},
+		"inbox.read":      {params: "seq=1"},
+		"presence.get":    {params: "user"},
+		"presence.room":   {params: "room"},
+		"presence.list":   {params: "room"},
+		"occupancy":       {by: admins},
+
+		// Rooms
+		"home":               {},
+		"rooms.list":         {params: "public=true? all=true?"},
+		"list.set":           {params: "room pinned=bool archived=bool? hidden=bool? marked_unread=bool?"},
+		"push.room":          {params: "room notify"},
+		"room.search":        {params: "q"},
+		"room.create":        {params: "kind name?", weight: 6, by: anybody, prepare: chooseNewRoom, then: recordNewRoom},
+		"room.get":           {params: "room", by: anybody},
+		"room.set":           {params: "room name kind? history?", weight: 4, by: moderators, then: recordKind},
+		"room.delete":        {params: "room", weight: 3, by: moderators, then: recordRoomDeletion},
+		"room.join":          {params: "room", weight: 4, by: anybody, then: recordJoining},
+		"room.leave":         {params: "room", weight: 2, then: recordLeaving},
+		"room.clear":         {params: "room seq?"},
+		"room.invite":        {params: "room user reason?", weight: 5, by: moderators, then: recordInvitation},
+		"room.invitations":   {params: "room", by: moderators},
+		"invitations.list":   {},
+		"invitations.remove": {params: "room"},
+		"members":            {params: "room"},
+		"state.get":          {params: "room key", by: anybody},
+		"state.set":          {params: "room key data=text", weight: 2},
+
+		// Messages
+		"message.post":   {params: "room cid?", weight: 40, prepare: chooseMessage, then: recordMessage},
+		"publish":        {weight: 3, prepare: choosePublish},
+		"publish.bulk":   {prepare: chooseBulk},
+		"history":        {params: "room view", weight: 3, by: anybody},
+		"search":         {params: "q room?", weight: 2, by: anybody},
+		"sync":           {params: "rooms=cursor", by: anybody},
+		"events":         {params: "room after=0 wait=1", by: anybody},
+		"replay":         {params: "room last=20"},
+		"reactions":      {params: "room seq", about: exists},
+		"read":           {params: "room seq", weight: 2, about: exists},
+		"threads.list":   {params: "room", by: anybody},
+		"threads.read":   {params: "room thread=seq seq", about: exists},
+		"broadcast.post": {params: "data=news", by: admins},
+		"broadcast.list": {},
+
+		// Streams
+		"message.stream": {
+			params: "room ttl=seconds?", weight: 3,
+			prepare: choosePlainBody, then: recordMessage, afterRefusal: recordEarlyPieces,
+		},
+		"stream.start": {params: "room cid? reply_to=seq? ttl=seconds?", weight: 10, then: recordStream},
+		"stream.get":   {params: "room seq", weight: 2, by: anybody, about: isOpen},
+		"stream.stop":  {params: "room seq", by: moderators, about: isOpen, then: recordStreamEnd},
+		"stream.end": {
+			params: "room seq interrupted=bool?", weight: 6, by: writer, about: isOpen,
+			prepare: chooseWholeText, then: recordStreamEnd,
+		},
+
+		// Moderation
+		"mod.delete":      {params: "room seq", weight: 4, by: moderators, about: exists, then: recordMessageDeletion},
+		"mod.freeze":      {params: "room reason=text?", by: moderators},
+		"mod.unfreeze":    {params: "room reason=text?", weight: 3, by: moderators},
+		"mod.slow":        {params: "room seconds=1", by: moderators},
+		"mod.mute":        {params: "room user seconds reason?", by: moderators},
+		"mod.unmute":      {params: "room user reason?", by: moderators},
+		"mod.ban":         {params: "room user seconds=length reason?", weight: 5, by: moderators, then: recordBan},
+		"mod.unban":       {params: "room user reason?", weight: 3, by: moderators, then: recordUnban},
+		"mod.kick":        {params: "room user reason?", weight: 2, by: moderators, then: recordKick},
+		"mod.role":        {params: "room user role", weight: 2, by: moderators},
+		"mod.pin":         {params: "room seq on=bool?", by: moderators, about: exists},
+		"mod.announce":    {params: "room text", by: moderators},
+		"mod.bans":        {params: "room", by: moderators},
+		"mod.mutes":       {params: "room", by: moderators},
+		"mod.audit":       {params: "room", weight: 2, by: moderators},
+		"report":          {params: "room seq reason=offence text=remark?", weight: 8, about: exists, then: checkReport},
+		"reports.list":    {params: "room status?", weight: 3, by: moderators},
+		"reports.resolve": {params: "room seq action note=text?", by: moderators, about: isReported},
+
+		// Files
+		"files.upload":       {params: "room name=text", weight: 5, prepare: chooseFile, then: attachFile},
+		"files.put":          {params: "room name=text", prepare: chooseFilePart, then: attachFile},
+		"files.download":     {params: "room id=file", by: anybody, about: hasFile},
+		"files.get":          {params: "room id=file", by: anybody, about: hasFile, then: checkFilePart},
+		"files.thumb":        {params: "room id=file", about: hasFile},
+		"files.links":        {params: "room ids=files", weight: 3, about: hasFile, then: keepFileLink},
+		"files.list":         {params: "room", by: anybody},
+		"files.quota":        {},
+		"user.avatar.set":    {params: "user", by: selfOrAdmins, prepare: choosePicture, then: recordAvatar},
+		"user.avatar.remove": {params: "user", by: selfOrAdmins},
+		"room.avatar.set":    {params: "room", by: moderators, prepare: choosePicture},
+		"room.avatar.remove": {params: "room", by: moderators},
+		"avatar.get":         {prepare: chooseAvatar},
+
+		// Exports and imports
+		"room.export":   {params: "room", weight: 6, by: moderators, then: checkExport},
+		"room.import":   {weight: 2, by: admins, prepare: chooseHistory, then: recordInvitation},
+		"imports.list":  {by: admins},
+		"imports.check": {params: "source user?", by: admins},
+
+		// The support desk
+		"support.get":         {params: "desk"},
+		"support.visitor":     {params: "desk", prepare: callWithoutLogin, then: keepVisitor},
+		"support.unsubscribe": {params: "desk token", refusedSince: "only a mail has its token"},
+
+		// Administration
+		"namespace.get": {},
+		"namespace.set": {
+			params: "accept_invitations=bool? write_to_strangers=strangers? find_users=finds invite? " +
+				"forbidden_words=words? on_forbidden=filter?",
+			weight: 3, by: admins,
+		},
+		"cluster.namespaces":    {by: admins},
+		"cluster.namespace.set": {prepare: chooseTenantState, then: recordTenantState},
+		"cluster.owners":        {by: admins},
+		"cluster.owners.take":   {by: admins, prepare: confirmTakeover},
+		"webhooks":              {by: admins},
+		"webhooks.dead":         {params: "name=webhook", by: admins},
+		"webhooks.retry":        {params: "name=webhook", by: admins},
+		"clients":               {by: admins},
+		"user.events":           {params: "user", by: admins},
+		"trace":                 {params: "user seconds=1", by: admins},
+		"room.access":           {params: "room user", by: admins},
+	}
+}

@@ -1,0 +1,161 @@
+package walk
+
+import (
+	"encoding/csv"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+)
+
+// chooseHistory imports a private room of another system, with one message and one member.
+func chooseHistory(c *call) {
+	c.chooseFreeRoom()
+	mark := c.newMark()
+	c.written[mark] = text{audience: roomReaders, writer: c.space().accounts[c.user].owner, addressee: c.user}
+	for _, line := range []object{
+		{"madang": "history", "version": 1, "source": "forum:" + c.room, "room": object{"kind": "private"}},
+		{"message": object{"id": c.newID(), "ts": time.Now().UnixMilli() - 1000, "user": c.user, "text": mark}},
+		{"member": object{"user": c.user}},
+		{"end": object{}},
+	} {
+		c.body += encode(line) + "\n"
+	}
+	c.contentType = "application/x-ndjson"
+}
+
+// workspace is a Slack workspace that changes between its exports. Its people have the user names of the walk.
+type workspace struct {
+	guest       string
+	mergesUsers bool // the operator says that equal names are the same people
+	channels    []*channel
+}
+
+type channel struct {
+	id, name  string
+	isPrivate bool
+	members   []string
+	messages  []object
+}
+
+func slackID(user string) string { return "U" + strings.ToUpper(user) }
+
+// spareName is the name that an import gives a person whose own name is in use.
+func spareName(user string) string { return "slack-" + strings.ToLower(slackID(user)) }
+
+// changeWorkspace lets the people in Slack write, come and go, and change the kind of channels.
+func (w *world) changeWorkspace() {
+	if w.slack == nil {
+		w.slack = &workspace{guest: pick(w, userNames...), mergesUsers: w.oneIn(2)}
+		w.slack.channels = []*channel{{id: "C1", name: "blue"}, {id: "C2", name: "news"}}
+	}
+	for _, ch := range w.slack.channels {
+		if ch.members == nil || w.oneIn(2) {
+			ch.members, ch.isPrivate = w.someUsers(), w.oneIn(2)
+		}
+		for _, user := range ch.members[:min(2, len(ch.members))] {
+			stamp := fmt.Sprintf("%d.000100", 1_700_000_000+w.newID())
+			ch.messages = append(ch.messages, object{"type": "message", "user": slackID(user), "ts": stamp, "text": w.newMark()})
+		}
+	}
+}
+
+// exportWorkspace writes an export, and returns its directory.
+func (w *world) exportWorkspace() string {
+	files := map[string][]object{"channels.json": {}, "groups.json": {}}
+	for _, user := range userNames {
+		profile := object{"id": slackID(user), "name": user, "is_restricted": user == w.slack.guest}
+		files["users.json"] = append(files["users.json"], profile)
+	}
+	for _, ch := range w.slack.channels {
+		list, members := "channels.json", []string{}
+		if ch.isPrivate {
+			list = "groups.json"
+		}
+		for _, user := range ch.members {
+			members = append(members, slackID(user))
+		}
+		files[list] = append(files[list], object{"id": ch.id, "name": ch.name, "members": members})
+		files[ch.name+"/2023-11-14.json"] = append([]object{}, ch.messages...)
+	}
+	dir := w.t.TempDir()
+	for name, content := range files {
+		w.writeFile(dir, name, encode(content))
+	}
+	return dir
+}
+
+func (s scene) importFromSlack() {
+	s.changeWorkspace()
+	links := filepath.Join(s.t.TempDir(), "links.csv")
+	output, isOK := s.command("import", "slack", s.exportWorkspace(), "--links", links,
+		fmt.Sprint("--merge-users=", s.slack.mergesUsers),
+		"--server", s.url(), "--token", s.operatorToken().secret)
+	if !isOK {
+		s.violate("an import fails", "%s", output)
+	}
+	for _, user := range userNames {
+		profile := s.request(s.operatorToken().secret, "GET /users/{user}", object{"user": user})
+		if profile.isOK() && profile.result()["deleted"] == nil && s.space().accounts[user].owner == 0 {
+			// The configuration means another person with the admin's name.
+			s.changeAccount(user, func(a *account) { a.isFromSlack = user != admin })
+		}
+	}
+	for _, imported := range s.asOperator("GET /imports", nil).list("rooms") {
+		for _, ch := range s.slack.channels {
+			if strings.HasSuffix(imported.text("source"), ch.id) {
+				s.recordChannel(ch, imported.text("room"))
+			}
+		}
+	}
+	if isOK {
+		s.keepImportedLinks(links)
+	}
+	s.inspect()
+}
+
+// recordChannel adds the texts that an import has stored. A text that has ended stays ended.
+func (s scene) recordChannel(ch *channel, name string) {
+	s.note("  %s/%s is the channel %s of %v, private: %v", s.ns, name, ch.id, ch.members, ch.isPrivate)
+	if s.space().rooms[name] == nil {
+		s.roomNamed(name).isPublic = !ch.isPrivate
+	}
+	r, inSource := s.roomNamed(name), marksIn(ch.messages)
+	for _, user := range ch.members {
+		r.members[spareName(user)] = true
+		if s.slack.mergesUsers || s.space().accounts[user].isFromSlack {
+			r.members[user] = true
+		}
+	}
+	for _, m := range s.asOperator("GET /rooms/{room}/messages", object{"room": name, "limit": 200}).list("messages") {
+		mark, user := m.child("data").text("text"), m.child("from").text("user")
+		if _, isKnown := s.space().texts[mark]; slices.Contains(inSource, mark) && !isKnown {
+			s.space().texts[mark] = text{
+				audience: roomReaders, writer: s.space().accounts[user].owner, room: name, roomID: r.id, seq: m.number("seq"),
+				isImported: true, isPrivateSource: ch.isPrivate,
+			}
+			r.messages = append(r.messages, message{seq: m.number("seq"), writer: user})
+		}
+	}
+}
+
+// keepImportedLinks gives each link to the person in Slack, who owns only an account that an import has created.
+func (s scene) keepImportedLinks(file string) {
+	content, err := os.ReadFile(file)
+	s.must(err)
+	rows, err := csv.NewReader(strings.NewReader(string(content))).ReadAll()
+	s.must(err)
+	for _, row := range rows[1:] {
+		user, holder := row[0], person(s.newID())
+		if s.space().accounts[user].isFromSlack || !slices.Contains(userNames, user) {
+			holder = s.ownerOf(user)
+			isGuest := user == s.slack.guest || user == spareName(s.slack.guest)
+			s.changeAccount(user, func(a *account) { a.isSlackGuest = isGuest })
+		}
+		_, secret, _ := strings.Cut(row[3], "#password=")
+		s.endPasswordLinks(user)
+		s.keep(item{kind: passwordLink, secret: secret, user: user, holder: holder})
+	}
+}

@@ -1,0 +1,129 @@
+package walk
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+// model is what the walk knows about the data of one cluster. Its rights are upper bounds: a node may refuse more.
+type model struct {
+	spaces          map[string]*space
+	endings         map[*item]cause
+	isTenantDeleted bool
+}
+
+// space is one life of a namespace.
+type space struct {
+	id       int
+	accounts map[string]account // by user name
+	rooms    map[string]*room
+	texts    map[string]text // by mark
+}
+
+// person is a human. Several people have the same user name, one after the other or in different clusters.
+type person int
+
+type account struct {
+	owner        person
+	password     string
+	isFromSlack  bool // an import has created it
+	isSlackGuest bool // an import has handed it to a guest of Slack
+}
+
+// room is one life of a room.
+type room struct {
+	id          int
+	creator     string
+	isPublic    bool
+	members     map[string]bool // with the invited users
+	bannedUntil map[string]time.Time
+	messages    []message
+}
+
+type message struct {
+	seq        uint64
+	writer     string
+	file       string // id
+	isOpen     bool   // a stream
+	streamed   string // its text so far
+	isReported bool
+	expiresAt  time.Time
+}
+
+// cause says why an item or a text has ended.
+type cause string
+
+const (
+	loggedOut        cause = "the end of its login"
+	used             cause = "its use"
+	replaced         cause = "a change of its account"
+	makerDeleted     cause = "the deletion of its maker"
+	userDeleted      cause = "the deletion of its user"
+	erased           cause = "the erasure of its writer"
+	messageDeleted   cause = "the deletion of its message"
+	roomDeleted      cause = "the deletion of its room"
+	namespaceDeleted cause = "the deletion of its namespace"
+	expired          cause = "its expiry"
+	denied           cause = "a denial by the hook"
+)
+
+// moment is a time to which a restore can return.
+type moment struct {
+	at    time.Time
+	model model
+}
+
+func (m model) clone() model {
+	m.spaces, m.endings = maps.Clone(m.spaces), maps.Clone(m.endings)
+	for ns, old := range m.spaces {
+		m.spaces[ns] = &space{old.id, maps.Clone(old.accounts), map[string]*room{}, maps.Clone(old.texts)}
+		for name, r := range old.rooms {
+			m.spaces[ns].rooms[name] = r.clone()
+		}
+	}
+	return m
+}
+
+func (r room) clone() *room {
+	r.members, r.bannedUntil, r.messages = maps.Clone(r.members), maps.Clone(r.bannedUntil), slices.Clone(r.messages)
+	return &r
+}
+
+func (s scene) space() *space {
+	if s.spaces[s.ns] == nil {
+		s.spaces[s.ns] = &space{s.newID(), map[string]account{}, map[string]*room{}, map[string]text{}}
+	}
+	return s.spaces[s.ns]
+}
+
+func (s scene) in(ns string) scene {
+	s.ns = ns
+	return s
+}
+
+// ownerOf returns the person who has a user name. A free name goes to a new person.
+func (s scene) ownerOf(user string) person {
+	accounts := s.space().accounts
+	if accounts[user].owner == 0 {
+		accounts[user] = account{owner: person(s.newID())}
+	}
+	return accounts[user].owner
+}
+
+func (s scene) changeAccount(user string, change func(*account)) {
+	s.ownerOf(user)
+	a := s.space().accounts[user]
+	change(&a)
+	s.space().accounts[user] = a
+	s.hasChangedRights = true
+}
+
+// roomNamed returns a room that the node has, and adds it to the model if it is new.
+func (s scene) roomNamed(name string) *room {
+	rooms := s.space().rooms
+	if rooms[name] == nil {
+		rooms[name] = &room{id: s.newID(), members: map[string]bool{}, bannedUntil: map[string]time.Time{}}
+	}
+	return rooms[name]
+}

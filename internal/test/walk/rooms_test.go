@@ -1,0 +1,72 @@
+package walk
+
+import (
+	"cmp"
+	"time"
+)
+
+func (c *call) chooseFreeRoom() {
+	free := filter(roomNames, func(name string) bool { return c.space().rooms[name] == nil })
+	c.room = cmp.Or(pick(c, free...), roomNames[0])
+	c.params["room"] = c.room
+}
+
+func chooseNewRoom(c *call) {
+	c.chooseFreeRoom()
+	c.params["members"] = filter(c.someUsers(), func(user string) bool { return user != c.caller.user })
+}
+
+func recordNewRoom(c *call) {
+	r := c.roomNamed(c.room)
+	r.creator, r.members[c.caller.user] = c.caller.user, true
+	for _, user := range c.params["members"].([]string) {
+		r.members[user] = true
+	}
+	recordKind(c)
+}
+
+func recordKind(c *call) {
+	if c.params["kind"] == nil {
+		return
+	}
+	r := c.roomNamed(c.room)
+	r.isPublic = c.params["kind"] == "public"
+	c.changeTexts(func(_ string, t *text) {
+		if t.roomID == r.id { // an owner has now decided who reads the imported texts
+			t.isPrivateSource, t.isImported = false, false
+		}
+	})
+}
+
+func recordRoomDeletion(c *call) { c.forgetRoom(c.room) }
+
+func (s scene) forgetRoom(name string) {
+	s.endTexts(roomDeleted, func(t text) bool { return t.room == name && !t.outlivesRoom })
+	delete(s.space().rooms, name)
+}
+
+// recordJoining admits nobody to a private room: there the model has counted the user since the invitation.
+func recordJoining(c *call) {
+	if r := c.roomNamed(c.room); r.isPublic || c.caller.isAdmin() {
+		r.members[c.caller.user] = true
+	}
+}
+
+func recordLeaving(c *call) {
+	if c.result().number("seq") > 0 { // otherwise the caller was no member, and may still be invited
+		delete(c.roomNamed(c.room).members, c.caller.user)
+	}
+}
+
+func recordInvitation(c *call) { c.roomNamed(c.room).members[c.user] = true }
+
+func recordKick(c *call) { delete(c.roomNamed(c.room).members, c.user) }
+
+func recordBan(c *call) {
+	recordKick(c)
+	const forever = 1e6
+	length := time.Duration(cmp.Or(c.params.number("seconds"), forever)) * time.Second
+	c.roomNamed(c.room).bannedUntil[c.user] = time.Now().Add(length - clockTolerance)
+}
+
+func recordUnban(c *call) { delete(c.roomNamed(c.room).bannedUntil, c.user) }

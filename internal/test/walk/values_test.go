@@ -1,0 +1,95 @@
+package walk
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+)
+
+// values draws the params that generators name.
+var values = map[string]func(*call) any{
+	"room":   func(c *call) any { return c.room },
+	"rooms":  func(c *call) any { return []string{c.room} },
+	"cursor": func(c *call) any { return object{c.room: 0} },
+	"user":   func(c *call) any { return c.user },
+	"users":  func(c *call) any { return c.someUsers() },
+	"seq":    func(c *call) any { return c.message.seq },
+	"file":   func(c *call) any { return c.fileID() },
+	"files":  func(c *call) any { return []string{c.fileID()} },
+	"token":  func(c *call) any { return c.caller.secret },
+	"device": oneOf(deviceNames...),
+	"source": func(c *call) any { return "forum:" + c.room },
+	"cid":    func(c *call) any { return fmt.Sprint("c", c.newID()) },
+
+	"password": func(c *call) any { return fmt.Sprint("long password ", c.newID()) },
+
+	// Texts, by their audience.
+	"name":     func(c *call) any { return c.writeName() },
+	"text":     func(c *call) any { return c.write(text{audience: roomReaders}) },
+	"data":     func(c *call) any { return object{"text": c.writeMessage()} },
+	"meta":     func(c *call) any { return object{"note": c.write(text{audience: roomReaders})} },
+	"reason":   func(c *call) any { return c.write(text{audience: roomReaders, addressee: c.user, outlivesRoom: true}) },
+	"remark":   func(c *call) any { return c.write(text{audience: roomReaders, outlivesRoom: true}) },
+	"news":     func(c *call) any { return object{"text": c.write(text{audience: wholeNamespace})} },
+	"whisper":  func(c *call) any { return c.write(text{addressee: c.user}) },
+	"settings": func(c *call) any { return object{"draft": c.write(text{})} },
+	"push":     func(c *call) any { return c.write(text{login: c.caller.login}) },
+	"keys":     func(c *call) any { return c.write(text{audience: wholeNamespace, login: c.caller.login}) },
+	"packages": func(c *call) any {
+		t := text{audience: wholeNamespace, login: c.caller.login, isOneTime: true}
+		return []string{c.write(t), c.write(t)}
+	},
+
+	"true":      oneOf(true),
+	"bool":      oneOf(true, false),
+	"0":         oneOf(0),
+	"1":         oneOf(1),
+	"20":        oneOf(20),
+	"seconds":   oneOf[uint64](2, 5, 30),
+	"length":    oneOf[uint64](0, 2, 5),
+	"q":         oneOf(markPrefix),
+	"key":       oneOf("topic"),
+	"desk":      oneOf(desk),
+	"webhook":   oneOf(webhookName),
+	"provider":  oneOf("own"),
+	"kind":      oneOf("public", "private", "private"),
+	"history":   oneOf("all", "joined"),
+	"role":      oneOf("owner", "operator", "member"),
+	"notify":    oneOf("all", "mentions", "none"),
+	"view":      oneOf("chat", "timeline", "log"),
+	"mode":      oneOf("erase", "anonymise"),
+	"offence":   oneOf("spam", "abuse"),
+	"action":    oneOf("dismiss", "delete"),
+	"status":    oneOf("open", "resolved"),
+	"strangers": oneOf("all", "all", "contacts"),
+	"finds":     oneOf("all", "registered", "none"),
+	"invite":    oneOf("operators", "members", "owners"),
+	"words":     oneOf([]string{}, []string{rudeWord}),
+	"filter":    oneOf("refuse", "mask"),
+}
+
+func oneOf[T any](choices ...T) func(*call) any {
+	return func(c *call) any { return pick(c, choices...) }
+}
+
+func (w *world) someUsers() []string {
+	return filter(userNames, func(string) bool { return w.oneIn(2) })
+}
+
+func (c *call) fileID() string { return cmp.Or(c.message.file, strings.Repeat("a", 26)) }
+
+const (
+	rudeWord     = "darn"  // namespaces can forbid it
+	deniedWord   = "taboo" // the before-send hook denies it
+	messageLimit = 128 << 10
+)
+
+// writeMessage returns a text for the readers of the room. Some have words or characters that need care.
+func (c *call) writeMessage() string {
+	mark := c.write(text{audience: roomReaders}) + " "
+	special := pick(c, "한", `"`, "<", "\x1b")
+	if c.oneIn(60) {
+		return mark + strings.Repeat(special, (messageLimit-200)/len(special))
+	}
+	return mark + pick(c, "hello", "hello", special, special, rudeWord, deniedWord) + " "
+}
