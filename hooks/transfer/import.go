@@ -14,6 +14,7 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/textfile"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -215,8 +216,8 @@ func (i *importer) line(ctx context.Context, text []byte) error {
 	if err != nil {
 		return i.refuseLine(ctx, err)
 	}
-	if l.Member != nil && i.isLogEmpty { // without an entry, the new room does not reach these positions
-		l.Member.Member.Since, l.Member.Member.Cleared = 0, 0
+	if l.Member != nil {
+		i.fitMember(&l.Member.Member)
 	}
 	l.Upto = i.upto
 	i.n++
@@ -238,6 +239,16 @@ func (i *importer) line(ctx context.Context, text []byte) error {
 		}
 	}
 	return i.queue(ctx, l, first, len(text))
+}
+
+// fitMember removes what an exported member can have, and the log refuses in an import.
+func (i *importer) fitMember(m *command.Member) {
+	if i.isLogEmpty { // without an entry, the new room does not reach these positions
+		m.Since, m.Cleared = 0, 0
+	}
+	if m.Role != "" && topic.IsDirect(i.cmd.Room.Room) { // an admin can have given a role there
+		m.Role = command.RoleMember
+	}
 }
 
 // announcesEmptyLog reports whether the first line describes a room whose entries are all gone. Retention causes that,

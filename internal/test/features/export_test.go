@@ -27,3 +27,16 @@ func TestExportOfControlCharactersImports(t *testing.T) {
 		admin.expect("POST /rooms/copy/import", admin.expect("GET /rooms/r/export", ""), `"done":true`)
 	})
 }
+
+func TestExportOfADirectRoomWithAnOwnerImports(t *testing.T) {
+	asAdmin(t, func(_ *testing.T, admin caller) {
+		ann := admin.as("ann")
+		ann.expect("POST /rooms/dm~ann~bob/messages", `{"data":"hello"}`)
+		admin.expect("POST /rooms/dm~ann~bob/role", `{"user":"ann","role":"owner"}`)
+		export := admin.expect("GET /rooms/dm~ann~bob/export", "")
+		admin.expect("DELETE /rooms/dm~ann~bob", "")
+		sim.Settle()
+		admin.expect("POST /rooms/dm~ann~bob/import", export, `"done":true`)
+		ann.expect("GET /rooms/dm~ann~bob", "", `"role":"member"`)
+	})
+}
