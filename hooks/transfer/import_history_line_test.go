@@ -10,8 +10,8 @@ func FuzzHistoryLine(f *testing.F) {
 	f.Add([]byte(`{"message":{"id":"7","ts":1,"user":"ann","text":"a\"\u0000","reactions":[{"emoji":"x","users":["bob"]}]}}`))
 	f.Add([]byte(`{"message":{"id":7,"ts":1,"user":"ann","type":"order","data":{"n": 1}}}`))
 	f.Fuzz(func(t *testing.T, line []byte) {
-		if source, room, err := parseHistoryHead(line); err == nil && (source == "" || room == nil) {
-			t.Errorf("the head has the source %q and the room %v", source, room)
+		if head, room, err := parseHistoryHead(line); err == nil && (head.Source == "" || room == nil) {
+			t.Errorf("the head has the source %q and the room %v", head.Source, room)
 		}
 		if l, err := parseHistoryLine(line); err == nil && l.Message != nil && !json.Valid(l.Message.Data) {
 			t.Errorf("the data is %s", l.Message.Data)
