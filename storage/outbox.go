@@ -92,10 +92,10 @@ func (t *tx) followMember(it *outboxItem) {
 	uk := userRoomKey(it.Room.NS, it.User, it.Room.Room)
 	t.changed.list(it.Room, it.User)
 	if it.Role == "" {
-		t.delUncached(uk)
+		t.del(uk)
 		return
 	}
-	t.setUncached(uk, encodeRecord(command.Member{Role: it.Role, Since: it.Seq, At: it.At}))
+	t.set(uk, encodeRecord(command.Member{Role: it.Role, Since: it.Seq, At: it.At}))
 	if !it.Quiet { // report it again: subscribers to all rooms of the user could not find this one in the list before
 		t.changed.Members = append(t.changed.Members, MemberChange{Room: it.Room, User: it.User, Role: it.Role, Since: it.Seq})
 	}

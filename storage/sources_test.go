@@ -98,3 +98,21 @@ func TestImportAddsNoDeletedUserFromLevel5(t *testing.T) {
 		}
 	}
 }
+
+func TestNameIsTakenWithinItsBatch(t *testing.T) {
+	l := newTestLog(t)
+	l.raise(5)
+	batch := l.s.begin()
+	defer batch.close()
+	batch.dispatch(seen("Lee", "", "", 1))
+	batch.dispatch(say("r", "ann", "hello"))
+	batch.dispatch(&command.RoomCreate{Room: room("s"), By: from("cyd"), Kind: command.Private, Members: []string{"bob"}})
+	for id := batch.meta.FollowedUp + 1; id <= batch.meta.Outbox; id++ {
+		batch.dispatch(&command.FollowUp{ID: id})
+	}
+	for _, user := range []string{"lee", "ann", "bob"} {
+		if batch.isNameFree(&command.PutUser{Key: someone(user)}, nil) {
+			t.Errorf("%s is free", user)
+		}
+	}
+}

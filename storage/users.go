@@ -322,12 +322,12 @@ func (t *tx) updateUserIndex(k UserKey, was, is *userRecord) {
 	before, after := places(was), places(is)
 	for _, fold := range before {
 		if !slices.Contains(after, fold) {
-			t.delUncached(userIndexKey(k, fold))
+			t.del(userIndexKey(k, fold))
 		}
 	}
 	for _, fold := range after {
 		if !slices.Contains(before, fold) {
-			t.setUncached(userIndexKey(k, fold), []byte{recordVersion})
+			t.set(userIndexKey(k, fold), []byte{recordVersion})
 			t.newNames = append(t.newNames, indexedUser{k.NS, fold, k.User})
 		}
 	}

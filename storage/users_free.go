@@ -35,7 +35,8 @@ func (s *Store) IsNameFree(k UserKey, slackID string) (isFree bool, err error) {
 	return isFree, err
 }
 
-// isNameFree is Store.IsNameFree for a command. rec may be nil.
+// isNameFree is Store.IsNameFree for a command. rec may be nil. It must see the earlier commands of its batch, so no
+// command may write the rows of isNameInRecords with setUncached or delUncached.
 func (t *tx) isNameFree(c *command.PutUser, rec *userRecord) bool {
 	if rec != nil {
 		return rec.asUser(c.Key).isUnusedImport(slackIDIn(c.Set))

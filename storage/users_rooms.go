@@ -60,13 +60,13 @@ func (t *tx) indexName(k RoomKey, user string, seq uint64) {
 		return
 	}
 	*slot = hash
-	t.setUncached(namingRoomKey(k, user), []byte{recordVersion})
+	t.set(namingRoomKey(k, user), []byte{recordVersion})
 	if section > 0 {
 		t.setUncached(namingSectionKey(k, section, user), []byte{recordVersion})
 	}
 	if owner, isInbox := k.InboxUser(); isInbox {
 		t.setUncached(namingSectionKey(k, 0, user), []byte{recordVersion})
-		t.setUncached(namingRoomKey(k, owner), []byte{recordVersion})
+		t.set(namingRoomKey(k, owner), []byte{recordVersion})
 	}
 }
 
@@ -121,7 +121,7 @@ func (t *tx) forgetSection(x *deleteTarget, k []byte) {
 		return
 	}
 	if room, rest := cutRoom(k, x.user.NS); rest[kv.NumberBytes:] != x.user.User {
-		t.delUncached(namingRoomKey(room, rest[kv.NumberBytes:]))
+		t.del(namingRoomKey(room, rest[kv.NumberBytes:]))
 	}
 	t.delUncached(k)
 	t.s.indexedNames = nil
@@ -133,7 +133,7 @@ func isNamingRoomOf(k, _ []byte, u UserKey) bool {
 
 func (t *tx) forgetNamingRoom(x *deleteTarget, k []byte) {
 	if isNamingRoomOf(k, nil, x.user) {
-		t.delUncached(k)
+		t.del(k)
 		t.s.indexedNames = nil
 	}
 }
