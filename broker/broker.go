@@ -177,6 +177,7 @@ func (b *Broker) dispatch(watch *storage.Watcher) {
 		pos := b.cfg.Store.Pos() // before Take: changes up to pos are then in this result or in an earlier one
 		ch := watch.Take()
 		b.forgetDeleted(ch.Users)
+		b.forgetLiveOfDeletedRooms(ch.Rooms)
 		b.usersChanged(ch.Users) // before their sessions, so that clients get the right reason
 		for k, u := range ch.Users {
 			if u.Renamed || u.Rekeyed {

@@ -141,6 +141,18 @@ func (b *Broker) endValues(keys []live.Key, from *delivery.Subscriber) {
 	}
 }
 
+// forgetLiveOfDeletedRooms keeps live values from the members of the next room with the same name.
+func (b *Broker) forgetLiveOfDeletedRooms(rooms map[storage.RoomKey]storage.RoomChange) {
+	for k, change := range rooms {
+		if !change.Settings || !b.live.HasRoom(k) {
+			continue
+		}
+		if r, err := b.cfg.Store.Room(k); err != nil || r == nil {
+			b.live.ForgetRoom(k)
+		}
+	}
+}
+
 // expireLive removes the live values whose time to live has passed, and sends readers the end of those named typing. It
 // runs once a second.
 func (b *Broker) expireLive() {

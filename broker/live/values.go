@@ -124,6 +124,38 @@ func (v *Values) ForgetNamespace(ns string) {
 	}
 }
 
+// HasRoom reports whether a room has values.
+func (v *Values) HasRoom(room storage.RoomKey) bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.rooms[room] != nil
+}
+
+// ForgetRoom removes the values of a deleted room.
+func (v *Values) ForgetRoom(room storage.RoomKey) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for k := range v.inLocked(room) {
+		v.deleteLocked(k)
+	}
+}
+
+// ForgetUser removes the values of a deleted user. Typing stays for its few seconds, since readers need its end.
+func (v *Values) ForgetUser(user storage.UserKey) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.counts[user] == 0 {
+		return
+	}
+	for room := range v.rooms {
+		for k := range v.inLocked(room) {
+			if k.writer() == user && k.Name != Typing {
+				v.deleteLocked(k)
+			}
+		}
+	}
+}
+
 // Get returns a value. For an unknown key the value has no payload.
 func (v *Values) Get(k Key) Value {
 	v.mu.Lock()
