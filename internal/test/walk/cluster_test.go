@@ -40,6 +40,7 @@ type cluster struct {
 	nodes       []*testcluster.Node
 	connections []*connection
 
+	before  moment         // the start of this step, or of the cluster
 	moments []moment       // the start of each step
 	numbers map[string]int // the step in which a message got a seq; a restore forgets none
 	accepts map[*item]bool // at the last try
@@ -50,6 +51,7 @@ type cluster struct {
 
 func (w *world) newCluster(b birth, m model) *cluster {
 	c := &cluster{model: m, birth: b, dir: w.t.TempDir(), numbers: map[string]int{}, accepts: map[*item]bool{}}
+	c.before = moment{time.Now(), m.clone()}
 	c.label = fmt.Sprint(b, w.step)
 	c.backupDir, c.operatorPassword = filepath.Join(c.dir, "backup"), "password of "+c.label
 	w.must(os.Mkdir(c.backupDir, 0o700))

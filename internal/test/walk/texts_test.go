@@ -126,7 +126,7 @@ func (s scene) checkResponse(reader *item, view, body string) {
 // checkDelivery checks each text that has arrived at some time of this step.
 func (s scene) checkDelivery(reader *item, view, body string) {
 	for _, mark := range marksIn(body) {
-		if len(s.moments) == 0 || s.moments[len(s.moments)-1].objection(reader, view, mark) != "" {
+		if s.before.objection(reader, view, mark) != "" {
 			s.reportText(s.now().objection(reader, view, mark), reader, view, body, mark)
 		}
 	}

@@ -104,7 +104,8 @@ func (w *world) beginStep() {
 	w.step++
 	w.hasChangedRights, w.lastCall = false, nil
 	for _, c := range w.clusters {
-		c.moments = append(c.moments, moment{time.Now(), c.model.clone()})
+		c.before = moment{time.Now(), c.model.clone()}
+		c.moments = append(c.moments, c.before)
 	}
 	sim.Sleep(w.t, 5*time.Millisecond) // a restore to that moment has nothing of this step
 }
