@@ -133,14 +133,15 @@ func (t *tx) keepDeviceRecords(k UserKey, later *tx) {
 }
 
 // keepPlacements redirects the namespaces that have moved since, because two clusters would serve them otherwise. A
-// namespace that was deleted since gets a new creation, which no token names.
+// namespace that was deleted or resumed since gets a new creation, which no token names.
 func (t *tx) keepPlacements(later *tx) {
 	for ns, next := range *later.placements {
 		switch own := t.placement(ns); {
 		case next.State == command.NamespaceMoved && !own.IsGone():
 			own.State, own.Move, own.Until, own.URLs = next.State, next.Move, next.Until, next.URLs
 			t.setPlacement(ns, own)
-		case next.State != command.NamespaceMoved && next.Creation > own.Creation:
+		case next.State != command.NamespaceMoved && next.Creation > own.Creation,
+			own.State == command.NamespaceDeleted && next.State != command.NamespaceDeleted:
 			own.Creation = Creation(later.now+1) * creationsPerMs
 			t.setPlacement(ns, own)
 		}

@@ -2,10 +2,13 @@ package backup_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
@@ -124,5 +127,39 @@ func TestRestoreKeepsLogoutsBeforeDamage(t *testing.T) {
 		dir, err := w.restore(at, "")
 		w.must(err)
 		expectStatus(t, testcluster.Start(t, testcluster.Options{Dir: dir}), ann, 401, "GET /rooms", nil)
+	})
+}
+
+func TestRestoreEndsLoginsOfANamespaceThatWasResumedLater(t *testing.T) {
+	sim.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		n := w.start("")
+		place := func(state string) {
+			admin := webtest.Login(t, n.At().Web, "admin", "x")
+			admin.Must(t, "PUT /cluster/namespaces/shop", params{"state": state, "confirm": "shop"})
+			sim.Sleep(t, 10*time.Second)
+		}
+		webtest.Login(t, n.At().Web, "shop/ann", "x").Must(t, "POST /rooms", params{"room": "r"})
+		place("deleted")
+		at := w.settle()
+		place("served")
+		secret := []byte(strings.Repeat("s", 32))
+		token, err := auth.IssueToken(secret, "shop/ann", auth.TokenClaims{}, time.Hour)
+		w.must(err)
+		w.settle()
+		adminOf(t, n).say("after the token")
+		w.settle()
+		n.Stop()
+
+		dir, err := w.restore(at, "")
+		w.must(err)
+		secretFile := filepath.Join(t.TempDir(), "secret")
+		w.must(os.WriteFile(secretFile, secret, 0o600))
+		n = w.start(dir, "auth.jwt.hmac_secret_file="+secretFile)
+		place("served")
+		expectStatus(t, n, webtest.Caller{Token: token}, 401, "GET /rooms", nil)
+		token, err = auth.IssueToken(secret, "shop/ann", auth.TokenClaims{}, time.Hour)
+		w.must(err)
+		expectStatus(t, n, webtest.Caller{Token: token}, 200, "GET /rooms", nil)
 	})
 }
