@@ -236,8 +236,8 @@ func (d *drill) expectEncryptedBackup() {
 			t.Fatal(err)
 		}
 		data, err := io.ReadAll(object)
-		isSealed := bytes.HasPrefix(data, []byte("age-encryption.org/v1")) && !bytes.Contains(data, []byte("confidential"))
-		if err != nil || (len(data) > 0 && !isSealed) {
+		isEncrypted := bytes.HasPrefix(data, []byte("madangc2\nage-encryption.org/v1\n"))
+		if err != nil || !isEncrypted || bytes.Contains(data, []byte("confidential")) {
 			t.Errorf("%s is not encrypted: %.40q, %v", o.Key, data, err)
 		}
 		count++
