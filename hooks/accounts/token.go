@@ -189,7 +189,7 @@ func (s *Service) RegisterToken(ctx context.Context, id auth.Identity, in Regist
 		// The token names the account, which another node may just have created. Without a quorum this node's store decides.
 		_ = s.cfg.Barrier(ctx)
 	}
-	token, expires, err := s.cfg.Auth.RegisterToken(id.Namespace, in.User, ttl)
+	token, expires, err := s.cfg.Auth.RegisterToken(id, in.User, ttl)
 	if err != nil {
 		return Token{}, calls.ProblemFrom(err)
 	}

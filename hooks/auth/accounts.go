@@ -227,7 +227,8 @@ const anyUser = "*"
 
 // RegisterToken returns a token with which its bearer can register as user, or under any free name if user is "". The
 // error is a *Refusal.
-func (c *Chain) RegisterToken(ns, user string, ttl time.Duration) (token string, expires time.Time, err error) {
+func (c *Chain) RegisterToken(by Identity, user string, ttl time.Duration) (string, time.Time, error) {
+	ns := by.Namespace
 	switch {
 	case user == "":
 		user = anyUser
@@ -239,7 +240,15 @@ func (c *Chain) RegisterToken(ns, user string, ttl time.Duration) (token string,
 		return "", time.Time{}, refusal
 	}
 	source := Source{Namespace: uint64(c.namespaceCreation(ns)), Account: accountCreation(u)}
-	return c.broker.issue(Identity{Namespace: ns, User: user, Source: source}, useRegister, "", max(ttl, time.Second))
+	more := claims{}
+	if u != nil && c.cfg.Level() >= storage.IdentityLevel {
+		more[claimMaker], refusal = c.makerClaim(by)
+		if refusal != nil {
+			return "", time.Time{}, refusal
+		}
+	}
+	bearer := Identity{Namespace: ns, User: user, Source: source}
+	return c.broker.issueWith(more, bearer, useRegister, "", max(ttl, time.Second))
 }
 
 // VerifyRegister returns the namespace and user for which a registration token is valid; the user "" stands for any
@@ -293,7 +302,7 @@ func (c *Chain) SetsFirstPassword(ctx context.Context, token string, u *storage.
 		return false
 	}
 	t, _ := parseToken(token) // it is verified
-	if _, byBroker := secretName(t.kid); byBroker && !namesAccount(t.source(), u) {
+	if _, byBroker := secretName(t.kid); byBroker && (!namesAccount(t.source(), u) || c.hasMakerLapsed(&t, u.Key.NS)) {
 		return false
 	}
 	issued, _ := t.claims().count("iat")

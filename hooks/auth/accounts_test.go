@@ -161,7 +161,7 @@ func TestRegisterTokens(t *testing.T) {
 	})
 	ctx := t.Context()
 	for _, user := range []string{"", "zoe"} {
-		token, _, err := c.RegisterToken("acme", user, time.Minute)
+		token, _, err := c.RegisterToken(Identity{Namespace: "acme"}, user, time.Minute)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -196,7 +196,7 @@ func TestRegisterTokens(t *testing.T) {
 	if _, err := IssueToken(hmacSecret, "*", TokenClaims{}, time.Minute); err == nil {
 		t.Error("a token to log in as anybody")
 	}
-	if _, _, err := c.RegisterToken("acme", "a~b", time.Minute); err == nil {
+	if _, _, err := c.RegisterToken(Identity{Namespace: "acme"}, "a~b", time.Minute); err == nil {
 		t.Error("a token for a name of the broker's")
 	}
 }

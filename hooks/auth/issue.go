@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"encoding/base32"
 	"fmt"
+	"maps"
 	"strings"
 	"time"
 
@@ -94,6 +95,13 @@ const displayNameRule = "a display name must be one line of 1-64 visible charact
 
 // issue returns a token signed by the broker. It returns a *Refusal while the cluster's secret is unknown.
 func (b *brokerKeys) issue(id Identity, use, via string, ttl time.Duration) (string, time.Time, error) {
+	return b.issueWith(nil, id, use, via, ttl)
+}
+
+// issueWith is issue with more claims.
+func (b *brokerKeys) issueWith(
+	more claims, id Identity, use, via string, ttl time.Duration,
+) (string, time.Time, error) {
 	key, refusal := b.current(id.Namespace)
 	if refusal != nil {
 		return "", time.Time{}, refusal
@@ -104,6 +112,7 @@ func (b *brokerKeys) issue(id Identity, use, via string, ttl time.Duration) (str
 		"iss": brokerIssuer, "aud": brokerIssuer, "sub": id.Login(), "iat": now.Unix(), "exp": expires.Unix(),
 		"use": use, "via": via,
 	}
+	maps.Copy(payload, more)
 	payload["jti"] = newID()
 	if id.LoginID != "" {
 		payload["sid"] = id.LoginID

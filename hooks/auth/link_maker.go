@@ -1,6 +1,8 @@
 package auth
 
 import (
+	"encoding/json"
+
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -33,4 +35,36 @@ func (c *Chain) RecheckLinkMaker(ns string, link *storage.PasswordLink) (Identit
 		return Identity{}, err
 	}
 	return c.Recheck(id)
+}
+
+// claimMaker is in a registration token for an existing account. Like a password link, that token can set a password.
+const claimMaker = "maker"
+
+type makerClaim struct {
+	Maker  *command.LinkMaker `json:"by"`
+	Lapses uint64             `json:"lapses,omitempty"`
+}
+
+func (c *Chain) makerClaim(by Identity) (makerClaim, *Refusal) {
+	claim := makerClaim{Maker: LinkMakerOf(by)}
+	u, refusal := c.account(by.Namespace, by.User)
+	if u != nil {
+		claim.Lapses = u.Lapses
+	}
+	return claim, refusal
+}
+
+// hasMakerLapsed reports whether a verified token names a maker who could not make it now.
+func (c *Chain) hasMakerLapsed(t *token, ns string) bool {
+	var claim makerClaim
+	raw, err := json.Marshal(t.claims()[claimMaker])
+	if err != nil || json.Unmarshal(raw, &claim) != nil {
+		return true
+	}
+	if claim.Maker == nil {
+		return false
+	}
+	maker, err := c.RecheckLinkMaker(ns, &storage.PasswordLink{Maker: claim.Maker, MakerLapses: claim.Lapses})
+	hasRight := maker.Admin || (maker.Service && maker.May(ScopeUsers))
+	return err != nil || maker.Namespace != ns || !hasRight
 }

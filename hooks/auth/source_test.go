@@ -89,7 +89,8 @@ func (w *sourceWorld) logIn() bag {
 	id, verifyErr := w.VerifyToken(w.t.Context(), token)
 	link, _, linkErr := w.Links(id)
 	visitor, _, visitorErr := w.VisitorToken(NewVisitor("shop"))
-	registration, _, registerErr := w.RegisterToken("shop", "kim", time.Hour)
+	maker := Identity{Namespace: "shop", User: "boss", Method: MethodJWT}
+	registration, _, registerErr := w.RegisterToken(maker, "kim", time.Hour)
 	w.must(loginErr, verifyErr, linkErr, visitorErr, registerErr)
 	return bag{token, renewal.Secret, link("file"), visitor, registration, id}
 }

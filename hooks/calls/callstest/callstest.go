@@ -288,7 +288,8 @@ func (t *Tokens) Imitates(_, user string) bool { return text.SameID(user, "admin
 func (t *Tokens) TokenLife() time.Duration { return time.Hour }
 
 // RegisterToken returns "register " and the login.
-func (t *Tokens) RegisterToken(ns, user string, _ time.Duration) (string, time.Time, error) {
+func (t *Tokens) RegisterToken(by auth.Identity, user string, _ time.Duration) (string, time.Time, error) {
+	ns := by.Namespace
 	return "register " + ns + "/" + user, time.UnixMilli(1_795_440_000_000), nil
 }
 

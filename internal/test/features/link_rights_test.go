@@ -15,6 +15,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 var issuerSecret = []byte(strings.Repeat("0123456789abcdef", 4))
@@ -47,6 +48,25 @@ func TestLinkEndsWithItsMaker(t *testing.T) {
 			}
 			admin.useLink(admin.byIssuer(maker, "admin").link("ann", "{}"), "x")
 		}
+	})
+}
+
+func TestRegistrationTokenTakesNoAccountAfterItsMaker(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		set := []string{"auth.jwt.hmac_secret_file=" + writeFile(t, issuerSecret), "auth.register=token"}
+		admin := caller{t: t, node: testcluster.Start(t, testcluster.Options{Set: set})}.as("admin")
+		maker := webtest.Caller{Addr: admin.node.At().Web, Token: admin.byIssuer("boss", "admin").token}
+		bodies := map[string]string{}
+		for _, user := range []string{"ann", "bob"} {
+			admin.expect("POST /users", `{"user":"`+user+`"}`)
+			token := maker.Must(t, "POST /auth/register_token", map[string]any{"user": user})["token"]
+			bodies[user] = fmt.Sprintf(`{"user":%q,"password":"x","token":%q}`, user, token)
+		}
+		admin.expect("POST /auth/logout", `{"all":true,"user":"boss"}`)
+		admin.with("").expect("POST /users", bodies["ann"])
+		admin.expect("DELETE /users/boss", "")
+		admin.with("").expect("POST /users", bodies["bob"], code("conflict"))
 	})
 }
 
