@@ -18,8 +18,7 @@ func followScaling(t *testing.T, file string) {
 	shell, out := startShell(t, root)
 	login := "export MADANG_SERVER=http://" + web + " MADANG_TOKEN=" + webtest.Login(t, web, "admin", "x").Token
 	ask(t, shell, out, nil, file, command{}, login)
-	local := strings.NewReplacer("/mnt/backup/madang", dir+"/backup",
-		"--config /etc/madang/madang.yaml", "--dev --data-dir "+dir+"/shop"+freePorts)
+	local := strings.NewReplacer("/mnt/backup/madang", dir+"/backup", "--config /etc/madang/madang.yaml", "--dev --data-dir "+dir+"/shop")
 	for _, c := range slices.Concat(commands(t, file)...) {
 		ask(t, shell, out, nil, file, c, local.Replace(c.text))
 	}

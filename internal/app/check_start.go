@@ -47,7 +47,9 @@ func (k *checker) ports(listen func(bind string) (net.Listener, error)) {
 		{"acme.bind", c.ACME.Bind, c.ACME.Domain != "" && c.ACME.Bind != ""},
 		{"cluster.bind", c.Cluster.Bind, c.Cluster.HasPeers()},
 	} {
-		if !port.isOpened {
+		// With --dev the old node may have the default ports on this machine, and the new one gets others at its start.
+		isUndecided := c.Dev && c.Source(port.key).Layer <= config.DevDefault
+		if !port.isOpened || isUndecided {
 			continue
 		}
 		switch l, err := listen(port.bind); {

@@ -31,9 +31,8 @@ test('a chat follows its namespace with its login, its files and its unsent mess
   await until(async () => (await readdir(backup, { recursive: true })).some((name) => name.includes('bases/')))
 
   const admin = ['--server', old.url, '--token', (await logIn(old.url, 'admin', 'x')).token]
-  const ports = ['mqtt', 'web', 'ops'].map((name) => `--set=listeners.${name}.bind=127.0.0.1:0`)
   const moved = await start({ fill: async (dir, url) => {
-    await madang('namespace', 'move', 'shop', backup, '--to', url, '--dev', '--data-dir', dir, ...ports, ...admin)
+    await madang('namespace', 'move', 'shop', backup, '--to', url, '--dev', '--data-dir', dir, ...admin)
     room.send('between')
   } })
   t.after(() => moved.stop())

@@ -29,7 +29,6 @@ async def test_bot_follows_its_namespace(tmp_path):
             await until(lambda: "BEFORE" in texts() and list(backup.glob("**/bases/*")))
             token = HTTP.post(f"{old.url}/api/v1/auth/login", json={"user": "admin", "password": "x"}).json()["token"]
             move = f"namespace move shop {backup} --to {new.url} --dev --data-dir data --server {old.url} --token {token}"
-            move += "".join(f" --set listeners.{name}.bind=127.0.0.1:0" for name in ("mqtt", "web", "ops"))
             await asyncio.to_thread(subprocess.run, [BINARY, *move.split()], cwd=tmp_path / "new", check=True)
             room.send("between")
             with new:
