@@ -51,6 +51,9 @@ var harmless = map[string]string{
 	"storage/logins.go: e.Password == o.Password":                    "fingerprints of stored hashes, which no client chooses",
 	"storage/logins.go: e.Token == l.Token":                          "the name of a token whose signature was right",
 	"storage/logins.go: e.Token == o.Token":                          "the name of a token that is logged out",
+
+	"storage/revocations.go: bytes.Equal(own.Sum, r.Sum)": "two states of a record",
+	"storage/undone.go: later.Hash != own.Hash":           "two states of a record",
 }
 
 // harmlessIn reports whether the comparison what in the file path is in harmless.

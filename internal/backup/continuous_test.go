@@ -1,7 +1,6 @@
 package backup_test
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"net/http"
@@ -244,8 +243,9 @@ func TestTwoRunningCopiesNeedAChoice(t *testing.T) {
 		w.must(err)
 		restored := adminOf(t, testcluster.Start(t, testcluster.Options{Dir: dir}))
 		restored.expectTexts("GET /rooms/r/messages", "original")
-		if _, last := restored.Send(t, "GET /rooms/r/messages?limit=1", ""); !bytes.Contains(last, []byte(`"head":2000002`)) {
-			t.Errorf("the second restore must skip the numbers of the first: %s", last)
+		headOf := func(a admin) float64 { return a.Must(t, "GET /rooms/r", nil)["head"].(float64) }
+		if skipped := headOf(restored) - headOf(rehearsal); skipped < 30e6 || skipped > 31e6 {
+			t.Errorf("the second restore must skip the numbers of five minutes, not %v", skipped)
 		}
 	})
 }
