@@ -204,14 +204,14 @@ func TestThreadsAfterImportAndNewEra(t *testing.T) {
 	other.importFrom(r, "pub")
 	other.expectTimeline("alice", "1(3 4 cat 1)")
 
-	if err := r.log.Store.NewEra(time.Time{}); err != nil {
+	if err := r.log.Store.NewEra(time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)); err != nil {
 		t.Fatal(err)
 	}
 	r.answer("bob", 1, "")
 	r.answer("bob", 50, "") // a skipped number
-	r.expectTimeline("alice", "1(4 1000008 bob 2) 1000007 1000009")
-	r.expectPage("alice", "history", `,"thread":1,"after":3`, "4 1000008")
-	r.expectPage("alice", "history", `,"thread":50,"after":0`, "1000009")
+	r.expectTimeline("alice", "1(4 252460800000002 bob 2) 252460800000001 252460800000003")
+	r.expectPage("alice", "history", `,"thread":1,"after":3`, "4 252460800000002")
+	r.expectPage("alice", "history", `,"thread":50,"after":0`, "252460800000003")
 }
 
 func TestThreadMarksEndWithTheMembership(t *testing.T) {

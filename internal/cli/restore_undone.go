@@ -12,7 +12,7 @@ import (
 	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
-	"github.com/madang-chat/madang/storage/command"
+	logcommand "github.com/madang-chat/madang/storage/command"
 )
 
 // describeUndone returns comments and commands for a shell: what a restore has undone, and what it cannot know.
@@ -52,7 +52,7 @@ func repeatCommand(u storage.Undone) string {
 	case storage.ClosedRoom:
 		return curl("PATCH", room, `{"kind":"private"}`)
 	case storage.BannedMember:
-		if u.Until == command.Forever {
+		if u.Until == logcommand.Forever {
 			return curl("POST", room+"/ban", fmt.Sprintf(`{"user":%q}`, u.User))
 		}
 		seconds := max((u.Until-clock.UnixMilli())/1000, 1)

@@ -135,7 +135,7 @@ func countFields(v any) int {
 	walk = func(t reflect.Type) {
 		for f := range t.Fields() {
 			switch {
-			case !f.IsExported(), t == reflect.TypeFor[Config]() && f.Name == "Dev":
+			case !f.IsExported(), t == reflect.TypeFor[Config]() && (f.Name == "Dev" || f.Name == "IsCopy"):
 			case f.Type.Kind() == reflect.Struct && f.Type != reflect.TypeFor[time.Time]():
 				walk(f.Type)
 			default:
