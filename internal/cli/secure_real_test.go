@@ -43,6 +43,10 @@ func clientCommands(dir string) map[string][]string {
 			args = append(args, "-t", "t", "-m", "m", "-u", "alice", "-P", "secret")
 		case "sub":
 			args = append(args, "-t", "t", "-u", "alice", "-P", "secret")
+		case "cluster":
+			if args[1] == "take-over" {
+				args = slices.Insert(args, 2, "--confirm")
+			}
 		case "namespace":
 			const to = "--to=https://shop.example.com"
 			args = map[string][]string{
