@@ -58,9 +58,15 @@ func TestCommandsOfRestoreRepeatWhatItUndid(t *testing.T) {
 		t.Fatalf("%v\n%s\n%s", err, script, out)
 	}
 	for _, check := range [][2]string{
-		{"/users/auth0%7Cann", "deleted"}, {"/users/bob", `"disabled":true`}, {"/rooms/gone", `"status":404`},
-		{"/rooms/r", `"private"`}, {"/rooms/r", `"members":1`}, {"/rooms/r/messages", `"deleted"`},
-		{"/rooms/r/bans", `"dan"`}, {"/rooms/r/bans", `"eve"`}, {"/cluster/namespaces", `"delet`},
+		{"/users/auth0%7Cann", "deleted"},
+		{"/users/bob", `"disabled":true`},
+		{"/rooms/gone", `"status":404`},
+		{"/rooms/r", `"private"`},
+		{"/rooms/r", `"members":1`},
+		{"/rooms/r/messages", `"deleted"`},
+		{"/rooms/r/bans", `"dan"`},
+		{"/rooms/r/bans", `"eve"`},
+		{"/cluster/namespaces", `"delet`},
 	} {
 		if _, answer := admin.Send(t, "GET "+check[0], ""); !strings.Contains(string(answer), check[1]) {
 			t.Errorf("%s lacks %s: %s", check[0], check[1], answer)

@@ -58,7 +58,7 @@ func keyID(recipient age.Recipient) string {
 
 // NewKey returns the text of a new key file.
 func NewKey() (string, error) {
-	identity, err := age.GenerateX25519Identity()
+	identity, err := age.GenerateX25519Identity() //nolint:staticcheck // a hybrid key adds over 1 kB to each segment
 	if err != nil {
 		return "", err
 	}
