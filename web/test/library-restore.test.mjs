@@ -25,7 +25,7 @@ test('an open chat continues after a restore, also in a room that the backup lac
   const exchange = async (id, text) => {
     ann.room(id).send(text)
     const room = bob.room(id)
-    await until(() => room.messages.at(-1)?.text === text, room)
+    await until(() => room.messages.at(-1)?.data.text === text, room)
     return room.messages.at(-1).seq
   }
   const rooms = ['known', 'dm~ann~bob']
