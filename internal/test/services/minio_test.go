@@ -153,8 +153,11 @@ func TestDeletedFileLeavesNoVersionInMinIO(t *testing.T) {
 	}
 	versions := func() (n int) {
 		for o := range client.ListObjectsIter(t.Context(), "backups", minio.ListObjectsOptions{Recursive: true, WithVersions: true}) {
-			if n++; o.Err != nil {
+			if o.Err != nil {
 				t.Fatal(o.Err)
+			}
+			if !isOwnerMarker(o) {
+				n++
 			}
 		}
 		return n

@@ -78,9 +78,15 @@ func (s *seaweed) sizes(t *testing.T) (sizes []int64) {
 		if object.Err != nil {
 			t.Fatal(object.Err)
 		}
-		sizes = append(sizes, object.Size)
+		if !isOwnerMarker(object) {
+			sizes = append(sizes, object.Size)
+		}
 	}
 	return sizes
+}
+
+func isOwnerMarker(o minio.ObjectInfo) bool {
+	return o.Size == 0 && strings.Contains(o.Key, "/owners/")
 }
 
 // uploader is a user of the room lobby.
