@@ -38,6 +38,7 @@ func TestThreadMarkReachesAllDevices(t *testing.T) {
 	sim.Test(t, func(t *testing.T) {
 		n := testcluster.Start(t, testcluster.Options{})
 		numbers := playCanteen(t, n)
+		sim.Settle() // a worker may still be reading the mark of that story
 		dial := func(user, device, filter string) *mqtttest.Client {
 			c := mqtttest.Dial(t, n.At(), mqtttest.Options{User: user, ClientID: device})
 			c.Subscribe(filter)
