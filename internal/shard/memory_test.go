@@ -28,7 +28,9 @@ func TestDeletedNamespaceLeavesNothingInMemory(t *testing.T) {
 		ann.Cut() // her presence and her live value stay for the grace period
 		sim.Settle()
 		w.deleteShop()
+		sim.Settle() // the last connections end
 		w.change(shard.Served)
+		sim.Settle() // each node clears its memory in the background
 
 		admin := w.login(w.old, "shop/admin")
 		say(t, admin, "first")
