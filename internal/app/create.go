@@ -16,11 +16,7 @@ import (
 // Create lets fill write the store of a node that has no data. The node becomes a new cluster.
 func Create(c *config.Config, log *slog.Logger, fatal func(error), fill func(s *storage.Store, node string) error) error {
 	return createData(c, storage.Options{Logger: log, Fatal: fatal}, func(o storage.Options) error {
-		s, err := storage.Open(o)
-		if err != nil {
-			return err
-		}
-		return errors.Join(fill(s, nodeName(c)), s.Close())
+		return changeStore(o, func(s *storage.Store) error { return fill(s, nodeName(c)) })
 	})
 }
 

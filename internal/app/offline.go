@@ -172,13 +172,18 @@ func VerifyOn(fs vfs.FS, d disk.Disk, dir string, fault func(error)) error {
 	return err
 }
 
-// newEra begins a new era in a store and syncs it.
-func newEra(o storage.Options, now time.Time) error {
+// changeStore opens a closed store for one change. It then syncs and closes the store.
+func changeStore(o storage.Options, change func(*storage.Store) error) error {
 	s, err := storage.Open(o)
 	if err != nil {
 		return err
 	}
-	return errors.Join(s.NewEra(now), s.Close())
+	return errors.Join(change(s), s.Close())
+}
+
+// newEra begins a new era in a store and syncs it.
+func newEra(o storage.Options, now time.Time) error {
+	return changeStore(o, func(s *storage.Store) error { return s.NewEra(now) })
 }
 
 // Recover turns the data of one node into a new cluster with a new era, when the old cluster has no majority left. If
@@ -244,25 +249,23 @@ func checkRecovered(dir string) error {
 
 // refound makes the data in the directory a cluster with this node as its only member.
 func refound(c *config.Config, o storage.Options, restored bool) (out cluster.Refounded, err error) {
-	s, err := storage.Open(o)
-	if err != nil {
-		return out, err
-	}
-	defer func() { err = errors.Join(err, s.Close()) }()
 	cc := cluster.DefaultConfig(filepath.Join(c.Node.DataDir, logDir), nodeName(c))
 	cc.Logger = o.Logger
 	if c.Cluster.HasPeers() {
 		cc.Address = c.Cluster.Reached()
 	}
-	identity, err := s.ClusterIdentity()
-	if err != nil {
-		return out, err
-	}
-	if len(identity.Predecessors) > 0 {
-		cc.RestoredID = identity.ID
-	}
-	if out, err = cluster.Refound(cc, s, restored); err != nil || !identity.IsCopy {
-		return out, err
-	}
-	return out, writeMark(copyMark(c), cc.Dir)
+	err = changeStore(o, func(s *storage.Store) error {
+		identity, err := s.ClusterIdentity()
+		if err != nil {
+			return err
+		}
+		if len(identity.Predecessors) > 0 {
+			cc.RestoredID = identity.ID
+		}
+		if out, err = cluster.Refound(cc, s, restored); err != nil || !identity.IsCopy {
+			return err
+		}
+		return writeMark(copyMark(c), cc.Dir)
+	})
+	return out, err
 }

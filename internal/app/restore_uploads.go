@@ -2,7 +2,6 @@ package app
 
 import (
 	"context"
-	"errors"
 
 	"github.com/madang-chat/madang/files/archive"
 	"github.com/madang-chat/madang/files/blob"
@@ -21,13 +20,4 @@ func restoreUploads(
 	}
 	o.Logger.Info("copying the uploaded files", "dir", c.FilesDir(), "has_bucket", bucket != nil)
 	return archive.RestoreFrom(ctx, from, filesOfStore(o), archive.Dir(c.FilesDir()), bucket)
-}
-
-// changeStore opens a closed store for one change.
-func changeStore(o storage.Options, change func(*storage.Store) error) error {
-	s, err := storage.Open(o)
-	if err != nil {
-		return err
-	}
-	return errors.Join(change(s), s.Close())
 }

@@ -3,8 +3,8 @@ package app
 import (
 	"crypto/rand"
 	"encoding/hex"
-	"errors"
 	"fmt"
+	"log/slog"
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/owner"
@@ -20,12 +20,12 @@ type successor struct {
 }
 
 // begin gives a closed store its own identity and secrets. It can be repeated after an interruption.
-func (n successor) begin(o storage.Options) (err error) {
-	s, err := storage.Open(o)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, s.Close()) }()
+func (n successor) begin(o storage.Options) error {
+	return changeStore(o, func(s *storage.Store) error { return n.setIdentity(s, o.Logger) })
+}
+
+// setIdentity is begin for an open store. log may be nil.
+func (n successor) setIdentity(s *storage.Store, log *slog.Logger) error {
 	old, err := s.ClusterIdentity()
 	if err != nil {
 		return err
@@ -37,7 +37,7 @@ func (n successor) begin(o storage.Options) (err error) {
 	if old.ID != "" {
 		next.Predecessors = append(next.Predecessors, old.ID)
 	}
-	secrets, err := n.replaceSecrets(s, o.Logger)
+	secrets, err := n.replaceSecrets(s, log)
 	if err != nil {
 		return fmt.Errorf("give the cluster its own secrets: %w", err)
 	}
