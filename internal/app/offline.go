@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -181,11 +180,6 @@ func changeStore(o storage.Options, change func(*storage.Store) error) error {
 	return errors.Join(change(s), s.Close())
 }
 
-// newEra begins a new era in a store and syncs it.
-func newEra(o storage.Options, now time.Time) error {
-	return changeStore(o, func(s *storage.Store) error { return s.NewEra(now) })
-}
-
 // Recover turns the data of one node into a new cluster with a new era, when the old cluster has no majority left. If
 // Recover is interrupted, the node refuses to start until Recover runs again.
 func Recover(c *config.Config, log *slog.Logger, fatal func(error)) (out cluster.Refounded, err error) {
@@ -215,7 +209,7 @@ func Recover(c *config.Config, log *slog.Logger, fatal func(error)) (out cluster
 	if out, err = refound(c, o, false); err != nil {
 		return out, errors.Join(err, os.Remove(mark)) // the old cluster is unchanged
 	}
-	if err := newEra(o, clock.Now()); err != nil {
+	if err := changeStore(o, func(s *storage.Store) error { return s.NewEra(clock.Now()) }); err != nil {
 		return out, err
 	}
 	if err := os.Remove(mark); err != nil {

@@ -93,7 +93,9 @@ func Restore(c *config.Config, r io.Reader, files archive.Dir, log *slog.Logger,
 		if err != nil {
 			return restored, err
 		}
-		return restored, successor{isCopy: c.IsCopy}.beginWithEra(o, time.UnixMilli(info.Made))
+		return restored, changeStore(o, func(s *storage.Store) error {
+			return successor{isCopy: c.IsCopy}.beginWithEra(s, time.UnixMilli(info.Made), log)
+		})
 	})
 	return info, err
 }

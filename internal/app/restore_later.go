@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"path/filepath"
 	"time"
 
@@ -31,32 +32,31 @@ func (r *Restored) begin(ctx context.Context, n successor, plan *backup.Plan, o 
 	}
 	r.KnownUntil = until
 	if !hasLater {
-		return n.beginWithEra(o, until)
+		return changeStore(o, func(s *storage.Store) error { return n.beginWithEra(s, until, o.Logger) })
 	}
 	return changeStore(later, func(later *storage.Store) error {
-		err := changeStore(o, func(s *storage.Store) (err error) {
-			if r.Undone, err = s.UndoneSince(later); err == nil {
-				n.laterSecrets, err = laterTokenSecrets(s, later)
+		return changeStore(o, func(s *storage.Store) (err error) {
+			if r.Undone, err = s.UndoneSince(later); err != nil {
+				return err
 			}
-			return err
+			if n.laterSecrets, err = laterTokenSecrets(s, later); err != nil {
+				return err
+			}
+			if err := n.beginWithEra(s, until, o.Logger); err != nil {
+				return err
+			}
+			return s.KeepRevocations(later)
 		})
-		if err == nil {
-			err = n.beginWithEra(o, until)
-		}
-		if err != nil {
-			return err
-		}
-		return changeStore(o, func(s *storage.Store) error { return s.KeepRevocations(later) })
 	})
 }
 
 // beginWithEra gives a restored store its identity and a new era. known is the newest time in the backup, which counts
 // if this machine's clock is behind.
-func (n successor) beginWithEra(o storage.Options, known time.Time) error {
-	if err := n.begin(o); err != nil {
+func (n successor) beginWithEra(s *storage.Store, known time.Time, log *slog.Logger) error {
+	if err := n.setIdentity(s, log); err != nil {
 		return err
 	}
-	if err := newEra(o, time.UnixMilli(max(clock.UnixMilli(), known.UnixMilli()))); err != nil {
+	if err := s.NewEra(time.UnixMilli(max(clock.UnixMilli(), known.UnixMilli()))); err != nil {
 		return fmt.Errorf("open a new era: %w", err)
 	}
 	return nil
