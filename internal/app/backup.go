@@ -11,7 +11,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/madang-chat/madang/api"
-	"github.com/madang-chat/madang/files/s3"
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/config"
@@ -95,7 +94,7 @@ func (a *App) backupStatus() *api.BackupStatus {
 }
 
 func (a *App) keepBackup() {
-	if bucket, ok := backup.Unwrap(a.backup.Target).(*s3.Bucket); ok {
+	if bucket := backupBucket(a.backup.Target); bucket != nil {
 		defer bucket.Close()
 	}
 	done := make(chan struct{})
@@ -116,7 +115,7 @@ func (a *App) keepBackup() {
 }
 
 func (a *App) reloadBackup() error {
-	if bucket, ok := backup.Unwrap(a.backup.Target).(*s3.Bucket); ok {
+	if bucket := backupBucket(a.backup.Target); bucket != nil {
 		return bucket.Reload()
 	}
 	return nil

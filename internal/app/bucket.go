@@ -6,6 +6,7 @@ import (
 	"github.com/madang-chat/madang/files/blob"
 	"github.com/madang-chat/madang/files/s3"
 	"github.com/madang-chat/madang/hooks/outbound"
+	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/config"
 )
 
@@ -24,6 +25,12 @@ func newBucket(
 		Section: section, URL: s.URL, Region: s.Region, CredentialsFile: s.CredentialsFile, CAFile: s.CAFile, Dial: dial, Proxy: outbound.Proxy,
 		KeptVersions: keptVersions, TempDir: tempDir,
 	})
+}
+
+// backupBucket returns the bucket behind a target of BackupTarget, or nil for a directory or a nil target.
+func backupBucket(target backup.Target) *s3.Bucket {
+	bucket, _ := backup.Unwrap(target).(*s3.Bucket)
+	return bucket
 }
 
 func (a *App) openBucket() (_ blob.Bucket, err error) {

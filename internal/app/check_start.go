@@ -8,7 +8,6 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/madang-chat/madang/files/s3"
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/config"
@@ -75,7 +74,7 @@ func checkBackupTarget(ctx context.Context, c *config.Config, dial outbound.Dial
 	if err != nil || target == nil {
 		return err
 	}
-	if bucket, ok := backup.Unwrap(target).(*s3.Bucket); ok {
+	if bucket := backupBucket(target); bucket != nil {
 		defer bucket.Close()
 	}
 	return backup.CheckUnused(ctx, target)
