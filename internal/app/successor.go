@@ -11,7 +11,7 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// successor describes a cluster that begins with the data of another one. The zero value is a restore.
+// successor describes a cluster that begins with the data of its predecessor. The zero value is a restore.
 type successor struct {
 	isCopy    bool   // for a drill or for staging
 	namespace string // the only one, after a move

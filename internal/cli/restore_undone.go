@@ -15,7 +15,8 @@ import (
 	logcommand "github.com/madang-chat/madang/storage/command"
 )
 
-// describeUndone returns comments and commands for a shell: what a restore has undone, and what it cannot know.
+// describeUndone returns a shell script that repeats the changes that a restore has undone. Its last comments name
+// the time after which the restore knows no changes.
 func describeUndone(r app.Restored) string {
 	var out strings.Builder
 	slices.SortStableFunc(r.Undone, func(a, b storage.Undone) int { return cmp.Compare(a.NS, b.NS) })
