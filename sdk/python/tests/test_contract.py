@@ -17,6 +17,8 @@ from madang._mqtt import Connack, Puback
 
 RECORDINGS = sorted((Path(__file__).parents[3] / "testdata/contract").glob("*.json"))
 assert RECORDINGS
+SEQ = re.compile(r'(?P<key>"(?:seq|head|read|delivered|first|from|to|target|team)":)(?P<seq>[1-9]\d*)')  # team is a room in sync
+FLOOR = 22_100_000_000_000  # of a restore in 2027
 
 
 class Socket:
@@ -165,11 +167,13 @@ class Player:
         await self.stop()
 
 
+@pytest.mark.parametrize("floor", [0, FLOOR], ids=["as-recorded", "above-a-floor"])
 @pytest.mark.parametrize("recording", RECORDINGS, ids=lambda path: path.stem)
-def test_recording(recording, tmp_path, monkeypatch):
+def test_recording(recording, floor, tmp_path, monkeypatch):
+    text = SEQ.sub(lambda found: f"{found['key']}{floor + int(found['seq'])}", recording.read_text())
     player = Player(tmp_path / "chat.db")
     monkeypatch.setattr(_link, "Socket", partial(Socket, player))
     monkeypatch.setattr(httpx, "AsyncClient", partial(httpx.AsyncClient, transport=httpx.MockTransport(player.http)))
     monkeypatch.setattr(time, "time", lambda: 1_800_000_000 + player.ms / 1000)
     monkeypatch.setattr(random, "uniform", max)
-    asyncio.run(player.play(json.loads(recording.read_text())["steps"]))
+    asyncio.run(player.play(json.loads(text)["steps"]))

@@ -29,7 +29,14 @@ import java.net.URI
 /** Plays the recordings of testdata/contract in simulated time. docs/clients.md has their format. */
 @RunWith(Parameterized::class)
 class ContractTest(private val recording: File) {
-    @Test fun plays() = Player().play(json.parseToJsonElement(recording.readText()).jsonObject.getValue("steps").jsonArray)
+    @Test fun plays() = play(recording.readText())
+
+    @Test fun playsAboveAFloor() {
+        val raised = SEQ.replace(recording.readText()) { it.groupValues[1] + (FLOOR + it.groupValues[2].toLong()) }
+        play(raised)
+    }
+
+    private fun play(text: String) = Player().play(json.parseToJsonElement(text).jsonObject.getValue("steps").jsonArray)
 
     companion object {
         @JvmStatic
@@ -37,6 +44,9 @@ class ContractTest(private val recording: File) {
         fun recordings() = File("../../testdata/contract").listFiles()!!.sorted()
     }
 }
+
+private val SEQ = Regex("(\"(?:seq|head|read|delivered|first|from|to|target|team)\":)([1-9]\\d*)") // team is a room in sync
+private const val FLOOR = 22_100_000_000_000 // of a restore in 2027
 
 internal class MemoryStore : Store {
     val values = HashMap<String, String>()
