@@ -100,7 +100,7 @@ func (t *tx) newEra(rooms []RoomKey, jump uint64) {
 	}
 }
 
-// skipTo leaves out the numbers up to seq. If the room has entries, the caller must append another one.
+// skipTo leaves out the numbers up to seq. If the room has entries, the caller must then append an entry.
 func (d *draft) skipTo(seq uint64) {
 	h := &d.head
 	if seq <= h.Seq {

@@ -39,7 +39,8 @@ const undonePage = 1024 // entries that are read at once
 
 // UndoneSince compares a restored store with a later one. Call it before NewEra. No cluster may use either store.
 //
-// The later store can come from a restore of an earlier moment. What it has never had does not count as deleted.
+// The later store can come from a restore of an earlier moment. Records that it has never had do not count
+// as deleted.
 func (s *Store) UndoneSince(later *Store) ([]Undone, error) {
 	c := undoneSearch{own: s, later: later, isGone: map[string]bool{}}
 	namespaces, err := s.Namespaces()

@@ -8,7 +8,7 @@ import (
 // A banned user stays a member of a direct room, and the room returns to their list when the ban runs out. The log has
 // no entry for that moment, so the worker keeps its time for me/rooms and me/changes.
 
-// awaitBanEnd records the log time at which a direct room returns to the list of a client; 0 = there is none.
+// awaitBanEnd records the log time at which a direct room returns to the list of a client; 0 = no ban ends.
 func (w *worker) awaitBanEnd(c *Subscriber, k storage.RoomKey, end int64) {
 	if end > 0 {
 		w.lists.banEnds[storage.ListChange{Room: k, User: c.Session.User}] = end
