@@ -307,7 +307,7 @@ func otherRecords() []recordKind {
 			check:      func(c *verifier, k, b []byte) error { return c.index.Check(k, b) },
 			deleteRoom: followsEntries, exportRoom: isDerived, endMessage: followsEntries,
 		},
-		{ // M, M 'l', M '3', M '4', M 'c': meta record (store.go), level, position at which level 3 began, progress of the
+		{ // M, M 'l', M '3', M '4', M 'c': meta record (meta.go), level, position at which level 3 began, progress of the
 			// migration, and newest comparison; verifier.meta checks the first
 			prefix: string(prefixMeta), owner: ofCluster, check: checkedElsewhere,
 		},
