@@ -20,8 +20,9 @@ type ClusterStatus struct {
 
 // BackupStatus is the state of the continuous backup. The leader renews it once a minute.
 type BackupStatus struct {
-	CompleteUntil int64 `json:"complete_until,omitempty" doc:"time in ms up to which all changes are uploaded"`
-	CheckedUntil  int64 `json:"checked_until,omitempty" doc:"newest time in ms whose base and log were read back intact"`
+	CompleteUntil  int64 `json:"complete_until,omitempty" doc:"time in ms up to which all changes are uploaded"`
+	CheckedUntil   int64 `json:"checked_until,omitempty" doc:"newest time in ms whose base and log were read back intact"`
+	VerifiedMoment int64 `json:"verified_moment,omitempty" doc:"newest intact time in ms that madang verify restored"`
 }
 
 // ClusterNode is one node of the cluster's configuration.

@@ -77,6 +77,13 @@ func (a *App) openBackup(o *Options) error {
 		state, _ := a.store.BackupState()
 		return float64(state.Checked / 1000)
 	}))
+	a.metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "madang_backup_verified_timestamp_seconds",
+		Help: "Newest moment of the continuous backup that madang verify has restored, while it is kept intact; 0 = none.",
+	}, func() float64 {
+		state, _ := a.store.BackupState()
+		return float64(state.Verified / 1000)
+	}))
 	return nil
 }
 
@@ -90,7 +97,7 @@ func (a *App) backupStatus() *api.BackupStatus {
 	case state.Place == "":
 		return &api.BackupStatus{}
 	}
-	return &api.BackupStatus{CompleteUntil: state.Position, CheckedUntil: state.Checked}
+	return &api.BackupStatus{CompleteUntil: state.Position, CheckedUntil: state.Checked, VerifiedMoment: state.Verified}
 }
 
 func (a *App) keepBackup() {

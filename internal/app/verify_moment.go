@@ -15,11 +15,26 @@ import (
 )
 
 // VerifyMoment restores a moment of the continuous backup into a temporary directory, and checks its records and files.
-// It then reads the bases and the log of all other moments. It writes a summary to w, and nothing to the backup.
+// It then reads the bases and the log of all other moments. It writes a summary to w. In the backup it changes only
+// proofs: it records one if the moment restores, and withdraws the earlier ones if the moment has a fault.
 func VerifyMoment(
 	ctx context.Context, catalog *backup.Catalog, plan *backup.Plan, w io.Writer, log *slog.Logger, fatal func(error),
 ) error {
-	if err := rehearse(ctx, plan, w, storage.Options{Logger: log, Fatal: fatal}); err != nil {
+	hasFault, err := rehearse(ctx, plan, w, storage.Options{Logger: log, Fatal: fatal})
+	if hasFault {
+		if err := plan.WithdrawProofs(ctx); err != nil {
+			log.Warn("cannot delete the earlier proofs, so the console may still show one; that needs write access", "err", err)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	proof := "recorded in the backup"
+	if err := plan.RecordProof(ctx); err != nil {
+		log.Warn("cannot write the proof to the backup; that needs write access to proofs/", "err", err)
+		proof = "not recorded, so the console will not show this moment"
+	}
+	if _, err := fmt.Fprintf(w, "proof  %s\n", proof); err != nil {
 		return err
 	}
 	log.Info("reading the objects of all moments")
@@ -32,28 +47,30 @@ func VerifyMoment(
 	return err
 }
 
-func rehearse(ctx context.Context, plan *backup.Plan, w io.Writer, o storage.Options) (err error) {
+// rehearse restores and checks the moment. hasFault says that the backup has caused err, and not the network or TMPDIR.
+func rehearse(ctx context.Context, plan *backup.Plan, w io.Writer, o storage.Options) (hasFault bool, err error) {
 	scratch, err := os.MkdirTemp("", "madang-verify-")
 	if err != nil {
-		return fmt.Errorf("%w; set TMPDIR to a directory with space for the store", err)
+		return false, fmt.Errorf("%w; set TMPDIR to a directory with space for the store", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
 	o.Dir = filepath.Join(scratch, storeDir)
 	if _, err := plan.Restore(ctx, o); err != nil {
-		return err
+		return errors.Is(err, backup.ErrDamaged), err
 	}
 	var faults faultList
 	s, err := storage.Verify(o, faults.add)
 	if err = errors.Join(err, faults.err("the store of this moment is damaged; try an earlier one")); err != nil {
-		return err
+		return faults.count > 0, err
 	}
 	files, err := archive.CheckSource(ctx, plan.Uploads(), filesOfStore(o))
 	if err != nil {
-		return err
+		return false, err
 	}
 	_, err = fmt.Fprintf(w, "moment %s\nstore  applied %d, %d rooms, %d entries, %d records\n%s",
 		plan.Time().UTC().Format(backup.TimeLayout), s.Applied, s.Rooms, s.Entries, s.Keys, &files)
-	return errors.Join(err, files.Err("this moment restores without them"))
+	lostFiles := files.Err("this moment restores without them")
+	return lostFiles != nil, errors.Join(err, lostFiles)
 }
 
 // faultList counts faults, and keeps the first ones.

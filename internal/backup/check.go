@@ -40,6 +40,9 @@ type checker struct {
 	listedAt  time.Time         // of the last search for lost objects
 	passBegan time.Time
 	passBytes int64 // of the base, and of the log after it
+
+	proof         proof     // whose base and log were read in this pass
+	proofListedAt time.Time // of the last search for its lost objects
 }
 
 // keepChecking runs until ctx ends, or until the backup has got a key that this leader lacks.
@@ -84,19 +87,22 @@ func (c *checker) check(ctx context.Context) error {
 	case err == nil:
 		c.checkJob.setSince(time.Time{})
 		c.changeState(func(s *command.BackupState) { s.Checked = c.reached.time })
+		return c.checkProofs(ctx, bases, true)
 	case errors.Is(err, ErrDamaged):
 		c.checkJob.fallBehind()
 		c.changeState(func(s *command.BackupState) { s.Checked = 0 })
-		c.brokenBase.Store(newest.time)
+		if c.brokenBase.Swap(newest.time) != newest.time {
+			c.proof = proof{} // the new damage may affect it too
+		}
 		wakeup.Send(c.baseIsDue)
-		return fmt.Errorf("%w; a new base follows", err)
+		return errors.Join(fmt.Errorf("%w; a new base follows", err), c.checkProofs(ctx, bases, false))
 	}
 	return err
 }
 
 func (c *checker) checkFrom(ctx context.Context, b base) error {
 	if clock.Since(c.passBegan) >= passPause(c.passBytes) {
-		c.base, c.isRead, c.passBegan = base{}, map[objectID]bool{}, clock.Now()
+		c.base, c.proof, c.isRead, c.passBegan = base{}, proof{}, map[objectID]bool{}, clock.Now()
 	}
 	if b != c.base || clock.Since(c.listedAt) >= minPassPause {
 		bytes, err := c.checkBase(ctx, b)
@@ -157,7 +163,19 @@ func (c *checker) checkLog(ctx context.Context) error {
 	if rest.last < uploaded {
 		return fmt.Errorf("%w: it has lost the log after entry %d", ErrDamaged, rest.last)
 	}
-	for page := range slices.Chunk((&Plan{isLatest: true}).neededSegments(&rest), transfers) {
+	err = c.readSegments(ctx, (&Plan{isLatest: true}).neededSegments(&rest), func(s segment) {
+		c.reached = base{index: s.last.Index, time: max(c.reached.time, s.reach)}
+		c.passBytes += s.size + requestBytes
+	})
+	if err == nil {
+		c.reached.time = rest.end
+	}
+	return err
+}
+
+// readSegments calls onIntact for each segment in order, until it finds one that is damaged and cannot be replaced.
+func (c *checker) readSegments(ctx context.Context, segments []segment, onIntact func(segment)) error {
+	for page := range slices.Chunk(segments, transfers) {
 		_, errs := c.timeline.download(ctx, page)
 		for i, s := range page {
 			if errors.Is(errs[i], ErrDamaged) {
@@ -166,11 +184,9 @@ func (c *checker) checkLog(ctx context.Context) error {
 			if errs[i] != nil {
 				return errs[i]
 			}
-			c.reached = base{index: s.last.Index, time: max(c.reached.time, s.reach)}
-			c.passBytes += s.size + requestBytes
+			onIntact(s)
 		}
 	}
-	c.reached.time = rest.end
 	return nil
 }
 

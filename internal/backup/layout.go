@@ -19,10 +19,12 @@ import (
 const (
 	timelinesDir  = "timelines"
 	objectsDir    = "objects"
+	proofsDir     = "proofs"
 	startLayout   = "20060102T150405.000Z"
 	hourLayout    = "2006-01-02T15"
 	baseFormat    = "%016d-%d"
 	segmentFormat = "%016d-%016d-%d-%08x"
+	proofFormat   = baseFormat + "-%d"
 )
 
 var (

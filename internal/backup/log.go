@@ -80,6 +80,7 @@ func (t *term) startTimeline(ctx context.Context) (l timeline, at cluster.Positi
 	applied, now := t.Store.Applied()
 	l = timeline{t.Target, hex.EncodeToString(id) + "-" + time.UnixMilli(now).UTC().Format(startLayout)}
 	t.baseJob.fallBehind()
+	t.setVerified(0)
 	t.Logger.Info("the continuous backup starts a timeline", "timeline", l.name)
 	at, err = t.Node.PositionAt(applied)
 	return l, at, err

@@ -86,6 +86,7 @@ func (p *pruner) pruneTimeline(ctx context.Context, l timeline, cutoff int64, ha
 	if len(bases) > 0 {
 		cutoff = bases[0].time
 	}
+	_ = l.deleteProofs(ctx, cutoff) // a proof without its base does not count, so a failure must not stop the pruning
 	hours, err := l.hours(ctx)
 	for i := 0; err == nil && i < len(hours) && (hasExpired || hours[i] < firstHour(cutoff)); i++ {
 		var segments []segment

@@ -29,6 +29,7 @@ type Plan struct {
 	isLatest bool
 	chains   []chain // each reaches the moment; oldest first
 	later    *Plan   // of the newest state; nil = none is read
+	restored *chain  // that Restore has used
 }
 
 // Time returns the moment.
@@ -40,6 +41,7 @@ func (p *Plan) Restore(ctx context.Context, o storage.Options) (applied uint64, 
 	if err != nil {
 		return 0, err
 	}
+	p.restored = c
 	return p.replay(ctx, c, o, "")
 }
 

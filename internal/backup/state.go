@@ -54,6 +54,9 @@ func (t *term) inheritState() time.Time {
 	if m, ok := Unwrap(t.Target).(*Mount); ok && t.state.Place == t.place() {
 		m.hadBackup.Store(true)
 	}
+	if t.state.Place != t.place() {
+		t.state.Verified = 0
+	}
 	if t.state.IsBehind {
 		t.logJob.setSince(position)
 		t.baseJob.setSince(position)
@@ -90,6 +93,9 @@ func (t *term) completeState(s *command.BackupState) {
 	s.Position = s.At - lag.Milliseconds()
 	s.IsBehind = lag > noteEvery || (cause != nil && !errors.Is(cause, errUnfinished))
 	s.ReplayMS = time.Duration(t.replay.Load()).Milliseconds()
+	if errors.Is(cause, errVanished) {
+		s.Verified = 0
+	}
 	if t.hasBase.Load() {
 		s.Place = t.place()
 	}

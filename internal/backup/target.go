@@ -9,6 +9,8 @@
 //	owners/MARKER                                             which cluster writes a timeline; see package owner
 //	keys/ID                                                   names the key of an encrypted backup
 //
+// `madang verify` adds proofs/CLUSTER-START/INDEX-TIME-MOMENT for a moment that it has restored; see proof.go.
+//
 // A timeline is one unbroken log. A leader continues the timeline whose last entry it has, and otherwise starts one.
 // So a restored or rolled-back node never appends to another history. All times are log times in milliseconds.
 //
@@ -50,6 +52,9 @@ type Dir string
 const unfinishedDir = "unfinished"
 
 func (d Dir) path(name string) string { return filepath.Join(string(d), filepath.FromSlash(name)) }
+
+// TimelinesPath returns a directory that the leader has created, so its owner is the user of the service.
+func (d Dir) TimelinesPath() string { return d.path(timelinesDir) }
 
 // Put implements Target.
 func (d Dir) Put(ctx context.Context, name string, r io.Reader, size int64) error {

@@ -129,7 +129,8 @@ func newVerifyCommand() *cobra.Command {
 		Long: "Check all data of a stopped node, or a backup: checksums, numbers, counts, and that log, snapshot and store\n" +
 			"fit together. The exit code is 1 if something is wrong.\n\n" +
 			"A directory or URL as BACKUP is a continuous backup; with --at, the default is backup.url. The command restores\n" +
-			"one moment into a temporary directory, and reads the objects of all other moments. The cluster can keep running.",
+			"one moment into a temporary directory, and reads the objects of all other moments. The cluster can keep\n" +
+			"running. With write access, the command leaves a proof in the backup, and the console then shows the moment.",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 {
 				return shell.Usagef("want one backup at most")

@@ -56,5 +56,10 @@ func (r *restoreFlags) verifyMoment(cmd *cobra.Command, f *configFlags, args []s
 	if err != nil {
 		return err
 	}
+	if !c.Backup.IsBucket() { // the leader must be able to list and delete the proof
+		if err := actAsOwner(backup.Dir(c.Backup.URL).TimelinesPath()); err != nil {
+			return err
+		}
+	}
 	return app.VerifyMoment(cmd.Context(), catalog, plan, cmd.OutOrStdout(), log.Logger, exitOnDiskFault)
 }

@@ -11,6 +11,8 @@ type BackupState struct {
 	ReplayMS  int64  `cbor:"7,keyasint,omitempty"` // estimated time to apply the log after the newest base
 	FilesRead int64  `cbor:"8,keyasint,omitempty"` // uploaded files that the current pass has read back
 	FilesDue  int64  `cbor:"9,keyasint,omitempty"` // start of the next such pass
+
+	Verified int64 `cbor:"10,keyasint,omitempty"` // the newest intact moment that `madang verify` has restored
 }
 
 // NoteBackup stores the state of the continuous backup, unless the cluster has a newer one.

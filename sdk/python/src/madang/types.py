@@ -902,6 +902,7 @@ ClientList = TypedDict("ClientList", {
 BackupStatus = TypedDict("BackupStatus", {
     "checked_until": NotRequired[int],  # newest time in ms whose base and log were read back intact
     "complete_until": NotRequired[int],  # time in ms up to which all changes are uploaded
+    "verified_moment": NotRequired[int],  # newest intact time in ms that madang verify restored
 })
 
 ClusterNode = TypedDict("ClusterNode", {

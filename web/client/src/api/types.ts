@@ -4456,6 +4456,8 @@ export interface BackupStatus {
   checked_until?: number
   /** time in ms up to which all changes are uploaded */
   complete_until?: number
+  /** newest intact time in ms that madang verify restored */
+  verified_moment?: number
 }
 
 export interface ClusterNode {
