@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
+import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { act, button, call, link, logIn, openConsoles, post } from './admin.mjs'
-import { start, startCluster } from './madang.mjs'
+import { binary, start, startCluster } from './madang.mjs'
 import { checkAccess } from './people.mjs'
 import { shows, until } from './until.mjs'
 
@@ -53,7 +55,7 @@ test('only an admin gets in, and stays until the login ends', async (t) => {
   await page.getByText('The node did not accept this token.').waitFor()
 })
 
-test('the status shows the newest checked moment of the backup', async (t) => {
+test('the status shows the newest checked and the newest proved moment of the backup', async (t) => {
   const dir = await mkdtemp(join(tmpdir(), 'madang-backup-'))
   const own = await start({ set: [`backup.url=${dir}`] })
   t.after(async () => {
@@ -63,7 +65,25 @@ test('the status shows the newest checked moment of the backup', async (t) => {
   const page = await browser.enter(t, own, '#/')
   await page.getByText('Checked up to').waitFor({ timeout: 90_000 }) // the leader commits it once a minute
   await page.getByText('All changes up to').waitFor()
+  await page.getByText('Proved to restore: never').waitFor()
+  await page.getByText('madang verify --config FILE --at latest').waitFor()
   await checkAccess(page)
+  await button(page, '한국어').click()
+  await page.getByText('복원이 검증된 시점: 없음').waitFor()
+  await button(page, 'English').click()
+
+  const { stdout } = await promisify(execFile)(binary, ['verify', dir])
+  await own.kill('SIGTERM') // a new leader looks for proofs at once
+  await own.run()
+  await page.getByText(/^Proved to restore: .*\d/).waitFor({ timeout: 90_000 })
+  assert.equal(await page.getByText('madang verify --config FILE').count(), 0)
+  const { backup } = await call(own, 'admin', 'GET', '/cluster')
+  assert.equal(backup.verified_moment, Date.parse(/^moment (.+)$/m.exec(stdout)[1]))
+  await page.getByText('Checked up to').waitFor()
+  await page.setViewportSize({ width: 360, height: 740 })
+  await checkAccess(page)
+  await button(page, '한국어').click()
+  await page.getByText(/^복원이 검증된 시점: .*\d/).waitFor()
 })
 
 test('an admin moderates a room, whose names and texts stay text', async (t) => {

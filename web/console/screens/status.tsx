@@ -70,14 +70,18 @@ function verdictOf(status: ClusterStatus | undefined, alerts: Alert[] | undefine
 
 function Backup({ backup }: { backup: NonNullable<ClusterStatus['backup']> }) {
   const t = useTexts()
-  const { complete_until: complete, checked_until: checked } = backup
-  const badge = checked
+  const { complete_until: complete, checked_until: checked, verified_moment: verified } = backup
+  const checkedBadge = checked
     ? <Badge>{t.status.backupChecked(moment(checked, t))}</Badge>
     : <Badge tone="warn">{t.status.backupUnchecked}</Badge>
+  const verifiedBadge = verified
+    ? <Badge tone="good">{t.status.backupVerified(moment(verified, t))}</Badge>
+    : <Badge tone="warn">{t.status.backupUnverified}</Badge>
   return (
-    <Card title={t.status.backup} tools={badge}>
+    <Card title={t.status.backup} tools={<>{checkedBadge}{verifiedBadge}</>}>
       <div class="inset">
         <p>{complete ? t.status.backupComplete(moment(complete, t)) : t.status.backupEmpty}</p>
+        {!verified && <p><Commands text={t.status.backupVerifyNow} /></p>}
         <p class="hint"><Commands text={t.status.backupHint} /></p>
       </div>
     </Card>
