@@ -231,15 +231,15 @@ func (s *Service) userOfLink(ctx context.Context, token string) (*storage.User, 
 	if err := s.cfg.Auth.MaySetPassword(auth.Identity{}, ns, user); err != nil {
 		return nil, calls.ProblemFrom(err)
 	}
-	return u, s.checkLinkMaker(u)
+	return u, s.checkLinkMaker(u.Key, u.Link)
 }
 
 // checkLinkMaker refuses a link that its maker could not make now. A link from before level 5 names no maker.
-func (s *Service) checkLinkMaker(u *storage.User) error {
-	if u.Link.Maker == nil {
+func (s *Service) checkLinkMaker(k storage.UserKey, link *storage.PasswordLink) error {
+	if link.Maker == nil {
 		return nil
 	}
-	maker, err := s.cfg.Auth.RecheckLinkMaker(u.Key.NS, u.Link)
+	maker, err := s.cfg.Auth.RecheckLinkMaker(k.NS, link)
 	if err != nil {
 		if r := auth.AsRefusal(err); r.Code != auth.CodeUnauthenticated || r.IsUnserved {
 			return calls.ProblemFrom(err)
@@ -248,7 +248,7 @@ func (s *Service) checkLinkMaker(u *storage.User) error {
 	if maker.Service {
 		maker.Admin = maker.Admin || maker.May(auth.ScopeUsers)
 	}
-	if err != nil || maker.Namespace != u.Key.NS || s.mayCreateLink(maker, &PasswordLinkInput{User: u.Key.User}) != nil {
+	if err != nil || maker.Namespace != k.NS || s.mayCreateLink(maker, &PasswordLinkInput{User: k.User}) != nil {
 		return problem.New(problem.NotFound, "This link has ended with the rights of its maker; ask an admin for a new one.")
 	}
 	return nil

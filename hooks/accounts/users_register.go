@@ -57,7 +57,7 @@ func (s *Service) UserRegister(ctx context.Context, id auth.Identity, in UserReg
 	cmd := &command.PutUser{Key: storage.UserKey{NS: ns, User: user}, By: command.Actor{User: user}, Register: true}
 	if id.Admin {
 		cmd.By, cmd.Again = calls.ActorOf(id), true
-	} else if u, err := s.cfg.Store.User(ns, user); err == nil && s.cfg.Auth.SetsFirstPassword(ctx, in.Token, u) {
+	} else if s.setsFirstPassword(ctx, in.Token, cmd.Key) {
 		cmd.Register, cmd.IfHash = false, new("")
 	}
 	if in.Name != "" {
@@ -86,6 +86,16 @@ func (s *Service) UserRegister(ctx context.Context, id auth.Identity, in UserReg
 		return calls.Profile{}, err
 	}
 	return s.calls.ProfileOf(u, true), nil
+}
+
+// setsFirstPassword reports whether a registration token may give an existing user their first password.
+func (s *Service) setsFirstPassword(ctx context.Context, token string, k storage.UserKey) bool {
+	u, err := s.cfg.Store.User(k.NS, k.User)
+	if err != nil {
+		return false
+	}
+	link, ok := s.cfg.Auth.SetsFirstPassword(ctx, token, u)
+	return ok && s.checkLinkMaker(k, &link) == nil
 }
 
 // mayRegister returns the namespace and name that a caller may register.

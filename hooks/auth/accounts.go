@@ -294,19 +294,22 @@ func (c *Chain) VerifyRegister(ctx context.Context, s string) (ns, user string, 
 
 // SetsFirstPassword reports whether a registration token may give an existing user their first password. The token must
 // name the user, and must not be older than the user or their last logout from everything. u may be nil.
-func (c *Chain) SetsFirstPassword(ctx context.Context, token string, u *storage.User) bool {
+//
+// The token is then as strong as the returned password link, whose maker the caller must check.
+func (c *Chain) SetsFirstPassword(ctx context.Context, token string, u *storage.User) (storage.PasswordLink, bool) {
+	var link storage.PasswordLink
 	if u == nil || !u.There || u.Hash != "" {
-		return false
+		return link, false
 	}
 	if ns, user, err := c.VerifyRegister(ctx, token); err != nil || u.Key != (storage.UserKey{NS: ns, User: user}) {
-		return false
+		return link, false
 	}
 	t, _ := parseToken(token) // it is verified
-	if _, byBroker := secretName(t.kid); byBroker && (!namesAccount(t.source(), u) || c.hasMakerLapsed(&t, u.Key.NS)) {
-		return false
+	if _, byBroker := secretName(t.kid); byBroker && (!namesAccount(t.source(), u) || !t.readMaker(&link)) {
+		return link, false
 	}
 	issued, _ := t.claims().count("iat")
-	return int64(issued) >= max(u.Created, u.NotBefore)/1000
+	return link, int64(issued) >= max(u.Created, u.NotBefore)/1000
 }
 
 var _ Accounts = (*storage.Store)(nil)

@@ -54,17 +54,13 @@ func (c *Chain) makerClaim(by Identity) (makerClaim, *Refusal) {
 	return claim, refusal
 }
 
-// hasMakerLapsed reports whether a verified token names a maker who could not make it now.
-func (c *Chain) hasMakerLapsed(t *token, ns string) bool {
+// readMaker gives a link the maker that a verified token names, if any. It returns false for a malformed claim.
+func (t *token) readMaker(link *storage.PasswordLink) bool {
 	var claim makerClaim
 	raw, err := json.Marshal(t.claims()[claimMaker])
 	if err != nil || json.Unmarshal(raw, &claim) != nil {
-		return true
-	}
-	if claim.Maker == nil {
 		return false
 	}
-	maker, err := c.RecheckLinkMaker(ns, &storage.PasswordLink{Maker: claim.Maker, MakerLapses: claim.Lapses})
-	hasRight := maker.Admin || (maker.Service && maker.May(ScopeUsers))
-	return err != nil || maker.Namespace != ns || !hasRight
+	link.Maker, link.MakerLapses = claim.Maker, claim.Lapses
+	return true
 }

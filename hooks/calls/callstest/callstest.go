@@ -294,7 +294,9 @@ func (t *Tokens) RegisterToken(by auth.Identity, user string, _ time.Duration) (
 }
 
 // SetsFirstPassword reports false: these tokens only create users.
-func (*Tokens) SetsFirstPassword(context.Context, string, *storage.User) bool { return false }
+func (*Tokens) SetsFirstPassword(context.Context, string, *storage.User) (storage.PasswordLink, bool) {
+	return storage.PasswordLink{}, false
+}
 
 // VerifyRegister parses a token of RegisterToken.
 func (t *Tokens) VerifyRegister(_ context.Context, token string) (ns, user string, err error) {

@@ -70,6 +70,32 @@ func TestRegistrationTokenTakesNoAccountAfterItsMaker(t *testing.T) {
 	})
 }
 
+func TestRegistrationTokenOfAKeyTakesNoUserWhoWasConfiguredSince(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		secret, line, _ := auth.NewServiceKey("signup", "chat", auth.ScopeUsers)
+		acl := writeFile(t, []byte("user nobody\ntopic read x\n"))
+		o := testcluster.Options{
+			File: writeFile(t, []byte("auth: {admins: [boss]}")),
+			Set:  []string{"auth.service_keys_file=" + writeFile(t, []byte(line)), "auth.register=token", "auth.acl_file=" + acl},
+		}
+		key := caller{t, testcluster.Start(t, o), secret}
+		bodies := map[string]string{}
+		for _, user := range []string{"ann", "kim", "lee"} {
+			key.expect("POST /users", `{"user":"`+user+`"}`)
+			token := key.tokenOf("POST /auth/register_token", `{"user":"`+user+`"}`)
+			bodies[user] = fmt.Sprintf(`{"user":%q,"password":"x","token":%q}`, user, token)
+		}
+		if err := cmp.Or(os.WriteFile(o.File, []byte("auth: {admins: [kim]}"), 0o600),
+			os.WriteFile(acl, []byte("user lee\ntopic readwrite doors/#\n"), 0o600), key.node.HangUp()); err != nil {
+			t.Fatal(err)
+		}
+		key.with("").expect("POST /users", bodies["ann"])
+		key.with("").expect("POST /users", bodies["kim"], code("conflict"))
+		key.with("").expect("POST /users", bodies["lee"], code("conflict"))
+	})
+}
+
 func TestLinkEndsWithTheRightToMakeIt(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
