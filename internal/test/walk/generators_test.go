@@ -74,7 +74,7 @@ func init() {
 		"invitations.remove": {params: "room"},
 		"members":            {params: "room"},
 		"state.get":          {params: "room key", by: anybody},
-		"state.set":          {params: "room key data=text", weight: 2},
+		"state.set":          {params: "room key data=text", weight: 2, then: readStateBack},
 
 		// Messages
 		"message.post":   {params: "room cid?", weight: 40, prepare: chooseMessage, then: recordMessage},

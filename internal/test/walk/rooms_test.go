@@ -70,3 +70,5 @@ func recordBan(c *call) {
 }
 
 func recordUnban(c *call) { delete(c.roomNamed(c.room).bannedUntil, c.user) }
+
+func readStateBack(c *call) { c.followUp("state.get", generator{params: "room key"}) }
