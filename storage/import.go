@@ -67,7 +67,8 @@ func (t *tx) importLines(c *command.Import) command.Result {
 			continue
 		}
 		r.Duplicate = false
-		if refused := t.importLine(d, &p, renumbering(p.Base).line(c.Lines[i]), c.By); refused.Outcome != command.Done || t.err != nil {
+		line := renumbering(p.Base).line(c.Lines[i])
+		if refused := t.importExportLine(d, &p, line, c); refused.Outcome != command.Done || t.err != nil {
 			r = refused
 			r.Detail = fmt.Sprintf("line %d: %s", p.Lines+1+uint64(c.Lines[i].FileLines), refused.Detail)
 			break
@@ -108,7 +109,7 @@ func refused(format string, args ...any) command.Result {
 	return command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf(format, args...)}
 }
 
-func (t *tx) importLine(d *draft, p *Imported, l *command.ImportLine, by command.Actor) command.Result {
+func (t *tx) importLine(d *draft, p *Imported, l *command.ImportLine, c *command.Import) command.Result {
 	if (l.Room != nil) != (p.Lines == 0) {
 		return refused("the first line must describe the room, and no other line may")
 	}
@@ -117,7 +118,7 @@ func (t *tx) importLine(d *draft, p *Imported, l *command.ImportLine, by command
 	}
 	switch {
 	case l.Room != nil:
-		return t.importRoom(d, p, l.Room, by)
+		return t.importRoom(d, p, l.Room, c.By)
 	case l.Entry != nil:
 		return t.importEntry(d, l.Entry, p.Base)
 	case l.State != nil:
@@ -134,7 +135,7 @@ func (t *tx) importLine(d *draft, p *Imported, l *command.ImportLine, by command
 	case l.Reaction != nil:
 		t.importReaction(d, l.Reaction.Seq, l.Reaction.User, l.Reaction.Emoji)
 	case l.End:
-		t.openImported(d, p)
+		t.openImported(d, p, c.ExportedAt)
 	default:
 		return refused("this version does not know this kind of line")
 	}
@@ -142,16 +143,9 @@ func (t *tx) importLine(d *draft, p *Imported, l *command.ImportLine, by command
 }
 
 // openImported gives a room its settings at the end of its import.
-func (t *tx) openImported(d *draft, p *Imported) {
+func (t *tx) openImported(d *draft, p *Imported, exportedAt int64) {
 	r, st := p.Room, d.changeSettings()
-	for _, u := range t.directUsers(d.key.Room) {
-		if t.level >= 5 && t.deleted(d.key.NS, u) {
-			continue
-		}
-		if was := t.member(d, u); was.Role == "" {
-			t.importMember(d, &command.ImportMember{User: u, Member: command.Member{Role: command.RoleMember, Since: d.head.First, At: t.now}})
-		}
-	}
+	t.addDirectUsers(d, exportedAt)
 	st.Kind, st.Guest, st.Frozen, st.Slow = r.Kind, r.Guest, r.Frozen, max(r.Slow, 0)
 	st.HistoryFrom = min(r.HistoryFrom, d.head.Seq+1)
 	st.Pinned = slices.DeleteFunc(slices.Clone(r.Pinned), func(seq uint64) bool {
@@ -279,7 +273,8 @@ func (t *tx) refold(d *draft, e *Entry, c *command.ImportEntry) {
 	}
 	switch e.Type {
 	case TypeEdit:
-		if f := t.fold(d.key, m.Seq); len(f.Edits) < maxEdits && m.User == e.User {
+		isOwn := m.User == e.User || (t.level >= 5 && m.User == DeletedUser) // the edit loses its name after this
+		if f := t.fold(d.key, m.Seq); len(f.Edits) < maxEdits && isOwn {
 			t.addEdit(d, &f, e)
 		}
 	case TypeDelete:

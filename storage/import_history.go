@@ -41,7 +41,7 @@ func (t *tx) importHistory(c *command.ImportHistory) command.Result {
 	if c.End && r.Outcome == command.Done {
 		if p.History.FirstN = 0; p.Room != nil {
 			p.Room.Pinned = d.settings.Pinned
-			t.openImported(d, &p)
+			t.openImported(d, &p, 0)
 		}
 	}
 	t.set(importKey(d.key), encodeRecord(p))

@@ -40,7 +40,9 @@ var rulesOfLevels = map[string]string{
 	"addKeyPackages":    "TestKeyPackagesNameTheirLoginFromLevel5",
 	"endMadeLinks":      "TestDeletionEndsLinksAndSourcesFromLevel5",
 	"noteDeletedSource": "TestDeletionEndsLinksAndSourcesFromLevel5",
-	"openImported":      "TestImportAddsNoDeletedUserFromLevel5",
+	"deletionSince":     "TestImportAddsNoDeletedUserFromLevel5",
+	"keepFormerOwners":  "TestImportKnowsFormerOwnersFromLevel5",
+	"refold":            "TestImportFoldsEditsOfDeletedUsersFromLevel5",
 	"endMailedLogins":   "TestContactEndsMailedLoginsFromLevel5",
 
 	"active":       "TestDeletedUserLeavesNoLateRecordsFromLevel2",

@@ -52,6 +52,8 @@ type userRecord struct {
 
 	// Lapses counts how often the user was deleted or disabled, or their hash left the users file. Since level 5.
 	Lapses uint64 `cbor:"89,keyasint,omitempty"`
+
+	Former formerOwners `cbor:"90,keyasint,omitempty"` // since level 5: the deleted users who had the name before
 }
 
 func userKey(k UserKey) []byte { return appendName(key(prefixUser, k.NS), k.User) }
@@ -88,6 +90,7 @@ type account struct {
 	inactiveReason string // reason why the user may do nothing, "" = active
 	deleted        bool
 	epoch          uint64 // userRecord.GoneEpoch
+	former         formerOwners
 }
 
 // accountsKept limits the cached accounts. The map is cleared when it is full.
@@ -96,7 +99,7 @@ const accountsKept = 100_000
 func (t *tx) cacheAccount(k UserKey, rec *userRecord) *account {
 	var p *account
 	if rec != nil && (rec.Created != 0 || rec.Deleted != "" || rec.shownName() != "") {
-		p = &account{name: rec.shownName(), level: levelOf(rec.Attributes), epoch: rec.GoneEpoch}
+		p = &account{name: rec.shownName(), level: levelOf(rec.Attributes), epoch: rec.GoneEpoch, former: rec.formerOwners()}
 		switch {
 		case rec.Deleted != "":
 			p.inactiveReason, p.deleted = "the user was deleted", true
@@ -206,6 +209,7 @@ func (t *tx) putUser(c *command.PutUser) command.Result {
 	if created {
 		next.Created, next.Deleted, next.Disabled, next.Removed = max(t.now, 1), "", false, nil
 		next.Creation = t.newCreation()
+		t.keepFormerOwners(rec, &next)
 	}
 	var r command.Result
 	if next.Attributes, r = mergeAttributes("user", next.Attributes, c.Set); r.Outcome != command.Done {

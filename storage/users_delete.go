@@ -54,6 +54,7 @@ func (t *tx) deleteUser(c *command.DeleteUser) command.Result {
 		Deleted: c.Mode, Updated: max(t.now, 1), Logouts: t.nextLogouts(rec), Page: &command.DeletedTo{},
 		GoneEpoch: t.meta.Epoch, Stamp: rec.Stamp,
 	}
+	t.keepFormerOwners(rec, next)
 	t.cacheAccount(c.Key, next) // before the sessions end, so that they publish no wills
 	t.endTokens(next)
 	next.Lapses = rec.Lapses

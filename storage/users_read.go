@@ -37,7 +37,8 @@ type User struct {
 	Spared    *command.Login // the login that it did not end; nil = none
 	Endings   []Ending
 
-	stamp uint64
+	stamp  uint64
+	former formerOwners
 }
 
 // Deletion is an unfinished deletion.
@@ -74,7 +75,7 @@ func (rec *userRecord) asUser(k UserKey) *User {
 		Created: rec.Created, Updated: rec.Updated, Disabled: rec.Disabled, Deleted: rec.Deleted, Removed: rec.Removed,
 		Logouts: rec.Logouts, EndedAll: rec.EndedAll, NotBefore: rec.NotBefore, Spared: rec.Spared, Endings: rec.Endings,
 		Seen: rec.Seen, Privacy: rec.Privacy, IsNameClaimed: rec.shownName() != rec.Name, stamp: rec.Stamp, Link: rec.Link, KeysVer: rec.KeysVer,
-		Creation: rec.Creation,
+		Creation: rec.Creation, former: rec.formerOwners(),
 	}
 	if rec.Page != nil {
 		u.Deletion = &Deletion{Key: k, Mode: rec.Deleted, Run: rec.Logouts, To: *rec.Page}

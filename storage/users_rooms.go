@@ -70,18 +70,23 @@ func (t *tx) indexName(k RoomKey, user string, seq uint64) {
 	}
 }
 
-// indexNamesOf indexes all users whom removeName would remove from an entry.
+// indexNamesOf indexes all users whom an entry names.
 func (t *tx) indexNamesOf(k RoomKey, e *Entry) {
-	t.indexName(k, e.User, e.Seq)
+	eachNameIn(k, e, func(user string) { t.indexName(k, user, e.Seq) })
+}
+
+// eachNameIn calls f for all users whom removeName would remove from an entry.
+func eachNameIn(k RoomKey, e *Entry, f func(user string)) {
+	f(e.User)
 	for _, user := range mentionsIn(e.JSON) {
-		t.indexName(k, user, e.Seq)
+		f(user)
 	}
 	for _, user := range staffIn(e) {
-		t.indexName(k, user, e.Seq)
+		f(user)
 	}
 	if _, isInbox := k.InboxUser(); isInbox || e.Type == TypeSystem {
 		if user := firstUserIn(text.Member(e.JSON, "data")); e.Concerns(k, user) {
-			t.indexName(k, user, e.Seq)
+			f(user)
 		}
 	}
 }

@@ -37,7 +37,7 @@ type ImportedRoom struct {
 	Added   uint64 `json:"added,omitempty" doc:"new messages of a history" example:"120"`
 	Retimed uint64 `json:"retimed,omitempty" doc:"those of them that got the later time of the entry before them" example:"2"`
 
-	LeftOut []string `json:"left_out,omitempty" doc:"members of a history that were not added, because readers is keep"`
+	LeftOut []string `json:"left_out,omitempty" doc:"members not added: deleted since the export, or kept out by readers"`
 }
 
 // ImportRoom creates a room from an export, or from the history of another system, for admins. Every entry keeps its
@@ -64,7 +64,7 @@ func (s *Service) ImportRoom(ctx context.Context, id auth.Identity, name string,
 	}
 	i := &importer{
 		service: s, cmd: command.Import{Room: k, By: calls.ActorOf(id), From: 1},
-		out: &out, before: before, members: map[string]bool{}, named: map[string]bool{},
+		out: &out, before: before, members: map[string]bool{},
 	}
 	defer func() {
 		if i.files.discard(); i.history != nil {
@@ -101,8 +101,6 @@ type importer struct {
 	// held are the lines from the first member on. They wait for the last line, since members would see the room.
 	held    []command.ImportLine
 	members map[string]bool
-
-	named map[string]bool // users in the lines so far
 
 	history *historyImport // replaces cmd if the file is a history
 }
@@ -179,13 +177,13 @@ func (i *importer) line(ctx context.Context, text []byte) error {
 	if i.history != nil || i.n == 0 && isHistoryHead(text) {
 		return i.historyLine(ctx, text)
 	}
-	i.noteUsers(text)
 	h := sha256.New()
 	h.Write(i.upto[:])
 	h.Write(text)
 	copy(i.upto[:], h.Sum(nil))
 	if i.n == 0 {
-		i.cmd.File, i.isLogEmpty = i.upto, announcesEmptyLog(text)
+		i.cmd.File = i.upto
+		i.noteHead(text)
 		if i.before != nil && i.before.File != i.upto {
 			i.before = nil
 		}
@@ -211,7 +209,7 @@ func (i *importer) line(ctx context.Context, text []byte) error {
 			"and import the new file. The %d lines before it were imported, and the room is not opened.", i.n+1, i.n+1, lines, i.out.Lines)
 	}
 	if err == nil {
-		err = cmp.Or(i.files.addTo(&l), i.checkMember(l.Member), i.dropDeletedMember(&l))
+		err = cmp.Or(i.files.addTo(&l), i.checkMember(l.Member), i.noteDeletedMember(l.Member))
 	}
 	if err != nil {
 		return i.refuseLine(ctx, err)
@@ -226,11 +224,6 @@ func (i *importer) line(ctx context.Context, text []byte) error {
 	if isSmall && (l.Member != nil || len(i.held) > 0) && len(i.held) < maxImportedMembers && l.FileLines == 0 {
 		i.held = append(i.held, l)
 		return nil
-	}
-	if l.End {
-		if err := i.repeatDeletions(ctx); err != nil {
-			return err
-		}
 	}
 	first := i.n - uint64(l.FileLines)
 	for ; len(i.held) > 0; i.held = i.held[1:] {
@@ -251,11 +244,31 @@ func (i *importer) fitMember(m *command.Member) {
 	}
 }
 
-// announcesEmptyLog reports whether the first line describes a room whose entries are all gone. Retention causes that,
-// and so does the name of a deleted room.
-func announcesEmptyLog(line []byte) bool {
+// noteHead keeps what later lines need of the first one. parseImportHead reports its faults.
+func (i *importer) noteHead(line []byte) {
 	var h ExportHead
-	return strictLine(line, &h) == nil && h.Head > 0 && h.First > h.Head
+	if strictLine(line, &h) != nil {
+		return
+	}
+	i.isLogEmpty = h.Head > 0 && h.First > h.Head // after retention, or under the name of a deleted room
+	if i.service.calls.Level() >= 5 {
+		i.cmd.ExportedAt = min(max(h.At, 0), i.service.cfg.Store.Now())
+	}
+}
+
+// noteDeletedMember lists a member whom Apply leaves out, because they were deleted since the export. m may be nil.
+func (i *importer) noteDeletedMember(m *command.ImportMember) error {
+	if m == nil || m.Member.Role == "" || i.service.calls.Level() < 5 || len(i.out.LeftOut) == maxImportedMembers {
+		return nil
+	}
+	u, err := i.service.cfg.Store.User(i.cmd.Room.NS, m.User)
+	if err != nil {
+		return i.service.calls.StoreError(err)
+	}
+	if u != nil && u.DeletionSince(i.cmd.ExportedAt) != "" {
+		i.out.LeftOut = append(i.out.LeftOut, m.User)
+	}
+	return nil
 }
 
 // checkMember finds the usual faults of a member before the log does, so that no earlier member sees the room. m may be nil.

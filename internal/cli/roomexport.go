@@ -8,9 +8,11 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/madang-chat/madang/hooks/transfer"
 	"github.com/madang-chat/madang/internal/cli/shell"
 )
 
@@ -73,12 +75,15 @@ func newRoomImport(c *apiClient) *cobra.Command {
 				return err
 			}
 			defer resp.Body.Close()
-			var got struct{ Lines, Skipped, Retimed uint64 }
+			var got transfer.ImportedRoom
 			if err := json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(&got); err != nil {
 				return fmt.Errorf("%s did not answer with JSON: %w", c.server, err)
 			}
 			if p.done(); got.Retimed > 0 {
 				fmt.Fprintf(cmd.ErrOrStderr(), retimedNote, args[0], got.Retimed)
+			}
+			if len(got.LeftOut) > 0 {
+				fmt.Fprintf(cmd.ErrOrStderr(), leftOutNote, args[0], strings.Join(got.LeftOut, ", "))
 			}
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s: %d lines imported, %d of them by an earlier attempt\n", args[0], got.Lines, got.Skipped)
 			return err
@@ -87,6 +92,9 @@ func newRoomImport(c *apiClient) *cobra.Command {
 	cmd.Flags().StringVar(&file, "file", "", "`file` to read instead of stdin")
 	return cmd
 }
+
+const leftOutNote = "%s: these members were not added: %s. They were deleted since the export, or the history keeps " +
+	"its readers. Invite them if they belong to the room.\n"
 
 // progressStep is the number of bytes between two progress lines.
 const progressStep = 64 << 20

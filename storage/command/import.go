@@ -18,12 +18,18 @@ type Import struct {
 	File  [16]byte     `cbor:"3,keyasint"` // hash of its first line
 	From  uint64       `cbor:"4,keyasint"` // number of the first line in the file, from 1
 	Lines []ImportLine `cbor:"5,keyasint"`
+
+	// ExportedAt is the time whose users the names in the file mean; 0 = those of today. From level 5 on.
+	ExportedAt int64 `cbor:"6,keyasint,omitempty"`
 }
 
 // Apply checks the lines one by one.
 func (c *Import) valid() bool { return validRoom(c.Room) && ValidName(c.By.User) }
 
 func (c *Import) fieldsSince() int {
+	if c.ExportedAt != 0 {
+		return 5
+	}
 	if slices.ContainsFunc(c.Lines, func(l ImportLine) bool {
 		return l.Entry != nil && (bytes.HasPrefix(l.Entry.Tail, []byte(OpenTail)) || bytes.HasPrefix(l.Entry.Tail, []byte(SilentTail)))
 	}) {

@@ -15,7 +15,7 @@ import (
 
 // newFields are fields that a release does not know, as "Command.Field", with the level that writes them first.
 var newFields = map[string]int{
-	"PutUser.LinkMaker": 5, "PutUser.IsNew": 5,
+	"PutUser.LinkMaker": 5, "PutUser.IsNew": 5, "Import.ExportedAt": 5,
 
 	"Forget.From": 4, "ForgetCIDs.From": 4, "SetRules.AllowedWords": 4, "Renew.Signer": 4, "Renew.IsRetired": 4,
 	"PutUser.Link": 4, "PutUser.LinkTTL": 4, "PutUser.IfLink": 4, "SetRules.StreamWriters": 4,
