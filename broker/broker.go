@@ -42,6 +42,7 @@ type Broker struct {
 	stats          stats
 	panics         panics.Log
 	live           *live.Values
+	creations      live.Creations
 	hashSeed       maphash.Seed
 	claimSuffix    byte // last byte of this node's claims (claims.go)
 	presence       *presence.Table

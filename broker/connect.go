@@ -300,6 +300,10 @@ func (b *Broker) open(c *client, pk *packets.Packet) error {
 		if err := b.claimLocal(c); err != nil {
 			return err
 		}
+		if err := b.checkFormerOwner(c); err != nil {
+			b.releaseLocal(c)
+			return err
+		}
 		if pk.Connect.ClientIdentifier != "" { // an assigned client id has no other connection
 			if err := b.claim(c); err != nil {
 				b.releaseLocal(c)

@@ -72,13 +72,16 @@ func (c *client) keepLive(k live.Key, set bool) {
 
 // sendLiveToPeers sends a value of one of this node's clients to the other nodes that have readers of its room.
 func (b *Broker) sendLiveToPeers(l *publish.Live, ttl time.Duration) {
-	b.cfg.Peers.Send(live.PeerKey(l.Room), live.Slot(l.Name, l.User), live.AppendValue(ttl, false, l.Payload))
+	slot := b.creations.Add(l.Room.NS, live.Slot(l.Name, l.User))
+	b.cfg.Peers.Send(live.PeerKey(l.Room), slot, live.AppendValue(ttl, false, l.Payload))
 }
 
 // ReceiveLive takes a live value or cheers from another node. It ignores malformed ones and does not block.
 func (b *Broker) ReceiveLive(key, slot string, data []byte) {
+	room, _ := live.ParsePeerKey(key)
+	slot, isCurrent := b.creations.Cut(room.NS, slot)
 	m, ok := live.Decode(key, slot, data)
-	if !ok {
+	if !ok || !isCurrent {
 		return
 	}
 	l := &m.Value
@@ -106,12 +109,12 @@ func (b *Broker) OwnLive(key string, f func(slot string, data []byte)) {
 		return
 	}
 	if n := b.cheers.Initial(room); n != nil {
-		f(live.CountSlot(b.cfg.Node), n.Encode())
+		f(b.creations.Add(room.NS, live.CountSlot(b.cfg.Node)), n.Encode())
 	}
 	now := b.now()
 	b.live.EachLocal(room, now, func(k live.Key, val live.Value) {
 		left := time.Duration(val.Until-now) * time.Millisecond
-		f(live.Slot(k.Name, k.User), live.AppendValue(left, true, val.Payload))
+		f(b.creations.Add(room.NS, live.Slot(k.Name, k.User)), live.AppendValue(left, true, val.Payload))
 	})
 }
 
@@ -192,7 +195,8 @@ func (b *Broker) sendTallies() {
 	cheers := map[storage.RoomKey]map[string]uint64{}
 	for _, t := range b.cheers.Tick() {
 		if t.Own != nil {
-			b.cfg.Peers.Send(live.PeerKey(t.Room), live.CountSlot(b.cfg.Node), t.Own.Encode())
+			slot := b.creations.Add(t.Room.NS, live.CountSlot(b.cfg.Node))
+			b.cfg.Peers.Send(live.PeerKey(t.Room), slot, t.Own.Encode())
 		}
 		if t.Cheers != nil {
 			cheers[t.Room] = t.Cheers

@@ -10,6 +10,7 @@ import (
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/storage"
 )
 
 // endUnserved disconnects the clients of all namespaces that the cluster does not serve now. It also checks the
@@ -25,11 +26,48 @@ func (b *Broker) endUnserved() {
 	}
 }
 
-// ForgetNamespace removes what the clients of a deleted namespace have left in memory.
-func (b *Broker) ForgetNamespace(ns string) {
-	b.live.ForgetNamespace(ns)
+// checkFormerOwner refuses a CONNECT whose namespace was deleted since its authentication. Call it after claimLocal:
+// from then on, ForgetNamespace finds the client.
+func (b *Broker) checkFormerOwner(c *client) error {
+	if b.cfg.Store.Placement(c.Session.NS).Creation == 0 {
+		return nil
+	}
+	_, err := b.cfg.Auth.Recheck(c.Identity())
+	return err
+}
+
+// endConnectionsOf disconnects all clients of a deleted namespace, and waits until they have finished.
+func (b *Broker) endConnectionsOf(ns string) {
+	var ending []*client
+	b.mu.Lock()
+	for id, c := range b.sessions {
+		if id.NS == ns {
+			ending = append(ending, c)
+		}
+	}
+	b.mu.Unlock()
+	for _, c := range ending {
+		if _, err := b.cfg.Auth.Recheck(c.Identity()); !c.leaveIfUnserved(err) {
+			c.dismiss(frame.ReasonNotAuthorized, "")
+		}
+	}
+	for _, c := range ending {
+		select {
+		case <-c.finished.done():
+		case <-b.ctx.Done():
+		}
+	}
+}
+
+// ForgetNamespace ends the connections of a deleted namespace, and removes what they have left in memory. p is its
+// present placement. No client may be admitted to the namespace meanwhile.
+func (b *Broker) ForgetNamespace(ns string, p *storage.Placement) {
+	b.endConnectionsOf(ns)
+	b.live.ForgetNamespace(ns) // no old value may be sent under the new creation
+	b.creations.Set(ns, p.Creation)
+	b.live.ForgetNamespace(ns) // other nodes may have sent more
 	b.cheers.ForgetNamespace(ns)
-	b.presence.ForgetNamespace(ns)
+	b.presence.ForgetNamespace(ns, p.ResumedAt)
 	b.lastSeen.forgetNamespace(ns)
 }
 
@@ -43,17 +81,22 @@ func (c *client) leaveIfUnserved(err error) bool {
 	if !r.IsUnserved {
 		return false
 	}
+	reason := byte(frame.ReasonServerBusy)
+	if problem.Code(r.Code) == problem.Moved {
+		reason = frame.ReasonServerMoved
+	} else if r.IsRevoked {
+		reason = frame.ReasonNotAuthorized
+	}
+	c.dismiss(reason, serverReference(r.URLs, c.Conn.Transport()))
+	return true
+}
+
+// dismiss disconnects a client without its will, after the answers to its publishes.
+func (c *client) dismiss(reason byte, reference string) {
 	grace, cancel := context.WithTimeout(c.b.ctx, drainGrace)
 	context.AfterFunc(c.Context, cancel)
-	s := &shutdown{grace, frame.ReasonServerBusy, serverReference(r.URLs, c.Conn.Transport())}
-	if problem.Code(r.Code) == problem.Moved {
-		s.reason = frame.ReasonServerMoved
-	} else if r.IsRevoked {
-		s.reason = frame.ReasonNotAuthorized
-	}
 	c.noWill.Store(true)
-	c.shutDown(s)
-	return true
+	c.shutDown(&shutdown{grace, reason, reference})
 }
 
 // serverReference returns the address of a cluster for the clients of a transport (MQTT 5, 4.11). The first URL is for HTTP.

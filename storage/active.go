@@ -36,6 +36,9 @@ func (t *tx) active(c *command.Active) command.Result {
 		if !t.serves(u.NS) || t.level >= 2 && t.deleted(u.NS, u.User) { // nodes commit activity up to a minute late
 			continue
 		}
+		if resumedAt := t.placement(u.NS).ResumedAt; resumedAt > 0 && u.At <= resumedAt { // of the former owner
+			continue
+		}
 		k := activeKey(u.NS, u.User)
 		was, err := decodeActive(t.get(k))
 		if err != nil {

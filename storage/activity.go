@@ -38,9 +38,9 @@ func (a *activity) add(drafts []*draft, now int64) {
 	}
 }
 
-// ForgetRecentEntries removes the counts of a deleted namespace. It replaces the maps, since readers use those
+// forgetRecentEntries removes the counts of a deleted namespace. It replaces the maps, since readers use those
 // of past minutes without the lock.
-func (s *Store) ForgetRecentEntries(ns string) {
+func (s *Store) forgetRecentEntries(ns string) {
 	a := &s.activity
 	a.mu.Lock()
 	defer a.mu.Unlock()

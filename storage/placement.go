@@ -24,7 +24,8 @@ type Placement struct {
 	IsDropping bool `cbor:"5,keyasint,omitempty"` // the leader deletes its records
 	IsDropped  bool `cbor:"6,keyasint,omitempty"` // it has done so
 
-	Creation Creation `cbor:"7,keyasint,omitempty"` // since level 5: begins with each deletion; 0 = never deleted
+	Creation  Creation `cbor:"7,keyasint,omitempty"` // since level 5: begins with each deletion; 0 = never deleted
+	ResumedAt int64    `cbor:"8,keyasint,omitempty"` // since level 5: log time at which the name was used again
 }
 
 // unlisted is the name of the placement for all namespaces without one. Only a cluster that began by a move has it.
@@ -71,6 +72,9 @@ func (s *Store) Placement(ns string) Placement {
 	all := *s.placements.Load()
 	if len(all) == 0 {
 		return Placement{State: command.NamespaceServed}
+	}
+	if p := all.at(ns, 0); p.State != command.NamespacePaused { // only a pause needs the clock, which takes a lock
+		return p
 	}
 	return all.at(ns, s.Now())
 }
@@ -125,6 +129,10 @@ func (t *tx) place(c *command.Place) command.Result {
 		return refused("namespace %q %s", c.NS, why)
 	}
 	next.Creation = t.creationAfter(&was, &next)
+	next.ResumedAt = was.ResumedAt
+	if t.level >= 5 && was.IsDropped && next.IsServed() {
+		next.ResumedAt = t.now
+	}
 	t.setPlacement(c.NS, next)
 	t.changed.FilesDue = t.changed.FilesDue || next.IsDropping
 	return command.Result{TS: next.Until}

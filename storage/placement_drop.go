@@ -143,6 +143,7 @@ func (s *Store) forgetNamespace(ns string) {
 		}
 	}
 	s.rooms.mu.RUnlock()
+	s.forgetRecentEntries(ns)
 	s.users.forgetNamespace(ns)
 	s.pushes.forgetNamespace(ns)
 	maps.DeleteFunc(s.accounts, func(k UserKey, _ *account) bool { return k.NS == ns })

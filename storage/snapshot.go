@@ -39,8 +39,14 @@ func (s *Store) Swap(dir string) error {
 	// Pos may change from here on. A reader that loads the new Pos and then calls Take must get the Reset.
 	reset := &Changes{Reset: true}
 	s.watchers.add(reset)
+	before := *s.placements.Load()
 	if err == nil {
 		err = s.replace(dir)
+	}
+	for ns, p := range *s.placements.Load() {
+		if p.IsDropped || p.Creation != before[ns].Creation || p.ResumedAt != before[ns].ResumedAt {
+			s.forgetRecentEntries(ns)
+		}
 	}
 	s.names.invalidate()
 	s.watchers.wake(reset)

@@ -6,10 +6,11 @@ import (
 )
 
 // ForgetNamespace ends the grace periods in a deleted namespace, and drops the last activity of its offline users.
-// Devices with a connection stay.
-func (t *Table) ForgetNamespace(ns string) {
+// Devices with a connection stay. Activity up to resumedAt (wall clock, ms) is ignored if other nodes send it later.
+func (t *Table) ForgetNamespace(ns string, resumedAt int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.resumedAt[ns] = resumedAt
 	for id, d := range t.devices {
 		if id.NS == ns {
 			t.expire(d)

@@ -43,6 +43,7 @@ type Table struct {
 	recheck       map[User]struct{} // users for whom UserNow returned another number since then
 	offline       map[User]offlineUser
 	offlineEnds   queue[User]       // the keys of offline, by time
+	resumedAt     map[string]int64  // by namespace, see ForgetNamespace
 	renamed       map[User]struct{} // users with another name, avatar or level
 	restated      map[User]struct{} // users whom the next Advance returns as renamed, without a change in their rooms
 	renamedSent   int64             // when Advance last returned them
@@ -89,7 +90,7 @@ func New(node string, boot uint64, grace int64) *Table {
 		changedRooms: map[storage.RoomKey]struct{}{}, changedUsers: map[User]struct{}{},
 		reported: map[User]int{}, recheck: map[User]struct{}{}, offline: map[User]offlineUser{},
 		renamed: map[User]struct{}{}, renamedSent: -renamedEvery, watched: map[storage.RoomKey]*watchedRoom{}, lateOccupancy: map[storage.RoomKey]struct{}{},
-		toCommit: map[User]*localUser{}, restated: map[User]struct{}{},
+		toCommit: map[User]*localUser{}, restated: map[User]struct{}{}, resumedAt: map[string]int64{},
 	}
 }
 
@@ -246,6 +247,9 @@ func (t *Table) expire(d *Device) {
 
 // keepOffline keeps the time of a user's last activity until the log is certain to have it.
 func (t *Table) keepOffline(k User, active int64) {
+	if resumedAt := t.resumedAt[k.NS]; resumedAt > 0 && active <= resumedAt {
+		return
+	}
 	l := offlineUser{max(active, t.offline[k].active), t.now + 3*activeEvery}
 	t.offline[k] = l
 	t.offlineEnds.add(k, l.until)

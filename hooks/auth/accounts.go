@@ -69,6 +69,9 @@ func (c *Chain) begin(id Identity) (Identity, error) {
 		return Identity{}, refusal
 	}
 	if id.Guest || id.Service { // guests have random names, in a namespace that cannot be deleted
+		if err := c.awaitCleared(id.Namespace); err != nil {
+			return Identity{}, err
+		}
 		id.Source = Source{}
 		return id, nil
 	}
@@ -86,6 +89,9 @@ func (c *Chain) withAccount(id Identity, u *storage.User) (Identity, error) {
 	}
 	if refusal := c.checkSource(&id, u); refusal != nil {
 		return Identity{}, refusal
+	}
+	if err := c.awaitCleared(id.Namespace); err != nil {
+		return Identity{}, err
 	}
 	if id.Source.IsOldForm {
 		id.Source = c.currentSource(&id, u)

@@ -73,6 +73,10 @@ type Config struct {
 
 	Placement func(ns string) storage.Placement // nil = all namespaces are served
 
+	// AwaitCleared waits until this node's memory has nothing of a namespace's former owner. It returns false if that
+	// takes too long. It may be nil.
+	AwaitCleared func(ns string) bool
+
 	Hook         hooks.LoginHook // asked before Trust and the stored passwords; nil = none
 	Remote       hooks.LoginHook // asked after Hook, for users without a stored password; nil = none
 	RemoteAdmins bool            // Remote may make admins

@@ -12,7 +12,16 @@ func (c *Chain) CheckNamespace(ns string) error {
 	if r := c.refuseNamespace(ns); r != nil {
 		return r
 	}
-	return nil
+	return c.awaitCleared(ns)
+}
+
+// awaitCleared admits a login to a resumed namespace. Recheck must not call it: the clearing waits for connections.
+func (c *Chain) awaitCleared(ns string) error {
+	if c.cfg.AwaitCleared == nil || c.cfg.AwaitCleared(ns) {
+		return nil
+	}
+	const why = "this node is still ending the connections from before the namespace's deletion; try again"
+	return &Refusal{Code: CodeNoQuorum, Title: why, RetryAfter: time.Second}
 }
 
 func (c *Chain) refuseNamespace(ns string) *Refusal {

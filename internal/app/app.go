@@ -121,6 +121,8 @@ type App struct {
 
 	loadingSecrets sync.Mutex // held by loadTokenSecrets
 
+	cleared clearedLives
+
 	transferFiles int // file descriptors for uploaded files and their transfers between nodes
 
 	store     *storage.Store

@@ -9,6 +9,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 func TestDeletedNamespaceLeavesNothingInMemory(t *testing.T) {
@@ -28,9 +29,7 @@ func TestDeletedNamespaceLeavesNothingInMemory(t *testing.T) {
 		ann.Cut() // her presence and her live value stay for the grace period
 		sim.Settle()
 		w.deleteShop()
-		sim.Settle() // the last connections end
 		w.change(shard.Served)
-		sim.Settle() // each node clears its memory in the background
 
 		admin := w.login(w.old, "shop/admin")
 		say(t, admin, "first")
@@ -48,27 +47,100 @@ func TestDeletedNamespaceLeavesNothingInMemory(t *testing.T) {
 				t.Errorf("the new room has %d recent entries", recent)
 			}
 		}
-		expectUnknownUsers := func() {
-			for _, n := range w.nodes {
-				for _, op := range []string{"GET /users/{user}/events", "GET /users/{user}/presence"} {
-					want := at(admin, n).Must(t, op, map[string]any{"user": "nobody"})
-					for _, user := range []string{"ann", "bob"} {
-						got := at(admin, n).Must(t, op, map[string]any{"user": user})
-						got["user"], want["user"] = "", ""
-						if fmt.Sprint(got) != fmt.Sprint(want) {
-							t.Errorf("%s for %s: %v, want %v", op, user, got, want)
-						}
-					}
-				}
-			}
-		}
-		expectUnknownUsers()
+		expectUnknownUsers(t, w, admin, "ann", "bob")
 		sim.Sleep(t, 70*time.Second) // nodes commit the last activity up to a minute late
-		expectUnknownUsers()
+		expectUnknownUsers(t, w, admin, "ann", "bob")
 		for _, c := range readers {
 			if c.Waiting() > 0 {
 				t.Errorf("the next owner gets %s", c.Next().TopicName)
 			}
 		}
 	})
+}
+
+// eachCatchUp runs a test whose cluster sends a lagging node its log, and one that sends it a snapshot. catchUp ends the
+// isolation of w.old.
+func eachCatchUp(t *testing.T, test func(t *testing.T, w *world, admin webtest.Caller, catchUp func())) {
+	short := testcluster.Options{ShortLog: true, Set: []string{"cluster.trailing_logs=4", "cluster.snapshot_threshold=8"}}
+	for name, o := range map[string]testcluster.Options{"log": {}, "snapshot": short} {
+		t.Run(name, func(t *testing.T) {
+			sim.Always(t, func(t *testing.T) {
+				o := o
+				o.Set = append([]string{"rooms.live_ttl=10m"}, o.Set...)
+				w := newWorld(t, 3, o)
+				leader := w.cluster.Leader()
+				w.admin = at(w.admin, leader)
+				test(t, w, w.admin, func() {
+					if o.ShortLog {
+						for range 200 { // also more entries than the leader caches
+							say(t, w.admin, "more than the log keeps")
+						}
+						sim.EventuallyWithBackoff(t, "the log has lost what the node needs", func() bool {
+							return leader.Node().Stats().LogFirst > w.old.Node().Stats().LogLast+1
+						})
+					}
+					applied, _ := leader.Store().Applied()
+					snapshots := w.old.Node().Stats().SnapshotsReceived
+					w.cluster.Heal()
+					sim.EventuallyWithBackoff(t, "the node has caught up", func() bool {
+						own, _ := w.old.Store().Applied()
+						return own >= applied
+					})
+					sim.Settle()
+					if got := w.old.Node().Stats().SnapshotsReceived > snapshots; got != o.ShortLog {
+						t.Fatalf("the node has received a snapshot: %v", got)
+					}
+				})
+			})
+		})
+	}
+}
+
+func TestLaggingNodeKeepsNothingOfADeletedNamespace(t *testing.T) {
+	eachCatchUp(t, func(t *testing.T, w *world, _ webtest.Caller, catchUp func()) {
+		leader := w.cluster.Leader()
+		ann := mqtttest.Dial(t, w.old.At(), mqtttest.Options{Flavour: v5, User: "shop/ann", ClientID: "phone"})
+		ann.Publish(mqtttest.Message("shop/rooms/r/live/place/ann", `"at home"`, 1))
+		w.cluster.Isolate(w.old)
+		w.change(shard.Deleted)
+		sim.EventuallyWithBackoff(t, "the deletion is done", func() bool { return leader.Store().Placement("shop").IsDropped })
+		w.change(shard.Served)
+		admin := w.login(leader, "shop/admin")
+		say(t, admin, "first")
+		readers := []*mqtttest.Client{mqtttest.Dial(t, leader.At(), mqtttest.Options{Flavour: v5, User: "shop/admin"})}
+		readers[0].Subscribe("shop/rooms/r/live/#")
+		catchUp()
+		readers = append(readers, mqtttest.Dial(t, w.old.At(), mqtttest.Options{Flavour: v5, User: "shop/admin"}))
+		readers[1].Subscribe("shop/rooms/r/live/#")
+
+		if recent := w.old.Store().RecentEntries("shop")["r"]; recent != 1 && w.old.Node().Stats().SnapshotsReceived == 0 {
+			t.Errorf("the new room has %d recent entries", recent)
+		}
+		for _, wait := range []time.Duration{time.Second, 70 * time.Second} {
+			sim.Sleep(t, wait)
+			expectUnknownUsers(t, w, admin, "ann")
+		}
+		for _, c := range readers {
+			if c.Waiting() > 0 {
+				t.Errorf("the next owner gets %s", c.Next().TopicName)
+			}
+		}
+	})
+}
+
+// expectUnknownUsers checks that no node has events or presence of the users.
+func expectUnknownUsers(t *testing.T, w *world, admin webtest.Caller, users ...string) {
+	t.Helper()
+	for _, n := range w.nodes {
+		for _, op := range []string{"GET /users/{user}/events", "GET /users/{user}/presence"} {
+			want := at(admin, n).Must(t, op, map[string]any{"user": "nobody"})
+			for _, user := range users {
+				got := at(admin, n).Must(t, op, map[string]any{"user": user})
+				got["user"], want["user"] = "", ""
+				if fmt.Sprint(got) != fmt.Sprint(want) {
+					t.Errorf("%s for %s: %v, want %v", op, user, got, want)
+				}
+			}
+		}
+	}
 }
