@@ -130,7 +130,11 @@ func (b *Broker) Start() {
 	})
 	watch := b.cfg.Store.Watch()
 	b.loadNodes()
-	b.running.Go(func() { b.dispatch(watch) })
+	deletions := b.cfg.Store.WatchFor(b.forgetLiveOfDeleted)
+	b.running.Go(func() {
+		defer deletions.Close()
+		b.dispatch(watch)
+	})
 	b.running.Go(b.updatePresenceRegularly)
 	b.running.Go(b.tick)
 	b.running.Go(b.commitPositionRegularly)
@@ -178,7 +182,6 @@ func (b *Broker) dispatch(watch *storage.Watcher) {
 		pos := b.cfg.Store.Pos() // before Take: changes up to pos are then in this result or in an earlier one
 		ch := watch.Take()
 		b.forgetDeleted(ch.Users)
-		b.forgetLiveOfDeletedRooms(ch.Rooms)
 		b.usersChanged(ch.Users) // before their sessions, so that clients get the right reason
 		for k, u := range ch.Users {
 			if u.Renamed || u.Rekeyed {

@@ -111,15 +111,11 @@ func (c *client) auditReadAll(filter string) *problem.Problem {
 	return nil
 }
 
-// forgetDeleted removes the events and live values of users who were deleted.
+// forgetDeleted removes the events of users who were deleted.
 func (b *Broker) forgetDeleted(users map[storage.UserKey]storage.UserChange) {
 	for k, change := range users {
-		if !change.Ended {
-			continue
-		}
-		if u, err := b.cfg.Store.User(k.NS, k.User); err != nil || u != nil && u.Deleted != "" {
+		if change.Deleted {
 			b.cfg.Events.Forget(k.NS, k.User)
-			b.live.ForgetUser(k)
 		}
 	}
 }

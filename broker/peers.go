@@ -144,16 +144,23 @@ func (b *Broker) endValues(keys []live.Key, from *delivery.Subscriber) {
 	}
 }
 
-// forgetLiveOfDeletedRooms keeps live values from the members of the next room with the same name.
-func (b *Broker) forgetLiveOfDeletedRooms(rooms map[storage.RoomKey]storage.RoomChange) {
-	for k, change := range rooms {
-		if !change.Settings || !b.live.HasRoom(k) {
-			continue
-		}
-		if r, err := b.cfg.Store.Room(k); err != nil || r == nil {
+// forgetLiveOfDeleted removes the live values of deleted rooms and users. Apply calls it, because a later removal could
+// hit the values of the name's next owner. A snapshot names no deletion, so it removes all values. It wakes no watcher.
+func (b *Broker) forgetLiveOfDeleted(ch *storage.Changes) (wakes bool) {
+	if ch.Reset {
+		b.live.ForgetAll()
+	}
+	for k, change := range ch.Rooms {
+		if change.Deleted {
 			b.live.ForgetRoom(k)
 		}
 	}
+	for k, change := range ch.Users {
+		if change.Deleted {
+			b.live.ForgetUser(k)
+		}
+	}
+	return false
 }
 
 // expireLive removes the live values whose time to live has passed, and sends readers the end of those named typing. It

@@ -63,6 +63,7 @@ func (t *tx) markRoomDeleted(x *deleteTarget) {
 		st.Name = ""
 	}
 	x.room.accessChanged = true
+	t.changed.addRoom(x.room.key, RoomChange{Deleted: true})
 }
 
 // emptyHead records in the head that all entries are gone.

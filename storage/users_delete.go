@@ -376,7 +376,7 @@ func (t *tx) listAsDeleting(x *deleteTarget) {
 
 // replaceUser stores the record that blocks the name.
 func (t *tx) replaceUser(x *deleteTarget) {
-	t.setUser(x.user, x.next, UserChange{Ended: true, Renamed: renamed(x.was, x.next)})
+	t.setUser(x.user, x.next, UserChange{Ended: true, Deleted: true, Renamed: renamed(x.was, x.next)})
 }
 
 // deleteRelations deletes the user's contacts, requests and blocks. Through the outbox, other users are notified as if

@@ -73,6 +73,7 @@ type UserChange struct {
 	Renamed bool // the name, the avatar or the level changed
 	Hiding  bool // the user began or ceased to hide their presence
 	Rekeyed bool // a device has published, changed or lost its keys
+	Deleted bool // the user was deleted; the name may have a new user already
 }
 
 // StateName identifies a state key that changed. The store has the new value.
@@ -99,6 +100,7 @@ type RoomChange struct {
 	Settings  bool // any setting changed: name, kind, guests, number of members; also for a new or deleted room
 	Described bool // an owner changed the settings: the members' lists of rooms show another name or kind
 	Stamped   bool // the rows of all members may have changed
+	Deleted   bool // the room was deleted; the name may have a new room already
 }
 
 // NodeChange reports that a boot of a node is up (again), or was lost.
@@ -142,6 +144,7 @@ func (c *Changes) addRoom(k RoomKey, rc RoomChange) {
 	c.Rooms[k] = RoomChange{
 		Entries: old.Entries || rc.Entries, Access: old.Access || rc.Access, Settings: old.Settings || rc.Settings, Rewritten: old.Rewritten || rc.Rewritten,
 		Kind: old.Kind || rc.Kind, Described: old.Described || rc.Described, Stamped: old.Stamped || rc.Stamped,
+		Deleted: old.Deleted || rc.Deleted,
 	}
 }
 
@@ -171,7 +174,10 @@ func (c *Changes) user(k UserKey, u UserChange) {
 		c.Users = map[UserKey]UserChange{}
 	}
 	old := c.Users[k]
-	c.Users[k] = UserChange{Ended: old.Ended || u.Ended, Renamed: old.Renamed || u.Renamed, Hiding: old.Hiding || u.Hiding, Rekeyed: old.Rekeyed || u.Rekeyed}
+	c.Users[k] = UserChange{
+		Ended: old.Ended || u.Ended, Renamed: old.Renamed || u.Renamed, Hiding: old.Hiding || u.Hiding,
+		Rekeyed: old.Rekeyed || u.Rekeyed, Deleted: old.Deleted || u.Deleted,
+	}
 }
 
 func (c *Changes) addReacted(k Reacted) {

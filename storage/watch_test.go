@@ -45,7 +45,7 @@ func TestWatcherReportsChanges(t *testing.T) {
 			Changes{Rooms: map[RoomKey]RoomChange{r: {Access: true, Settings: true, Kind: true, Described: true, Stamped: true}}},
 		},
 		"room deleted": {[]command.Command{say("r", "olga", "x")}, &command.RoomDelete{Room: r, By: from("olga")}, Changes{
-			Rooms: map[RoomKey]RoomChange{r: {Access: true, Settings: true, Stamped: true}}, Outbox: true,
+			Rooms: map[RoomKey]RoomChange{r: {Access: true, Settings: true, Stamped: true, Deleted: true}}, Outbox: true,
 			Members: []MemberChange{{r, "olga", "", 1}}, Indexed: map[RoomKey]struct{}{r: {}}, Stamped: []ListChange{{r, "olga"}},
 		}},
 		"join": {[]command.Command{say("r", "olga", "x")}, &command.Join{Room: r, By: from("ann")}, Changes{

@@ -124,11 +124,17 @@ func (v *Values) ForgetNamespace(ns string) {
 	}
 }
 
-// HasRoom reports whether a room has values.
-func (v *Values) HasRoom(room storage.RoomKey) bool {
+// ForgetAll removes all values. Typing stays for its few seconds, since readers need its end.
+func (v *Values) ForgetAll() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return v.rooms[room] != nil
+	for room := range v.rooms {
+		for k := range v.inLocked(room) {
+			if k.Name != Typing {
+				v.deleteLocked(k)
+			}
+		}
+	}
 }
 
 // ForgetRoom removes the values of a deleted room.

@@ -2,6 +2,7 @@ package shard_test
 
 import (
 	"fmt"
+	"net/http"
 	"testing"
 	"time"
 
@@ -142,5 +143,37 @@ func expectUnknownUsers(t *testing.T, w *world, admin webtest.Caller, users ...s
 				}
 			}
 		}
+	}
+}
+
+func TestLaggingNodeKeepsNoLiveValueOfANameThatIsUsedAgain(t *testing.T) {
+	const place = "chat/rooms/r/live/place/bob"
+	for name, useAgain := range map[string]func(*testing.T, webtest.Caller){
+		"room": func(t *testing.T, admin webtest.Caller) {
+			admin.Must(t, "DELETE /rooms/r", nil)
+			say(t, admin, "this creates a missing room")
+		},
+		"user": func(t *testing.T, admin webtest.Caller) {
+			admin.Must(t, "DELETE /users/bob", map[string]any{"mode": "erase"})
+			sim.EventuallyWithBackoff(t, "the name is used again", func() bool {
+				status, _ := admin.Ask(t, "POST /users", map[string]any{"user": "bob", "password": "x"})
+				return status < http.StatusMultipleChoices
+			})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			eachCatchUp(t, func(t *testing.T, w *world, admin webtest.Caller, catchUp func()) {
+				w.login(w.old, "bob").Must(t, "POST /publish", map[string]any{"topic": place, "payload": "at home"})
+				w.cluster.Isolate(w.old)
+				useAgain(t, admin)
+				catchUp()
+				cat := mqtttest.Dial(t, w.old.At(), mqtttest.Options{Flavour: v5, User: "cat"})
+				cat.Subscribe(place)
+				sim.Settle()
+				if cat.Waiting() > 0 {
+					t.Errorf("a new reader gets %q", cat.Next().Payload)
+				}
+			})
+		})
 	}
 }
