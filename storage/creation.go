@@ -1,5 +1,10 @@
 package storage
 
+import (
+	"cmp"
+	"time"
+)
+
 // The name of an account or a namespace can be used again: after a deletion, a restore or a recovery. From level 5 on,
 // each use has its own Creation, and the broker's tokens name it.
 
@@ -32,6 +37,45 @@ func (t *tx) creationAfter(was, next *Placement) Creation {
 		return t.newCreation()
 	}
 	return was.Creation
+}
+
+// TokenCreation returns the creation that the broker's own tokens name. Tokens of an issuer are judged by Creation
+// alone, so that a recovery does not make iat necessary in new namespaces.
+func (p *Placement) TokenCreation() Creation { return cmp.Or(p.Recovery, p.Creation) }
+
+// EndLostNamespaces ends the broker's tokens for each namespace without records, except for the default one. A recovery
+// keeps the keys of the cluster, but may have lost all entries of such a namespace. Nothing else may use the store
+// meanwhile. Below level 5 it does nothing.
+func (s *Store) EndLostNamespaces(now time.Time, defaultNamespace string) error {
+	if s.Level() < IdentityLevel {
+		return nil
+	}
+	kept, err := s.Namespaces()
+	if err != nil {
+		return err
+	}
+	return s.changeOffline(func(t *tx) {
+		isKept := map[string]bool{}
+		for _, ns := range append(kept, defaultNamespace) {
+			isKept[ns] = true
+			if _, isListed := (*t.placements)[ns]; !isListed && t.serves(ns) {
+				t.setPlacement(ns, t.placement(ns))
+			}
+		}
+		t.setPlacement(unlisted, t.placement(unlisted))
+		recovery := Creation(max(now.UnixMilli(), t.now+1)) * creationsPerMs
+		for ns, p := range *t.placements {
+			switch {
+			case p.Creation != 0 && (p.IsDropping || p.IsDropped): // the lost entries may have resumed it
+				p.Creation, p.Recovery = recovery, 0
+			case !isKept[ns]:
+				p.Recovery = recovery
+			default:
+				continue
+			}
+			t.setPlacement(ns, p)
+		}
+	})
 }
 
 // noteOldTokens sets OldTokensSecretName when the cluster reaches level 5. A new cluster comes from level 1, and has no

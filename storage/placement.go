@@ -26,9 +26,12 @@ type Placement struct {
 
 	Creation  Creation `cbor:"7,keyasint,omitempty"` // since level 5: begins with each deletion; 0 = never deleted
 	ResumedAt int64    `cbor:"8,keyasint,omitempty"` // since level 5: log time at which the name was used again
+
+	// Recovery is set if the present use of the name began after a recovery, which may have lost an earlier one.
+	Recovery Creation `cbor:"9,keyasint,omitempty"`
 }
 
-// unlisted is the name of the placement for all namespaces without one. Only a cluster that began by a move has it.
+// unlisted is the name of the placement for all namespaces without one. A move or a recovery creates it.
 const unlisted = ""
 
 // placements has all placements, by namespace. A batch that changes one replaces the whole map.
@@ -129,6 +132,9 @@ func (t *tx) place(c *command.Place) command.Result {
 		return refused("namespace %q %s", c.NS, why)
 	}
 	next.Creation = t.creationAfter(&was, &next)
+	if next.Creation == was.Creation {
+		next.Recovery = was.Recovery
+	}
 	next.ResumedAt = was.ResumedAt
 	if t.level >= 5 && was.IsDropped && next.IsServed() {
 		next.ResumedAt = t.now

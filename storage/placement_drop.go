@@ -170,7 +170,9 @@ func (s *Store) KeepOnly(ns string, secrets ...string) error {
 			t.del(appendName(key(prefixSecret), name))
 		}
 		was := t.placement(ns)
-		t.setPlacement(ns, Placement{State: command.NamespaceServed, Move: was.Move, Creation: was.Creation})
+		t.setPlacement(ns, Placement{
+			State: command.NamespaceServed, Move: was.Move, Creation: was.Creation, Recovery: was.Recovery,
+		})
 		t.setPlacement(unlisted, Placement{State: command.NamespaceMoved, IsDropped: true})
 	})
 }

@@ -38,11 +38,13 @@ func (t *token) source() (s Source) {
 	return s
 }
 
+// namespaceCreation returns the creation that the broker's own tokens name.
 func (c *Chain) namespaceCreation(ns string) storage.Creation {
 	if c.cfg.Placement == nil {
 		return 0
 	}
-	return c.cfg.Placement(ns).Creation
+	p := c.cfg.Placement(ns)
+	return p.TokenCreation()
 }
 
 // accountCreation returns the creation of an account, or 0 for none. An account from below level 5 has only its time.
@@ -85,7 +87,14 @@ func (c *Chain) checkSource(id *Identity, u *storage.User) *Refusal {
 // checkNamespaceCreation refuses an identity of another namespace with the same name. The token of an issuer has only
 // the second of its issue; in case of doubt it counts as older than the deletion.
 func (c *Chain) checkNamespaceCreation(id *Identity) *Refusal {
-	creation, byIssuer := c.namespaceCreation(id.Namespace), id.Method == MethodJWT
+	var p storage.Placement
+	if c.cfg.Placement != nil {
+		p = c.cfg.Placement(id.Namespace)
+	}
+	creation, byIssuer := p.TokenCreation(), id.Method == MethodJWT
+	if byIssuer {
+		creation = p.Creation
+	}
 	switch {
 	case byIssuer && (creation == 0 || id.Issued.Unix() > creation.Time()/1000):
 		return nil

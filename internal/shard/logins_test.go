@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"log/slog"
 	"net/http"
+	"os"
 	"testing"
 	"time"
 
@@ -91,5 +92,52 @@ func TestTokensEndWithTheirNamespace(t *testing.T) {
 		n := w.startNew(testcluster.Options{})
 		say(t, at(next, n), "after a move")
 		expectLoggedOut(t, at(withoutAccount, n))
+	})
+}
+
+func TestRecoveryEndsTheTokensOfLostNamespaces(t *testing.T) {
+	sim.Always(t, func(t *testing.T) {
+		dir := t.TempDir()
+		w := newWorld(t, 1, testcluster.Options{Dir: dir})
+		w.deleteShop()
+		kept := w.login(w.old, "kept/ann")
+		say(t, kept, "first")
+		w.old.Stop()
+		w.must(os.CopyFS(w.config.Node.DataDir, os.DirFS(dir))) // the surviving node has nothing that follows
+		w.old.Begin()
+		w.admin = at(w.admin, w.old)
+		w.change(shard.Served)
+		var lost []webtest.Caller
+		var invitations []string
+		for _, ns := range []string{"shop", "later"} {
+			admin := w.login(w.old, ns+"/admin")
+			lost = append(lost, admin)
+			invitations = append(invitations, admin.Must(t, "POST /auth/register_token", nil)["token"].(string))
+		}
+		w.old.Stop()
+
+		_, err := app.Recover(&w.config, slog.New(slog.DiscardHandler), w.must)
+		w.must(err)
+		n := w.startNew(testcluster.Options{Set: []string{"auth.register=token"}})
+		w.admin = at(w.admin, n)
+		w.change(shard.Served)
+		say(t, at(kept, n), "still logged in")
+		register := func(token, user string) int {
+			params := map[string]any{"user": user, "password": "x", "token": token}
+			status, _ := webtest.Caller{Addr: n.At().Web}.Ask(t, "POST /users", params)
+			return status
+		}
+		for i, ns := range []string{"shop", "later"} {
+			next := w.login(n, ns+"/admin")
+			w.admin.Must(t, "PUT /cluster/namespaces/"+ns, map[string]any{"state": shard.Served})
+			say(t, next, "of the next owner")
+			expectLoggedOut(t, at(lost[i], n))
+			if status := register(invitations[i], "eve"); status != http.StatusUnauthorized {
+				t.Errorf("the former registration token of %s gets %d", ns, status)
+			}
+			if status := register(next.Must(t, "POST /auth/register_token", nil)["token"].(string), "kim"); status != http.StatusCreated {
+				t.Errorf("the new registration token of %s gets %d", ns, status)
+			}
+		}
 	})
 }
