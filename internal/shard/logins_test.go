@@ -135,7 +135,8 @@ func TestRecoveryEndsTheTokensOfLostNamespaces(t *testing.T) {
 			if status := register(invitations[i], "eve"); status != http.StatusUnauthorized {
 				t.Errorf("the former registration token of %s gets %d", ns, status)
 			}
-			if status := register(next.Must(t, "POST /auth/register_token", nil)["token"].(string), "kim"); status != http.StatusCreated {
+			token := next.Must(t, "POST /auth/register_token", nil)["token"].(string)
+			if status := register(token, "kim"); status != http.StatusCreated {
 				t.Errorf("the new registration token of %s gets %d", ns, status)
 			}
 		}

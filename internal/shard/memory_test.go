@@ -59,8 +59,8 @@ func TestDeletedNamespaceLeavesNothingInMemory(t *testing.T) {
 	})
 }
 
-// eachCatchUp runs a test whose cluster sends a lagging node its log, and one that sends it a snapshot. catchUp ends the
-// isolation of w.old.
+// eachCatchUp runs a test whose cluster sends a lagging node its log, and one that sends it a snapshot. catchUp ends
+// the isolation of w.old.
 func eachCatchUp(t *testing.T, test func(t *testing.T, w *world, admin webtest.Caller, catchUp func())) {
 	short := testcluster.Options{ShortLog: true, Set: []string{"cluster.trailing_logs=4", "cluster.snapshot_threshold=8"}}
 	for name, o := range map[string]testcluster.Options{"log": {}, "snapshot": short} {
@@ -104,7 +104,8 @@ func TestLaggingNodeKeepsNothingOfADeletedNamespace(t *testing.T) {
 		ann.Publish(mqtttest.Message("shop/rooms/r/live/place/ann", `"at home"`, 1))
 		w.cluster.Isolate(w.old)
 		w.change(shard.Deleted)
-		sim.EventuallyWithBackoff(t, "the deletion is done", func() bool { return leader.Store().Placement("shop").IsDropped })
+		isDropped := func() bool { return leader.Store().Placement("shop").IsDropped }
+		sim.EventuallyWithBackoff(t, "the deletion is done", isDropped)
 		w.change(shard.Served)
 		admin := w.login(leader, "shop/admin")
 		say(t, admin, "first")
