@@ -181,15 +181,6 @@ func changeStore(o storage.Options, change func(*storage.Store) error) error {
 	return errors.Join(change(s), s.Close())
 }
 
-// endLostNamespaces ends the tokens of the namespaces that a recovery may have lost, and syncs the store.
-func endLostNamespaces(o storage.Options) error {
-	s, err := storage.Open(o)
-	if err != nil {
-		return err
-	}
-	return errors.Join(s.EndLostNamespaces(clock.Now(), topic.DefaultNamespace), s.Close())
-}
-
 // Recover turns the data of one node into a new cluster with a new era, when the old cluster has no majority left. If
 // Recover is interrupted, the node refuses to start until Recover runs again.
 func Recover(c *config.Config, log *slog.Logger, fatal func(error)) (out cluster.Refounded, err error) {
@@ -222,7 +213,8 @@ func Recover(c *config.Config, log *slog.Logger, fatal func(error)) (out cluster
 	if err := changeStore(o, func(s *storage.Store) error { return s.NewEra(clock.Now()) }); err != nil {
 		return out, err
 	}
-	if err := endLostNamespaces(o); err != nil {
+	endLost := func(s *storage.Store) error { return s.EndLostNamespaces(clock.Now(), topic.DefaultNamespace) }
+	if err := changeStore(o, endLost); err != nil {
 		return out, err
 	}
 	if err := os.Remove(mark); err != nil {
