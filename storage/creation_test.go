@@ -61,3 +61,17 @@ func TestOnlyAUsedClusterHasOldTokens(t *testing.T) {
 		}
 	}
 }
+
+func TestActivityOfAFormerOwnerIsIgnoredFromLevel5(t *testing.T) {
+	for level, want := range map[int]int64{4: 1, 5: 0} {
+		l := newTestLog(t)
+		l.raise(level)
+		l.done(placing(command.NamespaceDeleted, true))
+		l.done(&command.DropNamespace{NS: "chat"})
+		l.done(placing(command.NamespaceServed, true))
+		l.done(&command.Active{Users: []command.ActiveAt{{NS: "chat", User: "ann", At: 1}}})
+		if got, err := l.s.LastActive("chat", "ann"); err != nil || got != want {
+			t.Errorf("level %d: the last activity is %d, %v; want %d", level, got, err, want)
+		}
+	}
+}

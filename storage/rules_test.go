@@ -71,6 +71,7 @@ var rulesOfLevels = map[string]string{
 	"recountLateMention": "TestMentionsBeginAtLevel3",
 
 	"newCreation": "TestNamesHaveCreationsFromLevel5",
+	"place":       "TestActivityOfAFormerOwnerIsIgnoredFromLevel5",
 
 	"checkConditionBy": "TestConditionsFromLevel3",
 	"directUsers":      "TestRoomWithOneselfFromLevel3",
