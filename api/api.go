@@ -65,6 +65,7 @@ type Config struct {
 	Unready     func(ctx context.Context, needsLeader bool) error // a failed check of /readyz; nil = always ready
 	Level       func() int                                        // of the cluster; default: command.Newest
 	Accounts    Accounts                                          // for clients that show a login form
+	LineageID   func() string                                     // for GET /connect; nil = none
 	Files       *files.Service                                    // uploads and downloads, whose rows must be in Table; nil = not served
 	Streams     *growing.Service                                  // messages that grow, whose rows must be in Table; nil = not served
 	Tracer      Tracer                                            // traces of users, whose row must be in Table; nil = not served

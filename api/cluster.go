@@ -72,6 +72,7 @@ type Server struct {
 type servers struct {
 	Servers  []Server `json:"servers" doc:"the best one first"`
 	Accounts Accounts `json:"accounts" doc:"available ways to log in"`
+	Lineage  string   `json:"lineage,omitempty" doc:"id of the data; a restore or move keeps it, and a copy has its own"`
 }
 
 // Accounts says how people can come in, so that an app shows the right form.
@@ -102,7 +103,11 @@ func (a *API) registerCluster(h huma.API) {
 		OperationID: "connect", Method: http.MethodGet, Path: "/connect", Tags: []string{"connect"},
 		Summary: "List the nodes that accept clients, with their URLs, by zone and load", Errors: errorsOf(),
 	}, func(_ context.Context, in *connectRequest) (*answer[servers], error) {
-		return &answer[servers]{servers{m.Servers(in.Zone), a.cfg.Accounts}}, nil
+		out := servers{Servers: m.Servers(in.Zone), Accounts: a.cfg.Accounts}
+		if a.cfg.LineageID != nil {
+			out.Lineage = a.cfg.LineageID()
+		}
+		return &answer[servers]{out}, nil
 	})
 	huma.Register(h, huma.Operation{
 		OperationID: "cluster.status", Method: http.MethodGet, Path: "/cluster", Tags: tags,

@@ -119,6 +119,8 @@ type Config struct {
 	Logger    *slog.Logger
 	Events    *logs.Events // nil = not recorded
 
+	LineageID func() string // for clients that ask in their CONNECT; nil = none
+
 	CopyPerID bool // a plain message that matches several filters is sent once for each subscription identifier
 
 	Workers int  // 0 = one for two processors

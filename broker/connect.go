@@ -397,6 +397,9 @@ func (b *Broker) connack(c *client, pk *packets.Packet, present bool, expiry uin
 		if userProperty(pk.Properties.User, topic.MeChanges) == "on" { // an older node does not repeat it
 			p.User = append(p.User, packets.UserProperty{Key: topic.MeChanges, Val: "on"})
 		}
+		if b.cfg.LineageID != nil && userProperty(pk.Properties.User, "lineage") == "on" {
+			p.User = append(p.User, packets.UserProperty{Key: "lineage", Val: b.cfg.LineageID()})
+		}
 		p.RetainAvailableFlag, p.RetainAvailable = true, 1
 		p.WildcardSubAvailableFlag, p.WildcardSubAvailable = true, 1
 		p.SubIDAvailableFlag, p.SubIDAvailable = true, 1

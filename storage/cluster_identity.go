@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -25,6 +26,17 @@ type ClusterIdentity struct {
 	IsCopy       bool     `cbor:"3,keyasint,omitempty"` // made by `madang restore --copy`
 
 	Lineage Lineage `cbor:"4,keyasint"`
+
+	LastCopy string `cbor:"5,keyasint,omitempty"` // id of the newest copy among this cluster and its predecessors
+}
+
+// LineageID names the data for clients, which keep their saved messages and positions under it. A restore and a move
+// keep it, and a copy gets its own.
+func (c ClusterIdentity) LineageID() string {
+	if c.LastCopy == "" && len(c.Predecessors) > 0 {
+		return c.Predecessors[0]
+	}
+	return cmp.Or(c.LastCopy, c.ID)
 }
 
 // Lineage is what package owner needs to know about the restores and moves that have led to a cluster.

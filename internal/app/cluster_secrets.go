@@ -36,6 +36,7 @@ func onlySecretName(number int) string { return laterSecretName(number) + ".only
 type clusterSecrets struct {
 	own          []auth.TokenSecret // the oldest first; empty until the log has the first
 	inherited    inheritedSecrets
+	lineageID    string
 	hasOldTokens bool // the cluster serves clients below level 5, or has done so
 }
 
@@ -68,6 +69,7 @@ func readClusterSecrets(s *storage.Store) (*clusterSecrets, error) {
 		return all, err
 	}
 	identity, identityErr := s.ClusterIdentity()
+	all.lineageID = identity.LineageID()
 	old, oldErr := s.Secret(storage.OldTokensSecretName)
 	inherited, inheritedErr := s.Secret(inheritedSecretName)
 	if inherited != nil {

@@ -162,6 +162,14 @@ func (a *App) Servers(zone string) []api.Server {
 	return out
 }
 
+// lineageID returns "" until this node has the first secret of its cluster.
+func (a *App) lineageID() string {
+	if secrets := a.secrets.Load(); secrets != nil {
+		return secrets.lineageID
+	}
+	return ""
+}
+
 // Drain moves the clients of a node to other nodes and refuses new ones. With on = false it ends that.
 func (a *App) Drain(ctx context.Context, node string, on bool) error {
 	if node == a.nodeName() {

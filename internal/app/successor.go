@@ -34,6 +34,10 @@ func (n successor) setIdentity(s *storage.Store, log *slog.Logger) error {
 	_, _ = rand.Read(id) // never fails (crypto/rand)
 	next := storage.ClusterIdentity{ID: hex.EncodeToString(id), Predecessors: old.Predecessors, IsCopy: n.isCopy}
 	next.Lineage = owner.NextLineage(s, old, n.namespace)
+	next.LastCopy = old.LastCopy
+	if n.isCopy {
+		next.LastCopy = next.ID
+	}
 	if old.ID != "" {
 		next.Predecessors = append(next.Predecessors, old.ID)
 	}

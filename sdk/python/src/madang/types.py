@@ -1033,6 +1033,7 @@ Server = TypedDict("Server", {
 Servers = TypedDict("Servers", {
     "accounts": Accounts,  # available ways to log in
     "servers": list[Server],  # the best one first
+    "lineage": NotRequired[str],  # id of the data; a restore or move keeps it, and a copy has its own
 })
 
 GuestToken = TypedDict("GuestToken", {

@@ -3680,6 +3680,8 @@ export interface AlertTest {
 export interface Servers {
   /** available ways to log in */
   accounts: Accounts
+  /** id of the data; a restore or move keeps it, and a copy has its own */
+  lineage?: string
   /** the best one first */
   servers: Server[]
 }
