@@ -1,37 +1,114 @@
-// A TCP proxy in front of a node, for connections that die without being closed.
+// A TCP proxy in front of nodes, with the delay, the bandwidth and the faults of a phone's link.
+// It loses no packets and has no slow start, so a real link is worse.
 import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
 
-// startProxy returns a proxy that ends with the test. After cut, the open WebSockets forward nothing; new ones work.
-// While the proxy is off, it resets all connections.
-export async function startProxy(t, node) {
-  const links = []
-  let isOff = false
-  const server = createServer({ noDelay: true }, (near) => {
-    if (isOff) return near.destroy()
-    const far = connect(new URL(node.url).port, '127.0.0.1').setNoDelay()
-    const link = { near, isWebSocket: false, isCut: false }
-    links.push(link)
-    near.on('data', (bytes) => { link.isWebSocket ||= bytes.includes('GET /mqtt ') })
-    for (const [from, to] of [[near, far], [far, near]]) {
-      from.on('data', (bytes) => { if (!link.isCut) to.write(bytes) }).on('error', () => {})
+const segment = 1400 // bytes; connections take turns with this much
+const timerSlack = 5 // ms by which a late timer does not lower the bandwidth
+
+async function sleepUntil(time) {
+  if (time > performance.now()) await sleep(time - performance.now(), undefined, { ref: false })
+}
+
+// Network is the link that all connections of one proxy share.
+class Network {
+  rtt = 0 // ms
+  kbit = 0 // in each direction; 0 = no limit
+  bytes = 0 // forwarded in both directions
+  tunnel // a promise while nothing passes
+  #freeAt = { up: 0, down: 0 }
+
+  // carry forwards one direction of a connection, and then its end.
+  async carry(link, direction, from, to) {
+    let delivered = Promise.resolve()
+    const deliver = (action) => {
+      const notBefore = direction === 'up' ? link.openedAt : 0
+      const due = Math.max(performance.now(), notBefore) + this.rtt / 2
+      delivered = delivered.then(async () => {
+        await sleepUntil(due)
+        while (this.tunnel) await this.tunnel
+        action()
+      })
     }
-    near.on('close', () => { far.destroy() })
-    far.on('close', () => { if (!link.isCut) near.end() })
-  }).listen(0, '127.0.0.1')
-  t.after(() => {
-    for (const { near } of links) near.destroy()
-    server.close()
-  })
-  await once(server, 'listening')
+    try {
+      for await (const bytes of from.iterator({ destroyOnReturn: false })) {
+        link.isWebSocket ||= direction === 'up' && /^GET \/mqtt[ ?]/m.test(bytes.toString('latin1', 0, 16))
+        for (let at = 0; at < bytes.length && !link.isCut;) {
+          const part = bytes.subarray(at, this.kbit ? at + segment : undefined)
+          at += part.length
+          await this.#occupy(direction, part.length)
+          deliver(() => {
+            if (link.isCut) return
+            this.bytes += part.length
+            to.write(part)
+          })
+        }
+      }
+    } catch {
+      // A reset ends the connection as a close does.
+    }
+    deliver(() => {
+      if (direction === 'up') to.destroySoon() // also after a cut, so that the node has no connection left
+      else if (!link.isCut) to.end()
+    })
+  }
+
+  async #occupy(direction, bytes) {
+    while (this.tunnel) await this.tunnel
+    if (!this.kbit) return
+    this.#freeAt[direction] = Math.max(this.#freeAt[direction], performance.now() - timerSlack) + bytes * 8 / this.kbit
+    await sleepUntil(this.#freeAt[direction])
+  }
+}
+
+// startProxy returns a proxy that ends with the test. quality has rtt in ms and kbit. The proxy reads node.url at each connection.
+export async function startProxy(t, node, quality = {}) {
+  const network = Object.assign(new Network(), quality)
+  const links = new Set()
+  let isOff = false
+  let endTunnel = () => {}
+
+  async function forward(target) {
+    const server = createServer({ noDelay: true }, (near) => {
+      if (isOff) return near.destroy()
+      const far = connect({ port: new URL(target.url).port, host: '127.0.0.1', noDelay: true })
+      const link = { near, far, isWebSocket: false, isCut: false, openedAt: performance.now() + network.rtt } // TCP's handshake
+      links.add(link)
+      near.on('error', () => {})
+      far.on('error', () => {})
+      void Promise.all([network.carry(link, 'up', near, far), network.carry(link, 'down', far, near)])
+        .then(() => { if (near.destroyed) links.delete(link) })
+    }).listen(0, '127.0.0.1')
+    t.after(() => {
+      for (const { near, far } of links) for (const socket of [near, far]) socket.destroy()
+      server.close()
+    })
+    await once(server, 'listening')
+    return `http://127.0.0.1:${server.address().port}`
+  }
+
   return {
-    url: `http://127.0.0.1:${server.address().port}`,
-    cut() { for (const link of links) link.isCut = link.isWebSocket },
+    url: await forward(node),
+    // forward returns the URL of a further node over the same link.
+    forward,
+    set(next) { Object.assign(network, next) },
+    // After cut, the open WebSockets forward nothing, and nobody is told. New ones work. cutAll includes HTTP.
+    cut() { for (const link of links) link.isCut ||= link.isWebSocket },
+    cutAll() { for (const link of links) link.isCut = true },
+    // Between stall and flow all bytes wait, as in a tunnel.
+    stall() { network.tunnel ??= new Promise((resolve) => { endTunnel = resolve }) },
+    flow() {
+      network.tunnel = undefined
+      endTunnel()
+    },
+    // While the proxy is off, it resets all connections.
     switchOff() {
       isOff = true
       for (const { near } of links) near.destroy()
     },
     switchOn() { isOff = false },
-    get webSockets() { return links.filter(({ near, isWebSocket }) => isWebSocket && !near.destroyed).length },
+    get bytes() { return network.bytes },
+    get webSockets() { return [...links].filter(({ near, isWebSocket }) => isWebSocket && !near.destroyed).length },
   }
 }
