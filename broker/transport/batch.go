@@ -138,7 +138,7 @@ func (s *batched) begin() bool {
 		switch {
 		case s.h.framed == nil:
 			s.out = c.single()
-		case !c.direct():
+		case !c.direct(s.h.Bytes()):
 		case c.ws != nil:
 			s.out = s.h.framed
 		default:

@@ -42,7 +42,7 @@ func deliver(b testing.TB, c *Conn, writable chan struct{}, packet []byte, n int
 
 func BenchmarkDeliver(b *testing.B) {
 	for _, transport := range transports {
-		for _, n := range []int{1, 8} {
+		for _, n := range []int{1, 8, 200} {
 			b.Run(transport+"/packets="+strconv.Itoa(n), func(b *testing.B) {
 				c, writable := drained(b, transport)
 				packet := publish(200, 'x')

@@ -106,7 +106,7 @@ type Conn struct {
 	// sending is set, the background goroutine owns them.
 	wmu         sync.Mutex
 	fdClosed    bool           // the descriptor is closed or is being closed
-	header      [headroom]byte // of the frame that sendDirect sends
+	header      [headroom]byte // of the frame that is being made
 	wire        queue          // bytes in their final form: framed and encrypted
 	sendErr     syscall.Errno
 	waiting     bool          // sendFn waits for room in the socket

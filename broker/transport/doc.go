@@ -11,5 +11,5 @@
 // It owns wire, sends the rest as the client reads, and then calls the owner's callback. An idle Conn holds no buffer
 // in either direction.
 //
-// Lock order within a Conn: wmu, then the lock inside tls.Conn, then mu. mu is held only for a few instructions.
+// Lock order within a Conn: wmu, then the lock inside tls.Conn, then mu. mu is held at most for a copy of bytes.
 package transport

@@ -66,7 +66,7 @@ func (c *Conn) Flush() (done bool, err error) {
 func (c *Conn) Send(b []byte) (done bool, err error) {
 	c.wmu.Lock()
 	defer c.wmu.Unlock()
-	if c.direct() {
+	if c.direct(b) {
 		return c.sendDirect(b)
 	}
 	if !c.Queue(b, false) {
@@ -75,10 +75,11 @@ func (c *Conn) Send(b []byte) (done bool, err error) {
 	return c.flush(true)
 }
 
-// direct reports whether the socket can get bytes without a copy: nothing is queued, and there is no TLS. The caller
-// holds wmu.
-func (c *Conn) direct() bool {
-	return c.tls == nil && !c.sending && c.queued.Load() == 0 && c.open.Load()
+// direct reports whether the socket can get b without a copy: nothing is queued, there is no TLS, and b needs at most
+// one frame. The caller holds wmu.
+func (c *Conn) direct(b []byte) bool {
+	isIdle := c.tls == nil && !c.sending && c.queued.Load() == 0 && c.open.Load()
+	return isIdle && (c.ws == nil || c.ws.framing.isOneMessage(b))
 }
 
 // sendDirect sends b, with a frame header on WebSocket. The caller holds wmu, and the queue is empty.
@@ -250,7 +251,7 @@ func (c *Conn) fill() (bool, error) {
 			c.wire.take(&c.pending)
 		}
 		closing := c.state == stateClosing
-		batch := c.pending.cut(sealBatch)
+		batch := c.cutBatchLocked()
 		c.mu.Unlock()
 
 		switch {
@@ -278,15 +279,20 @@ func (c *Conn) fill() (bool, error) {
 	}
 }
 
-// wrap converts MQTT bytes to a WebSocket frame, to TLS records, or to a frame within TLS records. Without TLS the
-// chunks move to wire; with TLS the records arrive in sealed.
-func (c *Conn) wrap(batch *queue) error {
-	if c.ws != nil {
-		var header [headroom]byte
-		h := appendFrameHeader(header[:0], opBinary, batch.n)
-		batch.prepend(h)
-		c.queued.Add(int64(len(h)))
+// cutBatchLocked removes about sealBatch bytes from pending. On WebSocket it returns them as frames. The caller holds
+// wmu and mu.
+func (c *Conn) cutBatchLocked() queue {
+	if c.ws == nil || c.pending.n == 0 {
+		return c.pending.cut(sealBatch)
 	}
+	before := c.pending.n
+	frames := c.ws.framing.cutFrames(&c.pending, &c.header)
+	c.queued.Add(int64(frames.n + c.pending.n - before)) // the headers
+	return frames
+}
+
+// wrap moves a batch to wire. With TLS it encrypts the batch instead, and the records arrive in sealed.
+func (c *Conn) wrap(batch *queue) error {
 	if c.tls == nil {
 		c.wire.take(batch)
 		return nil

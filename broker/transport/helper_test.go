@@ -61,6 +61,7 @@ type server struct {
 	ws        *WebSocketHandler
 	pool      *x509.CertPool
 	conns     chan *Conn
+	query     string // of the WebSocket address, with its question mark
 }
 
 type options struct {
@@ -239,7 +240,7 @@ func (s *server) dial(t testing.TB, header http.Header, before ...func(*net.TCPC
 		Subprotocols: []string{"mqtt"},
 		NetDial:      func(string, string) (net.Conn, error) { return conn, nil },
 	}
-	ws, resp, err := d.Dial("ws://"+s.addr()+"/mqtt", header)
+	ws, resp, err := d.Dial("ws://"+s.addr()+"/mqtt"+s.query, header)
 	if err != nil {
 		text := ""
 		if resp != nil {

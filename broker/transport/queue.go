@@ -99,6 +99,17 @@ func (q *queue) take(from *queue) {
 	*from = queue{}
 }
 
+// takeFront moves the first n bytes of from to the end of q. Large shared bytes stay shared; the rest is copied.
+func (q *queue) takeFront(from *queue, n int) {
+	for n > 0 {
+		c := from.head
+		k := min(n, len(c.b))
+		q.add(c.b[:k], c.buf == nil)
+		from.advance(k)
+		n -= k
+	}
+}
+
 // cut removes whole chunks from the front until they hold at least want bytes or the queue is empty.
 func (q *queue) cut(want int) queue {
 	if q.n <= want {

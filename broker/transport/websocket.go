@@ -229,6 +229,7 @@ func (h *WebSocketHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	c.client = key
+	c.ws.framing = framingOf(r.URL.Query())
 	h.accepted.Add(1)
 	h.active.Add(1)
 	// The goroutine of net/http ends here. This frees the request, the response and their buffers.
@@ -313,7 +314,8 @@ type wsConn struct {
 	peer   int    // code of the client's close frame
 	pong   []byte // answer to the last ping; owned by the reader
 
-	closeFrame []byte // set under Conn.mu before the state is closing
+	framing    framing // of outgoing messages
+	closeFrame []byte  // set under Conn.mu before the state is closing
 
 	hasRead    atomic.Bool // bytes arrived since the last ping
 	reading    atomic.Bool // a goroutine is in Read, so a pong would be seen
