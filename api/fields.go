@@ -8,6 +8,8 @@ type fieldDoc struct {
 	items   string // schema of the elements, for lists that package calls passes on as bytes
 }
 
+var transports = []any{"tcp", "tls", "ws", "wss", "http", "https"}
+
 // fieldDocs has the fields that mean the same in several schemas, by name. The name of a schema in front is for that
 // schema alone. TestFieldsAreDescribed finds fields that are missing here.
 var fieldDocs = map[string]fieldDoc{
@@ -123,7 +125,7 @@ var fieldDocs = map[string]fieldDoc{
 	"token":              {doc: "the token, for the header Authorization or as MQTT password", example: `"eyJhbGciOi…"`},
 	"topic":              {example: `"chat/rooms/club/send"`},
 	"total":              {doc: "number of all members", example: `2`},
-	"transport":          {doc: "how the device is connected", values: []any{"tcp", "tls", "ws", "wss"}, example: `"wss"`},
+	"transport":          {doc: "how the device is connected", values: transports, example: `"wss"`},
 	"tries":              {doc: "how often it was sent", example: `5`},
 	"ts":                 {doc: "time in ms since the epoch", example: `1798134553571`},
 	"type":               {doc: "type of the message", example: `"text"`},

@@ -10,11 +10,15 @@ import (
 // MQTTPath is the path for MQTT over WebSocket.
 const MQTTPath = "/mqtt"
 
+// PollPath is the path for MQTT over HTTP.
+const PollPath = MQTTPath + "/http"
+
 // Front is the handler of the web port. It passes MQTTPath, and MQTT handshakes for "/", to MQTT, the addresses of pages
 // to Pages, and everything else to the API. It does not use http.ServeMux, which redirects paths that are not clean, and thereby turns a POST into a GET.
 type Front struct {
-	MQTT http.Handler
-	API  http.Handler
+	MQTT  http.Handler
+	Polls http.Handler // answers PollPath; nil = the API does
+	API   http.Handler
 
 	// Pages answers the requests for which its method Has reports true; nil = this node serves no pages.
 	Pages interface {
@@ -35,6 +39,8 @@ func (f *Front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		RefuseHost(w, r.Host)
 	case r.URL.Path == MQTTPath, r.URL.Path == "/" && asksForMQTT(r):
 		f.MQTT.ServeHTTP(w, r)
+	case f.Polls != nil && r.URL.Path == PollPath:
+		f.Polls.ServeHTTP(w, r)
 	case f.Pages != nil && f.Pages.Has(r):
 		f.Pages.ServeHTTP(w, r)
 	default:
@@ -67,11 +73,13 @@ func Refuse(w http.ResponseWriter, status int, why string) {
 		code = problem.Unauthenticated
 	case http.StatusForbidden:
 		code = problem.Forbidden
+	case http.StatusGone:
+		code = problem.NotFound
 	case http.StatusMethodNotAllowed, http.StatusUpgradeRequired:
 		code = problem.Unsupported
 	case http.StatusTooManyRequests:
 		code = problem.RateLimited
-	case http.StatusServiceUnavailable:
+	case http.StatusServiceUnavailable, http.StatusFailedDependency:
 		code = problem.NoQuorum
 	case http.StatusInternalServerError:
 		code = problem.Internal

@@ -141,8 +141,13 @@ func (c *Conn) RemoteAddr() netip.AddrPort { return c.remote }
 // proxy that does not send the client's address.
 func (c *Conn) Client() netip.Addr { return c.client }
 
-// Transport returns "tcp", "tls", "ws" or "wss".
+// Transport returns "tcp", "tls", "ws", "wss", "http" or "https".
 func (c *Conn) Transport() string {
+	if s, ok := c.tcp.(anyStream); ok {
+		if carried, ok := s.Conn.(carrier); ok {
+			return carried.Transport()
+		}
+	}
 	switch {
 	case c.ws == nil && c.tls == nil:
 		return "tcp"

@@ -74,6 +74,7 @@ type WebSocketHandler struct {
 	origins  originPolicy
 	refused  refusedOrigins
 	host     *host
+	carried  *host // of the connections of Carry; the listener has counted their bytes
 	handle   Handler
 	upgrader websocket.Upgrader
 	limit    *limiter
@@ -112,6 +113,7 @@ func NewWebSocketHandler(cfg WSConfig, handle Handler, log *slog.Logger) *WebSoc
 		cfg:     cfg,
 		origins: newOriginPolicy(cfg.Origins),
 		host:    newHost(cfg.Name, cfg.QueueLimit, log),
+		carried: newHost("http", cfg.QueueLimit, log),
 		handle:  handle,
 		limit:   newLimiter(cfg.MaxConnections, cfg.PerAddress),
 		// gorilla uses these buffers only for the handshake; Conn reads and writes the frames.
@@ -137,6 +139,7 @@ func (h *WebSocketHandler) SetLimits(readLimit int64, perAddress, queueLimit int
 	h.reads.Store(readLimit)
 	h.limit.setPer(perAddress)
 	h.host.setLimit(queueLimit)
+	h.carried.setLimit(queueLimit)
 }
 
 // Stats returns the counters.
@@ -157,22 +160,25 @@ func (h *WebSocketHandler) Wait() {
 	h.pings.wait()
 }
 
-// enter counts a request. It returns false after Wait was called.
-func (h *WebSocketHandler) enter() bool {
+// enter counts a request. After Wait was called, it refuses the request and returns false.
+func (h *WebSocketHandler) enter(w http.ResponseWriter) bool {
 	h.mu.Lock()
-	defer h.mu.Unlock()
-	if !h.ended {
+	hasEnded := h.ended
+	if !hasEnded {
 		h.running.Add(1)
 	}
-	return !h.ended
+	h.mu.Unlock()
+	if hasEnded {
+		h.refusedOther.Add(1)
+		w.Header().Set("Connection", "close")
+		h.cfg.Refuse(w, http.StatusServiceUnavailable, "the server is shutting down")
+	}
+	return !hasEnded
 }
 
 // ServeHTTP upgrades the connection, or answers with the reason for the refusal.
 func (h *WebSocketHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if !h.enter() {
-		h.refusedOther.Add(1)
-		w.Header().Set("Connection", "close")
-		h.cfg.Refuse(w, http.StatusServiceUnavailable, "the server is shutting down")
+	if !h.enter(w) {
 		return
 	}
 	defer h.running.Done()
@@ -191,27 +197,8 @@ func (h *WebSocketHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		h.cfg.Refuse(w, status, reason)
 		return
 	}
-	if h.cfg.Busy != nil {
-		if wait := h.cfg.Busy(); wait > 0 {
-			h.refusedOther.Add(1)
-			h.cfg.Refusals.Add(limit.ConnectQueue)
-			w.Header().Set("Retry-After", strconv.FormatInt(int64((wait+time.Second-1)/time.Second), 10))
-			w.Header().Set("Connection", "close")
-			h.cfg.Refuse(w, http.StatusServiceUnavailable, fmt.Sprintf("too many clients are connecting, try again later (%v)", limit.ConnectQueue))
-			return
-		}
-	}
-	key := addr.Addr()
-	if contains(h.cfg.TrustedProxies, key) {
-		key = netip.Addr{} // a proxy that does not send the client's address carries many clients
-	}
-	release, err := h.limit.acquire(key)
-	if err != nil {
-		h.refusedOther.Add(1)
-		h.cfg.Refusals.Add(limitOf(err))
-		h.cfg.Events.Record(refusal("web", addr, logs.ReasonLimit, err))
-		w.Header().Set("Retry-After", "10")
-		h.cfg.Refuse(w, http.StatusServiceUnavailable, err.Error())
+	key, release := h.reserve(w, addr)
+	if release == nil {
 		return
 	}
 	up, err := h.upgrader.Upgrade(w, r, nil) // writes the response on failure
@@ -246,6 +233,42 @@ func (h *WebSocketHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
+// reserve takes a slot for a client, and returns the address under which the client counts. If it has refused the
+// client, release is nil.
+func (h *WebSocketHandler) reserve(w http.ResponseWriter, addr netip.AddrPort) (key netip.Addr, release func()) {
+	if h.cfg.Busy != nil {
+		if wait := h.cfg.Busy(); wait > 0 {
+			h.refusedOther.Add(1)
+			h.cfg.Refusals.Add(limit.ConnectQueue)
+			w.Header().Set("Retry-After", strconv.FormatInt(int64((wait+time.Second-1)/time.Second), 10))
+			w.Header().Set("Connection", "close")
+			h.cfg.Refuse(w, http.StatusServiceUnavailable, fmt.Sprintf("too many clients are connecting, try again later (%v)", limit.ConnectQueue))
+			return key, nil
+		}
+	}
+	key = addr.Addr()
+	if contains(h.cfg.TrustedProxies, key) {
+		key = netip.Addr{} // a proxy that does not send the client's address carries many clients
+	}
+	release, err := h.limit.acquire(key)
+	if err != nil {
+		h.refuseAtLimit(w, addr, err)
+	}
+	return key, release
+}
+
+func (h *WebSocketHandler) refuseAtLimit(w http.ResponseWriter, addr netip.AddrPort, err error) {
+	h.refusedOther.Add(1)
+	h.cfg.Refusals.Add(limitOf(err))
+	h.cfg.Events.Record(refusal("web", addr, logs.ReasonLimit, err))
+	w.Header().Set("Retry-After", "10")
+	h.cfg.Refuse(w, http.StatusServiceUnavailable, err.Error())
+}
+
+func (h *WebSocketHandler) originRefusal(origin string) string {
+	return fmt.Sprintf("pages of origin %q may not connect: %s", origin, originRemedy(origin, h.cfg.OriginsKey))
+}
+
 // AllowOrigin reports whether pages of an origin may send requests to host. It logs each refused origin once.
 func (h *WebSocketHandler) AllowOrigin(origin, host string) bool {
 	if h.origins.allow(origin, host) {
@@ -262,7 +285,7 @@ func (h *WebSocketHandler) refusal(r *http.Request) (int, string) {
 			"this address speaks MQTT over WebSocket: connect with an MQTT client, e.g. mqtt.connect(\"ws://host/mqtt\")"
 	}
 	if origin := r.Header.Get("Origin"); !h.AllowOrigin(origin, r.Host) {
-		return http.StatusForbidden, fmt.Sprintf("pages of origin %q may not connect: %s", origin, originRemedy(origin, h.cfg.OriginsKey))
+		return http.StatusForbidden, h.originRefusal(origin)
 	}
 	offered := websocket.Subprotocols(r)
 	if !slices.ContainsFunc(h.upgrader.Subprotocols, func(p string) bool { return slices.Contains(offered, p) }) {

@@ -36,7 +36,7 @@ type Connected struct {
 	Device     string `json:"device"` // client id
 	Node       string `json:"node"`
 	Protocol   string `json:"protocol"`  // mqtt 3.1.1, mqtt 5
-	Transport  string `json:"transport"` // tcp, tls, ws, wss
+	Transport  string `json:"transport"` // tcp, tls, ws, wss, http, https
 	Address    string `json:"address"`
 	Since      int64  `json:"since"`           // ms since the epoch
 	LastActive int64  `json:"last_active"`     // ms since the epoch

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/madang-chat/madang/broker/longpoll"
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/files/blob"
 	"github.com/madang-chat/madang/internal/clock"
@@ -61,7 +62,7 @@ func (a *App) openData(o *Options) error {
 	}
 
 	cc := cluster.DefaultConfig(filepath.Join(dir, logDir), a.nodeName())
-	cc.Logger, cc.Disk, cc.Protocols = a.log, o.Disk, []string{blob.Protocol}
+	cc.Logger, cc.Disk, cc.Protocols = a.log, o.Disk, []string{blob.Protocol, longpoll.Protocol}
 	if o.ShortLog {
 		cc.SnapshotInterval, cc.KeepLogBytes, cc.SegmentBytes = 50*time.Millisecond, 0, 16<<10
 	}

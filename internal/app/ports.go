@@ -10,6 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/api/ops"
+	"github.com/madang-chat/madang/broker/longpoll"
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/web"
@@ -21,12 +22,16 @@ type webServer struct {
 	listener *transport.Listener
 	http     *http.Server
 	ws       *transport.WebSocketHandler // only on the web listener
+	polls    *longpoll.Server            // likewise
 	api      *api.API                    // likewise
 }
 
 func (s *webServer) start(a *App) {
 	if s == nil {
 		return
+	}
+	if s.polls != nil {
+		a.running.Go(s.polls.Run)
 	}
 	ln := s.listener.NetListener() // not in the goroutine, which may start only after Stop
 	a.running.Go(func() {
@@ -118,7 +123,10 @@ func (a *App) openWeb(o *Options) error {
 	if err != nil {
 		return errors.Join(err, l.Close())
 	}
-	front := &api.Front{MQTT: ws, API: h}
+	polls := longpoll.New(longpoll.Config{
+		Node: a.nodeName(), Clients: ws, Total: a.places, Cluster: a.node, Refuse: api.Refuse, Logger: log,
+	})
+	front := &api.Front{MQTT: ws, Polls: polls, API: h}
 	if c.Listeners.Web.Pages {
 		front.Pages = web.New(deskOrigins(c))
 	}
@@ -126,12 +134,13 @@ func (a *App) openWeb(o *Options) error {
 		known := hostsOf(c, c.Listeners.Web.Bind)
 		front.AllowHost = known.allow
 	}
-	a.web = &webServer{name: "web", listener: l, http: transport.NewHTTPServer(front), ws: ws, api: h}
+	a.web = &webServer{name: "web", listener: l, http: transport.NewHTTPServer(front), ws: ws, polls: polls, api: h}
 	if !c.Listeners.Web.ProxyProtocol { // the PROXY header has given the address
 		a.web.http.Handler = transport.WarnOfForwarded(a.web.http.Handler, "web", trusted, a.events)
 	}
 	a.web.http.ErrorLog = slog.NewLogLogger(log.Handler(), slog.LevelDebug)
 	a.web.http.RegisterOnShutdown(h.EndStreams)
+	a.web.http.RegisterOnShutdown(polls.EndRequests)
 	a.onStop("listener web", func(ctx context.Context) error { return a.web.stop(ctx) })
 	return nil
 }
@@ -185,6 +194,7 @@ func (a *App) stopWork(ctx context.Context) error {
 	a.cancel()
 	if a.web != nil {
 		a.web.ws.Wait()
+		a.web.polls.Close()
 	}
 	a.running.Wait()
 	a.programCalls.wait()

@@ -161,7 +161,7 @@ func (r *roster) Best(zone string) []nodeEntry {
 }
 
 // Elsewhere returns the server reference (MQTT 5, section 4.13) for a client that has to move to another node.
-// transport is that of the client: tcp, tls, ws or wss. The reference names up to three nodes, the best first. It is ""
+// transport is that of the client: see Conn.Transport. The reference names up to three nodes, the best first. It is ""
 // if no other node accepts clients.
 func (r *roster) Elsewhere(transport string) string {
 	me := r.self()

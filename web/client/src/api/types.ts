@@ -3917,7 +3917,7 @@ export interface Device {
   /** the device has a session that outlives its connection */
   stored: boolean
   /** how the device is connected */
-  transport?: 'tcp' | 'tls' | 'ws' | 'wss'
+  transport?: 'tcp' | 'tls' | 'ws' | 'wss' | 'http' | 'https'
 }
 
 export interface FileLink {
