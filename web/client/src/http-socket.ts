@@ -1,0 +1,193 @@
+// MQTT over HTTP, for browsers behind a proxy that refuses WebSocket. broker/longpoll/doc.go describes the requests.
+import { browser } from './globals.js'
+import { pause } from './time.js'
+
+const maxSend = 32 << 10
+const silenceMs = 35_000 // a node responds within 25 s, so a request without progress for this long is lost
+const retryPausesMs = [0, 100, 300, 900, 2000]
+const maxNotFound = 20 // nodes of 0.4.0 respond with 404, and the balancer may choose another node the next time
+const finalStatuses = [400, 403, 409, 410]
+
+/** Refusal is the failure of a request. Its status is 0 if no node has responded. */
+class Refusal extends Error {
+  constructor(readonly status: number) {
+    super(`MQTT over HTTP failed with status ${String(status)}.`)
+  }
+}
+
+/**
+ * HttpSocket has the part of the interface of WebSocket that MQTT.js uses. One request waits for the node's bytes, and
+ * another one sends the client's. Both have an offset, so a failed request is repeated without losing or doubling bytes.
+ */
+export class HttpSocket extends EventTarget {
+  readonly CONNECTING = 0
+  readonly OPEN = 1
+  readonly CLOSING = 2
+  readonly CLOSED = 3
+  readyState = 0
+  binaryType = 'arraybuffer'
+  bufferedAmount = 0 // bytes that the node has not taken yet
+  readonly url: string
+  #id = ''
+  #unsent: Uint8Array[] = []
+  #sent = 0
+  #received = 0
+  #isSending = false
+  readonly #requests = new Set<AbortController>()
+  readonly #leavePage = () => { this.close() }
+
+  /** The url is the http or https address of a node or its balancer. */
+  constructor(url: string) {
+    super()
+    this.url = `${url.replace(/\/$/, '')}/mqtt/http`
+    browser.window?.addEventListener?.('pagehide', this.#leavePage) // the node would notice only after 30 s
+    this.#receive().catch((error: unknown) => { this.#end(error) })
+  }
+
+  send(data: ArrayBuffer | ArrayBufferView): void {
+    if (this.readyState === this.CONNECTING) throw new Error('The socket must be open before it sends.')
+    if (this.readyState !== this.OPEN) return
+    const bytes = ArrayBuffer.isView(data) ? new Uint8Array(data.buffer, data.byteOffset, data.byteLength) : new Uint8Array(data)
+    this.#unsent.push(new Uint8Array(bytes))
+    this.bufferedAmount += bytes.length
+    this.#startSending()
+  }
+
+  /** close sends the remaining bytes, and then closes the connection. */
+  close(): void {
+    if (this.readyState === this.OPEN && this.bufferedAmount > maxSend) this.readyState = this.CLOSING
+    else if (this.readyState !== this.CLOSING) this.#end()
+  }
+
+  async #receive(): Promise<void> {
+    this.#id = await this.#ask(() => bodyOf('open'))
+    if (this.readyState !== this.CONNECTING) return
+    this.readyState = this.OPEN
+    this.dispatchEvent(new Event('open'))
+    while (this.readyState === this.OPEN) {
+      await this.#repeat(() => this.#post(bodyOf(`read ${this.#id} ${String(this.#received)}`), bytes => {
+        this.#received += bytes.length
+        if (this.readyState === this.OPEN) this.dispatchEvent(Object.assign(new Event('message'), { data: new Uint8Array(bytes).buffer }))
+      }))
+    }
+  }
+
+  #startSending(): void {
+    if (this.#isSending) return
+    this.#isSending = true
+    this.#sendAll().catch((error: unknown) => { this.#end(error) })
+  }
+
+  async #sendAll(): Promise<void> {
+    await Promise.resolve() // MQTT.js writes a packet in several pieces
+    while (this.bufferedAmount > 0 && this.readyState !== this.CLOSED) {
+      const taken = Number(await this.#ask(() => this.#nextBytes('send'))) - this.#sent
+      if (!(taken >= 0 && taken <= this.bufferedAmount)) throw new Refusal(409)
+      this.#unsent = cut(this.#unsent, taken, Infinity)
+      this.#sent += taken
+      this.bufferedAmount -= taken
+    }
+    this.#isSending = false
+    if (this.readyState === this.CLOSING) this.#end()
+  }
+
+  #nextBytes(verb: 'send' | 'close'): BufferSource {
+    return bodyOf(`${verb} ${this.#id} ${String(this.#sent)}`, cut(this.#unsent, 0, maxSend))
+  }
+
+  #end(error?: unknown): void {
+    if (this.readyState === this.CLOSED) return
+    this.readyState = this.CLOSED
+    browser.window?.removeEventListener?.('pagehide', this.#leavePage)
+    for (const request of this.#requests) request.abort()
+    const hasNodeClosed = error instanceof Refusal && error.status === 410
+    if (this.#id && !hasNodeClosed) void this.#sendClose(this.#nextBytes('close'))
+    queueMicrotask(() => {
+      if (error && !hasNodeClosed) this.dispatchEvent(Object.assign(new Event('error'), { error }))
+      this.dispatchEvent(new Event('close'))
+    })
+  }
+
+  /** sendClose also works while the page unloads. If it fails, the node drops the connection after 30 s. */
+  async #sendClose(body: BufferSource): Promise<void> {
+    for (let tries = 0; tries < maxNotFound; tries++) {
+      const response = await fetch(this.url, { method: 'POST', body, keepalive: true }).catch(() => undefined)
+      await response?.text().catch(() => '')
+      if (response?.status !== 404) return
+    }
+  }
+
+  /** ask returns the text of the response to a request. */
+  #ask(body: () => BufferSource): Promise<string> {
+    return this.#repeat(async () => {
+      let text = ''
+      await this.#post(body(), bytes => { text += String.fromCharCode(...bytes) })
+      return text
+    })
+  }
+
+  /** repeat calls request until it succeeds. It gives up after some failures in a row without arriving bytes. */
+  async #repeat<T>(request: () => Promise<T>): Promise<T> {
+    for (let failures = 0, notFound = 0; ;) {
+      const before = this.#received
+      try {
+        return await request()
+      } catch (error) {
+        const status = error instanceof Refusal ? error.status : 0
+        if (this.#received > before) failures = 0
+        const ms = status === 404 ? (notFound++ < maxNotFound ? 0 : undefined) : retryPausesMs[failures++]
+        const isFull = status === 503 && !this.#id // the caller waits longer before its next connection
+        if (ms === undefined || isFull || finalStatuses.includes(status) || this.readyState === this.CLOSED) throw error
+        if (ms > 0) await pause(ms)
+      }
+    }
+  }
+
+  /** post makes one request, and passes on the bytes of its response as they arrive. It needs no CORS preflight. */
+  async #post(body: BufferSource, onBytes: (bytes: Uint8Array) => void): Promise<void> {
+    if (this.readyState === this.CLOSED) throw new Refusal(410)
+    const request = new AbortController()
+    const watch = () => setTimeout(() => { request.abort() }, silenceMs)
+    let timer = watch()
+    this.#requests.add(request)
+    try {
+      const response = await fetch(this.url, { method: 'POST', body, signal: request.signal })
+      if (!response.ok || response.headers.get('Content-Type') !== 'application/mqtt' || !response.body) {
+        await response.text() // an unread response would cost its TCP connection
+        throw new Refusal(response.status)
+      }
+      const reader = response.body.getReader()
+      for (let part = await reader.read(); !part.done; part = await reader.read()) {
+        clearTimeout(timer)
+        timer = watch()
+        onBytes(part.value)
+      }
+    } finally {
+      clearTimeout(timer)
+      this.#requests.delete(request)
+    }
+  }
+}
+
+function bodyOf(line: string, pieces: Uint8Array[] = []): BufferSource {
+  const all = [new TextEncoder().encode(`${line}\n`), ...pieces]
+  const body = new Uint8Array(all.reduce((sum, piece) => sum + piece.length, 0))
+  let offset = 0
+  for (const piece of all) {
+    body.set(piece, offset)
+    offset += piece.length
+  }
+  return body
+}
+
+/** cut returns the bytes between two offsets of a list of pieces, without a copy. */
+function cut(pieces: Uint8Array[], from: number, to: number): Uint8Array[] {
+  const found = []
+  let offset = 0
+  for (const piece of pieces) {
+    if (offset >= to) break
+    if (offset + piece.length > from) found.push(piece.subarray(Math.max(from - offset, 0), Math.min(to - offset, piece.length)))
+    offset += piece.length
+  }
+  return found
+}

@@ -1,0 +1,112 @@
+// MQTT.js over HttpSocket, through a balancer that buffers responses and chooses one of three nodes for each request.
+import assert from 'node:assert/strict'
+import { Buffer } from 'node:buffer'
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import { buffer } from 'node:stream/consumers'
+import { after, before, test } from 'node:test'
+import mqtt from 'mqtt'
+import { HttpSocket } from '../client/dist/http-socket.js'
+import { startCluster } from './madang.mjs'
+import { shows, until } from './until.mjs'
+
+let nodes
+before(async () => { nodes = await startCluster(3) })
+after(() => Promise.all(nodes.map((node) => node.stop())))
+
+// startBalancer returns a balancer with round robin. faultOf gets the first word of each body, and names what goes wrong.
+async function startBalancer(t, faultOf = () => '') {
+  const requests = []
+  const server = createServer(async (request, response) => {
+    const body = await buffer(request).catch(() => Buffer.alloc(0))
+    const { url } = nodes[requests.length % nodes.length]
+    requests.push({ method: request.method, url: request.url, type: request.headers['content-type'] })
+    const fault = faultOf(/^\w*/.exec(body.toString('latin1'))[0])
+    if (fault === 'lost request') return response.destroy()
+    if (fault === 'old node') return response.writeHead(404).end()
+    if (fault === 'portal') return response.writeHead(200, { 'Content-Type': 'text/html' }).end('<h1>Please log in</h1>')
+    const ask = () => fetch(url + request.url, { method: 'POST', body, signal: t.signal })
+    try {
+      if (fault === 'repeated') await (await ask()).arrayBuffer()
+      const got = await ask()
+      const bytes = Buffer.from(await got.arrayBuffer())
+      if (fault === 'lost response') return response.destroy()
+      response.writeHead(got.status, { 'Content-Type': got.headers.get('Content-Type'), 'Content-Length': bytes.length })
+      if (fault === 'half response') response.write(bytes.subarray(0, bytes.length >> 1), () => { response.destroy() })
+      else response.end(bytes)
+    } catch {
+      response.writeHead(502).end()
+    }
+  }).listen(0, '127.0.0.1')
+  t.after(() => { server.close().closeAllConnections() })
+  await once(server, 'listening')
+  return { url: `http://127.0.0.1:${server.address().port}`, requests }
+}
+
+async function connectTo(t, url, options) {
+  const client = await mqtt.connectAsync('ws://unused', {
+    protocolVersion: 5, reconnectPeriod: 0, username: 'ann', password: 'x',
+    forceNativeWebSocket: true, createWebsocket: () => new HttpSocket(url), ...options,
+  }, false)
+  t.after(() => { client.end(true) })
+  return client
+}
+
+// eventsOf returns the names of a socket's events, up to its end.
+async function eventsOf(socket) {
+  const names = []
+  for (const name of ['open', 'message', 'error']) socket.addEventListener(name, () => names.push(name))
+  await new Promise((resolve) => { socket.addEventListener('close', resolve) })
+  return names
+}
+
+test('lost, cut and repeated requests neither lose nor double a byte', async (t) => {
+  const faults = ['lost request', 'old node', '', 'lost response', 'repeated', 'half response', '', 'portal', '']
+  const counts = {}
+  const balancer = await startBalancer(t, (verb) => faults[(counts[verb] = (counts[verb] ?? -1) + 1) % faults.length])
+  const client = await connectTo(t, balancer.url)
+  const received = []
+  client.on('message', (_, payload) => received.push(payload.toString()))
+  await client.subscribeAsync('bytes', { qos: 1 })
+  const sent = Array.from({ length: 30 }, (_, i) => randomBytes(i % 3 ? 10 : 30_000).toString('hex'))
+  await Promise.all(sent.map((text) => client.publishAsync('bytes', text, { qos: 1 })))
+  await shows(() => received, sent)
+  assert.ok(counts.read >= faults.length && counts.send >= faults.length, 'each fault has hit both directions')
+  // The URL has no secret, and a browser needs no preflight.
+  for (const request of balancer.requests) assert.deepEqual(request, { method: 'POST', url: '/mqtt/http', type: undefined })
+})
+
+test('the last packets arrive before the end, and only an end without DISCONNECT publishes the will', async (t) => {
+  const { url } = await startBalancer(t)
+  const reader = await connectTo(t, url)
+  const received = []
+  reader.on('message', (_, payload) => received.push(payload.toString().slice(0, 10)))
+  await reader.subscribeAsync('ends', { qos: 1 })
+  const polite = await connectTo(t, url, { will: { topic: 'ends', payload: 'polite' } })
+  polite.publish('ends', 'last'.padEnd(60_000))
+  await polite.endAsync()
+  await until(() => received.length > 0)
+  const rude = await connectTo(t, url, { will: { topic: 'ends', payload: 'rude' } })
+  rude.end(true)
+  await shows(() => received, ['last      ', 'rude'], undefined, 20_000) // before the node would drop it by itself
+})
+
+test('a refused client gets the reason', async (t) => {
+  const { url } = await startBalancer(t)
+  await assert.rejects(connectTo(t, url, { username: '-', password: 'no token' }), { code: 0x86 })
+})
+
+test('the socket gives up if no node has the transport', async (t) => {
+  const balancer = await startBalancer(t, () => 'old node')
+  assert.deepEqual(await eventsOf(new HttpSocket(balancer.url)), ['error'])
+  assert.equal(balancer.requests.length, 21)
+})
+
+test('the socket closes when its node is killed', async (t) => {
+  const socket = new HttpSocket((await startBalancer(t)).url) // the first request goes to the first node
+  const events = eventsOf(socket)
+  await once(socket, 'open')
+  await nodes[0].kill()
+  assert.deepEqual(await events, ['open', 'error'])
+})
