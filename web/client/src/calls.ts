@@ -8,10 +8,9 @@ import type { Reply } from './wire.js'
 interface Pending extends Call {
   resolve: (result: any) => void
   reject: (error: Error) => void
-  timer: ReturnType<typeof setTimeout>
+  stopWatching?: () => void
+  isAnswered?: boolean
 }
-
-const longest = 15_000 // ms; the broker answers within ten seconds
 
 /** Calls makes the calls of docs/reference.md. A call that is made without a connection waits for one. */
 export class Calls {
@@ -21,7 +20,7 @@ export class Calls {
   readonly #pending = new Map<number, Pending>()
   #waiting: (() => void)[] = []
 
-  /** silent is called when an answer does not come in time: the connection is dead. node has the address for HTTP. */
+  /** silent is called when an answer is lost, so that the connection must end. node has the address for HTTP. */
   constructor(readonly silent: () => void, readonly node: () => Node) {}
 
   opened(link: Link): void {
@@ -44,7 +43,7 @@ export class Calls {
   #take(id: number): Pending | undefined {
     const pending = this.#pending.get(id)
     this.#pending.delete(id)
-    clearTimeout(pending?.timer)
+    pending?.stopWatching?.()
     return pending
   }
 
@@ -52,27 +51,31 @@ export class Calls {
     const pending = this.#pending.get(reply.id)
     if (!reply.ok) this.#take(reply.id)?.reject(problemFrom(reply.error))
     if (!reply.ok || !pending) return
-    clearTimeout(pending.timer)
+    pending.stopWatching?.()
+    pending.isAnswered = true
     const resolve = (result: unknown) => this.#take(reply.id)?.resolve(result) // unless the connection has ended meanwhile
     const loading = loadOmitted(this.node(), pending, reply.result)
     if (loading) void loading.then(resolve)
     else resolve(reply.result)
   }
 
-  async call<T>(method: string, params: object = {}, limit = longest): Promise<T> {
+  async call<T>(method: string, params: object = {}): Promise<T> {
     while (!this.#link?.client.connected && !this.#ended) {
       await new Promise<void>(go => { this.#waiting.push(go) })
     }
     return new Promise<T>((resolve, reject) => {
-      if (!this.#link) {
+      const link = this.#link
+      if (!link) {
         reject(this.#ended ?? sendError({}))
         return
       }
       const id = ++this.#next
-      const payload = JSON.stringify({ id, params }) // it may throw, so it comes before the timer
-      this.#pending.set(id, { method, params, resolve, reject, timer: setTimeout(this.silent, limit) })
-      this.#link.publish(['me', 'rpc', method], payload, 1, problem => {
+      const payload = JSON.stringify({ id, params }) // it may throw, so it comes first
+      const pending: Pending = { method, params, resolve, reject }
+      this.#pending.set(id, pending)
+      link.publish(['me', 'rpc', method], payload, 1, problem => {
         if (problem) this.#take(id)?.reject(problem)
+        else if (this.#pending.has(id) && !pending.isAnswered) pending.stopWatching = link.watchSilence(this.silent)
       })
     })
   }

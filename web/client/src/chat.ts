@@ -32,7 +32,7 @@ export class MadangChat extends Session implements Chat {
     resources: this.resources,
     connection: this.connection,
     storage: this.options.storage,
-    store: new Store(this.options.storage, `madang:${this.connection.firstURL}:`),
+    store: new Store(this.options.storage, `madang:${this.connection.addresses.first}:`),
     namespace: () => this.namespace,
   })
 

@@ -1,42 +1,33 @@
-import type { MqttClient } from 'mqtt'
-import { browser, randomID } from './globals.js'
+import { Addresses } from './addresses.js'
+import { browser } from './globals.js'
 import { Link } from './link.js'
 import { whyRefused } from './login.js'
 import { asError, ChatError, endsLogin } from './problem.js'
-import { mayFollow, unreachable } from './request.js'
+import { Pulse } from './pulse.js'
 import { isText, maybe, shape } from './shape.js'
-import { pause } from './time.js'
+import { Race, refusedToken, Socket, type Connack, type Route } from './socket.js'
 import type { Client, Login, Options } from './types/index.js'
 
 /** Handlers are what a connection reports to. */
 export interface Handlers {
   loggedIn(login: Login | null): void
   namespace(): string
+  isUploading(): boolean
+  entered(lineage: string): void // before opened, unless the node is too old to name one
   opened(link: Link): Promise<void> // subscribes and loads; if that fails, the connection is opened again
   closed(problem?: ChatError): void // with the reason if no connection was opened
   received(topic: string, payload: string): void
   loggedOut(problem: ChatError): void
 }
 
-interface Connack {
-  reasonCode?: number | undefined
-  properties?: {
-    maximumPacketSize?: number | undefined
-    serverReference?: string | undefined
-    userProperties?: Record<string, unknown> | undefined
-  } | undefined
-}
+// Times in ms.
+const patience = 2000 // for the answer to a ping
+const patienceWithoutParts = 15_000 // an older node sends a large packet as one message, of which nothing shows
+const shortestHeadStart = 3000 // of one route before the next
 
 // React Native without Expo has no TextDecoder. There, the Buffer of MQTT.js decodes itself.
 const decoder = typeof TextDecoder === 'function' && new TextDecoder()
 const text = (payload: unknown) => decoder && typeof payload !== 'string' ? decoder.decode(payload as Uint8Array) : String(payload)
-
-/** Reason codes of a CONNACK that a new token can cure: bad user name or password, not authorized, banned. */
-const refusedLogin: unknown[] = [0x86, 0x87, 0x8a]
-
-const serverMoved = 0x9d
-
-const refusedToken = new ChatError('unauthenticated', 'The server has refused the login. Check the token, or whether guests may connect.')
 
 /** checked refuses what an app's login function has returned by mistake. The broker names the user if the login does not. */
 function checked(login: Login | null | undefined): Login | null {
@@ -45,16 +36,11 @@ function checked(login: Login | null | undefined): Login | null {
   throw new ChatError('unauthenticated', 'The function login must return { user, token, expires_at }, or null for a guest.')
 }
 
-/** leave sends DISCONNECT after the last acknowledgement. MQTT.js would wait with a timer, which Android stops in the background. */
-async function leave(client: MqttClient): Promise<void> {
-  while (Object.keys(client.outgoing).length > 0) await new Promise(go => client.once('packetreceive', go))
-  await client.endAsync()
-}
-
 /** Connection keeps one MQTT connection open. After a loss it opens a new one, with a client and a client id of its own. */
 export class Connection {
   login: Login | null | undefined // null: guest
   isPaused = false // no connection is opened and no token is renewed
+  readonly addresses: Addresses
   #link: Link | undefined
   #clientID: string | undefined
   #stopped = false
@@ -62,13 +48,17 @@ export class Connection {
   #attempt: Promise<void> | undefined // ends with the newest connection
   #failures = 0
   #hurried = false // retry was called since the last attempt began
+  #roundTrip = 0 // ms, of the last connection
   #endPause = () => {}
   drop = () => {}  // closes a connection that no longer answers, and opens a new one
-  readonly firstURL: string // it names the user's data in the storage
-  url: string // of the cluster that serves the namespace
 
   constructor(readonly options: Options, readonly handlers: Handlers) {
-    this.url = this.firstURL = options.url ?? browser.location?.origin ?? ''
+    this.addresses = new Addresses(options)
+  }
+
+  /** url is the address of a node of the cluster that serves the namespace. */
+  get url(): string {
+    return this.addresses.current
   }
 
   /** link is the open connection, if there is one. */
@@ -82,8 +72,12 @@ export class Connection {
   }
 
   start(): void {
-    if (this.options.mqtt) this.#watch(this.options.mqtt)
-    else this.#ended = this.#keepConnected()
+    if (this.options.mqtt) {
+      this.#watch(this.options.mqtt)
+      return
+    }
+    import('mqtt').catch(() => {}) // it loads during the login; connect reports a failure
+    this.#ended = this.#keepConnected()
   }
 
   /** watch follows a client that was handed in. Its reconnects and its login belong to its owner. */
@@ -104,10 +98,10 @@ export class Connection {
     opened()
   }
 
-  #open(client: Client, connack?: Connack): Promise<void> {
+  #open(client: Client, connack?: Connack, pulse?: Pulse): Promise<void> {
     const { maximumPacketSize, userProperties } = connack?.properties ?? {}
     const hasChanges = !this.options.mqtt && !!userProperties?.['changes'] // it would take me/rooms from the owner of a shared client
-    this.#link = new Link(client, () => this.handlers.namespace(), maximumPacketSize, hasChanges)
+    this.#link = new Link(client, () => this.handlers.namespace(), maximumPacketSize, hasChanges, pulse)
     return this.handlers.opened(this.#link)
   }
 
@@ -157,7 +151,7 @@ export class Connection {
       const fresh = refused || !this.login || this.login.expires_at < Date.now() + 60_000
       try {
         if (fresh) {
-          this.login = checked(await this.#logIn())
+          this.login = checked(await this.#logInAnywhere())
           this.handlers.loggedIn(this.login)
         }
         refused = false
@@ -187,22 +181,33 @@ export class Connection {
     this.handlers.loggedOut(why ? Object.assign(why, { code: error.code }) : error)
   }
 
+  /** logInAnywhere repeats a login that has got no answer with the address of another node. */
+  async #logInAnywhere(): Promise<Login | null> {
+    try {
+      return await this.#logIn()
+    } catch (error) {
+      const isUnanswered = asError(error).code === 'offline' && !this.#isLeaving()
+      if (!isUnanswered || !await this.addresses.findOther() || this.#isLeaving()) throw error
+      return this.#logIn()
+    }
+  }
+
   /** logIn asks the app for a login. If the last one cannot be renewed, it asks for a new one. */
   async #logIn(): Promise<Login | null> {
     const { login } = this.options
     if (!login) return null
-    if (!this.login) return login()
+    if (!this.login) return login(undefined, this.url)
     try {
-      return await login(this.login)
+      return await login(this.login, this.url)
     } catch (error) {
       if (!endsLogin(error)) throw error
-      return login()
+      return login(undefined, this.url)
     }
   }
 
   /** renew passes the next login to the open connection. If that fails, the broker closes it, and the next one logs in again. */
   async renew(pass: (token: string) => Promise<unknown>): Promise<void> {
-    const next = !this.isPaused && this.login && await this.options.login?.(this.login)
+    const next = !this.isPaused && this.login && await this.options.login?.(this.login, this.url)
     if (!next) return
     this.login = next // also if the connection is lost now: its renewal secret may have replaced the last one
     await pass(next.token)
@@ -218,51 +223,68 @@ export class Connection {
     })
   }
 
-  /** connect opens a connection and returns when it has ended. It throws if none was opened. */
+  /** connect opens a connection and returns when it has ended without a successor. It throws if none was opened. */
   async #connect(): Promise<void> {
     const { default: mqtt } = await import('mqtt')
     if (this.#isLeaving()) return
-    this.#clientID = randomID()
-    const client = mqtt.connect(`${this.url.replace(/^http/, 'ws').replace(/\/$/, '')}/mqtt`, {
-      protocolVersion: 5,
-      clean: true,
-      clientId: this.#clientID,
-      reconnectPeriod: 0,
-      keepalive: 240,
-      timerVariant: 'native', // the default timers need a blob: worker, which strict pages forbid
-      ...this.login && { username: '-', password: this.login.token, properties: { userProperties: { changes: 'on' } } },
-    })
-    let opened = false
+    const startRace = (routes = this.#routes()) => {
+      const open = (route: Route) => new Socket(mqtt, route, this.login?.token)
+      return new Race(this.addresses, routes, open, Math.max(shortestHeadStart, 5 * this.#roundTrip))
+    }
+    const race = startRace()
+    this.drop = () => { race.stop() }
+    let socket = await race.result
+    while (socket) socket = await this.#serve(socket, startRace)
+  }
+
+  #routes(): Route[] {
+    return this.addresses.all.map(url => ({ url }))
+  }
+
+  /**
+   * serve uses a connection until it ends. While the connection is in doubt, a second one is opened beside it. If that
+   * one answers first, the network works and the old connection is dead; serve then returns the successor.
+   */
+  async #serve(socket: Socket, startRace: (routes?: Route[]) => Race): Promise<Socket | undefined> {
+    const { client, lineage } = socket
+    let spare: Race | undefined
+    let pulse: Pulse | undefined
     try {
-      await new Promise<void>((resolve, reject) => {
-        this.drop = resolve
+      if (socket.movedTo ?? this.#isLeaving()) return undefined
+      return await new Promise<Socket | undefined>((resolve, reject) => {
+        const end = this.drop = () => { resolve(undefined) }
+        const own = pulse = new Pulse({
+          ping: () => { client.sendPing() },
+          doubt: () => {
+            spare = startRace()
+            spare.result.then(next => {
+              if (this.#link?.client !== client) next?.end()
+              else if (next) resolve(next)
+            }, () => {}) // the old one may still answer
+          },
+          trust: () => { spare?.stop() },
+          dead: end,
+          isHidden: () => !!browser.document?.hidden,
+          isUploading: () => this.handlers.isUploading(),
+        }, socket.roundTrip, lineage ? patience : patienceWithoutParts)
+        client.stream.on('data', ({ length }: Uint8Array) => { own.heard(length) })
         client.on('message', (topic, payload) => { this.handlers.received(topic, text(payload)) })
-        client.on('connect', connack => {
-          opened = true
-          this.#open(client, connack).catch(reject)
-        })
-        client.on('packetreceive', packet => {
-          const { reasonCode, properties } = packet as Connack
-          const moved = properties?.serverReference?.replace(/^ws(.*)\/mqtt$/, 'http$1')
-          if (reasonCode !== serverMoved || !mayFollow(this.url, moved)) return
-          this.url = moved
-          resolve()
-        })
-        const failed = ({ message = '', code }: { message?: string; code?: unknown }) => {
-          if (opened) resolve()
-          else if (refusedLogin.includes(code)) reject(refusedToken)
-          else reject(message ? new ChatError('offline', `${this.url}: ${message}`) : unreachable(this.url))
-        }
-        client.on('error', failed)
-        client.on('close', () => { failed({}) })
+        void socket.closed.then(end)
+        this.#clientID = socket.clientID
+        this.addresses.current = socket.route.url
+        if (lineage) this.handlers.entered(lineage)
+        this.#open(client, socket.connack, own).then(() => this.addresses.learn().catch(() => {}), reject)
       })
     } finally {
+      spare?.stop()
+      pulse?.stop()
+      this.#roundTrip = pulse?.roundTrip ?? this.#roundTrip
+      if (socket.movedTo) this.addresses.moveTo(socket.movedTo)
       const last = this.#link
       this.#link = undefined
       if (last) this.handlers.closed()
-      // The DISCONNECT says that the user has left. A dead socket would take long to close.
-      if (this.#isLeaving() && client.connected) await Promise.race([leave(client), pause(500)])
-      client.end(true)
+      if (this.#isLeaving()) await socket.leave() // the DISCONNECT says that the user has left
+      socket.end()
     }
   }
 }

@@ -52,6 +52,13 @@ export class Handler {
     this.#stopped = true
   }
 
+  /** successor returns the handler that continues with the positions of another store. */
+  successor(): Handler {
+    if (this.isStopped()) return this
+    this.stop()
+    return new Handler(this.bot)
+  }
+
   /** listed continues in each room where the bot has stopped. Its first start begins with new messages. */
   listed(rooms: readonly Listed[]): void {
     this.#continue(rooms)

@@ -33,6 +33,8 @@ export interface SavedView {
 export interface Keeper {
   /** opened is called when a connection has loaded the list of rooms. */
   opened(): void
+  /** belongsTo is false if the saved rooms are of another lineage. */
+  belongsTo(lineage: string): boolean
   received(packet: RoomPacket): void
   paged(view: View, where: Where, page: Page): void
   /** view returns nothing unless the view is saved. */

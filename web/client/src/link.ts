@@ -1,4 +1,5 @@
 import { ChatError, sendError } from './problem.js'
+import type { Pulse } from './pulse.js'
 import type { Client } from './types/index.js'
 
 /** Path is a topic below the namespace, by its levels. */
@@ -6,9 +7,14 @@ export type Path = readonly string[]
 
 const defaultPacket = 16 << 20 // bytes; limits.packet, for a client that was connected before it was handed in
 const headerBytes = 2048       // more than any topic needs
+const longestSilence = 15_000  // ms; the broker answers within ten seconds
+const pingBytes = 100          // more than the answers to pings add up to in that time
 
 /** isLevel reports whether a text can be one level of a topic. Whether it is a valid name is for the broker to say. */
 const isLevel = (level: unknown): boolean => typeof level === 'string' && /^[ -~]{1,256}$/.test(level) && !/[/+#]/.test(level)
+
+/** mostBytesOf returns an upper bound for the size of a text in UTF-8, without encoding it. */
+const mostBytesOf = (text: string): number => /[^ -~]/.test(text) ? 3 * text.length : text.length
 
 /** badLevel returns why a path cannot be a topic, if that is so. */
 export function badLevel(path: Path): ChatError | undefined {
@@ -24,7 +30,11 @@ export function badLevel(path: Path): ChatError | undefined {
  * connection, or would reach another topic than it names.
  */
 export class Link {
-  constructor(readonly client: Client, readonly namespace: () => string, readonly largestPacket = defaultPacket, readonly hasChanges = false) {}
+  /** A client that was handed in has no pulse, since its owner decides when it is dead. */
+  constructor(
+    readonly client: Client, readonly namespace: () => string, readonly largestPacket = defaultPacket, readonly hasChanges = false,
+    readonly pulse?: Pulse,
+  ) {}
 
   topic(path: Path): string {
     return [this.namespace(), ...path].join('/')
@@ -40,10 +50,25 @@ export class Link {
       done(problem)
       return false
     }
-    this.client.publish(this.topic(path), payload, { qos }, (error?: unknown) => {
+    const topic = this.topic(path)
+    const answered = qos ? this.pulse?.expect(topic.length + mostBytesOf(payload)) : undefined
+    this.client.publish(topic, payload, { qos }, (error?: unknown) => {
+      answered?.()
       done(error ? sendError(error) : undefined)
     })
     return true
+  }
+
+  /** watchSilence calls silent if an awaited packet is lost: for a long time, only pings were answered. It returns a function that stops. */
+  watchSilence(silent: () => void): () => void {
+    const { pulse } = this
+    if (!pulse) return () => {}
+    let { received } = pulse
+    const timer = setInterval(() => {
+      if (pulse.isQuiet && pulse.received - received < pingBytes) silent()
+      received = pulse.received
+    }, longestSilence)
+    return () => { clearInterval(timer) }
   }
 
   /** subscribe takes filters that the library has written. What is refused, such as a guest's list of rooms, also fails as a call. */

@@ -1,10 +1,7 @@
 import type { Link } from './link.js'
 import { sendError } from './problem.js'
 import type { Rooms } from './rooms.js'
-import { Alarm } from './time.js'
 import type { ListChanges, Listed, Removed } from './wire.js'
-
-const timeout = 15_000 // ms between two packets of the first update
 
 export interface ListSyncOwner {
   /** listed takes a row that has changed while connected. */
@@ -30,16 +27,15 @@ export class ListSync {
 
   /** load applies the first update, and calls paged after each packet. It returns false if the broker refuses. */
   async load(paged: () => void): Promise<boolean> {
-    const alarm = new Alarm(() => {
-      this.owner.silent()
-    })
     let needsWhole = false
     while (!this.#end) {
       const changes = this.#held?.shift()
       if (!changes) {
-        alarm.set(timeout)
+        const stopWatching = this.link.watchSilence(() => {
+          this.owner.silent()
+        })
         await new Promise<void>(wake => (this.#wake = wake))
-        alarm.set(Infinity)
+        stopWatching()
         continue
       }
       const isWhole = this.#isReset || changes.reset

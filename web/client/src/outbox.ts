@@ -8,7 +8,6 @@ import type { Ack, Refused } from './wire.js'
 
 const pathOf = ({ room, type }: Item) => ['rooms', room, 'send', type]
 
-const longestSend = 10_000 // ms without an answer until the connection is checked
 const dedupeWindow = 72 * 3_600_000 // limits.dedupe_window: after it, a repeat would be a second message
 
 /** Reports are the calls that an outbox makes to its chat. */
@@ -17,13 +16,12 @@ export interface Reports {
   changed(item: Item): void
   stored(item: Item): void
   refused(item: Item, problem: Problem): void // for good
-  silent: () => void              // no answer came in time
 }
 
 /** Lane is the room's item that is being sent. Without one, the room waits until the timer ends. */
 interface Lane {
   item?: Item
-  timer: ReturnType<typeof setTimeout>
+  timer?: ReturnType<typeof setTimeout>
 }
 
 /**
@@ -35,6 +33,7 @@ export class Outbox {
   ended: Problem | undefined
   #store: Store | undefined
   #link: Link | undefined
+  #early: Set<Item> | undefined = new Set()
   readonly #lanes = new Map<string, Lane>() // by room
   readonly #uploadingRooms = new Set<string>()
   readonly #idleWaits: (() => void)[] = []
@@ -42,10 +41,18 @@ export class Outbox {
 
   constructor(readonly reports: Reports) {}
 
-  /** load continues with the stored items of a user, those of closed tabs too. */
-  load(store: Store): void {
-    if (this.#store && this.#store.prefix !== store.prefix) { // the items belong to another user
-      for (const item of this.items.splice(0)) this.#settle(item, { code: 'closed', title: 'Another user has logged in.' })
+  get isUploading(): boolean {
+    return this.#uploadingRooms.size > 0
+  }
+
+  /** load continues with the stored items of a user, those of closed tabs too. Of another store's items, only the carried ones come along. */
+  load(store: Store, isCarried: (item: Item) => boolean = () => false): void {
+    const last = this.#store
+    if (last && last.prefix !== store.prefix) {
+      const left = this.items.filter(item => !isCarried(item))
+      this.items = this.items.filter(isCarried)
+      for (const item of this.items) last.remove(keyOf(item))
+      for (const item of left) this.#settle(item, { code: 'closed', title: 'Another user has logged in, or another cluster has answered.' })
     }
     this.#store = store
     for (const item of this.items) this.#save(item)
@@ -64,8 +71,14 @@ export class Outbox {
     for (const item of found) this.reports.changed(item)
   }
 
+  /** isEarly reports whether an item was added since the start of the app, and no connection has been open yet. */
+  isEarly(item: Item): boolean {
+    return !!this.#early?.has(item)
+  }
+
   opened(link: Link): void {
     this.#link = link
+    this.#early = undefined
     for (const room of new Set(this.items.map(item => item.room))) this.#next(room)
   }
 
@@ -80,7 +93,7 @@ export class Outbox {
    * for the repeat of a failure, because Android stops timers in the background.
    */
   async drain(): Promise<void> {
-    while (this.#link && (this.#uploadingRooms.size > 0 || [...this.#lanes.values()].some(({ item }) => item))) {
+    while (this.#link && (this.isUploading || [...this.#lanes.values()].some(({ item }) => item))) {
       await new Promise<void>(go => { this.#idleWaits.push(go) })
     }
   }
@@ -127,6 +140,7 @@ export class Outbox {
     const item: Item = { cid, room, type, at, payload: JSON.stringify({ ...content, cid }), ...more }
     if (this.#store) this.reports.adding(item)
     this.items.push(item)
+    this.#early?.add(item)
     this.update(item)
     return item
   }
@@ -211,7 +225,7 @@ export class Outbox {
       this.#refuse(item, { code: 'too_old', title: 'This message is too old.' })
       return
     }
-    const lane = { item, timer: setTimeout(this.reports.silent, longestSend) }
+    const lane = { item }
     this.#lanes.set(room, lane)
     link.publish(pathOf(item), item.payload, 1, problem => {
       if (this.#lanes.get(room) !== lane) return // its answer came before, on me/ack or me/error

@@ -5,6 +5,8 @@ import { ChatError, problemFrom } from './problem.js'
 import { fromJSON } from './shape.js'
 import type { Failure } from './wire.js'
 
+const longestSilence = 20_000 // ms
+
 /** Node is the address of the broker, and the present login. A chat on a client that was handed in has no login. */
 export interface Node {
   readonly url: string
@@ -18,14 +20,14 @@ export interface RequestOptions {
   body?: object | undefined
   token?: string | undefined
   headers?: Record<string, string>
-  /** The longest time until the end of the answer, in ms. Default: 20 s. */
+  /** The longest time until the end of the answer, in ms. Default: none, but 20 s without a byte end the request. */
   timeout?: number
   redirect?: 'follow' | 'manual'
 }
 
 /** request returns the JSON of the answer, or throws a ChatError. That error has a cause if no whole answer came. */
 export async function request<T>(url: string, path: string, options: RequestOptions = {}, hops = 3): Promise<T> {
-  const { body, token, headers, timeout = 20_000, ...rest } = options
+  const { body, token, headers, timeout, ...rest } = options
   const stop = new AbortController() // React Native has no AbortSignal.timeout
   const init = {
     ...(body && { method: 'POST', body: JSON.stringify(body) }),
@@ -41,13 +43,19 @@ export async function request<T>(url: string, path: string, options: RequestOpti
     const fail = (cause: unknown) => {
       reject(Object.assign(unreachable(url), { cause }))
     }
-    const timer = setTimeout(() => {
+    const giveUp = () => {
       stop.abort()
       fail(stop.signal.reason) // an app may have replaced fetch with one that ignores the signal
-    }, timeout)
+    }
+    let timer = setTimeout(giveUp, timeout ?? longestSilence)
+    const heard = () => {
+      if (timeout !== undefined) return
+      clearTimeout(timer)
+      timer = setTimeout(giveUp, longestSilence)
+    }
     void fetch(url.replace(/\/$/, '') + path, init)
       .then(async response => {
-        resolve([response, await response.text()])
+        resolve([response, await readText(response, heard)])
       })
       .catch(fail)
       .finally(() => {
@@ -59,6 +67,19 @@ export async function request<T>(url: string, path: string, options: RequestOpti
   const moved = (result as Partial<Failure> | undefined)?.location
   if (hops && mayFollow(url, moved)) return request(moved, path, options, hops - 1)
   throw errorOfAnswer(answer.status, result)
+}
+
+/** readText calls heard whenever bytes arrive. React Native has no streams; its fetch returns with the whole body. */
+async function readText(response: Response, heard: () => void): Promise<string> {
+  const reader = typeof TextDecoder === 'function' && (response.body as Partial<typeof response.body>)?.getReader?.()
+  if (!reader) return response.text()
+  const decoder = new TextDecoder()
+  for (let text = ''; ;) {
+    heard()
+    const { done, value } = await reader.read()
+    text += decoder.decode(value, { stream: !done })
+    if (done) return text
+  }
 }
 
 /** mayFollow reports whether a login may go to the cluster to which its namespace has moved. It never leaves TLS. */

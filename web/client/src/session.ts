@@ -24,7 +24,6 @@ import { Topics } from './topics.js'
 import type { Broadcast, Chat, Notice, Options, Problem, Signal, User } from './types/index.js'
 import type { From, Home, Listed, Refused, Removed, Signalled } from './wire.js'
 
-const silence = 5000 // ms without an answer after which a connection counts as dead
 const allHeads = 'rooms/+/head'
 const markedRooms = 100 // the newest rooms, whose marks are sent after a connect
 
@@ -63,7 +62,6 @@ export class Session extends Emitter<ChatEvents> implements Hub {
       const isShown = this.list.known(room).some(({ views }) => views.hasOpen)
       if (type === 'reaction' || (['edit', 'delete'].includes(type) && !isShown)) this.report(problem)
     },
-    silent: () => { this.#wake() },
   })
   protected readonly account: Account = new Account(this, {
     device: () => this.connection.device,
@@ -75,6 +73,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   #transfers: Promise<Transfers> | undefined
   #loadingHome: Promise<void> | undefined // ends when a new connection has sent the read marks
   #sync: ListSync | undefined // missing if the connection uses me/rooms and head
+  #knownToken: string | undefined // the broker has confirmed that it belongs to me
   #wasOpened = false // since the last loss
 
   /** wake checks the connection when the page or the network returns. */
@@ -89,6 +88,8 @@ export class Session extends Emitter<ChatEvents> implements Hub {
       loggedIn: login => { if (login?.user) this.#identify(login.user) },
       loggedOut: problem => { this.end('logged-out', problem) },
       namespace: () => this.namespace,
+      isUploading: () => this.outbox.isUploading,
+      entered: lineage => { this.#enter(lineage) },
       opened: link => this.#opened(link),
       closed: problem => { this.#closed(problem) },
       received: (topic, payload) => { this.#received(topic, payload) },
@@ -103,6 +104,15 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     return this.connection.isPaused
   }
 
+  get url(): string {
+    return this.connection.url
+  }
+
+  /** lineage is the lineage id that the address has shown last. */
+  get lineage(): string | undefined {
+    return this.connection.addresses.lineage
+  }
+
   get link(): Link | undefined {
     return this.connection.link
   }
@@ -113,7 +123,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
 
   /** reconnect finds out whether the connection still answers. Phones keep dead sockets. */
   reconnect(): void {
-    if (this.link) void this.calls.call('whoami', {}, silence).catch(() => {}) // without an answer, the connection is dropped
+    if (this.link) this.link.pulse?.check()
     else this.connection.retry()
   }
 
@@ -138,7 +148,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
 
   /** store returns the part of the storage that this user has for one use. */
   store(use: 'out' | 'bot' | 'app'): Store {
-    return new Store(this.options.storage, `madang:${this.connection.firstURL}:${this.namespace}:${this.me.id}:${use}:`, error => {
+    return new Store(this.options.storage, `madang:${this.connection.addresses.name}:${this.namespace}:${this.me.id}:${use}:`, error => {
       this.report(new ChatError('not_saved', `Cannot write to the storage, so a restart loses unsent messages: ${asError(error).title}`))
     })
   }
@@ -187,9 +197,37 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     this.me = { id, name: id }
     if (hadUser) this.#reset()
     this.list.nameDirectRooms()
-    if (!hadUser) this.keeper = this.options.cache?.attach(this) as Keeper | undefined
+    if (!hadUser) this.#attachCache()
     this.outbox.load(this.store('out'))
     this.#updateTransfers()
+  }
+
+  /** enter changes to the saved data of a lineage. A message that was written before the first answer goes where the address leads. */
+  #enter(lineage: string): void {
+    const { addresses } = this.connection
+    const { name, lineage: last } = addresses
+    const [local, positions] = [this.store('app'), this.store('bot')]
+    addresses.enter(lineage)
+    const isOther = (last ?? lineage) !== lineage
+    if (isOther || this.keeper?.belongsTo(lineage) === false) {
+      void this.keeper?.forget()
+      this.#reset()
+      this.#attachCache()
+    }
+    if (addresses.name === name || !this.me.id) return
+    if (!isOther) { // the address is new, or 0.4.0 has used it
+      local.moveTo(this.store('app'))
+      positions.moveTo(this.store('bot'))
+    }
+    this.handler = this.handler?.successor()
+    this.outbox.load(this.store('out'), item => !isOther || this.outbox.isEarly(item))
+    for (const { views } of this.list.all) views.refresh()
+    this.#updateTransfers()
+  }
+
+  #attachCache(): void {
+    if (!this.me.id) return
+    this.keeper = this.options.cache?.attach(this) as Keeper | undefined
   }
 
   /** reset drops what the last user has loaded and read. */
@@ -214,9 +252,12 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     else link.subscribe('me/#')
     this.topics.opened(link)
     link.subscribe(...this.#sync ? [] : [allHeads], 'users/+/inbox', 'broadcast/#')
+    const { login } = this.connection
+    if (login && (login.user || login.token === this.#knownToken)) this.outbox.opened(link) // else home names the sender first
     this.calls.opened(link)
     this.resources.opened()
     await (this.#loadingHome = this.#loadHome())
+    this.#knownToken = login?.token
     this.outbox.opened(link)
     this.#updateTransfers()
     this.startHandler()

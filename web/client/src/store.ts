@@ -29,6 +29,14 @@ export class Store {
     attempt(() => { this.#storage?.removeItem(this.prefix + key) })
   }
 
+  /** moveTo gives another store the values that it lacks, and removes them here. */
+  moveTo(other: Store): void {
+    for (const key of this.keys().filter(key => other.isMissing(key))) {
+      other.set(key, this.get(key))
+      if (!other.isMissing(key)) this.remove(key)
+    }
+  }
+
   /** clear also deletes the database of this name, which has the files of unsent messages. */
   clear(): void {
     attempt(() => browser.indexedDB?.deleteDatabase(this.prefix))

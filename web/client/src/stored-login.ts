@@ -21,10 +21,13 @@ export interface LoginStore<L extends Login = Login> {
  * Each renewal sends the refresh token of the store, and never one from memory. The broker accepts that token until
  * its successor is used. So the login survives a lost answer, a failed save, and a crash before the save.
  */
-export function storedLogin<L extends Login>(url: string, store: LoginStore<L>): (last?: Login) => Promise<L | null> {
+export function storedLogin<L extends Login>(
+  url: string,
+  store: LoginStore<L>,
+): (last?: Login, nodeURL?: string) => Promise<L | null> {
   let pending: Promise<L | null> | undefined
-  return last =>
-    (pending ??= nextLogin(url, store, last).finally(() => {
+  return (last, nodeURL = url) =>
+    (pending ??= nextLogin(nodeURL, store, last).finally(() => {
       pending = undefined
     }))
 }

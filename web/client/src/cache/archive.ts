@@ -27,6 +27,7 @@ export class Archive {
   readonly rooms = new Map<string, SavedRoom>()
   readonly people = new Map<string, SavedPerson>()
   token: string | undefined // of the list; it is saved in the first room, so that a shelf needs no place for it
+  lineage: string | undefined // id of the cluster's data; it is saved there too
   // The content of the shelf. It changes only after a write has succeeded, so the next write includes a failed one.
   #roomsWritten = new Map<string, string>()
   #peopleWritten = new Map<string, string>()
@@ -39,7 +40,8 @@ export class Archive {
       this.#roomsWritten.set(id, json)
       const value = fromJSON(json)
       if (!isRoom(value)) continue
-      const { listed, read, bounds, token } = value as SavedRoom & { bounds?: Bounds; token?: unknown }
+      const { listed, read, bounds, token, lineage } = value as SavedRoom & { bounds?: Bounds; token?: unknown; lineage?: unknown }
+      if (typeof lineage === 'string') this.lineage = lineage
       if (typeof token === 'string' && /^[\w-]+$/.test(token)) this.token = token
       const range = bounds && new Range(bounds, me, () => this.#readRows(id))
       this.rooms.set(id, { listed, read, range })
@@ -85,7 +87,7 @@ export class Archive {
     const ranges = new Map<string, Range | undefined>()
     const changedRows = new Map<Range, readonly SavedRow[]>()
     for (const [id, { listed, read, range }] of this.rooms) {
-      const json = JSON.stringify({ listed, read, bounds: range?.bounds, token: rooms.size === 0 ? this.token : undefined })
+      const json = JSON.stringify({ listed, read, bounds: range?.bounds, ...rooms.size === 0 && { token: this.token, lineage: this.lineage } })
       rooms.set(id, json)
       ranges.set(id, range)
       if (json !== this.#roomsWritten.get(id)) change.rooms.push({ id, json, seen: range?.seen ?? 0 })

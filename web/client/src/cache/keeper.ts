@@ -50,6 +50,10 @@ export class ChatKeeper implements Keeper {
     void this.#update()
   }
 
+  belongsTo(lineage: string): boolean {
+    return (this.archive.lineage ?? lineage) === lineage
+  }
+
   received({ kind, owner, value }: RoomPacket): void {
     if (kind !== 'rooms/msg') return
     const room = this.#room(owner)
@@ -89,6 +93,7 @@ export class ChatKeeper implements Keeper {
     const ids = new Set([...this.archive.rooms.keys(), ...this.session.list.joined.map(({ id }) => id)])
     for (const id of ids) this.#room(id)
     this.archive.token = this.session.list.token
+    if (this.session.status === 'online') this.archive.lineage ??= this.session.lineage
     this.#prune()
     this.#people.collect()
   }
@@ -104,7 +109,7 @@ export class ChatKeeper implements Keeper {
 
   forget(): Promise<void> {
     this.stop()
-    this.archive.token = undefined
+    this.archive.token = this.archive.lineage = undefined
     this.archive.rooms.clear()
     this.archive.people.clear()
     return this.#save()

@@ -40,7 +40,7 @@ export class Links {
 
   get(room: string, id: string): Promise<FileLink> {
     const { me, clock } = this.host
-    const owner = [me.id, this.node.login?.token].join() // a link has the rights of its login, and ends with it
+    const owner = [me.id, this.node.url, this.node.login?.token].join() // a link has the rights of its login, and ends with it
     if (owner !== this.#owner) this.#kept.clear()
     this.#owner = owner
     const key = [room, id].join('/')

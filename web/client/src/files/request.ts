@@ -1,12 +1,15 @@
 // HTTP requests that report how much of their body was sent.
 
 import { ChatError } from '../problem.js'
+import { now, slowestRate } from '../pulse.js'
 import { errorOfAnswer } from '../request.js'
 import { fromJSON } from '../shape.js'
 import { Alarm } from '../time.js'
 import type { DiskFile } from '../types/index.js'
 
-const longestStall = 90_000 // ms without progress or an answer
+const longestStall = 90_000 // ms without progress or an answer, after the time that the buffered bytes need
+const stallInDoubt = 10_000 // ms
+const mostBuffered = 1 << 20 // bytes that the system may have taken from a request, and not sent yet
 const pieceSize = 256 << 10 // bytes; a Blob in memory is read as one piece, which would show no progress
 const binary = 'application/octet-stream'
 
@@ -17,7 +20,11 @@ export interface Request {
   body: Blob | DiskFile | FormData | null
   signal?: AbortSignal
   progress?: (bytes: number) => void
+  /** isInDoubt is true once another connection has died, so that this one has probably died too. */
+  isInDoubt?: () => boolean
 }
+
+type Sending = Required<Omit<Request, 'isInDoubt'>>
 
 interface Answer {
   status: number
@@ -40,9 +47,14 @@ export async function request(wanted: Request): Promise<unknown> {
   if (isOnDisk(wanted.body) && !hasXHR) throw new ChatError('unsupported', 'Only React Native can send a file by its uri. Pass a Blob.')
   const stop = new AbortController()
   const abort = () => { stop.abort() }
-  const stall = new Alarm(abort)
+  let stallsAt = 0
+  const stall = new Alarm(() => {
+    if (now() >= stallsAt || wanted.isInDoubt?.()) abort()
+    else stall.set(stallInDoubt)
+  })
   const progress = (bytes: number) => {
-    stall.set(longestStall)
+    stallsAt = now() + longestStall + Math.min(bytes, mostBuffered) / slowestRate
+    stall.set(stallInDoubt)
     wanted.progress?.(bytes)
   }
   const send = hasXHR ? sendByXHR : sendByFetch
@@ -65,7 +77,7 @@ function resultOf({ status, text }: Answer): unknown {
 }
 
 /** sendByXHR is for browsers and React Native, whose fetch cannot report the progress of a body. */
-function sendByXHR({ method, url, token, body, signal, progress }: Required<Request>): Promise<Answer> {
+function sendByXHR({ method, url, token, body, signal, progress }: Sending): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const xhr = new XMLHttpRequest()
     xhr.open(method, url)
@@ -83,7 +95,7 @@ function sendByXHR({ method, url, token, body, signal, progress }: Required<Requ
 }
 
 /** sendByFetch counts the bytes that the connection takes from a stream. */
-async function sendByFetch({ method, url, token, body, signal, progress }: Required<Request>): Promise<Answer> {
+async function sendByFetch({ method, url, token, body, signal, progress }: Sending): Promise<Answer> {
   const encoded = new Response(body as BodyInit | null)
   const cutter = new TransformStream<Uint8Array, Uint8Array>({
     transform(chunk, next) {

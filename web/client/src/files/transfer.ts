@@ -19,7 +19,7 @@ export interface Transfer {
 
 /** transfer returns the file as the node has stored it. Without a token it uploads over the MQTT connection. */
 export async function transfer(host: Host, node: Node, wanted: Transfer): Promise<MessageFile> {
-  const file = await (node.login ? post(node, node.login.token, wanted) : putParts(host, wanted))
+  const file = await (node.login ? post(host, node, node.login.token, wanted) : putParts(host, wanted))
   if (isFile(file) && (file as MessageFile).id) return file as MessageFile
   throw new ChatError('offline', 'The answer to the upload is not a file. Check the address of the server.')
 }
@@ -29,11 +29,12 @@ function factsOf({ name, attachment: { width, height, duration, blurhash, origin
   return Object.entries({ name, width, height, duration, blurhash, original }).flatMap(([key, value]) => value ? [[key, value]] : [])
 }
 
-function post(node: Node, token: string, wanted: Transfer): Promise<unknown> {
+function post({ resources }: Host, node: Node, token: string, wanted: Transfer): Promise<unknown> {
   const { room, attachment, signal, progress } = wanted
   const query = new URLSearchParams(factsOf(wanted).map(([key, value]) => [key, String(value)]))
   const url = addressOf(node, roomPath(room, `files?${query.toString()}`))
-  return request({ method: 'POST', url, token, body: bodyOf(attachment), signal, progress })
+  const { losses } = resources
+  return request({ method: 'POST', url, token, body: bodyOf(attachment), signal, progress, isInDoubt: () => resources.losses > losses })
 }
 
 function bodyOf({ data, poster }: Attachment): Request['body'] {

@@ -29,6 +29,11 @@ export class Upload {
     this.#prepared = item.local ? this.#keep(item.local) : this.#restore()
   }
 
+  /** prefix names the store that had the item when the upload began. */
+  get prefix(): string {
+    return this.#store.prefix
+  }
+
   /** claim reports whether the caller must call run. */
   claim(): boolean {
     const { refused, problem } = this.item

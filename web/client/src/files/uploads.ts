@@ -20,10 +20,12 @@ export class Uploads {
       return
     }
     if (!me.id) return
+    const { prefix } = this.host.store('out')
     for (const [item, upload] of this.#byItem) {
-      if (outbox.items.includes(item)) continue
+      if (outbox.items.includes(item) && upload.prefix === prefix) continue
       this.#byItem.delete(item)
-      upload.remove()
+      if (this.host.options.vault && outbox.items.includes(item)) upload.stop() // the app's vault serves each prefix
+      else upload.remove()
     }
     const vault = this.#userVault()
     for (const item of outbox.items.filter(({ files }) => files)) {

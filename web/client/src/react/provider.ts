@@ -25,7 +25,7 @@ export type ChatProviderProps = ConnectingProps | GivenProps
 /** ChatProvider gives a chat to the hooks in its children. */
 export function ChatProvider(props: ChatProviderProps): ReactNode {
   if ('chat' in props) return createElement(ChatContext.Provider, { value: props.chat }, props.children)
-  const key = JSON.stringify([props.url, props.namespace, props.user, props.login !== undefined])
+  const key = JSON.stringify([props.url, props.urls, props.namespace, props.user, props.login !== undefined])
   return createElement(ConnectingProvider, { ...props, key })
 }
 
@@ -58,13 +58,14 @@ function ConnectingProvider(props: ConnectingProps): ReactNode {
 
 /** connectWith opens a chat that calls the functions of the newest props. A new function therefore needs no new connection. */
 function connectWith(latest: { readonly current: ConnectingProps }): Chat {
-  const { url, namespace, storage, cache, user } = latest.current
+  const { url, urls, namespace, storage, cache, user } = latest.current
   const chat = connect({
     ...url !== undefined && { url },
+    ...urls && { urls },
     ...namespace !== undefined && { namespace },
     ...storage && { storage },
     ...cache && user && { cache, user },
-    login: async last => await latest.current.login?.(last) ?? null,
+    login: async (last, nodeURL) => await latest.current.login?.(last, nodeURL) ?? null,
   })
   chat.on('problem', problem => latest.current.onProblem?.(problem))
   return chat

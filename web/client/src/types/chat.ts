@@ -19,6 +19,8 @@ export interface Chat extends Events<{ change: void; notice: Notice; problem: Pr
   readonly status: 'connecting' | 'online' | 'offline' | 'logged-out'
   /** True from pause until resume. The status of a paused chat is "offline" once its connection has ended. */
   readonly paused: boolean
+  /** The address of the node that has answered last. Use it for requests of your own, and for the paths of avatars. */
+  readonly url: string
   readonly me: User
   /** The joined rooms, newest message first. Archived and hidden rooms are among them. */
   readonly rooms: readonly Room[]

@@ -28,8 +28,13 @@ export interface Accounts {
 export interface Options {
   /** The http(s) address of the broker. Default: the page's origin. */
   url?: string
-  /** Called at the start, and with the last login a minute before its token ends. null connects as a guest. */
-  login?: (last?: Login) => Promise<Login | null>
+  /** The addresses of further nodes of the same cluster. The chat also learns those that a node names. */
+  urls?: readonly string[]
+  /**
+   * Called at the start, and with the last login a minute before its token ends. null connects as a guest.
+   * url is the node to ask, which changes when one fails.
+   */
+  login?: (last?: Login, url?: string) => Promise<Login | null>
   /** Names the user before the first login, as Login.user does. A start without a network then has their unsent messages and cache. */
   user?: string
   /** Keeps the list of rooms and their messages on the device. */

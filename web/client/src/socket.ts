@@ -1,0 +1,193 @@
+// One MQTT.js client, and the race of several to open a connection.
+
+import type { MqttClient } from 'mqtt'
+import { httpAddressOf, type Addresses } from './addresses.js'
+import { randomID } from './globals.js'
+import { asError, ChatError } from './problem.js'
+import { now } from './pulse.js'
+import { mayFollow, unreachable } from './request.js'
+import { Alarm, pause } from './time.js'
+
+export interface Connack {
+  reasonCode?: number | undefined
+  properties?:
+    | {
+        maximumPacketSize?: number | undefined
+        serverReference?: string | undefined
+        userProperties?: Record<string, unknown> | undefined
+      }
+    | undefined
+}
+
+/** Route is one way to a node. */
+export interface Route {
+  url: string
+  isHTTP?: boolean
+}
+
+type Mqtt = typeof import('mqtt').default
+
+/** Reason codes of a CONNACK that a new token can cure: bad user name or password, not authorized, banned. */
+const refusedLogin: unknown[] = [0x86, 0x87, 0x8a]
+const serverMoved = 0x9d
+const partSize = 2048 // bytes in a WebSocket message; a browser shows nothing of one before its end
+const handshakes = 3 // round trips until the CONNACK: TCP, WebSocket and MQTT
+
+export const refusedToken = new ChatError(
+  'unauthenticated',
+  'The server has refused the login. Check the token, or whether guests may connect.',
+)
+
+/** Socket is one attempt to connect, with a client id of its own, and then that connection. */
+export class Socket {
+  readonly client: MqttClient
+  readonly clientID = randomID()
+  /** opened ends with the CONNACK, also if that only names the cluster to which the namespace has moved. */
+  readonly opened: Promise<void>
+  readonly closed: Promise<void>
+  connack: Connack = {}
+  movedTo: string | undefined
+  roundTrip = 0 // ms
+
+  constructor(
+    mqtt: Mqtt,
+    readonly route: Route,
+    token: string | undefined,
+  ) {
+    const { url } = route
+    const beganAt = now()
+    const client = (this.client = mqtt.connect(`${url.replace(/^http/, 'ws')}/mqtt?part=${partSize}`, {
+      protocolVersion: 5,
+      clean: true,
+      clientId: this.clientID,
+      reconnectPeriod: 0,
+      keepalive: 240,
+      timerVariant: 'native', // the default timers need a blob: worker, which strict pages forbid
+      properties: { userProperties: { lineage: 'on', ...(token !== undefined && { changes: 'on' }) } },
+      ...(token !== undefined && { username: '-', password: token }),
+    }))
+    let close = () => {}
+    this.closed = new Promise(resolve => (close = resolve))
+    this.opened = new Promise((resolve, reject) => {
+      client.on('connect', connack => {
+        this.connack = connack
+        this.roundTrip = (now() - beganAt) / handshakes
+        resolve()
+      })
+      client.on('packetreceive', packet => {
+        const { reasonCode, properties } = packet as Connack
+        if (reasonCode !== serverMoved) return
+        const moved = httpAddressOf(properties?.serverReference ?? '')
+        if (!mayFollow(url, moved)) return
+        this.movedTo = moved
+        resolve()
+        close()
+      })
+      const failed = ({ message = '', code }: { message?: string; code?: unknown }) => {
+        if (refusedLogin.includes(code)) reject(refusedToken)
+        else reject(message ? new ChatError('offline', `${url}: ${message}`) : unreachable(url))
+        close()
+      }
+      client.on('error', failed)
+      client.on('close', () => {
+        failed({})
+      })
+    })
+  }
+
+  /** lineage is missing with a node of 0.4.0. */
+  get lineage(): string | undefined {
+    const lineage = this.connack.properties?.userProperties?.['lineage']
+    return typeof lineage === 'string' && lineage ? lineage : undefined
+  }
+
+  /** leave sends DISCONNECT after the last acknowledgement, and waits briefly. A dead socket would take long to close. */
+  async leave(): Promise<void> {
+    const { client } = this
+    const send = async () => {
+      // MQTT.js would wait with a timer, which Android stops in the background.
+      while (Object.keys(client.outgoing).length > 0) await new Promise(go => client.once('packetreceive', go))
+      await client.endAsync()
+    }
+    if (client.connected) await Promise.race([send(), pause(500)])
+  }
+
+  end(): void {
+    this.client.end(true)
+  }
+}
+
+/**
+ * Race tries routes until one has a connection. The next route starts when the last has failed or is late. A late one
+ * goes on, since it may only be slow.
+ */
+export class Race {
+  /** result has no socket after stop. It fails with the first error if all routes have failed, or at a refused token. */
+  readonly result: Promise<Socket | undefined>
+  readonly #sockets = new Set<Socket>()
+  readonly #late = new Alarm(() => {
+    this.#startNext()
+  })
+  #running = 0
+  #firstError: unknown
+  #isOver = false
+  #settle: (winner?: Socket, error?: unknown) => void = () => {}
+
+  /** headStart is the time in ms after which a route is late. */
+  constructor(
+    readonly addresses: Addresses,
+    readonly routes: Route[],
+    readonly open: (route: Route) => Socket,
+    readonly headStart: number,
+  ) {
+    this.result = new Promise((resolve, reject) => {
+      this.#settle = (winner, error) => {
+        if (error) reject(asError(error))
+        else resolve(winner)
+      }
+    })
+    this.#startNext()
+  }
+
+  stop(): void {
+    this.#end()
+  }
+
+  #startNext(): void {
+    const route = this.routes.shift()
+    if (!route) {
+      if (this.#running === 0) this.#end(undefined, this.#firstError)
+      return
+    }
+    this.#running++
+    this.#late.set(this.headStart)
+    this.#try(route).catch((error: unknown) => {
+      if (this.#isOver) return
+      this.#running--
+      this.#firstError ??= error
+      this.addresses.failed(route.url)
+      if (error === refusedToken) this.#end(undefined, error)
+      else this.#startNext()
+    })
+  }
+
+  async #try(route: Route): Promise<void> {
+    const { addresses } = this
+    if (!addresses.isTrusted(route.url)) await addresses.verify(route.url)
+    if (this.#isOver) return
+    const socket = this.open(route)
+    this.#sockets.add(socket)
+    await socket.opened
+    const isForeign = !!socket.lineage && socket.lineage !== addresses.lineage && !addresses.isGiven(route.url)
+    if (isForeign) throw new ChatError('offline', `${route.url} belongs to another cluster.`)
+    this.#end(socket)
+  }
+
+  #end(winner?: Socket, error?: unknown): void {
+    if (this.#isOver) return
+    this.#isOver = true
+    this.#late.set(Infinity)
+    for (const socket of this.#sockets) if (socket !== winner) socket.end()
+    this.#settle(winner, error)
+  }
+}
