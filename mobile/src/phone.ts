@@ -5,6 +5,8 @@ import type { Attachment, Login } from '@madang/chat'
 export interface Phone {
   /** The http(s) address of the broker. */
   readonly url: string
+  /** The addresses of further nodes. The app also learns those that a node names. */
+  readonly urls?: readonly string[]
   /** Returns a token of the app's own issuer. Without it, users log in with a password. */
   readonly login?: (last?: Login) => Promise<Login | null>
   /** Names the device in the user's list, such as "Pixel 8". */

@@ -36,7 +36,8 @@ export class Keeper {
   #keys = unread
   #logoutCalls = 0
   #visit: Visit | undefined
-  #rotate: (() => Promise<DeviceLogin | null>) | undefined // renews the login of the visit
+  #lastURL: string | undefined // of the node that the last chat has used
+  #rotate: ((last?: DeviceLogin, url?: string) => Promise<DeviceLogin | null>) | undefined // renews the login of the visit
   #queue: Promise<unknown> = Promise.resolve()
   #stopListening: (() => void)[] | undefined // set while it runs
   #retryStart: (() => Promise<void>) | undefined
@@ -65,10 +66,10 @@ export class Keeper {
 
   readonly logIn = async (user = '', password = ''): Promise<void> => {
     const logoutCalls = this.#logoutCalls
-    const login = this.phone.login ? await issuerLogin(this.phone) : await passwordLogin(this.phone, user, password)
+    const login = this.phone.login ? await issuerLogin(this.phone) : await passwordLogin({ ...this.phone, url: this.#url }, user, password)
     if (!login) throw notLoggedIn
     if (logoutCalls !== this.#logoutCalls) { // the logout came later, so it counts
-      await endLogin(this.phone.url, login)
+      await endLogin(this.#url, login)
       throw notLoggedIn
     }
     await this.#enqueue(() => this.#adopt(login))
@@ -76,7 +77,7 @@ export class Keeper {
 
   readonly register = async ({ user, password, name, token }: Registration): Promise<void> => {
     if (this.phone.login) throw new ChatError('unsupported', 'This app has its own accounts. Register there.')
-    await register(this.phone.url, { user, password, ...name && { name }, ...token && { token } })
+    await register(this.#url, { user, password, ...name && { name }, ...token && { token } })
     await this.logIn(user, password)
   }
 
@@ -91,7 +92,7 @@ export class Keeper {
   }
 
   readonly deleteAccount = async (password?: string): Promise<void> => {
-    const { phone } = this
+    const phone = { ...this.phone, url: this.#url }
     const visit = this.#visit
     if (!visit) throw notLoggedIn
     const proof = password !== undefined && !phone.login && await passwordLogin(phone, visit.user, password)
@@ -196,6 +197,11 @@ export class Keeper {
     this.#inBackground(this.#finishLogouts())
   }
 
+  /** url is the node that has answered last. phone.url names the saved data, also while its node is down. */
+  get #url(): string {
+    return this.#state.chat?.url ?? this.#lastURL ?? this.phone.url
+  }
+
   /** connect renews a stored login first. The library would take the refusal of an old token for the end of the login. */
   #connect(visit: Visit, fresh?: DeviceLogin): void {
     this.#rotate = storedLogin<DeviceLogin>(this.phone.url, {
@@ -226,7 +232,7 @@ export class Keeper {
   async #nextLogin(visit: Visit): Promise<DeviceLogin> {
     const last = this.#visit === visit ? this.#keys.login : undefined
     if (!last) throw notLoggedIn
-    if (!this.phone.login) return (last.renewal ? await this.#rotate?.() : await renewed(this.phone.url, last)) ?? Promise.reject(notLoggedIn)
+    if (!this.phone.login) return (last.renewal ? await this.#rotate?.(undefined, this.#url) : await renewed(this.#url, last)) ?? Promise.reject(notLoggedIn)
     const login = await inTime(issuer, issuerLogin(this.phone, last))
     if (login?.user === visit.user) {
       this.#whileOpen(visit, () => this.#keep({ ...this.#keys, login }))
@@ -272,7 +278,7 @@ export class Keeper {
 
   async #finishLogouts(): Promise<void> {
     for (const login of this.#keys.logouts) {
-      if (!await endLogin(this.phone.url, login)) continue
+      if (!await endLogin(this.#url, login)) continue
       if (!this.#keys.login) await clearNotifications(this.phone) // pushes have come until now
       await this.#enqueue(() => this.#keep({ ...this.#keys, logouts: this.#keys.logouts.filter(({ device }) => device !== login.device) }))
     }
@@ -282,6 +288,7 @@ export class Keeper {
   #detach(state: Partial<State>): Visit | undefined {
     const visit = this.#visit
     this.#visit = undefined
+    this.#lastURL = this.#url
     this.#set({ ...state, chat: undefined, pictures: undefined })
     return visit
   }

@@ -83,7 +83,8 @@ export class Visit {
   #connect(login: () => Promise<Login>): Chat {
     const { phone, user, saved } = this
     const vault = vaultOf(phone, saved, user)
-    return this.#chat = connect({ url: phone.url, user, login, storage: saved.storage, cache: saved.cache, ...vault && { vault } })
+    const { url, urls = [] } = phone
+    return this.#chat = connect({ url, urls, user, login, storage: saved.storage, cache: saved.cache, ...vault && { vault } })
   }
 
   /** pause saves at once, because the system can end an app in the background at any time. It deletes the pictures of gone messages. */
