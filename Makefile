@@ -334,6 +334,11 @@ STORY_NAMES = a visitor asks|a closed page shows one|an admin moderates|two line
 test-library: library build ## the tests of web that need no browser
 	$(NODE_TEST) --test-concurrency=$(PACKAGES) $(filter-out $(BROWSER_TESTS),$(wildcard web/test/*.test.mjs web/client/src/*/*.test.mjs))
 
+LAPS ?= 5
+.PHONY: ride
+ride: library build ## a train ride for each library: LAPS (5) laps of slow links, tunnels, losses and a killed node, with a new SEED
+	RIDE_LAPS=$(LAPS) RIDE_SEED=$(or $(SEED),$$$$) $(NODE_TEST) web/test/ride/ride.test.mjs
+
 .PHONY: test-stories
 test-stories: library build ## one story each for chat page, element, push, console and support, in Chromium
 	scripts/deps.sh browser

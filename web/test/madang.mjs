@@ -71,9 +71,9 @@ export async function start({ set = [], env = {}, config, dev = true, clusterPor
   return node
 }
 
-// startCluster returns the running nodes of a new cluster.
-export async function startCluster(size) {
+// startCluster returns the running nodes of a new cluster. settingsOf returns more settings for the node with an index.
+export async function startCluster(size, settingsOf = () => []) {
   const ports = await Promise.all(Array.from({ length: size }, freePort))
   const shared = [`cluster.bootstrap_expect=${size}`, `cluster.join=${ports.map((port) => `127.0.0.1:${port}`)}`]
-  return Promise.all(ports.map((clusterPort, i) => start({ clusterPort, set: [`node.name=n${i + 1}`, ...shared] })))
+  return Promise.all(ports.map((clusterPort, i) => start({ clusterPort, set: [`node.name=n${i + 1}`, ...shared, ...settingsOf(i)] })))
 }

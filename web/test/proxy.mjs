@@ -3,6 +3,8 @@
 import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { startCluster } from './madang.mjs'
+import { until } from './until.mjs'
 
 const segment = 1400 // bytes; connections take turns with this much
 const timerSlack = 5 // ms by which a late timer does not lower the bandwidth
@@ -69,11 +71,13 @@ export async function startProxy(t, node, quality = {}) {
   let isOff = false
   let endTunnel = () => {}
 
+  const webSockets = () => [...links].filter(({ near, isWebSocket }) => isWebSocket && !near.destroyed)
+
   async function forward(target) {
     const server = createServer({ noDelay: true }, (near) => {
       if (isOff) return near.destroy()
       const far = connect({ port: new URL(target.url).port, host: '127.0.0.1', noDelay: true })
-      const link = { near, far, isWebSocket: false, isCut: false, openedAt: performance.now() + network.rtt } // TCP's handshake
+      const link = { near, far, target, isWebSocket: false, isCut: false, openedAt: performance.now() + network.rtt } // TCP's handshake
       links.add(link)
       near.on('error', () => {})
       far.on('error', () => {})
@@ -109,6 +113,21 @@ export async function startProxy(t, node, quality = {}) {
     },
     switchOn() { isOff = false },
     get bytes() { return network.bytes },
-    get webSockets() { return [...links].filter(({ near, isWebSocket }) => isWebSocket && !near.destroyed).length },
+    get webSockets() { return webSockets().length },
+    // target is the node of the newest WebSocket.
+    get target() { return webSockets().at(-1)?.target },
   }
+}
+
+// startFarCluster returns three nodes without a balancer, behind one link. Each names its address in urls to clients.
+export async function startFarCluster(t, quality, settings = []) {
+  const targets = [{}, {}, {}]
+  const proxy = await startProxy(t, targets[0], quality)
+  const urls = [proxy.url, await proxy.forward(targets[1]), await proxy.forward(targets[2])]
+  const nodes = await startCluster(3, (i) => [`listeners.web.advertise=${new URL(urls[i]).host}`, ...settings])
+  t.after(() => Promise.all(nodes.map((node) => node.stop())))
+  for (const [i, node] of nodes.entries()) Object.assign(targets[i], { url: node.url, node })
+  const listed = async ({ url }) => (await (await fetch(`${url}/api/v1/connect`)).json()).servers.length
+  await until(async () => (await Promise.all(nodes.map(listed))).every((count) => count === 3))
+  return { proxy, urls, nodes }
 }
