@@ -9,7 +9,7 @@ import { openChat, texts } from './chats.mjs'
 import { fileOf } from './files.mjs'
 import { freePort, start } from './madang.mjs'
 import { startFarCluster, startProxy } from './proxy.mjs'
-import { memoryShelf } from './shelf.mjs'
+import { memoryShelf } from './contract/shelf.mjs'
 import { memory, shows, until } from './until.mjs'
 
 async function startNode(t) {
