@@ -34,20 +34,26 @@ export class HttpSocket extends EventTarget {
   #received = 0
   #isSending = false
   readonly #requests = new Set<AbortController>()
-  readonly #leavePage = () => { this.close() }
+  readonly #leavePage = () => {
+    this.close()
+  }
 
   /** The url is the http or https address of a node or its balancer. */
   constructor(url: string) {
     super()
     this.url = `${url.replace(/\/$/, '')}/mqtt/http`
     browser.window?.addEventListener?.('pagehide', this.#leavePage) // the node would notice only after 30 s
-    this.#receive().catch((error: unknown) => { this.#end(error) })
+    this.#receive().catch((error: unknown) => {
+      this.#end(error)
+    })
   }
 
   send(data: ArrayBuffer | ArrayBufferView): void {
     if (this.readyState === this.CONNECTING) throw new Error('The socket must be open before it sends.')
     if (this.readyState !== this.OPEN) return
-    const bytes = ArrayBuffer.isView(data) ? new Uint8Array(data.buffer, data.byteOffset, data.byteLength) : new Uint8Array(data)
+    const bytes = ArrayBuffer.isView(data)
+      ? new Uint8Array(data.buffer, data.byteOffset, data.byteLength)
+      : new Uint8Array(data)
     this.#unsent.push(new Uint8Array(bytes))
     this.bufferedAmount += bytes.length
     this.#startSending()
@@ -65,17 +71,22 @@ export class HttpSocket extends EventTarget {
     this.readyState = this.OPEN
     this.dispatchEvent(new Event('open'))
     while (this.readyState === this.OPEN) {
-      await this.#repeat(() => this.#post(bodyOf(`read ${this.#id} ${String(this.#received)}`), bytes => {
-        this.#received += bytes.length
-        if (this.readyState === this.OPEN) this.dispatchEvent(Object.assign(new Event('message'), { data: new Uint8Array(bytes).buffer }))
-      }))
+      await this.#repeat(() =>
+        this.#post(bodyOf(`read ${this.#id} ${String(this.#received)}`), bytes => {
+          this.#received += bytes.length
+          if (this.readyState === this.OPEN)
+            this.dispatchEvent(Object.assign(new Event('message'), { data: new Uint8Array(bytes).buffer }))
+        }),
+      )
     }
   }
 
   #startSending(): void {
     if (this.#isSending) return
     this.#isSending = true
-    this.#sendAll().catch((error: unknown) => { this.#end(error) })
+    this.#sendAll().catch((error: unknown) => {
+      this.#end(error)
+    })
   }
 
   async #sendAll(): Promise<void> {
@@ -121,7 +132,9 @@ export class HttpSocket extends EventTarget {
   #ask(body: () => BufferSource): Promise<string> {
     return this.#repeat(async () => {
       let text = ''
-      await this.#post(body(), bytes => { text += String.fromCharCode(...bytes) })
+      await this.#post(body(), bytes => {
+        text += String.fromCharCode(...bytes)
+      })
       return text
     })
   }
@@ -147,7 +160,10 @@ export class HttpSocket extends EventTarget {
   async #post(body: BufferSource, onBytes: (bytes: Uint8Array) => void): Promise<void> {
     if (this.readyState === this.CLOSED) throw new Refusal(410)
     const request = new AbortController()
-    const watch = () => setTimeout(() => { request.abort() }, silenceMs)
+    const watch = () =>
+      setTimeout(() => {
+        request.abort()
+      }, silenceMs)
     let timer = watch()
     this.#requests.add(request)
     try {
@@ -186,7 +202,8 @@ function cut(pieces: Uint8Array[], from: number, to: number): Uint8Array[] {
   let offset = 0
   for (const piece of pieces) {
     if (offset >= to) break
-    if (offset + piece.length > from) found.push(piece.subarray(Math.max(from - offset, 0), Math.min(to - offset, piece.length)))
+    if (offset + piece.length > from)
+      found.push(piece.subarray(Math.max(from - offset, 0), Math.min(to - offset, piece.length)))
     offset += piece.length
   }
   return found
