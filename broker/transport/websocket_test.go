@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"net/netip"
 	"strings"
 	"sync"
@@ -382,7 +383,7 @@ func TestWebSocketWait(t *testing.T) {
 	s := serve(t, "ws", options{}, nil)
 	cl := s.dial(t, nil)
 	c := s.conn(t)
-	if !s.ws.enter() { // simulates a request between accept and upgrade
+	if !s.ws.enter(httptest.NewRecorder()) { // simulates a request between accept and upgrade
 		t.Fatal("refused before Wait")
 	}
 	waited := make(chan struct{})
