@@ -23,7 +23,7 @@ const learned = (storage) => Object.values(JSON.parse(storage.getItem('madang:ad
 // loginOf renews one login at the address that the library names.
 async function loginOf(url, user) {
   const first = await logIn(url, user, 'x')
-  return (last, at) => renew(at, last ?? first)
+  return (last, at = url) => renew(at, last ?? first)
 }
 
 test('a chat goes on at another node, also after a restart while its own is down', async (t) => {

@@ -60,6 +60,10 @@ export class Addresses {
     return [...new Set([this.current, ...this.#given, ...learned].map(withoutSlash))]
   }
 
+  get isAtFirst(): boolean {
+    return withoutSlash(this.current) === withoutSlash(this.first)
+  }
+
   isGiven(url: string): boolean {
     return this.#given.map(withoutSlash).includes(withoutSlash(url))
   }

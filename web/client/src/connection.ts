@@ -24,6 +24,7 @@ export interface Handlers {
 const patience = 2000 // for the answer to a ping
 const patienceWithoutParts = 15_000 // an older node sends a large packet as one message, of which nothing shows
 const shortestHeadStart = 3000 // of one route before the next
+const webSocketPause = 60_000 // between two tries of WebSocket, while HTTP carries the connection
 
 // React Native without Expo has no TextDecoder. There, the Buffer of MQTT.js decodes itself.
 const decoder = typeof TextDecoder === 'function' && new TextDecoder()
@@ -181,6 +182,11 @@ export class Connection {
     this.handlers.loggedOut(why ? Object.assign(why, { code: error.code }) : error)
   }
 
+  /** otherURL is missing at the first address, since the app may have an address of its own for logins. */
+  get #otherURL(): string | undefined {
+    return this.addresses.isAtFirst ? undefined : this.url
+  }
+
   /** logInAnywhere repeats a login that has got no answer with the address of another node. */
   async #logInAnywhere(): Promise<Login | null> {
     try {
@@ -196,18 +202,18 @@ export class Connection {
   async #logIn(): Promise<Login | null> {
     const { login } = this.options
     if (!login) return null
-    if (!this.login) return login(undefined, this.url)
+    if (!this.login) return login(undefined, this.#otherURL)
     try {
-      return await login(this.login, this.url)
+      return await login(this.login, this.#otherURL)
     } catch (error) {
       if (!endsLogin(error)) throw error
-      return login(undefined, this.url)
+      return login(undefined, this.#otherURL)
     }
   }
 
   /** renew passes the next login to the open connection. If that fails, the broker closes it, and the next one logs in again. */
   async renew(pass: (token: string) => Promise<unknown>): Promise<void> {
-    const next = !this.isPaused && this.login && await this.options.login?.(this.login, this.url)
+    const next = !this.isPaused && this.login && await this.options.login?.(this.login, this.#otherURL)
     if (!next) return
     this.login = next // also if the connection is lost now: its renewal secret may have replaced the last one
     await pass(next.token)
@@ -237,8 +243,10 @@ export class Connection {
     while (socket) socket = await this.#serve(socket, startRace)
   }
 
+  /** routes has HTTP only in browsers, whose users cannot choose their proxy. */
   #routes(): Route[] {
-    return this.addresses.all.map(url => ({ url }))
+    const isBrowser = !!browser.location && !!browser.document
+    return this.addresses.all.flatMap(url => isBrowser ? [{ url }, { url, isHTTP: true }] : { url })
   }
 
   /**
@@ -249,19 +257,22 @@ export class Connection {
     const { client, lineage } = socket
     let spare: Race | undefined
     let pulse: Pulse | undefined
+    let upgrades: ReturnType<typeof setInterval> | undefined
     try {
       if (socket.movedTo ?? this.#isLeaving()) return undefined
       return await new Promise<Socket | undefined>((resolve, reject) => {
         const end = this.drop = () => { resolve(undefined) }
+        const replace = (routes?: Route[], mayChange = () => true) => {
+          spare?.stop()
+          spare = startRace(routes)
+          spare.result.then(next => {
+            if (next && this.#link?.client === client && mayChange()) resolve(next)
+            else next?.end()
+          }, () => {}) // the old one may still answer
+        }
         const own = pulse = new Pulse({
           ping: () => { client.sendPing() },
-          doubt: () => {
-            spare = startRace()
-            spare.result.then(next => {
-              if (this.#link?.client !== client) next?.end()
-              else if (next) resolve(next)
-            }, () => {}) // the old one may still answer
-          },
+          doubt: replace,
           trust: () => { spare?.stop() },
           dead: end,
           isHidden: () => !!browser.document?.hidden,
@@ -270,12 +281,15 @@ export class Connection {
         client.stream.on('data', ({ length }: Uint8Array) => { own.heard(length) })
         client.on('message', (topic, payload) => { this.handlers.received(topic, text(payload)) })
         void socket.closed.then(end)
+        const { url, isHTTP = false } = socket.route
+        if (isHTTP) upgrades = setInterval(() => { if (own.isIdle) replace([{ url }], () => own.isQuiet) }, webSocketPause)
         this.#clientID = socket.clientID
-        this.addresses.current = socket.route.url
+        this.addresses.current = url
         if (lineage) this.handlers.entered(lineage)
         this.#open(client, socket.connack, own).then(() => this.addresses.learn().catch(() => {}), reject)
       })
     } finally {
+      clearInterval(upgrades)
       spare?.stop()
       pulse?.stop()
       this.#roundTrip = pulse?.roundTrip ?? this.#roundTrip

@@ -48,6 +48,11 @@ export class Pulse {
     this.#plan()
   }
 
+  /** isIdle is true if the connection is neither in use nor in doubt. */
+  get isIdle(): boolean {
+    return this.isQuiet && this.#stage !== 'doubted'
+  }
+
   /** isQuiet is true while nothing waits for an answer. */
   get isQuiet(): boolean {
     return this.#owedBytes === 0

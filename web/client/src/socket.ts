@@ -3,6 +3,7 @@
 import type { MqttClient } from 'mqtt'
 import { httpAddressOf, type Addresses } from './addresses.js'
 import { randomID } from './globals.js'
+import { HttpSocket } from './http-socket.js'
 import { asError, ChatError } from './problem.js'
 import { now } from './pulse.js'
 import { mayFollow, unreachable } from './request.js'
@@ -63,6 +64,7 @@ export class Socket {
       reconnectPeriod: 0,
       keepalive: 240,
       timerVariant: 'native', // the default timers need a blob: worker, which strict pages forbid
+      ...(route.isHTTP && { createWebsocket: () => new HttpSocket(url) }),
       properties: { userProperties: { lineage: 'on', ...(token !== undefined && { changes: 'on' }) } },
       ...(token !== undefined && { username: '-', password: token }),
     }))
@@ -169,6 +171,7 @@ export class Race {
       if (error === refusedToken) this.#end(undefined, error)
       else this.#startNext()
     })
+    if (route.isHTTP) this.#startNext() // WebSocket may have failed because the node is down
   }
 
   async #try(route: Route): Promise<void> {

@@ -7,7 +7,7 @@ import { memory } from '../until.mjs'
 const { RIDE_URL, RIDE_USER, RIDE_PASSWORD, RIDE_ROOM } = process.env
 const say = (line) => { process.stdout.write(`${JSON.stringify(line)}\n`) }
 
-const login = (last, url) => last ? renew(url, last) : logIn(url, RIDE_USER, RIDE_PASSWORD)
+const login = (last, url = RIDE_URL) => last ? renew(url, last) : logIn(url, RIDE_USER, RIDE_PASSWORD)
 const chat = connect({ url: RIDE_URL, storage: memory(), login })
 const room = chat.room(RIDE_ROOM)
 chat.on('change', () => { say({ online: chat.status === 'online' }) })

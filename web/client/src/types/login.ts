@@ -32,7 +32,7 @@ export interface Options {
   urls?: readonly string[]
   /**
    * Called at the start, and with the last login a minute before its token ends. null connects as a guest.
-   * url is the node to ask, which changes when one fails.
+   * url is set while the chat uses another node than its first; ask that one.
    */
   login?: (last?: Login, url?: string) => Promise<Login | null>
   /** Names the user before the first login, as Login.user does. A start without a network then has their unsent messages and cache. */
