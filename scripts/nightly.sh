@@ -20,6 +20,7 @@ test-portable   | shared     |                  |
 test-full       | shared     | test unit        |
 race            | shared     | race             |
 test-library    | shared     | test             |
+ride            | shared     | test clients     |
 test-clients    | shared     | clients          |
 test-sdks       | shared     | clients          |
 test-services   | shared     | services browser |

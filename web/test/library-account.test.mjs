@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test'
 import { logIn, register, renew } from '@madang/chat'
 import { fillRoom, numbered, openChat, openShared } from './chats.mjs'
 import { start } from './madang.mjs'
-import { memory, shows, until } from './until.mjs'
+import { memory, shows, until, userKeys } from './until.mjs'
 
 let node
 before(async () => { node = await start({ set: ['rooms.presence_grace=0s', 'limits.messages_per_second=0'] }) })
@@ -194,7 +194,7 @@ test('forget removes what is stored for one user, and nothing else', async (t) =
   const storage = memory()
   const [lea, max] = await Promise.all(['lea', 'max'].map((name) => openShared(t, node, name, { storage })))
   lea.chat.handle(async () => {})
-  await until(() => storage.length === 1)
+  await until(() => userKeys(storage).length === 1)
   for (const { chat, client } of [lea, max]) {
     await client.endAsync()
     chat.room('lobby').send('unsent')
@@ -203,7 +203,7 @@ test('forget removes what is stored for one user, and nothing else', async (t) =
   await lea.chat.forget()
   lea.chat.local.set('draft', 'saved by a screen that closes')
   lea.chat.room('lobby').send('late')
-  assert.deepEqual(Array.from({ length: storage.length }, (_, i) => storage.key(i).split(':')[3]), ['max', 'max'])
+  assert.deepEqual(userKeys(storage).map((key) => key.split(':')[3]), ['max', 'max'])
   assert.deepEqual([lea.chat.local.get('draft'), max.chat.local.get('draft')], [undefined, 'max'])
 })
 

@@ -7,7 +7,7 @@ import { connect, logIn } from '@madang/chat'
 import { openChat, openShared } from './chats.mjs'
 import { fileOf, png, startGate } from './files.mjs'
 import { start } from './madang.mjs'
-import { memory, shows, until } from './until.mjs'
+import { memory, shows, until, userKeys } from './until.mjs'
 
 let node
 before(async () => { node = await start({ set: ['limits.file=20MB'] }) })
@@ -172,7 +172,7 @@ test('without IndexedDB the next chat says that the files of an unsent message a
   const again = (await openChat(t, gate, 'jon', { storage })).room(room.id)
   await shows(() => again.messages.map(({ status, problem }) => [status, problem?.code]), [['refused', 'file_lost']], again)
   again.discard(again.messages[0])
-  assert.equal(storage.length, 0)
+  assert.equal(userKeys(storage).length, 0)
 })
 
 test('the upload of one user is not sent by the next', async (t) => {
@@ -186,7 +186,7 @@ test('the upload of one user is not sent by the next', async (t) => {
   gate.setOffline(true)
   gate.setOffline(false)
   await ended
-  await until(() => chat.me.id === 'lee' && storage.length === 0, chat)
+  await until(() => chat.me.id === 'lee' && userKeys(storage).length === 0, chat)
   assert.deepEqual(gate.uploads, ['private'])
 })
 

@@ -5,7 +5,7 @@ import { connect, logIn } from '@madang/chat'
 import { fillRoom, openChat, texts } from './chats.mjs'
 import { start } from './madang.mjs'
 import { startProxy } from './proxy.mjs'
-import { memory, until } from './until.mjs'
+import { memory, until, userKeys } from './until.mjs'
 
 let node
 before(async () => { node = await start({ set: ['limits.messages_per_second=0'] }) })
@@ -76,7 +76,7 @@ test('two tabs share their unsent messages and send them once', async (t) => {
     await until(() => tab.room('tabs').messages.length === 2 && tab.room('tabs').messages.every(({ status }) => status === 'sent'), tab.room('tabs'))
     assert.deepEqual(texts(tab.room('tabs')).sort(), ['from the first tab', 'from the second tab'])
   }
-  await until(() => storage.length === 0)
+  await until(() => userKeys(storage).length === 0)
   assert.deepEqual((await one.call('history', { room: 'tabs' })).messages.map(({ from }) => from.user), ['ann', 'ann'], 'another user of the browser sends none of them')
 })
 

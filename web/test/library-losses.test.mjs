@@ -6,7 +6,7 @@ import { connect, logIn } from '@madang/chat'
 import mqtt from 'mqtt'
 import { fillRoom, openChat, texts } from './chats.mjs'
 import { start } from './madang.mjs'
-import { memory, until } from './until.mjs'
+import { memory, until, userKeys } from './until.mjs'
 
 let node
 before(async () => { node = await start({ set: ['limits.messages_per_second=0'] }) })
@@ -38,7 +38,7 @@ test('messages that were written offline survive a reload and are sent once', as
   room.edit(first, { text: 'one, corrected' })
   room.send({ data: { text: 'two' }, cid: 'my-own-id' })
   assert.deepEqual(texts(room), ['one, corrected', 'two'])
-  assert.equal(storage.length, 3)
+  assert.equal(userKeys(storage).length, 3)
   for (let i = 0; i < storage.length; i++) assert.ok(!storage.getItem(storage.key(i)).includes(login.token), 'no token is stored')
   await ann.close() // as a reload does
 
@@ -50,7 +50,7 @@ test('messages that were written offline survive a reload and are sent once', as
   await node.run()
   await same.open()
   await until(() => same.messages.length === 2 && same.messages.every(({ status }) => status === 'sent'), same)
-  await until(() => storage.length === 0)
+  await until(() => userKeys(storage).length === 0)
   assert.deepEqual(texts(same), ['one, corrected', 'two'])
   assert.deepEqual((await log(again, 'offline')).map(({ cid, data }) => [cid, data.text]), [[first.key, 'one, corrected'], ['my-own-id', 'two']])
 })

@@ -6,7 +6,7 @@ import { openChat, texts } from './chats.mjs'
 import { fileOf, startGate } from './files.mjs'
 import { start } from './madang.mjs'
 import { startProxy } from './proxy.mjs'
-import { memory, shows, until } from './until.mjs'
+import { memory, shows, until, userKeys } from './until.mjs'
 
 let node
 before(async () => { node = await start() })
@@ -102,7 +102,7 @@ test('with the option user, a start without a login has the unsent messages', as
 
   const other = await openChat(t, node, 'ivy', { user: 'gus', storage })
   await other.direct('ivy').post('sent after the outbox')
-  await shows(() => [other.me.id, other.rooms.map(({ id }) => id), storage.length], ['ivy', ['dm~ivy~ivy'], 2], other)
+  await shows(() => [other.me.id, other.rooms.map(({ id }) => id), userKeys(storage).length], ['ivy', ['dm~ivy~ivy'], 2], other)
 })
 
 test('a failed write to the storage is a problem, and the message is still sent', async (t) => {

@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test'
 import { connect, logIn } from '@madang/chat'
 import { fillRoom, lines, numbered, openChat, openShared, texts } from './chats.mjs'
 import { start } from './madang.mjs'
-import { memory, shows, until } from './until.mjs'
+import { memory, shows, until, userKeys } from './until.mjs'
 
 let node
 before(async () => { node = await start({ set: ['limits.messages_per_second=0'] }) })
@@ -213,7 +213,7 @@ test('messages of two rooms with the same cid both survive a reload', async (t) 
   await first.chat.close()
 
   const { chat } = await openShared(t, node, 'ann', { storage })
-  await until(() => storage.length === 0)
+  await until(() => userKeys(storage).length === 0)
   for (const { id } of rooms) assert.equal((await chat.room(id).message(1)).data.text, id)
 })
 

@@ -37,3 +37,6 @@ export function memory() {
     removeItem: (key) => { values.delete(key) },
   }
 }
+
+// userKeys returns the keys of a storage that belong to users. The addresses of the nodes belong to none.
+export const userKeys = (storage) => Array.from({ length: storage.length }, (_, i) => storage.key(i)).filter((key) => key !== 'madang:addresses')

@@ -1,4 +1,4 @@
-// Simulated time for the whole process: setTimeout, clearTimeout and Date.now.
+// Simulated time for the whole process: setTimeout, clearTimeout, Date.now and performance.now.
 import { setImmediate } from 'node:timers/promises'
 
 // settle returns when the promises that can resolve now have done so.
@@ -11,7 +11,7 @@ export function simulateTime(start) {
   const real = { setTimeout, clearTimeout, now: Date.now }
   const timers = new Set()
   let now = start
-  Date.now = () => now
+  Date.now = performance.now = () => now
   globalThis.setTimeout = (run, ms = 0, ...args) => {
     const timer = { run: () => run(...args), at: now + ms, unref() {}, refresh() {} }
     timers.add(timer)
@@ -34,6 +34,7 @@ export function simulateTime(start) {
     restore() {
       Object.assign(globalThis, { setTimeout: real.setTimeout, clearTimeout: real.clearTimeout })
       Date.now = real.now
+      delete performance.now
     },
   }
 }

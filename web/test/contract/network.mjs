@@ -14,7 +14,7 @@ require.cache[path] = Object.assign(new Module(path), { exports: mockMQTT, loade
 assert.equal((await import('mqtt')).default, mockMQTT, 'import this file before MQTT.js')
 
 // The rules say nothing about other calls and subscriptions, such as those for profiles.
-const coveredCalls = ['home', 'history', 'sync', 'whoami', 'auth.renew']
+const coveredCalls = ['home', 'history', 'sync', 'auth.renew']
 const coveredFilter = /^chat\/(me|rooms)\//
 
 // MockClient has the interface Client of the library, and the parts of MQTT.js with which the library closes its own client.
@@ -24,6 +24,8 @@ class MockClient extends EventEmitter {
   isEnded = false
   calls = [] // without a reply
   publishes = [] // without a PUBACK
+  stream = new EventEmitter()
+  isSilent = false
 
   constructor(network) {
     super()
@@ -36,6 +38,12 @@ class MockClient extends EventEmitter {
 
   unsubscribe() {}
 
+  // A ping is a step only on a silent connection.
+  sendPing() {
+    if (this.isSilent) this.#send({ ping: true })
+    else Promise.resolve().then(() => this.stream.emit('data', [0xd0, 0]))
+  }
+
   publish(topic, text, { qos }, done) {
     const [, call] = topic.split('chat/me/rpc/')
     if (!call) {
@@ -46,10 +54,11 @@ class MockClient extends EventEmitter {
     }
     const { id, params } = JSON.parse(text)
     if (coveredCalls.includes(call) && !params.view) {
-      this.calls.push({ call, id })
+      this.calls.push({ call, id, done })
       this.#send({ call, params })
     } else {
       Promise.resolve().then(() => this.deliver('chat/me/reply', { id, ok: false, error: { code: 'forbidden', title: 'No rule has this call.' } }))
+        .then(done)
     }
   }
 
@@ -71,6 +80,7 @@ class MockClient extends EventEmitter {
   }
 
   deliver(topic, payload) {
+    this.stream.emit('data', topic)
     this.emit('message', topic, payload === null ? '' : JSON.stringify(payload))
   }
 
@@ -94,6 +104,7 @@ export class Network {
   constructor() {
     current = this
     globalThis.fetch = (url, { body, headers }) => new Promise((resolve) => {
+      if (url.endsWith('/connect')) return resolve({ ok: true, text: async () => '{"servers":[]}' })
       const token = headers.Authorization?.replace('Bearer ', '')
       this.sent.push({ http: `${body ? 'POST' : 'GET'} ${new URL(url).pathname}`, ...token && { token }, ...body && { body: JSON.parse(body) } })
       this.#answer = resolve
@@ -118,12 +129,13 @@ export class Network {
       this.#answer({ ok: packet.status < 300, status: packet.status, text: async () => JSON.stringify(packet.body) })
     } else if ('connack' in packet) {
       client.connected = packet.connack === 0
-      if (client.connected) client.emit('connect', {})
+      if (client.connected) client.emit('connect', { properties: { userProperties: { lineage: 'recorded' } } })
       else client.emit('error', { code: packet.connack })
     } else if ('reply' in packet) {
       const { reply, ...answer } = packet
-      const { id } = take(client.calls, ({ call }) => call === reply, `a reply to ${reply}`)
+      const { id, done } = take(client.calls, ({ call }) => call === reply, `a reply to ${reply}`)
       client.deliver('chat/me/reply', { id, ok: !answer.error, ...answer })
+      done()
     } else if ('puback' in packet) {
       const { done } = take(client.publishes, ({ topic }) => topic === packet.puback, `a PUBACK for ${packet.puback}`)
       done(packet.reason ? { code: packet.reason } : undefined)

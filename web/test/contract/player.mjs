@@ -40,6 +40,8 @@ export class Player {
       this.#network.receive(JSON.parse(JSON.stringify(step.received).replace(/<id(\d+)>/g, (_, n) => this.#ids[n - 1])))
     } else if (step.drop) {
       this.#network.client.close()
+    } else if (step.silence) {
+      this.#network.client.isSilent = true
     } else if (step.wait) {
       await this.#clock.wait(step.wait)
     } else {

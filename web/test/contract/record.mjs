@@ -40,6 +40,11 @@ class Recorder {
     return this.#play({ drop: true })
   }
 
+  silence() {
+    this.#relay.drop()
+    return this.#play({ silence: true })
+  }
+
   // arrive waits until the node has sent a packet, and keeps it from the library.
   async arrive(matches) {
     for (const packet of this.#unpassed.splice(0)) await this.#relay.pass(packet)
@@ -73,7 +78,7 @@ class Recorder {
       this.steps.push({ sent })
       const packet = JSON.parse(JSON.stringify(sent), (_, value) => [...this.#secrets].find(([, name]) => name === value)?.[0] ?? value)
       if (packet.subscribe) await this.#relay.pass(packet)
-      else this.#unpassed.push(packet)
+      else if (!packet.ping) this.#unpassed.push(packet)
     }
   }
 

@@ -108,16 +108,20 @@ scene('back-off', async (r) => {
 
 scene('dead-connection', async (r) => {
   await logIn(r)
-  await r.do('foreground')
-  await r.receive(reply('whoami'))
   await r.wait(60_000)
-  await r.do('foreground')
-  await r.wait(4999)
+  await r.silence()
+  await r.wait(14_999)
   await r.wait(1)
-  await r.shows({ status: 'offline' })
-  await r.do('foreground')
+  await r.wait(1999)
+  await r.wait(1)
   await r.receive(connack, reply('home'))
   await r.shows({ status: 'online' })
+  await r.silence()
+  await r.do('foreground')
+  await r.wait(11_999)
+  await r.shows({ status: 'online' })
+  await r.wait(1)
+  await r.shows({ status: 'offline' })
 })
 
 scene('background', async (r) => {

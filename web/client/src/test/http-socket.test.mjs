@@ -7,9 +7,9 @@ import { createServer } from 'node:http'
 import { buffer } from 'node:stream/consumers'
 import { after, before, test } from 'node:test'
 import mqtt from 'mqtt'
-import { HttpSocket } from '../client/dist/http-socket.js'
-import { startCluster } from './madang.mjs'
-import { shows, until } from './until.mjs'
+import { HttpSocket } from '../../dist/http-socket.js'
+import { startCluster } from '../../../test/madang.mjs'
+import { shows, until } from '../../../test/until.mjs'
 
 let nodes
 before(async () => { nodes = await startCluster(3) })

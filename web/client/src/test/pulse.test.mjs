@@ -1,7 +1,7 @@
 // When the library pings, doubts and ends a connection, in simulated time.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Pulse } from '../client/dist/pulse.js'
+import { Pulse } from '../../dist/pulse.js'
 
 // startPulse returns a pulse, and a function that lets time pass and returns what has happened, with its time.
 function startPulse(t, { roundTrip = 400, isHidden = false, isUploading = false } = {}) {
