@@ -50,7 +50,7 @@ func loadCertificate(name, certFile, keyFile string) (*certificate, error) {
 	}
 	c.config = &tls.Config{
 		MinVersion: tls.VersionTLS12,
-		// MQTT clients rarely name a protocol. Browsers must stay with HTTP/1.1, which WebSocket needs.
+		// MQTT clients rarely name a protocol. OfferHTTP2 adds h2.
 		NextProtos:     []string{"mqtt", "http/1.1"},
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return c.served(), nil },
 		// Small records at first help pages to render early; here a flush is one record.

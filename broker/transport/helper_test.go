@@ -134,6 +134,7 @@ func serve(t testing.TB, transport string, o options, handle func(*Conn)) *serve
 	}
 	srv := NewHTTPServer(mux)
 	srv.ErrorLog = slog.NewLogLogger(o.log.Handler(), slog.LevelDebug)
+	l.OfferHTTP2(srv, s.ws.cfg.Refuse)
 	ln := l.NetListener()
 	wg.Go(func() { _ = srv.Serve(ln) })
 	t.Cleanup(func() { _ = srv.Close(); s.closeAll(); wg.Wait(); s.ws.Wait() })

@@ -50,6 +50,9 @@ func (w *webListener) admit(s *socket) {
 	var conn net.Conn = s
 	if t != nil {
 		conn = t
+		if state := t.ConnectionState(); state.NegotiatedProtocol == http2Protocol {
+			conn = &http2Conn{Conn: t, tls: t, state: state, client: key}
+		}
 	}
 	select {
 	case w.ready <- conn:
@@ -77,7 +80,7 @@ func (w *webListener) Addr() net.Addr { return w.l.Addr() }
 // NewHTTPServer returns a server with limits against slow clients: 10 s for the header, 30 s for a request with its
 // body, 60 s for the response, 2 min between requests, 16 KiB of header. A handler that streams (SSE, long poll)
 // removes the write limit of its response with http.ResponseController.SetWriteDeadline. The limits do not apply to
-// WebSocket connections after the upgrade. The server speaks only HTTP/1.1, which WebSocket needs.
+// WebSocket connections after the upgrade. The server speaks HTTP/1.1; see also OfferHTTP2.
 func NewHTTPServer(handler http.Handler) *http.Server {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)

@@ -303,6 +303,9 @@ func (h *WebSocketHandler) adopt(nc net.Conn, addr netip.AddrPort) (*Conn, error
 		sock *socket
 		sec  *tls.Conn
 	)
+	if c, ok := nc.(*http2Conn); ok {
+		nc = c.tls
+	}
 	switch t := nc.(type) {
 	case *net.TCPConn:
 		tcp = t

@@ -138,6 +138,7 @@ func (a *App) openWeb(o *Options) error {
 	if !c.Listeners.Web.ProxyProtocol { // the PROXY header has given the address
 		a.web.http.Handler = transport.WarnOfForwarded(a.web.http.Handler, "web", trusted, a.events)
 	}
+	l.OfferHTTP2(a.web.http, api.Refuse)
 	a.web.http.ErrorLog = slog.NewLogLogger(log.Handler(), slog.LevelDebug)
 	a.web.http.RegisterOnShutdown(h.EndStreams)
 	a.web.http.RegisterOnShutdown(polls.EndRequests)
