@@ -106,6 +106,9 @@ type API struct {
 
 	importing atomic.Bool
 
+	compressed map[string]bool // see compressedRoutes
+	compressor *compressor
+
 	// These documents are made for their first request, since that takes longer than the rest of a node's start.
 	openAPI func() ([]byte, error)
 	async   func() ([]byte, error) // the AsyncAPI document
@@ -164,6 +167,7 @@ func (a *API) buildRoutes() error {
 		return err
 	}
 	a.bodies, a.cached = jsonBodies(a.doc), cachedRoutes(a.doc)
+	a.compressed, a.compressor = compressedRoutes(a.doc), newCompressor()
 	a.openAPI = sync.OnceValues(func() ([]byte, error) { return json.Marshal(withRPC(a.doc, cfg.Table)) })
 	a.page = sync.OnceValues(func() ([]byte, error) { return describe(a.doc, cfg.Table) })
 	a.async = sync.OnceValues(asyncDocument)

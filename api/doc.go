@@ -1,6 +1,6 @@
 // Package api serves /api/v1 over HTTP. Package api/ops serves the listener for operators.
 //
-//	request ─> Front: Host is this node's? ─> /mqtt: WebSocket
+//	request ─> Front: Host is this node's? ─> /mqtt: WebSocket; /mqtt/http: package longpoll
 //	                                       ─> everything else:
 //	           headers, CORS ─> recover ─> known path and method? ─> node ready? (held up to 5 s)
 //	        ─> huma: authentication ─> quota ─> params and body ─> calls.Calls ─> JSON or a problem (RFC 9457)

@@ -98,12 +98,16 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r = r.WithContext(ctx)
 	r.URL = withoutCacheParam(r.URL)
 	a.acceptBody(r, pattern)
+	w = out
+	if a.compressed[pattern] && takesGzip(r.Header.Get("Accept-Encoding")) {
+		w = &gzipWriter{ResponseWriter: out, compressor: a.compressor}
+	}
 	if a.cached[pattern] {
-		tagged := &etagWriter{ResponseWriter: out, known: r.Header.Get("If-None-Match")}
+		tagged := &etagWriter{ResponseWriter: w, known: r.Header.Get("If-None-Match")}
 		a.mux.ServeHTTP(tagged, r.WithContext(calls.WithVersion(r.Context(), &tagged.version)))
 		return
 	}
-	a.mux.ServeHTTP(out, r)
+	a.mux.ServeHTTP(w, r)
 }
 
 // withoutCacheParam removes the parameter "_", with which jQuery and others keep browsers from using their cache.
