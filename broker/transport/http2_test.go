@@ -165,14 +165,14 @@ func TestHTTP2RefusalDoesNotWaitForTheBody(t *testing.T) {
 			http.Error(w, "too large", http.StatusRequestEntityTooLarge)
 			_, _ = io.Copy(io.Discard, r.Body)
 		})
-		began := time.Now()
 		for range 2 {
+			began := time.Now()
 			body, upload := io.Pipe()
 			expectBody(t, post(body), http.StatusRequestEntityTooLarge, "too large")
+			sim.ExpectTime(t, "the refusal", began, 0, 0)
 			_ = upload.Close()
 			sim.Settle()
 		}
-		sim.ExpectTime(t, "both refusals", began, 0, 0)
 		if n := s.l.Stats().Accepted; n != 1 {
 			t.Errorf("the requests took %d connections", n)
 		}
