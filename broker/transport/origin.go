@@ -92,6 +92,20 @@ func originRemedy(origin, key string) string {
 	return "add it to " + key
 }
 
+// WebOrigin returns the origin of the pages that a node serves beside a WebSocket URL, or "" if the URL has none.
+func WebOrigin(webSocketURL string) string {
+	u, err := url.Parse(webSocketURL)
+	if err != nil {
+		return ""
+	}
+	scheme := strings.Replace(u.Scheme, "ws", "http", 1)
+	if scheme != "http" && scheme != "https" {
+		return ""
+	}
+	key, _ := originKey(scheme + "://" + u.Host) // "" with an error
+	return key
+}
+
 // originKey returns the normalized form of an origin.
 func originKey(origin string) (string, error) {
 	if strings.Contains(origin, "*") {

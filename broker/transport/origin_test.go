@@ -59,6 +59,18 @@ func TestOrigin(t *testing.T) {
 	}
 }
 
+func TestWebOrigin(t *testing.T) {
+	for address, want := range map[string]string{
+		"ws://10.0.0.7:8080/mqtt": "http://10.0.0.7:8080", "wss://N1.example:443/chat/mqtt": "https://n1.example",
+		"https://n1.example/mqtt": "https://n1.example", "ws://[::1]:80/mqtt": "http://[::1]",
+		"": "", "mqtt://n1.example": "", "ws://*.example/mqtt": "", "ws:///mqtt": "",
+	} {
+		if got := WebOrigin(address); got != want {
+			t.Errorf("%q has the origin %q, want %q", address, got, want)
+		}
+	}
+}
+
 func TestAllOrigins(t *testing.T) {
 	all := newOriginPolicy([]string{"*"})
 	for _, origin := range []string{"https://anything.example", "capacitor://app", "null"} {

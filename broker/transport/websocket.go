@@ -37,6 +37,7 @@ type WSConfig struct {
 	Name string // for logs; default "ws"
 	// allowed origins besides the same one: https://chat.example.com, localhost for any port of this machine, * for all
 	Origins        []string
+	NodeOrigins    func() []string // web origins of the cluster's other nodes, whose pages are allowed too; nil = none
 	OriginsKey     string          // the configuration key named in refusals; default listeners.web.origins
 	TrustedProxies []netip.Prefix  // peers whose X-Forwarded-For header is used
 	ReadLimit      int64           // largest message in bytes, over all its frames; default 16 MiB + 64 KiB
@@ -269,9 +270,13 @@ func (h *WebSocketHandler) originRefusal(origin string) string {
 	return fmt.Sprintf("pages of origin %q may not connect: %s", origin, originRemedy(origin, h.cfg.OriginsKey))
 }
 
+func (h *WebSocketHandler) isNodeOrigin(origin string) bool {
+	return h.cfg.NodeOrigins != nil && slices.Contains(h.cfg.NodeOrigins(), origin)
+}
+
 // AllowOrigin reports whether pages of an origin may send requests to host. It logs each refused origin once.
 func (h *WebSocketHandler) AllowOrigin(origin, host string) bool {
-	if h.origins.allow(origin, host) {
+	if h.origins.allow(origin, host) || h.isNodeOrigin(origin) {
 		return true
 	}
 	h.refused.report(h.host.log, origin, h.cfg.OriginsKey)
