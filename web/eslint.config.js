@@ -2,12 +2,12 @@ import js from '@eslint/js'
 import ts from 'typescript-eslint'
 
 export default ts.config(
-  { ignores: ['dist/', 'client/dist/', 'examples/encryption/dist/', 'client/src/api/types.ts', 'test/types/', 'node_modules/'] },
+  { ignores: ['dist/', 'client/dist/', 'released/', 'examples/encryption/dist/', 'client/src/api/types.ts', 'test/types/', 'node_modules/'] },
   js.configs.recommended,
   {
     files: ['**/*.ts', '**/*.tsx'],
     extends: [ts.configs.strictTypeChecked],
-    languageOptions: { parserOptions: { projectService: { allowDefaultProject: ['vite.config.ts', 'console/vite.config.ts', 'support/vite.config.ts', 'support/inbox/vite.config.ts', 'scripts/*.ts'] }, tsconfigRootDir: import.meta.dirname } },
+    languageOptions: { parserOptions: { projectService: { allowDefaultProject: ['vite.config.ts', 'console/vite.config.ts', 'scripts/*.ts'] }, tsconfigRootDir: import.meta.dirname } },
     rules: {
       '@typescript-eslint/restrict-template-expressions': ['error', { allowNumber: true }],
       '@typescript-eslint/no-explicit-any': 'off', // messages and values hold any JSON, as the app decides

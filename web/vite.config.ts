@@ -1,61 +1,98 @@
-import { defineConfig } from 'vite'
-import { appFiles } from './scripts/app-files.ts'
+// Builds one part of dist for each mode. A page is a build of its own, so that it starts with one script and one style sheet.
+// Files directly in lib keep their addresses in later versions. All that they and the pages load is in lib/hashed.
+import { defineConfig, type Plugin, type Rolldown, type UserConfig } from 'vite'
+import { copies, imports, offlineList, recovery, source, worker } from './scripts/app-files.ts'
 import { emojiData } from './scripts/emoji-data.ts'
 
-const source = (path: string) => new URL(path, import.meta.url).pathname
+const hashed = 'lib/hashed/[name]-[hash]'
+const emoji = { name: 'emoji', test: /emojibase-data|\/lib\/emoji\.ts$/ }
 
-// Files directly in lib stay in later versions. Other chunks are in lib/parts, where the bundler may rename them.
-const releasedChunks = ['base', 'handler', 'mqtt.esm']
-
-// The pages and the modules in lib. File names have no hashes: nodes of two versions serve one page during an upgrade.
-export default defineConfig({
-  base: './',
-  publicDir: false,
-  // The library and the element run in other sites, so they must not use Vite's preload helper. After a failed import it
-  // dispatches vite:preloadError on the window, and sites that are built with Vite often reload at that event.
-  plugins: [{
-    name: 'plain-imports',
-    enforce: 'pre',
-    load: (id) => (id.includes('vite/preload-helper') ? 'export const __vitePreload = (load) => load()' : undefined),
-  }, emojiData, appFiles],
-  resolve: { tsconfigPaths: true },
-  build: {
-    outDir: 'dist',
-    target: 'es2022',
-    assetsInlineLimit: 0, // the pages' policy forbids data: addresses
-    modulePreload: false,
-    license: { fileName: 'licenses.md' },
-    rolldownOptions: {
-      input: {
-        'chat/chat': source('chat/index.html'),
-        'examples/board/board': source('examples/board/index.html'),
-        'lib/madang-chat': source('client/src/index.ts'),
-        'lib/element': source('chat/element.tsx'),
-        'lib/widget': source('lib/widget.ts'),
-        'lib/mqtt': source('lib/mqtt.ts'),
-        'lib/parts/emoji': source('lib/emoji.ts'),
+function part(input: Record<string, string>, plugins: Plugin[], output: Rolldown.OutputOptions): UserConfig {
+  return {
+    base: './',
+    publicDir: false,
+    plugins: [emojiData, ...plugins],
+    resolve: { tsconfigPaths: true },
+    build: {
+      outDir: 'dist',
+      emptyOutDir: false,
+      target: 'es2022',
+      assetsInlineLimit: 0, // the pages' policy forbids data: addresses
+      cssCodeSplit: false,
+      reportCompressedSize: false,
+      modulePreload: {
+        polyfill: false,
+        resolveDependencies: (file, needed, { hostType }) =>
+          hostType === 'html' ? needed : [...new Set([file, ...needed])].filter(name => name.startsWith('lib/hashed/')),
       },
-      preserveEntrySignatures: 'allow-extension', // pages without a build step import the modules in lib
-      output: {
-        comments: { legal: true },
-        entryFileNames: '[name].js',
-        codeSplitting: {
-          groups: [
-            // The common styles share a chunk with Preact, so that each page loads them before its own.
-            { name: 'base', test: /node_modules\/@?preact\/|\/ui\/(styles\/base\.css|form\.ts|memory\.ts)$/ },
-            // The library stays one file, also where its parts that load later share its modules.
-            { name: 'madang-chat', test: /\/client\/src\/index\.ts$/ },
-            // The board needs the login without the rest of the chat page.
-            { name: 'login', test: /\/ui\/shared-login\.ts$/ },
-            // One chunk for what the chat loads first compresses better than one for each set of later parts that share it.
-            { name: 'app', test: /\/(ui|chat)\/(?!main\.|element\.)[^?]*\.tsx?$/, tags: ['$initial'] },
-            // Sites copy the released files, so these must not need the bundler's helpers from lib/parts.
-            { name: 'mqtt.esm', test: /mqtt\.esm\.js$|rolldown.runtime/ },
-          ],
+      rolldownOptions: {
+        input: Object.fromEntries(Object.entries(input).map(([name, path]) => [name, source(path)])),
+        preserveEntrySignatures: 'allow-extension', // pages without a build step import the modules in lib
+        output: {
+          comments: { legal: true },
+          entryFileNames: '[name].js',
+          chunkFileNames: `${hashed}.js`,
+          assetFileNames: `${hashed}[extname]`,
+          ...output,
         },
-        chunkFileNames: ({ name }) => (releasedChunks.includes(name) ? 'lib/[name].js' : 'lib/parts/[name].js'),
-        assetFileNames: 'lib/[name][extname]',
       },
     },
-  },
-})
+  }
+}
+
+function page(name: string, directory: string, plugins: Plugin[], groups: { name: string; test: RegExp }[] = []): UserConfig {
+  return part({ [name]: `${directory}/index.html` }, [imports('importInPage'), recovery, ...plugins], {
+    entryFileNames: `${hashed}.js`,
+    codeSplitting: { groups: [{ name, tags: ['$initial'] }, emoji, ...groups] },
+  })
+}
+
+// The first build empties dist and copies the files of the last release into it. Tabs that were opened before an upgrade load them.
+function library(): UserConfig {
+  const input = { 'lib/madang-chat': 'lib/madang-chat.ts', 'lib/widget': 'lib/widget.ts', 'lib/mqtt': 'lib/mqtt.ts' }
+  const config = part(input, [imports('importInSite'), worker('client/src/push/worker.ts', 'lib/push-worker.js')], {
+    codeSplitting: {
+      groups: [
+        // The library stays one file, also where its parts that load later share its modules.
+        { name: 'madang-chat', test: /\/lib\/madang-chat\.ts$/ },
+        // Sites copy the released files, so these must not need the bundler's helpers from lib/hashed.
+        { name: 'mqtt.esm', test: /mqtt\.esm\.js$|rolldown.runtime/ },
+      ],
+    },
+    chunkFileNames: ({ name }) => ['handler', 'mqtt.esm'].includes(name) ? 'lib/[name].js' : `${hashed}.js`,
+  })
+  return { ...config, publicDir: 'released/dist', build: { ...config.build, emptyOutDir: true } }
+}
+
+// The element starts from one file, so a node of any version can answer that request alone.
+function element(): UserConfig {
+  return part({ 'lib/element': 'chat/element.tsx' }, [imports('importInSite')], {
+    codeSplitting: { groups: [{ name: 'element', tags: ['$initial'] }, emoji] },
+  })
+}
+
+// The chat page contains all packages that the other builds contain.
+function chat(): UserConfig {
+  const config = page('chat', 'chat', [offlineList, worker('chat/worker.ts', 'chat/worker.js'), copies('chat/install', 'chat')])
+  return { ...config, build: { ...config.build, license: { fileName: 'licenses.md' } } }
+}
+
+function panel(): UserConfig {
+  const alias = [{ find: /^\.\/formatted$/, replacement: source('support/panel/formatted.tsx') }]
+  return { ...page('panel', 'support/panel', []), resolve: { tsconfigPaths: true, alias } }
+}
+
+function inbox(): UserConfig {
+  const files = [worker('support/inbox/worker.ts', 'support/inbox/worker.js'), copies('support/inbox', 'support/inbox', ['manifest.webmanifest'])]
+  // Small parts that load later compress better together.
+  return page('inbox', 'support/inbox', files, [{ name: 'later', test: /\/ui\/(password\/|card\.)|\/(ui|src)\/files\/|fast-blurhash/ }])
+}
+
+// The loader is a classic script, which a site of any origin can load without CORS. The example shop has no build step.
+function loader(): UserConfig {
+  return part({ 'support/loader': 'support/loader/loader.ts' }, [copies('examples/shop', 'examples/shop')], { format: 'iife' })
+}
+
+const parts: Record<string, () => UserConfig> = { element, chat, panel, inbox, loader, board: () => page('board', 'examples/board', []) }
+
+export default defineConfig(({ mode }) => (parts[mode] ?? library)())

@@ -8,11 +8,16 @@ import (
 	"compress/gzip"
 	"crypto/sha256"
 	"embed"
+	"encoding/base64"
 	"encoding/hex"
+	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"mime"
 	"net/http"
 	"path"
+	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -26,6 +31,12 @@ const (
 	loaderPath = "/support/loader.js"
 	panelPath  = "/support/panel/"
 )
+
+// hashedPath has the files whose names contain a hash of their content.
+const hashedPath = "/lib/hashed/"
+
+// elementPath is the element's script. Its later parts import it by this address.
+const elementPath = "/lib/element.js"
 
 // strict is the start of every content policy.
 const strict = "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
@@ -56,6 +67,28 @@ func policyOf(name string) string {
 	return cmp.Or(policies[dir], closed)
 }
 
+// chatPages are the pages that connect to another node of the cluster when their own fails.
+var chatPages = []string{ChatPath, "/examples/board/", "/support/inbox/", panelPath}
+
+// nodeOrigin matches the origins that a content policy can name. It has no form for IPv6 addresses.
+var nodeOrigin = regexp.MustCompile(`^https?://[a-z0-9-]+(\.[a-z0-9-]+)*(:\d{1,5})?$`)
+
+// withNodes returns a policy that also allows connections to these origins, and pictures and media from them.
+func withNodes(policy string, origins []string) string {
+	var plain, sockets string
+	for _, origin := range origins {
+		if nodeOrigin.MatchString(origin) {
+			plain += " " + origin
+			sockets += " ws" + strings.TrimPrefix(origin, "http")
+		}
+	}
+	return strings.NewReplacer(
+		"connect-src 'self'", "connect-src 'self'"+plain+sockets,
+		"img-src 'self'", "img-src 'self'"+plain,
+		"media-src 'self'", "media-src 'self'"+plain,
+	).Replace(policy)
+}
+
 //go:embed dist
 var dist embed.FS
 
@@ -63,12 +96,16 @@ var dist embed.FS
 type file struct {
 	kind, tag    string
 	plain, small []byte
+	inline       string // the source of a content policy that allows the page's inline script; "" = it has none
 }
 
 // Pages serves the files under dist.
 type Pages struct {
 	files  map[string]func() *file
 	panels map[string]string // content policy of the panel, by desk
+
+	// Nodes returns the web origins of the cluster's nodes, always in the same order; nil = pages reach only their own.
+	Nodes func() []string
 }
 
 // New returns the handler of all pages. origins has for each support desk the sites that may show its panel.
@@ -94,7 +131,27 @@ func read(name string) *file {
 	w, _ := gzip.NewWriterLevel(&small, gzip.BestCompression)
 	_, _ = w.Write(plain)
 	_ = w.Close() // a buffer accepts everything
-	return &file{kind: contentTypeOf(name), tag: hex.EncodeToString(sum[:12]), plain: plain, small: small.Bytes()}
+	return &file{
+		kind: contentTypeOf(name), tag: hex.EncodeToString(sum[:12]), plain: plain, small: small.Bytes(),
+		inline: inlineSource(name, plain),
+	}
+}
+
+// inlineSource returns the hash of a page's inline script as a source of a content policy, or "" without such a script.
+func inlineSource(name string, content []byte) string {
+	_, rest, found := bytes.Cut(content, []byte("<script>"))
+	if !found || path.Ext(name) != ".html" {
+		return ""
+	}
+	script, _, _ := bytes.Cut(rest, []byte("</script>"))
+	sum := sha256.Sum256(script)
+	return " 'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
+}
+
+// elementAlias answers a request for the element with a query, which sites add to avoid caches. Browsers would
+// otherwise run the element's code twice, once for each address.
+func elementAlias() *file {
+	return &file{kind: contentTypeOf(elementPath), tag: "alias", plain: []byte(`export * from "./element.js"`)}
 }
 
 // contentTypeOf returns the media type of a file. Go knows that of a manifest only where the system lists it.
@@ -125,6 +182,9 @@ func (p *Pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case name == "/":
 		redirect(w, strings.TrimPrefix(ChatPath, "/"))
 		return
+	case name == elementPath && r.URL.RawQuery != "":
+		elementAlias().serve(w, r, name, closed)
+		return
 	case p.files[name] != nil:
 	case strings.HasSuffix(name, "/"):
 		name += "index.html"
@@ -136,6 +196,9 @@ func (p *Pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if name == panelPath+"index.html" {
 		policy = cmp.Or(p.panels[r.URL.Query().Get("desk")], policy)
 	}
+	if dir, base := path.Split(name); p.Nodes != nil && base == "index.html" && slices.Contains(chatPages, dir) {
+		policy = withNodes(policy, p.Nodes())
+	}
 	p.files[name]().serve(w, r, name, policy)
 }
 
@@ -144,7 +207,10 @@ func (f *file) serve(w http.ResponseWriter, r *http.Request, name, policy string
 	h := w.Header()
 	h.Set("Content-Type", f.kind)
 	h.Set("Cache-Control", "no-cache") // the browser asks each time whether its copy is still the newest
-	h.Set("Content-Security-Policy", policy)
+	if strings.HasPrefix(name, hashedPath) {
+		h.Set("Cache-Control", "public, max-age=31536000, immutable")
+	}
+	h.Set("Content-Security-Policy", strings.Replace(policy, "script-src 'self'", "script-src 'self'"+f.inline, 1))
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Referrer-Policy", "no-referrer")
 	if strings.HasPrefix(name, "/lib/") || name == loaderPath { // pages of other origins may import these
@@ -152,12 +218,15 @@ func (f *file) serve(w http.ResponseWriter, r *http.Request, name, policy string
 		h.Set("Cross-Origin-Resource-Policy", "cross-origin")
 	}
 	h.Set("Vary", "Accept-Encoding")
-	body, tag := f.plain, `"`+f.tag+`"`
-	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") && len(f.small) < len(f.plain) {
-		body, tag = f.small, `"`+f.tag+`-gz"`
+	body, tag := f.plain, f.tag
+	if path.Ext(name) == ".html" { // its policy changes with the nodes, and a cache may keep the old header after a 304
+		tag += fmt.Sprintf("-%08x", crc32.ChecksumIEEE([]byte(policy)))
+	}
+	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") && f.small != nil && len(f.small) < len(f.plain) {
+		body, tag = f.small, tag+"-gz"
 		h.Set("Content-Encoding", "gzip")
 	}
-	h.Set("ETag", tag)
+	h.Set("ETag", `"`+tag+`"`)
 	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(body))
 }
 

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -26,6 +27,13 @@ func get(t *testing.T, p *Pages, path string, headers ...string) *httptest.Respo
 	return w
 }
 
+var scriptHash = regexp.MustCompile(` 'sha256-[\w+/]{43}='`)
+
+// withoutHash returns the content policy of an answer without the hash of the page's inline script.
+func withoutHash(h http.Header) string {
+	return scriptHash.ReplaceAllString(h.Get("Content-Security-Policy"), "")
+}
+
 func TestPages(t *testing.T) {
 	p := New(nil)
 	for path, kind := range map[string]string{
@@ -34,7 +42,7 @@ func TestPages(t *testing.T) {
 	} {
 		w := get(t, p, path, "Accept-Encoding: gzip, br")
 		h := w.Header()
-		if w.Code != http.StatusOK || !strings.HasPrefix(h.Get("Content-Type"), kind) || h.Get("Content-Security-Policy") != policyOf(path) {
+		if w.Code != http.StatusOK || !strings.HasPrefix(h.Get("Content-Type"), kind) || withoutHash(h) != policyOf(path) {
 			t.Errorf("%s: %d %v", path, w.Code, h)
 		}
 		var body io.Reader = w.Body
@@ -64,7 +72,7 @@ func TestPages(t *testing.T) {
 func TestEachPageHasItsPolicy(t *testing.T) {
 	p := New(nil)
 	for name := range p.files {
-		policy := get(t, p, name).Header().Get("Content-Security-Policy")
+		policy := withoutHash(get(t, p, name).Header())
 		isPage := strings.HasSuffix(name, "/index.html")
 		if !strings.HasPrefix(policy, "default-src 'none'; ") || strings.Contains(policy, "unsafe") ||
 			isPage && !strings.Contains(policy, "script-src 'self';") || strings.HasPrefix(name, "/lib/") && policy != closed {
@@ -127,5 +135,47 @@ func TestOnlyADesksSitesFrameThePanel(t *testing.T) {
 	}
 	if shared := get(t, p, loaderPath).Header().Get("Cross-Origin-Resource-Policy"); shared != "cross-origin" {
 		t.Errorf("other sites cannot load the loader: %q", shared)
+	}
+}
+
+func TestBrowsersKeepOnlyHashedFiles(t *testing.T) {
+	p, hashed := New(nil), 0
+	for name := range p.files {
+		want := "no-cache"
+		if strings.HasPrefix(name, hashedPath) {
+			want = "public, max-age=31536000, immutable"
+			hashed++
+		}
+		if got := get(t, p, name).Header().Get("Cache-Control"); got != want {
+			t.Errorf("%s has Cache-Control %q, want %q", name, got, want)
+		}
+	}
+	if hashed == 0 {
+		t.Error("no file has a hash in its name")
+	}
+}
+
+func TestChatPagesReachTheNodesOfTheCluster(t *testing.T) {
+	p := New(nil)
+	alone := get(t, p, ChatPath).Header().Get("ETag")
+	p.Nodes = func() []string {
+		return []string{"", "http://10.0.0.2:8080", "http://[::1]:8080", "http://a;script-src", "https://b.example"}
+	}
+	const nodes = "'self' http://10.0.0.2:8080 https://b.example"
+	for _, path := range chatPages {
+		directives := strings.Split(withoutHash(get(t, p, path).Header()), "; ")
+		for _, want := range []string{
+			"connect-src " + nodes + " ws://10.0.0.2:8080 wss://b.example", "img-src " + nodes + " blob:", "script-src 'self'",
+		} {
+			if !slices.Contains(directives, want) {
+				t.Errorf("%s lacks %q in %q", path, want, directives)
+			}
+		}
+	}
+	if policy := withoutHash(get(t, p, consolePath).Header()); policy != policies[consolePath] {
+		t.Errorf("the console has the policy %q", policy)
+	}
+	if again := get(t, p, ChatPath, "If-None-Match: "+alone); again.Code != http.StatusOK {
+		t.Errorf("a browser keeps the page with the policy of other nodes: %d", again.Code)
 	}
 }

@@ -101,16 +101,13 @@ func (a *App) rosterEntry() nodeEntry {
 	if a.maxConnections() > 0 {
 		n.Load = float64(n.Connections) / float64(a.maxConnections())
 	}
-	mqtt, ws := "mqtt", "ws"
+	mqtt := "mqtt"
 	if c.MQTT.TLS() {
 		mqtt = "mqtts"
 	}
-	if c.Web.TLS() {
-		ws = "wss"
-	}
 	n.MQTT = a.reachedBy("mqtt", c.Advertise.MQTT, mqtt, "")
 	n.MQTTS = a.reachedBy("mqtts", c.Advertise.MQTTS, "mqtts", "")
-	n.WS = a.reachedBy("web", c.Advertise.Web, ws, "/mqtt")
+	n.WS = a.webSocketURL()
 	if c.MQTT.TLS() {
 		n.MQTT, n.MQTTS = "", cmp.Or(n.MQTTS, n.MQTT)
 	}

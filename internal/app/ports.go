@@ -106,7 +106,7 @@ func (a *App) openWeb(o *Options) error {
 	}
 	trusted := prefixes(c.Listeners.Web.TrustedProxies)
 	ws := transport.NewWebSocketHandler(transport.WSConfig{
-		Origins: c.Listeners.Web.Origins, TrustedProxies: trusted, ReadLimit: readLimit(c),
+		Origins: c.Listeners.Web.Origins, NodeOrigins: a.otherOrigins, TrustedProxies: trusted, ReadLimit: readLimit(c),
 		QueueLimit: queueLimit(c), PerAddress: c.Limits.ConnectionsPerAddress, // behind a proxy, only it knows the client
 		Events: a.events, Refuse: api.Refuse, Refusals: a.refusals, Busy: a.broker.Busy,
 	}, a.broker.Serve, log)
@@ -128,7 +128,9 @@ func (a *App) openWeb(o *Options) error {
 	})
 	front := &api.Front{MQTT: ws, Polls: polls, API: h}
 	if c.Listeners.Web.Pages {
-		front.Pages = web.New(deskOrigins(c))
+		pages := web.New(deskOrigins(c))
+		pages.Nodes = a.allOrigins
+		front.Pages = pages
 	}
 	if c.Auth.Trust {
 		known := hostsOf(c, c.Listeners.Web.Bind)

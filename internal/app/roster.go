@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/internal/alert"
 	"github.com/madang-chat/madang/internal/clock"
 )
@@ -66,6 +67,8 @@ type roster struct {
 
 	mu     sync.Mutex
 	others map[string]receivedEntry
+	// origins has the last web origin of each other node. It outlasts the entry: the pages of a dead node need it.
+	origins map[string]string
 }
 
 type receivedEntry struct {
@@ -75,7 +78,7 @@ type receivedEntry struct {
 
 // newRoster returns a roster. self returns the current entry of this node.
 func newRoster(self func() nodeEntry) *roster {
-	return &roster{self: self, others: map[string]receivedEntry{}}
+	return &roster{self: self, others: map[string]receivedEntry{}, origins: map[string]string{}}
 }
 
 // Own returns the name and the encoded entry of this node.
@@ -97,6 +100,14 @@ func (r *roster) update(name string, data []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.others[name] = receivedEntry{n, clock.Now()}
+	r.origins[name] = transport.WebOrigin(n.WS)
+}
+
+// originOf returns the last web origin of another node, or "" if none is known.
+func (r *roster) originOf(name string) string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.origins[name]
 }
 
 // All returns all known nodes: this node first, the rest sorted by name.

@@ -47,8 +47,9 @@ function Main({ chat }: { chat: Chat }) {
       chat.on('notice', notice => { showNotice(app, chat, notice) }),
       chat.on('broadcast', broadcast => { showBroadcast(app, broadcast) }),
       chat.on('problem', problem => {
-        // The log-in screen says that a login has ended.
-        if (chat.status !== 'logged-out') app.ui.overlay.toast(() => explain(problem, app.texts.value))
+        // The log-in screen says that a login has ended, and the banner that there is no connection.
+        const isShown = chat.status === 'logged-out' || (problem.code === 'offline' && chat.status !== 'online')
+        if (!isShown) app.ui.overlay.toast(() => explain(problem, app.texts.value))
       }),
     ]
     return () => { for (const stop of stops) stop() }
@@ -56,6 +57,7 @@ function Main({ chat }: { chat: Chat }) {
   return (
     <div class={`page ${id ? 'page-room' : 'page-rooms'}${hasList ? '' : ' page-one-room'}`}>
       {status === 'offline' && <div class="banner" role="status">{t.offline}</div>}
+      {status === 'connecting' && <div class="connecting" role="status">{t.connecting}</div>}
       {hasList && <Rooms chat={chat} />}
       {id ? <RoomView key={id} chat={chat} room={chat.room(id)} /> : <section class="room room-none"><Mark /><p>{t.chooseRoom}</p></section>}
     </div>

@@ -6,11 +6,13 @@ import { useContext } from 'preact/hooks'
 import { Ui, type Place } from '../ui/context'
 import { Notifier } from './notify'
 import type { Route } from '../ui/route'
+import { SavedRooms } from '../ui/saved-rooms'
 import { Session } from '../ui/session'
 import { withPageTexts, type Texts } from './texts'
 
 export class AppState {
   readonly ui: Ui
+  readonly saved: SavedRooms
   readonly session: Session
   readonly notifier: Notifier
   readonly texts: ReadonlySignal<Texts>
@@ -18,7 +20,8 @@ export class AppState {
   // The app's shortcuts listen to keys, which is the window or the shadow root.
   constructor(place: Place, readonly route: Route, readonly keys: EventTarget, worker?: PushOptions['worker']) {
     this.ui = new Ui(place)
-    this.session = new Session(this.ui, route)
+    this.saved = new SavedRooms(place.scope)
+    this.session = new Session(this.ui, route, this.saved)
     this.texts = computed(() => withPageTexts(this.ui.texts.value))
     this.notifier = new Notifier(route, this.texts, worker)
   }

@@ -20,7 +20,7 @@ const sheet = new CSSStyleSheet()
 sheet.replaceSync(box + base + styles)
 
 export class MadangChatElement extends HTMLElement {
-  static readonly observedAttributes = ['url', 'room', 'token', 'lang']
+  static readonly observedAttributes = ['url', 'room', 'token', 'lang', 'save-rooms']
 
   readonly #root = this.attachShadow({ mode: 'open' })
   #app: AppState | undefined
@@ -30,6 +30,8 @@ export class MadangChatElement extends HTMLElement {
   #extensions: Extensions = {}
   #usedToken: string | null = null
   #language: string | undefined               // the attribute lang as it was last applied
+  #savesRooms = false                         // the attribute save-rooms at the start of the app
+  #isReading = false                          // the app waits for its saved rooms
   #isInUse = false                            // the last click or focus was in this element
 
   constructor() {
@@ -59,7 +61,7 @@ export class MadangChatElement extends HTMLElement {
     this.#planUpdate()
   }
 
-  // logOut closes the connection, and deletes the user's drafts and unsent messages from the browser.
+  // logOut closes the connection, and deletes the user's drafts, unsent messages and saved rooms from the browser.
   async logOut(): Promise<void> { await this.#app?.session.leave() }
 
   connectedCallback(): void { this.#planUpdate() }
@@ -71,9 +73,11 @@ export class MadangChatElement extends HTMLElement {
 
   #update(): void {
     const url = new URL(this.getAttribute('url') || scriptNode, document.baseURI).href.replace(/\/$/, '')
-    if (!this.isConnected || this.#app?.ui.place.url !== url) this.#stop()
+    const hasChanged = this.#app?.ui.place.url !== url || this.#savesRooms !== this.hasAttribute('save-rooms')
+    if (!this.isConnected || hasChanged) this.#stop()
     if (!this.isConnected) return
     const app = this.#app ??= this.#start(url)
+    if (this.#isReading) return
     app.route.onlyRoom.value = this.getAttribute('room') ?? ''
     if (this.#language !== this.lang) app.ui.language.value = this.lang || preferredLanguage()
     this.#language = this.lang
@@ -88,7 +92,17 @@ export class MadangChatElement extends HTMLElement {
     const note = (event: Event) => { this.#isInUse = event.composedPath().includes(this) }
     document.addEventListener('pointerdown', note, options)
     document.addEventListener('focusin', note, options)
-    return new AppState({ url, scope: `${url}:`, mayFocus: () => this.#isInUse }, new Route(`${url}/chat/`), this.#root)
+    const app = new AppState({ url, scope: `${url}:`, mayFocus: () => this.#isInUse }, new Route(`${url}/chat/`), this.#root)
+    this.#isReading = this.#savesRooms = this.hasAttribute('save-rooms')
+    if (this.#savesRooms) void this.#readRooms(app)
+    return app
+  }
+
+  async #readRooms(app: AppState): Promise<void> {
+    await app.saved.load()
+    if (this.#app !== app) return
+    this.#isReading = false
+    this.#update()
   }
 
   #stop(): void {
@@ -111,7 +125,7 @@ export class MadangChatElement extends HTMLElement {
     this.#identity = identity
     if (this.#login) session.host(this.#login)
     else if (token === null) session.resume()
-    else session.host(token ? this.#tokenLogin : null, subjectOf(token))
+    else session.host(token ? this.#tokenLogin : null, subjectOf(token), subjectOf(token) && identityOf(token))
   }
 
   // The broker names the user. With an expiry of 0 the library asks for the current token at each connection.

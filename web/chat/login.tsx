@@ -49,6 +49,9 @@ export function LogIn({ ended }: { ended: boolean }) {
     }
   }, [])
 
+  // MQTT.js loads while the user types. The library reports a failure later.
+  useEffect(() => { if (ways.value) import('mqtt').catch(() => undefined) }, [ways.value])
+
   const submit = async (event: SubmitEvent) => {
     event.preventDefault()
     if (busy.value) return
@@ -72,7 +75,7 @@ export function LogIn({ ended }: { ended: boolean }) {
     signingUp.value = !signingUp.value
   }
 
-  if (!ways.value) return <div class="log-in"><Mark />{problem.value && <p role="alert">{problem.value}</p>}</div>
+  if (!ways.value) return <div class="log-in"><Mark />{problem.value ? <p role="alert">{problem.value}</p> : <p role="status">{t.connecting}</p>}</div>
   const { password, register, guest } = ways.value
   const form = password === 'any' ? 'trial' : password === 'none' ? 'none' : signingUp.value ? 'sign-up' : 'log-in'
   const title = { trial: t.welcome, none: t.welcome, 'log-in': t.logIn, 'sign-up': t.signUp }[form]

@@ -19,10 +19,25 @@ function showUnread({ badge }: Unread): void {
   if ('setAppBadge' in navigator) navigator.setAppBadge(badge).catch(() => undefined) // only an installed page has a badge
 }
 
-const app = new AppState({ url, scope: '', mayFocus: () => true }, new HashRoute(), window, workerAddress())
+const worker = workerAddress()
+const app = new AppState({ url, scope: '', mayFocus: () => true }, new HashRoute(), window, worker)
+
+// The worker saves the page for later starts. Its downloads wait for the first connection, which they would slow down.
+// Plain http has no workers, and a private window may refuse them.
+effect(() => {
+  const chat = app.session.chat.value
+  const stop = chat?.on('change', () => {
+    if (chat.status !== 'online') return
+    stop?.()
+    if ('serviceWorker' in navigator) navigator.serviceWorker.register(worker as string).catch(() => undefined)
+  })
+  return stop
+})
 
 effect(() => { document.documentElement.lang = app.texts.value.code })
 followPasswordLink(app.ui, (user, password) => app.session.enter(user, password), () => {
-  app.session.resume()
-  render(<App app={app} onUnread={showUnread} />, document.body.appendChild(document.createElement('main')))
+  void app.saved.load().then(() => {
+    if (!app.session.isAlive) app.session.resume() // a password link or another tab may have logged in
+    render(<App app={app} onUnread={showUnread} />, document.body.appendChild(document.createElement('main')))
+  })
 })

@@ -2,7 +2,6 @@
 import type { Chat, Room } from '@madang/chat'
 import { useSignal, type Signal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
-import { useValue } from '../ui/live'
 import { useApp } from './context'
 import type { Panel } from './panel-frame'
 
@@ -11,39 +10,54 @@ const mostUnreadAtEnd = 50 // with more unread messages, the room opens at the f
 export interface Progress {
   line: number // the place of the line "new messages", which stays while the read mark moves on
   isLoaded: boolean
+  hasPreview?: boolean // until it is loaded, the timeline may have saved messages, which end at the newest known one
   problem?: unknown
 }
 
 export interface Opening extends Progress {
-  wasOffline: boolean // the timeline has the messages of an earlier visit until it is loaded
-retry: () => void
+  retry: () => void
 }
 
-// useOpening waits for the list of rooms, which has the read marks. The caller must render at each change of the room.
+// useOpening asks for the timeline at once, so that the request goes out with the first packets of a connection.
+// The read marks come with the list of rooms, and may then move the timeline. The caller must render at each change of the room.
 export function useOpening(chat: Chat, room: Room): Opening {
   const { target } = useApp().route
-  const status = useValue(chat, c => c?.status)
-  const isListed = status !== 'connecting'
   const state = useSignal<Progress>({ line: 0, isLoaded: false })
   const tries = useSignal(0)
   const retry = () => { tries.value++ }
-  const wasOffline = useRef(false)
-  wasOffline.current ||= status === 'offline'
 
   useEffect(() => {
-    if (!isListed) return undefined
-    let hasLeft = false
+    const left = new AbortController()
+    const { timeline } = room
     const wanted = target.peek()?.room === room.id ? target.peek()?.seq : undefined
-    const line = room.unread > 0 ? room.readUntil : 0
-    const finish = (problem?: unknown) => { if (!hasLeft) state.value = { line, isLoaded: !problem, problem } }
-    state.value = { line, isLoaded: false }
-    if (room.markedUnread) room.markRead(room.readUntil) // the feed moves no mark while the flag is set
-    room.timeline.open(wanted ?? (room.unread > mostUnreadAtEnd ? room.readUntil : undefined)).then(() => { finish() }, finish)
-    return () => {
-      hasLeft = true
-      room.timeline.close()
+    const findStart = () => wanted ?? (chat.status === 'online' && room.unread > mostUnreadAtEnd ? room.readUntil : undefined)
+    const begin = (start: number | undefined) => {
+      state.value = { line: room.unread > 0 ? room.readUntil : 0, isLoaded: false, hasPreview: start === undefined }
     }
-  }, [room, isListed, tries.value])
+    const open = async () => {
+      const guess = findStart()
+      begin(guess)
+      const listed = untilOnline(chat, left.signal).then(() => {
+        left.signal.throwIfAborted()
+        const start = findStart()
+        begin(start)
+        if (room.markedUnread) room.markRead(room.readUntil) // the feed moves no mark while the flag is set
+        return start
+      })
+      const opened = timeline.open(guess)
+      await Promise.allSettled([listed, opened])
+      const [start] = await Promise.all([listed, opened])
+      left.signal.throwIfAborted()
+      if (start === undefined) await timeline.newer() // it waits until the node's page has replaced the saved messages
+      else if (start !== guess) await timeline.open(start)
+    }
+    const finish = (problem?: unknown) => { if (!left.signal.aborted) state.value = { line: state.peek().line, isLoaded: !problem, problem } }
+    open().then(() => { finish() }, finish)
+    return () => {
+      left.abort()
+      timeline.close()
+    }
+  }, [room, tries.value])
 
   // A former member may have lost access, as in a deleted room. A new member has gained it.
   const isMember = room.role !== undefined
@@ -53,7 +67,21 @@ export function useOpening(chat: Chat, room: Room): Opening {
     wasMember.current = isMember
   }, [isMember])
 
-  return { ...state.value, wasOffline: wasOffline.current, retry }
+  return { ...state.value, retry }
+}
+
+// untilOnline also returns when the signal aborts.
+function untilOnline(chat: Chat, signal: AbortSignal): Promise<void> {
+  return new Promise(resolve => {
+    const check = () => {
+      if (chat.status !== 'online' && !signal.aborted) return
+      stop()
+      resolve()
+    }
+    const stop = chat.on('change', check)
+    signal.addEventListener('abort', check)
+    check()
+  })
 }
 
 // useTarget loads the wanted message, and the feed scrolls to it. An answer that only its thread has opens that thread.

@@ -22,6 +22,7 @@ import { SidePanel } from './side-panel'
 export function RoomView({ chat, room }: { chat: Chat; room: Room }) {
   const { route, session } = useApp()
   const me = useValue(chat, c => c?.me.id) ?? ''
+  const isOffline = useValue(chat, c => c?.status === 'offline')
   useChanges(room)
   useChanges(room.timeline)
   const t = useTexts()
@@ -40,7 +41,7 @@ export function RoomView({ chat, room }: { chat: Chat; room: Room }) {
   useEffect(() => { if (sent.peek() > 0 && room.timeline.hasNewer) sent.value++ }, [opening.isLoaded])
 
   if (opening.problem) return <Unavailable chat={chat} opening={opening} />
-  const hasFeed = room.timeline.messages.length > 0 && (opening.isLoaded || opening.wasOffline)
+  const hasFeed = room.timeline.messages.length > 0 && (opening.isLoaded || isOffline || opening.hasPreview)
   return (
     <>
       <section ref={section} class="room" aria-label={titleOf(chat, room, t)}>
@@ -48,7 +49,7 @@ export function RoomView({ chat, room }: { chat: Chat; room: Room }) {
         {me && <AnnouncementBar chat={chat} room={room} />}
         <Pins chat={chat} room={room} jump={seq => { actions.jump(seq) }} />
         {hasFeed
-          ? <Feed sent={sent} target={route.target} actions={actions} view={room.timeline} language={t.code} line={opening.line} />
+          ? <Feed sent={sent} target={route.target} actions={actions} view={room.timeline} language={t.code} line={opening.line} isLoading={!opening.isLoaded} />
           : <Empty chat={chat} room={room} isLoaded={opening.isLoaded} />}
         {session.isTrial.value && room.online < 2 && !room.peer && <Alone />}
         {opening.isLoaded && <Announcer view={room.timeline} me={me} />}

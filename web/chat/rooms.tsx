@@ -60,7 +60,9 @@ function OwnRooms({ chat }: { chat: Chat }) {
   const { active, archived } = sectionsOf(chat)
   const unread = archived.reduce((sum, room) => sum + room.unread, 0)
   const rows = (rooms: typeof active) => rooms.map(room => <RoomRow key={room.id} chat={chat} room={room} hasMenu={hasMenu} />)
-  if (chat.status === 'connecting') return <div class="nothing"><p role="status">{t.connecting}</p></div>
+  if (chat.status !== 'online' && chat.rooms.length === 0) {
+    return <div class="nothing"><p role="status">{chat.status === 'offline' ? t.roomsLoadWhenOnline : t.loadingPart}</p></div>
+  }
   return (
     <nav class="list own-rooms" aria-label={t.rooms}>
       <NotifyOffer chat={chat} />

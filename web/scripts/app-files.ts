@@ -1,30 +1,67 @@
-// A Vite plugin that adds the service workers, and the files with which the chat page installs as an app.
+// Vite plugins that add files and tags to a build.
 import { build, type Plugin, type Rolldown } from 'vite'
 
-const source = (path: string) => new URL(`../${path}`, import.meta.url).pathname
-
-const workers = { 'lib/push-worker.js': 'client/src/push/worker.ts', 'chat/worker.js': 'chat/worker.ts' }
+export const source = (path: string): string => new URL(`../${path}`, import.meta.url).pathname
 
 // bundle returns a script without imports. Such a script runs as a classic worker, by importScripts, and as a module.
-export async function bundle(entry: string): Promise<string> {
+async function bundle(entry: string): Promise<string> {
   const [result] = await build({
     configFile: false,
     publicDir: false,
     logLevel: 'warn',
     resolve: { tsconfigPaths: true },
-    build: { write: false, target: 'es2022', lib: { entry, formats: ['iife'], name: 'madangWorker' } },
+    build: { write: false, target: 'es2022', lib: { entry: source(entry), formats: ['iife'], name: 'madangWorker' } },
   }) as [Rolldown.RolldownOutput]
   return result.output[0].code
 }
 
-export const appFiles: Plugin = {
-  name: 'app-files',
+// worker adds a service worker.
+export const worker = (entry: string, fileName: string): Plugin => ({
+  name: 'worker',
   async generateBundle() {
-    for (const [fileName, entry] of Object.entries(workers)) {
-      this.emitFile({ type: 'asset', fileName, source: await bundle(source(entry)) })
+    this.emitFile({ type: 'asset', fileName, source: await bundle(entry) })
+  },
+})
+
+// copies adds files of a directory as they are. Without names, it adds all.
+export const copies = (from: string, to: string, names?: string[]): Plugin => ({
+  name: 'copies',
+  async generateBundle() {
+    for (const name of names ?? await this.fs.readdir(source(from))) {
+      this.emitFile({ type: 'asset', fileName: `${to}/${name}`, source: await this.fs.readFile(source(`${from}/${name}`)) })
     }
-    for (const name of await this.fs.readdir(source('chat/install'))) {
-      this.emitFile({ type: 'asset', fileName: `chat/${name}`, source: await this.fs.readFile(source(`chat/install/${name}`)) })
-    }
+  },
+})
+
+// imports replaces Vite's preload helper by a function of ui/hashed-files.ts. After a failed import, Vite's helper
+// dispatches vite:preloadError on the window, and sites that are built with Vite often reload at that event.
+export const imports = (helper: 'importInPage' | 'importInSite'): Plugin => ({
+  name: 'imports',
+  enforce: 'pre',
+  load: id => id.includes('vite/preload-helper') ? `export { ${helper} as __vitePreload } from '${source('ui/hashed-files.ts')}'` : undefined,
+})
+
+// recovery puts ui/recovery.ts into a page, before the tags that load files.
+export const recovery: Plugin = {
+  name: 'recovery',
+  transformIndexHtml: {
+    order: 'post',
+    async handler(html) {
+      const script = (await bundle('ui/recovery.ts')).trim()
+      return html.replace('</title>', () => `</title>\n    <script>${script}</script>`)
+    },
+  },
+}
+
+// offlineList lists in the chat page the files that its service worker saves. The emoji data are too large for that.
+export const offlineList: Plugin = {
+  name: 'offline-list',
+  transformIndexHtml: {
+    order: 'post',
+    handler(_, { bundle = {} }) {
+      const files = Object.values(bundle).filter(({ fileName, name }) => fileName.startsWith('lib/hashed/') && name !== 'emoji')
+      const content = files.map(({ fileName }) => `../${fileName}`).sort().join(' ')
+      return [{ tag: 'meta', attrs: { name: 'madang-files', content }, injectTo: 'head' }]
+    },
   },
 }

@@ -258,8 +258,8 @@ test('the picker loads on demand and searches in both languages, and reactions s
 })
 
 test('a picker that cannot load says so and offers the common emoji', async (t) => {
-  const { page } = await group(t, 'unloaded', ['una'])
-  await page.route('**/emoji-picker.js', (route) => route.abort())
+  const { page } = await group(t, 'unloaded', ['una'], { serviceWorkers: 'block' })
+  await page.route('**/emoji-picker-*.js', (route) => route.abort())
   await button(page, 'Emoji').click()
   await page.getByText('Couldn’t load all emoji').waitFor()
   await button(page, '🎉').click()

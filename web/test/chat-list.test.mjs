@@ -160,8 +160,8 @@ test('"+" makes a group with members, a direct room and saved messages, and list
 })
 
 test('the page says so if the code of a dialog or of the search cannot be loaded', async () => {
-  const page = await browser.enter('Lea')
-  await page.route(/parts\/(dialogs|search)\.js/, (route) => route.abort())
+  const page = await browser.enter('Lea', { serviceWorkers: 'block' })
+  await page.route(/hashed\/(dialogs|search)-/, (route) => route.abort())
   await fromPlus(page, 'New group')
   await page.locator('.toast', { hasText: 'Couldn’t load this.' }).waitFor()
   await page.getByRole('searchbox').fill('lobby')

@@ -321,7 +321,7 @@ test('a denied permission, plain http and an iPhone outside the home screen expl
   }
 })
 
-test('the page installs as an app, and its worker keeps no copy of it', async () => {
+test('the page installs as an app, and starts from its worker', async () => {
   const page = await enterWithPush('Oli')
   const devtools = await browser.context.newCDPSession(page)
   assert.deepEqual((await devtools.send('Page.getInstallabilityErrors')).installabilityErrors, [])
@@ -336,8 +336,7 @@ test('the page installs as an app, and its worker keeps no copy of it', async ()
     assert.equal(`${header.getUint32(16)}x${header.getUint32(20)}`, sizes, src)
   }
 
-  assert.equal((await page.reload()).fromServiceWorker(), false)
-  assert.deepEqual(await page.evaluate(() => window.caches.keys()), [])
+  assert.equal((await page.reload()).fromServiceWorker(), true)
   await assert.rejects(page.evaluate(() => window.navigator.serviceWorker.register('worker.js')), /TrustedScriptURL/)
   await assert.rejects(page.evaluate(() => window.trustedTypes.createPolicy('madang-worker', {})), /already exists/)
   browser.faults.length = 0

@@ -269,7 +269,7 @@ test('a narrow page shows the newest pin, and closes a panel for a link to a mes
   const older = await room.post('older pin')
   const newer = await room.post('newer pin')
   for (const { seq } of [older, newer]) await room.moderation.pin(seq, true)
-  const page = await browser.enter('ray', { hash: '#pins', viewport: { width: 768, height: 800 } })
+  const page = await browser.enter('ray', { hash: '#pins', viewport: { width: 768, height: 800 }, serviceWorkers: 'block' })
   await page.locator('.pins', { hasText: 'newer pin' }).click()
   await page.locator('.pins', { hasText: 'older pin' }).waitFor()
   await button(page, 'Threads').click()
@@ -279,7 +279,7 @@ test('a narrow page shows the newest pin, and closes a panel for a link to a mes
   await room.clear()
   await page.locator('.pins').waitFor({ state: 'detached' })
 
-  await page.route('**/lib/parts/panels.js', (request) => request.abort())
+  await page.route('**/lib/hashed/panels-*.js', (request) => request.abort())
   await page.reload()
   await button(page, 'Threads').click()
   await page.getByText('Couldn’t load this panel.').waitFor()

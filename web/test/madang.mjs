@@ -27,7 +27,7 @@ export async function freePort() {
 
 // start returns a running node. kill ends it as a crash does, run starts it again with the same data and ports.
 // fill gets the data directory and the URL before the first start.
-export async function start({ set = [], env = {}, config, dev = true, clusterPort, fill } = {}) {
+export async function start({ set = [], env = {}, config, dev = true, clusterPort, fill, binary: program = binary } = {}) {
   const dir = await mkdtemp(join(tmpdir(), 'madang-web-'))
   const [mqtt, web, ops, cluster] = await Promise.all([freePort(), freePort(), freePort(), clusterPort ?? freePort()])
   const url = `http://127.0.0.1:${web}`
@@ -45,7 +45,7 @@ export async function start({ set = [], env = {}, config, dev = true, clusterPor
     dir, url, ops: `http://127.0.0.1:${ops}`, mqtt: `mqtt://127.0.0.1:${mqtt}`,
     get log() { return log },
     async run() {
-      child = spawn(binary, args, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...env } })
+      child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...env } })
       const ended = once(child, 'exit')
       for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => { log += text })
       for (;;) {

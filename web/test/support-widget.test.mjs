@@ -8,6 +8,7 @@ import { TextEncoder } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { SignJWT } from 'jose'
 import { start } from './madang.mjs'
+import { sizesOf, sumOf } from './page-files.mjs'
 import { bubble, button, checkAccess, say } from './people.mjs'
 import { addOperator, answer, changeTicket, conversationOf, deskAdmin, launcher, member, openPages, openPanel, screenshot, startShop } from './support.mjs'
 import { shows, until } from './until.mjs'
@@ -54,16 +55,9 @@ async function joined(chat, conversation) {
 
 test('the loader has at most 2 kB, and the panel 80 kB beside MQTT.js', async () => {
   const dist = new URL('../dist/support/', import.meta.url)
-  const sizes = new Map()
-  const add = async (file) => {
-    if (sizes.has(file.href)) return
-    const text = await readFile(file)
-    sizes.set(file.href, gzipSync(text, { level: 9 }).length)
-    for (const [, next] of String(text).matchAll(/(?:from|import|href=|src=)\s*"(\.[^"]+)"/g)) await add(new URL(next, file))
-  }
-  await add(new URL('panel/index.html', dist))
-  assert.ok([...sizes.keys()].some((name) => name.endsWith('/lib/madang-chat.js')))
-  const panel = [...sizes.values()].reduce((sum, size) => sum + size)
+  const sizes = await sizesOf('support/panel')
+  assert.ok([...sizes.keys()].some((name) => name.startsWith('panel-')))
+  const panel = sumOf(sizes)
   assert.ok(panel <= 80_000, `the panel has ${panel} bytes`)
   const loader = gzipSync(await readFile(new URL('loader.js', dist)), { level: 9 }).length
   assert.ok(loader <= 2000, `the loader has ${loader} bytes`)

@@ -24,6 +24,7 @@ interface Props {
   actions: Actions
   language: string
   line: number                   // the "new messages" line stands below this seq; 0 for no line
+  isLoading?: boolean            // the view may lack the newest messages, so the read mark stays
   sent: Signal<number>           // the composer's count of sent messages; the feed scrolls to its end when the count rises
   target?: Signal<Target | null> // the feed scrolls there as soon as the view has the message, and then clears it
 }
@@ -153,9 +154,9 @@ export class Feed extends Component<Props, State> {
         if (row) this.scrollTo(row, 0.5)
         actions.ui.offerFocus(row)
       })
-    } else if (this.atStart && messages.length) {
+    } else if (this.atStart && messages.length && !this.props.isLoading) {
       this.atStart = false
-      const first = line > 0 && this.scroller.current?.querySelector('.new-line')
+      const first = line > 0 && this.state.last === null && this.scroller.current?.querySelector('.new-line')
       if (first && first.getBoundingClientRect().top < (this.scroller.current?.getBoundingClientRect().top ?? 0)) this.scrollTo(first, 0)
     }
   }
@@ -220,6 +221,7 @@ this.loading = false
   private readonly markRead = (): void => {
     this.reading ||= window.setTimeout(() => {
       this.reading = 0
+      if (this.props.isLoading) return
       if (this.props.actions.room.role && this.isOnScreen && !document.hidden && document.hasFocus()) this.moveMark()
     }, 300)
   }

@@ -5,12 +5,15 @@ import type { Ui } from './context'
 import { keepInTab, keptInTab } from './memory'
 import { userFor } from './names'
 import type { Route } from './route'
+import type { SavedRooms } from './saved-rooms'
 import { SharedLogin, type TabLogin } from './shared-login'
 
 export type LoginSource = (last?: Login) => Promise<Login | null>
 
 // With this storage each login is a new device. Two logins of one device would replace each other's renewal secret.
 const noStorage: Storage = { length: 0, key: () => null, getItem: () => null, setItem() {}, removeItem() {}, clear() {} }
+
+const sharedLogin = 'shared' // in the saved rooms, the name of the login that the form has stored for all tabs
 
 export class Session {
   readonly chat = signal<Chat | null>(null)
@@ -24,7 +27,7 @@ export class Session {
   private readonly url: string
   private readonly trialKey: string
 
-  constructor(private readonly ui: Ui, private readonly route: Route) {
+  constructor(private readonly ui: Ui, private readonly route: Route, private readonly saved?: SavedRooms) {
     this.url = ui.place.url
     this.trialKey = `${ui.place.scope}trial`
     this.login = new SharedLogin(this.url, `${ui.place.scope}login`, {
@@ -40,11 +43,14 @@ export class Session {
     void this.disconnect()
     this.isHosted.value = false
     const stored = this.login.stored()
+    const hasEnded = stored === undefined || Date.now() >= (stored?.renewal_expires_at ?? Infinity)
+    if (hasEnded && this.saved?.owner?.login === sharedLogin) void this.saved.forget()
     if (stored !== undefined) this.start(stored, keptInTab(this.trialKey) !== null)
   }
 
   // host connects with the logins of the host page. Without a source the app waits for one.
-  host(source: LoginSource | null, user = ''): void {
+  // If the rooms were saved under the same identity, they show before the node has named the user. It must contain no secret.
+  host(source: LoginSource | null, user = '', identity = ''): void {
     void this.disconnect()
     this.login.current = null
     this.isHosted.value = true
@@ -58,7 +64,9 @@ export class Session {
       if (next?.user) this.hostedUser = next.user
       return next
     }
-    const chat: Chat = connect({ url: this.url, login })
+    const owner = identity && this.saved?.owner?.login === identity ? { user: this.saved.owner.user } : {}
+    const chat: Chat = connect({ url: this.url, login, ...owner, ...this.saved?.optionsFor(identity) })
+    chat.on('problem', ({ isRevoked }) => { if (isRevoked && this.chat.value === chat) void this.saved?.forget() })
     this.chat.value = chat
   }
 
@@ -98,7 +106,7 @@ export class Session {
   close(): void {
     this.isClosed = true
     this.login.close()
-    void this.disconnect()
+    void this.disconnect().then(() => this.saved?.close())
   }
 
   // start connects as the user whose login is given, or as a guest. It does nothing if the answer to a form came too late.
@@ -110,16 +118,18 @@ export class Session {
     keepInTab(this.trialKey, isTrial ? 'yes' : null)
     this.isTrial.value = isTrial
     this.isGuest.value = first === null
-    const chat = connect({ url: this.url, login: this.login.source() })
+    const known = first && { user: first.user, ...this.saved?.optionsFor(isTrial ? '' : sharedLogin) }
+    const chat = connect({ url: this.url, login: this.login.source(), ...known })
     chat.on('problem', problem => { if (chat.status === 'logged-out' && this.chat.value === chat) this.endLogin(problem) })
     return this.chat.value = chat
   }
 
-  // endLogin drops a login that the node has refused. A revocation before its expiry deletes the user's texts too.
-  // Otherwise they stay for the next login.
+  // endLogin drops a login that the node has refused, and its saved rooms. A revocation before its expiry deletes the user's
+  // drafts and unsent messages too. Otherwise they stay for the next login.
   private endLogin({ isRevoked }: Problem): void {
     const login = this.login.current
     this.login.drop()
+    void this.saved?.forget()
     if (!login || !isRevoked || Date.now() >= (login.renewal_expires_at ?? 0)) return
     this.route.go('')
     void this.clearStorage(login.user)
@@ -144,7 +154,7 @@ export class Session {
     this.isTrial.value = false
     this.route.go('')
     if (chat?.me.id) this.ui.drafts.clear(chat.me.id)
-    await Promise.all([chat?.forget(), user && this.clearStorage(user), this.disconnect()])
+    await Promise.all([this.saved?.forget(), chat?.forget(), user && this.clearStorage(user), this.disconnect()])
   }
 
   // clearStorage deletes the drafts and unsent messages of a user. A chat that could not log in does not know its user,

@@ -29,10 +29,13 @@ export class SharedLogin {
   current: TabLogin | null = null
   private isInTab = false
   private channel: BroadcastChannel | undefined
+  private releaseLock: (() => void) | undefined
 
   constructor(private readonly url: string, private readonly key: string, private readonly others?: OtherTabs) {
     this.channel = new BroadcastChannel(`madang-chat:${this.key}`)
     this.channel.onmessage = ({ data }: MessageEvent<Note>) => { this.receive(data) }
+    const closed = new Promise<void>(resolve => { this.releaseLock = resolve })
+    if ('locks' in navigator) navigator.locks.request(this.lockName, { mode: 'shared' }, () => closed).catch(() => undefined)
   }
 
   // stored returns the login of this tab or else of the browser: null for a guest, and undefined before a login.
@@ -71,9 +74,9 @@ export class SharedLogin {
         this.store()
         this.announce()
       },
-      sync: () => {
+      sync: async () => {
         this.announce()
-        return new Promise(resolve => setTimeout(resolve, answerTime))
+        if (this.isInTab || await this.mayHaveOtherTabs()) await new Promise(resolve => setTimeout(resolve, answerTime))
       },
     })
   }
@@ -81,6 +84,15 @@ export class SharedLogin {
   close(): void {
     this.channel?.close()
     this.channel = undefined
+    this.releaseLock?.()
+  }
+
+  private get lockName(): string { return `madang-chat:${this.key}` }
+
+  // mayHaveOtherTabs counts the holders of a lock that each tab takes. Plain http has no locks.
+  private async mayHaveOtherTabs(): Promise<boolean> {
+    const locks = 'locks' in navigator ? await navigator.locks.query().catch(() => undefined) : undefined
+    return locks?.held?.filter(({ name }) => name === this.lockName).length !== 1
   }
 
   private receive(note: Note): void {

@@ -34,6 +34,7 @@ export const en = {
   publicRooms: 'Public rooms',
   people: 'People',
   nothingFound: (words: string) => `No results for “${words}”.`,
+  roomsLoadWhenOnline: 'Your chats will load when you’re connected.',
   noRooms: 'No chats yet.',
   findRooms: 'Browse public rooms',
   members: (n: number) => count(n, 'member', 'members'),

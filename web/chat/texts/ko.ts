@@ -33,6 +33,7 @@ export const ko: Texts = {
   publicRooms: '공개 채팅방',
   people: '사람',
   nothingFound: words => `‘${words}’ 검색 결과가 없습니다.`,
+  roomsLoadWhenOnline: '연결되면 채팅방 목록을 불러옵니다.',
   noRooms: '아직 참여한 채팅방이 없습니다.',
   findRooms: '공개 채팅방 둘러보기',
   members: n => `멤버 ${number(n)}명`,

@@ -96,7 +96,7 @@ function Workplace({ chat }: { chat: Chat }) {
           <AccountButton />
         </nav>
         {!desk.isLoaded.value
-          ? <div class="nothing screen"><h1>{problem ? explain(problem, t) : t.loadingPart}</h1></div>
+          ? <div class="nothing screen"><h1>{problem ? explain(problem, t) : isOffline ? t.problem.offline : t.loadingPart}</h1></div>
           : screen ?? <><Lists words={words} />{id ? <Conversation key={id} id={id} /> : <div class="nothing talk"><Mark /><p>{t.choose}</p></div>}</>}
       </div>
     </DeskContext.Provider>

@@ -95,7 +95,7 @@ export function Conversation({ id }: { id: string }) {
         </Header>
         {isLoaded
           ? <><Feed sent={sent} view={transcript} actions={actions} target={route.target} language={t.code} line={0} /><Announcer view={transcript} me={me} /></>
-          : <p class="nothing" role="status">{t.loadingPart}</p>}
+          : <p class="nothing" role="status">{isOnline ? t.loadingPart : t.problem.offline}</p>}
         <Reach key={id} id={id} />
         <Answer id={id} room={room} intent={intent} sent={sent} />
       </section>

@@ -15,6 +15,7 @@ export function LogIn({ hasEnded }: { hasEnded: boolean }) {
   const problem = useSignal(hasEnded ? t.loggedOut : '')
   useEffect(() => {
     document.title = t.inbox
+    import('mqtt').catch(() => undefined) // it loads while the operator types; the library reports a failure later
     accounts(app.ui.place.url).then(({ password }) => { needsPassword.value = password !== 'any' }, () => undefined) // the login says why
   }, [])
 

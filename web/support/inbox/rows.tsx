@@ -10,7 +10,7 @@ import { shortTime } from '../../ui/time'
 import { deskRoom, jobUser, roomOf, type Ticket } from '../wire'
 import { useApp, useDesk, useTexts } from './context'
 import { conversationOf, fieldsOf, isActive, isVisitor, textIn } from './desk'
-import { usePages, usePreviews, type Pages } from './loading'
+import { useIsOnline, usePages, usePreviews, type Pages } from './loading'
 import { lineOf, signedName, visitorName } from './visitor'
 
 const rowsPerPage = 50
@@ -109,11 +109,12 @@ export function FoundRows({ query }: { query: string }) {
 
 function Paged({ pages: { status, problem, more }, rows, none }: { pages: Pages; rows: ComponentChildren[]; none: string }) {
   const t = useTexts()
+  const waiting = useIsOnline() ? t.loadingPart : t.problem.offline
   return (
     <>
       {rows.length > 0 && <ul>{rows}</ul>}
       {status === 'failed' && <p class="problem" role="alert">{explain(problem, t)}</p>}
-      {rows.length === 0 && status !== 'failed' && !more && <p class="nothing" role="status">{status === 'loading' ? t.loadingPart : none}</p>}
+      {rows.length === 0 && status !== 'failed' && !more && <p class="nothing" role="status">{status === 'loading' ? waiting : none}</p>}
       {more && <button type="button" class="link more" onClick={more}>{t.more}</button>}
     </>
   )

@@ -11,6 +11,7 @@ import { scope, Visit } from './visit'
 import './panel.css'
 
 const refreshEvery = 60_000
+const retryEvery = 5000 // while the node cannot be reached
 const longestPage = 500 // characters; the address counts against the size of a message
 
 const isFramed = parent !== window
@@ -33,7 +34,10 @@ function report(wantsClose = false): void {
 }
 
 function refresh(): void {
-  describeDesk().then(found => { info.value = found }, () => undefined) // the first message shows what is wrong
+  describeDesk().then(found => {
+    info.value = found
+    ui.isUnreachable.value = false
+  }, () => { ui.isUnreachable.value = true }) // the first message shows the reason
 }
 
 // The node's policy lets only the desk's origins be the parent. Messages of other windows and origins are ignored.
@@ -70,10 +74,10 @@ effect(() => {
   document.title = info.value?.name || ui.texts.value.panel.title
   document.documentElement.style.setProperty('--brand', info.value?.color ?? '')
 })
+effect(() => { if (isOpen.value) refresh() })
 effect(() => {
   if (!isOpen.value) return undefined
-  refresh()
-  const timer = setInterval(refresh, refreshEvery)
+  const timer = setInterval(refresh, ui.isUnreachable.value ? retryEvery : refreshEvery)
   return () => { clearInterval(timer) }
 })
 

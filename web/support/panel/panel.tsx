@@ -1,5 +1,5 @@
 // The panel: the desk's header, the greeting or the conversation, and the text field.
-import type { Message } from '@madang/chat'
+import type { Chat, Message } from '@madang/chat'
 import { useSignal, type ReadonlySignal } from '@preact/signals'
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { Announcer } from '../../ui/announcer'
@@ -86,12 +86,14 @@ function Content({ ui, visit, info: { value: info }, isOpen: { value: isOpen }, 
   const status = hasEnded ? undefined : room.state.get('status')?.data as Status | undefined
   const hasFeed = !hasEnded && room.messages.length > 0
   const isAnswered = room.messages.some(({ from }) => from.id === status?.operator?.id)
+  const deskLink = ui.isUnreachable.value ? 'offline' : info ? 'online' : 'connecting'
+  const link = login && !hasEnded ? chat.status : deskLink // a visitor has no connection before the first message
   const escape = (event: KeyboardEvent) => { if (event.key === 'Escape' && !event.isComposing) close?.() }
   return (
     <div class="panel" onKeyDown={escape}>
-      <Header info={info} status={status} isOffline={!!login && chat.status === 'offline'} close={close} />
+      <Header info={info} status={status} link={link} close={close} />
       {hasFeed && <Feed key={room} sent={sent} view={room} actions={actions} language={t.code} line={0} />}
-      {!hasFeed && <Welcome info={info} visit={visit} isLoading={!!login && !isLoaded && !hasEnded} hasEnded={hasEnded} />}
+      {!hasFeed && <Welcome info={info} visit={visit} isLoading={!!login && !isLoaded && !hasEnded} isOffline={link === 'offline'} hasEnded={hasEnded} />}
       <Held visit={visit} />
       {isLoaded && <Announcer view={room} me={me} />}
       {hasFeed && <Progress visit={visit} room={room} info={info} status={status} />}
@@ -103,27 +105,30 @@ function Content({ ui, visit, info: { value: info }, isOpen: { value: isOpen }, 
   )
 }
 
-function Header({ info, status, isOffline, close }: { info: DeskInfo | undefined; status: Status | undefined; isOffline: boolean; close: Props['close'] }) {
+function Header({ info, status, link, close }: { info: DeskInfo | undefined; status: Status | undefined; link: Chat['status']; close: Props['close'] }) {
   const t = usePanelTexts().panel
   const operator = status?.status === 'open' ? status.operator : undefined
   const name = operator?.name || operator?.id
   const presence = name ? t.helping(name) : info && (info.open ? t.here : t.away)
+  const trouble = link === 'offline' ? t.connecting : link === 'connecting' ? t.opening : undefined
   return (
     <header class="panel-head">
       {operator ? <Avatar id={operator.id} name={operator.name} /> : <span class="avatar panel-logo"><Icon name="bubble" /></span>}
       <div>
         <h1 tabIndex={-1}>{info?.name || t.title}</h1>
-        <p role="status" class={!isOffline && (operator ?? info?.open) ? 'is-here' : undefined}>{isOffline ? t.connecting : presence}</p>
+        <p role="status" class={!trouble && (operator ?? info?.open) ? 'is-here' : undefined}>{trouble ?? presence}</p>
       </div>
       {close && <IconButton icon="close" label={t.minimize} onClick={close} />}
     </header>
   )
 }
 
-function Welcome({ info, visit, isLoading, hasEnded }: { info: DeskInfo | undefined; visit: Visit; isLoading: boolean; hasEnded: boolean }) {
+function Welcome({ info, visit, isLoading, isOffline, hasEnded }: {
+  info: DeskInfo | undefined; visit: Visit; isLoading: boolean; isOffline: boolean; hasEnded: boolean
+}) {
   const texts = usePanelTexts()
   const t = texts.panel
-  if (isLoading) return <div class="welcome"><p class="hint" role="status">{t.loading}</p></div>
+  if (isLoading) return <div class="welcome"><p class="hint" role="status">{isOffline ? t.loadsWhenOnline : t.loading}</p></div>
   return (
     <div class="welcome">
       <p class="greeting" dir="auto">{withOwn({ greeting: info?.greeting || t.greeting }, texts, 'panel.').greeting}</p>
