@@ -285,6 +285,11 @@ bench-peers: ## compare with other brokers, into docs/benchmarks.md: make bench-
 	scripts/deps.sh peers
 	$(GO) run ./internal/lab/peers $(ARGS)
 
+.PHONY: bench-waits
+bench-waits: library build ## what a user of the chat page waits for on a slow link, beside the last release; 10 minutes: ARGS='--rows visit --trace'
+	scripts/deps.sh browser
+	MADANG_WAITS='$(ARGS)' MADANG_TEST_TOOLS=required $(GO) test -tags real -count=1 -timeout 30m -v ./internal/test/waits
+
 .PHONY: bench-hostile
 bench-hostile: ## effect of hostile clients on others, compared with mosquitto, into docs/hostile.md
 	scripts/deps.sh peers

@@ -20,8 +20,12 @@ import (
 
 // Binary returns the path of the madang binary of the release. The first call on a machine builds it, which can
 // take a minute; later calls find it in the user's cache folder.
+// MADANG_LAST_RELEASE names a ready binary of the last release.
 func (r Release) Binary(t testing.TB) string {
 	t.Helper()
+	if ready := os.Getenv("MADANG_LAST_RELEASE"); ready != "" && r == Last {
+		return ready
+	}
 	source := r.Source(t)
 	dir := filepath.Dir(source)
 	binary := filepath.Join(dir, "madang-"+runtime.Version()+"-"+runtime.GOOS+"-"+runtime.GOARCH)
