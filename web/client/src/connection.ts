@@ -5,7 +5,7 @@ import { whyRefused } from './login.js'
 import { asError, ChatError, endsLogin } from './problem.js'
 import { Pulse } from './pulse.js'
 import { isText, maybe, shape } from './shape.js'
-import { Race, refusedToken, Socket, type Connack, type Route } from './socket.js'
+import { openEarly, Race, refusedToken, Socket, type Connack, type Route } from './socket.js'
 import type { Client, Login, Options } from './types/index.js'
 
 /** Handlers are what a connection reports to. */
@@ -43,6 +43,7 @@ export class Connection {
   isPaused = false // no connection is opened and no token is renewed
   readonly addresses: Addresses
   #link: Link | undefined
+  #early: { url: string; socket: WebSocket | undefined } | undefined // until the first connection takes it
   #clientID: string | undefined
   #stopped = false
   #ended: Promise<void> | undefined
@@ -78,7 +79,19 @@ export class Connection {
       return
     }
     import('mqtt').catch(() => {}) // it loads during the login; connect reports a failure
-    this.#ended = this.#keepConnected()
+    // A page that starts from its cache renews its token first. The handshakes of the WebSocket pass meanwhile.
+    const [url = ''] = this.addresses.all
+    if (browser.document && this.options.user && this.options.cache) this.#early = { url, socket: openEarly(url) }
+    this.#ended = this.#keepConnected().finally(() => { this.#takeEarly() })
+  }
+
+  /** takeEarly returns the early WebSocket if it leads to url and is still usable. Otherwise it closes it. */
+  #takeEarly(url?: string): WebSocket | undefined {
+    const { socket, url: leadsTo } = this.#early ?? {}
+    this.#early = undefined
+    if (socket && leadsTo === url && socket.readyState <= socket.OPEN) return socket
+    socket?.close()
+    return undefined
   }
 
   /** watch follows a client that was handed in. Its reconnects and its login belong to its owner. */
@@ -234,7 +247,7 @@ export class Connection {
     const { default: mqtt } = await import('mqtt')
     if (this.#isLeaving()) return
     const startRace = (routes = this.#routes()) => {
-      const open = (route: Route) => new Socket(mqtt, route, this.login?.token)
+      const open = (route: Route) => new Socket(mqtt, route, this.login?.token, this.#takeEarly(route.url))
       return new Race(this.addresses, routes, open, Math.max(shortestHeadStart, 5 * this.#roundTrip))
     }
     const race = startRace()

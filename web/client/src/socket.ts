@@ -39,6 +39,17 @@ export const refusedToken = new ChatError(
   'The server has refused the login. Check the token, or whether guests may connect.',
 )
 
+const webSocketOf = (url: string) => `${url.replace(/^http/, 'ws')}/mqtt?part=${partSize}`
+
+/** openEarly begins the handshakes of a WebSocket, which need no token. It returns nothing if the browser refuses. */
+export function openEarly(url: string): WebSocket | undefined {
+  try {
+    return Object.assign(new WebSocket(webSocketOf(url), 'mqtt'), { binaryType: 'arraybuffer' as const })
+  } catch {
+    return undefined // the ordinary attempt reports why
+  }
+}
+
 /** Socket is one attempt to connect, with a client id of its own, and then that connection. */
 export class Socket {
   readonly client: MqttClient
@@ -54,10 +65,11 @@ export class Socket {
     mqtt: Mqtt,
     readonly route: Route,
     token: string | undefined,
+    early?: WebSocket,
   ) {
     const { url } = route
     const beganAt = now()
-    const client = (this.client = mqtt.connect(`${url.replace(/^http/, 'ws')}/mqtt?part=${partSize}`, {
+    const client = (this.client = mqtt.connect(webSocketOf(url), {
       protocolVersion: 5,
       clean: true,
       clientId: this.clientID,
@@ -66,6 +78,7 @@ export class Socket {
       timerVariant: 'native', // the default timers need a blob: worker, which strict pages forbid
       ...(route.isHTTP && { createWebsocket: () => new HttpSocket(url) }),
       properties: { userProperties: { lineage: 'on', ...(token !== undefined && { changes: 'on' }) } },
+      ...(early && { createWebsocket: () => early }),
       ...(token !== undefined && { username: '-', password: token }),
     }))
     let close = () => {}
@@ -73,7 +86,7 @@ export class Socket {
     this.opened = new Promise((resolve, reject) => {
       client.on('connect', connack => {
         this.connack = connack
-        this.roundTrip = (now() - beganAt) / handshakes
+        this.roundTrip = (now() - beganAt) / (early ? 1 : handshakes)
         resolve()
       })
       client.on('packetreceive', packet => {
