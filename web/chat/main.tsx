@@ -37,7 +37,7 @@ effect(() => {
 effect(() => { document.documentElement.lang = app.texts.value.code })
 followPasswordLink(app.ui, (user, password) => app.session.enter(user, password), () => {
   void app.saved.load().then(() => {
-    if (!app.session.isAlive) app.session.resume() // a password link or another tab may have logged in
+    if (!app.session.isAlive) app.session.resume() // another tab may have logged in meanwhile
     render(<App app={app} onUnread={showUnread} />, document.body.appendChild(document.createElement('main')))
   })
 })

@@ -10,6 +10,7 @@ import { after, afterEach, before, test } from 'node:test'
 import { connect, logIn } from '@madang/chat'
 import { SignJWT } from 'jose'
 import { launch } from './browser.mjs'
+import { storedText, untilDeleted, untilStored } from './browser-storage.mjs'
 import { fillRoom, numbered } from './chats.mjs'
 import { png } from './files.mjs'
 import { start } from './madang.mjs'
@@ -262,4 +263,23 @@ test('the element sends a picture to its node, and shows it in a viewer within i
   await assertInside(chat.getByAltText('sky.png'), chat)
   const [download] = await Promise.all([page.waitForEvent('download'), chat.getByRole('link', { name: 'Download' }).click()])
   assert.equal(download.suggestedFilename(), 'sky.png')
+})
+
+test('the element saves rooms only with save-rooms, shows them without a connection, and deletes them at logOut', async (t) => {
+  const room = await (await elsewhere(t, node.url, 'sue')).create('kept', { kind: 'private', members: ['tom'] })
+  room.send('to be kept')
+  const token = await tokenOf('tom')
+  const plain = await host(`<madang-chat room="kept" token="${token}"></madang-chat>`)
+  await bubble(plain, 'to be kept').waitFor()
+  const page = await host(`<madang-chat room="kept" token="${token}" save-rooms></madang-chat>`)
+  await untilStored(page, 'to be kept')
+  assert.doesNotMatch(await storedText(plain), /to be kept/)
+  assert.ok(!(await storedText(page)).includes(token))
+
+  await page.routeWebSocket(/mqtt/, () => {}) // it opens, and nothing answers
+  await page.reload()
+  await bubble(page, 'to be kept').waitFor()
+  await page.getByText(/Connecting…|No connection/).waitFor()
+  await page.locator('madang-chat').evaluate((element) => element.logOut())
+  await untilDeleted(page, 'to be kept')
 })

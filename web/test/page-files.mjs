@@ -8,7 +8,7 @@ export async function sizesOf(page, { later = false } = {}) {
   const sizes = new Map()
   const add = async (file) => {
     const name = file.pathname.split('/').at(-1)
-    if (sizes.has(name) || /mqtt|apple-touch-icon/.test(name)) return // only an iPhone loads that icon, when it installs the page
+    if (sizes.has(name) || /mqtt|apple-touch-icon|^connect$/.test(name)) return // only an iPhone loads that icon, when it installs the page
     const text = await readFile(file)
     sizes.set(name, gzipSync(text, { level: 9 }).length)
     for (const [, next] of String(text).matchAll(reference)) await add(new URL(next, file))

@@ -1,4 +1,4 @@
-// Measures what a user of the chat page waits for on a slow link, for docs/networks.md. It asserts nothing.
+// Measures what a user of the chat page waits for on a slow link. It asserts nothing.
 // usage: node web/test/waits.mjs [--trace] [--rows visit,writer,reader] BINARY...
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

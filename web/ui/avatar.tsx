@@ -28,7 +28,7 @@ export function ownPicture(address: string | undefined, node: string): string | 
 export function Avatar({ id, name, picture, room, online, small }: {
   id: string; name: string; picture?: string | undefined; room?: boolean; online?: boolean; small?: boolean
 }) {
-  const address = ownPicture(picture, useUi().place.url)
+  const address = ownPicture(picture, useUi().node.value)
   const kind = `avatar colour-${colourOf(id)}${room ? ' avatar-room' : ''}${small ? ' avatar-small' : ''}`
   return (
     <span class={kind} aria-hidden="true">

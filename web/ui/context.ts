@@ -1,5 +1,5 @@
 // The state that the shared parts need. A page can have several instances, so no part keeps state in a module.
-import { computed, signal } from '@preact/signals'
+import { computed, signal, type Signal } from '@preact/signals'
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
 import { Drafts } from './drafts'
@@ -23,9 +23,11 @@ export class Ui {
   readonly texts = computed(() => inLanguage(textsFor(this.language.value), this.language.value, this.extensions.value.texts))
   readonly overlay = new Overlay(this.texts)
   readonly drafts: Drafts
+  readonly node: Signal<string> // address of the node that has answered last
 
   constructor(readonly place: Place) {
     this.drafts = new Drafts(place.scope)
+    this.node = signal(place.url)
   }
 
   // chooseLanguage sets the language and keeps it for later visits.

@@ -8,7 +8,7 @@ import type { Route } from './route'
 import type { SavedRooms } from './saved-rooms'
 import { SharedLogin, type TabLogin } from './shared-login'
 
-export type LoginSource = (last?: Login) => Promise<Login | null>
+export type LoginSource = (last?: Login, url?: string) => Promise<Login | null>
 
 // With this storage each login is a new device. Two logins of one device would replace each other's renewal secret.
 const noStorage: Storage = { length: 0, key: () => null, getItem: () => null, setItem() {}, removeItem() {}, clear() {} }
@@ -57,8 +57,8 @@ export class Session {
     this.isTrial.value = this.isGuest.value = false
     if (!source) return
     this.hostedUser = user
-    const login: LoginSource = async last => {
-      const next = await source(last)
+    const login: LoginSource = async (last, url) => {
+      const next = await source(last, url)
       if (this.chat.value !== chat) throw new Error('This chat is closing, and the login may be that of the next user.')
       this.isGuest.value = !next
       if (next?.user) this.hostedUser = next.user
@@ -67,7 +67,7 @@ export class Session {
     const owner = identity && this.saved?.owner?.login === identity ? { user: this.saved.owner.user } : {}
     const chat: Chat = connect({ url: this.url, login, ...owner, ...this.saved?.optionsFor(identity) })
     chat.on('problem', ({ isRevoked }) => { if (isRevoked && this.chat.value === chat) void this.saved?.forget() })
-    this.chat.value = chat
+    this.use(chat)
   }
 
   // enterByName logs in on a node for development, which accepts any password, and opens the room that each such node has.
@@ -99,7 +99,8 @@ export class Session {
   }
 
   private async revoke(login: Login): Promise<void> {
-    await logOut(this.url, login.token ? login : await renew(this.url, login))
+    const node = this.ui.node.value
+    await logOut(node, login.token ? login : await renew(node, login))
   }
 
   // close ends the connection for good. The stored login stays.
@@ -121,7 +122,13 @@ export class Session {
     const known = first && { user: first.user, ...this.saved?.optionsFor(isTrial ? '' : sharedLogin) }
     const chat = connect({ url: this.url, login: this.login.source(), ...known })
     chat.on('problem', problem => { if (chat.status === 'logged-out' && this.chat.value === chat) this.endLogin(problem) })
-    return this.chat.value = chat
+    this.use(chat)
+    return chat
+  }
+
+  private use(chat: Chat): void {
+    chat.on('change', () => { if (this.chat.value === chat) this.ui.node.value = chat.url })
+    this.chat.value = chat
   }
 
   // endLogin drops a login that the node has refused, and its saved rooms. A revocation before its expiry deletes the user's

@@ -62,7 +62,7 @@ export class SharedLogin {
   }
 
   // source returns the option login of connect. It never returns a login that begins later.
-  source(): (last?: Login) => Promise<Login | null> {
+  source(): (last?: Login, url?: string) => Promise<Login | null> {
     const first = this.current
     return storedLogin<TabLogin>(this.url, {
       load: () => {

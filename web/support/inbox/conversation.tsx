@@ -49,6 +49,7 @@ export function Conversation({ id }: { id: string }) {
   const ticket = desk.tickets.value[id]
   const record = desk.messages.value.findLast(({ type }) => type === 'rated')?.seq // a rating makes no ticket
   const transcript = useTranscript(room, [ticket?.status, ticket?.head, record].join())
+  const isOnline = useIsOnline()
   const notes = useNotes(id)
   const showsSide = useSignal(false) // where the frame is too narrow for both
   const intent = useSignal<Intent | null>(null)

@@ -8,7 +8,7 @@ export function useDeskInfo(): DeskInfo | undefined {
   const { ui, namespace } = useApp()
   const [info, setInfo] = useState<DeskInfo>()
   useEffect(() => {
-    request<DeskInfo>(ui.place.url, `/api/v1/support/${encodeURIComponent(namespace)}`).then(setInfo, () => undefined)
+    request<DeskInfo>(ui.node.peek(), `/api/v1/support/${encodeURIComponent(namespace)}`).then(setInfo, () => undefined)
   }, [])
   return info
 }

@@ -7,12 +7,12 @@ export const url = new URL('../..', location.href).href.replace(/\/$/, '')
 export const desk = new URLSearchParams(location.search).get('desk') ?? ''
 const path = `/api/v1/support/${encodeURIComponent(desk)}`
 
-export const describeDesk = (): Promise<DeskInfo> => request(url, path)
+export const describeDesk = (node: string): Promise<DeskInfo> => request(node, path)
 
 // logInVisitor renews a token, exchanges an identity, or without both creates a visitor. With both, the customer may keep
 // the conversation of the token.
-export function logInVisitor({ token, identity }: { token?: string; identity?: string | undefined }): Promise<VisitorLogin> {
-  return request(url, `${path}/visitor`, { token, body: { identity } })
+export function logInVisitor(node: string, { token, identity }: { token?: string; identity?: string | undefined }): Promise<VisitorLogin> {
+  return request(node, `${path}/visitor`, { token, body: { identity } })
 }
 
 export const unsubscribe = (token: string): Promise<unknown> => request(url, `${path}/unsubscribe`, { body: { token } })

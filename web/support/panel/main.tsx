@@ -34,7 +34,7 @@ function report(wantsClose = false): void {
 }
 
 function refresh(): void {
-  describeDesk().then(found => {
+  describeDesk(visit.node).then(found => {
     info.value = found
     ui.isUnreachable.value = false
   }, () => { ui.isUnreachable.value = true }) // the first message shows the reason
@@ -58,9 +58,6 @@ addEventListener('message', ({ source, origin, data, ports: [port] }: MessageEve
   isOpen.value = data.isOpen === true
   report()
 })
-
-// MQTT.js loads while the visitor types, so that the first message does not wait for it. The library reports a failure later.
-addEventListener('input', () => { import('mqtt').catch(() => undefined) }, { once: true })
 
 effect(() => { report() })
 effect(() => {

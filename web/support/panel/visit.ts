@@ -41,6 +41,9 @@ export class Visit {
   private isStarting = false
   private isAnonymous = false // the last connection with a login had no identity
 
+  // node is the address of the node that has answered last.
+  get node(): string { return this.connection.peek().chat.url }
+
   // restore takes the login that the site has kept, if this frame has lost its own.
   restore(text: string): void {
     const login = storedLogin(text)
@@ -69,10 +72,10 @@ export class Visit {
     const { chat, login } = this.connection.value
     const stored = storedLogin()
     void chat.forget()
-    if (login) logOut(url, login).catch(() => undefined)
+    if (login) logOut(this.node, login).catch(() => undefined)
     if (stored && stored.token !== login?.token) {
       void connect({ url, user: `${stored.namespace}/${stored.user}`, login: () => new Promise(() => undefined) }).forget()
-      logOut(url, stored).catch(() => undefined)
+      logOut(this.node, stored).catch(() => undefined)
     }
     forget(scope)
     this.stored.value = null
@@ -120,36 +123,36 @@ export class Visit {
   }
 
   private async logIn(isNewIdentity: boolean): Promise<VisitorLogin> {
-    if (this.linkToken) return logInVisitor({ token: this.linkToken })
+    if (this.linkToken) return logInVisitor(this.node, { token: this.linkToken })
     const { identity } = this
     const current = isNewIdentity ? undefined : this.connection.value.login
     const last = identity ? current : storedLogin() ?? current // another tab may have written first
     try {
-      if (last) return await logInVisitor({ token: last.token })
+      if (last) return await logInVisitor(this.node, { token: last.token })
     } catch (error) {
       if (!isEndedLogin(error)) throw error
     }
-    return identity ? this.logInCustomer(identity) : logInVisitor({})
+    return identity ? this.logInCustomer(identity) : logInVisitor(this.node, {})
   }
 
   // logInCustomer offers the desk this browser's anonymous conversation. The customer keeps it if it is still going on.
   private async logInCustomer(identity: string): Promise<VisitorLogin> {
     const anonymous = storedLogin()
-    if (!anonymous) return logInVisitor({ identity })
+    if (!anonymous) return logInVisitor(this.node, { identity })
     let login: VisitorLogin
     try {
-      login = await logInVisitor({ identity, token: anonymous.token })
+      login = await logInVisitor(this.node, { identity, token: anonymous.token })
       if (login.user !== anonymous.user) return login
     } catch (error) {
       if (!isEndedLogin(error)) throw error
-      login = await logInVisitor({ identity }) // it fails too, unless the token was the cause
+      login = await logInVisitor(this.node, { identity }) // it fails too, unless the token was the cause
     }
     this.store(undefined)
     return login
   }
 
-  private async renew(last: VisitorLogin): Promise<VisitorLogin> {
-    const login = await logInVisitor({ token: last.token })
+  private async renew(last: VisitorLogin, node = this.node): Promise<VisitorLogin> {
+    const login = await logInVisitor(node, { token: last.token })
     if (storedLogin()?.user === login.user) this.store(login)
     return login
   }
@@ -158,7 +161,7 @@ export class Visit {
     this.isAnonymous = !this.identity && !this.linkToken
     if (this.isAnonymous) this.store(login)
     const named = (next: VisitorLogin) => ({ ...next, user: `${next.namespace}/${next.user}` })
-    const chat = connect({ url, user: named(login).user, login: async last => named(last ? await this.renew({ ...login, token: last.token }) : login) })
+    const chat = connect({ url, user: named(login).user, login: async (last, node) => named(last ? await this.renew({ ...login, token: last.token }, node) : login) })
     this.replace({ chat, room: chat.room(login.room), login })
   }
 
