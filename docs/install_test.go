@@ -126,7 +126,8 @@ func expectChat(t *testing.T, program, version string) {
 	args := strings.Fields(found(t, "guide.md", `(?m)^madang (serve .*)$`) + freePorts)
 	_, banner := start(t, filepath.Dir(program), program, args...)
 	next(t, banner, "the version", func(l string) bool { return strings.HasPrefix(l, "madang "+version) })
-	if page := get(t, "http://"+addressIn(t, banner, "chat page")+"/chat/"); !strings.Contains(string(page), "/lib/hashed/chat-") {
+	page := get(t, "http://"+addressIn(t, banner, "chat page")+"/chat/")
+	if !strings.Contains(string(page), "/lib/hashed/chat-") {
 		t.Errorf("the chat page has no script:\n%s", page)
 	}
 }

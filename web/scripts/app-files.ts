@@ -59,8 +59,8 @@ export const offlineList: Plugin = {
   transformIndexHtml: {
     order: 'post',
     handler(_, { bundle = {} }) {
-      const files = Object.values(bundle).filter(({ fileName, name }) => fileName.startsWith('lib/hashed/') && name !== 'emoji')
-      const content = files.map(({ fileName }) => `../${fileName}`).sort().join(' ')
+      const files = Object.keys(bundle).filter(file => file.startsWith('lib/hashed/') && !/\/emoji-(?!picker)/.test(file))
+      const content = files.map(file => `../${file}`).sort().join(' ')
       return [{ tag: 'meta', attrs: { name: 'madang-files', content }, injectTo: 'head' }]
     },
   },

@@ -25,7 +25,7 @@ const seconds = (ms) => `${(ms / 1000).toFixed(2)} s`
 
 // shownAt waits for an element with a text, and returns the time since the page began to load.
 async function shownAt(page, selector, text = '', timeout = longest) {
-  const find = ([selector, text]) => [...document.querySelectorAll(selector)].some((found) => found.textContent.includes(text)) && performance.now()
+  const find = ([selector, text]) => [...document.querySelectorAll(selector)].some((found) => found.textContent.includes(text)) && window.performance.now()
   return (await page.waitForFunction(find, [selector, text], { timeout })).jsonValue()
 }
 
@@ -99,7 +99,7 @@ async function measure(t, binary, print) {
   await typed
   const loginAt = await page.evaluate(() => {
     document.querySelector('form').requestSubmit()
-    return performance.now()
+    return window.performance.now()
   })
   const loading = await messageAt(page, 'number 60') - loginAt
   print('first visit: until the form, plus from the login to the messages', `${seconds(formAt)} + ${seconds(loading)} = ${seconds(formAt + loading)}`)
