@@ -22,9 +22,10 @@ FLOOR = 22_100_000_000_000  # of a restore in 2027
 
 
 class Socket:
-    def __init__(self, player, client_id, on_packet, on_lost):
+    def __init__(self, player, client_id, on_packet, on_lost, on_bytes):
         self.player, self.client_id, self.on_packet, self.on_lost = player, client_id, on_packet, on_lost
         self.calls, self.acks, self.is_lost = [], [], False
+        self.on_bytes = on_bytes
         player.socket = self
 
     def send(self, **packet):
@@ -34,6 +35,9 @@ class Socket:
     def connect(self, _url, _tls, token, on_connack):
         self.on_connack = on_connack
         self.send(connect={"client_id": self.player.name(self.client_id), "clean": True, "password": token})
+
+    def ping(self):
+        self.on_bytes()
 
     def subscribe(self, topic):
         self.send(subscribe=topic)
@@ -70,6 +74,8 @@ class Player:
         return f"<id{self.ids.index(chosen) + 1}>"
 
     async def http(self, request):
+        if request.url.path == "/api/v1/connect":
+            return httpx.Response(200, json={"servers": []})
         self.sent.append({"http": f"{request.method} {request.url.path}", "body": json.loads(request.content)})
         if token := request.headers.get("Authorization"):
             self.sent[-1]["token"] = token.removeprefix("Bearer ")
@@ -115,6 +121,8 @@ class Player:
                 {"foreground": self.chat.resume, "background": self.chat.pause}[action]()
 
     def receive(self, packet):
+        if "status" not in packet:
+            self.socket.on_bytes()
         match json.loads(re.sub(r"<id(\d+)>", lambda n: self.ids[int(n[1]) - 1], json.dumps(packet))):
             case {"status": status, "body": body}:
                 self.answer.set_result(httpx.Response(status, json=body))

@@ -3,7 +3,7 @@
 import asyncio
 import os
 import ssl
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from typing import Any, Self
 
 from ._calls import MqttCalls
@@ -11,6 +11,7 @@ from ._connection import Connection, Status
 from ._errors import AuthenticationError, MadangError, log
 from ._handler import Handler
 from ._http import Api
+from ._lineage import Lineage
 from ._login import Issuer, Login
 from ._message import Message
 from ._outbox import Outbox
@@ -26,6 +27,7 @@ class Chat(MqttCalls):
 
     user is `name` or `namespace/name`. secret is the password, or an async function that returns a token of your own issuer.
     storage is a file for the login, the outbox and the positions of handle. With saves_messages it has the newest messages too.
+    urls are further addresses of the same cluster. The chat learns more from its node.
     """
 
     def __init__(
@@ -34,14 +36,16 @@ class Chat(MqttCalls):
         user: str,
         secret: str | Issuer | None = None,
         *,
+        urls: Sequence[str] = (),
         storage: str | os.PathLike[str] | None = None,
         saves_messages: bool = False,
         device: str | None = None,
         tls: ssl.SSLContext | None = None,
     ) -> None:
-        api = Api(url, tls)
-        self._store = store = Store(storage, f"{api.url} {user}")
-        self._connection = connection = Connection(api, Login(api, store, user, secret, device), user)
+        api = Api([url, *urls], tls, idle_connections=0)  # an idle connection may have died with that of MQTT
+        self._store = store = Store(storage)
+        lineage = Lineage(store, api.nodes, user)
+        self._connection = connection = Connection(api, Login(api, store, user, secret, device), store, lineage, user)
         listed, outbox = RoomList(connection), Outbox(connection, store)
         self._parts = Parts(connection, listed, outbox, Timelines(connection, listed, store if saves_messages else None))
         self._running: asyncio.Task[None] | None = None
@@ -112,6 +116,7 @@ class Chat(MqttCalls):
     async def log_out(self) -> None:
         """Delete the user's data, and end the login. After an UnavailableError, call it again later."""
         await self._stop(AuthenticationError("unauthenticated", "The user has logged out."))
+        await self._connection.find_data()
         self._store.clear()
         await self._connection.login.log_out()
 

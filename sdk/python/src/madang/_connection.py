@@ -2,7 +2,6 @@
 
 import asyncio
 import random
-import re
 from collections import Counter
 from collections.abc import Callable
 from contextlib import suppress
@@ -10,21 +9,31 @@ from typing import Any, Literal
 
 from ._errors import AuthenticationError, MadangError, log, offline
 from ._http import Api, bearer
+from ._lineage import Lineage
 from ._link import Link
 from ._login import Login
+from ._nodes import http_url
+from ._store import Store
 from .types import ListedRoom
 
 Status = Literal["offline", "online", "paused", "logged-out", "closed"]
 
 _REFUSED_LOGIN = (0x86, 0x87, 0x8A)
 _SERVER_MOVED = 0x9D
+_LEARNING_INTERVAL = 3600
 
 
 class Connection:
-    def __init__(self, api: Api, login: Login, name: str) -> None:
+    def __init__(self, api: Api, login: Login, store: Store, lineage: Lineage, name: str) -> None:
         namespace, _, self.user = name.rpartition("/")
         self.api, self.login, self._namespace = api, login, namespace or "chat"
+        self._store, self._lineage, self._nodes = store, lineage, api.nodes
         self.status: Status = "offline"
+        self.has_been_online = False
+        self.identified_link: Link | None = None  # the open connection, once its user is certain
+        self.on_identified: list[Callable[[], None]] = []
+        self.on_answer: list[Callable[[list[str], Any], None]] = []  # gets me/ack and me/error, also before on_online
+        self.on_other_data: list[Callable[[Store, bool], None]] = []  # gets the former data, and whether its address was new
         self.on_online: list[Callable[[Link, list[ListedRoom]], None]] = []
         self.on_packet: list[Callable[[list[str], Any], None]] = []
         self._link: Link | None = None  # from its CONNACK on
@@ -100,7 +109,8 @@ class Connection:
             try:
                 if not self._is_paused:
                     self._set_status("offline")
-                    await self._serve(must_renew=False)
+                    if await self._serve(must_renew=False):
+                        continue
             except MadangError as error:
                 if not error.is_temporary:
                     raise
@@ -113,51 +123,118 @@ class Connection:
                 async with asyncio.timeout(None if self._is_paused else seconds):
                     await self._wake.wait()
 
-    async def _serve(self, must_renew: bool) -> None:
+    async def find_data(self) -> None:
+        """At a new address, ask the node whose stored data applies."""
+        if self._lineage.is_new:
+            await self._nodes.search()
+            self._update_lineage()
+
+    def _update_lineage(self) -> bool:
+        former, was_new = self._store.of(self._store.owner), self._lineage.is_new
+        if is_other := self._lineage.update():
+            self.login.load()
+            for listener in self.on_other_data:
+                listener(former, was_new)
+            self.notify()
+        return is_other
+
+    async def _serve(self, must_renew: bool) -> bool:
+        """Serve one connection. Report whether the next one can follow without a back-off."""
+        if must_renew or self.login.needs_request or self._lineage.is_new:  # the login to use depends on the lineage
+            await self._nodes.search()
+        else:
+            await self._nodes.reach()
+        self._update_lineage()
         token = await self.login.token(must_renew)
-        link = Link(self._namespace, self._received, self._read_over_http)
+        url, link = self._nodes.url, Link(self.api, self._namespace, self._received, self._read_over_http)
         try:
-            connack = await link.open(self.api, token)
+            connack = await link.open(url, token)
             if connack.reason == 0:
-                await self._go_online(link)
-                reason = await asyncio.shield(link.closed)
-                log.info("offline: %s", reason)
-                if not isinstance(reason, Exception):  # own work that has failed, as on a full disk, will fail again
-                    self._failures = 0
-                return
+                return await self._use(link, url, connack.lineage)
+        except MadangError as error:
+            self._nodes.failed(url)
+            if not link.pulse.has_witness:
+                raise
+            log.warning("%s", error)
+            return True
         finally:
-            self._link = None
+            self._link = self.identified_link = None
             link.close()
-        if connack.reason == _SERVER_MOVED:
-            self.api.follow(re.sub(r"^ws(.*)/mqtt$", r"http\1", connack.server))
         if connack.reason not in _REFUSED_LOGIN:
+            self._nodes.failed(url)
+            if connack.reason == _SERVER_MOVED:
+                self._nodes.follow(http_url(connack.server))
             raise offline(connack.text)
         if must_renew:
             raise AuthenticationError("unauthenticated", connack.text)
-        await self._serve(must_renew=True)
+        return await self._serve(must_renew=True)
+
+    async def _use(self, link: Link, url: str, lineage: str) -> bool:
+        if not self._nodes.accepts(url, lineage):
+            raise offline(f"{url} has other data")
+        self._nodes.worked(url)
+        if self._update_lineage():
+            return True  # the other data has its own login
+        self._lineage.pin()
+        await self._go_online(link)
+        link.spawn(self._learn())
+        reason = await asyncio.shield(link.closed)
+        log.info("offline: %s", reason)
+        if not isinstance(reason, Exception):  # own work that has failed, as on a full disk, will fail again
+            self._failures = 0
+        self._nodes.is_doubtful = not link.pulse.has_witness and not (self._is_paused and url in self._nodes.given)
+        return link.pulse.has_witness
+
+    async def _learn(self) -> None:
+        seconds = 5
+        while True:
+            seconds = _LEARNING_INTERVAL if await self._nodes.search() else min(2 * seconds, _LEARNING_INTERVAL)
+            self._update_lineage()
+            await asyncio.sleep(seconds)
+
+    def _identify(self, link: Link, user: str | None = None) -> None:
+        if user:
+            self.login.check_user(user)
+            self.user = user
+        if not self.identified_link:
+            self.identified_link = link
+            for listener in self.on_identified:
+                listener()
 
     async def _go_online(self, link: Link) -> None:
         self._link, self._held = link, []
         self.login.forget_password()
         for topic in (*self._topics, "rooms/+/head"):
             link.subscribe(topic)
+        if not self.login.has_issuer:
+            self._identify(link)
+        elif self._store.all("outbox"):
+            self._identify(link, (await link.call("whoami", {}))["user"])
+        await asyncio.sleep(0)  # the outbox goes first
         page = await link.call("home", {})
-        self.login.check_user(page["user"]["user"])
-        self.user, rooms = page["user"]["user"], page["rooms"]
+        self._identify(link, page["user"]["user"])
+        rooms = page["rooms"]
         while page["more"]:
             page = await link.call("rooms.list", {"sort": "newest", "limit": 1000, "after": page["next"]})
             rooms += page["rooms"]
+        self.has_been_online = True
         self._set_status("online")
         for listener in self.on_online:
             listener(link, rooms)
         for packet in self._held:
-            self._received(*packet)
+            self._apply(*packet)
         link.close_when_idle(self._is_paused)
 
     def _received(self, path: list[str], event: Any) -> None:
-        if self.status != "online":
+        if path in (["me", "ack"], ["me", "error"]):
+            for listener in self.on_answer:
+                listener(path, event)
+        if self.status == "online":
+            self._apply(path, event)
+        else:
             self._held.append((path, event))
-            return
+
+    def _apply(self, path: list[str], event: Any) -> None:
         if self.link and path == ["me", "error"] and event["code"] == "token_expiring":
             self.link.spawn(self._renew(self.link))
         for listener in self.on_packet:

@@ -31,7 +31,7 @@ class Handler:
 
     def __init__(self, connection: Connection, store: Store, work: Callable[[Entry], Awaitable[object]]) -> None:
         self._connection, self._store, self._work = connection, store, work
-        self._positions: dict[str, int] = store.all("position")
+        self._positions: dict[str, int] = {}
         self._backlogs: dict[str, _Backlog] = {}  # of the rooms that have a task
         self._tasks = asyncio.TaskGroup()
 
@@ -54,6 +54,7 @@ class Handler:
             connection.unfollow(_ENTRIES)
 
     def _went_online(self, _link: Link, rooms: list[ListedRoom]) -> None:
+        self._positions = self._store.all("position")  # only a connection shows whose positions apply
         if not self._store.all("started"):  # the first start begins with new messages
             for row in rooms:
                 self._advance(row["room"], row["head"])

@@ -4,7 +4,7 @@ import asyncio
 import os
 import re
 import ssl
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any, cast
 from urllib.parse import quote
 
@@ -13,37 +13,54 @@ import httpx
 from ._caller import encode
 from ._calls import ROUTES
 from ._errors import BadRequestError, error_of, offline
+from ._nodes import Nodes
+from ._pulse import SLOWEST_LINK
 from .types import UploadedFile
 
 File = bytes | str | os.PathLike[str]
 
+_CONNECT_TIME = 20
+RESPONSE_TIME = 45  # seconds; a node waits 30 s for its quorum
+
 
 class Api:
-    def __init__(self, url: str, tls: ssl.SSLContext | None) -> None:
-        if not url.startswith(("http://", "https://")):
-            raise ValueError("url must be the address of the broker, such as https://chat.example.com")
-        self.url = url.rstrip("/")  # of the cluster that serves the namespace
+    def __init__(self, urls: Sequence[str], tls: ssl.SSLContext | None, idle_connections: int) -> None:
         self.tls = tls or httpx.create_ssl_context()
-        self._client = httpx.AsyncClient(verify=self.tls, timeout=45)  # a node waits 30 s for its quorum
+        limits = httpx.Limits(max_connections=100, max_keepalive_connections=idle_connections)
+        self._client = httpx.AsyncClient(verify=self.tls, timeout=RESPONSE_TIME, limits=limits)
+        self.nodes = Nodes(urls, self._client)
 
     async def close(self) -> None:
         await self._client.aclose()
 
-    async def request(self, method: str, path: str, headers: Mapping[str, str], hops: int = 3, **parts: Any) -> Any:
+    async def request(
+        self, method: str, path: str, headers: Mapping[str, str], hops: int = 3, size: int = 0, **parts: Any
+    ) -> Any:
+        """Make a request whose body has size bytes. Repeat it only where it cannot have had an effect."""
+        await self.nodes.reach()
+        url = self.nodes.url
+        # The kernel takes megabytes at once, so the wait for the response includes their way up.
+        timeout = httpx.Timeout(RESPONSE_TIME + size / SLOWEST_LINK, connect=_CONNECT_TIME)
         try:
-            answer = await self._client.request(method, f"{self.url}/api/v1{path}", headers=headers, **parts)
+            answer = await self._client.request(method, f"{url}/api/v1{path}", headers=headers, timeout=timeout, **parts)
         except httpx.HTTPError as error:
+            self.nodes.failed(url)
+            if hops and isinstance(error, httpx.ConnectError | httpx.ConnectTimeout):
+                await self.nodes.reach()
+                if self.nodes.url != url:
+                    return await self.request(method, path, headers, hops - 1, size, **parts)
             raise offline(repr(error)) from error
         try:
             result = answer.json()
         except ValueError:
             result = None
         if not isinstance(result, dict) or not (answer.is_success or "code" in result):
-            raise offline(f"{self.url} has sent another page, with status {answer.status_code}")
+            self.nodes.failed(url)
+            raise offline(f"{url} has sent another page, with status {answer.status_code}")
         if answer.is_success:
             return result
-        if hops and result["code"] == "moved" and self.follow(result.get("location", "")):
-            return await self.request(method, path, headers, hops - 1, **parts)
+        if hops and result["code"] == "moved" and self.nodes.follow(result.get("location", "")):
+            return await self.request(method, path, headers, hops - 1, size, **parts)
         raise error_of(result)
 
     async def call(self, name: str, params: dict[str, Any], headers: Mapping[str, str]) -> Any:
@@ -55,23 +72,17 @@ class Api:
             return await self.request(method, path, headers, params=params)
         query = {param: params.pop(param) for param in in_query if param in params}
         headers = {**headers, "Content-Type": "application/json"}
-        return await self.request(method, path, headers, params=query, content=encode(params))
-
-    def follow(self, url: str) -> bool:
-        """Change to the cluster to which the namespace has moved, but never leave TLS."""
-        is_safe = url.startswith(("https://", self.url.partition("//")[0] + "//"))
-        if is_safe:
-            self.url = url.rstrip("/")
-        return is_safe
+        content = encode(params).encode()
+        return await self.request(method, path, headers, size=len(content), params=query, content=content)
 
     async def upload(self, headers: Mapping[str, str], room: str, file: File, name: str | None) -> UploadedFile:
         path = f"/rooms/{segment(room)}/files"
         if isinstance(file, bytes):
-            uploaded = await self.request("POST", path, headers, params={"name": name or "file"}, content=file)
+            uploaded = await self.request("POST", path, headers, size=len(file), params={"name": name or "file"}, content=file)
         else:
             with await asyncio.to_thread(open, file, "rb") as content:
-                query = {"name": name or os.path.basename(file)}
-                uploaded = await self.request("POST", path, headers, params=query, files={"file": content})
+                query, size = {"name": name or os.path.basename(file)}, os.fstat(content.fileno()).st_size
+                uploaded = await self.request("POST", path, headers, size=size, params=query, files={"file": content})
         return cast(UploadedFile, uploaded)
 
 

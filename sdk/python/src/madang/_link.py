@@ -10,8 +10,9 @@ from typing import Any, TypeVar
 
 from ._caller import encode
 from ._errors import BadRequestError, MadangError, error_of, log, offline
-from ._http import Api
+from ._http import RESPONSE_TIME, Api
 from ._mqtt import Connack, Puback, Socket
+from ._pulse import SLOWEST_LINK, Pulse
 
 T = TypeVar("T")
 
@@ -24,14 +25,16 @@ def resolve(future: asyncio.Future[T], value: T) -> None:
 class Link:
     def __init__(
         self,
+        api: Api,
         namespace: str,
         on_packet: Callable[[list[str], Any], None],
         over_http: Callable[[str, dict[str, Any]], Awaitable[Any]],
     ) -> None:
-        self._over_http = over_http
+        self._api, self._over_http = api, over_http
         self.closed = asyncio.Future[object]()  # has the reason
         self._prefix, self._on_packet = f"{namespace}/", on_packet
-        self._socket = Socket(secrets.token_hex(11), self._received, self.close)
+        self.pulse = Pulse(lambda: self._socket.ping(), api.nodes.search)
+        self._socket: Socket = Socket(secrets.token_hex(11), self._received, self.close, self.pulse.heard)
         self._replies: dict[int, asyncio.Future[Any]] = {}
         self._refusal = {"code": "outcome_unknown"}  # the newest of a call, which comes before its PUBACK
         self._ids = itertools.count(1)
@@ -39,12 +42,17 @@ class Link:
         self._max_packet = self._busy = 0
         self._closes_when_idle = False
 
-    async def open(self, api: Api, token: str) -> Connack:
+    async def open(self, url: str, token: str) -> Connack:
         answer = asyncio.Future[Connack]()
-        self._socket.connect(api.url, api.tls, token, lambda connack: resolve(answer, connack))
-        connack = await self.wait(answer, 15)
+        self._socket.connect(url, self._api.tls, token, lambda connack: resolve(answer, connack))
+        self.spawn(self._close_when_dead(answer))
+        connack = await self._wait(answer)
         self._max_packet = connack.max_packet
         return connack
+
+    async def _close_when_dead(self, connack: asyncio.Future[Connack]) -> None:
+        await self.pulse.watch(connack)
+        self.close("the connection is silent")
 
     def close(self, reason: object = None) -> None:
         """End the connection. Without a reason it sends a DISCONNECT."""
@@ -85,18 +93,21 @@ class Link:
                 log.error("a task of the connection has failed", exc_info=error)
             self.close(error)
 
-    async def wait(self, answer: asyncio.Future[T], seconds: float | None) -> T:
-        """Wait for an answer. Close the connection if none comes in time."""
+    async def wait(self, answer: asyncio.Future[T], request: str) -> T:
+        """Wait for the answer to a published payload, as long as the connection lives."""
+        with self.pulse.expecting(len(request.encode())):
+            return await self._wait(answer)
+
+    async def _wait(self, answer: asyncio.Future[T]) -> T:
         either: list[asyncio.Future[Any]] = [answer, self.closed]
         with self._in_use():
-            await asyncio.wait(either, timeout=seconds, return_when=asyncio.FIRST_COMPLETED)
+            await asyncio.wait(either, return_when=asyncio.FIRST_COMPLETED)
         if answer.done():
             return answer.result()
-        self.close("the connection is silent")
         raise offline(self.closed.result())
 
     def check(self) -> None:
-        self.spawn(self.call("whoami", {}, 5))
+        self.spawn(self.call("whoami", {}))
 
     def subscribe(self, topic: str) -> None:
         self._socket.subscribe(self._prefix + topic)
@@ -111,18 +122,22 @@ class Link:
             raise BadRequestError("too_large", f"The broker takes {self._max_packet} bytes at once; upload a file instead.")
         self._socket.publish(topic, content, on_ack)
 
-    async def call(self, name: str, params: dict[str, Any], seconds: float = 15) -> Any:
+    async def call(self, name: str, params: dict[str, Any]) -> Any:
         number, reply = next(self._ids), asyncio.Future[Any]()
-        self._replies[number] = reply
 
         def acked(ack: Puback) -> None:
             if ack.reason >= 0x80:  # no reply follows
                 resolve(reply, {"error": self._refusal})
 
+        request = encode({"id": number, "params": params})
+        seconds = RESPONSE_TIME + self.pulse.sending_time + len(request.encode()) / SLOWEST_LINK
+        overdue = asyncio.get_running_loop().call_later(seconds, lambda: self.spawn(self._fail_if_lost(reply)))
+        self._replies[number] = reply
         try:
-            self.publish(f"me/rpc/{name}", encode({"id": number, "params": params}), acked)
-            answer = await self.wait(reply, seconds)
+            self.publish(f"me/rpc/{name}", request, acked)
+            answer = await self.wait(reply, request)
         finally:
+            overdue.cancel()
             del self._replies[number]
         if "error" in answer:
             raise error_of(answer["error"])
@@ -131,6 +146,11 @@ class Link:
         if any("omitted" in entry for page in pages for entry in page.get("messages", [])):  # too large for a reply
             return await self._over_http(name, params)
         return result
+
+    async def _fail_if_lost(self, reply: asyncio.Future[Any]) -> None:
+        """Fail an overdue call once a later one has its reply. Until then, its own reply may be on a slow way down."""
+        await self.call("whoami", {})
+        resolve(reply, {"error": {"code": "offline", "status": 503, "title": "The broker did not answer the call; repeat it."}})
 
     def _received(self, topic: str, payload: bytes) -> None:
         path = topic.split("/")[1:]

@@ -17,11 +17,24 @@ Issuer = Callable[[], Awaitable[str]]
 class Login:
     def __init__(self, api: Api, store: Store, user: str, secret: str | Issuer | None, device: str | None) -> None:
         self._api, self._store, self._user, self._secret = api, store, user, secret
-        saved = store.all("login")
-        self._current: Token | None = saved.get("token")
-        self._device = device or saved.get("device") or f"Python {secrets.token_hex(4)}"
+        self._given_device = device
         self._renewing = asyncio.Lock()
-        store.set("login", "device", self._device)
+        self.load()
+
+    def load(self) -> None:
+        saved = self._store.all("login")
+        self._current: Token | None = saved.get("token")
+        self._device = self._given_device or saved.get("device") or f"Python {secrets.token_hex(4)}"
+        self._store.set("login", "device", self._device)
+
+    @property
+    def has_issuer(self) -> bool:
+        return callable(self._secret)
+
+    @property
+    def needs_request(self) -> bool:
+        """Whether the next token takes a login or a renewal."""
+        return not self.has_issuer and (not self._current or self._current["expires_at"] < (time.time() + 60) * 1000)
 
     def forget_password(self) -> None:
         """Let a logout end this process too, once a refresh token has replaced the password."""
@@ -44,7 +57,7 @@ class Login:
             except Exception as error:
                 raise offline(f"the function for tokens has raised {error!r}") from error
         async with self._renewing:
-            if must_renew or not self._current or self._current["expires_at"] < (time.time() + 60) * 1000:
+            if must_renew or not self._current or self.needs_request:
                 self._current = await self._next()
                 self._store.set("login", "token", self._current)
             return self._current["token"]

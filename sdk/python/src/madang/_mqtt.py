@@ -4,13 +4,19 @@ import asyncio
 import socket
 import ssl
 import threading
+import time
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
 from paho.mqtt.client import Client, MQTTv5
-from paho.mqtt.enums import CallbackAPIVersion
+from paho.mqtt.enums import CallbackAPIVersion, MQTTErrorCode
+from paho.mqtt.packettypes import PacketTypes
+from paho.mqtt.properties import Properties
+
+_KEEP_ALIVE = 30
+_PING_INTERVAL = 20  # the longest; the broker also needs packets while a large reply is on its way
 
 
 class Connack(NamedTuple):
@@ -18,6 +24,7 @@ class Connack(NamedTuple):
     text: str = ""
     max_packet: int = 1 << 28
     server: str = ""  # to which the namespace has moved
+    lineage: str = ""
 
 
 class Puback(NamedTuple):
@@ -26,6 +33,25 @@ class Puback(NamedTuple):
 
 
 class _Client(Client):
+    on_bytes: Callable[[], None]
+    pinged_at = 0.0
+
+    def ping(self) -> None:
+        self.pinged_at = time.monotonic()
+        self._send_pingreq()
+
+    def loop_read(self, max_packets: int = 1) -> MQTTErrorCode:
+        self.on_bytes()
+        return super().loop_read(max_packets)
+
+    def loop_misc(self) -> MQTTErrorCode:
+        """Replace the keep-alive of paho-mqtt, which drops a connection while a large packet is on its way up."""
+        if not self.socket():
+            return MQTTErrorCode.MQTT_ERR_NO_CONN
+        if self.is_connected() and time.monotonic() - self.pinged_at > _PING_INTERVAL:
+            self.ping()
+        return MQTTErrorCode.MQTT_ERR_SUCCESS
+
     def _sock_send(self, buf: bytes | bytearray) -> int:
         """Keep a packet that a WebSocket has written only in part. paho-mqtt 2.2 drops it if this returns 0."""
         if sent := super()._sock_send(buf):
@@ -34,7 +60,13 @@ class _Client(Client):
 
 
 class Socket:
-    def __init__(self, client_id: str, on_packet: Callable[[str, bytes], None], on_lost: Callable[[object], None]) -> None:
+    def __init__(
+        self,
+        client_id: str,
+        on_packet: Callable[[str, bytes], None],
+        on_lost: Callable[[object], None],
+        on_bytes: Callable[[], None],
+    ) -> None:
         self._loop = asyncio.get_running_loop()
         self._on_lost = on_lost
         self._acks: dict[int, Callable[[Puback], None]] = {}
@@ -45,13 +77,16 @@ class Socket:
         client.on_message = lambda _client, _data, packet: self._post(on_packet, packet.topic, packet.payload)
         client.on_publish = lambda _client, _data, mid, reason, properties: self._post(self._acked, mid, reason.value, properties)
         client.on_disconnect = lambda _client, _data, _flags, reason, _properties: self._post(on_lost, reason)
+        client.on_bytes, client.pinged_at = lambda: self._post(on_bytes), time.monotonic()
+        client.connect_timeout = _KEEP_ALIVE
         self._client = client
 
     def connect(self, url: str, tls: ssl.SSLContext, token: str, on_connack: Callable[[Connack], None]) -> None:
         def connected(_client: Client, _data: object, _flags: object, reason: Any, properties: object) -> None:
             has = vars(properties) if properties else {}
             text, max_packet = has.get("ReasonString", str(reason)), has.get("MaximumPacketSize", 1 << 28)
-            self._post(on_connack, Connack(reason.value, text, max_packet, has.get("ServerReference", "")))
+            lineage = dict(has.get("UserProperty", [])).get("lineage", "")
+            self._post(on_connack, Connack(reason.value, text, max_packet, has.get("ServerReference", ""), lineage))
 
         address = urlsplit(url)
         if address.scheme == "https":
@@ -63,13 +98,18 @@ class Socket:
         threading.Thread(target=self._open, args=(address.hostname, port), daemon=True).start()
 
     def _open(self, host: str, port: int) -> None:
+        properties = Properties(PacketTypes.CONNECT)  # type: ignore[no-untyped-call]
+        properties.UserProperty = "lineage", "on"
         try:
-            self._client.connect(host, port, keepalive=30, clean_start=True)
+            self._client.connect(host, port, keepalive=_KEEP_ALIVE, clean_start=True, properties=properties)
             self._client.loop_start()
             if self._is_closed:
                 self._client.disconnect()
         except (OSError, ValueError) as error:
             self._post(self._on_lost, error)
+
+    def ping(self) -> None:
+        self._client.ping()
 
     def subscribe(self, topic: str) -> None:
         self._client.subscribe(topic, qos=1)

@@ -14,7 +14,6 @@ from ._link import Link, resolve
 from ._message import Message
 from ._mqtt import Puback
 from ._store import Store
-from .types import ListedRoom
 
 _DEDUPE_WINDOW = 72 * 3600
 
@@ -33,6 +32,7 @@ class Item:
         self.key = f"{self.room}/{self.cid}"
         self.topic = f"rooms/{self.room}/send/{self.type}"
         self.seq = 0
+        self.is_awaited = False
         self.error: MadangError | None = None
 
     def message(self, user: str) -> Message:
@@ -52,11 +52,23 @@ class Item:
 class Outbox:
     def __init__(self, connection: Connection, store: Store) -> None:
         self._connection, self._store = connection, store
-        self.items = {key: Item(**fields) for key, fields in store.all("outbox").items()}
+        self.items = self._load()
         self._senders: dict[str, asyncio.Task[object]] = {}  # by room
         self._in_flight: dict[str, tuple[Item, asyncio.Future[int | MadangError]]] = {}  # by room
-        connection.on_online.append(self._went_online)
-        connection.on_packet.append(self._received)
+        connection.on_identified.append(self._start_all)
+        connection.on_answer.append(self._received)
+        connection.on_other_data.append(self._reload)
+
+    def _load(self) -> dict[str, Item]:
+        return {key: Item(**fields) for key, fields in self._store.all("outbox").items()}
+
+    def _reload(self, former: Store, was_new: bool) -> None:
+        """Take along the items that belong to no lineage yet: those of a new address, and those for which post waits."""
+        moving = [item for item in self.items.values() if was_new or item.is_awaited]
+        self.items = self._load()
+        for item in moving:
+            self._put(item)
+            former.delete("outbox", item.key)
 
     def add(self, room: str, kind: str, envelope: dict[str, Any]) -> Item:
         """Return the waiting item if the cid has one, as when a bot repeats its work after a restart."""
@@ -86,13 +98,13 @@ class Outbox:
         self._start(item.room)
         self._connection.notify()
 
-    def _went_online(self, _link: Link, _rooms: list[ListedRoom]) -> None:
+    def _start_all(self) -> None:
         self._senders.clear()
         for item in self.items.values():
             self._start(item.room)
 
     def _start(self, room: str) -> None:
-        if (link := self._connection.link) and room not in self._senders:
+        if (link := self._connection.identified_link) and not link.closed.done() and room not in self._senders:
             self._senders[room] = link.spawn(self._send_all(link, room))
 
     async def _send_all(self, link: Link, room: str) -> None:
@@ -121,19 +133,15 @@ class Outbox:
 
         link.publish(item.topic, item.payload, acked)
         self._in_flight[item.room] = item, answer
-        silence = asyncio.get_running_loop().call_later(10, link.check)
         try:
-            outcome = await link.wait(answer, None)
+            outcome = await link.wait(answer, item.payload)
         finally:
-            silence.cancel()
             del self._in_flight[item.room]
         if isinstance(outcome, MadangError):
             raise outcome
         return outcome
 
     def _received(self, path: list[str], event: Any) -> None:
-        if path not in (["me", "ack"], ["me", "error"]):
-            return
         topic = event.get("topic", "").partition("/")[2]
         for item, answer in self._in_flight.values():
             if path[1] == "ack" and (event.get("room"), event.get("cid")) == (item.room, item.cid):

@@ -40,7 +40,8 @@ class Room:
     async def post(self, text: str | None = None, **fields: Unpack[Envelope]) -> Message:
         """Return when the message is stored, or raise its refusal. It waits through lost connections and rate limits."""
         item = self._add(text, fields)
-        while not item.seq:
+        item.is_awaited = True
+        while not (item.seq and self._connection.has_been_online):  # the caller can rely on the list of rooms
             if item.is_refused and item.error:
                 self._parts.outbox.remove(item)
                 raise item.error

@@ -19,6 +19,7 @@ class RoomList:
         self._delivered: dict[str, int] = {}
         connection.on_online.append(self._went_online)
         connection.on_packet.append(self._received)
+        connection.on_other_data.append(lambda *_: self._read.clear())
 
     def newest_first(self) -> list[ListedRoom]:
         return sorted(self.rows.values(), key=lambda row: row["last"]["ts"] if "last" in row else 0, reverse=True)

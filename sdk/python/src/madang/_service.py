@@ -3,6 +3,7 @@
 import copy
 import re
 import ssl
+from collections.abc import Sequence
 from typing import Any, Self, Unpack
 
 from ._caller import given
@@ -13,11 +14,14 @@ from .types import Posted, UploadedFile
 
 
 class Service(HttpCalls):
-    """Makes calls over HTTP with a key of `madang token service`. It never repeats one."""
+    """Makes calls over HTTP with a key of `madang token service`. It never repeats one that has reached a node.
 
-    def __init__(self, url: str, key: str, *, tls: ssl.SSLContext | None = None) -> None:
+    urls are further addresses of the same cluster.
+    """
+
+    def __init__(self, url: str, key: str, *, urls: Sequence[str] = (), tls: ssl.SSLContext | None = None) -> None:
         self._headers = bearer(_header("key", key.strip()))
-        self._api = Api(url, tls)
+        self._api = Api([url, *urls], tls, idle_connections=20)
 
     async def __aenter__(self) -> Self:
         return self

@@ -1,9 +1,10 @@
 """The data that outlives the process."""
 
+import copy
 import json
 import os
 import sqlite3
-from typing import Any
+from typing import Any, Self
 
 from ._errors import MadangError
 
@@ -11,10 +12,10 @@ from ._errors import MadangError
 class Store:
     """Keeps JSON values of one broker and user in SQLite. A write returns when it is on disk."""
 
-    def __init__(self, path: str | os.PathLike[str] | None, owner: str) -> None:
+    def __init__(self, path: str | os.PathLike[str] | None) -> None:
         if path is not None and not os.path.exists(path):
             os.close(os.open(path, os.O_CREAT, 0o600))  # it has the refresh token
-        self._owner = owner
+        self.owner = ""  # names the data and the user
         self._db = sqlite3.connect(":memory:" if path is None else path, isolation_level=None, timeout=0)
         try:
             self._db.executescript("""
@@ -28,21 +29,27 @@ class Store:
     def close(self) -> None:
         self._db.close()
 
+    def of(self, owner: str) -> Self:
+        """Return the values of another owner in the same file."""
+        other = copy.copy(self)
+        other.owner = owner
+        return other
+
     def all(self, kind: str) -> dict[str, Any]:
         """Return the values of a kind, in the order in which they were first set."""
-        rows = self._db.execute("SELECT key, value FROM madang WHERE owner = ? AND kind = ? ORDER BY rowid", (self._owner, kind))
+        rows = self._db.execute("SELECT key, value FROM madang WHERE owner = ? AND kind = ? ORDER BY rowid", (self.owner, kind))
         return {key: json.loads(value) for key, value in rows}
 
     def set(self, kind: str, key: str, value: object) -> None:
         self._db.execute(
             "INSERT INTO madang VALUES (?, ?, ?, ?) ON CONFLICT (owner, kind, key) DO UPDATE SET value = excluded.value",
-            (self._owner, kind, key, json.dumps(value)),
+            (self.owner, kind, key, json.dumps(value)),
         )
 
     def delete(self, kind: str, key: str) -> None:
-        self._db.execute("DELETE FROM madang WHERE owner = ? AND kind = ? AND key = ?", (self._owner, kind, key))
+        self._db.execute("DELETE FROM madang WHERE owner = ? AND kind = ? AND key = ?", (self.owner, kind, key))
 
     def clear(self) -> None:
         """Delete all but the login."""
-        self._db.execute("DELETE FROM madang WHERE owner = ? AND kind != 'login'", (self._owner,))
+        self._db.execute("DELETE FROM madang WHERE owner = ? AND kind != 'login'", (self.owner,))
         self._db.execute("PRAGMA wal_checkpoint(TRUNCATE)")

@@ -88,7 +88,7 @@ class StreamWriter:
         answer = asyncio.Future[Puback]()
         piece = encode({"seq": self._seq, "offset": offset, "text": text})
         link.publish(f"rooms/{self._room}/stream", piece, lambda ack: resolve(answer, ack))
-        return (await link.wait(answer, 15)).reason < 0x80
+        return (await link.wait(answer, piece)).reason < 0x80
 
     async def _end(self) -> StreamState:
         if self._reading.cancelled():

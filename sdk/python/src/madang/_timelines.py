@@ -26,11 +26,21 @@ class Timelines:
         self._unsaved: set[str] = set()
         self._saving: asyncio.TimerHandle | None = None
         self._skew = 0.0  # ms by which the broker's clock is ahead
-        if store:
-            listed.rows = store.all("list").get("rows", {})
-            self._all = {room: Timeline(room, *saved) for room, saved in store.all("timeline").items()}
+        self._load()
         connection.on_online.append(self._went_online)
         connection.on_packet.append(self._received)
+        connection.on_other_data.append(lambda *_: self._load())
+
+    def _load(self) -> None:
+        if not self._store:
+            return
+        opened = {room: timeline for room, timeline in self._all.items() if timeline.is_open}
+        self._listed.rows = self._store.all("list").get("rows", {})
+        self._all = {room: Timeline(room, *saved) for room, saved in self._store.all("timeline").items()}
+        for room, timeline in opened.items():
+            saved = self._all.get(room, Timeline(room))
+            timeline.seen, timeline.rows = saved.seen, saved.rows
+        self._all |= opened
 
     def entries(self, room: str) -> list[Entry]:
         if not (timeline := self._all.get(room)):
