@@ -29,6 +29,7 @@ class Api:
         limits = httpx.Limits(max_connections=100, max_keepalive_connections=idle_connections)
         self._client = httpx.AsyncClient(verify=self.tls, timeout=RESPONSE_TIME, limits=limits)
         self.nodes = Nodes(urls, self._client)
+        self.uploads = 0  # that are running
 
     async def close(self) -> None:
         await self._client.aclose()
@@ -76,6 +77,13 @@ class Api:
         return await self.request(method, path, headers, size=len(content), params=query, content=content)
 
     async def upload(self, headers: Mapping[str, str], room: str, file: File, name: str | None) -> UploadedFile:
+        self.uploads += 1
+        try:
+            return await self._upload(headers, room, file, name)
+        finally:
+            self.uploads -= 1
+
+    async def _upload(self, headers: Mapping[str, str], room: str, file: File, name: str | None) -> UploadedFile:
         path = f"/rooms/{segment(room)}/files"
         if isinstance(file, bytes):
             uploaded = await self.request("POST", path, headers, size=len(file), params={"name": name or "file"}, content=file)

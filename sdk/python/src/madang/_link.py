@@ -33,7 +33,7 @@ class Link:
         self._api, self._over_http = api, over_http
         self.closed = asyncio.Future[object]()  # has the reason
         self._prefix, self._on_packet = f"{namespace}/", on_packet
-        self.pulse = Pulse(lambda: self._socket.ping(), api.nodes.search)
+        self.pulse = Pulse(lambda: self._socket.ping(), api.nodes.search, lambda: api.uploads > 0)
         self._socket: Socket = Socket(secrets.token_hex(11), self._received, self.close, self.pulse.heard)
         self._replies: dict[int, asyncio.Future[Any]] = {}
         self._refusal = {"code": "outcome_unknown"}  # the newest of a call, which comes before its PUBACK

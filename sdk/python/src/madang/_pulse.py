@@ -11,6 +11,7 @@ _IDLE = 15  # seconds of silence before a ping
 _LEAST_PATIENCE = 2
 _LONGEST_ROUND_TRIP = 2.5  # a longer sample is a tunnel or a slow call
 _LAST_CHANCE = 10  # seconds after an unanswered ping
+_LAST_CHANCE_IN_UPLOAD = 60  # ping and witness can queue behind an upload in the router
 _WITNESS_LEAD = 0.5  # seconds by which a new connection must be faster
 _OPENING_PATIENCE = 5
 _OPENING_LAST_CHANCE = 25
@@ -19,8 +20,10 @@ _OPENING_LAST_CHANCE = 25
 class Pulse:
     """Watches the bytes of one connection. A witness is a new connection that reaches a node while this one is silent."""
 
-    def __init__(self, ping: Callable[[], None], find_witness: Callable[[], Coroutine[Any, Any, bool]]) -> None:
-        self._ping, self._find_witness = ping, find_witness
+    def __init__(
+        self, ping: Callable[[], None], find_witness: Callable[[], Coroutine[Any, Any, bool]], is_uploading: Callable[[], bool]
+    ) -> None:
+        self._ping, self._find_witness, self._is_uploading = ping, find_witness, is_uploading
         self._now = asyncio.get_running_loop().time
         self._heard_at = self._busy_since = self._now()
         self._asked_at: float | None = None  # start of a round trip that is being measured
@@ -77,7 +80,8 @@ class Pulse:
             self._life, self._asked_at = asyncio.Future(), self._now()
             self._ping()
             await asyncio.wait([self._life], timeout=self._patience)
-            if not await self._survives(self._life, _LAST_CHANCE, lambda _: _WITNESS_LEAD):
+            last_chance = _LAST_CHANCE_IN_UPLOAD if self._is_uploading() else _LAST_CHANCE
+            if not await self._survives(self._life, last_chance, lambda _: _WITNESS_LEAD):
                 return
 
     async def _wait_for_silence(self) -> None:
