@@ -16,6 +16,7 @@ from madang import Chat, _link
 from madang._mqtt import Connack, Puback
 
 RECORDINGS = sorted((Path(__file__).parents[3] / "testdata/contract").glob("*.json"))
+RECORDINGS = [path for path in RECORDINGS if "dead-connection" not in path.name]  # the SDK uses a witness; see test_network.py
 assert RECORDINGS
 SEQ = re.compile(r'(?P<key>"(?:seq|head|read|delivered|first|from|to|target|team)":)(?P<seq>[1-9]\d*)')  # team is a room in sync
 FLOOR = 22_100_000_000_000  # of a restore in 2027

@@ -21,6 +21,15 @@ async def test_reader_replaces_a_dead_connection(network, pause):
 
 
 @simulated
+async def test_resume_checks_the_connection(network):
+    async with network.chat() as chat:
+        await status_of(chat, "online")
+        network.cut()
+        chat.resume()
+        await asyncio.wait_for(status_of(chat, "offline"), 3.5)
+
+
+@simulated
 async def test_idle_chat_pings_every_15_seconds(network):
     async with network.chat() as chat:
         await status_of(chat, "online")
@@ -62,7 +71,7 @@ async def test_status_is_offline_in_a_long_tunnel(network):
         began = network.now()
         chat.room("r").send("hello")
         await status_of(chat, "offline")
-        assert 14 <= network.now() - began < 14.1
+        assert 13 <= network.now() - began < 13.1
         network.nodes["http://a"].state = "up"
     assert network.nodes["http://a"].stored == ["hello"]
 

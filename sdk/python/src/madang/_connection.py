@@ -91,7 +91,7 @@ class Connection:
         if link := self.link:
             link.close_when_idle(is_paused)
             if not is_paused:
-                link.check()
+                link.pulse.check()
         else:
             self._wake.set()
 

@@ -106,9 +106,6 @@ class Link:
             return answer.result()
         raise offline(self.closed.result())
 
-    def check(self) -> None:
-        self.spawn(self.call("whoami", {}))
-
     def subscribe(self, topic: str) -> None:
         self._socket.subscribe(self._prefix + topic)
 

@@ -8,7 +8,7 @@ from typing import Any
 SLOWEST_LINK = 2000  # bytes a second, which is 16 kbit/s
 
 _IDLE = 15  # seconds of silence before a ping
-_LEAST_PATIENCE = 2
+_LEAST_PATIENCE = 2  # for the answer to a ping; a request gets half of it before the ping
 _LONGEST_ROUND_TRIP = 2.5  # a longer sample is a tunnel or a slow call
 _LAST_CHANCE = 10  # seconds after an unanswered ping
 _LAST_CHANCE_IN_UPLOAD = 60  # ping and witness can queue behind an upload in the router
@@ -52,6 +52,12 @@ class Pulse:
         if not self._life.done():
             self._life.set_result(None)
 
+    def check(self) -> None:
+        """Ping now, unless a request is already being watched."""
+        if not self._requests:
+            self._heard_at = self._now() - _IDLE
+            self._requests_changed.set()
+
     @contextmanager
     def expecting(self, size: int) -> Iterator[None]:
         """Expect the answer to a request of size bytes."""
@@ -94,7 +100,7 @@ class Pulse:
     def _suspicious_at(self) -> float:
         if not self._requests:
             return self._heard_at + _IDLE
-        return max(self._heard_at, self._busy_since) + self._patience + self.sending_time
+        return max(self._heard_at, self._busy_since) + self._patience / 2 + self.sending_time
 
     async def _survives(self, life: asyncio.Future[Any], seconds: float, lead: Callable[[float], float]) -> bool:
         """Wait for life. Give up early if a witness is ahead by lead, which gets the seconds that the witness took."""
