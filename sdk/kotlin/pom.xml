@@ -116,6 +116,15 @@
           <execution><phase>process-classes</phase><goals><goal>check</goal></goals></execution>
         </executions>
       </plugin>
+      <!-- For the rider of the train ride. -->
+      <plugin>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <version>3.8.1</version>
+        <configuration><outputDirectory>target/lib</outputDirectory><includeScope>runtime</includeScope></configuration>
+        <executions>
+          <execution><phase>process-test-classes</phase><goals><goal>copy-dependencies</goal></goals></execution>
+        </executions>
+      </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>

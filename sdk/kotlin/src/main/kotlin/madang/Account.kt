@@ -38,6 +38,7 @@ internal class Account(
         if (stored != null) opened[room]?.timeline?.stored(stored)
         changed(room)
     }
+    override val hasUnsent get() = outbox.size > 0
     override val filters get() = opened.values.map { it.filter }
 
     init {
@@ -92,10 +93,13 @@ internal class Account(
         connection.user.value = user
     }
 
+    override fun sendOutbox() = outbox.startAll()
+
+    override fun answered(packet: Packet) = outbox.received(packet)
+
     override fun wentOnline(link: Link, rooms: List<ListedRoom>) {
         link.closed.invokeOnCompletion { opened.values.forEach { it.disconnected() } }
         list.wentOnline(rooms)
-        outbox.wentOnline()
         opened.keys.forEach { update(it) }
         val kept = if (savesMessages) rooms.take(SAVED_ROOMS) else emptyList()
         (ranges.keys() - kept.map { it.room }.toSet()).forEach(ranges::delete)
@@ -105,7 +109,6 @@ internal class Account(
     }
 
     override fun received(packet: Packet) {
-        outbox.received(packet)
         list.received(packet)
         val id = packet.room ?: return
         if (packet.kind == "rooms/msg") skew = packet.entry.ts - connection.platform.now()

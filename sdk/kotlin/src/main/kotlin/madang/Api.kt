@@ -11,8 +11,11 @@ import madang.api.string
 import java.io.InputStream
 import java.net.URLEncoder
 
-/** Api makes requests over HTTP. Its url is that of the cluster that serves the namespace. */
-internal class Api(var url: String, private val platform: Platform) {
+/** Api makes requests over HTTP. It uses a node of the cluster that serves the namespace. */
+internal class Api(val nodes: Nodes, private val platform: Platform) {
+    var uploads = 0 // that are running
+        private set
+
     suspend fun post(path: String, body: JsonObject, token: String? = null) =
         request(path, token, JSON_TYPE) { "$body".byteInputStream() }
 
@@ -24,22 +27,34 @@ internal class Api(var url: String, private val platform: Platform) {
         return request("/rooms/${params["room"]}/messages?consistency=strong$query", token, JSON_TYPE, null)
     }
 
-    suspend fun request(path: String, token: String?, type: String, body: (() -> InputStream)?): JsonObject {
-        repeat(3) {
-            val (text, isSuccess) = platform.request("$url/api/v1$path", token, type, body)
-            val answer = runCatching { json.parseToJsonElement(text).jsonObject }.getOrNull()
-            if (answer != null && isSuccess) return answer
-            if (answer?.string("code") == null) throw offline("$url has sent another page") // as a captive portal does
-            val problem = answer.decode<Problem>()
-            if (problem.code != "moved" || !follow(problem.location.orEmpty())) throw problem.toException()
+    suspend fun upload(path: String, token: String, content: () -> InputStream): JsonObject {
+        uploads++
+        try {
+            return request(path, token, "application/octet-stream", content)
+        } finally {
+            uploads--
         }
-        throw offline("the clusters refer to each other")
     }
 
-    /** Changes to the cluster to which the namespace has moved, but never leaves TLS. */
-    fun follow(moved: String): Boolean {
-        val isSafe = moved.startsWith("https://") || moved.startsWith(url.substringBefore("//") + "//")
-        if (isSafe) url = moved.trimEnd('/')
-        return isSafe
+    private suspend fun request(path: String, token: String?, type: String, body: (() -> InputStream)?): JsonObject {
+        repeat(3) {
+            nodes.reach()
+            val url = nodes.url
+            val (text, isSuccess) = try {
+                platform.request("$url/api/v1$path", token, type, body)
+            } catch (error: MadangException) {
+                nodes.failed(url)
+                throw error
+            }
+            val answer = runCatching { json.parseToJsonElement(text).jsonObject }.getOrNull()
+            if (answer != null && isSuccess) return answer
+            if (answer?.string("code") == null) {
+                nodes.failed(url)
+                throw offline("$url has sent another page") // as a captive portal does
+            }
+            val problem = answer.decode<Problem>()
+            if (problem.code != "moved" || !nodes.follow(problem.location.orEmpty())) throw problem.toException()
+        }
+        throw offline("the clusters refer to each other")
     }
 }

@@ -11,18 +11,19 @@ import kotlinx.coroutines.cancelAndJoin
 import kotlinx.coroutines.flow.MutableStateFlow
 import kotlinx.coroutines.flow.StateFlow
 import kotlinx.coroutines.flow.asStateFlow
+import kotlinx.coroutines.flow.first
+import kotlinx.coroutines.isActive
 import kotlinx.coroutines.launch
 import kotlinx.coroutines.sync.Mutex
 import kotlinx.coroutines.sync.withLock
 import kotlinx.coroutines.withContext
 import madang.api.Call
 import madang.api.ListedRoom
-import java.net.URI
 
 /** The chat of an app. Create one for the process; any thread can call it. It starts paused, with the stored login. */
 class Chat internal constructor(
-    url: String,
-    store: Store,
+    urls: List<String>,
+    private val store: Store,
     secrets: Store,
     private val savesMessages: Boolean,
     issuer: (suspend () -> String)?,
@@ -40,16 +41,34 @@ class Chat internal constructor(
         issuer: (suspend () -> String)? = null,
     ) : this(url, store, secrets, savesMessages, issuer, Platform())
 
-    private val base = url.trimEnd('/').also {
-        require(URI(it).scheme in listOf("http", "https")) { "url must be an address such as https://chat.example.com." }
-    }
-    private val api = Api(base, platform)
-    private val ofUser = Section(store, "$base user/")
-    private val login = Login(api, Section(secrets, "$base secret/"), platform, issuer)
+    /** @param urls addresses of one cluster, with the preferred one first. The chat learns more from its node. */
+    constructor(
+        urls: List<String>,
+        store: Store,
+        secrets: Store = store,
+        savesMessages: Boolean = true,
+        issuer: (suspend () -> String)? = null,
+    ) : this(urls, store, secrets, savesMessages, issuer, Platform())
+
+    internal constructor(
+        url: String,
+        store: Store,
+        secrets: Store,
+        savesMessages: Boolean,
+        issuer: (suspend () -> String)?,
+        platform: Platform,
+    ) : this(listOf(url), store, secrets, savesMessages, issuer, platform)
+
+    private val nodes = Nodes(urls, platform)
+    private val lineage = Lineage(store, nodes)
+    private val api = Api(nodes, platform)
+    private val ofUser get() = Section(store, "${lineage.name} user/")
+    private val ofPushes get() = Section(store, "${lineage.name} push/")
+    private val login = Login(api, { Section(secrets, "${lineage.name} secret/") }, platform, issuer)
     private val onFailure = CoroutineExceptionHandler { _, error -> connection.problem.value = error }
     private val scope: CoroutineScope = CoroutineScope(platform.dispatcher + SupervisorJob() + onFailure)
-    private val connection: Connection = Connection(scope, platform, api, login)
-    private val pushTokens = PushTokens(connection, Section(store, "$base push/"))
+    private val connection: Connection = Connection(scope, platform, api, login, lineage)
+    private val pushTokens = PushTokens(connection) { ofPushes }
     private val shownRooms = MutableStateFlow(emptyList<ListedRoom>())
     private val shownUnsent = MutableStateFlow(0)
     private val switching = Mutex() // between users
@@ -71,9 +90,10 @@ class Chat internal constructor(
     init {
         scope.launch {
             try {
-                ofUser.load<String>("name")?.takeIf { login.exists }?.let(::start)
+                lineage.load()
+                if (lineage.isUnknown) findData() else startSaved()
             } finally {
-                if (running == null) connection.status.value = Status.LOGGED_OUT
+                if (running == null && isActive) connection.status.value = Status.LOGGED_OUT
             }
             status.collect { if (it == Status.ONLINE) pushTokens.send() }
         }
@@ -82,6 +102,8 @@ class Chat internal constructor(
     /** Logs in as `name` or `namespace/name`, once. It deletes the data of another user. */
     suspend fun logIn(user: String, password: String? = null, device: String? = null): Unit = switchUser {
         val name = user.removePrefix("chat/")
+        nodes.search()
+        if (lineage.isOutdated) changeData() else lineage.update()
         val token = login.create(name, password, device)
         stop()
         if (ofUser.load<String>("name") != name) forget()
@@ -89,7 +111,7 @@ class Chat internal constructor(
         ofUser.save("name", name)
         login.keep(token, device)
         start(name)
-        scope.launch { login.sendLogouts() }
+        scope.launch { sendLogouts() }
     }
 
     /** Deletes the user's data and ends the login, with its pushes. Without a network, a later [resume] notifies the broker. */
@@ -97,13 +119,14 @@ class Chat internal constructor(
         stop()
         forget()
         connection.status.value = Status.LOGGED_OUT
-        login.sendLogouts()
+        sendLogouts()
     }
 
     /** Connects at once, or checks the open connection. Call it in the foreground, and when the network changes there. */
     fun resume() = later {
         connection.isPaused = false
-        login.sendLogouts()
+        if (status.value == Status.LOGGED_OUT && lineage.isUnknown) findData()
+        sendLogouts()
     }
 
     /** Disconnects when the broker has answered all that is in flight, so that pushes begin. Call it in the background. */
@@ -120,6 +143,7 @@ class Chat internal constructor(
         var opened: Room? = null
         try {
             return withContext(platform.dispatcher) {
+                status.first { it != Status.STARTING }
                 val current = account ?: throw loggedOut()
                 Room(current.open(topicLevel(room)), current).also { opened = it }
             }
@@ -130,8 +154,10 @@ class Chat internal constructor(
     }
 
     /** Opens the room with another user. Its first message creates it. */
-    suspend fun openDirect(other: String) =
-        open(withContext(platform.dispatcher) { listOf(connection.me, other).sorted().joinToString("~", "dm~") })
+    suspend fun openDirect(other: String): Room {
+        status.first { it != Status.STARTING }
+        return open(withContext(platform.dispatcher) { listOf(connection.me, other).sorted().joinToString("~", "dm~") })
+    }
 
     /** Makes a call of `Calls` once. It waits up to 15 s for a connection. */
     suspend fun <T> call(call: Call<T>): T = withContext(platform.dispatcher) { connection.online().call(call) }
@@ -147,6 +173,36 @@ class Chat internal constructor(
         }
     }
 
+    /** Asks the node at a new address whether the store has its data under another name. */
+    private suspend fun findData() {
+        nodes.search()
+        switchUser { if (lineage.isOutdated) changeData() }
+    }
+
+    /** Puts the data of the former lineage aside, and continues with that of the shown one. */
+    private suspend fun changeData() {
+        stop()
+        if (!scope.isActive) return
+        val formerPushes = ofPushes
+        account?.save()
+        endAccount()
+        lineage.update()
+        pushTokens.copyFrom(formerPushes)
+        startSaved()
+    }
+
+    private fun startSaved() {
+        val name = ofUser.load<String>("name")?.takeIf { login.exists }
+        if (name != null) start(name) else connection.status.value = Status.LOGGED_OUT
+    }
+
+    /** A copy must not get the logouts, or the original would keep these logins. */
+    private suspend fun sendLogouts() {
+        if (!login.hasLogouts) return
+        nodes.search()
+        if (!lineage.isOutdated) login.sendLogouts()
+    }
+
     private fun start(name: String) {
         connection.user.value = ofUser.load<String>("id") ?: name.substringAfter("/")
         val current = account ?: Account(connection, ofUser, savesMessages) { list, count ->
@@ -158,6 +214,10 @@ class Chat internal constructor(
         connection.showOffline()
         running = scope.launch {
             val refusal = connection.run(name.substringBefore("/", "chat"), current)
+            if (refusal == null) {
+                connection.showOffline()
+                return@launch later { switchUser { changeData() } }
+            }
             if (refusal.problem.revoked == true) forget() // a wrong clock or key must not delete the outbox
             connection.status.value = Status.LOGGED_OUT
         }
@@ -167,10 +227,14 @@ class Chat internal constructor(
 
     private fun forget() {
         ofUser.load<String>("name")?.let(login::end)
+        endAccount()
+        ofUser.clear()
+    }
+
+    private fun endAccount() {
         account?.end()
         account = null
         connection.user.value = null
-        ofUser.clear()
     }
 
     /** The change of the status usually closes the caller's screen, which must not cancel the rest. */

@@ -3,21 +3,35 @@ package madang
 import kotlinx.coroutines.CoroutineScope
 import kotlinx.coroutines.channels.Channel
 import kotlinx.coroutines.currentCoroutineContext
+import kotlinx.coroutines.delay
 import kotlinx.coroutines.ensureActive
 import kotlinx.coroutines.flow.MutableStateFlow
 import kotlinx.coroutines.flow.first
 import kotlinx.coroutines.launch
 import kotlinx.coroutines.withTimeoutOrNull
+import kotlinx.coroutines.yield
 import madang.api.Calls
 import madang.api.ListedRoom
 import madang.api.string
 
 /** Connection keeps a user connected (rules 2, 3 and 5 to 8 of docs/clients.md). */
-internal class Connection(val scope: CoroutineScope, val platform: Platform, val api: Api, val login: Login) {
+internal class Connection(
+    val scope: CoroutineScope,
+    val platform: Platform,
+    val api: Api,
+    val login: Login,
+    private val lineage: Lineage,
+) {
     interface Listener {
         val filters: List<String>
+        val hasUnsent: Boolean
 
         fun identified(user: String)
+
+        fun sendOutbox()
+
+        /** Gets each packet at once, while [received] waits for the list of rooms. */
+        fun answered(packet: Packet)
 
         fun wentOnline(link: Link, rooms: List<ListedRoom>)
 
@@ -30,6 +44,9 @@ internal class Connection(val scope: CoroutineScope, val platform: Platform, val
     val me get() = user.value.orEmpty()
     var link: Link? = null // while the chat is online
         private set
+    var identifiedLink: Link? = null // the open connection, once its user is certain
+        private set
+    private val nodes = api.nodes
     private val wake = Channel<Unit>(Channel.CONFLATED)
     private var failures = 0
     var isPaused = true
@@ -37,12 +54,12 @@ internal class Connection(val scope: CoroutineScope, val platform: Platform, val
             field = pauses
             if (!pauses && status.value == Status.PAUSED) status.value = Status.OFFLINE
             link?.apply { closesWhenIdle = pauses } ?: wake.trySend(Unit)
-            if (!pauses) link?.check()
+            if (!pauses) link?.pulse?.check()
         }
 
     /** Waits a while for a connection, so that a screen can show the failure. */
     suspend fun online(): Link {
-        withTimeoutOrNull(15_000) { status.first { it != Status.OFFLINE } }
+        withTimeoutOrNull(15_000) { status.first { it != Status.OFFLINE && it != Status.STARTING } }
         return link ?: throw if (status.value == Status.LOGGED_OUT) loggedOut() else offline("the chat is ${status.value}")
     }
 
@@ -50,12 +67,13 @@ internal class Connection(val scope: CoroutineScope, val platform: Platform, val
         status.value = if (isPaused) Status.PAUSED else Status.OFFLINE
     }
 
-    /** Connects again and again, and returns the refusal that has ended the login. */
-    suspend fun run(namespace: String, listener: Listener): MadangException {
+    /** Connects again and again, and returns the refusal that has ended the login. null means that the address has other data. */
+    suspend fun run(namespace: String, listener: Listener): MadangException? {
         while (true) {
             wake.tryReceive()
             val error = if (isPaused) null else runCatching { serve(namespace, listener, mustRenew = false) }.exceptionOrNull()
             currentCoroutineContext().ensureActive()
+            if (lineage.isOutdated) return null
             problem.value = error
             if (error is MadangException.Unauthenticated) return error
             if (error is MadangException.Forbidden) return error
@@ -66,45 +84,85 @@ internal class Connection(val scope: CoroutineScope, val platform: Platform, val
     }
 
     private suspend fun serve(namespace: String, listener: Listener, mustRenew: Boolean) {
+        if (mustRenew || login.needsRenewal) nodes.search() else nodes.reach() // a copy would refuse the renewal
+        saveNodes()
         val token = login.token(mustRenew)
         val held = ArrayDeque<Packet>() // until the list of rooms is there
-        val next = Link(scope, platform, api.url, namespace, { api.readEntries(it, login.token()) }) {
-            if (link ==
-                null
-            ) {
-                held += it
-            } else {
-                received(it, listener)
-            }
+        val next = Link(scope, platform, api, nodes.url, namespace, { api.readEntries(it, login.token()) }) {
+            listener.answered(it)
+            if (link == null) held += it else received(it, listener)
         }
         val connack: Connack
         try {
             connack = next.open(token)
             if (connack.reason == 0) {
-                goOnline(next, listener)
+                goOnline(next, connack, listener)
                 while (held.isNotEmpty()) received(held.removeAt(0), listener)
-                next.closesWhenIdle = isPaused
-                val reason = next.closed.await()
-                // Own work that has failed, as on a full disk, will fail again.
-                if (reason == null || (reason as? MadangException)?.code == "offline") failures = 0
-                if (reason == null) return
-                // Only the next CONNECT shows whether the login has ended.
-                throw if (reason is MadangException && !reason.isTemporary) offline(reason) else reason
+                return stayOnline(next)
             }
+        } catch (error: MadangException) {
+            if (link == null) nodes.failed(next.url)
+            throw error
         } finally {
             link = null
+            identifiedLink = null
             next.close()
+            if (next.pulse.hasWitness) wake.trySend(Unit) // the network works, so there is no back-off
         }
-        if (connack.reason == SERVER_MOVED) api.follow(connack.server.replaceFirst("ws", "http").removeSuffix("/mqtt"))
-        if (connack.reason !in REFUSED_LOGIN) throw offline(connack.text)
+        if (connack.reason !in REFUSED_LOGIN) {
+            nodes.failed(next.url)
+            if (connack.reason == SERVER_MOVED) nodes.follow(httpUrl(connack.server))
+            throw offline(connack.text)
+        }
         if (mustRenew) throw failure(401, "unauthenticated", connack.text)
         serve(namespace, listener, mustRenew = true)
     }
 
-    private suspend fun goOnline(next: Link, listener: Listener) {
-        next.subscribe(listOf("me/#") + listener.filters + "rooms/+/head")
+    /** Saves what the nodes have shown, or ends the connection if that is another lineage. */
+    private fun saveNodes() {
+        if (lineage.isOutdated) throw offline("${nodes.url} has other data")
+        lineage.update()
+    }
+
+    private suspend fun stayOnline(open: Link) {
+        open.closesWhenIdle = isPaused
+        open.scope.launch { learnNodes() }
+        val reason = open.closed.await()
+        nodes.isDoubtful = if (reason == null) open.url !in nodes.given else !open.pulse.hasWitness
+        // Own work that has failed, as on a full disk, will fail again.
+        if (reason == null || (reason as? MadangException)?.code == "offline") failures = 0
+        if (reason == null) return
+        // Only the next CONNECT shows whether the login has ended.
+        throw if (reason is MadangException && !reason.isTemporary) offline(reason) else reason
+    }
+
+    private suspend fun learnNodes() {
+        var ms = 5000L
+        while (true) {
+            ms = if (nodes.search()) LEARNING_INTERVAL else minOf(2 * ms, LEARNING_INTERVAL)
+            saveNodes()
+            delay(ms)
+        }
+    }
+
+    private fun identify(next: Link, listener: Listener, user: String? = null) {
+        user?.let(listener::identified)
+        identifiedLink = next
+        listener.sendOutbox()
+    }
+
+    private suspend fun goOnline(next: Link, connack: Connack, listener: Listener) {
+        if (!nodes.accepts(next.url, connack.lineage)) throw offline("${next.url} has other data")
+        nodes.worked(next.url)
+        saveNodes()
+        val filters = listOf("me/#") + listener.filters + "rooms/+/head"
+        next.startSubscriptions(filters)
+        if (!login.usesIssuer) identify(next, listener)
+        next.subscribe(filters)
+        if (login.usesIssuer && listener.hasUnsent) identify(next, listener, next.call(Calls.whoami()).user)
+        yield() // the outbox goes first
         val home = next.call(Calls.home())
-        listener.identified(home.user.user)
+        identify(next, listener, home.user.user)
         val rooms = home.rooms.toMutableList()
         var after = home.next.takeIf { home.more }
         while (after != null) {
@@ -126,5 +184,6 @@ internal class Connection(val scope: CoroutineScope, val platform: Platform, val
     }
 }
 
+private const val LEARNING_INTERVAL = 3_600_000L
 private const val SERVER_MOVED = 0x9D
 private val REFUSED_LOGIN = listOf(0x86, 0x87, 0x8A)

@@ -10,18 +10,24 @@ import com.hivemq.client.mqtt.mqtt5.message.publish.Mqtt5PublishResult.Mqtt5Qos1
 import kotlinx.coroutines.CompletableDeferred
 import kotlinx.coroutines.Deferred
 import java.net.URI
+import java.util.concurrent.TimeUnit.MILLISECONDS
 
 /** HiveSocket connects by WebSocket, so an app needs only the address and the port of HTTPS. */
 internal class HiveSocket(url: URI, clientId: String, private val listener: Socket.Listener) : Socket {
     @Volatile private var isClosed = false
+
+    @Volatile private var wire: HiveWire? = null // from the CONNACK on
     private val connack = CompletableDeferred<Connack>()
     private val isSecure = url.scheme == "https"
     private val client = Mqtt5Client.builder()
         .identifier(clientId)
+        .transportConfig()
         .serverHost(url.host)
         .serverPort(url.port.takeIf { it > 0 } ?: if (isSecure) 443 else 80)
-        .webSocketConfig().serverPath("${url.path}/mqtt").applyWebSocketConfig()
-        .let { if (isSecure) it.sslWithDefaultConfig() else it }
+        .socketConnectTimeout(CONNECT_TIME, MILLISECONDS)
+        .webSocketConfig().serverPath("${url.path}/mqtt").handshakeTimeout(CONNECT_TIME, MILLISECONDS).applyWebSocketConfig()
+        .let { if (isSecure) it.sslConfig().handshakeTimeout(CONNECT_TIME, MILLISECONDS).applySslConfig() else it }
+        .applyTransportConfig()
         .addDisconnectedListener { disconnected(it.cause) }
         .buildAsync()
 
@@ -36,9 +42,18 @@ internal class HiveSocket(url: URI, clientId: String, private val listener: Sock
 
     override fun connect(token: String): Deferred<Connack> {
         client.publishes(MqttGlobalPublishFilter.ALL) { listener.received("${it.topic}", String(it.payloadAsBytes)) }
-        client.connectWith().simpleAuth().username("-").password(token.toByteArray()).applySimpleAuth().send()
-            .thenRun { if (isClosed) client.disconnect() else connack.complete(Connack(0)) }
+        client.connectWith().simpleAuth().username("-").password(token.toByteArray()).applySimpleAuth()
+            .userProperties().add("lineage", "on").applyUserProperties().send()
+            .thenAccept { accepted ->
+                wire = HiveWire.of(client, listener::heard)
+                val lineage = accepted.userProperties.asList().find { "${it.name}" == "lineage" }?.value?.toString()
+                if (isClosed) client.disconnect() else connack.complete(Connack(0, lineage = lineage.orEmpty()))
+            }
         return connack
+    }
+
+    override fun ping() {
+        wire?.ping()
     }
 
     override fun subscribe(filter: String) = CompletableDeferred<Unit>().apply {
@@ -65,9 +80,8 @@ internal class HiveSocket(url: URI, clientId: String, private val listener: Sock
         }
     }
 
-    /** The HiveMQ client cannot close a connection without a DISCONNECT, so a dead one gets it too. */
     override fun close(isPlanned: Boolean) {
         isClosed = true
-        client.disconnect()
+        wire?.takeUnless { isPlanned }?.close() ?: client.disconnect()
     }
 }

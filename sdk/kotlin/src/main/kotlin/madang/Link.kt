@@ -10,7 +10,6 @@ import kotlinx.coroutines.delay
 import kotlinx.coroutines.job
 import kotlinx.coroutines.launch
 import kotlinx.coroutines.selects.select
-import kotlinx.coroutines.withTimeoutOrNull
 import kotlinx.serialization.json.JsonArray
 import kotlinx.serialization.json.JsonObject
 import kotlinx.serialization.json.decodeFromJsonElement
@@ -39,7 +38,8 @@ internal class Packet(val path: List<String>, val payload: String) {
 internal class Link(
     parent: CoroutineScope,
     platform: Platform,
-    url: String,
+    api: Api,
+    val url: String,
     val namespace: String,
     val overHttp: suspend (Call<*>) -> JsonObject,
     val onPacket: (Packet) -> Unit,
@@ -52,6 +52,7 @@ internal class Link(
         platform.dispatcher + SupervisorJob(parent.coroutineContext.job) + CoroutineExceptionHandler { _, error -> close(error) },
     )
     private val socket = platform.socket(url, "${UUID.randomUUID()}", this)
+    val pulse = Pulse(platform, api, socket::ping)
     private val replies = HashMap<Long?, CompletableDeferred<JsonObject>>()
     private val subscriptions = HashMap<String, Deferred<Unit>>()
     private var refusal: MadangException? = null // the newest of a call without a reply
@@ -63,7 +64,14 @@ internal class Link(
             closeIfIdle()
         }
 
-    suspend fun open(token: String) = await(socket.connect(token))
+    suspend fun open(token: String): Connack {
+        val connack = socket.connect(token)
+        scope.launch {
+            pulse.watch(connack)
+            close(offline("the connection is silent"))
+        }
+        return awaitOrEnd(connack)
+    }
 
     fun close(reason: Throwable? = null) {
         if (!closed.complete(reason)) return
@@ -75,25 +83,27 @@ internal class Link(
         if (closesWhenIdle) scope.launch { if (closesWhenIdle && waiting == 0) close() } // after the first step of new work
     }
 
-    /** Waits for an answer, and closes the connection if none comes in time. */
-    suspend fun <T> await(answer: Deferred<T>, ms: Long = 15_000): T {
+    /** Waits for the answer to a published payload, as long as the connection lives. */
+    suspend fun <T> await(answer: Deferred<T>, request: String) =
+        pulse.expecting(request.toByteArray().size) { awaitOrEnd(answer) }
+
+    private suspend fun <T> awaitOrEnd(answer: Deferred<T>): T {
         waiting++
         try {
-            withTimeoutOrNull(ms) { select { for (job in listOf(answer, closed)) job.onJoin {} } }
+            select { for (job in listOf(answer, closed)) job.onJoin {} }
         } finally {
             waiting--
             closeIfIdle()
         }
         if (answer.isCompleted) return answer.await()
-        close(offline("the connection is silent"))
         throw closed.await() as? MadangException.Unavailable ?: offline("the connection has ended")
     }
 
-    fun check() = scope.launch { call(Calls.whoami(), 5000) }
-
     /** Waits for the SUBACKs, because the HiveMQ client can send a later PUBLISH before a SUBSCRIBE. */
-    suspend fun subscribe(filters: List<String>) =
-        filters.map { subscriptions.getOrPut(it) { socket.subscribe("$namespace/$it") } }.forEach { await(it) }
+    suspend fun subscribe(filters: List<String>) = startSubscriptions(filters).forEach { if (!it.isCompleted) await(it, "") }
+
+    fun startSubscriptions(filters: List<String>) =
+        filters.map { subscriptions.getOrPut(it) { socket.subscribe("$namespace/$it") } }
 
     fun unsubscribe(filter: String) {
         if (subscriptions.remove(filter) != null) socket.unsubscribe("$namespace/$filter")
@@ -102,7 +112,7 @@ internal class Link(
     /** Publishes at QoS 0. A pause waits until the packet is written. */
     fun notify(topic: String, payload: String) {
         val written = socket.publish("$namespace/$topic", payload, 0)
-        scope.launch { await(written) }
+        scope.launch { awaitOrEnd(written) }
     }
 
     /** Publishes at QoS 1, and fails the answer after a refusal. */
@@ -120,19 +130,31 @@ internal class Link(
         }
     }
 
-    suspend fun <T> call(call: Call<T>, ms: Long = 15_000): T {
+    suspend fun <T> call(call: Call<T>): T {
         val id = ++lastId
         val answer = CompletableDeferred<JsonObject>().also { replies[id] = it }
+        val payload = jsonOf("id" to id, "params" to call.params).toString()
+        val patience = RESPONSE_TIME + pulse.sendingTime + payload.toByteArray().size / SLOWEST_LINK
+        val overdue = scope.launch {
+            delay(patience)
+            call(Calls.whoami()) // until a later call has its reply, this one's may be on a slow way down
+            answer.completeExceptionally(offline("the call has no reply"))
+        }
         try {
-            request("me/rpc/${call.name}", jsonOf("id" to id, "params" to call.params).toString(), answer)
-            val reply = await(answer, ms)
+            request("me/rpc/${call.name}", payload, answer)
+            val reply = await(answer, payload)
             reply["error"]?.let { throw it.decode<Problem>().toException() }
             val result = reply.getValue("result")
             val isCut = (call.name == "history" || call.name == "sync") && omitsEntry(result.jsonObject)
             return json.decodeFromJsonElement(call.result, if (isCut) overHttp(call) else result)
         } finally {
+            overdue.cancel()
             replies.remove(id)
         }
+    }
+
+    override fun heard() {
+        scope.launch { pulse.heard() }
     }
 
     override fun received(topic: String, payload: String) {

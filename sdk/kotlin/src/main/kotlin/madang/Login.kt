@@ -10,13 +10,18 @@ import java.util.UUID
 /** Login has the tokens of this device (rules 1 to 4 of docs/clients.md). */
 internal class Login(
     private val api: Api,
-    private val secrets: Section,
+    private val currentSecrets: () -> Section,
     private val platform: Platform,
     private val issuer: (suspend () -> String)?,
 ) {
     private val lock = Mutex()
-    private val ending = secrets.section("logout") // logins whose logout has not reached the broker, by "user device"
+    private val secrets get() = currentSecrets()
+    private val ending get() = secrets.section("logout") // logins whose logout has not reached the broker, by "user device"
     val exists get() = secrets.load<Token>("login") != null
+    val hasLogouts get() = ending.keys().isNotEmpty()
+    val usesIssuer get() = issuer != null && secrets.load<Token>("login")?.renewal == null
+    val needsRenewal get() = !usesIssuer && secrets.load<Token>("login")?.isFresh == false
+    private val Token.isFresh get() = expiresAt > platform.now() + 60_000
     val device get() = secrets.load<String>("device") ?: "Android ${UUID.randomUUID()}".also { secrets.save("device", it) }
 
     /** Returns a new login, which counts only after [keep]. */
@@ -34,7 +39,7 @@ internal class Login(
 
     suspend fun token(mustRenew: Boolean = false): String = lock.withLock {
         val saved = secrets.load<Token>("login") ?: throw loggedOut()
-        val next = if (issuer != null && saved.renewal == null) issued() else fresh(saved, mustRenew)
+        val next = if (usesIssuer) issued() else fresh(saved, mustRenew)
         if (secrets.load<Token>("login") != saved) throw loggedOut() // meanwhile
         if (next != saved) keep(next)
         next.token
@@ -47,7 +52,7 @@ internal class Login(
     }
 
     private suspend fun fresh(saved: Token, mustRenew: Boolean): Token {
-        if (!mustRenew && saved.expiresAt > platform.now() + 60_000) return saved
+        if (!mustRenew && saved.isFresh) return saved
         return api.post("/auth/renew", jsonOf("renewal" to (saved.renewal ?: throw loggedOut()))).decode()
     }
 
@@ -58,6 +63,7 @@ internal class Login(
 
     /** Sends the logouts of [end]. Without a network they wait for the next call. */
     suspend fun sendLogouts() = lock.withLock {
+        val ending = ending
         for (key in ending.keys()) {
             val saved = ending.load<Token>(key) ?: continue
             try {

@@ -59,10 +59,10 @@ internal class Outbox(
         onChange(item.entry.room, null)
     }
 
-    fun wentOnline() = items.values.forEach { start(it.entry.room) }
+    fun startAll() = items.values.forEach { start(it.entry.room) }
 
     private fun start(room: String) {
-        val link = connection.link?.takeIf { senders[room]?.isActive != true } ?: return
+        val link = connection.identifiedLink?.takeIf { senders[room]?.isActive != true } ?: return
         senders[room] = link.scope.launch {
             while (true) {
                 val item = of(room).find { !it.isRefused } ?: break
@@ -81,15 +81,10 @@ internal class Outbox(
             throw failure(400, "too_old", "The message has waited for 72 hours; check whether it has arrived.")
         }
         val answer = CompletableDeferred<Long>().also { inFlight[it] = item }
-        val silence = link.scope.launch {
-            delay(10_000)
-            link.check()
-        }
         try {
             link.request(item.topic, item.payload, answer) { answer.complete(it.seq ?: 0) }
-            return link.await(answer, Long.MAX_VALUE)
+            return link.await(answer, item.payload)
         } finally {
-            silence.cancel()
             inFlight.remove(answer)
         }
     }

@@ -3,14 +3,17 @@ package madang
 import kotlinx.coroutines.CoroutineDispatcher
 import kotlinx.coroutines.CoroutineScope
 import kotlinx.coroutines.Dispatchers
+import kotlinx.coroutines.Job
 import kotlinx.coroutines.async
 import kotlinx.coroutines.currentCoroutineContext
 import kotlinx.coroutines.ensureActive
+import kotlinx.coroutines.withTimeoutOrNull
 import java.io.IOException
 import java.io.InputStream
 import java.io.OutputStream
 import java.net.HttpURLConnection
 import java.net.URI
+import java.util.concurrent.atomic.AtomicLong
 import kotlin.random.Random
 
 /** Platform has the thread, the clock and the network of a chat. Tests replace them. */
@@ -20,32 +23,44 @@ internal open class Platform {
 
     open fun now() = System.currentTimeMillis()
 
+    /** The ms of a clock that nobody sets. */
+    open fun uptime() = System.nanoTime() / 1_000_000
+
     open fun randomUpTo(most: Long) = Random.nextLong(most + 1)
 
     open fun socket(url: String, clientId: String, listener: Socket.Listener): Socket = HiveSocket(URI(url), clientId, listener)
 
     /** Returns the body of the answer, and whether its status is a success. A request without a body is a GET. */
     open suspend fun request(url: String, token: String?, type: String, body: (() -> InputStream)?): Pair<String, Boolean> {
+        val sent = AtomicLong()
         // A cancelled caller must not wait for a blocked socket, so the work is not its child.
-        val work = CoroutineScope(Dispatchers.IO).async { body?.invoke().use { exchange(url, token, type, it) } }
+        val work = CoroutineScope(Dispatchers.IO).async { body?.invoke().use { exchange(url, token, type, it, sent) } }
         try {
+            if (type != JSON_TYPE) awaitUpload(work, sent::get)
             return work.await()
         } finally {
             work.cancel()
         }
     }
 
-    private suspend fun exchange(url: String, token: String?, type: String, content: InputStream?): Pair<String, Boolean> {
+    private suspend fun exchange(
+        url: String,
+        token: String?,
+        type: String,
+        content: InputStream?,
+        sent: AtomicLong,
+    ): Pair<String, Boolean> {
         val http = URI(url).toURL().openConnection() as HttpURLConnection
         try {
-            http.connectTimeout = 15_000
-            http.readTimeout = 45_000 // a node waits 30 s for its quorum
+            http.connectTimeout = CONNECT_TIME.toInt()
+            http.readTimeout = if (type == JSON_TYPE) RESPONSE_TIME.toInt() else LONGEST_UPLOAD_WAIT
             http.instanceFollowRedirects = false
             http.doOutput = content != null
             http.setRequestProperty("Content-Type", type)
+            http.setRequestProperty("Connection", "close") // an idle connection may have died with that of MQTT
             if (token != null) http.setRequestProperty("Authorization", "Bearer $token")
             if (type != JSON_TYPE) http.setChunkedStreamingMode(0)
-            if (content != null) send(content, http.outputStream)
+            if (content != null) send(content, http.outputStream, sent)
             val isSuccess = http.responseCode < 300
             return (if (isSuccess) http.inputStream else http.errorStream)?.reader()?.readText().orEmpty() to isSuccess
         } catch (error: IOException) {
@@ -56,13 +71,28 @@ internal open class Platform {
     }
 
     /** Stops at a failed write, since an early refusal may wait. A failed read throws, so that no half of a file is stored. */
-    private suspend fun send(content: InputStream, out: OutputStream) {
+    private suspend fun send(content: InputStream, out: OutputStream, sent: AtomicLong) {
         val buffer = ByteArray(32 * 1024)
         do {
             currentCoroutineContext().ensureActive()
             val size = content.read(buffer)
+            sent.addAndGet(size.toLong())
         } while (size >= 0 && runCatching { out.write(buffer, 0, size) }.isSuccess)
     }
 }
 
+/** Waits as long as the slowest link needs for the [sent] bytes. The kernel takes megabytes at once, and hides their progress. */
+internal suspend fun awaitUpload(work: Job, sent: () -> Long) {
+    var waited = 0L
+    while (!work.isCompleted) {
+        val left = CONNECT_TIME + RESPONSE_TIME + sent() / SLOWEST_LINK - waited
+        if (left <= 0) throw offline("the upload has stalled")
+        withTimeoutOrNull(left) { work.join() }
+        waited += left
+    }
+}
+
 internal const val JSON_TYPE = "application/json"
+internal const val CONNECT_TIME = 30_000L
+internal const val RESPONSE_TIME = 45_000L // a node waits 30 s for its quorum
+private const val LONGEST_UPLOAD_WAIT = 3_600_000 // it only frees the thread

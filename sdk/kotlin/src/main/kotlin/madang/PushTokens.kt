@@ -6,7 +6,8 @@ import kotlinx.coroutines.sync.withLock
 import madang.api.Calls
 
 /** PushTokens keeps the tokens of this device, and gives them to the broker for each login. */
-internal class PushTokens(private val connection: Connection, private val saved: Section) {
+internal class PushTokens(private val connection: Connection, private val currentSection: () -> Section) {
+    private val saved get() = currentSection()
     private val sent = HashMap<String, String>() // by provider
     private val sending = Mutex()
 
@@ -14,6 +15,9 @@ internal class PushTokens(private val connection: Connection, private val saved:
         saved.save(provider, token)
         send()
     }
+
+    /** The tokens belong to the device, so they also apply to the data of another lineage. */
+    fun copyFrom(former: Section) = former.keys().forEach { saved.save(it, former.load<String>(it)) }
 
     fun forgetSent() = sent.clear()
 

@@ -73,13 +73,13 @@ class Room internal constructor(private val open: OpenRoom, private val account:
     /** Uploads a file for [Draft.files]. It needs a network, and closes the stream. */
     suspend fun upload(name: String, content: () -> InputStream): UploadedFile = confined {
         val path = "/rooms/${URLEncoder.encode(id, "UTF-8")}/files?name=${URLEncoder.encode(name, "UTF-8")}"
-        connection.api.request(path, connection.login.token(), "application/octet-stream", content).decode()
+        connection.api.upload(path, connection.login.token(), content).decode()
     }
 
     /** Returns the address of a file or of its preview, which needs no login for some hours. null means that there is none. */
     suspend fun fileUrl(fileId: String, isPreview: Boolean = false): String? = confined {
         val link = connection.online().call(Calls.filesLinks(room = id, ids = listOf(fileId))).links[fileId]
-        (if (isPreview) link?.thumb else link?.url)?.let { connection.api.url + it }
+        (if (isPreview) link?.thumb else link?.url)?.let { connection.api.nodes.url + it }
     }
 
     override fun close() {

@@ -2,7 +2,7 @@ package madang
 
 import kotlinx.coroutines.Deferred
 
-internal class Connack(val reason: Int, val text: String = "", val server: String = "")
+internal class Connack(val reason: Int, val text: String = "", val server: String = "", val lineage: String = "")
 
 internal class Puback(val reason: Int, val seq: Long? = null)
 
@@ -10,12 +10,17 @@ internal class Puback(val reason: Int, val seq: Long? = null)
 internal interface Socket {
     /** Any thread calls it. */
     interface Listener {
+        /** Reports that bytes have arrived, also those of an incomplete packet. */
+        fun heard()
+
         fun received(topic: String, payload: String)
 
         fun lost(reason: Any?)
     }
 
     fun connect(token: String): Deferred<Connack>
+
+    fun ping()
 
     fun subscribe(filter: String): Deferred<Unit>
 

@@ -1,0 +1,158 @@
+package madang
+
+import kotlinx.coroutines.CompletableDeferred
+import kotlinx.coroutines.awaitCancellation
+import kotlinx.coroutines.delay
+import kotlinx.coroutines.flow.first
+import kotlinx.coroutines.launch
+import kotlinx.coroutines.test.StandardTestDispatcher
+import kotlinx.coroutines.test.TestScope
+import kotlinx.coroutines.test.runTest
+import kotlinx.coroutines.withTimeout
+import kotlinx.serialization.json.JsonElement
+import kotlinx.serialization.json.jsonObject
+import madang.api.json
+import madang.api.jsonOf
+import madang.api.number
+import madang.api.string
+import java.io.InputStream
+
+/** A FULL node refuses only MQTT. */
+internal enum class State { UP, DOWN, SILENT, FULL }
+
+internal class Node(var lineage: String = "original", var state: State = State.UP) {
+    val secrets = ArrayList<String>() // the logins and tokens that it has got
+    val stored = LinkedHashSet<String>()
+}
+
+/** Runs a test for at most a simulated day. */
+internal fun simulated(test: suspend Network.() -> Unit) = runTest {
+    val network = Network(this)
+    try {
+        withTimeout(86_400_000) { network.test() }
+    } finally {
+        network.chats.forEach { it.close() }
+    }
+}
+
+/** Network has nodes behind a link with delay and bandwidth, in simulated time. */
+@OptIn(kotlinx.coroutines.ExperimentalCoroutinesApi::class)
+internal class Network(private val test: TestScope) : Platform() {
+    override val dispatcher = StandardTestDispatcher(test.testScheduler)
+    var roundTrip = 400L
+    var kbit = Int.MAX_VALUE
+    val a = Node()
+    val nodes = linkedMapOf("http://a" to a)
+    val store = MemoryStore()
+    val chats = ArrayList<Chat>()
+    val sockets = ArrayList<Wire>()
+    var page = emptyList<JsonElement>()
+    var ignoredCall: String? = null
+
+    /** Starts the app with the stored data. */
+    fun start(vararg urls: String = arrayOf("http://a"), issuer: (suspend () -> String)? = null) =
+        Chat(urls.toList(), store, store, true, issuer, this).also { chats += it }.apply { resume() }
+
+    suspend fun Chat.online() = apply { status.first { it == Status.ONLINE } }
+
+    suspend fun Chat.loggedIn() = apply { logIn("ann", "password") }.online()
+
+    /** Returns when the outbox is empty. */
+    suspend fun Chat.post(text: String) {
+        open("r").use { it.send(text) }
+        unsent.first { it == 0 }
+    }
+
+    fun cut() = sockets.forEach { it.isDead = true }
+
+    override fun now() = 1_800_000_000_000 + uptime()
+
+    override fun uptime() = test.testScheduler.currentTime
+
+    override fun randomUpTo(most: Long) = most
+
+    private suspend fun opens(node: Node): Boolean {
+        if (node.state == State.SILENT) awaitCancellation()
+        delay(roundTrip)
+        return node.state != State.DOWN
+    }
+
+    override suspend fun request(url: String, token: String?, type: String, body: (() -> InputStream)?): Pair<String, Boolean> {
+        val node = nodes.getValue(url.substringBefore("/api"))
+        if (!opens(node)) throw offline("refused")
+        delay(roundTrip)
+        val servers = nodes.keys.map { jsonOf("ws" to "ws${it.drop(4)}/mqtt") }
+        if (url.endsWith("/connect")) return "${jsonOf("servers" to servers, "lineage" to node.lineage.ifEmpty { null })}" to true
+        node.secrets += url.substringAfterLast("/").substringBefore("?")
+        return "${jsonOf("token" to "token", "renewal" to "renewal", "expires_at" to now() + 3_600_000)}" to true
+    }
+
+    override fun socket(url: String, clientId: String, listener: Socket.Listener) =
+        Wire(nodes.getValue(url), listener).also { sockets += it }
+
+    inner class Wire(private val node: Node, private val listener: Socket.Listener) : Socket {
+        val sent = ArrayList<String>()
+        var isDead = false
+        private val freeAt = hashMapOf(true to 0L, false to 0L)
+
+        private fun carry(isUp: Boolean, size: Int, then: () -> Unit) {
+            for (start in 0 until size step SEGMENT) {
+                val gone = maxOf(freeAt.getValue(isUp), uptime()) + minOf(SEGMENT, size - start) * 8 / kbit
+                freeAt[isUp] = gone
+                val due = gone + roundTrip / 2
+                test.backgroundScope.launch {
+                    delay(due - uptime())
+                    if (isDead || node.state == State.SILENT) return@launch
+                    if (!isUp) listener.heard()
+                    if (start + SEGMENT >= size) then()
+                }
+            }
+        }
+
+        private fun echo(then: () -> Unit) = carry(true, 1) { carry(false, 1, then) }
+
+        override fun connect(token: String) = CompletableDeferred<Connack>().apply {
+            test.backgroundScope.launch {
+                if (!opens(node)) return@launch listener.lost("refused")
+                delay(roundTrip) // for WebSocket
+                node.secrets += token
+                echo { complete(Connack(if (node.state == State.FULL) 0x9C else 0, lineage = node.lineage)) }
+            }
+        }
+
+        override fun ping() {
+            sent += "ping"
+            echo {}
+        }
+
+        override fun subscribe(filter: String) = CompletableDeferred<Unit>().apply { echo { complete(Unit) } }
+
+        override fun unsubscribe(filter: String) = Unit
+
+        override fun publish(topic: String, payload: String, qos: Int) = CompletableDeferred<Puback>().apply {
+            val name = topic.substringAfterLast("/").also { sent += it }
+            val request = json.parseToJsonElement(payload).jsonObject
+            carry(true, payload.length) {
+                if (name == "text") node.stored += request.getValue("data").string("text")!!
+                carry(false, 1) { complete(Puback(0, 100L + node.stored.size)) }
+                if (name != "text" && name != ignoredCall) reply(name, request.number("id"))
+            }
+        }
+
+        private fun reply(name: String, id: Long?) {
+            val result = when (name) {
+                "home" -> jsonOf("user" to jsonOf("user" to "ann"))
+                "history" -> jsonOf("messages" to page, "head" to page.size)
+                else -> jsonOf("user" to "ann")
+            }
+            val reply = "${jsonOf("id" to id, "result" to result)}"
+            carry(false, reply.length) { listener.received("chat/me/reply", reply) }
+        }
+
+        override fun close(isPlanned: Boolean) {
+            isDead = true
+        }
+    }
+}
+
+private const val SEGMENT = 1400
