@@ -340,9 +340,16 @@ test-library: library build ## the tests of web that need no browser
 	$(NODE_TEST) --test-concurrency=$(PACKAGES) $(filter-out $(BROWSER_TESTS),$(wildcard web/test/*.test.mjs web/client/src/*/*.test.mjs))
 
 LAPS ?= 5
+RIDERS ?= javascript python kotlin
+RIDER_python = $(VENV)/.done
+RIDER_kotlin = sdk/kotlin/target/test-classes/madang/RiderKt.class
+$(RIDER_kotlin): sdk/kotlin/pom.xml $(wildcard sdk/kotlin/src/*/kotlin/madang/*.kt sdk/kotlin/src/main/kotlin/madang/*/*.kt)
+	scripts/deps.sh clients
+	mvn --batch-mode --quiet --file sdk/kotlin process-test-classes
+
 .PHONY: ride
-ride: library build ## a train ride for each library: LAPS (5) laps of slow links, tunnels, losses and a killed node, with a new SEED
-	RIDE_LAPS=$(LAPS) RIDE_SEED=$(or $(SEED),$$$$) $(NODE_TEST) web/test/ride/ride.test.mjs
+ride: library build $(foreach name,$(RIDERS),$(RIDER_$(name))) ## a train ride for each library of RIDERS: LAPS (5) laps of slow links, tunnels, losses and a killed node, with a new SEED
+	RIDERS='$(RIDERS)' RIDE_LAPS=$(LAPS) RIDE_SEED=$(or $(SEED),$$$$) $(NODE_TEST) web/test/ride/ride.test.mjs
 
 .PHONY: test-stories
 test-stories: library build ## one story each for chat page, element, push, console and support, in Chromium

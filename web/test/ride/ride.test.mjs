@@ -6,8 +6,16 @@ import { ride } from './ride.mjs'
 const seed = process.env.RIDE_SEED || '1'
 const laps = Number(process.env.RIDE_LAPS || 1)
 
+const pathOf = (name) => fileURLToPath(new URL(`../../../${name}`, import.meta.url))
+const classPath = ['classes', 'test-classes', 'lib/*'].map((name) => pathOf(`sdk/kotlin/target/${name}`)).join(':')
+
 const riders = {
-  javascript: { rider: [process.execPath, fileURLToPath(new URL('rider.mjs', import.meta.url))] },
+  javascript: { rider: [process.execPath, pathOf('web/test/ride/rider.mjs')] },
+  python: {
+    rider: [pathOf('bin/sdk/python/bin/python'), '-B', pathOf('sdk/python/tests/rider.py')],
+    env: { PYTHONPATH: pathOf('sdk/python/src') },
+  },
+  kotlin: { rider: ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', classPath, 'madang.RiderKt'] },
 }
 
 describe('a train ride', { concurrency: true }, () => {
