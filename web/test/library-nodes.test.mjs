@@ -1,8 +1,11 @@
 // The library finds another node, and keeps its saved data by the lineage id.
 import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
 import { once } from 'node:events'
+import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { test } from 'node:test'
+import { promisify } from 'node:util'
 import { connect, logIn, renew } from '@madang/chat'
 import { createCache } from '@madang/chat/cache'
 import { openChat, texts } from './chats.mjs'
@@ -161,4 +164,33 @@ test('another cluster at the same address gets nothing that was saved for the fi
   target.url = original.url
   const third = startApp()
   await shows(() => third.room.messages.map(({ data, status }) => `${data.text} ${status}`), ['stored sent', 'unsent sent'], third.room)
+})
+
+test('a browser chats over HTTP while WebSocket is refused, and returns to it', async (t) => {
+  const node = await startNode(t)
+  const proxy = await startProxy(t, node, { refusesWebSocket: true })
+  Object.assign(globalThis, { location: new URL(proxy.url), document: new EventTarget() })
+  t.after(() => { for (const name of ['location', 'document']) delete globalThis[name] })
+  const setTimer = setInterval
+  t.mock.method(globalThis, 'setInterval', (run, ms) => setTimer(run, ms === 60_000 ? 200 : ms))
+  const chat = await openChat(t, node, 'ann', { url: proxy.url })
+  const transports = async () => (await chat.call('devices.list').catch(() => undefined))?.devices.flatMap(({ transport }) => transport ?? [])
+  const room = chat.direct('ann')
+  await room.open()
+  await room.post('over HTTP')
+  assert.deepEqual(await transports(), ['http'])
+
+  proxy.set({ refusesWebSocket: false })
+  await shows(transports, ['ws'])
+  await room.post('over WebSocket')
+  await shows(() => texts(room), ['over HTTP', 'over WebSocket'], room)
+})
+
+test('the example of the manual reaches its second address', async (t) => {
+  const node = await startNode(t)
+  const page = await readFile(new URL('../../docs/networks.md', import.meta.url), 'utf8')
+  const code = /```javascript\n(.*?)```/s.exec(page)[1].replace('http://127.0.0.1:8080', node.url)
+  const options = { cwd: new URL('..', import.meta.url) }
+  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', code], options)
+  assert.equal(stdout, `${node.url}\n`)
 })

@@ -18,6 +18,7 @@ class Network {
   rtt = 0 // ms
   kbit = 0 // in each direction; 0 = no limit
   bytes = 0 // forwarded in both directions
+  refusesWebSocket = false
   tunnel // a promise while nothing passes
   #freeAt = { up: 0, down: 0 }
 
@@ -36,6 +37,7 @@ class Network {
     try {
       for await (const bytes of from.iterator({ destroyOnReturn: false })) {
         link.isWebSocket ||= direction === 'up' && /^GET \/mqtt[ ?]/m.test(bytes.toString('latin1', 0, 16))
+        if (link.isWebSocket && this.refusesWebSocket) break
         for (let at = 0; at < bytes.length && !link.isCut;) {
           const part = bytes.subarray(at, this.kbit ? at + segment : undefined)
           at += part.length

@@ -76,7 +76,7 @@ export class Socket {
       reconnectPeriod: 0,
       keepalive: 240,
       timerVariant: 'native', // the default timers need a blob: worker, which strict pages forbid
-      ...(route.isHTTP && { createWebsocket: () => new HttpSocket(url) }),
+      ...(route.isHTTP && { createWebsocket: () => new HttpSocket(url), forceNativeWebSocket: true }),
       properties: { userProperties: { lineage: 'on', ...(token !== undefined && { changes: 'on' }) } },
       ...(early && { createWebsocket: () => early }),
       ...(token !== undefined && { username: '-', password: token }),
