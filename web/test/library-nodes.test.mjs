@@ -169,7 +169,7 @@ test('another cluster at the same address gets nothing that was saved for the fi
 test('a browser chats over HTTP while WebSocket is refused, and returns to it', async (t) => {
   const node = await startNode(t)
   const proxy = await startProxy(t, node, { refusesWebSocket: true })
-  Object.assign(globalThis, { location: new URL(proxy.url), document: new EventTarget() })
+  Object.assign(globalThis, { location: new URL(proxy.url), document: new globalThis.EventTarget() })
   t.after(() => { for (const name of ['location', 'document']) delete globalThis[name] })
   const setTimer = setInterval
   t.mock.method(globalThis, 'setInterval', (run, ms) => setTimer(run, ms === 60_000 ? 200 : ms))
