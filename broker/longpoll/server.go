@@ -15,7 +15,7 @@ import (
 	"github.com/madang-chat/madang/broker/transport"
 )
 
-// contentType lets a client tell a response of a node from the page of a captive portal.
+// contentType lets a client distinguish a response of a node from the page of a captive portal.
 const contentType = "application/mqtt"
 
 // Config has the parts that a Server needs. All are required.
