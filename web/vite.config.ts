@@ -1,7 +1,7 @@
 // Builds one part of dist for each mode. A page is a build of its own, so that it starts with one script and one style sheet.
 // Files directly in lib keep their addresses in later versions. All that they and the pages load is in lib/hashed.
 import { defineConfig, type Plugin, type Rolldown, type UserConfig } from 'vite'
-import { copies, imports, offlineList, recovery, source, worker } from './scripts/app-files.ts'
+import { copies, imports, offlineList, recovery, source, withoutBots, worker } from './scripts/app-files.ts'
 import { emojiData } from './scripts/emoji-data.ts'
 
 const hashed = 'lib/hashed/[name]-[hash]'
@@ -41,7 +41,7 @@ function part(input: Record<string, string>, plugins: Plugin[], output: Rolldown
 }
 
 function page(name: string, directory: string, plugins: Plugin[], groups: { name: string; test: RegExp }[] = []): UserConfig {
-  return part({ [name]: `${directory}/index.html` }, [imports('importInPage'), recovery, ...plugins], {
+  return part({ [name]: `${directory}/index.html` }, [imports('importInPage'), recovery, withoutBots, ...plugins], {
     entryFileNames: `${hashed}.js`,
     codeSplitting: { groups: [{ name, tags: ['$initial'] }, emoji, ...groups] },
   })
@@ -79,7 +79,7 @@ function chat(): UserConfig {
 
 function panel(): UserConfig {
   const alias = [{ find: /^\.\/formatted$/, replacement: source('support/panel/formatted.tsx') }]
-  return { ...page('panel', 'support/panel', []), resolve: { tsconfigPaths: true, alias } }
+  return { ...page('panel', 'support/panel', [], [{ name: 'later', test: /\/ui\/(card\.|files\/)|fast-blurhash/ }]), resolve: { tsconfigPaths: true, alias } }
 }
 
 function inbox(): UserConfig {

@@ -41,6 +41,13 @@ export const imports = (helper: 'importInPage' | 'importInSite'): Plugin => ({
   load: id => id.includes('vite/preload-helper') ? `export { ${helper} as __vitePreload } from '${source('ui/hashed-files.ts')}'` : undefined,
 })
 
+// withoutBots empties the parts of the library that only bots load.
+export const withoutBots: Plugin = {
+  name: 'without-bots',
+  enforce: 'pre',
+  load: id => /\/client\/src\/(handler|room\/stream-writer)\.ts$/.test(id) ? 'throw new Error("Pages lack this part.")' : undefined,
+}
+
 // recovery puts ui/recovery.ts into a page, before the tags that load files.
 export const recovery: Plugin = {
   name: 'recovery',

@@ -7,7 +7,7 @@ import { explain, textsFor } from '../../ui/texts'
 import type { Duty, Settings, Ticket } from '../wire'
 import { Meter } from './bars'
 import { calendarOf, knownZone } from './calendar'
-import './figures.css'
+import styles from './figures.css?inline'
 import { useClock, useLive } from './live'
 import { Card, Course, Download, GroupTable, Tile, type Sheet } from './parts'
 import { wordRounds } from './readers'
@@ -15,6 +15,11 @@ import { presentOf, type Report, type Spread } from './summary'
 import { dayRows, hourRows, operatorRows, roundRows, wordRows } from './tables'
 import { dayLabel, duration, hourLabel, number, texts, type Texts } from './texts'
 import type { TopWord } from './words'
+
+// The styles load with this part, and not with the inbox.
+const styleSheet = new CSSStyleSheet()
+styleSheet.replaceSync(styles)
+document.adoptedStyleSheets = [...document.adoptedStyleSheets, styleSheet]
 
 const periods = [1, 7, 30, 90] // days
 
