@@ -70,7 +70,7 @@ func newExchange(w http.ResponseWriter, r *http.Request, s *http.Server, socket 
 	x.write.apply = func(at time.Time) {
 		stuck.Stop()
 		if x.write.isRunning {
-			stuck.Reset(max(time.Until(at), 0) + resetTime)
+			stuck.Reset(max(clock.Until(at), 0) + resetTime)
 		}
 		_ = x.control.SetWriteDeadline(at)
 	}
