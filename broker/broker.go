@@ -50,6 +50,7 @@ type Broker struct {
 	troubles       troubles
 	delayedBytes   atomic.Int64 // memory of all delayed publishes
 	connects       *gate.Connects
+	repeats        *gate.Repeats
 	releases       *turns.Queue
 	lastSeen       lastSeen
 	marks          waitingMarks
@@ -104,6 +105,7 @@ func New(cfg Config) *Broker {
 	b.presence = presence.New(cfg.Node, cfg.Boot, cfg.Limits.PresenceGrace.Milliseconds())
 	b.live = live.NewValues()
 	b.releases = gate.NewReleases()
+	b.repeats = gate.NewRepeats()
 	b.connects = gate.NewConnects(takeWait, cfg.Limits.Connecting, cfg.Limits.ConnectQueue)
 	b.pool = delivery.New(delivery.Config{
 		Store: cfg.Store, Log: cfg.Log, Access: cfg.Rules.Access, Visibility: cfg.Visibility,

@@ -85,7 +85,7 @@ func (b *Broker) connect(a *arrival) *client {
 	}
 	if r := checkConnectProperties(&pk, body); r != nil {
 		b.recordLoginRefused(conn, &pk, r)
-		b.refuse(conn, pk.ProtocolVersion, pk.Properties.MaximumPacketSize, r)
+		b.refuse(conn, &pk, r)
 		return nil
 	}
 	_ = conn.SetReadDeadline(time.Time{}) // not later: shutDown can set a deadline as soon as the broker has the client
@@ -93,7 +93,7 @@ func (b *Broker) connect(a *arrival) *client {
 	if err != nil {
 		a.endTurn() // a refusal can be delayed
 		b.recordLoginRefused(conn, &pk, err)
-		b.refuse(conn, pk.ProtocolVersion, pk.Properties.MaximumPacketSize, err)
+		b.refuse(conn, &pk, err)
 		return nil
 	}
 	b.stats.connectTimes.Observe(b.pool.Elapsed() - a.since)
@@ -111,9 +111,9 @@ func (b *Broker) decode(f func() error) (err error) {
 	return f()
 }
 
-// refuse answers a CONNECT with the reason of the refusal and closes the connection. most is the client's Maximum Packet
-// Size, 0 = none.
-func (b *Broker) refuse(conn *transport.Conn, version byte, most uint32, err error) {
+// refuse answers a CONNECT with the reason of the refusal and closes the connection.
+func (b *Broker) refuse(conn *transport.Conn, pk *packets.Packet, err error) {
+	version, most := pk.ProtocolVersion, pk.Properties.MaximumPacketSize
 	b.stats.rejected.Add(1)
 	if errors.Is(err, errClientLeft) {
 		_ = conn.Close()
@@ -137,7 +137,7 @@ func (b *Broker) refuse(conn *transport.Conn, version byte, most uint32, err err
 		b.cfg.Refusals.Add(r.limit)
 		r.why += " (" + r.limit.String() + ")"
 	}
-	if r.delayed {
+	if r.delayed || b.countRefusedLogin(conn, pk, err) {
 		b.connects.DelayRefusal(b.ctx)
 	}
 	if version != frame.V5 && r.v3 == 0 {
@@ -218,9 +218,12 @@ func (b *Broker) checkConnect(pk *packets.Packet) *refusal {
 	if full.Connect.PasswordFlag && len(full.Connect.Password) == 0 {
 		full.Connect.Password = []byte{0}
 	}
+	if pk.ProtocolVersion == v31 && !full.Connect.WillFlag && full.Connect.WillQos <= 2 {
+		full.Connect.WillQos, full.Connect.WillRetain = 0, false // only later versions forbid them without a will
+	}
 	code := full.ConnectValidate()
 	switch {
-	case code == packets.CodeSuccess && (pk.Connect.WillFlag || pk.Connect.WillQos == 0):
+	case code == packets.CodeSuccess && (full.Connect.WillFlag || full.Connect.WillQos == 0):
 	case code == packets.CodeSuccess:
 		return &refusal{v5: frame.ReasonProtocol, why: "a CONNECT without a will must have Will QoS 0"}
 	case code.Code == packets.ErrProtocolViolationProtocolVersion.Code && code.Reason == packets.ErrProtocolViolationProtocolVersion.Reason:
@@ -484,5 +487,5 @@ func (b *Broker) refuseLargeConnect(conn *transport.Conn, pr *transport.PacketRe
 		why: fmt.Sprintf("a CONNECT has at most %d bytes; this one has %d", e.Limit, e.Length),
 	}
 	b.recordLoginRefused(conn, &packets.Packet{}, r)
-	b.refuse(conn, head[len(name)], 0, r)
+	b.refuse(conn, &packets.Packet{ProtocolVersion: head[len(name)]}, r)
 }

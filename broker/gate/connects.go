@@ -1,6 +1,7 @@
 // Package gate has the queues for thousands of clients that connect or disconnect at once.
 //
 //	Connects  CONNECTs that wait to be handled
+//	Repeats   logins that are refused again and again
 //	Releases  ended connections that wait to release their session
 package gate
 

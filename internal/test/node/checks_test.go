@@ -48,6 +48,11 @@ func TestConnectsOfBrokenClients(t *testing.T) {
 			"an empty password, the reserved flag": {connect("MQTT", 4, 0xc3, "\x00\x01a\x00\x01u\x00\x00"), -1},
 			"Will QoS without a will":              {connect("MQTT", 4, 0x0a, "\x00\x01a"), -1},
 			"Will Retain without a will":           {connect("MQTT", 4, 0x22, "\x00\x01a"), -1},
+			"MQTT 5, Will QoS without a will":      {connect("MQTT", 5, 0x0a, "\x00\x00\x01a"), 0x82},
+			"MQTT 3.1, Will QoS 1 without a will":  {connect("MQIsdp", 3, 0x0a, "\x00\x01a"), 0},
+			"MQTT 3.1, Will QoS 2 without a will":  {connect("MQIsdp", 3, 0x12, "\x00\x01a"), 0},
+			"MQTT 3.1, Will QoS 3 without a will":  {connect("MQIsdp", 3, 0x1a, "\x00\x01a"), -1},
+			"MQTT 3.1, Will Retain without a will": {connect("MQIsdp", 3, 0x22, "\x00\x01a"), 0},
 		} {
 			conn := chat.OpenConn(t, n, mqtttest.Flavour{})
 			if _, err := conn.Write([]byte(tc.packet)); err != nil {
@@ -55,7 +60,8 @@ func TestConnectsOfBrokenClients(t *testing.T) {
 			}
 			_ = conn.SetReadDeadline(clock.Now().Add(sim.Patience)) // fails only on a closed connection
 			got := -1
-			if pk, err := mqtttest.ReadPacket(conn, tc.packet[8]); err == nil {
+			version := tc.packet[4+tc.packet[3]] // behind the name of the protocol
+			if pk, err := mqtttest.ReadPacket(conn, version); err == nil {
 				got = int(pk.ReasonCode)
 			}
 			if got != tc.reason {
