@@ -22,9 +22,11 @@ type pipe struct {
 	changed sync.Cond
 	bytes   bytes.Buffer
 	size    int
-	ended   bool // the writer has closed its side
-	deaf    bool // the reader has closed its side
-	broken  bool // a write followed that, so further writes fail
+	delay   time.Duration // until written bytes can be read
+	delayed int           // newest bytes of the buffer, which cannot be read yet
+	ended   bool          // the writer has closed its side
+	deaf    bool          // the reader has closed its side
+	broken  bool          // a write followed that, so further writes fail
 	read    deadline
 	write   deadline
 }
@@ -81,12 +83,16 @@ func (p *pipe) putLocked(b []byte) (int, error) {
 		p.bytes.Write(b[:n])
 		p.changed.Broadcast()
 	}
+	if n > 0 && p.delay > 0 {
+		p.delayed += n
+		time.AfterFunc(p.delay, func() { _ = p.change(func() { p.delayed -= n }) })
+	}
 	return n, nil
 }
 
 func timeout(op string) error { return &net.OpError{Op: op, Net: "tcp", Err: os.ErrDeadlineExceeded} }
 
-// conn is one end of a connection in memory. Bytes arrive at once.
+// conn is one end of a connection in memory. Bytes arrive at once, unless SetRoundTrip was called.
 type conn struct {
 	in, out       *pipe
 	local, remote netip.AddrPort
@@ -107,14 +113,14 @@ func (c *conn) Read(b []byte) (int, error) {
 			return 0, net.ErrClosed
 		case p.read.hasPassed():
 			return 0, timeout("read")
-		case p.bytes.Len() > 0:
+		case p.bytes.Len() > p.delayed:
 			p.changed.Broadcast()
-			n, _ := p.bytes.Read(b) // fails only if the buffer is empty
+			n, _ := p.bytes.Read(b[:min(len(b), p.bytes.Len()-p.delayed)]) // fails only if the buffer is empty
 			if p.bytes.Len() == 0 && p.bytes.Cap() > keptSize {
 				p.bytes = bytes.Buffer{}
 			}
 			return n, nil
-		case p.ended:
+		case p.ended && p.delayed == 0:
 			return 0, io.EOF
 		}
 		p.changed.Wait()
@@ -152,6 +158,13 @@ func (c *conn) IsClosedByPeer() bool {
 
 // SetReadBuffer sets how many bytes may wait for this end.
 func (c *conn) SetReadBuffer(size int) error { return c.in.change(func() { c.in.size = size }) }
+
+// SetRoundTrip delays further bytes of a connection in memory by half of roundTrip in each direction.
+func SetRoundTrip(c net.Conn, roundTrip time.Duration) {
+	for _, p := range []*pipe{c.(*conn).in, c.(*conn).out} {
+		_ = p.change(func() { p.delay = roundTrip / 2 })
+	}
+}
 
 // CloseWrite ends the stream that the other end reads.
 func (c *conn) CloseWrite() error { return c.out.change(func() { c.out.ended = true }) }

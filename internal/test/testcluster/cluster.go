@@ -181,6 +181,9 @@ func (c *Cluster) At() []mqtttest.Addresses {
 // Cut drops all traffic between two nodes until Heal. The nodes get no error.
 func (c *Cluster) Cut(a, b *Node) { c.net.cut(a.Name(), b.Name()) }
 
+// MoveAway gives the links between a node and all others a round trip. It needs simulated time.
+func (c *Cluster) MoveAway(n *Node, roundTrip time.Duration) { c.net.moveAway(n.Name(), roundTrip) }
+
 // Isolate cuts the links between a node and all others.
 func (c *Cluster) Isolate(n *Node) {
 	for _, o := range c.Nodes {

@@ -18,13 +18,17 @@ type network struct {
 	at    map[string]string // name of the node behind an address
 	cuts  map[[2]string]*cut
 	conns map[*netConn]struct{}
+	away  map[string]time.Duration // round trip between a distant node and all others
 }
 
 // cut is a link that drops all bytes until healed is closed.
 type cut struct{ healed chan struct{} }
 
 func newNetwork() *network {
-	return &network{at: map[string]string{}, cuts: map[[2]string]*cut{}, conns: map[*netConn]struct{}{}}
+	return &network{
+		at: map[string]string{}, cuts: map[[2]string]*cut{}, conns: map[*netConn]struct{}{},
+		away: map[string]time.Duration{},
+	}
 }
 
 func linkOf(a, b string) [2]string {
@@ -95,6 +99,7 @@ func (p *plug) dial(ctx context.Context, kind, address string) (net.Conn, error)
 		n.mu.Lock()
 		n.conns[nc] = struct{}{}
 		nc.hole = n.cuts[link] != nil || p.out
+		n.delayLocked(nc)
 		n.mu.Unlock()
 		return nc, nil
 	}
@@ -105,6 +110,22 @@ func (n *network) name(address, node string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.at[address] = node
+}
+
+func (n *network) moveAway(node string, roundTrip time.Duration) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.away[node] = roundTrip
+	for c := range n.conns {
+		n.delayLocked(c)
+	}
+}
+
+// delayLocked gives a connection the round trip of its more distant node.
+func (n *network) delayLocked(c *netConn) {
+	if roundTrip := max(n.away[c.link[0]], n.away[c.link[1]]); roundTrip > 0 {
+		sim.SetRoundTrip(c.Conn, roundTrip)
+	}
 }
 
 func (n *network) cut(a, b string) {
