@@ -271,6 +271,10 @@ bench: ## Go benchmarks: make bench BENCH=Apply
 trace: ## when a single message passes each step, on one node and on three
 	$(call real-suite,trace,-tags trace -v)
 
+.PHONY: distance
+distance: ## round trips of a message and a CONNECT with 100 ms between nodes, in simulated time, for docs/scaling.md
+	$(GO) test -count=1 -v -run '^TestDistance' -parallel 1 ./internal/test/cluster $(ARGS)
+
 .PHONY: figures
 figures: ## times and memory of files, push, monitoring and tickets, for docs/timings.md; writes 10 GB of temporary files
 	MADANG_FIGURES=1 $(call measuring-suite,figures)

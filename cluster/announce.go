@@ -17,6 +17,9 @@ import (
 //
 // A follower commits all of its entries up to LeaderCommitIndex, but compares only the entry PrevLogEntry. Both must
 // therefore name the same entry. With a lower PrevLogEntry it would commit entries of a replaced leader.
+//
+// A distant follower gets its announcements in the pipeline, behind the appends. They wait neither for the answer to an
+// append nor for that to the last announcement. If the follower has refused the append, it refuses them too.
 
 // announcer decides which commits one follower learns of. It lasts as long as one pipeline, and so for one term.
 type announcer struct {
@@ -24,7 +27,7 @@ type announcer struct {
 
 	mu        sync.Mutex
 	request   raft.AppendEntriesRequest // sender and term of the follower's appends
-	confirmed position                  // newest entry that the follower has confirmed
+	confirmed position                  // newest entry that the follower has, or gets before an announcement
 	committed position                  // newest entry that this node knows as committed
 	known     uint64                    // highest commit index that was sent to the follower
 }
@@ -44,11 +47,14 @@ func (a *announcer) sending(args *raft.AppendEntriesRequest) {
 	a.known = max(a.known, min(args.LeaderCommitIndex, lastOf(args).index))
 }
 
-// confirm records an append that the follower has accepted.
+// confirm records an append that the follower has accepted, or that is on its way to a distant follower.
 func (a *announcer) confirm(args *raft.AppendEntriesRequest) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.request.RPCHeader, a.request.Term, a.confirmed = args.RPCHeader, args.Term, lastOf(args)
+	a.request.RPCHeader, a.request.Term = args.RPCHeader, args.Term
+	if last := lastOf(args); last.index >= a.confirmed.index {
+		a.confirmed = last
+	}
 	a.wakeLocked()
 }
 
@@ -83,24 +89,28 @@ func (a *announcer) next() *raft.AppendEntriesRequest {
 	return &args
 }
 
-// announce sends commits to a follower until end is closed. Commits during a call share the next one.
-func (t *raftTransport) announce(id raft.ServerID, at raft.ServerAddress, end <-chan struct{}) *announcer {
-	a := &announcer{wake: make(chan struct{}, 1)}
+// announce sends commits to a follower until its pipeline is closed. Commits during a call share the next one. Errors
+// are ignored, since raft's next append repeats the commit index.
+func (t *raftTransport) announce(id raft.ServerID, at raft.ServerAddress, p *pipeline) {
+	a := p.announcer
 	t.announcers.Store(a, string(id))
 	go func() {
 		defer t.announcers.Delete(a)
 		for {
 			select {
 			case <-a.wake:
-			case <-end:
+			case <-p.end:
 				return
 			}
-			if args := a.next(); args != nil && !t.suspended.Load() {
-				_ = t.urgent.AppendEntries(id, target(id, at), args, new(raft.AppendEntriesResponse)) // raft's next append repeats it
+			switch args := a.next(); {
+			case args == nil || t.suspended.Load():
+			case p.trips.isDistant():
+				_, _ = p.send(args, &p.discarded)
+			default:
+				_ = t.urgent.AppendEntries(id, target(id, at), args, new(raft.AppendEntriesResponse))
 			}
 		}
 	}()
-	return a
 }
 
 // commit passes a committed entry to the announcers of the followers for which isUrgent is true. It does not block.

@@ -32,23 +32,31 @@ func (f appliedEntries) Apply(l *raft.Log) any {
 	return nil
 }
 
+// staleFollower starts node b with entries 1 to 4 of term 1, and returns it with the positions that it applies.
+func staleFollower(t *testing.T, at string) (*raft.Raft, chan position) {
+	t.Helper()
+	trans := wired(t, "b", at)
+	rc, logs, applied := raft.DefaultConfig(), raft.NewInmemStore(), make(chan position, 8)
+	rc.LocalID, rc.LogOutput = "b", io.Discard
+	if err := logs.StoreLogs(appendAfter(position{}, 1, 4).Entries); err != nil {
+		t.Fatal(err)
+	}
+	follower, err := raft.NewRaft(rc, appliedEntries{positions: applied}, logs, logs, raft.NewInmemSnapshotStore(), trans)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = follower.Shutdown().Error() })
+	return follower, applied
+}
+
 // The follower has entries 1 to 4 of term 1. The leader of term 2 has replaced 3 and 4, and has committed them with other
 // nodes. No append here carries a commit index, so the follower applies only what is announced.
 func TestAnnouncementSparesStaleTail(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
 		at := sim.Address(t)
-		leader, trans := wired(t, "a", sim.Address(t)), wired(t, "b", at)
-		rc, logs, applied := raft.DefaultConfig(), raft.NewInmemStore(), make(chan position, 8)
-		rc.LocalID, rc.LogOutput = "b", io.Discard
-		if err := logs.StoreLogs(appendAfter(position{}, 1, 4).Entries); err != nil {
-			t.Fatal(err)
-		}
-		follower, err := raft.NewRaft(rc, appliedEntries{positions: applied}, logs, logs, raft.NewInmemSnapshotStore(), trans)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer func() { _ = follower.Shutdown().Error() }()
+		leader := wired(t, "a", sim.Address(t))
+		follower, applied := staleFollower(t, at)
 		p, err := leader.AppendEntriesPipeline("b", raft.ServerAddress(at))
 		if err != nil {
 			t.Fatal(err)

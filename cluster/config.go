@@ -67,7 +67,7 @@ type Config struct {
 
 	MaxEntryBytes    int   // limit of the commands in one entry, and of a single command
 	MaxEntryCommands int   // number of commands in one entry, those of other nodes included
-	InFlight         int   // entries handed to raft without an answer yet
+	InFlight         int   // entries handed to raft without an answer yet; more with distant nodes
 	PendingBytes     int64 // from here on Space makes callers wait; at twice this Propose refuses
 
 	// DiskPatience is how long a write that raft waits for may take. After that the node takes no part in the cluster

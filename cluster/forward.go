@@ -38,7 +38,7 @@ const (
 	forwardPatience = 10 * time.Second // for the answer to a batch, plus its transfer time
 	forwardWrite    = 5 * time.Second  // for a write, plus its transfer time
 	forwardSlowest  = 256 << 10        // bytes per second of the slowest supported link
-	forwardBatches  = 8                // batches of one node that the leader holds at once
+	forwardBatches  = mostFlights      // batches of one node that the leader holds at once
 	forwardOverhead = 1 << 16          // of a batch, in addition to its commands and their lengths
 	forwardRetry    = 20 * time.Millisecond
 	forwardRetryMax = 500 * time.Millisecond
@@ -256,7 +256,7 @@ func (n *Node) forward() {
 
 // forwardTo sends commands on one stream until it ends. It reports whether the leader has acknowledged any.
 func (n *Node) forwardTo(address, leader string, refused *refusal) bool {
-	l, err := openForward(n.ctx, n.cfg.Port, address, leader, n.boot, n.cfg.InFlight)
+	l, err := openForward(n.ctx, n.cfg.Port, address, leader, n.boot, max(n.cfg.InFlight, mostFlights))
 	if err != nil {
 		n.log.Debug("cannot reach the leader", "leader", leader, "address", address, "err", err)
 		return false

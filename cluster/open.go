@@ -225,6 +225,7 @@ func open(cfg Config, sm StateMachine) (_ *Node, err error) {
 	if over != nil {
 		n.openTransport, n.suspendTransport, n.committed = over.open, over.suspend, over.committed.Load
 		n.fsm.announce, over.sendSnapshot = n.announceBy(over), n.sendSnapshot
+		n.prop.farthest = over.heartbeats.farthest
 		over.onHeartbeat = func(id string, hasAnswered bool) { n.contact.record(id, hasAnswered, cfg.Monotonic()) }
 		if err := n.recallPromise(); err != nil {
 			return nil, err

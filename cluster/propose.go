@@ -40,6 +40,8 @@ type flight struct {
 	outcome
 	forwarded []forwardedGroup
 	began     time.Time
+	cargo     cargo
+	isBatch   bool // sent to the leader
 }
 
 // proposer turns commands into log entries and results into calls of done.
@@ -58,13 +60,14 @@ type flight struct {
 //
 // Results come from the fsm (resolve), never from a future. A future's error only says that this attempt is broken.
 type proposer struct {
-	node    string
-	boot    uint64
-	raft    applier
-	stamp   func() int64          // log time in ms of an entry handed to raft now
-	alone   func(cmd []byte) bool // Config.Alone
-	limits  proposeLimits
-	retries struct{ first, most time.Duration }
+	node     string
+	boot     uint64
+	raft     applier
+	stamp    func() int64          // log time in ms of an entry handed to raft now
+	alone    func(cmd []byte) bool // Config.Alone
+	farthest func() time.Duration  // round trip to the most distant follower
+	limits   proposeLimits
+	retries  struct{ first, most time.Duration }
 
 	kick    chan struct{}                 // 1-buffered: run has something to check
 	answers chan struct{}                 // 1-buffered: out is not empty, or the proposer has ended
@@ -77,27 +80,30 @@ type proposer struct {
 	scratch [][]byte                      // used by run only
 	full    atomic.Pointer[chan struct{}] // not nil while pendingBytes are reached; closed when there is space again
 
-	mu        sync.Mutex
-	ring      []command        // command n is at n & (len-1)
-	head      uint64           // oldest number whose done was not called
-	sent      uint64           // next number to send
-	tail      uint64           // next number to assign
-	accepted  uint64           // highest number that the state machine ever answered
-	inFlight  int              // entries without an answered future
-	broken    bool             // propose again when inFlight is 0
-	failures  int              // consecutive broken attempts, for the delay
-	leading   bool             // this node may create entries
-	via       carrier          // set while another node leads and can be reached
-	forwarded []forwardedGroup // groups of other nodes that wait for an entry
-	pace      pace
-	window    window
-	closing   bool   // Propose refuses
-	ended     bool   // no more results will come
-	bytes     int64  // of commands whose done was not called
-	noEffect  []byte // a command that changes nothing, see giveUp
-	refused   map[uint64][]answer
-	out       []answer // for the answering goroutine, in order
-	stats     proposeStats
+	mu         sync.Mutex
+	ring       []command        // command n is at n & (len-1)
+	head       uint64           // oldest number whose done was not called
+	sent       uint64           // next number to send
+	tail       uint64           // next number to assign
+	accepted   uint64           // highest number that the state machine ever answered
+	inFlight   int              // entries without an answered future
+	flying     cargo            // of those entries
+	lastFlight time.Time        // when the newest of them was sent
+	batchTimes *roundTrips      // until the leader answers a batch
+	broken     bool             // propose again when inFlight is 0
+	failures   int              // consecutive broken attempts, for the delay
+	leading    bool             // this node may create entries
+	via        carrier          // set while another node leads and can be reached
+	forwarded  []forwardedGroup // groups of other nodes that wait for an entry
+	pace       pace
+	window     window
+	closing    bool   // Propose refuses
+	ended      bool   // no more results will come
+	bytes      int64  // of commands whose done was not called
+	noEffect   []byte // a command that changes nothing, see giveUp
+	refused    map[uint64][]answer
+	out        []answer // for the answering goroutine, in order
+	stats      proposeStats
 }
 
 type proposeLimits struct {
@@ -127,15 +133,17 @@ type command struct {
 func newProposer(node string, boot uint64, r applier, stamp func() int64, limits proposeLimits) *proposer {
 	p := &proposer{
 		node: node, boot: boot, raft: r, stamp: stamp, limits: limits,
-		alone:   func([]byte) bool { return false },
-		kick:    make(chan struct{}, 1),
-		answers: make(chan struct{}, 1),
-		flights: make(chan flight, limits.inFlight),
-		stopped: make(chan struct{}),
-		idle:    make(chan struct{}, 1),
-		waited:  make(chan struct{}),
-		ring:    make([]command, 256),
-		head:    1, sent: 1, tail: 1,
+		alone:      func([]byte) bool { return false },
+		farthest:   func() time.Duration { return 0 },
+		batchTimes: new(roundTrips),
+		kick:       make(chan struct{}, 1),
+		answers:    make(chan struct{}, 1),
+		flights:    make(chan flight, max(limits.inFlight, mostFlights)),
+		stopped:    make(chan struct{}),
+		idle:       make(chan struct{}, 1),
+		waited:     make(chan struct{}),
+		ring:       make([]command, 256),
+		head:       1, sent: 1, tail: 1,
 		refused: map[uint64][]answer{},
 	}
 	p.retries.first, p.retries.most = retryFirst, retryMost
@@ -196,7 +204,7 @@ func (p *proposer) propose(data []byte, done func([]byte, error)) {
 
 // maySend reports whether another entry or batch may be sent now. p.mu is held.
 func (p *proposer) maySend() bool {
-	return (p.leading || p.via != nil) && p.inFlight < p.limits.inFlight
+	return (p.leading || p.via != nil) && p.hasRoom()
 }
 
 // hasUnsent reports whether commands wait to be sent. Only a leader has forwarded ones. p.mu is held.
@@ -252,7 +260,7 @@ func (p *proposer) follow(via carrier) {
 	p.mu.Lock()
 	p.via = via
 	if via != nil {
-		p.broken, p.failures = true, 0
+		p.broken, p.failures, p.batchTimes = true, 0, new(roundTrips)
 	}
 	p.mu.Unlock()
 	wakeup.Send(p.kick)
@@ -307,7 +315,7 @@ func (p *proposer) run() {
 		if !send {
 			p.pace.began = time.Time{} // a wait does not outlast a change of leader
 		}
-		send = send && (!p.leading || p.mayTake(gather))
+		send = send && p.isSpaced(gather) && (!p.leading || p.mayTake(gather))
 		var first uint64
 		var via carrier
 		var forwarded []forwardedGroup
@@ -316,15 +324,19 @@ func (p *proposer) run() {
 		case !p.leading:
 			via = p.via
 			first = p.take(min(p.limits.entryBytes/2, forwardGather), p.limits.share())
-			p.inFlight++
 		default:
 			first, forwarded = p.takeEntry()
+		}
+		var f flight
+		if send {
+			f = flight{forwarded: forwarded, began: clock.Now(), cargo: cargoOf(p.scratch, forwarded), isBatch: via != nil}
 			p.inFlight++
+			p.flying = cargo{p.flying.commands + f.cargo.commands, p.flying.bytes + f.cargo.bytes}
+			p.lastFlight = f.began
 		}
 		p.mu.Unlock()
 
 		if send {
-			f := flight{forwarded: forwarded, began: clock.Now()}
 			if via != nil {
 				f.outcome = via.carry(first, p.scratch)
 				clear(p.scratch)
@@ -362,7 +374,11 @@ func (p *proposer) wait() {
 			err := f.Error()
 			p.mu.Lock()
 			p.inFlight--
+			p.flying = cargo{p.flying.commands - f.cargo.commands, p.flying.bytes - f.cargo.bytes}
 			p.pace.took = clock.Since(f.began)
+			if f.isBatch && err == nil {
+				p.batchTimes.add(p.pace.took)
+			}
 			switch {
 			case err == nil && !p.broken:
 				p.failures = 0

@@ -84,7 +84,7 @@ func newRaftTransport(port *link.Port, address string, urgentTime time.Duration,
 
 func (t *raftTransport) network(s raft.StreamLayer, timeout time.Duration) *raft.NetworkTransport {
 	return raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: s, MaxPool: raftPool, Timeout: timeout, Logger: newHCLogger(t.log, "raft"),
+		Stream: s, MaxPool: raftPool, MaxRPCsInFlight: pipelineCalls, Timeout: timeout, Logger: newHCLogger(t.log, "raft"),
 	})
 }
 
@@ -266,8 +266,8 @@ func (t *raftTransport) AppendEntriesPipeline(id raft.ServerID, at raft.ServerAd
 	if err != nil {
 		return nil, err
 	}
-	w := &pipeline{AppendPipeline: p, answers: make(chan raft.AppendFuture, pipelineAnswers), end: make(chan struct{})}
-	w.announcer = t.announce(id, at, w.end)
+	w := newPipeline(p, t.heartbeats.roundTripsTo(id))
+	t.announce(id, at, w)
 	go w.relay()
 	return w, nil
 }
@@ -280,8 +280,9 @@ func (t *raftTransport) AppendEntries(id raft.ServerID, at raft.ServerAddress, a
 		return ErrStalled
 	}
 	if isHeartbeat(args) {
+		began := clock.Now()
 		err := t.urgent.AppendEntries(id, target(id, at), args, resp)
-		t.heartbeats.record(id, err)
+		t.heartbeats.record(id, began, err)
 		t.onHeartbeat(string(id), err == nil)
 		return err
 	}
@@ -440,53 +441,3 @@ var (
 	_ raft.WithPreVote = (*raftTransport)(nil)
 	_ raft.WithClose   = (*raftTransport)(nil)
 )
-
-// pipeline is raft's pipeline of appends to a follower. It never blocks when raft stops reading the answers.
-//
-// Raft's own pipeline (v1.8.0) can hang forever. A leader that learns of a newer term from an answer reads no more
-// answers. Its sender then waits in AppendEntries for space that only reading an answer would free. The sender never
-// notices the end of the leadership, and Shutdown waits for it.
-type pipeline struct {
-	raft.AppendPipeline
-	announcer *announcer
-	answers   chan raft.AppendFuture
-	end       chan struct{}
-}
-
-// pipelineAnswers is more than raft ever leaves unread: without a reader, the sender checks once per append whether it
-// should end.
-const pipelineAnswers = 256
-
-func (p *pipeline) relay() {
-	for {
-		select {
-		case f := <-p.AppendPipeline.Consumer():
-			if f.Error() == nil && f.Response().Success {
-				p.announcer.confirm(f.Request())
-			}
-			select {
-			case p.answers <- f:
-			case <-p.end:
-				return
-			}
-		case <-p.end:
-			return
-		}
-	}
-}
-
-// AppendEntries implements raft.AppendPipeline.
-func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
-	limitAppend(args)
-	p.announcer.sending(args)
-	return p.AppendPipeline.AppendEntries(args, resp)
-}
-
-// Consumer implements raft.AppendPipeline.
-func (p *pipeline) Consumer() <-chan raft.AppendFuture { return p.answers }
-
-// Close implements raft.AppendPipeline. Raft calls it once.
-func (p *pipeline) Close() error {
-	close(p.end)
-	return p.AppendPipeline.Close()
-}

@@ -3,11 +3,13 @@ package cluster
 import (
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/madang-chat/madang/internal/backoff"
+	"github.com/madang-chat/madang/internal/clock"
 )
 
 // Limits and delays of appends to a follower.
@@ -101,8 +103,14 @@ func (n *Node) replicatesTo(term uint64, id raft.ServerID, at raft.ServerAddress
 	return found && m.Address == string(at) && n.raft.State() == raft.Leader && n.raft.CurrentTerm() == term
 }
 
-// heartbeats records which nodes answer the heartbeats of this leader.
+// heartbeatMemory is how long the round trip of a node that answers no more heartbeats still counts.
+const heartbeatMemory = 5 * time.Second
+
+// heartbeats records which nodes answer the heartbeats of this leader, and how soon. A heartbeat waits for no disk, so
+// it measures the network alone.
 type heartbeats struct {
+	longest atomic.Int64 // see farthest
+
 	mu    sync.Mutex
 	nodes map[raft.ServerID]*heartbeatState
 }
@@ -110,6 +118,8 @@ type heartbeats struct {
 type heartbeatState struct {
 	failing bool
 	next    chan struct{} // closed when a heartbeat is answered after one that was not
+	trips   roundTrips
+	sampled time.Time // when trips got its newest sample
 }
 
 func (h *heartbeats) stateOf(id raft.ServerID) *heartbeatState {
@@ -125,7 +135,7 @@ func (h *heartbeats) stateOf(id raft.ServerID) *heartbeatState {
 }
 
 // record records the outcome of a heartbeat.
-func (h *heartbeats) record(id raft.ServerID, err error) {
+func (h *heartbeats) record(id raft.ServerID, began time.Time, err error) {
 	if errors.Is(err, raft.ErrTransportShutdown) {
 		return
 	}
@@ -137,6 +147,28 @@ func (h *heartbeats) record(id raft.ServerID, err error) {
 		s.next = make(chan struct{})
 	}
 	s.failing = err != nil
+	if s.failing {
+		return
+	}
+	s.sampled = clock.Now()
+	s.trips.add(s.sampled.Sub(began))
+	var longest time.Duration
+	for _, other := range h.nodes {
+		if s.sampled.Sub(other.sampled) < heartbeatMemory {
+			longest = max(longest, other.trips.shortest())
+		}
+	}
+	h.longest.Store(int64(longest))
+}
+
+// farthest returns the round trip to the most distant follower.
+func (h *heartbeats) farthest() time.Duration { return time.Duration(h.longest.Load()) }
+
+// roundTripsTo returns the estimate that the heartbeats to a node keep up to date.
+func (h *heartbeats) roundTripsTo(id raft.ServerID) *roundTrips {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return &h.stateOf(id).trips
 }
 
 // failing reports whether the last heartbeat to a node was not answered.

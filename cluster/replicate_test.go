@@ -107,10 +107,10 @@ func TestOldAppendIsNotRepeatedToAFollowerThatIsBack(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
 		leader, at := wired(t, "a", sim.Address(t)), sim.Address(t)
-		leader.heartbeats.record("b", errTest)
+		leader.heartbeats.record("b", time.Now(), errTest)
 		leads := func(uint64, raft.ServerID, raft.ServerAddress) bool { // called after each pause
 			go wired(t, "b", at).answer()
-			leader.heartbeats.record("b", nil)
+			leader.heartbeats.record("b", time.Now(), nil)
 			return true
 		}
 		leader.leads.Store(&leads)
@@ -215,18 +215,18 @@ var errTest = errors.New("of a test")
 func TestHeartbeatsEndTheWait(t *testing.T) {
 	var h heartbeats
 	first := h.answered("b")
-	h.record("b", nil)
-	h.record("b", errTest)
+	h.record("b", time.Now(), nil)
+	h.record("b", time.Now(), errTest)
 	if !h.failing("b") || h.failing("c") {
 		t.Error("b does not answer, c was never asked")
 	}
-	h.record("b", raft.ErrTransportShutdown)
+	h.record("b", time.Now(), raft.ErrTransportShutdown)
 	select {
 	case <-first:
 		t.Error("b has not come back")
 	default:
 	}
-	h.record("b", nil)
+	h.record("b", time.Now(), nil)
 	select {
 	case <-first:
 	default:
