@@ -275,6 +275,10 @@ trace: ## when a single message passes each step, on one node and on three
 distance: ## round trips of a message and a CONNECT with 100 ms between nodes, in simulated time, for docs/scaling.md
 	$(GO) test -count=1 -v -run '^TestDistance' -parallel 1 ./internal/test/cluster $(ARGS)
 
+.PHONY: idle
+idle: ## CPU time of a node with 10,000 idle pages that send a PINGREQ every 15 s; takes three minutes
+	MADANG_FIGURES=1 $(GO) test -tags real -count=1 -v -run '^TestFigureIdlePages$$' ./internal/test/load $(ARGS)
+
 .PHONY: figures
 figures: ## times and memory of files, push, monitoring and tickets, for docs/timings.md; writes 10 GB of temporary files
 	MADANG_FIGURES=1 $(call measuring-suite,figures)
