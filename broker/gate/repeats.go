@@ -24,7 +24,7 @@ type Login struct {
 // Repeats recognizes a login that is refused again and again. Some libraries repeat a refused CONNECT at once, with
 // the same expired token. Repeats knows nothing about users, so its results do not reveal which exist.
 //
-// It keeps only hashes, in a table of fixed size. A login that loses its slot to another is counted anew. It is safe
+// It keeps only hashes, in a table of fixed size. A login that loses its slot to another starts at zero. It is safe
 // for concurrent use.
 type Repeats struct {
 	seed  maphash.Seed
