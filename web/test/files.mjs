@@ -49,6 +49,7 @@ export async function startGate(t, node) {
   let isOffline = false
   const server = createServer(async (incoming, answer) => {
     const { pathname, searchParams } = new URL(incoming.url, node.url)
+    if (isOffline && pathname.startsWith('/mqtt')) return answer.destroy() // or a page would connect over HTTP
     const upload = incoming.method === 'POST' && pathname.endsWith('/files') ? searchParams.get('name') : undefined
     if (upload) gate.uploads.push(upload)
     const problem = await gate.before?.({ upload, incoming })
