@@ -57,7 +57,8 @@ func startKotlinChat(t *testing.T, args ...string) *kotlinChat {
 	t.Helper()
 	binary, data, web := process.Build(t), t.TempDir(), porttest.Free(t)
 	k := &kotlinChat{t: t, web: web, network: relay.Start(t, web), appData: t.TempDir()}
-	args = append(args, "--set", "listeners.web.bind="+k.web)
+	// The client learns the advertised address, which must not lead around the relay.
+	args = append(args, "--set", "listeners.web.bind="+k.web, "--set", "listeners.web.advertise="+k.network.Addr)
 	k.runNode = func() *process.Node { return process.Start(t, binary, data, args...) }
 	k.node = k.runNode()
 	k.call("bob", "POST /rooms", `{"room":"team","kind":"public"}`)
@@ -199,9 +200,11 @@ func TestKotlinClientKeepsItsOutbox(t *testing.T) {
 	k.expect("PAUSED" + messages + " text waiting")
 	k.app.send(t, "/logout")
 	k.expect("LOGGED_OUT |  |  |")
-	sim.Eventually(t, "the app has only the name of its device", func() bool {
+	base := "http://" + k.network.Addr
+	want := []string{k.secretFile("device"), url.QueryEscape("lineage address/" + base), url.QueryEscape("lineage name/" + base)}
+	sim.Eventually(t, "the app has only the name of its device, and the lineage id of its address", func() bool {
 		files, err := os.ReadDir(k.appData)
-		return err == nil && len(files) == 1 && files[0].Name() == k.secretFile("device")
+		return err == nil && slices.EqualFunc(files, want, func(file os.DirEntry, name string) bool { return file.Name() == name })
 	})
 }
 
