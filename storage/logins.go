@@ -202,6 +202,16 @@ func (t *tx) endTokens(rec *userRecord) {
 	rec.EndedAll, rec.NotBefore, rec.Endings, rec.EndedEpoch = rec.Logouts, t.now, nil, t.meta.Epoch
 }
 
+// endTokensOfBlockedName ends the tokens that an issuer has made for a deleted user up to a time, and reports whether
+// rec has changed. The issuer may not know of the deletion, and those tokens must not fit the next owner of the name.
+func (t *tx) endTokensOfBlockedName(rec *userRecord, until int64) bool {
+	if t.level < 5 || until <= rec.NotBefore {
+		return false
+	}
+	rec.NotBefore = until
+	return true
+}
+
 // endDependants removes the renewal secrets, push tokens, keys and sessions that an ending covers. A record ends with its
 // device, and with the login that stored it. Records of level 2 name no login; those of the spared device stay.
 func (t *tx) endDependants(k UserKey, e *Ending, spared *command.Login) {

@@ -71,6 +71,8 @@ var rulesOfLevels = map[string]string{
 	"recountLateMention": "TestMentionsBeginAtLevel3",
 
 	"newCreation": "TestNamesHaveCreationsFromLevel5",
+
+	"endTokensOfBlockedName": "TestTokensForADeletedUserEndFromLevel5",
 	"place":       "TestActivityOfAFormerOwnerIsIgnoredFromLevel5",
 
 	"checkConditionBy": "TestConditionsFromLevel3",

@@ -116,3 +116,30 @@ func TestNameIsTakenWithinItsBatch(t *testing.T) {
 		}
 	}
 }
+
+func TestTokensForADeletedUserEndFromLevel5(t *testing.T) {
+	for level, want := range map[int]string{4: "[false false false]", 5: "[true true false]"} {
+		l := newTestLog(t)
+		l.raise(level)
+		admin := command.Actor{User: "root", Admin: true}
+		deletion := &command.DeleteUser{Key: someone("dan"), By: admin, Mode: command.Erase}
+		issueThen := func(wait int64, c command.Command) (hasEnded bool) {
+			l.now += 60_000
+			token := &command.Login{External: true, Issued: l.now / 1000}
+			l.now += wait
+			l.done(c)
+			u, _ := l.s.User("chat", "dan")
+			if u.Deletion != nil {
+				l.done(&command.DeletePage{Key: u.Key, Run: u.Deletion.Run, Done: true})
+			}
+			return u.HasEnded(token)
+		}
+		creation := &command.PutUser{Key: someone("dan"), By: admin, Register: true, Again: true}
+		issueThen(0, deletion)
+		got := []bool{issueThen(0, deletion), issueThen(issuerSkew, creation)}
+		issueThen(0, deletion)
+		if got = append(got, issueThen(issuerSkew-1000, creation)); fmt.Sprint(got) != want {
+			t.Errorf("level %d: %v", level, got)
+		}
+	}
+}

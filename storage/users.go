@@ -210,6 +210,9 @@ func (t *tx) putUser(c *command.PutUser) command.Result {
 		next.Created, next.Deleted, next.Disabled, next.Removed = max(t.now, 1), "", false, nil
 		next.Creation = t.newCreation()
 		t.keepFormerOwners(rec, &next)
+		if rec != nil && rec.Deleted != "" { // the new owner's first token can precede this command
+			t.endTokensOfBlockedName(&next, t.now-issuerSkew)
+		}
 	}
 	var r command.Result
 	if next.Attributes, r = mergeAttributes("user", next.Attributes, c.Set); r.Outcome != command.Done {

@@ -44,6 +44,9 @@ func (t *tx) deleteUser(c *command.DeleteUser) command.Result {
 		return command.Result{Outcome: command.Conflict, Detail: "the user was deleted with anonymise, so their messages can no longer be found; delete the messages one by one"}
 	}
 	if rec.Deleted != "" && (rec.Deleted == c.Mode || c.Mode == command.Anonymise) {
+		if t.endTokensOfBlockedName(rec, t.now) {
+			t.setUser(c.Key, rec, UserChange{})
+		}
 		t.repeatDeletion(c.Key, rec)
 		return command.Result{Present: true}
 	}
