@@ -60,10 +60,12 @@ func TestImportFoldsEditsOfDeletedUsersFromLevel5(t *testing.T) {
 		l.raise(level)
 		entry := func(typ, user string, target uint64) command.ImportLine {
 			tail := fmt.Appendf(nil, `,"target":%d,"data":{}`, target)
-			return command.ImportLine{Entry: &command.ImportEntry{Type: typ, From: from(user), TS: 1, Target: target, Tail: tail}}
+			e := &command.ImportEntry{Type: typ, From: from(user), TS: 1, Target: target, Tail: tail}
+			return command.ImportLine{Entry: e}
 		}
 		l.done(&command.Import{Room: room("r"), By: command.Actor{Admin: true}, From: 1, Lines: []command.ImportLine{
-			{Room: &command.ImportRoom{Kind: command.Private}}, entry(TypeText, DeletedUser, 0), entry(TypeEdit, "bob", 1), {End: true},
+			{Room: &command.ImportRoom{Kind: command.Private}},
+			entry(TypeText, DeletedUser, 0), entry(TypeEdit, "bob", 1), {End: true},
 		}})
 		batch := l.s.begin()
 		if got := len(batch.fold(room("r"), 1).Edits); got != want {

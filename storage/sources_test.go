@@ -138,7 +138,8 @@ func TestTokensForADeletedUserEndFromLevel5(t *testing.T) {
 		issueThen(0, deletion)
 		got := []bool{issueThen(0, deletion), issueThen(issuerSkew, creation)}
 		issueThen(0, deletion)
-		if got = append(got, issueThen(issuerSkew-1000, creation)); fmt.Sprint(got) != want {
+		got = append(got, issueThen(issuerSkew-1000, creation))
+		if fmt.Sprint(got) != want {
 			t.Errorf("level %d: %v", level, got)
 		}
 	}

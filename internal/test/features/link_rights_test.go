@@ -77,7 +77,9 @@ func TestRegistrationTokenOfAKeyTakesNoUserWhoWasConfiguredSince(t *testing.T) {
 		acl := writeFile(t, []byte("user nobody\ntopic read x\n"))
 		o := testcluster.Options{
 			File: writeFile(t, []byte("auth: {admins: [boss]}")),
-			Set:  []string{"auth.service_keys_file=" + writeFile(t, []byte(line)), "auth.register=token", "auth.acl_file=" + acl},
+			Set: []string{
+				"auth.service_keys_file=" + writeFile(t, []byte(line)), "auth.register=token", "auth.acl_file=" + acl,
+			},
 		}
 		key := caller{t, testcluster.Start(t, o), secret}
 		bodies := map[string]string{}
