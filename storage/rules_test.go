@@ -73,7 +73,7 @@ var rulesOfLevels = map[string]string{
 	"newCreation": "TestNamesHaveCreationsFromLevel5",
 
 	"endTokensOfBlockedName": "TestTokensForADeletedUserEndFromLevel5",
-	"place":       "TestActivityOfAFormerOwnerIsIgnoredFromLevel5",
+	"place":                  "TestActivityOfAFormerOwnerIsIgnoredFromLevel5",
 
 	"checkConditionBy": "TestConditionsFromLevel3",
 	"directUsers":      "TestRoomWithOneselfFromLevel3",
