@@ -1,0 +1,1 @@
+throw Error(`Pages lack this part.`);
