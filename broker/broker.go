@@ -197,10 +197,10 @@ func (b *Broker) dispatch(watch *storage.Watcher) {
 			b.fence(t)
 		}
 		if ch.Placed {
-			b.goIfRunning(b.endUnserved)
+			b.endUnserved() // before delivery: these changes may have entries of a namespace's next owner
 		}
 		if ch.Reset {
-			b.goIfRunning(b.Recheck) // a snapshot does not say which users changed: check all clients
+			b.Recheck() // a snapshot does not say which users changed: check all clients
 			b.goIfRunning(b.recheckHiding)
 			b.cfg.Events.ForgetAll() // some may be deleted
 			b.loadNodes()

@@ -3,6 +3,7 @@ package shard_test
 import (
 	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -125,6 +126,36 @@ func TestLaggingNodeKeepsNothingOfADeletedNamespace(t *testing.T) {
 		for _, c := range readers {
 			if c.Waiting() > 0 {
 				t.Errorf("the next owner gets %s", c.Next().TopicName)
+			}
+		}
+	})
+}
+
+func TestLaggingNodeDeliversNothingToAFormerOwner(t *testing.T) {
+	eachCatchUp(t, func(t *testing.T, w *world, _ webtest.Caller, catchUp func()) {
+		leader := w.cluster.Leader()
+		say(t, w.login(w.old, "shop/ann"), "of the first owner")
+		var formers []*mqtttest.Client
+		for range 50 { // the more there are, the longer their check takes
+			c := mqtttest.Dial(t, w.old.At(), mqtttest.Options{Flavour: v5, User: "shop/ann"})
+			c.Subscribe("shop/rooms/r/msg/#")
+			formers = append(formers, c)
+		}
+		w.cluster.Isolate(w.old)
+		w.change(shard.Deleted)
+		isDropped := func() bool { return leader.Store().Placement("shop").IsDropped }
+		sim.EventuallyWithBackoff(t, "the deletion is done", isDropped)
+		w.change(shard.Served)
+		next := w.login(leader, "shop/ann")
+		for range 3 {
+			say(t, next, "of the next owner")
+		}
+		catchUp()
+		for _, c := range formers {
+			for c.Waiting() > 0 {
+				if got := c.Next(); strings.Contains(string(got.Payload), "next owner") {
+					t.Fatalf("a former owner gets %s", got.Payload)
+				}
 			}
 		}
 	})
