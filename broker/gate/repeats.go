@@ -1,6 +1,8 @@
 package gate
 
 import (
+	"crypto/subtle"
+	"encoding/binary"
 	"hash/maphash"
 	"net/netip"
 	"sync"
@@ -35,7 +37,7 @@ type Repeats struct {
 }
 
 type refusedLogin struct {
-	hash  uint64
+	hash  [8]byte
 	last  time.Duration // since began
 	count int
 }
@@ -45,14 +47,16 @@ func NewRepeats() *Repeats { return &Repeats{seed: maphash.MakeSeed(), began: cl
 
 // Record counts a refusal of l, and reports whether it is a repeat.
 func (r *Repeats) Record(l Login) (isRepeat bool) {
-	hash, now := maphash.Comparable(r.seed, l), clock.Since(r.began)
+	sum, now := maphash.Comparable(r.seed, l), clock.Since(r.began)
+	var hash [8]byte
+	binary.BigEndian.PutUint64(hash[:], sum)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.slots == nil {
 		r.slots = new([repeatSlots]refusedLogin)
 	}
-	slot := &r.slots[hash%repeatSlots]
-	if slot.hash != hash || now-slot.last >= repeatMemory {
+	slot := &r.slots[sum%repeatSlots]
+	if subtle.ConstantTimeCompare(slot.hash[:], hash[:]) == 0 || now-slot.last >= repeatMemory {
 		*slot = refusedLogin{hash: hash}
 	}
 	slot.last = now
