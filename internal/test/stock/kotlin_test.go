@@ -201,10 +201,13 @@ func TestKotlinClientKeepsItsOutbox(t *testing.T) {
 	k.app.send(t, "/logout")
 	k.expect("LOGGED_OUT |  |  |")
 	base := "http://" + k.network.Addr
-	want := []string{k.secretFile("device"), url.QueryEscape("lineage address/" + base), url.QueryEscape("lineage name/" + base)}
+	want := []string{
+		k.secretFile("device"), url.QueryEscape("lineage address/" + base), url.QueryEscape("lineage name/" + base),
+	}
 	sim.Eventually(t, "the app has only the name of its device, and the lineage id of its address", func() bool {
 		files, err := os.ReadDir(k.appData)
-		return err == nil && slices.EqualFunc(files, want, func(file os.DirEntry, name string) bool { return file.Name() == name })
+		hasName := func(file os.DirEntry, name string) bool { return file.Name() == name }
+		return err == nil && slices.EqualFunc(files, want, hasName)
 	})
 }
 
