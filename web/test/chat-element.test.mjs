@@ -225,7 +225,7 @@ test('logOut deletes drafts and unsent messages after the token was emptied or r
     await chat.locator('textarea').press('Enter')
     await chat.locator('.refusal').waitFor()
     await chat.locator('textarea').fill('a draft')
-    await until(async () => (await storedKeys()).length === 2)
+    await until(async () => (await storedKeys()).length === 3) // one has the lineage id
     if (next) await page.reload()
     await setAttribute(chat, 'token', next)
     await chat.locator('.log-in').waitFor()

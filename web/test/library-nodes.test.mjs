@@ -194,3 +194,13 @@ test('the example of the manual reaches its second address', async (t) => {
   const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', code], options)
   assert.equal(stdout, `${node.url}\n`)
 })
+
+test('the last logout removes the lineage id, and an earlier one keeps it', async (t) => {
+  const [node, storage] = [await startNode(t), memory()]
+  const chats = await Promise.all(['ann', 'bob'].map((user) => openChat(t, node, user, { storage })))
+  chats[1].local.set('draft', 'half')
+  await chats[0].forget()
+  assert.ok(storage.getItem('madang:addresses'))
+  await chats[1].forget()
+  assert.equal(storage.length, 0)
+})

@@ -132,6 +132,15 @@ export class Addresses {
     this.#save()
   }
 
+  /** forget removes the record of the given address at a logout, unless saved data still depends on it. */
+  forget(): void {
+    const { first } = this
+    if (this.name !== first || this.#store.keys().some(key => key.startsWith(`${first}:`))) return
+    const others = Object.entries(this.#records()).filter(([url]) => url !== first)
+    if (others.length > 0) this.#store.set(recordsKey, Object.fromEntries(others))
+    else this.#store.remove(recordsKey)
+  }
+
   get #home(): string {
     return this.#given[0] ?? this.first
   }

@@ -150,6 +150,7 @@ export class MadangChat extends Session implements Chat {
     this.#clearStorage() // a login that was under way has named the user only now
     await this.options.vault?.clear().catch(() => {})
     await this.push.forget().catch(() => {}) // the logout has to go on
+    this.connection.addresses.forget()
   }
 
   get #isSending(): boolean {
