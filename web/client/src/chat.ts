@@ -145,6 +145,7 @@ export class MadangChat extends Session implements Chat {
     this.#isForgotten = true
     const emptied = this.keeper?.forget()
     this.#clearStorage()
+    this.connection.addresses.forget() // also now, since a login that never answers delays the rest for ever
     await stopped
     await emptied
     this.#clearStorage() // a login that was under way has named the user only now
