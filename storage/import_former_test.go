@@ -65,7 +65,9 @@ func TestImportFoldsEditsOfDeletedUsersFromLevel5(t *testing.T) {
 		}
 		l.done(&command.Import{Room: room("r"), By: command.Actor{Admin: true}, From: 1, Lines: []command.ImportLine{
 			{Room: &command.ImportRoom{Kind: command.Private}},
-			entry(TypeText, DeletedUser, 0), entry(TypeEdit, "bob", 1), {End: true},
+			entry(TypeText, DeletedUser, 0),
+			entry(TypeEdit, "bob", 1),
+			{End: true},
 		}})
 		batch := l.s.begin()
 		if got := len(batch.fold(room("r"), 1).Edits); got != want {

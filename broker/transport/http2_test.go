@@ -86,7 +86,7 @@ func TestHTTP2DeadlinesEndOnlyReadsAndWrites(t *testing.T) {
 	sim.Always(t, func(t *testing.T) {
 		_, post := serveHTTP2(t, ListenerConfig{}, func(w http.ResponseWriter, r *http.Request) {
 			control := http.NewResponseController(w)
-			sim.Sleep(t, 2 * time.Minute)
+			sim.Sleep(t, 2*time.Minute)
 			_ = control.SetReadDeadline(clock.Deadline(2 * time.Minute))
 			b, err := io.ReadAll(r.Body)
 			_ = control.SetWriteDeadline(clock.Deadline(time.Second))

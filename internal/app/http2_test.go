@@ -57,7 +57,7 @@ func TestLongRequestsOverHTTP2(t *testing.T) {
 		go func() {
 			defer upload.Close()
 			for range 3 {
-				sim.Sleep(t, 40 * time.Second)
+				sim.Sleep(t, 40*time.Second)
 				_, _ = upload.Write(make([]byte, 32<<10))
 			}
 		}()
