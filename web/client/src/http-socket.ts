@@ -8,6 +8,9 @@ const retryPausesMs = [0, 100, 300, 900, 2000]
 const maxNotFound = 20 // nodes of 0.4.0 respond with 404, and the balancer may choose another node the next time
 const finalStatuses = [400, 403, 409, 410]
 
+// React Native has no EventTarget. It never opens this socket, but must be able to load the module.
+const Target = ((globalThis as { EventTarget?: unknown }).EventTarget ?? Object) as typeof EventTarget
+
 /** Refusal is the failure of a request. Its status is 0 if no node has responded. */
 class Refusal extends Error {
   constructor(readonly status: number) {
@@ -19,7 +22,7 @@ class Refusal extends Error {
  * HttpSocket has the part of the interface of WebSocket that MQTT.js uses. One request waits for the node's bytes, and
  * another one sends the client's. Both have an offset, so a failed request is repeated without losing or doubling bytes.
  */
-export class HttpSocket extends EventTarget {
+export class HttpSocket extends Target {
   readonly CONNECTING = 0
   readonly OPEN = 1
   readonly CLOSING = 2
