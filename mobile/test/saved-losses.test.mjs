@@ -85,7 +85,7 @@ async function surviveFaults(t) {
     paged.close()
   }
 
-  await until(() => device.query('SELECT key FROM kept').length === 0)
+  await until(() => device.query('SELECT key FROM kept').map(({ key }) => key).join() === 'madang:addresses')
   await Promise.all(rooms.map((id) => bob.room(id).post('the end')))
   const texts = []
   for (const id of rooms) {

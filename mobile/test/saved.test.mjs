@@ -68,7 +68,7 @@ test('messages and read marks from a time without a network outlast a restart, a
   assert.deepEqual(club.messages.map(({ data, status }) => [data.text, status]), [['read me', 'sent'], ['written offline', 'waiting']])
   assert.deepEqual([club.unread, club.readUntil], [0, seq])
   await device.goOnline()
-  await shows(() => [texts(room), texts(club), device.query('SELECT key FROM kept')], [texts(club), ['read me', 'written offline'], []], room)
+  await shows(() => [texts(room), texts(club), device.query('SELECT key FROM kept')], [texts(club), ['read me', 'written offline'], [{ key: 'madang:addresses' }]], room)
   await shows(() => room.messages[0].readBy.map(({ id }) => id), ['cat'], room)
 })
 
