@@ -1,7 +1,7 @@
 // The rules of @madang/chat/display, in a process without a DOM.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { cut, findLinks, isSafeAddress, previewOfRoom, rightsOf, rowsOf, textOfData } from '@madang/chat/display'
+import { accountRightsOf, canLeave, cut, findLinks, headingOf, isSafeAddress, isService, previewOfRoom, rightsOf, rowsOf, textOfData } from '@madang/chat/display'
 
 test('a link ends before a Korean particle, and misleading addresses are no links', () => {
   assert.deepEqual(findLinks('https://example.com처럼'), [{ start: 0, end: 19, href: 'https://example.com' }])
@@ -17,6 +17,7 @@ test('rights follow the role, a freeze and a mute, and an admin has all', () => 
     [{ peer: {} }, false, 'members', 'canWrite'],
     [{ role: 'member' }, false, 'members', 'canInvite canWrite'],
     [{ role: 'member' }, false, 'operators', 'canWrite'],
+    [{ role: 'member', managed: true }, false, 'members', 'canWrite'],
     [{ role: 'member', frozen: true }, false, 'members', 'isFrozen'],
     [{ role: 'member', muted: true }, false, 'members', 'isMuted'],
     [{ role: 'operator', frozen: true }, false, 'owners', 'canModerate canWrite'],
@@ -42,4 +43,21 @@ test('a preview accepts any data, and does not name the peer', () => {
   const last = { text: '', file: 'image/png', from: { id: 'bob' } }
   assert.deepEqual(previewOfRoom({ last }), { text: '', type: 'text', file: 'picture', writer: last.from })
   assert.equal(previewOfRoom({ last, peer: { id: 'bob' } }).writer, undefined)
+})
+
+test('a managed room names its peer and its subject, and has no way out', () => {
+  const peer = { id: 'bea', name: 'Bea' }
+  assert.deepEqual(headingOf({ name: 'Red bike', peer }), { title: 'Bea', subject: 'Red bike' })
+  assert.deepEqual(headingOf({ name: 'Bea', peer }), { title: 'Bea', subject: undefined })
+  assert.deepEqual(headingOf({ name: 'Red bike' }), { title: 'Red bike', subject: undefined })
+  assert.deepEqual([{ role: 'member' }, { role: 'member', managed: true }, { role: 'member', peer }, {}].map(canLeave), [true, false, false, false])
+  assert.deepEqual([{ id: 'svc~shop' }, peer].map(isService), [true, false])
+})
+
+test('in a namespace of the backend only admins have rights outside of rooms', () => {
+  const values = { createRooms: 'all', findUsers: 'all' }
+  const granted = (rules) => new Set(Object.values(accountRightsOf({ values, isAdmin: false, ...rules })))
+  assert.deepEqual(granted({ backendOnly: false }), new Set([true]))
+  assert.deepEqual(granted({ backendOnly: true }), new Set([false]))
+  assert.deepEqual(granted({ backendOnly: true, isAdmin: true }), new Set([true]))
 })

@@ -84,6 +84,7 @@ export interface Synced {
 /** Described is what lists, room.get and the topic meta all say about a room. */
 export interface Described {
   kind: 'public' | 'private' | 'direct'
+  managed?: boolean
   name?: string
   attributes?: Record<string, unknown>
 }

@@ -20,6 +20,7 @@ function keyOf(name: string): string {
 export class NamespaceRules extends Loader implements Rules {
   #values = defaults
   #isAdmin = false
+  #backendOnly = false
 
   get values(): RuleValues {
     this.use()
@@ -31,6 +32,11 @@ export class NamespaceRules extends Loader implements Rules {
     return this.#isAdmin
   }
 
+  get backendOnly(): boolean {
+    this.use()
+    return this.#backendOnly
+  }
+
   async set(change: Partial<RuleValues>): Promise<void> {
     await this.write('namespace.set', Object.fromEntries(Object.entries(change).map(([name, value]) => [keyOf(name), value])))
   }
@@ -40,5 +46,6 @@ export class NamespaceRules extends Loader implements Rules {
     const given = Object.keys(defaults).filter(name => answer[keyOf(name)] !== undefined)
     this.#values = { ...defaults, ...Object.fromEntries(given.map(name => [name, answer[keyOf(name)]])) }
     this.#isAdmin = answer['admin'] === true
+    this.#backendOnly = answer['backend_only'] === true
   }
 }

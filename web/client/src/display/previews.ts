@@ -9,7 +9,7 @@ export interface RoomPreview {
   type: string
   /** The kind of the first file. */
   file: FileKind | undefined
-  /** Left out if the writer is the peer of a direct room, whose title has that name. */
+  /** Left out if the writer is the room's peer, since the title has that name. */
   writer: User | undefined
 }
 
@@ -30,6 +30,17 @@ export function isDeletedUser({ id }: Pick<User, 'id'>): boolean {
   return id === 'deleted~'
 }
 
+/** isService reports whether a writer is a program with an API key, such as the app's backend. No person can have such an id. */
+export function isService({ id }: Pick<User, 'id'>): boolean {
+  return id.startsWith('svc~')
+}
+
+/** headingOf names a room in a list or a header. A managed room with a peer has the peer as its title, and its own name as the subject. */
+export function headingOf({ name, peer }: Pick<Room, 'name' | 'peer'>): { title: string; subject: string | undefined } {
+  const title = peer?.name ?? name
+  return { title, subject: name === title ? undefined : name }
+}
+
 export function kindOfType(type: string): FileKind {
   if (/^image\/(jpeg|png|gif|webp|avif)$/.test(type)) return 'picture'
   if (/^video\/(mp4|webm|quicktime|ogg)$/.test(type)) return 'video'
@@ -42,9 +53,9 @@ export function isTooLargeToShow({ width = 0, height = 0, thumb }: MessageFile):
 }
 
 /** previewOfRoom describes the newest message for a list of rooms. */
-export function previewOfRoom({ last, peer }: Room): RoomPreview | undefined {
+export function previewOfRoom({ last, peer, managed }: Room): RoomPreview | undefined {
   if (!last) return undefined
   const { text, type = 'text', file, from } = last
-  const isPeers = peer && (from.id === peer.id || isDeletedUser(from))
+  const isPeers = peer && (from.id === peer.id || (isDeletedUser(from) && !managed))
   return { text, type, file: file ? kindOfType(file) : undefined, writer: isPeers ? undefined : from }
 }

@@ -37,8 +37,37 @@ export function rightsOf(room: Room, { isAdmin, values }: Rules): Rights {
   const isMuted = room.muted && !isAdmin
   const isFrozen = room.frozen && !canModerate
   const canWrite = isInside(room) && !isMuted && !isFrozen
-  const canInvite = rank >= rankOf(inviters[values.invite]) && (canModerate || canWrite)
+  const canInvite = room.managed ? isAdmin : rank >= rankOf(inviters[values.invite]) && (canModerate || canWrite)
   return { rank, canModerate, canManage: rank >= rankOf('owner'), canInvite, canWrite, isMuted, isFrozen }
+}
+
+/** canLeave is false in a direct room, and in a managed room, whose members the backend sets. */
+export function canLeave({ role, peer, managed }: Room): boolean {
+  return role !== undefined && !peer && !managed
+}
+
+/** AccountRights are the rights of the user outside of rooms. */
+export interface AccountRights {
+  canCreateRooms: boolean
+  canStartDirect: boolean
+  canFindUsers: boolean
+  canRequestContacts: boolean
+  /** Covers the user's name and picture. */
+  canEditProfile: boolean
+  canDeleteAccount: boolean
+}
+
+/** accountRightsOf takes chat.rules. Call it again when the rules change. */
+export function accountRightsOf({ isAdmin, backendOnly, values }: Rules): AccountRights {
+  const isFree = isAdmin || !backendOnly
+  return {
+    canCreateRooms: isAdmin || (isFree && values.createRooms === 'all'),
+    canStartDirect: isFree,
+    canFindUsers: isAdmin || (isFree && values.findUsers !== 'none'),
+    canRequestContacts: isFree,
+    canEditProfile: isFree,
+    canDeleteAccount: isFree,
+  }
 }
 
 /** canStop reports whether a user is the writer or the asker of a message that grows. Moderators can stop it too. */

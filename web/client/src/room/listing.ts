@@ -9,6 +9,7 @@ const previewDepth = 20 // messages among which one that is not deleted is sough
 
 const ownFields = [
   'mentions', 'notify', 'notify_own', 'notify_until', 'muted', 'muted_until', 'pinned_at', 'archived', 'hidden', 'marked_unread', 'visible_from',
+  'peer',
 ] as const
 
 /** Listing is the row of a room in the user's list: its newest message, counts and marks. */
@@ -105,6 +106,11 @@ export class Listing {
     if (members === before) return
     this.#update(() => ({ members }))
     if ((members > smallRoom) !== (before > smallRoom)) this.#loadOwnFields().catch(() => {}) // the default of notify depends on the size
+  }
+
+  /** membersChanged asks for the peer of a managed room, who can appear, change or go. */
+  membersChanged(): void {
+    if (this.row?.managed && this.row.members <= smallRoom) this.#loadOwnFields().catch(() => {}) // it fails only if the user has left
   }
 
   marked({ seq, unread }: Mark): void {

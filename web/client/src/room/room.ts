@@ -16,15 +16,16 @@ const noPins: readonly number[] = []
 
 /** ChatRoom is what an app sees of a room, and what it can do there. */
 export class ChatRoom extends RoomState implements Room {
-  get name(): string { return this.peer?.name ?? (this.described?.name || this.id) }
+  get name(): string { return (this.managed && this.described?.name) || (this.peer?.name ?? (this.described?.name || this.id)) }
+  get managed(): boolean { return this.described?.managed ?? false }
   get kind(): Room['kind'] { return this.described?.kind }
   get members(): number | undefined { return this.listed?.members }
   get attributes(): Room['attributes'] { return this.described?.attributes ?? noAttributes }
 
   get peer(): User | undefined {
     const users = /^dm~(.*)~(.+)$/.exec(this.id)?.slice(1)
-    if (!users) return undefined
     const { me, people } = this.hub
+    if (!users) return this.listed?.peer && people.of(this.listed.peer)
     const user = users.find(user => user && user !== me.id)
     return user === undefined ? me : people.of(this.listed?.peer ?? { user })
   }

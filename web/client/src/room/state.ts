@@ -183,6 +183,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     if (added === undefined) return
     const members = this.listed?.members ?? 0
     if (members > smallRoom && seq > this.#counted) this.listing.counted(members + added) // small rooms load their members again
+    this.listing.membersChanged()
     this.#membersChanged()
   }
 
@@ -200,7 +201,9 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     this.lists.filesChanged()
     this.lists.threadsChanged()
     this.lists.reactionsChanged()
-    if (seq - old.head > n - old.n && old.members <= smallRoom) this.lists.eventHappened()
+    if (seq - old.head <= n - old.n || old.members > smallRoom) return
+    this.lists.eventHappened()
+    this.listing.membersChanged()
   }
 
   #membersChanged(): void {

@@ -148,6 +148,8 @@ export interface Rules extends Resource {
   readonly values: Readonly<RuleValues>
   /** Whether the user is an admin of the namespace, who may call set. */
   readonly isAdmin: boolean
+  /** Whether only the app's backend and admins create rooms, and set names and pictures. */
+  readonly backendOnly: boolean
   set(change: Partial<RuleValues>): Promise<void>
 }
 

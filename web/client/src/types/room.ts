@@ -10,10 +10,12 @@ export type Role = 'owner' | 'operator' | 'member'
 /** cheer has the new cheers of the last second by their names, while the room is open. */
 export interface Room extends Events<{ change: void; cheer: Readonly<Record<string, number>>; revised: number }> {
   readonly id: string
-  /** The name of a direct room is that of the other user. */
+  /** The name of a direct room is that of the other user. A managed room keeps its own name, if it has one. */
   readonly name: string
   readonly kind: 'public' | 'private' | 'direct' | undefined
-  /** The other user of a direct room. In the user's room with themselves it is the user. */
+  /** The app's backend sets the members, name and attributes of a managed room. */
+  readonly managed: boolean
+  /** The other user of a direct room, or of a managed room with two members. In the user's room with themselves it is the user. */
   readonly peer: User | undefined
   /** Known to members. It follows others who join or leave while a view is open. */
   readonly members: number | undefined
