@@ -24,8 +24,8 @@ func roomKey(id auth.Identity, room string) (storage.RoomKey, error) {
 	return storage.RoomKey{NS: id.Namespace, Room: room}, nil
 }
 
-// managedRoomKey is roomKey for calls that need a role or an invitation. Their refusal is forbidden.
-func managedRoomKey(id auth.Identity, room string) (storage.RoomKey, error) {
+// roomKeyForRole is roomKey for calls that need a role or an invitation. Their refusal is forbidden.
+func roomKeyForRole(id auth.Identity, room string) (storage.RoomKey, error) {
 	if hooks.IsStranger(&id, room) {
 		return storage.RoomKey{}, problem.New(problem.Forbidden, "A direct room belongs to its two users, and you are not one of them.")
 	}
@@ -89,7 +89,7 @@ func (c *Calls) ExportableRoom(id auth.Identity, name string) (*storage.Room, er
 	if err := hooks.RefuseGuest(id, "export rooms"); err != nil {
 		return nil, err
 	}
-	k, err := managedRoomKey(id, name)
+	k, err := roomKeyForRole(id, name)
 	if err != nil {
 		return nil, err
 	}

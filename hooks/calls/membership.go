@@ -25,7 +25,7 @@ func (c *Calls) RoomJoin(ctx context.Context, id auth.Identity, in RoomInput) (M
 	if err := hooks.RefuseGuest(id, "join rooms"); err != nil {
 		return Membership{}, err
 	}
-	k, err := managedRoomKey(id, in.Room)
+	k, err := roomKeyForRole(id, in.Room)
 	if err != nil {
 		return Membership{}, err
 	}

@@ -249,7 +249,7 @@ func (c *Calls) commitAction(ctx context.Context, id auth.Identity, room string,
 	if err := hooks.RefuseGuest(id, "moderate rooms"); err != nil {
 		return Acted{}, err
 	}
-	k, err := managedRoomKey(id, room)
+	k, err := roomKeyForRole(id, room)
 	if err != nil {
 		return Acted{}, err
 	}

@@ -232,7 +232,7 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 	if err := hooks.RefuseGuest(id, "change rooms"); err != nil {
 		return RoomInfo{}, err
 	}
-	k, err := managedRoomKey(id, in.Room)
+	k, err := roomKeyForRole(id, in.Room)
 	if err != nil {
 		return RoomInfo{}, err
 	}
@@ -322,7 +322,7 @@ func (c *Calls) RoomDelete(ctx context.Context, id auth.Identity, in RoomInput) 
 	if err := hooks.RefuseGuest(id, "delete rooms"); err != nil {
 		return RoomDeleted{}, err
 	}
-	k, err := managedRoomKey(id, in.Room)
+	k, err := roomKeyForRole(id, in.Room)
 	if err != nil {
 		return RoomDeleted{}, err
 	}

@@ -39,7 +39,7 @@ func (c *Calls) ChangeableRoom(id auth.Identity, name string) (storage.RoomKey, 
 	if err := hooks.RefuseGuest(id, "change rooms"); err != nil {
 		return storage.RoomKey{}, err
 	}
-	k, err := managedRoomKey(id, name)
+	k, err := roomKeyForRole(id, name)
 	if err != nil {
 		return k, err
 	}
