@@ -33,10 +33,15 @@ type ClusterIdentity struct {
 // LineageID names the data for clients, which keep their saved messages and positions under it. A restore and a move
 // keep it, and a copy gets its own.
 func (c ClusterIdentity) LineageID() string {
-	if c.LastCopy == "" && len(c.Predecessors) > 0 {
-		return c.Predecessors[0]
+	return cmp.Or(c.LastCopy, c.Origin())
+}
+
+// Origin returns the id of the first cluster from which this one descends, or its own.
+func (c ClusterIdentity) Origin() string {
+	if len(c.Predecessors) == 0 {
+		return c.ID
 	}
-	return cmp.Or(c.LastCopy, c.ID)
+	return c.Predecessors[0]
 }
 
 // Lineage is what package owner needs to know about the restores and moves that have led to a cluster.

@@ -16,7 +16,7 @@ import (
 
 // fileSubjects returns the subjects that the files of a cluster have had. The last one is the present.
 func fileSubjects(c storage.ClusterIdentity) []string {
-	return append([]string{originOf(c)}, c.Lineage.Subjects...)
+	return append([]string{c.Origin()}, c.Lineage.Subjects...)
 }
 
 func namespacePrefix(subject, ns string) string {

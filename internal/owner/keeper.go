@@ -61,14 +61,7 @@ type View struct {
 func (v *View) IsOwner() bool { return v.Owner.Cluster == v.Self.ID }
 
 // Origin returns the id of the cluster that began empty, and from which this one descends. It may be this one.
-func (v *View) Origin() string { return originOf(v.Self) }
-
-func originOf(c storage.ClusterIdentity) string {
-	if len(c.Predecessors) == 0 {
-		return c.ID
-	}
-	return c.Predecessors[0]
-}
+func (v *View) Origin() string { return v.Self.Origin() }
 
 // Look reads the markers.
 // Below storage.IdentityLevel no cluster has any, since an older leader would not renew them.
