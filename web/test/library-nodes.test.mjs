@@ -56,6 +56,25 @@ test('a chat goes on at another node, also after a restart while its own is down
   assert.equal(again.url, urls[0], 'the given address comes first')
 })
 
+test('a chat stays at a learned node whose connection outlives a failed second one', async (t) => {
+  const { proxy, urls, nodes } = await startFarCluster(t)
+  const storage = memory()
+  const ann = await openChat(t, nodes[0], 'ann', { url: urls[0], storage, login: await loginOf(urls[0], 'ann') })
+  await until(() => learned(storage).length === 3)
+  await nodes[0].kill()
+  const room = ann.direct('ann')
+  await room.post('at another node')
+  const { url } = ann
+
+  proxy.stall()
+  proxy.refuseNew()
+  const posted = room.post('through a tunnel')
+  await until(() => proxy.refused >= urls.length)
+  proxy.flow()
+  await posted
+  assert.deepEqual([ann.url, urls.indexOf(url) > 0], [url, true])
+})
+
 test('a chat passes a given node that accepts connections and never answers', async (t) => {
   const node = await startNode(t)
   const [frozen, login] = await Promise.all([startProxy(t, node), logIn(node.url, 'ann', 'x')])

@@ -71,13 +71,17 @@ export async function startProxy(t, node, quality = {}) {
   const network = Object.assign(new Network(), quality)
   const links = new Set()
   let isOff = false
+  let refused = 0
   let endTunnel = () => {}
 
   const webSockets = () => [...links].filter(({ near, isWebSocket }) => isWebSocket && !near.destroyed)
 
   async function forward(target) {
     const server = createServer({ noDelay: true }, (near) => {
-      if (isOff) return near.destroy()
+      if (isOff) {
+        refused++
+        return near.destroy()
+      }
       const far = connect({ port: new URL(target.url).port, host: '127.0.0.1', noDelay: true })
       const link = { near, far, target, isWebSocket: false, isCut: false, openedAt: performance.now() + network.rtt } // TCP's handshake
       links.add(link)
@@ -113,6 +117,9 @@ export async function startProxy(t, node, quality = {}) {
       isOff = true
       for (const { near } of links) near.destroy()
     },
+    // After refuseNew, it resets only new connections.
+    refuseNew() { isOff = true },
+    get refused() { return refused },
     switchOn() { isOff = false },
     get bytes() { return network.bytes },
     get webSockets() { return webSockets().length },

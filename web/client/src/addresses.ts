@@ -35,6 +35,8 @@ export class Addresses {
   readonly first: string
   /** The node that has answered last. It may get the login. */
   current: string
+  /** The node of the open connection. It stays the current one when a second connection to it fails. */
+  inUse: string | undefined
   /** The name of the saved data. All addresses of one lineage share it. */
   name: string
   lineage: string | undefined
@@ -82,7 +84,7 @@ export class Addresses {
 
   /** failed ends the trust in a learned address. */
   failed(url: string): void {
-    if (url === withoutSlash(this.current) && !this.isGiven(url)) this.current = this.#home
+    if (url === withoutSlash(this.current) && url !== this.inUse && !this.isGiven(url)) this.current = this.#home
   }
 
   /** findOther makes another address that answers the current one, and reports whether there is one. */

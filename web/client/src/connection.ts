@@ -297,11 +297,12 @@ export class Connection {
         const { url, isHTTP = false } = socket.route
         if (isHTTP) upgrades = setInterval(() => { if (own.isIdle) replace([{ url }], () => own.isQuiet) }, webSocketPause)
         this.#clientID = socket.clientID
-        this.addresses.current = url
+        this.addresses.current = this.addresses.inUse = url
         if (lineage) this.handlers.entered(lineage)
         this.#open(client, socket.connack, own).then(() => this.addresses.learn().catch(() => {}), reject)
       })
     } finally {
+      this.addresses.inUse = undefined
       clearInterval(upgrades)
       spare?.stop()
       pulse?.stop()
