@@ -7,6 +7,8 @@ export interface Phone {
   readonly url: string
   /** The addresses of further nodes. The app also learns those that a node names. */
   readonly urls?: readonly string[]
+  /** The url of the app's earlier versions, after the broker has got a new one. It only names the login and the saved data. */
+  readonly formerUrl?: string
   /** Returns a token of the app's own issuer. Without it, users log in with a password. */
   readonly login?: (last?: Login) => Promise<Login | null>
   /** Names the device in the user's list, such as "Pixel 8". */

@@ -2,7 +2,7 @@
 
 import type { Attachment, DiskFile, Vault } from '@madang/chat'
 import type { Folder, Phone } from './phone'
-import { folderName, type Saved } from './saved'
+import { folderName, nameOf, type Saved } from './saved'
 
 const prefix = 'pictures:' // of the keys in the storage
 
@@ -20,8 +20,8 @@ export function pictureURI({ data }: Attachment): string {
 }
 
 /** vaultOf returns the vault of a user, if the phone has a directory for files. */
-export function vaultOf(phone: Pick<Phone, 'url' | 'pictures'>, { storage }: Pick<Saved, 'storage'>, user: string): Vault | undefined {
-  const folder = phone.pictures?.folder?.(folderName(phone.url, user))
+export function vaultOf(phone: Pick<Phone, 'url' | 'formerUrl' | 'pictures'>, { storage }: Pick<Saved, 'storage'>, user: string): Vault | undefined {
+  const folder = phone.pictures?.folder?.(folderName(nameOf(phone), user))
   return folder && new FolderVault(folder, storage)
 }
 

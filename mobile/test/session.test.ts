@@ -84,6 +84,20 @@ test('a start without a network is logged in, and its message arrives once after
   await until(async () => { expect(await texts()).toEqual(['from the tunnel']) })
 })
 
+test('with formerUrl, an app with a new address keeps its login and its unsent message', async () => {
+  const { phone, app, user, texts } = await signUp()
+  await app.chat.pause()
+  app.chat.room(user).send('from the old version')
+  await app.quit()
+
+  const updated = await launch({ ...phone, url: node.url.replace('127.0.0.1', 'localhost'), formerUrl: node.url })
+  expect(updated.session.status).toBe('logged-in')
+  await until(async () => { expect(await texts()).toEqual(['from the old version']) })
+  expect(updated.chat.url).toContain('localhost')
+  await updated.session.logOut()
+  await expectEmpty(phone)
+})
+
 test('each start rotates the secret, and a key store that cannot be written ends no login', async () => {
   const { phone, app } = await signUp()
   const { renewal } = keysOf(phone).login

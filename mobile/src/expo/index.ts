@@ -11,14 +11,14 @@ import { cacheFolder } from './picture-cache'
 import { expoPictures } from './pictures'
 import { secrets } from './secrets'
 
-export interface ExpoPhoneOptions extends Pick<Phone, 'url' | 'urls' | 'login'> {
+export interface ExpoPhoneOptions extends Pick<Phone, 'url' | 'urls' | 'formerUrl' | 'login'> {
   /** Names the device in the user's list. Default: the model on Android, else "iPhone", "iPad" or "Browser". */
   model?: string
   push?: NotificationOptions
 }
 
 /** expoPhone returns the phone of an Expo app on Android, iOS or the web. Call it once, outside any component. */
-export function expoPhone({ url, urls, login, model = systemModel(), push = {} }: ExpoPhoneOptions): Phone {
+export function expoPhone({ url, urls, formerUrl, login, model = systemModel(), push = {} }: ExpoPhoneOptions): Phone {
   if (typeof url !== 'string' || !/^https?:\/\/[^/\s]\S*$/.test(url)) {
     throw new Error(`url must be the http(s) address of the broker, such as "https://chat.example.com", but it is ${JSON.stringify(url)}.`)
   }
@@ -30,6 +30,7 @@ export function expoPhone({ url, urls, login, model = systemModel(), push = {} }
   return {
     url: url.replace(/\/+$/, ''),
     ...urls && { urls },
+    ...formerUrl && { formerUrl: formerUrl.replace(/\/+$/, '') },
     ...login && { login },
     model,
     databases,

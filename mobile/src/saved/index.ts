@@ -2,7 +2,7 @@
 
 import type { Cache } from '@madang/chat'
 import { createCache } from '@madang/chat/cache'
-import type { Databases } from '../phone'
+import type { Databases, Phone } from '../phone'
 import { KeptStorage } from './kept'
 import { createTables, fileIDsIn, shelfOn } from './tables'
 
@@ -50,6 +50,9 @@ export async function openSaved(databases: Databases, url: string, user: string)
     },
   }
 }
+
+/** nameOf returns the address that names the login and the saved data of a phone. */
+export const nameOf = ({ url, formerUrl }: Pick<Phone, 'url' | 'formerUrl'>): string => formerUrl ?? url
 
 export const fileName = (url: string, user: string): string => `${folderName(url, user)}.db`
 

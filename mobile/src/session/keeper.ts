@@ -197,7 +197,7 @@ export class Keeper {
     this.#inBackground(this.#finishLogouts())
   }
 
-  /** url is the node that has answered last. phone.url names the saved data, also while its node is down. */
+  /** url is the node that has answered last. */
   get #url(): string {
     return this.#state.chat?.url ?? this.#lastURL ?? this.phone.url
   }

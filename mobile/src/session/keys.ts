@@ -2,6 +2,7 @@
 
 import type { Login } from '@madang/chat'
 import type { Phone } from '../phone'
+import { nameOf } from '../saved'
 
 export interface DeviceLogin extends Login {
   device: string
@@ -20,8 +21,8 @@ export interface Keys {
 }
 
 /** keyOf uses only the characters that every key store accepts. */
-function keyOf(url: string): string {
-  return `madang.${url.replace(/[^A-Za-z0-9.]/g, character => `_${character.charCodeAt(0).toString(16)}-`)}`
+function keyOf(phone: Phone): string {
+  return `madang.${nameOf(phone).replace(/[^A-Za-z0-9.]/g, character => `_${character.charCodeAt(0).toString(16)}-`)}`
 }
 
 function isLogin(value: unknown): value is DeviceLogin {
@@ -30,8 +31,8 @@ function isLogin(value: unknown): value is DeviceLogin {
 }
 
 /** readKeys treats a damaged value as none. */
-export async function readKeys({ secrets, url }: Phone): Promise<Keys> {
-  const text = await secrets.get(keyOf(url))
+export async function readKeys(phone: Phone): Promise<Keys> {
+  const text = await phone.secrets.get(keyOf(phone))
   try {
     const { owner, login, isErasing, logouts } = JSON.parse(text ?? '') as Partial<Record<keyof Keys, unknown>>
     return {
@@ -45,9 +46,9 @@ export async function readKeys({ secrets, url }: Phone): Promise<Keys> {
   }
 }
 
-export async function writeKeys({ secrets, url }: Phone, keys: Keys): Promise<void> {
-  if (keys.owner === undefined && keys.logouts.length === 0) return secrets.remove(keyOf(url))
+export async function writeKeys(phone: Phone, keys: Keys): Promise<void> {
+  if (keys.owner === undefined && keys.logouts.length === 0) return phone.secrets.remove(keyOf(phone))
   // A token that can be renewed is left out, because some key stores refuse values above 2 KB.
   const shorten = (login: DeviceLogin) => login.renewal ? { ...login, token: '', expires_at: 0 } : login
-  await secrets.set(keyOf(url), JSON.stringify({ ...keys, login: keys.login && shorten(keys.login), logouts: keys.logouts.map(shorten) }))
+  await phone.secrets.set(keyOf(phone), JSON.stringify({ ...keys, login: keys.login && shorten(keys.login), logouts: keys.logouts.map(shorten) }))
 }

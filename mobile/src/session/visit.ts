@@ -3,7 +3,7 @@ import type { Database, Databases, Phone } from '../phone'
 import { PictureCache } from '../picture-cache'
 import { vaultOf } from '../pictures'
 import { followPush, type FollowedPush } from '../push'
-import { fileName, folderName, openSaved, type Saved } from '../saved'
+import { fileName, folderName, nameOf, openSaved, type Saved } from '../saved'
 import type { Navigation } from './navigation'
 
 export interface Handlers {
@@ -25,13 +25,14 @@ export class Visit {
   #abort = () => {}
 
   private constructor(readonly phone: Phone, readonly user: string, readonly saved: Saved) {
-    const folder = phone.cacheFolder?.(folderName(phone.url, user))
+    const folder = phone.cacheFolder?.(folderName(nameOf(phone), user))
     this.pictures = folder && new PictureCache(folder)
   }
 
   /** open replaces a damaged file. Otherwise its user could never log in again. */
   static async open(phone: Phone, user: string): Promise<Visit> {
-    const { databases, url } = phone
+    const { databases } = phone
+    const url = nameOf(phone)
     let file: Database | undefined
     const watched: Databases = { open: async name => file = await databases.open(name), remove: name => databases.remove(name) }
     const saved = await openSaved(watched, url, user).catch(async (error: unknown) => {
