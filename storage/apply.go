@@ -115,6 +115,8 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.append(c)
 	case *command.RoomCreate:
 		return t.roomCreate(c)
+	case *command.RoomPut:
+		return t.roomPut(c)
 	case *command.RoomSet:
 		return t.roomSet(c)
 	case *command.RoomDelete:

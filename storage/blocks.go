@@ -80,24 +80,20 @@ func (t *tx) blocked(ns, by, other string) bool {
 	return *p.setBy(by < other) != 0
 }
 
-// checkBlocks refuses entries in a direct room while one of its users blocks the other, or after the other user was
+// checkBlocks refuses entries in a one-to-one room while one of its users blocks the other, or after the other user was
 // deleted. Blocks also apply to admins. The error that a blocked user gets does not reveal the block.
-func (t *tx) checkBlocks(k RoomKey, from command.Actor) command.Result {
-	a, b, ok := directPair(k.Room)
-	if !ok || from.Guest || from.User != a && from.User != b {
+func (t *tx) checkBlocks(d *draft, from command.Actor) command.Result {
+	other := d.settings.peerOf(d.key, from.User)
+	if other == "" || from.Guest {
 		return command.Result{}
 	}
-	p := t.blockPair(k.NS, a, b)
-	other := a
-	if from.User == a {
-		other = b
-	}
+	p := t.blockPair(d.key.NS, from.User, other)
 	switch {
-	case t.deleted(k.NS, other):
+	case t.deleted(d.key.NS, other):
 		return command.Result{Outcome: command.NotFound, Detail: fmt.Sprintf("%q was deleted and cannot receive messages", other)}
-	case *p.setBy(from.User == a) != 0:
+	case *p.setBy(from.User < other) != 0:
 		return command.Result{Outcome: command.Forbidden, Detail: fmt.Sprintf("you have blocked %s; lift the block to write to them", other)}
-	case *p.setBy(from.User != a) != 0:
+	case *p.setBy(other < from.User) != 0:
 		return command.Result{Outcome: command.Forbidden, Detail: fmt.Sprintf("you cannot send messages to %q", other)}
 	}
 	return command.Result{}

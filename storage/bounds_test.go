@@ -19,6 +19,7 @@ var bounds = map[string]string{
 	"one record":                                 "NoteBackup",
 	"the command inside":                         "Claimed",
 	"MaxFirstMembers":                            "RoomCreate",
+	"MaxPutMembers and maxRestricted":            "RoomPut",
 	"MaxPageUsers":                               "RemoveMembers EndRestrictions",
 	"inboxStep and maxInvitationsOfUser":         "FollowUp Block",
 	"maxTombstones":                              "SetState",

@@ -45,12 +45,13 @@ func (ch Choices) With(c *command.SetChoices, now int64, n uint64) Choices {
 	return ch
 }
 
-// At returns the choices that hold at a log time. A temporary Notify ends, and a message brings a hidden direct room back.
+// At returns the choices that hold at a log time. A temporary Notify ends, and a message brings a hidden one-to-one
+// room back.
 func (ch Choices) At(r *Room, now int64) Choices {
 	if ch.NotifyUntil != 0 && ch.NotifyUntil <= now {
 		ch.Notify, ch.NotifyUntil = command.NotifyDefault, 0
 	}
-	if r.Kind == command.Direct && r.Head.N >= ch.HiddenBefore {
+	if r.IsOneToOne() && r.Head.N >= ch.HiddenBefore {
 		ch.HiddenBefore = 0
 	}
 	return ch
@@ -62,7 +63,7 @@ func (ch Choices) ChosenNotify(r *Room) command.Notify {
 	if notify == command.NotifyDefault {
 		notify = r.Notify
 	}
-	if notify != command.NotifyNone && r.Kind != command.Direct && (ch.Archived || ch.HiddenBefore > 0) {
+	if notify != command.NotifyNone && !r.IsOneToOne() && (ch.Archived || ch.HiddenBefore > 0) {
 		return command.NotifyMentions
 	}
 	return notify

@@ -59,7 +59,13 @@ func drawCommand(t *rapid.T) command.Command {
 		}
 		return a
 	}
-	switch rapid.IntRange(0, 62).Draw(t, "command") {
+	switch rapid.IntRange(0, 64).Draw(t, "command") {
+	case 63, 64:
+		put := &command.RoomPut{Room: r, By: command.Actor{User: "svc~shop", Admin: true}, SetsMembers: true}
+		for _, member := range rapid.SliceOfN(rapid.SampledFrom(testUsers), 0, 3).Draw(t, "listed members") {
+			put.Members = append(put.Members, command.PutMember{User: member, Name: "Bea"[:small("name", 2)]})
+		}
+		return put
 	case 62:
 		return asStream(appendOf())
 	case 61:

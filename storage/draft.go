@@ -110,6 +110,9 @@ func (t *tx) setMember(d *draft, user string, m command.Member) {
 	}
 	if (m.Role != "") != (was.Role != "") {
 		t.changed.Members = append(t.changed.Members, MemberChange{Room: d.key, User: user, Role: m.Role, Since: m.Since})
+		if d.settings.IsManaged {
+			t.updatePair(d)
+		}
 	}
 }
 

@@ -209,10 +209,10 @@ func (t *tx) checkUploader(c *command.AddFile) command.Result {
 	case c.Avatar:
 		return t.checkAvatarOwner(c.Room, c.From)
 	}
-	if r := t.checkBlocks(c.Room, c.From); r.Outcome != command.Done && !c.Imported {
+	d := t.room(c.Room)
+	if r := t.checkBlocks(d, c.From); r.Outcome != command.Done && !c.Imported {
 		return r
 	}
-	d := t.room(c.Room)
 	if !d.exists() {
 		return t.checkAutoCreate(&command.Append{Room: c.Room, From: c.From, AutoCreate: c.AutoCreate, ByService: c.ByService})
 	}

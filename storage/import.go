@@ -181,6 +181,8 @@ func (t *tx) importSettings(d *draft, p *Imported, r *command.ImportRoom) comman
 		return unknownNotify()
 	case r.HistoryFrom > 0 && r.Kind != command.Private:
 		return refused("only a private room can hide its history from new members")
+	case r.IsManaged && (r.Kind != command.Private || r.Owner != ""):
+		return refused("a managed room is private and has no owner")
 	case (r.Kind == command.Direct) != isDirect:
 		return refused("a direct room has the name of its two users, and no other room has")
 	case isDirect && !command.ValidName(d.key.Room):
@@ -195,7 +197,7 @@ func (t *tx) importSettings(d *draft, p *Imported, r *command.ImportRoom) comman
 		d.head.Seq, d.head.First = p.Base, p.Base+1 // an export keeps its numbers, also below the floor
 	}
 	st := d.changeSettings()
-	st.Name, st.Attributes, st.Notify = r.Name, attributes, r.Notify
+	st.Name, st.Attributes, st.Notify, st.IsManaged = r.Name, attributes, r.Notify, r.IsManaged
 	st.Owner, st.StateBy, st.StateMS, st.LiveMS, st.BeforeSend = r.Owner, r.StateBy, r.StateMS, r.LiveMS, r.BeforeSend
 	t.indexName(d.key, r.Owner, 0)
 	if r.Made > 0 {
@@ -360,6 +362,8 @@ func (t *tx) importMember(d *draft, c *command.ImportMember) command.Result {
 		return command.Result{Outcome: command.Forbidden, Detail: "a name has a character that names must not have"}
 	case was.Known():
 		return refused("member %s occurs twice", c.User)
+	case m.Role == command.RoleOwner && d.settings.IsManaged:
+		return refused("a managed room has no owner; %s cannot be one", c.User)
 	case !t.mayBeIn(d.key.Room, c.User, m.Role):
 		return refused("a direct room has only its two users as members; %s cannot be one", c.User)
 	case m.Role != "" && m.Role != command.RoleOwner && m.Role != command.RoleOperator && m.Role != command.RoleMember, !m.Known(), m.Since > d.head.Seq,

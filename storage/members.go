@@ -56,6 +56,9 @@ func (t *tx) leave(c *command.Leave) command.Result {
 	if d.settings.Kind == command.Direct {
 		return directKeepsItsTwo()
 	}
+	if d.settings.IsManaged && !c.By.Admin {
+		return governedByBackend("you cannot leave it, but you can hide it with list.set")
+	}
 	d.changeSettings().Members--
 	e := t.system(d, c.By, was.Role, "left")
 	t.setMember(d, c.By.User, command.Member{Since: e.Seq, At: t.now, Muted: was.Muted})
@@ -112,6 +115,8 @@ type UserRoom struct {
 	Room  string
 	Role  Role
 	Since uint64 // seq at which the user joined
+
+	IsManaged bool
 }
 
 // UserRooms returns at most limit rooms of the user's list, in byte order of their names, starting after the given
@@ -122,7 +127,7 @@ func (s *Store) UserRooms(ns, user, after string, limit int) ([]UserRoom, error)
 		if out == nil {
 			out = make([]UserRoom, 0, min(limit, 16)) // enough for most users
 		}
-		out = append(out, UserRoom{Room: room, Role: m.Role, Since: m.Since})
+		out = append(out, UserRoom{Room: room, Role: m.Role, Since: m.Since, IsManaged: m.IsManaged})
 	})
 	return out, err
 }

@@ -38,7 +38,7 @@ func (t *tx) appendMessage(c *command.Append) command.Result {
 			return r
 		}
 	}
-	if r := t.checkBlocks(d.key, c.From); r.Outcome != command.Done {
+	if r := t.checkBlocks(d, c.From); r.Outcome != command.Done {
 		if c.Type != TypeDelete {
 			return r
 		}
@@ -110,6 +110,9 @@ func (t *tx) checkWriter(d *draft, from command.Actor) (Role, command.Result) {
 			return "", r
 		}
 		return command.RoleGuest, command.Result{}
+	}
+	if d.governsAsService(from) {
+		return "", command.Result{}
 	}
 	m := t.member(d, from.User)
 	if m.Banned > t.now && !from.Admin {

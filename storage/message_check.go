@@ -26,7 +26,7 @@ func (t *tx) checkSender(c *command.Append) command.Result {
 		return r
 	}
 	d := t.room(c.Room)
-	if r := t.checkBlocks(d.key, c.From); r.Outcome != command.Done {
+	if r := t.checkBlocks(d, c.From); r.Outcome != command.Done {
 		return r
 	}
 	if !d.exists() {

@@ -67,6 +67,8 @@ func (t *tx) rank(d *draft, by command.Actor) rank {
 		return rankAdmin
 	case by.Guest:
 		return rankNone
+	case d.governsAsService(by):
+		return rankOperator
 	}
 	return rankOf(t.member(d, by.User).Role)
 }
@@ -97,6 +99,9 @@ func (t *tx) moderate(c *command.Moderate) command.Result {
 		return command.Result{Outcome: command.Conflict, Detail: "unknown action"}
 	}
 	by := t.rank(d, c.By)
+	if c.Act == command.ActInvite && d.settings.IsManaged && by < rankAdmin {
+		return governedByBackend("only it can add members")
+	}
 	if c.Act == command.ActInvite {
 		a.least = t.rules.of(d.key.NS).inviters()
 	}
@@ -318,6 +323,9 @@ func (t *tx) setRole(d *draft, c *command.Moderate, m command.Member) (*actResul
 	if rankOf(c.Role) == rankNone {
 		return nil, command.Result{Outcome: command.Conflict, Detail: "role must be owner, operator or member"}
 	}
+	if c.Role == command.RoleOwner && d.settings.IsManaged {
+		return nil, refused("role: a managed room has no owner; use operator or member")
+	}
 	if m.Role == "" {
 		return nil, command.Result{Outcome: command.NotMember, Detail: fmt.Sprintf("%q is not a member; invite them first", c.User)}
 	}
@@ -353,13 +361,13 @@ func (t *tx) invite(d *draft, c *command.Moderate, m command.Member) (*actResult
 	if m.Banned > t.now {
 		return nil, command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf("%q is banned; lift the ban first", c.User)}
 	}
-	if r := t.checkInvitee(d.key.NS, c.By, c.User); r.Outcome != command.Done {
+	if r := t.checkInvitee(d.key.NS, c.By, c.User); r.Outcome != command.Done && !d.settings.IsManaged {
 		return nil, r
 	}
 	if r := t.checkMemberLimit(d, c.MaxMembers); r.Outcome != command.Done {
 		return nil, r
 	}
-	if t.mustAccept(d.key.NS, c.By, c.User) {
+	if t.mustAccept(d.key.NS, c.By, c.User) && !d.settings.IsManaged {
 		return nil, t.addInvitation(d, c)
 	}
 	return &actResult{after: func(e *Entry) uint64 {

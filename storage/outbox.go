@@ -22,6 +22,8 @@ type outboxItem struct {
 	// Other is the other user of an item about contacts or blocks. Room then has only the namespace.
 	Other string `cbor:"9,keyasint,omitempty"`
 	Name  string `cbor:"10,keyasint,omitempty"`
+
+	IsManaged bool `cbor:"105,keyasint,omitempty"` // with Role; since level 5
 }
 
 // followUpKind is what a FollowUp does besides sending the notification.
@@ -47,6 +49,9 @@ func (t *tx) queueMembership(r RoomKey, user string, m command.Member, n *notifi
 }
 
 func (t *tx) queueFollowUp(it *outboxItem) uint64 {
+	if it.Role != "" {
+		it.IsManaged = t.room(it.Room).settings.IsManaged
+	}
 	t.meta.Outbox++
 	t.set(outboxKey(t.meta.Outbox), encodeRecord(it))
 	t.changed.Outbox = true
@@ -95,7 +100,7 @@ func (t *tx) followMember(it *outboxItem) {
 		t.del(uk)
 		return
 	}
-	t.set(uk, encodeRecord(command.Member{Role: it.Role, Since: it.Seq, At: it.At}))
+	t.set(uk, encodeRecord(command.Member{Role: it.Role, Since: it.Seq, At: it.At, IsManaged: it.IsManaged}))
 	if !it.Quiet { // report it again: subscribers to all rooms of the user could not find this one in the list before
 		t.changed.Members = append(t.changed.Members, MemberChange{Room: it.Room, User: it.User, Role: it.Role, Since: it.Seq})
 	}

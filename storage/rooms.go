@@ -103,6 +103,9 @@ func (t *tx) roomSet(c *command.RoomSet) command.Result {
 	if c.Kind != nil && *c.Kind != d.settings.Kind && (d.settings.Kind == command.Direct || *c.Kind == command.Direct) {
 		return command.Result{Outcome: command.Conflict, Detail: "the kind of a direct room cannot change, and no other room can become one"}
 	}
+	if c.Kind != nil && *c.Kind != command.Private && d.settings.IsManaged {
+		return refused("kind: a managed room is always private")
+	}
 	if c.Kind != nil && !c.Kind.Known() || c.Guest != nil && !c.Guest.Known() {
 		return command.Result{Outcome: command.Conflict, Detail: "unknown kind of room or guest access"}
 	}
@@ -215,6 +218,10 @@ type settings struct {
 
 	Announced  uint64 `cbor:"85,keyasint,omitempty"` // seq of the newest announcement, which may be trimmed; since level 3
 	HasThreads bool   `cbor:"86,keyasint,omitempty"` // a message has named a thread since level 3; other rooms have no records of threads
+
+	// Since level 5.
+	IsManaged bool     `cbor:"105,keyasint,omitempty"`
+	Pair      []string `cbor:"106,keyasint,omitempty"` // the members of a managed room that has two; immutable once stored
 }
 
 // Room is an immutable snapshot of a room: its settings and its head. Its slices must not be changed.

@@ -67,7 +67,7 @@ func (t *tx) setState(c *command.SetState) command.Result {
 	}
 	role, refused := t.checkWriter(d, c.From)
 	if refused.Outcome == command.Done {
-		refused = t.checkBlocks(d.key, c.From)
+		refused = t.checkBlocks(d, c.From)
 	}
 	if refused.Outcome != command.Done {
 		return refused

@@ -265,7 +265,13 @@ func checkPutUser(c *command.PutUser, rec *userRecord) command.Result {
 
 func equalUsers(a, b *userRecord) bool {
 	return a.Name == b.Name && a.Hash == b.Hash && a.Disabled == b.Disabled && a.Deleted == b.Deleted && a.Link == b.Link &&
-		slices.EqualFunc(a.Attributes, b.Attributes, func(x, y command.Attribute) bool { return x.Name == y.Name && bytes.Equal(x.Value, y.Value) })
+		equalAttributes(a.Attributes, b.Attributes)
+}
+
+func equalAttributes(a, b []command.Attribute) bool {
+	return slices.EqualFunc(a, b, func(x, y command.Attribute) bool {
+		return x.Name == y.Name && bytes.Equal(x.Value, y.Value)
+	})
 }
 
 // renamed reports whether a change of a user concerns what apps show beside the id.

@@ -67,6 +67,19 @@ func (c *verifier) settings(k, b []byte) error {
 	if members != st.Members {
 		return fmt.Errorf("%w: %d members are counted, but %d are stored", ErrEntry, st.Members, members)
 	}
+	return c.checkPair(RoomKey{NS: n[0], Room: n[1]}, &st)
+}
+
+// checkPair checks that a managed room with two members names them, and that no other room does.
+func (c *verifier) checkPair(k RoomKey, st *settings) error {
+	if isPair := st.IsManaged && st.Members == 2; !st.Deleted && isPair != (len(st.Pair) == 2) {
+		return fmt.Errorf("%w: a room with %d members has the pair %q", ErrEntry, st.Members, st.Pair)
+	}
+	for _, user := range st.Pair {
+		if err := c.mustExist(memberKey(k, user)); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 

@@ -27,7 +27,8 @@ type Import struct {
 func (c *Import) valid() bool { return validRoom(c.Room) && ValidName(c.By.User) }
 
 func (c *Import) fieldsSince() int {
-	if c.ExportedAt != 0 {
+	isManaged := func(l ImportLine) bool { return l.Room != nil && l.Room.IsManaged }
+	if c.ExportedAt != 0 || slices.ContainsFunc(c.Lines, isManaged) {
 		return 5
 	}
 	if slices.ContainsFunc(c.Lines, func(l ImportLine) bool {
@@ -90,6 +91,8 @@ type ImportRoom struct {
 	Attributes []Attribute `cbor:"13,keyasint,omitempty"` // from level 2 on
 
 	HistoryFrom uint64 `cbor:"95,keyasint,omitempty"` // members from this seq on read nothing from before their joining; from level 3 on
+
+	IsManaged bool `cbor:"105,keyasint,omitempty"` // from level 5 on
 }
 
 // ImportEntry is an entry with its original numbers. With Seq 0 it gets the next number, with N 0 the current count of

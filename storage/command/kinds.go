@@ -122,6 +122,8 @@ type Member struct {
 	Banned int64  `cbor:"5,keyasint,omitempty"`
 
 	Cleared uint64 `cbor:"95,keyasint,omitempty"` // seq up to which the member has cleared the history; from level 3 on
+
+	IsManaged bool `cbor:"105,keyasint,omitempty"` // only in a user's list: the room is managed; from level 5 on
 }
 
 // Forever is a time that never comes. It is below 2^53, so that JSON clients can represent it exactly.

@@ -50,8 +50,8 @@ func (o Outcome) String() string {
 type Result struct {
 	Outcome   Outcome
 	Duplicate bool   // the message exists already: Seq and TS are those of its entry
-	Present   bool   // Take: the session existed and was kept; Join, Moderate: nothing changed
-	Created   bool   // Append, RoomCreate: the room was created
+	Present   bool   // Take: the session existed and was kept; Join, Moderate, RoomPut: nothing changed
+	Created   bool   // Append, RoomCreate, RoomPut: the room was created
 	Pending   bool   // Moderate, RoomCreate: invited users must accept first
 	Seq       uint64 // Append, Join, Leave, Moderate: seq of the entry
 	// TS is the time of the entry in ms. With Muted, Banned and SlowMode it is the remaining time in ms, 0 = no end.

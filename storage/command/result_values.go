@@ -56,6 +56,12 @@ func (r Result) WithCount(n uint64) Result { return r.withSeq(n) }
 // Count returns the imported lines, the dropped files or the retried events.
 func (r Result) Count() uint64 { return r.Seq }
 
+// WithIndex returns r with the raft index of its command, for RoomPut.
+func (r Result) WithIndex(index uint64) Result { return r.withNumber(index) }
+
+// Index returns the raft index of the command.
+func (r Result) Index() uint64 { return r.number }
+
 func (r Result) withNumber(n uint64) Result {
 	r.number = n
 	return r

@@ -109,6 +109,7 @@ var table = []row{
 	fillsDisk(kind[AddKeyPackages](177, 4)),
 	kind[ClaimKeyPackage](178, 4),
 	kind[NoteBackup](190, 5),
+	fillsDisk(kind[RoomPut](200, 5)),
 	// RaiseLevel belongs to level 1, because it leads from level 1 to 2. Package cluster proposes it once all members
 	// know the new level.
 	alone(kind[RaiseLevel](90, 1)),

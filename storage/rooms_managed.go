@@ -1,0 +1,216 @@
+package storage
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// A managed room is a private room that admins and service keys govern. It has no owner, and its members can change
+// neither its settings nor its members. Such rooms exist from level 5 on.
+
+// MaxPutMembers limits the members that a RoomPut lists, and those that it replaces.
+const MaxPutMembers = 100
+
+func (t *tx) roomPut(c *command.RoomPut) command.Result {
+	d := t.room(c.Room)
+	attributes, r := t.checkRoomPut(d, c)
+	if r.Outcome != command.Done {
+		return r
+	}
+	outbox := t.meta.Outbox
+	r.Created = !d.exists()
+	isChanged := t.putProfiles(c)
+	if r.Created {
+		t.makeManagedRoom(d, c, attributes)
+	} else {
+		isChanged = t.putNameAndAttributes(d, c, attributes) || isChanged
+		isChanged = t.putMembers(d, c) || isChanged
+	}
+	if t.meta.Outbox > outbox {
+		r.Outbox = t.meta.Outbox
+	}
+	r.Present, r.Seq = !r.Created && !isChanged, d.head.Seq
+	return r.WithIndex(t.index)
+}
+
+// checkRoomPut returns the attributes of the room after the command, or the refusal of any part of it.
+func (t *tx) checkRoomPut(d *draft, c *command.RoomPut) ([]command.Attribute, command.Result) {
+	switch {
+	case !c.By.Admin:
+		return nil, command.Result{Outcome: command.Forbidden, Detail: "only admins and service keys can manage rooms"}
+	case d.settings.isBeingDeleted():
+		return nil, stillBeingDeleted(c.Room)
+	case d.exists() && !d.settings.IsManaged:
+		return nil, refused("room: %q exists and is not managed; delete it, or choose another id", c.Room.Room)
+	case t.isBeingImported(d):
+		return nil, refused("room: the import of %q has not finished; finish it, or delete the room", c.Room.Room)
+	case len(c.Members) > MaxPutMembers, c.SetsMembers && d.exists() && d.settings.Members > MaxPutMembers:
+		detail := fmt.Sprintf("members can list and replace at most %d users; use room.invite and mod.kick", MaxPutMembers)
+		return nil, command.Result{Outcome: command.Limit, Detail: detail}
+	}
+	for _, m := range c.Members {
+		if r := t.checkPutMember(c, m); r.Outcome != command.Done {
+			r.Detail = fmt.Sprintf("members: %q: %s", m.User, r.Detail)
+			return nil, r
+		}
+	}
+	var stored []command.Attribute
+	if d.exists() {
+		stored = d.settings.Attributes
+	}
+	return mergeAttributes("room", stored, c.Attributes)
+}
+
+func (t *tx) isBeingImported(d *draft) bool {
+	if !d.exists() {
+		return false
+	}
+	p := findRecord[Imported](t, importKey(d.key))
+	return p != nil && p.Room != nil && p.MadePos == d.settings.MadePos
+}
+
+func (t *tx) checkPutMember(c *command.RoomPut, m command.PutMember) command.Result {
+	profile := profileChange(c, m)
+	rec := t.user(profile.Key)
+	switch {
+	case rec == nil:
+		return command.Result{}
+	case rec.Deleted != "":
+		return command.Result{Outcome: command.NotFound, Detail: "the user was deleted; take them off the list"}
+	}
+	_, r := mergeAttributes("user", rec.Attributes, profile.Set)
+	return r
+}
+
+func profileChange(c *command.RoomPut, m command.PutMember) *command.PutUser {
+	change := &command.PutUser{Key: UserKey{NS: c.Room.NS, User: m.User}, By: c.By}
+	if m.Name != "" {
+		change.Name, change.Fold = &m.Name, m.Fold
+	}
+	if m.Picture != "" {
+		change.Set = []command.Attribute{{Name: AttributeAvatar, Value: command.AppendString(nil, m.Picture)}}
+	}
+	return change
+}
+
+// putProfiles stores the names and pictures of the members, and reports whether one has changed.
+func (t *tx) putProfiles(c *command.RoomPut) (isChanged bool) {
+	for _, m := range c.Members {
+		if m.Name != "" || m.Picture != "" {
+			isChanged = !t.putUser(profileChange(c, m)).Present || isChanged
+		}
+	}
+	return isChanged
+}
+
+// makeManagedRoom creates the room. As in a direct room, its users are members from its first entry on.
+func (t *tx) makeManagedRoom(d *draft, c *command.RoomPut, attributes []command.Attribute) {
+	name := ""
+	setIfGiven(&name, c.Name)
+	t.makeRoom(d, "", command.Private, name, command.GuestDefault, attributes...)
+	st := d.changeSettings()
+	var users []string
+	for _, m := range c.Members {
+		if !slices.Contains(users, m.User) {
+			users = append(users, m.User)
+			t.setMember(d, m.User, command.Member{Role: command.RoleMember, Since: d.head.Seq, At: t.now})
+		}
+	}
+	// Only now, so that setMember does not search the store for the pair.
+	st.IsManaged, st.StateBy, st.Members = true, command.StateByOperators, uint64(len(users))
+	d.setPair(users)
+	for _, user := range users {
+		t.queueMembership(d.key, user, t.member(d, user), nil)
+	}
+}
+
+// putNameAndAttributes changes these settings of a room, and reports whether there was a change.
+func (t *tx) putNameAndAttributes(d *draft, c *command.RoomPut, attributes []command.Attribute) (isChanged bool) {
+	if (c.Name == nil || *c.Name == d.settings.Name) && equalAttributes(attributes, d.settings.Attributes) {
+		return false
+	}
+	t.roomSet(&command.RoomSet{Room: c.Room, By: c.By, Name: c.Name, Attributes: c.Attributes})
+	return true
+}
+
+// putMembers removes and adds members as a moderator does, and reports whether there was a change. It adds no banned user.
+func (t *tx) putMembers(d *draft, c *command.RoomPut) (isChanged bool) {
+	if !c.SetsMembers {
+		return false
+	}
+	head := d.head.Seq
+	listed := map[string]bool{}
+	staying := uint64(0)
+	for _, m := range c.Members {
+		if !listed[m.User] && t.member(d, m.User).Role != "" {
+			staying++
+		}
+		listed[m.User] = true
+	}
+	if staying < d.settings.Members {
+		for _, user := range t.membersOf(d) {
+			if !listed[user] {
+				t.moderate(&command.Moderate{Room: c.Room, By: c.By, Act: command.ActKick, User: user})
+			}
+		}
+	}
+	for _, m := range c.Members {
+		t.moderate(&command.Moderate{Room: c.Room, By: c.By, Act: command.ActInvite, User: m.User})
+	}
+	return d.head.Seq != head
+}
+
+// membersOf returns the members of a small room, in byte order.
+func (t *tx) membersOf(d *draft) []string {
+	return slices.DeleteFunc(t.usersIn(d), func(user string) bool { return t.member(d, user).Role == "" })
+}
+
+// updatePair records after a change of members whether a managed room has two. Callers of setMember count the member
+// before or after it, so the count can be off by one.
+func (t *tx) updatePair(d *draft) {
+	var members []string
+	if d.settings.Members <= 3 {
+		members = t.membersOf(d)
+	}
+	d.setPair(members)
+}
+
+func (d *draft) setPair(members []string) {
+	var pair []string
+	if len(members) == 2 {
+		pair = slices.Sorted(slices.Values(members))
+	}
+	if !slices.Equal(pair, d.settings.Pair) {
+		d.changeSettings().Pair, d.described = pair, true
+	}
+}
+
+// governsAsService reports whether the actor is a service key in a managed room. It needs no membership there; its
+// node has checked the scope of the call.
+func (d *draft) governsAsService(by command.Actor) bool {
+	return d.settings.IsManaged && by.IsService()
+}
+
+func governedByBackend(remedy string) command.Result {
+	return command.Result{Outcome: command.Forbidden, Detail: "the app's backend manages this room; " + remedy}
+}
+
+// IsOneToOne reports whether the room is a direct room, or a managed room with two members.
+func (st *settings) IsOneToOne() bool { return st.Kind == command.Direct || st.Pair != nil }
+
+// PeerOf returns the other one of the two users of a one-to-one room. It returns "" in other rooms, and for other users.
+func (r *Room) PeerOf(user string) string { return r.peerOf(r.Key, user) }
+
+// peerOf is PeerOf for a direct room that may not exist yet, in which st is nil.
+func (st *settings) peerOf(k RoomKey, user string) string {
+	a, b, isPair := directPair(k.Room)
+	if st != nil && st.Pair != nil && !st.Deleted {
+		a, b, isPair = st.Pair[0], st.Pair[1], true
+	}
+	if !isPair || (user != a && user != b) {
+		return ""
+	}
+	return otherUser(a, b, user)
+}
