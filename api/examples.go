@@ -33,6 +33,7 @@ var callExamples = map[string]struct{ query, body string }{
 	"read":             {body: `{"seq":42}`},
 	"register_token":   {body: `{"user":"bob","ttl":3600}`},
 	"room.create":      {body: `{"room":"club","kind":"public","name":"The Club"}`},
+	"room.put":         {body: `{"name":"Red bike","members":[{"user":"ann","name":"Ann"},{"user":"bob"}]}`},
 	"room.set":         {body: `{"name":"The Club","attributes":{"topic":"chess"}}`},
 	"rooms.list":       {query: "sort=newest"},
 	"search":           {query: "q=hello"},

@@ -62,6 +62,7 @@ var fieldDocs = map[string]fieldDoc{
 	"joined_at":          {doc: "when the membership began, in ms since the epoch", example: `1798134553571`},
 	"key":                {doc: "the state key", example: `"score"`},
 	"kind":               {doc: "who reads and writes: any user, members, or two users", values: []any{"public", "private", "direct"}, example: `"public"`},
+	"managed":            {doc: "the app's backend governs the room: members cannot invite, leave, or change it"},
 	"lag":                {doc: "events that wait to be sent"},
 	"last":               {doc: "the newest message; absent if no message is stored"},
 	"last_active":        {doc: "when the device last sent something, in ms since the epoch"},

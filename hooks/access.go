@@ -137,7 +137,7 @@ func (a Access) read(id *identity.Identity, k storage.RoomKey, needs need) (Read
 		return Reading{Verdict: Allowed, Room: room, Role: command.RoleGuest}, nil
 	case id.Guest:
 		return Reading{Verdict: ClosedToGuests, Room: room}, nil
-	case m.Role != "" || room.Kind == command.Public:
+	case m.Role != "" || room.Kind == command.Public || (room.IsManaged && id.Service):
 		return Reading{Verdict: Allowed, Room: room, Role: m.Role, visibleFrom: VisibleFrom(*id, room, m)}, nil
 	case id.Admin || id.Auditor:
 		return Reading{Verdict: Audited, Room: room}, nil
@@ -200,12 +200,10 @@ func (a Access) MayWriteLive(id identity.Identity, k storage.RoomKey) *problem.P
 	if r == nil {
 		return problem.New(problem.NotFound, "There is no room %q.", k.Room)
 	}
-	if r.Kind == command.Direct {
-		if bad := a.checkBlock(id, k); bad != nil {
-			return bad
-		}
+	if bad := a.checkBlock(id, r); bad != nil {
+		return bad
 	}
-	if id.Admin || r.Kind == command.Public && !r.Frozen && r.Restricted == 0 {
+	if id.Admin || (r.IsManaged && id.Service) || (r.Kind == command.Public && !r.Frozen && r.Restricted == 0) {
 		return nil
 	}
 	m, err := a.Rooms.Member(k, id.User)
@@ -224,13 +222,13 @@ func (a Access) MayWriteLive(id identity.Identity, k storage.RoomKey) *problem.P
 	return nil
 }
 
-// checkBlock refuses a member of a direct room while either of its two members has blocked the other.
-func (a Access) checkBlock(id identity.Identity, k storage.RoomKey) *problem.Problem {
-	one, other, ok := topic.SplitDirect(k.Room)
-	if !ok || id.User != one && id.User != other {
+// checkBlock refuses a member of a one-to-one room while either of its two members has blocked the other.
+func (a Access) checkBlock(id identity.Identity, r *storage.Room) *problem.Problem {
+	other := r.PeerOf(id.User)
+	if other == "" {
 		return nil
 	}
-	if blocked, err := eitherBlocks(a.Rooms, k.NS, one, other); err != nil {
+	if blocked, err := eitherBlocks(a.Rooms, r.Key.NS, id.User, other); err != nil {
 		return problem.From(err)
 	} else if blocked {
 		return problem.New(problem.Forbidden, "You cannot send to the other user of this room.")

@@ -48,20 +48,17 @@ func (v Visibility) SeesUser(id identity.Identity, user string) (bool, error) {
 			return mutual, err
 		}
 	}
-	return v.shareRoom(id.Namespace, id.User, user)
+	return v.ShareRoom(id.Namespace, id.User, user)
 }
 
-// IsBlockedRoom reports whether id is one of the two users of a direct room, and one of them has blocked the other. id must
-// then not see presence or read marks of the room. Admins and auditors see everything, as in SeesUser.
-func (v Visibility) IsBlockedRoom(id identity.Identity, k storage.RoomKey) (bool, error) {
-	if id.Admin || id.Auditor || !topic.IsDirect(k.Room) {
+// IsBlockedRoom reports whether id is one of the two users of a one-to-one room, and one of them has blocked the other.
+// id must then not see presence or read marks of the room. Admins and auditors see everything, as in SeesUser.
+func (v Visibility) IsBlockedRoom(id identity.Identity, r *storage.Room) (bool, error) {
+	other := r.PeerOf(id.User)
+	if id.Admin || id.Auditor || other == "" {
 		return false, nil
 	}
-	one, two, ok := topic.SplitDirect(k.Room)
-	if !ok || id.User != one && id.User != two {
-		return false, nil
-	}
-	return v.EitherBlocks(k.NS, one, two)
+	return v.EitherBlocks(r.Key.NS, id.User, other)
 }
 
 // EitherBlocks reports whether one of two users has blocked the other.
@@ -79,7 +76,7 @@ const MaxReceiptsMembers = 100
 func HasReceipts(r *storage.Room) bool { return r.Members <= MaxReceiptsMembers }
 
 // ReadsReceipts reports whether id sees how far the members of a room have read. That is for members of small rooms. A
-// block between the two users of a direct room hides it from both.
+// block between the two users of a one-to-one room hides it from both.
 func (v Visibility) ReadsReceipts(id identity.Identity, r *storage.Room) (bool, error) {
 	if !SeesPeople(id) || !HasReceipts(r) {
 		return false, nil
@@ -88,7 +85,7 @@ func (v Visibility) ReadsReceipts(id identity.Identity, r *storage.Room) (bool, 
 	if m.Role == "" || err != nil {
 		return false, err
 	}
-	blocked, err := v.IsBlockedRoom(id, r.Key)
+	blocked, err := v.IsBlockedRoom(id, r)
 	return !blocked && err == nil, err
 }
 
@@ -116,9 +113,9 @@ func (v Visibility) Knows(ns, user string) ([]string, error) {
 // sharedPage is how many rooms of a user's list are read at once.
 const sharedPage = 500
 
-// shareRoom reports whether two users are members of the same direct or private room. It merges their room lists, which
+// ShareRoom reports whether two users are members of the same direct or private room. It merges their room lists, which
 // are both sorted.
-func (v Visibility) shareRoom(ns, one, two string) (bool, error) {
+func (v Visibility) ShareRoom(ns, one, two string) (bool, error) {
 	direct, err := v.bothIn(storage.RoomKey{NS: ns, Room: topic.DirectRoom(one, two)}, one, two)
 	if direct || err != nil {
 		return direct, err

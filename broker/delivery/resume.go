@@ -172,7 +172,7 @@ func (p *Pool) seqAfter(k storage.RoomKey, pos uint64) (uint64, error) {
 const roomsPage = 500
 
 // eachRoom calls f for the rooms of c's user, up to the limit of rooms per user. Direct rooms are counted separately
-// with the same limit, because other users can create them.
+// with the same limit, because other users can create them. Managed rooms have no limit.
 func (p *Pool) eachRoom(c *Subscriber, f func(storage.UserRoom) error) error {
 	after, n, direct := "", 0, 0
 	limit := p.limits.Load().RoomsPerUser
@@ -183,6 +183,12 @@ func (p *Pool) eachRoom(c *Subscriber, f func(storage.UserRoom) error) error {
 		}
 		after = page[len(page)-1].Room
 		for _, r := range page {
+			if r.IsManaged {
+				if err := f(r); err != nil {
+					return err
+				}
+				continue
+			}
 			count := &n
 			if topic.IsDirect(r.Room) {
 				count = &direct

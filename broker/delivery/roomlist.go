@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/madang-chat/madang/broker/frame"
@@ -139,7 +140,7 @@ func (w *worker) roomDescribed(k storage.RoomKey, except string) {
 	w.makeRows()
 }
 
-// peerRenamed sends the direct rooms of a user to the other users, whose lists show the name and avatar.
+// peerRenamed sends the direct and managed rooms of a user to the other users, whose lists can show the name and avatar.
 func (p *Pool) peerRenamed(u storage.UserKey) {
 	releases := make([]func(), len(p.workers))
 	for i, w := range p.workers {
@@ -151,20 +152,10 @@ func (p *Pool) peerRenamed(u storage.UserKey) {
 				release()
 			}
 		}()
-		for after := topic.BeforeDirect; after < topic.AfterDirect; {
-			page, err := p.cfg.Store.UserRooms(u.NS, u.User, after, roomsPage)
-			if err != nil {
-				p.log.Error("read the direct rooms of a user", "user", u.NS+"/"+u.User, "err", err)
-			}
-			if len(page) == 0 {
-				return
-			}
-			after = page[len(page)-1].Room
-			page = slices.DeleteFunc(page, func(r storage.UserRoom) bool { return !topic.IsDirect(r.Room) })
+		for page := range slices.Chunk(slices.Collect(p.roomsWithPeer(u)), roomsPage) {
 			for _, w := range p.workers {
 				w.post(func() {
-					for _, r := range page {
-						k := storage.RoomKey{NS: u.NS, Room: r.Room}
+					for _, k := range page {
 						w.roomDescribed(k, u.User)
 						w.endWatches(k)
 					}
@@ -172,6 +163,27 @@ func (p *Pool) peerRenamed(u storage.UserKey) {
 			}
 		}
 	})
+}
+
+// roomsWithPeer returns the direct and managed rooms of a user. It reads the disk.
+func (p *Pool) roomsWithPeer(u storage.UserKey) iter.Seq[storage.RoomKey] {
+	return func(yield func(storage.RoomKey) bool) {
+		for after := ""; ; {
+			page, err := p.cfg.Store.UserRooms(u.NS, u.User, after, roomsPage)
+			if err != nil {
+				p.log.Error("read the rooms of a user", "user", u.NS+"/"+u.User, "err", err)
+			}
+			for _, r := range page {
+				if (topic.IsDirect(r.Room) || r.IsManaged) && !yield(storage.RoomKey{NS: u.NS, Room: r.Room}) {
+					return
+				}
+			}
+			if len(page) < roomsPage {
+				return
+			}
+			after = page[len(page)-1].Room
+		}
+	}
 }
 
 // resetLists sends every client its whole list, after the store was replaced.

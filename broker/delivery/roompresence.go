@@ -185,26 +185,43 @@ func (w *worker) sendRoster(cur *cursor, list []byte) {
 	}
 }
 
-// blocked reports whether the cursor is on the direct room of two users with a block between them. The reader then sees
+// blocked reports whether the cursor is on a one-to-one room with a block between its two users. The reader then sees
 // nobody online there and gets no receipts.
 func (w *worker) blocked(cur *cursor) bool {
-	if !topic.IsDirect(cur.room.key.Room) {
+	st := cur.room.state()
+	if st == nil || !st.IsOneToOne() {
 		return false
 	}
-	blocked, err := w.p.cfg.Visibility.IsBlockedRoom(cur.client.Identity(), cur.room.key)
+	blocked, err := w.p.cfg.Visibility.IsBlockedRoom(cur.client.Identity(), st)
 	if err != nil {
 		w.p.log.Error("read blocks", "room", cur.room.key.Room, "err", err)
 	}
 	return blocked || err != nil
 }
 
-// blockChanged sends the readers of two users' direct room its presence again, after a block between them has changed.
-func (w *worker) blockChanged(ns, one, two string) {
-	r := w.rooms[storage.RoomKey{NS: ns, Room: topic.DirectRoom(one, two)}]
+// resendPresence sends the readers of a one-to-one room its presence again, after a change of a block.
+func (w *worker) resendPresence(k storage.RoomKey) {
+	r := w.rooms[k]
 	if r == nil {
 		return
 	}
 	for _, cur := range r.cursors {
 		w.markPending(cur, valuePresence|valueOccupancy, false)
 	}
+}
+
+// resendManagedPresence calls resendPresence for the managed rooms that two users have for themselves.
+func (p *Pool) resendManagedPresence(ns, one, two string) {
+	p.readFor(presence.User{NS: ns, User: one}, func() {
+		for k := range p.roomsWithPeer(storage.UserKey{NS: ns, User: one}) {
+			if topic.IsDirect(k.Room) {
+				continue
+			}
+			if st, _ := p.cfg.Store.Room(k); st != nil && st.PeerOf(one) == two { // Access reports an error
+				for _, w := range p.workers {
+					w.post(func() { w.resendPresence(k) })
+				}
+			}
+		}
+	})
 }

@@ -222,7 +222,7 @@ func (w *worker) recheckWatchers(ns string) {
 
 // relationChanged checks again whether two users may see each other.
 func (w *worker) relationChanged(ns, one, two string) {
-	w.blockChanged(ns, one, two)
+	w.resendPresence(storage.RoomKey{NS: ns, Room: topic.DirectRoom(one, two)})
 	for _, pair := range [...][2]string{{one, two}, {two, one}} {
 		for c := range w.presenceWatchers.of(presence.User{NS: ns, User: pair[0]}) {
 			if c.Session.User == pair[1] {
@@ -240,6 +240,7 @@ func (p *Pool) RelationChanged(ns, one, two string) {
 	for _, w := range p.workers {
 		w.post(func() { w.relationChanged(ns, one, two) })
 	}
+	p.resendManagedPresence(ns, one, two)
 }
 
 // sharedRoomsChanged checks followers again after joins and leaves. These are clients that follow such a user, and

@@ -137,7 +137,8 @@ func (s *Service) mayClaim(id auth.Identity, user string) error {
 	}
 	isBlocked, err := s.calls.Visibility().EitherBlocks(id.Namespace, id.User, user)
 	mayWrite := err == nil && !isBlocked
-	if mayWrite && s.cfg.Store.Rules(id.Namespace).WriteToStrangers == command.OnlyContacts {
+	isClosed := s.calls.IsBoundByBackend(id) || s.cfg.Store.Rules(id.Namespace).WriteToStrangers == command.OnlyContacts
+	if mayWrite && isClosed {
 		mayWrite, err = s.calls.Visibility().SeesUser(id, user)
 	}
 	if err != nil {

@@ -173,7 +173,7 @@ func (s *Service) UsePasswordLink(ctx context.Context, _ auth.Identity, in Passw
 	}
 	cmd, out := &command.PutUser{Key: u.Key, By: command.Actor{User: u.Key.User}, IfLink: u.Link.Sum}, s.linkedUser(u)
 	if in.Name != "" {
-		if err := s.setName(auth.Identity{}, cmd, in.Name); err != nil {
+		if err := s.setName(auth.Identity{Namespace: u.Key.NS}, cmd, in.Name); err != nil {
 			return LinkedUser{}, err
 		}
 		out.Name = *cmd.Name

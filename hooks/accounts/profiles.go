@@ -48,9 +48,9 @@ func (s *Service) Profiles(_ context.Context, id auth.Identity, in ProfilesInput
 		if err != nil {
 			return Profiles{}, err
 		}
-		u, err := s.cfg.Store.User(k.NS, k.User)
+		u, err := s.lookUp(id, k)
 		if err != nil {
-			return Profiles{}, s.calls.StoreError(err)
+			return Profiles{}, err
 		}
 		if !u.HasProfile() {
 			out.Missing = append(out.Missing, name)

@@ -46,9 +46,9 @@ func (s *Service) UserGet(ctx context.Context, id auth.Identity, in UserInput) (
 	if err != nil {
 		return calls.Profile{}, err
 	}
-	u, err := s.cfg.Store.User(k.NS, k.User)
+	u, err := s.lookUp(id, k)
 	if err != nil {
-		return calls.Profile{}, s.calls.StoreError(err)
+		return calls.Profile{}, err
 	}
 	if u == nil || !u.HasProfile() && !(id.Admin && u.Deleted != "") {
 		return calls.Profile{}, calls.NoUser(in.User)
@@ -57,6 +57,18 @@ func (s *Service) UserGet(ctx context.Context, id auth.Identity, in UserInput) (
 		calls.ReportVersion(ctx, u)
 	}
 	return s.calls.ProfileOf(u, full), nil
+}
+
+// lookUp returns a user, or nil if there is none that the caller may know of.
+func (s *Service) lookUp(id auth.Identity, k storage.UserKey) (*storage.User, error) {
+	if may, err := s.calls.MayLookUp(id, k.User); !may {
+		return nil, err
+	}
+	u, err := s.cfg.Store.User(k.NS, k.User)
+	if err != nil {
+		return nil, s.calls.StoreError(err)
+	}
+	return u, nil
 }
 
 // UserSet changes a user. It also creates a profile for a user who is known only from a token or the users file. Users
@@ -177,6 +189,9 @@ func (s *Service) attributes(id auth.Identity, in map[string]json.RawMessage) ([
 // setName checks and sets a display name. It must be one line, so that it cannot imitate other parts of a user
 // interface.
 func (s *Service) setName(id auth.Identity, cmd *command.PutUser, name string) error {
+	if err := s.calls.RefuseIfBackendOnly(id, "set names"); err != nil {
+		return err
+	}
 	name = strings.TrimSpace(name)
 	if name != "" && !auth.ValidDisplayName(name) {
 		return problem.New(problem.BadPayload, "name must be one line of at most %d characters.", calls.MaxUserName)

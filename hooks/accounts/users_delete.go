@@ -34,7 +34,8 @@ func (s *Service) UserDelete(ctx context.Context, id auth.Identity, in UserDelet
 	if !full {
 		return UserDeleted{}, problem.New(problem.Forbidden, "Only admins and service keys with the scope users may delete other users.")
 	}
-	if err := s.calls.ProtectConfigured(id, k.NS, k.User); err != nil {
+	err = cmp.Or(s.calls.RefuseIfBackendOnly(id, "delete users"), s.calls.ProtectConfigured(id, k.NS, k.User))
+	if err != nil {
 		return UserDeleted{}, err
 	}
 	in.Mode = cmp.Or(in.Mode, command.Anonymise)

@@ -60,6 +60,7 @@ func (s *Service) UserRegister(ctx context.Context, id auth.Identity, in UserReg
 	} else if s.setsFirstPassword(ctx, in.Token, cmd.Key) {
 		cmd.Register, cmd.IfHash = false, new("")
 	}
+	id.Namespace = ns // a caller without a login has none
 	if in.Name != "" {
 		if err := s.setName(id, cmd, in.Name); err != nil {
 			return calls.Profile{}, err

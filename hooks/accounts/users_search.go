@@ -32,6 +32,9 @@ func (s *Service) UserSearch(_ context.Context, id auth.Identity, in UserSearchI
 	if err := hooks.RefuseGuest(id, "look users up"); err != nil {
 		return UsersPage{}, err
 	}
+	if err := s.calls.RefuseIfBackendOnly(id, "search for users"); err != nil {
+		return UsersPage{}, err
+	}
 	if !id.Admin && s.cfg.Store.Rules(id.Namespace).FindUsers == command.FindNone {
 		return UsersPage{}, problem.New(problem.Forbidden, "Only admins may search for users in this namespace (find_users is none); use the exact id.")
 	}

@@ -133,6 +133,9 @@ func (c *Calls) peoplePage(id auth.Identity, in PeopleInput) (limit int, err err
 // ContactAdd adds a user to the caller's contacts, or requests it. On return the other user's inbox and contact list
 // show the request.
 func (c *Calls) ContactAdd(ctx context.Context, id auth.Identity, in PersonInput) (ContactChange, error) {
+	if err := c.RefuseIfBackendOnly(id, "request contacts"); err != nil {
+		return ContactChange{}, err
+	}
 	return c.contact(ctx, id, in.User, true)
 }
 

@@ -26,7 +26,7 @@ func (c *Calls) DisplayOf(ns, user string) (Display, error) {
 		return Display{}, err
 	}
 	d := Display{Name: u.Name, Avatar: u.Picture(), Level: u.Level}
-	if !c.ownAttribute(storage.AttributeAvatar) { // then it is not for others
+	if !c.isShownAttribute(ns, storage.AttributeAvatar) {
 		return d, nil
 	}
 	for _, a := range u.Attributes {
@@ -37,28 +37,23 @@ func (c *Calls) DisplayOf(ns, user string) (Display, error) {
 	return d, nil
 }
 
-// Peer is the other user of a direct room.
+// Peer is the other user of a one-to-one room.
 type Peer struct {
 	User string `json:"user"`
 	Display
 }
 
-// peerIn returns the other user of a direct room, nil if the room is not a direct room of id.
-func (c *Calls) peerIn(id auth.Identity, k storage.RoomKey) (*Peer, error) {
-	one, two, ok := topic.SplitDirect(k.Room)
+// peerIn returns the other user of a one-to-one room of id, and nil for any other room.
+func (c *Calls) peerIn(id auth.Identity, r *storage.Room) (*Peer, error) {
+	user := r.PeerOf(id.User)
 	switch {
-	case !ok || id.User != one && id.User != two:
+	case topic.IsSelfRoom(r.Key.Room) && topic.InDirect(r.Key.Room, id.User):
+		user = id.User
+	case user == "":
 		return nil, nil
-	case id.User == one:
-		one = two
+	case r.Members < 2: // the peer was deleted, and another person may have the name now
+		return &Peer{User: user}, nil
 	}
-	r, err := c.cfg.Store.Room(k)
-	if err != nil {
-		return nil, err
-	}
-	if r != nil && r.Members < 2 && one != id.User { // the peer was deleted, and another person may have the name now
-		return &Peer{User: one}, nil
-	}
-	d, err := c.DisplayOf(k.NS, one)
-	return &Peer{one, d}, err
+	d, err := c.DisplayOf(r.Key.NS, user)
+	return &Peer{user, d}, err
 }

@@ -18,7 +18,7 @@ type listRow struct {
 func (c *Calls) listRow(r *storage.Room) (*listRow, error) {
 	row := &listRow{c: c, room: r, ListedRoom: ListedRoom{
 		Room: r.Key.Room, Kind: r.Kind.String(), Name: r.Name, Members: r.Members, Head: r.Head.Seq, N: r.Head.N,
-		Attributes: AttributesOf(r.Attributes),
+		Attributes: AttributesOf(r.Attributes), Managed: r.IsManaged,
 	}}
 	last, edit, err := c.cfg.Store.LastMessage(r.Key)
 	if err != nil {
@@ -31,7 +31,7 @@ func (c *Calls) listRow(r *storage.Room) (*listRow, error) {
 	return row, nil
 }
 
-// forUser returns the row for a user who has the state m in the room. peer is the other user of a direct room.
+// forUser returns the row for a user who has the state m in the room. peer is the other user of a one-to-one room.
 func (row *listRow) forUser(id auth.Identity, m command.Member, peer *Peer) (out ListedRoom, err error) {
 	out = row.ListedRoom
 	out.Role, out.Peer = m.Role, peer
@@ -135,7 +135,7 @@ func (x *RoomChange) listedFor(id auth.Identity) (room ListedRoom, isListed bool
 	if err != nil || !x.c.lists(id, m) {
 		return room, false, err
 	}
-	peer, err := x.c.peerIn(id, x.key)
+	peer, err := x.c.peerIn(id, x.row.room)
 	if err != nil {
 		return room, false, err
 	}

@@ -38,6 +38,9 @@ func encodeRow(r *ListedRoom) ([]byte, error) {
 		}
 		b = append(b, '}')
 	}
+	if r.Managed {
+		b = append(b, `,"managed":true`...)
+	}
 	if r.OwnFields == (OwnFields{}) {
 		return append(b, '}'), nil
 	}

@@ -101,8 +101,8 @@ func (c *Calls) awaitMembership(
 	return m, nil
 }
 
-// roomLeft refuses another membership if the user has reached the limit. Direct rooms do not count, since other users
-// create them and could use up the limit.
+// roomLeft refuses another membership if the user has reached the limit. Direct and managed rooms do not count,
+// since others create them and could use up the limit.
 //
 // The limit is not exact under concurrent calls, because the list lags behind by a few commands and is not counted each
 // time. That is acceptable, because the limit only protects memory.
@@ -118,7 +118,7 @@ func (c *Calls) roomLeft(ns, user string) error {
 			return c.StoreError(err)
 		}
 		for _, r := range rooms {
-			if !topic.IsDirect(r.Room) {
+			if !topic.IsDirect(r.Room) && !r.IsManaged {
 				n++
 			}
 		}
@@ -129,6 +129,9 @@ func (c *Calls) roomLeft(ns, user string) error {
 			c.allowances.recordCount(ns, user, n, most)
 			return nil
 		}
-		after = max(topic.AfterDirect, rooms[len(rooms)-1].Room)
+		after = rooms[len(rooms)-1].Room
+		if topic.IsDirect(after) {
+			after = topic.AfterDirect
+		}
 	}
 }

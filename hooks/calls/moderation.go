@@ -135,14 +135,15 @@ func (c *Calls) Kick(ctx context.Context, id auth.Identity, in OnUserInput) (Act
 // RoomInvite makes a user a member of the room. On return the user's RoomsList includes it. If the namespace
 // has accept_invitations, the user gets an invitation instead.
 func (c *Calls) RoomInvite(ctx context.Context, id auth.Identity, in OnUserInput) (Acted, error) {
-	if err := c.checkInvitee(id.Namespace, in.User); err != nil {
+	if err := c.checkInvitee(storage.RoomKey{NS: id.Namespace, Room: in.Room}, in.User); err != nil {
 		return Acted{}, err
 	}
 	return c.actOn(ctx, id, command.ActInvite, in)
 }
 
 // checkInvitee refuses to invite a user whose name is not valid, or who is in too many rooms.
-func (c *Calls) checkInvitee(ns, user string) error {
+func (c *Calls) checkInvitee(k storage.RoomKey, user string) error {
+	ns := k.NS
 	if !topic.ValidUser(user) {
 		return problem.New(problem.NotFound, "%.40q is not a valid user name; guests cannot be members.", user)
 	}
@@ -150,6 +151,9 @@ func (c *Calls) checkInvitee(ns, user string) error {
 		return err
 	}
 	if c.cfg.Store.Rules(ns).AcceptInvitations { // RoomJoin checks the limit
+		return nil
+	}
+	if room, err := c.cfg.Store.Room(k); err == nil && room != nil && room.IsManaged {
 		return nil
 	}
 	return c.roomLeft(ns, user)

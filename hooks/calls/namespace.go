@@ -32,6 +32,8 @@ type NamespaceRules struct {
 	FindUsers         string `json:"find_users" enum:"all,registered,none" doc:"which users user.search finds; none: only admins search"`
 	OnForbidden       string `json:"on_forbidden" enum:"refuse,mask" doc:"what happens to a message with a forbidden word or link"`
 
+	BackendOnly bool `json:"backend_only,omitempty" doc:"only the backend makes rooms, and sets names and pictures"`
+
 	ForbiddenWords []string `json:"forbidden_words,omitempty" doc:"only for admins; * at an end matches the rest of a word"`
 	AllowedWords   []string `json:"allowed_words,omitempty" doc:"only for admins; words that stay although a forbidden word matches within them"`
 	ForbiddenLinks []string `json:"forbidden_links,omitempty" doc:"only for admins; hosts with their subdomains, or * for all links"`
@@ -114,6 +116,9 @@ func (c *Calls) Namespace(_ context.Context, id auth.Identity, _ NamespaceInput)
 		CreateRooms: createRoomsRule.show(r.CreateRooms), Invite: inviteRule.show(r.Invite),
 		WriteToStrangers: writeToStrangersRule.show(r.WriteToStrangers), AcceptInvitations: r.AcceptInvitations,
 		FindUsers: findUsersRule.show(r.FindUsers), OnForbidden: onForbiddenRule.show(r.OnForbidden),
+	}
+	if c.IsBackendOnly(id.Namespace) { // older apps hide their buttons by the other two
+		out.BackendOnly, out.CreateRooms, out.FindUsers = true, string(command.OnlyAdmins), string(command.FindNone)
 	}
 	if id.Admin {
 		out.Admin, out.ForbiddenWords, out.AllowedWords, out.ForbiddenLinks = true, r.ForbiddenWords, r.AllowedWords, r.ForbiddenLinks

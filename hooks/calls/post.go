@@ -162,6 +162,10 @@ func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Messa
 	}
 	switch {
 	case m.Type == envelope.TypeEdit, m.Type == envelope.TypeDelete, m.Type == envelope.TypeReaction: // of another
+	case c.IsBoundByBackend(id):
+		if err := c.refuseNewDirectRoom(id, k); err != nil {
+			return nil, err
+		}
 	case topic.InDirect(k.Room, id.User) && hooks.HasRooms(id) && !id.Service:
 		if err := c.checkSelfRoom(k.Room); err != nil {
 			return nil, err

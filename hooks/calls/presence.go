@@ -145,7 +145,7 @@ func (c *Calls) onlineIn(id auth.Identity, name string) (storage.RoomKey, Online
 	if err != nil {
 		return storage.RoomKey{}, nil, err
 	}
-	blocked, err := c.Visibility().IsBlockedRoom(id, room.Key)
+	blocked, err := c.Visibility().IsBlockedRoom(id, room)
 	if err != nil {
 		return room.Key, nil, c.StoreError(err)
 	}

@@ -61,7 +61,7 @@ func NoUser(user string) error {
 func (c *Calls) ProfileOf(u *storage.User, full bool) Profile {
 	p := Profile{User: u.Key.User, Name: u.Name, Attributes: map[string]json.RawMessage{}}
 	for _, a := range u.Attributes {
-		if full || a.Name == storage.AttributeLevel || c.ownAttribute(a.Name) {
+		if full || c.isShownAttribute(u.Key.NS, a.Name) {
 			p.Attributes[a.Name] = a.Value
 		}
 	}
@@ -93,8 +93,18 @@ func (c *Calls) ownAttribute(name string) bool {
 		(slices.Contains(c.cfg.OwnAttributes, name) || slices.Contains(c.cfg.OwnAttributes, "*"))
 }
 
+// isShownAttribute reports whether other users see this attribute of a user.
+func (c *Calls) isShownAttribute(ns, name string) bool {
+	return name == storage.AttributeLevel || c.ownAttribute(name) || (name == storage.AttributeAvatar && c.IsBackendOnly(ns))
+}
+
 // CheckAttribute refuses an attribute of users that the caller may not set.
 func (c *Calls) CheckAttribute(id auth.Identity, name string) error {
+	if name == storage.AttributeAvatar {
+		if err := c.RefuseIfBackendOnly(id, "set pictures"); err != nil {
+			return err
+		}
+	}
 	if id.Admin || c.ownAttribute(name) {
 		return nil
 	}

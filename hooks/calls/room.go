@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"reflect"
@@ -71,6 +72,7 @@ type RoomInfo struct {
 	LiveInterval  int64 `json:"live_interval_ms"`  // the same for a live value
 
 	History string `json:"history,omitempty"` // joined; absent = all
+	Managed bool   `json:"managed,omitempty"`
 
 	BeforeSend string                     `json:"before_send,omitempty"` // off, open or closed; absent = as configured on the nodes
 	Attributes map[string]json.RawMessage `json:"attributes,omitempty"`
@@ -84,7 +86,7 @@ type RoomInfo struct {
 	First     uint64       `json:"first"` // oldest entry kept; head+1 in an empty room
 	CreatedAt int64        `json:"created_at"`
 	Role      storage.Role `json:"role,omitempty"` // the caller's; absent for a user who is not a member
-	Peer      *Peer        `json:"peer,omitempty"` // the other user of a direct room
+	Peer      *Peer        `json:"peer,omitempty"` // the other user of a one-to-one room
 	Pending   bool         `json:"pending,omitempty" doc:"from room.create: the invited users become members only by room.join"`
 
 	Announcement *Announcement `json:"announcement,omitempty" doc:"the newest announcement, while it is stored"`
@@ -111,8 +113,8 @@ func (c *Calls) infoOf(r *storage.Room, role storage.Role) RoomInfo {
 		History: historyOf(r), BeforeSend: BeforeSendOf(r), Attributes: AttributesOf(r.Attributes),
 		Room: r.Key.Room, Kind: r.Kind.String(), Name: r.Name, Guest: r.GuestMay().String(), Frozen: r.Frozen,
 		SlowMode: r.Slow, State: r.StateBy.String(), StateInterval: r.StateMS, LiveInterval: r.LiveMS,
-		NotifyDefault: NotifyName(r.Notify),
-		Pinned:        c.ReadablePins(r), Members: r.Members,
+		NotifyDefault: NotifyName(r.Notify), Managed: r.IsManaged,
+		Pinned: c.ReadablePins(r), Members: r.Members,
 		Head: r.Head.Seq, N: r.Head.N, First: r.Head.First, CreatedAt: r.Made, Role: role,
 	}
 }
@@ -131,7 +133,7 @@ func (c *Calls) RoomGet(ctx context.Context, id auth.Identity, in RoomInput) (Ro
 	if info.Announcement, err = c.announcementOf(r); err != nil {
 		return RoomInfo{}, c.StoreError(err)
 	}
-	if info.Peer, err = c.peerIn(id, r.Key); err != nil {
+	if info.Peer, err = c.peerIn(id, r); err != nil {
 		return RoomInfo{}, c.StoreError(err)
 	}
 	return info, nil
@@ -142,20 +144,8 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 	if err := hooks.RefuseGuest(id, "create rooms"); err != nil {
 		return RoomInfo{}, err
 	}
-	switch {
-	case topic.IsDirect(in.Room):
-		return RoomInfo{}, problem.New(problem.BadPayload,
-			"room: %s is a direct room, which the first message of one of its two users creates.", in.Room)
-	case strings.HasPrefix(in.Room, topic.BeforeDirect+"~"):
-		return RoomInfo{}, problem.New(problem.BadPayload, "room: %s", topic.BadRoom(in.Room).Detail)
-	case !topic.ValidRoom(in.Room):
-		return RoomInfo{}, problem.New(problem.BadPayload,
-			"room: %.40q is not a valid room name; use 1-%d characters of A-Z a-z 0-9 . _ : -", in.Room, topic.MaxRoom)
-	case c.cfg.Desks.ReservesRoom(storage.RoomKey{NS: id.Namespace, Room: in.Room}):
-		return RoomInfo{}, problem.New(problem.Forbidden, "room: the names desk and talk.* belong to the support desk of this namespace; choose another.")
-	}
-	if !topic.MayName(in.Room) {
-		return RoomInfo{}, Unreachable(problem.BadPayload, "room", in.Room)
+	if err := cmp.Or(c.RefuseIfBackendOnly(id, "create rooms"), c.checkNewRoomID(id.Namespace, in.Room)); err != nil {
+		return RoomInfo{}, err
 	}
 	kind := command.Private
 	var guest command.GuestAccess
@@ -210,6 +200,26 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 	return info, nil
 }
 
+// checkNewRoomID refuses an id that a call cannot give to a room.
+func (c *Calls) checkNewRoomID(ns, room string) error {
+	switch {
+	case topic.IsDirect(room):
+		return problem.New(problem.BadPayload,
+			"room: %s is a direct room, which the first message of one of its two users creates.", room)
+	case strings.HasPrefix(room, topic.BeforeDirect+"~"):
+		return problem.New(problem.BadPayload, "room: %s", topic.BadRoom(room).Detail)
+	case !topic.ValidRoom(room):
+		return problem.New(problem.BadPayload,
+			"room: %.40q is not a valid room name; use 1-%d characters of A-Z a-z 0-9 . _ : -", room, topic.MaxRoom)
+	case c.cfg.Desks.ReservesRoom(storage.RoomKey{NS: ns, Room: room}):
+		return problem.New(problem.Forbidden,
+			"room: the names desk and talk.* belong to the support desk of this namespace; choose another.")
+	case !topic.MayName(room):
+		return Unreachable(problem.BadPayload, "room", room)
+	}
+	return nil
+}
+
 // addFirstMembers adds each user once to the command, apart from its owner.
 func (c *Calls) addFirstMembers(cmd *command.RoomCreate, users []string) error {
 	if len(users) > storage.MaxFirstMembers {
@@ -219,7 +229,7 @@ func (c *Calls) addFirstMembers(cmd *command.RoomCreate, users []string) error {
 		if user == cmd.By.User || slices.Contains(cmd.Members, user) {
 			continue
 		}
-		if err := c.checkInvitee(cmd.Room.NS, user); err != nil {
+		if err := c.checkInvitee(cmd.Room, user); err != nil {
 			return err
 		}
 		cmd.Members, cmd.MaxMembers = append(cmd.Members, user), uint64(c.cfg.RoomMembers)

@@ -47,7 +47,8 @@ type ListedRoom struct {
 	Last    *LastMessage `json:"last,omitempty"`   // absent if no message is stored
 
 	Attributes map[string]json.RawMessage `json:"attributes,omitempty"`
-	Peer       *Peer                      `json:"peer,omitempty"` // the other user of a direct room
+	Peer       *Peer                      `json:"peer,omitempty"` // the other user of a one-to-one room
+	Managed    bool                       `json:"managed,omitempty"`
 	Recent     uint64                     `json:"recent,omitempty" doc:"entries of the last five minutes; only in the list of all rooms"`
 
 	OwnFields
@@ -145,7 +146,7 @@ type roomLister struct {
 
 // add adds a room to the page. It returns false if the page is full.
 func (l *roomLister) add(r *storage.Room, m command.Member) (bool, error) {
-	peer, err := l.c.peerIn(l.id, r.Key)
+	peer, err := l.c.peerIn(l.id, r)
 	if err != nil {
 		return false, err
 	}

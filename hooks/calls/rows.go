@@ -45,6 +45,10 @@ func (c *Calls) Rows() []*Call {
 			Define("push.room", "PUT /rooms/{room}/push", auth.ScopeRooms, "Choose which messages of a room notify you", c.PushRoom, Conflict),
 			Define("room.search", "", auth.ScopeRead, "Find public rooms", c.RoomSearch),
 			Define("room.create", "POST /rooms", auth.ScopeRooms, "Create a room and become its owner", c.RoomCreate, Creates, Conflict),
+			Define("room.put", "PUT /rooms/{room}", auth.ScopeRooms,
+				"Create a managed room or bring it to this state, as an admin or a service\n"+
+					"The same call again changes nothing. The room has no owner, and its members cannot change it.",
+				c.RoomPut, Conflict, NeedsBody),
 			Define("room.get", "GET /rooms/{room}", auth.ScopeRead, "Get a room", c.RoomGet, Strong),
 			Define("room.set", "PATCH /rooms/{room}", auth.ScopeRooms, "Change the settings of a room, as an owner",
 				c.RoomSet, Conflict, Conditional, NeedsBody),

@@ -25,6 +25,7 @@ type Meta struct {
 	Pinned   []uint64   `json:"pinned"` // seqs, the latest pin first
 
 	History    string                     `json:"history,omitempty"` // joined; absent = all
+	Managed    bool                       `json:"managed,omitempty"`
 	Attributes map[string]json.RawMessage `json:"attributes,omitempty"`
 }
 
@@ -40,7 +41,7 @@ func (c *Calls) Meta(r *storage.Room) []byte {
 		Room: r.Key.Room, Name: r.Name, Kind: r.Kind.String(), Frozen: r.Frozen, SlowMode: r.Slow, Guest: r.GuestMay().String(),
 		State:  r.StateBy.String(),
 		Limits: MetaLimits{Message: c.limits().Message, Members: c.cfg.RoomMembers}, Pinned: c.ReadablePins(r),
-		History: historyOf(r), Attributes: AttributesOf(r.Attributes),
+		History: historyOf(r), Managed: r.IsManaged, Attributes: AttributesOf(r.Attributes),
 	})
 	if err != nil {
 		c.log.Error("encode meta", "room", r.Key.Room, "err", err)

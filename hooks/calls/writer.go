@@ -20,6 +20,8 @@ func (c *Calls) Writable(id auth.Identity, name string) (k storage.RoomKey, crea
 	switch {
 	case id.Visitor:
 		err = c.checkAnswered(id)
+	case c.IsBoundByBackend(id):
+		err = c.refuseNewDirectRoom(id, k)
 	case topic.InDirect(name, id.User) && !id.Service:
 		creates, err = command.Direct, c.checkDirectRoom(k)
 	case topic.ValidRoom(name) && topic.MayName(name) && !c.cfg.Desks.ReservesRoom(k):

@@ -217,7 +217,7 @@ func (r *round) jobFor(user string) (j job, ok bool) {
 		return j, false
 	}
 	j = job{from: r.news.from, seq: c.seq, item: r.news.item, rank: rankMessage, due: r.now()}
-	if r.room.Kind == command.Direct || mention.seq != 0 {
+	if r.room.IsOneToOne() || mention.seq != 0 {
 		j.rank = rankPersonal
 	}
 	j.due += r.readingTime(k.NS, user, c.ts)

@@ -172,7 +172,7 @@ func (m *message) describe(r *storage.Room, content Content, lang string) (title
 	}
 	writer := texts.nameOf(m.writer.User, m.writer.Name)
 	switch isTalk := strings.HasPrefix(r.Key.Room, hooks.TalkPrefix) && r.Owner == command.SupportUser; {
-	case r.Kind == command.Direct || isTalk:
+	case r.Kind == command.Direct || isTalk || r.PeerOf(m.writer.User) != "":
 		title = cmp.Or(writer, texts.message)
 	case writer != "":
 		body = writer + ": " + body

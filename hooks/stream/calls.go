@@ -181,7 +181,8 @@ func (s *Service) Stop(ctx context.Context, id auth.Identity, in StreamInput) (S
 	return s.stateOf(id, room.Key, in.Seq)
 }
 
-// isAsker reports whether a stream answers the user. In a direct room and at a support desk it answers each participant.
+// isAsker reports whether a stream answers the user. In a one-to-one room and at a support desk it answers
+// each participant.
 func (s *Service) isAsker(id auth.Identity, room *storage.Room, role storage.Role, e *storage.Entry) bool {
 	if room.Owner == hooks.SupportUser && strings.HasPrefix(room.Key.Room, hooks.TalkPrefix) {
 		isOperator, _ := s.cfg.Calls.Access().IsOperator(id.Namespace, id.User) // false after an error
@@ -193,7 +194,7 @@ func (s *Service) isAsker(id auth.Identity, room *storage.Room, role storage.Rol
 			return true
 		}
 	}
-	return topic.InDirect(room.Key.Room, id.User)
+	return topic.InDirect(room.Key.Room, id.User) || room.PeerOf(id.User) != ""
 }
 
 func noStream(seq uint64) error {

@@ -66,6 +66,7 @@ type ExportRoom struct {
 	Notify        string   `json:"notify,omitempty"`
 	Owner         string   `json:"owner,omitempty"` // user who created it
 	CreatedAt     int64    `json:"created_at,omitempty"`
+	Managed       bool     `json:"managed,omitempty"`
 
 	HistoryFrom uint64 `json:"history_from,omitempty"` // members since this seq read nothing from before their joining
 
@@ -192,7 +193,7 @@ func (s *Service) ExportRoom(id auth.Identity, name string) (*Export, error) {
 			StateInterval: room.StateMS, LiveInterval: room.LiveMS,
 			BeforeSend: calls.BeforeSendOf(room), Owner: owner, CreatedAt: room.Made,
 			HistoryFrom: room.HistoryFrom, Attributes: calls.AttributesOf(room.Attributes),
-			Notify: calls.NotifyName(room.Notify),
+			Notify: calls.NotifyName(room.Notify), Managed: room.IsManaged,
 		},
 	}}
 	e.reader = id

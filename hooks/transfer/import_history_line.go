@@ -117,6 +117,8 @@ func parseHistoryHead(line []byte) (h HistoryHead, room *command.ImportRoom, err
 		return h, nil, errors.New("readers must be keep or widen")
 	case h.Room.Pinned != nil || h.Room.HistoryFrom != 0:
 		return h, nil, errors.New("room: a history has no seqs, so pinned and history_from must be absent")
+	case h.Room.Managed:
+		return h, nil, errors.New("room: only the export of a room can be managed, so managed must be absent")
 	}
 	room, err = parseImportRoom(&h.Room)
 	return h, room, err

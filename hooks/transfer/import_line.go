@@ -48,7 +48,7 @@ func parseImportHead(b []byte) (*command.ImportRoom, error) {
 func parseImportRoom(r *ExportRoom) (*command.ImportRoom, error) {
 	out := &command.ImportRoom{
 		Kind: command.Private, Name: r.Name, Frozen: r.Frozen, Slow: r.SlowMode, Pinned: r.Pinned, StateMS: r.StateInterval,
-		LiveMS: r.LiveInterval, Made: r.CreatedAt, Owner: r.Owner, HistoryFrom: r.HistoryFrom,
+		LiveMS: r.LiveInterval, Made: r.CreatedAt, Owner: r.Owner, HistoryFrom: r.HistoryFrom, IsManaged: r.Managed,
 	}
 	ok := true
 	if r.Kind != "" {

@@ -150,6 +150,7 @@ type Auth struct {
 	Register          string // "open", "token" or "closed"
 	MinPasswordLength int
 	OwnAttributes     []string
+	BackendOnly       []string
 	JWT               JWT
 	HTTP              AuthHTTP
 	LoginTTL          time.Duration

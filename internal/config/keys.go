@@ -272,6 +272,11 @@ func restKeys() []*Key {
 				"keys set the others.",
 		},
 		{
+			Name: "auth.backend_only", field: func(c *Config) any { return &c.Auth.BackendOnly },
+			Doc: "Namespaces that an app's backend governs; `*` = all. Their users cannot create rooms, set their name or " +
+				"picture, or find people outside their rooms.",
+		},
+		{
 			Name: "auth.service_keys_file", field: func(c *Config) any { return &c.Auth.ServiceKeysFile },
 			Doc: "File with the lines that `madang token service` prints. SIGHUP reads it again.",
 		},
