@@ -322,6 +322,7 @@ ListedRoom = TypedDict("ListedRoom", {
     "attributes": NotRequired[dict[str, Any]],  # JSON values by name
     "hidden": NotRequired[bool],  # you have hidden the room; a direct room is hidden until its next message
     "last": NotRequired[LastMessage],  # the newest message; absent if no message is stored
+    "managed": NotRequired[bool],  # the app's backend governs the room: members cannot invite, leave, or change it
     "marked_unread": NotRequired[bool],  # you have marked the room as unread, and your read mark has not moved since
     "mentions": NotRequired[int],  # unread messages that mention you, at most 100
     "muted": NotRequired[bool],  # a moderator has forbidden you to write
@@ -529,6 +530,7 @@ NamespaceRules = TypedDict("NamespaceRules", {
     "write_to_strangers": str,  # contacts: a new direct room needs mutual contacts
     "admin": NotRequired[bool],  # the caller is an admin of the namespace
     "allowed_words": NotRequired[list[str]],  # only for admins; words that stay although a forbidden word matches within them
+    "backend_only": NotRequired[bool],  # only the backend makes rooms, and sets names and pictures
     "forbidden_links": NotRequired[list[str]],  # only for admins; hosts with their subdomains, or * for all links
     "forbidden_words": NotRequired[list[str]],  # only for admins; * at an end matches the rest of a word
     "stream_writers": NotRequired[list[str]],  # only for admins; users who may stream in rooms with a before-send hook
@@ -702,6 +704,7 @@ RoomInfo = TypedDict("RoomInfo", {
     "before_send": NotRequired[str],  # whether the before-send hook is asked, and the outcome if it does not answer; absent = as configured on the nodes
     "hidden": NotRequired[bool],  # you have hidden the room; a direct room is hidden until its next message
     "history": NotRequired[str],  # new members read nothing from before their joining; absent = they read everything
+    "managed": NotRequired[bool],  # the app's backend governs the room: members cannot invite, leave, or change it
     "marked_unread": NotRequired[bool],  # you have marked the room as unread, and your read mark has not moved since
     "mentions": NotRequired[int],  # unread messages that mention you, at most 100
     "muted": NotRequired[bool],  # a moderator has forbidden you to write
@@ -726,6 +729,53 @@ Membership = TypedDict("Membership", {
     "room": str,  # id of the room
     "seq": int,  # number of the entry in the room
     "role": NotRequired[str],  # your role; absent after leaving
+})
+
+ManagedMember = TypedDict("ManagedMember", {
+    "user": str,  # id of the user
+    "name": NotRequired[str],  # the user's display name in all rooms; needs the scope users
+    "picture": NotRequired[str],  # address of the user's picture in all rooms; needs the scope users
+})
+
+ManagedRoom = TypedDict("ManagedRoom", {
+    "changed": bool,  # this call has created or changed the room, or changed a name or picture
+    "created": bool,  # this call has created the room
+    "created_at": int,  # when it was created, in ms since the epoch
+    "first": int,  # seq of the oldest stored entry that you can read
+    "frozen": bool,  # only owners, operators and admins write
+    "guest": str,  # what guests may do in a public room
+    "head": int,  # seq of the newest entry
+    "kind": str,  # who reads and writes: any user, members, or two users
+    "live_interval_ms": int,  # minimal time between two updates of a live value for a reader; 0 = every update
+    "members": int,  # number of members
+    "n": int,  # number of messages
+    "name": str,  # display name
+    "pinned": list[int],  # seq of each pinned message, the latest pin first
+    "room": str,  # id of the room
+    "slow_mode": int,  # minimal seconds between two messages of a member; 0 = off
+    "state": str,  # who may set state keys
+    "state_interval_ms": int,  # minimal time between two updates of a state key for a reader; 0 = every update
+    "announcement": NotRequired[Announcement],  # the newest announcement, while it is stored
+    "archived": NotRequired[bool],  # you have archived the room
+    "attributes": NotRequired[dict[str, Any]],  # JSON values by name
+    "banned": NotRequired[list[str]],  # listed users who are no members, because they are banned
+    "before_send": NotRequired[str],  # whether the before-send hook is asked, and the outcome if it does not answer; absent = as configured on the nodes
+    "hidden": NotRequired[bool],  # you have hidden the room; a direct room is hidden until its next message
+    "history": NotRequired[str],  # new members read nothing from before their joining; absent = they read everything
+    "managed": NotRequired[bool],  # the app's backend governs the room: members cannot invite, leave, or change it
+    "marked_unread": NotRequired[bool],  # you have marked the room as unread, and your read mark has not moved since
+    "mentions": NotRequired[int],  # unread messages that mention you, at most 100
+    "muted": NotRequired[bool],  # a moderator has forbidden you to write
+    "muted_until": NotRequired[int],  # end of your mute, in ms since the epoch; absent = no end
+    "notify": NotRequired[str],  # which messages notify you now; absent = all
+    "notify_default": NotRequired[str],  # which messages notify members without a choice of their own; absent = all up to 100 members, else mentions
+    "notify_own": NotRequired[str],  # your own choice of notify; absent = the default of the room
+    "notify_until": NotRequired[int],  # when notify_own ends, in ms since the epoch; absent = no end
+    "peer": NotRequired[Peer],  # the other user of a direct room
+    "pending": NotRequired[bool],  # from room.create: the invited users become members only by room.join
+    "pinned_at": NotRequired[int],  # when you pinned the room in your list, in ms since the epoch
+    "role": NotRequired[str],  # role of the member; absent for a user who is not a member
+    "visible_from": NotRequired[int],  # the first seq that you can read, if the room hides its history or you have cleared it
 })
 
 RoomsPage = TypedDict("RoomsPage", {

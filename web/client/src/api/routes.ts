@@ -106,6 +106,7 @@ export const routes: Record<keyof HttpCalls, [method: string, path: string, ...q
   'room.invite': ['POST', '/rooms/{room}/invite'],
   'room.join': ['POST', '/rooms/{room}/join'],
   'room.leave': ['POST', '/rooms/{room}/leave'],
+  'room.put': ['PUT', '/rooms/{room}'],
   'room.set': ['PATCH', '/rooms/{room}'],
   'rooms.list': ['GET', '/rooms', 'limit', 'after', 'sort', 'public', 'q', 'all', 'consistency'],
   'search': ['GET', '/search', 'q', 'room', 'desk', 'from', 'from_ts', 'until_ts', 'limit', 'cursor', 'consistency'],

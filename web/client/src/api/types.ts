@@ -833,6 +833,22 @@ export interface MqttCalls {
     }
     result: Membership
   }
+  /** Create a managed room or bring it to this state, as an admin or a service */
+  'room.put': {
+    params: {
+      /** JSON values to change; null removes one */
+      attributes?: {
+        [k: string]: any
+      }
+      /** all members, at most 100; other members are removed */
+      members?: ManagedMember[]
+      /** display name */
+      name?: string
+      /** id of the room */
+      room: string
+    }
+    result: ManagedRoom
+  }
   /** Find public rooms */
   'room.search': {
     params: {
@@ -2382,6 +2398,22 @@ export interface HttpCalls {
     }
     result: Membership
   }
+  /** Create a managed room or bring it to this state, as an admin or a service */
+  'room.put': {
+    params: {
+      /** id of the room */
+      room: string
+      /** JSON values to change; null removes one */
+      attributes?: {
+        [k: string]: any
+      }
+      /** all members, at most 100; other members are removed */
+      members?: ManagedMember[]
+      /** display name */
+      name?: string
+    }
+    result: ManagedRoom
+  }
   /** Change the settings of a room, as an owner */
   'room.set': {
     params: {
@@ -3041,6 +3073,8 @@ export interface ListedRoom {
   kind: 'public' | 'private' | 'direct'
   /** the newest message; absent if no message is stored */
   last?: LastMessage
+  /** the app's backend governs the room: members cannot invite, leave, or change it */
+  managed?: boolean
   /** you have marked the room as unread, and your read mark has not moved since */
   marked_unread?: boolean
   /** number of members */
@@ -3137,6 +3171,8 @@ export interface NamespaceRules {
   admin?: boolean
   /** only for admins; words that stay although a forbidden word matches within them */
   allowed_words?: string[]
+  /** only the backend makes rooms, and sets names and pictures */
+  backend_only?: boolean
   /** who may create public and private rooms */
   create_rooms: 'all' | 'admins'
   /** which users user.search finds; none: only admins search */
@@ -3329,6 +3365,8 @@ export interface RoomInfo {
   kind: 'public' | 'private' | 'direct'
   /** minimal time between two updates of a live value for a reader; 0 = every update */
   live_interval_ms: number
+  /** the app's backend governs the room: members cannot invite, leave, or change it */
+  managed?: boolean
   /** you have marked the room as unread, and your read mark has not moved since */
   marked_unread?: boolean
   /** number of members */
@@ -3387,6 +3425,96 @@ export interface Membership {
   room: string
   /** number of the entry in the room */
   seq: number
+}
+
+export interface ManagedMember {
+  /** the user's display name in all rooms; needs the scope users */
+  name?: string
+  /** address of the user's picture in all rooms; needs the scope users */
+  picture?: string
+  /** id of the user */
+  user: string
+}
+
+export interface ManagedRoom {
+  /** the newest announcement, while it is stored */
+  announcement?: Announcement
+  /** you have archived the room */
+  archived?: boolean
+  /** JSON values by name */
+  attributes?: {
+    [k: string]: any
+  }
+  /** listed users who are no members, because they are banned */
+  banned?: string[]
+  /** whether the before-send hook is asked, and the outcome if it does not answer; absent = as configured on the nodes */
+  before_send?: 'off' | 'open' | 'closed'
+  /** this call has created or changed the room, or changed a name or picture */
+  changed: boolean
+  /** this call has created the room */
+  created: boolean
+  /** when it was created, in ms since the epoch */
+  created_at: number
+  /** seq of the oldest stored entry that you can read */
+  first: number
+  /** only owners, operators and admins write */
+  frozen: boolean
+  /** what guests may do in a public room */
+  guest: 'none' | 'read' | 'write'
+  /** seq of the newest entry */
+  head: number
+  /** you have hidden the room; a direct room is hidden until its next message */
+  hidden?: boolean
+  /** new members read nothing from before their joining; absent = they read everything */
+  history?: 'joined'
+  /** who reads and writes: any user, members, or two users */
+  kind: 'public' | 'private' | 'direct'
+  /** minimal time between two updates of a live value for a reader; 0 = every update */
+  live_interval_ms: number
+  /** the app's backend governs the room: members cannot invite, leave, or change it */
+  managed?: boolean
+  /** you have marked the room as unread, and your read mark has not moved since */
+  marked_unread?: boolean
+  /** number of members */
+  members: number
+  /** unread messages that mention you, at most 100 */
+  mentions?: number
+  /** a moderator has forbidden you to write */
+  muted?: boolean
+  /** end of your mute, in ms since the epoch; absent = no end */
+  muted_until?: number
+  /** number of messages */
+  n: number
+  /** display name */
+  name: string
+  /** which messages notify you now; absent = all */
+  notify?: 'mentions' | 'none'
+  /** which messages notify members without a choice of their own; absent = all up to 100 members, else mentions */
+  notify_default?: 'all' | 'mentions' | 'none'
+  /** your own choice of notify; absent = the default of the room */
+  notify_own?: 'all' | 'mentions' | 'none'
+  /** when notify_own ends, in ms since the epoch; absent = no end */
+  notify_until?: number
+  /** the other user of a direct room */
+  peer?: Peer
+  /** from room.create: the invited users become members only by room.join */
+  pending?: boolean
+  /** seq of each pinned message, the latest pin first */
+  pinned: number[]
+  /** when you pinned the room in your list, in ms since the epoch */
+  pinned_at?: number
+  /** role of the member; absent for a user who is not a member */
+  role?: 'owner' | 'operator' | 'member'
+  /** id of the room */
+  room: string
+  /** minimal seconds between two messages of a member; 0 = off */
+  slow_mode: number
+  /** who may set state keys */
+  state: 'members' | 'operators'
+  /** minimal time between two updates of a state key for a reader; 0 = every update */
+  state_interval_ms: number
+  /** the first seq that you can read, if the room hides its history or you have cleared it */
+  visible_from?: number
 }
 
 export interface RoomsPage {

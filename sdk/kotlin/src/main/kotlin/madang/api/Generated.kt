@@ -288,6 +288,10 @@ object Calls {
     fun roomLeave(room: String): Call<Membership> =
         Call("room.leave", jsonOf("room" to room), serializer())
 
+    /** Create a managed room or bring it to this state, as an admin or a service */
+    fun roomPut(room: String, attributes: Map<String, JsonElement>? = null, members: List<ManagedMember>? = null, name: String? = null): Call<ManagedRoom> =
+        Call("room.put", jsonOf("room" to room, "attributes" to attributes, "members" to members, "name" to name), serializer())
+
     /** Find public rooms */
     fun roomSearch(after: String? = null, limit: Long? = null, q: String? = null): Call<RoomsPage> =
         Call("room.search", jsonOf("after" to after, "limit" to limit, "q" to q), serializer())
@@ -964,6 +968,8 @@ data class ListedRoom(
     val hidden: Boolean? = null,
     /** the newest message; absent if no message is stored */
     val last: LastMessage? = null,
+    /** the app's backend governs the room: members cannot invite, leave, or change it */
+    val managed: Boolean? = null,
     /** you have marked the room as unread, and your read mark has not moved since */
     @SerialName("marked_unread") val markedUnread: Boolean? = null,
     /** unread messages that mention you, at most 100 */
@@ -1320,6 +1326,8 @@ data class NamespaceRules(
     val admin: Boolean? = null,
     /** only for admins; words that stay although a forbidden word matches within them */
     @SerialName("allowed_words") val allowedWords: List<String>? = null,
+    /** only the backend makes rooms, and sets names and pictures */
+    @SerialName("backend_only") val backendOnly: Boolean? = null,
     /** only for admins; hosts with their subdomains, or &#42; for all links */
     @SerialName("forbidden_links") val forbiddenLinks: List<String>? = null,
     /** only for admins; &#42; at an end matches the rest of a word */
@@ -1625,6 +1633,8 @@ data class RoomInfo(
     val hidden: Boolean? = null,
     /** new members read nothing from before their joining; absent = they read everything */
     val history: String? = null,
+    /** the app's backend governs the room: members cannot invite, leave, or change it */
+    val managed: Boolean? = null,
     /** you have marked the room as unread, and your read mark has not moved since */
     @SerialName("marked_unread") val markedUnread: Boolean? = null,
     /** unread messages that mention you, at most 100 */
@@ -1669,6 +1679,96 @@ data class Membership(
     val seq: Long = 0,
     /** your role; absent after leaving */
     val role: String? = null,
+)
+
+@Serializable
+data class ManagedMember(
+    /** id of the user */
+    val user: String = "",
+    /** the user's display name in all rooms; needs the scope users */
+    val name: String? = null,
+    /** address of the user's picture in all rooms; needs the scope users */
+    val picture: String? = null,
+)
+
+@Serializable
+data class ManagedRoom(
+    /** this call has created or changed the room, or changed a name or picture */
+    val changed: Boolean = false,
+    /** this call has created the room */
+    val created: Boolean = false,
+    /** when it was created, in ms since the epoch */
+    @SerialName("created_at") val createdAt: Long = 0,
+    /** seq of the oldest stored entry that you can read */
+    val first: Long = 0,
+    /** only owners, operators and admins write */
+    val frozen: Boolean = false,
+    /** what guests may do in a public room */
+    val guest: String = "",
+    /** seq of the newest entry */
+    val head: Long = 0,
+    /** who reads and writes: any user, members, or two users */
+    val kind: String = "",
+    /** minimal time between two updates of a live value for a reader; 0 = every update */
+    @SerialName("live_interval_ms") val liveIntervalMs: Long = 0,
+    /** number of members */
+    val members: Long = 0,
+    /** number of messages */
+    val n: Long = 0,
+    /** display name */
+    val name: String = "",
+    /** seq of each pinned message, the latest pin first */
+    val pinned: List<Long> = emptyList(),
+    /** id of the room */
+    val room: String = "",
+    /** minimal seconds between two messages of a member; 0 = off */
+    @SerialName("slow_mode") val slowMode: Long = 0,
+    /** who may set state keys */
+    val state: String = "",
+    /** minimal time between two updates of a state key for a reader; 0 = every update */
+    @SerialName("state_interval_ms") val stateIntervalMs: Long = 0,
+    /** the newest announcement, while it is stored */
+    val announcement: Announcement? = null,
+    /** you have archived the room */
+    val archived: Boolean? = null,
+    /** JSON values by name */
+    val attributes: Map<String, JsonElement>? = null,
+    /** listed users who are no members, because they are banned */
+    val banned: List<String>? = null,
+    /** whether the before-send hook is asked, and the outcome if it does not answer; absent = as configured on the nodes */
+    @SerialName("before_send") val beforeSend: String? = null,
+    /** you have hidden the room; a direct room is hidden until its next message */
+    val hidden: Boolean? = null,
+    /** new members read nothing from before their joining; absent = they read everything */
+    val history: String? = null,
+    /** the app's backend governs the room: members cannot invite, leave, or change it */
+    val managed: Boolean? = null,
+    /** you have marked the room as unread, and your read mark has not moved since */
+    @SerialName("marked_unread") val markedUnread: Boolean? = null,
+    /** unread messages that mention you, at most 100 */
+    val mentions: Long? = null,
+    /** a moderator has forbidden you to write */
+    val muted: Boolean? = null,
+    /** end of your mute, in ms since the epoch; absent = no end */
+    @SerialName("muted_until") val mutedUntil: Long? = null,
+    /** which messages notify you now; absent = all */
+    val notify: String? = null,
+    /** which messages notify members without a choice of their own; absent = all up to 100 members, else mentions */
+    @SerialName("notify_default") val notifyDefault: String? = null,
+    /** your own choice of notify; absent = the default of the room */
+    @SerialName("notify_own") val notifyOwn: String? = null,
+    /** when notify_own ends, in ms since the epoch; absent = no end */
+    @SerialName("notify_until") val notifyUntil: Long? = null,
+    /** the other user of a direct room */
+    val peer: Peer? = null,
+    /** from room.create: the invited users become members only by room.join */
+    val pending: Boolean? = null,
+    /** when you pinned the room in your list, in ms since the epoch */
+    @SerialName("pinned_at") val pinnedAt: Long? = null,
+    /** role of the member; absent for a user who is not a member */
+    val role: String? = null,
+    /** the first seq that you can read, if the room hides its history or you have cleared it */
+    @SerialName("visible_from") val visibleFrom: Long? = null,
 )
 
 @Serializable
