@@ -93,6 +93,24 @@ function loader(): UserConfig {
   return part({ 'support/loader': 'support/loader/loader.ts' }, [copies('examples/shop', 'examples/shop')], { format: 'iife' })
 }
 
-const parts: Record<string, () => UserConfig> = { element, chat, panel, inbox, loader, board: () => page('board', 'examples/board', []) }
+// The screens of the npm package contain Preact and their styles, so an app's bundler needs no setting. They use the package's library.
+function screens(): UserConfig {
+  const paths = { '@madang/chat': '../index.js', '@madang/chat/cache': '../cache/index.js', '@madang/chat/display': '../display/index.js' }
+  return {
+    publicDir: false,
+    plugins: [emojiData],
+    define: { 'import.meta.url': 'location.origin' }, // no node has served this element
+    build: {
+      outDir: 'client/dist/screens',
+      target: 'es2022',
+      reportCompressedSize: false,
+      license: { fileName: 'licenses.md' },
+      lib: { entry: { embed: source('chat/embed.tsx'), element: source('chat/element.tsx') }, formats: ['es'] },
+      rolldownOptions: { external: ['mqtt', ...Object.keys(paths)], output: { paths, chunkFileNames: 'part-[name].js' } },
+    },
+  }
+}
+
+const parts: Record<string, () => UserConfig> = { screens, element, chat, panel, inbox, loader, board: () => page('board', 'examples/board', []) }
 
 export default defineConfig(({ mode }) => (parts[mode] ?? library)())

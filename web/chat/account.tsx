@@ -9,11 +9,13 @@ import { useApp, useTexts } from './context'
 import { useDialogs } from './dialog'
 import { PersonRow } from './entry'
 import { MenuItem } from '../ui/menu-item'
+import { useOffers } from './rights'
 
 export function AccountButton({ chat }: { chat: Chat }) {
   const t = useTexts()
   const { showPopup } = useOverlay()
   const me = useValue(chat, () => chat.me)
+  if (!useApp().host.shows('account')) return null
   return (
     <button
       type="button" class="me" aria-label={t.menu} title={t.menu}
@@ -44,16 +46,17 @@ function UserItems({ chat }: { chat: Chat }) {
   useChanges(chat.rules)
   const t = useTexts().accountMenu
   const show = useDialogs(chat)
-  const { session } = useApp()
+  const { host, session } = useApp()
+  const { canEditProfile, canRequestContacts } = useOffers(chat)
   return (
     <>
       <ul><PersonRow user={chat.me} /></ul>
       <hr />
-      <MenuItem icon="person" label={t.profile} run={() => show('Profile', t.profile)} />
-      <MenuItem icon="people" label={t.contacts} run={() => show('Contacts', t.contacts)} />
+      {canEditProfile && <MenuItem icon="person" label={t.profile} run={() => show('Profile', t.profile)} />}
+      {canRequestContacts && <MenuItem icon="people" label={t.contacts} run={() => show('Contacts', t.contacts)} />}
       <MenuItem icon="bell" label={t.notifications} run={() => show('Notifications', t.notifications)} />
       <MenuItem icon="lock" label={t.privacy} run={() => show('Privacy', t.privacy)} />
-      <MenuItem icon="device" label={t.devices} run={() => show('Devices', t.devices)} />
+      {host.shows('devices') && <MenuItem icon="device" label={t.devices} run={() => show('Devices', t.devices)} />}
       {!session.isHosted.value && !session.isTrial.value && <ChangePasswordItem chat={chat} />}
       {chat.rules.isAdmin && <MenuItem icon="sliders" label={t.rules} run={() => show('Rules', t.rules)} />}
       <hr />

@@ -1,6 +1,6 @@
 // The app: the list of rooms and the open room side by side, or one of them where it is narrow.
 import type { Broadcast, Chat, Notice, Room } from '@madang/chat'
-import { cut } from '@madang/chat/display'
+import { cut, isService } from '@madang/chat/display'
 import { useEffect } from 'preact/hooks'
 import { Frame } from '../ui/frame'
 import { useValue } from '../ui/live'
@@ -12,12 +12,13 @@ import { LogIn } from './login'
 import { plainLine, textOfBroadcast } from './preview'
 import { RoomView } from './room'
 import { Rooms } from './rooms'
+import { Slot } from './slot'
 import { watchUnread, type Unread } from './unread'
 
-export function App({ app, onUnread }: { app: AppState; onUnread: (counts: Unread) => void }) {
+export function App({ app, onUnread }: { app: AppState; onUnread?: (counts: Unread) => void }) {
   const chat = app.session.chat.value
   const onlyRoom = app.route.onlyRoom.value
-  useEffect(() => watchUnread(chat, onlyRoom, onUnread), [chat, onlyRoom])
+  useEffect(() => onUnread && watchUnread(chat, onlyRoom, onUnread), [chat, onlyRoom])
   return (
     <AppContext.Provider value={app}>
       <Frame ui={app.ui} chat={chat}><Screen key={chat} chat={chat} /></Frame>
@@ -59,7 +60,9 @@ function Main({ chat }: { chat: Chat }) {
       {status === 'offline' && <div class="banner" role="status">{t.offline}</div>}
       {status === 'connecting' && <div class="connecting" role="status">{t.connecting}</div>}
       {hasList && <Rooms chat={chat} />}
-      {id ? <RoomView key={id} chat={chat} room={chat.room(id)} /> : <section class="room room-none"><Mark /><p>{t.chooseRoom}</p></section>}
+      {id
+        ? <RoomView key={id} chat={chat} room={chat.room(id)} />
+        : <section class="room room-none"><Slot name="placeholder"><Mark /><p>{t.chooseRoom}</p></Slot></section>}
     </div>
   )
 }
@@ -87,7 +90,7 @@ function showNotice({ route, texts, ui }: AppState, chat: Chat, { type, room = '
   const about = (data ?? {}) as { event?: string; at?: number; name?: string; user?: string }
   const isOpen = route.openRoom.value === room
   const open = (run: () => void) => ({ label: t.open, run })
-  if (type === 'invited') toast(() => t.invitedYou(who, name()), open(() => { route.go(room) }))
+  if (type === 'invited' && !(by && isService(by))) toast(() => t.invitedYou(who, name()), open(() => { route.go(room) }))
   if (type === 'invitation') toast(() => t.invitedYou(who, about.name || room))
   if (type === 'contact' && about.event === 'requested') toast(() => t.list.askedContact(about.name || about.user || t.somebody))
   if (type === 'mentioned' && chat.room(room).notify !== 'none') {

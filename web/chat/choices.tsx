@@ -3,7 +3,7 @@ import type { Chat, Room } from '@madang/chat'
 import { useApp, useTexts, type AppState } from './context'
 import { MenuItem } from '../ui/menu-item'
 import { useRights } from './rights'
-import { titleOf } from './room-name'
+import { fullTitleOf } from './room-name'
 
 function closeIfOpen({ route }: AppState, room: Room): void {
   if (route.openRoom.value === room.id) route.go('')
@@ -24,7 +24,7 @@ export function RoomChoices({ chat, room }: { chat: Chat; room: Room }) {
 
   const t = texts.choices
   const { ask, attempt, showDialog, toast } = app.ui.overlay
-  const title = titleOf(chat, room, texts)
+  const title = fullTitleOf(chat, room, texts)
   const isPinned = room.pinnedAt !== undefined
   const chooseNotifications = async () => {
     const { Notifications } = await import('./room-notifications')

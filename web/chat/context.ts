@@ -4,6 +4,7 @@ import { computed, type ReadonlySignal } from '@preact/signals'
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
 import { Ui, type Place } from '../ui/context'
+import { Host } from './host'
 import { Notifier } from './notify'
 import type { Route } from '../ui/route'
 import { SavedRooms } from '../ui/saved-rooms'
@@ -11,6 +12,7 @@ import { Session } from '../ui/session'
 import { withPageTexts, type Texts } from './texts'
 
 export class AppState {
+  readonly host = new Host()
   readonly ui: Ui
   readonly saved: SavedRooms
   readonly session: Session

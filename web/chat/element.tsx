@@ -1,28 +1,23 @@
 // <madang-chat>: the chat app inside a page of any framework. docs/element.md describes its attributes.
 import type { Login } from '@madang/chat'
+import type { LinkTo, Part } from '@madang/chat/element'
 import { render } from 'preact'
 import { preferredLanguage } from '../ui/context'
 import type { Extensions } from '../ui/extensions'
-import base from '../ui/styles/base.css?inline'
 import { App } from './app'
 import { AppState } from './context'
 import { Route } from '../ui/route'
 import type { LoginSource } from '../ui/session'
-import box from './styles/element.css?inline'
-import styles from './styles/index.css?inline'
+import { shadowOf, watchUse } from './shadow'
 import { identityOf, subjectOf } from './token'
 import type { Unread } from './unread'
 
 const scriptNode = import.meta.url.replace(/\/lib\/[^/]*$/, '')
 
-// A content policy blocks style elements, but not a constructed sheet.
-const sheet = new CSSStyleSheet()
-sheet.replaceSync(box + base + styles)
-
 export class MadangChatElement extends HTMLElement {
-  static readonly observedAttributes = ['url', 'room', 'token', 'lang', 'save-rooms']
+  static readonly observedAttributes = ['url', 'room', 'token', 'lang', 'save-rooms', 'hide', 'picture-origins']
 
-  readonly #root = this.attachShadow({ mode: 'open' })
+  readonly #root = shadowOf(this)
   #app: AppState | undefined
   #listeners: AbortController | undefined
   #login: LoginSource | undefined
@@ -32,14 +27,15 @@ export class MadangChatElement extends HTMLElement {
   #language: string | undefined               // the attribute lang as it was last applied
   #savesRooms = false                         // the attribute save-rooms at the start of the app
   #isReading = false                          // the app waits for its saved rooms
-  #isInUse = false                            // the last click or focus was in this element
+  #linkTo: LinkTo | undefined
 
   constructor() {
     super()
-    this.#root.adoptedStyleSheets = [sheet]
-    const { login, texts, renderers, actions } = this // a value that was set before this script loaded hides its accessor
-    for (const name of ['login', 'texts', 'renderers', 'actions']) Reflect.deleteProperty(this, name)
+    new MutationObserver(() => { this.#planUpdate() }).observe(this, { childList: true })
+    const { login, linkTo, texts, renderers, actions } = this // a value that was set before this script loaded hides its accessor
+    for (const name of ['login', 'linkTo', 'texts', 'renderers', 'actions']) Reflect.deleteProperty(this, name)
     this.#login = login
+    this.#linkTo = linkTo
     this.#extensions = { texts, renderers, actions }
   }
 
@@ -58,6 +54,12 @@ export class MadangChatElement extends HTMLElement {
   get login(): LoginSource | undefined { return this.#login }
   set login(source: LoginSource | null | undefined) {
     this.#login = source ?? undefined
+    this.#planUpdate()
+  }
+
+  get linkTo(): LinkTo | undefined { return this.#linkTo }
+  set linkTo(linkTo: LinkTo | undefined) {
+    this.#linkTo = linkTo
     this.#planUpdate()
   }
 
@@ -82,17 +84,17 @@ export class MadangChatElement extends HTMLElement {
     if (this.#language !== this.lang) app.ui.language.value = this.lang || preferredLanguage()
     this.#language = this.lang
     app.ui.extensions.value = this.#extensions
+    app.ui.pictureOrigins.value = this.getAttribute('picture-origins')
+    app.route.hostLinks.value = this.#linkTo
+    app.host.configure({ hide: (this.getAttribute('hide') ?? '').split(/[\s,]+/) as Part[], slots: [...this.children].map(({ slot }) => slot) })
     this.#updateSession(app)
     render(<App app={app} onUnread={this.#reportUnread} />, this.#root)
   }
 
   #start(url: string): AppState {
     this.#listeners = new AbortController()
-    const options = { capture: true, passive: true, signal: this.#listeners.signal }
-    const note = (event: Event) => { this.#isInUse = event.composedPath().includes(this) }
-    document.addEventListener('pointerdown', note, options)
-    document.addEventListener('focusin', note, options)
-    const app = new AppState({ url, scope: `${url}:`, mayFocus: () => this.#isInUse }, new Route(`${url}/chat/`), this.#root)
+    const mayFocus = watchUse(this, this.#listeners.signal)
+    const app = new AppState({ url, scope: `${url}:`, mayFocus }, new Route(`${url}/chat/`), this.#root)
     this.#isReading = this.#savesRooms = this.hasAttribute('save-rooms')
     if (this.#savesRooms) void this.#readRooms(app)
     return app
@@ -111,7 +113,6 @@ export class MadangChatElement extends HTMLElement {
     this.#listeners?.abort()
     this.#app.session.close()
     this.#app = this.#identity = this.#language = undefined
-    this.#isInUse = false
   }
 
   // A newer token of the same user keeps the session; the library asks for it before the old one ends.

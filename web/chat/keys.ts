@@ -5,7 +5,7 @@ import { sectionsOf } from './sections'
 
 function isTypingOutsideField({ key, target, ctrlKey, metaKey, altKey }: KeyboardEvent): boolean {
   return key.length === 1 && key !== ' ' && !ctrlKey && !metaKey && !altKey
-    && !(target as Element).closest('input, textarea, select, .popup, dialog')
+    && !(target as Element).closest('input, textarea, select, [contenteditable], .popup, dialog')
 }
 
 // listenToKeys sends typed letters to the composer, and changes the room at Alt with an arrow. It returns a function that stops.

@@ -1,15 +1,16 @@
 // The button "+" above the list of rooms.
 import type { Chat } from '@madang/chat'
 import { IconButton } from '../ui/icons'
-import { useChanges } from '../ui/live'
 import { useApp, useTexts } from './context'
 import { useDialogs } from './dialog'
 import { MenuItem } from '../ui/menu-item'
 import { useIsOlderNode } from './older-node'
+import { useOffers } from './rights'
 
 export function NewButton({ chat }: { chat: Chat }) {
   const t = useTexts()
   const { showPopup } = useApp().ui.overlay
+  if (!useOffers(chat).canStartDirect) return null
   const open = (event: MouseEvent) => {
     chat.rules.reload().catch(() => undefined) // rules have no topic; without an answer the last ones apply
     showPopup(event.currentTarget as Element, t.list.newChat, () => <NewMenu chat={chat} />)
@@ -18,12 +19,11 @@ export function NewButton({ chat }: { chat: Chat }) {
 }
 
 function NewMenu({ chat }: { chat: Chat }) {
-  useChanges(chat.rules)
   const t = useTexts()
   const { route } = useApp()
   const show = useDialogs(chat)
   const isOlderNode = useIsOlderNode(chat)
-  const mayCreate = chat.rules.values.createRooms === 'all' || chat.rules.isAdmin
+  const mayCreate = useOffers(chat).canCreateRooms
     return (
     <div class="menu">
       <MenuItem icon="bubble" label={t.list.newDirect} run={() => show('NewDirect', t.list.newDirect)} />

@@ -4,6 +4,7 @@ import type { Chat, PushChoices, PushOptions, Room } from '@madang/chat'
 import { effect, signal, type ReadonlySignal } from '@preact/signals'
 import { keep, kept } from '../ui/memory'
 import { lastLine } from './preview'
+import { fullTitleOf } from './room-name'
 import type { Route } from '../ui/route'
 import type { Texts } from './texts'
 
@@ -82,12 +83,14 @@ export class Notifier {
     keep('notify', isOn ? 'yes' : null)
   }
 
-  private show(chat: Chat, { id, name, last }: Room, text: string): void {
+  private show(chat: Chat, room: Room, text: string): void {
+    const { id, last } = room
     const { state, choices } = chat.push
     if (state === 'on' || !this.isOn(chat) || isSilent(choices) || !document.hidden || !this.route.canOpen(id)) return
     const { content = 'text' } = choices
     const t = this.texts.value
-    const sender = content === 'sender' && last && last.from.name !== name ? t.said(last.from.name, t.notifyGeneral) : t.notifyGeneral
+    const name = fullTitleOf(chat, room, t)
+    const sender = content === 'sender' && last && last.from.id !== room.peer?.id ? t.said(last.from.name, t.notifyGeneral) : t.notifyGeneral
     new Notification(content === 'none' ? 'Madang' : name, { body: content === 'text' ? text : sender, tag: id }).onclick = () => {
       window.focus()
       this.route.go(id)

@@ -5,6 +5,7 @@ import { useChanges } from '../ui/live'
 import { useApp, useTexts, type AppState } from './context'
 import { MenuItem } from '../ui/menu-item'
 import { handleOf, usePresence } from './person'
+import { useOffers } from './rights'
 
 // showProfile opens the card beside the element that was pressed.
 export function showProfile({ ui }: AppState, chat: Chat, user: User, anchor: Element): void {
@@ -18,7 +19,9 @@ export function ProfileCard({ chat, user }: { chat: Chat; user: User }) {
   const person = isGuest ? null : chat.user(user.id)
   const presence = usePresence(person)
   const isMe = user.id === chat.me.id
-  const direct = isGuest ? '' : chat.direct(user.id).id
+  const { canStartDirect } = useOffers(chat)
+  const room = isGuest ? undefined : chat.direct(user.id)
+  const direct = room && (canStartDirect || room.role) ? room.id : ''
   return (
     <div class="menu">
       <div class="card">
@@ -41,6 +44,7 @@ export function PersonChoices({ chat, user }: { chat: Chat; user: User }) {
   useChanges(blocks)
   const { ask } = useApp().ui.overlay
   const t = useTexts().card
+  const { canRequestContacts } = useOffers(chat)
   if (blocks.items.some(({ id }) => id === user.id)) return <MenuItem icon="block" label={t.unblock} run={() => blocks.remove(user.id)} />
 
   const status = contacts.items.find(contact => contact.user.id === user.id)?.status
@@ -49,9 +53,9 @@ export function PersonChoices({ chat, user }: { chat: Chat; user: User }) {
   }
   return (
     <>
-      {status === 'mutual' || status === 'pending'
+      {canRequestContacts && (status === 'mutual' || status === 'pending'
         ? <MenuItem icon="person" label={status === 'mutual' ? t.removeContact : t.cancelRequest} run={() => contacts.remove(user.id)} />
-        : <MenuItem icon="addPerson" label={status ? t.acceptContact : t.addContact} run={() => contacts.add(user.id)} />}
+        : <MenuItem icon="addPerson" label={status ? t.acceptContact : t.addContact} run={() => contacts.add(user.id)} />)}
       <MenuItem icon="block" label={t.block} run={block} isDanger />
     </>
   )

@@ -1,10 +1,28 @@
 import type { Chat, Room } from '@madang/chat'
-import { rightsOf, type Rights } from '@madang/chat/display'
+import { accountRightsOf, rightsOf, type AccountRights, type Rights } from '@madang/chat/display'
 import { useChanges } from '../ui/live'
+import { useApp } from './context'
 
 // useRights follows the user's rights in a room. An older node has no threads, no choices for a room, and no lists of banned or muted users.
 export function useRights(chat: Chat, room: Room): Rights & { isOlderNode: boolean } {
   useChanges(room)
   useChanges(chat.rules)
   return { ...rightsOf(room, chat.rules), isOlderNode: chat.rules.problem?.code === 'unsupported' }
+}
+
+// useOffers returns what the app offers outside of rooms: what the node allows, and the embedding page has not hidden.
+// An embedded app offers nothing while the rules load, since their defaults seldom apply there.
+export function useOffers(chat: Chat): Omit<AccountRights, 'canDeleteAccount'> {
+  const { host, session } = useApp()
+  const rules = session.isGuest.value ? null : chat.rules
+  useChanges(rules)
+  const rights = rules && !(session.isHosted.value && rules.status === 'loading') ? accountRightsOf(rules) : undefined
+  const hasNewRooms = host.shows('new-rooms')
+  return {
+    canStartDirect: hasNewRooms && !!rights?.canStartDirect,
+    canCreateRooms: hasNewRooms && !!rights?.canCreateRooms,
+    canFindUsers: hasNewRooms && !!rights?.canFindUsers,
+    canRequestContacts: host.shows('contacts') && !!rights?.canRequestContacts,
+    canEditProfile: host.shows('profile') && !!rights?.canEditProfile,
+  }
 }

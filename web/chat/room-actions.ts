@@ -1,6 +1,7 @@
 // The actions of the rows in a room's timeline and threads.
 import type { Chat, Room } from '@madang/chat'
-import type { Signal } from '@preact/signals'
+import { useComputed, type Signal } from '@preact/signals'
+import { h } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { Intent } from '../ui/composer'
 import { useValue } from '../ui/live'
@@ -11,13 +12,15 @@ import type { Panel } from './panel-frame'
 import { showProfile } from './profile-card'
 import { showReport } from './report-opening'
 import { useRights } from './rights'
+import { MessageSlot } from './slot'
 
 export function useActions(chat: Chat, room: Room, intent: Signal<Intent | null>, panel: Signal<Panel | null>): Actions {
   const app = useApp()
-  const { route, ui } = app
+  const { host, route, ui } = app
   const me = useValue(chat, c => c?.me.id) ?? ''
   const isGuest = app.session.isGuest.value
   const { canModerate, isOlderNode } = useRights(chat, room)
+  const hasLinks = useComputed(() => route.hasLinks).value
   return useMemo<Actions>(() => ({
     ui, chat, room, me, isGuest, canModerate,
     jump: seq => { route.goToMessage(room.id, seq) },
@@ -25,9 +28,10 @@ export function useActions(chat: Chat, room: Room, intent: Signal<Intent | null>
     edit: message => { intent.value = { kind: 'edit', message } },
     pin: ({ seq = 0 }, on) => { void ui.overlay.attempt(() => room.moderation.pin(seq, on)) },
     showUser: (user, anchor) => { showProfile(app, chat, user, anchor) },
-    linkTo: ({ seq = 0 }) => route.linkToMessage(room.id, seq),
+    linkTo: hasLinks ? ({ seq = 0 }) => route.linkToMessage(room.id, seq) : undefined,
+    drawOwn: (message, children) => host.draws(message) ? h(MessageSlot, { message, children }) : undefined,
     openThread: isOlderNode ? undefined : seq => { panel.value = { kind: 'thread', seq } },
     report: isOlderNode || isGuest ? undefined : message => showReport(app, chat, room, message),
     markUnread: isOlderNode ? undefined : () => markUnread(app, room),
-  }), [room, me, isGuest, canModerate, isOlderNode])
+  }), [room, me, isGuest, canModerate, isOlderNode, hasLinks])
 }

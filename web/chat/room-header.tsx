@@ -1,5 +1,6 @@
 // The header of the open room: name, topic, presence and menu.
 import type { Chat, Room } from '@madang/chat'
+import { headingOf } from '@madang/chat/display'
 import type { Signal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
 import { useFileLimits } from '../ui/files/hooks'
@@ -52,7 +53,7 @@ export function Header({ chat, room, panel }: Props) {
     <header class="bar">
       {!route.onlyRoom.value && <IconButton icon="back" class="only-phone" label={t.back} onClick={() => { route.go('') }} />}
       <Title chat={chat} room={room} />
-      {!room.role && !room.peer && !isGuest && isOnline && (
+      {!room.role && !room.peer && !room.managed && !isGuest && isOnline && (
         <button type="button" class="button button-main" onClick={() => { void overlay.attempt(() => room.join()) }}>{t.join}</button>
       )}
       {!isOlderNode && <IconButton icon="thread" class="only-wide" label={t.threads} expanded={shown === 'threads'} onClick={toggle('threads')} />}
@@ -69,14 +70,14 @@ function Title({ chat, room }: { chat: Chat; room: Room }) {
   const peer = usePeer(chat, room)
   const presence = usePresence(peer)
   const { kind, typing } = room
-  const about = room.peer ? presence : describeGroup(room, t)
+  const about = room.peer ? [headingOf(room).subject, presence].filter(Boolean).join(' · ') : describeGroup(room, t)
   return (
     <>
       <RoomPicture chat={chat} room={room} online={peer?.online ?? false} small />
       <div class="bar-title">
         <div class="bar-name">
           <h1>{titleOf(chat, room, t)}</h1>
-          {kind && kind !== 'direct' && (
+          {kind && kind !== 'direct' && !room.managed && (
             <span role="img" aria-label={t.roomKind[kind]} title={t.roomKind[kind]}><Icon name={kind === 'public' ? 'globe' : 'lock'} /></span>
           )}
           {room.notify === 'none' && <span role="img" aria-label={t.isSilent} title={t.isSilent}><Icon name="bellOff" /></span>}

@@ -1,5 +1,6 @@
 // The name and picture of a room. The user's room with themselves has its own.
 import type { Chat, Room } from '@madang/chat'
+import { headingOf } from '@madang/chat/display'
 import { pictureOf, RoomAvatar } from '../ui/avatar'
 import { Icon } from '../ui/icons'
 import { useChanges } from '../ui/live'
@@ -7,12 +8,15 @@ import type { Texts } from './texts'
 
 export const isSavedMessages = (chat: Chat, room: Room): boolean => room.peer?.id === chat.me.id
 
-export const titleOf = (chat: Chat, room: Room, t: Texts): string => isSavedMessages(chat, room) ? t.savedMessages : room.name
+export const titleOf = (chat: Chat, room: Room, t: Texts): string => isSavedMessages(chat, room) ? t.savedMessages : headingOf(room).title
+
+// fullTitleOf adds the name of a managed room to that of its peer, for places with one line.
+export const fullTitleOf = (chat: Chat, room: Room, t: Texts): string => [titleOf(chat, room, t), headingOf(room).subject].filter(Boolean).join(' · ')
 
 export function RoomPicture({ chat, room, online = false, small = false }: { chat: Chat; room: Room; online?: boolean; small?: boolean }) {
   useChanges(room)
   if (isSavedMessages(chat, room)) return <span class={`avatar colour-1${small ? ' avatar-small' : ''}`}><Icon name="bookmark" /></span>
-  return <RoomAvatar key={[room.name, pictureOf(room), room.peer?.avatar].join()} room={room} online={online} small={small} />
+  return <RoomAvatar key={[room.name, pictureOf(room), room.peer?.name, room.peer?.avatar].join()} room={room} online={online} small={small} />
 }
 
 export function topicOf(room: Room): string {

@@ -21,7 +21,7 @@ export interface Opening extends Progress {
 // useOpening asks for the timeline at once, so that the request goes out with the first packets of a connection.
 // The read marks come with the list of rooms, and may then move the timeline. The caller must render at each change of the room.
 export function useOpening(chat: Chat, room: Room): Opening {
-  const { target } = useApp().route
+  const { route: { target }, session } = useApp()
   const state = useSignal<Progress>({ line: 0, isLoaded: false })
   const tries = useSignal(0)
   const retry = () => { tries.value++ }
@@ -29,6 +29,7 @@ export function useOpening(chat: Chat, room: Room): Opening {
   useEffect(() => {
     const left = new AbortController()
     const { timeline } = room
+    const hold = session.isBorrowed ? timeline.hold() : undefined // other parts of the page may show the same room
     const wanted = target.peek()?.room === room.id ? target.peek()?.seq : undefined
     const findStart = () => wanted ?? (chat.status === 'online' && room.unread > mostUnreadAtEnd ? room.readUntil : undefined)
     const begin = (start: number | undefined) => {
@@ -44,7 +45,7 @@ export function useOpening(chat: Chat, room: Room): Opening {
         if (room.markedUnread) room.markRead(room.readUntil) // the feed moves no mark while the flag is set
         return start
       })
-      const opened = timeline.open(guess)
+      const opened = hold && guess === undefined ? hold.opened : timeline.open(guess)
       await Promise.allSettled([listed, opened])
       const [start] = await Promise.all([listed, opened])
       left.signal.throwIfAborted()
@@ -55,7 +56,8 @@ export function useOpening(chat: Chat, room: Room): Opening {
     open().then(() => { finish() }, finish)
     return () => {
       left.abort()
-      timeline.close()
+      if (hold) hold.release()
+      else timeline.close()
     }
   }, [room, tries.value])
 

@@ -1,5 +1,6 @@
 // One row in the list of rooms, and its menu.
 import type { Chat, Room } from '@madang/chat'
+import { headingOf } from '@madang/chat/display'
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { Icon, IconButton, type IconName } from '../ui/icons'
@@ -9,7 +10,7 @@ import { shortTime } from '../ui/time'
 import { RoomChoices } from './choices'
 import { useApp, useTexts } from './context'
 import { lastLine } from './preview'
-import { RoomPicture, titleOf } from './room-name'
+import { fullTitleOf, RoomPicture, titleOf } from './room-name'
 
 // hasMenu is false on an older node, which does not store the choices.
 export function RoomRow({ chat, room, hasMenu }: { chat: Chat; room: Room; hasMenu: boolean }) {
@@ -17,7 +18,8 @@ export function RoomRow({ chat, room, hasMenu }: { chat: Chat; room: Room; hasMe
   const t = useTexts()
   const { route, ui } = useApp()
   const item = useRef<HTMLLIElement>(null)
-  const title = titleOf(chat, room, t)
+  const title = fullTitleOf(chat, room, t)
+  const { subject } = headingOf(room)
   const open = (event: MouseEvent) => {
     if (event.ctrlKey || event.metaKey || event.shiftKey) return // the browser opens another tab
     event.preventDefault()
@@ -42,12 +44,13 @@ export function RoomRow({ chat, room, hasMenu }: { chat: Chat; room: Room; hasMe
       >
         <RoomPicture chat={chat} room={room} />
         <span class="room-row-title">
-          <span class="room-row-name">{title}</span>
-          {room.kind === 'private' && <Sign icon="lock" label={t.list.isPrivate} />}
+          <span class="room-row-name">{titleOf(chat, room, t)}</span>
+          {room.kind === 'private' && !room.managed && <Sign icon="lock" label={t.list.isPrivate} />}
           {room.kind === 'public' && <Sign icon="globe" label={t.list.isPublic} />}
           {isMuted(room) && <Sign icon="bellOff" label={t.list.isMuted} />}
           {room.last && <span class="room-row-time">{shortTime(room.last.at, t)}</span>}
         </span>
+        {subject && <span class="room-row-subject">{subject}</span>}
         <span class="room-row-line">
           <span class="room-row-last"><Preview room={room} me={chat.me.id} /></span>
           <Counts room={room} />

@@ -15,12 +15,13 @@ import { Pins } from './pins'
 import { useActions } from './room-actions'
 import { Foot } from './room-foot'
 import { Header } from './room-header'
-import { isSavedMessages, titleOf } from './room-name'
+import { fullTitleOf, isSavedMessages } from './room-name'
 import { useOpening, useTarget, type Opening } from './room-opening'
 import { SidePanel } from './side-panel'
+import { Slot } from './slot'
 
 export function RoomView({ chat, room }: { chat: Chat; room: Room }) {
-  const { route, session } = useApp()
+  const { host, route, session } = useApp()
   const me = useValue(chat, c => c?.me.id) ?? ''
   const isOffline = useValue(chat, c => c?.status === 'offline')
   useChanges(room)
@@ -41,11 +42,15 @@ export function RoomView({ chat, room }: { chat: Chat; room: Room }) {
   useEffect(() => { if (sent.peek() > 0 && room.timeline.hasNewer) sent.value++ }, [opening.isLoaded])
 
   if (opening.problem) return <Unavailable chat={chat} opening={opening} />
-  const hasFeed = room.timeline.messages.length > 0 && (opening.isLoaded || isOffline || opening.hasPreview)
+  const { messages, hasOlder, hasNewer } = room.timeline
+  const hasOnlyEvents = !hasOlder && !hasNewer && messages.every(({ event }) => event && event.type !== 'announced')
+  const isEmpty = messages.length === 0 || (hasOnlyEvents && host.fills('empty'))
+  const hasFeed = !isEmpty && (opening.isLoaded || isOffline || opening.hasPreview)
   return (
     <>
-      <section ref={section} class="room" aria-label={titleOf(chat, room, t)}>
+      <section ref={section} class="room" aria-label={fullTitleOf(chat, room, t)}>
         <Header chat={chat} room={room} panel={panel} />
+        {host.fills('header') && <div class="host-header"><Slot name="header" room={room.id} /></div>}
         {me && <AnnouncementBar chat={chat} room={room} />}
         <Pins chat={chat} room={room} jump={seq => { actions.jump(seq) }} />
         {hasFeed
@@ -66,7 +71,7 @@ function Empty({ chat, room, isLoaded }: { chat: Chat; room: Room; isLoaded: boo
   const isOffline = useValue(chat, c => c?.status === 'offline')
   if (!isLoaded) return <div class="nothing"><p role="status">{isOffline ? t.loadsWhenOnline : t.loading}</p></div>
   const invitation = isSavedMessages(chat, room) ? t.emptySaved : t.emptyWrite
-  return <div class="nothing"><p>{session.isGuest.value ? t.empty : invitation}</p></div>
+  return <div class="nothing"><Slot name="empty" room={room.id}><p>{session.isGuest.value ? t.empty : invitation}</p></Slot></div>
 }
 
 function Unavailable({ chat, opening }: { chat: Chat; opening: Opening }) {

@@ -14,12 +14,15 @@ import { ContactRequests, Invitations } from './requests'
 import { Badge, RoomRow } from './room-row'
 import { useIsOlderNode } from './older-node'
 import { SearchField } from '../ui/search-field'
+import { useOffers } from './rights'
 import { sectionsOf } from './sections'
+import { Slot } from './slot'
 
 export function Rooms({ chat }: { chat: Chat }) {
   const t = useTexts()
   const words = useSignal('')
   const isGuest = useApp().session.isGuest.value
+  const { canFindUsers } = useOffers(chat)
   const clear = () => { words.value = '' }
   return (
     <section class="rooms" aria-label={t.rooms}>
@@ -28,7 +31,7 @@ export function Rooms({ chat }: { chat: Chat }) {
         <h1>{t.rooms}</h1>
         {!isGuest && <NewButton chat={chat} />}
       </header>
-      <SearchField label={isGuest ? t.list.searchRooms : t.searchFor} words={words} t={t} />
+      <SearchField label={isGuest ? t.list.searchRooms : canFindUsers ? t.searchFor : t.list.searchOwn} words={words} t={t} />
       {isGuest || words.value.trim() ? <Found chat={chat} words={words.value.trim()} done={clear} /> : <OwnRooms chat={chat} />}
     </section>
   )
@@ -55,6 +58,7 @@ function Found(props: { chat: Chat; words: string; done: () => void }) {
 function OwnRooms({ chat }: { chat: Chat }) {
   useChanges(chat)
   const t = useTexts()
+  const { host } = useApp()
   const hasMenu = !useIsOlderNode(chat)
   const isArchiveOpen = useSignal(false)
   const { active, archived } = sectionsOf(chat)
@@ -67,7 +71,7 @@ function OwnRooms({ chat }: { chat: Chat }) {
     <nav class="list own-rooms" aria-label={t.rooms}>
       <NotifyOffer chat={chat} />
       <Invitations chat={chat} />
-      <ContactRequests chat={chat} />
+      {host.shows('contacts') && <ContactRequests chat={chat} />}
       <BroadcastRow chat={chat} />
       {active.length > 0 ? <ul>{rows(active)}</ul> : archived.length === 0 && <NoRooms chat={chat} />}
       {archived.length > 0 && (
@@ -88,11 +92,16 @@ function OwnRooms({ chat }: { chat: Chat }) {
 function NoRooms({ chat }: { chat: Chat }) {
   const t = useTexts()
   const show = useDialogs(chat)
+  const { canStartDirect } = useOffers(chat)
   return (
     <div class="nothing">
-      <p>{t.noRooms}</p>
-      <button type="button" class="button button-main" onClick={() => { void show('NewDirect', t.list.newDirect) }}>{t.list.newDirect}</button>
-      <button type="button" class="button" onClick={() => { void show('Browse', t.findRooms) }}>{t.findRooms}</button>
+      <Slot name="no-rooms">
+        <p>{canStartDirect ? t.noRooms : t.list.noRoomsYet}</p>
+        {canStartDirect && <>
+          <button type="button" class="button button-main" onClick={() => { void show('NewDirect', t.list.newDirect) }}>{t.list.newDirect}</button>
+          <button type="button" class="button" onClick={() => { void show('Browse', t.findRooms) }}>{t.findRooms}</button>
+        </>}
+      </Slot>
     </div>
   )
 }

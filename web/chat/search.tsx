@@ -13,7 +13,8 @@ import { Excerpt } from './excerpt'
 import { isEmpty, LoadState } from './loading'
 import { fold, Marked } from './marked'
 import { handleOf } from './person'
-import { RoomPicture, titleOf } from './room-name'
+import { useOffers } from './rights'
+import { fullTitleOf, RoomPicture } from './room-name'
 import { useSettled } from './settled'
 
 interface Props { chat: Chat; words: string; done: () => void }
@@ -23,12 +24,12 @@ const many = 20 // results that "Show more" adds
 
 export function SearchResults({ chat, words: typed, done }: Props) {
   useChanges(chat)
-  useChanges(chat.rules)
   const t = useTexts()
-  const { route } = useApp()
+  const { host, route } = useApp()
   const words = useSettled(typed)
-  const mayFindPeople = chat.rules.values.findUsers !== 'none' || chat.rules.isAdmin
-  const rooms = useMemo(() => chat.findRooms(words), [chat, words])
+  const mayFindPeople = useOffers(chat).canFindUsers
+  const mayFindRooms = host.shows('new-rooms')
+  const rooms = useMemo(() => mayFindRooms ? chat.findRooms(words) : null, [chat, words, mayFindRooms])
   const people = useMemo(() => mayFindPeople ? chat.findUsers(words) : null, [chat, words, mayFindPeople])
   const messages = useMemo(() => chat.findMessages(words), [chat, words])
   useChanges(rooms)
@@ -39,9 +40,9 @@ export function SearchResults({ chat, words: typed, done }: Props) {
     done()
     route.go(room)
   }
-  const own = chat.rooms.filter(room => fold(titleOf(chat, room, t)).includes(fold(typed)))
+  const own = chat.rooms.filter(room => fold(fullTitleOf(chat, room, t)).includes(fold(typed)))
   const isListed = (id: string) => own.some(room => room.id === id)
-  const lists = people ? [rooms, people, messages] : [rooms, messages]
+  const lists = [rooms, people, messages].filter(list => list !== null)
   const unready = lists.find(list => list.status === 'loading') ?? lists.find(list => list.problem)
   return (
     <>
@@ -51,9 +52,11 @@ export function SearchResults({ chat, words: typed, done }: Props) {
           <ul>{own.map(room => <OwnRoom key={room.id} chat={chat} room={room} words={typed} open={open(room.id)} />)}</ul>
         </section>
       )}
-      <Section key={`rooms ${words}`} title={t.publicRooms} list={rooms} first={few} isShown={room => !isListed(room.id)}>
-        {room => <PublicRoom key={room.id} room={room} words={words} open={open(room.id)} />}
-      </Section>
+      {rooms && (
+        <Section key={`rooms ${words}`} title={t.publicRooms} list={rooms} first={few} isShown={room => !isListed(room.id)}>
+          {room => <PublicRoom key={room.id} room={room} words={words} open={open(room.id)} />}
+        </Section>
+      )}
       {people && (
         <Section key={`people ${words}`} title={t.people} list={people} first={few} isShown={user => !isListed(chat.direct(user.id).id)}>
           {user => (
@@ -124,7 +127,7 @@ function OwnRoom({ chat, room, words, open }: { chat: Chat; room: Room; words: s
   const t = useTexts()
   return (
     <Result
-      open={open} picture={<RoomPicture chat={chat} room={room} />} title={<Marked text={titleOf(chat, room, t)} words={words} isName />}
+      open={open} picture={<RoomPicture chat={chat} room={room} />} title={<Marked text={fullTitleOf(chat, room, t)} words={words} isName />}
       text={room.hidden ? t.list.isHidden : room.archived ? t.list.archived : !room.peer && t.members(room.members ?? 0)}
       action={room.hidden && <Action label={t.list.unhide} run={() => room.arrange({ hidden: false })} />}
     />
@@ -153,7 +156,7 @@ function FoundMessage({ chat, message, words, done }: Props & { message: Message
   }
   return (
     <Result
-      open={open} picture={<RoomPicture chat={chat} room={room} />} title={titleOf(chat, room, t)} at={message.at}
+      open={open} picture={<RoomPicture chat={chat} room={room} />} title={fullTitleOf(chat, room, t)} at={message.at}
       text={<Excerpt message={message} words={words}><b>{writer}:</b> </Excerpt>}
     />
   )

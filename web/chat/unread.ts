@@ -1,5 +1,6 @@
 // The unread counts that the app reports to the page's title or to the host of an element.
 import type { Chat } from '@madang/chat'
+import { badgeOf } from '@madang/chat/display'
 
 // badge respects the user's choices for each room; the other counts do not.
 export interface Unread { badge: number; unread: number; rooms: Record<string, number> }
@@ -7,9 +8,8 @@ export interface Unread { badge: number; unread: number; rooms: Record<string, n
 function count(chat: Chat | null, onlyRoom: string): Unread {
   if (!chat || chat.status === 'logged-out') return { badge: 0, unread: 0, rooms: {} }
   const rooms = chat.rooms.filter(room => room.unread > 0 && (!onlyRoom || room.id === onlyRoom))
-  const hidden = chat.rooms.reduce((sum, room) => sum + (room.hidden ? room.badge : 0), 0) // the list has no row to read them
   return {
-    badge: onlyRoom ? chat.room(onlyRoom).badge : Math.max(0, chat.badge - hidden),
+    badge: onlyRoom ? chat.room(onlyRoom).badge : badgeOf(chat),
     unread: onlyRoom ? rooms[0]?.unread ?? 0 : chat.unread,
     rooms: Object.fromEntries(rooms.map(room => [room.id, room.unread])),
   }

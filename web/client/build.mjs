@@ -1,4 +1,4 @@
-// Compiles src into dist, before npm packs it. In a fresh clone it first installs the tools that the lock file names.
+// Compiles src into dist and bundles the screens, before npm packs them. In a fresh clone it first installs the tools that the lock file names.
 import { execSync } from 'node:child_process'
 import { existsSync, rmSync } from 'node:fs'
 
@@ -12,3 +12,4 @@ if (!existsSync(new URL('node_modules/typescript', web))) {
 }
 rmSync(new URL('client/dist', web), { recursive: true, force: true })
 run('node node_modules/typescript/bin/tsc -p client --noCheck') // npm run check has the type check
+run('node node_modules/vite/bin/vite.js build --mode screens --logLevel warn')

@@ -1,6 +1,6 @@
 // What a message says, as plain text.
 import type { Message, User } from '@madang/chat'
-import { cut, isDeletedUser, textOfData } from '@madang/chat/display'
+import { cut, isDeletedUser, isService, textOfData } from '@madang/chat/display'
 import { labelOf } from './files/kinds'
 import type { Texts } from './texts'
 
@@ -14,7 +14,10 @@ export function textOf(message: Message, t: Texts): string {
 // summaryOf also has words for files without a caption.
 export const summaryOf = (message: Message, t: Texts): string => textOf(message, t) || (message.files.length > 0 ? labelOf(message.files, t) : '')
 
-export const nameOf = (user: User, t: Texts): string => isDeletedUser(user) ? t.deletedUser : user.name
+export function nameOf(user: User, t: Texts): string {
+  if (isDeletedUser(user)) return t.deletedUser
+  return isService(user) ? user.name.replace(/^svc~/, '') : user.name
+}
 
 // previewOf returns the start of a message, for places that show one line of it.
 export const previewOf = (message: Message, t: Texts): string => cut(summaryOf(message, t), 300)

@@ -3,7 +3,7 @@ import type { Feed as View, Message, Thread } from '@madang/chat'
 import { isSameDay, rowsOf, sharesName, sharesTime, type FeedRows } from '@madang/chat/display'
 import type { Signal } from '@preact/signals'
 import { Component, createRef, type ComponentChildren } from 'preact'
-import { focusedNear } from './focus'
+import { focusedNear, targetIn } from './focus'
 import { IconButton } from './icons'
 import { onLongPress } from './long-press'
 import { Row } from './message'
@@ -250,7 +250,7 @@ this.loading = false
   }
 
   private readonly activate = (event: Event): void => {
-    const target = event.target as Element
+    const target = targetIn(event)
     const row = target.closest<HTMLElement>('article')
     // The focus returns to a link when its thread closes. Only keyboard users need the tools then.
     const isThreadLink = event.type !== 'pointerover' && target.closest('.thread-summary, .thread-origin') && !target.matches(':focus-visible')

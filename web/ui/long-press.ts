@@ -1,4 +1,6 @@
 // Detects a finger that rests on an element. Safari on iOS sends no contextmenu event for that.
+import { targetIn } from './focus'
+
 const holdTime = 450 // ms
 const slack = 10     // pixels that the finger may move
 
@@ -19,7 +21,7 @@ export function onLongPress(area: HTMLElement, selector: string, pressed: (eleme
     cancel()
     hasFired = false
     const target = event.target as Element
-    const element = target.closest(selector)
+    const element = targetIn(event).closest(selector)
     const link = target.closest('a')
     if (event.pointerType !== 'touch' || !element || (link && link !== element)) return // a link inside it keeps the browser's menu
     start = event

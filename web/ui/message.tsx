@@ -1,5 +1,6 @@
 // One row of the feed: a message with its reactions, receipts and tools, or an event.
 import type { Message } from '@madang/chat'
+import { isService } from '@madang/chat/display'
 import { Component, type ComponentChildren } from 'preact'
 import { Boundary } from './boundary'
 import { isOnlyEmoji, nameOf, textOf } from './content'
@@ -32,7 +33,8 @@ export class Row extends Component<RowProps> {
         const { message, actions, run } = props
     const t = actions.ui.texts.value
     const isOwn = !run && message.from.id === actions.me
-    const kind = ['row', run && 'row-event', isOwn && 'row-own', props.continues && 'row-continues', props.marked && 'row-marked']
+    const isBackend = !run && !actions.isPlain && isService(message.from)
+    const kind = ['row', run && 'row-event', isOwn && 'row-own', isBackend && 'row-service', props.continues && 'row-continues', props.marked && 'row-marked']
     return (
       <article
         class={kind.filter(Boolean).join(' ')} data-key={message.key} data-seq={(run?.at(-1) ?? message).seq}
@@ -103,14 +105,15 @@ function Bubble({ message, quoted, root, actions, view, inThread }: RowProps) {
   const isPlain = replyTo === undefined && (inThread || thread === undefined)
   const { renderers } = actions.ui.extensions.value
   const renderer = !deleted && renderers && Object.hasOwn(renderers, message.type) && renderers[message.type]
-  const isBig = !deleted && !renderer && isPlain && files.length === 0 && isOnlyEmoji(text)
+  const formatted = <Formatted text={text} hasMentions={message.mentions.length > 0} isGrowing={message.stream === 'open'} />
+  const own = renderer ? <Rendered message={message} renderer={renderer}>{formatted}</Rendered> : !deleted && actions.drawOwn?.(message, formatted)
+  const isBig = !deleted && !own && isPlain && files.length === 0 && isOnlyEmoji(text)
   const album = files.filter(isVisual)
   const width = album.length > 0 ? `${widthOf(album, text !== '' || !isPlain || album.length < files.length)}px` : undefined
   const kind = ['bubble', deleted && 'bubble-deleted', isBig && 'bubble-emoji', width && 'bubble-album']
-  const formatted = <Formatted text={text} hasMentions={message.mentions.length > 0} isGrowing={message.stream === 'open'} />
   const content = (
     <>
-      {renderer ? <Rendered message={message} renderer={renderer}>{formatted}</Rendered> : formatted}
+      {own || formatted}
       {message.stream && <StreamState message={message} quoted={quoted} actions={actions} />}
       {message.edited && !deleted && <span class="edited">{t.edited}</span>}
     </>
@@ -120,7 +123,7 @@ function Bubble({ message, quoted, root, actions, view, inThread }: RowProps) {
       {thread !== undefined && !inThread && !deleted && <ThreadOrigin seq={thread} root={root} actions={actions} />}
       {replyTo !== undefined && !deleted && <Quote seq={replyTo} quoted={quoted} actions={actions} />}
       {files.length > 0 && <Attached room={actions.room} view={view} message={message} />}
-      {files.length > 0 ? (text || renderer) && <div>{content}</div> : content}
+      {files.length > 0 ? (text || own) && <div>{content}</div> : content}
       {inThread && message.meta?.['in_room'] === true && <span class="also-sent">{t.threadLink.alsoSent}</span>}
     </div>
   )

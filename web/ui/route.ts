@@ -1,20 +1,28 @@
 // Which room is open, and which message in it is wanted.
+import type { LinkTo } from '@madang/chat/element'
 import { computed, signal } from '@preact/signals'
 import type { Target } from './feed'
 
 export class Route {
   readonly onlyRoom = signal('') // if set, the app shows this room and has no list
   readonly target = signal<Target | null>(null) // set by search results, pins and quotes
+  readonly hostLinks = signal<LinkTo | undefined>(undefined) // the addresses of the embedding app
   protected readonly chosen = signal('')
   readonly openRoom = computed(() => this.onlyRoom.value || this.chosen.value)
 
-  // page is the address of the chat page, for links that are opened in another tab.
-  constructor(private readonly page: string) {}
+  // page is the address of the chat page, for links that are opened in another tab. An app's users may have no such page.
+  constructor(private readonly page: string | undefined) {}
 
-  linkTo(room: string): string { return `${this.page}#${encodeURIComponent(room)}` }
+  get hasLinks(): boolean { return this.page !== undefined || this.hostLinks.value !== undefined }
+
+  linkTo(room: string): string {
+    return this.hostLinks.value?.({ room }) ?? (this.page === undefined ? '' : `${this.page}#${encodeURIComponent(room)}`)
+  }
 
   // linkToMessage returns an absolute address, which a user can pass on.
-  linkToMessage(room: string, seq: number): string { return new URL(`${this.linkTo(room)}/${seq}`, location.href).href }
+  linkToMessage(room: string, seq: number): string {
+    return new URL(this.hostLinks.value?.({ room, seq }) ?? `${this.linkTo(room)}/${seq}`, location.href).href
+  }
 
   canOpen(room: string): boolean { return !this.onlyRoom.value || this.onlyRoom.value === room }
 

@@ -1,5 +1,6 @@
 // The types that a row of the feed shares with its parts.
 import type { Chat, Feed, Message, Room, User } from '@madang/chat'
+import type { ComponentChildren } from 'preact'
 import type { Ui } from './context'
 
 // Actions is what the rows of one feed can do. Keep the object the same between renders. A missing function hides its control.
@@ -21,6 +22,8 @@ export interface Actions {
   showUser?: ((user: User, anchor: Element) => void) | undefined
   // linkTo returns the absolute address of a stored message. The row copies it and confirms that.
   linkTo?: ((message: Message) => string) | undefined
+  // drawOwn returns the content of a bubble, if the embedding app draws this message. text shows until then.
+  drawOwn?: (message: Message, text: ComponentChildren) => ComponentChildren
   // report lets the user report a message of another user.
   report?: ((message: Message) => unknown) | undefined
   // markUnread flags the room and should close it. The feed of a thread does not offer it.

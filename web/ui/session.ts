@@ -4,6 +4,7 @@ import { signal } from '@preact/signals'
 import type { Ui } from './context'
 import { keepInTab, keptInTab } from './memory'
 import { userFor } from './names'
+import { parseAddress } from './parse-address'
 import type { Route } from './route'
 import type { SavedRooms } from './saved-rooms'
 import { SharedLogin, type TabLogin } from './shared-login'
@@ -20,6 +21,7 @@ export class Session {
   readonly isGuest = signal(false)
   readonly isTrial = signal(false)  // on a node for development, where a name is enough and each tab has its own login
   readonly isHosted = signal(false) // the host page supplies the logins, so the app has no login form and no logout
+  isBorrowed = false                // the chat belongs to the host page, whose other parts use it too
   private isClosed = false
   private lastChat: Chat | undefined // it still knows its user after the host has taken the token away
   private hostedUser = ''            // as the host's login names them, also if the node has not accepted it
@@ -68,6 +70,19 @@ export class Session {
     const chat: Chat = connect({ url: this.url, login, ...owner, ...this.saved?.optionsFor(identity) })
     chat.on('problem', ({ isRevoked }) => { if (isRevoked && this.chat.value === chat) void this.saved?.forget() })
     this.use(chat)
+  }
+
+  // borrow uses a chat of the host page, until the returned function is called. The session never closes that chat.
+  borrow(chat: Chat): () => void {
+    this.login.close() // a logout in the form of another tab does not concern this chat
+    this.isBorrowed = this.isHosted.value = true
+    this.chat.value = chat
+    const follow = () => {
+      this.isGuest.value = chat.me.id.startsWith('guest~')
+      if (parseAddress(chat.url)) this.ui.node.value = chat.url
+    }
+    follow()
+    return chat.on('change', follow)
   }
 
   // enterByName logs in on a node for development, which accepts any password, and opens the room that each such node has.

@@ -1,6 +1,6 @@
 // Users as the feed shows them: above a message, and in the lists of readers and reactions.
 import type { User } from '@madang/chat'
-import { isDeletedUser } from '@madang/chat/display'
+import { isDeletedUser, isService } from '@madang/chat/display'
 import type { ComponentChildren } from 'preact'
 import { PersonAvatar } from './avatar'
 import { nameOf } from './content'
@@ -11,7 +11,7 @@ export function Writer({ user, actions, isTabStop }: { user: User; actions: Acti
   const name = nameOf(user, useTexts())
   const { showUser } = actions
   const content = <><PersonAvatar user={{ ...user, name }} small /><span class="writer">{name}</span></>
-  if (!showUser || isDeletedUser(user)) return <div class="from">{content}</div>
+  if (!showUser || isDeletedUser(user) || isService(user)) return <div class="from">{content}</div>
   return (
     <button type="button" class="from" tabIndex={isTabStop ? 0 : -1} onClick={event => { showUser(user, event.currentTarget) }}>{content}</button>
   )

@@ -1,4 +1,5 @@
 // The first page of a room's panel: its name and topic, the actions of the user, and the members.
+import { canLeave } from '@madang/chat/display'
 import { useFileLimits } from '../../ui/files/hooks'
 import { Icon, type IconName } from '../../ui/icons'
 import { useApp, useTexts } from '../context'
@@ -45,7 +46,7 @@ export function Details({ chat, room, panel }: PanelProps) {
           {hasLists && chat.rules.values.acceptInvitations && page('clock', own.lists.invited.title, { kind: 'invited' })}
           {hasLists && page('bellOff', own.lists.mutes.title, { kind: 'mutes' })}
           {hasLists && page('block', own.lists.bans.title, { kind: 'bans' })}
-          {room.role && item('logOut', t.leave, leave, 'is-danger')}
+          {canLeave(room) && item('logOut', t.leave, leave, 'is-danger')}
         </div>
         <Members chat={chat} room={room} />
       </div>

@@ -52,6 +52,7 @@ function Manage({ chat, room, member: { user, role, muted } }: { chat: Chat; roo
   const { ask, showDialog } = useOverlay()
   const { canManage } = useRights(chat, room)
   const { moderation } = room
+  const offered = roles.filter(next => next !== role && !(next === 'owner' && room.managed))
   const appoint = async (next: Role) => {
     if (next !== 'owner' || await ask(t.ownerAsk(user.name), t.make.owner)) await moderation.setRole(user.id, next)
   }
@@ -61,7 +62,7 @@ function Manage({ chat, room, member: { user, role, muted } }: { chat: Chat; roo
   const restrict = (act: 'mute' | 'ban') => showDialog(t[act].title(user.name), close => <Restrict room={room} user={user} act={act} close={close} />)
   return (
     <div class="menu">
-      {canManage && roles.map(next => next !== role && <MenuItem key={next} icon="person" label={t.make[next]} run={() => appoint(next)} />)}
+      {canManage && offered.map(next => <MenuItem key={next} icon="person" label={t.make[next]} run={() => appoint(next)} />)}
       {muted
         ? <MenuItem icon="bell" label={t.lists.mutes.lift} run={() => moderation.unmute(user.id)} />
         : <MenuItem icon="bellOff" label={t.mute.action} run={() => restrict('mute')} />}

@@ -35,7 +35,7 @@ export function RoomSettings({ chat, room, panel }: PanelProps) {
       <div class="panel-body room-settings">
         {canManage && hasFiles && <Picture room={room} />}
         {canManage && <NameForm room={room} />}
-        {canManage && (
+        {canManage && !room.managed && (
           <Setting
             label={own.visibility} value={room.kind === 'public' ? 'public' : 'private'} change={setKind}
             options={[['private', own.kinds.private], ['public', own.kinds.public]]}

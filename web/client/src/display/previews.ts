@@ -1,6 +1,6 @@
 // What a message says in short. Other users can put any JSON into its data.
 
-import type { MessageFile, Room, User } from '../types/index.js'
+import type { Chat, MessageFile, Room, User } from '../types/index.js'
 
 export type FileKind = 'picture' | 'video' | 'audio' | 'file'
 
@@ -58,4 +58,9 @@ export function previewOfRoom({ last, peer, managed }: Room): RoomPreview | unde
   const { text, type = 'text', file, from } = last
   const isPeers = peer && (from.id === peer.id || (isDeletedUser(from) && !managed))
   return { text, type, file: file ? kindOfType(file) : undefined, writer: isPeers ? undefined : from }
+}
+
+/** badgeOf returns the number for an icon. It leaves out hidden rooms, since the list has no row in which to read them. */
+export function badgeOf({ rooms, badge }: Pick<Chat, 'rooms' | 'badge'>): number {
+  return Math.max(0, badge - rooms.reduce((sum, room) => sum + (room.hidden ? room.badge : 0), 0))
 }

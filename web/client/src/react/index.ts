@@ -1,10 +1,15 @@
 'use client'
-// The entry @madang/chat/react. It needs no DOM, so React Native can use it too. docs/react.md explains it.
+// The entry @madang/chat/react. docs/react.md explains it. Next.js refuses export * here, so native.ts repeats the hooks.
 
+export { UnreadBadge } from './badge.js'
+export type { UnreadBadgeProps } from './badge.js'
 export { useFileLink } from './files.js'
 export type { LinkState } from './files.js'
 export { useChat, useContacts, useFeed, useRoom, useRooms, useUserSearch } from './hooks.js'
 export type { Opening } from './opening.js'
-export { ChatProvider } from './provider.js'
-export type { ChatProviderProps } from './provider.js'
+export { ChatProvider, ChatReady } from './provider.js'
+export type { ChatProviderProps, ChatReadyProps } from './provider.js'
 export { useSnapshot } from './snapshot.js'
+export { Conversation, Inbox } from './screens.js'
+export type { ConversationProps, InboxProps } from './screens.js'
+export type { MessageRenderer } from './slots.js'

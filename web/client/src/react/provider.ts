@@ -1,12 +1,14 @@
-import { createContext, createElement, useContext, useEffect, useInsertionEffect, useRef, useState, type ReactNode } from 'react'
+import { createContext, createElement, startTransition, useContext, useEffect, useInsertionEffect, useRef, useState, type ReactNode } from 'react'
 import { connect, type Chat, type Options, type Problem } from '../index.js'
 
-const ChatContext = createContext<Chat | undefined>(undefined)
+const ChatContext = createContext<Chat | null | undefined>(undefined)
 
 /** With these props the provider connects when it mounts, and closes the chat when it unmounts. */
 interface ConnectingProps extends Omit<Options, 'mqtt' | 'user'> {
-  /** Names the user whom login logs in. Another user, url or namespace gets a new chat, and the children mount again. */
-  user?: string | undefined
+  /** Names the user whom login logs in. Another user, url or namespace gets a new chat, and the children mount again. null connects nobody. */
+  user?: string | null | undefined
+  /** Renders the children also without a chat, as on the server, and never mounts them again. Hooks then need ChatReady. */
+  ssr?: boolean
   /** Gets the chat's event problem, such as a refused login. */
   onProblem?: (problem: Problem) => void
   /** Shown on the server, and in the first render, before there is a chat. */
@@ -22,38 +24,60 @@ interface GivenProps {
 
 export type ChatProviderProps = ConnectingProps | GivenProps
 
-/** ChatProvider gives a chat to the hooks in its children. */
+/** ChatProvider gives a chat to the hooks and components in its children. */
 export function ChatProvider(props: ChatProviderProps): ReactNode {
   if ('chat' in props) return createElement(ChatContext.Provider, { value: props.chat }, props.children)
-  const key = JSON.stringify([props.url, props.urls, props.namespace, props.user, props.login !== undefined])
-  return createElement(ConnectingProvider, { ...props, key })
+  return createElement(ConnectingProvider, { ...props, ...!props.ssr && { key: identityOf(props) } })
 }
 
-/** ConnectingProvider serves one user. So a chat that is still closing never gets the login of the next user. */
+/** identityOf returns a text that changes when the props need another chat. */
+function identityOf({ url, urls, namespace, user, login }: ConnectingProps): string {
+  return JSON.stringify([url, urls, namespace, user, user === null, login !== undefined])
+}
+
+interface Opened {
+  identity: string
+  chat: Chat
+}
+
 function ConnectingProvider(props: ConnectingProps): ReactNode {
-  const [chat, setChat] = useState<Chat>()
+  const [opened, setOpened] = useState<Opened>()
+  const identity = identityOf(props)
+  const chat = opened?.identity === identity ? opened.chat : null
+  return createElement(
+    ChatContext.Provider,
+    { value: chat },
+    props.user !== null && createElement(Connector, { key: identity, props, setOpened }),
+    chat || props.ssr ? props.children : props.fallback,
+  )
+}
+
+/** Connector serves one user. So a chat that is still closing never gets the login of the next user. */
+function Connector({ props, setOpened }: { props: ConnectingProps; setOpened: (opened: Opened | undefined) => void }): null {
   const latest = useRef(props)
   useInsertionEffect(() => {
     latest.current = props
   })
 
   useEffect(() => {
-    let opened: Chat | undefined
+    let chat: Chat | undefined
     let isWanted = true
     // StrictMode ends the first run of an effect at once. Waiting for that avoids a second login, which would replace the first.
     void Promise.resolve().then(() => {
       if (!isWanted) return
-      opened = connectWith(latest)
-      setChat(opened)
+      chat = connectWith(latest)
+      const opened = { identity: identityOf(latest.current), chat }
+      // An urgent change of a context would make React discard the server's HTML that it has not hydrated yet.
+      if (latest.current.ssr) startTransition(() => { setOpened(opened) })
+      else setOpened(opened)
     })
     return () => {
       isWanted = false
-      setChat(undefined)
-      void opened?.close()
+      setOpened(undefined)
+      void chat?.close()
     }
-  }, [])
-
-  return chat ? createElement(ChatContext.Provider, { value: chat }, props.children) : props.fallback ?? null
+  }, [setOpened])
+  return null
 }
 
 /** connectWith opens a chat that calls the functions of the newest props. A new function therefore needs no new connection. */
@@ -71,9 +95,26 @@ function connectWith(latest: { readonly current: ConnectingProps }): Chat {
   return chat
 }
 
+/** useChatIfAny returns null while a provider with ssr has no chat. */
+export function useChatIfAny(): Chat | null {
+  const chat = useContext(ChatContext)
+  if (chat === undefined) throw new Error('The hooks and components of @madang/chat/react need a <ChatProvider> above them.')
+  return chat
+}
+
 /** useProvidedChat returns the chat without following its changes. */
 export function useProvidedChat(): Chat {
-  const chat = useContext(ChatContext)
-  if (!chat) throw new Error('The hooks of @madang/chat/react need a <ChatProvider> above their component.')
+  const chat = useChatIfAny()
+  if (!chat) throw new Error('<ChatProvider ssr> has no chat yet. Put <ChatReady> around the component that uses this hook.')
   return chat
+}
+
+export interface ChatReadyProps {
+  fallback?: ReactNode
+  children?: ReactNode
+}
+
+/** ChatReady shows its children while there is a chat. Below a provider with ssr, components with hooks need it. */
+export function ChatReady({ fallback = null, children }: ChatReadyProps): ReactNode {
+  return useChatIfAny() ? children : fallback
 }

@@ -1,0 +1,49 @@
+// The contract between the React components and the screens in web/chat, which build.mjs bundles into dist/screens.
+import type { Chat, Message } from './types/index.js'
+
+/** Part is a part of the screens that an app can hide. account is the user's whole menu. */
+export type Part = 'account' | 'contacts' | 'devices' | 'profile' | 'new-rooms'
+
+/** LinkTo returns the app's address of a message, or of a room if seq is missing. It may be relative. */
+export type LinkTo = (place: { room: string; seq?: number }) => string
+
+/** Slot is a place in the screens that shows the host's children with this name in their attribute slot. */
+export interface Slot {
+  name: string
+  room?: string | undefined
+  message?: Message | undefined
+}
+
+/** ScreenOptions are the settings of mounted screens. */
+export interface ScreenOptions {
+  /** The open room, or an empty text. */
+  room: string
+  hasList: boolean
+  seq: number | undefined
+  lang: string | undefined
+  texts: Record<string, unknown> | undefined
+  hide: readonly Part[]
+  pictureOrigins: readonly string[]
+  linkTo: LinkTo | undefined
+  /** The names of the slots that the host fills. */
+  slots: readonly string[]
+  /** The message types that the host draws if a service has sent them. */
+  serviceTypes: readonly string[]
+  /** The message types that the host draws for any writer. */
+  memberTypes: readonly string[]
+}
+
+/** ScreenListeners get what happens in mounted screens. */
+export interface ScreenListeners {
+  onRoomChange: (room: string) => void
+  onSlots: (slots: readonly Slot[]) => void
+}
+
+/** Screens fill an element. Nothing shows before the first update. */
+export interface Screens {
+  update(options: ScreenOptions): void
+  unmount(): void
+}
+
+/** MountScreens uses a chat that stays open after the screens have gone. */
+export type MountScreens = (host: HTMLElement, chat: Chat, listeners: ScreenListeners) => Screens

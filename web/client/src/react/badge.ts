@@ -1,0 +1,47 @@
+import { createElement, useCallback, useSyncExternalStore, type CSSProperties, type ReactNode } from 'react'
+import { badgeOf } from '../display/previews.js'
+import type { Chat } from '../index.js'
+import { useChatIfAny } from './provider.js'
+
+export interface UnreadBadgeProps {
+  /** Counts only this room. */
+  room?: string | undefined
+  /** Replaces the built-in look. */
+  className?: string | undefined
+  style?: CSSProperties | undefined
+}
+
+const largestCount = 99
+
+const builtInLook: CSSProperties = {
+  display: 'inline-block',
+  boxSizing: 'border-box',
+  minWidth: 20,
+  padding: '0 6px',
+  borderRadius: 10,
+  background: 'var(--madang-main, #1d6b50)',
+  color: 'var(--madang-on-main, #fff)',
+  fontSize: 12,
+  fontWeight: 700,
+  lineHeight: '20px',
+  textAlign: 'center',
+}
+
+function countOf(chat: Chat | null, room: string | undefined): number {
+  if (!chat || chat.status === 'logged-out') return 0
+  return room === undefined ? badgeOf(chat) : chat.room(room).badge
+}
+
+/** UnreadBadge shows the number of unread messages that notify the user, or nothing. It loads no screens. */
+export function UnreadBadge({ room, className, style }: UnreadBadgeProps): ReactNode {
+  const chat = useChatIfAny()
+  const subscribe = useCallback((changed: () => void) => chat?.on('change', changed) ?? (() => {}), [chat])
+  const count = useSyncExternalStore(
+    subscribe,
+    () => countOf(chat, room),
+    () => 0,
+  )
+  if (count === 0) return null
+  const look = className === undefined ? { ...builtInLook, ...style } : style
+  return createElement('span', { className, style: look }, count > largestCount ? `${largestCount}+` : count)
+}

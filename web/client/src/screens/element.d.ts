@@ -1,0 +1,2 @@
+// The bundle of web/chat/element.tsx, which defines the element.
+export {}
