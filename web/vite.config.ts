@@ -106,7 +106,11 @@ function screens(): UserConfig {
       reportCompressedSize: false,
       license: { fileName: 'licenses.md' },
       lib: { entry: { embed: source('chat/embed.tsx'), element: source('chat/element.tsx') }, formats: ['es'] },
-      rolldownOptions: { external: ['mqtt', ...Object.keys(paths)], output: { paths, chunkFileNames: 'part-[name].js' } },
+      rolldownOptions: {
+        external: ['mqtt', ...Object.keys(paths)],
+        checks: { bundlerTimings: false },
+        output: { paths, chunkFileNames: 'part-[name].js' },
+      },
     },
   }
 }

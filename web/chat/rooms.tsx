@@ -96,7 +96,7 @@ function NoRooms({ chat }: { chat: Chat }) {
   return (
     <div class="nothing">
       <Slot name="no-rooms">
-        <p>{canStartDirect ? t.noRooms : t.list.noRoomsYet}</p>
+        <p>{t.noRooms}</p>
         {canStartDirect && <>
           <button type="button" class="button button-main" onClick={() => { void show('NewDirect', t.list.newDirect) }}>{t.list.newDirect}</button>
           <button type="button" class="button" onClick={() => { void show('Browse', t.findRooms) }}>{t.findRooms}</button>

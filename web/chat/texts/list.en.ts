@@ -40,7 +40,6 @@ export const list = {
   sendRequest: 'Send request',
   requestSent: (who: string) => `Request sent. You can message ${who} once they accept.`,
   write: 'Message',
-  noRoomsYet: 'Your conversations will appear here.',
   searchOwn: 'Search rooms and messages',
   loadFailed: 'Couldn’t load this. Check your connection and reload the page.',
 }

@@ -40,7 +40,6 @@ export const list: typeof english = {
   sendRequest: '요청 보내기',
   requestSent: who => `친구 요청을 보냈습니다. ${who}님이 수락하면 대화할 수 있어요.`,
   write: '채팅',
-  noRoomsYet: '대화가 시작되면 여기에 표시됩니다.',
-  searchOwn: '대화방, 메시지 검색',
+  searchOwn: '채팅방, 메시지 검색',
   loadFailed: '불러오지 못했습니다. 연결을 확인하고 페이지를 새로 고쳐 주세요.',
 }
