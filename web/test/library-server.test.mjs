@@ -112,7 +112,7 @@ test('a wrong argument never becomes another call, or a call of the key itself',
   for (const room of ['', '.', '..', undefined, '\ud800']) await assert.rejects(service.call('members', { room }), failure('bad_payload', /needs room/))
   await assert.rejects(service.call('room.get', { room: 'lobby/members' }), ChatError)
   await assert.rejects(service.call('toString'), failure('not_found'))
-  assert.throws(() => createService({ url: node.url, key: undefined }), failure('unauthenticated'))
+  assert.throws(() => createService({ url: node.url, key: 'two words' }), failure('unauthenticated'))
   assert.throws(() => createService({ url: '127.0.0.1:8080', key }), failure('bad_payload'))
 })
 

@@ -1,13 +1,13 @@
 import type { Arguments, Input } from '../api/call.js'
 import type { HttpCalls } from '../api/types.js'
 import { ChatError } from '../problem.js'
-import { requestOf, send } from './request.js'
+import { requestOf, send, type CallRequest } from './request.js'
 
 export interface ServiceOptions {
   /** The http(s) address of the broker. */
-  url: string
+  url: string | undefined
   /** A service key, as `madang token service` prints it. */
-  key: string
+  key: string | undefined
   /** The longest time for a call, in ms. Default: 30 s. */
   timeout?: number
 }
@@ -32,20 +32,29 @@ export interface Service {
 const defaultTimeout = 30_000
 const headerValue = /^[!-~]+$/
 
-/** createService returns the calls of a service key. */
+/**
+ * createService returns the calls of a service key. If url or key is missing, each call fails instead of createService,
+ * because a build loads the modules of a backend without its environment.
+ */
 export function createService({ url, key, timeout = defaultTimeout }: ServiceOptions): Service {
-  if (!/^https?:\/\//.test(url) || !URL.canParse(url)) {
+  if (url && (!/^https?:\/\//.test(url) || !URL.canParse(url))) {
     throw new ChatError('bad_payload', 'url must be the address of the broker, such as https://chat.example.com.')
   }
-  if (typeof key !== 'string' || !headerValue.test(key.trim())) {
+  if (key && (typeof key !== 'string' || !headerValue.test(key.trim()))) {
     throw new ChatError('unauthenticated', 'key must be a service key. Create one with: madang token service')
   }
-  return serviceWith(`${url.replace(/\/$/, '')}/api/v1`, { Authorization: `Bearer ${key.trim()}` }, timeout)
+  return serviceWith(async (request, headers) => {
+    if (!url) throw new ChatError('bad_payload', 'url of createService is missing. madang init --app prints it as MADANG_URL.')
+    if (!key) throw new ChatError('unauthenticated', 'key of createService is missing. madang init --app prints it as MADANG_KEY.')
+    return send(`${url.trim().replace(/\/$/, '')}/api/v1`, request, { ...headers, Authorization: `Bearer ${key.trim()}` }, timeout)
+  }, {})
 }
 
-function serviceWith(base: string, headers: Record<string, string>, timeout: number): Service {
+type Sender = (request: CallRequest, headers: Record<string, string>) => Promise<unknown>
+
+function serviceWith(sender: Sender, headers: Record<string, string>): Service {
   async function call<Result>(name: string, params: object = {}): Promise<Result> {
-    return await send(base, requestOf(name, params), headers, timeout) as Result
+    return await sender(requestOf(name, params), headers) as Result
   }
 
   return {
@@ -59,7 +68,7 @@ function serviceWith(base: string, headers: Record<string, string>, timeout: num
       if (typeof user !== 'string' || !headerValue.test(user)) {
         throw new ChatError('bad_payload', `Cannot act as ${JSON.stringify(user)}: it is not the id of a user.`)
       }
-      return serviceWith(base, { ...headers, 'Madang-As': user }, timeout)
+      return serviceWith(sender, { 'Madang-As': user })
     },
   }
 }

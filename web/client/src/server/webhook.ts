@@ -9,7 +9,7 @@ export type WebhookHeaders = { get(name: string): string | null } | Record<strin
  * readWebhook checks the signature and the age of a request from the broker, and returns its event. It throws a ChatError
  * with the code "unauthenticated" if the check fails. The body must be exactly the text or the bytes that arrived.
  */
-export function readWebhook(secret: string, body: string | Uint8Array, headers: WebhookHeaders): WebhookEvent {
+export function readWebhook(secret: string | undefined, body: string | Uint8Array, headers: WebhookHeaders): WebhookEvent {
   if (typeof body !== 'string' && !ArrayBuffer.isView(body)) {
     throw new TypeError('The body of a webhook must be its text or its bytes. Read it before a JSON parser does.')
   }
@@ -28,7 +28,8 @@ export function readWebhook(secret: string, body: string | Uint8Array, headers: 
   }
 }
 
-function verifierOf(secret: string): Webhook {
+function verifierOf(secret: string | undefined): Webhook {
+  if (!secret) throw new TypeError('secret is missing. Pass a line of the secret_file, which madang init --webhook prints as MADANG_WEBHOOK_SECRET.')
   try {
     return new Webhook(secret)
   } catch {
