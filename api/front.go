@@ -43,9 +43,24 @@ func (f *Front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		f.Polls.ServeHTTP(w, r)
 	case f.Pages != nil && f.Pages.Has(r):
 		f.Pages.ServeHTTP(w, r)
+	case f.Pages == nil && isPagePath(r.URL.Path):
+		refusePage(w)
 	default:
 		f.API.ServeHTTP(w, r)
 	}
+}
+
+// isPagePath reports whether a path belongs to the built-in pages or to the library for browsers.
+func isPagePath(path string) bool {
+	dir, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
+	return dir == "lib" || dir == "chat" || dir == "console" || dir == "support"
+}
+
+// refusePage explains why a node serves no pages.
+func refusePage(w http.ResponseWriter) {
+	securityHeaders(w.Header())
+	w.Header().Set("Access-Control-Allow-Origin", "*") // otherwise a browser blames CORS, and hides the response
+	writeProblem(w, problem.New(problem.NotFound, "This node serves no pages and no /lib/; set listeners.web.pages to true."))
 }
 
 // asksForMQTT reports whether a request is a WebSocket handshake for MQTT. Several libraries use the path "/" by default.

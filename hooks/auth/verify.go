@@ -42,7 +42,10 @@ func (c *Chain) verify(ctx context.Context, s string) (t token, byBroker bool, r
 func (c *Chain) verifyByKeySet(ctx context.Context, t *token) *Refusal {
 	if c.jwks == nil || t.alg == "HS256" {
 		if len(c.files.Load().keys[t.alg]) == 0 {
-			return unauthenticated("no key for the token's algorithm is configured here")
+			return unauthenticated("no key for the token's algorithm is configured here (auth.jwt)")
+		}
+		if t.alg == "HS256" {
+			return unauthenticated("the token's signature is wrong; sign it with the secret of auth.jwt.hmac_secret_file")
 		}
 		return errBadSignature()
 	}
