@@ -30,23 +30,32 @@ func newInitCommand() *cobra.Command {
 		Use: "init", Short: "Write the configuration, secrets and first admin of a new node or cluster",
 		Long: "Write the files of a new installation, check them, and print the next commands. No file is overwritten.\n" +
 			"Alone, init fills " + setup.DefaultDir + " for one node: configuration, certificate, secrets, an admin and a key for backups.\n" +
-			"With --nodes and --out, it writes a directory for each node, and a job for Prometheus.",
+			"With --nodes and --out, it writes a directory for each node, and a job for Prometheus.\n" +
+			"With --app, it adds the secrets and closed rules for chat inside your app, and prints only the variables for your\n" +
+			"backend on standard output. Without --domain, that node is for your own machine, and has its data in --dir too.",
 		Example: "  madang init --domain chat.example.com --acme\n" +
-			"  madang init --domain chat.example.com --nodes 10.0.0.1,10.0.0.2,10.0.0.3 --proxy haproxy --out cluster",
+			"  madang init --domain chat.example.com --nodes 10.0.0.1,10.0.0.2,10.0.0.3 --proxy haproxy --out cluster\n" +
+			"  madang init --app http://localhost:3000 >>.env.local",
 		Args: shell.ExactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			o.App = strings.TrimSuffix(o.App, "/")
+			if o.IsLocal() && !cmd.Flags().Changed("dir") && out == "" {
+				o.Dir = setup.LocalDir
+			}
 			switch {
+			case cmd.Flags().Changed("app") && o.App == "":
+				return shell.Usagef("--app must be an origin such as http://localhost:3000")
 			case (len(o.Nodes) == 0) != (out == ""):
 				return shell.Usagef("--nodes and --out must be given together; --dir names the directory of a single node")
 			case o.Dir == "" || strings.ContainsAny(o.Dir, "\r\n"):
 				return shell.Usagef("--dir must name a directory, in one line")
 			case out == "":
-				return initNode(cmd.OutOrStdout(), o)
+				return initNode(cmd, o)
 			case !path.IsAbs(o.Dir):
 				return shell.Usagef("--dir must be an absolute path, because it names a directory on the nodes")
 			}
 			o.Dir = path.Clean(o.Dir)
-			return initialise(cmd.OutOrStdout(), o, filepath.Clean(out), setup.NoGroup)
+			return initialise(cmd, o, filepath.Clean(out), setup.NoGroup)
 		},
 	}
 	fl := cmd.Flags()
@@ -60,11 +69,21 @@ func newInitCommand() *cobra.Command {
 	fl.StringVar(&out, "out", "", "`directory` for the files of a cluster")
 	fl.StringVar(&o.Proxy, "proxy", "", "also configure a `proxy` that ends TLS: haproxy or nginx")
 	fl.StringSliceVar(&o.ProxyAddresses, "proxy-address", nil, "IP `addresses` or networks of the proxy (default: those of the nodes)")
+	fl.StringVar(&o.App, "app", "", "`origin` of the pages of your app; without --domain, --dir defaults to "+setup.LocalDir)
+	fl.StringVar(&o.Webhook, "webhook", "", "`URL` at which the backend of --app receives the event user.unread")
 	return cmd
 }
 
+// textOutput returns where init writes for people. With --app, standard output has only the variables.
+func textOutput(cmd *cobra.Command, o setup.Options) io.Writer {
+	if o.App != "" {
+		return cmd.ErrOrStderr()
+	}
+	return cmd.OutOrStdout()
+}
+
 // initNode writes the files of a single node on this machine.
-func initNode(stdout io.Writer, o setup.Options) error {
+func initNode(cmd *cobra.Command, o setup.Options) error {
 	dir, err := filepath.Abs(o.Dir)
 	if err != nil {
 		return err
@@ -74,20 +93,21 @@ func initNode(stdout io.Writer, o setup.Options) error {
 		return fmt.Errorf("cannot name the node after its host: %w", err)
 	}
 	group := setup.NoGroup
-	if g, err := user.LookupGroup(serviceGroup); err == nil && os.Geteuid() == 0 {
+	if g, err := user.LookupGroup(serviceGroup); err == nil && os.Geteuid() == 0 && !o.IsLocal() {
 		if group, err = strconv.Atoi(g.Gid); err != nil {
 			return err
 		}
 	}
-	err = initialise(stdout, o, dir, group)
+	err = initialise(cmd, o, dir, group)
 	if errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("%w; run this as root, or choose a directory with --dir", err)
 	}
+	text := textOutput(cmd, o)
 	if err == nil && o.HasACME && (group == setup.NoGroup || o.Dir != setup.DefaultDir || allowLowPorts() != nil) {
-		_, err = fmt.Fprintf(stdout, "The node needs the right to open ports below 1024. With systemd, copy %s to %s.\n", lowPortsFile, dropInDir)
+		_, err = fmt.Fprintf(text, "The node needs the right to open ports below 1024. With systemd, copy %s to %s.\n", lowPortsFile, dropInDir)
 	}
 	if err == nil && group == setup.NoGroup && o.Dir == setup.DefaultDir {
-		_, err = fmt.Fprintf(stdout, "The files do not have the group %s, which the systemd unit needs. A container needs no group.\n", serviceGroup)
+		_, err = fmt.Fprintf(text, "The files do not have the group %s, which the systemd unit needs. A container needs no group.\n", serviceGroup)
 	}
 	return err
 }
@@ -112,7 +132,7 @@ func allowLowPorts() error {
 }
 
 // initialise writes and checks the files, and prints the password. It keeps no files if the password cannot be printed.
-func initialise(stdout io.Writer, o setup.Options, out string, group int) error {
+func initialise(cmd *cobra.Command, o setup.Options, out string, group int) error {
 	plan, err := setup.New(o)
 	if err != nil {
 		return shell.Usagef("%w", err)
@@ -123,7 +143,12 @@ func initialise(stdout io.Writer, o setup.Options, out string, group int) error 
 				return err
 			}
 		}
-		_, err := stdout.Write(plan.Instructions(out))
+		if o.App != "" {
+			if _, err := cmd.OutOrStdout().Write(plan.Variables); err != nil {
+				return err
+			}
+		}
+		_, err := textOutput(cmd, o).Write(plan.Instructions(out))
 		return err
 	})
 }
@@ -142,6 +167,9 @@ func checkMoved(dir, target string) error {
 	}
 	if c, err = config.Load(o); err != nil {
 		return err
+	}
+	for i, hook := range c.Webhooks {
+		c.Webhooks[i].SecretFile = filepath.Join(dir, strings.TrimPrefix(hook.SecretFile, target))
 	}
 	return app.Check(c)
 }

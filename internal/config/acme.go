@@ -73,7 +73,7 @@ func (v *validator) acme() {
 	case l.Web.Bind == "":
 		v.fail("acme.domain", "needs listeners.web.bind")
 	}
-	if checkHookURL(a.Directory, false) != nil {
+	if CheckHookURL(a.Directory, false) != nil {
 		v.fail("acme.directory_url", "must be https://host/path")
 	}
 	if address, err := mail.ParseAddress(a.Email); a.Email != "" && (err != nil || address.Address != a.Email) {

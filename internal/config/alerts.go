@@ -60,9 +60,9 @@ func (v *validator) alerts() {
 		url := byName[key].Value(v.c)
 		switch {
 		case url == "":
-		case checkHookURL(url, true) != nil:
+		case CheckHookURL(url, true) != nil:
 			v.fail(key, "must be https://host/path")
-		case checkHookURL(url, a.Webhook.AllowPrivate) != nil:
+		case CheckHookURL(url, a.Webhook.AllowPrivate) != nil:
 			v.fail(key, "must be https; http is for this machine and private networks, with alerts.webhook.allow_private: true")
 		}
 	}

@@ -315,7 +315,7 @@ func TestOrigins(t *testing.T) {
 		"*": true, "localhost": true, "https://chat.example.com": true, "http://10.0.0.7:3000": true, "capacitor://localhost": true, "app://chat": true,
 		"null": false, "chat.example.com": false, "https://a/path": false, "https://*.example.com": false,
 	} {
-		if err := checkOrigin(origin); (err == nil) != valid {
+		if err := CheckOrigin(origin); (err == nil) != valid {
 			t.Errorf("%s: %v", origin, err)
 		}
 	}

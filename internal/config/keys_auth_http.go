@@ -65,7 +65,7 @@ func (v *validator) authHTTP() {
 	if h.URL == "" {
 		return
 	}
-	if err := checkHookURL(h.URL, h.AllowPrivate); err != nil {
+	if err := CheckHookURL(h.URL, h.AllowPrivate); err != nil {
 		v.fail("auth.http.url", "%s", err)
 	}
 	if v.c.Auth.Register != "closed" {

@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-func checkOrigin(o string) error {
+// CheckOrigin checks an element of listeners.web.origins.
+func CheckOrigin(o string) error {
 	if o == "*" || o == "localhost" {
 		return nil
 	}

@@ -175,7 +175,7 @@ func (v *validator) push() {
 		if p.KeyFile == "" {
 			v.failProvider(i, "key_file", "is needed: the JSON key of a service account for FCM, or the .p8 file for APNs")
 		}
-		if err := checkHookURL(p.URL, p.AllowPrivate); p.URL != "" && err != nil {
+		if err := CheckHookURL(p.URL, p.AllowPrivate); p.URL != "" && err != nil {
 			v.failProvider(i, "url", "%s", err)
 		}
 		v.pushService(i, p)

@@ -169,7 +169,7 @@ func (v *validator) listeners() {
 	}
 	v.cluster()
 	for _, o := range v.c.Listeners.Web.Origins {
-		if err := checkOrigin(o); err != nil {
+		if err := CheckOrigin(o); err != nil {
 			v.fail("listeners.web.origins", "%s", err)
 		}
 	}

@@ -199,7 +199,7 @@ func (v *validator) webhooks() {
 			v.failHook(i, "name", "%q is the name of another webhook", w.Name)
 		}
 		seen[w.Name] = true
-		if err := checkHookURL(w.URL, w.AllowPrivate); err != nil {
+		if err := CheckHookURL(w.URL, w.AllowPrivate); err != nil {
 			v.failHook(i, "url", "%s", err)
 		}
 		if w.SecretFile == "" {
@@ -229,7 +229,7 @@ func (v *validator) webhooks() {
 	if b.URL == "" {
 		return
 	}
-	if err := checkHookURL(b.URL, b.AllowPrivate); err != nil {
+	if err := CheckHookURL(b.URL, b.AllowPrivate); err != nil {
 		v.fail("hooks.before_send.url", "%s", err)
 	}
 	if b.SecretFile == "" {
@@ -259,7 +259,8 @@ func badGlob(globs []string) string {
 }
 
 // checkHookURL returns an error for an invalid URL. The error never contains the URL, which may include a password.
-func checkHookURL(raw string, private bool) error {
+// CheckHookURL checks the URL of a hook. private is its allow_private.
+func CheckHookURL(raw string, private bool) error {
 	u, err := url.Parse(raw)
 	switch {
 	case raw == "":

@@ -27,6 +27,9 @@ type Options struct {
 
 	Proxy          string   // haproxy, nginx or ""
 	ProxyAddresses []string // none = the proxy runs on the machine of a node
+
+	App     string // origin of the pages of an app whose backend governs the chat; "" = none
+	Webhook string // URL at which that backend receives user.unread; "" = none
 }
 
 // Node is one node of the installation.
@@ -88,7 +91,7 @@ func (o *Options) check() error {
 	case strings.Contains(o.Admin, "/"):
 		return errors.New("--admin must be a user without a namespace, because only such an admin may manage the cluster")
 	}
-	return nil
+	return o.checkApp()
 }
 
 // nodes returns the nodes of the installation. A node without a name is called like its host. If that is an IP address,

@@ -49,6 +49,7 @@ type Plan struct {
 	TrustedProxies []string
 	Password       string // of the admin; no file has it
 	BackupKey      string
+	Variables      []byte // for the backend of an app, as lines of NAME=value
 
 	files []file
 }
@@ -82,7 +83,7 @@ func New(o Options) (*Plan, error) {
 	}
 	shared = append(shared, file{"cluster.secret", newSecret(), forNode})
 	switch {
-	case p.HasACME:
+	case p.HasACME, p.IsLocal():
 	case p.Proxy == "":
 		shared = append(shared, file{"tls/fullchain.pem", chain, forNode}, file{"tls/privkey.pem", key, forNode})
 	default:
@@ -102,18 +103,29 @@ func New(o Options) (*Plan, error) {
 		p.add(dir, shared...)
 		p.add(dir, file{ConfigFile, render(ConfigFile, data), forNode}, file{"backup.env", render("backup.env", data), forOwner})
 	}
+	if p.IsLocal() {
+		p.addGitignore()
+	}
 	return p, nil
 }
 
-// logins returns the files that admit the admin and the key for backups.
+// logins returns the files that admit the admin, the key for backups, and an app.
 func (p *Plan) logins() ([]file, error) {
 	users, err := auth.FirstPasswordLine(p.Admin, []byte(p.Password))
 	if err != nil {
 		return nil, fmt.Errorf("--admin: %w", err)
 	}
 	key, line, err := auth.NewServiceKey("backup", topic.DefaultNamespace, auth.ScopeAdmin)
+	if err != nil {
+		return nil, err
+	}
 	p.BackupKey = key
-	return []file{{"users", users, forNode}, {"service.keys", []byte(line + "\n"), forNode}}, err
+	var files []file
+	var appLine string
+	if p.App != "" {
+		files, appLine, err = p.addApp()
+	}
+	return append(files, file{"users", users, forNode}, file{"service.keys", []byte(line + "\n" + appLine), forNode}), err
 }
 
 func (p *Plan) add(dir string, files ...file) {

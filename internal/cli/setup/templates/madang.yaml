@@ -3,6 +3,9 @@
 
 node:
   name: {{quote .Node.Name}} # do not change it after the first start
+{{- if .IsLocal}}
+  data_dir: {{quote (.Path "data")}}
+{{- end}}
 {{- if .HasACME}}
 
 acme: # the certificate comes from Let's Encrypt; port 80 redirects
@@ -10,7 +13,13 @@ acme: # the certificate comes from Let's Encrypt; port 80 redirects
 {{- end}}
 
 listeners:
-{{- if .Proxy}}
+{{- if .IsLocal}}
+  # There is no TLS, so keep these ports on loopback. `madang init --app ORIGIN --domain NAME` sets up a server.
+  mqtt:
+    bind: "127.0.0.1:1883"
+  web: # HTTP API and MQTT over WebSocket
+    bind: "127.0.0.1:8080"
+{{- else if .Proxy}}
   # The proxy ends TLS. Only the proxy should reach these two ports.
   mqtt:
     bind: {{quote (.Node.Bind "1883")}}
@@ -46,7 +55,12 @@ listeners:
     advertise: {{quote .Web}}
     {{- end}}
 {{- end}}
+{{- if .App}}
+    origins: [{{quote .App}}] # the pages that may connect
+    pages: true # /lib/ and the console
+{{- else}}
     pages: true # the chat page
+{{- end}}
   ops: # health and metrics
     bind: {{quote (.Node.Bind "8081")}}
     {{- if .IsCluster}}
@@ -70,7 +84,16 @@ auth:
   admins: [{{quote .Admin}}]
   register: closed # only admins add users; open = anybody can register
   min_password_length: 8
+  {{- if .App}}
+  guest: "off"
+  backend_only: [chat] # users cannot create rooms, set names or pictures, or find people outside their rooms
+  own_attributes: [avatar] # others see only this attribute, and backend_only reserves it for the backend
+  # Plain MQTT topics stay closed while there is no acl_file.
+  {{- end}}
   jwt:
+    {{- if .App}}
+    hmac_secret_file: {{quote (.Path "jwt.secret")}} # MADANG_SECRET
+    {{- end}}
     refuse_anonymous: true # takes effect if you add Firebase or Supabase as issuer
 
 hooks:
@@ -79,6 +102,20 @@ hooks:
 
 files:
   enabled: true # users can upload pictures and files
+{{- if .IsLocal}}
+  disk_free: 256MiB
+{{- end}}
+{{- if .Webhook}}
+
+webhooks:
+  - name: app
+    url: {{quote .Webhook}}
+    secret_file: {{quote (.Path "webhook.secret")}} # MADANG_WEBHOOK_SECRET
+    events: [user.unread]
+    {{- if .IsWebhookPrivate}}
+    allow_private: true
+    {{- end}}
+{{- end}}
 {{- with .PushContact}}
 
 push:
