@@ -63,15 +63,16 @@ function pythonObject([name, fields]) {
   return `${name} = TypedDict("${name}", {\n${lines.join('')}})\n`
 }
 
-function pythonCalls(name, calls) {
+function pythonCalls(name, calls, isSync = false) {
+  const [base, def, wait] = isSync ? ['SyncCaller', 'def', ''] : ['Caller', 'async def', 'await ']
   const overloads = calls.map((call) => {
     const params = call.params.map((f) => `, ${pythonName(f.name)}: ${f.type}${f.isRequired ? '' : ' | None = None'}`).join('')
-    return `    @overload\n    async def call(self, call: Literal["${call.name}"], /${params && `, *${params}`}) -> ${call.result}: ...\n`
+    return `    @overload\n    ${def} call(self, call: Literal["${call.name}"], /${params && `, *${params}`}) -> ${call.result}: ...\n`
   })
-  return `class ${name}(Caller):
-${overloads.join('')}    async def call(self, call: str, /, **params: Any) -> Any:
+  return `class ${name}(${base}):
+${overloads.join('')}    ${def} call(self, call: str, /, **params: Any) -> Any:
         """Make a call of docs/reference.md once. Params that are None are left out."""
-        return await self._call(call, given(params))
+        return ${wait}self._call(call, given(params))
 `
 }
 
@@ -90,6 +91,15 @@ from .types import *
 
 # The method, the path, and the params of the query.
 ROUTES = {\n${rows.join('')}}\n\n\n${classes.join('\n\n')}`,
+    'sdk/python/src/madang/_sync_calls.py': `"""${banner}"""
+
+from typing import Any, Literal, overload
+
+from ._caller import SyncCaller, given
+from .types import *
+
+
+${pythonCalls('SyncHttpCalls', types.callsOf(routes), true)}`,
   }
 }
 

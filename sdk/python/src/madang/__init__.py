@@ -13,7 +13,8 @@ from ._errors import (
 )
 from ._message import Message
 from ._room import Room
-from ._service import Service
+from ._service import Service, SyncService
+from ._token import Login, create_token
 from ._webhooks import WebhookEvent, read_webhook
 
 __all__ = [
@@ -22,13 +23,16 @@ __all__ = [
     "Chat",
     "ConflictError",
     "ForbiddenError",
+    "Login",
     "MadangError",
     "Message",
     "NotFoundError",
     "RateLimitError",
     "Room",
     "Service",
+    "SyncService",
     "UnavailableError",
     "WebhookEvent",
+    "create_token",
     "read_webhook",
 ]

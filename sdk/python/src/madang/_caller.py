@@ -12,6 +12,11 @@ class Caller(ABC):
     async def _call(self, name: str, params: dict[str, Any]) -> Any: ...
 
 
+class SyncCaller(ABC):
+    @abstractmethod
+    def _call(self, name: str, params: dict[str, Any]) -> Any: ...
+
+
 def given(params: Mapping[str, Any]) -> dict[str, Any]:
     """Leave out None, and turn a name such as except_ into that of the API."""
     return {name.removesuffix("_"): value for name, value in params.items() if value is not None}

@@ -4,16 +4,17 @@ import asyncio
 import os
 import re
 import ssl
-from collections.abc import Mapping, Sequence
-from typing import Any, cast
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any, BinaryIO, cast
 from urllib.parse import quote
 
 import httpx
 
 from ._caller import encode
 from ._calls import ROUTES
+from ._clients import BlockingClient, Client, ClientPerLoop
 from ._errors import BadRequestError, error_of, offline
-from ._nodes import Nodes
+from ._nodes import BlockingNodes, Nodes
 from ._pulse import SLOWEST_LINK
 from .types import UploadedFile
 
@@ -24,11 +25,14 @@ RESPONSE_TIME = 45  # seconds; a node waits 30 s for its quorum
 
 
 class Api:
+    _client_class: Callable[..., Client] = ClientPerLoop
+    _nodes_class = Nodes
+
     def __init__(self, urls: Sequence[str], tls: ssl.SSLContext | None, idle_connections: int) -> None:
         self.tls = tls or httpx.create_ssl_context()
         limits = httpx.Limits(max_connections=100, max_keepalive_connections=idle_connections)
-        self._client = httpx.AsyncClient(verify=self.tls, timeout=RESPONSE_TIME, limits=limits)
-        self.nodes = Nodes(urls, self._client)
+        self._client = self._client_class(verify=self.tls, timeout=RESPONSE_TIME, limits=limits)
+        self.nodes = self._nodes_class(urls, self._client)
         self.uploads = 0  # that are running
 
     async def close(self) -> None:
@@ -88,10 +92,27 @@ class Api:
         if isinstance(file, bytes):
             uploaded = await self.request("POST", path, headers, size=len(file), params={"name": name or "file"}, content=file)
         else:
-            with await asyncio.to_thread(open, file, "rb") as content:
+            with await self._open(file) as content:
                 query, size = {"name": name or os.path.basename(file)}, os.fstat(content.fileno()).st_size
                 uploaded = await self.request("POST", path, headers, size=size, params=query, files={"file": content})
         return cast(UploadedFile, uploaded)
+
+    async def _open(self, path: str | os.PathLike[str]) -> BinaryIO:
+        return await asyncio.to_thread(_open_file, path)
+
+
+class BlockingApi(Api):
+    """Its coroutines block and never suspend."""
+
+    _client_class = BlockingClient
+    _nodes_class = BlockingNodes
+
+    async def _open(self, path: str | os.PathLike[str]) -> BinaryIO:
+        return _open_file(path)
+
+
+def _open_file(path: str | os.PathLike[str]) -> BinaryIO:
+    return open(path, "rb")
 
 
 def bearer(token: str) -> dict[str, str]:

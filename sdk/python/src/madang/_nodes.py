@@ -7,8 +7,11 @@ from typing import NamedTuple
 
 import httpx
 
+from ._clients import Client
+
 _HEAD_START = 1  # seconds before the next address is asked too
 _SEARCH_TIME = 20
+_BLOCKING_SURVEY_TIME = 3  # for each address
 _MAX_LEARNED = 8
 
 
@@ -21,8 +24,8 @@ class _Survey(NamedTuple):
 class Nodes:
     """Has the given addresses, and those that GET /connect names. Only url may get a token or a password."""
 
-    def __init__(self, given: Sequence[str], client: httpx.AsyncClient) -> None:
-        if not all(url.startswith(("http://", "https://")) for url in given):
+    def __init__(self, given: Sequence[str], client: Client) -> None:
+        if not all(isinstance(url, str) and url.startswith(("http://", "https://")) for url in given):
             raise ValueError("url must be the address of the broker, such as https://chat.example.com")
         self.given = [url.rstrip("/") for url in given]
         self.learned: list[str] = []
@@ -74,9 +77,8 @@ class Nodes:
     def _in_order(self) -> list[str]:
         needs_tls = any(url.startswith("https://") for url in self.given)
         urls = [*self.given, *(url for url in self.learned if url.startswith("https://") or not needs_tls)]
-        return sorted(
-            dict.fromkeys(urls), key=lambda url: self._failed.index(url) if url in self._failed else -1 - (url == self.url)
-        )
+        failed = self._failed  # another thread may replace the list
+        return sorted(dict.fromkeys(urls), key=lambda url: failed.index(url) if url in failed else -1 - (url == self.url))
 
     async def _first_survey(self) -> _Survey | None:
         waiting, asked = self._in_order(), set[asyncio.Task[_Survey | None]]()
@@ -96,13 +98,24 @@ class Nodes:
                 task.cancel()
         return None
 
-    async def _survey(self, url: str) -> _Survey | None:
+    async def _survey(self, url: str, **parts: float) -> _Survey | None:
         try:
-            found = (await self._client.get(f"{url}/api/v1/connect")).raise_for_status().json()
+            found = (await self._client.request("GET", f"{url}/api/v1/connect", **parts)).raise_for_status().json()
             urls = [http_url(server.get("ws", "")) for server in found["servers"]]
             return _Survey(url, str(found.get("lineage", "")), [url for url in urls if url])
         except (httpx.HTTPError, httpx.InvalidURL, ValueError, LookupError, TypeError, AttributeError):  # as at a captive portal
             return None
+
+
+class BlockingNodes(Nodes):
+    """Asks one address after the other, which needs no event loop."""
+
+    async def _first_survey(self) -> _Survey | None:
+        for url in self._in_order():
+            survey = await self._survey(url, timeout=_BLOCKING_SURVEY_TIME)
+            if survey and self.accepts(survey.url, survey.lineage):
+                return survey
+        return None
 
 
 def http_url(ws: str) -> str:

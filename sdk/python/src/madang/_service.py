@@ -8,20 +8,26 @@ from typing import Any, Self, Unpack
 
 from ._caller import given
 from ._calls import HttpCalls
-from ._http import Api, File, bearer
+from ._clients import complete
+from ._http import Api, BlockingApi, File, bearer
 from ._message import Envelope, envelope_of
+from ._sync_calls import SyncHttpCalls
 from .types import Posted, UploadedFile
 
 
 class Service(HttpCalls):
     """Makes calls over HTTP with a key of `madang token service`. It never repeats one that has reached a node.
 
-    urls are further addresses of the same cluster.
+    urls are further addresses of the same cluster. One service works in any number of event loops.
     """
 
+    _api_class = Api
+
     def __init__(self, url: str, key: str, *, urls: Sequence[str] = (), tls: ssl.SSLContext | None = None) -> None:
+        if not key:
+            raise ValueError("key is missing. Pass a service key, which madang init --app prints as MADANG_KEY.")
         self._headers = bearer(_header("key", key.strip()))
-        self._api = Api([url, *urls], tls, idle_connections=20)
+        self._api = self._api_class([url, *urls], tls, idle_connections=20)
 
     async def __aenter__(self) -> Self:
         return self
@@ -51,7 +57,44 @@ class Service(HttpCalls):
         return await self._api.call(name, params, self._headers)
 
 
+class _BlockingService(Service):
+    _api_class = BlockingApi
+
+
+class SyncService(SyncHttpCalls):
+    """Has the methods of Service without await. Threads can share one, and it keeps working after a fork."""
+
+    def __init__(self, url: str, key: str, *, urls: Sequence[str] = (), tls: ssl.SSLContext | None = None) -> None:
+        self._service = _BlockingService(url, key, urls=urls, tls=tls)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        complete(self._service.close())
+
+    def as_user(self, user: str) -> Self:
+        """Return a service that acts as this user, on the same connections. The key needs the scope send_as."""
+        other = copy.copy(self)
+        other._service = self._service.as_user(user)
+        return other
+
+    def post(self, room: str, text: str | None = None, **fields: Unpack[Envelope]) -> Posted:
+        """Return when the message is stored. A repeat with the same cid stores nothing."""
+        return complete(self._service.post(room, text, **fields))
+
+    def upload(self, room: str, file: File, name: str | None = None) -> UploadedFile:
+        """Upload bytes, or the file at a path. Give its id to post."""
+        return complete(self._service.upload(room, file, name))
+
+    def _call(self, name: str, params: dict[str, Any]) -> Any:
+        return complete(self._service._call(name, params))
+
+
 def _header(name: str, value: str) -> str:
-    if not re.fullmatch(r"[!-~]+", value):
+    if not isinstance(value, str) or not re.fullmatch(r"[!-~]+", value):
         raise ValueError(f"{name} must be a text of visible ASCII characters")
     return value
