@@ -6,11 +6,25 @@ import queue
 import re
 import subprocess
 import sys
+import time
+import uuid
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from world import BINARY, PATIENCE, Node, serving
+from world import BINARY, HTTP, PATIENCE, Node, free_address, serving, story, until
 
-from madang import AuthenticationError, BadRequestError, NotFoundError, Service, UnavailableError, read_webhook
+from madang import (
+    AuthenticationError,
+    BadRequestError,
+    Chat,
+    ForbiddenError,
+    NotFoundError,
+    Service,
+    SyncService,
+    UnavailableError,
+    create_token,
+    read_webhook,
+)
 
 SECRET = "whsec_" + "abcd" * 12
 
@@ -35,7 +49,7 @@ def test_backend_of_the_manual(tmp_path):
         request.end_headers()
 
     made = subprocess.run(
-        [BINARY, "token", "service", "shop", "--scope=rooms,send_as,read"], capture_output=True, text=True, check=True
+        [BINARY, "token", "service", "shop", "--scope=rooms,users,send_as,read"], capture_output=True, text=True, check=True
     )
     (tmp_path / "keys").write_text(re.search(r"^.*[0-9a-f]{64}.*$", made.stderr, re.MULTILINE)[0])
     (tmp_path / "secret").write_text(SECRET)
@@ -44,9 +58,8 @@ def test_backend_of_the_manual(tmp_path):
         with Node(tmp_path, "auth.service_keys_file=keys", config=config) as node:
             for _ in range(2):
                 command = [sys.executable, "-c", node.program_of_manual(1)]
-                assert (
-                    subprocess.check_output(command, env=os.environ | {"MADANG_KEY": made.stdout}) == b"{'text': 'On my way'}\n"
-                )
+                env = os.environ | {"MADANG_URL": node.url, "MADANG_KEY": made.stdout}
+                assert subprocess.check_output(command, env=env) == b"{'text': 'On my way'}\n"
             asyncio.run(check_refusals(node.url, made.stdout))
             body, headers = requests.get(timeout=PATIENCE)
     with pytest.raises(UnavailableError, match="offline"):
@@ -58,3 +71,127 @@ def test_backend_of_the_manual(tmp_path):
     for forged in ((body + b" ", headers), (body, {}), (body, {**headers, "webhook-signature": "x"})):
         with pytest.raises(AuthenticationError):
             read_webhook(SECRET, *forged)
+
+
+JWT_SECRET = "s" * 32
+
+
+@pytest.fixture(scope="module")
+def backend(tmp_path_factory):
+    """Return the address of a node and a key for it."""
+    directory = tmp_path_factory.mktemp("backend")
+    command = [BINARY, "token", "service", "shop", "--scope=rooms,users,send_as,read"]
+    made = subprocess.run(command, capture_output=True, text=True, check=True)
+    (directory / "keys").write_text(made.stderr.splitlines()[-1])
+    (directory / "jwt.secret").write_text(JWT_SECRET + "\n")
+    with Node(directory, "auth.service_keys_file=keys", "auth.jwt.hmac_secret_file=jwt.secret") as node:
+        yield node.url, made.stdout
+
+
+def texts_of(backend, room):
+    with SyncService(*backend) as service:
+        return sorted(message["data"]["text"] for message in service.call("history", room=room, view="chat")["messages"])
+
+
+def test_service_works_in_one_event_loop_after_another(backend):
+    service = Service(*backend)
+    for text in "abc":
+        asyncio.run(service.post("loops", text))
+    assert not service._api._client._open, "a loop has ended without closing its connections"
+    for text in "de":
+        loop = asyncio.new_event_loop()
+        loop.run_until_complete(service.post("loops", text))
+        loop.close()
+    with ThreadPoolExecutor(4) as pool:
+        list(pool.map(lambda text: asyncio.run(service.post("loops", text)), "fghi"))
+    assert texts_of(backend, "loops") == list("abcdefghi")
+
+
+def test_sync_service_works_in_threads_and_after_a_fork(backend):
+    service = SyncService(*backend)
+    with ThreadPoolExecutor(4) as pool:
+        list(pool.map(lambda text: service.post("workers", text), "abcd"))
+    inherited = service._service._api._client._client()
+    if (child := os.fork()) == 0:
+        try:
+            service.post("workers", "e")
+            has_own_connections = service._service._api._client._client() is not inherited
+            service.close()
+            os._exit(0 if has_own_connections else 2)
+        finally:
+            os._exit(1)
+    service.post("workers", "f")
+    assert os.waitpid(child, 0)[1] == 0
+    service.post("workers", "g")
+    assert texts_of(backend, "workers") == list("abcdefg")
+
+
+def test_sync_service_uploads_refuses_and_calls_the_next_address(backend, tmp_path):
+    url, key = backend
+    (tmp_path / "receipt.txt").write_text("1 pizza")
+    with SyncService(f"http://{free_address()}", key, urls=[url]) as service:
+        rider = service.as_user("rider")
+        rider.post("receipts", "first")
+        assert rider.upload("receipts", tmp_path / "receipt.txt")["name"] == "receipt.txt"
+        with pytest.raises(NotFoundError):
+            service.call("room.get", room="none")
+    with pytest.raises(ValueError, match="key is missing"):
+        SyncService(url, None)
+    with pytest.raises(ValueError, match="url must be"):
+        SyncService(None, key)
+
+
+@story
+async def test_chat_follows_a_managed_room(backend):
+    async with Service(*backend) as service, Chat(backend[0], "bea", "x") as bea:
+
+        async def put(*others):
+            members = [{"user": "bea"}, *({"user": user, "name": user.title()} for user in others)]
+            await service.call("room.put", room="bike", name="Red bike", members=members)
+
+        def row():
+            return next((row for row in bea.rooms if row["room"] == "bike"), {})
+
+        for others, peer in ((["sam"], "Sam"), (["sam", "tom"], None), (["tom"], "Tom")):
+            await put(*others)
+            await until(lambda peer=peer: row() and row().get("peer", {}).get("name") == peer)
+            assert (row()["kind"], row()["managed"], row()["name"]) == ("private", True, "Red bike")
+        await service.post("bike", "Paid")
+        await until(lambda: row().get("unread"))
+        assert row()["last"]["from"]["user"] == "svc~shop"
+        with pytest.raises(ForbiddenError):
+            await bea.call("room.leave", room="bike")
+        await bea.call("blocks.add", user="tom")
+        with pytest.raises(ForbiddenError):
+            await bea.room("bike").post("hello")
+
+
+def test_node_accepts_a_created_token(backend):
+    def whoami(login):
+        return HTTP.get(f"{backend[0]}/api/v1/whoami", headers={"Authorization": f"Bearer {login['token']}"}).json()
+
+    for user in (0, 17, uuid.uuid4(), "auth0|64f1c2"):
+        login = create_token(JWT_SECRET + "\r\n", user, name="박미아", ttl=120)
+        me = whoami(login)
+        assert (me["user"], me["name"], me["expires_at"]) == (str(user), "박미아", login["expires_at"])
+        assert login["user"] == str(user)
+    before = int(time.time())
+    login = create_token(JWT_SECRET, "ann", namespace="shop")
+    assert before + 3600 <= login["expires_at"] / 1000 <= time.time() + 3600
+    assert whoami(login)["namespace"] == "shop"
+    assert "auth.jwt.hmac_secret_file" in whoami(create_token("x" * 32, "ann"))["detail"]
+
+
+@pytest.mark.parametrize(
+    ("option", "values"),
+    [
+        ("secret", [None, "", "short", b"s" * 32]),
+        ("user", [None, "", "-", "other/ann", "svc~shop", "a+b@example.com", "ann\n", "미아", "a" * 61, True, 1.5]),
+        ("namespace", ["", "a/b"]),
+        ("ttl", [0, 1.5, "1h"]),
+    ],
+)
+def test_create_token_names_the_wrong_option(option, values):
+    for value in values:
+        with pytest.raises(ValueError, match=f"^{option} "):
+            create_token(**{"secret": JWT_SECRET, "user": "ann", option: value})
