@@ -7,6 +7,7 @@ import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { after, before, test } from 'node:test'
+import { parseEnv } from 'node:util'
 import { Webhook } from 'standardwebhooks'
 import { binary, freePort, start } from './madang.mjs'
 import { blocks, newProject, run, web } from './package.mjs'
@@ -18,19 +19,21 @@ let project, node, receiver, pagePort, key, secret, service, createService, read
 
 before(async () => {
   project = await newProject([])
-  await run('sh', ['-ec', blocks(page, 'sh')[0].replace('madang token', `'${binary}' token`)], { cwd: project })
-  key = await readFile(join(project, 'shop.key'), 'utf8')
-  secret = await readFile(join(project, 'shop.secret'), 'utf8')
+  pagePort = await freePort()
+  const init = blocks(page, 'sh')[0].replace('madang init', `'${binary}' init`).replaceAll('3000', pagePort)
+  await run('sh', ['-ec', init], { cwd: project })
+  const variables = parseEnv(await readFile(join(project, '.env'), 'utf8'))
+  key = variables.MADANG_KEY
+  secret = variables.MADANG_WEBHOOK_SECRET
 
   receiver = await listen(async (request, response) => {
     requests.push({ body: await buffer(request), headers: request.headers })
     response.end()
   })
-  pagePort = await freePort()
-  const second = `  - { name: test, url: '${receiver.url}', secret_file: shop.secret, allow_private: true }\n`
-  const config = join(project, 'madang.yaml')
-  await writeFile(config, (blocks(page, 'yaml')[0].replace('3000', pagePort) + second).replaceAll('_file: ', `_file: ${project}/`))
-  node = await start({ config })
+  const config = join(project, 'madang-local/madang.yaml')
+  const second = `  - { name: test, url: '${receiver.url}', secret_file: '${project}/madang-local/webhook.secret', allow_private: true }\n`
+  await writeFile(config, (await readFile(config, 'utf8')).replace('[user.unread]', '[user.unread, message.created]') + second)
+  node = await start({ config, dev: false, set: ['rooms.auto_create=public'] })
 
   await writeFile(join(project, 'entry.js'), "export * from '@madang/chat/server'")
   const entry = await import(join(project, 'entry.js'))
@@ -61,8 +64,9 @@ const failure = (code, title = /./) => (error) => {
 
 // runExample starts a program of the page. The function that it returns waits for the lines in the program's comments.
 async function runExample(t, name, code) {
-  await writeFile(join(project, name), code.replace('http://127.0.0.1:8080', node.url).replace('3000', pagePort))
-  const child = spawn(process.execPath, [name], { cwd: project, stdio: ['ignore', 'pipe', 'inherit'] })
+  await writeFile(join(project, name), code.replace('3000', pagePort))
+  const env = { ...process.env, MADANG_URL: node.url }
+  const child = spawn(process.execPath, ['--env-file=.env', name], { cwd: project, env, stdio: ['ignore', 'pipe', 'inherit'] })
   t.after(() => child.kill())
   let output = ''
   child.stdout.on('data', (text) => { output += text })

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, afterEach, before, test } from 'node:test'
 import { ChatError, connect, register } from '@madang/chat'
-import { SignJWT } from 'jose'
+import { createToken } from '@madang/chat/server'
 import { launch } from './browser.mjs'
 import { freePort, start } from './madang.mjs'
 import { blocks, newProject, run, web } from './package.mjs'
@@ -84,10 +84,7 @@ async function say(page, text) {
 }
 
 async function issue(user, seconds) {
-  const secret = (await readFile(join(home, 'jwt.secret'), 'utf8')).trim()
-  const exp = Math.floor(Date.now() / 1000) + seconds
-  const token = await new SignJWT({ sub: user, exp }).setProtectedHeader({ alg: 'HS256' }).setIssuedAt().sign(new globalThis.TextEncoder().encode(secret))
-  return { user, token, expires_at: exp * 1000 }
+  return createToken({ secret: await readFile(join(home, 'jwt.secret'), 'utf8'), user, ttl: seconds })
 }
 
 test('the example has at most 60 lines', async () => {
