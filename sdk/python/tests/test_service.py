@@ -178,7 +178,7 @@ def test_node_accepts_a_created_token(backend):
     before = int(time.time())
     login = create_token(JWT_SECRET, "ann", namespace="shop")
     assert before + 3600 <= login["expires_at"] / 1000 <= time.time() + 3600
-    assert whoami(login)["namespace"] == "shop"
+    assert (whoami(login)["namespace"], login["user"]) == ("shop", "shop/ann")
     assert "auth.jwt.hmac_secret_file" in whoami(create_token("x" * 32, "ann"))["detail"]
 
 

@@ -42,7 +42,7 @@ def create_token(
     claims = given({"sub": subject, "name": name, "picture": picture, "iat": now, "exp": now + ttl})
     signed = ".".join(_base64(encode(part).encode()) for part in ({"alg": "HS256", "typ": "JWT"}, claims))
     signature = _base64(hmac.digest(key, signed.encode(), "sha256"))
-    return {"user": user_id, "token": f"{signed}.{signature}", "expires_at": (now + ttl) * 1000}
+    return {"user": subject, "token": f"{signed}.{signature}", "expires_at": (now + ttl) * 1000}
 
 
 def _key_of(secret: object) -> bytes:

@@ -46,7 +46,7 @@ export function createToken({ secret, user, name, picture, namespace, ttl = 3600
   }
   const signed = `${encode({ alg: 'HS256', typ: 'JWT' })}.${encode(claims)}`
   const signature = loadCrypto().createHmac('sha256', key).update(signed).digest('base64url')
-  return { user: id, token: `${signed}.${signature}`, expires_at: claims.exp * 1000 }
+  return { user: claims.sub, token: `${signed}.${signature}`, expires_at: claims.exp * 1000 }
 }
 
 function matches(pattern: RegExp, value: unknown): value is string {
