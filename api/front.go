@@ -60,7 +60,8 @@ func isPagePath(path string) bool {
 func refusePage(w http.ResponseWriter) {
 	securityHeaders(w.Header())
 	w.Header().Set("Access-Control-Allow-Origin", "*") // otherwise a browser blames CORS, and hides the response
-	writeProblem(w, problem.New(problem.NotFound, "This node serves no pages and no /lib/; set listeners.web.pages to true."))
+	writeProblem(w, problem.New(problem.NotFound,
+		"This node serves no pages and no /lib/; set listeners.web.pages to true."))
 }
 
 // asksForMQTT reports whether a request is a WebSocket handshake for MQTT. Several libraries use the path "/" by default.

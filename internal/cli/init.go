@@ -31,8 +31,9 @@ func newInitCommand() *cobra.Command {
 		Long: "Write the files of a new installation, check them, and print the next commands. No file is overwritten.\n" +
 			"Alone, init fills " + setup.DefaultDir + " for one node: configuration, certificate, secrets, an admin and a key for backups.\n" +
 			"With --nodes and --out, it writes a directory for each node, and a job for Prometheus.\n" +
-			"With --app, it adds the secrets and closed rules for chat inside your app, and prints only the variables for your\n" +
-			"backend on standard output. Without --domain, that node is for your own machine, and has its data in --dir too.",
+			"With --app, it adds the secrets and closed rules for chat inside your app, and prints only\n" +
+			"the variables for your backend on standard output. Without --domain, that node is for\n" +
+			"your own machine, and has its data in --dir too.",
 		Example: "  madang init --domain chat.example.com --acme\n" +
 			"  madang init --domain chat.example.com --nodes 10.0.0.1,10.0.0.2,10.0.0.3 --proxy haproxy --out cluster\n" +
 			"  madang init --app http://localhost:3000 >>.env.local",
@@ -69,7 +70,8 @@ func newInitCommand() *cobra.Command {
 	fl.StringVar(&out, "out", "", "`directory` for the files of a cluster")
 	fl.StringVar(&o.Proxy, "proxy", "", "also configure a `proxy` that ends TLS: haproxy or nginx")
 	fl.StringSliceVar(&o.ProxyAddresses, "proxy-address", nil, "IP `addresses` or networks of the proxy (default: those of the nodes)")
-	fl.StringVar(&o.App, "app", "", "`origin` of the pages of your app; without --domain, --dir defaults to "+setup.LocalDir)
+	fl.StringVar(&o.App, "app", "",
+		"`origin` of the pages of your app; without --domain, --dir defaults to "+setup.LocalDir)
 	fl.StringVar(&o.Webhook, "webhook", "", "`URL` at which the backend of --app receives the event user.unread")
 	return cmd
 }
@@ -104,10 +106,14 @@ func initNode(cmd *cobra.Command, o setup.Options) error {
 	}
 	text := textOutput(cmd, o)
 	if err == nil && o.HasACME && (group == setup.NoGroup || o.Dir != setup.DefaultDir || allowLowPorts() != nil) {
-		_, err = fmt.Fprintf(text, "The node needs the right to open ports below 1024. With systemd, copy %s to %s.\n", lowPortsFile, dropInDir)
+		_, err = fmt.Fprintf(text,
+			"The node needs the right to open ports below 1024. With systemd, copy %s to %s.\n",
+			lowPortsFile, dropInDir)
 	}
 	if err == nil && group == setup.NoGroup && o.Dir == setup.DefaultDir {
-		_, err = fmt.Fprintf(text, "The files do not have the group %s, which the systemd unit needs. A container needs no group.\n", serviceGroup)
+		_, err = fmt.Fprintf(text,
+			"The files do not have the group %s, which the systemd unit needs. A container needs no group.\n",
+			serviceGroup)
 	}
 	return err
 }
