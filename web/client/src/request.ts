@@ -97,6 +97,6 @@ export function errorOfAnswer(status: number, body: unknown): ChatError {
 /** unreachable explains a failed request or connection. In a browser, a refused origin looks like a dead server. */
 export function unreachable(url: string): ChatError {
   const origin = browser.location?.origin
-  const hint = origin && !url.startsWith(origin) ? `, and that listeners.web.origins has ${origin}` : ''
+  const hint = origin && !`${url}/`.startsWith(`${origin}/`) ? `, and that listeners.web.origins has ${origin}` : ''
   return new ChatError('offline', `${url} cannot be reached. Check the address and the network${hint}.`)
 }
