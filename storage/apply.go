@@ -233,6 +233,8 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.feedDead(c)
 	case *command.FeedRetry:
 		return t.feedRetry(c)
+	case *command.Remind:
+		return t.remind(c)
 	case *command.ImportHistory:
 		return t.importHistory(c)
 	case *command.Import:

@@ -118,6 +118,11 @@ func drawCommand(t *rapid.T) command.Command {
 	case 51, 52:
 		return &command.FeedDead{Hook: "h", ID: small("item", 9), Tries: 3, Error: "e", Max: 2}
 	case 53:
+		if seq := small("reminded", 9); seq > 2 {
+			rooms := []command.RemindedRoom{{Room: r.Room, Message: seq, Entry: seq}}
+			users := []command.Reminder{{User: user.User, Rooms: rooms}}
+			return &command.Remind{NS: r.NS, Hook: "h", Users: users, IsUndo: seq == 9}
+		}
 		return &command.FeedRetry{Hook: "h", IDs: rapid.SampledFrom([][]uint64{nil, {1, 3}}).Draw(t, "ids")}
 	case 25, 26:
 		all := slices.Sorted(maps.Keys(acts))

@@ -17,7 +17,7 @@ type Mark struct {
 
 	own ownRuns // messages after Read that the member wrote; since level 2
 
-	extra *markExtra // choices and unread mentions; nil = none
+	extra *markExtra // choices, unread mentions and reminders; nil = none
 	stamp uint64     // see stamps.go
 }
 

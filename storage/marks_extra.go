@@ -13,20 +13,26 @@ import (
 type markExtra struct {
 	choices  Choices
 	mentions []mention // unread, oldest first
+
+	reminders []reminder // from level 5 on
 }
 
 // newMarkExtra returns nil if there is nothing to store.
-func newMarkExtra(ch Choices, mentions []mention) *markExtra {
-	switch {
-	case len(mentions) > 0:
-		return &markExtra{ch, mentions}
-	case ch != Choices{}:
-		return &markExtra{choices: ch}
+func newMarkExtra(ch Choices, mentions []mention, reminders []reminder) *markExtra {
+	x := markExtra{choices: ch}
+	if len(mentions) > 0 {
+		x.mentions = mentions
 	}
-	return nil
+	if len(reminders) > 0 {
+		x.reminders = reminders
+	}
+	if x.mentions == nil && x.reminders == nil && ch == (Choices{}) {
+		return nil
+	}
+	return &x
 }
 
-// HasExtra reports whether the member has any choice or unread mention.
+// HasExtra reports whether the member has any choice, unread mention or reminder.
 func (m *Mark) HasExtra() bool { return m.extra != nil }
 
 // Choices returns the member's choices as they are stored.
@@ -45,11 +51,11 @@ func (m *Mark) mentions() []mention {
 }
 
 func (m *draftMark) setExtra(ch Choices, mentions []mention) {
-	m.extra, m.changed = newMarkExtra(ch, mentions), true
+	m.extra, m.changed = newMarkExtra(ch, mentions, m.reminders()), true
 }
 
-// extraAfterRead returns the extra of a mark that moves to a seq: without MarkedUnread, and without the mentions up to it.
-// A mention that only its thread shows stays for threadMentionMs.
+// extraAfterRead returns the extra of a mark that moves to a seq: without MarkedUnread, and without the mentions and
+// reminders up to it. A mention that only its thread shows stays for threadMentionMs.
 func (t *tx) extraAfterRead(d *draft, m *draftMark, seq uint64) *markExtra {
 	if m.extra == nil {
 		return nil
@@ -71,11 +77,12 @@ func (t *tx) extraAfterRead(d *draft, m *draftMark, seq uint64) *markExtra {
 		}
 		t.changeRow(d, m.user) // clients expect that the mark has cleared them
 	}
-	if !ch.MarkedUnread && slices.Equal(unread, m.extra.mentions) {
+	reminders := withoutReminders(m.extra.reminders, func(r reminder) bool { return r.seq <= seq })
+	if !ch.MarkedUnread && slices.Equal(unread, m.extra.mentions) && len(reminders) == len(m.extra.reminders) {
 		return m.extra
 	}
 	ch.MarkedUnread = false
-	return newMarkExtra(ch, unread)
+	return newMarkExtra(ch, unread, reminders)
 }
 
 // Flags of a stored markExtra.
@@ -83,6 +90,7 @@ const (
 	extraArchived = 1 << iota
 	extraMarkedUnread
 	extraThreads    // each mention ends with its thread, doubled, plus 1 for isOutside; from level 4 on
+	extraReminders  // the reminders follow the mentions: their number, and the webhook and the seq of each
 	extraFlagsKnown = 1<<iota - 1
 )
 
@@ -91,7 +99,7 @@ func (x *markExtra) appendTo(b []byte) []byte {
 	ch := &x.choices
 	flags := countIf(ch.Archived)*extraArchived | countIf(ch.MarkedUnread)*extraMarkedUnread
 	hasThreads := slices.ContainsFunc(x.mentions, func(m mention) bool { return m.thread != 0 })
-	flags |= countIf(hasThreads) * extraThreads
+	flags |= countIf(hasThreads)*extraThreads | countIf(len(x.reminders) > 0)*extraReminders
 	for _, v := range [...]uint64{flags, uint64(ch.Notify), uint64(ch.NotifyUntil), uint64(ch.PinnedAt), ch.HiddenBefore, uint64(len(x.mentions))} {
 		b = binary.AppendUvarint(b, v)
 	}
@@ -102,6 +110,12 @@ func (x *markExtra) appendTo(b []byte) []byte {
 		if hasThreads {
 			b = binary.AppendUvarint(b, m.thread<<1|countIf(m.isOutside))
 		}
+	}
+	if len(x.reminders) > 0 {
+		b = binary.AppendUvarint(b, uint64(len(x.reminders)))
+	}
+	for _, r := range x.reminders {
+		b = binary.AppendUvarint(wire.AppendSized(b, r.hook), r.seq)
 	}
 	return b
 }
@@ -126,5 +140,11 @@ func readMarkExtra(r *wire.Reader) *markExtra {
 			mentions[i].thread, mentions[i].isOutside = v>>1, v&1 != 0
 		}
 	}
-	return newMarkExtra(ch, mentions)
+	var reminders []reminder
+	if flags&extraReminders != 0 {
+		for n := r.Uvarint(); n > 0 && !r.Bad; n-- {
+			reminders = append(reminders, reminder{hook: string(r.Sized()), seq: r.Uvarint()})
+		}
+	}
+	return newMarkExtra(ch, mentions, reminders)
 }

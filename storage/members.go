@@ -138,6 +138,16 @@ type RoomMember struct {
 	command.Member
 }
 
+// UsersInRoom returns the users with a record in the room. It decodes no record, so banned users are among them.
+func (s *Store) UsersInRoom(k RoomKey) (users []string, err error) {
+	prefix := key(prefixMember, k.NS, k.Room)
+	err = s.scan(prefix, nil, func(member, _ []byte) (bool, error) {
+		users = append(users, string(member[len(prefix):]))
+		return true, nil
+	})
+	return users, err
+}
+
 // Members returns at most limit members of the room, in byte order of their names, starting after the given name.
 func (s *Store) Members(k RoomKey, after string, limit int) ([]RoomMember, error) {
 	var out []RoomMember

@@ -158,7 +158,7 @@ func userRecords() []recordKind {
 			deleteUser: duty{by: "followUp"}, exportUser: duty{line: "invitation"},
 			deleteRoom: duty{by: "followUp"}, exportRoom: isDerived,
 		},
-		{ // W ns 00 user 00 room: read mark of a member, with their choices and unread mentions (marks.go)
+		{ // W ns 00 user 00 room: read mark of a member, with their choices, unread mentions and reminders (marks.go)
 			prefix: string(prefixMark), onlyGrows: true, owner: ofUser, cbor: []any{Mark{}}, check: (*verifier).mark,
 			deleteUser: duty{by: "setMember"}, exportUser: duty{line: "mark"},
 			deleteRoom: duty{by: "setMember"}, exportRoom: duty{line: "mark", reason: "choices and unread mentions are private"},

@@ -76,6 +76,9 @@ func (t *tx) readThread(c *command.ReadThread) command.Result {
 	read, hasMoved := t.moveThreadMark(d, c.User, c.Thread, c.Seq)
 	if hasMoved {
 		t.changed.ThreadMarks = append(t.changed.ThreadMarks, ThreadMarkChange{Room: d.key, User: c.User, Thread: c.Thread})
+		t.mark(d, c.User).endReminders(func(r reminder) bool {
+			return r.seq <= read && t.indexingThread(d, r.seq) == c.Thread
+		})
 		t.readAnswers(d, c.User)
 	}
 	return command.Result{Seq: read, Present: !hasMoved}

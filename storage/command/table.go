@@ -76,6 +76,7 @@ var table = []row{
 	kind[FeedTrim](72, 1),
 	kind[FeedDead](73, 1),
 	kind[FeedRetry](74, 1),
+	kind[Remind](210, 5),
 	kind[Import](80, 1),
 	fillsDisk(kind[AddFile](140, 3)),
 	kind[SetAvatar](141, 3),
