@@ -23,9 +23,19 @@ type pushedMessage struct {
 	*message
 }
 
-// findMessage returns the newest of the entries from..to that still notifies a user, and its message. The entry is the
-// message itself, or an edit that has added a mention of the user.
+// findMessage is findNotifying without the entries that are too old for a push, or fell into the user's quiet hours.
 func (s *Sender) findMessage(state *storage.Room, user string, choices Choices, from, to uint64) (by *storage.Entry, _ pushedMessage) {
+	now := s.cfg.Store.Now()
+	return s.findNotifying(state, user, from, to, func(by *storage.Entry) bool {
+		return s.timeToLive(by, now) <= 0 || choices.Silent(time.UnixMilli(by.TS))
+	})
+}
+
+// findNotifying returns the newest of the entries from..to that still notifies a user, and its message. The entry
+// is the message itself, or an edit that has added a mention of the user.
+func (s *Sender) findNotifying(
+	state *storage.Room, user string, from, to uint64, isSkipped func(by *storage.Entry) bool,
+) (by *storage.Entry, _ pushedMessage) {
 	store, k := s.cfg.Store, state.Key
 	mark, err := store.Mark(k, user)
 	now := store.Now()
@@ -38,7 +48,7 @@ func (s *Sender) findMessage(state *storage.Room, user string, choices Choices, 
 	}
 	for seq := to; seq >= max(from, 1) && to-seq < lookBack; seq-- {
 		by = feed.ReadableMessage(store, k, seq)
-		if by == nil || by.User == user || by.OpensStream() || s.timeToLive(by, now) <= 0 || choices.Silent(time.UnixMilli(by.TS)) {
+		if by == nil || by.User == user || by.OpensStream() || isSkipped(by) {
 			continue
 		}
 		e := by

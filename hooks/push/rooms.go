@@ -96,7 +96,7 @@ func (q *roomQueue) addTo(b *backlog) {
 func (t *term) mayNotify(it *storage.FeedItem) bool {
 	store, k := t.cfg.Store, it.Room
 	if user, isInbox := k.InboxUser(); isInbox {
-		return store.MayHavePush(k.NS, user)
+		return it.Only == feed.PushName && store.MayHavePush(k.NS, user)
 	}
 	if !feed.IsMessage(it) && (it.Type != storage.TypeEdit || it.Only != "") {
 		return false

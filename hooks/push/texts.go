@@ -159,16 +159,8 @@ func (m *message) describe(r *storage.Room, content Content, lang string) (title
 		return texts.message, ""
 	case content != ContentText:
 		body = texts.message
-	case m.own != nil:
-		body = ownText(m.own, lang)
-	case m.text != "":
-		body = withoutMarkdown(m.text)
-	case m.files == onlyPictures:
-		body = texts.picture
-	case m.files == otherFiles:
-		body = texts.file
 	default:
-		body = texts.message
+		body = m.preview(lang)
 	}
 	writer := texts.nameOf(m.writer.User, m.writer.Name)
 	switch isTalk := strings.HasPrefix(r.Key.Room, hooks.TalkPrefix) && r.Owner == command.SupportUser; {
@@ -180,8 +172,27 @@ func (m *message) describe(r *storage.Room, content Content, lang string) (title
 	default:
 		title = cmp.Or(r.Name, r.Key.Room)
 	}
-	if !text.Fits(body, maxBody) {
-		body = text.First(body, maxBody-1) + "…"
+	return title, shortened(body)
+}
+
+// preview returns the text of a message, or a general text in its place.
+func (m *message) preview(lang string) string {
+	switch {
+	case m.own != nil:
+		return ownText(m.own, lang)
+	case m.text != "":
+		return withoutMarkdown(m.text)
+	case m.files == onlyPictures:
+		return textsIn(lang).picture
+	case m.files == otherFiles:
+		return textsIn(lang).file
 	}
-	return title, body
+	return textsIn(lang).message
+}
+
+func shortened(body string) string {
+	if text.Fits(body, maxBody) {
+		return body
+	}
+	return text.First(body, maxBody-1) + "…"
 }
