@@ -3,6 +3,7 @@ package calls
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/feed"
@@ -40,7 +41,7 @@ type DeadInfo struct {
 	Room  string `json:"room"`
 	NS    string `json:"namespace"`
 	Seq   uint64 `json:"seq,omitempty"`   // of the entry
-	Event string `json:"event,omitempty"` // created, updated or deleted, for an event of a room without an entry
+	Event string `json:"event,omitempty"` // for an event without an entry: created, updated, deleted or unread
 	At    int64  `json:"at"`              // ms since the epoch, when it became a dead letter
 	Tries int    `json:"tries"`
 	Error string `json:"error"`
@@ -77,10 +78,12 @@ func (c *Calls) requireOperator(id auth.Identity) error {
 	return nil
 }
 
-// storedWebhooks returns the webhooks that the log knows. It stores the position of push among them.
+// storedWebhooks returns the webhooks that the log knows. It stores the positions of push and reminders among them.
 func (c *Calls) storedWebhooks() ([]storage.Webhook, error) {
 	all, err := c.cfg.Store.Webhooks()
-	return slices.DeleteFunc(all, func(w storage.Webhook) bool { return w.Name == feed.PushName }), err
+	return slices.DeleteFunc(all, func(w storage.Webhook) bool {
+		return w.Name == feed.PushName || strings.HasPrefix(w.Name, feed.UnreadPrefix)
+	}), err
 }
 
 // Webhooks lists the webhooks of the cluster.

@@ -20,6 +20,12 @@ const Page = 256
 // soon as the leader has no reader for it: a late push is of no use.
 const PushName = storage.PushHook
 
+// UnreadPrefix and the name of a webhook are the name of the position of its reminders. No webhook can have it.
+const UnreadPrefix = "~unread."
+
+// KeepItems is the number of feed items kept for a reader that does not advance. A restore skips a million ids.
+const KeepItems = 2_000_000
+
 // commitWait is how long a command may take to commit.
 const commitWait = 10 * time.Second
 

@@ -14,8 +14,7 @@ const (
 	positionTick = time.Second        // between commits of the readers' positions
 	listTick     = time.Hour          // between commits of the list of names
 	keepUnlisted = 3 * 24 * time.Hour // how long a position is kept that no configuration names
-	keepItems    = 2_000_000          // feed items kept for a reader that does not advance; a restore skips a million ids
-	keepAge      = 3 * 24 * time.Hour // age of items kept for such a reader
+	keepAge      = 3 * 24 * time.Hour // age of items kept for a reader that does not advance
 	ageTick      = time.Minute        // between checks for items that are too old
 )
 
@@ -184,15 +183,15 @@ func (f *Follower) maintain(ctx context.Context, list []*Subscription, changed, 
 		}
 		first, next, _ := f.cfg.Store.Feed()
 		upto := uint64(0)
-		if next-first > keepItems {
-			upto = next - 1 - keepItems
+		if next-first > KeepItems {
+			upto = next - 1 - KeepItems
 		}
 		if now.Sub(aged) >= ageTick {
 			aged = now
 			upto = max(upto, f.tooOld(first))
 		}
 		if upto >= first {
-			f.Propose(ctx, &command.FeedTrim{Upto: upto, MaxAge: keepAge.Milliseconds(), MaxCount: keepItems})
+			f.Propose(ctx, &command.FeedTrim{Upto: upto, MaxAge: keepAge.Milliseconds(), MaxCount: KeepItems})
 		}
 	}
 }

@@ -104,7 +104,7 @@ func (s *sender) probeReceiver(ctx context.Context, l *lane) {
 // send makes one attempt.
 func (s *sender) send(ctx context.Context, l *lane, p *pending, tries int, last bool) (r result) {
 	r.lane = l
-	ev, err := s.event(p)
+	ev, err := s.event(ctx, p)
 	place := s.feed.Placement(p.item.Room.NS)
 	isOfFormerOwner := place.IsServed() && place.Creation != 0 && p.item.At < place.Creation.Time()
 	switch {
@@ -117,7 +117,7 @@ func (s *sender) send(ctx context.Context, l *lane, p *pending, tries int, last 
 	case err != nil:
 		r.reason = "the event cannot be read: " + err.Error()
 		return r
-	case !s.hook.Filter.Wants(&ev):
+	case !s.hook.Filter.Wants(&ev) || (ev.Type == TypeUserUnread && ev.Data == nil):
 		r.done = true
 		return r
 	}
@@ -152,9 +152,13 @@ func (s *sender) send(ctx context.Context, l *lane, p *pending, tries int, last 
 // shorten returns the start of an error's text as valid UTF-8, which the log requires.
 func shorten(s string) string { return text.FirstBytes(strings.ToValidUTF8(s, ""), maxErrorText) }
 
-func (s *sender) event(p *pending) (Event, error) {
+func (s *sender) event(ctx context.Context, p *pending) (Event, error) {
 	if p.gap != 0 {
 		return gapEvent(p.gap, p.item.ID, clock.Now()), nil
+	}
+	if p.item.Event == storage.FeedUnread {
+		data, err := s.hook.Reminders.Data(ctx, &p.item)
+		return unreadEvent(&p.item, data), err
 	}
 	if p.item.Seq == 0 {
 		return eventOf(&p.item, nil), nil

@@ -81,6 +81,8 @@ type event struct {
 		Data  struct{ Text, Event, User string }
 		Files []sentFile
 
+		Rooms []unreadRoom
+
 		Online []string
 		Page   int
 		Last   bool

@@ -9,5 +9,7 @@
 // Package feed starts the senders and commits their positions. A new leader resumes there, so a failover may repeat events
 // but skips none. The id of an event is the same in every attempt.
 //
+// Package unread appends the items for user.unread to the feed, and makes their data.
+//
 // A receiver is a hooks.EventHook (httpHook). The event hook of a Go program has a sender too, with a single lane.
 package webhook

@@ -19,6 +19,7 @@ const (
 	TypeGap            = "feed.gap" // events were removed before they were sent, or their entries are gone
 	TypeUserOnline     = "user.online"
 	TypeUserOffline    = "user.offline"
+	TypeUserUnread     = "user.unread" // only for webhooks that list it by name
 	TypeMessageOffline = "message.offline"
 )
 
@@ -101,6 +102,15 @@ func eventOf(it *storage.FeedItem, e *storage.Entry) Event {
 	return ev
 }
 
+// unreadEvent makes the event of a reminder.
+func unreadEvent(it *storage.FeedItem, data []byte) Event {
+	user, _ := it.Room.InboxUser()
+	return Event{
+		ID:   it.Room.NS + "/" + user + "/" + TypeUserUnread + "-" + strconv.FormatUint(it.First(), 10),
+		Type: TypeUserUnread, Time: time.UnixMilli(it.At), Namespace: it.Room.NS, Data: data,
+	}
+}
+
 // gapEvent reports that the items from..to of the feed were removed before they were sent.
 func gapEvent(from, to uint64, at time.Time) Event {
 	b := strconv.AppendUint([]byte(`{"from":`), from, 10)
@@ -122,11 +132,11 @@ type Filter struct {
 // Wants reports whether an event passes the filter. Gaps pass whatever Events says: they report that events may be
 // missing.
 func (f *Filter) Wants(e *Event) bool {
-	return (e.Type == TypeGap || Match(f.Events, e.Type)) && f.wantsRoom(e.Namespace, e.Room)
+	return (e.Type == TypeGap || Match(f.Events, e.Type)) && f.WantsRoom(e.Namespace, e.Room)
 }
 
-// wantsRoom reports whether events of a room pass; "" stands for no room, or for the feed as a whole.
-func (f *Filter) wantsRoom(ns, room string) bool {
+// WantsRoom reports whether events of a room pass; "" stands for no room, or for the feed as a whole.
+func (f *Filter) WantsRoom(ns, room string) bool {
 	return (ns == "" || Match(f.Namespaces, ns)) && (room == "" || Match(f.Rooms, room))
 }
 

@@ -17,8 +17,11 @@ import (
 // maxDead is the number of dead letters kept per webhook.
 const maxDead = 1000
 
-// group is the name of the webhooks' subscriptions to the feed.
-const group = "webhooks"
+// Groups of subscriptions to the feed.
+const (
+	group          = "webhooks"
+	remindersGroup = "reminders"
+)
 
 // Store is the part of *storage.Store that Hooks needs.
 type Store interface {
@@ -85,18 +88,22 @@ func (h *Hooks) Set(list []Hook) error {
 		e.Close()
 	}
 	h.endpoints, h.notifiers = endpoints, map[string]*notifier{}
-	var subscriptions []*feed.Subscription
+	var subscriptions, reminders []*feed.Subscription
 	for _, w := range list {
 		if h.stats[w.Name] == nil {
 			h.stats[w.Name] = &counters{}
 		}
 		subscriptions = append(subscriptions, h.subscription(w, h.stats[w.Name]))
-		if !w.isStrict { // events outside the log have no order and can be lost
+		if w.Reminders != nil {
+			reminders = append(reminders, w.Reminders.Subscription())
+		}
+		if !w.isStrict && !w.onlyReminds() { // events outside the log have no order and can be lost
 			h.notifiers[w.Name] = newNotifier(w, h.log, h.stats[w.Name])
 		}
 	}
 	h.hasNotifiers.Store(len(h.notifiers) > 0)
 	h.cfg.Follower.Set(group, subscriptions)
+	h.cfg.Follower.Set(remindersGroup, reminders)
 	close(h.changed)
 	h.changed = make(chan struct{})
 	return nil

@@ -25,10 +25,23 @@ type Hook struct {
 	// HoldUp limits how long a failing event delays its room while the receiver accepts events of other rooms. 0 =
 	// until the last attempt.
 	HoldUp time.Duration
+	// Reminders is nil unless the webhook lists user.unread.
+	Reminders Reminders
 
 	to       hooks.EventHook // gets the events
 	isStrict bool            // all rooms share one lane, and no event becomes a dead letter; the last of Retries repeats
 }
+
+// Reminders is implemented by *unread.Reminders.
+type Reminders interface {
+	// Subscription returns the reader that appends the reminders to the feed.
+	Subscription() *feed.Subscription
+	// Data returns the data of a reminder as it is now, or nil if it is no longer due.
+	Data(ctx context.Context, it *storage.FeedItem) ([]byte, error)
+}
+
+// onlyReminds reports whether user.unread is the webhook's only event. Then a new message need not wake anything.
+func (h *Hook) onlyReminds() bool { return h.Reminders != nil && len(h.Filter.Events) == 1 }
 
 const (
 	window        = 4096    // limits the events after the position, sent ones too; the overflow comes on top
@@ -42,6 +55,7 @@ const (
 	maxBackoff    = 5 * time.Minute  // up to this
 	maxErrorText  = 200              // bytes of an error that are kept
 	storeRetry    = time.Second
+	reminderTick  = time.Second // between reads of the feed for a webhook that only reminds
 )
 
 // Feed is the part of *storage.Store that a sender reads.
@@ -143,8 +157,14 @@ func (s *sender) update(f func(*command.HookPosition)) {
 
 // Run sends until ctx ends or the receiver answers 410. Before it returns, it waits for the attempts in flight.
 func (s *sender) Run(ctx context.Context) {
-	watch := s.watch()
-	defer watch.Close()
+	var watch watcher
+	var wake <-chan struct{}
+	maxSleep := reminderTick
+	if !s.hook.onlyReminds() {
+		watch = s.watch()
+		defer watch.Close()
+		wake, maxSleep = watch.Wake(), time.Hour
+	}
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	defer func() {
@@ -158,12 +178,12 @@ func (s *sender) Run(ctx context.Context) {
 			s.pause = later(s.pause, clock.Now().Add(storeRetry))
 		}
 		s.startAttempts(ctx)
-		timer.Reset(s.sleepTime())
+		timer.Reset(min(s.sleepTime(), maxSleep))
 		select {
 		case <-ctx.Done():
 			return
 		case <-timer.C:
-		case <-watch.Wake():
+		case <-wake:
 			watch.Take()
 		case r := <-s.results:
 			if s.handle(r); r.gone {
@@ -212,7 +232,10 @@ func (s *sender) readFeed() error {
 // mayWant reports whether the webhook may want an item. It does not read the entry.
 func (s *sender) mayWant(it *storage.FeedItem) bool {
 	f := &s.hook.Filter
-	if it.Only != "" && it.Only != s.hook.Name || !f.wantsRoom(it.Room.NS, it.Room.Room) {
+	if it.Event == storage.FeedUnread {
+		return it.Only == s.hook.Name && s.hook.Reminders != nil
+	}
+	if (it.Only != "" && it.Only != s.hook.Name) || !f.WantsRoom(it.Room.NS, it.Room.Room) {
 		return false
 	}
 	if it.Seq == 0 {

@@ -17,14 +17,25 @@ func (a *App) openPushSender() error {
 	return a.checkFeedReaders(a.cfg)
 }
 
-// checkFeedReaders refuses a configuration whose webhooks leave no position in the feed for push.
+// checkFeedReaders refuses a configuration whose webhooks leave no position in the feed for push or reminders.
 func (a *App) checkFeedReaders(c *config.Config) error {
-	most := storage.MaxWebhooks - 1
+	most, reminding := storage.MaxWebhooks, 0
 	if a.custom.Event != nil {
 		most--
 	}
-	if hasPush := c.Push.Contact != "" || len(c.Push.Providers) > 0; hasPush && len(c.Webhooks) > most {
-		return fmt.Errorf("a node with push may have at most %d webhooks; remove some, or join them with a filter", most)
+	if c.Push.Contact != "" || len(c.Push.Providers) > 0 {
+		most--
+		if len(c.Webhooks) > most {
+			return fmt.Errorf("a node with push may have at most %d webhooks; remove some, or join them with a filter", most)
+		}
+	}
+	for i := range c.Webhooks {
+		if c.Webhooks[i].Reminds() {
+			reminding++
+		}
+	}
+	if reminding > 0 && len(c.Webhooks)+reminding > most {
+		return fmt.Errorf("this node may have at most %d webhooks, and each with user.unread counts twice; remove some", most)
 	}
 	return nil
 }

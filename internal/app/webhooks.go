@@ -7,6 +7,7 @@ import (
 	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/feed"
+	"github.com/madang-chat/madang/hooks/unread"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/config"
 )
@@ -48,14 +49,21 @@ func (a *App) beforeSendOf(c *config.Config) *beforesend.Hook {
 func (a *App) webhooksOf(c *config.Config) (out []webhook.Hook) {
 	for i := range c.Webhooks {
 		w := &c.Webhooks[i]
-		out = append(out, webhook.Hook{
+		hook := webhook.Hook{
 			Name: w.Name,
 			Target: webhook.Target{
 				URL: w.URL, SecretFile: w.SecretFile, CAFile: w.CAFile, AllowPrivate: w.AllowPrivate, Timeout: w.Timeout, Dial: a.dial,
 			},
 			Filter:      webhook.Filter{Events: w.Events, Namespaces: w.Namespaces, Rooms: w.Rooms},
 			Concurrency: w.Concurrency, Retries: w.RetryTimes(), HoldUp: w.HoldUp(),
-		})
+		}
+		if w.Reminds() {
+			hook.Reminders = &unread.Reminders{
+				Hook: w.Name, After: w.UnreadAfter, WantsRoom: hook.Filter.WantsRoom,
+				Store: a.store, Follower: a.follower, Push: a.pushSender, Logger: a.log.With("component", "webhooks"),
+			}
+		}
+		out = append(out, hook)
 	}
 	return out
 }

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,6 +25,7 @@ type Webhook struct {
 	Concurrency  int
 	Retries      []string // durations
 	AllowPrivate bool
+	UnreadAfter  time.Duration
 }
 
 // Hooks configures the services that the node calls during an operation.
@@ -52,6 +54,8 @@ const (
 	// for three days.
 	defaultRetries = "5s,5m,30m,2h,5h,10h,14h,20h"
 	defaultHoldUp  = 2 * time.Hour
+
+	maxUnreadAfter = 48 * time.Hour // the feed keeps a message for three days
 )
 
 var hookName = regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
@@ -85,7 +89,12 @@ var webhookTable = []*Key{
 	},
 	{
 		Name: "events", field: func(c *Config) any { return &c.hook().Events },
-		Doc: "Events to send, such as `message.*`, `member.*`, `room.*`, `user.online`. Empty = all.",
+		Doc: "Events to send, such as `message.*`, `member.*`, `room.*`, `user.online`. Empty = all. " +
+			"`user.unread` is sent only if the list has this name.",
+	},
+	{
+		Name: "unread_after", Default: "10m", Min: 1, field: func(c *Config) any { return &c.hook().UnreadAfter },
+		Doc: "Time for which a message must stay unread before `user.unread` is sent. At most 48h.",
 	},
 	{
 		Name: "namespaces", field: func(c *Config) any { return &c.hook().Namespaces },
@@ -176,6 +185,9 @@ func (w *Webhook) RetryTimes() (out []time.Duration) {
 	return out
 }
 
+// Reminds reports whether the webhook lists user.unread. A pattern does not select that event.
+func (w *Webhook) Reminds() bool { return slices.Contains(w.Events, "user.unread") }
+
 // HoldUp returns how long an event may delay the later events of its room while the receiver accepts others; 0 =
 // until its last retry.
 func (w *Webhook) HoldUp() time.Duration {
@@ -207,6 +219,9 @@ func (v *validator) webhooks() {
 		}
 		if w.Concurrency > maxConcurrency {
 			v.failHook(i, "concurrency", "must not be more than %d", maxConcurrency)
+		}
+		if w.UnreadAfter > maxUnreadAfter {
+			v.failHook(i, "unread_after", "must not be more than 48h")
 		}
 		if len(w.Retries) > maxRetries {
 			v.failHook(i, "retries", "there are more than %d", maxRetries)

@@ -47,6 +47,7 @@ export interface WebhookData {
   'feed.gap': { reason: 'retention'; from: number; to: number } | { reason: 'removed'; room: string; seq: number }
   'user.online': { user: string }
   'user.offline': { user: string }
+  'user.unread': { user: string; rooms: UnreadRoom[] }
   'user.sync': { online: string[]; page: number; last: boolean }
 }
 
@@ -63,6 +64,17 @@ interface SystemEntry extends Message {
 /** Unsent is a message that the broker has not stored yet. */
 interface Unsent extends Pick<Message, 'room' | 'type' | 'cid' | 'data' | 'target' | 'reply_to' | 'thread' | 'mentions' | 'meta' | 'ttl'> {
   from: Pick<Sender, 'user' | 'name' | 'device'> & { guest?: true }
+}
+
+/** UnreadRoom is a room in a reminder. */
+interface UnreadRoom {
+  room: string
+  /** Empty if the room has no name, as a direct room. */
+  name: string
+  unread: number
+  mentions: number
+  /** The newest unread message that notifies the user. Its text is a preview of at most 200 characters, without Markdown. */
+  last: { seq: number; ts: number; type: string; from: { user: string; name?: string }; text: string }
 }
 
 interface RoomChange {
