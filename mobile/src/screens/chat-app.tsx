@@ -5,6 +5,7 @@ import { SafeAreaInsetsContext, useSafeAreaInsets } from 'react-native-safe-area
 import { useNotificationTap, useSession } from '../session/context'
 import { AccountView } from './account/account-view'
 import { LoginView } from './account/login-view'
+import { useAccountRights } from './account/rights'
 import { LookProvider, useTexts, useTheme, type LookProps } from './look'
 import { Badge, Icon, Label, layout, nativeLabel, type IconName } from './parts/basics'
 import { useOverlay } from './parts/overlay'
@@ -89,7 +90,9 @@ function Tabs({ tab, onChange }: { tab: Tab; onChange: (tab: Tab) => void }) {
   const t = useTexts()
   const { badge } = useChat()
   const requests = useContacts().items.filter(({ status }) => status === 'requested').length
-  const tabs: [Tab, IconName, number][] = [['people', 'people', requests], ['chats', 'bubble', badge], ['account', 'person', 0]]
+  const { canRequestContacts } = useAccountRights()
+  const tabs: [Tab, IconName, number][] = [['chats', 'bubble', badge], ['account', 'person', 0]]
+  if (canRequestContacts || requests > 0) tabs.unshift(['people', 'people', requests])
   return (
     <View role="tablist" style={[styles.tabs, { paddingBottom: useSafeAreaInsets().bottom, borderColor: theme.line }]}>
       {tabs.map(([name, icon, count]) => {

@@ -1,6 +1,7 @@
 // What the user can do with a room, in the list and in the room's details.
 
 import type { Room } from '@madang/chat'
+import { canLeave } from '@madang/chat/display'
 import { useTexts } from './look'
 import { MenuItem, useOverlay } from './parts/overlay'
 import { Section } from './parts/rows'
@@ -33,7 +34,7 @@ export function RoomMenu({ room, title }: { room: Room; title: string }) {
       <MenuItem icon={isMuted ? 'bell' : 'bellOff'} title={isMuted ? t.unmute : t.mute} action={() => setSilent(room, !isMuted)} />
       <MenuItem icon="pin" title={isPinned ? t.unpin : t.pin} action={() => room.arrange({ pinned: !isPinned })} />
       <MenuItem icon="archive" title={room.archived ? t.unarchive : t.archive} action={() => room.arrange({ archived: !room.archived })} />
-      {!room.peer && <LeaveItem room={room} />}
+      {canLeave(room) && <LeaveItem room={room} />}
     </>
   )
 }

@@ -2,6 +2,7 @@ import type { Room } from '@madang/chat'
 import { useChat, useRooms, useSnapshot } from '@madang/chat/react'
 import { useState, type ReactElement } from 'react'
 import { FlatList } from 'react-native'
+import { useAccountRights } from './account/rights'
 import { useBlocked } from './blocked'
 import { useTexts, type LookProps } from './look'
 import { Avatar } from './parts/avatar'
@@ -13,7 +14,7 @@ import { Header, Page, Screen, useBackButton } from './parts/screen'
 import { useStable } from './parts/stable'
 import { PushOffer } from './push-offer'
 import { RoomRow } from './room-row'
-import { titleOf, today } from './words'
+import { subjectOf, titleOf, today } from './words'
 
 export interface RoomListProps extends LookProps {
   onOpen: (room: string) => void
@@ -33,6 +34,7 @@ function Rooms({ onOpen, onNewGroup, renderRow }: RoomListProps) {
   const chat = useChat()
   const rooms = useRooms()
   const blocked = useBlocked()
+  const { canCreateRooms, canStartDirect } = useAccountRights()
   const open = useStable(onOpen)
   const [text, setText] = useState('')
   const [wantsArchive, setWantsArchive] = useState(false)
@@ -43,8 +45,9 @@ function Rooms({ onOpen, onNewGroup, renderRow }: RoomListProps) {
   useBackButton(leaveArchive)
 
   const words = text.trim().toLowerCase()
+  const matches = (room: Room) => [titleOf(room, chat.me.id, t), subjectOf(room)].some(name => name.toLowerCase().includes(words))
   const shown = rooms
-    .filter(room => words ? titleOf(room, chat.me.id, t).toLowerCase().includes(words) : !room.hidden && room.archived === isArchive)
+    .filter(room => words ? matches(room) : !room.hidden && room.archived === isArchive)
     .sort((a, b) => (b.pinnedAt ?? 0) - (a.pinnedAt ?? 0))
   const day = today()
   const renderItem = ({ item }: { item: Room }) => {
@@ -58,11 +61,11 @@ function Rooms({ onOpen, onNewGroup, renderRow }: RoomListProps) {
       {hasArchive && <Row icon="archive" title={t.archived} onPress={() => { setWantsArchive(true) }} />}
     </>
   )
-  const nothing = chat.status === 'connecting' ? <Spinner /> : <Notice icon="bubble" title={t.noChats} hint={t.noChatsHint} />
+  const nothing = chat.status === 'connecting' ? <Spinner /> : <Notice icon="bubble" title={t.noChats} hint={canStartDirect ? t.noChatsHint : undefined} />
   return (
     <Page>
       <Header title={isArchive ? t.archived : t.chats} onBack={leaveArchive}>
-        {onNewGroup && <IconButton icon="plus" label={t.newGroup} onPress={onNewGroup} />}
+        {onNewGroup && canCreateRooms && <IconButton icon="plus" label={t.newGroup} onPress={onNewGroup} />}
       </Header>
       <SearchField label={t.searchChats} text={text} onChange={setText} />
       <FlatList

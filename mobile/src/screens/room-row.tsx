@@ -7,7 +7,7 @@ import { RoomAvatar } from './parts/avatar'
 import { asPicture, Badge, Icon, Label, layout, nativeLabel } from './parts/basics'
 import { useOverlay } from './parts/overlay'
 import { isSilent, RoomMenu } from './room-actions'
-import { lastLineOf, oneLine, titleOf, whenOf } from './words'
+import { lastLineOf, oneLine, subjectOf, titleOf, whenOf } from './words'
 
 interface Props {
   chat: Chat
@@ -26,11 +26,12 @@ export const RoomRow = memo(function RoomRow({ chat, room, blocked, onOpen }: Pr
   const draft = oneLine(useDraft(chat, room.id))
   const { unread, mentions, markedUnread, last, members = 0 } = room
   const title = titleOf(room, me, t)
+  const subject = subjectOf(room)
   const line = draft || lastLineOf(room, me, last !== undefined && blocked.has(last.from.id), t)
   const when = last ? whenOf(last.at, t) : ''
   const isPinned = room.pinnedAt !== undefined
   const label = [
-    title, unread > 0 && t.unread(unread), mentions > 0 && t.mentioned, markedUnread && t.markedUnread,
+    title, subject, unread > 0 && t.unread(unread), mentions > 0 && t.mentioned, markedUnread && t.markedUnread,
     isSilent(room) && t.isMuted, isPinned && t.isPinned, draft ? `${t.draft} ${draft}` : line, when,
   ].filter(Boolean).join(', ')
   const showMenu = () => { show(t.optionsOf(title), <RoomMenu room={room} title={title} />) }
@@ -49,6 +50,7 @@ export const RoomRow = memo(function RoomRow({ chat, room, blocked, onOpen }: Pr
           {isSilent(room) && <Icon name="bellOff" label={t.isMuted} size={16} color={theme.secondaryText} />}
           <Label kind="small" style={styles.time}>{when}</Label>
         </View>
+        {subject ? <Label kind="note" color={theme.text} numberOfLines={1}>{subject}</Label> : null}
         <View style={layout.line}>
           <Label kind="note" numberOfLines={1} style={layout.fill}>
             {draft ? <Label kind="note" color={theme.danger}>{t.draft} </Label> : null}

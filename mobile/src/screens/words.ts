@@ -1,7 +1,7 @@
 // Describes users, rooms, messages, times and problems in words. Other users can put any JSON into a message.
 
 import type { Message, MessageFile, Problem, Room, User } from '@madang/chat'
-import { cut as cutText, isDeletedUser, isTooLargeToShow, kindOfType, previewOfRoom, textOfData } from '@madang/chat/display'
+import { cut as cutText, headingOf, isDeletedUser, isService, isTooLargeToShow, kindOfType, previewOfRoom, textOfData } from '@madang/chat/display'
 import type { Texts } from './texts/en'
 
 export const longestText = 4000 // characters that a bubble shows; a copy has all
@@ -21,6 +21,9 @@ export function titleOf({ peer, name }: Room, me: string, t: Texts): string {
   if (!peer) return name
   return peer.id === me ? t.savedMessages : nameOf(peer, t)
 }
+
+/** subjectOf returns the name of a managed room whose title is its peer. */
+export const subjectOf = (room: Room): string => room.managed ? headingOf(room).subject ?? '' : ''
 
 export const cut = (text: string, length: number): string => cutText(text, length, '…')
 
@@ -47,7 +50,7 @@ export function lastLineOf(room: Room, me: string, isBlocked: boolean, t: Texts)
   if (!preview) return ''
   const { text, file, writer } = preview
   const line = oneLine(text) || (file === 'picture' ? t.pictures(1) : file ? t.files(1) : t.message)
-  if (room.peer || !writer) return line
+  if (!writer || (room.peer && !isService(writer))) return line
   return isBlocked ? t.blockedMessage : t.said(writer.id === me ? t.you : nameOf(writer, t), line)
 }
 

@@ -9,6 +9,7 @@ import { Row, Section, SwitchRow } from '../parts/rows'
 import { Header, Page, Screen } from '../parts/screen'
 import { Profile } from '../people/person'
 import { useEnablePush } from '../push-offer'
+import { useAccountRights } from './rights'
 import { BlockedSheet, DeleteSheet, DevicesSheet, NameSheet, PasswordSheet } from './sheets'
 
 export interface AccountViewProps extends LookProps {
@@ -28,6 +29,7 @@ function Account({ onBack }: AccountViewProps) {
   const enablePush = useEnablePush()
   const { attempt, confirm, show } = useOverlay()
   const settings = useSnapshot(chat.settings)
+  const { canEditProfile, canDeleteAccount } = useAccountRights()
   const { me } = chat
   const setPrivacy = (change: Partial<Privacy>) => { attempt(() => settings.setPrivacy(change)) }
   const changePicture = async () => {
@@ -39,8 +41,8 @@ function Account({ onBack }: AccountViewProps) {
       <Header title={t.account} onBack={onBack} />
       <ScrollView>
         <Profile picture={<Avatar user={me} size={80} />} name={me.name} note={`@${me.id}`} />
-        <Row icon="edit" title={t.editName} onPress={() => { show(t.editName, <NameSheet />) }} />
-        {phone.pictures && <Row icon="picture" title={t.changePicture} onPress={() => { attempt(changePicture) }} />}
+        {canEditProfile && <Row icon="edit" title={t.editName} onPress={() => { show(t.editName, <NameSheet />) }} />}
+        {canEditProfile && phone.pictures && <Row icon="picture" title={t.changePicture} onPress={() => { attempt(changePicture) }} />}
         {phone.notifications && (session.isPushOn ? <Row icon="bell" title={t.pushIsOn} /> : <Row icon="bellOff" title={t.enablePush} onPress={enablePush} />)}
 
         <Section title={t.privacy} />
@@ -56,7 +58,7 @@ function Account({ onBack }: AccountViewProps) {
         <Row icon="device" title={t.devices} onPress={() => { show(t.devices, <DevicesSheet />) }} />
         {!phone.login && <Row icon="lock" title={t.changePassword} onPress={() => { show(t.changePassword, <PasswordSheet />) }} />}
         <Row icon="logOut" title={t.logOut} onPress={() => { confirm(t.logOutAsk, t.logOut, () => session.logOut()) }} />
-        <Row icon="trash" title={t.deleteAccount} isDanger onPress={() => { show(t.deleteAccount, <DeleteSheet />) }} />
+        {canDeleteAccount && <Row icon="trash" title={t.deleteAccount} isDanger onPress={() => { show(t.deleteAccount, <DeleteSheet />) }} />}
       </ScrollView>
     </Page>
   )

@@ -2,6 +2,7 @@ import type { Chat, Contact, User } from '@madang/chat'
 import { useChat, useContacts, useSnapshot, useUserSearch } from '@madang/chat/react'
 import { memo, useState } from 'react'
 import { FlatList } from 'react-native'
+import { useAccountRights } from '../account/rights'
 import { useTexts, useTheme, type LookProps } from '../look'
 import { Avatar } from '../parts/avatar'
 import { Button, IconButton, layout } from '../parts/basics'
@@ -38,7 +39,7 @@ function People({ onOpen, onBack }: { onOpen: (room: string) => void; onBack?: (
   const blocks = useSnapshot(chat.blocks)
   const open = useStable(onOpen)
   const [text, setText] = useState('')
-  const found = useUserSearch(text)
+  const found = useUserSearch(useAccountRights().canFindUsers ? text : '')
 
   const words = text.trim()
   const statuses = new Map(contacts.items.map(({ user, status }) => [user.id, status]))

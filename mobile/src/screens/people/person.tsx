@@ -4,6 +4,7 @@ import type { Message, Room, User } from '@madang/chat'
 import { useChat, useContacts, useSnapshot } from '@madang/chat/react'
 import type { ReactNode } from 'react'
 import { StyleSheet, View } from 'react-native'
+import { useAccountRights } from '../account/rights'
 import { useTexts } from '../look'
 import { Avatar } from '../parts/avatar'
 import { Label, layout } from '../parts/basics'
@@ -36,6 +37,7 @@ export function PersonSheet({ user, room, onOpen }: PersonProps) {
   const blocks = useSnapshot(chat.blocks)
   const { online, lastActiveAt } = useSnapshot(chat.user(user.id))
   const { attempt, confirm, show, toast } = useOverlay()
+  const { canStartDirect, canRequestContacts } = useAccountRights()
   const direct = chat.direct(user.id)
   const status = contacts.items.find(contact => contact.user.id === user.id)?.status
   const isBlocked = blocks.items.some(({ id }) => id === user.id)
@@ -51,10 +53,10 @@ export function PersonSheet({ user, room, onOpen }: PersonProps) {
   return (
     <>
       <Profile picture={<Avatar user={user} size={80} />} name={user.name} note={note} />
-      {onOpen && room !== direct.id && <MenuItem icon="bubble" title={t.write} action={() => { onOpen(direct.id) }} />}
+      {onOpen && room !== direct.id && (canStartDirect || direct.role) && <MenuItem icon="bubble" title={t.write} action={() => { onOpen(direct.id) }} />}
       {user.id !== chat.me.id && (
         <>
-          {!isBlocked && (status === undefined || status === 'requested') && (
+          {!isBlocked && ((status === undefined && canRequestContacts) || status === 'requested') && (
             <MenuItem icon="addPerson" title={t.addContact} action={() => contacts.add(user.id)} />
           )}
           {status && (

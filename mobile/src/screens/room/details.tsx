@@ -1,6 +1,7 @@
 // The details of a room: its members, its notifications, inviting and leaving.
 
 import type { Room, User } from '@madang/chat'
+import { canLeave } from '@madang/chat/display'
 import { useChat, useSnapshot } from '@madang/chat/react'
 import { useState } from 'react'
 import { FlatList } from 'react-native'
@@ -12,7 +13,7 @@ import { Header, Page, useBackButton } from '../parts/screen'
 import { Profile } from '../people/person'
 import { Picker } from '../people/picker'
 import { isSilent, LeaveItem, setSilent } from '../room-actions'
-import { nameOf, oneLine, titleOf } from '../words'
+import { nameOf, oneLine, subjectOf, titleOf } from '../words'
 import { useRights } from './rights'
 
 interface Props {
@@ -42,12 +43,13 @@ export function Details({ room, onPerson, onBack, onLeft }: Props) {
   }
 
   const topic: unknown = room.attributes['topic']
+  const note = [subjectOf(room), typeof topic === 'string' && oneLine(topic)].filter(Boolean).join(' · ')
   const top = (
     <>
-      <Profile picture={<RoomAvatar room={room} me={chat.me.id} size={80} />} name={titleOf(room, chat.me.id, t)} note={typeof topic === 'string' ? oneLine(topic) : ''} />
+      <Profile picture={<RoomAvatar room={room} me={chat.me.id} size={80} />} name={titleOf(room, chat.me.id, t)} note={note} />
       <SwitchRow icon="bell" title={t.notifications} isOn={!isSilent(room)} onChange={isOn => { attempt(() => setSilent(room, !isOn)) }} />
       {!room.peer && canInvite && <Row icon="addPerson" title={t.invitePeople} onPress={() => { setInviting(true) }} />}
-      {!room.peer && <LeaveItem room={room} onLeft={onLeft} />}
+      {canLeave(room) && <LeaveItem room={room} onLeft={onLeft} />}
       <Section title={t.members(room.members ?? members.items.length)} />
     </>
   )

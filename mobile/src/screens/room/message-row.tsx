@@ -1,6 +1,7 @@
 // One row of a room: the lines above a message, its writer, its bubble, and its state beside the bubble.
 
 import type { Message } from '@madang/chat'
+import { isService } from '@madang/chat/display'
 import { memo } from 'react'
 import { Pressable, StyleSheet, View } from 'react-native'
 import { useTexts, useTheme } from '../look'
@@ -73,7 +74,7 @@ function Written({ message, scene, quoted, startsGroup, hasTime }: Props) {
         </View>
       )}
       <View style={[styles.column, isMine && styles.ownColumn]}>
-        {!isMine && startsGroup && !scene.room.peer && <Label kind="small" numberOfLines={1} style={styles.bold}>{name}</Label>}
+        {!isMine && startsGroup && (!scene.room.peer || isService(from)) && <Label kind="small" numberOfLines={1} style={styles.bold}>{name}</Label>}
         <View style={[styles.beside, isMine && styles.ownBeside]}>
           {isPlain ? bubble : scene.renderMessage?.(message, bubble)}
           <State message={message} scene={scene} isMine={isMine} hasTime={hasTime} />

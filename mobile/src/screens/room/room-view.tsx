@@ -10,7 +10,7 @@ import { IconButton, layout } from '../parts/basics'
 import { useOverlay } from '../parts/overlay'
 import { Header, Layer, Page, Screen } from '../parts/screen'
 import { PersonSheet } from '../people/person'
-import { isAccount, presenceOf, titleOf } from '../words'
+import { isAccount, presenceOf, subjectOf, titleOf } from '../words'
 import { Foot } from './composer'
 import type { Intent, RenderMessage } from './context'
 import { Details } from './details'
@@ -76,7 +76,8 @@ function DirectHeader({ peer, ...props }: HeaderProps & { peer: User }) {
   const t = useTexts()
   const chat = useChat()
   const { online, lastActiveAt } = useSnapshot(chat.user(peer.id))
-  return <RoomHeader {...props} note={peer.id === chat.me.id || chat.status !== 'online' ? '' : presenceOf(online, lastActiveAt, t)} />
+  const presence = peer.id !== chat.me.id && chat.status === 'online' && presenceOf(online, lastActiveAt, t)
+  return <RoomHeader {...props} note={[subjectOf(props.room), presence].filter(Boolean).join(' · ')} />
 }
 
 function RoomHeader({ room, onBack, onDetails, note }: HeaderProps & { note?: string }) {
