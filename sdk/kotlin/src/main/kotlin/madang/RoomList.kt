@@ -102,7 +102,7 @@ internal class RoomList(private val connection: Connection) {
             head = head.seq,
             n = maxOf(n, row.n),
             unread = (row.unread ?: 0) + if (isUnread) added else 0,
-            hidden = row.hidden.takeUnless { added > 0 && row.kind == "direct" },
+            hidden = row.hidden.takeUnless { added > 0 && (row.kind == "direct" || row.peer != null) },
             last = head.copy(seq = place.seq, ts = place.ts).takeIf { it.from != null },
         )
     }

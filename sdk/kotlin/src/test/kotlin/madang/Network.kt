@@ -111,6 +111,8 @@ internal class Network(private val test: TestScope) : Platform() {
 
         private fun echo(then: () -> Unit) = carry(true, 1) { carry(false, 1, then) }
 
+        fun deliver(topic: String, payload: String) = carry(false, payload.length) { listener.received("chat/$topic", payload) }
+
         override fun connect(token: String) = CompletableDeferred<Connack>().apply {
             test.backgroundScope.launch {
                 if (!opens(node)) return@launch listener.lost("refused")
