@@ -77,15 +77,21 @@ function chat(): UserConfig {
   return { ...config, build: { ...config.build, license: { fileName: 'licenses.md' } } }
 }
 
+// standIns replaces parts of ui that the panel seldom needs by modules that load them on request.
+const standIns: Plugin = {
+  name: 'stand-ins',
+  enforce: 'pre',
+  resolveId: (id, importer) => /^\.\/(events|formatted|tools)$/.test(id) && importer?.startsWith(source('ui/')) ? source(`support/panel/${id.slice(2)}.tsx`) : undefined,
+}
+
 function panel(): UserConfig {
-  const alias = [{ find: /^\.\/formatted$/, replacement: source('support/panel/formatted.tsx') }]
-  return { ...page('panel', 'support/panel', [], [{ name: 'later', test: /\/ui\/(card\.|files\/)|fast-blurhash/ }]), resolve: { tsconfigPaths: true, alias } }
+  return page('panel', 'support/panel', [standIns], [{ name: 'later', test: /\/ui\/(card\.|files\/)|fast-blurhash/ }])
 }
 
 function inbox(): UserConfig {
   const files = [worker('support/inbox/worker.ts', 'support/inbox/worker.js'), copies('support/inbox', 'support/inbox', ['manifest.webmanifest'])]
   // Small parts that load later compress better together.
-  return page('inbox', 'support/inbox', files, [{ name: 'later', test: /\/ui\/(password\/|card\.)|\/(ui|src)\/files\/|fast-blurhash/ }])
+  return page('inbox', 'support/inbox', files, [{ name: 'later', test: /\/ui\/(password\/|card\.|name-lists\.)|\/(ui|src)\/files\/|fast-blurhash/ }])
 }
 
 // The loader is a classic script, which a site of any origin can load without CORS. The example shop has no build step.

@@ -22,6 +22,7 @@ export class AppState {
   // The app's shortcuts listen to keys, which is the window or the shadow root.
   constructor(place: Place, readonly route: Route, readonly keys: EventTarget, worker?: PushOptions['worker']) {
     this.ui = new Ui(place)
+    this.ui.findPicture = this.host.findPicture
     this.saved = new SavedRooms(place.scope)
     this.session = new Session(this.ui, route, this.saved)
     this.texts = computed(() => withPageTexts(this.ui.texts.value))

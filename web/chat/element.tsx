@@ -84,7 +84,7 @@ export class MadangChatElement extends HTMLElement {
     if (this.#language !== this.lang) app.ui.language.value = this.lang || preferredLanguage()
     this.#language = this.lang
     app.ui.extensions.value = this.#extensions
-    app.ui.pictureOrigins.value = this.getAttribute('picture-origins')
+    app.host.pictureOrigins.value = this.getAttribute('picture-origins')
     app.route.hostLinks.value = this.#linkTo
     app.host.configure({ hide: (this.getAttribute('hide') ?? '').split(/[\s,]+/) as Part[], slots: [...this.children].map(({ slot }) => slot) })
     this.#updateSession(app)

@@ -47,7 +47,7 @@ export const mountScreens: MountScreens = (host, chat, { onRoomChange, onSlots }
     app.host.configure({ hide, slots, serviceTypes, memberTypes })
     if (lang !== applied?.lang) ui.language.value = lang || preferredLanguage()
     if (texts !== applied?.texts) ui.extensions.value = { texts }
-    ui.pictureOrigins.value = pictureOrigins.join(' ')
+    app.host.pictureOrigins.value = pictureOrigins.join(' ')
   }
   return {
     update(options) {

@@ -3,11 +3,14 @@ import type { Message } from '@madang/chat'
 import { isService } from '@madang/chat/display'
 import type { ScreenOptions, Slot } from '@madang/chat/element'
 import { signal } from '@preact/signals'
+import { ownPicture } from '../ui/avatar'
+import { parseAddress } from '../ui/parse-address'
 
 type Settings = Pick<ScreenOptions, 'hide' | 'slots' | 'serviceTypes' | 'memberTypes'>
 
 export class Host {
   readonly settings = signal<Settings>({ hide: [], slots: [], serviceTypes: [], memberTypes: [] })
+  readonly pictureOrigins = signal<string | null>(null) // separated by spaces; null allows only pictures on the node
   onSlots: ((slots: readonly Slot[]) => void) | undefined
   private readonly shown = new Set<Slot>()
   private isReportDue = false
@@ -30,6 +33,15 @@ export class Host {
   draws({ type, from }: Message): boolean {
     const { serviceTypes, memberTypes } = this.settings.value
     return memberTypes.includes(type) || (serviceTypes.includes(type) && isService(from))
+  }
+
+  // findPicture returns the address of a picture if it is on the node, on the page's origin, or on an origin that the page names.
+  readonly findPicture = (address: string | undefined, node: string): string | undefined => {
+    const origins = this.pictureOrigins.value
+    if (origins === null || !address || address.startsWith('/api/v1/')) return ownPicture(address, node)
+    const url = parseAddress(address, document.baseURI)
+    const allowed = [node, location.href, ...origins.split(/[\s,]+/)].map(origin => parseAddress(origin)?.origin)
+    return url?.protocol.startsWith('http') && allowed.includes(url.origin) ? url.href : undefined
   }
 
   // show lists a slot until the returned function is called.

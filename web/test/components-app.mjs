@@ -28,7 +28,7 @@ function Page({ view, room: first = null, seq, pictures, hide }) {
   }
   const conversation = () => h(Conversation, { ...shared, room, empty: h('p', null, 'Ask the seller') })
   return h('main', null,
-    h('button', { onClick: () => { setRoom(null); setOpen(false) } }, 'Close'), h('data', null, room ?? 'no room'),
+    h('button', { onClick: () => { setRoom(null); setOpen(false) } }, 'Close the room'), h('data', null, room ?? 'no room'),
     view === 'inbox' && h(Inbox, { ...shared, room, onRoomChange: setRoom, empty: h('p', null, 'No orders') }),
     view === 'own' && h(Inbox, { hide: shared.hide }),
     view === 'room' && conversation(),

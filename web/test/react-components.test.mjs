@@ -150,7 +150,7 @@ test('an inbox tells orders apart, follows the app, and shows its nodes', async 
 
   await page.setViewportSize({ width: 360, height: 640 })
   await screenshot(page, 'react-room-360')
-  await button(page, 'Close').click()
+  await button(page, 'Close the room').click()
   await page.locator('.room-row').first().waitFor()
   await screenshot(page, 'react-list-360')
   assert.deepEqual([page.sockets.size, await page.locator('.paid').count()], [1, 0])
@@ -209,7 +209,7 @@ test('a room stays open while another component shows it', async () => {
   const page = await visit({ user: 'lu', view: 'twice', room: 'o-twice' })
   await pay('o-twice', { text: 'First' })
   await shows(() => bubble(page, 'First').count(), 2)
-  await button(page, 'Close').click()
+  await button(page, 'Close the room').click()
   await pay('o-twice', { text: 'Second' })
   await shows(() => page.locator('article .text').allTextContents(), ['First', 'Second'])
 })

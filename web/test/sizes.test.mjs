@@ -1,6 +1,8 @@
-// The sizes of the two largest pages, which each change of the library affects.
+// The sizes of the pages, which each change of the library affects.
 import assert from 'node:assert/strict'
+import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
+import { gzipSync } from 'node:zlib'
 import { sizesOf, sumOf } from './page-files.mjs'
 
 test('the page has at most 150 kB beside MQTT.js, in one script', async () => {
@@ -13,4 +15,14 @@ test('the inbox has at most 150 kB beside MQTT.js, without the figures and the e
   const sizes = [...await sizesOf('support/inbox', { later: true })].filter(([name]) => !/^(figures|emoji)-/.test(name))
   assert.ok(sizes.some(([name]) => name.startsWith('later-')))
   assert.ok(sumOf(sizes) <= 150_000, `${sumOf(sizes)} bytes`)
+})
+
+test('the loader has at most 2 kB, and the panel 80 kB beside MQTT.js', async () => {
+  const dist = new URL('../dist/support/', import.meta.url)
+  const sizes = await sizesOf('support/panel')
+  assert.ok([...sizes.keys()].some((name) => name.startsWith('panel-')))
+  const panel = sumOf(sizes)
+  assert.ok(panel <= 80_000, `the panel has ${panel} bytes`)
+  const loader = gzipSync(await readFile(new URL('loader.js', dist)), { level: 9 }).length
+  assert.ok(loader <= 2000, `the loader has ${loader} bytes`)
 })

@@ -1,14 +1,12 @@
 // The loader and the panel on a shop of another origin. Operators use the library here; support-story.test.mjs has the inbox.
 import assert from 'node:assert/strict'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { TextEncoder } from 'node:util'
-import { gzipSync } from 'node:zlib'
 import { SignJWT } from 'jose'
 import { start } from './madang.mjs'
-import { sizesOf, sumOf } from './page-files.mjs'
 import { bubble, button, checkAccess, say } from './people.mjs'
 import { addOperator, answer, changeTicket, conversationOf, deskAdmin, launcher, member, openPages, openPanel, screenshot, startShop } from './support.mjs'
 import { shows, until } from './until.mjs'
@@ -52,16 +50,6 @@ async function joined(chat, conversation) {
   await room.open()
   return room
 }
-
-test('the loader has at most 2 kB, and the panel 80 kB beside MQTT.js', async () => {
-  const dist = new URL('../dist/support/', import.meta.url)
-  const sizes = await sizesOf('support/panel')
-  assert.ok([...sizes.keys()].some((name) => name.startsWith('panel-')))
-  const panel = sumOf(sizes)
-  assert.ok(panel <= 80_000, `the panel has ${panel} bytes`)
-  const loader = gzipSync(await readFile(new URL('loader.js', dist)), { level: 9 }).length
-  assert.ok(loader <= 2000, `the loader has ${loader} bytes`)
-})
 
 test('a visitor leaves no trace before the first message, and then sees each step of the conversation', async (t) => {
   await setSettings({ name: 'Onggi Pottery', greeting: 'Ask us <b>anything</b>', color: '#2456d6' })

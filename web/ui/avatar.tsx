@@ -25,19 +25,11 @@ export function ownPicture(address: string | undefined, node: string): string | 
   return url.origin === new URL(node).origin ? url.href : undefined
 }
 
-// hostPicture also accepts the pictures of an embedding app: those on the page's origin, and on the origins that it names.
-function hostPicture(address: string | undefined, node: string, origins: string): string | undefined {
-  if (!address || address.startsWith('/api/v1/')) return ownPicture(address, node)
-  const url = parseAddress(address, document.baseURI)
-  const allowed = [node, location.href, ...origins.split(/[\s,]+/)].map(origin => parseAddress(origin)?.origin)
-  return url?.protocol.startsWith('http') && allowed.includes(url.origin) ? url.href : undefined
-}
-
 export function Avatar({ id, name, picture, room, online, small }: {
   id: string; name: string; picture?: string | undefined; room?: boolean; online?: boolean; small?: boolean
 }) {
-  const { node, pictureOrigins: { value: origins } } = useUi()
-  const address = origins === null ? ownPicture(picture, node.value) : hostPicture(picture, node.value, origins)
+  const { node, findPicture = ownPicture } = useUi()
+  const address = findPicture(picture, node.value)
   const kind = `avatar colour-${colourOf(id)}${room ? ' avatar-room' : ''}${small ? ' avatar-small' : ''}`
   return (
     <span class={kind} aria-hidden="true">

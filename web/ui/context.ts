@@ -21,9 +21,9 @@ export class Ui {
   readonly language = signal(preferredLanguage())
   readonly extensions = signal<Extensions>({})
   readonly texts = computed(() => inLanguage(textsFor(this.language.value), this.language.value, this.extensions.value.texts))
-  readonly pictureOrigins = signal<string | null>(null) // separated by spaces; null allows only pictures on the node
   readonly overlay = new Overlay(this.texts)
   readonly drafts: Drafts
+  findPicture?: (address: string | undefined, node: string) => string | undefined // replaces the rule of ownPicture
   readonly node: Signal<string> // address of the node that has answered last
 
   constructor(readonly place: Place) {

@@ -7,8 +7,8 @@ import { focusedNear, targetIn } from './focus'
 import { IconButton } from './icons'
 import { onLongPress } from './long-press'
 import { Row } from './message'
-import type { Actions, RowProps } from './row-props'
-import { hasTools, showMenu } from './tools'
+import { hasTools, type Actions, type RowProps } from './row-props'
+import { showMenu } from './tools'
 
 const maxRows = 300
 const step = 100         // rows by which the part of the feed in the page moves

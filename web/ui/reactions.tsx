@@ -1,14 +1,11 @@
-// The reactions below a message, and the list of the users who gave them.
+// The reactions below a message.
 import type { Message, Room } from '@madang/chat'
-import { useMemo, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import { nameOf } from './content'
 import { useOverlay, useTexts } from './context'
 import { isSameEmoji } from './emoji-text'
 import { IconButton } from './icons'
-import { useChanges } from './live'
 import type { Actions } from './row-props'
-import { explain } from './texts'
-import { PersonItem } from './writer'
 
 const namesInTip = 10
 
@@ -18,9 +15,13 @@ export function toggleReaction(room: Room, message: Message, emoji: string): voi
 
 export function Reactions({ message, actions }: { message: Message; actions: Actions }) {
   const t = useTexts()
-  const { showPopup } = useOverlay()
+  const { attempt, showPopup } = useOverlay()
   const showAll = (event: MouseEvent) => {
-    showPopup(event.currentTarget as Element, t.whoGave, () => <Reactors message={message} room={actions.room} />)
+    const anchor = event.currentTarget as Element
+    void attempt(async () => {
+      const { Reactors } = await import('./name-lists')
+      showPopup(anchor, t.whoGave, () => <Reactors message={message} room={actions.room} />)
+    })
   }
   return (
     <div class="reactions">
@@ -50,25 +51,5 @@ function Chip({ emoji, count, mine, message, actions }: Message['reactions'][num
       <b aria-hidden="true">{count}</b>
       <span class="hidden">{t.reactions(emoji, count)}</span>
     </button>
-  )
-}
-
-function Reactors({ message, room }: { message: Message; room: Room }) {
-  const t = useTexts()
-  const { attempt } = useOverlay()
-  const list = useMemo(() => room.whoReacted(message), [room, message.seq])
-  useChanges(list)
-  return (
-    <div class="name-list" tabIndex={0} role="group" aria-label={t.whoGave}>
-      <h2>{t.reactionsTitle}</h2>
-      {list.status === 'loading' && <p class="hint" role="status">{t.loadingPart}</p>}
-      {list.problem && <p class="problem" role="alert">{explain(list.problem, t)}</p>}
-      <ul>
-        {list.items.map(({ user, emoji }) => (
-          <PersonItem key={`${user.id}/${emoji}`} user={user}><span class="name-list-emoji">{emoji}</span></PersonItem>
-        ))}
-      </ul>
-      {list.hasMore && <button type="button" class="link" onClick={() => { void attempt(() => list.more()) }}>{t.more}</button>}
-    </div>
   )
 }

@@ -1,7 +1,8 @@
-// The types that a row of the feed shares with its parts.
+// What a row of the feed shares with its parts.
 import type { Chat, Feed, Message, Room, User } from '@madang/chat'
 import type { ComponentChildren } from 'preact'
 import type { Ui } from './context'
+import { actionsFor } from './extensions'
 
 // Actions is what the rows of one feed can do. Keep the object the same between renders. A missing function hides its control.
 export interface Actions {
@@ -49,3 +50,10 @@ export interface RowProps {
   pinned: boolean
   marked: boolean // the reader has jumped here
 }
+
+// hasTools reports whether a row has buttons and a menu.
+export const hasTools = ({ message, actions }: Pick<RowProps, 'message' | 'actions'>): boolean =>
+  (!actions.isPlain || actionsFor(actions.ui.extensions.value, message).length > 0) &&
+  message.seq !== undefined &&
+  !message.deleted &&
+  !message.event

@@ -7,15 +7,11 @@ import { actionsFor, plainOf } from './extensions'
 import { IconButton } from './icons'
 import { MenuItem } from './menu-item'
 import { toggleReaction } from './reactions'
-import { Readers } from './receipts'
+import { showReaders } from './receipts'
 import type { RowProps } from './row-props'
 import { exactTime } from './time'
 
 type Props = Pick<RowProps, 'message' | 'actions' | 'view' | 'pinned' | 'inThread' | 'hasCounts'>
-
-export const hasTools = ({ message, actions }: Props): boolean => (
-  (!actions.isPlain || actionsFor(actions.ui.extensions.value, message).length > 0) && message.seq !== undefined && !message.deleted && !message.event
-)
 
 function pickReaction({ message, actions: { ui, room } }: Props, anchor: Element): void {
   showEmoji(ui.overlay, anchor, ui.texts.value.react, emoji => { toggleReaction(room, message, emoji) })
@@ -56,7 +52,6 @@ function Menu({ anchor, isHeld, ...props }: Props & { anchor: Element; isHeld: b
   const text = textOf(message, t)
   const isOwn = message.from.id === actions.me && !actions.isPlain
   const hasReaders = hasCounts && message.readBy.length + message.unreadBy.length > 0
-  const showReaders = () => { ui.overlay.showPopup(anchor, t.receipt.title, () => <Readers message={message} view={view} />) }
   const remove = async () => {
     if (await ui.overlay.ask(t.deleteAsk, t.delete)) room.delete(message)
   }
@@ -66,7 +61,7 @@ function Menu({ anchor, isHeld, ...props }: Props & { anchor: Element; isHeld: b
       {actionsFor(ui.extensions.value, message).map(own => <MenuItem key={own} icon="chevron" label={own.label} run={() => own.run(plainOf(message))} />)}
       {text && <MenuItem icon="copy" label={t.copy} run={() => copy(ui, text, t.textCopied)} />}
       {linkTo && <MenuItem icon="link" label={t.copyLink} run={() => copy(ui, linkTo(message), t.linkCopied)} />}
-      {hasReaders && <MenuItem icon="checks" label={t.receipt.title} run={showReaders} />}
+      {hasReaders && <MenuItem icon="checks" label={t.receipt.title} run={() => { showReaders(ui, anchor, message, view) }} />}
       {markUnread && room.role && !inThread && <MenuItem icon="unread" label={t.markAsUnread} run={markUnread} />}
       {isOwn && message.type === 'text' && <MenuItem icon="edit" label={t.edit} run={() => { actions.edit(message) }} />}
       {actions.canModerate && <MenuItem icon="pin" label={pinned ? t.unpin : t.pin} run={() => { actions.pin(message, !pinned) }} />}

@@ -1,7 +1,6 @@
-// Users as the feed shows them: above a message, and in the lists of readers and reactions.
+// The writer above a message.
 import type { User } from '@madang/chat'
 import { isDeletedUser, isService } from '@madang/chat/display'
-import type { ComponentChildren } from 'preact'
 import { PersonAvatar } from './avatar'
 import { nameOf } from './content'
 import { useTexts } from './context'
@@ -15,9 +14,4 @@ export function Writer({ user, actions, isTabStop }: { user: User; actions: Acti
   return (
     <button type="button" class="from" tabIndex={isTabStop ? 0 : -1} onClick={event => { showUser(user, event.currentTarget) }}>{content}</button>
   )
-}
-
-export function PersonItem({ user, children }: { user: User; children?: ComponentChildren }) {
-  const name = nameOf(user, useTexts())
-  return <li><PersonAvatar user={{ ...user, name }} small /><span class="name-list-name">{name}</span>{children}</li>
 }

@@ -46,7 +46,7 @@ function About({ info }: { info: RoomInfo }) {
   return (
     <>
       {info.name && info.name !== info.room && <bdi>{info.name}</bdi>}
-      <Badge>{t.rooms.kinds[info.kind]}</Badge>
+      <Badge>{info.managed ? t.rooms.managed : t.rooms.kinds[info.kind]}</Badge>
       {info.frozen && <Badge tone="bad">{t.rooms.frozen}</Badge>}
       {info.slow_mode > 0 && <Badge tone="warn">{t.rooms.slowMode(duration(info.slow_mode, t))}</Badge>}
       <span>{t.rooms.members(info.members)}</span>

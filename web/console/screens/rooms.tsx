@@ -20,7 +20,7 @@ export function Rooms({ route }: { route: Route }) {
   const poll = usePoll(() => api.call('rooms.list', { all: true, q, after: pages.cursor, limit: 50 }), [q, pages.cursor])
   const columns: Column<Listed>[] = [
     { title: t.room, kind: 'main', cell: room => <Name room={room} /> },
-    { title: t.rooms.kind, cell: room => <Badge>{t.rooms.kinds[room.kind]}</Badge> },
+    { title: t.rooms.kind, cell: room => <Badge>{room.managed ? t.rooms.managed : t.rooms.kinds[room.kind]}</Badge> },
     { title: t.rooms.tabs.members, kind: 'figure', cell: room => number(room.members, t) },
     { title: t.rooms.tabs.messages, kind: 'figure', cell: room => number(room.n, t) },
     { title: t.rooms.recent, kind: 'figure', isSorted: true, cell: room => number(room.recent ?? 0, t) },

@@ -303,6 +303,7 @@ export const en = {
     searchMembers: 'Find a member',
     none: 'No rooms yet',
     kind: 'Type',
+    managed: 'Managed',
     kinds: { public: 'Public', private: 'Private', direct: 'Direct' },
     recent: 'Last 5 min',
     tabs: { messages: 'Messages', members: 'Members', muted: 'Muted', banned: 'Banned', audit: 'Audit' },

@@ -296,6 +296,7 @@ export const ko: Texts = {
     searchMembers: '멤버 검색',
     none: '아직 채팅방이 없습니다',
     kind: '유형',
+    managed: '백엔드 관리',
     kinds: { public: '공개', private: '비공개', direct: '1:1' },
     recent: '최근 5분',
     tabs: { messages: '메시지', members: '멤버', muted: '채팅 금지', banned: '차단', audit: '관리 기록' },

@@ -1,0 +1,14 @@
+// Stands in for ui/tools.tsx in the panel's build. A message has tools there only if the site adds actions, so they load on request.
+import type { RowProps } from '../../ui/row-props'
+import { later } from './later'
+
+const load = () => import('../../ui/tools')
+
+export const Tools = later(async () => (await load()).Tools)
+
+export function showMenu(props: RowProps, anchor: Element, isHeld: boolean): void {
+  void props.actions.ui.overlay.attempt(async () => {
+    const tools = await load()
+    tools.showMenu(props, anchor, isHeld)
+  })
+}
