@@ -83,7 +83,7 @@ async function visit(query, path = '/') {
   page.on('websocket', (socket) => page.sockets.add(socket.on('close', () => page.sockets.delete(socket))))
   page.on('pageerror', (error) => faults.push(String(error)))
   page.on('console', (message) => { if (message.type() === 'error') faults.push(message.text()) })
-  await page.goto(`${origin}${path}?${new URLSearchParams(query)}`)
+  await page.goto(`${origin}${path}?${new globalThis.URLSearchParams(query)}`)
   return page
 }
 
