@@ -9,6 +9,7 @@ import (
 
 func TestReminderLastsUntilItsMessageIsRead(t *testing.T) {
 	l := newTestLog(t)
+	l.raise(5)
 	l.done(&command.RoomCreate{Room: room("r"), By: ann, Kind: command.Public})
 	l.done(&command.Join{Room: room("r"), By: command.Actor{User: "bob"}})
 	first, second := l.done(say("r", "ann", "one")).Seq, l.done(say("r", "ann", "two")).Seq
