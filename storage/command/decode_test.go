@@ -13,7 +13,7 @@ func TestNewerFormsAreNotCalledDamaged(t *testing.T) {
 		newer bool
 	}{
 		"version":      {[]byte{2, 5, 0xa0}, true},
-		"kind":         {[]byte{1, 200, 0xa0}, true},
+		"kind":         {[]byte{1, 254, 0xa0}, true},
 		"field":        {[]byte{1, 7, 0xa1, 0x18, 99, 1}, true}, // FollowUp with a key 99
 		"append flags": {append([]byte{1, 1, appendMore}, make([]byte, 7+5)...), false},
 		"cut":          {[]byte{1, 7, 0xa1}, false},

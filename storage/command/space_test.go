@@ -20,6 +20,7 @@ func TestFullDiskAcceptsDeletions(t *testing.T) {
 		{&Contact{On: true}, &Contact{}},
 		{&RoomSet{Attributes: set}, &RoomSet{Attributes: remove}},
 		{&RoomCreate{}, &RoomDelete{}},
+		{&RoomPut{}, &Moderate{Act: ActKick}},
 		{&ImportHistory{}, &RoomDelete{}},
 		{&Join{}, &Leave{}},
 		{&AddFile{}, &DropFiles{}},
