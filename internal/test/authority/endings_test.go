@@ -141,6 +141,7 @@ var endsOtherRights = map[string]string{
 	"mod.slow":           "TestModeration",
 	"room.clear":         "TestHiddenHistoryCannotBeRead",
 	"room.set":           "TestGuestsReachOnlyPublicRooms",
+	"room.put":           "TestManagedRoomFollowsItsList",
 	"keys.set":           "TestDeviceKeys",
 	"namespace.set":      "TestRulesOfNamespace",
 

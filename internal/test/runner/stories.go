@@ -28,6 +28,7 @@ var stories = map[string]string{
 	"TestPlainSessionResumes":                         "plain topics",
 	"TestSharedMembersTakeTurns":                      "shared subscriptions",
 	"TestPresenceIsWhatTheSocketsSay":                 "presence",
+	"TestEqualPutsMakeOneRoom":                        "managed rooms",
 	"TestModeration":                                  "moderation",
 	"TestThreadMarkReachesAllDevices":                 "threads",
 	"TestRetentionLeavesADeclaredGap":                 "retention",

@@ -62,6 +62,7 @@ func init() {
 		"push.room":          {params: "room notify"},
 		"room.search":        {params: "q"},
 		"room.create":        {params: "kind name?", weight: 6, by: anybody, prepare: chooseNewRoom, then: recordNewRoom},
+		"room.put":           {params: "room name?", weight: 6, by: admins, prepare: chooseManagedRoom, then: recordPut},
 		"room.get":           {params: "room", by: anybody},
 		"room.set":           {params: "room name kind? history?", weight: 4, by: moderators, then: recordKind},
 		"room.delete":        {params: "room", weight: 3, by: moderators, then: recordRoomDeletion},

@@ -36,6 +36,7 @@ type room struct {
 	id          int
 	creator     string
 	isPublic    bool
+	isManaged   bool
 	members     map[string]bool // with the invited users
 	bannedUntil map[string]time.Time
 	messages    []message

@@ -25,6 +25,36 @@ func recordNewRoom(c *call) {
 	recordKind(c)
 }
 
+// chooseManagedRoom mostly takes a managed room or a free name. Any other room must refuse the call.
+func chooseManagedRoom(c *call) {
+	if r := c.space().rooms[c.room]; (r == nil || !r.isManaged) && !c.oneIn(4) {
+		c.chooseFreeRoom()
+	}
+	if c.oneIn(5) {
+		return
+	}
+	members := []object{}
+	for _, user := range c.someUsers() {
+		members = append(members, object{"user": user})
+	}
+	c.params["members"] = members
+}
+
+func recordPut(c *call) {
+	r := c.roomNamed(c.room)
+	r.isManaged = true
+	listed, isGiven := c.params["members"].([]object)
+	if !isGiven {
+		return
+	}
+	clear(r.members)
+	for _, member := range listed {
+		if user := member["user"].(string); !time.Now().Before(r.bannedUntil[user]) {
+			r.members[user] = true
+		}
+	}
+}
+
 func recordKind(c *call) {
 	if c.params["kind"] == nil {
 		return
