@@ -376,6 +376,11 @@ test-engines: library build ## one story of the chat page and the widget in Fire
 	scripts/services.sh engines
 	scripts/isolated.sh env $(NODE_TEST) $(wildcard web/test/engines/*.test.mjs)
 
+.PHONY: test-marketplace
+test-marketplace: library build ## docs/app.md in an empty Next.js project, built for production and driven in Chromium; installs it with npm
+	scripts/deps.sh browser
+	$(NODE_TEST) web/test/marketplace/marketplace.test.mjs
+
 export EXPO_OFFLINE = 1
 export EXPO_NO_TELEMETRY = 1
 MOBILE = mobile-package mobile-sample mobile-jest mobile-node mobile-check

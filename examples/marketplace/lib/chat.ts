@@ -1,0 +1,20 @@
+'use server'
+import { createService, createToken } from '@madang/chat/server'
+import { charge, requireOrder, requireUser } from './shop'
+
+const chat = createService({ url: process.env.MADANG_URL, key: process.env.MADANG_KEY })
+
+export async function logInToChat() {
+  return createToken({ secret: process.env.MADANG_SECRET, user: (await requireUser()).id })
+}
+
+export async function openConversation(orderID: string) {
+  const { id, item, price, buyer, seller } = await requireOrder(orderID)
+  const members = [buyer, seller].map(({ id, name, picture }) => ({ user: id, name, picture }))
+  return (await chat.call('room.put', { room: `order-${id}`, name: item, attributes: { price }, members })).room
+}
+
+export async function pay(orderID: string) {
+  await charge(orderID)
+  await chat.send(await openConversation(orderID), { data: { text: 'Paid' }, cid: 'paid' })
+}
