@@ -135,7 +135,8 @@ func (t *tx) putNameAndAttributes(d *draft, c *command.RoomPut, attributes []com
 	return true
 }
 
-// putMembers removes and adds members as a moderator does, and reports whether there was a change. It adds no banned user.
+// putMembers removes and adds members as a moderator does, and reports whether there was a change. It adds no banned
+// user.
 func (t *tx) putMembers(d *draft, c *command.RoomPut) (isChanged bool) {
 	if !c.SetsMembers {
 		return false
@@ -200,7 +201,7 @@ func governedByBackend(remedy string) command.Result {
 // IsOneToOne reports whether the room is a direct room, or a managed room with two members.
 func (st *settings) IsOneToOne() bool { return st.Kind == command.Direct || st.Pair != nil }
 
-// PeerOf returns the other one of the two users of a one-to-one room. It returns "" in other rooms, and for other users.
+// PeerOf returns the other one of the two users of a one-to-one room. In other rooms, and for other users, it is "".
 func (r *Room) PeerOf(user string) string { return r.peerOf(r.Key, user) }
 
 // peerOf is PeerOf for a direct room that may not exist yet, in which st is nil.

@@ -140,7 +140,7 @@ func (w *worker) roomDescribed(k storage.RoomKey, except string) {
 	w.makeRows()
 }
 
-// peerRenamed sends the direct and managed rooms of a user to the other users, whose lists can show the name and avatar.
+// peerRenamed sends the direct and managed rooms of a user to the other users, whose lists show the name and avatar.
 func (p *Pool) peerRenamed(u storage.UserKey) {
 	releases := make([]func(), len(p.workers))
 	for i, w := range p.workers {

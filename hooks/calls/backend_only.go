@@ -43,7 +43,7 @@ func (c *Calls) MayLookUp(id auth.Identity, user string) (bool, error) {
 	return isKnown, nil
 }
 
-// refuseNewDirectRoom explains to such a user why a first message creates no direct room. The log would only not find it.
+// refuseNewDirectRoom explains why a first message creates no direct room. The log would answer not_found.
 func (c *Calls) refuseNewDirectRoom(id auth.Identity, k storage.RoomKey) error {
 	if !topic.IsDirect(k.Room) {
 		return nil

@@ -110,11 +110,17 @@ func (c *Calls) Blocks(_ context.Context, id auth.Identity, in PeopleInput) (Blo
 	}
 	page := BlocksPage{Blocks: make([]BlockedUser, 0, len(list))}
 	for _, p := range list[:min(len(list), limit)] {
-		d, err := c.DisplayOf(id.Namespace, p.User)
+		blocked := BlockedUser{User: p.User, TS: p.Since}
+		isKnown, err := c.MayLookUp(id, p.User) // anybody can block any id
 		if err != nil {
-			return BlocksPage{}, c.StoreError(err)
+			return BlocksPage{}, err
 		}
-		page.Blocks = append(page.Blocks, BlockedUser{User: p.User, Display: d, TS: p.Since})
+		if isKnown {
+			if blocked.Display, err = c.DisplayOf(id.Namespace, p.User); err != nil {
+				return BlocksPage{}, c.StoreError(err)
+			}
+		}
+		page.Blocks = append(page.Blocks, blocked)
 	}
 	page.Blocks = page.Blocks[:CountFitting(page.Blocks, in.Bytes())]
 	if n := len(page.Blocks); n < len(list) {

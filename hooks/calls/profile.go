@@ -95,7 +95,8 @@ func (c *Calls) ownAttribute(name string) bool {
 
 // isShownAttribute reports whether other users see this attribute of a user.
 func (c *Calls) isShownAttribute(ns, name string) bool {
-	return name == storage.AttributeLevel || c.ownAttribute(name) || (name == storage.AttributeAvatar && c.IsBackendOnly(ns))
+	isSetByBackend := name == storage.AttributeAvatar && c.IsBackendOnly(ns)
+	return name == storage.AttributeLevel || c.ownAttribute(name) || isSetByBackend
 }
 
 // CheckAttribute refuses an attribute of users that the caller may not set.

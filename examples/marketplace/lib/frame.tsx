@@ -32,7 +32,7 @@ export function Navigation({ user, badge }: { user: User | undefined; badge: Rea
         <>
           <Link href="/inbox">Inbox {badge}</Link>
           <form action={logOut}>
-            <button>Log out {user.name}</button>
+            <button>Log out</button>
           </form>
         </>
       )}

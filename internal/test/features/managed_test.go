@@ -287,6 +287,8 @@ func TestBuyerOfABackendOnlyNamespace(t *testing.T) {
 		}
 		profiles := chat.Call(t, bea, "profiles", `{"users":["sam","kim","nobody"]}`)
 		expectTexts(t, "profiles", string(profiles), `"name":"Sam"`, `"missing":["kim","nobody"]`)
+		chat.Call(t, bea, "blocks.add", `{"user":"kim"}`)
+		expectTexts(t, "blocks", string(chat.Call(t, bea, "blocks.list", "{}")), `"user":"kim"`, "!Kim")
 		rules := chat.Call(t, bea, "namespace.get", "{}")
 		expectTexts(t, "rules", string(rules), `"backend_only":true`, `"create_rooms":"admins"`, `"find_users":"none"`)
 

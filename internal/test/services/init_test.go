@@ -74,7 +74,7 @@ func chatThroughProxy(t *testing.T, madang, certificate, password string, killNo
 	curl := []string{"-fsS", "--noproxy", "*", "--cacert", certificate, "-H", "Origin: https://127.0.0.1", "-H", "Content-Type: application/json"}
 	sim.Eventually(t, "the proxy serves the chat page", func() bool {
 		page, _ := exec.CommandContext(t.Context(), "curl", append(curl, "https://127.0.0.1/chat/")...).Output()
-		return strings.Contains(string(page), "chat.js")
+		return strings.Contains(string(page), "lib/hashed/chat-")
 	})
 	api := func(path string, args ...string) string {
 		return run(t, "curl", append(append(args, curl...), "https://127.0.0.1/api/v1"+path)...)

@@ -111,7 +111,7 @@ async function look(page, name) {
 test('two buyers ask, the seller is reminded and answers, and the shop confirms a payment', async () => {
   const [bea, kim, sam] = await Promise.all([logIn('Bea', 360), logIn('Kim'), logIn('Sam')])
   await follow(bea, 'Helmet')
-  await bea.getByText('Any questions about this order?').waitFor()
+  await bea.getByText('Any questions?').waitFor()
   await bea.goBack()
   await follow(bea, 'Red bike')
   await say(bea, 'Does it have lights?')

@@ -84,7 +84,7 @@ export class Listing {
     const shown = added > 0 || !row.last ? head : { ...head, seq: row.last.seq, ts: row.last.ts }
     const hasExpired = (head.expires_at ?? Infinity) < this.channel.hub.clock.now() // a retained head outlasts its message
     const last = hasExpired && added === 0 ? row.last : from && shown
-    const hidden = !!row.hidden && !(added > 0 && row.kind === 'direct')
+    const hidden = !!row.hidden && !(added > 0 && (row.kind === 'direct' || !!row.peer))
 
     this.row = { ...row, head: seq, n: Math.max(n, row.n), unread, hidden, last }
     this.#checkAt(head.expires_at)

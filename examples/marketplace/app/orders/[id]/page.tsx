@@ -7,7 +7,7 @@ export default async function OrderPage({ params }: PageProps<'/orders/[id]'>) {
   return (
     <>
       <OrderSummary id={id} pay={pay} />
-      <Conversation className="chat" room={await openConversation(id)} empty={<p>Any questions about this order?</p>} />
+      <Conversation className="chat" room={await openConversation(id)} empty="Any questions?" hide={['account']} />
     </>
   )
 }
