@@ -20,6 +20,7 @@ type roomCache struct {
 	mu    sync.RWMutex
 	rooms map[RoomKey]*cachedRoom
 	limit int
+	empty []*cachedRoom // see noteEmpty; only Apply uses it
 }
 
 // cachedRoom is the state of one room in memory: an immutable Room, recently used members with their marks, and
@@ -52,7 +53,7 @@ func (r *roomCache) reset(limit int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	old := r.rooms
-	r.rooms, r.limit = map[RoomKey]*cachedRoom{}, limit
+	r.rooms, r.limit, r.empty = map[RoomKey]*cachedRoom{}, limit, nil
 	for k, c := range old {
 		c.clear()
 		if c.pins.Load() > 0 {
@@ -118,6 +119,7 @@ const evictLook = 256
 func (r *roomCache) evict(inHand map[RoomKey]*draft) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.evictEmptyLocked(inHand)
 	if len(r.rooms) < r.limit {
 		return
 	}
@@ -131,6 +133,23 @@ func (r *roomCache) evict(inHand map[RoomKey]*draft) {
 			continue
 		}
 		delete(r.rooms, k)
+	}
+}
+
+// emptyKept is the number of new managed rooms that stay in memory without an entry.
+const emptyKept = 1024
+
+// noteEmpty notes a new managed room. A backend makes one for each order, and nobody ever writes in most of them.
+func (r *roomCache) noteEmpty(c *cachedRoom) { r.empty = append(r.empty, c) }
+
+// evictEmptyLocked removes the older noted rooms that are still empty and have no reader.
+func (r *roomCache) evictEmptyLocked(inHand map[RoomKey]*draft) {
+	for ; len(r.empty) > emptyKept; r.empty = r.empty[1:] {
+		c := r.empty[0]
+		room := c.room.Load()
+		if room != nil && room.Head.Kept() == 0 && inHand[c.key] == nil && c.pins.Load() == 0 && r.rooms[c.key] == c {
+			delete(r.rooms, c.key)
+		}
 	}
 }
 

@@ -109,6 +109,10 @@ func (t *tx) putProfiles(c *command.RoomPut) (isChanged bool) {
 func (t *tx) makeManagedRoom(d *draft, c *command.RoomPut, attributes []command.Attribute) {
 	name := ""
 	setIfGiven(&name, c.Name)
+	if d.settings == nil {
+		t.assumeNoMembers(d, c.Members)
+	}
+	t.s.rooms.noteEmpty(d.cached)
 	t.makeRoom(d, "", command.Private, name, command.GuestDefault, attributes...)
 	st := d.changeSettings()
 	var users []string
@@ -123,6 +127,15 @@ func (t *tx) makeManagedRoom(d *draft, c *command.RoomPut, attributes []command.
 	d.setPair(users)
 	for _, user := range users {
 		t.queueMembership(d.key, user, t.member(d, user), nil)
+	}
+}
+
+// assumeNoMembers saves two reads of the store for each user of a room that has never existed.
+func (t *tx) assumeNoMembers(d *draft, users []command.PutMember) {
+	d.members = map[string]command.Member{}
+	for _, m := range users {
+		d.members[m.User] = command.Member{}
+		t.draftMarks[markOf{d, m.User}] = &draftMark{user: m.User}
 	}
 }
 

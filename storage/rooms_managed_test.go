@@ -1,0 +1,39 @@
+package storage
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/madang-chat/madang/storage/command"
+)
+
+func TestEmptyManagedRoomsLeaveTheMemory(t *testing.T) {
+	l := newTestLog(t)
+	l.raise(5)
+	put := func(name string) command.Command {
+		return &command.RoomPut{
+			Room: room(name), By: command.Actor{User: "svc~shop", Admin: true},
+			SetsMembers: true, Members: []command.PutMember{{User: "bea"}, {User: "sam"}},
+		}
+	}
+	for _, name := range []string{"empty", "written", "read"} {
+		l.done(put(name))
+	}
+	l.done(say("written", "bea", "hello"))
+	defer l.s.Pin(room("read")).Unpin()
+	var more []command.Command
+	for i := range emptyKept {
+		more = append(more, put(fmt.Sprint("order-", i)))
+	}
+	l.as("a", more...)
+
+	for name, want := range map[string]bool{"empty": false, "written": true, "read": true} {
+		if got := l.s.CachedRoom(room(name)) != nil; got != want {
+			t.Errorf("room %s is in memory: %v, want %v", name, got, want)
+		}
+	}
+	if r := l.done(put("empty")); !r.Present {
+		t.Errorf("the same command changes a room that has left the memory: %+v", r)
+	}
+	l.done(say("empty", "sam", "hello"))
+}
