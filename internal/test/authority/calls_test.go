@@ -115,7 +115,7 @@ var table = []one{
 		s.made++
 		return map[string]any{"room": fmt.Sprint("made-", s.made), "kind": "public"}
 	}},
-	{rpc: "room.put", http: "PUT /rooms/{room}", params: with("room", "managed", "name", "x"), may: administers, once: true},
+	{rpc: "room.put", http: "PUT /rooms/{room}", params: with("room", "managed"), may: administers, once: true},
 	{rpc: "home", http: "GET /me/home", may: user, once: true},
 	{rpc: "inbox", http: "GET /me/inbox", may: user, once: true},
 	{http: "POST /me/inbox/read", params: with("seq", 1), may: user, once: true},

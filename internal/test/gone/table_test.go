@@ -24,7 +24,9 @@ var writes = []write{
 	{"user.register", "admin", params{"user": user, "name": "MARKfirstname"}},
 	{"user.set", "admin", params{"user": user, "name": "MARKname", "attributes": params{"city": "MARKattribute"}}},
 	{"room.create", user, params{"room": "r", "kind": "public", "name": "MARKroom"}},
-	{"room.put", "admin", params{"room": "order", "members": []params{{"user": user, "name": "MARKname"}, {"user": "bob"}}}},
+	{"room.put", "admin", params{
+		"room": "order", "members": []params{{"user": user, "name": "MARKname"}, {"user": "bob"}},
+	}},
 	{"room.set", user, params{"room": "r", "attributes": params{"topic": "MARKtopic"}}},
 	{"message.post", "bob", params{"room": "r", "data": params{"text": "you"}, "mentions": []string{user}}},
 	{"room.join", "bob", params{"room": "r"}},
