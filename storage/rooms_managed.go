@@ -214,7 +214,7 @@ func governedByBackend(remedy string) command.Result {
 // IsOneToOne reports whether the room is a direct room, or a managed room with two members.
 func (st *settings) IsOneToOne() bool { return st.Kind == command.Direct || st.Pair != nil }
 
-// PeerOf returns the other one of the two users of a one-to-one room. In other rooms, and for other users, it is "".
+// PeerOf returns the peer of a user in a one-to-one room. In other rooms, and for other users, it is "".
 func (r *Room) PeerOf(user string) string { return r.peerOf(r.Key, user) }
 
 // peerOf is PeerOf for a direct room that may not exist yet, in which st is nil.

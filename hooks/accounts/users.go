@@ -59,7 +59,7 @@ func (s *Service) UserGet(ctx context.Context, id auth.Identity, in UserInput) (
 	return s.calls.ProfileOf(u, full), nil
 }
 
-// lookUp returns a user, or nil if there is none that the caller may know of.
+// lookUp returns a user, or nil if the user does not exist or is hidden from the caller.
 func (s *Service) lookUp(id auth.Identity, k storage.UserKey) (*storage.User, error) {
 	if may, err := s.calls.MayLookUp(id, k.User); !may {
 		return nil, err

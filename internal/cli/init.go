@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -42,6 +43,10 @@ func newInitCommand() *cobra.Command {
 			o.App = strings.TrimSuffix(o.App, "/")
 			if o.IsLocal() && !cmd.Flags().Changed("dir") && out == "" {
 				o.Dir = setup.LocalDir
+			}
+			if o.App != "" && !cmd.Flags().Changed("admin") {
+				// The app signs tokens for any of its users, and one of them may have chosen the id admin.
+				o.Admin += "-" + strings.ToLower(rand.Text()[:10])
 			}
 			switch {
 			case cmd.Flags().Changed("app") && o.App == "":
