@@ -64,7 +64,7 @@ class Chat internal constructor(
     private val api = Api(nodes, platform)
     private val ofUser get() = Section(store, "${lineage.name} user/")
     private val ofPushes get() = Section(store, "${lineage.name} push/")
-    private val login = Login(api, { Section(secrets, "${lineage.name} secret/") }, platform, issuer)
+    private val login = Login(api, { Section(secrets, "${lineage.loginName} secret/") }, platform, issuer)
     private val onFailure = CoroutineExceptionHandler { _, error -> connection.problem.value = error }
     private val scope: CoroutineScope = CoroutineScope(platform.dispatcher + SupervisorJob() + onFailure)
     private val connection: Connection = Connection(scope, platform, api, login, lineage)

@@ -14,10 +14,15 @@ internal class Lineage(private val store: Store, private val nodes: Nodes) {
     private val base = given[0]
     private val addresses = Section(store, "lineage address/")
     private val names = Section(store, "lineage name/") // has the lineage id of each
+    private val trusted = Section(store, "lineage login/") // has "address name" if the address may use that login
     private var known = Known("", emptyList())
     private val hasDataAtBase get() = store["$base user/name"] != null
     var name = base
         private set
+
+    /** The name of the login. A lineage id is public, so an unrelated address that shows it gets no stored token. */
+    val loginName get() = if (isTrusted) name else "$base $name"
+    private val isTrusted get() = name in given || given.any { trusted.load<Boolean>("$it $name") == true }
 
     /** Whether a node has shown a lineage id whose data has another name. */
     val isOutdated get() = nodes.lineage != known.lineage && nameOf(nodes.lineage) != name
@@ -39,6 +44,7 @@ internal class Lineage(private val store: Store, private val nodes: Nodes) {
             val next = nameOf(shown.lineage)
             if (names.load<String>(next) == null) names.save(next, shown.lineage)
             name = next
+            if (isTrusted) given.filter { it != name }.forEach { trusted.save("$it $name", true) }
         }
         if (shown != known) given.filter { addresses.load<Known>(it) != shown }.forEach { addresses.save(it, shown) }
         known = shown

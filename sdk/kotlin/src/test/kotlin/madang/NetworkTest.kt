@@ -153,21 +153,29 @@ class NetworkTest {
         open("r").send(text)
     }
 
-    @Test fun loginAndOutboxContinueAtANewAddress() = listOf(State.UP, State.DOWN).forEach { stateAtStart ->
+    @Test fun outboxContinuesAtANewAddressWhichGetsNoStoredToken() = listOf(State.UP, State.DOWN).forEach { stateAtStart ->
         simulated {
             start().loggedIn().apply { leaveUnsent("one") }.close()
-            nodes["http://new"] = nodes.remove("http://a")!!.apply { state = stateAtStart }
+            val node = Node().apply { state = stateAtStart }.also { nodes["http://new"] = it }
+            nodes.remove("http://a")
             val chat = start("http://new")
-            if (stateAtStart == State.DOWN) {
-                chat.status.first { it == Status.LOGGED_OUT }
-                a.state = State.UP
-                chat.resume()
-                chat.online()
-            }
-            chat.post("two")
-            assertEquals(listOf("one", "two"), a.stored.toList())
-            assertEquals(1, a.secrets.count { it == "login" })
+            chat.status.first { it == Status.LOGGED_OUT }
+            node.state = State.UP
+            chat.resume()
+            delay(60_000)
+            assertEquals(Status.LOGGED_OUT to emptyList<String>(), chat.status.value to node.secrets.toList())
+            chat.loggedIn().post("two")
+            assertEquals(listOf("one", "two"), node.stored.toList())
         }
+    }
+
+    @Test fun loginContinuesAtANewAddressThatWasGivenBesideTheOldOne() = simulated {
+        start().loggedIn().apply { leaveUnsent("one") }.close()
+        nodes["http://new"] = nodes.remove("http://a")!!
+        start("http://new", "http://a").online().apply { post("two") }.close()
+        start("http://new").online().post("three")
+        assertEquals(listOf("one", "two", "three"), a.stored.toList())
+        assertEquals(1, a.secrets.count { it == "login" })
     }
 
     @Test fun copyGetsNothingOfTheOutbox() = listOf("", "original").forEach { firstLineage ->
