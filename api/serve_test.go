@@ -34,7 +34,7 @@ func TestUnknownPathsAndMethods(t *testing.T) {
 		}
 	}
 	for line, allow := range map[string]string{
-		"POST /rooms/pub":           "DELETE, GET, HEAD, PATCH",
+		"POST /rooms/pub":           "DELETE, GET, HEAD, PATCH, PUT",
 		"PUT /rooms":                "GET, HEAD, POST",
 		"DELETE /rooms/pub/join":    "POST",
 		"GET /auth/login":           "POST",
