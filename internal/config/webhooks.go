@@ -273,7 +273,7 @@ func badGlob(globs []string) string {
 	return ""
 }
 
-// checkHookURL returns an error for an invalid URL. The error never contains the URL, which may include a password.
+// CheckHookURL returns an error for an invalid URL. The error never contains the URL, which may include a password.
 // CheckHookURL checks the URL of a hook. private is its allow_private.
 func CheckHookURL(raw string, private bool) error {
 	u, err := url.Parse(raw)
