@@ -258,6 +258,21 @@ test('an admin adds and removes an operator, and sets the panel and the hours', 
   await admin.room('desk').setState('settings', undefined)
 })
 
+test('the settings take the name of an operator or a bot with the desk before it, as the login does', async () => {
+  await boss.getByRole('link', { name: 'Settings' }).click()
+  await field(boss, 'User name').fill('shop/eve')
+  await boss.getByLabel('Password, for a new account').fill('a long new password')
+  await button(boss, 'Add operator').click()
+  await button(boss, 'Remove eve').waitFor()
+
+  const panel = boss.getByRole('region', { name: 'Chat panel' })
+  await field(panel, 'Bot').fill('shop/helper')
+  await button(panel, 'Save').click()
+  await shows(async () => (await deskState(admin, 'settings'))?.data?.bot, 'helper')
+  await admin.room('desk').setState('settings', undefined)
+  await admin.room('desk').moderation.kick('eve')
+})
+
 test('each screen passes axe and fits, wide in English and light, and narrow in Korean and dark', async (t) => {
   const guest = await ask(t, '주문한 운동화가 아직 안 왔어요.', { page: `${node.url}/examples/shop/` })
   await ask(t, 'Can I change the size of my order?')

@@ -25,12 +25,18 @@ export function SettingsScreen() {
   )
 }
 
+// readUser returns the user that a field names. An admin may type the name as at the login, after the desk's namespace.
+function readUser(form: HTMLFormElement, field: string, namespace: string): string {
+  const typed = read(form, field)
+  return typed.startsWith(`${namespace}/`) ? typed.slice(namespace.length + 1) : typed
+}
+
 function Operators() {
-  const { ui: { overlay } } = useApp()
+  const { namespace, ui: { overlay } } = useApp()
   const desk = useDesk()
   const t = useTexts()
   const add = async (form: HTMLFormElement) => {
-    const user = read(form, 'user')
+    const user = readUser(form, 'user', namespace)
     const password = new FormData(form).get('password')
     if (isVisitor(user) || user === desk.settings.value.bot) return t.cannotOperate
     if (password) await desk.chat.call('user.register', { user, password })
@@ -72,12 +78,13 @@ function Operators() {
 }
 
 function Look() {
-  const { ui: { overlay } } = useApp()
+  const { namespace, ui: { overlay } } = useApp()
   const desk = useDesk()
   const t = useTexts()
   const stored = (field: string) => textIn(desk.settings.value, field)
   const save = async (form: HTMLFormElement) => {
-    const [name, greeting, color, bot] = ['name', 'greeting', 'color', 'bot'].map(field => read(form, field) || undefined)
+    const [name, greeting, color] = ['name', 'greeting', 'color'].map(field => read(form, field) || undefined)
+    const bot = readUser(form, 'bot', namespace) || undefined
     if (bot && (isVisitor(bot) || desk.members.value.some(({ id }) => id === bot))) return t.badBot
     await desk.changeSettings({ name, greeting, color, bot })
     overlay.toast(() => t.saved)
