@@ -38,7 +38,7 @@ type AlertTest struct {
 type AlertResult struct {
 	Channel string `json:"channel" enum:"heartbeat,mail,webhook" doc:"the way to the receiver"`
 	OK      bool   `json:"ok" doc:"the receiver accepted the notice"`
-	Answer  string `json:"answer" doc:"answer of the receiver, or why there is none"`
+	Answer  string `json:"answer" doc:"response of the receiver, or the error if it did not respond"`
 }
 
 // registerAlerts adds the calls about alerts, for admins of the default namespace.

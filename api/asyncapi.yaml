@@ -499,7 +499,7 @@ components:
         seq: {$ref: "#/components/schemas/number"}
         n: {$ref: "#/components/schemas/number"}
         ts: {$ref: "#/components/schemas/number"}
-        type: {type: string, enum: [invited, removed, role, mentioned, contact, system]}
+        type: {type: string, enum: [invited, invitation, removed, role, mentioned, contact, system]}
         data:
           type: object
           properties:

@@ -123,7 +123,7 @@ func (d *documented) describe(name string, s *huma.Schema, answer bool) {
 			}
 			p.Enum = values
 		}
-		if example := cmp.Or(special.example, general.example); len(p.Examples) == 0 && isOfType(p, example) {
+		if example := cmp.Or(special.example, general.example); len(p.Examples) == 0 && fitsField(p, example) {
 			p.Examples = []any{json.RawMessage(example)}
 		}
 		if answer {
@@ -134,13 +134,13 @@ func (d *documented) describe(name string, s *huma.Schema, answer bool) {
 	s.PrecomputeMessages()
 }
 
-// isOfType reports whether an example has the type of a field. Fields of the same name can have several types.
-func isOfType(s *huma.Schema, example string) bool {
+// fitsField reports whether a field can have the value of an example. Namesakes differ in type and values.
+func fitsField(s *huma.Schema, example string) bool {
 	var value any
 	_ = json.Unmarshal([]byte(example), &value) // without an example, value is nil
 	switch value.(type) {
 	case string:
-		return s.Type == huma.TypeString
+		return s.Type == huma.TypeString && (len(s.Enum) == 0 || slices.Contains(s.Enum, value))
 	case float64:
 		return s.Type == huma.TypeInteger || s.Type == huma.TypeNumber
 	case bool:

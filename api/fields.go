@@ -8,7 +8,10 @@ type fieldDoc struct {
 	items   string // schema of the elements, for lists that package calls passes on as bytes
 }
 
-var transports = []any{"tcp", "tls", "ws", "wss", "http", "https"}
+var (
+	transports = []any{"tcp", "tls", "ws", "wss", "http", "https"}
+	roles      = []any{"owner", "operator", "member"}
+)
 
 // fieldDocs has the fields that mean the same in several schemas, by name. The name of a schema in front is for that
 // schema alone. TestFieldsAreDescribed finds fields that are missing here.
@@ -144,8 +147,12 @@ var fieldDocs = map[string]fieldDoc{
 	"mqtts":              {doc: "address for MQTT over TLS"},
 	"zone":               {doc: "zone of the node"},
 
+	"Acted.seq":                   {doc: "seq of the entry that records the action"},
 	"AddRequestBody.address":      {example: `"10.0.0.2:7946"`},
 	"AddRequestBody.node":         {example: `"n2"`},
+	"Audited.role":                {doc: "the role that was given", values: roles},
+	"Audited.user":                {doc: "the affected user"},
+	"Broadcast.seq":               {doc: "number of the broadcast in its namespace"},
 	"BroadcastPage.messages":      {doc: "the broadcasts, oldest first", items: "Broadcast"},
 	"BulkAnswer.code":             {doc: "code of the error; absent if it was stored"},
 	"DeadInfo.event":              {doc: "for an event of a room without an entry", values: []any{"created", "updated", "deleted", "reported"}},
@@ -161,6 +168,7 @@ var fieldDocs = map[string]fieldDoc{
 	"Device.since":                {doc: "when the device connected, in ms since the epoch"},
 	"Device.keys":                 {doc: "the device has published keys"},
 	"DeviceKeys.keys":             {doc: "the public keys of the device, in the form that the app chose", example: `{"x25519":"3p7b"}`},
+	"DeviceKeys.set_at":           {doc: "when the keys were set, in ms since the epoch"},
 	"DeviceList.devices":          {doc: "the devices"},
 	"DeviceList.more":             {doc: "the list is not complete"},
 	"DrainRequestBody.node":       {example: `"n2"`},
@@ -175,6 +183,9 @@ var fieldDocs = map[string]fieldDoc{
 	"ImportedRoom.room":           {doc: "id of the new room"},
 	"InboxPage.entries":           {doc: "the entries, oldest first", items: "Notice"},
 	"InboxPage.unread":            {doc: "entries after it, without your own actions and mentions that you have read in their room or that were removed"},
+	"Invitation.name":             {example: `"The Club"`},
+	"KeysOfUser.devices":          {doc: "the devices that have published keys"},
+	"KeysSet.set":                 {doc: "false if the keys were removed"},
 	"Kicked.devices":              {doc: "client ids of the removed devices", example: `["phone"]`},
 	"Kicked.missing":              {doc: "nodes that did not answer; connections may still exist there"},
 	"ListedContact.status":        {doc: "pending: you have sent a request; requested: you have received one", values: []any{"pending", "requested", "mutual"}, example: `"mutual"`},
@@ -183,11 +194,17 @@ var fieldDocs = map[string]fieldDoc{
 	"ListedRoom.name":             {doc: "display name; empty for a direct room", example: `"The Club"`},
 	"ListedRoom.role":             {doc: "your role; absent if you are not a member"},
 	"LoggedOut.device":            {doc: "the device whose login has ended"},
+	"ManagedRoom.name":            {example: `"The Club"`},
+	"ManagedRoom.role":            {doc: "your role; absent if you are not a member", values: roles},
 	"MemberRequestBody.node":      {example: `"n2"`},
 	"MembersPage.members":         {doc: "the members, by id"},
 	"Membership.role":             {doc: "your role; absent after leaving"},
-	"Notice.data":                 {doc: "the room or user that it is about"},
-	"Notice.type":                 {example: `"invited"`},
+	"Membership.seq":              {doc: "seq of the entry that records the change"},
+	"Notice.data":                 {doc: "the room or user that it is about", example: `{"room":"club"}`},
+	"Notice.n":                    {doc: "count of the inbox's entries up to this one"},
+	"Notice.seq":                  {doc: "number of the entry in the inbox"},
+	"Notice.type":                 {doc: "what has happened", example: `"invited"`},
+	"Notice.user":                 {doc: "the owner of the inbox"},
 	"OccupiedRoom.name":           {doc: "display name", example: `"The Club"`},
 	"OccupiedRoomsPage.rooms":     {doc: "the rooms, by id"},
 	"Polled.messages":             {doc: "the new entries, as MQTT delivers them", items: "Message"},
@@ -200,6 +217,7 @@ var fieldDocs = map[string]fieldDoc{
 	"PushRequestBody.token":       {example: `"abc"`},
 	"PushToken.token":             {doc: "the token; only its own user sees it"},
 	"Published.clientid":          {example: `"phone"`},
+	"ReadMark.seq":                {doc: "your read mark: you have read all entries up to this seq"},
 	"Retried.name":                {doc: "name of the webhook", example: `"push"`},
 	"RoleRequestBody.role":        {values: []any{"owner", "operator", "member"}, example: `"operator"`},
 	"RoomCreateInput.guest":       {values: []any{"none", "read", "write"}},
@@ -219,10 +237,13 @@ var fieldDocs = map[string]fieldDoc{
 	"Self.guest":                  {doc: "the caller is a guest", example: `false`},
 	"Self.node":                   {doc: "the node that answered"},
 	"Settings.settings":           {doc: "all settings by name", example: `{"theme":"dark"}`},
+	"Settings.ver":                {doc: "version of the settings, for if_ver"},
+	"SettingsSet.ver":             {doc: "version of the settings, for if_ver"},
 	"Sender.device":               {doc: "client id with which it was sent"},
 	"Sender.role":                 {doc: "role of the writer in the room, for messages"},
 	"Server.node":                 {doc: "name of the node", example: `"n1"`},
 	"Server.load":                 {example: `0.1`},
+	"SignalSent.devices":          {doc: "number of devices to which it was sent; 0 if the user hides their presence"},
 	"StateValue.data":             {doc: "the value: any JSON"},
 	"StateValue.deleted":          {doc: "the key was deleted"},
 	"StateValue.encoding":         {doc: "data has bytes that are not UTF-8, in base64"},

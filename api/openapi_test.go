@@ -15,6 +15,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/storage"
 )
 
 // document is the part of OpenAPI 3.1 that the tests check.
@@ -231,10 +232,8 @@ func TestFieldsAreDescribed(t *testing.T) {
 	for name, text := range schemaExamples {
 		r.matchesJSON(name, &huma.Schema{Ref: schemaPrefix + name}, json.RawMessage(text))
 	}
-	known := map[string]bool{}
 	for path, item := range r.doc.Paths {
 		for _, op := range operations(item) {
-			known[op.OperationID] = true
 			name := op.Method + " " + path
 			body := ""
 			if op.RequestBody != nil && op.RequestBody.Content["application/json"] != nil {
@@ -257,12 +256,22 @@ func TestFieldsAreDescribed(t *testing.T) {
 			}
 		}
 	}
-	for name := range callExamples {
-		if !known[name] {
-			t.Errorf("callExamples has %s, which does not exist", name)
+}
+
+func TestNoticeHasEachTypeOfTheInbox(t *testing.T) {
+	described := newRig(t).doc.Components.Schemas.Map()["Notice"].Properties["type"].Enum
+	for _, name := range []string{
+		storage.InboxInvited, storage.InboxInvitation, storage.InboxRemoved, storage.InboxRole,
+		storage.InboxMentioned, storage.InboxContact,
+	} {
+		if !slices.Contains(described, any(name)) {
+			t.Errorf("the types %v lack %s", described, name)
 		}
 	}
 }
+
+// ExamplesByCall are the tables of examples, for the test that needs the calls of a whole node.
+var ExamplesByCall = []map[string]string{exampleParams, exampleBodies, exampleResults}
 
 func (r *rig) matchesJSON(name string, s *huma.Schema, example any) {
 	r.t.Helper()

@@ -80,6 +80,11 @@ func withRPC(doc *huma.OpenAPI, table *calls.Table) *huma.OpenAPI {
 			methods[c.Name] = rpcMethod{summary, d.params(c), d.result(c)}
 		}
 	}
+	for name, method := range methods {
+		if d.routes[name] == nil {
+			methods[name] = method.withExamples(name)
+		}
+	}
 	all := maps.Clone(d.schemas.Map())
 	maps.Copy(all, doc.Components.Schemas.Map())
 	out, components := *doc, *doc.Components

@@ -29,7 +29,7 @@ type FileLinksInput struct {
 // FileLink has the addresses of one file.
 type FileLink struct {
 	URL   string `json:"url" doc:"path of the content, on any node"`
-	Thumb string `json:"thumb,omitempty" doc:"path of the preview; absent if there is none"`
+	Thumb string `json:"thumb,omitempty" doc:"path of the preview; absent if the file has no preview"`
 }
 
 // FileLinks is the answer of Links.

@@ -25,24 +25,22 @@ func (doc *openAPI) exampleOf(t *testing.T, c apiCall) string {
 			t.Fatalf("%s: %v", c.name, err)
 		}
 	}
-	if c.op != nil {
+	var blocks string
+	if c.op == nil {
+		merge(c.rpc.Params.example(t, c.name))
+	} else {
 		for _, p := range c.op.Parameters {
 			if p.Example != nil {
 				params[p.Name] = p.Example
 			}
 		}
-	}
-	merge([]byte(cmp.Or(exampleParams[c.name], "{}")))
-
-	var blocks string
-	if c.op != nil {
 		blocks = block("http", doc.exampleRequest(t, c, params)) + block("http", doc.exampleResponse(t, c))
 	}
 	if c.rpc == nil {
 		return blocks
 	}
 	if c.op != nil && c.op.RequestBody.Content[jsonType].Example != nil {
-		merge(exampleIn(c, c.op.RequestBody, false))
+		merge(c.op.RequestBody.Content[jsonType].Example)
 	}
 	object, err := json.Marshal(params)
 	if err != nil {
@@ -52,8 +50,8 @@ func (doc *openAPI) exampleOf(t *testing.T, c apiCall) string {
 	blocks += fmt.Sprintf("Over MQTT, publish this to `chat/me/rpc/%s`:\n\n", c.name)
 	blocks += block("json", formatJSON(t, fmt.Appendf(nil, `{"id":1,"params":%s}`, object)))
 	if c.op == nil {
-		result := exampleResults[c.name]
-		doc.validate(t, []byte(result), "x-rpc", c.name, "result")
+		result := c.rpc.Result.example(t, c.name)
+		doc.validate(t, result, "x-rpc", c.name, "result")
 		blocks += "The response arrives on `chat/me/reply`:\n\n"
 		blocks += block("json", formatJSON(t, fmt.Appendf(nil, `{"id":1,"ok":true,"result":%s}`, result)))
 	}
@@ -98,7 +96,7 @@ func (doc *openAPI) exampleBody(t *testing.T, c apiCall, body payload, keys ...s
 	if len(body.Content) == 0 {
 		return ""
 	}
-	example := exampleIn(c, body, keys[0] == "responses")
+	example := body.Content[jsonType].Example
 	if example == nil {
 		return "\nContent-Type: " + slices.Min(slices.Collect(maps.Keys(body.Content))) + "\n\n…"
 	}
@@ -107,16 +105,13 @@ func (doc *openAPI) exampleBody(t *testing.T, c apiCall, body payload, keys ...s
 	return "\nContent-Type: " + jsonType + "\n\n" + formatJSON(t, example)
 }
 
-// exampleIn returns the JSON example of a request or a response, or nil if the body is no JSON.
-func exampleIn(c apiCall, body payload, isResponse bool) []byte {
-	own := exampleBodies[c.name]
-	if isResponse {
-		own = exampleResults[c.name]
+// example returns the example of the params or the result of a call without a route.
+func (s *schema) example(t *testing.T, call string) []byte {
+	t.Helper()
+	if len(s.Examples) == 0 {
+		t.Fatalf("%s has no route, so it needs params and a result in api/examples.go", call)
 	}
-	if own != "" {
-		return []byte(own)
-	}
-	return body.Content[jsonType].Example
+	return s.Examples[0]
 }
 
 func statusLine(t *testing.T, status string) string {
@@ -137,7 +132,7 @@ func formatJSON(t *testing.T, value []byte) string {
 		t.Fatalf("%s: %v", value, err)
 	}
 	if strings.Contains(compact.String(), `""`) {
-		t.Errorf("the example %s has an empty text; give it a likely value in call_values_test.go", value)
+		t.Errorf("the example %s has an empty text; give it a likely value in api/examples.go", value)
 	}
 	if compact.Len() <= columns {
 		return compact.String()

@@ -54,6 +54,7 @@ type schema struct {
 	Type                 any    // a name, or a list of a name and "null"
 	Description          string
 	Enum                 []any
+	Examples             []json.RawMessage
 	Required             []string
 	Properties           map[string]*schema
 	Items                *schema

@@ -25,7 +25,7 @@ var linkEncoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPa
 
 // PasswordLinkInput are the params of password.link.
 type PasswordLinkInput struct {
-	User  string   `json:"user" doc:"name of the user; one who does not exist is created"`
+	User  string   `json:"user" doc:"name of the user; the call creates a user that does not exist"`
 	TTL   int64    `json:"ttl,omitempty" doc:"seconds for which the link is valid; 0 = 7 days"`
 	Rooms []string `json:"rooms,omitempty" doc:"rooms to which the user is invited at once"`
 

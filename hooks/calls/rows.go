@@ -76,8 +76,10 @@ func (c *Calls) Rows() []*Call {
 				"While more is true, call again with the to of each room.", c.Sync, Strong, Heavy, NoQuota),
 			Declare("events", "GET /rooms/{room}/events", auth.ScopeRead, "Follow a room by server-sent events or, with wait, by long poll\n"+
 				"Each event is an entry of the room's log, as MQTT delivers it. Its id is its seq, so that a browser that reconnects "+
-				"continues there. An event gap names entries that are no longer stored. An event problem, followed by an event error with "+
-				"the same data, tells why the stream ends. A browser's EventSource does not reconnect after a status other than 200; open a new one then."),
+				"continues there. The event gap names entries that are no longer stored. "+
+				"When the node ends the stream, it sends the reason in the event problem, "+
+				"and again in the event error. "+
+				"A browser's EventSource does not reconnect after a status other than 200; open a new one then."),
 			Declare("replay", "", auth.ScopeRead, "Deliver earlier entries to a subscription again"),
 			Define("reactions", "GET /rooms/{room}/messages/{seq}/reactions", auth.ScopeRead, "List who reacted to a message\n"+
 				"With emoji, a page can have few or no users although more follow, because the work for one page is limited.",

@@ -58,7 +58,7 @@ type StreamEndInput struct {
 
 // StreamState is a stream as it is now.
 type StreamState struct {
-	Seq  uint64 `json:"seq"`
+	Seq  uint64 `json:"seq" doc:"seq of the message that starts the stream"`
 	TS   int64  `json:"ts"`
 	Text string `json:"text" doc:"the text so far, or the whole text; a service key needs the scope read for that of a user" example:"Hello"`
 	End  string `json:"end,omitempty" enum:"done,stopped,interrupted" doc:"absent while the stream is open"`

@@ -109,7 +109,8 @@ var table = func() []*Key {
 			"this machine, `*` = every origin.",
 	}, &Key{
 		Name: "listeners.web.pages", Default: "false", Dev: new("true"), field: func(c *Config) any { return &c.Listeners.Web.Pages },
-		Doc: "Serve the chat page (/chat/), the console (/console/) and the client library for browsers (/lib/).",
+		Doc: "Serve the chat page (/chat/), the console (/console/), " +
+			"the widget and inbox of support desks (/support/), and the client library for browsers (/lib/).",
 	})
 	keys = append(keys, listenerKeys("ops", "127.0.0.1:8081", "health, metrics and profiles",
 		func(c *Config) *Listener { return &c.Listeners.Ops.Listener })...)

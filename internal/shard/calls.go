@@ -52,8 +52,8 @@ func (c *Calls) Rows() []*calls.Call {
 
 // NamespaceState is a namespace as one cluster knows it.
 type NamespaceState struct {
-	Namespace string   `json:"namespace"`
-	State     string   `json:"state" enum:"served,paused,moved,deleted"`
+	Namespace string   `json:"namespace" doc:"name of the namespace"`
+	State     string   `json:"state" enum:"served,paused,moved,deleted" doc:"whether this cluster serves it"`
 	Until     int64    `json:"until,omitempty" doc:"when the pause ends, in ms since the epoch"`
 	URLs      []string `json:"urls,omitempty" doc:"of the cluster to which it has moved"`
 	Data      string   `json:"data" enum:"stored,deleting,deleted" doc:"whether this cluster has its records"`

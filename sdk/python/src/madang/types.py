@@ -78,7 +78,7 @@ Broadcast = TypedDict("Broadcast", {
     "data": Any,  # the content: any JSON; messages of type text have an object with text
     "from": Sender,  # the writer
     "n": int,  # number of the message among the messages of the room; other entries have that of the message before them
-    "seq": int,  # number of the entry in the room
+    "seq": int,  # number of the broadcast in its namespace
     "ts": int,  # when the broker stored it, in ms since the epoch
     "type": str,  # text, edit, delete, reaction, system, or a type of your app
     "cid": NotRequired[str],  # the writer's id of the message; a message that is sent again with it is stored once
@@ -172,7 +172,7 @@ FilePart = TypedDict("FilePart", {
 
 FileLink = TypedDict("FileLink", {
     "url": str,  # path of the content, on any node
-    "thumb": NotRequired[str],  # path of the preview; absent if there is none
+    "thumb": NotRequired[str],  # path of the preview; absent if the file has no preview
 })
 
 FileLinks = TypedDict("FileLinks", {
@@ -290,7 +290,7 @@ Page = TypedDict("Page", {
 ReadMark = TypedDict("ReadMark", {
     "delivered": int,  # a device has received all entries up to this seq
     "room": str,  # id of the room
-    "seq": int,  # number of the entry in the room
+    "seq": int,  # your read mark: you have read all entries up to this seq
     "unread": int,  # messages of others that you have not read
 })
 
@@ -385,11 +385,11 @@ NoticeData = TypedDict("NoticeData", {
 
 Notice = TypedDict("Notice", {
     "data": NoticeData,  # the room or user that it is about
-    "n": int,  # number of messages
-    "seq": int,  # number of the entry in the room
+    "n": int,  # count of the inbox's entries up to this one
+    "seq": int,  # number of the entry in the inbox
     "ts": int,  # time in ms since the epoch
-    "type": str,  # type of the message
-    "user": str,  # id of the user
+    "type": str,  # what has happened
+    "user": str,  # the owner of the inbox
 })
 
 InboxPage = TypedDict("InboxPage", {
@@ -434,17 +434,17 @@ KeysClaimed = TypedDict("KeysClaimed", {
 DeviceKeys = TypedDict("DeviceKeys", {
     "device": str,  # client id of the device
     "keys": Any,  # the public keys of the device, in the form that the app chose
-    "set_at": int,  # when the token was set, in ms since the epoch
+    "set_at": int,  # when the keys were set, in ms since the epoch
 })
 
 KeysOfUser = TypedDict("KeysOfUser", {
-    "devices": list[DeviceKeys],  # number of connected devices
+    "devices": list[DeviceKeys],  # the devices that have published keys
     "user": str,  # id of the user
 })
 
 KeysSet = TypedDict("KeysSet", {
     "device": str,  # client id of the device
-    "set": bool,  # false if the token was deleted
+    "set": bool,  # false if the keys were removed
 })
 
 KeysUploaded = TypedDict("KeysUploaded", {
@@ -482,7 +482,7 @@ MembersPage = TypedDict("MembersPage", {
 Acted = TypedDict("Acted", {
     "changed": bool,  # false if there was nothing to change
     "room": str,  # id of the room
-    "seq": int,  # number of the entry in the room
+    "seq": int,  # seq of the entry that records the action
     "pending": NotRequired[bool],  # the invited user becomes a member only by room.join
     "ts": NotRequired[int],  # time in ms since the epoch
 })
@@ -494,11 +494,11 @@ Audited = TypedDict("Audited", {
     "ts": int,  # time in ms since the epoch
     "action": NotRequired[str],  # with the act resolve: the decision about the reported message
     "reason": NotRequired[str],  # the reason that was given
-    "role": NotRequired[str],  # role of the member; absent for a user who is not a member
+    "role": NotRequired[str],  # the role that was given
     "seconds": NotRequired[int],  # duration that was given
     "target": NotRequired[int],  # seq of the affected message
     "until": NotRequired[int],  # when it ends, in ms since the epoch; absent = no end
-    "user": NotRequired[str],  # id of the user
+    "user": NotRequired[str],  # the affected user
 })
 
 AuditPage = TypedDict("AuditPage", {
@@ -727,7 +727,7 @@ RoomDeleted = TypedDict("RoomDeleted", {
 
 Membership = TypedDict("Membership", {
     "room": str,  # id of the room
-    "seq": int,  # number of the entry in the room
+    "seq": int,  # seq of the entry that records the change
     "role": NotRequired[str],  # your role; absent after leaving
 })
 
@@ -774,7 +774,7 @@ ManagedRoom = TypedDict("ManagedRoom", {
     "peer": NotRequired[Peer],  # the other user of a direct room
     "pending": NotRequired[bool],  # from room.create: the invited users become members only by room.join
     "pinned_at": NotRequired[int],  # when you pinned the room in your list, in ms since the epoch
-    "role": NotRequired[str],  # role of the member; absent for a user who is not a member
+    "role": NotRequired[str],  # your role; absent if you are not a member
     "visible_from": NotRequired[int],  # the first seq that you can read, if the room hides its history or you have cleared it
 })
 
@@ -799,16 +799,16 @@ SessionSetResult = TypedDict("SessionSetResult", {
 
 Settings = TypedDict("Settings", {
     "settings": dict[str, Any],  # all settings by name
-    "ver": int,  # version of the value, for if_ver
+    "ver": int,  # version of the settings, for if_ver
 })
 
 SettingsSet = TypedDict("SettingsSet", {
     "changed": bool,  # false if there was nothing to change
-    "ver": int,  # version of the value, for if_ver
+    "ver": int,  # version of the settings, for if_ver
 })
 
 SignalSent = TypedDict("SignalSent", {
-    "devices": int,  # number of connected devices
+    "devices": int,  # number of devices to which it was sent; 0 if the user hides their presence
 })
 
 StateValue = TypedDict("StateValue", {
@@ -832,7 +832,7 @@ StateSet = TypedDict("StateSet", {
 })
 
 StreamState = TypedDict("StreamState", {
-    "seq": int,  # number of the entry in the room
+    "seq": int,  # seq of the message that starts the stream
     "text": str,  # the text so far, or the whole text; a service key needs the scope read for that of a user
     "ts": int,  # time in ms since the epoch
     "end": NotRequired[str],  # absent while the stream is open
@@ -1008,8 +1008,8 @@ AlertList = TypedDict("AlertList", {
 
 NamespaceState = TypedDict("NamespaceState", {
     "data": str,  # whether this cluster has its records
-    "namespace": str,  # the namespace of users and rooms
-    "state": str,  # who may set state keys
+    "namespace": str,  # name of the namespace
+    "state": str,  # whether this cluster serves it
     "until": NotRequired[int],  # when the pause ends, in ms since the epoch
     "urls": NotRequired[list[str]],  # of the cluster to which it has moved
 })
@@ -1055,7 +1055,7 @@ ClusterSeries = TypedDict("ClusterSeries", {
 })
 
 AlertResult = TypedDict("AlertResult", {
-    "answer": str,  # answer of the receiver, or why there is none
+    "answer": str,  # response of the receiver, or the error if it did not respond
     "channel": str,  # the way to the receiver
     "ok": bool,  # the receiver accepted the notice
 })

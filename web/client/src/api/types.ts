@@ -577,7 +577,7 @@ export interface MqttCalls {
       slack_id?: string
       /** seconds for which the link is valid; 0 = 7 days */
       ttl?: number
-      /** name of the user; one who does not exist is created */
+      /** name of the user; the call creates a user that does not exist */
       user: string
     }
     result: PasswordLink
@@ -2079,7 +2079,7 @@ export interface HttpCalls {
   /** Get a link that invites a user or resets their password, as an admin */
   'password.link': {
     params: {
-      /** name of the user; one who does not exist is created */
+      /** name of the user; the call creates a user that does not exist */
       user: string
       /** display name */
       name?: string
@@ -3040,7 +3040,7 @@ export interface KeysClaimed {
 }
 
 export interface KeysOfUser {
-  /** number of connected devices */
+  /** the devices that have published keys */
   devices: DeviceKeys[]
   /** id of the user */
   user: string
@@ -3049,7 +3049,7 @@ export interface KeysOfUser {
 export interface KeysSet {
   /** client id of the device */
   device: string
-  /** false if the token was deleted */
+  /** false if the keys were removed */
   set: boolean
 }
 
@@ -3144,7 +3144,7 @@ export interface Acted {
   pending?: boolean
   /** id of the room */
   room: string
-  /** number of the entry in the room */
+  /** seq of the entry that records the action */
   seq: number
   /** time in ms since the epoch */
   ts?: number
@@ -3301,7 +3301,7 @@ export interface ReadMark {
   delivered: number
   /** id of the room */
   room: string
-  /** number of the entry in the room */
+  /** your read mark: you have read all entries up to this seq */
   seq: number
   /** messages of others that you have not read */
   unread: number
@@ -3427,7 +3427,7 @@ export interface Membership {
   role?: string
   /** id of the room */
   room: string
-  /** number of the entry in the room */
+  /** seq of the entry that records the change */
   seq: number
 }
 
@@ -3507,7 +3507,7 @@ export interface ManagedRoom {
   pinned: number[]
   /** when you pinned the room in your list, in ms since the epoch */
   pinned_at?: number
-  /** role of the member; absent for a user who is not a member */
+  /** your role; absent if you are not a member */
   role?: 'owner' | 'operator' | 'member'
   /** id of the room */
   room: string
@@ -3548,19 +3548,19 @@ export interface Settings {
   settings: {
     [k: string]: any
   }
-  /** version of the value, for if_ver */
+  /** version of the settings, for if_ver */
   ver: number
 }
 
 export interface SettingsSet {
   /** false if there was nothing to change */
   changed: boolean
-  /** version of the value, for if_ver */
+  /** version of the settings, for if_ver */
   ver: number
 }
 
 export interface SignalSent {
-  /** number of connected devices */
+  /** number of devices to which it was sent; 0 if the user hides their presence */
   devices: number
 }
 
@@ -3601,7 +3601,7 @@ export interface StateSet {
 export interface StreamState {
   /** absent while the stream is open */
   end?: 'done' | 'stopped' | 'interrupted'
-  /** number of the entry in the room */
+  /** seq of the message that starts the stream */
   seq: number
   /** the text so far, or the whole text; a service key needs the scope read for that of a user */
   text: string
@@ -3765,9 +3765,9 @@ export interface AlertList {
 export interface NamespaceState {
   /** whether this cluster has its records */
   data: 'stored' | 'deleting' | 'deleted'
-  /** the namespace of users and rooms */
+  /** name of the namespace */
   namespace: string
-  /** who may set state keys */
+  /** whether this cluster serves it */
   state: 'served' | 'paused' | 'moved' | 'deleted'
   /** when the pause ends, in ms since the epoch */
   until?: number
@@ -3992,7 +3992,7 @@ export interface Broadcast {
   n: number
   /** seq of the message that this one answers */
   reply_to?: number
-  /** number of the entry in the room */
+  /** number of the broadcast in its namespace */
   seq: number
   /** seq of the message that this entry changes */
   target?: number
@@ -4053,7 +4053,7 @@ export interface Device {
 }
 
 export interface FileLink {
-  /** path of the preview; absent if there is none */
+  /** path of the preview; absent if the file has no preview */
   thumb?: string
   /** path of the content, on any node */
   url: string
@@ -4235,15 +4235,15 @@ export interface Notice {
     until?: number
     user?: string
   }
-  /** number of messages */
+  /** count of the inbox's entries up to this one */
   n: number
-  /** number of the entry in the room */
+  /** number of the entry in the inbox */
   seq: number
   /** time in ms since the epoch */
   ts: number
-  /** type of the message */
-  type: 'invited' | 'removed' | 'role' | 'mentioned' | 'contact' | 'system'
-  /** id of the user */
+  /** what has happened */
+  type: 'invited' | 'invitation' | 'removed' | 'role' | 'mentioned' | 'contact' | 'system'
+  /** the owner of the inbox */
   user: string
 }
 
@@ -4272,7 +4272,7 @@ export interface DeviceKeys {
   device: string
   /** the public keys of the device, in the form that the app chose */
   keys: any
-  /** when the token was set, in ms since the epoch */
+  /** when the keys were set, in ms since the epoch */
   set_at: number
 }
 
@@ -4351,7 +4351,7 @@ export interface Audited {
   by: string
   /** the reason that was given */
   reason?: string
-  /** role of the member; absent for a user who is not a member */
+  /** the role that was given */
   role?: 'owner' | 'operator' | 'member'
   /** duration that was given */
   seconds?: number
@@ -4363,7 +4363,7 @@ export interface Audited {
   ts: number
   /** when it ends, in ms since the epoch; absent = no end */
   until?: number
-  /** id of the user */
+  /** the affected user */
   user?: string
 }
 
@@ -4669,7 +4669,7 @@ export interface NodeSeries {
 }
 
 export interface AlertResult {
-  /** answer of the receiver, or why there is none */
+  /** response of the receiver, or the error if it did not respond */
   answer: string
   /** the way to the receiver */
   channel: 'heartbeat' | 'mail' | 'webhook'

@@ -534,7 +534,7 @@ data class Broadcast(
     val from: Sender = Sender(),
     /** number of the message among the messages of the room; other entries have that of the message before them */
     val n: Long = 0,
-    /** number of the entry in the room */
+    /** number of the broadcast in its namespace */
     val seq: Long = 0,
     /** when the broker stored it, in ms since the epoch */
     val ts: Long = 0,
@@ -700,7 +700,7 @@ data class FilePart(
 data class FileLink(
     /** path of the content, on any node */
     val url: String = "",
-    /** path of the preview; absent if there is none */
+    /** path of the preview; absent if the file has no preview */
     val thumb: String? = null,
 )
 
@@ -910,7 +910,7 @@ data class ReadMark(
     val delivered: Long = 0,
     /** id of the room */
     val room: String = "",
-    /** number of the entry in the room */
+    /** your read mark: you have read all entries up to this seq */
     val seq: Long = 0,
     /** messages of others that you have not read */
     val unread: Long = 0,
@@ -1074,15 +1074,15 @@ data class NoticeData(
 data class Notice(
     /** the room or user that it is about */
     val data: NoticeData = NoticeData(),
-    /** number of messages */
+    /** count of the inbox's entries up to this one */
     val n: Long = 0,
-    /** number of the entry in the room */
+    /** number of the entry in the inbox */
     val seq: Long = 0,
     /** time in ms since the epoch */
     val ts: Long = 0,
-    /** type of the message */
+    /** what has happened */
     val type: String = "",
-    /** id of the user */
+    /** the owner of the inbox */
     val user: String = "",
 )
 
@@ -1158,13 +1158,13 @@ data class DeviceKeys(
     val device: String = "",
     /** the public keys of the device, in the form that the app chose */
     val keys: JsonElement = JsonNull,
-    /** when the token was set, in ms since the epoch */
+    /** when the keys were set, in ms since the epoch */
     @SerialName("set_at") val setAt: Long = 0,
 )
 
 @Serializable
 data class KeysOfUser(
-    /** number of connected devices */
+    /** the devices that have published keys */
     val devices: List<DeviceKeys> = emptyList(),
     /** id of the user */
     val user: String = "",
@@ -1174,7 +1174,7 @@ data class KeysOfUser(
 data class KeysSet(
     /** client id of the device */
     val device: String = "",
-    /** false if the token was deleted */
+    /** false if the keys were removed */
     val set: Boolean = false,
 )
 
@@ -1240,7 +1240,7 @@ data class Acted(
     val changed: Boolean = false,
     /** id of the room */
     val room: String = "",
-    /** number of the entry in the room */
+    /** seq of the entry that records the action */
     val seq: Long = 0,
     /** the invited user becomes a member only by room.join */
     val pending: Boolean? = null,
@@ -1262,7 +1262,7 @@ data class Audited(
     val action: String? = null,
     /** the reason that was given */
     val reason: String? = null,
-    /** role of the member; absent for a user who is not a member */
+    /** the role that was given */
     val role: String? = null,
     /** duration that was given */
     val seconds: Long? = null,
@@ -1270,7 +1270,7 @@ data class Audited(
     val target: Long? = null,
     /** when it ends, in ms since the epoch; absent = no end */
     val until: Long? = null,
-    /** id of the user */
+    /** the affected user */
     val user: String? = null,
 )
 
@@ -1675,7 +1675,7 @@ data class RoomDeleted(
 data class Membership(
     /** id of the room */
     val room: String = "",
-    /** number of the entry in the room */
+    /** seq of the entry that records the change */
     val seq: Long = 0,
     /** your role; absent after leaving */
     val role: String? = null,
@@ -1765,7 +1765,7 @@ data class ManagedRoom(
     val pending: Boolean? = null,
     /** when you pinned the room in your list, in ms since the epoch */
     @SerialName("pinned_at") val pinnedAt: Long? = null,
-    /** role of the member; absent for a user who is not a member */
+    /** your role; absent if you are not a member */
     val role: String? = null,
     /** the first seq that you can read, if the room hides its history or you have cleared it */
     @SerialName("visible_from") val visibleFrom: Long? = null,
@@ -1805,7 +1805,7 @@ data class SessionSetResult(
 data class Settings(
     /** all settings by name */
     val settings: Map<String, JsonElement> = emptyMap(),
-    /** version of the value, for if_ver */
+    /** version of the settings, for if_ver */
     val ver: Long = 0,
 )
 
@@ -1813,13 +1813,13 @@ data class Settings(
 data class SettingsSet(
     /** false if there was nothing to change */
     val changed: Boolean = false,
-    /** version of the value, for if_ver */
+    /** version of the settings, for if_ver */
     val ver: Long = 0,
 )
 
 @Serializable
 data class SignalSent(
-    /** number of connected devices */
+    /** number of devices to which it was sent; 0 if the user hides their presence */
     val devices: Long = 0,
 )
 
@@ -1861,7 +1861,7 @@ data class StateSet(
 
 @Serializable
 data class StreamState(
-    /** number of the entry in the room */
+    /** seq of the message that starts the stream */
     val seq: Long = 0,
     /** the text so far, or the whole text; a service key needs the scope read for that of a user */
     val text: String = "",
