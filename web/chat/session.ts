@@ -1,5 +1,5 @@
 // The further ways into the chat app: by a host page, by a name alone, with a new account, or as a guest.
-import { connect, logIn, register, type Chat, type Login } from '@madang/chat'
+import { ChatError, connect, logIn, register, type Chat, type Login } from '@madang/chat'
 import { userFor } from '../ui/names'
 import { parseAddress } from '../ui/parse-address'
 import { Session } from '../ui/session'
@@ -16,6 +16,17 @@ const noStorage: Storage = {
   clear() {},
 }
 
+// askHost returns the login of the host page. /lib/element.js has its own copy of the library, which would take a
+// ChatError of the page's copy for a failure of the network.
+async function askHost(source: LoginSource, last?: Login, url?: string): Promise<Login | null> {
+  try {
+    return await source(last, url)
+  } catch (error) {
+    const isChatError = error instanceof Error && error.name === 'ChatError'
+    throw isChatError ? Object.assign(new ChatError('offline', error.message), error) : error
+  }
+}
+
 export class ChatSession extends Session {
   // host connects with the logins of the host page. Without a source the app waits for one.
   // If the rooms were saved under the same identity, they show before the node has named the user. It must contain no secret.
@@ -27,7 +38,7 @@ export class ChatSession extends Session {
     if (!source) return
     this.hostedUser = user
     const login: LoginSource = async (last, url) => {
-      const next = await source(last, url)
+      const next = await askHost(source, last, url)
       if (this.chat.value !== chat) throw new Error('This chat is closing, and the login may be that of the next user.')
       this.isGuest.value = !next
       if (next?.user) this.hostedUser = next.user
