@@ -194,6 +194,12 @@ func (j *JWT) Configured() bool {
 	return j.HMACSecretFile != "" || j.PublicKeyFile != "" || j.JWKSURL != ""
 }
 
+// hasExternalIssuer reports whether the issuer may sign tokens for other services too. A secret without an issuer's name
+// is that of the app's own backend, whose tokens from the SDKs have no audience.
+func (j *JWT) hasExternalIssuer() bool {
+	return j.PublicKeyFile != "" || j.JWKSURL != "" || j.Issuer != ""
+}
+
 // Limits contains the limits for clients, users and the node. For each of them, 0 = off.
 type Limits struct {
 	Message      int64         // size of one message in bytes

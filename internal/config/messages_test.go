@@ -61,6 +61,8 @@ func TestMessages(t *testing.T) {
 		}}},
 		{name: "open with users", o: Options{Set: []string{"listeners.mqtt.bind=:1883", "auth.users_file=users"}}},
 		{name: "open with tokens", o: Options{Set: []string{"listeners.mqtt.bind=:1883", "auth.jwt.jwks_url=https://id.example/keys"}}},
+		{name: "secret of a backend", o: Options{Set: []string{"auth.jwt.hmac_secret_file=s"}}},
+		{name: "secret of an issuer", o: Options{Set: []string{"auth.jwt.hmac_secret_file=s", "auth.jwt.issuer=me"}}},
 		{name: "mqtts without a certificate is not opened", o: Options{Set: []string{"listeners.mqtts.bind=:8883"}}},
 		{name: "mqtts with a certificate", o: Options{Set: []string{
 			"listeners.mqtts.bind=:8883", "listeners.mqtts.cert_file=c", "listeners.mqtts.key_file=k",

@@ -62,7 +62,7 @@ func (c *Config) Warnings() []string {
 	if c.Auth.hasHook && c.Auth.Register == "open" {
 		w = append(w, "auth.register is open beside a login hook: anybody can register the name of a user of the hook; set it to closed")
 	}
-	if c.Auth.JWT.Configured() && c.Auth.JWT.Audience == "" && len(c.Auth.JWT.RequiredClaims) == 0 {
+	if c.Auth.JWT.hasExternalIssuer() && c.Auth.JWT.Audience == "" && len(c.Auth.JWT.RequiredClaims) == 0 {
 		w = append(w, "auth.jwt.audience is empty: tokens that the same issuer made for other services log in here too; "+
 			"set it to what the claim aud of your tokens holds")
 	}

@@ -103,7 +103,10 @@ hooks:
 files:
   enabled: true # users can upload pictures and files
 {{- if .IsLocal}}
-  disk_free: 256MiB
+  disk_free: 256MiB # uploads stop first
+
+limits:
+  disk_free: 128MiB # then messages
 {{- end}}
 {{- if .Webhook}}
 
