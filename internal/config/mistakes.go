@@ -62,12 +62,12 @@ var lineMistakes = func() (all []lineMistake) {
 	return all
 }()
 
-var comment = regexp.MustCompile(`(^|\s)#[^"']*$|^\s*#.*`)
+var comment = regexp.MustCompile(`^([^"']*?)\s#.*|\s#[^"']*$|^#.*`)
 
 // withoutComment returns a line without its comment and the spaces at its end. A comment that has quotes and follows a
-// value stays, since it may be part of that value.
+// quote stays, since it may be part of a quoted value.
 func withoutComment(line string) string {
-	return strings.TrimRight(comment.ReplaceAllString(line, ""), " \t\r")
+	return strings.TrimRight(comment.ReplaceAllString(line, "$1"), " \t\r")
 }
 
 // mistakeIn returns the advice for a line, "" if it has none of the known mistakes.

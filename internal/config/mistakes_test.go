@@ -88,3 +88,20 @@ func TestExampleHasNoMistakes(t *testing.T) {
 		t.Errorf("line %d: %s", number, advice)
 	}
 }
+
+func TestCommentIsRemovedOutsideQuotes(t *testing.T) {
+	for line, want := range map[string]string{
+		`acme: # from Let's Encrypt`: `acme:`,
+		`  bind: off # say "off";`:   `  bind: off`,
+		`# it's a "comment"`:         ``,
+		`  # it's indented`:          ``,
+		`  name: "a" # b`:            `  name: "a"`,
+		`  name: "a # b"`:            `  name: "a # b"`,
+		`  name: 'a # b' # c`:        `  name: 'a # b'`,
+		`  url: https://a/#b`:        `  url: https://a/#b`,
+	} {
+		if got := withoutComment(line); got != want {
+			t.Errorf("%q without its comment is %q; want %q", line, got, want)
+		}
+	}
+}
