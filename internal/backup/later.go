@@ -43,7 +43,7 @@ func (p *Plan) RestoreLater(
 	if err := os.RemoveAll(o.Dir); err != nil { // left by an interrupted call
 		return until, false, err
 	}
-	newest := Plan{at: p.later.at, isLatest: true, chains: p.later.chains[len(p.later.chains)-1:]}
+	newest := Plan{at: p.later.at, isLatest: true, isLater: true, chains: p.later.chains[len(p.later.chains)-1:]}
 	ownWork := filepath.Join(work, "later")
 	if err := newest.chains[0].copyProgress(o, work, ownWork); err != nil {
 		return until, false, err

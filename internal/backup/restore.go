@@ -27,6 +27,7 @@ const segmentsAtOnce = 32
 type Plan struct {
 	at       int64
 	isLatest bool
+	isLater  bool    // RestoreLater has made the plan, and has put the store of the moment in its work directory
 	chains   []chain // each reaches the moment; oldest first
 	later    *Plan   // of the newest state; nil = none is read
 	restored *chain  // that Restore has used

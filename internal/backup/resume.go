@@ -52,7 +52,9 @@ func (p *Plan) resume(ctx context.Context, o storage.Options, work string) (uint
 		if !p.canContinue(&c, o) {
 			continue
 		}
-		o.Logger.Info("continuing an interrupted restore")
+		if !p.isLater {
+			o.Logger.Info("continuing an interrupted restore")
+		}
 		if applied, err := p.replay(ctx, &c, o, result); !isUnusable(err) { // a newer base may be past the damage
 			return applied, err
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/madang-chat/madang/files/s3/s3test"
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/backup"
+	"github.com/madang-chat/madang/internal/test/process"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
@@ -87,6 +88,40 @@ func TestRestoreWaitsForTheBucket(t *testing.T) {
 		})
 		w.expectAt(latest, "one").expectFile(file, content)
 		sim.ExpectTime(t, "the restore", outage, 3*time.Minute, 4*time.Minute)
+	})
+}
+
+func TestOnlyARepeatedRestoreLogsAnInterruption(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		w := newWorld(t)
+		n := w.start("")
+		a := adminOf(t, n)
+		a.attach("r", "a picture")
+		moment := w.settle()
+		a.say("later")
+		n.Stop()
+		restore := func(dir string) (interruptions int, err error) {
+			var log process.Output
+			c := w.config
+			c.Node.DataDir = dir
+			_, plan := w.plan(moment)
+			_, err = app.RestoreMoment(t.Context(), &c, plan, sim.Dial, slog.New(slog.NewTextHandler(&log, nil)), w.must)
+			return strings.Count(log.String(), "interrupted restore"), err
+		}
+		if got, err := restore(t.TempDir()); got != 0 || err != nil {
+			t.Errorf("a first restore logs %d interruptions: %v", got, err)
+		}
+
+		dir := t.TempDir()
+		w.refuseReads(w.nameOf("a picture"))
+		if _, err := restore(dir); !strings.Contains(fmt.Sprint(err), "SlowDown") {
+			t.Fatalf("without the picture: %v", err)
+		}
+		w.slowDown(func(*http.Request) bool { return false })
+		if got, err := restore(dir); got != 1 || err != nil {
+			t.Errorf("a repeated restore logs %d interruptions: %v", got, err)
+		}
 	})
 }
 
