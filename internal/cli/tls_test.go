@@ -63,7 +63,7 @@ func TestTLS(t *testing.T) {
 	stranger := certtest.New(t).File(t, t.TempDir())
 	for _, args := range [][]string{{"sub", "--url", mqtts, "-t", out}, api} {
 		_, why := command(t, "x\n", shell.ExitFailure, append(args, "--cafile", stranger)...)
-		if !strings.Contains(why, "certificate signed by unknown authority") {
+		if !strings.Contains(why, "certificate signed by unknown authority") || !strings.Contains(why, "give --cafile") {
 			t.Errorf("%s of one who knows another authority says %q", args[0], why)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -50,10 +51,14 @@ func Dial(ctx context.Context, u *url.URL, conf *tls.Config) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, "tcp", withPort("1883"))
 }
 
-// ConnectError returns the error for a failed connection, with a hint if the port is closed.
+// ConnectError returns the error for a failed connection, with a hint if the port is closed or the certificate is not
+// trusted.
 func ConnectError(host string, err error) error {
 	if errors.Is(err, syscall.ECONNREFUSED) {
 		return fmt.Errorf("connect to %s: %w; is a broker running there?", host, err)
+	}
+	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
+		return fmt.Errorf("connect to %s: %w; give --cafile the certificate of the broker or of its authority", host, err)
 	}
 	return fmt.Errorf("connect to %s: %w", host, err)
 }
