@@ -5,10 +5,12 @@ package docs_test
 import (
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/madang-chat/madang/internal/test/porttest"
 	"github.com/madang-chat/madang/internal/test/process"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/tool"
@@ -71,5 +73,52 @@ func TestCommandsOfRestoreRepeatWhatItUndid(t *testing.T) {
 		if _, answer := admin.Send(t, "GET "+check[0], ""); !strings.Contains(string(answer), check[1]) {
 			t.Errorf("%s lacks %s: %s", check[0], check[1], answer)
 		}
+	}
+}
+
+// The copy gets the configuration of an installed node that still runs, so it must open none of that node's ports.
+func TestCopyRunsBesideProduction(t *testing.T) {
+	t.Parallel()
+	tool.Find(t, "curl")
+	dir, web := t.TempDir(), porttest.Free(t)
+	local := strings.NewReplacer("/etc/madang", "etc", "127.0.0.1:9080", web)
+	environment := "export PATH=" + built(t) + "/bin:$PATH MADANG_NODE__DATA_DIR=data MADANG_BACKUP__URL=$PWD/backup" +
+		" MADANG_LIMITS__DISK_RESERVE=0 MADANG_LISTENERS__WEB__BIND=" + porttest.Free(t) +
+		" MADANG_LISTENERS__MQTT__BIND=" + porttest.Free(t) + " MADANG_LISTENERS__MQTTS__BIND=" + porttest.Free(t) +
+		" MADANG_LISTENERS__OPS__BIND=" + porttest.Free(t) + "\n"
+	run := func(script string) (string, error) {
+		cmd := exec.CommandContext(t.Context(), "bash", "-ec", environment+local.Replace(script))
+		cmd.Dir = dir
+		out, err := cmd.CombinedOutput()
+		return string(out), err
+	}
+	serve := func(script string) {
+		_, banner := start(t, dir, "bash", "-ec", environment+"exec "+local.Replace(script))
+		addressIn(t, banner, "HTTP API")
+	}
+
+	out, err := run("madang init --domain localhost --dir $PWD/etc")
+	password := regexp.MustCompile(`password: (\w+)`).FindStringSubmatch(out)
+	if err != nil || password == nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	serve("madang serve --config /etc/madang/madang.yaml")
+	sim.Eventually(t, "the first base", func() bool {
+		_, err := run("madang restore --list --config /etc/madang/madang.yaml")
+		return err == nil
+	})
+	block := func(heading string) string {
+		return found(t, "operate/restore.md", "(?s)## "+heading+"\n.*?```sh\n(.*?)```")
+	}
+	if out, err := run("MOMENT=latest; " + block("Rehearse a restore")); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	serve(block("Run a copy beside production"))
+	sim.Eventually(t, "the admin logs in to the copy without TLS", func() bool {
+		_, err := run("echo " + password[1] + " | madang room list --server http://" + web + " --user admin --password-stdin")
+		return err == nil
+	})
+	if answer, err := run("curl -sS " + web + "/api/v1/connect"); err != nil || !strings.Contains(answer, "ws://"+web) {
+		t.Errorf("the copy does not send clients to itself: %v\n%s", err, answer)
 	}
 }
