@@ -48,6 +48,12 @@ for what in "${@:-test}"; do
 	peers)
 		# It is in /usr/sbin, which may not be in the PATH.
 		[ -x /usr/sbin/mosquitto ] || need mosquitto mosquitto
+		# The comparison runs without these, and reports ejabberd as not measured.
+		if [ -n "$installs" ]; then
+			[ -x /usr/sbin/ejabberdctl ] || missing="$missing ejabberd"
+			ls -d /usr/lib/erlang/lib/p1_pgsql-* >/dev/null 2>&1 || missing="$missing erlang-p1-pgsql"
+			ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || missing="$missing postgresql"
+		fi
 		;;
 	clients)
 		need javac default-jdk-headless
@@ -126,6 +132,21 @@ case "$missing " in *" postfix "*)
 	echo 'postfix postfix/main_mailer_type select No configuration' | $as_root debconf-set-selections
 	;;
 esac
+temporary=
+trap '[ -z "$temporary" ] || $as_root rm -f $temporary' EXIT
+trap 'exit 1' HUP INT TERM
+while_installing() { # file, content, mode; a file that exists stays as it is
+	[ ! -e "$1" ] || return 0
+	temporary="$temporary $1"
+	printf '%b\n' "$2" | $as_root env install -D -m "$3" /dev/stdin "$1"
+}
+# The comparison starts its own ejabberd and PostgreSQL, so their packages must start no service and create no cluster.
+case "$missing " in *" ejabberd "* | *" erlang-p1-pgsql "* | *" postgresql "*)
+	[ -e /usr/lib/erlang/bin/epmd ] || missing="$missing erlang-base"
+	while_installing /usr/sbin/policy-rc.d '#!/bin/sh\nexit 101' 755
+	while_installing /etc/postgresql-common/createcluster.d/madang.conf 'create_main_cluster = false' 644
+	;;
+esac
 echo "deps.sh: installing$missing" >&2
 install() {
 	# shellcheck disable=SC2086 # a list of words
@@ -137,3 +158,5 @@ install || { $as_root apt-get update >&2 && install; }
 case "$missing " in *" mosquitto "*) $as_root systemctl disable --now mosquitto >/dev/null 2>&1 || true ;; esac
 case "$missing " in *" prometheus "*) $as_root systemctl disable --now prometheus >/dev/null 2>&1 || true ;; esac
 case "$missing " in *" postfix "*) $as_root systemctl disable --now postfix >/dev/null 2>&1 || true ;; esac
+case "$missing " in *" ejabberd "*) $as_root systemctl disable --now ejabberd >/dev/null 2>&1 || true ;; esac
+case "$missing " in *" erlang-base "*) $as_root systemctl disable --now epmd.socket epmd >/dev/null 2>&1 || true ;; esac
