@@ -120,7 +120,8 @@ var own = []struct {
 	{"internal/inspect", []string{"broker", "cluster/peer", "hooks", "storage", "internal/clock", "internal/logs"}, "it joins the clients of all nodes for admins"},
 	{"internal/app", []string{""}, "it builds a whole node, so that the command and the tests build the same one"},
 	{"internal/lab/bench", []string{"internal/clock"}, "it measures any broker from outside"},
-	{"internal/lab/peers", []string{"internal/clock"}, "it runs brokers side by side"},
+	{"internal/lab/chatload", []string{"internal/clock", "internal/lab/bench"}, "it measures chat servers from outside"},
+	{"internal/lab/peers", []string{"internal/clock", "internal/lab/chatload"}, "it runs brokers side by side"},
 	{"internal/lab/fill", []string{"storage", "internal/logentry"}, "it writes a store as the log would"},
 	{"internal/lab/flame", nil, "it draws a profile, whatever was profiled"},
 	{"internal/arch", nil, "it looks at the others from outside"},
@@ -179,6 +180,7 @@ var inner = []struct {
 	{"broker/live", []string{"broker", "broker/delivery"}, "only the broker has clients that send live values"},
 	{"broker/delivery", []string{"broker"}, "only the broker has connections to deliver to"},
 	{"broker/gate", []string{"broker"}, "a connection waits before it is served, and before its session is released"},
+	{"internal/lab/chatload", []string{"internal/lab/peers"}, "the binary needs no client for other chat servers"},
 }
 
 func TestInnerPackages(t *testing.T) {
@@ -192,6 +194,28 @@ func TestInnerPackages(t *testing.T) {
 				t.Errorf("%s imports %s, which only %v may: %s", p.path(), row.path, row.by, row.why)
 			}
 		}
+	}
+}
+
+// TestBinaryHasNoClientOfOtherServers checks that no chain of imports leads from the command to package chatload.
+func TestBinaryHasNoClientOfOtherServers(t *testing.T) {
+	imports := map[string][]string{}
+	for _, p := range list(t) {
+		imports[p.ImportPath] = p.Imports
+	}
+	linked := []string{module + "/cmd/madang"}
+	for i := 0; i < len(linked); i++ {
+		for _, imp := range imports[linked[i]] {
+			if imp == module+"/internal/lab/chatload" {
+				t.Errorf("cmd/madang depends on %s through %s", imp, linked[i])
+			}
+			if !slices.Contains(linked, imp) {
+				linked = append(linked, imp)
+			}
+		}
+	}
+	if !slices.Contains(linked, module+"/internal/lab/bench") {
+		t.Error("the search did not reach internal/lab/bench, which the command imports through internal/cli")
 	}
 }
 
@@ -236,7 +260,11 @@ var foreign = []struct {
 	},
 	{"github.com/cockroachdb/pebble", []string{"storage", "internal/cli", "internal/app"}, "keys and batches are drawn in one place"},
 	{"github.com/danielgtaylor/huma", []string{"api", "internal/cli"}, "HTTP ends in api"},
-	{"github.com/prometheus/procfs", []string{"internal/lab/bench"}, "what a process has used is read where a broker is measured"},
+	{
+		"github.com/prometheus/procfs",
+		[]string{"internal/lab/bench", "internal/lab/chatload"},
+		"what a process has used is read where a broker is measured",
+	},
 	{"github.com/prometheus", []string{"api", "broker", "cluster", "internal/cli", "hooks", "internal/app"}, "storage reports figures as values"},
 	{"github.com/wneessen/go-mail", []string{"internal/alert", "internal/smtp"}, "the rules of a desk know no mail server"},
 	{"github.com/mholt/acmez", []string{"internal/acme"}, "listeners see only a file"},
@@ -245,7 +273,11 @@ var foreign = []struct {
 	{"golang.org/x/image", []string{"files/picture"}, "only the child process decodes pictures"},
 	{"github.com/spf13/cobra", []string{"internal/cli"}, "flags end in the commands"},
 	{"go.yaml.in/yaml/v3", []string{"internal/config", "api"}, "there is one reader of the configuration, and one document of topics"},
-	{"github.com/eclipse/paho", []string{"internal/cli/pubsub"}, "client libraries are for tests and for pub and sub"},
+	{
+		"github.com/eclipse/paho",
+		[]string{"internal/cli/pubsub", "internal/lab/chatload"},
+		"client libraries are for tests, for pub and sub, and for the comparison with chat servers",
+	},
 }
 
 func TestForeignImports(t *testing.T) {
