@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 )
 
 // broker is a program that can be measured.
@@ -26,6 +27,10 @@ type broker struct {
 	// file with certificate and key.
 	wssArgs   []string
 	wssConfig string
+
+	env        []string            // further environment variables
+	owner      *syscall.Credential // the user that runs the program; nil = the user of the comparison
+	stopSignal syscall.Signal      // 0 = SIGKILL
 }
 
 // with returns the broker with further arguments.
@@ -51,18 +56,25 @@ const (
 	ours     = "madang"
 	previous = "previous"
 	kernel   = "null"
+	ejabberd = "ejabberd" // speaks no MQTT, so it takes part only in the rows for chat servers
 )
 
 // place contains the port and data directory for one run of a broker.
 type place struct {
 	port int
 	dir  string
+	yaml bool // the name of the configuration file ends in .yml
 }
 
 // shown is the place that documents contain instead of the real one.
 var shown = place{port: 1883, dir: "DIR"}
 
-func (p place) file() string { return filepath.Join(p.dir, "broker.conf") }
+func (p place) file() string {
+	if p.yaml {
+		return filepath.Join(p.dir, "broker.yml")
+	}
+	return filepath.Join(p.dir, "broker.conf")
+}
 
 // fill inserts the port and paths into an argument or a configuration.
 func (p place) fill(text string) string {

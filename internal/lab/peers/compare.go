@@ -61,7 +61,7 @@ func (c *comparison) compare(ctx context.Context) error {
 func (c *comparison) compareRows(ctx context.Context, rows []row) error {
 	all, brokers := joined(rows), slices.Clone(c.brokers)
 	brokers = slices.DeleteFunc(brokers, func(b *broker) bool {
-		return b.name == kernel && !all.null || all.only != nil && !slices.Contains(all.only, b.name)
+		return !all.hasColumn(b.name, all.null) || (all.only != nil && !slices.Contains(all.only, b.name))
 	})
 	if c.previous != nil {
 		brokers = slices.Insert(brokers, 1, c.previous)

@@ -28,6 +28,8 @@ type deployment struct {
 	nodes []*process
 	ops   []string // addresses of the nodes' ops listeners, in a cluster
 	flags []string // arguments of madang bench that name the addresses and processes
+
+	temporary string // directory that stop removes; "" = none
 }
 
 // voters is the number of nodes that vote. Further ones are replicas.
@@ -103,6 +105,9 @@ func deploy(ctx context.Context, b *broker, w *row, dir string) (d *deployment, 
 func (d *deployment) stop() {
 	for _, p := range d.nodes {
 		p.stop()
+	}
+	if d.temporary != "" {
+		_ = os.RemoveAll(d.temporary) // files that stay do not affect the next run
 	}
 }
 

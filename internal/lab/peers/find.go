@@ -26,6 +26,7 @@ var finders = []struct {
 	{"nats", findNATS},
 	{"nanomq", findNanoMQ},
 	{"mochi", buildMochi},
+	{ejabberd, findEjabberd},
 }
 
 // peerNames returns the names of all brokers except Madang.

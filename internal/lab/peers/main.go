@@ -5,7 +5,7 @@
 //
 //	main -> find      builds and finds brokers: *broker
 //	     -> compare   every row, every run, every broker: measure -> *outcome
-//	            measure   deploy, madang bench, stop
+//	            measure   deploy, madang bench or package chatload, stop
 //	     -> page      tables, between the markers of the document
 //	        merge     with -rows: replaces only these rows in the tables
 //	     -> summarise some lines of the tables, at the top of the document

@@ -30,14 +30,15 @@ var errTimeout = errors.New("no result in time")
 // processes and files of the run. The error is errTimeout, errEnded, an error of the load generator, or the cause of
 // ctx.
 func (m *meter) measure(ctx context.Context, b *broker, w *row) (*report, error) {
-	timed, cancel := context.WithTimeout(ctx, m.timeout)
+	limit := m.timeout + w.setup
+	timed, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	r, err := m.run(timed, b, w)
 	switch {
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
 	case err != nil && timed.Err() != nil:
-		return nil, fmt.Errorf("%w (%v)", errTimeout, m.timeout)
+		return nil, fmt.Errorf("%w (%v)", errTimeout, limit)
 	}
 	return r, err
 }
@@ -46,6 +47,8 @@ func (m *meter) run(ctx context.Context, b *broker, w *row) (*report, error) {
 	dir := filepath.Join(m.dir, "run")
 	defer os.RemoveAll(dir)
 	switch {
+	case w.chat != nil:
+		return m.runChat(ctx, b, w, dir)
 	case b.name == ours || b.name == previous:
 		b = b.with(w.madang...)
 	case b.name == kernel && w.routed:

@@ -48,6 +48,31 @@ func TestMergeReplacesOnlyItsRows(t *testing.T) {
 	}
 }
 
+// TestChatServerHasItsOwnTable checks that ejabberd and the MQTT brokers have no columns in each other's tables, and
+// that a merge keeps this.
+func TestChatServerHasItsOwnTable(t *testing.T) {
+	whole, single := canned(), only(t, "^stored-300$")
+	whole.groups = append(whole.groups, storedGroup())
+	run := func(cpu float64) *outcome { return &outcome{reports: []*report{{CPU: cpu}}} }
+	for i, c := range []*comparison{whole, single} {
+		c.brokers = append(c.brokers, &broker{name: ejabberd, version: "23.01"})
+		c.outcomes["stored-300"] = map[string]*outcome{ours: run(1), ejabberd: run(float64(2 + 2*i))}
+	}
+	page, err := single.merge(whole.page(someDay, someMachine), someDay, someMachine)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{
+		"|  |  | madang | ejabberd | to the best peer |\n",
+		"| CPU for a message, ms | 1.00 | 4.00 | 0.25 (ejabberd) |\n",
+		"|  |  | madang | nats | mochi | to the best peer |\n",
+	} {
+		if !strings.Contains(page, want) {
+			t.Errorf("the page lacks %q:\n%s", want, page)
+		}
+	}
+}
+
 // TestMergeRefuses checks the errors, which must appear before anything is measured.
 func TestMergeRefuses(t *testing.T) {
 	page := canned().page(someDay, someMachine)

@@ -10,7 +10,9 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"os/user"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -47,8 +49,14 @@ func launch(ctx context.Context, b *broker, at place) (*process, error) {
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return nil, err
 	}
+	if err := handOver(dir, b.owner); err != nil {
+		return nil, err
+	}
 	if b.config != "" {
 		if err := os.WriteFile(at.file(), []byte(at.fill(b.config)), 0o644); err != nil {
+			return nil, err
+		}
+		if err := handOver(at.file(), b.owner); err != nil {
 			return nil, err
 		}
 	}
@@ -60,7 +68,10 @@ func launch(ctx context.Context, b *broker, at place) (*process, error) {
 	running, cancel := context.WithCancel(ctx)
 	cmd := command(running, b.program, at.fillAll(b.args)...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, log, log
-	cmd.Cancel = func() error { return cmd.Process.Kill() } // its data is deleted, and a clean stop can take longer than the run
+	cmd.Env = append(cmd.Environ(), b.env...)
+	signal := cmp.Or(b.stopSignal, syscall.SIGKILL) // its data is deleted, and a clean stop can take longer than the run
+	cmd.SysProcAttr.Credential, cmd.SysProcAttr.Pdeathsig = b.owner, signal
+	cmd.Cancel = func() error { return cmd.Process.Signal(signal) }
 	if err := cmd.Start(); err != nil {
 		cancel()
 		return nil, err
@@ -91,6 +102,28 @@ func (p *process) exitError() error {
 	default:
 		return nil
 	}
+}
+
+// unprivilegedUser returns the user nobody if this program runs as root, and otherwise nil.
+func unprivilegedUser() (*syscall.Credential, error) {
+	if os.Geteuid() != 0 {
+		return nil, nil
+	}
+	nobody, err := user.Lookup("nobody")
+	if err != nil {
+		return nil, fmt.Errorf("find a user for servers that must not run as root: %w", err)
+	}
+	uid, uidErr := strconv.ParseUint(nobody.Uid, 10, 32)
+	gid, gidErr := strconv.ParseUint(nobody.Gid, 10, 32)
+	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, errors.Join(uidErr, gidErr)
+}
+
+// handOver gives a file to owner. It does nothing if owner is nil.
+func handOver(file string, owner *syscall.Credential) error {
+	if owner == nil {
+		return nil
+	}
+	return os.Lchown(file, int(owner.Uid), int(owner.Gid))
 }
 
 // startBusy starts n processes that use the CPU until stop is called.

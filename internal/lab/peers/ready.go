@@ -15,13 +15,16 @@ import (
 const startTime = 30 * time.Second
 
 // ready waits until the broker accepts an MQTT client. An open port does not mean that the start is complete.
-func (p *process) ready(ctx context.Context) error {
+func (p *process) ready(ctx context.Context) error { return p.await(ctx, greet) }
+
+// await calls probe with the port of the process until it returns nil.
+func (p *process) await(ctx context.Context, probe func(ctx context.Context, port int) error) error {
 	ctx, cancel := context.WithTimeout(ctx, startTime)
 	defer cancel()
 	again := time.NewTicker(10 * time.Millisecond)
 	defer again.Stop()
 	for {
-		err := greet(ctx, p.port)
+		err := probe(ctx, p.port)
 		if err == nil {
 			return nil
 		}

@@ -44,6 +44,9 @@ type report struct {
 	Attempts   float64  `json:"ended_attempts"`
 	FloodAcked float64  `json:"flood_acked"`
 
+	CPU float64 `json:"cpu_ms_per_message"` // this and PSS come from package chatload
+	PSS int64   `json:"pss_bytes"`
+
 	Messenger messengerReport `json:"messenger"`
 
 	raw     json.RawMessage // original line of output

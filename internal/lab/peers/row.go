@@ -8,6 +8,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
+
+	"github.com/madang-chat/madang/internal/lab/chatload"
 )
 
 // row is a scenario that runs with every broker, and the values that are read from its reports.
@@ -16,6 +19,9 @@ type row struct {
 	title   string   // label in the table
 	args    []string // arguments of madang bench
 	figures []figure
+
+	chat  *chatload.Load // the load of a row for chat servers, which does not use madang bench
+	setup time.Duration  // time for a long set-up, in addition to the limit of a run
 
 	madang   []string // additional arguments for Madang
 	only     []string // names of the brokers to measure; nil = all
@@ -53,6 +59,7 @@ var readers = []int{500, 2000, 10000}
 // rowGroups returns all rows of the comparison.
 func rowGroups() []group {
 	return []group{
+		storedGroup(),
 		messengerGroup(),
 		{
 			"One room, as fast as it goes",
@@ -237,6 +244,14 @@ func selected(groups []group, names *regexp.Regexp) (some []group, err error) {
 		return nil, fmt.Errorf("-rows %s: no row has such a name; there are %s", names, strings.Join(all, ", "))
 	}
 	return some, nil
+}
+
+// hasColumn reports whether the table of a row has a column for a broker.
+func (w *row) hasColumn(name string, withNull bool) bool {
+	if w.chat != nil {
+		return name == ours || name == ejabberd
+	}
+	return name != ejabberd && (name != kernel || withNull)
 }
 
 // share returns the share of the offered messages that a run delivered in the measured time. Without a fixed rate it

@@ -26,6 +26,13 @@ func TestRows(t *testing.T) {
 	}
 }
 
+func TestMissingPackageIsNamed(t *testing.T) {
+	_, err := findPackaged(t.TempDir()+"/ejabberd-*", "ejabberd")
+	if err == nil || !strings.Contains(err.Error(), "package ejabberd is not installed") {
+		t.Errorf("the error names no package: %v", err)
+	}
+}
+
 func TestSelected(t *testing.T) {
 	some, err := selected(rowGroups(), regexp.MustCompile(`^(room-q0-500|pub-)`))
 	if err != nil {

@@ -24,6 +24,10 @@ var highlights = []struct {
 	figure int
 	label  string
 }{
+	{"stored-300", 0, "a chat with stored history, 5,000 users, 300 messages/s"},
+	{"stored-300", 1, "the same"},
+	{"stored-300", 2, "the same"},
+	{"stored-300", 3, "the same"},
 	{"messenger-300", 0, "a messenger, 5,000 users, 300 messages/s"},
 	{"messenger-300", 2, "the same"},
 	{"messenger-300", 3, "the same"},
@@ -56,10 +60,12 @@ func summarised(root string) (string, error) {
 	return summary.replace(string(document), table)
 }
 
-// summarise returns a table with the highlights of a page. It copies the cells, without the null broker.
+// summarise returns a table with the highlights of a page. It copies the cells, without the null broker. It has
+// a column for each broker of these tables, in the order of their first appearance.
 func summarise(page string) (string, error) {
 	s := sheet(strings.Split(page, "\n"))
-	var table [][]string
+	var brokers []string
+	var rows []map[string]string // cells by column
 	for _, h := range highlights {
 		groups, err := selected(rowGroups(), regexp.MustCompile("^"+h.row+"$"))
 		if err != nil {
@@ -73,16 +79,22 @@ func summarise(page string) (string, error) {
 		if len(cells) != len(header) {
 			return "", fmt.Errorf("the row %s has %d cells and its table %d columns; measure it again", h.row, len(cells), len(header))
 		}
-		for _, name := range []string{kernel, toNull} {
-			if i := slices.Index(header, name); i >= 0 {
-				header, cells = slices.Delete(header, i, i+1), slices.Delete(cells, i, i+1)
+		row := map[string]string{"load": h.label, "figure": cells[1]}
+		for i, column := range header[2:] {
+			row[column] = cells[2+i]
+			if !slices.Contains([]string{kernel, toNull, toBest}, column) && !slices.Contains(brokers, column) {
+				brokers = append(brokers, column)
 			}
 		}
-		if table == nil {
-			header[0], header[1] = "load", "figure"
-			table = append(table, header)
+		rows = append(rows, row)
+	}
+	columns := slices.Concat([]string{"load", "figure"}, brokers, []string{toBest})
+	table := [][]string{columns}
+	for _, row := range rows {
+		var cells []string
+		for _, column := range columns {
+			cells = append(cells, row[column])
 		}
-		cells[0] = h.label
 		table = append(table, cells)
 	}
 	var b strings.Builder

@@ -50,17 +50,17 @@ func (c *comparison) writeGroup(b *strings.Builder, g *group) {
 	fmt.Fprintf(b, "\n### %s\n\n%s\n\n", g.title, g.about)
 	withNull := slices.ContainsFunc(g.rows, func(w row) bool { return w.null }) &&
 		slices.ContainsFunc(c.brokers, func(p *broker) bool { return p.name == kernel })
-	table := [][]string{c.header(withNull)}
+	table := [][]string{c.header(&g.rows[0], withNull)}
 	for i := range g.rows {
 		table = append(table, c.lines(&g.rows[i], withNull)...)
 	}
 	writeTable(b, table)
 }
 
-// columns returns the names of the brokers in a table.
-func (c *comparison) columns(withNull bool) (names []string) {
+// columns returns the names of the brokers in the table of a row.
+func (c *comparison) columns(w *row, withNull bool) (names []string) {
 	for _, p := range c.brokers {
-		if p.name != kernel || withNull {
+		if w.hasColumn(p.name, withNull) {
 			names = append(names, p.name)
 		}
 	}
@@ -73,8 +73,8 @@ const (
 	toBest = "to the best peer"
 )
 
-func (c *comparison) header(withNull bool) []string {
-	head := append([]string{"", ""}, c.columns(withNull)...)
+func (c *comparison) header(w *row, withNull bool) []string {
+	head := append([]string{"", ""}, c.columns(w, withNull)...)
 	if withNull {
 		head = append(head, toNull)
 	}
@@ -88,7 +88,7 @@ func (c *comparison) lines(w *row, withNull bool) (lines [][]string) {
 		if f > 0 {
 			line[0] = ""
 		}
-		for _, name := range c.columns(withNull) {
+		for _, name := range c.columns(w, withNull) {
 			text := ""
 			if o := c.outcomes[w.name][name]; o != nil {
 				text = o.cell(w, f)
@@ -126,6 +126,8 @@ func (c *comparison) ratios(w *row, f figure, withNull bool) (cells []string) {
 func (c *comparison) writeConfigurations(b *strings.Builder) {
 	b.WriteString("\n" + configurations + "\n")
 	for _, p := range c.brokers {
+		shown := shown
+		shown.yaml = p.name == ejabberd
 		line := strings.Join(append([]string{filepath.Base(p.program)}, shown.fillAll(p.args)...), " ")
 		fmt.Fprintf(b, "\n%s:\n\n```\n%s\n```\n", p.name, line)
 		if p.config != "" {
@@ -148,6 +150,9 @@ func (c *comparison) writeScenarios(b *strings.Builder) {
 
 // commandOf returns the line of a row in the list of scenarios.
 func (c *comparison) commandOf(w *row) string {
+	if w.chat != nil {
+		return fmt.Sprintf("%-15s %s", w.name, c.describeChat(w))
+	}
 	line := fmt.Sprintf("%-15s madang bench %s", w.name, strings.Join(c.scenario(w), " "))
 	switch {
 	case w.wss:

@@ -16,7 +16,7 @@ var update = flag.Bool("update", false, "rewrite the golden files")
 // canned returns a comparison with fixed results.
 func canned() *comparison {
 	groups := rowGroups()
-	some := []group{groups[2], groups[6]}
+	some := []group{groups[3], groups[7]}
 	some[0].rows, some[1].rows = some[0].rows[:4], some[1].rows[1:]
 	c := &comparison{
 		meter: meter{duration: 2 * time.Second}, groups: some, runs: 3,
