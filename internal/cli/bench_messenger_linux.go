@@ -48,6 +48,7 @@ func newBenchMessengerCommand() *cobra.Command {
 	fl.BoolVarP(&o.Clean, "clean", "C", false, "use clean sessions; if false, the broker keeps them (with -V 5 for an hour)")
 	fl.BoolVar(&o.Changes, "changes", false, "follow the list of rooms by me/changes, as the library does, and not by head and me/rooms")
 	fl.Float64Var(&o.Offline, "offline", 0, "`share` of the users that is offline, such as 0.5; stored sessions catch up at the end")
+	fl.Float64Var(&o.Churn, "churn", 0, "`users` a second that leave, and resume their session at another node after 5s")
 	fl.Float64Var(&o.History, "history", 0, "`pages` of history that the users read a second; not with --plain")
 	fl.BoolVar(&o.Reconnect, "reconnect", false, "connect to another node when a connection is lost; a repeat then does not fail the run")
 	fl.Uint64Var(&o.Seed, "seed", 1, "`number` that determines the rooms, the writers and the times")

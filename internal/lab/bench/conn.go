@@ -25,6 +25,11 @@ type subscriber interface {
 	subscribed(c *conn, suback []byte) error // an error ends the connection
 }
 
+// pinger is implemented by events that wait until the broker has answered all pings of a connection.
+type pinger interface {
+	pingsAnswered(c *conn)
+}
+
 type connState uint8
 
 const (
@@ -52,6 +57,7 @@ type conn struct {
 	polled         uint32  // events for which the socket is registered in epoll
 	rest           []byte  // start of an incomplete packet
 	out            []byte  // bytes that the socket has not taken yet
+	pings          int     // PINGREQs without an answer
 	neverReads     bool    // does not read
 	neverAcks      bool    // does not send acknowledgements
 }
@@ -283,6 +289,10 @@ func (c *conn) packet(acks []byte, first byte, body []byte) ([]byte, error) {
 		}
 		return acks, &reasonError{"the broker sent DISCONNECT", code}
 	case typePingresp:
+		c.pings = max(c.pings-1, 0)
+		if p, ok := c.ev.(pinger); ok && c.pings == 0 {
+			p.pingsAnswered(c)
+		}
 	default:
 		return acks, errMalformed
 	}
@@ -366,6 +376,7 @@ func (c *conn) loggedIn() bool { return c.state == subscribing || c.state == run
 
 func (c *conn) ping() {
 	if c.loggedIn() {
+		c.pings++
 		c.send([]byte{typePingreq << 4, 0})
 	}
 }

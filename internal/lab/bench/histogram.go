@@ -5,6 +5,7 @@ package bench
 import (
 	"math"
 	"math/bits"
+	"slices"
 	"time"
 )
 
@@ -64,13 +65,51 @@ type Latency struct {
 	Max  float64 `json:"max"`
 }
 
+func ms(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
+
 func (h *histogram) latency() *Latency {
 	if h.n == 0 {
 		return nil
 	}
-	ms := func(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 	return &Latency{
 		P50: ms(h.quantile(0.5)), P90: ms(h.quantile(0.9)), P99: ms(h.quantile(0.99)),
 		P999: ms(h.quantile(0.999)), Max: ms(time.Duration(h.max)),
 	}
+}
+
+// openSeconds is the number of seconds for which a p99Series keeps histograms. Each has 30 KB.
+const openSeconds = 60
+
+// p99Series has the p99 of each second of a run. The zero value is empty.
+type p99Series struct {
+	closed []time.Duration // p99 of the first seconds
+	open   []*histogram    // of the seconds after those
+}
+
+// add counts a duration of ns for the second that contains the time at. A duration for a closed second is a minute
+// late. It replaces a lower p99, so that the series never hides it.
+func (s *p99Series) add(at, ns int64) {
+	second := int(at / int64(time.Second))
+	for len(s.closed)+len(s.open) <= second {
+		if len(s.open) == openSeconds {
+			s.closed, s.open = append(s.closed, s.open[0].quantile(0.99)), slices.Delete(s.open, 0, 1)
+		}
+		s.open = append(s.open, new(histogram))
+	}
+	if second < len(s.closed) {
+		s.closed[second] = max(s.closed[second], time.Duration(ns))
+		return
+	}
+	s.open[second-len(s.closed)].add(ns)
+}
+
+// milliseconds returns the p99 of each second, or 0 for a second without a duration.
+func (s *p99Series) milliseconds() (all []float64) {
+	for _, p99 := range s.closed {
+		all = append(all, ms(p99))
+	}
+	for _, h := range s.open {
+		all = append(all, ms(h.quantile(0.99)))
+	}
+	return all
 }

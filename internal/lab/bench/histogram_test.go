@@ -60,3 +60,15 @@ func TestLatency(t *testing.T) {
 		t.Errorf("%v", l)
 	}
 }
+
+func TestP99SeriesKeepsClosedSeconds(t *testing.T) {
+	var s p99Series
+	for second := range int64(2 * openSeconds) {
+		s.add(second*int64(time.Second), second*int64(time.Millisecond))
+	}
+	s.add(int64(time.Second), int64(2*time.Minute))
+	all := s.milliseconds()
+	if len(all) != 2*openSeconds || all[1] != 120_000 || all[2] != 2 || all[openSeconds] != openSeconds {
+		t.Errorf("%v", all)
+	}
+}

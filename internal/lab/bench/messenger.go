@@ -42,6 +42,7 @@ type Messenger struct {
 	Seed      uint64        // determines the rooms, the writers and the times of the messages
 	Clean     bool          // false: each user has a stored session
 	Offline   float64       // share of the users that disconnect before the load; stored sessions return after it
+	Churn     float64       // users a second that leave, and return at another node with their stored session
 	History   float64       // pages of history a second
 	Reconnect bool          // a user that loses its connection connects to the next node, and a repeated message is no error
 
@@ -54,6 +55,14 @@ type Messenger struct {
 }
 
 func (o *Messenger) offlineUsers() int { return int(o.Offline * float64(o.Users)) }
+
+// absence returns how long a user of the churn stays away.
+func (o *Messenger) absence() time.Duration { return absentPauses * cmp.Or(o.pause, time.Second) }
+
+// maxChurn returns the churn at which half of the online users are away.
+func (o *Messenger) maxChurn() float64 {
+	return float64(o.Users-o.offlineUsers()) / 2 / o.absence().Seconds()
+}
 
 func (o *Messenger) validate() error {
 	switch {
@@ -69,6 +78,11 @@ func (o *Messenger) validate() error {
 		return optionf("--history needs Madang's rooms; leave it or --plain out")
 	case o.Reconnect && o.Clean:
 		return optionf("--reconnect needs stored sessions, because a clean session misses messages while it is away; leave --clean out")
+	case o.Churn > 0 && o.Clean:
+		return optionf("--churn needs stored sessions, because a clean session misses messages; leave --clean out")
+	case o.Churn != 0 && !(o.Churn > 0 && o.Churn <= o.maxChurn()):
+		return optionf("--churn %v: must be 0 to %g a second, so that half of the users stay; use more users with -c",
+			o.Churn, o.maxChurn())
 	case !o.Plain && o.expand(o.User, 0) == o.expand(o.User, 1):
 		return optionf("-u %s: must contain %%i, because each client is a user of its own", o.User)
 	case o.Plain && strings.ContainsAny(o.Prefix, "/+#"):
@@ -86,6 +100,7 @@ type messenger struct {
 	*graph
 	traffic
 	redialer
+	churn
 	o     *Messenger
 	nodes []*Target
 	pause int64
@@ -116,7 +131,7 @@ func (o *Messenger) Run(ctx context.Context) (*Report, error) {
 	c.parallel = true
 	random := rand.New(rand.NewPCG(o.Seed, 0))
 	r := &messenger{crowd: c, graph: newGraph(o, random), o: o, nodes: []*Target{&first}, pause: int64(cmp.Or(o.pause, time.Second))}
-	r.traffic = newTraffic(o.Seed)
+	r.traffic, r.churn = newTraffic(o.Seed), newChurn(o.Seed)
 	for _, t := range o.Others {
 		if err := t.resolve(ctx); err != nil {
 			return nil, err
@@ -225,6 +240,9 @@ func (r *messenger) connectAll(ctx context.Context) error {
 func (r *messenger) newConn(number int32) *conn {
 	u := &r.users[number]
 	u.conn = &conn{ev: r, target: r.nodes[u.node], login: r.o.login(int(number), r.o.Clean), number: int(number)}
+	if u.offline && !r.o.Clean { // the session must outlast a long run
+		u.conn.login.expiry += uint32((r.o.Warmup + r.o.Duration) / time.Second)
+	}
 	return u.conn
 }
 
@@ -239,6 +257,7 @@ func (r *messenger) load(ctx context.Context, rep *Report, warmup time.Duration)
 		}
 		r.timed = true
 		r.begin(r.tick(), rep.Messenger.Rate)
+		r.nextLeave = after(r.now, r.leavers, r.o.Churn)
 	})
 	t, err := r.run(ctx, period{warmup, r.o.Duration}, r)
 	if err != nil {
@@ -252,6 +271,7 @@ func (r *messenger) load(ctx context.Context, rep *Report, warmup time.Duration)
 	rep.Messenger.Nodes = nodeReports(r.o.PIDs, r.eachAtStart, r.usageOfEach(), rep.Published)
 	r.locked(func() {
 		r.end(r.tick())
+		r.nextLeave = never
 		rep.Messenger.divide(rep, r.packets, r.marks, r.reads-r.readsAtStart, own-r.ownAtStart)
 	})
 	return nil
@@ -270,7 +290,7 @@ func (r *messenger) over() bool { return r.ended >= len(r.online) }
 // step does the work that is due, and handles events.
 func (r *messenger) step(int64) error {
 	var next int64
-	r.locked(func() { next = min(r.sendDue(), r.dialDue()) })
+	r.locked(func() { next = min(r.sendDue(), r.leaveDue(), r.dialDue()) })
 	return r.poll(min(time.Duration(next-r.clock()), longWait))
 }
 
@@ -320,6 +340,10 @@ func (o *Messenger) verdict(r *Report) error {
 		add(int64(*r.OutOfOrder), "deliveries were out of order")
 		add(int64(r.Disconnected), "connections were lost")
 	}
+	if c := r.Messenger.Churn; c != nil {
+		add(int64(c.Disconnected+c.Closed-c.Returned), "users could not return")
+		add(int64(r.Messenger.Forgotten), "sessions were forgotten")
+	}
 	add(int64(r.Messenger.Misdirected), "deliveries went to users outside the room")
 	add(int64(r.Messenger.Unacked), "messages were not acknowledged")
 	for _, f := range r.Refusals {
@@ -334,4 +358,5 @@ func (o *Messenger) verdict(r *Report) error {
 var (
 	_ events     = (*messenger)(nil)
 	_ subscriber = (*messenger)(nil)
+	_ pinger     = (*messenger)(nil)
 )

@@ -4,6 +4,7 @@ package bench
 
 import (
 	"fmt"
+	"math/bits"
 	"math/rand/v2"
 	"slices"
 )
@@ -50,6 +51,8 @@ func (s *memberSet) add(slot uint8) bool {
 	return isNew
 }
 
+func (s *memberSet) len() int64 { return int64(bits.OnesCount64(s[0]) + bits.OnesCount64(s[1])) }
+
 // user is a user of the messenger, with one device.
 type user struct {
 	name    string
@@ -63,6 +66,10 @@ type user struct {
 	subacks  int    // SUBACKs that have not arrived
 	heads    uint16 // one bit for each of rooms whose first head has not arrived
 	received uint32 // messages of other users; every second one is marked as read
+	pages    int    // pages of history that have not arrived
+
+	trip     trip
+	returned int64 // time of the last return from a trip
 }
 
 // in returns the index in u.rooms of a room, or -1.
@@ -76,7 +83,9 @@ func (u *user) in(room int32) int {
 }
 
 // isConnected reports whether the user can publish.
-func (u *user) isConnected() bool { return u.conn != nil && u.conn.state == running }
+func (u *user) isConnected() bool {
+	return u.conn != nil && u.conn.state == running && u.trip == staying
+}
 
 // graph contains the users and their rooms.
 type graph struct {

@@ -4,6 +4,7 @@ package bench
 
 import (
 	"context"
+	"slices"
 )
 
 // redialers limits the users that reconnect at the same time.
@@ -15,11 +16,12 @@ type dialAt struct {
 	user int32
 }
 
-// redialer contains the state of the users that connect again, after a lost connection or after their time offline.
+// redialer contains the state of the users that connect again, after a lost connection or after their time away.
 type redialer struct {
 	dial      func(user int32) // starts an attempt
 	toDial    queue[dialAt]    // first attempts
 	toRetry   queue[dialAt]    // attempts after a failed one
+	toReturn  queue[dialAt]    // first attempts of the users of the churn
 	attempts  int              // attempts that have not ended
 	absent    int              // users that will connect again
 	resumed   int              // connections that found their session
@@ -29,7 +31,7 @@ type redialer struct {
 // dialDue starts the attempts that are due, and returns the time at which the next one is due.
 func (r *messenger) dialDue() int64 {
 	next := int64(never)
-	for _, q := range [...]*queue[dialAt]{&r.toDial, &r.toRetry} {
+	for _, q := range [...]*queue[dialAt]{&r.toDial, &r.toRetry, &r.toReturn} {
 		for q.len() > 0 && r.attempts < redialers {
 			if due := q.first().due; due > r.now {
 				next = min(next, due)
@@ -43,6 +45,9 @@ func (r *messenger) dialDue() int64 {
 
 // connectAgain starts to connect a user. It does not block, because the other users go on. The caller holds mu.
 func (r *messenger) connectAgain(ctx context.Context, user int32) {
+	if len(r.conns) >= 2*len(r.users) {
+		r.conns = slices.DeleteFunc(r.conns, func(c *conn) bool { return c.state == ended })
+	}
 	c := r.newConn(user)
 	c.again = true
 	r.attempts++
@@ -68,7 +73,11 @@ func (r *messenger) up(c *conn) {
 	r.absent--
 	r.lastProgress = r.now
 	r.wake() // the next attempt can start
-	if !u.offline {
+	switch {
+	case u.trip == away:
+		u.trip, u.returned = staying, r.tick()
+		r.trips.Returned++
+	case !u.offline:
 		r.reconnected++
 	}
 	if c.present {
@@ -78,8 +87,14 @@ func (r *messenger) up(c *conn) {
 		r.subscribe(u)
 	}
 	for _, id := range u.acks.ids() {
-		u.send(r.messagePacket(int(u.acks.of[id]-1), id))
+		u.send(r.messagePacket(uint64(u.acks.of[id]-1), id))
 	}
+}
+
+// changeNode chooses another node for the next connection of a user. It spreads the users of a node over the others.
+func (r *messenger) changeNode(number int) {
+	u, n := &r.users[number], len(r.nodes)
+	u.node = (u.node + 1 + number/n%max(n-1, 1)) % n
 }
 
 // down lets a user connect to the next node, if the run permits it.
@@ -91,12 +106,16 @@ func (r *messenger) down(c *conn, err error) {
 		r.attempts--
 		r.absent--
 	}
+	u := &r.users[c.number]
+	if u.trip == leaving {
+		u.trip = staying
+		r.absent--
+	}
 	if !r.o.Reconnect {
 		r.ended++
 		return
 	}
-	u := &r.users[c.number]
-	u.node = (u.node + 1 + c.number/len(r.nodes)%max(len(r.nodes)-1, 1)) % len(r.nodes) // spreads the users over the other nodes
+	r.changeNode(c.number)
 	r.absent++
 	if c.again {
 		r.toRetry.push(dialAt{r.now + int64(redialPause), int32(c.number)})

@@ -4,6 +4,7 @@ package bench
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -45,6 +46,16 @@ type MessengerReport struct {
 	Forgotten   int    `json:"sessions_forgotten"`
 	Errors      uint64 `json:"errors"` // events on chat/me/error, and refused pages
 	ErrorsWhy   string `json:"errors_why,omitempty"`
+
+	Churn *ChurnReport `json:"churn,omitempty"`
+}
+
+// ChurnReport counts the users that have left and returned, in the whole run.
+type ChurnReport struct {
+	Disconnected int `json:"left_with_disconnect"`
+	Closed       int `json:"left_without_disconnect"`
+	Returned     int `json:"returned"`
+	CaughtUp     int `json:"caught_up"` // deliveries of messages that were due before the reader returned
 }
 
 // NodeReport contains what one process of the broker has used in the measured part.
@@ -90,20 +101,35 @@ func (r *messenger) count(rep *Report) {
 	m.Pages, m.PageLatency = r.pageLatency.n, r.pageLatency.latency()
 	m.Unacked, m.Misdirected, m.Forgotten = r.sum.sent-r.sum.acked, r.misdirected, r.forgotten
 	m.Errors, m.ErrorsWhy = r.errors, r.firstError
-	for _, h := range r.bySecond {
-		m.P99BySecond = append(m.P99BySecond, float64(h.quantile(0.99).Microseconds())/1000)
+	m.P99BySecond = r.bySecond.milliseconds()
+	if r.o.Churn > 0 {
+		m.Churn = new(r.trips)
 	}
 }
 
+// maxListedSeconds is the length of the longest run whose table lists each second.
+const maxListedSeconds = 300
+
 // rows writes the results as rows of a table.
 func (m *MessengerReport) rows(row func(name, format string, args ...any)) {
-	row("p99 by second", "%s ms", strings.Trim(fmt.Sprintf("%.1f", m.P99BySecond), "[]"))
+	name, p99s := "p99 by second", m.P99BySecond
+	if len(p99s) > maxListedSeconds {
+		name, p99s = "worst p99 by minute", nil
+		for minute := range slices.Chunk(m.P99BySecond, 60) {
+			p99s = append(p99s, slices.Max(minute))
+		}
+	}
+	row(name, "%s ms", strings.Trim(fmt.Sprintf("%.1f", p99s), "[]"))
 	sessions := "clean"
 	if m.Stored {
 		sessions = "stored"
 	}
 	row("rate", "%g messages/s planned", m.Rate)
 	row("users", "%d with %s sessions, %d of them offline; set up in %.1f s", m.Users, sessions, m.Offline, m.SetupSeconds)
+	if c := m.Churn; c != nil {
+		row("churn", "%d left with DISCONNECT and %d without; %d returned and got %d missed messages",
+			c.Disconnected, c.Closed, c.Returned, c.CaughtUp)
+	}
 	if m.Forgotten > 0 {
 		row("", "the broker forgot %d sessions", m.Forgotten)
 	}

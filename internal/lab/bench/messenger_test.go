@@ -218,6 +218,10 @@ func TestMessengerRefusesOptions(t *testing.T) {
 		"--offline":       func(o *Messenger) { o.Offline = 1 },
 		"--history":       func(o *Messenger) { o.History, o.Plain = 1, true },
 		"--reconnect":     func(o *Messenger) { o.Reconnect, o.Clean = true, true },
+		"--churn needs":   func(o *Messenger) { o.Churn, o.Clean = 1, true },
+		"--churn -1":      func(o *Messenger) { o.Churn = -1 },
+		"--churn NaN":     func(o *Messenger) { o.Churn = math.NaN() },
+		"0 to 1.2 a":      func(o *Messenger) { o.Churn, o.Offline, o.pause = 1.3, 0.5, 0 },
 		"-u":              func(o *Messenger) { o.User = "ann" },
 		"--prefix":        func(o *Messenger) { o.Prefix, o.Plain = "a/", true },
 	} {
@@ -232,14 +236,15 @@ func TestMessengerRefusesOptions(t *testing.T) {
 // TestMessengerDeliveryDoesNotAllocate covers the path of a delivery, from its bytes to the mark that answers it.
 func TestMessengerDeliveryDoesNotAllocate(t *testing.T) {
 	o := smallMessenger(Target{Version: version5}, "u")
-	r := &messenger{crowd: &crowd{loop: new(loop)}, graph: newGraph(o, rand.New(rand.NewPCG(1, 0))), traffic: newTraffic(1), o: o}
-	r.from, r.messages = 0, []chatMessage{{writer: 1, room: r.users[0].rooms[0].room}}
+	r := unconnected(o)
+	r.from = 0
+	r.post(chatMessage{writer: 1, room: r.users[0].rooms[0].room})
 	payload := fmt.Appendf(nil, `{"seq":7,"cid":"%s%0*x"}`, r.cidPrefix, numberDigits, 0)
 	first, body, _, _ := cut(appendPublish(nil, version5, "chat/rooms/r/msg/text", payload, 1, 1, false))
 	c := &conn{loop: r.loop, ev: r, state: running}
 	var answer []byte
 	allocations := testing.AllocsPerRun(100, func() {
-		r.messages[0].got = memberSet{}
+		r.numbered(0).got = memberSet{}
 		answer, _ = c.packet(answer[:0], first, body)
 	})
 	if allocations > 0 || !bytes.HasSuffix(answer, []byte(`{"delivered":7}`)) || answer[0]>>4 != typePuback {

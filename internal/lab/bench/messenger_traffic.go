@@ -6,11 +6,10 @@ import (
 	"bytes"
 	"fmt"
 	"math"
-	"math/bits"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
-	"time"
 )
 
 // never is a time after the end of every run.
@@ -35,6 +34,8 @@ func (q *queue[T]) len() int { return len(q.items) - q.head }
 
 func (q *queue[T]) first() *T { return &q.items[q.head] }
 
+func (q *queue[T]) at(i int) *T { return &q.items[q.head+i] }
+
 func (q *queue[T]) push(v T) {
 	if len(q.items) == cap(q.items) && q.head > len(q.items)/2 {
 		q.items, q.head = q.items[:copy(q.items, q.items[q.head:])], 0
@@ -47,12 +48,14 @@ func (q *queue[T]) pop() T {
 	return q.items[q.head-1]
 }
 
-// chatMessage is a message of the messenger. Its number is its index in traffic.messages.
+// chatMessage is a message of the messenger. The messages of a run have the numbers 0, 1, 2 and so on.
 type chatMessage struct {
 	due          int64
 	writer, room int32
 	got          memberSet // members that have received it
 	probe        bool      // sent while the users subscribe
+	held         bool      // its writer was on a trip, so its latency is not measured
+	acked        bool
 	refused      bool
 }
 
@@ -72,7 +75,8 @@ type traffic struct {
 	nextPage        int64
 	toPost          queue[chatMessage] // messages whose writers are typing
 	toRead          queue[readMark]
-	messages        []chatMessage
+	messages        queue[chatMessage] // from the oldest one that lacks its acknowledgement or a delivery
+	settled         uint64             // messages that have left that queue
 	payload, packet []byte
 
 	// These fields cover the whole run.
@@ -101,7 +105,7 @@ type measuredPart struct {
 	packets      [packetKinds]uint64
 	marks        uint64
 	latency      histogram
-	bySecond     []*histogram
+	bySecond     p99Series
 	ackLatency   histogram
 	pageLatency  histogram
 	lateness     histogram // from the time when a message is due until it is sent
@@ -194,12 +198,29 @@ func (r *messenger) post(m chatMessage) {
 	if r.isMeasured(m.due) {
 		r.lateness.add(r.now - m.due)
 	}
-	r.messages = append(r.messages, m)
+	r.forgetSettled()
+	m.held = u.trip != staying
+	r.messages.push(m)
 	r.sum.sent++
 	r.missing += r.readers(&m)
 	r.lastProgress = r.now
-	u.send(r.messagePacket(len(r.messages)-1, u.acks.add(int64(len(r.messages)))))
+	u.send(r.messagePacket(r.sum.sent-1, u.acks.add(int64(r.sum.sent))))
 }
+
+// forgetSettled removes the oldest messages that have their acknowledgement and all deliveries. So a long run needs no
+// more memory than a short one.
+func (r *messenger) forgetSettled() {
+	for r.messages.len() > 0 {
+		if m := r.messages.first(); !m.acked || m.got.len() < r.readers(m) {
+			return
+		}
+		r.messages.pop()
+		r.settled++
+	}
+}
+
+// numbered returns a message that has been sent and is not forgotten.
+func (t *traffic) numbered(number uint64) *chatMessage { return t.messages.at(int(number - t.settled)) }
 
 // readers returns the number of users that must get a message. The writer is one of them.
 func (r *messenger) readers(m *chatMessage) int64 {
@@ -210,15 +231,15 @@ func (r *messenger) readers(m *chatMessage) int64 {
 }
 
 // messagePacket returns the PUBLISH of a message. A repeat has the same payload.
-func (r *messenger) messagePacket(number int, id uint16) []byte {
+func (r *messenger) messagePacket(number uint64, id uint16) []byte {
 	b := append(append(r.payload[:0], `{"cid":"`...), r.cidPrefix...)
-	b = append(appendHex(b, uint64(number), numberDigits), `","data":{"text":"`...)
-	choice := rand.NewPCG(r.o.Seed, uint64(number))
+	b = append(appendHex(b, number, numberDigits), `","data":{"text":"`...)
+	choice := rand.NewPCG(r.o.Seed, number)
 	for range wordsOfMessage {
 		b = append(append(b, words[choice.Uint64()%uint64(len(words))]...), ' ')
 	}
 	r.payload = append(b[:len(b)-1], `"}}`...)
-	return r.publication(r.rooms[r.messages[number].room].send, id)
+	return r.publication(r.rooms[r.numbered(number).room].send, id)
 }
 
 // markPacket returns the PUBLISH of a mark. start is its JSON up to the number.
@@ -235,6 +256,7 @@ func (r *messenger) readPage() {
 	r.nextPage = after(due, r.pages, r.o.History)
 	if u.isConnected() {
 		r.pagesWaiting++
+		u.pages++
 		r.payload = fmt.Appendf(r.payload[:0], `{"id":%d,"params":{"room":%q,"before":%d,"limit":%d}}`,
 			due, r.rooms[u.rooms[largeGroup].room].name, before, historyPage)
 		u.send(r.publication("chat/me/rpc/history", 0))
@@ -308,6 +330,7 @@ func (r *messenger) message(c *conn, p *publication) {
 	kind := kindOf(p.at)
 	r.packets[kind]++
 	switch u := &r.users[c.number]; {
+	case kind == kindMessage && u.trip == leaving: // not acknowledged, so the broker must send it again
 	case kind == kindMessage:
 		r.deliver(int32(c.number), p)
 	case kind == kindHead && u.heads != 0:
@@ -319,6 +342,7 @@ func (r *messenger) message(c *conn, p *publication) {
 		r.noteError(p)
 	case kind == kindReply:
 		r.pagesWaiting--
+		u.pages--
 		if !bytes.Contains(p.rest, []byte(`"ok":true`)) {
 			r.noteError(p)
 		} else if due := int64(numberAfter(p.rest, `"id":`)); r.isMeasured(due) {
@@ -340,10 +364,18 @@ func (r *messenger) deliver(reader int32, p *publication) {
 		return // a message of the set-up or of another run
 	}
 	number := parseHex(cid[:numberDigits])
-	if number >= uint64(len(r.messages)) {
+	u := &r.users[reader]
+	switch {
+	case number >= r.sum.sent:
+		return
+	case number < r.settled && r.isTopicOf(u, p.at): // all members already have it
+		r.repeats++
+		return
+	case number < r.settled:
+		r.misdirected++
 		return
 	}
-	u, m := &r.users[reader], &r.messages[number]
+	m := r.numbered(number)
 	i := u.in(m.room)
 	if i < 0 {
 		r.misdirected++
@@ -372,13 +404,12 @@ func (r *messenger) deliver(reader int32, p *publication) {
 		return
 	case u.offline:
 		return
+	case m.due < u.returned:
+		r.trips.CaughtUp++
+	case m.held:
 	case r.isMeasured(m.due):
 		r.latency.add(r.now - m.due)
-		second := int((m.due - r.from) / int64(time.Second))
-		for len(r.bySecond) <= second {
-			r.bySecond = append(r.bySecond, new(histogram))
-		}
-		r.bySecond[second].add(r.now - m.due)
+		r.bySecond.add(m.due-r.from, r.now-m.due)
 	}
 	if reader != m.writer {
 		p.reply = r.markPacket(m.room, `{"delivered":`, seq)
@@ -388,22 +419,30 @@ func (r *messenger) deliver(reader int32, p *publication) {
 	}
 }
 
+// isTopicOf reports whether a topic belongs to one of a user's rooms.
+func (r *messenger) isTopicOf(u *user, topic []byte) bool {
+	return slices.ContainsFunc(u.rooms[:], func(m membership) bool {
+		return strings.HasPrefix(string(topic), r.base(r.rooms[m.room].name))
+	})
+}
+
 func (r *messenger) acked(c *conn, id uint16, code byte) {
 	v, ok := r.users[c.number].acks.settle(id)
 	if !ok {
 		return // no message waits for this acknowledgement
 	}
-	m := &r.messages[v-1]
+	m := r.numbered(uint64(v - 1))
+	m.acked = true
 	r.packets[kindPuback]++
 	r.sum.acked++
 	r.lastProgress = r.tick()
-	if r.isMeasured(m.due) {
+	if r.isMeasured(m.due) && !m.held {
 		r.ackLatency.add(r.now - m.due)
 	}
 	if code >= 0x80 {
 		m.refused = true
 		r.sum.refused++
 		r.refused(code)
-		r.missing -= r.readers(m) - int64(bits.OnesCount64(m.got[0])+bits.OnesCount64(m.got[1]))
+		r.missing -= r.readers(m) - m.got.len()
 	}
 }
