@@ -257,6 +257,13 @@ soak: ## random load and faults on three nodes for DURATION (10m, up to 24h), to
 	scripts/deps.sh chaos
 	MADANG_SOAK=$(DURATION) $(call measuring-suite,soak,-timeout 26h)
 
+RATE  ?= 300
+CHURN ?= 10
+.PHONY: soak-messenger
+soak-messenger: ## three nodes for DURATION (10m) with USERS (5000), RATE (300) messages and CHURN (10) leaving users a second, to find losses and leaks
+	MADANG_SOAK_MESSENGER=$(DURATION) MADANG_SOAK_USERS=$(USERS) MADANG_SOAK_RATE=$(RATE) MADANG_SOAK_CHURN=$(CHURN) \
+		$(call measuring-suite,soak-messenger,-timeout 26h)
+
 SEEDS ?= 1
 .PHONY: walk
 walk: ## the random walk over all calls: new seeds for DURATION (10m), or SEEDS (1) seeds from SEED on

@@ -2,7 +2,7 @@
 # Runs all checks, after make deps DEPS=all. Run it as root for all faults.
 # A broken build ends the run. Any other failed step does not stop the others.
 # STEPS names the steps to run. The name "failed" means each step that failed or did not finish in its last run.
-# ROUNDS, DURATION and FUZZTIME set the rounds of faults, and the length of the soak test and each fuzz target.
+# ROUNDS, DURATION and FUZZTIME set the rounds of faults, and the length of the soak tests and each fuzz target.
 # WALK sets the length of the random walk.
 # SUITES names a checkout of eclipse/paho.mqtt.testing.
 set -u
@@ -32,6 +32,7 @@ growth          | shared     |                  | USERS=${USERS:-500}
 walk            | shared     |                  | DURATION=${WALK:-30m}
 chaos           | alone      | chaos            | ROUNDS=${ROUNDS:-1}
 soak            | alone      | chaos            | DURATION=${DURATION:-1m}
+soak-messenger  | alone      |                  | DURATION=${DURATION:-1m} USERS=${USERS:-500}
 trace           | alone      |                  |
 web             | alone      | test             |
 test-docs       | alone      | browser          | -j2 --output-sync

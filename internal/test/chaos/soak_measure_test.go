@@ -3,7 +3,6 @@
 package chaos
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"io"
@@ -69,7 +68,7 @@ func (h *host) measure() (map[string]float64, error) {
 	if out[openTables], out[descriptors], err = countDescriptors(h.proc.Process.Pid); err != nil {
 		return nil, err
 	}
-	if out[resident], err = h.resident(); err != nil {
+	if out[resident], err = residentOf(h.proc.Process.Pid); err != nil {
 		return nil, err
 	}
 	for what, dir := range map[string]string{storeDisk: "db", logDisk: "raft"} {
@@ -84,7 +83,10 @@ func (h *host) measure() (map[string]float64, error) {
 
 // countDescriptors counts the tables that a process has open, and its other descriptors. Pebble keeps one descriptor
 // for each table that it reads. A second one, or one of a deleted table, counts among the others.
-func countDescriptors(pid int) (tables, others float64, err error) {
+func countDescriptors(pid int) (tables, others float64, err error) { return countOpen(pid, ".sst") }
+
+// countOpen counts the existing files with a suffix that a process has open, and its other descriptors.
+func countOpen(pid int, suffix string) (files, others float64, err error) {
 	dir := fmt.Sprintf("/proc/%d/fd", pid)
 	open, err := os.ReadDir(dir)
 	if err != nil {
@@ -96,7 +98,7 @@ func countDescriptors(pid int) (tables, others float64, err error) {
 		if ignoreGone(err) != nil {
 			return 0, 0, err
 		}
-		if strings.HasSuffix(path, ".sst") { // the path of a deleted file ends in " (deleted)"
+		if strings.HasSuffix(path, suffix) { // the path of a deleted file ends in " (deleted)"
 			paths[path] = true
 		}
 	}
@@ -126,9 +128,9 @@ func TestLeakedTablesCountAsDescriptors(t *testing.T) {
 	}
 }
 
-// resident returns the resident memory of the process in MiB (see proc_pid_statm(5)).
-func (h *host) resident() (float64, error) {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", h.proc.Process.Pid))
+// residentOf returns the resident memory of a process in MiB (see proc_pid_statm(5)).
+func residentOf(pid int) (float64, error) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
 	if err != nil {
 		return 0, err
 	}
@@ -136,9 +138,9 @@ func (h *host) resident() (float64, error) {
 	return float64(pages*os.Getpagesize()) / mib, err
 }
 
-// connections returns the number of clients of the node.
-func (h *host) connections() (float64, error) {
-	return lineOf("http://"+string(h.Ops)+"/metrics", "madang_connections ")
+// connectionsOf returns the number of clients of the node with that address for operators.
+func connectionsOf(address string) (float64, error) {
+	return lineOf("http://"+address+"/metrics", "madang_connections ")
 }
 
 // collecting is the HTTP client for requests that trigger a garbage collection. They take longer on a busy machine.
@@ -146,20 +148,33 @@ var collecting = &http.Client{Timeout: 20 * time.Second, Transport: &http.Transp
 
 // lineOf returns the number after a prefix in the content of a URL.
 func lineOf(url, prefix string) (float64, error) {
+	values, err := linesOf(url, prefix)
+	return values[0], err
+}
+
+// linesOf returns the number after each prefix, from one request.
+func linesOf(url string, prefixes ...string) ([]float64, error) {
+	values := make([]float64, len(prefixes))
 	resp, err := collecting.Get(url)
 	if err != nil {
-		return 0, err
+		return values, err
 	}
 	defer resp.Body.Close()
-	lines := bufio.NewScanner(resp.Body)
-	lines.Buffer(nil, mib)
-	for lines.Scan() {
-		if rest, found := strings.CutPrefix(lines.Text(), prefix); found {
-			_, _ = io.Copy(io.Discard, resp.Body)
-			return strconv.ParseFloat(strings.TrimSpace(rest), 64)
+	text, err := io.ReadAll(resp.Body)
+	if err != nil {
+		return values, err
+	}
+	for i, prefix := range prefixes {
+		_, rest, found := strings.Cut("\n"+string(text), "\n"+prefix)
+		if !found {
+			return values, fmt.Errorf("%s has no line that begins with %q", url, prefix)
+		}
+		number, _, _ := strings.Cut(rest, "\n")
+		if values[i], err = strconv.ParseFloat(strings.TrimSpace(number), 64); err != nil {
+			return values, err
 		}
 	}
-	return 0, fmt.Errorf("%s says nothing of %q, %w", url, prefix, errors.Join(lines.Err(), io.EOF))
+	return values, nil
 }
 
 // blocks returns the disk space that a directory uses.
@@ -190,12 +205,33 @@ func ignoreGone(err error) error {
 // soakTable contains the samples of one node.
 type soakTable struct {
 	of     string
-	all    map[string]*series
+	all    samples
 	judged map[string]bool // values that must not grow; for a node that is sometimes killed, only its disk
 }
 
+// samples contains the series of each value of one process.
+type samples map[string]*series
+
+func (s samples) add(at time.Duration, values map[string]float64) {
+	for what, v := range values {
+		if s[what] == nil {
+			s[what] = new(series)
+		}
+		s[what].add(at, v)
+	}
+}
+
+// from returns the samples without the first n of each value.
+func (s samples) from(n int) samples {
+	later := samples{}
+	for what, all := range s {
+		later[what] = &series{all.at[n:], all.value[n:]}
+	}
+	return later
+}
+
 // report logs a table of all nodes, and fails the test for each value that grows too much.
-func report(t *testing.T, tables []soakTable, messages int, peak map[string]float64) {
+func report(t *testing.T, tables []soakTable, bounds map[string]bound, messages int, peak map[string]float64) {
 	t.Helper()
 	var text strings.Builder
 	w := tabwriter.NewWriter(&text, 2, 0, 2, ' ', tabwriter.AlignRight)
@@ -206,7 +242,7 @@ func report(t *testing.T, tables []soakTable, messages int, peak map[string]floa
 			if s == nil || len(s.value) < 2 {
 				continue
 			}
-			b, verdict := soakBounds[what], "-"
+			b, verdict := bounds[what], "-"
 			if table.judged[what] {
 				verdict = "ok"
 				if b.broken(s) {

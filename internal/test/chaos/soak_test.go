@@ -27,16 +27,16 @@ import (
 // Two nodes may be killed. The third runs the whole time, and its memory, goroutines and descriptors must not grow.
 // The disk usage must not grow on any node.
 
-// soakFor returns the duration of the soak test from MADANG_SOAK, at most a day. make soak sets it.
-func soakFor(t *testing.T) time.Duration {
+// soakFor returns the duration of a soak test from a variable, at most a day. The make target sets it.
+func soakFor(t *testing.T, variable, target string) time.Duration {
 	t.Helper()
-	text := os.Getenv("MADANG_SOAK")
+	text := os.Getenv(variable)
 	if text == "" {
-		t.Skip("SKIPPED: make soak runs it")
+		t.Skipf("SKIPPED: make %s runs it", target)
 	}
 	d, err := time.ParseDuration(text)
 	if err != nil || d < 20*time.Second || d > 24*time.Hour {
-		t.Fatalf("MADANG_SOAK is %q, and should be between 20s and 24h", text)
+		t.Fatalf("%s is %q, and should be between 20s and 24h", variable, text)
 	}
 	return d
 }
@@ -70,7 +70,7 @@ const (
 )
 
 func TestSoak(t *testing.T) {
-	length, seed := soakFor(t), soakSeed(t)
+	length, seed := soakFor(t, "MADANG_SOAK", "soak"), soakSeed(t)
 	s := &soak{w: makeWorld(t, founders), rng: rand.New(rand.NewPCG(seed, 1<<63)), seed: seed, faults: map[string]int{}, peak: map[string]float64{}}
 	s.crowd = crowd.New(t, s.w.clients, func() (peers []string) {
 		if s.w.apart { // clients cannot reach the network of the nodes
@@ -84,7 +84,7 @@ func TestSoak(t *testing.T) {
 	for _, h := range s.w.hosts {
 		h.more = soakSettings
 		h.start()
-		s.all = append(s.all, map[string]*series{})
+		s.all = append(s.all, samples{})
 	}
 	for _, h := range s.w.hosts {
 		sim.Eventually(t, h.name+" knows a leader", func() bool { return h.Status().Leader != "" })
@@ -108,7 +108,7 @@ type soak struct {
 	faults   map[string]int
 	messages int
 	twice    int
-	all      []map[string]*series // by host
+	all      []samples // by host
 	mu       sync.Mutex
 	peak     map[string]float64 // RSS under load
 }
@@ -146,7 +146,7 @@ func (s *soak) watch(stop <-chan struct{}) {
 	defer tick.Stop()
 	survivor := s.w.hosts[founders-1] // the other nodes may be restarted meanwhile
 	for {
-		if v, err := survivor.resident(); err == nil {
+		if v, err := residentOf(survivor.proc.Process.Pid); err == nil {
 			s.mu.Lock()
 			s.peak[survivor.name] = max(s.peak[survivor.name], v)
 			s.mu.Unlock()
@@ -237,8 +237,13 @@ func (s *soak) forget(t *testing.T, room string) {
 		t.Fatalf("deleting %s: %d", room, status)
 	}
 	for _, h := range s.w.hosts {
-		sim.Eventually(t, "all clients have left "+h.name, func() bool { n, err := h.connections(); return err == nil && n == 0 })
+		sim.Eventually(t, "all clients have left "+h.name, func() bool { return hasNoClients(string(h.Ops)) })
 	}
+}
+
+func hasNoClients(ops string) bool {
+	n, err := connectionsOf(ops)
+	return err == nil && n == 0
 }
 
 // lasting is a testing.TB that ignores Cleanup. The number of functions would otherwise grow during the whole soak
@@ -255,12 +260,7 @@ func (s *soak) sample(t *testing.T, at time.Duration) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for what, v := range values {
-			if s.all[i][what] == nil {
-				s.all[i][what] = new(series)
-			}
-			s.all[i][what].add(at, v)
-		}
+		s.all[i].add(at, values)
 	}
 }
 
@@ -271,15 +271,14 @@ func (s *soak) judge(t *testing.T) {
 	s.crowd.Report(t)
 	var tables []soakTable
 	for i, h := range s.w.hosts {
-		table := soakTable{of: h.name, all: map[string]*series{}, judged: map[string]bool{storeDisk: true, logDisk: true}}
-		for what, all := range s.all[i] {
-			from := len(all.at) / 5 // skip the first samples, while caches and disks fill up
-			table.all[what] = &series{all.at[from:], all.value[from:]}
+		later := s.all[i].from(len(s.all[i][heap].at) / 5) // skip the first samples, while caches and disks fill up
+		table := soakTable{of: h.name, all: later, judged: map[string]bool{storeDisk: true, logDisk: true}}
+		for what := range later {
 			if i == founders-1 {
 				table.judged[what] = true
 			}
 		}
 		tables = append(tables, table)
 	}
-	report(t, tables, s.messages, s.peak)
+	report(t, tables, soakBounds, s.messages, s.peak)
 }

@@ -40,6 +40,8 @@ var suites = map[string]func(*test) bool{
 	"upgrade": func(t *test) bool { return t.dir == "internal/test/upgrade" },
 	"load":    func(t *test) bool { return t.dir == "internal/test/load" },
 	"browser": func(t *test) bool { return t.dir == "internal/test/interop" && named("Browser")(t) },
+
+	"soak-messenger": named("TestSoakMessenger"),
 }
 
 func named(word string) func(*test) bool {
