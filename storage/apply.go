@@ -405,6 +405,7 @@ func (t *tx) publish() {
 	s.plain.add(&t.plain)
 	s.plain.erase(t.erasedUpto)
 	s.rooms.evict(t.drafts)
+	s.rooms.packQuiet(len(t.drafts), t.meta.Time)
 	t.changed.Revision = t.meta.revision()
 	s.watchers.add(&t.changed)
 	if len(t.newNames) > 0 {

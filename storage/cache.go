@@ -20,7 +20,8 @@ type roomCache struct {
 	mu    sync.RWMutex
 	rooms map[RoomKey]*cachedRoom
 	limit int
-	empty []*cachedRoom // see noteEmpty; only Apply uses it
+
+	unpacked unpackedRooms
 }
 
 // cachedRoom is the state of one room in memory: an immutable Room, recently used members with their marks, and
@@ -29,7 +30,9 @@ type cachedRoom struct {
 	key  RoomKey
 	room atomic.Pointer[Room] // nil when the room does not exist
 	pins atomic.Int32         // see Store.Pin
-	used atomic.Bool          // since the last pass of evict
+	used atomic.Bool          // since the last look of evict or packQuiet
+
+	isListed atomic.Bool // in roomCache.unpacked
 
 	mu        sync.Mutex
 	loaded    bool
@@ -37,6 +40,7 @@ type cachedRoom struct {
 	access    atomic.Uint32  // see Pinned.AccessMark
 	stored    *Room          // like room, but also for a deleted room; nil = the room never existed
 	members   []cachedMember // by name
+	packed    string         // replaces room, stored and members while the room is quiet; see pack
 	changes   uint64         // incremented when Apply changes members or marks, so that readers cache no old ones
 	entries   deque[*Entry]  // newest entries of the room: ascending, without gaps
 	posBefore uint64         // no entry of the room before those has a higher position
@@ -53,7 +57,7 @@ func (r *roomCache) reset(limit int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	old := r.rooms
-	r.rooms, r.limit, r.empty = map[RoomKey]*cachedRoom{}, limit, nil
+	r.rooms, r.limit = map[RoomKey]*cachedRoom{}, limit
 	for k, c := range old {
 		c.clear()
 		if c.pins.Load() > 0 {
@@ -66,7 +70,7 @@ func (r *roomCache) reset(limit int) {
 func (c *cachedRoom) clear() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.loaded, c.members, c.entries = false, nil, deque[*Entry]{}
+	c.loaded, c.members, c.packed, c.entries = false, nil, "", deque[*Entry]{}
 	c.changes++
 	c.setLocked(nil)
 }
@@ -101,12 +105,14 @@ func (r *roomCache) find(k RoomKey, keep bool) *cachedRoom {
 			c = newCachedRoom(k)
 			if c.used.Store(keep); keep || len(r.rooms) < r.limit { // its new entries must stay until they are delivered
 				r.rooms[c.key] = c
+				r.unpacked.add(c)
 			}
 			return c
 		}
 	}
 	if !c.used.Load() {
 		c.used.Store(true)
+		r.unpacked.add(c)
 	}
 	return c
 }
@@ -119,7 +125,6 @@ const evictLook = 256
 func (r *roomCache) evict(inHand map[RoomKey]*draft) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.evictEmptyLocked(inHand)
 	if len(r.rooms) < r.limit {
 		return
 	}
@@ -136,23 +141,6 @@ func (r *roomCache) evict(inHand map[RoomKey]*draft) {
 	}
 }
 
-// emptyKept is the number of new managed rooms that stay in memory without an entry.
-const emptyKept = 1024
-
-// noteEmpty notes a new managed room. A backend makes one for each order, and nobody ever writes in most of them.
-func (r *roomCache) noteEmpty(c *cachedRoom) { r.empty = append(r.empty, c) }
-
-// evictEmptyLocked removes the older noted rooms that are still empty and have no reader.
-func (r *roomCache) evictEmptyLocked(inHand map[RoomKey]*draft) {
-	for ; len(r.empty) > emptyKept; r.empty = r.empty[1:] {
-		c := r.empty[0]
-		room := c.room.Load()
-		if room != nil && room.Head.Kept() == 0 && inHand[c.key] == nil && c.pins.Load() == 0 && r.rooms[c.key] == c {
-			delete(r.rooms, c.key)
-		}
-	}
-}
-
 func (r *roomCache) count() int {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -166,6 +154,7 @@ func (c *cachedRoom) load(s *Store) (*Room, error) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.unpackLocked()
 	if !c.loaded {
 		r, err := readStoredRoom(s.db, c.key)
 		if err != nil {
@@ -215,7 +204,7 @@ func (s *Store) Room(k RoomKey) (*Room, error) {
 	return r, nil
 }
 
-// CachedRoom returns a room if memory has it, or else nil.
+// CachedRoom returns a room if memory has it ready, or else nil.
 func (s *Store) CachedRoom(k RoomKey) *Room {
 	if c := s.rooms.cached(k); c != nil {
 		return c.room.Load()
@@ -281,7 +270,11 @@ func (s *Store) Pin(k RoomKey) Pinned {
 }
 
 // Unpin ends Pin.
-func (p Pinned) Unpin() { p.c.pins.Add(-1) }
+func (p Pinned) Unpin() {
+	if p.c.pins.Add(-1) == 0 {
+		p.s.rooms.unpacked.add(p.c)
+	}
+}
 
 // Key returns the key of the room. It shares its memory with the store.
 func (p Pinned) Key() RoomKey { return p.c.key }

@@ -25,6 +25,7 @@ const membersPerRoom = 4096
 
 // findMember returns the index of a user in c.members, or the index at which to insert the user. Callers hold c.mu.
 func (c *cachedRoom) findMember(user string) (at int, found bool) {
+	c.unpackLocked()
 	from, to := 0, len(c.members)
 	for from < to { // slices.BinarySearchFunc would copy each member that it compares
 		at = (from + to) / 2
@@ -47,17 +48,20 @@ func (c *cachedRoom) cacheMember(user string) *cachedMember {
 		if len(c.members) >= membersPerRoom {
 			c.members, at = nil, 0
 		}
-		if i := strings.Index(c.key.Room, user); i >= 0 { // the name of a direct room has both users
-			user = c.key.Room[i : i+len(user)]
-		} else {
-			user = strings.Clone(user)
-		}
 		if n := len(c.members); n == cap(c.members) { // append would leave up to half of a short list unused
 			c.members = append(slices.Grow([]cachedMember(nil), n+1+n/4), c.members...)
 		}
-		c.members = slices.Insert(c.members, at, cachedMember{user: user})
+		c.members = slices.Insert(c.members, at, cachedMember{user: c.ownName(user)})
 	}
 	return &c.members[at]
+}
+
+// ownName returns a user's name in memory that keeps nothing else alive.
+func (c *cachedRoom) ownName(user string) string {
+	if i := strings.Index(c.key.Room, user); i >= 0 { // the name of a direct room has both users
+		return c.key.Room[i : i+len(user)]
+	}
+	return strings.Clone(user)
 }
 
 // known returns what the cache has of a user, and the number of changes so far.

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"fmt"
 	"reflect"
 	"testing"
 
@@ -12,6 +13,7 @@ import (
 
 // cachedReads is what the caches of a store answer about the users and rooms of drawLog.
 type cachedReads struct {
+	Rooms   []string // as text, since the disk does not tell an empty list from none
 	Users   []*User
 	Pushes  [][]PushOf
 	Members []command.Member
@@ -25,6 +27,11 @@ func readThroughCaches(t *rapid.T, s *Store) (r cachedReads) {
 		if err != nil {
 			t.Fatal(err)
 		}
+	}
+	for _, name := range testRooms {
+		state, err := s.storedRoom(room(name))
+		check(err)
+		r.Rooms = append(r.Rooms, fmt.Sprintf("%+v", state))
 	}
 	for _, user := range testUsers {
 		u, err := s.User("chat", user)
@@ -49,7 +56,8 @@ func readThroughCaches(t *rapid.T, s *Store) (r cachedReads) {
 }
 
 // TestCachesFollowApply applies a random log to two stores, and reads both after each entry. One keeps what it has read,
-// and the other forgets it before each read. Both must give the same users, push tokens, members, marks and blocks.
+// and packs some rooms. The other forgets it before each read. Both must give the same rooms, users, push tokens, members,
+// marks and blocks.
 func TestCachesFollowApply(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		entries := drawLog(t)
@@ -60,6 +68,9 @@ func TestCachesFollowApply(t *testing.T) {
 				if _, err := s.Apply(entries[i : i+1]); err != nil {
 					t.Fatal(err)
 				}
+			}
+			if c := warm.rooms.cached(room(rapid.SampledFrom(testRooms).Draw(t, "packed"))); c != nil {
+				c.pack()
 			}
 			cold.rooms.reset(defaultRooms)
 			clear(cold.users.records)

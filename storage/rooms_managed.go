@@ -112,7 +112,6 @@ func (t *tx) makeManagedRoom(d *draft, c *command.RoomPut, attributes []command.
 	if d.settings == nil {
 		t.assumeNoMembers(d, c.Members)
 	}
-	t.s.rooms.noteEmpty(d.cached)
 	t.makeRoom(d, "", command.Private, name, command.GuestDefault, attributes...)
 	st := d.changeSettings()
 	var users []string

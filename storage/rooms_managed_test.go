@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"fmt"
 	"testing"
 
 	"github.com/madang-chat/madang/storage/command"
@@ -21,14 +20,10 @@ func TestEmptyManagedRoomsLeaveTheMemory(t *testing.T) {
 	}
 	l.done(say("written", "bea", "hello"))
 	defer l.s.Pin(room("read")).Unpin()
-	var more []command.Command
-	for i := range emptyKept {
-		more = append(more, put(fmt.Sprint("order-", i)))
-	}
-	l.as("a", more...)
+	l.beQuiet()
 
 	for name, want := range map[string]bool{"empty": false, "written": true, "read": true} {
-		if got := l.s.CachedRoom(room(name)) != nil; got != want {
+		if got := l.s.rooms.cached(room(name)) != nil; got != want {
 			t.Errorf("room %s is in memory: %v, want %v", name, got, want)
 		}
 	}
