@@ -75,14 +75,19 @@ func (q *waitingMarks) oldest() (since time.Time, ok bool) {
 func (q *waitingMarks) take(waited time.Duration) (marks []command.MarkOf) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for now := clock.Now(); len(q.queue) > 0 && now.Sub(q.queue[0].since) >= waited; q.queue = q.queue[1:] {
-		r := q.queue[0]
-		q.queue[0] = nil
+	now, rooms, count := clock.Now(), 0, 0
+	for ; rooms < len(q.queue) && now.Sub(q.queue[rooms].since) >= waited; rooms++ {
+		count += q.queue[rooms].byUser.Len()
+	}
+	marks = slices.Grow(marks, count)
+	for _, r := range q.queue[:rooms] {
 		delete(q.byRoom, r.room)
 		for user, m := range r.byUser.All() {
 			marks = append(marks, command.MarkOf{Room: r.room, User: user, Read: m.read, Delivered: m.delivered})
 		}
 	}
+	clear(q.queue[:rooms])
+	q.queue = q.queue[rooms:]
 	return marks
 }
 

@@ -28,6 +28,8 @@ type listSyncs struct {
 	expiring map[storage.RoomKey]int64                       // see endWatchesAt
 	ready    []*listSync
 	paced    []*listSync // with rooms that wait for their time
+
+	rowBuffer [inlineRows * 512]byte
 }
 
 // listSync is the state of one subscription to me/changes. Each of its rooms is either watched or due.

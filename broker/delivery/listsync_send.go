@@ -32,7 +32,7 @@ func (w *worker) sendListSyncs() {
 		return
 	}
 	defer w.gather()()
-	maker := rowMaker{cfg: &w.p.cfg}
+	maker := rowMaker{cfg: &w.p.cfg, buf: w.syncs.rowBuffer[:]}
 	for _, s := range take(&w.syncs.ready, rowsPerBatch) {
 		if s.isReady = false; s.hasEnded.Load() || !w.hasRoom(s.client) { // serve schedules it again
 			continue
@@ -87,11 +87,12 @@ type rowMaker struct {
 	cfg    *Config
 	room   storage.RoomKey
 	change *calls.RoomChange
+	buf    []byte // each call of rows overwrites it; nil = each row gets its own memory
 }
 
 // rows returns the rows of the first rooms, as many as fit into a packet.
 func (m *rowMaker) rows(s *listSync, rooms []string) (rows []syncRow, err error) {
-	left := updateBytes
+	left, spare := updateBytes, m.buf
 	if most := s.client.MaxPacket; most > 0 {
 		left = int(min(most, updateBytes)) - updateOverhead
 	}
@@ -106,11 +107,11 @@ func (m *rowMaker) rows(s *listSync, rooms []string) (rows []syncRow, err error)
 		if err != nil {
 			return nil, err
 		}
-		row, err := m.change.For(s.client.Identity())
+		row, err := m.change.For(s.client.Identity(), spare)
 		if left -= len(row.JSON) + 1; err != nil || left < 0 && len(rows) > 0 {
 			return rows, err
 		}
-		rows = append(rows, syncRow{row, expiry})
+		rows, spare = append(rows, syncRow{row, expiry}), row.JSON[len(row.JSON):]
 	}
 	return rows, nil
 }

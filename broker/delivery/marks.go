@@ -31,7 +31,13 @@ type markQueue struct {
 }
 
 // marked queues committed read marks.
-func (w *worker) marked(marks []storage.MarkChange) { w.marks.due = append(w.marks.due, marks...) }
+func (w *worker) marked(marks []storage.MarkChange) {
+	if len(w.marks.due) == 0 {
+		w.marks.due = slices.Clip(marks) // the other workers read them too
+		return
+	}
+	w.marks.due = append(w.marks.due, marks...)
+}
 
 // sendMarks sends the next marks. It reports whether the next round can send more.
 func (w *worker) sendMarks() (more bool) {

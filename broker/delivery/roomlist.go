@@ -262,7 +262,7 @@ func (p *Pool) fillRows(batch []row) {
 			continue
 		}
 		if err == nil && change != nil {
-			r.UserRow, err = change.For(id)
+			r.UserRow, err = change.For(id, nil)
 		}
 		if err != nil {
 			p.log.Error("read a room for a list", "room", r.room.Room, "err", err)

@@ -105,14 +105,14 @@ type UserRow struct {
 	BanEnd int64  // log time at which a ban runs out that keeps a member's room from the list; 0 = none
 }
 
-// For returns the payload for a user.
-func (x *RoomChange) For(id auth.Identity) (out UserRow, err error) {
+// For returns the payload for a user. It may use the capacity of buf for it.
+func (x *RoomChange) For(id auth.Identity, buf []byte) (out UserRow, err error) {
 	room, isListed, err := x.listedFor(id)
 	if err != nil {
 		return out, err
 	}
 	if out.Listed = isListed; isListed {
-		out.JSON, err = encodeRow(&room)
+		out.JSON, err = encodeRow(&room, buf)
 		return out, err
 	}
 	m, err := x.c.cfg.Store.Member(x.key, id.User)

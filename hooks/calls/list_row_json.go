@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -9,12 +10,13 @@ import (
 
 // encodeRow returns the same bytes as Encode. Each message makes a row for each member, so it writes the usual fields
 // without reflection.
-func encodeRow(r *ListedRoom) ([]byte, error) {
+func encodeRow(r *ListedRoom, buf []byte) ([]byte, error) {
 	if r.Role == "" || r.Read == nil || r.Unread == nil || r.Recent != 0 {
 		return Encode(*r)
 	}
-	b := make(jsonText, 0, 384).text(`{"room":`, r.Room).text(`,"kind":`, r.Kind).text(`,"name":`, r.Name).text(`,"role":`, string(r.Role)).
-		number(`,"members":`, r.Members).number(`,"head":`, r.Head).number(`,"n":`, r.N).number(`,"read":`, *r.Read).number(`,"unread":`, *r.Unread)
+	b := jsonText(slices.Grow(buf[:0], 384)).text(`{"room":`, r.Room).text(`,"kind":`, r.Kind).text(`,"name":`, r.Name).
+		text(`,"role":`, string(r.Role)).number(`,"members":`, r.Members).
+		number(`,"head":`, r.Head).number(`,"n":`, r.N).number(`,"read":`, *r.Read).number(`,"unread":`, *r.Unread)
 	if m := r.Last; m != nil {
 		b = b.number(`,"last":{"seq":`, m.Seq).signed(`,"ts":`, m.TS).text(`,"type":`, m.Type)
 		if m.From != nil {

@@ -22,7 +22,7 @@ func TestEncodeRowMatchesReflection(t *testing.T) {
 			r.OwnFields = OwnFields{}
 		}
 		want, _ := Encode(r)
-		if got, err := encodeRow(&r); err != nil || string(got) != string(want) {
+		if got, err := encodeRow(&r, nil); err != nil || string(got) != string(want) {
 			t.Fatalf("got  %s, %v\nwant %s", got, err, want)
 		}
 	})
@@ -41,7 +41,7 @@ func BenchmarkEncodeRow(b *testing.B) {
 	})
 	b.Run("direct", func(b *testing.B) {
 		for b.Loop() {
-			_, _ = encodeRow(&r)
+			_, _ = encodeRow(&r, nil)
 		}
 	})
 }
