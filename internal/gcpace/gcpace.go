@@ -6,6 +6,7 @@ package gcpace
 
 import (
 	"context"
+	"math"
 	"os"
 	"runtime/debug"
 	"runtime/metrics"
@@ -19,7 +20,7 @@ const (
 	percentStep = 10
 	maxPercent  = 100 // Go's default
 
-	scanRate   = 10 << 20 // bytes a second that collections should scan at most; about a twentieth of a core
+	scanRate   = 20 << 20 // bytes a second that collections should scan at most; about a twentieth of a core
 	minSeconds = 2        // between two collections
 	minGarbage = 32 << 20 // bytes; a burst can begin a second before GOGC rises
 )
@@ -29,7 +30,12 @@ func Run(ctx context.Context) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
-	samples := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/total:bytes"}}
+	samples := []metrics.Sample{
+		{Name: "/gc/heap/allocs:bytes"},
+		{Name: "/gc/heap/live:bytes"},
+		{Name: "/gc/scan/total:bytes"},
+		{Name: "/memory/classes/heap/objects:bytes"},
+	}
 	current, before, rate := maxPercent, 0.0, 0.0
 	set := func(next int) {
 		if next != current && percentNow() == current {
@@ -42,7 +48,7 @@ func Run(ctx context.Context) {
 		metrics.Read(samples)
 		value := func(i int) float64 { return float64(samples[i].Value.Uint64()) }
 		rate, before = max(value(0)-before, rate/2), value(0)
-		set(percentFor(rate, value(1), value(2)))
+		set(max(percentFor(rate, value(1), value(2)), min(current, lowestSafePercent(rate, value(1), value(3)))))
 	})
 }
 
@@ -58,4 +64,13 @@ func percentFor(rate, live, scanned float64) int {
 	garbage := max(rate*max(scanned/scanRate, minSeconds), minGarbage)
 	percent := int(min(100*garbage/max(live, 1), maxPercent))
 	return max((percent+percentStep/2)/percentStep*percentStep, minPercent)
+}
+
+// lowestSafePercent returns the lowest GOGC that leaves room above the present heap for a collection.
+//
+// A lower one would start a collection whose goal the heap has already reached. Go then makes each goroutine that
+// allocates help until the collection ends, which stalls the whole node for a tenth of a second or more.
+func lowestSafePercent(rate, live, heap float64) int {
+	garbage := heap - live + max(rate, minGarbage/2)
+	return int(math.Ceil(min(100*garbage/max(live, 1), maxPercent)/percentStep)) * percentStep
 }
