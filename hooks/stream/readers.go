@@ -22,12 +22,20 @@ func (p place) after(text []byte) place {
 // showLocked adds a checked piece to the text for readers, unless the piece continues another text.
 func (s *Service) showLocked(st *stream, at place, piece []byte) {
 	added, fits := newPart(st.shown, at.Offset, piece)
-	continues := fits && (at.CRC == 0 || at.CRC == crc32.ChecksumIEEE(st.shown[:at.Offset]))
+	continues := fits && (at.CRC == 0 || at.CRC == st.crcBefore(at.Offset))
 	if continues && s.shownBytes.Fits(st.room.NS, len(added), maxBytes) {
-		st.shown = append(st.shown, added...)
+		st.shown, st.shownEnd = append(st.shown, added...), st.shownEnd.after(added)
 		s.shownBytes.Add(st.room.NS, len(added))
 		s.toDeliver.addLocked(st)
 	}
+}
+
+// crcBefore returns the CRC of the shown text before offset. Only a repeated piece begins before the end.
+func (st *stream) crcBefore(offset uint) uint32 {
+	if offset == st.shownEnd.Offset {
+		return st.shownEnd.CRC
+	}
+	return crc32.ChecksumIEEE(st.shown[:offset])
 }
 
 func (s *Service) deliverAll(streams map[*stream]bool) {
