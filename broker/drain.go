@@ -42,9 +42,12 @@ func (b *Broker) checkCapacity(conn *transport.Conn) *refusal {
 // checkShare refuses a CONNECT while its namespace has too many connections.
 func (b *Broker) checkShare(ns string) *refusal {
 	most := b.limits().ConnectionsPerNamespace
+	if most <= 0 {
+		return nil
+	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if most <= 0 || b.namespaces.Of(ns) < most {
+	if b.namespaces.Of(ns) < most {
 		return nil
 	}
 	return &refusal{
