@@ -152,6 +152,9 @@ func (r *restoreFlags) restoreMoment(cmd *cobra.Command, c *config.Config) error
 	ctx := cmd.Context()
 	restored, err := app.RestoreMoment(ctx, r.configOf(c), plan, dialOf(ctx), log.Logger, exitOnDiskFault)
 	log.Close()
+	if r.isCopy && len(restored.Undone) > 0 {
+		_, _ = fmt.Fprintln(cmd.ErrOrStderr(), "# This is a copy. Do not run the commands below against production.")
+	}
 	if !restored.KnownUntil.IsZero() { // also if only some files are missing
 		_, _ = fmt.Fprint(cmd.ErrOrStderr(), describeUndone(restored))
 	}

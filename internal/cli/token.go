@@ -115,7 +115,8 @@ func newServiceKeyCommand() *cobra.Command {
 			if err != nil {
 				return shell.Usagef("%w", err)
 			}
-			if _, err := fmt.Fprintf(cmd.ErrOrStderr(), "add this line to auth.service_keys_file, and send the nodes a SIGHUP:\n%s\n", line); err != nil {
+			const advice = "add this line to auth.service_keys_file on each node:"
+			if _, err := fmt.Fprintf(cmd.ErrOrStderr(), "%s\n%s\n", advice, line); err != nil {
 				return err
 			}
 			_, err = fmt.Fprintln(cmd.OutOrStdout(), key)

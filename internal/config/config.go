@@ -194,8 +194,8 @@ func (j *JWT) Configured() bool {
 	return j.HMACSecretFile != "" || j.PublicKeyFile != "" || j.JWKSURL != ""
 }
 
-// hasExternalIssuer reports whether the issuer may sign tokens for other services too. A secret without an issuer's name
-// is that of the app's own backend, whose tokens from the SDKs have no audience.
+// hasExternalIssuer reports whether the issuer may sign tokens for other services too. A secret without an issuer's
+// name is that of the app's own backend, whose tokens from the SDKs have no audience.
 func (j *JWT) hasExternalIssuer() bool {
 	return j.PublicKeyFile != "" || j.JWKSURL != "" || j.Issuer != ""
 }

@@ -167,6 +167,27 @@ func TestCopyOrdersNoCertificate(t *testing.T) {
 	})
 }
 
+func TestCopyWarnsOfThePrintedCommands(t *testing.T) {
+	sim.Always(t, func(t *testing.T) {
+		w, backupDir := newCommandWorld(t)
+		say(t, w.login(w.old, "ann"), "before the moment")
+		sim.Sleep(t, time.Second)
+		restore := []string{"restore", "--at", time.Now().UTC().Format(backup.TimeLayout), backupDir}
+		sim.Sleep(t, time.Second)
+		w.admin.Must(t, "DELETE /rooms/r", nil)
+		sim.Sleep(t, 2*time.Second)
+		w.old.Stop()
+
+		for _, args := range [][]string{restore, append(restore, "--copy")} {
+			w.config.Node.DataDir = t.TempDir()
+			output := w.mustRun(nil, args...)
+			if strings.Contains(output, "against production") != slices.Contains(args, "--copy") {
+				t.Errorf("%q prints %s", args, output)
+			}
+		}
+	})
+}
+
 func TestIgnoreLaterUndoesLaterRevocations(t *testing.T) {
 	sim.Always(t, func(t *testing.T) {
 		w, backupDir := newCommandWorld(t)
