@@ -88,7 +88,8 @@ func TestPackedMemberKeepsEveryField(t *testing.T) {
 	c := newCachedRoom(room("r"))
 	c.setLocked(&Room{Key: c.key, Head: Head{Seq: 1, First: 1}})
 	c.members = []cachedMember{want}
-	if c.pack(); c.members != nil {
+	c.pack()
+	if c.members != nil {
 		t.Fatal("the room is not packed")
 	}
 	if got, _ := c.known("ann"); !reflect.DeepEqual(got, want) {

@@ -56,8 +56,8 @@ func readThroughCaches(t *rapid.T, s *Store) (r cachedReads) {
 }
 
 // TestCachesFollowApply applies a random log to two stores, and reads both after each entry. One keeps what it has read,
-// and packs some rooms. The other forgets it before each read. Both must give the same rooms, users, push tokens, members,
-// marks and blocks.
+// and packs some rooms. The other forgets it before each read. Both must give the same rooms, users, push tokens,
+// members, marks and blocks.
 func TestCachesFollowApply(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		entries := drawLog(t)
