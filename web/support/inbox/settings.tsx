@@ -27,8 +27,7 @@ export function SettingsScreen() {
 
 // readUser returns the user that a field names. An admin may type the name as at the login, after the desk's namespace.
 function readUser(form: HTMLFormElement, field: string, namespace: string): string {
-  const typed = read(form, field)
-  return typed.startsWith(`${namespace}/`) ? typed.slice(namespace.length + 1) : typed
+  return read(form, field).replace(new RegExp(`^${namespace}/`), '')
 }
 
 function Operators() {

@@ -7,7 +7,7 @@ export const en = {
   screens: 'Screens',
   figures: 'Figures',
   settings: 'Settings',
-  offline: 'No connection. The inbox will update when you’re back online.',
+  offline: 'No connection. The inbox updates when you’re back online.',
 
   // login and account
   logIn: 'Log in',
@@ -121,7 +121,7 @@ export const en = {
   shortcut: 'Shortcut',
   cannedText: 'Text',
   badCanned: 'Enter a text, and a shortcut without spaces or slashes.',
-  cannedExists: 'Another answer has this shortcut. Choose a different one.',
+  cannedExists: 'Another answer has this shortcut. Choose another one.',
 
   // settings
   saved: 'Saved.',
@@ -142,11 +142,11 @@ export const en = {
   bot: 'Bot',
   mail: 'Mail',
   mailHint: 'Visitors get the answers that they have missed. Operators get a mail when a visitor has waited 3 minutes; if none has an address, the mailbox gets it.',
-  noMailServer: 'This server sends no mail until mail.server is set in its configuration.',
+  noMailServer: 'This server sends no mail until mail.server is set.',
   mailbox: 'Mailbox for replies',
   addressOf: (name: string) => `Address of ${name}`,
   ownTexts: 'Texts and languages',
-  ownTextsHint: 'Reword or translate what visitors read. They get the language of the page, and an empty field keeps its built-in text.',
+  ownTextsHint: 'Change or translate what visitors read. They get the language of the page. An empty field keeps its text.',
   languageCode: 'Language code',
   botHint: 'The user name of a bot that answers first. Leave it empty for no bot.',
   badBot: 'The bot can’t be an operator or a visitor. Give it a user of its own.',
