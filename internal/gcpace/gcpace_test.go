@@ -10,74 +10,57 @@ import (
 	"github.com/madang-chat/madang/internal/test/sim"
 )
 
-func TestPercent(t *testing.T) {
-	const mb = 1 << 20
-	for _, tt := range []struct {
-		name                string
-		rate, live, scanned float64
-		want                int
-	}{
-		{"before the first collection", mb, 0, 0, 100},
-		{"an idle node", 0, 100 * mb, 50 * mb, 30},
-		{"a messenger whose users reconnect", 250 * mb, 180 * mb, 100 * mb, 100},
-		{"a messenger", 18 * mb, 180 * mb, 100 * mb, 50},
-		{"a quieter one", 9 * mb, 180 * mb, 100 * mb, 30},
-		{"a small heap", 0, 20 * mb, 10 * mb, 100},
-		{"the same with a large block cache", 20 * mb, 900 * mb, 100 * mb, 30},
-		{"a room at full load", 100 * mb, 60 * mb, 5 * mb, 100},
-		{"a heap that takes long to scan", 50 * mb, 4000 * mb, 3000 * mb, 100},
-	} {
-		if got := percentFor(tt.rate, tt.live, tt.scanned); got != tt.want {
-			t.Errorf("%s: GOGC is %d, want %d", tt.name, got, tt.want)
-		}
-	}
-}
+const mb = 1 << 20
 
-func TestEnvironmentAndProgramDecideFirst(t *testing.T) {
-	defer debug.SetGCPercent(debug.SetGCPercent(100))
-	cache := make([]byte, 4*minGarbage)
-	defer runtime.KeepAlive(cache)
+func TestAllowedGarbage(t *testing.T) {
 	for _, tt := range []struct {
-		variable      string
-		program, want int
-	}{{"", 100, minPercent}, {"100", 100, 100}, {"", 250, 250}} {
-		t.Setenv("GOGC", tt.variable)
-		debug.SetGCPercent(tt.program)
-		debug.FreeOSMemory() // the live size is known after a collection
-		sim.Always(t, func(t *testing.T) {
-			ctx, stop := context.WithCancel(t.Context())
-			defer stop()
-			go Run(ctx)
-			sim.Sleep(t, time.Minute)
-			if got := percentNow(); got != tt.want {
-				t.Errorf("%+v: an idle process has %d", tt, got)
-			}
-		})
+		name                      string
+		rate, live, scanned, want float64 // MB
+	}{
+		{"before the first collection", 1, 0, 0, 32},
+		{"an idle node", 0, 200, 50, 60},
+		{"a messenger", 18, 180, 100, 90},
+		{"a quieter one", 9, 180, 100, 54},
+		{"one whose users reconnect", 250, 180, 100, 1250},
+		{"a small heap", 0, 20, 10, 32},
+		{"a large block cache", 20, 900, 100, 270},
+		{"a room at full load", 100, 60, 5, 200},
+		{"a heap that takes long to scan", 50, 4000, 3000, 7500},
+	} {
+		if got := allowedGarbage(tt.rate*mb, tt.live*mb, tt.scanned*mb) / mb; got != tt.want {
+			t.Errorf("%s: %v MB of garbage are allowed, want %v", tt.name, got, tt.want)
+		}
 	}
 }
 
 var dropped []byte // a global, so that the compiler keeps the allocation
 
-func TestGoalStaysAboveTheHeap(t *testing.T) {
-	t.Setenv("GOGC", "")
-	defer debug.SetGCPercent(debug.SetGCPercent(100))
-	cache := make([]byte, 4*minGarbage)
+func TestEarlyCollection(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(defaultPercent))
+	cache := make([]byte, 256*mb)
 	defer runtime.KeepAlive(cache)
-	debug.FreeOSMemory()
-	dropped = make([]byte, 2*minGarbage)
-	dropped = nil
-	sim.Always(t, func(t *testing.T) {
-		ctx, stop := context.WithCancel(t.Context())
-		defer stop()
-		go Run(ctx)
-		sim.Sleep(t, time.Minute)
-		if got := percentNow(); got != 70 {
-			t.Errorf("with garbage of half the live heap GOGC is %d, want 70", got)
-		}
-		runtime.GC()
-		sim.Sleep(t, 2*time.Second)
-		if got := percentNow(); got != minPercent {
-			t.Errorf("after a collection GOGC is %d, want %d", got, minPercent)
-		}
-	})
+	for _, tt := range []struct {
+		variable         string
+		program, garbage int
+		want             float64
+	}{{"", 100, 100 * mb, 1}, {"", 100, 40 * mb, 0}, {"100", 100, 100 * mb, 0}, {"", 250, 100 * mb, 0}} {
+		t.Setenv("GOGC", tt.variable)
+		debug.SetGCPercent(tt.program)
+		debug.FreeOSMemory() // the live size is known after a collection
+		dropped = make([]byte, tt.garbage)
+		dropped = nil
+		before := read("/gc/cycles/forced:gc-cycles")
+		sim.Always(t, func(t *testing.T) {
+			ctx, stop := context.WithCancel(t.Context())
+			defer stop()
+			go Run(ctx)
+			sim.Sleep(t, time.Minute)
+			if got := read("/gc/cycles/forced:gc-cycles") - before; got != tt.want {
+				t.Errorf("%+v: an idle process has collected %v times", tt, got)
+			}
+			if got := read("/gc/gogc:percent"); got != float64(tt.program) {
+				t.Errorf("%+v: GOGC is %v", tt, got)
+			}
+		})
+	}
 }

@@ -77,7 +77,7 @@ func TestSoakMessenger(t *testing.T) {
 	s := &messengerSoak{length: soakFor(t, "MADANG_SOAK_MESSENGER", "soak-messenger"), generator: samples{}}
 	s.binary = process.Build(t)
 	t.Setenv("GOMEMLIMIT", fmt.Sprint(nodeMemory, "MiB"))
-	t.Setenv("GOGC", "") // a node sets it by itself
+	t.Setenv("GOGC", "") // a node paces its collections by itself
 	s.nodes = process.StartCluster(t, s.binary, founders)
 	for range s.nodes {
 		s.all = append(s.all, samples{})
