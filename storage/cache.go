@@ -214,8 +214,11 @@ func (s *Store) CachedRoom(k RoomKey) *Room {
 
 // PeekRoom is Room for housekeeping. It neither adds the room to the cache nor keeps it there.
 func (s *Store) PeekRoom(k RoomKey) (room *Room, err error) {
-	if room = s.CachedRoom(k); room != nil {
-		return room, nil
+	if c := s.rooms.cached(k); c != nil {
+		room, err = c.peek()
+		if room != nil {
+			return room, err
+		}
 	}
 	err = s.snapshot(func(r pebble.Reader) error {
 		room, err = readRoom(r, k)

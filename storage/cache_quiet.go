@@ -107,11 +107,7 @@ func (c *cachedRoom) unpackLocked() {
 		return
 	}
 	r := wire.Reader{Rest: []byte(c.packed)}
-	room := &Room{Key: c.key}
-	err := decodeRecord(r.Sized(), &room.settings)
-	if err == nil {
-		room.Head, err = decodeHead(r.Sized())
-	}
+	room, err := unpackRoom(&r, c.key)
 	c.members = make([]cachedMember, r.Uvarint())
 	for i := 0; i < len(c.members) && err == nil; i++ {
 		err = c.members[i].read(&r, c)
@@ -121,6 +117,26 @@ func (c *cachedRoom) unpackLocked() {
 		c.loaded, c.members, room = false, nil, nil
 	}
 	c.setLocked(room)
+}
+
+func unpackRoom(r *wire.Reader, k RoomKey) (*Room, error) {
+	room := &Room{Key: k}
+	err := decodeRecord(r.Sized(), &room.settings)
+	if err == nil {
+		room.Head, err = decodeHead(r.Sized())
+	}
+	return room, err
+}
+
+// peek returns the room if it exists and the cache has it. A packed room stays packed.
+func (c *cachedRoom) peek() (*Room, error) {
+	c.mu.Lock()
+	room, packed := c.room.Load(), c.packed
+	c.mu.Unlock()
+	if packed == "" {
+		return room, nil
+	}
+	return unpackRoom(&wire.Reader{Rest: []byte(packed)}, c.key)
 }
 
 // flags returns the fields of a member that are packed as bits.

@@ -57,6 +57,10 @@ func TestQuietRoomsArePacked(t *testing.T) {
 		}
 	}
 
+	if r, err := l.s.PeekRoom(room("quiet")); err != nil || r.Head.N != 1 || !l.isPacked("quiet") {
+		t.Errorf("housekeeping sees %+v (%v), or has unpacked the room", r, err)
+	}
+
 	pinned.Unpin()
 	l.done(say("quiet", "ann", "again"))
 	if h := l.head("quiet"); l.isPacked("quiet") || h.N != 2 {

@@ -2,15 +2,17 @@ package storage
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
 	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
+	"time"
 
 	"github.com/cespare/xxhash/v2"
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
@@ -32,6 +34,13 @@ const (
 	comparedVersion = 1
 )
 
+// A comparison reads its part in slices, and rests between them. All nodes compare at the same moment, and without
+// rests they would all delay messages then. The rests take half a second together.
+const (
+	compareSlices = 64
+	compareRest   = 8 * time.Millisecond
+)
+
 // Comparison is the result of one Compare on this node. Nodes whose Sums differ for the same ID have different data.
 type Comparison struct {
 	ID       uint64 // index of the Compare in the log
@@ -45,9 +54,9 @@ type comparisons struct {
 	done    []Comparison // oldest first
 	next    []byte       // key at which the next comparison begins
 	running bool
+	stop    context.CancelFunc // of the newest comparison
 
 	wg    sync.WaitGroup
-	stop  atomic.Bool
 	ready chan struct{}
 }
 
@@ -102,16 +111,18 @@ func (m *meta) sumEntry(b []byte) {
 func (s *Store) startComparison(id uint64, c *command.Compare) {
 	x := &s.compared
 	x.mu.Lock()
-	busy := x.running
-	x.running = true
-	x.mu.Unlock()
-	if busy {
+	if x.running {
+		x.mu.Unlock()
 		x.add(Comparison{ID: id}, nil)
 		return
 	}
+	ctx, stop := context.WithCancel(context.Background())
+	x.running, x.stop = true, stop
+	x.mu.Unlock()
 	snapshot := s.db.NewSnapshot()
 	x.wg.Go(func() {
-		sum, next, err := checksum(snapshot, c.From, c.Bytes, &x.stop)
+		defer stop()
+		sum, next, err := checksum(ctx, snapshot, c.From, c.Bytes)
 		if closeErr := snapshot.Close(); err == nil {
 			err = closeErr
 		}
@@ -139,19 +150,23 @@ func (x *comparisons) add(c Comparison, next []byte) {
 
 // end stops a running comparison. It must be called before Pebble is closed.
 func (x *comparisons) end() {
-	x.stop.Store(true)
+	x.mu.Lock()
+	if x.running {
+		x.stop()
+	}
+	x.mu.Unlock()
 	x.wg.Wait()
-	x.stop.Store(false)
 }
 
 var errStopped = fmt.Errorf("%w meanwhile", ErrClosed)
 
 // checksum reads the meta record, and then the store from a key on until it has read limit bytes or reaches the end.
 // next is the key at which the next comparison continues; it is empty, but not nil, at the end.
-func checksum(r pebble.Reader, from []byte, limit int64, stop *atomic.Bool) (sum uint64, next []byte, err error) {
+func checksum(ctx context.Context, r pebble.Reader, from []byte, limit int64) (sum uint64, next []byte, err error) {
 	h := xxhash.New()
 	var size [2 * binary.MaxVarintLen64]byte
-	read := int64(0)
+	var read, restedAt int64
+	slice := max(limit, comparePart) / compareSlices
 	add := func(k, v []byte) {
 		n := binary.PutUvarint(size[:], uint64(len(k)))
 		n += binary.PutUvarint(size[n:], uint64(len(v)))
@@ -178,12 +193,15 @@ func checksum(r pebble.Reader, from []byte, limit int64, stop *atomic.Bool) (sum
 			continue
 		}
 		err := kv.ScanRange(r, from, to, func(k, v []byte) (bool, error) {
-			if stop.Load() {
-				return false, errStopped
-			}
 			if read >= limit {
 				next = bytes.Clone(k)
 				return false, nil
+			}
+			if read-restedAt >= slice {
+				restedAt = read
+				if !clock.Sleep(ctx, compareRest) {
+					return false, errStopped
+				}
 			}
 			add(k, v)
 			return true, nil

@@ -1,7 +1,10 @@
 package storage
 
 import (
+	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -148,4 +151,31 @@ func TestCloseEndsAComparison(t *testing.T) {
 	if c := s.Comparisons(); len(c) != 1 {
 		t.Fatalf("%+v", c)
 	}
+}
+
+func TestComparisonRestsAndStopsAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const slices = 10
+		s := openOn(t, vfs.NewMem())
+		l := newLog(t, s)
+		l.raise(2)
+		for range slices {
+			l.done(say("r", "ann", strings.Repeat("x", comparePart/compareSlices)))
+		}
+		began := time.Now()
+		l.compareAll(comparePart)
+		if got, want := time.Since(began), slices*compareRest; got != want {
+			t.Errorf("the comparison has rested for %v, want %v", got, want)
+		}
+
+		l.done(&command.Compare{Bytes: comparePart})
+		synctest.Wait()
+		began = time.Now()
+		if err := s.Close(); err != nil || time.Since(began) > 0 {
+			t.Errorf("Close took %v: %v", time.Since(began), err)
+		}
+		if all := s.Comparisons(); len(all) != 2 || all[1].Complete {
+			t.Errorf("the stopped comparison must be incomplete: %+v", all)
+		}
+	})
 }

@@ -20,7 +20,7 @@ func (s *Store) Count(ctx context.Context) (c Counts, err error) {
 		if err != nil {
 			return
 		}
-		err = s.pages([]byte{prefix}, func(_ pebble.Reader, k, v []byte) (func() bool, error) {
+		err = s.pagesWithRests(prefix, func(_ pebble.Reader, k, v []byte) (func() bool, error) {
 			c.Scanned++
 			is, err := counts(k, v)
 			if err != nil {

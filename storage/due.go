@@ -81,7 +81,7 @@ func (s *Store) RoomsExpiring(ctx context.Context, before int64, f func(k RoomKe
 func (s *Store) scanDue(
 	ctx context.Context, prefix byte, before int64, f func(RoomKey, int64) bool, timeOf func(k, v []byte) (int64, error),
 ) error {
-	return s.pages([]byte{prefix}, func(_ pebble.Reader, k, v []byte) (func() bool, error) {
+	return s.pagesWithRests(prefix, func(_ pebble.Reader, k, v []byte) (func() bool, error) {
 		at, err := timeOf(k, v)
 		if err != nil {
 			return nil, fmt.Errorf("record %q: %w", k, err)

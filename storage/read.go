@@ -2,15 +2,18 @@ package storage
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"slices"
 	"sort"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage/kv"
 )
 
@@ -254,15 +257,27 @@ const roomsLook = 1000
 // pageSize is the number of records per read when all records of a kind are read.
 const pageSize = 256
 
+// recordReader reads one record for pages.
+type recordReader func(r pebble.Reader, k, v []byte) (func() bool, error)
+
 // pages reads all records that begin with prefix, page by page. read may return a function for a record; these
 // functions are called until one returns false. No lock is held during the calls, so they may be slow and use the
 // store.
-func (s *Store) pages(prefix []byte, read func(r pebble.Reader, k, v []byte) (func() bool, error)) error {
-	return s.pagesIn(keyRange{prefix, kv.End(prefix)}, read)
+func (s *Store) pages(prefix []byte, read recordReader) error {
+	return s.pagesIn(keyRange{prefix, kv.End(prefix)}, 0, read)
 }
 
-// pagesIn is pages for a range of keys.
-func (s *Store) pagesIn(keys keyRange, read func(r pebble.Reader, k, v []byte) (func() bool, error)) error {
+// pageRest is the pause of housekeeping after each page. Go lets a busy goroutine keep its processor for 10 to 20 ms,
+// so on two cores, two scans without rests would delay a message by that time at each of its steps.
+const pageRest = time.Millisecond
+
+// pagesWithRests is pages for housekeeping that reads all records of a kind.
+func (s *Store) pagesWithRests(kind byte, read recordReader) error {
+	return s.pagesIn(keyRange{[]byte{kind}, kv.End([]byte{kind})}, pageRest, read)
+}
+
+// pagesIn is pages for a range of keys, with a rest between the pages.
+func (s *Store) pagesIn(keys keyRange, rest time.Duration, read recordReader) error {
 	for start := keys.from; ; {
 		var calls []func() bool
 		n := 0
@@ -291,6 +306,9 @@ func (s *Store) pagesIn(keys keyRange, read func(r pebble.Reader, k, v []byte) (
 		}
 		if n < pageSize {
 			return nil
+		}
+		if rest > 0 {
+			clock.Sleep(context.Background(), rest)
 		}
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -228,4 +230,26 @@ func TestDigest(t *testing.T) {
 	if a, b := build(""), build("!"); a.SHA256 == b.SHA256 {
 		t.Errorf("other entries give the same sum %s", a.SHA256)
 	}
+}
+
+func TestHousekeepingRestsBetweenPages(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const rooms = 3*pageSize + 1
+		l := newTestLog(t)
+		for i := range rooms {
+			l.done(say(fmt.Sprint("r", i), "ann", "hi"))
+		}
+		began, due := time.Now(), 0
+		counts, countErr := l.s.Count(t.Context())
+		dueErr := l.s.RoomsDue(t.Context(), func(*Head) int64 { return 0 }, 1, func(RoomKey, int64) bool {
+			due++
+			return true
+		})
+		if countErr != nil || dueErr != nil || counts.Rooms != rooms || due != rooms {
+			t.Fatalf("%d rooms counted (%v) and %d due (%v), want %d", counts.Rooms, countErr, due, dueErr, rooms)
+		}
+		if got, want := time.Since(began), 2*3*pageRest; got != want {
+			t.Errorf("two scans have rested for %v, want %v", got, want)
+		}
+	})
 }

@@ -59,7 +59,7 @@ func (s *Store) HasSession(id SessionID) (bool, error) {
 
 // Sessions calls f for each stored session, without its lags, until f returns false. f may use the store.
 func (s *Store) Sessions(f func(*Session) (more bool)) error {
-	return s.pages([]byte{prefixSession}, func(r pebble.Reader, k, v []byte) (func() bool, error) {
+	return s.pagesWithRests(prefixSession, func(r pebble.Reader, k, v []byte) (func() bool, error) {
 		n := splitKey(k, 2)
 		if n == nil {
 			return nil, fmt.Errorf("%w: session key %q", ErrEntry, k)

@@ -58,7 +58,7 @@ func (s *Store) RecordsNaming(ctx context.Context, u UserKey, f func(keys [][]by
 			}, nil
 		}
 		if err := s.rangesNaming(ctx, r, u, func(keys keyRange) error {
-			err := s.pagesIn(keys, read)
+			err := s.pagesIn(keys, 0, read)
 			return cmp.Or(err, failed)
 		}); err != nil {
 			return err

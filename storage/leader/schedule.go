@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -18,6 +19,10 @@ const (
 	horizon      = 24 * time.Hour
 	visitsAtOnce = 8 // their commands share a raft entry, and messages wait until it is applied
 	scanPage     = 1024
+
+	// Most visits only read. Without rests, thousands of them would keep all processors from the messages.
+	visitsPerRest = 32
+	visitRest     = time.Millisecond
 )
 
 // schedule knows when rooms or sessions need the leader, up to a horizon. One scan of the store fills it, and the changes of
@@ -110,6 +115,7 @@ func (s *schedule[K]) visitAll(ctx context.Context, keys []K, now int64) error {
 	var taken atomic.Int64
 	for range min(visitsAtOnce, len(keys)) {
 		visits.Go(func() error {
+			visited := 0
 			for i := taken.Add(1); i <= int64(len(keys)) && ctx.Err() == nil; i = taken.Add(1) {
 				next, err := s.visit(ctx, keys[i-1], now)
 				if err != nil {
@@ -117,6 +123,10 @@ func (s *schedule[K]) visitAll(ctx context.Context, keys []K, now int64) error {
 				}
 				if next != storage.Never {
 					s.add(keys[i-1], next)
+				}
+				visited++
+				if visited%visitsPerRest == 0 {
+					clock.Sleep(ctx, visitRest)
 				}
 			}
 			return ctx.Err()

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/madang-chat/madang/storage"
 )
@@ -77,4 +79,18 @@ func TestScheduleScansAgainAfterACancelledScan(t *testing.T) {
 	if err := s.run(t.Context(), 1000); err != nil || !visited {
 		t.Errorf("the next run: %v; it has visited the item: %t", err, visited)
 	}
+}
+
+func TestManyVisitsRest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const items = 100 * visitsAtOnce * visitsPerRest
+		s := &schedule[int]{visit: func(context.Context, int, int64) (int64, error) { return storage.Never, nil }}
+		began := time.Now()
+		if err := s.visitAll(t.Context(), make([]int, items), 0); err != nil {
+			t.Fatal(err)
+		}
+		if got := time.Since(began); got < 99*visitRest || got > 100*visitRest {
+			t.Errorf("%d visits have rested for %v, want 99 or 100 times %v", items, got, visitRest)
+		}
+	})
 }
