@@ -21,7 +21,7 @@ import (
 const (
 	defaultPercent = 100 // GOGC
 
-	scanRate   = 20 << 20 // bytes a second that collections should scan at most; about a twentieth of a core
+	scanRate   = 25 << 20 // bytes a second that collections should scan at most; about a twentieth of a core
 	minSeconds = 2        // between two collections
 	minGarbage = 32 << 20 // bytes
 	minShare   = 0.3      // of the live heap
@@ -33,10 +33,11 @@ func Run(ctx context.Context) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
-	before, rate := 0.0, 0.0
+	before := 0.0
 	clock.Every(ctx, time.Second, func(context.Context) {
 		allocated, live := read("/gc/heap/allocs:bytes"), read("/gc/heap/live:bytes")
-		rate, before = max(allocated-before, rate/2), allocated
+		rate := allocated - before
+		before = allocated
 		garbage := read("/memory/classes/heap/objects:bytes") - live
 		allowed := allowedGarbage(rate, live, read("/gc/scan/total:bytes"))
 		isNearest := garbage+rate/2 >= allowed // the next second would miss it by more

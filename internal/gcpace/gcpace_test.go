@@ -19,13 +19,13 @@ func TestAllowedGarbage(t *testing.T) {
 	}{
 		{"before the first collection", 1, 0, 0, 32},
 		{"an idle node", 0, 200, 50, 60},
-		{"a messenger", 18, 180, 100, 90},
+		{"a messenger", 18, 180, 100, 72},
 		{"a quieter one", 9, 180, 100, 54},
-		{"one whose users reconnect", 250, 180, 100, 1250},
+		{"one whose users reconnect", 250, 180, 100, 1000},
 		{"a small heap", 0, 20, 10, 32},
 		{"a large block cache", 20, 900, 100, 270},
 		{"a room at full load", 100, 60, 5, 200},
-		{"a heap that takes long to scan", 50, 4000, 3000, 7500},
+		{"a heap that takes long to scan", 50, 4000, 3000, 6000},
 	} {
 		if got := allowedGarbage(tt.rate*mb, tt.live*mb, tt.scanned*mb) / mb; got != tt.want {
 			t.Errorf("%s: %v MB of garbage are allowed, want %v", tt.name, got, tt.want)
