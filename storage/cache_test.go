@@ -13,7 +13,7 @@ import (
 
 // cachedReads is what the caches of a store answer about the users and rooms of drawLog.
 type cachedReads struct {
-	Rooms   []string // as text, since the disk does not tell an empty list from none
+	Rooms   []string // as text, since an empty list is read back as nil
 	Users   []*User
 	Pushes  [][]PushOf
 	Members []command.Member

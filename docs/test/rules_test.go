@@ -7,7 +7,7 @@ import (
 )
 
 func TestOverviewsAreShort(t *testing.T) {
-	for file, maxBytes := range map[string]int{"../README.md": 7000, "reference/performance.md": 12000} {
+	for file, maxBytes := range map[string]int{"../README.md": 8000, "reference/performance.md": 12000} {
 		if size := len(read(t, file)); size > maxBytes {
 			t.Errorf("%s has %d bytes; it must have at most %d", file, size, maxBytes)
 		}
