@@ -7,6 +7,7 @@ import (
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/lru"
 )
 
 const (
@@ -31,7 +32,7 @@ const (
 // The key is the pair, not only the user, since otherwise anybody could lock out any user. An IPv6 address counts as
 // its /64, which is what one customer usually gets.
 type backOff struct {
-	failures *lru[backOffKey, failureRun]
+	failures *lru.Map[backOffKey, failureRun]
 	wrong    *proven // passwords that have counted as failures
 }
 
@@ -47,7 +48,7 @@ type failureRun struct {
 }
 
 func newBackOff() *backOff {
-	return &backOff{failures: newLRU[backOffKey, failureRun](backOffMemory), wrong: newProven(forgetAfter)}
+	return &backOff{failures: lru.New[backOffKey, failureRun](backOffMemory), wrong: newProven(forgetAfter)}
 }
 
 func newBackOffKey(login string, addr netip.Addr) backOffKey {
@@ -59,7 +60,7 @@ func (b *backOff) pause(key backOffKey) time.Duration {
 	if b == nil {
 		return 0
 	}
-	run, ok := b.failures.get(key)
+	run, ok := b.failures.Get(key)
 	if !ok {
 		return 0
 	}
@@ -72,7 +73,7 @@ func (b *backOff) failed(key backOffKey) (pause time.Duration, first bool) {
 		return 0, false
 	}
 	now := clock.Now()
-	b.failures.update(key, func(run failureRun, _ bool) failureRun {
+	b.failures.Update(key, func(run failureRun, _ bool) failureRun {
 		if now.Sub(run.last) >= forgetAfter {
 			run = failureRun{}
 		}
@@ -103,6 +104,6 @@ func (b *backOff) addWrong(key backOffKey, password []byte, h *passwordHash) boo
 // succeeded removes the failures of key.
 func (b *backOff) succeeded(key backOffKey) {
 	if b != nil {
-		b.failures.delete(key)
+		b.failures.Delete(key)
 	}
 }

@@ -270,7 +270,7 @@ func TestReload(t *testing.T) {
 	if err := c.Reload(); err != nil {
 		t.Fatal(err)
 	}
-	if c.proven.seen.len() != 0 {
+	if c.proven.seen.Len() != 0 {
 		t.Error("passwords are remembered across a reload")
 	}
 	_, err = c.Authenticate(ctx, login("alice", "one"))

@@ -210,7 +210,7 @@ func TestProven(t *testing.T) {
 		wantRefusal(t, ask("wrong"), CodeRateLimited, "too many logins")
 		time.Sleep(c.cfg.CacheTTL)
 		wantRefusal(t, ask("right"), CodeRateLimited, "too many logins")
-		if n := c.proven.seen.len(); n != 0 {
+		if n := c.proven.seen.Len(); n != 0 {
 			t.Errorf("%d entries are left", n)
 		}
 	})
@@ -229,31 +229,8 @@ func TestProvenServesTheQueue(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if n := c.proven.seen.len(); n != 1 {
+	if n := c.proven.seen.Len(); n != 1 {
 		t.Errorf("%d entries", n)
-	}
-}
-
-func TestLRUIsBounded(t *testing.T) {
-	c := newLRU[int, int](3)
-	set := func(k int) { c.update(k, func(int, bool) int { return k }) }
-	for _, k := range []int{1, 2, 3} {
-		set(k)
-	}
-	c.get(1)
-	set(4) // removes 2
-	if _, ok := c.get(2); ok || c.len() != 3 {
-		t.Errorf("2 is still there, or %d entries", c.len())
-	}
-	for _, k := range []int{1, 3, 4} {
-		if v, ok := c.get(k); !ok || v != k {
-			t.Errorf("%d is %d, %v", k, v, ok)
-		}
-	}
-	c.delete(1)
-	c.delete(1)
-	if c.clear(); c.len() != 0 {
-		t.Error("not cleared")
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/lru"
 )
 
 // provenMemory limits the number of cached passwords. Each takes about 200 bytes.
@@ -25,7 +26,7 @@ const provenMemory = 65_536
 type proven struct {
 	ttl  time.Duration
 	key  [32]byte
-	seen *lru[provenKey, time.Time] // value: end of the entry
+	seen *lru.Map[provenKey, time.Time] // value: end of the entry
 }
 
 type provenKey [sha256.Size]byte
@@ -35,7 +36,7 @@ func newProven(ttl time.Duration) *proven {
 	if ttl <= 0 {
 		return nil
 	}
-	p := &proven{ttl: ttl, seen: newLRU[provenKey, time.Time](provenMemory)}
+	p := &proven{ttl: ttl, seen: lru.New[provenKey, time.Time](provenMemory)}
 	rand.Read(p.key[:]) // never fails
 	return p
 }
@@ -57,9 +58,9 @@ func (p *proven) has(login string, password []byte, h *passwordHash) bool {
 		return false
 	}
 	key := p.keyOf(login, password, h)
-	end, ok := p.seen.get(key)
+	end, ok := p.seen.Get(key)
 	if ok && !clock.Now().Before(end) {
-		p.seen.delete(key)
+		p.seen.Delete(key)
 		return false
 	}
 	return ok
@@ -71,7 +72,7 @@ func (p *proven) add(login string, password []byte, h *passwordHash) (isNew bool
 		return true
 	}
 	now := clock.Now()
-	p.seen.update(p.keyOf(login, password, h), func(end time.Time, _ bool) time.Time {
+	p.seen.Update(p.keyOf(login, password, h), func(end time.Time, _ bool) time.Time {
 		if isNew = !now.Before(end); isNew {
 			return now.Add(p.ttl)
 		}
@@ -82,6 +83,6 @@ func (p *proven) add(login string, password []byte, h *passwordHash) (isNew bool
 
 func (p *proven) clear() {
 	if p != nil {
-		p.seen.clear()
+		p.seen.Clear()
 	}
 }

@@ -58,7 +58,7 @@ func list(t *testing.T) []*pkg {
 }
 
 // leaves lists the small helpers that every package may import. A leaf imports no other package of this module.
-var leaves = []string{"internal/backoff", "internal/disk", "internal/leading", "internal/wakeup"}
+var leaves = []string{"internal/backoff", "internal/disk", "internal/leading", "internal/lru", "internal/wakeup"}
 
 // own lists the packages of this module that the packages of a tree may import besides their own tree and the leaves.
 // The test fails for a package without a row, so that each new package needs a decision.
