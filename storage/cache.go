@@ -204,21 +204,18 @@ func (s *Store) Room(k RoomKey) (*Room, error) {
 	return r, nil
 }
 
-// CachedRoom returns a room if memory has it ready, or else nil.
+// CachedRoom returns a room if memory has it, or else nil. A packed room stays packed.
 func (s *Store) CachedRoom(k RoomKey) *Room {
 	if c := s.rooms.cached(k); c != nil {
-		return c.room.Load()
+		return c.peek()
 	}
 	return nil
 }
 
 // PeekRoom is Room for housekeeping. It neither adds the room to the cache nor keeps it there.
 func (s *Store) PeekRoom(k RoomKey) (room *Room, err error) {
-	if c := s.rooms.cached(k); c != nil {
-		room, err = c.peek()
-		if room != nil {
-			return room, err
-		}
+	if cached := s.CachedRoom(k); cached != nil {
+		return cached, nil
 	}
 	err = s.snapshot(func(r pebble.Reader) error {
 		room, err = readRoom(r, k)

@@ -129,14 +129,21 @@ func unpackRoom(r *wire.Reader, k RoomKey) (*Room, error) {
 }
 
 // peek returns the room if it exists and the cache has it. A packed room stays packed.
-func (c *cachedRoom) peek() (*Room, error) {
+func (c *cachedRoom) peek() *Room {
+	if room := c.room.Load(); room != nil {
+		return room
+	}
 	c.mu.Lock()
 	room, packed := c.room.Load(), c.packed
 	c.mu.Unlock()
 	if packed == "" {
-		return room, nil
+		return room
 	}
-	return unpackRoom(&wire.Reader{Rest: []byte(packed)}, c.key)
+	room, err := unpackRoom(&wire.Reader{Rest: []byte(packed)}, c.key)
+	if err != nil { // Pebble has the same records, so a read of them reports the error
+		return nil
+	}
+	return room
 }
 
 // flags returns the fields of a member that are packed as bits.

@@ -60,6 +60,9 @@ func TestQuietRoomsArePacked(t *testing.T) {
 	if r, err := l.s.PeekRoom(room("quiet")); err != nil || r.Head.N != 1 || !l.isPacked("quiet") {
 		t.Errorf("housekeeping sees %+v (%v), or has unpacked the room", r, err)
 	}
+	if r := l.s.CachedRoom(room("quiet")); r == nil || r.Head.N != 1 || !l.isPacked("quiet") {
+		t.Errorf("delivery sees %+v, or has unpacked the room", r)
+	}
 
 	pinned.Unpin()
 	l.done(say("quiet", "ann", "again"))
