@@ -24,7 +24,8 @@ func (s *Service) showLocked(st *stream, at place, piece []byte) {
 	added, fits := newPart(st.shown, at.Offset, piece)
 	continues := fits && (at.CRC == 0 || at.CRC == st.crcBefore(at.Offset))
 	if continues && s.shownBytes.Fits(st.room.NS, len(added), maxBytes) {
-		st.shown, st.shownEnd = append(st.shown, added...), st.shownEnd.after(added)
+		st.shown = append(st.shown, added...)
+		st.shownCRC = crc32.Update(st.shownCRC, crc32.IEEETable, added)
 		s.shownBytes.Add(st.room.NS, len(added))
 		s.toDeliver.addLocked(st)
 	}
@@ -32,8 +33,8 @@ func (s *Service) showLocked(st *stream, at place, piece []byte) {
 
 // crcBefore returns the CRC of the shown text before offset. Only a repeated piece begins before the end.
 func (st *stream) crcBefore(offset uint) uint32 {
-	if offset == st.shownEnd.Offset {
-		return st.shownEnd.CRC
+	if offset == uint(len(st.shown)) {
+		return st.shownCRC
 	}
 	return crc32.ChecksumIEEE(st.shown[:offset])
 }

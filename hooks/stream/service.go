@@ -65,7 +65,7 @@ type stream struct {
 	ended chan struct{} // closed when the node forgets the stream
 
 	shown     []byte // for readers; it only grows
-	shownEnd  place  // after shown
+	shownCRC  uint32 // of shown
 	delivered int    // bytes of shown
 	activeAt  time.Time
 	askedAt   time.Time // when this node last asked the others for missing text
