@@ -40,8 +40,9 @@ func Run(ctx context.Context) {
 		before = allocated
 		garbage := read("/memory/classes/heap/objects:bytes") - live
 		allowed := allowedGarbage(rate, live, read("/gc/scan/total:bytes"))
-		isNearest := garbage+rate/2 >= allowed // the next second would miss it by more
-		if isNearest && read("/gc/gogc:percent") == defaultPercent {
+		// The next decision is a second away, so the time of a collection is rounded to the nearest second.
+		garbageInHalfASecond := garbage + rate/2
+		if garbageInHalfASecond >= allowed && read("/gc/gogc:percent") == defaultPercent {
 			runtime.GC()
 		}
 	})
