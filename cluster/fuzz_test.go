@@ -155,6 +155,7 @@ func FuzzRaftPort(f *testing.F) {
 	f.Cleanup(func() { _ = port.Close() })
 	tr := newRaftTransport(port, "us:1", time.Second, log)
 	tr.open()
+	tr.answerHeartbeats(func() uint64 { return 1 })
 	f.Cleanup(func() { _ = tr.Close() })
 	in := tr.inboundOf("a")
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -11,8 +11,9 @@ import (
 
 // inbound has the calls of one other node.
 type inbound struct {
-	streams chan net.Conn
-	trans   *raft.NetworkTransport
+	streams    chan net.Conn
+	trans      *raft.NetworkTransport
+	heartbeats chan raft.RPC // 1-buffered: has its response already, and waits for raft
 }
 
 // serve passes a connection of a node to raft and waits until it ends.
@@ -41,47 +42,58 @@ func (t *raftTransport) inboundOf(peer string) *inbound {
 	}
 	in := t.in[peer]
 	if in == nil {
-		in = &inbound{streams: make(chan net.Conn)}
+		in = &inbound{streams: make(chan net.Conn), heartbeats: make(chan raft.RPC, 1)}
 		in.trans = t.network(&acceptor{t: t, streams: in.streams, done: t.done}, raftIOTime)
-		in.trans.SetHeartbeatHandler(func(rpc raft.RPC) { t.handleHeartbeat(peer, rpc) })
+		in.trans.SetHeartbeatHandler(func(rpc raft.RPC) { t.handleHeartbeat(peer, in, rpc) })
 		t.in[peer] = in
-		t.running.Go(func() { t.relay(peer, in.trans) })
+		t.running.Go(func() { t.relay(peer, in) })
 	}
 	return in
 }
 
 // relay passes on the calls of a node if they name that node as their sender.
-func (t *raftTransport) relay(peer string, from *raft.NetworkTransport) {
+func (t *raftTransport) relay(peer string, in *inbound) {
 	for {
+		var rpc raft.RPC
 		select {
-		case rpc := <-from.Consumer():
+		case rpc = <-in.heartbeats:
+		case rpc = <-in.trans.Consumer():
 			if !t.acceptsCall(peer, rpc) {
 				continue
 			}
 			if call, ok := rpc.Command.(*raft.AppendEntriesRequest); ok && call.LeaderCommitIndex > 0 && t.appends.Add(1) == 2 {
 				t.committed.Store(call.LeaderCommitIndex)
 			}
-			select {
-			case t.rpcs <- rpc:
-			case <-t.done:
-				return
-			}
+		case <-t.done:
+			return
+		}
+		select {
+		case t.rpcs <- rpc:
 		case <-t.done:
 			return
 		}
 	}
 }
 
-func (t *raftTransport) handleHeartbeat(peer string, rpc raft.RPC) {
-	t.mu.Lock()
-	f := t.heartbeat
-	t.mu.Unlock()
-	switch {
-	case !t.acceptsCall(peer, rpc):
-	case f != nil:
-		f(rpc)
-	default:
+// answerHeartbeats makes the transport respond to heartbeats, once raft has started. term returns raft's current term.
+func (t *raftTransport) answerHeartbeats(term func() uint64) { t.term.Store(&term) }
+
+// handleHeartbeat responds to a heartbeat at once, and then queues it for raft's main loop. So a slow disk delays no
+// response. Success means only that this node knows no newer term.
+func (t *raftTransport) handleHeartbeat(peer string, in *inbound, rpc raft.RPC) {
+	if !t.acceptsCall(peer, rpc) {
+		return
+	}
+	currentTerm := t.term.Load()
+	if currentTerm == nil {
 		rpc.Respond(nil, raft.ErrTransportShutdown)
+		return
+	}
+	call, term := rpc.Command.(*raft.AppendEntriesRequest), (*currentTerm)()
+	rpc.Respond(&raft.AppendEntriesResponse{Term: term, Success: call.Term >= term}, nil)
+	select {
+	case in.heartbeats <- raft.RPC{Command: call, RespChan: make(chan raft.RPCResponse, 1)}:
+	default: // an earlier heartbeat still waits
 	}
 }
 
@@ -114,9 +126,7 @@ func (t *raftTransport) acceptsCall(peer string, rpc raft.RPC) bool {
 // Consumer implements raft.Transport.
 func (t *raftTransport) Consumer() <-chan raft.RPC { return t.rpcs }
 
-// SetHeartbeatHandler implements raft.Transport.
-func (t *raftTransport) SetHeartbeatHandler(f func(raft.RPC)) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.heartbeat = f
-}
+// SetHeartbeatHandler implements raft.Transport, and drops the handler. Raft's handler changes the term outside the
+// main loop. A replaced leader can then append an entry with its successor's term, and keep it in place of the
+// successor's entry (https://github.com/hashicorp/raft/issues/695).
+func (*raftTransport) SetHeartbeatHandler(func(raft.RPC)) {}

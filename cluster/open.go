@@ -239,6 +239,7 @@ func open(cfg Config, sm StateMachine) (_ *Node, err error) {
 	if over != nil {
 		replicates := n.replicatesTo
 		over.leads.Store(&replicates)
+		over.answerHeartbeats(r.CurrentTerm)
 	}
 	return n, nil
 }

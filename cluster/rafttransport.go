@@ -48,6 +48,8 @@ type raftTransport struct {
 	// made the first one before this node's start. Raft itself only reports how much of the index this node has.
 	committed atomic.Uint64
 	appends   atomic.Uint64 // received appends with a commit index
+	// term returns raft's current term; nil until raft has started.
+	term atomic.Pointer[func() uint64]
 	// leads is called by replicates; nil until raft has started.
 	leads atomic.Pointer[func(term uint64, id raft.ServerID, at raft.ServerAddress) bool]
 
@@ -62,11 +64,10 @@ type raftTransport struct {
 
 	suspended atomic.Bool // the disk hangs: no calls are made, and those of other nodes are refused
 
-	mu        sync.Mutex
-	in        map[string]*inbound
-	out       map[*watched]struct{} // outgoing connections
-	heartbeat func(raft.RPC)
-	closed    bool
+	mu     sync.Mutex
+	in     map[string]*inbound
+	out    map[*watched]struct{} // outgoing connections
+	closed bool
 }
 
 // newRaftTransport registers the raft protocol on a port. urgentTime bounds heartbeats and the request to take over

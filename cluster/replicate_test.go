@@ -79,7 +79,7 @@ func TestAppendWaitsForItsFollower(t *testing.T) {
 			t.Fatalf("the append did not wait: %v", <-done)
 		}
 		follower := wired(t, "b", at)
-		follower.SetHeartbeatHandler(func(rpc raft.RPC) { rpc.Respond(&raft.AppendEntriesResponse{Success: true}, nil) })
+		follower.answerHeartbeats(func() uint64 { return 1 })
 		go follower.answer()
 		if err := beat(); err != nil {
 			t.Fatalf("heartbeat: %v", err)
