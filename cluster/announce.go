@@ -15,8 +15,8 @@ import (
 // it discards. Under load the next append often follows within paceLongest. Then only followers with commands in the
 // entry get an announcement, since their clients wait for answers.
 //
-// A follower commits all of its entries up to LeaderCommitIndex, but compares only the entry PrevLogEntry. Both must
-// therefore name the same entry. With a lower PrevLogEntry it would commit entries of a replaced leader.
+// A follower of 0.4.0 commits all of its entries up to LeaderCommitIndex, but compares only the entry PrevLogEntry.
+// Both must therefore name the same entry. With a lower PrevLogEntry it would commit entries of a replaced leader.
 //
 // A distant follower gets its announcements in the pipeline, behind the appends. They wait neither for the answer to an
 // append nor for that to the last announcement. If the follower has refused the append, it refuses them too.

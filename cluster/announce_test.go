@@ -93,6 +93,16 @@ func TestAnnouncementSparesStaleTail(t *testing.T) {
 	})
 }
 
+// A follower of 0.4.0 would commit its stale entries behind the compared one.
+func TestAnnouncementCommitsOnlyTheComparedEntry(t *testing.T) {
+	a := new(announcer)
+	a.confirm(appendAfter(position{1, 2}, 2, 0))
+	a.commit(position{2, 4})
+	if args := a.next(); lastOf(args) != (position{1, 2}) || args.LeaderCommitIndex != 2 {
+		t.Errorf("it sends %+v, want entry 2 of term 1 as the compared and committed one", args)
+	}
+}
+
 func TestAnnouncerStaysSilent(t *testing.T) {
 	for name, before := range map[string]func(*announcer){
 		"a newer leader has committed": func(a *announcer) { a.commit(position{3, 9}) },

@@ -61,8 +61,9 @@ func (t *raftTransport) relay(peer string, in *inbound) {
 			if !t.acceptsCall(peer, rpc) {
 				continue
 			}
-			if call, ok := rpc.Command.(*raft.AppendEntriesRequest); ok && call.LeaderCommitIndex > 0 && t.appends.Add(1) == 2 {
-				t.committed.Store(call.LeaderCommitIndex)
+			if call, ok := rpc.Command.(*raft.AppendEntriesRequest); ok {
+				t.recordCommit(call)
+				limitCommit(call)
 			}
 		case <-t.done:
 			return
@@ -73,6 +74,19 @@ func (t *raftTransport) relay(peer string, in *inbound) {
 			return
 		}
 	}
+}
+
+// recordCommit sets t.committed at the second append with a commit index.
+func (t *raftTransport) recordCommit(call *raft.AppendEntriesRequest) {
+	if call.LeaderCommitIndex > 0 && t.appends.Add(1) == 2 {
+		t.committed.Store(call.LeaderCommitIndex)
+	}
+}
+
+// limitCommit lowers the commit index of an append to the append's last entry. Raft would also commit later entries of
+// this node, which it has not compared with the leader's. Those may come from a replaced leader.
+func limitCommit(call *raft.AppendEntriesRequest) {
+	call.LeaderCommitIndex = min(call.LeaderCommitIndex, lastOf(call).index)
 }
 
 // answerHeartbeats makes the transport respond to heartbeats, once raft has started. term returns raft's current term.

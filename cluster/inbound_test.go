@@ -74,3 +74,26 @@ func TestHeartbeatWaitsForNoDisk(t *testing.T) {
 		sim.ExpectTime(t, "the heartbeats", began, 0, 0)
 	})
 }
+
+// The follower has entries 1 to 4 of term 1. The leader of term 2 has replaced and committed 3 and 4, but its first
+// append ends before them.
+func TestAppendCommitsNoStaleTail(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		leader, at := wired(t, "a", sim.Address(t)), sim.Address(t)
+		follower, applied := staleFollower(t, at)
+		for _, entries := range []uint64{0, 2} {
+			args := appendAfter(position{1, 2}, 2, entries)
+			args.LeaderCommitIndex = 4
+			err := leader.AppendEntries("b", raft.ServerAddress(at), args, new(raft.AppendEntriesResponse))
+			if got, want := follower.CommitIndex(), 2+entries; err != nil || got != want {
+				t.Fatalf("after an append up to entry %d, the commit index is %d (%v)", want, got, err)
+			}
+		}
+		for _, want := range []position{{1, 1}, {1, 2}, {2, 3}, {2, 4}} {
+			if got := <-applied; got != want {
+				t.Errorf("the follower applied %+v, want %+v", got, want)
+			}
+		}
+	})
+}

@@ -51,8 +51,7 @@ func isHeartbeat(args *raft.AppendEntriesRequest) bool {
 // appendUntilAnswered makes no attempt. The first heartbeat that is answered ends the wait with an error. After one
 // error raft tries again at once, with the entries and the commit index of that moment.
 //
-// The request itself must stay as raft made it. A follower commits its entries up to LeaderCommitIndex, including entries
-// behind those of the request, which may come from a leader that was replaced before they were committed.
+// The request itself must stay as raft made it, because a follower of 0.4.0 lacks limitCommit.
 func (t *raftTransport) appendUntilAnswered(id raft.ServerID, at raft.ServerAddress, args *raft.AppendEntriesRequest,
 	resp *raft.AppendEntriesResponse,
 ) error {
