@@ -98,8 +98,8 @@ func (n *Node) makeChange(ctx context.Context, q question) error {
 	}
 	// The barrier proves that this node still leads, and commits a change whose caller has stopped waiting. Only then are
 	// answers such as "it has a vote already" true.
-	if err := wait(ctx, n.endAtClose(n.raft.Barrier(changeTime))); err != nil {
-		return wrapped{fmt.Sprintf("node %q cannot commit entries just now: try again, or check the unreachable nodes", n.cfg.NodeID), ErrNoLeader}
+	if err := n.commitBarrier(ctx); err != nil {
+		return err
 	}
 	switch q.Ask {
 	case askPermit:
@@ -110,6 +110,15 @@ func (n *Node) makeChange(ctx context.Context, q question) error {
 		return n.changeVoters(ctx, q)
 	}
 	return nil // a transfer to the leader itself
+}
+
+// commitBarrier commits an empty entry. Its error is a refusal, since that entry changes nothing.
+func (n *Node) commitBarrier(ctx context.Context) error {
+	if err := wait(ctx, n.endAtClose(n.raft.Barrier(changeTime))); err != nil {
+		const format = "node %q cannot commit entries just now: try again, or check the unreachable nodes"
+		return wrapped{fmt.Sprintf(format, n.cfg.NodeID), ErrNoLeader}
+	}
+	return nil
 }
 
 // changeVoters promotes or removes a member.
@@ -178,10 +187,10 @@ func (n *Node) transfer(ctx context.Context, id string) error {
 	m, found := n.member(id)
 	switch {
 	case id == "":
-		if !slices.ContainsFunc(n.Members(), func(m Member) bool { return m.Voter && m.ID != n.cfg.NodeID }) {
+		if !n.hasOtherVoter() {
 			return errors.New("no other node has a vote: add or promote one first")
 		}
-		return wait(ctx, n.endAtClose(n.raft.LeadershipTransfer()))
+		return n.handOverTo(ctx, nil)
 	case !found:
 		return fmt.Errorf("%w: %q", ErrNotMember, id)
 	case !m.Voter:
@@ -189,7 +198,7 @@ func (n *Node) transfer(ctx context.Context, id string) error {
 	case !n.contact.answers(id):
 		return fmt.Errorf("node %q does not answer this leader: wait until it does, or choose another node", id)
 	}
-	return wait(ctx, n.endAtClose(n.raft.LeadershipTransferToServer(raft.ServerID(id), raft.ServerAddress(m.Address))))
+	return n.handOverTo(ctx, &m)
 }
 
 // wait waits for a future of raft until ctx ends. The error is ErrNoLeader if raft has not accepted the request, and

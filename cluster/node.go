@@ -38,6 +38,7 @@ type Node struct {
 	openTransport    func()                   // opens raft's transport to other nodes
 	suspendTransport func(on bool)            // suspends and resumes raft's transport; nil for a node without a cluster
 	committed        func() uint64            // see raftTransport.committed; nil without a cluster
+	handOverTerm     atomic.Uint64            // the last term in which this node tried to hand leadership over
 	admitMu          slowMutex                // one change of the members or promise at a time; guards admitted and permits
 	admitted         map[string]uint64        // boots of fresh nodes that this leader has admitted
 	permits          map[string]time.Duration // nodes that were named with Add, and until when they may join
@@ -344,30 +345,6 @@ func (n *Node) close(ctx context.Context) error {
 
 // stuckAfter is the time that raft gets to stop when the caller's ctx has already ended.
 const stuckAfter = time.Second
-
-// HandOver hands leadership to another voter and waits until ctx ends. It does nothing if this node does not lead or is
-// the only voter.
-func (n *Node) HandOver(ctx context.Context) {
-	if n.raft.State() != raft.Leader || ctx.Err() != nil {
-		return
-	}
-	others := false
-	for _, m := range n.Members() {
-		others = others || (m.Voter && m.ID != n.cfg.NodeID)
-	}
-	if !others {
-		return
-	}
-	done := make(chan error, 1)
-	go func() { done <- n.endAtClose(n.raft.LeadershipTransfer()).Error() }()
-	select {
-	case err := <-done:
-		if err != nil {
-			n.log.Warn("leadership was not handed over", "err", err)
-		}
-	case <-ctx.Done():
-	}
-}
 
 // ticks yields once per interval until the node closes.
 func (n *Node) ticks(interval time.Duration) iter.Seq[time.Time] {
