@@ -22,6 +22,16 @@ func httpCall(t testing.TB, n *testcluster.Node, user, method, path, body string
 	return webtest.Login(t, n.At().Web, user, "x").Send(t, method+" "+path, body)
 }
 
+// awaitApplied waits until n has applied all entries that source has applied by now.
+func awaitApplied(t *testing.T, n, source *testcluster.Node) {
+	t.Helper()
+	want, _ := source.Store().Applied()
+	sim.Eventually(t, n.Name()+" has the entries of "+source.Name(), func() bool {
+		index, _ := n.Store().Applied()
+		return index >= want
+	})
+}
+
 // TestDevices checks that a user's devices on all nodes are listed, connected or not, for every protocol and
 // transport. A kick ends their connections and sessions on all nodes and deletes their push tokens.
 func TestDevices(t *testing.T) {
@@ -125,6 +135,7 @@ func TestDevices(t *testing.T) {
 		if !conns[1].Alive() || conns[1].Ping() != nil {
 			t.Error("the one that was to stay is gone")
 		}
+		awaitApplied(t, last, nodes[0]) // list logs in, and a kick that the node applies later ends that login
 		sim.Eventually(t, "one is left", func() bool { return fmt.Sprint(names(list(last, "ann", "/me/devices"))) == "["+keep+"]" })
 		if status, body := httpCall(t, last, "admin", "DELETE", "/users/ann/devices", ""); status != 200 {
 			t.Errorf("kick of all: %d %s", status, body)
@@ -132,6 +143,7 @@ func TestDevices(t *testing.T) {
 		if got := conns[1].Ended(); got != 0x98 {
 			t.Errorf("the last ended with %#x", got)
 		}
+		awaitApplied(t, nodes[0], last)
 		sim.Eventually(t, "nothing is left", func() bool { return len(list(nodes[0], "ann", "/me/devices").Devices) == 0 })
 		for _, n := range nodes { // after a kick there is no grace
 			sim.Eventually(t, "ann is offline", func() bool { return n.Broker().UserPresence("chat", "ann").Devices == 0 })

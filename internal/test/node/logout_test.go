@@ -50,11 +50,7 @@ func TestLogout(t *testing.T) {
 				return mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: user, Password: password, ClientID: device, Keep: true})
 			}
 			phone = on(one, "phone")
-			applied, _ := one.Store().Applied()
-			sim.Eventually(t, "the third node has the user and the earlier logouts", func() bool {
-				index, _ := c.Nodes[2].Store().Applied()
-				return index >= applied
-			})
+			awaitApplied(t, c.Nodes[2], one)
 			byToken, byPassword, other := dial(two, "phone", phone), dial(c.Nodes[2], "tablet", "pw"), dial(two, "web", web)
 			chat.MustRequest(t, one, phone, "POST /auth/logout", "")
 			if got := byToken.Ended(); got != chat.V5Reason(as, 0x87) {
