@@ -66,6 +66,9 @@ func TestFilledNodeServesItsUsers(t *testing.T) {
 	admin := webtest.Login(t, n.Web, "admin", "x")
 	exportUser(t, admin, fill.User(7))
 	eraseUser(t, admin, fill.User(7))
+	if written := backUpInSeries(t, n, t.TempDir()); written < fill.MinUsers*messagesOfUser*10 {
+		t.Errorf("the first backup wrote %d bytes, less than 10 for a message", written)
+	}
 	n.Stop()
 	runOn(t, dir, "verify")
 }
@@ -149,14 +152,26 @@ func checkNextBackup(t *testing.T, n *process.Node, admin webtest.Caller) {
 		admin.Must(t, "POST /rooms/all/messages", map[string]any{"data": map[string]any{"text": "new"}})
 		second := time.Now().Unix()
 		sim.Eventually(t, "the backup gets another name", func() bool { return time.Now().Unix() > second })
-		cmd := exec.CommandContext(t.Context(), process.Build(t), "backup", "--keep=2", dir, "--server=http://"+n.Web, "--user=admin", "--password-stdin")
-		cmd.Stdin = strings.NewReader("x\n")
-		out, err := cmd.CombinedOutput()
-		if _, scanErr := fmt.Sscan(string(out), new(string), &written[i]); err != nil || scanErr != nil {
-			t.Fatalf("backup: %v\n%s", err, out)
-		}
+		written[i] = backUpInSeries(t, n, dir)
 	}
 	if t.Logf("a backup wrote %d KB, and the next %d KB", written[0]/1e3, written[1]/1e3); written[1] > written[0]/20 {
 		t.Error("the next backup wrote over 5 % of the store")
 	}
+}
+
+// backUpInSeries runs madang backup --keep, and returns the number of new bytes.
+func backUpInSeries(t *testing.T, n *process.Node, dir string) (written int64) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), process.Build(t), "backup", "--keep=2", dir,
+		"--server=http://"+n.Web, "--user=admin", "--password-stdin")
+	cmd.Stdin = strings.NewReader("x\n")
+	out, err := cmd.CombinedOutput()
+	if err == nil {
+		_, rest, _ := strings.Cut(string(out), "has the store; ")
+		_, err = fmt.Sscanf(rest, "%d bytes are new", &written)
+	}
+	if err != nil {
+		t.Fatalf("backup: %v\n%s", err, out)
+	}
+	return written
 }
