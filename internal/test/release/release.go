@@ -17,6 +17,7 @@ var All = []Release{
 	{"0.2.0", "10e6f18c9af5f2200a7fda3a7120d4d69c64c145", 2},
 	{"0.3.0", "bc1337aebd175b0b478b01b0643c63a6065dbd85", 3},
 	{"0.4.0", "192c577017d8974bca73f2d9d0f07f160e7b648f", 4},
+	{"0.5.0", "fe15de5368abf29e3656a3b796cc4d504db9fef8", 5},
 }
 
 // Last is the last release. Today's build shares a cluster with it.
