@@ -2,7 +2,7 @@ import js from '@eslint/js'
 import ts from 'typescript-eslint'
 
 export default ts.config(
-  { ignores: ['dist/', 'client/dist/', 'released/', 'examples/encryption/dist/', 'client/src/api/types.ts', 'test/types/', 'node_modules/'] },
+  { ignores: ['dist/', 'client/dist/', 'examples/encryption/dist/', 'client/src/api/types.ts', 'test/types/', 'node_modules/'] },
   js.configs.recommended,
   {
     files: ['**/*.ts', '**/*.tsx'],

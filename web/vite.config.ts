@@ -2,6 +2,7 @@
 // Files directly in lib keep their addresses in later versions. All that they and the pages load is in lib/hashed.
 import { defineConfig, type Plugin, type Rolldown, type UserConfig } from 'vite'
 import { copies, imports, lettersInHashes, offlineList, recovery, source, withoutBots, worker } from './scripts/app-files.ts'
+import { cleanDist } from './scripts/clean-dist.ts'
 import { emojiData } from './scripts/emoji-data.ts'
 
 const hashed = 'lib/hashed/[name]-[hash]'
@@ -47,10 +48,10 @@ function page(name: string, directory: string, plugins: Plugin[], groups: { name
   })
 }
 
-// The first build empties dist and copies the files of the last release into it. Tabs that were opened before an upgrade load them.
+// The library is the first build, so it cleans dist.
 function library(): UserConfig {
   const input = { 'lib/madang-chat': 'lib/madang-chat.ts', 'lib/widget': 'lib/widget.ts', 'lib/mqtt': 'lib/mqtt.ts' }
-  const config = part(input, [imports('importInSite'), worker('client/src/push/worker.ts', 'lib/push-worker.js'), lettersInHashes], {
+  return part(input, [cleanDist, imports('importInSite'), worker('client/src/push/worker.ts', 'lib/push-worker.js'), lettersInHashes], {
     hashCharacters: 'hex',
     codeSplitting: {
       groups: [
@@ -62,7 +63,6 @@ function library(): UserConfig {
     },
     chunkFileNames: ({ name }) => ['handler', 'mqtt.esm'].includes(name) ? 'lib/[name].js' : `${hashed}.js`,
   })
-  return { ...config, publicDir: 'released/dist', build: { ...config.build, emptyOutDir: true } }
 }
 
 // The element starts from one file, so a node of any version can answer that request alone.

@@ -18,12 +18,14 @@ func TestPartsOfTheLastReleaseStay(t *testing.T) {
 	released, present := os.DirFS(release.Last.Source(t)+"/web/dist"), os.DirFS("../../../web/dist")
 	err := fs.WalkDir(released, ".", func(name string, _ fs.DirEntry, err error) error {
 		isPart := path.Ext(name) == ".js" && strings.Count(name, "/") == 2 && path.Base(name) != "worker.js"
+		isPart = isPart || path.Dir(name) == "lib/hashed"
 		if err != nil || !isPart {
 			return err
 		}
 		want, err := fs.ReadFile(released, name)
 		if got, _ := fs.ReadFile(present, name); !bytes.Equal(got, want) {
-			t.Errorf("web/dist lacks %s of %s: copy it to web/released/dist, and run make web", name, release.Last.Version)
+			t.Errorf("web/dist lacks %s of %s: restore it from that release, and list it in web/released.txt",
+				name, release.Last.Version)
 		}
 		return err
 	})
