@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/madang-chat/madang/internal/text"
@@ -116,8 +117,24 @@ func readEntry(seq uint64, b []byte) (*Entry, error) {
 	e, err := decodeEntry(seq, b)
 	if err == nil {
 		e.JSON = text.WholeJSON(e.JSON)
+		e.addSystemUser()
 	}
 	return e, err
+}
+
+// SystemUser is the sender of a room's system entries that no user has caused, such as restored.
+const SystemUser = command.ServicePrefix + "madang"
+
+// addSystemUser completes the JSON of a room's entry that is stored without a sender. Clients rely on its member "from".
+func (e *Entry) addSystemUser() {
+	if e.User != "" || !bytes.HasPrefix(e.JSON, []byte(`{"room":`)) {
+		return
+	}
+	systemType := []byte(`,"type":"` + TypeSystem + `"`)
+	if before, after, isSystem := bytes.Cut(e.JSON, systemType); isSystem {
+		from := appendFrom(nil, command.Actor{User: SystemUser}, "", "")
+		e.JSON = slices.Concat(before, systemType, from, after)
+	}
 }
 
 func versionOfEntry(b []byte) byte {

@@ -328,7 +328,7 @@ func parseImportEntry(b []byte) (*command.ImportEntry, error) {
 		return nil, errors.New("entry: the role, the device, the mentions or the collapse_key is invalid")
 	}
 	if from.User == "" {
-		from.Name, from.Role, from.Level, from.Device = "", "", nil, ""
+		from.User, from.Name, from.Role, from.Level, from.Device = storage.SystemUser, "", "", nil, ""
 	}
 	e.From, e.Role, e.Device = command.Actor{User: from.User, Name: from.Name, Level: from.Level}, from.Role, from.Device
 	if e.Type == storage.TypeReaction && from.User != storage.DeletedUser { // reactions are removed with their user
