@@ -84,6 +84,18 @@ func (r *Room) From(seq uint64) *Room {
 	return &limited
 }
 
+// Start returns the next entry for a reader who asks for seq. A reader who asks for 1 has no entry yet, and misses nothing
+// if the log merely begins higher, as after a restore. Any other seq below the first entry stays, and so becomes a gap.
+func (r *Room) Start(seq uint64) uint64 {
+	if seq == 1 && r.Head.Gone == 0 && r.VisibleFrom == 0 {
+		return r.Head.First
+	}
+	return seq
+}
+
+// IsTrimmed reports whether retention has removed entries since the room was created.
+func (r *Room) IsTrimmed() bool { return r.Head.GonePos > r.MadePos }
+
 // VisiblePins returns the pinned messages from VisibleFrom on. The result is a copy, and not nil.
 func (r *Room) VisiblePins() []uint64 {
 	return slices.DeleteFunc(append([]uint64{}, r.Pinned...), func(seq uint64) bool { return seq < r.VisibleFrom })

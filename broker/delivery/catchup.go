@@ -243,13 +243,19 @@ func (w *worker) startOfNewest(r *room, n uint64) uint64 {
 	return st.Head.StartOfNewest(n)
 }
 
-// skipTo moves a cursor forward and reports the gap on me/sync.
+// skipTo moves a cursor forward and reports the gap on me/sync, if its client can have missed an entry.
 func (w *worker) skipTo(cur *cursor, to uint64) {
 	from := cur.next
+	if st := cur.room.state(); st != nil {
+		from = st.Start(from)
+		to = max(to, from)
+	}
 	if cur.hasLeftOut() { // one gap with the entries before
 		from = min(from, cur.detail().leftOut)
 	}
-	w.sendSync(cur, from, to-1, true, false)
+	if from < to {
+		w.sendSync(cur, from, to-1, true, false)
+	}
 	d := cur.change()
 	cur.next, d.page, d.from, d.leftOut = to, nil, to, 0
 }

@@ -129,6 +129,10 @@ func (w *worker) memberships(changes []storage.MemberChange) {
 			if m.Role == "" || c.cursor(m.Room) != nil {
 				w.reattach(c, m.Room)
 			} else if cur := w.attach(c, m.Room, max(m.Since, 1)); cur != nil {
+				// The first members of a room have it since the number before its first entry.
+				if st := cur.room.state(); st != nil && !st.IsTrimmed() {
+					cur.next = max(cur.next, st.Head.First)
+				}
 				w.fallBehind(cur)
 				w.markPending(cur, cur.values, true)
 				w.sendStates(cur, nil)

@@ -32,7 +32,10 @@ func (p *Pool) ReplayStart(k storage.RoomKey, r topic.Replay, s *Subscription) (
 	start, err := p.lastDelivered(k, &h, r.Last, s)
 	if err != nil {
 		p.log.Error("find the start of a replay", "room", k.Room, "err", err)
-		return h.StartOfNewest(uint64(r.Last)), nil
+		start = h.StartOfNewest(uint64(r.Last))
+	}
+	if !room.IsTrimmed() {
+		start = max(start, h.First)
 	}
 	return start, nil
 }

@@ -125,6 +125,7 @@ func (f *Follower) readNew() (Followed, error) {
 		return Followed{}, err
 	}
 	h := r.Head
+	f.next = r.Start(f.next)
 	out := Followed{Head: h.Seq, First: h.First, At: f.next - 1}
 	switch {
 	case f.next > h.Seq+1: // the room was restored to an earlier state; new entries continue after its head

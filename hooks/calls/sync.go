@@ -140,6 +140,7 @@ func (w *window) syncRoom(r *SyncedRoom, have uint64, limit int) (live bool, err
 	if have > head.Seq { // the room was restored to an earlier state; only its head is certain
 		have, r.Gap = head.Seq, true
 	}
+	have = w.room.Start(have+1) - 1
 	r.From, r.To, r.First, r.Live = have+1, head.Seq, head.First, true
 	r.Gap = r.Gap || have+1 < head.First || head.HoleAfter(have+1)
 	if have == head.Seq {
