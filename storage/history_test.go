@@ -33,3 +33,34 @@ func TestClearsAreCounted(t *testing.T) {
 		}
 	}
 }
+
+func TestImportedMemberReadsNoHiddenMessageFromLevel6(t *testing.T) {
+	for level, wantsHidden := range map[int]bool{5: false, 6: true} {
+		for _, hidesFirst := range []bool{true, false} {
+			l := newTestLog(t)
+			l.raise(level)
+			importMember := func(user string, role Role) {
+				l.done(&command.ImportHistory{
+					Room: room("r"), By: command.Actor{User: "root", Admin: true}, Source: "old", End: true,
+					Begin: &command.ImportRoom{Kind: command.Private}, Members: []command.HistoryMember{{User: user, Role: role}},
+				})
+			}
+			importMember("ann", command.RoleOwner)
+			l.done(&command.RoomSet{Room: room("r"), By: from("ann"), HideHistory: &hidesFirst})
+			secret := l.done(say("r", "ann", "shall we ask bob?")).Seq
+			l.done(&command.RoomSet{Room: room("r"), By: from("ann"), HideHistory: new(true)})
+			importMember("bob", command.RoleMember)
+			r, err := l.s.Room(room("r"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			bob, err := l.s.Member(room("r"), "bob")
+			if err != nil {
+				t.Fatal(err)
+			}
+			if first := r.FirstVisible(bob, false); (first > secret) != wantsHidden {
+				t.Errorf("level %d, hidden first %v: bob reads from %d, the message is %d", level, hidesFirst, first, secret)
+			}
+		}
+	}
+}

@@ -355,25 +355,35 @@ func (t *tx) mayBeIn(room, user string, role Role) bool {
 }
 
 func (t *tx) importMember(d *draft, c *command.ImportMember) command.Result {
-	m := c.Member
-	was := t.member(d, c.User)
+	r := t.checkImportedMember(d, c.User, c.Member)
+	if r.Outcome == command.Done {
+		t.setImportedMember(d, c.User, c.Member)
+	}
+	return r
+}
+
+func (t *tx) checkImportedMember(d *draft, user string, m command.Member) command.Result {
+	was := t.member(d, user)
 	switch {
-	case !command.ValidName(c.User) || c.User == "":
+	case !command.ValidName(user) || user == "":
 		return command.Result{Outcome: command.Forbidden, Detail: "a name has a character that names must not have"}
 	case was.Known():
-		return refused("member %s occurs twice", c.User)
+		return refused("member %s occurs twice", user)
 	case m.Role == command.RoleOwner && d.settings.IsManaged:
-		return refused("a managed room has no owner; %s cannot be one", c.User)
-	case !t.mayBeIn(d.key.Room, c.User, m.Role):
-		return refused("a direct room has only its two users as members; %s cannot be one", c.User)
+		return refused("a managed room has no owner; %s cannot be one", user)
+	case !t.mayBeIn(d.key.Room, user, m.Role):
+		return refused("a direct room has only its two users as members; %s cannot be one", user)
 	case m.Role != "" && m.Role != command.RoleOwner && m.Role != command.RoleOperator && m.Role != command.RoleMember, !m.Known(), m.Since > d.head.Seq,
 		m.Muted < 0, m.Banned < 0, m.Cleared > d.head.Seq, m.Cleared > 0 && m.Role == "":
-		return refused("the role, position, mute or ban of %s is not possible", c.User)
-	}
-	t.setMember(d, c.User, m)
-	if m.Role != "" {
-		d.changeSettings().Members++
-		t.queueMembership(d.key, c.User, m, nil) // without a notification, because the user was a member before
+		return refused("the role, position, mute or ban of %s is not possible", user)
 	}
 	return command.Result{}
+}
+
+func (t *tx) setImportedMember(d *draft, user string, m command.Member) {
+	t.setMember(d, user, m)
+	if m.Role != "" {
+		d.changeSettings().Members++
+		t.queueMembership(d.key, user, m, nil) // without a notification, because the user was a member before
+	}
 }

@@ -114,9 +114,14 @@ func (t *tx) importReader(d *draft, h *ImportedHistory, c command.HistoryMember)
 	switch was := t.member(d, c.User); {
 	case !was.Known() && c.Role != "":
 		member := command.Member{Role: c.Role, Since: d.head.Seq, At: t.now}
-		if r := t.importMember(d, &command.ImportMember{User: c.User, Member: member}); r.Outcome != command.Done {
+		if r := t.checkImportedMember(d, c.User, member); r.Outcome != command.Done {
 			return r
 		}
+		// A hidden history begins with the entry Since, which must therefore be the member's own.
+		if t.level >= 6 && d.settings.HistoryFrom > 0 {
+			member.Since = t.system(d, command.Actor{User: c.User}, c.Role, "joined").Seq
+		}
+		t.setImportedMember(d, c.User, member)
 	case was.Role == "" || h.FirstN == 0 || t.hasUnread(d, &t.mark(d, c.User).Mark, h.FirstN-1):
 		return command.Result{}
 	}

@@ -71,6 +71,8 @@ var rulesOfLevels = map[string]string{
 	"mention":            "TestMentionsBeginAtLevel3",
 	"recountLateMention": "TestMentionsBeginAtLevel3",
 
+	"importReader": "TestImportedMemberReadsNoHiddenMessageFromLevel6",
+
 	"newCreation": "TestNamesHaveCreationsFromLevel5",
 
 	"endTokensOfBlockedName": "TestTokensForADeletedUserEndFromLevel5",
