@@ -34,6 +34,12 @@ type Data struct {
 	Moment     time.Time     // also before that message
 	Continuous []golden.File // the directory of backup.url
 	Series     []golden.File // the directory of backup --keep
+
+	// From level 5 on:
+	Token       string        // Token belongs to the second owner of the name finn.
+	FormerToken string        // FormerToken belongs to the first owner, who is deleted.
+	Encrypted   []golden.File // Encrypted has a continuous backup with its proof, and the key.
+	Restored    []golden.File // Restored is the data directory that the release has restored from that backup.
 }
 
 // Answer is the body of a GET.

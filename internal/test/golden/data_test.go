@@ -39,15 +39,11 @@ func TestData(t *testing.T) {
 			}
 			if level >= 2 {
 				resumePlain(t, n)
-				checkRecordsOfLevel2(t, n, &data)
-			}
-			if level >= 3 {
-				checkRecordsOfLevel3(t, n, &data)
 			}
 			if level >= 4 {
 				checkSyncToken(t, n, &data)
-				checkRecordsOfLevel4(t, n, &data)
 			}
+			checkRecords(t, n, level, &data)
 			post(t, webtest.Login(t, n.Web, "ann", "x"), "fruit", `{"data":{"text":"from the new build"}}`)
 			n.Stop()
 			run(t, today, "verify", "--data-dir", dir)
@@ -80,15 +76,7 @@ func TestData(t *testing.T) {
 			n := process.Start(t, today, filepath.Join(dir, "data"))
 			admin := webtest.Login(t, n.Web, "admin", "x")
 			webCall(t, admin, "POST /rooms/copy/import", string(data.Export))
-			if level >= 2 {
-				checkRecordsOfLevel2(t, n, &data)
-			}
-			if level >= 3 {
-				checkRecordsOfLevel3(t, n, &data)
-			}
-			if level >= 4 {
-				checkRecordsOfLevel4(t, n, &data)
-			}
+			checkRecords(t, n, level, &data)
 
 			i := slices.IndexFunc(data.Answers, func(a Answer) bool { return strings.Contains(a.Path, "view=log") })
 			want := messages(t, data.Answers[i].Body)
@@ -132,6 +120,10 @@ func raise(t *testing.T, binary string, level int, data *Data) {
 		checkSyncToken(t, n, data)
 	}
 	checkRecordsOfLevel4(t, n, data)
+	if level < 5 {
+		talkAtLevel5(t, n, data)
+	}
+	checkRecordsOfLevel5(t, n, data)
 	n.Stop()
 	run(t, binary, "verify", "--data-dir", dir)
 }
@@ -145,6 +137,17 @@ func resumePlain(t *testing.T, n *process.Node) {
 			t.Errorf("the stored session with %s continues with %q on %s", filter, pk.Payload, pk.TopicName)
 		}
 		c.Disconnect()
+	}
+}
+
+// checkRecords looks for the values that TestMake stored with a release of this level.
+func checkRecords(t *testing.T, n *process.Node, level int, data *Data) {
+	t.Helper()
+	checks := []func(*testing.T, *process.Node, *Data){
+		2: checkRecordsOfLevel2, 3: checkRecordsOfLevel3, 4: checkRecordsOfLevel4, 5: checkRecordsOfLevel5,
+	}
+	for _, check := range checks[2 : level+1] {
+		check(t, n, data)
 	}
 }
 

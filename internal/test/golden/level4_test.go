@@ -123,12 +123,12 @@ func restoreInto(dir string) []string {
 }
 
 // awaitBackup waits until a restore of the continuous backup has all files, and all entries that the node has applied.
-func awaitBackup(t *testing.T, n *process.Node, binary, backup string) {
+func awaitBackup(t *testing.T, n *process.Node, binary, backup string, flags ...string) {
 	t.Helper()
 	applied := process.Ops(n.Ops).Status().Applied
 	sim.Eventually(t, "the continuous backup has caught up", func() bool {
 		args := append(restoreInto(filepath.Join(t.TempDir(), "data")), backup, "--at", "latest")
-		out, err := exec.CommandContext(t.Context(), binary, args...).Output()
+		out, err := exec.CommandContext(t.Context(), binary, append(args, flags...)...).Output()
 		_, last, _ := strings.Cut(string(out), "up to entry ")
 		var restored uint64
 		_, _ = fmt.Sscanf(last, "%d", &restored) // a failed restore prints no entry
@@ -168,9 +168,7 @@ func TestIncrementalBackups(t *testing.T) {
 				if !syncRooms(t, n, data.SyncToken).Reset {
 					t.Error("a sync token from before the restore must get the whole list")
 				}
-				checkRecordsOfLevel2(t, n, &data)
-				checkRecordsOfLevel3(t, n, &data)
-				checkRecordsOfLevel4(t, n, &data)
+				checkRecords(t, n, r.Level, &data)
 				n.Stop()
 				run(t, today, "verify", "--data-dir", dir)
 			})

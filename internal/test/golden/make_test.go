@@ -49,11 +49,14 @@ var questions = []Answer{
 	{User: "admin", Path: "/namespace"},
 	{User: "admin", Path: "/imports"},
 	{User: "admin", Path: "/rooms/old/messages"},
+	{User: "sam", Path: "/rooms"},
+	{User: "sam", Path: "/rooms/order"},
 }
 
-// lasting are the settings that keep sessions, renewal secrets and plain messages for as long as tests open them.
+// lasting are the settings that keep sessions, logins and plain messages for as long as tests open them.
 var lasting = []string{
 	"--set", "limits.session_expiry=36500d", "--set", "auth.renewal_ttl=36500d", "--set", "limits.plain_log_age=36500d",
+	"--set", "auth.login_ttl=36500d",
 }
 
 // TestMake writes data.gob.gz of a release; scripts/golden.sh runs it with the binary of the release.
@@ -70,6 +73,7 @@ func TestMake(t *testing.T) {
 	data := Data{Renewal: talkAtLevel2(t, n)}
 	talkAtLevel3(t, n, &data)
 	talkAtLevel4(t, n, &data)
+	talkAtLevel5(t, n, &data)
 	sim.Eventually(t, "a snapshot", func() bool {
 		snapshots, err := os.ReadDir(filepath.Join(dir, "raft", "snapshots"))
 		return err == nil && len(snapshots) > 0
@@ -103,6 +107,7 @@ func TestMake(t *testing.T) {
 	}
 	data.Folder, data.BackupFiles = pack(t, dir), pack(t, backup+".files")
 	data.Continuous, data.Series = pack(t, continuous), pack(t, series)
+	backUpAndRestore(t, binary, dir, &data)
 	if err := golden.Write(filepath.Join(to, "data.gob.gz"), data); err != nil {
 		t.Fatal(err)
 	}
