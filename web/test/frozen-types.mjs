@@ -17,12 +17,17 @@ const inputs = new RegExp(`(Options|Props|Draft)$|^(${[
   'Client', 'Login', 'LoginSource', 'Attachment', 'DiskFile', 'Vault', 'Shelf', 'ProfileChange', 'Outgoing', 'WebhookHeaders', 'Registration',
   'Phone', 'Databases', 'Database', 'Secrets', 'Lifecycle', 'Notifications', 'PushToken', 'PushTarget', 'Pictures', 'Folder', 'RenderMessage',
   'LoginStore', 'CacheFolder', 'Extensions', 'Card', 'MessageAction', 'Drawing', 'StreamSource',
+  'LinkTo', 'MessageRenderer', 'RoomNode', 'Part', 'ScreenListeners',
 ].join('|')})$`)
 
 // entries maps each name that apps import to its source file.
 const entries = new Map(['web/client', 'mobile'].flatMap((dir) => {
   const { name, exports } = JSON.parse(readFileSync(join(root, dir, 'package.json'), 'utf8'))
-  return Object.entries(exports).map(([path, to]) => [name + path.slice(1), join(root, dir, to.default.replace(/dist(.*)js$/, 'src$1ts'))])
+  const sourceOf = (to) => join(root, dir, to.default.replace(/dist(.*)js$/, 'src$1ts'))
+  return Object.entries(exports).flatMap(([path, to]) => [
+    [name + path.slice(1), sourceOf(to)],
+    ...to['react-native'] ? [[`${name}${path.slice(1)} in React Native`, sourceOf(to['react-native'])]] : [],
+  ])
 }))
 const element = join(root, 'web/chat/element.tsx')
 const loader = join(root, 'web/support/loader/loader.ts')
@@ -166,6 +171,13 @@ walk(program.getSourceFile(loader), (node) => {
   if (ts.isPropertyAccessExpression(node) && node.expression.text === 'dataset') add('widget attribute', `data-${node.name.text}`)
   if (ts.isPropertyAssignment(node) && node.name.text === 'Madang') addTypeOf('widget window.Madang', node, false)
 })
+
+for (const source of program.getSourceFiles().filter(({ fileName }) => fileName.includes('/web/chat/'))) {
+  walk(source, (node) => {
+    const isSlotName = ts.isJsxAttribute(node) && node.name.text === 'name' && node.parent.parent.tagName.text === 'Slot'
+    if (isSlotName && ts.isStringLiteral(node.initializer)) add('element slot', node.initializer.text)
+  })
+}
 
 function addTextKeys(prefix, type) {
   for (const key of type.getProperties()) {
