@@ -16,6 +16,7 @@ from madang import Chat, Message, Room
 
 TESTDATA = ROOT / "internal/test/golden/testdata"
 WITHOUT_SDK = {"make", "5798eb3", "10e6f18", "bc1337a"}
+WITHOUT_LINEAGE = {*WITHOUT_SDK, "192c577"}
 SETTINGS = ("node.name=n1", "limits.disk_reserve=0", "auth.renewal_ttl=36500d", "auth.login_ttl=1h")
 
 
@@ -107,3 +108,16 @@ async def test_storage_of_a_release_opens(release: str, tmp_path: Path, monkeypa
             await ann.log_out()
         async with Chat(node.url, "ann", "x", storage=storage) as ann:
             assert fixture["device"] == await device_of(ann)
+
+
+@pytest.mark.parametrize("release", sorted(set(os.listdir(TESTDATA)) - WITHOUT_LINEAGE))
+@story
+async def test_saved_lineage_finds_the_outbox(release: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    shift = unpack_fixture(release, tmp_path)["saved_at"] - time.monotonic()
+    monkeypatch.setattr(time, "time", lambda: time.monotonic() + shift)
+    with Node(tmp_path, *SETTINGS) as node:
+        other_address = node.url.replace("127.0.0.1", "localhost")
+        async with Chat(other_address, "ann", "x", storage=tmp_path / "storage") as ann:
+            await ann.room("fruit").post("new")
+            stored = map(Message, (await ann.call("history", room="fruit"))["messages"])
+            assert [message.text for message in stored if message.text] == ["apple", "pear", "plum", "unsent", "new"]
