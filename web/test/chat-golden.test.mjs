@@ -1,7 +1,7 @@
 // In Chromium, today's pages open what the pages of each release have saved. golden/record-pages.mjs writes the fixtures.
 import { after, test } from 'node:test'
 import { logIn } from '@madang/chat'
-import { openFixture, releases, replaced, storedMessages } from './golden/fixtures.mjs'
+import { isSince050, openFixture, releases, replaced, storedMessages } from './golden/fixtures.mjs'
 import { password, serveSite, withPasswords } from './golden/site.mjs'
 import { writeStorage } from './golden/storage.mjs'
 import { bubble, button } from './people.mjs'
@@ -14,11 +14,16 @@ after(() => pages.close())
 const ofAnn = ['ann: sent', 'ann: sent with a file, note.txt: a sent file', 'ann: unsent', 'ann: unsent with a file, note.txt: an unsent file']
 
 // reopen opens an address in a tab that has the storage.
-function reopen(t, address, storage, time) {
+function reopen(t, address, storage, time, { isOffline = false } = {}) {
   return pages.visit(t, address, {
+    serviceWorkers: isOffline ? 'block' : 'allow',
     async prepare(page) {
       await page.clock.setSystemTime(time)
       await serveSite(page)
+      if (isOffline) {
+        await page.routeWebSocket(/mqtt/, () => {})
+        await page.route(({ pathname }) => /^\/(api|mqtt)\b/.test(pathname), (route) => route.abort())
+      }
       await page.goto(new URL('/site/empty', address).href)
       await page.evaluate(writeStorage, storage)
     },
@@ -38,6 +43,17 @@ for (const release of releases) {
     t.after(() => node.stop())
     const ann = await logIn(node.url, 'ann', password)
 
+    if (isSince050(release)) {
+      for (const [tab, path] of [['page', '/chat/#page'], ['saving', '/site/saving']]) {
+        await t.test(`saved rooms of ${path} without a connection`, async (t) => {
+          const page = await reopen(t, node.url + path, device[tab], savedAt, { isOffline: true })
+          for (const text of ['sent', 'sent with a file', 'unsent']) await bubble(page, text).waitFor()
+        })
+      }
+      await t.test('element with save-rooms', async (t) => {
+        await continues(await reopen(t, `${node.url}/site/saving`, device.saving, savedAt), node, ann, 'saving')
+      })
+    }
     await t.test('chat page', async (t) => {
       const page = await reopen(t, `${node.url}/chat/#page`, device.page, savedAt)
       await continues(page, node, ann, 'page')

@@ -14,6 +14,9 @@ const withoutFixtures = ['make', '5798eb3', '10e6f18']
 export const releases = fs.readdirSync(testdata).filter((name) => !withoutFixtures.includes(name))
 assert.notEqual(releases.length, 0)
 
+// isSince050 reports whether a release is 0.5.0 or later. From then on, clients save a lineage id and pages save rooms.
+export const isSince050 = (release) => !['bc1337a', '192c577'].includes(release)
+
 // Logins and sessions last for as long as tests open them.
 const lasting = ['auth.login_ttl', 'auth.renewal_ttl', 'limits.session_expiry'].map((key) => `${key}=36500d`)
 

@@ -17,6 +17,13 @@ const visit = (t, address) => pages.visit(t, address, { prepare: serveSite })
 const hasSaved = (page, text) => until(async () => JSON.stringify(await page.evaluate(readStorage)).includes(text))
 const attach = (page, text) => page.locator('input[type=file]').setInputFiles({ name: 'note.txt', mimeType: 'text/plain', buffer: Buffer.from(text) })
 
+// hasSavedMessage waits until a message is among the saved rooms. The outbox has its text earlier.
+const hasSavedMessage = (page, text) => until(async () => {
+  const { databases } = await page.evaluate(readStorage)
+  const rows = databases.filter(({ name }) => name.endsWith('rooms')).flatMap(({ tables }) => JSON.parse(tables[0].values))
+  return rows.some((row) => row[0] === 'message' && row[3].includes(text))
+})
+
 async function submit(page, ...values) {
   for (const [i, value] of values.entries()) await page.locator('form input').nth(i).fill(value)
   await page.keyboard.press('Enter')
@@ -31,6 +38,7 @@ async function record(name, node, tabs, writers) {
     await attach(page, 'a sent file') // loads the code for files while the node runs
     await say(page, 'sent with a file')
   }
+  for (const page of [tabs.page, tabs.saving].filter(Boolean)) await hasSavedMessage(page, 'sent with a file')
   await node.kill('SIGTERM')
   for (const page of writers) await write(page, 'unsent')
   for (const page of uploaders) {
@@ -52,19 +60,20 @@ test('record the pages of a node with passwords', async (t) => {
   t.after(() => node.stop())
   await register(node.url, { user: 'ann', password })
   const ann = await openChat(t, node, 'ann', { login: () => logIn(node.url, 'ann', password) })
-  for (const room of ['page', 'element']) await ann.create(room, { kind: 'private' })
+  for (const room of ['page', 'element', 'saving']) await ann.create(room, { kind: 'private' })
   await ann.close()
 
   const page = await visit(t, `${node.url}/chat/#page`)
   await button(page, '한국어').click()
   const element = await visit(t, `${node.url}/site/element`)
+  const saving = await visit(t, `${node.url}/site/saving`)
   const board = await visit(t, `${node.url}/examples/board/`)
-  for (const tab of [page, element, board]) await submit(tab, 'ann', password)
+  for (const tab of [page, element, saving, board]) await submit(tab, 'ann', password)
   await button(board, 'Send out 500 riders').waitFor()
   const status = await visit(t, node.ops)
   await submit(status, opsToken)
   await status.getByText('Leader', { exact: true }).waitFor()
-  await record('pages', node, { page, element, board, status }, [page, element])
+  await record('pages', node, { page, element, saving, board, status }, [page, element, saving])
 })
 
 test('record the pages of a node for development', async (t) => {

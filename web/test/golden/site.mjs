@@ -17,6 +17,7 @@ export async function withPasswords(t) {
 const bodies = {
   empty: '',
   element: '<script type="module" src="/lib/element.js"></script><madang-chat room="element"></madang-chat>',
+  saving: '<script type="module" src="/lib/element.js"></script><madang-chat room="saving" save-rooms></madang-chat>',
   widget: '<script async src="/support/loader.js" data-desk="shop"></script>',
 }
 
