@@ -91,11 +91,14 @@ func (c *Calls) OccupiedRooms(_ context.Context, id auth.Identity, in OccupiedRo
 	}
 	page := OccupiedRoomsPage{Rooms: []OccupiedRoom{}}
 	for _, name := range c.cfg.Online.Occupied(id.Namespace, in.After) {
+		k := storage.RoomKey{NS: id.Namespace, Room: name}
+		if !k.IsRoom() { // Inboxes and broadcasts have readers too.
+			continue
+		}
 		if len(page.Rooms) == limit {
 			page.More = true
 			break
 		}
-		k := storage.RoomKey{NS: id.Namespace, Room: name}
 		r, err := c.cfg.Store.Room(k)
 		if err != nil {
 			return OccupiedRoomsPage{}, c.StoreError(err)
