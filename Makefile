@@ -340,6 +340,11 @@ web-check: library
 api-types: web/node_modules/.done build ## write the types of all calls into the client library and the SDKs, after a change of a call
 	node web/scripts/api-types.mjs
 
+.PHONY: story
+story: ## record testdata/story again, and write the examples of the reference from it
+	$(GO) test ./internal/test/story -run '^TestStory$$' -update
+	$(GO) test ./docs/test -run TestReference -update
+
 RULES ?=
 .PHONY: contract
 contract: library build ## record testdata/contract again from a real node; only some with RULES='3 12'

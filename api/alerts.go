@@ -21,11 +21,11 @@ type AlertList struct {
 
 // Alert is an open alert.
 type Alert struct {
-	Name   string `json:"name" doc:"kind of the fault" example:"node_down"`
+	Name   string `json:"name" doc:"kind of the fault"`
 	Node   string `json:"node" doc:"the node that has the fault; empty for a fault of the whole cluster"`
 	Since  int64  `json:"since" doc:"start of the fault, in milliseconds since the epoch"`
-	Text   string `json:"text" doc:"what is wrong and what to do" example:"Node n3 does not answer."`
-	Remedy string `json:"remedy" doc:"command that ends the fault or shows its cause" example:"systemctl start madang"`
+	Text   string `json:"text" doc:"what is wrong and what to do"`
+	Remedy string `json:"remedy" doc:"command that ends the fault or shows its cause"`
 }
 
 // AlertTest has the outcome of a test notice.

@@ -22,6 +22,13 @@ func asyncDocument() ([]byte, error) {
 	if err := yaml.Unmarshal(asyncAPI, &doc); err != nil {
 		return nil, fmt.Errorf("read the AsyncAPI document: %w", err)
 	}
+	components, _ := doc["components"].(map[string]any)
+	messages, _ := components["messages"].(map[string]any)
+	for name, payload := range examples().Messages {
+		if message, ok := messages[name].(map[string]any); ok {
+			message["examples"] = []any{map[string]any{"payload": payload}}
+		}
+	}
 	b, err := json.Marshal(doc)
 	if err != nil {
 		return nil, fmt.Errorf("encode the AsyncAPI document: %w", err)

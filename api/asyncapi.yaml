@@ -1,5 +1,5 @@
 # The topics and messages over MQTT, from the view of the broker: clients publish what it receives, and subscribe to what
-# it sends. Served as JSON at /api/asyncapi.json.
+# it sends. Served as JSON at /api/asyncapi.json, with the examples of examples.json.
 asyncapi: 3.0.0
 info:
   title: Madang
@@ -173,23 +173,17 @@ components:
     posted:
       description: "Any bytes. A JSON object with data and otherwise only keys of this schema is an envelope."
       payload: {$ref: "#/components/schemas/posted"}
-      examples:
-        - payload: {data: {text: "안녕"}, cid: c-7f3, ttl: 3600}
-        - payload: {data: {text: "hello"}, reply_to: 1, mentions: [alice]}
     set:
       description: "Any bytes, or an envelope without ttl. An empty payload deletes the key."
       payload: {$ref: "#/components/schemas/set"}
-      examples: [{payload: {data: {home: 1}, cid: c-7f3}}]
     entry: {payload: {$ref: "#/components/schemas/Message"}}
     live:
       description: "Any bytes, as they were sent."
       contentType: application/octet-stream
       payload: true
-      examples: [{payload: {typing: true}}]
     state: {payload: {$ref: "#/components/schemas/state"}}
     mark:
       payload: {$ref: "#/components/schemas/mark"}
-      examples: [{payload: {seq: 1}}, {payload: {delivered: 1}}]
     meta: {payload: {$ref: "#/components/schemas/meta"}}
     head: {payload: {$ref: "#/components/schemas/head"}}
     roomPresence: {payload: {$ref: "#/components/schemas/roomPresence"}}
@@ -198,7 +192,6 @@ components:
     receipt: {payload: {$ref: "#/components/schemas/receipt"}}
     cheer:
       payload: true
-      examples: [{payload: {}}]
     piece:
       payload:
         type: object
@@ -208,13 +201,11 @@ components:
           seq: {$ref: "#/components/schemas/number"}
           offset: {description: "bytes of UTF-8 before this piece; a writer may omit it", type: integer, minimum: 0}
           text: {type: string}
-      examples: [{payload: {seq: 3, offset: 0, text: Hel}}]
     tally: {payload: {$ref: "#/components/schemas/tally"}}
     told: {payload: {$ref: "#/components/schemas/told"}}
     broadcast: {payload: {$ref: "#/components/schemas/broadcast"}}
     call:
       payload: {$ref: "#/components/schemas/call"}
-      examples: [{payload: {id: "7", params: {}}}]
     reply: {payload: {$ref: "#/components/schemas/reply"}}
     ack: {payload: {$ref: "#/components/schemas/ack"}}
     error: {payload: {$ref: "#/components/schemas/error"}}
@@ -227,7 +218,7 @@ components:
     signal: {payload: {$ref: "#/components/schemas/signal"}}
   schemas:
     number: {type: integer, format: int64, minimum: 0, exclusiveMaximum: 9007199254740992}
-    user: {type: string, pattern: '^(guest~|svc~)?[A-Za-z0-9._:@|=-]{1,60}$'}
+    user: {type: string, pattern: '^(guest~|svc~)?[A-Za-z0-9._:@|=-]{1,60}$|^deleted~$'}
     room: {type: string, pattern: '^[A-Za-z0-9._:@|=~-]{1,128}$'}
     cid: {type: string, minLength: 1, maxLength: 64}
     role: {type: string, enum: [owner, operator, member, guest, admin, service]}
@@ -257,6 +248,26 @@ components:
             unread: {$ref: "#/components/schemas/number"}
             attributes: {type: object}
             visible_from: {$ref: "#/components/schemas/number"}
+            managed: {type: boolean}
+            mentions: {$ref: "#/components/schemas/number"}
+            muted: {type: boolean}
+            muted_until: {$ref: "#/components/schemas/number"}
+            notify: {type: string, enum: [mentions, none]}
+            notify_own: {type: string, enum: [all, mentions, none]}
+            notify_until: {$ref: "#/components/schemas/number"}
+            pinned_at: {$ref: "#/components/schemas/number"}
+            archived: {type: boolean}
+            hidden: {type: boolean}
+            marked_unread: {type: boolean}
+            peer:
+              description: "The other user of a one-to-one room."
+              type: object
+              required: [user]
+              properties:
+                user: {$ref: "#/components/schemas/user"}
+                name: {type: string}
+                avatar: {type: string}
+                level: {type: integer}
             last:
               description: "The newest message. Absent if no message is stored."
               type: object
@@ -395,6 +406,7 @@ components:
         role: {$ref: "#/components/schemas/role"}
         level: {type: integer}
         device: {type: string}
+        deleted: {description: "the user was deleted, and user is deleted~", type: boolean, const: true}
     Message: &message
       description: "An entry of a room's log: a message, or a change of one (edit, delete, reaction), or an event of the room (system)."
       type: object
@@ -414,6 +426,7 @@ components:
         mentions: {description: "users that the message names", type: array, maxItems: 50, items: {$ref: "#/components/schemas/user"}}
         ttl: {description: "seconds after which the message expires", $ref: "#/components/schemas/number"}
         collapse_key: {description: "of one writer's messages with the same key, only the newest counts", type: string}
+        if_ver: {description: "as the writer sent it; it has no effect on a message", $ref: "#/components/schemas/number"}
         meta: {description: "JSON object of the app"}
         silent: {description: "the message is not unread, and has no preview and no push", type: boolean}
         open: {description: "the message is a stream, whose text follows in an edit", type: boolean}
@@ -487,6 +500,7 @@ components:
         mentions: {type: array, maxItems: 50, items: {$ref: "#/components/schemas/user"}}
         ttl: {$ref: "#/components/schemas/number"}
         collapse_key: {type: string}
+        if_ver: {$ref: "#/components/schemas/number"}
         meta: true
         encoding: {type: string, const: base64}
         data: true
@@ -513,6 +527,8 @@ components:
             status: {type: string, enum: [none, pending, requested, mutual, blocked]}
             reason: {type: string}
             until: {$ref: "#/components/schemas/number"}
+            from: {description: "with restored: the first seq that was skipped", $ref: "#/components/schemas/number"}
+            to: {description: "with restored: the last seq that was skipped", $ref: "#/components/schemas/number"}
     state:
       type: object
       required: [room, key, ver, seq, ts, from]
@@ -545,6 +561,8 @@ components:
         slow_mode: {$ref: "#/components/schemas/number"}
         guest: {type: string, enum: [none, read, write]}
         history: {type: string, const: joined}
+        state: {type: string, enum: [members, operators]}
+        managed: {type: boolean}
         limits: {type: object}
         pinned: {type: array, items: {$ref: "#/components/schemas/number"}}
         attributes: {type: object}

@@ -63,9 +63,9 @@ type drainRequest struct {
 type Server struct {
 	Node  string  `json:"node"`
 	Zone  string  `json:"zone,omitempty"`
-	MQTT  string  `json:"mqtt,omitempty" example:"mqtt://10.0.0.1:1883"`
-	MQTTS string  `json:"mqtts,omitempty" example:"mqtts://chat.example.com:8883"`
-	WS    string  `json:"ws,omitempty" example:"wss://chat.example.com/mqtt"`
+	MQTT  string  `json:"mqtt,omitempty"`
+	MQTTS string  `json:"mqtts,omitempty"`
+	WS    string  `json:"ws,omitempty"`
 	Load  float64 `json:"load" doc:"connections divided by limits.connections"`
 }
 

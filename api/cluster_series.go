@@ -9,14 +9,14 @@ import (
 
 // ClusterSeries has the recent figures of each node, for charts.
 type ClusterSeries struct {
-	StepSeconds int          `json:"step_seconds" doc:"time between two points" example:"5"`
+	StepSeconds int          `json:"step_seconds" doc:"time between two points"`
 	Nodes       []NodeSeries `json:"nodes" doc:"the nodes that answered, by name"`
 	Silent      []string     `json:"silent" doc:"nodes that did not answer"`
 }
 
 // NodeSeries has the points of one node since its start, for 15 minutes at most.
 type NodeSeries struct {
-	Node   string        `json:"node" doc:"name of the node" example:"n1"`
+	Node   string        `json:"node" doc:"name of the node"`
 	Points []SeriesPoint `json:"points" doc:"oldest first"`
 }
 

@@ -244,7 +244,7 @@ func objects(d *documented) []docsObject {
 	var out []docsObject
 	for name := range linked {
 		ref := &huma.Schema{Ref: schemaPrefix + name}
-		out = append(out, docsObject{name, d.schemas[name].Description, indented(d.example(ref)), d.fields(ref)})
+		out = append(out, docsObject{name, d.schemas[name].Description, indented(examples().Schemas[name]), d.fields(ref)})
 	}
 	slices.SortFunc(out, func(a, b docsObject) int { return cmp.Compare(a.Name, b.Name) })
 	return out

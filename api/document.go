@@ -40,8 +40,8 @@ func (d *documented) MarshalJSON() ([]byte, error) { return json.Marshal(d.schem
 // answerSchemas are the schemas of answers that package calls passes on as bytes, by operation.
 var answerSchemas = map[string]string{"broadcast.list": "BroadcastPage", "state.get": "StateValue"}
 
-// clientDocument returns the OpenAPI document for clients: with descriptions, values and examples of all fields, and with the
-// schemas of messages from the AsyncAPI document.
+// clientDocument returns the OpenAPI document for clients: with descriptions and values of all fields, with examples,
+// and with the schemas of messages from the AsyncAPI document.
 func clientDocument(doc *huma.OpenAPI) (*huma.OpenAPI, error) {
 	shared, err := sharedSchemas()
 	if err != nil {
@@ -75,7 +75,7 @@ func clientDocument(doc *huma.OpenAPI) (*huma.OpenAPI, error) {
 	}
 	for _, item := range doc.Paths {
 		for _, op := range operations(item) {
-			d.addExamples(op)
+			addExamples(op)
 		}
 	}
 	return &out, nil
@@ -123,34 +123,12 @@ func (d *documented) describe(name string, s *huma.Schema, answer bool) {
 			}
 			p.Enum = values
 		}
-		if example := cmp.Or(special.example, general.example); len(p.Examples) == 0 && fitsField(p, example) {
-			p.Examples = []any{json.RawMessage(example)}
-		}
 		if answer {
 			p.Nullable = false
 		}
 		p.PrecomputeMessages()
 	}
 	s.PrecomputeMessages()
-}
-
-// fitsField reports whether a field can have the value of an example. Namesakes differ in type and values.
-func fitsField(s *huma.Schema, example string) bool {
-	var value any
-	_ = json.Unmarshal([]byte(example), &value) // without an example, value is nil
-	switch value.(type) {
-	case string:
-		return s.Type == huma.TypeString && (len(s.Enum) == 0 || slices.Contains(s.Enum, value))
-	case float64:
-		return s.Type == huma.TypeInteger || s.Type == huma.TypeNumber
-	case bool:
-		return s.Type == huma.TypeBoolean
-	case []any:
-		return s.Type == huma.TypeArray
-	case map[string]any:
-		return s.Type == huma.TypeObject || s.Type == "" && s.Ref == ""
-	}
-	return false
 }
 
 // fieldNames returns the names of the fields of an object, the required ones first.

@@ -44,7 +44,7 @@ type userAvatar struct {
 }
 
 type roomAvatar struct {
-	Picture string `json:"picture" doc:"path of the picture, on any node" example:"/club.png"`
+	Picture string `json:"picture" doc:"path of the picture, on any node"`
 }
 
 // fileRequest is a request whose handler writes the answer itself.

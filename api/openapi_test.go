@@ -219,18 +219,12 @@ func TestFieldsAreDescribed(t *testing.T) {
 			if p.Description == "" {
 				t.Errorf("%s.%s has no description: add a doc tag, or a row to fieldDocs", name, key)
 			}
-			for _, e := range p.Examples {
-				r.matchesJSON(name+"."+key, p, e)
-			}
 		}
 	}
 	for name := range fieldDocs {
 		if !used[name] {
 			t.Errorf("fieldDocs describes %s, which does not exist", name)
 		}
-	}
-	for name, text := range schemaExamples {
-		r.matchesJSON(name, &huma.Schema{Ref: schemaPrefix + name}, json.RawMessage(text))
 	}
 	for path, item := range r.doc.Paths {
 		for _, op := range operations(item) {
@@ -269,9 +263,6 @@ func TestNoticeHasEachTypeOfTheInbox(t *testing.T) {
 		}
 	}
 }
-
-// ExamplesByCall are the tables of examples, for the test that needs the calls of a whole node.
-var ExamplesByCall = []map[string]string{exampleParams, exampleBodies, exampleResults}
 
 func (r *rig) matchesJSON(name string, s *huma.Schema, example any) {
 	r.t.Helper()

@@ -23,7 +23,7 @@ const (
 // FileLinksInput are the params of Links.
 type FileLinksInput struct {
 	Room string   `json:"room" doc:"id of the room"`
-	IDs  []string `json:"ids" nullable:"false" doc:"ids of up to 100 files" example:"[\"k3vq5xw2m7hc4t6yb2nd5rfjza\"]"`
+	IDs  []string `json:"ids" nullable:"false" doc:"ids of up to 100 files"`
 }
 
 // FileLink has the addresses of one file.
@@ -35,7 +35,7 @@ type FileLink struct {
 // FileLinks is the answer of Links.
 type FileLinks struct {
 	Links   map[string]FileLink `json:"links" doc:"by id; files that you cannot read are absent"`
-	Expires int64               `json:"expires" doc:"when the links expire, in ms since the epoch" example:"1798177753000"`
+	Expires int64               `json:"expires" doc:"when the links expire, in ms since the epoch"`
 }
 
 // Links returns addresses with which a browser gets files without a token.

@@ -72,10 +72,10 @@ func (s *Service) List(_ context.Context, id auth.Identity, in FileListInput) (F
 
 // FileQuota says whether the caller can upload, and how much.
 type FileQuota struct {
-	Enabled bool  `json:"enabled" doc:"this node accepts uploads from you" example:"true"`
-	MaxSize int64 `json:"max_size" doc:"bytes of the largest file; 0 = no limit" example:"100000000"`
-	Used    int64 `json:"used" doc:"bytes that your files count for" example:"2615565"`
-	Quota   int64 `json:"quota" doc:"bytes that they may count for; 0 = no limit" example:"5368709120"`
+	Enabled bool  `json:"enabled" doc:"this node accepts uploads from you"`
+	MaxSize int64 `json:"max_size" doc:"bytes of the largest file; 0 = no limit"`
+	Used    int64 `json:"used" doc:"bytes that your files count for"`
+	Quota   int64 `json:"quota" doc:"bytes that they may count for; 0 = no limit"`
 }
 
 // Quota returns the limits of the caller's uploads.

@@ -14,11 +14,11 @@ import (
 
 // FileObject describes a file as messages do.
 type FileObject struct {
-	ID       string  `json:"id" doc:"id of the file" example:"k3vq5xw2m7hc4t6yb2nd5rfjza"`
-	Name     string  `json:"name" doc:"name of the file, without a directory" example:"cat.jpg"`
-	Type     string  `json:"type" doc:"media type, by the content" example:"image/jpeg"`
-	Size     int64   `json:"size" doc:"bytes, as stored" example:"2615565"`
-	SHA256   string  `json:"sha256" doc:"hash of the stored bytes, in hex" example:"9f86d081…"`
+	ID       string  `json:"id" doc:"id of the file"`
+	Name     string  `json:"name" doc:"name of the file, without a directory"`
+	Type     string  `json:"type" doc:"media type, by the content"`
+	Size     int64   `json:"size" doc:"bytes, as stored"`
+	SHA256   string  `json:"sha256" doc:"hash of the stored bytes, in hex"`
 	Width    int     `json:"width,omitempty" doc:"pixels of the upright picture"`
 	Height   int     `json:"height,omitempty" doc:"pixels of the upright picture"`
 	Duration float64 `json:"duration,omitempty" doc:"seconds of audio or video"`
@@ -47,7 +47,7 @@ type UploadedFile struct {
 
 // Description is what an uploader says about a file.
 type Description struct {
-	Name     string  `json:"name,omitempty" doc:"name of the file" example:"cat.jpg"`
+	Name     string  `json:"name,omitempty" doc:"name of the file"`
 	Original bool    `json:"original,omitempty" doc:"keep the metadata of a picture, with its location"`
 	Width    int     `json:"width,omitempty" doc:"pixels, for a file without a preview"`
 	Height   int     `json:"height,omitempty" doc:"pixels, for a file without a preview"`

@@ -36,8 +36,8 @@ type FilePutInput struct {
 
 // FileProgress is the answer to a part.
 type FileProgress struct {
-	Upload string        `json:"upload" doc:"names the upload in further parts" example:"n1~4TQ…"`
-	Offset int64         `json:"offset" doc:"bytes that have arrived; the offset of the next part" example:"131072"`
+	Upload string        `json:"upload" doc:"names the upload in further parts"`
+	Offset int64         `json:"offset" doc:"bytes that have arrived; the offset of the next part"`
 	File   *UploadedFile `json:"file,omitempty" doc:"the stored file, after the last part"`
 }
 

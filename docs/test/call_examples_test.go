@@ -109,7 +109,7 @@ func (doc *openAPI) exampleBody(t *testing.T, c apiCall, body payload, keys ...s
 func (s *schema) example(t *testing.T, call string) []byte {
 	t.Helper()
 	if len(s.Examples) == 0 {
-		t.Fatalf("%s has no route, so it needs params and a result in api/examples.go", call)
+		t.Fatalf("%s has no example; add the call to internal/test/story, and run: make story", call)
 	}
 	return s.Examples[0]
 }
@@ -130,9 +130,6 @@ func formatJSON(t *testing.T, value []byte) string {
 	var compact, indented bytes.Buffer
 	if err := cmp.Or(json.Compact(&compact, value), json.Indent(&indented, value, "", "  ")); err != nil {
 		t.Fatalf("%s: %v", value, err)
-	}
-	if strings.Contains(compact.String(), `""`) {
-		t.Errorf("the example %s has an empty text; give it a likely value in api/examples.go", value)
 	}
 	if compact.Len() <= columns {
 		return compact.String()

@@ -34,7 +34,7 @@ type KeysUploadInput struct {
 // KeysUploaded is the result of keys.upload.
 type KeysUploaded struct {
 	Device        string `json:"device"`
-	Unused        int    `json:"unused" doc:"number of packages that nobody has claimed" example:"20"`
+	Unused        int    `json:"unused" doc:"number of packages that nobody has claimed"`
 	HasLastResort bool   `json:"last_resort" doc:"the device has a last resort"`
 }
 

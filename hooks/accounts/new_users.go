@@ -57,7 +57,7 @@ type ImportCheckInput struct {
 
 // ImportCheck is the result of imports.check.
 type ImportCheck struct {
-	IsFree bool `json:"free" doc:"password.link with new accepts the name" example:"true"`
+	IsFree bool `json:"free" doc:"password.link with new accepts the name"`
 
 	Deleted command.DeleteMode `json:"deleted,omitempty" doc:"how the source, or else the user, was deleted"`
 }

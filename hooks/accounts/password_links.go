@@ -36,8 +36,8 @@ type PasswordLinkInput struct {
 
 // PasswordLink is a new link that sets a password.
 type PasswordLink struct {
-	URL       string `json:"url" doc:"the page that sets the password" example:"https://chat.example.com/chat/#password=k3vq5xw2m7hc4t6y"`
-	Token     string `json:"token" doc:"the secret in the url, for a page of your own" example:"k3vq5xw2m7hc4t6y"`
+	URL       string `json:"url" doc:"the page that sets the password"`
+	Token     string `json:"token" doc:"the secret in the url, for a page of your own"`
 	ExpiresAt int64  `json:"expires_at"`
 }
 
@@ -55,9 +55,9 @@ type PasswordSetInput struct {
 
 // LinkedUser is the user of a password link.
 type LinkedUser struct {
-	Login   string `json:"login" doc:"user name for the login, with the namespace unless that is the default one" example:"ann"`
+	Login   string `json:"login" doc:"user name for the login, with the namespace unless that is the default one"`
 	Name    string `json:"name,omitempty" doc:"display name"`
-	IsReset bool   `json:"reset" doc:"the link replaces a password" example:"false"`
+	IsReset bool   `json:"reset" doc:"the link replaces a password"`
 }
 
 // CreatePasswordLink returns a link that sets the password of a user once. It ends the user's last link.

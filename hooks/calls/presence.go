@@ -48,7 +48,7 @@ type UserPresence struct {
 	Status       string `json:"status"` // online or offline
 	Devices      int    `json:"devices"`
 	LastActiveAt int64  `json:"last_active_at,omitempty"` // ms since the epoch; absent if unknown
-	KeysVer      uint64 `json:"keys_ver,omitempty" doc:"changes when a device of the user publishes, changes or loses its keys" example:"2"`
+	KeysVer      uint64 `json:"keys_ver,omitempty" doc:"changes when a device of the user sets or loses its keys"`
 	Display
 }
 

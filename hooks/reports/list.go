@@ -48,20 +48,20 @@ type Report struct {
 	Message    json.RawMessage   `json:"message,omitempty" doc:"the message as it was reported; absent after its writer was erased"`
 	Later      []json.RawMessage `json:"later,omitempty" doc:"at most two later versions of the message that were reported too"`
 	Omitted    bool              `json:"omitted,omitempty" doc:"message, later and reporters are left out, because they exceed the size of a page"`
-	From       string            `json:"from" example:"cat"`
+	From       string            `json:"from"`
 	Count      uint64            `json:"count" doc:"number of reports, with those of deleted users"`
 	Reasons    map[string]uint64 `json:"reasons" doc:"number of reports by reason"`
 	Reporters  []Reporter        `json:"reporters" doc:"the newest 20 reports, newest first"`
 	FirstAt    int64             `json:"first_at" doc:"time of the first report, in ms since the epoch"`
 	LastAt     int64             `json:"last_at" doc:"time of the newest report, in ms since the epoch"`
-	Status     string            `json:"status" enum:"open,resolved" example:"open" doc:"a new report opens a resolved message again"`
+	Status     string            `json:"status" enum:"open,resolved" doc:"a new report opens a resolved message again"`
 	Resolution *Resolution       `json:"resolution,omitempty" doc:"the decision, if the status is resolved"`
 }
 
 // Reporter is the report of one user.
 type Reporter struct {
 	User   string `json:"user"`
-	Reason string `json:"reason" enum:"spam,abuse,sexual,violence,other" example:"spam" doc:"what is wrong with the message"`
+	Reason string `json:"reason" enum:"spam,abuse,sexual,violence,other" doc:"what is wrong with the message"`
 	Text   string `json:"text,omitempty" doc:"details that the user gave"`
 	At     int64  `json:"at" doc:"time of the report, in ms since the epoch"`
 }
@@ -69,7 +69,7 @@ type Reporter struct {
 // Resolution is a moderator's decision.
 type Resolution struct {
 	By     string `json:"by"`
-	Action string `json:"action" enum:"dismiss,delete,mute,ban" example:"dismiss" doc:"what the moderator has done"`
+	Action string `json:"action" enum:"dismiss,delete,mute,ban" doc:"what the moderator has done"`
 	Note   string `json:"note,omitempty" doc:"the moderator's note"`
 	At     int64  `json:"at" doc:"time of the decision, in ms since the epoch"`
 }

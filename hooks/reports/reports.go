@@ -45,7 +45,7 @@ func Rows(c *calls.Calls, store *storage.Store, streams current.Streams, perDay 
 type ReportInput struct {
 	Room   string `json:"room" doc:"id of the room"`
 	Seq    uint64 `json:"seq" doc:"seq of the message"`
-	Reason string `json:"reason" enum:"spam,abuse,sexual,violence,other" example:"spam" doc:"what is wrong with the message"`
+	Reason string `json:"reason" enum:"spam,abuse,sexual,violence,other" doc:"what is wrong with the message"`
 	Text   string `json:"text,omitempty" doc:"details for the moderators, at most 512 characters"`
 }
 
@@ -53,7 +53,7 @@ type ReportInput struct {
 type ResolveInput struct {
 	Room   string `json:"room" doc:"id of the room"`
 	Seq    uint64 `json:"seq" doc:"seq of the message"`
-	Action string `json:"action" enum:"dismiss,delete,mute,ban" example:"dismiss" doc:"what the moderator has done"`
+	Action string `json:"action" enum:"dismiss,delete,mute,ban" doc:"what the moderator has done"`
 	Note   string `json:"note,omitempty" doc:"stored in the audit log of the room, at most 512 characters"`
 }
 

@@ -128,7 +128,7 @@ type UnsubscribeInput struct {
 
 // Unsubscribed confirms that an address gets no more mail.
 type Unsubscribed struct {
-	Desk string `json:"desk" doc:"namespace of the desk" example:"shop"`
+	Desk string `json:"desk" doc:"namespace of the desk"`
 }
 
 // Unsubscribe ends the mails of a desk to one address, in all conversations.

@@ -61,14 +61,14 @@ type DeskInput struct {
 
 // DeskInfo is what the panel shows before the first message.
 type DeskInfo struct {
-	Desk     string `json:"desk" doc:"namespace of the desk" example:"shop"`
-	Name     string `json:"name" doc:"title of the panel; empty if no admin has set one" example:"Shop"`
-	Greeting string `json:"greeting" doc:"first text of the panel; empty if no admin has set one" example:"How can we help?"`
-	Color    string `json:"color" doc:"colour of the panel; empty if no admin has set one" example:"#2456d6"`
-	Open     bool   `json:"open" doc:"it is within the office hours, and an operator on duty can be reached" example:"true"`
-	OpensAt  int64  `json:"opens_at,omitempty" doc:"outside the office hours, their next start in ms since the epoch" example:"1798177753000"`
-	Files    bool   `json:"files" doc:"uploads are enabled" example:"true"`
-	Mail     bool   `json:"mail" doc:"the desk mails the answers that a visitor has missed" example:"true"`
+	Desk     string `json:"desk" doc:"namespace of the desk"`
+	Name     string `json:"name" doc:"title of the panel; empty if no admin has set one"`
+	Greeting string `json:"greeting" doc:"first text of the panel; empty if no admin has set one"`
+	Color    string `json:"color" doc:"colour of the panel; empty if no admin has set one"`
+	Open     bool   `json:"open" doc:"it is within the office hours, and an operator on duty can be reached"`
+	OpensAt  int64  `json:"opens_at,omitempty" doc:"outside the office hours, their next start in ms since the epoch"`
+	Files    bool   `json:"files" doc:"uploads are enabled"`
+	Mail     bool   `json:"mail" doc:"the desk mails the answers that a visitor has missed"`
 
 	Texts map[string]map[string]any `json:"texts,omitempty" doc:"the desk's own texts, by language and key"`
 
@@ -118,11 +118,11 @@ type VisitorInput struct {
 
 // VisitorLogin is a visitor's token with their conversation.
 type VisitorLogin struct {
-	User      string `json:"user" doc:"the visitor" example:"visitor.k3vq5xw2m7hc4t6y"`
+	User      string `json:"user" doc:"the visitor"`
 	Token     string `json:"token"`
 	ExpiresAt int64  `json:"expires_at"`
-	Namespace string `json:"namespace" doc:"namespace of the desk" example:"shop"`
-	Room      string `json:"room" doc:"id of the conversation" example:"talk.k3vq5xw2m7hc4t6y"`
+	Namespace string `json:"namespace" doc:"namespace of the desk"`
+	Room      string `json:"room" doc:"id of the conversation"`
 	Name      string `json:"name,omitempty" doc:"the name in the identity"`
 }
 

@@ -34,8 +34,8 @@ type ImportedRoom struct {
 	Skipped uint64 `json:"skipped"` // lines of these that an earlier try had imported
 	Done    bool   `json:"done"`    // the last line is imported
 
-	Added   uint64 `json:"added,omitempty" doc:"new messages of a history" example:"120"`
-	Retimed uint64 `json:"retimed,omitempty" doc:"those of them that got the later time of the entry before them" example:"2"`
+	Added   uint64 `json:"added,omitempty" doc:"new messages of a history"`
+	Retimed uint64 `json:"retimed,omitempty" doc:"those of them that got the later time of the entry before them"`
 
 	LeftOut []string `json:"left_out,omitempty" doc:"members not added: deleted since the export, or kept out by readers"`
 }

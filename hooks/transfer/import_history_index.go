@@ -101,9 +101,9 @@ type ImportsInput struct {
 // ImportedSource is a room with the history of another system.
 type ImportedSource struct {
 	Room   string `json:"room"`
-	Source string `json:"source" doc:"name of the room in the other system" example:"slack:C024BE91L"`
-	LastID string `json:"last_id" doc:"id of the newest imported message, in decimal" example:"1798177753000200"`
-	Done   bool   `json:"done" doc:"an import has ended, so the room is open" example:"true"`
+	Source string `json:"source" doc:"name of the room in the other system"`
+	LastID string `json:"last_id" doc:"id of the newest imported message, in decimal"`
+	Done   bool   `json:"done" doc:"an import has ended, so the room is open"`
 }
 
 // ImportsPage is a page of imports.list.
@@ -111,7 +111,7 @@ type ImportsPage struct {
 	Rooms      []ImportedSource `json:"rooms" doc:"in the order of their ids"`
 	More       bool             `json:"more"`
 	Next       string           `json:"next,omitempty"`
-	MaxMessage int              `json:"max_message" doc:"bytes of data that an imported message may have; 0 = no limit" example:"65536"`
+	MaxMessage int              `json:"max_message" doc:"bytes of data that an imported message may have; 0 = no limit"`
 }
 
 // Imports lists the imported histories, so that a converter can leave out what a room has.

@@ -249,6 +249,9 @@ func (s *sightings) missing() (out []string) {
 	return out
 }
 
+// exampleSeq matches the seq in an example. publishAll replaces it by that of the open stream.
+var exampleSeq = regexp.MustCompile(`"seq":\d+`)
+
 // publishAll publishes every example to every channel that accepts it. admin publishes those that only admins may.
 func (s *sightings) publishAll(t testing.TB, user, admin *mqtttest.Client) {
 	t.Helper()
@@ -272,7 +275,7 @@ func (s *sightings) publishAll(t testing.TB, user, admin *mqtttest.Client) {
 				t.Errorf("%s has no example", m)
 			}
 			for i, e := range examples {
-				payload := e.Payload
+				payload := exampleSeq.ReplaceAll(e.Payload, []byte(`"seq":3`))
 				if strings.Contains(string(payload), `"cid"`) {
 					payload = []byte(strings.Replace(string(payload), "c-7f3", fmt.Sprint("c-", channel, i), 1))
 				}

@@ -68,6 +68,7 @@ BlocksPage = TypedDict("BlocksPage", {
 
 Sender = TypedDict("Sender", {
     "user": str,  # id of the user
+    "deleted": NotRequired[bool],  # the user was deleted, and user is deleted~
     "device": NotRequired[str],  # client id with which it was sent
     "level": NotRequired[int],  # the attribute level of the user
     "name": NotRequired[str],  # display name
@@ -84,6 +85,7 @@ Broadcast = TypedDict("Broadcast", {
     "cid": NotRequired[str],  # the writer's id of the message; a message that is sent again with it is stored once
     "collapse_key": NotRequired[str],  # of one writer's messages with the same key, only the newest counts
     "encoding": NotRequired[str],  # data has bytes that are not UTF-8, in base64
+    "if_ver": NotRequired[int],  # as the writer sent it; it has no effect on a message
     "mentions": NotRequired[list[str]],  # users that the message names
     "meta": NotRequired[Any],  # JSON object of the app
     "reply_to": NotRequired[int],  # seq of the message that this one answers
@@ -266,6 +268,7 @@ Entry = TypedDict("Entry", {
     "encoding": NotRequired[str],  # data has bytes that are not UTF-8, in base64
     "end": NotRequired[str],  # how a stream has ended
     "files": NotRequired[list[EntryFilesItem]],  # the files of the message, as their uploads returned them
+    "if_ver": NotRequired[int],  # as the writer sent it; it has no effect on a message
     "mentions": NotRequired[list[str]],  # users that the message names
     "meta": NotRequired[Any],  # JSON object of the app
     "mine": NotRequired[list[str]],  # emoji that you chose; only in pages and searches
@@ -374,11 +377,13 @@ NoticeData = TypedDict("NoticeData", {
     "at": NotRequired[int],
     "by": NotRequired[Sender],
     "event": NotRequired[str],
+    "from": NotRequired[int],  # with restored: the first seq that was skipped
     "name": NotRequired[str],
     "reason": NotRequired[str],
     "role": NotRequired[str],
     "room": NotRequired[str],
     "status": NotRequired[str],
+    "to": NotRequired[int],  # with restored: the last seq that was skipped
     "until": NotRequired[int],
     "user": NotRequired[str],
 })
@@ -567,7 +572,7 @@ OnlineUser = TypedDict("OnlineUser", {
 PresenceGetResult = TypedDict("PresenceGetResult", {
     "avatar": NotRequired[str],  # the attribute avatar or the claim picture, if it is a string of at most 1024 bytes
     "devices": NotRequired[int],  # number of connected devices
-    "keys_ver": NotRequired[int],  # changes when a device of the user publishes, changes or loses its keys
+    "keys_ver": NotRequired[int],  # changes when a device of the user sets or loses its keys
     "last_active_at": NotRequired[int],  # when the user was last online, in ms since the epoch; absent if unknown
     "level": NotRequired[int],  # the attribute level of the user
     "name": NotRequired[str],  # display name
@@ -833,7 +838,7 @@ StateSet = TypedDict("StateSet", {
 
 StreamState = TypedDict("StreamState", {
     "seq": int,  # seq of the message that starts the stream
-    "text": str,  # the text so far, or the whole text; a service key needs the scope read for that of a user
+    "text": str,  # the text so far, or all of it; a service key needs the scope read for a user's text
     "ts": int,  # time in ms since the epoch
     "end": NotRequired[str],  # absent while the stream is open
     "truncated": NotRequired[bool],  # text has only its first 32 KiB, because a reply over MQTT has no space for all
@@ -901,7 +906,7 @@ DeadInfo = TypedDict("DeadInfo", {
     "namespace": str,  # the namespace of users and rooms
     "room": str,  # id of the room
     "tries": int,  # how often it was sent
-    "event": NotRequired[str],  # for an event of a room without an entry
+    "event": NotRequired[str],  # for an event without an entry
     "seq": NotRequired[int],  # number of the entry in the room
 })
 
@@ -1129,7 +1134,7 @@ PresenceOf = TypedDict("PresenceOf", {
     "status": str,  # whether the user is online
     "user": str,  # id of the user
     "avatar": NotRequired[str],  # the attribute avatar or the claim picture, if it is a string of at most 1024 bytes
-    "keys_ver": NotRequired[int],  # changes when a device of the user publishes, changes or loses its keys
+    "keys_ver": NotRequired[int],  # changes when a device of the user sets or loses its keys
     "last_active_at": NotRequired[int],  # when the user was last online, in ms since the epoch; absent if unknown
     "level": NotRequired[int],  # the attribute level of the user
     "name": NotRequired[str],  # display name

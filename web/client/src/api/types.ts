@@ -3218,7 +3218,7 @@ export interface PresenceOf {
   avatar?: string
   /** number of connected devices */
   devices: number
-  /** changes when a device of the user publishes, changes or loses its keys */
+  /** changes when a device of the user sets or loses its keys */
   keys_ver?: number
   /** when the user was last online, in ms since the epoch; absent if unknown */
   last_active_at?: number
@@ -3603,7 +3603,7 @@ export interface StreamState {
   end?: 'done' | 'stopped' | 'interrupted'
   /** seq of the message that starts the stream */
   seq: number
-  /** the text so far, or the whole text; a service key needs the scope read for that of a user */
+  /** the text so far, or all of it; a service key needs the scope read for a user's text */
   text: string
   /** text has only its first 32 KiB, because a reply over MQTT has no space for all */
   truncated?: boolean
@@ -3980,6 +3980,8 @@ export interface Broadcast {
   encoding?: 'base64'
   /** the writer */
   from: Sender
+  /** as the writer sent it; it has no effect on a message */
+  if_ver?: number
   /**
    * users that the message names
    *
@@ -4181,6 +4183,8 @@ export interface Message {
   }[]
   /** the writer */
   from: Sender
+  /** as the writer sent it; it has no effect on a message */
+  if_ver?: number
   /**
    * users that the message names
    *
@@ -4227,11 +4231,15 @@ export interface Notice {
     at?: number
     by?: Sender
     event?: 'removed' | 'banned' | 'deleted' | 'added' | 'requested' | 'accepted' | 'withdrawn' | 'blocked' | 'unblocked' | 'restored'
+    /** with restored: the first seq that was skipped */
+    from?: number
     name?: string
     reason?: string
     role?: 'owner' | 'operator' | 'member' | 'guest' | 'admin' | 'service'
     room?: string
     status?: 'none' | 'pending' | 'requested' | 'mutual' | 'blocked'
+    /** with restored: the last seq that was skipped */
+    to?: number
     until?: number
     user?: string
   }
@@ -4473,6 +4481,8 @@ export interface Announcement {
 }
 
 export interface Sender {
+  /** the user was deleted, and user is deleted~ */
+  deleted?: true
   /** client id with which it was sent */
   device?: string
   /** the attribute level of the user */
@@ -4542,8 +4552,8 @@ export interface DeadInfo {
   at: number
   /** why the last attempt failed */
   error: string
-  /** for an event of a room without an entry */
-  event?: 'created' | 'updated' | 'deleted' | 'reported'
+  /** for an event without an entry */
+  event?: 'created' | 'updated' | 'deleted' | 'reported' | 'unread'
   /** id of the event */
   id: number
   /** the namespace of users and rooms */

@@ -516,6 +516,8 @@ data class BlocksPage(
 data class Sender(
     /** id of the user */
     val user: String = "",
+    /** the user was deleted, and user is deleted~ */
+    val deleted: Boolean? = null,
     /** client id with which it was sent */
     val device: String? = null,
     /** the attribute level of the user */
@@ -546,6 +548,8 @@ data class Broadcast(
     @SerialName("collapse_key") val collapseKey: String? = null,
     /** data has bytes that are not UTF-8, in base64 */
     val encoding: String? = null,
+    /** as the writer sent it; it has no effect on a message */
+    @SerialName("if_ver") val ifVer: Long? = null,
     /** users that the message names */
     val mentions: List<String>? = null,
     /** JSON object of the app */
@@ -866,6 +870,8 @@ data class Entry(
     val end: String? = null,
     /** the files of the message, as their uploads returned them */
     val files: List<EntryFilesItem>? = null,
+    /** as the writer sent it; it has no effect on a message */
+    @SerialName("if_ver") val ifVer: Long? = null,
     /** users that the message names */
     val mentions: List<String>? = null,
     /** JSON object of the app */
@@ -1061,11 +1067,15 @@ data class NoticeData(
     val at: Long? = null,
     val by: Sender? = null,
     val event: String? = null,
+    /** with restored: the first seq that was skipped */
+    val from: Long? = null,
     val name: String? = null,
     val reason: String? = null,
     val role: String? = null,
     val room: String? = null,
     val status: String? = null,
+    /** with restored: the last seq that was skipped */
+    val to: Long? = null,
     val until: Long? = null,
     val user: String? = null,
 )
@@ -1390,7 +1400,7 @@ data class PresenceGetResult(
     val avatar: String? = null,
     /** number of connected devices */
     val devices: Long? = null,
-    /** changes when a device of the user publishes, changes or loses its keys */
+    /** changes when a device of the user sets or loses its keys */
     @SerialName("keys_ver") val keysVer: Long? = null,
     /** when the user was last online, in ms since the epoch; absent if unknown */
     @SerialName("last_active_at") val lastActiveAt: Long? = null,
@@ -1863,7 +1873,7 @@ data class StateSet(
 data class StreamState(
     /** seq of the message that starts the stream */
     val seq: Long = 0,
-    /** the text so far, or the whole text; a service key needs the scope read for that of a user */
+    /** the text so far, or all of it; a service key needs the scope read for a user's text */
     val text: String = "",
     /** time in ms since the epoch */
     val ts: Long = 0,
@@ -1981,7 +1991,7 @@ data class DeadInfo(
     val room: String = "",
     /** how often it was sent */
     val tries: Long = 0,
-    /** for an event of a room without an entry */
+    /** for an event without an entry */
     val event: String? = null,
     /** number of the entry in the room */
     val seq: Long? = null,
