@@ -123,7 +123,6 @@ var own = []struct {
 	{"internal/lab/chatload", []string{"internal/clock", "internal/lab/bench"}, "it measures chat servers from outside"},
 	{"internal/lab/peers", []string{"internal/clock", "internal/lab/chatload"}, "it runs brokers side by side"},
 	{"internal/lab/fill", []string{"storage", "internal/logentry"}, "it writes a store as the log would"},
-	{"internal/lab/flame", nil, "it draws a profile, whatever was profiled"},
 	{"internal/arch", nil, "it looks at the others from outside"},
 	{"internal/cli", []string{""}, "the commands use every part"},
 	{"", []string{"hooks", "internal/cli", "internal/config"}, "it names the few things that other modules may use"},
