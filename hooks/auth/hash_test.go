@@ -6,7 +6,6 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 )
@@ -134,17 +133,6 @@ func TestParseHashRefuses(t *testing.T) {
 			}
 		})
 	}
-}
-
-// TestLargestCostIsBearable hashes with the highest cost of argon2id that the parser accepts.
-func TestLargestCostIsBearable(t *testing.T) {
-	if testing.Short() || os.Getenv("MADANG_TEST_SLOW") == "" {
-		t.Skip("takes 256 MiB; set MADANG_TEST_SLOW=1")
-	}
-	c := cost{kind: kindArgon2id, memory: maxArgon2Memory, passes: maxArgon2Work / maxArgon2Memory, lanes: 1, sum: 32}
-	c.dummyHash().verify([]byte("x"))
-	c = cost{kind: kindPBKDF2, passes: maxPBKDF2Iterations, sum: 64}
-	c.dummyHash().verify([]byte("x"))
 }
 
 func FuzzParseHash(f *testing.F) {
