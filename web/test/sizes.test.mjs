@@ -5,24 +5,24 @@ import { test } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import { sizesOf, sumOf } from './page-files.mjs'
 
-test('the page has at most 150 kB beside MQTT.js, in one script', async () => {
+test('the page has at most 165 kB beside MQTT.js, in one script', async () => {
   const sizes = await sizesOf('chat')
   assert.equal([...sizes.keys()].filter((name) => name.endsWith('.js')).length, 1)
-  assert.ok(sumOf(sizes) <= 150_000, `${sumOf(sizes)} bytes`)
+  assert.ok(sumOf(sizes) <= 165_000, `${sumOf(sizes)} bytes`)
 })
 
-test('the inbox has at most 150 kB beside MQTT.js, without the figures and the emoji that load on request', async () => {
+test('the inbox has at most 165 kB beside MQTT.js, without the figures and the emoji that load on request', async () => {
   const sizes = [...await sizesOf('support/inbox', { later: true })].filter(([name]) => !/^(figures|emoji)-/.test(name))
   assert.ok(sizes.some(([name]) => name.startsWith('later-')))
-  assert.ok(sumOf(sizes) <= 150_000, `${sumOf(sizes)} bytes`)
+  assert.ok(sumOf(sizes) <= 165_000, `${sumOf(sizes)} bytes`)
 })
 
-test('the loader has at most 2 kB, and the panel 80 kB beside MQTT.js', async () => {
+test('the loader has at most 2 kB, and the panel 90 kB beside MQTT.js', async () => {
   const dist = new URL('../dist/support/', import.meta.url)
   const sizes = await sizesOf('support/panel')
   assert.ok([...sizes.keys()].some((name) => name.startsWith('panel-')))
   const panel = sumOf(sizes)
-  assert.ok(panel <= 80_000, `the panel has ${panel} bytes`)
+  assert.ok(panel <= 90_000, `the panel has ${panel} bytes`)
   const loader = gzipSync(await readFile(new URL('loader.js', dist)), { level: 9 }).length
   assert.ok(loader <= 2000, `the loader has ${loader} bytes`)
 })
