@@ -234,6 +234,26 @@ func TestHooksIsBelowItsUsers(t *testing.T) {
 	}
 }
 
+// features lists the upper layer of the tree hooks, as hooks/doc.go does. Its other packages are rules.
+var features = []string{
+	"hooks/accounts", "hooks/calls", "hooks/markdown", "hooks/publish", "hooks/push",
+	"hooks/reports", "hooks/stream", "hooks/support", "hooks/transfer", "hooks/unread",
+}
+
+func TestNoRuleImportsAFeature(t *testing.T) {
+	for _, p := range list(t) {
+		isRule := under(p.path(), []string{"hooks"}) && !under(p.path(), features)
+		if !isRule || p.forTests() {
+			continue
+		}
+		for _, imp := range p.Imports {
+			if to := strings.TrimPrefix(imp, module+"/"); under(to, features) {
+				t.Errorf("the rule %s imports the feature %s; move the shared code into a rule", p.path(), to)
+			}
+		}
+	}
+}
+
 // foreign lists the trees that may import a library with a large effect on the structure. All packages may import
 // other libraries. The first row whose prefix matches an import applies.
 var foreign = []struct {
