@@ -26,7 +26,7 @@ real-suite = MADANG_TEST_TOOLS=required $(call suite,$(1),-count=1 $(2))
 # The same for tests that print times.
 measuring-suite = $(call real-suite,$(1),-p 1 -parallel 2 -v $(2))
 NODE_TEST = MADANG_TEST_TOOLS=required node --test --test-reporter=./web/test/reporter.mjs --test-timeout=1200000
-VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
+VERSION = $(shell scripts/version.sh)
 
 # Test nodes live briefly and have small heaps, so the garbage collector would take much of their time.
 test test-simulated test-sockets test-portable race race-short stress walk: export GOGC = 400

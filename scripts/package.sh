@@ -14,12 +14,7 @@ image=${IMAGE:-madang}
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
 export SOURCE_DATE_EPOCH
 
-# A package's version must begin with a digit and rise. A commit without a tag adds its time to the last tag.
-if ! version=$(git describe --tags --match 'v[0-9]*' --exact-match 2>/dev/null); then
-	last=$(git describe --tags --match 'v[0-9]*' --abbrev=0 2>/dev/null || echo 0.0.0)
-	version=$last+$(TZ=UTC git log -1 --date=format-local:%Y%m%d%H%M%S --format=%cd.%h)
-fi
-version=$(echo "${version#v}" | tr - '~') # 1.0.0~rc1 sorts before 1.0.0
+version=$(echo "$program_version" | tr - '~') # 1.0.0~rc1 sorts before 1.0.0
 tag=$(echo "$version" | tr '+~' '--')
 
 work=$(mktemp -d)
@@ -43,7 +38,8 @@ build_image() { # binary, architecture
 	# A new volume takes the owner of its directory.
 	mkdir -m 0700 "$layer/etc/madang" "$layer/var/lib/madang"
 	pack -C "$layer" --owner=65532 --group=65532 -rf "$layer.tar" etc/madang var/lib/madang
-	go -C deploy/container run . -layer "$layer.tar" -arch "$2" -name "$image:$tag" -time "$SOURCE_DATE_EPOCH" -out "$layer.image"
+	go -C deploy/container run . -layer "$layer.tar" -arch "$2" -name "$image:$tag" -version "$program_version" \
+		-time "$SOURCE_DATE_EPOCH" -out "$layer.image"
 	pack -C "$layer.image" --owner=0 --group=0 -cf "dist/madang-image-$2.tar" blobs index.json manifest.json oci-layout
 }
 

@@ -35,7 +35,9 @@ func main() {
 	reference := flag.String("name", "madang:latest", "`name` and tag of the image")
 	created := flag.Int64("time", 0, "time of the image, in `seconds` since 1970")
 	out := flag.String("out", "", "new `directory` for the image")
+	version := flag.String("version", "", "`version` of the binary")
 	flag.Parse()
+	settings.Labels["org.opencontainers.image.version"] = *version
 	image, err := build(*layer, *arch, v1.Time{Time: time.Unix(*created, 0).UTC()})
 	if err == nil {
 		err = write(image, *reference, *out)

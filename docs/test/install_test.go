@@ -11,10 +11,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/scale"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/tool"
 	"github.com/madang-chat/madang/internal/test/webtest"
+	"github.com/madang-chat/madang/internal/version"
 )
 
 // found returns the text of the first group of a pattern in a file.
@@ -78,20 +80,21 @@ func TestGoInstall(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), "bash", "-ec", `
 		git init -q --bare repository
 		git() { command git --git-dir=repository --work-tree="$TREE" -c user.name=test -c user.email=test@example.com "$@"; }
-		git add -A && git commit -q -m tree && git tag v0.0.1
+		git add -A && git commit -q -m tree && git tag "v$RELEASE"
 		export GOPROXY="file://$(cd "$TREE" && go env GOMODCACHE)/cache/download" PATH="$(cd "$TREE" && go env GOROOT)/bin:$PATH"
 		export GOMODCACHE="$PWD/modules" GOBIN="$PWD/bin" GOTOOLCHAIN=local
 		`+install)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(),
 		"GOFLAGS=-trimpath -modcacherw -ldflags=-w '-gcflags=github.com/madang-chat/...=-N -l -dwarf=false'",
+		"RELEASE="+version.Release,
 		"TREE="+root, "CGO_ENABLED=0", "GOPRIVATE=github.com/madang-chat", "GONOPROXY=github.com/madang-chat", "GOSUMDB=off",
 		"GIT_CONFIG_GLOBAL="+os.DevNull, "GIT_ALLOW_PROTOCOL=file", "GIT_CONFIG_COUNT=1",
 		"GIT_CONFIG_KEY_0=url.file://"+dir+"/repository.insteadOf", "GIT_CONFIG_VALUE_0=https://github.com/madang-chat/madang")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v\n%s", install, err, out)
 	}
-	expectChat(t, filepath.Join(dir, "bin", "madang"), "v0.0.1")
+	expectChat(t, filepath.Join(dir, "bin", "madang"), version.Release+"\n")
 }
 
 // TestGoInstallFromClone runs the go install of the guide.
@@ -99,7 +102,7 @@ func TestGoInstallFromClone(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	runScript(t, built(t), found(t, "start/guide.md", `(?m)^(.*go install .*)$`), "GOBIN="+dir)
-	expectChat(t, filepath.Join(dir, "madang"), "")
+	expectChat(t, filepath.Join(dir, "madang"), version.Release)
 }
 
 // TestModuleBesideClone runs the commands of go.md that build a program with hooks.
@@ -108,7 +111,7 @@ func TestModuleBesideClone(t *testing.T) {
 	dir := t.TempDir()
 	lines := found(t, "build/go.md", "(?s)```sh\n(.*?)```")
 	runScript(t, dir, strings.ReplaceAll(lines, "../madang", `"$TREE"`), "TREE="+built(t))
-	expectChat(t, filepath.Join(dir, "mybroker"), "")
+	expectChat(t, filepath.Join(dir, "mybroker"), version.Release+"+unknown")
 }
 
 // runScript runs shell commands in dir, and fails the test at their first error.
@@ -121,14 +124,20 @@ func runScript(t *testing.T, dir, text string, env ...string) {
 	}
 }
 
-// expectChat starts a program as the guide does, and checks the beginning of its version and its chat page.
+// expectChat starts a program as the guide does. It checks the beginning of its version, its chat page and a message.
 func expectChat(t *testing.T, program, version string) {
 	t.Helper()
 	args := strings.Fields(found(t, "start/guide.md", `(?m)^madang (serve .*)$`) + freePorts)
 	_, banner := start(t, filepath.Dir(program), program, args...)
-	next(t, banner, "the version", func(l string) bool { return strings.HasPrefix(l, "madang "+version) })
+	next(t, banner, "the version", func(l string) bool { return strings.HasPrefix(l+"\n", "madang "+version) })
 	page := get(t, "http://"+addressIn(t, banner, "chat page")+"/chat/")
 	if !strings.Contains(string(page), "/lib/hashed/chat-") {
 		t.Errorf("the chat page has no script:\n%s", page)
+	}
+	ann := mqtttest.Dial(t, mqtttest.Addresses{MQTT: addressIn(t, banner, "MQTT")}, mqtttest.Options{User: "ann"})
+	ann.Subscribe("chat/rooms/lobby/msg/#")
+	ann.Say("lobby", "hello")
+	if got := string(ann.Next().Payload); !strings.Contains(got, `"text":"hello"`) {
+		t.Errorf("the room delivers %s", got)
 	}
 }

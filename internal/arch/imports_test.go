@@ -85,6 +85,7 @@ var own = []struct {
 	{"broker", []string{"hooks", "storage", "internal/clock", "internal/histogram", "internal/logs", "internal/panics", "internal/small", "internal/textfile", "internal/trace", "internal/turns", "internal/wildcard", "internal/wire"}, "delivery sees the store and the rules, never the cluster"},
 	{"api", []string{"files", "hooks", "storage", "internal/clock", "internal/histogram", "internal/logs", "internal/panics", "internal/textfile", "internal/turns"}, "HTTP stands beside the broker, over the same interfaces"},
 	{"internal/disk/vfsdisk", nil, "it is apart from internal/disk, so that cluster needs no Pebble"},
+	{"internal/version", nil, "it has only a number"},
 	{"internal/clock", nil, "every package imports it"},
 	{"internal/gcpace", []string{"internal/clock"}, "it knows only the Go runtime"},
 	{"internal/trace", []string{"internal/clock"}, "each package on the way of a message imports it"},

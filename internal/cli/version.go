@@ -6,10 +6,12 @@ import (
 	"regexp"
 	"runtime"
 	"runtime/debug"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/madang-chat/madang/internal/cli/shell"
+	"github.com/madang-chat/madang/internal/version"
 )
 
 // build identifies the version of Madang in this program.
@@ -22,7 +24,7 @@ type build struct {
 const module = "github.com/madang-chat/madang"
 
 // pseudoVersion matches the version that Go gives to a commit without a tag.
-var pseudoVersion = regexp.MustCompile(`\d{14}-([0-9a-f]{12})$`)
+var pseudoVersion = regexp.MustCompile(`(\d{14})-([0-9a-f]{12})$`)
 
 func (p Program) build() build {
 	info, ok := debug.ReadBuildInfo()
@@ -33,15 +35,18 @@ func (p Program) build() build {
 }
 
 // buildOf returns Madang's version. In a program that embeds Madang, the main module and its commit are the program's.
+// Only a build of the release's tag has the bare number; scripts/version.sh gives packages the same suffixes.
 func (p Program) buildOf(info *debug.BuildInfo) build {
 	b := build{version: p.Version, commit: p.Commit}
-	own := &debug.Module{}
+	own, commitTime := &debug.Module{}, ""
 	if info.Main.Path == module {
 		own = &info.Main
 		for _, s := range info.Settings {
 			switch s.Key {
 			case "vcs.revision":
 				b.commit = cmp.Or(b.commit, s.Value)
+			case "vcs.time":
+				commitTime = strings.NewReplacer("-", "", "T", "", ":", "", "Z", "").Replace(s.Value)
 			case "vcs.modified":
 				b.modified = s.Value == "true"
 			}
@@ -52,19 +57,27 @@ func (p Program) buildOf(info *debug.BuildInfo) build {
 			own = cmp.Or(dep.Replace, dep)
 		}
 	}
-	if own.Version != "(devel)" {
-		b.version = cmp.Or(b.version, own.Version)
-	}
 	if m := pseudoVersion.FindStringSubmatch(own.Version); m != nil { // go install records no vcs settings
-		b.commit = cmp.Or(b.commit, m[1])
+		commitTime, b.commit = m[1], cmp.Or(b.commit, m[2])
 	}
-	b.version = cmp.Or(b.version, "devel")
 	b.commit = cmp.Or(b.commit, "unknown")
+	suffix := "+" + commitTime + "." + b.shortCommit()
+	switch {
+	case own.Version == "v"+version.Release:
+		suffix = ""
+	case commitTime == "":
+		suffix = "+unknown"
+	case b.modified:
+		suffix += ".dirty"
+	}
+	b.version = cmp.Or(b.version, version.Release+suffix)
 	return b
 }
 
+func (b build) shortCommit() string { return b.commit[:min(12, len(b.commit))] }
+
 func (b build) String() string {
-	c := b.commit[:min(12, len(b.commit))]
+	c := b.shortCommit()
 	if b.modified {
 		c += "+changes"
 	}

@@ -6,7 +6,17 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/release"
+	"github.com/madang-chat/madang/internal/version"
 )
+
+// The source gets a new number before the release gets its row, because the row names the finished commit.
+func TestSourceHasNoOlderNumber(t *testing.T) {
+	for _, older := range release.All[:len(release.All)-1] {
+		if older.Version == version.Release {
+			t.Errorf("internal/version has the number %s; want %s", version.Release, release.Last.Version)
+		}
+	}
+}
 
 func TestPackagesHaveTheLastVersion(t *testing.T) {
 	const (
@@ -35,8 +45,8 @@ func TestPackagesHaveTheLastVersion(t *testing.T) {
 			t.Errorf("%s has no version", file)
 		}
 		for _, m := range found {
-			if m[1] != release.Last.Version {
-				t.Errorf("%s has the version %q; want %s", file, m[1], release.Last.Version)
+			if m[1] != version.Release {
+				t.Errorf("%s has the version %q; want %s", file, m[1], version.Release)
 			}
 		}
 	}
