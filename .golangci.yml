@@ -101,6 +101,10 @@ linters:
       - path: internal/lab/peers/mochi/
         linters: [depguard]
         text: only its codec is used
+      # These packages restore the standard logger.
+      - path: internal/stdlog/
+        linters: [depguard]
+        text: is passed in
       # A test may leave a deferred Close unchecked.
       - path: _test\.go
         linters: [errcheck]

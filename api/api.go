@@ -117,6 +117,7 @@ type API struct {
 
 // New returns the handler for /api.
 func New(cfg Config) (*API, error) {
+	configureHuma()
 	cfg.Version = cmp.Or(cfg.Version, "dev")
 	cfg.DefaultNamespace = cmp.Or(cfg.DefaultNamespace, topic.DefaultNamespace)
 	cfg.ReadyWait = cmp.Or(cfg.ReadyWait, defaultReadyWait)

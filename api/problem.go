@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -65,9 +66,9 @@ func problemSchema() *huma.Schema {
 // fail converts the error of a call for huma.
 func fail(err error) error { return &problemDetails{calls.ProblemFrom(err)} }
 
-// huma's error constructors and its case sensitivity for names are global variables. They are set before anything is
-// served.
-func init() {
+// configureHuma sets huma's error constructors and its case sensitivity for names. These are global variables, so they
+// change only when a program starts a node.
+var configureHuma = sync.OnceFunc(func() {
 	huma.ValidateStrictCasing = true
 	huma.NewError = func(status int, msg string, errs ...error) huma.StatusError {
 		return &problemDetails{ofHuma(status, msg, errs)}
@@ -81,7 +82,7 @@ func init() {
 		}
 		return p
 	}
-}
+})
 
 // maxFaults is how many faults of a request an error lists.
 const maxFaults = 3

@@ -12,7 +12,6 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
-	"net/http/pprof"
 	"slices"
 	"strconv"
 	"strings"
@@ -96,11 +95,7 @@ func New(cfg Config) http.Handler {
 		o.mux.HandleFunc("GET /cluster/alerts", func(w http.ResponseWriter, _ *http.Request) { writeJSON(w, cfg.Alerts()) })
 	}
 	o.mux.HandleFunc("GET /digest", o.digest)
-	o.mux.HandleFunc("GET /debug/pprof/", pprof.Index)
-	o.mux.HandleFunc("GET /debug/pprof/cmdline", pprof.Cmdline)
-	o.mux.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
-	o.mux.HandleFunc("GET /debug/pprof/symbol", pprof.Symbol)
-	o.mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
+	addProfiles(o.mux)
 	return o
 }
 

@@ -126,7 +126,8 @@ var own = []struct {
 	{"internal/lab/fill", []string{"storage", "internal/logentry"}, "it writes a store as the log would"},
 	{"internal/arch", nil, "it looks at the others from outside"},
 	{"internal/cli", []string{""}, "the commands use every part"},
-	{"", []string{"hooks", "internal/cli", "internal/config"}, "it names the few things that other modules may use"},
+	{"internal/stdlog", nil, "its imports decide when it is initialised"},
+	{"", []string{"hooks", "internal/cli", "internal/config", "internal/stdlog"}, "it names what other modules may use"},
 	{"cmd", []string{"internal/cli"}, "it has only main"},
 	{"deploy", []string{"internal/config"}, "its tests read the example configuration as serve does"},
 }
