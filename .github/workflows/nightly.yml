@@ -11,7 +11,7 @@ permissions:
 jobs:
   nightly:
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 360 # A hosted job may take no longer. With one round of faults, two cores need about 150 minutes.
     steps:
       - uses: actions/checkout@v5
         with:
@@ -23,7 +23,7 @@ jobs:
       # Root can create the network namespaces and small disks of the chaos tests.
       - run: |
           sudo git config --global --add safe.directory "$PWD"
-          sudo env "PATH=$PATH" make deps nightly DEPS=all ROUNDS=30 DURATION=10m FUZZTIME=30s
+          sudo env "PATH=$PATH" make deps nightly DEPS=all ROUNDS=2 DURATION=5m FUZZTIME=10s
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
