@@ -4,6 +4,7 @@ import { defineConfig, type Plugin, type Rolldown, type UserConfig } from 'vite'
 import { copies, imports, lettersInHashes, offlineList, recovery, source, withoutBots, worker } from './scripts/app-files.ts'
 import { cleanDist } from './scripts/clean-dist.ts'
 import { emojiData } from './scripts/emoji-data.ts'
+import { mqttLicenses } from './scripts/mqtt-licenses.ts'
 
 const hashed = 'lib/hashed/[name]-[hash]'
 const emoji = { name: 'emoji', test: /emojibase-data|\/lib\/emoji\.ts$/ }
@@ -74,7 +75,7 @@ function element(): UserConfig {
 
 // The chat page contains all packages that the other builds contain.
 function chat(): UserConfig {
-  const config = page('chat', 'chat', [offlineList, worker('chat/worker.ts', 'chat/worker.js'), copies('chat/install', 'chat')])
+  const config = page('chat', 'chat', [offlineList, worker('chat/worker.ts', 'chat/worker.js'), copies('chat/install', 'chat'), mqttLicenses])
   return { ...config, build: { ...config.build, license: { fileName: 'licenses.md' } } }
 }
 
