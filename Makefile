@@ -50,7 +50,23 @@ install: ## after make build, as root: the binary, the systemd units and the use
 ARCHS ?= amd64 arm64
 .PHONY: package
 package: bin/nfpm ## .deb, .rpm and image for each of ARCHS (amd64 arm64), and the file for Kubernetes, into dist/
-	scripts/package.sh $(VERSION) $(ARCHS)
+	scripts/package.sh $(VERSION) $(addprefix linux/,$(ARCHS))
+
+PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
+.PHONY: release
+release: bin/nfpm ## the files of make package, archives for Linux, macOS and Windows, and checksums; fewer with PLATFORMS=linux/amd64
+	$(if $(filter windows/%,$(PLATFORMS)),scripts/deps.sh release)
+	scripts/package.sh $(VERSION) $(PLATFORMS)
+
+.PHONY: test-release
+test-release: PLATFORMS = linux/$(shell $(GO) env GOARCH)
+test-release: release ## on Debian: the binaries of archive, .deb, image and go install serve a chat and name their release
+	MADANG_TEST_RELEASE=$(VERSION) MADANG_LOAD=full $(GO) test -tags real -count=1 -timeout 30m \
+		-run '^Test(Release|GoInstall|LicensesAreCurrent)$$' ./deploy ./docs/test $(ARGS)
+
+.PHONY: licenses
+licenses: ## write deploy/licenses-go.txt, after a change of the linked modules
+	$(GO) test -tags real -count=1 -run '^TestLicensesAreCurrent$$' ./deploy -update
 
 bin/nfpm:
 	GOBIN=$(CURDIR)/bin $(GO) install github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
@@ -218,7 +234,7 @@ test-portable: ## the tests of the broker, with the sockets that it uses on macO
 	MADANG_TEST_SOCKETS=1 $(call suite,portable,-count=1 -tags portable)
 
 .PHONY: lint
-lint: lint-dense ## lint-dense, then golangci-lint with .golangci.yml, gofumpt included
+lint: lint-dense lint-workflows ## lint-dense and lint-workflows, then golangci-lint with .golangci.yml, gofumpt included
 	$(GOLANGCI) run ./...
 
 # The lines of this commit may keep their dense forms until they change.
@@ -226,6 +242,10 @@ DENSE_SINCE = 192c5770
 .PHONY: lint-dense
 lint-dense: ## in new and changed Go lines: state changed in an if header, && mixed with ||, more than 120 columns
 	$(GO) run ./internal/test/dense $(DENSE_SINCE)
+
+.PHONY: lint-workflows
+lint-workflows: ## actionlint for .github/workflows
+	$(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12 $(wildcard .github/workflows/*.yml)
 
 .PHONY: vulnerabilities
 vulnerabilities: ## govulncheck, where its database can be reached

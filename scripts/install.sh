@@ -18,5 +18,5 @@ install -D -m 0644 -t "$usr/lib/systemd/system" deploy/systemd/*.service deploy/
 install -D -m 0644 deploy/systemd/madang.sysusers "$usr/lib/sysusers.d/madang.conf"
 install -D -m 0644 -t "$usr/share/madang/drop-ins" deploy/systemd/drop-ins/*.conf
 install -D -m 0644 -t "$usr/share/madang" deploy/madang.example.yaml
-install -D -m 0644 LICENSE "$usr/share/doc/madang/copyright"
+scripts/licenses.sh "$usr/share/doc/madang"
 [ -n "${2:-}" ] || deploy/packages/postinstall.sh

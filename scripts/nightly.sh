@@ -25,6 +25,7 @@ test-clients    | shared     | clients          |
 test-sdks       | shared     | clients android  |
 test-services   | shared     | services browser |
 conformance     | shared     | test             |
+test-release    | shared     |                  |
 test-packages   | shared     | packages browser |
 crash           | shared     |                  | ROUNDS=${ROUNDS:-3}
 upgrade         | shared     |                  | ROUNDS=${ROUNDS:-1}

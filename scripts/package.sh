@@ -1,9 +1,10 @@
 #!/bin/sh
-# Builds a .deb, an .rpm and an image for each architecture into dist/, and the files for Kubernetes.
+# Builds an archive for each platform into dist/, and for Linux also a .deb, an .rpm and an image.
+# It adds the files for Kubernetes and the checksums.
 # The same commit, Go version and certificates give the same files.
 #   IMAGE      name of the image, without a tag
 #   CA_BUNDLE  file with the certificate authorities for the image; by default Mozilla's, from Debian's ca-certificates
-# usage: scripts/package.sh PROGRAM-VERSION ARCHITECTURE...
+# usage: scripts/package.sh PROGRAM-VERSION SYSTEM/ARCHITECTURE...
 set -eu
 cd "$(dirname "$0")/.."
 umask 022
@@ -28,7 +29,7 @@ pack() { tar --format=gnu --sort=name --mtime="@$SOURCE_DATE_EPOCH" --numeric-ow
 build_image() { # binary, architecture
 	layer=$work/layer-$2
 	install -D -m 0755 "$1" "$layer/usr/bin/madang"
-	install -D -m 0644 LICENSE "$layer/usr/share/doc/madang/copyright"
+	scripts/licenses.sh "$layer/usr/share/doc/madang"
 	mkdir -p "$layer/etc/ssl/certs" "$layer/var/lib"
 	# The bundle in /etc would also have the private authorities of this machine.
 	if [ -n "${CA_BUNDLE:-}" ]; then cat "$CA_BUNDLE"; else cat /usr/share/ca-certificates/mozilla/*.crt; fi >"$layer/etc/ssl/certs/ca-certificates.crt"
@@ -43,9 +44,25 @@ build_image() { # binary, architecture
 	pack -C "$layer.image" --owner=0 --group=0 -cf "dist/madang-image-$2.tar" blobs index.json manifest.json oci-layout
 }
 
-for arch; do
-	binary=$work/madang-$arch
-	GOOS=linux GOARCH=$arch CGO_ENABLED=0 go build -trimpath -ldflags "-s -w -X main.version=$program_version" -o "$binary" ./cmd/madang
+build_archive() { # folder in $work, system
+	scripts/licenses.sh "$work/$1"
+	install -m 0644 deploy/madang.example.yaml CHANGELOG.md "$work/$1"
+	if [ "$2" = windows ]; then
+		touch -d "@$SOURCE_DATE_EPOCH" "$work/$1"/*
+		(cd "$work" && find "$1" -type f | LC_ALL=C sort | TZ=UTC zip -q -X -@ "$1.zip")
+		mv "$work/$1.zip" dist
+	else
+		pack -C "$work" --owner=0 --group=0 -I 'gzip -n' -cf "dist/$1.tar.gz" "$1"
+	fi
+}
+
+for platform; do
+	system=${platform%/*} arch=${platform#*/}
+	folder=madang-$program_version-$system-$arch
+	GOOS=$system GOARCH=$arch CGO_ENABLED=0 go build -trimpath -ldflags "-s -w -X main.version=$program_version" -o "$work/$folder/" ./cmd/madang
+	build_archive "$folder" "$system"
+	[ "$system" = linux ] || continue
+	binary=$work/$folder/madang
 	scripts/install.sh "$binary" "$work/tree-$arch"
 	find "$work/tree-$arch" -exec touch -d "@$SOURCE_DATE_EPOCH" {} +
 	for format in deb rpm; do
