@@ -3,8 +3,8 @@ import { appendFileSync, existsSync, readdirSync, readFileSync } from 'node:fs'
 import type { Plugin } from 'vite'
 import { source } from './app-files.ts'
 
-// The polyfills of @jspm/core are built from these packages.
-const polyfills = ['base64-js', 'buffer', 'events', 'ieee754', 'process', 'punycode', 'url']
+// The licence of @jspm/core covers its polyfills, except for these parts of buffer.
+const polyfills = ['base64-js', 'ieee754']
 
 /** bundledPackages reads the comments of the unminified build, which name each source file. */
 function bundledPackages(): string[] {
