@@ -66,3 +66,14 @@ func TestDeltaProfileOmitsOldSamples(t *testing.T) {
 		}
 	}
 }
+
+func FuzzParseSeconds(f *testing.F) {
+	for _, text := range []string{"", "30", "0.5", "-1", "NaN", "99999999999999999999"} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		if got := parseSeconds(text); got < 0 {
+			t.Errorf("%q gives the negative time %s", text, got)
+		}
+	})
+}
