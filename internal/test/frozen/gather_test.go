@@ -35,7 +35,7 @@ func gather(t *testing.T, binary, source string) map[string][]string {
 	return map[string][]string{
 		"commands": commands(t, binary),
 		"exits":    exits(t, binary),
-		"keys":     keys(t, binary),
+		"keys":     append(keys(t, binary), keysOfLists(t, source)...),
 		"metrics":  metrics(n.Get("http://" + n.Ops + "/metrics")),
 		"http":     document(t, n.Get("http://"+n.Web+"/api/openapi.json")),
 		"mqtt":     document(t, n.Get("http://"+n.Web+"/api/asyncapi.json")),
@@ -198,6 +198,23 @@ func keys(t *testing.T, binary string) (rows []string) {
 		if k[4] != "" {
 			rows = append(rows, k[1]+" with --dev = "+k[4])
 		}
+	}
+	return rows
+}
+
+var listKeySection = regexp.MustCompile("(?m)^### `(\\S+\\[]\\S+)`\n(?s:.*?)^\\* Type: (.*)\n\\* Default: (.*)")
+
+// keysOfLists lists the keys of webhooks, push providers and desks. Only the generated reference has them.
+func keysOfLists(t *testing.T, source string) (rows []string) {
+	page, err := os.ReadFile(filepath.Join(source, "docs", "reference", "configuration.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, k := range listKeySection.FindAllStringSubmatch(string(page), -1) {
+		for kind := range strings.SplitSeq(strings.TrimPrefix(k[2], "one of "), ", ") {
+			rows = append(rows, k[1]+" takes = "+strings.Trim(kind, "`"))
+		}
+		rows = append(rows, k[1]+" default = "+strings.Trim(k[3], "`"))
 	}
 	return rows
 }
