@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { logIn, renew } from '@madang/chat'
 import { cacheFormat } from '@madang/chat/cache'
 import { screenOf, startApp, storageOn } from './golden/app.mjs'
-import { openFixture, releases, storedMessages } from './golden/fixtures.mjs'
+import { isSince050, openFixture, releases, storedMessages } from './golden/fixtures.mjs'
 import { shows } from './until.mjs'
 
 for (const release of releases) {
@@ -29,6 +29,19 @@ for (const release of releases) {
     await shows(() => [handled, device.files], [['plum'], {}])
     const next = await logIn(node.url, 'ann', 'x', { storage: storageOn(device.storage) })
     assert.equal(next.device, device.login.device)
+    await chat.close()
+  })
+}
+
+for (const release of releases.filter(isSince050)) {
+  test(`the library finds the outbox of ${release} at another address, by the saved lineage id`, async (t) => {
+    const { node, device, savedAt } = await openFixture(release, 'library')
+    t.after(() => node.stop())
+    t.mock.method(Date, 'now', () => savedAt + Math.round(process.uptime() * 1000))
+    const { chat } = startApp(t, node.url.replace('127.0.0.1', 'localhost'), device, () => renew(node.url, device.login))
+    await shows(async () => (await storedMessages(node, device.login.token, 'fruit')).slice(3), [
+      'ann: unsent', 'ann: unsent with a file, unsent.txt: an unsent file',
+    ])
     await chat.close()
   })
 }

@@ -51,6 +51,9 @@ export class Uploads {
   #userVault(): Keeper {
     const { prefix } = this.host.store('out')
     const vault = this.host.options.vault ?? new BrowserVault(prefix)
+    // At a new address, the app's vault can have the files of an outbox that only the first connection finds.
+    const isOutboxKnown = this.host.lineage !== undefined || this.host.link !== undefined
+    if (this.host.options.vault && !isOutboxKnown) return vault
     if (this.#sweptPrefix !== prefix) this.#removeOrphans(vault).catch(() => {}) // the next start tries again
     this.#sweptPrefix = prefix
     return vault
