@@ -49,7 +49,7 @@ class GoldenTest {
         opens(File(to, FIXTURE))
     }
 
-    /** Leaves a logout of cat that has not reached the node, and of ann a push token, a read mark and two messages. */
+    /** Leaves a logout of cat that has not reached the node, and of ann a push token, read marks and two messages. */
     private suspend fun talk(url: String, store: Store): List<String> {
         val bob = Chat(url, MemoryStore()).apply { logIn("bob", "x") }.apply { resume() }
         bob.call(Calls.roomCreate(room = "fruit", kind = "private", name = "Fruit", members = listOf("ann")))
@@ -69,9 +69,18 @@ class GoldenTest {
         room.send(Draft("refused", mentions = listOf("no user")))
         shows(listOf("apple", "pear", "plum", "refused")) { room.messages.value.map { it.text } }
         shows(Delivery.REFUSED to "plum") { room.messages.value.last().delivery to ann.rooms.value.single().last?.text }
+        bob.call(Calls.roomCreate(room = "nuts", kind = "private", members = listOf("ann")))
+        val nuts = bob.open("nuts").apply { send("which one?") }
+        shows(Delivery.SENT) { nuts.messages.value.singleOrNull()?.delivery }
+        val root = nuts.messages.value.single().seq
+        nuts.send(Draft("walnut", thread = root, mentions = listOf("ann")))
+        val thread = ann.open("nuts").openThread(root)
+        shows(listOf("walnut")) { thread.messages.value.map { it.text } }
+        shows(1L) { ann.rooms.value.find { it.room == "nuts" }?.mentions }
         ann.pause()
         shows(Status.PAUSED) { ann.status.value }
         ann.setPushToken("fcm", "token of the phone")
+        thread.markRead(thread.messages.value.single())
         room.markRead(room.messages.value[2])
         room.send("unsent")
         return screenOf(ann, room).also { listOf(ann, bob).forEach { it.close() } }
@@ -118,6 +127,9 @@ class GoldenTest {
             shows(listOf("phone fcm")) {
                 ann.call(Calls.devicesList()).devices.flatMap { row -> row.push.orEmpty().map { "${row.device} ${it.provider}" } }
             }
+            if (file.parentFile.name != WITHOUT_THREADS) {
+                shows(0L) { ann.call(Calls.threadsList(room = "nuts")).messages.single().answers!!.unread ?: 0L }
+            }
             listOf(ann, cat).forEach { it.close() }
         }
     }
@@ -128,4 +140,5 @@ class GoldenTest {
 }
 
 private const val FIXTURE = "kotlin.json.gz"
+private const val WITHOUT_THREADS = "192c577"
 private val WITHOUT_SDK = listOf("make", "5798eb3", "10e6f18", "bc1337a")
