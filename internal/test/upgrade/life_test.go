@@ -111,6 +111,7 @@ func (l *life) begin(t testing.TB, n *node) {
 
 	l.useLevel3(t, me, reply)
 	l.useLevel4(t, me, admin)
+	l.useLevel5(t, admin)
 
 	for device, filter := range map[string]string{"display": "meters/#", "worker": "$share/" + l.user + "/meters/#"} {
 		c := l.connect(t, n, device, nil)
@@ -169,6 +170,16 @@ func (l *life) useLevel4(t testing.TB, me, admin webtest.Caller) {
 {"message":{"id":1,"ts":1700000000000,"user":"` + l.user + `","text":"an old message"}}
 {"end":{}}
 `},
+	})
+}
+
+// useLevel5 does the same for level 5. The user is one of the two members of a managed room when they are deleted.
+func (l *life) useLevel5(t testing.TB, admin webtest.Caller) {
+	t.Helper()
+	put, member := "PUT /rooms/order-"+l.user, `{"user":"`+l.user+`"}`
+	expectAllOrNone(t, admin, [][2]string{
+		{put, `{"name":"An order","members":[` + member + `,{"user":"seller","name":"Seller"},{"user":"courier"}]}`},
+		{put, `{"attributes":{"price":120},"members":[` + member + `,{"user":"seller"}]}`},
 	})
 }
 

@@ -30,8 +30,18 @@ type holder struct {
 // credentials on all nodes after each later step. The continuous backup then restores the moment after each phase.
 func TestUpgradeKeepsLoginsAndBackup(t *testing.T) {
 	t.Parallel()
+	upgradeWithLogins(t, release.Last)
+}
+
+// TestUpgradeFromLevel4KeepsLoginsAndBackup does the same with a release whose tokens name no cluster and no account.
+func TestUpgradeFromLevel4KeepsLoginsAndBackup(t *testing.T) {
+	t.Parallel()
+	upgradeWithLogins(t, release.OfLevel(4))
+}
+
+func upgradeWithLogins(t *testing.T, from release.Release) {
 	today, backup := process.Build(t), t.TempDir()
-	c := startRelease(t, release.Last, "backup.url="+backup)
+	c := startRelease(t, from, "backup.url="+backup)
 	c.load = mqtttest.StartLoad(t, mqtttest.LoadOptions{
 		Room: room, Nodes: c.clients, Senders: 2, Readers: 2, Every: 20 * time.Millisecond,
 	})

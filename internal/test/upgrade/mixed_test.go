@@ -26,6 +26,13 @@ func TestMixedClusterHasEqualData(t *testing.T) {
 	mix(t, release.Last)
 }
 
+// TestMixedClusterAtLevel4 does the same with a release that has the rules that level 5 replaces. Only its full form
+// takes the way back.
+func TestMixedClusterAtLevel4(t *testing.T) {
+	t.Parallel()
+	mix(t, release.OfLevel(4))
+}
+
 // TestMixedClusterAtLevel3 does the same with a release that has the rules that level 4 replaces. Its data is migrated
 // when the level rises. Only its full form takes the way back.
 func TestMixedClusterAtLevel3(t *testing.T) {
