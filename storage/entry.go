@@ -122,12 +122,13 @@ func readEntry(seq uint64, b []byte) (*Entry, error) {
 	return e, err
 }
 
-// SystemUser is the sender of a room's system entries that no user has caused, such as restored.
+// SystemUser is the sender of system entries that no user has caused, such as restored.
 const SystemUser = command.ServicePrefix + "madang"
 
-// addSystemUser completes the JSON of a room's entry that is stored without a sender. Clients rely on its member "from".
+// addSystemUser completes the JSON of an entry that is stored without a sender, since clients rely on "from".
+// The entries of an inbox never have a sender.
 func (e *Entry) addSystemUser() {
-	if e.User != "" || !bytes.HasPrefix(e.JSON, []byte(`{"room":`)) {
+	if e.User != "" || bytes.HasPrefix(e.JSON, []byte(`{"user":`)) {
 		return
 	}
 	systemType := []byte(`,"type":"` + TypeSystem + `"`)

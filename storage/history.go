@@ -84,8 +84,8 @@ func (r *Room) From(seq uint64) *Room {
 	return &limited
 }
 
-// Start returns the next entry for a reader who asks for seq. A reader who asks for 1 has no entry yet, and misses nothing
-// if the log merely begins higher, as after a restore. Any other seq below the first entry stays, and so becomes a gap.
+// Start returns the next entry for a reader who asks for seq. A reader who asks for 1 has no entry yet, and misses
+// nothing if the log merely begins higher, as after a restore. Any other seq below the first entry becomes a gap.
 func (r *Room) Start(seq uint64) uint64 {
 	if seq == 1 && r.Head.Gone == 0 && r.VisibleFrom == 0 {
 		return r.Head.First

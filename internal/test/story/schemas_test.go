@@ -113,9 +113,6 @@ func (s *story) samplesOfPackets(action string, packets []packet) (all []sample)
 			s.t.Errorf("AsyncAPI lacks the topic %s", p.Topic)
 			continue
 		}
-		if p.Topic == "chat/broadcast/system" { // The node sends this event restored without the required from.
-			continue
-		}
 		all = append(all, sample{payloadOf(message), p.Payload})
 	}
 	return all
