@@ -27,6 +27,8 @@ type pipe struct {
 	ended   bool          // the writer has closed its side
 	deaf    bool          // the reader has closed its side
 	broken  bool          // a write followed that, so further writes fail
+	largest int           // A larger write is lost, unless this is 0.
+	lossy   bool          // A write was lost, so all later bytes are lost too.
 	read    deadline
 	write   deadline
 }
@@ -74,6 +76,9 @@ func (p *pipe) putLocked(b []byte) (int, error) {
 		return 0, socketError("write", syscall.EPIPE)
 	case p.write.hasPassed():
 		return 0, timeout("write")
+	case p.lossy, p.largest > 0 && len(b) > p.largest:
+		p.lossy = true
+		return len(b), nil
 	case p.deaf:
 		p.broken = true
 		return min(len(b), p.size), nil
@@ -120,7 +125,7 @@ func (c *conn) Read(b []byte) (int, error) {
 				p.bytes = bytes.Buffer{}
 			}
 			return n, nil
-		case p.ended && p.delayed == 0:
+		case p.ended && p.delayed == 0 && !p.lossy:
 			return 0, io.EOF
 		}
 		p.changed.Wait()
@@ -164,6 +169,24 @@ func SetRoundTrip(c net.Conn, roundTrip time.Duration) {
 	for _, p := range []*pipe{c.(*conn).in, c.(*conn).out} {
 		_ = p.change(func() { p.delay = roundTrip / 2 })
 	}
+}
+
+// OtherEnd returns the other end of a connection in memory.
+func OtherEnd(c net.Conn) net.Conn {
+	end := c.(*conn)
+	return &conn{in: end.out, out: end.in, local: end.remote, remote: end.local}
+}
+
+// LimitWrites loses the first write of c above largest bytes, and all its later bytes. 0 lifts the limit, and ends a
+// stream that has lost bytes.
+func LimitWrites(c net.Conn, largest int) {
+	p := c.(*conn).out
+	_ = p.change(func() {
+		p.largest = largest
+		if largest == 0 && p.lossy {
+			p.lossy, p.ended = false, true
+		}
+	})
 }
 
 // CloseWrite ends the stream that the other end reads.

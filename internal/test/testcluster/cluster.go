@@ -181,6 +181,14 @@ func (c *Cluster) At() []mqtttest.Addresses {
 // Cut drops all traffic between two nodes until Heal. The nodes get no error.
 func (c *Cluster) Cut(a, b *Node) { c.net.cut(a.Name(), b.Name()) }
 
+// RefuseDials ends the connections that from has opened to the other node, and refuses its new ones until Heal.
+// Connections that the other node opens still work.
+func (c *Cluster) RefuseDials(from, to *Node) { c.net.impair(c.net.refused, from.Name(), to.Name()) }
+
+// LoseLargeWrites acts like a wrong MTU until Heal. On each connection between the nodes, from loses its first write
+// above 4,000 bytes and all later bytes. It needs simulated time.
+func (c *Cluster) LoseLargeWrites(from, to *Node) { c.net.impair(c.net.narrow, from.Name(), to.Name()) }
+
 // MoveAway gives the links between a node and all others a round trip. It needs simulated time.
 func (c *Cluster) MoveAway(n *Node, roundTrip time.Duration) { c.net.moveAway(n.Name(), roundTrip) }
 
@@ -193,7 +201,7 @@ func (c *Cluster) Isolate(n *Node) {
 	}
 }
 
-// Heal restores all cut links.
+// Heal ends the faults of Cut, Isolate, RefuseDials and LoseLargeWrites.
 func (c *Cluster) Heal() { c.net.heal() }
 
 // Leader waits until a node leads and returns it.

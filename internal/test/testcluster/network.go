@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -19,7 +20,15 @@ type network struct {
 	cuts  map[[2]string]*cut
 	conns map[*netConn]struct{}
 	away  map[string]time.Duration // round trip between a distant node and all others
+
+	// The keys of these faults are the sender and the receiver.
+	refused map[[2]string]bool
+	narrow  map[[2]string]bool
+	limited []net.Conn // These ends lose large writes.
 }
+
+// largestWrite is the number of bytes above which a narrow link loses a write.
+const largestWrite = 4000
 
 // cut is a link that drops all bytes until healed is closed.
 type cut struct{ healed chan struct{} }
@@ -27,7 +36,7 @@ type cut struct{ healed chan struct{} }
 func newNetwork() *network {
 	return &network{
 		at: map[string]string{}, cuts: map[[2]string]*cut{}, conns: map[*netConn]struct{}{},
-		away: map[string]time.Duration{},
+		away: map[string]time.Duration{}, refused: map[[2]string]bool{}, narrow: map[[2]string]bool{},
 	}
 }
 
@@ -43,6 +52,7 @@ type netConn struct {
 	net.Conn
 	n    *network
 	from *plug
+	to   string
 	link [2]string
 	once sync.Once
 	gone chan struct{} // closed by Close
@@ -77,8 +87,9 @@ func (p *plug) dial(ctx context.Context, kind, address string) (net.Conn, error)
 	n := p.n
 	for {
 		n.mu.Lock()
-		link := linkOf(p.node, n.at[address])
-		c, out := n.cuts[link], p.out
+		to := n.at[address]
+		link := linkOf(p.node, to)
+		c, out, refused := n.cuts[link], p.out, n.refused[[2]string{p.node, to}]
 		n.mu.Unlock()
 		if out {
 			return nil, net.ErrClosed
@@ -91,15 +102,19 @@ func (p *plug) dial(ctx context.Context, kind, address string) (net.Conn, error)
 				continue
 			}
 		}
+		if refused {
+			return nil, &net.OpError{Op: "dial", Net: kind, Err: syscall.ECONNREFUSED}
+		}
 		conn, err := sim.Dial(ctx, kind, address)
 		if err != nil {
 			return nil, err
 		}
-		nc := &netConn{Conn: conn, n: n, from: p, link: link, gone: make(chan struct{})}
+		nc := &netConn{Conn: conn, n: n, from: p, to: to, link: link, gone: make(chan struct{})}
 		n.mu.Lock()
 		n.conns[nc] = struct{}{}
 		nc.hole = n.cuts[link] != nil || p.out
 		n.delayLocked(nc)
+		n.impairLocked(nc)
 		n.mu.Unlock()
 		return nc, nil
 	}
@@ -128,6 +143,33 @@ func (n *network) delayLocked(c *netConn) {
 	}
 }
 
+// impair adds the direction from one node to another to n.refused or n.narrow.
+func (n *network) impair(faults map[[2]string]bool, from, to string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	faults[[2]string{from, to}] = true
+	for c := range n.conns {
+		n.impairLocked(c)
+	}
+}
+
+// impairLocked applies the faults of both directions to a connection.
+func (n *network) impairLocked(c *netConn) {
+	limit := func(end net.Conn) {
+		sim.LimitWrites(end, largestWrite)
+		n.limited = append(n.limited, end)
+	}
+	if n.refused[[2]string{c.from.node, c.to}] {
+		_ = c.Conn.Close()
+	}
+	if n.narrow[[2]string{c.from.node, c.to}] {
+		limit(c.Conn)
+	}
+	if n.narrow[[2]string{c.to, c.from.node}] {
+		limit(sim.OtherEnd(c.Conn))
+	}
+}
+
 func (n *network) cut(a, b string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -150,7 +192,13 @@ func (n *network) heal() {
 	for _, c := range n.cuts {
 		close(c.healed)
 	}
+	for _, end := range n.limited {
+		sim.LimitWrites(end, 0)
+	}
+	n.limited = nil
 	clear(n.cuts)
+	clear(n.refused)
+	clear(n.narrow)
 }
 
 // isCut returns the cut of the link, if there is one, and whether bytes of the connection may be missing.
