@@ -1,3 +1,4 @@
+import { readResult } from './incoming.js'
 import type { Link } from './link.js'
 import { loadOmitted, type Call } from './omitted.js'
 import { asError, hasCode, isTemporary, problemFrom, sendError, type ChatError } from './problem.js'
@@ -53,7 +54,7 @@ export class Calls {
     if (!reply.ok || !pending) return
     pending.stopWatching?.()
     pending.isAnswered = true
-    const resolve = (result: unknown) => this.#take(reply.id)?.resolve(result) // unless the connection has ended meanwhile
+    const resolve = (result: unknown) => this.#take(reply.id)?.resolve(readResult(pending, result)) // unless the connection has ended meanwhile
     const loading = loadOmitted(this.node(), pending, reply.result)
     if (loading) void loading.then(resolve)
     else resolve(reply.result)

@@ -1,4 +1,5 @@
-import { either, fromJSON, is, isBoolean, isCount, isNumber, isObject, isText, listOf, mapOf, maybe, oneOf, shape, type Check } from './shape.js'
+import type { Call } from './omitted.js'
+import { either, fromJSON, is, isBoolean, isCount, isNumber, isObject, isText, listOf, mapOf, maybe, shape, type Check } from './shape.js'
 import type * as wire from './wire.js'
 
 /** Payloads has the payload of each kind of topic that the library reads. */
@@ -37,7 +38,6 @@ const text = maybe(isText)
 const count = maybe(isCount)
 const time = maybe(isNumber)
 const flag = maybe(isBoolean)
-const level = maybe(oneOf('all', 'mentions', 'none'))
 
 const looks = { name: text, avatar: text }
 const person = { user: isText, ...looks }
@@ -47,7 +47,9 @@ const described = { kind: isText, managed: flag, name: text, attributes: maybe(i
 const head = shape({ seq: isCount, n: count, ts: isNumber, from: maybe(from), text, type: text, file: text, expires_at: time, silent: count })
 const logged = { seq: isCount, n: count, ts: isNumber, type: isText, from }
 
-const entry = shape({
+const notice = shape({ seq: isCount, type: isText, ts: isNumber, data: shape({ room: text, by: maybe(from) }) })
+
+const envelope = {
   ...logged,
   room: isText,
   cid: text,
@@ -57,6 +59,18 @@ const entry = shape({
   mentions: maybe(listOf(isText)),
   ttl: count,
   collapse_key: text,
+}
+
+const pagedEntry = shape({
+  ...envelope,
+  reactions: maybe(mapOf(isCount)),
+  mine: maybe(listOf(isText)),
+  replies: count,
+  answers: maybe(shape({ count: isCount, last: shape({ from }) })),
+})
+
+const entry = shape({
+  ...envelope,
   // Only pages of history have these.
   reactions: is(undefined),
   mine: is(undefined),
@@ -86,8 +100,8 @@ const row = shape({
   last: maybe(head),
   mentions: count,
   marked_unread: flag,
-  notify: level,
-  notify_own: level,
+  notify: text,
+  notify_own: text,
   notify_until: time,
   pinned_at: time,
   archived: flag,
@@ -117,14 +131,14 @@ const kinds: Record<keyof Payloads, [number, Check]> = {
   'rooms/stream': [3, shape({ seq: isCount, offset: isCount, text: isText })],
   'rooms/state': [4, shape({ key: isText, ver: isCount, ts: isNumber, from })],
   'rooms/live': [5, () => true], // any text
-  'users/inbox': [3, shape({ seq: isCount, type: isText, ts: isNumber, data: shape({ room: text, by: maybe(from) }) })],
+  'users/inbox': [3, notice],
   'users/presence': [3, shape({ status: isText, last_active_at: time, keys_ver: count, ...looks })],
   'me/reply': [2, either(shape({ id: isCount, ok: is(true) }), shape({ id: isCount, error: shape(failure) }))],
   'me/ack': [2, shape({ cid: text, room: isText, seq: isCount, ts: isNumber })],
   'me/error': [2, shape({ op: isText, topic: text, cid: text, ...failure })],
   'me/read': [2, shape({ room: isText, seq: isCount, unread: isCount })],
   'me/rooms': [2, rowChange],
-  'me/changes': [2, shape({ rooms: listOf(rowChange), next: text })],
+  'me/changes': [2, shape({ rooms: Array.isArray, next: text })],
   'me/settings': [2, shape({ ver: isCount })],
   'me/signal': [2, shape({ from: shape({ ...person, device: text }), ts: isNumber })],
   'me/sync': [2, shape({ room: isText })],
@@ -144,7 +158,62 @@ export function readPacket(namespace: string, topic: string, payload: string): I
 
   const [levels, check] = kinds[kind as keyof Payloads]
   const value = kind === 'rooms/live' ? { name, user, payload } : fromJSON(payload)
+  if (kind === 'rooms/msg') addWriter(value)
+  if (kind === 'me/rooms') dropBadPreview(value)
+  if (kind === 'me/changes') filterList(value, 'rooms', change => rowChange(dropBadPreview(change)))
   if (path.length !== levels || !check(value)) return undefined
   if (kind === 'rooms/msg' && (value as wire.Entry).room !== owner) return undefined
   return { kind, owner, value } as Incoming
+}
+
+/** readResult removes the malformed entries from the result of a call, so that they fail no page. */
+export function readResult({ method, params }: Call, result: unknown): unknown {
+  if (!isObject(result)) return result
+  switch (method) {
+    case 'history':
+    case 'search':
+    case 'threads.list':
+      filterEntries(result, params)
+      break
+    case 'sync':
+      for (const part of filterList(result, 'rooms', isObject)) filterEntries(part, part)
+      break
+    case 'home':
+    case 'rooms.list':
+      filterList(result, 'rooms', isObject).forEach(dropBadPreview)
+      break
+    case 'inbox':
+      filterList(result, 'entries', notice)
+      break
+    case 'broadcast.list':
+      filterList(result, 'messages', shape(logged))
+  }
+  return result
+}
+
+/** readEntry returns an entry of a page or a cache, unless it is malformed. */
+export function readEntry(value: unknown): wire.Entry | undefined {
+  addWriter(value)
+  return pagedEntry(value) ? value as wire.Entry : undefined
+}
+
+/** filterEntries leaves the logs of the inbox and the broadcasts alone, since their entries have other fields. */
+function filterEntries(page: unknown, source: unknown): void {
+  const isOtherLog = isObject(source) && /^(inbox|broadcast)~/.test(String(source['room']))
+  if (!isOtherLog) filterList(page, 'messages', readEntry)
+}
+
+function filterList(owner: unknown, key: string, keeps: (item: unknown) => unknown): unknown[] {
+  if (!isObject(owner) || !Array.isArray(owner[key])) return []
+  return owner[key] = owner[key].filter(keeps)
+}
+
+/** addWriter completes the event restored, which nodes up to 0.5.0 send without a writer. */
+function addWriter(value: unknown): void {
+  if (isObject(value) && value['type'] === 'system') value['from'] ??= { user: 'svc~madang' }
+}
+
+function dropBadPreview(listed: unknown): unknown {
+  if (isObject(listed) && !head(listed['last'])) delete listed['last']
+  return listed
 }

@@ -12,7 +12,7 @@ interface Part {
   omitted?: string
 }
 
-const omits = (part: Part): boolean => !!part.omitted || !!(part.rooms ?? part.messages)?.some(omits)
+const omits = (part: Part | null): boolean => !!part?.omitted || !!(part?.rooms ?? part?.messages)?.some(omits)
 
 /** loadOmitted repeats a call over HTTP if its result omits an entry. After a failure it returns the first result. */
 export function loadOmitted(

@@ -1,5 +1,6 @@
 import type { Calls } from './calls.js'
 import { Loader, type Resources } from './resource.js'
+import { isObject } from './shape.js'
 import type { List } from './types/index.js'
 
 /** Part is one page of a list. next is missing on the last page. */
@@ -12,7 +13,7 @@ export interface Part<Item> {
 export type Pager<Item> = (cursor: unknown) => Promise<Part<Item>>
 
 /** Query describes a call that returns a list in pages. */
-export interface Query {
+export interface Query<Item> {
   method: string
   params?: object
   /** The key of the answer that has the items. */
@@ -21,12 +22,14 @@ export interface Query {
   cursor?: string
   /** Whether each page has its items in the opposite order. */
   isReversed?: boolean
+  /** Reports whether an item belongs to the list. By default all do. */
+  keeps?: (item: Item) => boolean
 }
 
-export function pagerOf<Item>(calls: Pick<Calls, 'read'>, query: Query): Pager<Item> {
+export function pagerOf<Item>(calls: Pick<Calls, 'read'>, query: Query<Item>): Pager<Item> {
   return async cursor => {
     const page = await calls.read<Record<string, unknown>>(query.method, { ...query.params, [query.cursor ?? 'after']: cursor })
-    const items = page[query.items] as Item[]
+    const items = (page[query.items] as Item[]).filter(query.keeps ?? isObject)
     return { items: query.isReversed ? items.reverse() : items, next: page['more'] ? page['next'] : undefined }
   }
 }

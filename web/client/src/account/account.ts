@@ -5,7 +5,7 @@ import type { Notified, Profile } from '../wire.js'
 import { BroadcastList } from './broadcasts.js'
 import { BlockList, ContactList } from './contacts.js'
 import { DeviceList } from './devices.js'
-import { InboxList, noticeOf } from './inbox.js'
+import { InboxList, isNotice, noticeOf } from './inbox.js'
 import { InvitationList } from './invitations.js'
 import { Persons } from './persons.js'
 import { NamespaceRules } from './rules.js'
@@ -75,6 +75,6 @@ export class Account {
     } else if (entry.type !== 'mentioned') {
       this.invitations.invalidate()
     }
-    this.owner.noticed(noticeOf(entry, this.hub.people))
+    if (isNotice(entry)) this.owner.noticed(noticeOf(entry, this.hub.people))
   }
 }

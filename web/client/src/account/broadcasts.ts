@@ -1,6 +1,7 @@
 import type { Hub } from '../hub.js'
 import { PagedList, pagerOf } from '../pages.js'
 import type { People } from '../people.js'
+import { isMessage } from '../room/row.js'
 import type { Broadcast, Broadcasts } from '../types/index.js'
 import type { Broadcasted } from '../wire.js'
 
@@ -10,7 +11,7 @@ export function broadcastOf({ seq, from, ts, type, data }: Broadcasted, people: 
 
 export class BroadcastList extends PagedList<Broadcasted, Broadcast> implements Broadcasts {
   constructor({ resources, calls, people }: Hub) {
-    const pager = pagerOf<Broadcasted>(calls, { method: 'broadcast.list', items: 'messages', cursor: 'before', isReversed: true })
+    const pager = pagerOf<Broadcasted>(calls, { method: 'broadcast.list', items: 'messages', cursor: 'before', isReversed: true, keeps: isMessage })
     super(resources, pager, entry => broadcastOf(entry, people))
   }
 

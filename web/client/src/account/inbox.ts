@@ -13,12 +13,17 @@ interface InboxPage {
   next?: number
 }
 
+/** isNotice is false for the event restored, which the inbox has like each other log. */
+export function isNotice({ type }: { type: string }): boolean {
+  return type !== 'system'
+}
+
 export function noticeOf({ type, seq, ts, data }: Notified, people: People): Notice {
   return { type, seq, at: ts, data, room: data.room, by: data.by && people.of(data.by) }
 }
 
 export function noticePager({ calls }: Hub): Pager<Notified> {
-  return pagerOf(calls, { method: 'inbox', items: 'entries', cursor: 'before', isReversed: true })
+  return pagerOf<Notified>(calls, { method: 'inbox', items: 'entries', cursor: 'before', isReversed: true, keeps: isNotice })
 }
 
 export class InboxList extends PagedList<Notified, Notice> implements Inbox {
@@ -29,7 +34,7 @@ export class InboxList extends PagedList<Notified, Notice> implements Inbox {
     const pager = async (before: unknown) => {
       const { entries, head, read, unread, more, next } = await hub.calls.read<InboxPage>('inbox', { before })
       Object.assign(counts, { head, read, unread })
-      return { items: entries.reverse(), next: more ? next : undefined }
+      return { items: entries.filter(isNotice).reverse(), next: more ? next : undefined }
     }
     super(hub.resources, pager, entry => noticeOf(entry, hub.people))
     this.#counts = counts

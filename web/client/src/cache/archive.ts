@@ -1,3 +1,4 @@
+import { readEntry } from '../incoming.js'
 import { fromJSON, isCount, isObject, isText, maybe, shape } from '../shape.js'
 import type { From, Listed } from '../wire.js'
 import { Range, type Bounds, type SavedRow } from './range.js'
@@ -19,13 +20,14 @@ export interface SavedPerson extends From {
 }
 
 const isRoom = shape({ listed: shape({ room: isText, head: isCount }), read: isCount, bounds: maybe(shape({ from: isObject, writers: Array.isArray })) })
-const isRow = shape({ entry: shape({ seq: isCount, from: isObject }), reactions: Array.isArray })
+const isRow = shape({ entry: entry => readEntry(entry) !== undefined, reactions: Array.isArray })
 const isPerson = shape({ user: isText })
 
 /** Archive has what a cache saves, and writes the difference to its shelf. It outlasts the chats that use it. */
 export class Archive {
   readonly rooms = new Map<string, SavedRoom>()
   readonly people = new Map<string, SavedPerson>()
+  readonly damaged = new Set<string>() // These rooms lack a row, so their next newest page replaces the range.
   token: string | undefined // of the list; it is saved in the first room, so that a shelf needs no place for it
   lineage: string | undefined // id of the cluster's data; it is saved there too
   // The content of the shelf. It changes only after a write has succeeded, so the next write includes a failed one.
@@ -66,12 +68,15 @@ export class Archive {
     return next
   }
 
-  /** readRows gives up a range that cannot be read. The broker still has its messages. */
+  /** readRows leaves out damaged rows, and gives up a range without any other. The broker still has the messages. */
   #readRows(id: string): readonly SavedRow[] {
     const range = this.#rangesWritten.get(id)
     try {
-      const rows = this.shelf.messages(id).map(({ json }) => fromJSON(json)) as SavedRow[]
-      if (!rows.every(isRow)) throw new Error('A saved message is damaged.')
+      const saved = this.shelf.messages(id)
+      const rows = saved.map(({ json }) => fromJSON(json)).filter(isRow) as SavedRow[]
+      const isDamaged = rows.length < saved.length
+      if (isDamaged && rows.length === 0) throw new Error('The saved messages are damaged.')
+      if (isDamaged) this.damaged.add(id)
       if (range) this.#rowsWritten.set(range, rows)
       return rows
     } catch {

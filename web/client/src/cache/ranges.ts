@@ -50,6 +50,7 @@ export class Ranges {
     const isNewest = where.before === undefined && where.after === undefined
     if (room.range && this.#contradicts(room.range, page)) this.drop(room)
     if (room.range && isNewest && page.head - room.range.seen > mostMissed) this.drop(room)
+    if (isNewest && this.archive.damaged.delete(id)) this.drop(room)
     if (!room.range && isNewest) this.#unfilled.add(id)
     const range = room.range ?? (isNewest ? this.archive.begin(room, page.head) : undefined)
     if (!range) return
