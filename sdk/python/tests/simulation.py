@@ -42,6 +42,7 @@ class Network:
         self.round_trip, self.rate = 0.4, 1e9  # seconds, and bytes a second
         self.nodes = {"http://a": Node()}
         self.sockets, self.page, self.ignored_call = [], [], None
+        self.results = {}  # These replace the results of the calls with their names.
         self.now = asyncio.get_running_loop().time
 
     def chat(self, url="http://a", secret="password", **options):
@@ -127,6 +128,7 @@ class Socket:
             results = {
                 "home": {"user": {"user": "ann"}, "rooms": [], "more": False},
                 "history": {"messages": self.network.page, "head": len(self.network.page)},
+                **self.network.results,
             }
             reply = json.dumps({"id": request["id"], "result": results.get(name, {"user": "ann"})}).encode()
             self.carry("down", len(reply), lambda: self.on_packet("chat/me/reply", reply))

@@ -51,7 +51,8 @@ async def test_writer_replaces_a_dead_connection_and_sends_first(network, has_is
 @simulated
 async def test_link_that_becomes_slow_stays_connected(network, round_trip, kbit):
     network.round_trip = 0.05
-    network.page = [{"seq": n, "type": "text", "from": {"user": "bob"}, "data": {"text": "x" * 4000}} for n in range(1, 51)]
+    entry = {"room": "r", "ts": 1, "type": "text", "from": {"user": "bob"}, "data": {"text": "x" * 4000}}
+    network.page = [{**entry, "seq": n, "n": n} for n in range(1, 51)]
     async with network.chat() as chat:
         await status_of(chat, "online")
         network.round_trip, network.rate = round_trip, kbit * 125

@@ -40,7 +40,7 @@ class _Backlog:
     waiting: dict[int, Entry] = field(default_factory=dict)
 
     def has_deleted(self, message: Entry) -> bool:
-        return any(entry["type"] == "delete" and entry["target"] == message["seq"] for entry in self.waiting.values())
+        return any(entry["type"] == "delete" and entry.get("target") == message["seq"] for entry in self.waiting.values())
 
 
 class Handler:

@@ -11,6 +11,7 @@ from typing import Any, TypeVar
 from ._caller import encode
 from ._errors import BadRequestError, MadangError, error_of, log, offline
 from ._http import RESPONSE_TIME, Api
+from ._incoming import pages_of, read_entries, read_result, read_rows
 from ._mqtt import Connack, Puback, Socket
 from ._pulse import SLOWEST_LINK, Pulse
 
@@ -139,10 +140,10 @@ class Link:
         if "error" in answer:
             raise error_of(answer["error"])
         result = answer["result"]
-        pages = result["rooms"] if name == "sync" else [result] if name == "history" else []
-        if any("omitted" in entry for page in pages for entry in page.get("messages", [])):  # too large for a reply
-            return await self._over_http(name, params)
-        return result
+        pages = pages_of(name, result) if name in ("history", "sync") else []
+        if any(isinstance(entry, dict) and "omitted" in entry for page in pages for entry in page["messages"]):
+            result = await self._over_http(name, params)  # an entry is too large for a reply
+        return read_result(name, params, result)
 
     async def _fail_if_lost(self, reply: asyncio.Future[Any]) -> None:
         """Fail an overdue call once a later one has its reply. Until then, its own reply may be on a slow way down."""
@@ -154,6 +155,10 @@ class Link:
         if self.closed.done() or not payload or path[2:3] == ["live"]:  # live values need not be JSON
             return
         event = json.loads(payload)
+        if path[2:3] == ["msg"] and not read_entries([event]):
+            return
+        if path == ["me", "rooms"] and not read_rows([event]):
+            return
         if path == ["me", "error"] and "/me/rpc/" in event.get("topic", ""):
             self._refusal = event
         elif path != ["me", "reply"]:

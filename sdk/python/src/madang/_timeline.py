@@ -1,6 +1,7 @@
 """The newest messages of one room (rules 10 to 14 of docs/build/clients.md)."""
 
 from ._errors import MadangError
+from ._incoming import read_entries
 from ._link import Link
 from ._message import is_message
 from .types import Entry
@@ -11,9 +12,9 @@ _MAX_ENTRIES = 1000
 class Timeline:
     def __init__(self, room: str, seen: int = 0, entries: list[Entry] | None = None) -> None:
         self.room, self.seen = room, seen
-        self.rows = {entry["seq"]: entry for entry in entries or []}
+        self.rows = {entry["seq"]: entry for entry in read_entries(entries or [])}
         self.is_open = False
-        self.needs_page = not seen
+        self.needs_page = not seen or len(self.rows) < len(entries or [])
         self.refusal: MadangError | None = None
         self.held: list[Entry] | None = []  # live entries that wait for update; None = it has ended
 
@@ -98,8 +99,8 @@ def _changed(row: Entry, change: Entry) -> Entry:
                 row["end"] = change["end"]
             else:
                 row["edited"] = {"seq": change["seq"], "ts": change["ts"]}
-        case "reaction":
-            counts, emoji = dict(row.get("reactions", {})), change["data"].get("emoji", "")
+        case "reaction" if isinstance(change["data"], dict) and isinstance(change["data"].get("emoji"), str):
+            counts, emoji = dict(row.get("reactions", {})), change["data"]["emoji"]
             counts[emoji] = counts.get(emoji, 0) + (1 if change["data"].get("on", True) else -1)
             row["reactions"] = {emoji: count for emoji, count in counts.items() if count > 0}
     return row

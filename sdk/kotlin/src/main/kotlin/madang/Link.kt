@@ -12,7 +12,6 @@ import kotlinx.coroutines.launch
 import kotlinx.coroutines.selects.select
 import kotlinx.serialization.json.JsonArray
 import kotlinx.serialization.json.JsonObject
-import kotlinx.serialization.json.decodeFromJsonElement
 import kotlinx.serialization.json.jsonObject
 import madang.api.Call
 import madang.api.Calls
@@ -30,7 +29,7 @@ internal class Packet(val path: List<String>, val payload: String) {
     /** Such as me/ack, or rooms/msg without the room. */
     val kind = "${path[0]}/${path.getOrNull(if (path[0] == "me") 1 else 2)}"
     val event by lazy { runCatching { json.parseToJsonElement(payload).jsonObject }.getOrDefault(jsonOf()) }
-    val entry by lazy { event.decode<Entry>() }
+    val entry by lazy { Entry.serializer().decodeOrNull(event) ?: Entry() }
     val room get() = if (path[0] == "rooms") path[1] else event.string("room")
 }
 
@@ -152,7 +151,7 @@ internal class Link(
             reply["error"]?.let { throw it.decode<Problem>().toException() }
             val result = reply.getValue("result")
             val isCut = (call.name == "history" || call.name == "sync") && omitsEntry(result.jsonObject)
-            return json.decodeFromJsonElement(call.result, if (isCut) overHttp(call) else result)
+            return call.result.decodeReadable(if (isCut) overHttp(call) else result)
         } finally {
             overdue.cancel()
             replies.remove(id)
@@ -178,6 +177,7 @@ internal class Link(
     override fun received(topic: String, payload: String) {
         scope.launch {
             val packet = Packet(topic.split("/").drop(1), payload)
+            if (packet.kind == "rooms/msg" && !packet.entry.isWellFormed) return@launch
             val isAboutCall = packet.kind == "me/error" && "/me/rpc/" in packet.event.string("topic").orEmpty()
             if (isAboutCall) refusal = packet.event.decode<Problem>().toException()
             if (packet.kind == "me/reply") replies[packet.event.number("id")]?.complete(packet.event) else onPacket(packet)
@@ -190,5 +190,7 @@ internal class Link(
 }
 
 /** Reports whether a page, or a room of sync, has an entry that was too large for a reply. */
-private fun omitsEntry(part: JsonObject): Boolean =
-    "omitted" in part || ((part["rooms"] ?: part["messages"]) as? JsonArray).orEmpty().any { omitsEntry(it.jsonObject) }
+private fun omitsEntry(part: JsonObject): Boolean {
+    val items = (part["rooms"] ?: part["messages"]) as? JsonArray
+    return "omitted" in part || items.orEmpty().any { it is JsonObject && omitsEntry(it) }
+}

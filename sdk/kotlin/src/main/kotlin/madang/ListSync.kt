@@ -5,7 +5,6 @@ import kotlinx.serialization.json.jsonArray
 import madang.api.Calls
 import madang.api.Home
 import madang.api.ListedRoom
-import madang.api.decode
 import madang.api.isTrue
 import madang.api.number
 import madang.api.string
@@ -63,7 +62,8 @@ internal class ListSync {
             isWhole = true
         }
         for (row in event.getValue("rooms").jsonArray) {
-            rows[row.string("room").orEmpty()] = if (row.isTrue("removed")) null else row.decode<ListedRoom>()
+            val room = row.string("room") ?: continue
+            rows[room] = if (row.isTrue("removed")) null else rowOf(row) ?: continue
         }
         val update = ListUpdate(rows, isWhole, event.string("next") ?: return null, event.number("total"))
         rows = LinkedHashMap()

@@ -110,7 +110,7 @@ internal class RoomList(private val connection: Connection, private val saved: S
         val event = packet.event
         if (packet.kind == "me/rooms") {
             if (event.isTrue("removed")) return listOf(rows, read, delivered).forEach { it.remove(room) }
-            rows[room] = event.decode()
+            rows[room] = rowOf(event) ?: return
         }
         val row = rows[room] ?: return
         rows[room] = when (packet.kind) {

@@ -1,6 +1,7 @@
 package madang
 
 import madang.api.decode
+import madang.api.json
 
 /** SavedMessages has one range of each saved room (rule 23 of docs/build/clients.md). */
 internal class SavedMessages(private val saved: Section) {
@@ -16,7 +17,9 @@ internal class SavedMessages(private val saved: Section) {
 
     fun load(room: String): SavedRange {
         val list = SavedList(saved, room)
-        return list.load<Row>()?.let { SavedRange(list.index.seen, it) } ?: SavedRange()
+        val texts = list.texts() ?: return SavedRange()
+        val rows = texts.mapNotNull { runCatching { json.decodeFromString<Row>(it) }.getOrNull() }
+        return SavedRange(if (rows.size < texts.size) 0 else list.index.seen, rows) // A new page replaces a damaged range.
     }
 
     fun save(room: String, range: SavedRange) {

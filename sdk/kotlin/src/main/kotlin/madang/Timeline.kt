@@ -167,12 +167,12 @@ internal class Timeline(
     }
 
     private fun add(page: Page) {
-        page.messages.associateTo(rows) { it.seq to Row(it, page.head) }
+        page.messages.filter { it.isWellFormed }.associateTo(rows) { it.seq to Row(it, page.head) }
         older = page.next
     }
 
     private fun fold(entry: Entry) {
-        if (entry.seq <= seen) return
+        if (entry.seq <= seen || !entry.isWellFormed) return
         seen = entry.seq
         count(entry)
         if (!entry.isMessage) {

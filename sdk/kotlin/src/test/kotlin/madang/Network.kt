@@ -49,6 +49,7 @@ internal class Network(private val test: TestScope) : Platform() {
     val sockets = ArrayList<Wire>()
     var page = emptyList<JsonElement>()
     var ignoredCall: String? = null
+    val results = HashMap<String, (params: JsonElement) -> JsonElement>() // These answer the calls with their names.
 
     /** Starts the app with the stored data. */
     fun start(vararg urls: String = arrayOf("http://a"), issuer: (suspend () -> String)? = null) =
@@ -143,12 +144,13 @@ internal class Network(private val test: TestScope) : Platform() {
             carry(true, payload.length) {
                 if (name == "text") node.stored += request.getValue("data").string("text")!!
                 carry(false, 1) { complete(Puback(0, 100L + node.stored.size)) }
-                if (name != "text" && name != ignoredCall) reply(name, request.number("id"))
+                if (name != "text" && name != ignoredCall) reply(name, request.number("id"), request["params"] ?: jsonOf())
             }
         }
 
-        private fun reply(name: String, id: Long?) {
+        private fun reply(name: String, id: Long?, params: JsonElement) {
             val result = when (name) {
+                in results -> results.getValue(name)(params)
                 "home" -> jsonOf("user" to jsonOf("user" to "ann"))
                 "history" -> jsonOf("messages" to page, "head" to page.size)
                 else -> jsonOf("user" to "ann")

@@ -51,7 +51,8 @@ class NetworkTest {
     @Test fun linkThatBecomesSlowStaysConnected() = listOf(300L to 64, 300L to 32, 2000L to 32, 2000L to 16).forEach { link ->
         simulated {
             roundTrip = 50
-            page = (1..50).map { jsonOf("seq" to it, "type" to "text", "data" to jsonOf("text" to "x".repeat(4000))) }
+            val data = jsonOf("text" to "x".repeat(4000))
+            page = (1..50).map { jsonOf("seq" to it, "type" to "text", "from" to jsonOf("user" to "bob"), "data" to data) }
             val chat = start().loggedIn()
             roundTrip = link.first
             kbit = link.second
