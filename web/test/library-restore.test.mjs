@@ -6,8 +6,9 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { connect, logIn } from '@madang/chat'
+import { lines } from './chats.mjs'
 import { binary, start } from './madang.mjs'
-import { memory, until } from './until.mjs'
+import { memory, shows, until } from './until.mjs'
 
 const madang = (...args) => promisify(execFile)(binary, args)
 
@@ -18,7 +19,8 @@ test('an open chat continues after a restore, also in a room that the backup lac
   t.after(() => Promise.all([ann.close(), bob.close()]))
   const areOnline = () => ann.status === 'online' && bob.status === 'online'
   await until(areOnline)
-  await ann.create('known', { kind: 'private', members: ['bob'] })
+  await (await ann.create('known', { kind: 'private', members: ['bob'] })).post('kept')
+  await bob.room('known').timeline.open()
   const backup = join(node.dir, 'backup')
   await madang('backup', backup, '--server', node.url, '--token', (await logIn(node.url, 'admin', 'x')).token)
 
@@ -43,5 +45,9 @@ test('an open chat continues after a restore, also in a room that the backup lac
     const first = await exchange(id, 'first')
     assert.ok(first > 2 ** 44 && Number.isSafeInteger(first))
     assert.equal(await exchange(id, 'second'), first + 1)
+  }
+  await ann.room('known').timeline.open()
+  for (const { timeline } of [ann.room('known'), bob.room('known')]) {
+    await shows(() => lines(timeline).slice(-4), ['kept', 'restored', 'first', 'second'], timeline)
   }
 })

@@ -11,12 +11,13 @@ const patience = 60_000 // for a slow, loaded machine
 export async function openBrowser(url) {
   const browser = await launch()
   const faults = []
-  const visit = async ({ hash = '', origin = url, ...options } = {}) => {
+  const visit = async ({ hash = '', origin = url, prepare, ...options } = {}) => {
     const context = await browser.newContext({ viewport: { width: 1100, height: 760 }, locale: 'en', ...options })
     const page = await context.newPage()
     page.setDefaultTimeout(patience)
     page.on('pageerror', (error) => faults.push(String(error)))
     page.on('console', (message) => { if (/Content Security Policy|TrustedHTML/.test(message.text())) faults.push(message.text()) })
+    await prepare?.(page)
     await page.goto(`${origin}/chat/${hash}`)
     return page
   }

@@ -194,6 +194,7 @@ func TestDrillOfTheManual(t *testing.T) {
 
 	tester.expectFile(kept, []byte("confidential file"))
 	tester.Must(t, "POST /rooms/lobby/messages", map[string]any{"data": map[string]string{"text": "from the copy"}})
+	tester.expectTimelineEnd("admin: confidential text", "svc~madang: restored", "admin: from the copy")
 	tester.Ask(t, "POST /users/bob/push", map[string]any{"title": "from the copy"})
 	tester.expect(409, "POST /cluster/alerts/test", "{}")
 	tester.Must(t, "DELETE /rooms/lobby", nil)
@@ -215,6 +216,25 @@ func TestDrillOfTheManual(t *testing.T) {
 		t.Errorf("the copy has written to the backup:\n%s", periods)
 	}
 	d.expectEncryptedBackup()
+}
+
+// expectTimelineEnd checks the last rows of the lobby in the view that the chat page shows.
+func (u uploader) expectTimelineEnd(want ...string) {
+	u.t.Helper()
+	var page struct {
+		Messages []struct {
+			From struct{ User string }
+			Data struct{ Text, Event string }
+		}
+	}
+	unmarshal(u.t, u.expect(200, fmt.Sprint("GET /rooms/lobby/messages?view=timeline&limit=", len(want)), ""), &page)
+	var got []string
+	for _, m := range page.Messages {
+		got = append(got, m.From.User+": "+m.Data.Text+m.Data.Event)
+	}
+	if !slices.Equal(got, want) {
+		u.t.Errorf("the timeline ends with %q, want %q", got, want)
+	}
 }
 
 func (d *drill) pushTexts() (texts []string) {
