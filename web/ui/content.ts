@@ -7,6 +7,7 @@ import type { Texts } from './texts'
 // textOf returns the text of a message or an announcement, also of one with a type of another app.
 export function textOf(message: Message, t: Texts): string {
   if (message.deleted) return t.deletedMessage
+  if (message.encoding) return t.unknownMessage(message.type)
   const data: unknown = message.event ? (message.data as { announcement?: unknown } | null)?.announcement : message.data
   return textOfData(data) ?? (message.files.length > 0 ? '' : t.unknownMessage(message.event?.type ?? message.type))
 }

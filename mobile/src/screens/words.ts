@@ -29,7 +29,7 @@ export const cut = (text: string, length: number): string => cutText(text, lengt
 
 export const oneLine = (text: string): string => cut(text, 200).replace(/\s+/g, ' ').trim()
 
-export const textOf = ({ data }: Message): string | undefined => textOfData(data)
+export const textOf = ({ data, encoding }: Message): string | undefined => encoding ? undefined : textOfData(data)
 
 /** isPicture leaves out AVIF, which older phones cannot decode. */
 export const isPicture = (file: MessageFile): boolean => kindOfType(file.type) === 'picture' && file.type !== 'image/avif' && !isTooLargeToShow(file)

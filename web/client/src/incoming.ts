@@ -47,6 +47,7 @@ const described = { kind: isText, managed: flag, name: text, attributes: maybe(i
 const head = shape({ seq: isCount, n: count, ts: isNumber, from: maybe(from), text, type: text, file: text, expires_at: time, silent: count })
 const logged = { seq: isCount, n: count, ts: isNumber, type: isText, from }
 
+const broadcast = either(shape(logged), shape({ seq: isCount, type: is('system') })) // The event restored has no writer here.
 const notice = shape({ seq: isCount, type: isText, ts: isNumber, data: shape({ room: text, by: maybe(from) }) })
 
 const envelope = {
@@ -143,7 +144,7 @@ const kinds: Record<keyof Payloads, [number, Check]> = {
   'me/signal': [2, shape({ from: shape({ ...person, device: text }), ts: isNumber })],
   'me/sync': [2, shape({ room: isText })],
   'me/threads': [2, shape({ room: isText, thread: isCount, read: isCount, unread: isCount })],
-  'broadcast': [2, shape(logged)],
+  'broadcast': [2, broadcast],
 }
 
 /**
@@ -186,7 +187,7 @@ export function readResult({ method, params }: Call, result: unknown): unknown {
       filterList(result, 'entries', notice)
       break
     case 'broadcast.list':
-      filterList(result, 'messages', shape(logged))
+      filterList(result, 'messages', broadcast)
   }
   return result
 }

@@ -17,6 +17,7 @@ export interface Entry {
   type: string
   from: From
   data: unknown
+  encoding?: 'base64' | undefined
   files?: unknown
   meta?: unknown
   cid?: string

@@ -6,7 +6,7 @@ from ._caller import encode
 from ._connection import Connection
 from ._link import Link
 from ._message import is_message, text_of
-from .types import ListedRoom
+from .types import Entry, ListedRoom
 
 _SMALL_ROOM = 100  # members; only such a room has receipts
 
@@ -67,7 +67,7 @@ class RoomList:
                 self._apply_head(row, event)
                 self._send_delivered(row)
             case ["rooms", room, "msg", _] if (row := self.rows.get(room)) and is_message(event):
-                shown = row.get("last", {}) if event.get("silent") else {**event, "text": text_of(event)[:80]}
+                shown = row.get("last", {}) if event.get("silent") else _head_of(event)
                 self._apply_head(row, {**shown, "seq": event["seq"], "n": event["n"], "silent": int("silent" in event)})
 
     def _apply_head(self, row: ListedRoom, head: Any) -> None:
@@ -87,8 +87,22 @@ class RoomList:
             "from": head["from"],
             "text": head.get("text", ""),
         }
+        if "file" in head:
+            row["last"]["file"] = head["file"]
+        if "expires_at" in head:
+            row["last"]["expires_at"] = head["expires_at"]
         if head["from"]["user"] != self._connection.user and head["seq"] > row.get("read", 0):
             row["unread"] = row.get("unread", 0) + added
+
+
+def _head_of(entry: Entry) -> dict[str, Any]:
+    head = {**entry, "text": text_of(entry)[:80]}
+    match entry.get("files"):
+        case [{"type": media_type}, *_]:
+            head["file"] = media_type
+    if "ttl" in entry:
+        head["expires_at"] = entry["ts"] + entry["ttl"] * 1000
+    return head
 
 
 def _last_seq(row: ListedRoom) -> int:

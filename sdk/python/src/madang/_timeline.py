@@ -91,6 +91,7 @@ def _changed(row: Entry, change: Entry) -> Entry:
         case "edit":
             row["data"] = change["data"]
             row.pop("open", None)
+            row.pop("encoding", None)
             if "meta" in change:
                 row["meta"] = change["meta"]
             if "mentions" in change:

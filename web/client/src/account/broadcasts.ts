@@ -2,11 +2,12 @@ import type { Hub } from '../hub.js'
 import { PagedList, pagerOf } from '../pages.js'
 import type { People } from '../people.js'
 import { isMessage } from '../room/row.js'
+import { isObject } from '../shape.js'
 import type { Broadcast, Broadcasts } from '../types/index.js'
 import type { Broadcasted } from '../wire.js'
 
-export function broadcastOf({ seq, from, ts, type, data }: Broadcasted, people: People): Broadcast {
-  return { seq, from: people.of(from), at: ts, type, data }
+export function broadcastOf({ seq, from, ts, type, data, meta }: Broadcasted, people: People): Broadcast {
+  return { seq, from: people.of(from), at: ts, type, data, ...isObject(meta) && { meta } }
 }
 
 export class BroadcastList extends PagedList<Broadcasted, Broadcast> implements Broadcasts {

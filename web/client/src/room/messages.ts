@@ -32,6 +32,7 @@ export function messageOf(stored: Row, changes: readonly Item[], scene: Scene, s
     at: entry.ts,
     type: entry.type,
     data: stream === 'open' ? { text: scene.streams?.get(entry.seq)?.text ?? '' } : entry.data,
+    ...entry.encoding && { encoding: entry.encoding },
     ...stream && { stream },
     ...entry.silent && { silent: true },
     files: filesOf(entry.files).map((file, i) => sending?.local ? { ...file, local: sending.local[i] } : file),

@@ -50,12 +50,12 @@ export function rowOf(entry: Entry, asOf = entry.seq): Row {
 
 /** withEdit returns a message after an edit. It keeps the mentions and the meta unless the edit has some. */
 export function withEdit(entry: Entry, { data, mentions, meta, end }: Pick<Entry, 'data' | 'meta' | 'end'> & { mentions?: string[] | undefined }): Entry {
-  return asStored({ ...entry, data, open: undefined, end, ...mentions && { mentions }, ...meta !== undefined && { meta } })
+  return asStored({ ...entry, data, encoding: undefined, open: undefined, end, ...mentions && { mentions }, ...meta !== undefined && { meta } })
 }
 
 /** withoutContent returns the stub of a deleted message. */
 export function withoutContent(entry: Entry): Entry {
-  return { ...entry, data: {}, files: undefined, mentions: [], meta: undefined }
+  return { ...entry, data: {}, encoding: undefined, files: undefined, mentions: [], meta: undefined }
 }
 
 /** asStored returns the entry as the broker stores it: the data of type text is an object. So is that of files without any. */

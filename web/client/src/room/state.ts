@@ -174,7 +174,9 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     if (entry.silent) this.listing.headed({ ts: 0, ...this.listed?.last, seq: entry.seq, n: entry.n, silent: 1 })
     else if (isMessage(entry)) this.listing.headed(headOf(entry))
     if (entry.target && ['edit', 'delete'].includes(entry.type)) this.emit('revised', entry.target)
-    if (entry.type === 'system') this.#happened(eventOf(entry.data, this.hub.people).type, entry.seq)
+    if (entry.type !== 'system') return
+    this.hub.people.of(entry.from) // The writer has the name of a user who joins, and the event only the id.
+    this.#happened(eventOf(entry.data, this.hub.people).type, entry.seq)
   }
 
   #happened(event: string, seq: number): void {

@@ -122,6 +122,7 @@ export interface Broadcast {
   readonly at: number
   readonly type: string
   readonly data: any
+  readonly meta?: Readonly<Record<string, any>>
 }
 
 /** Broadcasts has the messages to all users, newest first. */

@@ -17,6 +17,8 @@ export interface Message {
   readonly type: string
   /** { text } for the type text, also if it was sent as plain text. {} for a deleted message, and for files without a caption. */
   readonly data: any
+  /** Set if the writer has sent bytes that are not UTF-8. Then data, or its text, has them in base64. */
+  readonly encoding?: 'base64'
   readonly files: readonly MessageFile[]
   readonly meta: Readonly<Record<string, any>> | undefined
   /** Set for the type system, which only the timeline has. */

@@ -80,6 +80,7 @@ internal fun Entry.changedBy(change: Entry, me: String): Entry = when (change.ty
 
     "edit" -> copy(
         data = change.data,
+        encoding = change.encoding,
         meta = change.meta ?: meta,
         mentions = change.mentions ?: mentions,
         open = null,
