@@ -381,8 +381,8 @@ library: web/node_modules/.done
 # A test of web/test needs Chromium if it imports one of these helpers.
 BROWSER_TESTS = $(shell grep -lE "\./(admin|browser|people|support)\.mjs" web/test/*.test.mjs)
 # The files of the stories, and the start of their names. The reporter fails a file in which no test matches.
-STORIES = $(patsubst %,web/test/%.test.mjs,support-story chat-push console chat-element chat)
-STORY_NAMES = a visitor asks|a closed page shows one|an admin moderates|two lines give|two tabs with two names
+STORIES = $(patsubst %,web/test/%.test.mjs,support-story screens-story chat-push console chat-element chat)
+STORY_NAMES = a visitor asks|each entry of the story|a closed page shows one|an admin moderates|two lines give|two tabs with two names
 
 .PHONY: test-library
 test-library: library build ## the tests of web that need no browser

@@ -7,6 +7,7 @@ module.exports = class extends ReactNativeEnvironment {
     const { start } = await import('../../web/test/madang.mjs')
     const golden = await import('../../web/test/golden/fixtures.mjs')
     const { png } = await import('../../web/test/files.mjs')
-    this.global.outside = { start, golden, png, fetch, WebSocket: require('ws') }
+    const recording = await import('../../web/test/story.mjs')
+    this.global.outside = { start, golden, recording, png, fetch, WebSocket: require('ws') }
   }
 }

@@ -124,7 +124,7 @@ class Socket:
             if request["data"]["text"] not in self.node.stored:
                 self.node.stored.append(request["data"]["text"])
             self.carry("down", 1, lambda: on_ack(Puback(0, len(self.node.stored))))
-        elif name != self.network.ignored_call:
+        elif "id" in request and name != self.network.ignored_call:
             results = {
                 "home": {"user": {"user": "ann"}, "rooms": [], "more": False},
                 "history": {"messages": self.network.page, "head": len(self.network.page)},
