@@ -12,7 +12,10 @@ function entryOf<T>(table: Record<string, T>, key: string): T | undefined {
   return Object.hasOwn(table, key) ? table[key] : undefined
 }
 
-export const nameOf = (user: User, t: Texts): string => isDeletedUser(user) ? t.deletedUser : user.name
+export function nameOf(user: User, t: Texts): string {
+  if (isDeletedUser(user)) return t.deletedUser
+  return isService(user) ? user.name.replace(/^svc~/, '') : user.name
+}
 
 /** isAccount is false for guests, services and deleted users. Nobody can write to them or block them. */
 export const isAccount = (user: User): boolean => !user.id.includes('~')

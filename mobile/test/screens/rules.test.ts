@@ -6,7 +6,7 @@ import { itemsOf } from '../../src/screens/room/items'
 import { en } from '../../src/screens/texts/en'
 import { ko } from '../../src/screens/texts/ko'
 import { darkTheme, lightTheme } from '../../src/screens/theme'
-import { explain, sentenceOf } from '../../src/screens/words'
+import { explain, nameOf, sentenceOf } from '../../src/screens/words'
 
 test.each([
   ['see https://example.com/a?b=1, ok', ['https://example.com/a?b=1']],
@@ -63,4 +63,8 @@ test.each([lightTheme, darkTheme])('all text has a contrast of 4.5 (dark: $isDar
   ]
   const contrastOf = (pair: string[]) => (Math.max(...pair.map(luminanceOf)) + 0.05) / (Math.min(...pair.map(luminanceOf)) + 0.05)
   expect(pairs.filter(pair => contrastOf(pair) < 4.5)).toEqual([])
+})
+
+test('a service without a name has that of its key', () => {
+  expect(nameOf({ id: 'svc~shop', name: 'svc~shop' }, en)).toBe('shop')
 })
