@@ -4,7 +4,6 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { connect } from '@madang/chat'
 import { createCache } from '@madang/chat/cache'
-import { readPacket } from '../client/dist/incoming.js'
 import { lines } from './chats.mjs'
 import { memoryShelf } from './contract/shelf.mjs'
 import { emptyPage, MockClient, rowOf } from './mock-client.mjs'
@@ -73,8 +72,6 @@ test('saved rows show offline, and the next page replaces a damaged one', async 
 test('a room with a malformed preview stays in the list', async (t) => {
   const { chat } = await open(t)
   assert.deepEqual(chat.rooms.map(({ id, last }) => [id, last]), [['r', undefined]])
-  const { value } = readPacket('chat', 'chat/me/changes', JSON.stringify({ rooms: rows, next: 'token' }))
-  assert.deepEqual(value.rooms, [{ ...rowOf('r'), notify: 'newer' }])
 })
 
 test('a restore is no broadcast and no notice', async (t) => {

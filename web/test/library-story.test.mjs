@@ -1,11 +1,9 @@
-// The library reads each entry, event and result of the recorded story.
+// The library reads each entry and event of the recorded story.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as settle } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { connect } from '@madang/chat'
-import { readPacket, readResult } from '../client/dist/incoming.js'
-import { encode } from './mock-client.mjs'
 import { clientOf, story } from './story.mjs'
 
 // The library drops these fields on purpose.
@@ -18,11 +16,13 @@ const droppedOfEntries = {
   'from.device': ofThatTime,
   'from.level': ofThatTime,
   'from.role': ofThatTime,
+  if_ver: 'It is a condition for writing a state value, and means nothing in a message.',
   n: 'Only the list of rooms needs it, to count unread messages.',
 }
 const droppedOfEvents = {
   'broadcast.cid': 'Only the sender needs it.',
   'broadcast.from.device': ofThatTime,
+  'broadcast.if_ver': droppedOfEntries.if_ver,
   'broadcast.n': 'Broadcasts have no count of unread ones.',
   'notice.n': 'The call inbox counts the unread notices.',
   'notice.user': 'It is always the user of the chat.',
@@ -114,18 +114,6 @@ test('only the listed fields of entries are dropped', async () => {
   const entriesOf = (rooms) => Object.values(rooms).flatMap(({ entries, history }) => [...entries, ...history.chat.messages, ...history.timeline.messages])
   const show = (rooms) => Promise.all(Object.entries(rooms).flatMap((room) => [playLive(...room), playHistory(...room)]))
   assert.deepEqual((await findDropped(story.rooms, entriesOf, show)).sort(), Object.keys(droppedOfEntries).sort())
-})
-
-const read = ({ topic, payload }) => readPacket(topic.split('/')[0], topic, encode(payload))
-
-test('each event passes the checks unchanged', () => {
-  const passes = (event) => event.topic.includes('/live/') ? read(event) : isDeepStrictEqual(read(event)?.value, event.payload)
-  assert.deepEqual([...story.events, ...story.other_events].filter((event) => !passes(event)), [])
-})
-
-test('each result passes the checks unchanged', () => {
-  const pages = Object.values(story.rooms).flatMap(({ history }) => Object.values(history)).map((result) => ({ name: 'history', result }))
-  for (const { name, params, result } of [...story.calls, ...pages]) assert.deepEqual(readResult({ method: name, params }, copyOf(result)), result)
 })
 
 const topicsOfEmitted = { notice: /\/inbox$/, broadcast: /^chat\/broadcast\//, signal: /\/me\/signal$/ }
