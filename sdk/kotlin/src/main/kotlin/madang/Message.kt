@@ -76,7 +76,7 @@ internal fun Entry.answeredBy(answer: Entry, me: String): Entry {
 /** Returns the message after an edit, a deletion or a reaction (rule 11 of docs/build/clients.md). */
 internal fun Entry.changedBy(change: Entry, me: String): Entry = when (change.type.takeIf { deleted != true }) {
     "delete" -> Entry(room = room, seq = seq, n = n, ts = ts, type = type, from = from, cid = cid, ttl = ttl, deleted = true)
-        .copy(thread = thread, answers = answers)
+        .copy(data = jsonOf(), thread = thread, answers = answers)
 
     "edit" -> copy(
         data = change.data,
