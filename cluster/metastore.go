@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"bytes"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -18,7 +19,7 @@ import (
 
 // metaStore holds raft's term and vote and the log's list of segments in one small file, which is replaced as a whole.
 //
-// It replaces raft-wal's own store, which is bbolt. The file has a few hundred bytes and is written three times per
+// It replaces raft-wal's own store, which is bbolt. The file has a few hundred bytes and is written twice per
 // election and once per 64 MB of log. A write costs the same as with bbolt: two fsyncs. The file needs no memory map
 // and no free list, and works on any Disk. Rename is atomic, so only the temporary file can be torn.
 //
@@ -32,6 +33,8 @@ type metaStore struct {
 	mu      sync.Mutex
 	name    string
 	content metaContent
+	// voteTerm waits for the candidate of its vote; see SetStable.
+	voteTerm []byte
 }
 
 type metaContent struct {
@@ -43,6 +46,9 @@ const (
 	metaFile  = "meta"
 	metaMagic = "madangm1"
 	metaLimit = 16 << 20
+
+	keyVoteTerm      = "LastVoteTerm"
+	keyVoteCandidate = "LastVoteCand"
 )
 
 var crcTable = crc32.MakeTable(crc32.Castagnoli)
@@ -89,14 +95,25 @@ func (m *metaStore) GetStable(key []byte) ([]byte, error) {
 
 // SetStable implements types.MetaStore. It does not write a value that is already stored, because raft writes its term
 // again at every start.
+//
+// Raft sets the term of a vote and then its candidate, and SetStable writes both at the second call. Otherwise a crash
+// could leave a vote for the previous candidate, whose log nobody has checked
+// (https://github.com/hashicorp/raft/issues/661).
 func (m *metaStore) SetStable(key, value []byte) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if old, ok := m.content.Stable[string(key)]; ok && string(old) == string(value) {
+	if string(key) == keyVoteTerm {
+		m.voteTerm = bytes.Clone(value)
 		return nil
 	}
 	stable := maps.Clone(m.content.Stable)
-	stable[string(key)] = append([]byte(nil), value...)
+	stable[string(key)] = bytes.Clone(value)
+	if string(key) == keyVoteCandidate && m.voteTerm != nil {
+		stable[keyVoteTerm] = m.voteTerm
+	}
+	if maps.EqualFunc(stable, m.content.Stable, bytes.Equal) {
+		return nil
+	}
 	return m.write(metaContent{State: m.content.State, Stable: stable})
 }
 
