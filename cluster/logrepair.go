@@ -207,7 +207,7 @@ func repairLog(d disk.Disk, dir string, meta *metaStore, segmentBytes int, now t
 		changed = changed || fresh && info.IndexStart != 0
 	}
 	if !changed {
-		return nil
+		return d.SyncDir(dir) // A killed process may not have synced the name of a segment, or of its last vote.
 	}
 	if last := state.Segments[len(state.Segments)-1]; !last.SealTime.IsZero() {
 		next := types.SegmentInfo{
@@ -221,6 +221,7 @@ func repairLog(d disk.Disk, dir string, meta *metaStore, segmentBytes int, now t
 }
 
 // repairTail marks the last segment as sealed if its data say so. Otherwise it removes what a torn append left behind.
+// It syncs the segment: a killed process can leave an append in the page cache, and raft would confirm that append.
 func repairTail(f disk.File, info *types.SegmentInfo, now time.Time) error {
 	scan, err := scanSegment(f)
 	if err != nil {
@@ -230,18 +231,18 @@ func repairTail(f disk.File, info *types.SegmentInfo, now time.Time) error {
 		info.SealTime = now
 		info.IndexStart = scan.indexStart
 		info.MaxIndex = info.BaseIndex + uint64(len(scan.offsets)) - 1
-		return nil
+		return f.Sync()
 	}
 	return zeroFrom(f, scan.end)
 }
 
-// zeroFrom overwrites everything from offset at on with zeros.
+// zeroFrom overwrites everything from offset at on with zeros, and syncs the file.
 func zeroFrom(f disk.File, at int64) error {
 	size, err := f.Size()
 	if err != nil {
 		return err
 	}
-	buf, dirty := make([]byte, 1<<16), false
+	buf := make([]byte, 1<<16)
 	for at < size {
 		n, err := f.ReadAt(buf[:min(int64(len(buf)), size-at)], at)
 		if n == 0 {
@@ -252,12 +253,8 @@ func zeroFrom(f disk.File, at int64) error {
 			if _, err := f.WriteAt(buf[:n], at); err != nil {
 				return err
 			}
-			dirty = true
 		}
 		at += int64(n)
-	}
-	if !dirty {
-		return nil
 	}
 	return f.Sync()
 }

@@ -168,7 +168,7 @@ func openSnapshots(d disk.Disk, dir string, sm StateMachine) (*snapshotStore, er
 		s.marks = append(s.marks, m)
 	}
 	s.sort()
-	return s, nil
+	return s, d.SyncDir(dir) // A killed process may not have synced the name of the newest snapshot.
 }
 
 func cutLast(s, sep string) (before, after string, found bool) {
