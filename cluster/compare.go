@@ -181,12 +181,16 @@ func (n *Node) endIfDiffering(ctx context.Context) error {
 	if !n.findDiffering(ctx)[n.cfg.NodeID] {
 		return nil
 	}
-	name := filepath.Join(n.cfg.Dir, differsFile)
-	if err := disk.WriteFile(n.cfg.Disk, name, []byte("see `madang cluster status`\n")); err != nil {
+	if err := n.cfg.markDiffering("see `madang cluster status`\n"); err != nil {
 		return fmt.Errorf("mark the data: %w", err)
 	}
 	_ = n.fail.report(n.cfg.differs())
 	return nil
+}
+
+// markDiffering keeps the node from starting with these data again.
+func (c *Config) markDiffering(reason string) error {
+	return disk.WriteFile(c.Disk, filepath.Join(c.Dir, differsFile), []byte(reason))
 }
 
 // differs returns the error with the remedy for a node whose data differ.
@@ -199,6 +203,10 @@ func (c *Config) differs() error {
 func (c *Config) checkDiffers() error {
 	names, err := c.Disk.List(c.Dir)
 	if err == nil && slices.Contains(names, differsFile) {
+		reason, _ := disk.ReadFile(c.Disk, filepath.Join(c.Dir, differsFile), markLimit)
+		if string(reason) == otherHistoryMark {
+			return c.otherHistory()
+		}
 		return c.differs()
 	}
 	return err

@@ -56,6 +56,7 @@ type fsm struct {
 	repeatUnanswered func()                           // some results were missed: propose every command without a result again
 	applied          func(entryTime int64)            // an entry with this log time was applied
 	announce         func(position, []logentry.Entry) // entries are committed; nil = there are no followers
+	committed        func(position)                   // It gets the last entry of a batch before Apply, and may be nil.
 	seen             func(index uint64)               // everything up to this raft index is applied
 
 	entries []logentry.Entry // scratch
@@ -113,6 +114,9 @@ func (f *fsm) applyBatch(logs []*raft.Log) error {
 	}
 	if newest := logs[len(logs)-1]; f.announce != nil {
 		f.announce(position{newest.Term, newest.Index}, f.entries)
+	}
+	if newest := logs[len(logs)-1]; f.committed != nil {
+		f.committed(position{newest.Term, newest.Index})
 	}
 	if missed {
 		f.repeatUnanswered()

@@ -62,6 +62,10 @@ func (t *raftTransport) relay(peer string, in *inbound) {
 				continue
 			}
 			if call, ok := rpc.Command.(*raft.AppendEntriesRequest); ok {
+				if err := t.checkAppend(call); err != nil {
+					rpc.Respond(nil, err)
+					continue
+				}
 				t.recordCommit(call)
 				limitCommit(call)
 			}
@@ -73,6 +77,18 @@ func (t *raftTransport) relay(peer string, in *inbound) {
 		case <-t.done:
 			return
 		}
+	}
+}
+
+// checkAppend returns the error of checkHistory. It refuses an append until raft's term is known.
+func (t *raftTransport) checkAppend(call *raft.AppendEntriesRequest) error {
+	switch currentTerm := t.term.Load(); {
+	case t.checkHistory == nil:
+		return nil
+	case currentTerm == nil:
+		return raft.ErrTransportShutdown
+	default:
+		return t.checkHistory(call, *currentTerm)
 	}
 }
 

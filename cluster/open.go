@@ -161,17 +161,21 @@ func open(cfg Config, sm StateMachine) (_ *Node, err error) {
 	if err != nil {
 		return nil, err
 	}
-	fail := newFailure()
-	logs, err := openLog(&cfg, filepath.Join(cfg.Dir, "wal"), fail)
-	if err != nil {
-		return nil, fmt.Errorf("open the log: %w", err)
-	}
-	undo = append(undo, logs.Close)
 	snaps, err := openSnapshots(cfg.Disk, filepath.Join(cfg.Dir, "snapshots"), sm)
 	if err != nil {
 		return nil, fmt.Errorf("open snapshots: %w", err)
 	}
 	snaps.log = cfg.Logger
+	logDir := filepath.Join(cfg.Dir, "wal")
+	if err := checkLogExists(&cfg, logDir, sm, snaps); err != nil {
+		return nil, err
+	}
+	fail := newFailure()
+	logs, err := openLog(&cfg, logDir, fail)
+	if err != nil {
+		return nil, fmt.Errorf("open the log: %w", err)
+	}
+	undo = append(undo, logs.Close)
 	if logs.synced, err = openSynced(cfg.Disk, logs.dir, func(err error) {
 		cfg.Logger.Warn("cannot record how far the log was synced", "error", err)
 	}); err != nil {
@@ -227,6 +231,8 @@ func open(cfg Config, sm StateMachine) (_ *Node, err error) {
 		n.fsm.announce, over.sendSnapshot = n.announceBy(over), n.sendSnapshot
 		n.prop.farthest = over.heartbeats.farthest
 		over.onHeartbeat = func(id string, hasAnswered bool) { n.contact.record(id, hasAnswered, cfg.Monotonic()) }
+		n.recallApplied()
+		n.fsm.committed, over.checkHistory = logs.synced.recordApplied, n.checkHistory
 		if err := n.recallPromise(); err != nil {
 			return nil, err
 		}

@@ -50,6 +50,8 @@ type raftTransport struct {
 	appends   atomic.Uint64 // received appends with a commit index
 	// term returns raft's current term; nil until raft has started.
 	term atomic.Pointer[func() uint64]
+	// checkHistory can refuse an append before raft gets it. It is set before raft starts, and may be nil.
+	checkHistory func(call *raft.AppendEntriesRequest, currentTerm func() uint64) error
 	// leads is called by replicates; nil until raft has started.
 	leads atomic.Pointer[func(term uint64, id raft.ServerID, at raft.ServerAddress) bool]
 

@@ -30,19 +30,22 @@ import (
 //	8..15   term of the last synced entry, big endian
 //	16..23  its index
 //	24..27  CRC32C of all the above
+//	28..55  the newest applied entry in the same form, since a crash sets the store back; see checkHistory
 type syncedLog struct {
 	file disk.File
 	warn func(error)
 
-	mu     sync.Mutex
-	at     position
-	timer  *time.Timer // for the next save; nil: nothing to save
-	closed bool
+	mu      sync.Mutex
+	at      position
+	applied position
+	timer   *time.Timer // for the next save; nil: nothing to save
+	closed  bool
 
-	saving sync.Mutex // held during a save, and for the fields below
-	saved  position
-	odd    bool // which copy was written last
-	over   bool // the file is closed
+	saving       sync.Mutex // held during a save, and for the fields below
+	saved        position
+	savedApplied position
+	odd          bool // which copy was written last
+	over         bool // the file is closed
 }
 
 const (
@@ -51,7 +54,7 @@ const (
 	syncedSize   = len(syncedMagic) + 8 + 8 + crc32.Size
 	syncedApart  = 4096 // distance between the copies
 	syncedEvery  = 200 * time.Millisecond
-	syncedLength = syncedApart + int64(syncedSize)
+	syncedLength = syncedApart + 2*int64(syncedSize)
 )
 
 // position identifies an entry in the order in which raft compares logs.
@@ -70,7 +73,10 @@ func (p position) encode() []byte {
 }
 
 // readSynced returns the recorded position, or the zero position if there is no record.
-func readSynced(d disk.Disk, dir string) (p position, err error) {
+func readSynced(d disk.Disk, dir string) (position, error) { return readPosition(d, dir, 0) }
+
+// readPosition returns the newer of the positions at an offset in the two copies.
+func readPosition(d disk.Disk, dir string, offset int64) (p position, err error) {
 	f, err := d.Open(filepath.Join(dir, syncedFile))
 	if errors.Is(err, os.ErrNotExist) {
 		return p, nil
@@ -81,7 +87,7 @@ func readSynced(d disk.Disk, dir string) (p position, err error) {
 	defer func() { err = errors.Join(err, f.Close()) }()
 	for _, at := range []int64{0, syncedApart} {
 		b := make([]byte, syncedSize)
-		if n, err := f.ReadAt(b, at); n < len(b) {
+		if n, err := f.ReadAt(b, at+offset); n < len(b) {
 			if err := ignoreEOF(err); err != nil {
 				return p, err
 			}
@@ -103,6 +109,10 @@ func openSynced(d disk.Disk, dir string, warn func(error)) (*syncedLog, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read how far the log was synced: %w", err)
 	}
+	applied, err := readPosition(d, dir, int64(syncedSize))
+	if err != nil {
+		return nil, fmt.Errorf("read how far the log was applied: %w", err)
+	}
 	name := filepath.Join(dir, syncedFile)
 	f, err := d.OpenReadWrite(name)
 	if errors.Is(err, os.ErrNotExist) {
@@ -114,17 +124,29 @@ func openSynced(d disk.Disk, dir string, warn func(error)) (*syncedLog, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &syncedLog{file: f, warn: warn, at: at, saved: at}, nil
+	return &syncedLog{file: f, warn: warn, at: at, saved: at, applied: applied, savedApplied: applied}, nil
 }
 
 // advance records that the log was synced up to an entry.
-func (s *syncedLog) advance(p position) {
+func (s *syncedLog) advance(p position) { s.raise(&s.at, p) }
+
+// recordApplied records that an entry is committed and goes to the state machine.
+func (s *syncedLog) recordApplied(p position) { s.raise(&s.applied, p) }
+
+func (s *syncedLog) newestApplied() position {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closed || !s.at.before(p) {
+	return s.applied
+}
+
+// raise sets a field to a later position, and schedules a save.
+func (s *syncedLog) raise(field *position, p position) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.closed || !field.before(p) {
 		return
 	}
-	s.at = p
+	*field = p
 	if s.timer == nil {
 		s.timer = time.AfterFunc(syncedEvery, s.save)
 	}
@@ -164,17 +186,17 @@ func (s *syncedLog) save() {
 	s.saving.Lock()
 	defer s.saving.Unlock()
 	s.mu.Lock()
-	at := s.at
+	at, applied := s.at, s.applied
 	s.timer = nil
 	s.mu.Unlock()
-	if s.over || at == s.saved {
+	if s.over || (at == s.saved && applied == s.savedApplied) {
 		return
 	}
 	where := int64(0)
 	if s.odd = !s.odd; s.odd {
 		where = syncedApart
 	}
-	_, err := s.file.WriteAt(at.encode(), where)
+	_, err := s.file.WriteAt(append(at.encode(), applied.encode()...), where)
 	if err == nil {
 		err = s.file.Sync()
 	}
@@ -182,7 +204,7 @@ func (s *syncedLog) save() {
 		s.warn(err)
 		return
 	}
-	s.saved = at
+	s.saved, s.savedApplied = at, applied
 }
 
 // Close implements io.Closer.
