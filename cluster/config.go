@@ -103,6 +103,8 @@ type Config struct {
 	Monotonic func() time.Duration
 	Disk      disk.Disk // nil: disk.OS
 
+	// Identity returns the id of the cluster in the state machine, or "" while it has none. It may be nil.
+	Identity func() string
 	// RestoredID is the id that Refound gives to a restored cluster; see identity.go.
 	RestoredID string
 }
@@ -202,6 +204,9 @@ func (c *Config) check() error {
 	}
 	if c.LastBoot == nil {
 		c.LastBoot = func() (uint64, error) { return 0, nil }
+	}
+	if c.Identity == nil {
+		c.Identity = func() string { return "" }
 	}
 	if c.Clock == nil {
 		c.Clock = clock.Now

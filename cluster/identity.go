@@ -5,11 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"github.com/madang-chat/madang/cluster/link"
 )
 
 // A restored cluster has the secret, the names and often the addresses of its original. Its id keeps the two apart.
 // Refound stores the id in the promise of the first node, and other nodes store it when they are admitted. A cluster
 // that began empty has the id "", as in releases without ids.
+// Config.Identity keeps such clusters apart too, but only where both nodes know it; see disks.go.
 //
 // The port refuses the connections of another cluster. Only protoMembers is open to all, so that a node with an empty
 // disk can learn the id. Its questions and replies name their cluster instead.
@@ -28,23 +31,72 @@ func (n *Node) clusterID() string {
 func (n *Node) ask(ctx context.Context, address, want string, q question) (*reply, error) {
 	q.Cluster = n.clusterID()
 	r, err := n.exchange(ctx, address, want, q)
-	if err == nil && r.Cluster != q.Cluster {
+	if err != nil {
+		return nil, err
+	}
+	if r.Cluster != q.Cluster {
 		return nil, errOtherCluster
 	}
-	return r, err
+	if err := n.proofFor(r.ID).Check(r.Proof); err != nil {
+		return nil, err
+	}
+	n.learnDisk(address, r)
+	return r, nil
 }
 
-// checkCluster refuses the question of another cluster's node, unless it only leads to a join.
-func (n *Node) checkCluster(q question) error {
-	if q.Ask != askHello && q.Ask != askInvite && q.Cluster != n.clusterID() {
+func (n *Node) proofFor(peer string) link.Proof { return n.cfg.Port.ProofFor(peer) }
+
+// checkCaller refuses the question of another cluster's node or of a replaced disk, unless it only leads to a join.
+func (n *Node) checkCaller(c *link.Conn, q question) error {
+	own := n.proofFor(c.Peer)
+	if c.Proof.Cluster == own.Cluster && c.Proof.Disk > own.PeerDisk {
+		n.hasNewDisk.Store(true)
+	}
+	switch {
+	case q.Ask == askHello || q.Ask == askInvite:
+		return nil
+	case q.Cluster != n.clusterID():
 		return errOtherCluster
 	}
-	return nil
+	return own.Check(c.Proof)
+}
+
+func (r *reply) isOtherCluster(o *reply) bool {
+	return r.Cluster != o.Cluster || r.Proof.IsOtherCluster(o.Proof)
+}
+
+func (n *Node) isForeign(r *reply) bool {
+	return r.isOtherCluster(&reply{Cluster: n.clusterID(), Proof: n.proofFor("")})
 }
 
 // withoutOtherClusters removes the replies of other clusters.
 func (n *Node) withoutOtherClusters(seen []*reply) []*reply {
-	return slices.DeleteFunc(seen, func(r *reply) bool { return r.Cluster != n.clusterID() })
+	return slices.DeleteFunc(seen, n.isForeign)
+}
+
+// ForeignSeeds returns the seeds that belong to another cluster, each as "NAME at ADDRESS". A node looks for them while
+// it has no leader or no other member, and then until they are gone.
+func (n *Node) ForeignSeeds() []string {
+	if found := n.foreignSeeds.Load(); found != nil {
+		return *found
+	}
+	return nil
+}
+
+func (n *Node) findForeignSeeds() {
+	var found []string
+	seen, _ := n.querySeeds(n.ctx)
+	for _, r := range seen {
+		if len(r.Members) > 0 && n.isForeign(r) {
+			found = append(found, r.ID+" at "+r.Address)
+		}
+	}
+	slices.Sort(found)
+	if len(found) > 0 && !slices.Equal(found, n.ForeignSeeds()) {
+		n.log.Error("cluster.join names nodes of another cluster; keep one cluster, and let the other nodes join it "+
+			"with empty disks", "nodes", found, "alert", "other_cluster")
+	}
+	n.foreignSeeds.Store(&found)
 }
 
 // findLeader returns a reply that names a leader, or nil. It fails if two clusters have one.
@@ -53,7 +105,7 @@ func findLeader(seen []*reply) (found *reply, err error) {
 		if len(r.Members) == 0 || r.Leader == "" {
 			continue
 		}
-		if found != nil && found.Cluster != r.Cluster {
+		if found != nil && found.isOtherCluster(r) {
 			return nil, fmt.Errorf("nodes %s and %s belong to different clusters; name only one of them in cluster.join",
 				found.ID, r.ID)
 		}

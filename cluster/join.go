@@ -36,7 +36,7 @@ import (
 // name may belong to a former member whose disk is lost, together with the record of its votes. That cluster would send
 // its log to the node at once. The leader refuses such a node (ErrHadData).
 //
-// A node with data sends its address to the leader if the cluster knows another address.
+// A node with data sends its address to the leader if the cluster knows another address; see seat.go.
 const (
 	joinFirst    = 50 * time.Millisecond
 	joinMost     = time.Second
@@ -101,9 +101,7 @@ func (n *Node) tryJoin(ctx context.Context) (why string, err error) {
 	if found != nil {
 		leader, address, members := found.Leader, found.LeaderAddress, found.Members
 		if w.promises(members) { // the cluster is founded, with this node; send the current address, which may be new
-			_, _ = n.ask(ctx, address, leader, question{
-				Ask: askAdd, ID: n.cfg.NodeID, Address: n.cfg.Address, Replica: n.cfg.Replica, Boot: n.boot, levels: n.levels(),
-			})
+			_ = n.sendAddress(ctx, found)
 			return "the first entries of the log", nil
 		}
 		// If an earlier start recorded an admission, this is the disk that was admitted, though it has no entries of the log
@@ -306,9 +304,13 @@ func (n *Node) updateAddress(ctx context.Context) error {
 		if m, found := n.member(n.cfg.NodeID); !found || m.Address == n.cfg.Address {
 			return nil
 		}
+		if err := n.checkOriginal(ctx); err != nil {
+			return err
+		}
 		if n.IsLeader() {
-			if n.admit(question{ID: n.cfg.NodeID, Address: n.cfg.Address, Boot: n.boot, levels: n.levels()}) == nil {
-				return nil
+			err := n.admit(question{ID: n.cfg.NodeID, Address: n.cfg.Address, Boot: n.boot, levels: n.levels()})
+			if err == nil || errors.Is(err, ErrClone) {
+				return err
 			}
 		}
 		seen, _ := n.querySeeds(ctx)
@@ -316,13 +318,7 @@ func (n *Node) updateAddress(ctx context.Context) error {
 			if r.Leader == "" || r.Leader == n.cfg.NodeID {
 				continue
 			}
-			a, err := n.ask(ctx, r.LeaderAddress, r.Leader, question{
-				Ask: askAdd, ID: n.cfg.NodeID, Address: n.cfg.Address, Replica: n.cfg.Replica, Boot: n.boot, levels: n.levels(),
-			})
-			if err == nil {
-				err = a.err()
-			}
-			if err == nil || errors.Is(err, ErrLevel) {
+			if err := n.sendAddress(ctx, r); err == nil || errors.Is(err, ErrLevel) || errors.Is(err, ErrClone) {
 				return err
 			}
 		}
@@ -351,11 +347,12 @@ func (n *Node) querySeeds(ctx context.Context) (seen []*reply, unreachable strin
 	}
 	for range addresses {
 		a := <-answers
-		isSame := func(r *reply) bool { return r.ID == a.r.ID && r.Cluster == a.r.Cluster }
+		isSame := func(r *reply) bool { return r.ID == a.r.ID && !r.isOtherCluster(a.r) }
 		switch {
 		case a.err != nil:
 			missing = append(missing, fmt.Sprintf("%s (%v)", a.address, a.err))
-		case a.r.ID != n.cfg.NodeID && !slices.ContainsFunc(seen, isSame):
+		case a.r.ID == n.cfg.NodeID && (n.fresh.Load() || !n.isForeign(a.r)):
+		case !slices.ContainsFunc(seen, isSame):
 			seen = append(seen, a.r)
 		}
 	}

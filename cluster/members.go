@@ -129,12 +129,15 @@ type reply struct {
 	levels
 	Comparisons []Comparison `json:"comparisons,omitempty"`
 	Kept        []string     `json:"kept,omitempty"`
+
+	Boot  uint64     `json:"boot,omitempty"`
+	Proof link.Proof `json:"proof,omitzero"`
 }
 
 // coded are the errors that other nodes can recognize by their code.
 var coded = map[string]error{
 	"no_leader": ErrNoLeader, "not_member": ErrNotMember, "had_data": ErrHadData, "member": ErrMember, "not_invited": ErrNotInvited,
-	"level": ErrLevel, "unknown": ErrUnknown,
+	"level": ErrLevel, "unknown": ErrUnknown, "clone": ErrClone,
 }
 
 func (r *reply) fail(err error) {
@@ -220,8 +223,12 @@ func (n *Node) answerMember(c *link.Conn) {
 	}
 	ctx, cancel := context.WithTimeout(n.ctx, askTime)
 	defer cancel()
-	err := n.do(ctx, c.Peer, q)
+	err := n.checkCaller(c, q)
+	if err == nil {
+		err = n.do(ctx, c.Peer, q)
+	}
 	r := n.describeSelf()
+	r.Boot, r.Proof = n.boot, n.proofFor(c.Peer)
 	if q.Ask == askKept {
 		r.Kept = n.snaps.kept(q.After)
 	}
@@ -242,9 +249,6 @@ func (n *Node) describeSelf() *reply {
 
 // do carries out the request of a node.
 func (n *Node) do(ctx context.Context, from string, q question) error {
-	if err := n.checkCluster(q); err != nil {
-		return err
-	}
 	switch q.Ask {
 	case askHello, askKept:
 		return nil
@@ -291,6 +295,9 @@ func (n *Node) admit(q question) error {
 	}
 	if q.Address == "" {
 		return errors.New("the joining node sent no address; set its cluster.advertise")
+	}
+	if err := n.checkSeatIsFree(q); err != nil {
+		return err
 	}
 	n.admitMu.Lock()
 	defer n.admitMu.Unlock()

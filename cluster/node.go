@@ -58,6 +58,11 @@ type Node struct {
 	ready   chan struct{} // closed once
 	seenFSM atomic.Uint64 // last index that the fsm has processed
 
+	savedDisks   link.Disks               // The file disks has these ids. After the start only watchSeat uses them.
+	hasLostSeat  bool                     // A clone has run in place of this process. Only watchSeat uses it.
+	hasNewDisk   atomic.Bool              // This node or a caller has an id that the other may not know.
+	foreignSeeds atomic.Pointer[[]string] // See ForeignSeeds.
+
 	transfers sync.Map // of *progress, by receiver
 	stalls    *stalls
 	stallSeen chan struct{} // 1-buffered: the disk has begun or ceased to hang
@@ -155,6 +160,7 @@ func (n *Node) run(r *raft.Raft) {
 		n.wg.Go(n.forward)
 		n.wg.Go(n.maintainMembers)
 		n.wg.Go(n.noticeRemoval)
+		n.wg.Go(n.watchSeat)
 		n.wg.Go(func() {
 			if err := n.join(n.ctx); err != nil {
 				_ = n.fail.report(fmt.Errorf("join a cluster: %w", err))

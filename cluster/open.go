@@ -233,6 +233,9 @@ func open(cfg Config, sm StateMachine) (_ *Node, err error) {
 		over.onHeartbeat = func(id string, hasAnswered bool) { n.contact.record(id, hasAnswered, cfg.Monotonic()) }
 		n.recallApplied()
 		n.fsm.committed, over.checkHistory = logs.synced.recordApplied, n.checkHistory
+		if err := n.recallDisks(); err != nil {
+			return nil, err
+		}
 		if err := n.recallPromise(); err != nil {
 			return nil, err
 		}
@@ -278,7 +281,8 @@ func nextBoot(d disk.Disk, dir, node string, floor int64) (uint64, error) {
 }
 
 // errOldBoot stops a node whose commands the state machine would ignore.
-var errOldBoot = errors.New("this node's clock is behind an earlier start under its name: start the node again, which corrects that")
+var errOldBoot = errors.New("this node's clock is behind an earlier start under its name, or a copy of its disk " +
+	"has run since: start the node again, which corrects that")
 
 // checkBootNumber returns errOldBoot if the cluster knows a higher boot number of this node. A node with an empty disk
 // learns that only when it has caught up. Its next start gets a number above it.

@@ -112,12 +112,8 @@ func Refound(cfg Config, sm StateMachine, restored bool) (out Refounded, err err
 	if err := logs.truncate(); err != nil {
 		return fail(err)
 	}
-	// There is no majority any more with which to compare the data.
-	err = cfg.Disk.Remove(filepath.Join(cfg.Dir, differsFile))
-	if err == nil {
-		err = cfg.Disk.SyncDir(cfg.Dir)
-	}
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
+	// There is no majority any more with which to compare the data or the ids of disks.
+	if err := errors.Join(cfg.removeFile(differsFile), cfg.removeFile(disksFile)); err != nil {
 		return fail(err)
 	}
 	if restored { // store the node name, so that a start under a different name fails instead of hanging

@@ -38,6 +38,17 @@ func (p *Port) alpn(protocol string) string {
 	return protocol + clusterMark + p.cluster
 }
 
+// checkProof refuses a client with the disk of another cluster or a replaced one, except for the open protocol.
+func (p *Port) checkProof(c *Conn, protocol string) error {
+	p.mu.Lock()
+	isOpen := protocol == p.openProtocol
+	p.mu.Unlock()
+	if isOpen {
+		return nil
+	}
+	return p.ProofFor(c.Peer).Check(c.Proof)
+}
+
 func protocolOf(alpn string) string {
 	protocol, _, _ := strings.Cut(alpn, clusterMark)
 	return protocol
@@ -51,6 +62,9 @@ func (p *Port) serverConfig(protocols []string) *tls.Config {
 			if protocol := protocolOf(name); slices.Contains(protocols, protocol) && name != p.alpn(protocol) {
 				return nil, errOtherCluster
 			}
+		}
+		if proof, ok := hello.Context().Value(proofKey{}).(*Proof); ok {
+			*proof = findProof(hello.SupportedProtos)
 		}
 		names := make([]string, len(protocols))
 		for i, protocol := range protocols {

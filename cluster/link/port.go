@@ -26,6 +26,8 @@ type Conn struct {
 	*tls.Conn
 	// Peer is the id of the other node, from its certificate.
 	Peer string
+	// Proof is what the other node has shown. Only an accepted connection has one.
+	Proof Proof
 }
 
 // Port is the node's port for other nodes. Register protocols with Handle, then call Serve.
@@ -44,6 +46,7 @@ type Port struct {
 	closed   bool
 
 	cluster, openProtocol string // see SetCluster
+	disks                 Disks
 }
 
 // NewPort returns a port that accepts the connections of ln from Serve on. Close closes ln.
@@ -101,6 +104,9 @@ func (p *Port) serve(c net.Conn, config *tls.Config) {
 	defer p.untrack(c)
 	conn, protocol, err := p.greet(c, config)
 	<-p.slots
+	if err == nil {
+		err = p.checkProof(conn, protocol)
+	}
 	if errors.Is(err, net.ErrClosed) {
 		return // the port is closed
 	}
@@ -124,12 +130,13 @@ func (p *Port) greet(c net.Conn, config *tls.Config) (*Conn, string, error) {
 	t := tls.Server(c, config)
 	ctx, cancel := context.WithTimeout(context.Background(), handshakeTime)
 	defer cancel()
-	if err := t.HandshakeContext(ctx); err != nil {
+	var proof Proof
+	if err := t.HandshakeContext(context.WithValue(ctx, proofKey{}, &proof)); err != nil {
 		return nil, "", p.id.explain(err)
 	}
 	s := t.ConnectionState()
 	peer, err := p.id.peer(&s)
-	return &Conn{Conn: t, Peer: peer}, protocolOf(s.NegotiatedProtocol), err
+	return &Conn{Conn: t, Peer: peer, Proof: proof}, protocolOf(s.NegotiatedProtocol), err
 }
 
 // Dial connects to the port of another node. If want is not empty, it must be the id of the node at that address.
@@ -142,7 +149,7 @@ func (p *Port) Dial(ctx context.Context, address, protocol, want string) (*Conn,
 	}
 	setKeepAlive(c)
 	protocol = p.alpn(protocol)
-	t := tls.Client(c, p.id.config(protocol))
+	t := tls.Client(c, p.id.config(protocol, p.ProofFor(want).encode()))
 	if err := t.HandshakeContext(ctx); err != nil {
 		_ = c.Close()
 		return nil, fmt.Errorf("handshake with the node at %s: %w", address, p.id.explain(err))

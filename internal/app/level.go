@@ -15,12 +15,25 @@ import (
 func (a *App) setLevels(cc *cluster.Config) {
 	cc.Version, cc.NewestLevel, cc.Level, cc.Alone = a.version, a.newestLevel, a.store.Level, command.Alone
 	cc.RaiseLevel, cc.Compare = command.Raise, a.store.Compare
+	cc.Identity = a.identityForPeers
 	cc.Comparisons = func() (out []cluster.Comparison) {
 		for _, c := range a.store.Comparisons() {
 			out = append(out, cluster.Comparison(c))
 		}
 		return out
 	}
+}
+
+// diskIDLevel is the first level at which disks have ids. Below it, an older release may change a disk and keep its id.
+const diskIDLevel = 6
+
+// identityForPeers implements cluster.Config.Identity.
+func (a *App) identityForPeers() string {
+	if a.store.Level() < diskIDLevel {
+		return ""
+	}
+	identity, _ := a.store.ClusterIdentity() // After an error the id is unknown, and the node asks again.
+	return identity.ID
 }
 
 // levelPatience is how long the first clients of a new node wait for the newest level.

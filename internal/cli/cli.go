@@ -22,6 +22,7 @@ import (
 // lasting are errors that persist until an operator changes something. They end the process with shell.ExitConfig.
 var lasting = []error{
 	config.ErrInvalid, auth.ErrBadConfig, custom.ErrInvalid, cluster.ErrRemoved, cluster.ErrHadData, cluster.ErrLevel, cluster.ErrDiffers,
+	cluster.ErrClone,
 }
 
 // Program is the command line of one binary.
