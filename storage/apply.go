@@ -57,6 +57,9 @@ func (s *Store) applyBatch(entries []logentry.Entry, results []logentry.Results)
 				return fmt.Errorf("apply entry %d: %w", e.Index, t.err)
 			}
 		}
+		if t.ownBatch && t.comparing == nil {
+			t.compareIgnored(e.Groups[0].Commands[0])
+		}
 		t.plain.endEntry(&s.plain.head)
 		t.meta.Applied, t.meta.Time = e.Index, t.now
 		if t.meta.Era == 0 && t.level >= stampLevel {

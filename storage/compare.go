@@ -100,6 +100,14 @@ func (t *tx) compare(c *command.Compare) command.Result {
 	return command.Result{}
 }
 
+// compareIgnored starts the comparison of a Compare that was not applied, and stores nothing. A node with another
+// history expects other numbers from the leader, so it ignores all of the leader's commands.
+func (t *tx) compareIgnored(data []byte) {
+	if c, err := command.Decode(data); err == nil && command.Since(data) <= t.level {
+		t.comparing, _ = c.(*command.Compare)
+	}
+}
+
 // sumEntry adds a stored entry to the running checksum.
 func (m *meta) sumEntry(b []byte) {
 	const odd = 0x9e3779b97f4a7c15 // makes the sum depend on the order

@@ -40,6 +40,31 @@ func (l *testLog) compareAll(part int64) (all []Comparison) {
 	return all
 }
 
+func TestNodeThatMissedAnEntryStillCompares(t *testing.T) {
+	entry := func(number uint64, c command.Command) logentry.Entry {
+		group := logentry.Group{Node: "leader", Boot: 1, First: number, Commands: [][]byte{command.Encode(c)}}
+		return logentry.Entry{Index: 100 + number, Groups: []logentry.Group{group}}
+	}
+	entries := []logentry.Entry{entry(1, say("r", "ann", "hello")), entry(2, &command.Compare{Bytes: comparePart})}
+	var sums []uint64
+	for missed := range 2 {
+		l := newTestLog(t)
+		l.raise(2)
+		if _, err := l.s.Apply(entries[missed:]); err != nil {
+			t.Fatal(err)
+		}
+		l.s.compared.wg.Wait()
+		found := l.s.Comparisons()
+		if len(found) != 1 {
+			t.Fatalf("a node that has missed %d entries has the comparisons %v", missed, found)
+		}
+		sums = append(sums, found[0].Sum)
+	}
+	if sums[0] == sums[1] {
+		t.Error("the two nodes have the same checksum")
+	}
+}
+
 // Equal data gives equal sums. Where one key differs, only the sum of that part of the store differs.
 func TestComparisonsFindADifference(t *testing.T) {
 	differ := func(t *testing.T, change func(l *testLog)) (parts, different int) {
