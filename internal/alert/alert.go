@@ -27,6 +27,7 @@ const (
 	PushFailing         = "push_failing"
 	CertificateExpiring = "certificate_expiring"
 	JWKSOld             = "jwks_old"
+	OtherCluster        = "other_cluster"
 	ReloadFailed        = "reload_failed"
 	Error               = "error"
 	NodeFailed          = "node_failed"
@@ -89,6 +90,7 @@ var rules = map[string]rule{
 	NodeLags:            {remedy: "madang cluster drain NODE"},
 	CertificateExpiring: {remedy: readLog},
 	JWKSOld:             {remedy: readLog},
+	OtherCluster:        {remedy: readLog},
 	ReloadFailed:        {remedy: "madang config --check --config /etc/madang/madang.yaml"},
 	Error:               {remedy: readLog},
 	NodeFailed:          {remedy: readLog},

@@ -16,6 +16,7 @@ type Facts struct {
 	IsStarting      bool      // the node has not been ready since its start
 	Applied         uint64    // index of the newest applied raft entry
 	OthersApplied   uint64    // the highest such index of the other nodes
+	ForeignSeeds    []string  // These nodes of cluster.join belong to another cluster.
 	DataDir         string
 	IsDiskLow       bool
 	IsDiskStalled   bool
@@ -139,6 +140,12 @@ func (m *Monitor) ownFaultsLocked(facts *Facts, now time.Time) (faults []*fault)
 		f := &fault{name: name, node: m.cfg.Node, text: fmt.Sprintf(format, args...)}
 		faults = append(faults, f)
 		return f
+	}
+	if len(facts.ForeignSeeds) > 0 {
+		add(OtherCluster, "cluster.join names nodes of another cluster: %s. Each restore begins its own cluster, so "+
+			"restore on one node only. Choose the cluster to keep. Stop the other nodes, move their data directories "+
+			"away, and start them. If you want both clusters, correct cluster.join.",
+			strings.Join(facts.ForeignSeeds, ", "))
 	}
 	if facts.IsDiskLow {
 		add(DiskLow, "The disk of %s has less free space than limits.disk_free. Free some space.", facts.DataDir)

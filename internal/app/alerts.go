@@ -83,6 +83,7 @@ func (a *App) alertFacts() alert.Facts {
 	f.Applied, _ = a.store.Applied()
 	f.BackupLag, f.BackupError = a.backup.Lag()
 	f.IsBackupRefused = backup.IsRefusal(f.BackupError)
+	f.ForeignSeeds = a.node.ForeignSeeds()
 	f.OthersApplied = a.roster.newestApplied()
 	f.KeysFetched, f.HasKeySet = a.auth.KeysFetched()
 	if lost := a.leaderLost.Load(); lost != nil {
