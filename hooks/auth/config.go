@@ -77,6 +77,9 @@ type Config struct {
 	// takes too long. It may be nil.
 	AwaitCleared func(ns string) bool
 
+	// MayAwaitRestore reports whether a restore may bring back logins that this cluster does not know. It may be nil.
+	MayAwaitRestore func() bool
+
 	Hook         hooks.LoginHook // asked before Trust and the stored passwords; nil = none
 	Remote       hooks.LoginHook // asked after Hook, for users without a stored password; nil = none
 	RemoteAdmins bool            // Remote may make admins

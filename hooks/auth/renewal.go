@@ -144,6 +144,9 @@ func (c *Chain) renewal(id Identity, secret string, password *passwordHash) Rene
 	}
 }
 
+// restoreRetry is how long a client waits before it offers a refresh token of another cluster again.
+const restoreRetry = 10 * time.Second
+
 // Renew exchanges a renewal secret for a token of its device. use records the use in the log, which decides whether the
 // secret is still valid. Failures slow down further attempts, like those with a wrong password. The error is a
 // *Refusal, or that of use.
@@ -165,6 +168,12 @@ func (c *Chain) Renew(
 	switch {
 	case refusal != nil && refusal.Code != CodeUnauthenticated:
 		return "", time.Time{}, refusal
+	case refusal != nil && byBroker && c.cfg.MayAwaitRestore != nil && c.cfg.MayAwaitRestore():
+		return "", time.Time{}, &Refusal{
+			Code: CodeNoQuorum, RetryAfter: restoreRetry,
+			Title: "this cluster does not know the refresh token, but it may be waiting for a restore of its backup; " +
+				"keep the token and try again",
+		}
 	case refusal != nil || !byBroker:
 		return "", time.Time{}, c.renewalFailed(key)
 	}

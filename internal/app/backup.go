@@ -87,6 +87,16 @@ func (a *App) openBackup(o *Options) error {
 	return nil
 }
 
+// mayAwaitRestore reports whether backup.url may belong to another cluster, as after the loss of all disks. The leader
+// commits the backup's id once it has found no other cluster there. So followers know it too, and need no request.
+func (a *App) mayAwaitRestore() bool {
+	if a.cfg.Backup.URL == "" {
+		return false
+	}
+	id, err := a.store.Secret(backup.ClusterIDName)
+	return err != nil || id == nil
+}
+
 // backupStatus returns the committed state of the continuous backup, or nil if the cluster has none or has ended it.
 func (a *App) backupStatus() *api.BackupStatus {
 	state, err := a.store.BackupState()

@@ -50,7 +50,7 @@ func (a *App) openRules(o *Options) error {
 		Accounts: a.store, Placement: a.store.Placement, Level: a.store.Level, ServiceKeysFile: c.Auth.ServiceKeysFile, Desks: deskNames(c),
 		BackOff: c.Auth.BackOff, HashConcurrency: c.Auth.HashConcurrency, LoginTTL: c.Auth.LoginTTL, GuestTTL: c.Auth.GuestTTL,
 		RenewalTTL: c.Auth.RenewalTTL, Hook: a.custom.Login, Remote: remote, RemoteAdmins: c.Auth.HTTP.Superuser, Log: a.logOfCalls(log),
-		JWT: jwt, AwaitCleared: a.awaitCleared,
+		JWT: jwt, AwaitCleared: a.awaitCleared, MayAwaitRestore: a.mayAwaitRestore,
 		Logger: a.log, WeakHashes: o.WeakHashes,
 	})
 	if err != nil {
