@@ -100,6 +100,15 @@ func bootstrap(rc *raft.Config, logs *logStore, snaps *snapshotStore, trans raft
 	}
 }
 
+// undoFounding resets the term of a founder that crashed before it stored the first entry. Raft founds no cluster on a
+// node with a term. No vote is lost, since the first election has term 2.
+func undoFounding(logs *logStore) error {
+	if term, err := logs.GetUint64(keyCurrentTerm); err != nil || term != 1 {
+		return err
+	}
+	return logs.SetUint64(keyCurrentTerm, 0)
+}
+
 // isFresh reports whether a node has neither log nor snapshot.
 func isFresh(logs *logStore, snaps *snapshotStore) (bool, error) {
 	last, err := logs.LastIndex()
@@ -219,6 +228,11 @@ func open(cfg Config, sm StateMachine) (_ *Node, err error) {
 	fresh, err := isFresh(logs, snaps)
 	if err != nil {
 		return nil, err
+	}
+	if fresh {
+		if err := undoFounding(logs); err != nil {
+			return nil, err
+		}
 	}
 	n := newNode(cfg, boot, sm, fail, logs, snaps, own)
 	snaps.hold = n.keepLog
