@@ -25,7 +25,7 @@ func checkLogExists(cfg *Config, dir string, sm StateMachine, snaps *snapshotSto
 	if err != nil {
 		return fmt.Errorf("open the log: %w", err)
 	}
-	if term := meta.content.Stable[string(keyCurrentTerm)]; len(bytes.Trim(term, "\x00")) > 0 {
+	if meta.hasTerm() {
 		return nil
 	}
 	names, err := cfg.Disk.List(dir)
@@ -39,6 +39,11 @@ func checkLogExists(cfg *Config, dir string, sm StateMachine, snaps *snapshotSto
 		return fmt.Errorf("%w. If you have moved files out of %s, put them back", errLogDeleted, dir)
 	}
 	return nil
+}
+
+func (m *metaStore) hasTerm() bool {
+	term, _ := m.GetStable(keyCurrentTerm) // It reads memory, and never fails.
+	return len(bytes.Trim(term, "\x00")) > 0
 }
 
 // recallApplied raises the record of the newest applied entry to what the snapshot and the store show at a start.

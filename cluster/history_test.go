@@ -73,6 +73,9 @@ func TestVoterWithoutItsLogDoesNotStart(t *testing.T) {
 			if err := n.cfg.Disk.Rename(name, aside); err != nil {
 				t.Fatal(err)
 			}
+			if hasSnapshot {
+				expectRefusal(t, faultsOf(t, n.cfg), cluster.ErrLogLost, "lost its log")
+			}
 			before := filesOf(t, n.cfg)
 			withPort(t, &n.cfg)
 			_, err := tryOpen(n.cfg)

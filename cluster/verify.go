@@ -174,6 +174,9 @@ func (r *LogReport) verifyLog(d disk.Disk, dir string, fault func(error)) error 
 	if err != nil {
 		return err
 	}
+	if r.Mark > 0 && !meta.hasTerm() {
+		fault(fmt.Errorf("%s: %w", dir, errLogDeleted))
+	}
 	next := uint64(0)
 	for i := range state.Segments {
 		info := &state.Segments[i]
