@@ -138,7 +138,7 @@ func (n *Node) greetMembers() error {
 	return n.reclaimSeat(leader)
 }
 
-// reclaimSeat sends this node's address to a leader that calls this disk at another one. This node's log does not show
+// reclaimSeat sends this node's address to a leader that calls this disk elsewhere. This node's log does not show
 // such a change, since the leader has sent it to the other address.
 func (n *Node) reclaimSeat(leader *reply) error {
 	isMoved := func(m Member) bool {

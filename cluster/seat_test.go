@@ -113,7 +113,7 @@ func TestNodeAtTwoAddressesIsNoClone(t *testing.T) {
 	})
 }
 
-// As in Kubernetes, the nodes advertise names. After a restart each has the IP address that another one had.
+// As in Kubernetes, the nodes advertise names. After a restart each has the former IP address of another node.
 func TestAllNodesMoveBehindTheirNames(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
