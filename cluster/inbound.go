@@ -24,7 +24,7 @@ func (t *raftTransport) serve(c *link.Conn) {
 	}
 	end := make(chan struct{})
 	select {
-	case in.streams <- &watched{Conn: c, ended: func() { close(end) }}:
+	case in.streams <- &watched{Conn: meteredConn{c, &t.largeBytes}, ended: func() { close(end) }}:
 	case <-t.done:
 		return
 	}
@@ -92,8 +92,10 @@ func (t *raftTransport) checkAppend(call *raft.AppendEntriesRequest) error {
 	}
 }
 
-// recordCommit sets t.committed at the second append with a commit index.
+// recordCommit records the leader's commit index, so it must precede limitCommit. It sets t.committed at the second
+// append with a commit index.
 func (t *raftTransport) recordCommit(call *raft.AppendEntriesRequest) {
+	t.leaderCommit.Store(call.LeaderCommitIndex)
 	if call.LeaderCommitIndex > 0 && t.appends.Add(1) == 2 {
 		t.committed.Store(call.LeaderCommitIndex)
 	}
@@ -141,7 +143,7 @@ func (t *raftTransport) acceptsCall(peer string, rpc raft.RPC) bool {
 		return false
 	}
 	if t.suspended.Load() {
-		rpc.Respond(nil, ErrStalled)
+		rpc.Respond(nil, errSuspended)
 		return false
 	}
 	h, ok := rpc.Command.(raft.WithRPCHeader)

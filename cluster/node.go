@@ -67,6 +67,10 @@ type Node struct {
 	stalls    *stalls
 	stallSeen chan struct{} // 1-buffered: the disk has begun or ceased to hang
 
+	behind     atomic.Pointer[error] // See Behind.
+	isYielding atomic.Bool           // See watchCommits.
+	suspendMu  sync.Mutex            // updateSuspension holds it.
+
 	timeSteps atomic.Uint64
 	grown     chan struct{} // 1-buffered: a snapshot is due by the size or the age of the log
 	observer  *raft.Observer

@@ -263,6 +263,8 @@ func open(cfg Config, sm StateMachine) (_ *Node, err error) {
 		replicates := n.replicatesTo
 		over.leads.Store(&replicates)
 		over.answerHeartbeats(r.CurrentTerm)
+		n.wg.Go(func() { n.watchProgress(over) })
+		n.wg.Go(n.watchCommits)
 	}
 	return n, nil
 }

@@ -116,6 +116,7 @@ type proposeLimits struct {
 type proposeStats struct {
 	commands, entries, bytes uint64 // handed to raft, repetitions included
 	errors, unknown          uint64 // entries that raft refused; entries whose outcome is unknown
+	committed                uint64 // It counts the entries and batches that the log has.
 	repeats                  uint64 // attempts that were repeated
 	answered, refusals       uint64 // commands answered by the state machine; refused by Propose
 }
@@ -381,6 +382,7 @@ func (p *proposer) wait() {
 			}
 			switch {
 			case err == nil && !p.broken:
+				p.stats.committed++
 				p.failures = 0
 			case err == nil:
 			default:

@@ -64,7 +64,9 @@ type raftTransport struct {
 	gate         atomic.Bool // calls of other nodes are accepted
 	sendSnapshot func(raft.ServerID, raft.ServerAddress, *streamWriter, func(data io.Reader, size int64) error) error
 
-	suspended atomic.Bool // the disk hangs: no calls are made, and those of other nodes are refused
+	suspended    atomic.Bool   // No calls are made, and those of other nodes are refused.
+	leaderCommit atomic.Uint64 // It is the commit index in the newest append.
+	largeBytes   atomic.Int64  // See meteredConn.
 
 	mu     sync.Mutex
 	in     map[string]*inbound
@@ -96,7 +98,9 @@ func (t *raftTransport) network(s raft.StreamLayer, timeout time.Duration) *raft
 // which the former disk has voted.
 func (t *raftTransport) open() { t.gate.Store(true) }
 
-// suspend suspends the transport while the disk hangs; see stalls. It ends running calls, makes no new ones and refuses
+var errSuspended = errors.New("the node takes no part in raft now: its disk hangs, or it lets another node lead")
+
+// suspend suspends the transport; see stalls and watchCommits. It ends running calls, makes no new ones and refuses
 // those of other nodes. suspend(false) resumes it.
 func (t *raftTransport) suspend(on bool) {
 	t.suspended.Store(on)
@@ -151,7 +155,7 @@ func target(id raft.ServerID, at raft.ServerAddress) raft.ServerAddress {
 // AppendEntriesPipeline implements raft.Transport.
 func (t *raftTransport) AppendEntriesPipeline(id raft.ServerID, at raft.ServerAddress) (raft.AppendPipeline, error) {
 	if t.suspended.Load() {
-		return nil, ErrStalled
+		return nil, errSuspended
 	}
 	p, err := t.NetworkTransport.AppendEntriesPipeline(id, target(id, at))
 	if err != nil {
@@ -168,7 +172,7 @@ func (t *raftTransport) AppendEntries(id raft.ServerID, at raft.ServerAddress, a
 	resp *raft.AppendEntriesResponse,
 ) error {
 	if t.suspended.Load() {
-		return ErrStalled
+		return errSuspended
 	}
 	if isHeartbeat(args) {
 		began := clock.Now()
@@ -201,7 +205,7 @@ func (t *raftTransport) askForVote(call func() error) error {
 	began := clock.Now()
 	for tries := 0; ; tries++ {
 		if t.suspended.Load() {
-			return ErrStalled
+			return errSuspended
 		}
 		if err := call(); err == nil || tries == raftPool || clock.Since(began) >= voteRetryTime {
 			return err
@@ -214,7 +218,7 @@ func (t *raftTransport) InstallSnapshot(id raft.ServerID, at raft.ServerAddress,
 	resp *raft.InstallSnapshotResponse, data io.Reader,
 ) error {
 	if t.suspended.Load() {
-		return ErrStalled
+		return errSuspended
 	}
 	if has, err := t.hasSnapshotEntries(id, at, args); has || err != nil {
 		resp.Term, resp.Success = args.Term, has
@@ -235,7 +239,7 @@ func (t *raftTransport) TimeoutNow(id raft.ServerID, at raft.ServerAddress, args
 	resp *raft.TimeoutNowResponse,
 ) error {
 	if t.suspended.Load() {
-		return ErrStalled
+		return errSuspended
 	}
 	return t.urgent.TimeoutNow(id, target(id, at), args, resp)
 }
@@ -274,7 +278,7 @@ func (d *dialer) Dial(at raft.ServerAddress, timeout time.Duration) (net.Conn, e
 	}
 	if t.suspended.Load() {
 		_ = c.Close()
-		return nil, ErrStalled
+		return nil, errSuspended
 	}
 	t.out[w] = struct{}{}
 	w.ended = func() {

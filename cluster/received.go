@@ -13,6 +13,8 @@ import (
 
 // check returns an error if a received store does not open, is damaged or lacks entries.
 func (s *snapshotStore) check(db string, atLeast uint64) error {
+	s.installing.Add(1)
+	defer s.installing.Add(-1)
 	applied, err := s.sm.Check(db)
 	if err != nil {
 		return fmt.Errorf("the received store is not usable: %w", err)
@@ -95,6 +97,8 @@ func (s *snapshotStore) markStore(received mark, logs *logStore) error {
 // restore replaces the node's store by that of a received snapshot and turns the snapshot into a mark. After a crash at
 // any point it can be called again.
 func (s *snapshotStore) restore(id string) error {
+	s.installing.Add(1)
+	defer s.installing.Add(-1)
 	m, err := s.find(id)
 	if err != nil {
 		return err

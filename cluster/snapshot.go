@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
@@ -36,7 +37,8 @@ type snapshotStore struct {
 	hold func() (sent func(isComplete bool)) // blocks compaction of the log until some time after the snapshot was sent
 	log  *slog.Logger
 
-	receiving sync.Mutex // held while a transfer uses partialDir
+	receiving  sync.Mutex   // held while a transfer uses partialDir
+	installing atomic.Int32 // It is above 0 while a received store is checked or put in place.
 
 	mu    sync.Mutex
 	marks []mark // newest first

@@ -149,15 +149,10 @@ func (n *Node) watchStalls() {
 		if err := n.stalls.err(); err != nil {
 			began = time.Duration(n.stalls.since.Load())
 			n.log.Error("the node takes no part in the cluster until its disk responds again", "err", err, "led", n.leading.Load(), "alert", "disk_stalled")
-			if n.suspendTransport != nil {
-				n.suspendTransport(true)
-			}
 		} else {
 			n.log.Warn("the disk responds again", "hung", (n.cfg.Monotonic() - began).Round(time.Millisecond))
-			if n.suspendTransport != nil {
-				n.suspendTransport(false)
-			}
 		}
+		n.updateSuspension()
 		wakeup.Send(n.stallSeen)
 	}
 }
