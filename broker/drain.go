@@ -2,6 +2,8 @@ package broker
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/madang-chat/madang/broker/frame"
@@ -96,9 +98,7 @@ func (b *Broker) drain(ctx context.Context) {
 		}
 		b.mu.Unlock()
 		for _, c := range some {
-			grace, cancel := context.WithTimeout(b.ctx, drainGrace)
-			context.AfterFunc(c.Context, cancel)
-			c.shutDown(b.shutdownOf(grace, c))
+			c.shutDown(b.shutdownOf(b.graceOf(c), c))
 		}
 		select {
 		case <-t.C:
@@ -116,4 +116,36 @@ func (b *Broker) shutdownOf(ctx context.Context, c *client) *shutdown {
 		}
 	}
 	return &shutdown{ctx, frame.ReasonShuttingDown, ""}
+}
+
+// graceOf returns the context in which a client that is sent away still gets its answers.
+func (b *Broker) graceOf(c *client) context.Context {
+	grace, cancel := context.WithTimeout(b.ctx, drainGrace)
+	context.AfterFunc(c.Context, cancel)
+	return grace
+}
+
+// SetBehind notifies the subscribers of me/node whether the node is behind. It reports whether that has changed.
+func (b *Broker) SetBehind(isBehind bool) (hasChanged bool) { return b.pool.SetBehind(isBehind) }
+
+// Movable has the connections of one moment. So a client that returns to this node is not moved again.
+type Movable struct{ clients []*client }
+
+// Movable returns the present connections, in no order.
+func (b *Broker) Movable() *Movable {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return &Movable{slices.Collect(maps.Keys(b.clients))}
+}
+
+// Move disconnects up to n clients as a drain does. A client stays if there is no server reference for its transport.
+func (m *Movable) Move(n int, referenceOf func(transport string) string) {
+	for n > 0 && len(m.clients) > 0 {
+		c := m.clients[0]
+		m.clients[0], m.clients = nil, m.clients[1:]
+		if to := referenceOf(c.Conn.Transport()); to != "" && c.Context.Err() == nil && c.shutdown.Load() == nil {
+			c.shutDown(&shutdown{c.b.graceOf(c), frame.ReasonUseAnother, to})
+			n--
+		}
+	}
 }

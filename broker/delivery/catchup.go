@@ -44,6 +44,7 @@ func (w *worker) serve(c *Subscriber) {
 	w.sendPendingRows(c)
 	w.scheduleSync(c.listSync)
 	w.sendPendingSettings(c)
+	w.sendNodeState(c)
 	for turns, progress := 0, true; progress && len(c.behind) > 0; turns++ {
 		if turns == servedTurns {
 			c.Wake() // serve other clients first

@@ -109,6 +109,7 @@ type Pool struct {
 	dispatchedPos    atomic.Uint64 // the workers know every entry up to this position
 	queuedBytes      atomic.Int64  // bytes that wait for sockets, approximately
 	presenceWatchers atomic.Int64  // subscribers that follow the presence of users
+	isBehind         atomic.Bool   // See SetBehind.
 	sysFilters       atomic.Int64  // filters on $SYS
 }
 

@@ -91,6 +91,7 @@ type Subscriber struct {
 	rowsPending  map[storage.RoomKey]struct{} // rooms of the list to be sent when the socket has room
 	listSync     *listSync                    // nil = me/changes does not deliver
 	settings     sentSettings
+	knowsBehind  bool           // It is the last state that was sent on me/node.
 	plain        *plain.Session // nil = it has not used plain topics
 }
 

@@ -47,7 +47,9 @@ var forms = []form{
 	{readsInbox, []func(string) bool{is("users"), IsSender, is(Inbox)}},
 	{readsPresence, []func(string) bool{is("users"), IsSender, is(Presence)}},
 	{readsBroadcast, []func(string) bool{is("broadcast"), ValidType}},
-	{readsMe, []func(string) bool{is("me"), is(MeReply, MeAck, MeError, MeSync, MeRead, MeRooms, MeSettings, MeSignal, MeThreads)}},
+	{readsMe, []func(string) bool{
+		is("me"), is(MeReply, MeAck, MeError, MeSync, MeRead, MeRooms, MeSettings, MeSignal, MeThreads, MeNode),
+	}},
 }
 
 // readable returns which topics a well-formed pattern can match, whoever the reader is.

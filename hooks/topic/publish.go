@@ -234,7 +234,7 @@ func parseMe(ns, rest string) (Publish, *problem.Problem) {
 			return Publish{}, badName("method", arg)
 		}
 		return Publish{Kind: RPC, Namespace: ns, Method: arg}, nil
-	case MeReply, MeAck, MeError, MeSync, MeChanges:
+	case MeReply, MeAck, MeError, MeSync, MeChanges, MeNode:
 		return Publish{Kind: Reserved, Namespace: ns}, problem.New(problem.Forbidden,
 			"Only the broker writes me/%s; calls go to %s/me/rpc/{method}.", verb, ns)
 	case MeRead:

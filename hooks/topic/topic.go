@@ -38,6 +38,7 @@ const (
 	MeSettings = "settings"
 	MeSignal   = "signal"
 	MeThreads  = "threads"
+	MeNode     = "node"
 	MeChanges  = "changes" // no wildcard matches it
 )
 
