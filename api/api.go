@@ -258,7 +258,7 @@ type health struct {
 }
 
 type healthRequest struct {
-	Check string `query:"check" enum:"ready,leader" doc:"ready: fail when /readyz does, as during a drain; leader: also after 10 s without a leader"`
+	Check string `query:"check" enum:"ready,leader" doc:"ready: fail when /readyz does; leader: also while behind"`
 }
 
 // registerHealth adds a call that shows that this process answers HTTP. Without a check it succeeds during a drain,

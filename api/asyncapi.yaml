@@ -126,6 +126,10 @@ channels:
     address: "{ns}/me/threads"
     description: "Sent to all devices of the user when the call threads.read has moved their mark in a thread."
     messages: {threadMark: {$ref: "#/components/messages/threadMark"}}
+  meNode:
+    address: "{ns}/me/node"
+    description: "Sent when the node falls behind its cluster, and when it has recovered. A new subscriber gets it only while the node is behind."
+    messages: {nodeState: {$ref: "#/components/messages/nodeState"}}
   meSignal:
     address: "{ns}/me/signal"
     description: "What another device sent to this one by the call signal. It is not stored."
@@ -167,6 +171,7 @@ operations:
   sendSettings: {action: send, channel: {$ref: "#/channels/meSettings"}}
   sendChanges: {action: send, channel: {$ref: "#/channels/meChanges"}}
   sendThreadMark: {action: send, channel: {$ref: "#/channels/meThreads"}}
+  sendNodeState: {action: send, channel: {$ref: "#/channels/meNode"}}
   sendSignal: {action: send, channel: {$ref: "#/channels/meSignal"}}
 components:
   messages:
@@ -214,6 +219,7 @@ components:
     listed: {payload: {$ref: "#/components/schemas/listed"}}
     changes: {payload: {$ref: "#/components/schemas/changes"}}
     settings: {payload: {$ref: "#/components/schemas/settings"}}
+    nodeState: {payload: {$ref: "#/components/schemas/nodeState"}}
     threadMark: {payload: {$ref: "#/components/schemas/threadMark"}}
     signal: {payload: {$ref: "#/components/schemas/signal"}}
   schemas:
@@ -670,6 +676,12 @@ components:
         gap: {type: boolean}
         first: {$ref: "#/components/schemas/number"}
         live: {type: boolean}
+    nodeState:
+      type: object
+      required: [behind]
+      additionalProperties: false
+      properties:
+        behind: {type: boolean, description: "The node may lack new messages, and writes wait. Prefer another node."}
     threadMark:
       type: object
       required: [room, thread, read, unread]

@@ -24,6 +24,7 @@ type Members interface {
 	Servers(zone string) []Server                          // nodes that accept clients, the best first
 	Add(ctx context.Context, node, address string) error
 	Drain(ctx context.Context, node string, on bool) error
+	Rebalance(ctx context.Context) error
 	Backup(w io.Writer) error // writes everything that this node has applied
 	BackupFiles(ctx context.Context, w io.Writer, files []command.FileKey) error
 	Promote(ctx context.Context, node string) error
@@ -154,6 +155,10 @@ func (a *API) registerCluster(h huma.API) {
 	huma.Register(h, change("cluster.drain", "/cluster/drain", "Move the clients of a node to other nodes and refuse new ones"),
 		func(ctx context.Context, in *drainRequest) (*answer[ClusterStatus], error) {
 			return a.change(ctx, func(ctx context.Context, node string) error { return m.Drain(ctx, node, !in.Body.End) }, in.Body.Node)
+		})
+	huma.Register(h, change("cluster.rebalance", "/cluster/rebalance", "Move clients slowly from fuller to emptier nodes"),
+		func(ctx context.Context, _ *struct{}) (*answer[ClusterStatus], error) {
+			return a.change(ctx, func(ctx context.Context, _ string) error { return m.Rebalance(ctx) }, "")
 		})
 	huma.Register(h, change("cluster.promote", "/cluster/promote", "Give a replica a vote"),
 		func(ctx context.Context, in *memberRequest) (*answer[ClusterStatus], error) {

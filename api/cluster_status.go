@@ -38,7 +38,7 @@ type ClusterNode struct {
 
 	Version string   `json:"version,omitempty" doc:"absent for a node that is not up, and for the first release, which does not report it"`
 	Level   int      `json:"level,omitempty" doc:"highest level that the node supports; absent for a node that is not up"`
-	Failed  []string `json:"failed,omitempty" doc:"checks of /readyz that fail there: disk"`
+	Failed  []string `json:"failed,omitempty" doc:"checks of /readyz?leader that fail there: disk, leader"`
 
 	SnapshotPercent *int `json:"snapshot_percent,omitempty" doc:"how much of the leader's store the node has received; only during a transfer"`
 

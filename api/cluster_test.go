@@ -46,6 +46,8 @@ func (m *members) Drain(_ context.Context, node string, on bool) error {
 	return m.do(fmt.Sprint("drain ", on), node)
 }
 
+func (m *members) Rebalance(context.Context) error { return m.do("rebalance", "") }
+
 func (m *members) Backup(w io.Writer) error {
 	m.done = append(m.done, "backup")
 	_, err := io.WriteString(w, "a backup")
@@ -89,6 +91,7 @@ func TestClusterIsForAdmins(t *testing.T) {
 		{"POST /cluster/drain", `{"node":"n3","end":true}`, "drain false n3"},
 		{"POST /cluster/transfer", `{"node":"n3"}`, "transfer n3"},
 		{"POST /cluster/transfer", `{}`, "transfer "},
+		{"POST /cluster/rebalance", "", "rebalance "},
 		{"POST /cluster/upgrade", "", "upgrade "},
 		{"POST /cluster/tokens/rotate", "", "rotate "},
 		{"POST /cluster/tokens/retire", "", "retire "},

@@ -17,6 +17,7 @@ type Facts struct {
 	Applied         uint64    // index of the newest applied raft entry
 	OthersApplied   uint64    // the highest such index of the other nodes
 	ForeignSeeds    []string  // These nodes of cluster.join belong to another cluster.
+	Behind          error     // It says why the node makes no progress.
 	DataDir         string
 	IsDiskLow       bool
 	IsDiskStalled   bool
@@ -31,6 +32,9 @@ type Facts struct {
 	BackupError     error         // its cause
 	Panics          uint64        // recovered since the process started
 }
+
+// takesWrites reports whether the node knows a leader and makes progress.
+func (f Facts) takesWrites() bool { return f.LeaderLost.IsZero() && f.Behind == nil }
 
 // fault is a condition that holds now.
 type fault struct {
@@ -153,9 +157,15 @@ func (m *Monitor) ownFaultsLocked(facts *Facts, now time.Time) (faults []*fault)
 	if facts.IsDiskStalled {
 		add(DiskStalled, "A write to the disk of %s does not end. The node takes no part in the cluster until it does.", facts.DataDir)
 	}
-	if m.trackLagLocked(facts) {
+	lags, hasOtherAlert := m.trackLagLocked(facts), facts.IsDiskStalled || !facts.LeaderLost.IsZero()
+	switch {
+	case facts.Behind != nil && !facts.IsStarting:
+		f := add(NodeLags, "The node is behind: %v. Check its links to the other nodes in both directions, and their MTU.",
+			facts.Behind)
+		f.grace, f.isMuted = evaluateEvery, hasOtherAlert
+	case lags:
 		f := add(NodeLags, "The node is more than 30 s behind the others. Move its clients, and check its CPU, disk and network.")
-		f.grace, f.isMuted = faultGrace, facts.IsDiskStalled || !facts.LeaderLost.IsZero()
+		f.grace, f.isMuted = faultGrace, hasOtherAlert
 	}
 	if facts.IsBackupRefused {
 		add(BackupLags, "The leader writes no continuous backup: %v.", facts.BackupError)

@@ -161,7 +161,7 @@ func (m *Monitor) keepBeating(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		if c := m.currentChannels(); c.heartbeat != nil && m.cfg.Facts().LeaderLost.IsZero() {
+		if c := m.currentChannels(); c.heartbeat != nil && m.cfg.Facts().takesWrites() {
 			_, err := c.beat(ctx)
 			if err != nil && !isFailing && ctx.Err() == nil {
 				m.cfg.Logger.Warn("cannot call alerts.heartbeat_url; check with `madang alert test`", "err", err)

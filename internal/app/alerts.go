@@ -86,7 +86,10 @@ func (a *App) alertFacts() alert.Facts {
 	f.ForeignSeeds = a.node.ForeignSeeds()
 	f.OthersApplied = a.roster.newestApplied()
 	f.KeysFetched, f.HasKeySet = a.auth.KeysFetched()
-	if lost := a.leaderLost.Load(); lost != nil {
+	f.Behind = a.node.Behind()
+	if err := a.behind(); err != nil && len(a.servingOthers()) > 0 && !f.IsStarting {
+		f.Behind = err // The cluster has a leader, even if this node knows none.
+	} else if lost := a.leaderLost.Load(); lost != nil {
 		f.LeaderLost = *lost
 	}
 	for _, m := range a.node.Members() {

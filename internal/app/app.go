@@ -119,6 +119,11 @@ type App struct {
 	roster  *roster
 	giveWay chan struct{} // 1-buffered: makes stepDown check at once whether to step down
 
+	drainMu        sync.Mutex // It guards drains.
+	drains         drainReasons
+	askRebalance   *peer.Question[struct{}, struct{}]
+	rebalanceAsked chan struct{}
+
 	loadingSecrets sync.Mutex // held by loadTokenSecrets
 
 	cleared clearedLives
@@ -319,7 +324,6 @@ func (a *App) Start() {
 	a.running.Go(a.recordSeries)
 	a.running.Go(a.watchQuorum)
 	a.running.Go(a.recordLeaders)
-	a.running.Go(a.watchStalls)
 	a.running.Go(a.stepDown)
 	a.running.Go(a.watchLog)
 	a.running.Go(a.keepIndex)
@@ -331,6 +335,10 @@ func (a *App) Start() {
 	a.isStarted.Store(true)
 	if a.cfg.Cluster.HasPeers() {
 		a.running.Go(a.sendRoster)
+		a.running.Go(a.pollRoster)
+		a.running.Go(a.serveRoster)
+		a.running.Go(a.watchProgress)
+		a.running.Go(a.serveRebalances)
 		a.running.Go(a.recordMembers)
 	}
 }

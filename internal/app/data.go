@@ -62,7 +62,7 @@ func (a *App) openData(o *Options) error {
 	}
 
 	cc := cluster.DefaultConfig(filepath.Join(dir, logDir), a.nodeName())
-	cc.Logger, cc.Disk, cc.Protocols = a.log, o.Disk, []string{blob.Protocol, longpoll.Protocol}
+	cc.Logger, cc.Disk, cc.Protocols = a.log, o.Disk, []string{blob.Protocol, longpoll.Protocol, rosterProtocol}
 	if o.ShortLog {
 		cc.SnapshotInterval, cc.KeepLogBytes, cc.SegmentBytes = 50*time.Millisecond, 0, 16<<10
 	}

@@ -5,11 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/api/ops"
-	"github.com/madang-chat/madang/internal/clock"
 )
 
 // Version returns the version from Options.
@@ -64,11 +62,14 @@ func (a *App) Cluster() api.ClusterStatus {
 }
 
 // failedChecks returns the failed /readyz checks of another node, as far as its roster entry shows them.
-func failedChecks(n nodeEntry) []string {
+func failedChecks(n nodeEntry) (names []string) {
 	if n.Full {
-		return []string{"disk"}
+		names = append(names, "disk")
 	}
-	return nil
+	if n.IsBehind {
+		names = append(names, "leader")
+	}
+	return names
 }
 
 // health implements readiness for the ops listener, since App.Ready already returns a channel.
@@ -106,24 +107,15 @@ func (h health) Ready(context.Context) []ops.Check {
 	return out
 }
 
-// leaderPatience is how long a node without a leader passes /readyz?leader. An election takes one or two seconds.
-const leaderPatience = 10 * time.Second
-
 // Leader returns the check that /readyz?leader adds.
-func (h health) Leader() ops.Check {
-	check := ops.Check{Name: "leader"}
-	if lost := h.leaderLost.Load(); lost != nil && clock.Since(*lost) >= leaderPatience {
-		check.Err = fmt.Errorf("no leader is known for %v: writes need a majority of the voters", clock.Since(*lost).Round(time.Second))
-	}
-	return check
-}
+func (h health) Leader() ops.Check { return ops.Check{Name: "leader", Err: h.behind()} }
 
 // unreadyForProxy is Unready, and with needsLeader also fails as /readyz?leader does.
 func (a *App) unreadyForProxy(ctx context.Context, needsLeader bool) error {
 	if err := a.Unready(ctx); err != nil || !needsLeader {
 		return err
 	}
-	return health{a}.Leader().Err
+	return a.behind()
 }
 
 // notStarted returns why the node does not answer clients yet, or nil if it does.

@@ -137,11 +137,19 @@ const (
 )
 
 // stepDown hands leadership to another node while this node drains. It does the same while this node's disk
-// is full and another voter has space.
+// is full and another voter has space, and when most voters cannot reach it.
 func (a *App) stepDown() {
 	t := time.NewTicker(giveWayLook)
 	defer t.Stop()
+	reachedAt := clock.Now()
 	for {
+		if !a.isUnreachableLeader() {
+			reachedAt = clock.Now()
+		} else if clock.Since(reachedAt) >= cluster.BehindAfter {
+			a.log.Warn("letting another node lead: most voters cannot reach this one; check its cluster.advertise and firewall")
+			a.handOver(a.ctx)
+			reachedAt = clock.Now()
+		}
 		if a.node.IsLeader() && (a.broker.Draining() || a.full.Load() && a.othersHaveRoom()) {
 			a.handOver(a.ctx)
 		}

@@ -2,19 +2,14 @@ package app
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"net"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/madang-chat/madang/api"
-	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/cluster/peer"
-	"github.com/madang-chat/madang/hooks/problem"
-	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -50,23 +45,13 @@ func (a *App) handlePeers(*Options) error {
 		peers.HandleQuestions(askDrain, a.answerDrain(true)),
 		peers.HandleQuestions(askUndrain, a.answerDrain(false)),
 		a.defineSeries(),
+		a.defineRebalanceQuestion(),
 		a.defineStopQuestion(),
 	}
 	for kind, handler := range a.broker.PeerQuestions() {
 		errs = append(errs, peers.HandleQuestions(kind, handler))
 	}
 	return errors.Join(errs...)
-}
-
-// answerDrain returns the handler that begins or ends a drain. Its answer is empty, or the reason for a refusal.
-func (a *App) answerDrain(on bool) peer.QuestionHandler {
-	return func(_ []byte, answer func([]byte)) {
-		text := ""
-		if p := (*problem.Problem)(nil); errors.As(a.drainSelf(on), &p) {
-			text = p.Detail
-		}
-		answer([]byte(text))
-	}
 }
 
 // sendRoster sends this node's roster entry to the other nodes at regular intervals, and subscribes to theirs.
@@ -165,44 +150,4 @@ func (a *App) lineageID() string {
 		return secrets.lineageID
 	}
 	return ""
-}
-
-// Drain moves the clients of a node to other nodes and refuses new ones. With on = false it ends that.
-func (a *App) Drain(ctx context.Context, node string, on bool) error {
-	if node == a.nodeName() {
-		return a.drainSelf(on)
-	}
-	known := slices.ContainsFunc(a.node.Members(), func(m cluster.Member) bool { return m.ID == node })
-	if !known {
-		return problem.New(problem.NotFound, "No node %q belongs to the cluster.", node)
-	}
-	question := askDrain
-	if !on {
-		question = askUndrain
-	}
-	answers := a.node.Peers().Ask(ctx, node, []byte(question))
-	switch {
-	case len(answers) == 0:
-		return problem.New(problem.OutcomeUnknown, "Node %q does not answer, and may have got the request; check `madang cluster status`.", node)
-	case len(answers[0]) > 0:
-		return problem.New(problem.Conflict, "%s", answers[0]) // the detail of drainSelf
-	}
-	return nil
-}
-
-// drainSelf drains this node, or ends that. It does not wait.
-func (a *App) drainSelf(on bool) error {
-	switch draining := a.broker.Draining(); {
-	case !on && draining:
-		a.broker.Drain(false)
-		a.log.Info("accepting clients again")
-	case on && !draining:
-		if !a.hasOtherNode() {
-			return asItWas("No other node can take the clients of %q.", a.nodeName())
-		}
-		a.broker.Drain(true)
-		wakeup.Send(a.giveWay)
-		a.log.Info("sending clients to other nodes")
-	}
-	return nil
 }

@@ -36,7 +36,7 @@ type nodeEntry struct {
 	StartedAt   int64   `json:"started_at,omitempty"` // 0 = the node's release sends none of the following fields
 	Applied     uint64  `json:"applied,omitempty"`
 	Lag         uint64  `json:"lag,omitempty"`        // the highest Applied that the node has received, less its own
-	Leaderless  bool    `json:"leaderless,omitempty"` // for leaderPatience or longer
+	IsBehind    bool    `json:"leaderless,omitempty"` // Older releases set it only without a leader.
 	UsersOnline int     `json:"users_online,omitempty"`
 	CPU         float64 `json:"cpu,omitempty"`
 	MemoryBytes uint64  `json:"memory_bytes,omitempty"`
@@ -149,13 +149,13 @@ func (r *roster) newestApplied() (index uint64) {
 }
 
 // Best returns the nodes that accept clients: nodes in the zone first, then the least busy first. Nodes with a similar
-// load come in random order. Nodes without a leader come last, since they accept no writes.
+// load come in random order. Nodes that are behind come last.
 func (r *roster) Best(zone string) []nodeEntry {
 	out := slices.DeleteFunc(r.All(), func(n nodeEntry) bool { return n.Draining || n.Full || n.Load >= fullLoad })
 	rand.Shuffle(len(out), func(i, j int) { out[i], out[j] = out[j], out[i] })
 	slices.SortStableFunc(out, func(a, b nodeEntry) int {
-		if a.Leaderless != b.Leaderless {
-			if a.Leaderless {
+		if a.IsBehind != b.IsBehind {
+			if a.IsBehind {
 				return 1
 			}
 			return -1
@@ -171,13 +171,24 @@ func (r *roster) Best(zone string) []nodeEntry {
 	return out
 }
 
+// serving returns the nodes that accept clients and are not behind.
+func (r *roster) serving() []nodeEntry {
+	return slices.DeleteFunc(r.Best(""), func(n nodeEntry) bool { return n.IsBehind })
+}
+
 // Elsewhere returns the server reference (MQTT 5, section 4.13) for a client that has to move to another node.
 // transport is that of the client: see Conn.Transport. The reference names up to three nodes, the best first. It is ""
 // if no other node accepts clients.
 func (r *roster) Elsewhere(transport string) string {
 	me := r.self()
+	others := slices.DeleteFunc(r.Best(me.Zone), func(n nodeEntry) bool { return n.Name == me.Name })
+	return serverReference(others, transport)
+}
+
+// serverReference names the first nodes that offer a transport.
+func serverReference(nodes []nodeEntry, transport string) string {
 	var refs []string
-	for _, n := range r.Best(me.Zone) {
+	for _, n := range nodes {
 		ref := ""
 		switch transport {
 		case "tcp":
@@ -187,7 +198,7 @@ func (r *roster) Elsewhere(transport string) string {
 		default:
 			ref = n.WS
 		}
-		if n.Name != me.Name && ref != "" && len(refs) < mostReferred {
+		if ref != "" && len(refs) < mostReferred {
 			refs = append(refs, ref)
 		}
 	}

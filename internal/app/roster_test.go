@@ -80,7 +80,7 @@ func TestWhoSaysNothingIsForgotten(t *testing.T) {
 }
 
 func TestNodesWithoutALeaderComeLast(t *testing.T) {
-	r := newRoster(func() nodeEntry { return nodeEntry{Name: "me", Zone: "a", Leaderless: true} })
+	r := newRoster(func() nodeEntry { return nodeEntry{Name: "me", Zone: "a", IsBehind: true} })
 	tell(t, r, nodeEntry{Name: "busy", Zone: "b", Load: 0.9})
 	if got := names(r.Best("a")); got != "busy me " {
 		t.Error(got)

@@ -90,7 +90,7 @@ func (a *App) countStore() *storeCounts {
 
 // addFigures adds the load and the progress of this node to its roster entry.
 func (a *App) addFigures(n *nodeEntry) {
-	n.StartedAt, n.UsersOnline, n.Leaderless = a.startedAt, a.broker.UsersConnected(), (health{a}).Leader().Err != nil
+	n.StartedAt, n.UsersOnline, n.IsBehind = a.startedAt, a.broker.UsersConnected(), a.behind() != nil
 	newest := a.roster.newestApplied()
 	n.Applied, _ = a.store.Applied()
 	n.Lag = max(newest, n.Applied) - n.Applied

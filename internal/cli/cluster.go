@@ -55,6 +55,7 @@ func newClusterCommand() *cobra.Command {
 		},
 	})
 	add(newDrainCommand(&c))
+	add(newRebalanceCommand(&c))
 	group.AddCommand(newRecoverCommand())
 	add(&cobra.Command{
 		Use: "promote NODE", Short: "Give a replica a vote", Args: shell.ExactArgs(1),
@@ -112,6 +113,28 @@ func newRemoveCommand(c *apiClient) *cobra.Command {
 // drainLook is the interval at which the command checks the number of connections.
 const drainLook = 500 * time.Millisecond
 
+// awaitStatus reads the status of the cluster until check accepts it. After wait it returns the error of check.
+func awaitStatus(cmd *cobra.Command, c *apiClient, wait time.Duration, check func(api.ClusterStatus) error) error {
+	late := time.After(wait)
+	for {
+		var s api.ClusterStatus
+		if err := c.call(cmd, http.MethodGet, "/cluster", nil, &s); err != nil {
+			return err
+		}
+		err := check(s)
+		if err == nil {
+			return nil
+		}
+		select {
+		case <-time.After(drainLook):
+		case <-late:
+			return err
+		case <-cmd.Context().Done():
+			return cmd.Context().Err()
+		}
+	}
+}
+
 // newDrainCommand returns the command that moves all clients away from a node before it is stopped.
 func newDrainCommand(c *apiClient) *cobra.Command {
 	var end bool
@@ -120,28 +143,17 @@ func newDrainCommand(c *apiClient) *cobra.Command {
 		Use: "drain NODE", Short: "Move the clients of a node to other nodes, refuse new ones, and wait until none is left",
 		Args: shell.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			var s api.ClusterStatus
-			if err := c.call(cmd, http.MethodPost, "/cluster/drain", map[string]any{"node": args[0], "end": end}, &s); err != nil || end {
+			body := map[string]any{"node": args[0], "end": end}
+			if err := c.call(cmd, http.MethodPost, "/cluster/drain", body, nil); err != nil || end {
 				return err
 			}
-			late := time.NewTimer(wait)
-			defer late.Stop()
-			for {
+			return awaitStatus(cmd, c, wait, func(s api.ClusterStatus) error {
 				i := slices.IndexFunc(s.Nodes, func(n api.ClusterNode) bool { return n.Node == args[0] })
-				if i < 0 || s.Nodes[i].Draining && s.Nodes[i].Connections == 0 {
+				if i < 0 || (s.Nodes[i].Draining && s.Nodes[i].Connections == 0) {
 					return nil
 				}
-				select {
-				case <-time.After(drainLook):
-				case <-late.C:
-					return fmt.Errorf("node %s still has %d connections after %v", args[0], s.Nodes[i].Connections, wait)
-				case <-cmd.Context().Done():
-					return cmd.Context().Err()
-				}
-				if err := c.call(cmd, http.MethodGet, "/cluster", nil, &s); err != nil {
-					return err
-				}
-			}
+				return fmt.Errorf("node %s still has %d connections after %v", args[0], s.Nodes[i].Connections, wait)
+			})
 		},
 	}
 	cmd.Flags().BoolVar(&end, "end", false, "accept clients again")

@@ -78,6 +78,7 @@ func (s *story) changeCluster() {
 	s.call("admin", "cluster.tokens.rotate", `{}`)
 	s.call("admin", "cluster.tokens.retire", `{}`)
 	s.logIn("admin")
+	s.call("admin", "cluster.rebalance", `{}`)
 	s.call("admin", "cluster.drain", `{"node":"four"}`)
 	cluster.Kill(cluster.Nodes[3])
 	s.wait(time.Minute)
@@ -86,4 +87,10 @@ func (s *story) changeCluster() {
 	s.call("admin", "cluster.remove", `{"node":"four"}`)
 	s.call("admin", "cluster.add", `{"node":"four"}`)
 	s.call("admin", "cluster.transfer", `{"node":%q}`, cluster.Followers()[0].Name())
+	s.logIn(reader)
+	s.connect(reader, "phone", "chat/me/node")
+	cluster.Isolate(s.node)
+	s.wait(15 * time.Second)
+	cluster.Heal()
+	s.wait(5 * time.Second)
 }
