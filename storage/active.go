@@ -45,7 +45,7 @@ func (t *tx) active(c *command.Active) command.Result {
 			t.fail(fmt.Errorf("user %q: %w", u.User, err))
 			return command.Result{}
 		}
-		if at := min(u.At, t.now); at > was {
+		if at := min(u.At, t.now); at > was || was > t.now { // A correction of log time leaves was in the future.
 			t.set(k, binary.AppendUvarint([]byte{activeVersion}, uint64(at)))
 		}
 	}

@@ -26,7 +26,10 @@ type activeMinute struct {
 func (a *activity) add(drafts []*draft, now int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.newest = max(a.newest, now/msPerMinute)
+	if now/msPerMinute < a.newest { // Log time was corrected.
+		clear(a.minutes[:])
+	}
+	a.newest = now / msPerMinute
 	m := &a.minutes[a.newest%activityMinutes]
 	if m.minute != a.newest || m.entries == nil {
 		*m = activeMinute{a.newest, map[RoomKey]uint32{}}

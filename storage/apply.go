@@ -49,7 +49,8 @@ func (s *Store) applyBatch(entries []logentry.Entry, results []logentry.Results)
 		if e.Index <= t.meta.Applied {
 			continue
 		}
-		t.index, t.now = e.Index, max(e.Time, t.meta.Time)
+		t.index = e.Index
+		t.advanceTime(e.Time)
 		results[i] = make(logentry.Results, len(e.Groups))
 		for g := range e.Groups {
 			results[i][g] = t.applyGroup(&e.Groups[g])
@@ -276,6 +277,8 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.raiseLevel(c)
 	case *command.Migrate:
 		return t.migrate()
+	case *command.CorrectTime:
+		return t.correctTime(c)
 	case *command.Compare:
 		return t.compare(c)
 	}
@@ -309,6 +312,7 @@ type tx struct {
 	ownBatch      bool   // the batch has one entry with one command
 	now           int64  // log time of the current entry
 	index         uint64 // its raft index
+	stamped       int64  // The leader gave the entry this time. It can be before now.
 	group         group
 	resultSlots   []resultSlot           // ring slots read or written by this batch
 	lags          map[SessionID][][]byte // keys written by this batch

@@ -26,6 +26,7 @@ var bounds = map[string]string{
 	"maxTombstones":                              "SetState",
 	"MaxPageRooms and MaxPageEntries":            "DeletePage ForgetUser",
 	"removedBlock":                               "ExpireMessages",
+	"correctionPage":                             "CorrectTime",
 	"migrationPage":                              "Migrate RaiseLevel",
 	"usersIndexedAtOnce":                         "SetPush",
 	"MaxDroppedFiles and maxDroppedReports":      "DropFiles PostponeDeletions DropReports",

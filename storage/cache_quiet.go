@@ -40,7 +40,7 @@ func (u *unpackedRooms) add(c *cachedRoom) {
 
 // take removes at most n rooms whose look is due.
 func (u *unpackedRooms) take(n int, now int64) (some []*cachedRoom) {
-	if len(u.due) == 0 && now-u.roundAt >= quietTime {
+	if len(u.due) == 0 && (now-u.roundAt >= quietTime || now < u.roundAt) {
 		u.mu.Lock()
 		u.due, u.later, u.roundAt = u.later, nil, now
 		u.mu.Unlock()

@@ -39,6 +39,9 @@ func (t *tx) creationAfter(was, next *Placement) Creation {
 	return was.Creation
 }
 
+// CreatedAt returns the log time, in ms, at which the namespace was last deleted, or 0.
+func (p *Placement) CreatedAt() int64 { return cmp.Or(p.CorrectedAt, p.Creation.Time()) }
+
 // TokenCreation returns the creation that the broker's own tokens name. Tokens of an issuer are judged by Creation
 // alone, so that a recovery does not make iat necessary in new namespaces.
 func (p *Placement) TokenCreation() Creation { return cmp.Or(p.Recovery, p.Creation) }
@@ -67,7 +70,7 @@ func (s *Store) EndLostNamespaces(now time.Time, defaultNamespace string) error 
 		for ns, p := range *t.placements {
 			switch {
 			case p.Creation != 0 && (p.IsDropping || p.IsDropped): // the lost entries may have resumed it
-				p.Creation, p.Recovery = recovery, 0
+				p.Creation, p.Recovery, p.CorrectedAt = recovery, 0, 0
 			case !isKept[ns]:
 				p.Recovery = recovery
 			default:

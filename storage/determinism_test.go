@@ -292,6 +292,10 @@ func drawLog(t *rapid.T) []logentry.Entry {
 			if rapid.Bool().Draw(t, "compare") {
 				c = command.Encode(&command.Compare{Bytes: 1000})
 			}
+			if by := rapid.Int64Range(-20_000, 10_000).Draw(t, "correction"); by > 0 && by < now {
+				now -= by
+				c = command.Encode(&command.CorrectTime{By: by})
+			}
 			entries = append(entries, logentry.Entry{Index: index, Time: now, Groups: []logentry.Group{{
 				Node: "n1", Boot: boots["n1"], First: last["n1"], Commands: [][]byte{c},
 			}}})

@@ -164,7 +164,7 @@ func (t *tx) endLogins(c *command.Logout, rec *userRecord) command.Result {
 // hasExpired reports whether an ending can be dropped. From level 3 on, the ending of a device stays, because a token of
 // another issuer may have any lifetime.
 func (t *tx) hasExpired(e *Ending) bool {
-	return e.Until <= t.now && (t.level < 3 || e.Token != "" || e.Password != "")
+	return t.hasSurelyPassed(e.Until) && (t.level < 3 || e.Token != "" || e.Password != "")
 }
 
 // mergeOldest replaces the first two endings by one that ends all tokens older than they are. No ended token becomes

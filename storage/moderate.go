@@ -194,7 +194,8 @@ func (t *tx) checkSlowMode(d *draft, c *command.Append, role Role) command.Resul
 	if d.settings.Slow == 0 || c.From.Admin || rankOf(role) >= rankOperator || !countsAsMessage(c.Type) {
 		return command.Result{}
 	}
-	if last := t.lastMessageTime(d.key, c.From.User); last != 0 && t.now < last+d.settings.Slow*1000 {
+	last := t.lastMessageTime(d.key, c.From.User) // It can be in the future after a correction of log time.
+	if last != 0 && last <= t.now && t.now < last+d.settings.Slow*1000 {
 		return command.Result{
 			Outcome: command.SlowMode, TS: last + d.settings.Slow*1000 - t.now,
 			Detail: fmt.Sprintf("the room is in slow mode: one message every %d seconds", d.settings.Slow),

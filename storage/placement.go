@@ -29,6 +29,9 @@ type Placement struct {
 
 	// Recovery is set if the present use of the name began after a recovery, which may have lost an earlier one.
 	Recovery Creation `cbor:"9,keyasint,omitempty"`
+
+	// CorrectedAt replaces the time of a Creation that a wrong clock has put ahead. It exists since level 6.
+	CorrectedAt int64 `cbor:"10,keyasint,omitempty"`
 }
 
 // unlisted is the name of the placement for all namespaces without one. A move or a recovery creates it.
@@ -133,7 +136,9 @@ func (t *tx) place(c *command.Place) command.Result {
 	}
 	next.Creation = t.creationAfter(&was, &next)
 	if next.Creation == was.Creation {
-		next.Recovery = was.Recovery
+		next.Recovery, next.CorrectedAt = was.Recovery, was.CorrectedAt
+	} else if was.CorrectedAt != 0 { // A restore needs creations that rise.
+		next.Creation, next.CorrectedAt = max(next.Creation, was.Creation+1), t.now
 	}
 	next.ResumedAt = was.ResumedAt
 	if t.level >= 5 && was.IsDropped && next.IsServed() {

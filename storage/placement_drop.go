@@ -172,6 +172,7 @@ func (s *Store) KeepOnly(ns string, secrets ...string) error {
 		was := t.placement(ns)
 		t.setPlacement(ns, Placement{
 			State: command.NamespaceServed, Move: was.Move, Creation: was.Creation, Recovery: was.Recovery,
+			CorrectedAt: was.CorrectedAt,
 		})
 		t.setPlacement(unlisted, Placement{State: command.NamespaceMoved, IsDropped: true})
 	})

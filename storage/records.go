@@ -309,7 +309,7 @@ func otherRecords() []recordKind {
 		},
 		{ // M, M 'l', M '3', M '4', M 'c': meta record (meta.go), level, position at which level 3 began, progress of the
 			// migration, and newest comparison; verifier.meta checks the first
-			prefix: string(prefixMeta), owner: ofCluster, check: checkedElsewhere,
+			prefix: string(prefixMeta), owner: ofCluster, cbor: []any{TimeCorrection{}, timeGap{}}, check: checkedElsewhere,
 		},
 		{ // K name: secret of the cluster (secret.go)
 			prefix: string(prefixSecret), owner: ofCluster, cbor: []any{ClusterIdentity{}}, check: hasVersion(secretVersion),

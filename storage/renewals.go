@@ -116,7 +116,7 @@ func (t *tx) renew(c *command.Renew) command.Result {
 		}
 	}
 	rec.Secrets = slices.DeleteFunc(rec.Secrets, func(r Renewal) bool {
-		return r.Device == c.Device.Client || r.Until <= t.now
+		return r.Device == c.Device.Client || t.hasSurelyPassed(r.Until)
 	})
 	next.Signer = max(next.Signer, c.Signer)
 	next.Used, next.Until = t.now, t.now+min(max(c.TTL, 0), maxTTL)

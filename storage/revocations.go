@@ -143,7 +143,7 @@ func (t *tx) keepPlacements(later *tx) {
 			t.setPlacement(ns, own)
 		case next.State != command.NamespaceMoved && next.Creation > own.Creation,
 			own.State == command.NamespaceDeleted && next.State != command.NamespaceDeleted:
-			own.Creation = Creation(later.now+1) * creationsPerMs
+			own.Creation, own.CorrectedAt = Creation(later.now+1)*creationsPerMs, 0
 			t.setPlacement(ns, own)
 		}
 	}

@@ -73,6 +73,8 @@ var rulesOfLevels = map[string]string{
 
 	"importReader": "TestImportedMemberReadsNoHiddenMessageFromLevel6",
 
+	"advanceTime": "TestJumpRemovesNoLoginFromLevel6",
+
 	"newCreation": "TestNamesHaveCreationsFromLevel5",
 
 	"endTokensOfBlockedName": "TestTokensForADeletedUserEndFromLevel5",

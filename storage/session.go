@@ -135,7 +135,7 @@ func (t *tx) take(c *command.Take) command.Result {
 	var ended int64
 	if rec != nil {
 		pos, ended = t.sessionPosition(rec)
-		if at, expires := rec.expiresAt(ended); ended != 0 && expires && at <= t.now {
+		if at, expires := rec.expiresAt(ended); ended != 0 && expires && t.hasSurelyPassed(at) {
 			present = false // the leader has not removed it yet
 		}
 		if t.level >= 2 && rec.Expiry == 0 {

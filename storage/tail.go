@@ -131,7 +131,9 @@ func (b *tailBudget) takeSurplus(now int64, checksAge bool) (it tailItem, ok boo
 		return it, false
 	}
 	it = q.at(0)
-	if ok = isUnreadFull || b.read.bytes+b.unread.bytes > b.limit || checksAge && now-it.at >= tailAge; ok {
+	isOld := now-it.at >= tailAge || now < it.at // A correction takes log time back.
+	ok = isUnreadFull || b.read.bytes+b.unread.bytes > b.limit || (checksAge && isOld)
+	if ok {
 		q.pop()
 		q.bytes -= it.size
 	}

@@ -51,6 +51,8 @@ type Changes struct {
 	BootEnded   bool // a node has restarted or is lost, which disconnects all its sessions
 	Expiring    []Expiring
 	Uninvited   []UserKey // an invitation of theirs has ended
+
+	TimeCorrected bool // A page of CorrectTime was applied.
 }
 
 // MarkChange is the new read position of a member.

@@ -96,7 +96,7 @@ func (c *Chain) checkNamespaceCreation(id *Identity) *Refusal {
 		creation = p.Creation
 	}
 	switch {
-	case byIssuer && (creation == 0 || id.Issued.Unix() > creation.Time()/1000):
+	case byIssuer && (creation == 0 || id.Issued.Unix() > p.CreatedAt()/1000):
 		return nil
 	case !byIssuer && id.Source.Namespace == uint64(creation):
 		return nil

@@ -27,7 +27,7 @@ type pushedMessage struct {
 func (s *Sender) findMessage(state *storage.Room, user string, choices Choices, from, to uint64) (by *storage.Entry, _ pushedMessage) {
 	now := s.cfg.Store.Now()
 	return s.findNotifying(state, user, from, to, func(by *storage.Entry) bool {
-		return s.timeToLive(by, now) <= 0 || choices.Silent(time.UnixMilli(by.TS))
+		return s.timeToLive(by, now) <= 0 || choices.Silent(time.UnixMilli(min(by.TS, now)))
 	})
 }
 

@@ -22,7 +22,9 @@ func (n *Notice) WriterName() string { return n.parsed.writer.Name }
 // FindNotice returns the newest message that notifies a user by one of the last 32 entries of from..to, or nil. It
 // leaves out the entries after the log time until.
 func (s *Sender) FindNotice(room *storage.Room, user string, from, to uint64, until int64) *Notice {
-	by, m := s.findNotifying(room, user, from, to, func(by *storage.Entry) bool { return by.TS > until })
+	by, m := s.findNotifying(room, user, from, to, func(by *storage.Entry) bool {
+		return by.TS > until && !s.isAhead(by.TS)
+	})
 	if by == nil {
 		return nil
 	}

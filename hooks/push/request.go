@@ -92,7 +92,8 @@ func (a *attempt) fillRequest(note *provider.Note) bool {
 	}
 	for seq := a.seq; seq >= max(a.from, 1) && a.seq-seq < lookBack; seq-- {
 		r := a.openRequest(inbox, user, seq)
-		if r == nil || a.timeToLive(r.entry, now) <= 0 || a.choices.Silent(time.UnixMilli(r.entry.TS)) || a.isRepeat(inbox, r) {
+		if r == nil || a.timeToLive(r.entry, now) <= 0 || a.choices.Silent(time.UnixMilli(min(r.entry.TS, now))) ||
+			a.isRepeat(inbox, r) {
 			continue
 		}
 		texts := textsIn(a.choices.Lang)

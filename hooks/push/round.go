@@ -227,12 +227,16 @@ func (r *round) jobFor(user string) (j job, ok bool) {
 // readingTime returns how much longer a user may take to read a message from the log time ts. It is 0 for a user who is
 // offline.
 func (s *Sender) readingTime(ns, user string, ts int64) time.Duration {
-	if !s.cfg.IsOnline(ns, user) {
+	if !s.cfg.IsOnline(ns, user) || s.isAhead(ts) {
 		return 0
 	}
 	age := time.Duration(s.cfg.Store.Now()-ts) * time.Millisecond
 	return min(max(onlineDelay-age, 0), onlineDelay)
 }
+
+// isAhead reports whether a ts is in the future, so that the age of its message is unknown. A room keeps such a ts
+// after a correction of log time.
+func (s *Sender) isAhead(ts int64) bool { return ts-s.cfg.Store.Now() > time.Minute.Milliseconds() }
 
 // timeToLive returns how long a service may keep the push of a message, from the log time now. It is not positive for a
 // message that has expired, or is older than push.ttl.

@@ -99,7 +99,8 @@ func (p *planner) readDue() (wait time.Duration, err error) {
 			it := &items[i]
 			if p.mayNotify(it) {
 				age := time.Duration(now-it.At) * time.Millisecond
-				if age < minAge && it.ID+maxBehind >= next {
+				isAhead := age < -time.Minute // Log time was corrected since.
+				if age < minAge && !isAhead && it.ID+maxBehind >= next {
 					return p.After + gather - age, nil
 				}
 				minAge = p.After

@@ -106,7 +106,7 @@ func (s *sender) send(ctx context.Context, l *lane, p *pending, tries int, last 
 	r.lane = l
 	ev, err := s.event(ctx, p)
 	place := s.feed.Placement(p.item.Room.NS)
-	isOfFormerOwner := place.IsServed() && place.Creation != 0 && p.item.At < place.Creation.Time()
+	isOfFormerOwner := place.IsServed() && place.Creation != 0 && p.item.At < place.CreatedAt()
 	switch {
 	case p.gap == 0 && place.IsDropped: // a gap in its place could hide the event of the namespace's new cluster
 		r.done = true

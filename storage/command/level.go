@@ -19,6 +19,14 @@ type Migrate struct{}
 
 func (c *Migrate) valid() bool { return true }
 
+// CorrectTime sets log time to the time of its entry, which the leader has moved back. It also corrects the first page
+// of records. Without By it corrects the next page. The result has Present while pages remain.
+type CorrectTime struct {
+	By int64 `cbor:"1,keyasint,omitempty"` // Log time was ahead by this many ms.
+}
+
+func (c *CorrectTime) valid() bool { return true }
+
 // Compare makes every node compute a checksum of its data at this position of the log. It covers Bytes bytes, starting
 // at the key From. The nodes then compare their results.
 type Compare struct {

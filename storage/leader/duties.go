@@ -81,6 +81,9 @@ func (d *Duties) Run(ctx context.Context) {
 	running.Go(func() {
 		runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.Placed }, d.dropNamespaces)
 	})
+	running.Go(func() {
+		runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.TimeCorrected }, d.finishCorrection)
+	})
 	running.Go(func() { clock.Every(ctx, time.Second, d.markLost) })
 	for _, pass := range []func(context.Context){d.clean, d.applyRetention} {
 		running.Go(func() {

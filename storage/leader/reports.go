@@ -15,7 +15,7 @@ const reportAge = 90 * 24 * time.Hour
 // can be due.
 func (d *Duties) dropReports(ctx context.Context) {
 	age, now := reportAge.Milliseconds(), d.Cluster.LogTime()
-	if now <= d.reportsDue {
+	if now <= d.reportsDue && d.reportsDue <= now+age { // A later time is from before a correction.
 		return
 	}
 	oldest, err := d.Store.OldReports(now-age, func(k storage.RoomKey, seqs []uint64) bool {
