@@ -109,7 +109,10 @@ func (k *baseKeeper) writeBase(ctx context.Context) error {
 	replay := k.replay.Load()
 	uploaded := k.uploaded.Load() // also counts raft's own entries, which the store never sees
 	return k.Node.WithCheckpoint(k.Version, func(dir string, info cluster.BackupInfo) (err error) {
-		b, m := base{index: max(info.Applied, uploaded), time: k.Node.LogTime()}, manifest{Info: info}
+		b, m := base{index: max(info.Applied, uploaded), time: k.Store.Now()}, manifest{Info: info}
+		if err := k.checkCorrection(); err != nil {
+			return err
+		}
 		if m.Store, err = k.putStore(ctx, dir, stored); err != nil {
 			return err
 		}

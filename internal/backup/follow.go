@@ -24,7 +24,7 @@ func (p *Plan) Origin() Origin {
 // Follow applies the entries that a timeline has got since the last entry of a store. It lists only the hours from that
 // entry on. It returns ErrNotKept if the timeline lacks some of them.
 func Follow(ctx context.Context, t Target, o Origin, store *storage.Store) error {
-	l := timeline{t, o.Timeline}
+	l := timeline{target: t, name: o.Timeline}
 	applied, at := store.Applied()
 	c, err := l.chainAfter(ctx, base{index: max(o.Index, applied), time: at})
 	if err != nil {

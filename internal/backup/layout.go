@@ -80,14 +80,16 @@ func (v inventory) has(id objectID, size int64) bool {
 
 // timeline is the directory of one unbroken log and its bases.
 type timeline struct {
-	target Target
-	name   string
+	target     Target
+	name       string
+	correction correction
 }
 
 // base has all entries up to index. It may have later ones, but none from after its time.
 type base struct {
 	index      uint64
 	time, size int64
+	excess     int64 // The time in its name is ahead by this much.
 }
 
 // segment has the entries after one index, up to a position. With it, the log is complete up to its time.
@@ -96,13 +98,25 @@ type segment struct {
 	last       cluster.Position
 	time, size int64
 	reach      int64 // its time, unless a later segment proves that wrong
+	excess     int64 // The time in its name is ahead by this much.
 }
 
+// listTimelines returns the timelines, oldest first.
 func listTimelines(ctx context.Context, t Target) (all []timeline, err error) {
-	names, err := listNames(ctx, t, timelinesDir, timelineName)
-	for _, name := range names {
-		all = append(all, timeline{t, name})
+	corrections := map[string]correction{}
+	err = t.List(ctx, timelinesDir, func(name string, _ int64, _ time.Time) {
+		if timelineName.MatchString(name) {
+			all = append(all, timeline{target: t, name: name})
+		} else if of, c, ok := parseCorrection(name); ok && c.by > corrections[of].by {
+			corrections[of] = c
+		}
+	})
+	for i := range all {
+		all[i].correction = corrections[all[i].name]
 	}
+	slices.SortFunc(all, func(a, b timeline) int {
+		return cmp.Or(cmp.Compare(a.start(), b.start()), cmp.Compare(a.name, b.name))
+	})
 	return all, err
 }
 
@@ -112,10 +126,11 @@ func (l timeline) basesDir() string { return path.Join(timelinesDir, l.name, "ba
 func (l timeline) logDir() string   { return path.Join(timelinesDir, l.name, "log") }
 
 func (l timeline) baseName(b base) string {
-	return path.Join(l.basesDir(), fmt.Sprintf(baseFormat, b.index, b.time))
+	return path.Join(l.basesDir(), fmt.Sprintf(baseFormat, b.index, b.time+b.excess))
 }
 
 func (l timeline) segmentName(s segment) string {
+	s.time += s.excess
 	return path.Join(l.logDir(), hourOf(s.time), fmt.Sprintf(segmentFormat, s.after, s.last.Index, s.time, s.last.Check))
 }
 
@@ -124,6 +139,8 @@ func (l timeline) bases(ctx context.Context) (all []base, err error) {
 	err = l.target.List(ctx, l.basesDir(), func(name string, size int64, _ time.Time) {
 		b := base{size: size}
 		if _, err := fmt.Sscanf(name, baseFormat, &b.index, &b.time); err == nil && path.Base(l.baseName(b)) == name {
+			b.excess = l.correction.excess(b.time)
+			b.time -= b.excess
 			all = append(all, b)
 		}
 	})
@@ -148,6 +165,8 @@ func (l timeline) segments(ctx context.Context, hours ...string) (all []segment,
 			s := segment{size: size}
 			_, err := fmt.Sscanf(name, segmentFormat, &s.after, &s.last.Index, &s.time, &s.last.Check)
 			if err == nil && path.Base(l.segmentName(s)) == name {
+				s.excess = l.correction.excess(s.time)
+				s.time -= s.excess
 				all = append(all, s)
 			}
 		})

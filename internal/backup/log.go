@@ -49,6 +49,9 @@ func (w *Writer) ownTimelines(ctx context.Context) ([]timeline, error) {
 // findTimeline returns the timeline that this node's log continues, or a new one, and the position of its end.
 func (t *term) findTimeline(ctx context.Context) (l timeline, at cluster.Position, err error) {
 	all, err := t.ownTimelines(ctx)
+	if err == nil {
+		err = t.recordCorrection(ctx, all)
+	}
 	if err != nil {
 		return l, at, err
 	}
@@ -56,6 +59,9 @@ func (t *term) findTimeline(ctx context.Context) (l timeline, at cluster.Positio
 		head, err := l.head(ctx)
 		if err != nil {
 			return l, at, err
+		}
+		if head.last.Index < t.correctedAt.Load() || l.correction.by != 0 {
+			continue
 		}
 		if own, err := t.Node.PositionAt(head.last.Index); err == nil && own == head.last {
 			return l, own, t.prepareKey(ctx, all, l)
@@ -78,7 +84,7 @@ func (t *term) startTimeline(ctx context.Context) (l timeline, at cluster.Positi
 		return l, at, err
 	}
 	applied, now := t.Store.Applied()
-	l = timeline{t.Target, hex.EncodeToString(id) + "-" + time.UnixMilli(now).UTC().Format(startLayout)}
+	l = timeline{target: t.Target, name: hex.EncodeToString(id) + "-" + time.UnixMilli(now).UTC().Format(startLayout)}
 	t.baseJob.fallBehind()
 	t.setVerified(0)
 	t.Logger.Info("the continuous backup starts a timeline", "timeline", l.name)
@@ -93,6 +99,9 @@ func (t *term) streamLog(ctx context.Context, l timeline, at cluster.Position) {
 	defer tick.Stop()
 	for ctx.Err() == nil {
 		err := s.upload(ctx)
+		if errors.Is(err, errCorrected) {
+			return
+		}
 		if errors.Is(err, cluster.ErrNotInLog) {
 			t.Logger.Error("the continuous backup has a gap, because the log was compacted before its upload; a new base follows",
 				"entry", s.at.Index+1)
@@ -135,8 +144,11 @@ func (s *logStream) quietTime() time.Duration {
 // upload writes segments until the timeline has all applied entries.
 func (s *logStream) upload(ctx context.Context) error {
 	for {
-		began, now := clock.Now(), s.Node.LogTime()
+		began, now := clock.Now(), s.Store.Now()
 		entries, last, hasMore, err := s.Node.ReadApplied(s.at, segmentBytes)
+		if err == nil {
+			err = s.checkCorrection()
+		}
 		if err != nil {
 			return err
 		}

@@ -22,7 +22,7 @@ type span struct {
 func (l timeline) start() int64 {
 	_, text, _ := strings.Cut(l.name, "-")
 	at, _ := time.Parse(startLayout, text) // an impossible date sorts first
-	return at.UnixMilli()
+	return at.UnixMilli() - l.correction.excess(at.UnixMilli())
 }
 
 // ranAt reports whether the cluster was writing at a time. Where retention has deleted the log, it presumes so.

@@ -30,7 +30,7 @@ func (*sharer) DestructionHeld() bool { return false }
 
 func newSharer(t *testing.T, dir Dir, id string) *sharer {
 	s := &sharer{t: t, id: id}
-	s.own = timeline{dir, "0123456789abcdef-" + time.Now().UTC().Format(startLayout)}
+	s.own = timeline{target: dir, name: "0123456789abcdef-" + time.Now().UTC().Format(startLayout)}
 	s.owners = &owner.Keeper{Place: dir, Store: s, Clock: s, Logger: slog.New(slog.DiscardHandler)}
 	s.owners.Presume = func(context.Context, *owner.View) (string, owner.Marker, error) {
 		return markerSubject, owner.Marker{Cluster: id}, nil

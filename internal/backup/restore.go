@@ -126,7 +126,7 @@ func (p *Plan) applySegments(ctx context.Context, c *chain, store *storage.Store
 				return fmt.Errorf("%w; the last moment before the damage is --at %s", errs[i], formatTime(reached))
 			}
 			if errs[i] == nil {
-				errs[i] = p.apply(store, entries[i])
+				errs[i] = p.apply(store, entries[i], c.timeline.correction)
 			}
 			if errs[i] != nil {
 				return errs[i]
@@ -151,19 +151,17 @@ func (l timeline) download(ctx context.Context, segments []segment) ([][]cluster
 // errReached ends a replay at the first entry after the moment.
 var errReached = errors.New("the moment is reached")
 
-// apply applies the entries of a segment. As in package cluster, their times never decrease.
-func (p *Plan) apply(store *storage.Store, raw []cluster.RawEntry) error {
-	_, last := store.Applied()
+// apply applies the entries of a segment, up to the moment.
+func (p *Plan) apply(store *storage.Store, raw []cluster.RawEntry, c correction) error {
 	entries := make([]logentry.Entry, 0, len(raw))
 	for _, r := range raw {
 		e, err := logentry.Decode(r.Index, r.Data)
 		if err != nil {
 			return err
 		}
-		if last = max(last, e.Time); !p.isLatest && last > p.at {
+		if !p.isLatest && e.Time-c.excess(e.Time) > p.at {
 			break
 		}
-		e.Time = last
 		entries = append(entries, e)
 	}
 	_, err := store.Apply(entries)

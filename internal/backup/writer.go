@@ -94,6 +94,8 @@ type term struct {
 	uploaded atomic.Uint64 // index of the last entry that the timeline has
 	isReset  atomic.Bool   // a snapshot has replaced the store
 
+	correctedAt atomic.Uint64 // The timeline began after the correction of log time with this index.
+
 	hasUploaded atomic.Bool
 	hurryUntil  atomic.Int64 // ms since the epoch; see hurryTime
 
