@@ -60,7 +60,7 @@ func (s *Store) dropDue(ctx context.Context) (failed error) {
 	for node.IsLeader() && len(stuck) < mostStuck {
 		now := node.LogTime() // first, since this reading may be the one that accepts a jump of the clock
 		if node.DestructionHeld() {
-			break
+			now = 0 // Only deleted files are due, which no clock decides.
 		}
 		due, err := s.cfg.Records.DueFiles(now, dropPage+len(stuck))
 		if err != nil {

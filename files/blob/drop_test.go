@@ -26,17 +26,14 @@ func TestDueFilesAreDropped(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
 		r, nodes := newRig(t, "ab", nil)
-		u := nodes[0].upload(10)
+		nodes[0].upload(10)
 		for range command.MaxDroppedFiles {
 			r.addRecord(0)
 		}
 		r.isHeld.Store(true)
 		r.deleteRoom()
-		if sim.Sleep(t, 30*time.Second); !nodes[0].has(u) || !nodes[1].has(u) {
-			t.Error("a file was deleted while destruction was held")
-		}
+		sim.Sleep(t, 40*time.Second) // No clock decides on the files of a deleted room.
 		r.isHeld.Store(false)
-		sim.Sleep(t, 10*time.Second)
 		for _, n := range nodes {
 			n.expectEmpty()
 			n.expectLacks(0, 0)

@@ -2,6 +2,7 @@ package feed
 
 import (
 	"context"
+	"math"
 	"slices"
 	"time"
 
@@ -142,6 +143,9 @@ func (f *Follower) commitList(ctx context.Context, list []*Subscription) bool {
 		return true
 	}
 	c := &command.FeedHooks{Keep: keepUnlisted.Milliseconds()}
+	if f.cfg.Leader.DestructionHeld() {
+		c.Keep = math.MaxInt64 / 2
+	}
 	for _, s := range list {
 		c.Names = append(c.Names, s.Name)
 	}

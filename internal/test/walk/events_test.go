@@ -67,9 +67,6 @@ func recordTenantState(c *call) {
 	}
 	s.endItems(namespaceDeleted, func(*item) bool { return true })
 	delete(s.spaces, tenant)
-	if s.node().Node().DestructionHeld() { // after a restore, files stay for an hour or until the next leader
-		s.killLeader()
-	}
 	for _, n := range s.nodes {
 		sim.EventuallyWithBackoff(c.t, "the namespace is deleted", func() bool {
 			return n.Store().Placement(tenant).IsDropped
