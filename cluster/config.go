@@ -83,6 +83,9 @@ type Config struct {
 	Level                    func() int             // returns the current level of the state machine; nil: always 1
 	RaiseLevel               func(level int) []byte // returns the command that raises the level
 	RaiseAfter               time.Duration          // how long all members must support a newer level before it is raised
+	// CorrectTime returns the command with which the state machine accepts that log time has gone back by some ms. If it
+	// is nil, log time never goes back.
+	CorrectTime func(by int64) []byte
 	// Alone reports whether a command needs a log entry of its own; nil: none does.
 	Alone func(cmd []byte) bool
 	// Compare returns the command at which each node computes a checksum of its data. The leader commits one per

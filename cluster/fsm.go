@@ -20,6 +20,9 @@ type StateMachine interface {
 	// nil means that the command was ignored, because its number was not the next one or is older than what is remembered.
 	// Apply must be deterministic and skip entries at or below Applied. It must not modify the entries, nor keep
 	// references to them. An error means that the node must stop.
+	//
+	// An entry that waited in raft during a short loss of leadership can have an older time than the entry before. Apply
+	// keeps the later time, unless the entry has the command of Config.CorrectTime.
 	Apply(entries []logentry.Entry) (results []logentry.Results, err error)
 
 	// Applied returns the index and the log time (ms) of the last applied entry, as of the last call of Apply or Swap.
@@ -90,7 +93,7 @@ func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 
 func (f *fsm) applyBatch(logs []*raft.Log) error {
 	start := f.clock()
-	applied, last := f.sm.Applied()
+	applied, _ := f.sm.Applied()
 	f.entries = f.entries[:0]
 	defer func() { clear(f.entries) }()
 	missed := false
@@ -106,10 +109,6 @@ func (f *fsm) applyBatch(logs []*raft.Log) error {
 			missed = missed || f.hasLocalCommands(&e)
 			continue
 		}
-		// A leader stamps an entry after it has applied everything before, so this normally changes nothing. An entry that
-		// waited in raft during a short loss of leadership could carry an older time.
-		last = max(last, e.Time)
-		e.Time = last
 		f.entries = append(f.entries, e)
 	}
 	if newest := logs[len(logs)-1]; f.announce != nil {
@@ -132,6 +131,7 @@ func (f *fsm) applyBatch(logs []*raft.Log) error {
 		return fmt.Errorf("this node cannot continue: apply entries %d to %d: %w",
 			f.entries[0].Index, f.entries[len(f.entries)-1].Index, err)
 	}
+	_, last := f.sm.Applied()
 	f.applied(last)
 	for i := range f.entries {
 		for g := range f.entries[i].Groups {

@@ -105,6 +105,7 @@ func (n *Node) beginLeading(fullStop bool) {
 	event := n.time.resume(last, wall, mono, fullStop)
 	n.timeMu.Unlock()
 	n.logTimeEvent(event)
+	n.adjustTime()
 	n.contact.clear(n.cfg.Monotonic())
 	n.leading.Store(true)
 	n.prop.lead(true)

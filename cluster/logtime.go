@@ -15,8 +15,9 @@ const (
 // jumps (the time since some moment). It is not safe for concurrent use.
 //
 // Log time advances with mono and is corrected towards the wall clock. If the wall clock is up to 10 s ahead, log time
-// follows at once; if it is further ahead, only after 10 minutes. If it is behind, log time runs 10 % slower. It never
-// goes back. After a full stop of the cluster, mono lacks the time of the stop, so log time follows at once.
+// follows at once; if it is further ahead, only after 10 minutes. If it is behind, log time runs 10 % slower. After a
+// full stop of the cluster, mono lacks the time of the stop, so log time follows at once. Changes of over a minute need
+// the clocks of other voters; see timejump.go.
 type logTime struct {
 	at   time.Duration // log time since the epoch, at the reading mono
 	mono time.Duration
@@ -26,8 +27,11 @@ type logTime struct {
 	aheadSince time.Duration // at this reading of mono
 	behind     bool          // the wall clock is more than stepAtOnce behind
 
-	held      bool
-	heldUntil time.Duration // by mono
+	behindSince time.Duration // The wall clock has been behind since this reading of mono.
+	isJumpDue   bool          // Log time jumps as soon as most voters agree on a time.
+	askAt       time.Duration // The leader asks the voters again at this reading of mono.
+	awaitsLevel bool          // Log time was already ahead at a level without corrections.
+	lastJump    timeJump
 }
 
 // timeEvent is an event of log time that the node logs.
@@ -57,11 +61,16 @@ func (l *logTime) observe(entry, mono time.Duration) {
 func (l *logTime) resume(last, wall, mono time.Duration, fullStop bool) timeEvent {
 	l.run(mono)
 	l.at = max(l.at, last)
-	l.ahead, l.behind = false, false
+	l.ahead, l.behind, l.isJumpDue, l.askAt = false, false, false, 0
 	if !fullStop || wall <= l.at {
 		return timeQuiet
 	}
-	return l.jump(wall, mono, last != 0)
+	if last == 0 {
+		l.at = wall
+		return timeQuiet
+	}
+	l.ahead, l.aheadBy, l.aheadSince = true, wall-l.at, mono
+	return l.requestJump(wall)
 }
 
 // now returns log time at the readings wall and mono. mono must not go back between calls.
@@ -71,24 +80,24 @@ func (l *logTime) now(wall, mono time.Duration) (time.Duration, timeEvent) {
 	case diff > stepAtOnce:
 		l.behind = false
 		if !l.ahead || diff-l.aheadBy > stepAtOnce || l.aheadBy-diff > stepAtOnce {
-			l.ahead, l.aheadBy, l.aheadSince = true, diff, mono
+			l.ahead, l.aheadBy, l.aheadSince, l.isJumpDue = true, diff, mono, false
 			return l.at, timeAhead
 		}
 		if mono-l.aheadSince >= stepPatience {
-			event := l.jump(wall, mono, true)
+			event := l.requestJump(wall)
 			return l.at, event
 		}
 		return l.at, timeQuiet
 	case diff >= 0:
-		l.ahead, l.behind = false, false
+		l.ahead, l.behind, l.isJumpDue = false, false, false
 		l.at = wall
 		return l.at, timeQuiet
 	default:
-		l.ahead = false
+		l.ahead, l.isJumpDue = false, false
 		// Reduce log time by up to a tenth of the elapsed time, but not below the wall clock.
 		l.at -= min(elapsed*slewPercent/100, -diff)
 		if step := -diff > stepAtOnce; step != l.behind {
-			l.behind = step
+			l.behind, l.behindSince = step, mono
 			if step {
 				return l.at, timeBehind
 			}
@@ -107,9 +116,9 @@ func (l *logTime) follow(wall, mono time.Duration) time.Duration {
 	return l.at
 }
 
-// destructionHeld reports whether log time jumped by more than a minute within the last hour.
-func (l *logTime) destructionHeld(mono time.Duration) bool {
-	return l.held && mono < l.heldUntil
+// destructionHeld reports whether log time is over a minute ahead of the wall clock, or has jumped within an hour.
+func (l *logTime) destructionHeld(wall time.Duration) bool {
+	return l.at-wall > holdAfter || l.lastJump.holds(l.at)
 }
 
 // run advances log time to mono and returns the elapsed time.
@@ -120,15 +129,20 @@ func (l *logTime) run(mono time.Duration) time.Duration {
 	return elapsed
 }
 
-// jump sets log time to wall, which is ahead. hold is false if there are no earlier entries; the jump then blocks
-// nothing.
-func (l *logTime) jump(wall, mono time.Duration, hold bool) timeEvent {
-	by := wall - l.at
-	l.at, l.ahead = wall, false
-	if hold && by > holdAfter {
-		l.held, l.heldUntil = true, mono+holdFor
+// requestJump follows a wall clock that is up to a minute ahead. A larger jump only becomes due.
+func (l *logTime) requestJump(wall time.Duration) timeEvent {
+	if wall-l.at <= holdAfter {
+		return l.jump(wall)
 	}
-	if by > stepAtOnce && hold {
+	l.isJumpDue = true
+	return timeQuiet
+}
+
+// jump moves log time forward.
+func (l *logTime) jump(to time.Duration) timeEvent {
+	by := to - l.at
+	l.at, l.ahead, l.isJumpDue = to, false, false
+	if by > stepAtOnce {
 		return timeJumped
 	}
 	return timeQuiet
@@ -186,10 +200,12 @@ func (n *Node) LogTime() int64 {
 }
 
 // DestructionHeld reports whether expiry and retention must not be proposed. This is so for an hour after log time
-// jumped by more than a minute, because a wrong clock could still be corrected. Only the node that led at the jump
-// knows of it.
+// jumped by more than a minute, and while it is that far ahead of the wall clock.
 func (n *Node) DestructionHeld() bool {
+	n.LogTime()
 	n.timeMu.Lock()
 	defer n.timeMu.Unlock()
-	return n.time.destructionHeld(n.cfg.Monotonic())
+	wall, _ := n.read()
+	awaitsCorrection := time.Duration(n.applied)*time.Millisecond-wall > holdAfter
+	return awaitsCorrection || n.time.destructionHeld(wall)
 }

@@ -91,8 +91,8 @@ func TestLogTime(t *testing.T) {
 		{
 			name: "a large backward step is reported once",
 			steps: []step{
-				{pass: s, step: -h, want: s - s/10, event: timeBehind},
-				{pass: 10 * s, want: 9*s + 9*s/10},
+				{pass: s, step: -h, want: s - s/10, event: timeBehind, held: true},
+				{pass: 10 * s, want: 9*s + 9*s/10, held: true},
 			},
 		},
 		{
@@ -108,7 +108,7 @@ func TestLogTime(t *testing.T) {
 		},
 		{
 			name: "after a full stop a wall clock that is behind does not turn time back", last: 0, wall: -h, fullStop: true,
-			steps: []step{{pass: 10 * s, want: 9 * s, event: timeBehind}},
+			steps: []step{{pass: 10 * s, want: 9 * s, event: timeBehind, held: true}},
 		},
 		{
 			name: "a new leader of a running cluster does not believe its own clock", last: 0, wall: h,
@@ -119,16 +119,25 @@ func TestLogTime(t *testing.T) {
 			var l logTime
 			mono, wall := 7*h, t0+tc.wall
 			l.start(t0+tc.last, mono)
-			if ev := l.resume(t0+tc.last, wall, mono, tc.fullStop); ev != tc.event {
+			agree := func(ev timeEvent) timeEvent { // The other voters have the same clock.
+				if !l.isJumpDue {
+					return ev
+				}
+				l.lastJump = l.lastJump.followedBy(l.at, wall)
+				return l.jump(wall)
+			}
+			if ev := agree(l.resume(t0+tc.last, wall, mono, tc.fullStop)); ev != tc.event {
 				t.Fatalf("resume: event %d, want %d", ev, tc.event)
 			}
 			for i, st := range tc.steps {
 				mono += st.pass
 				wall += st.pass + st.step
-				got, ev := l.now(wall, mono)
-				if got-t0 != st.want || ev != st.event || l.destructionHeld(mono) != st.held {
+				_, ev := l.now(wall, mono)
+				ev = agree(ev)
+				got := l.at
+				if got-t0 != st.want || ev != st.event || l.destructionHeld(wall) != st.held {
 					t.Fatalf("step %d: log time %v, event %d, held %v; want %v, %d, %v",
-						i, got-t0, ev, l.destructionHeld(mono), st.want, st.event, st.held)
+						i, got-t0, ev, l.destructionHeld(wall), st.want, st.event, st.held)
 				}
 			}
 		})
@@ -141,7 +150,7 @@ func TestLogTimeOfFreshNodeIsTheWallClock(t *testing.T) {
 	if ev := l.resume(0, 1e6*time.Hour, 0, true); ev != timeQuiet {
 		t.Fatalf("event %d", ev)
 	}
-	if got, _ := l.now(1e6*time.Hour, 0); got != 1e6*time.Hour || l.destructionHeld(0) {
+	if got, _ := l.now(1e6*time.Hour, 0); got != 1e6*time.Hour || l.destructionHeld(got) {
 		t.Fatalf("log time %v, held %v", got, l.destructionHeld(0))
 	}
 }
@@ -203,7 +212,7 @@ func TestFollowerRunsOnBetweenEntries(t *testing.T) {
 			t.Errorf("step %d: %v after the entry, want %v", i, got-2*time.Hour, st.want)
 		}
 	}
-	if l.destructionHeld(2 * time.Hour) {
+	if l.destructionHeld(l.at) {
 		t.Error("a follower holds what destroys")
 	}
 }

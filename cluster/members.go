@@ -110,6 +110,8 @@ type question struct {
 	Voters  []Member `json:"voters,omitempty"`
 	After   string   `json:"after,omitempty"` // the last name of the previous reply to askKept
 	levels           // of the node that wants to join
+
+	Jump timeJump `json:"jump,omitzero"`
 }
 
 // reply is the answer. It always describes the answering node and its view of the cluster.
@@ -130,8 +132,9 @@ type reply struct {
 	Comparisons []Comparison `json:"comparisons,omitempty"`
 	Kept        []string     `json:"kept,omitempty"`
 
-	Boot  uint64     `json:"boot,omitempty"`
-	Proof link.Proof `json:"proof,omitzero"`
+	Boot  uint64       `json:"boot,omitempty"`
+	Proof link.Proof   `json:"proof,omitzero"`
+	Clock *clockReport `json:"clock,omitempty"`
 }
 
 // coded are the errors that other nodes can recognize by their code.
@@ -229,6 +232,7 @@ func (n *Node) answerMember(c *link.Conn) {
 	}
 	r := n.describeSelf()
 	r.Boot, r.Proof = n.boot, n.proofFor(c.Peer)
+	r.Clock = n.reportClock(c.Peer, q)
 	if q.Ask == askKept {
 		r.Kept = n.snaps.kept(q.After)
 	}

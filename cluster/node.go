@@ -115,6 +115,7 @@ func newNode(cfg Config, boot uint64, sm StateMachine, fail *failure, logs *logS
 	n.ctx, n.stop = context.WithCancel(context.Background())
 	_, n.applied = sm.Applied()
 	n.time.start(time.Duration(n.applied)*time.Millisecond, cfg.Monotonic())
+	n.loadJump()
 	// run sets the proposer's raft before it starts the proposer.
 	n.prop = newProposer(cfg.NodeID, boot, nil, n.stamp, proposeLimits{
 		entryBytes: cfg.MaxEntryBytes, entryCommands: cfg.MaxEntryCommands,
@@ -150,6 +151,7 @@ func (n *Node) run(r *raft.Raft) {
 	}
 	n.wg.Go(n.watchStalls)
 	n.wg.Go(n.keepLevel)
+	n.wg.Go(n.keepTime)
 	n.wg.Go(n.releaseLog)
 	if n.cfg.Compare != nil && n.cfg.CompareEvery > 0 {
 		n.wg.Go(n.keepComparing)

@@ -80,13 +80,10 @@ func (m *Machine) Apply(entries []logentry.Entry) ([]logentry.Results, error) {
 		if e.Index <= m.state.Index {
 			continue
 		}
-		if e.Time < m.state.Time {
-			return nil, fmt.Errorf("log time went back from %d to %d", m.state.Time, e.Time)
-		}
 		if err := checkAlone(&e); err != nil {
 			return nil, err
 		}
-		m.state.Index, m.state.Time = e.Index, e.Time
+		m.state.Index, m.state.Time = e.Index, max(e.Time, m.state.Time)
 		results[i] = make(logentry.Results, len(e.Groups))
 		for g, group := range e.Groups {
 			results[i][g] = m.group(group)

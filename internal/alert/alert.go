@@ -26,6 +26,7 @@ const (
 	WebhookFailing      = "webhook_failing"
 	PushFailing         = "push_failing"
 	CertificateExpiring = "certificate_expiring"
+	ClockSuspect        = "clock_suspect"
 	JWKSOld             = "jwks_old"
 	OtherCluster        = "other_cluster"
 	ReloadFailed        = "reload_failed"
@@ -89,6 +90,7 @@ var rules = map[string]rule{
 	DiskStalled:         {remedy: "journalctl -k -n 200"},
 	NodeLags:            {remedy: "madang cluster drain NODE"},
 	CertificateExpiring: {remedy: readLog},
+	ClockSuspect:        {remedy: "timedatectl"},
 	JWKSOld:             {remedy: readLog},
 	OtherCluster:        {remedy: readLog},
 	ReloadFailed:        {remedy: "madang config --check --config /etc/madang/madang.yaml"},

@@ -26,6 +26,7 @@ type Facts struct {
 	Certificates    []string          // one sentence for each certificate that has expired or expires soon
 	HasKeySet       bool              // auth.jwt.jwks_url is set
 	KeysFetched     time.Time         // zero = never
+	ClockFault      string            // It says why an operator should check the clocks.
 	ReloadError     error
 	BackupLag       time.Duration // of the continuous backup; a follower has one only if the leader writes none
 	IsBackupRefused bool          // BackupError says what the operator must do
@@ -174,6 +175,9 @@ func (m *Monitor) ownFaultsLocked(facts *Facts, now time.Time) (faults []*fault)
 	}
 	if len(facts.Certificates) > 0 {
 		add(CertificateExpiring, "%s", strings.Join(facts.Certificates, " "))
+	}
+	if facts.ClockFault != "" {
+		add(ClockSuspect, "%s", facts.ClockFault)
 	}
 	if facts.HasKeySet && now.Sub(facts.KeysFetched) > jwksAge {
 		add(JWKSOld, "The node cannot fetch auth.jwt.jwks_url. Tokens of new keys fail, and those of withdrawn keys work.").grace = faultGrace

@@ -16,6 +16,7 @@ func (a *App) setLevels(cc *cluster.Config) {
 	cc.Version, cc.NewestLevel, cc.Level, cc.Alone = a.version, a.newestLevel, a.store.Level, command.Alone
 	cc.RaiseLevel, cc.Compare = command.Raise, a.store.Compare
 	cc.Identity = a.identityForPeers
+	cc.CorrectTime = func(by int64) []byte { return command.Encode(&command.CorrectTime{By: by}) }
 	cc.Comparisons = func() (out []cluster.Comparison) {
 		for _, c := range a.store.Comparisons() {
 			out = append(out, cluster.Comparison(c))

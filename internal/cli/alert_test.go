@@ -15,7 +15,8 @@ func TestRemediesAreCommands(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ofSystem := regexp.MustCompile(`^(systemctl (start|reload) madang|journalctl (-k|-u madang) -n \d+|df -h)$`)
+	ofSystem := regexp.MustCompile(`^(systemctl (start|reload) madang|` +
+		`journalctl (-k|-u madang) -n \d+|df -h|timedatectl)$`)
 	for _, name := range alert.Names() {
 		remedy := alert.Alert{Name: name, Node: "NODE"}.Remedy()
 		if !strings.Contains(string(page), "| `"+name+"` |") || !strings.Contains(string(page), "`"+remedy+"`") {

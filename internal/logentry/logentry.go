@@ -32,7 +32,7 @@ const (
 // Entry is one decoded entry of the log.
 type Entry struct {
 	Index  uint64 // index in the raft log; not part of the encoding
-	Time   int64  // log time in ms since the epoch, stamped by the leader, never decreasing in index order
+	Time   int64  // log time in ms since the epoch, stamped by the leader
 	Groups []Group
 }
 
