@@ -13,7 +13,7 @@ import (
 // records whose times would refuse fresh tokens, or keep logins and sessions for too long. Entries never change.
 
 const (
-	keyCorrection = keyMetaApplied + "c"
+	keyCorrection = keyMetaApplied + "t"
 	keyTimeGap    = keyMetaApplied + "g"
 
 	correctionPage = 512 // records
