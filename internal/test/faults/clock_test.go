@@ -174,3 +174,23 @@ func TestJumpAndCorrectionNeedMostClocks(t *testing.T) {
 		c.SameDigest(roomKey("new"), 3)
 	})
 }
+
+// TestUpgradeCorrectsAClockWithoutAKnownJump begins with a wrong clock, so the disk has no jump, like one of 0.5.0.
+func TestUpgradeCorrectsAClockWithoutAKnownJump(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		var clocks wallClocks
+		o := clocks.options()
+		o.Level = 5
+		clocks.Store("", aYear)
+		n := testcluster.Start(t, o)
+		clocks.Store("", time.Duration(0))
+		n.RestartAtNewestLevel()
+		expectTimeAhead(t, n, "ahead", aYear)
+		if err := n.Node().Upgrade(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		sim.Sleep(t, 2*time.Second)
+		expectTimeAhead(t, n, "new", 0)
+	})
+}
