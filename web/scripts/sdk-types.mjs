@@ -1,4 +1,6 @@
 // Turns the schemas of the OpenAPI document into the types and calls of sdk/python and sdk/kotlin. api-types.mjs writes the files.
+import { readFileSync } from 'node:fs'
+
 const banner = 'Generated from the OpenAPI document of a node. After a change of the calls run: make api-types'
 const camel = (name) => name.replace(/[._](\w)/g, (_, letter) => letter.toUpperCase())
 const pascal = (name) => camel(`_${name}`)
@@ -108,9 +110,19 @@ const zeros = { String: '""', Long: '0', Double: '0.0', Boolean: 'false', JsonEl
 const kotlinName = (name) => camel(name).replace(/^(as|for|in|is|object|package)$/, '`$1`')
 const kotlinDoc = (doc) => (doc ? `    /** ${doc.replaceAll('*', '&#42;')} */\n` : '')
 
+const frozenKotlin = readFileSync(new URL('../../internal/test/frozen/testdata/kotlin.txt', import.meta.url), 'utf8')
+const releasedPositions = new Map([...frozenKotlin.matchAll(/^api\.(\w+)\.<init> (\d+) = (\w+):/gm)]
+  .map(([, type, position, field]) => [`${type}.${field}`, Number(position)]))
+
+// inReleasedOrder puts new fields last, since apps can construct and destructure a data class by position.
+function inReleasedOrder(type, fields) {
+  const positionOf = ({ name }) => releasedPositions.get(`${type}.${camel(name)}`) ?? Number.MAX_SAFE_INTEGER
+  return fields.toSorted((a, b) => positionOf(a) - positionOf(b))
+}
+
 // Each field has a default, so that an app also reads the answers of an older node.
 function kotlinObject([name, fields]) {
-  const lines = fields.map((f) => {
+  const lines = inReleasedOrder(name, fields).map((f) => {
     const type = f.isRequired ? `${f.type} = ${zeros[f.type.split('<')[0]] ?? `${f.type}()`}` : `${f.type}? = null`
     return `${kotlinDoc(f.doc)}    ${camel(f.name) === f.name ? '' : `@SerialName("${f.name}") `}val ${kotlinName(f.name)}: ${type},\n`
   })

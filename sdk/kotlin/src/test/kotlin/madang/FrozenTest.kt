@@ -45,22 +45,22 @@ class FrozenTest {
         type.java.enumConstants?.forEach { add("$name entry = $it") }
         // An app that implements an interface lacks a new abstract member.
         if (type.java.isInterface) add("$name abstract = ${type.members.filter { it.isAbstract }.map { it.name }.sorted()}")
-        val isGenerated = name.startsWith("madang.api.")
+        val isNamed = name.startsWith("madang.api.") && !type.isData
         val members = type.declaredMembers.filterNot { type.isData && it.name.matches(OF_DATA_CLASS) }
         for (member in (type.constructors + members).filter { it.visibility == KVisibility.PUBLIC }) {
-            addAll(rowsOf("$name.${member.name}", member, isGenerated))
+            addAll(rowsOf("$name.${member.name}", member, isNamed))
         }
         for (inner in type.nestedClasses) {
             if (inner.visibility == KVisibility.PUBLIC && !inner.simpleName!!.startsWith('$')) addAll(rowsOf(inner))
         }
     }
 
-    /** Apps name the arguments of generated code, so their positions can change. */
-    private fun rowsOf(name: String, member: KCallable<*>, isGenerated: Boolean): List<String> {
+    /** Apps name the arguments of calls, so their positions can change. Those of a data class also fix its componentN. */
+    private fun rowsOf(name: String, member: KCallable<*>, isNamed: Boolean): List<String> {
         if (member is KProperty) return listOf("$name = ${if (member is KMutableProperty) "var" else "val"} ${member.returnType}")
         val required = member.valueParameters.filterNot { it.isOptional }.joinToString { "${it.name}" }
         val params = member.valueParameters.mapIndexed { index, param ->
-            "$name ${if (isGenerated) "named" else index + 1} = ${param.name}: ${param.type}"
+            "$name ${if (isNamed) "named" else index + 1} = ${param.name}: ${param.type}"
         }
         return params + "$name = ${if (member.isSuspend) "suspend " else ""}fun($required): ${member.returnType}"
     }

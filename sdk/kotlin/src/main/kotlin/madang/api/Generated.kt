@@ -516,8 +516,6 @@ data class BlocksPage(
 data class Sender(
     /** id of the user */
     val user: String = "",
-    /** the user was deleted, and user is deleted~ */
-    val deleted: Boolean? = null,
     /** client id with which it was sent */
     val device: String? = null,
     /** the attribute level of the user */
@@ -526,6 +524,8 @@ data class Sender(
     val name: String? = null,
     /** role of the writer in the room, for messages */
     val role: String? = null,
+    /** the user was deleted, and user is deleted~ */
+    val deleted: Boolean? = null,
 )
 
 @Serializable
@@ -548,8 +548,6 @@ data class Broadcast(
     @SerialName("collapse_key") val collapseKey: String? = null,
     /** data has bytes that are not UTF-8, in base64 */
     val encoding: String? = null,
-    /** as the writer sent it; it has no effect on a message */
-    @SerialName("if_ver") val ifVer: Long? = null,
     /** users that the message names */
     val mentions: List<String>? = null,
     /** JSON object of the app */
@@ -562,6 +560,8 @@ data class Broadcast(
     val thread: Long? = null,
     /** seconds after which the message expires */
     val ttl: Long? = null,
+    /** as the writer sent it; it has no effect on a message */
+    @SerialName("if_ver") val ifVer: Long? = null,
 )
 
 @Serializable
@@ -870,8 +870,6 @@ data class Entry(
     val end: String? = null,
     /** the files of the message, as their uploads returned them */
     val files: List<EntryFilesItem>? = null,
-    /** as the writer sent it; it has no effect on a message */
-    @SerialName("if_ver") val ifVer: Long? = null,
     /** users that the message names */
     val mentions: List<String>? = null,
     /** JSON object of the app */
@@ -894,6 +892,8 @@ data class Entry(
     val thread: Long? = null,
     /** seconds after which the message expires */
     val ttl: Long? = null,
+    /** as the writer sent it; it has no effect on a message */
+    @SerialName("if_ver") val ifVer: Long? = null,
 )
 
 @Serializable
@@ -1067,17 +1067,17 @@ data class NoticeData(
     val at: Long? = null,
     val by: Sender? = null,
     val event: String? = null,
-    /** with restored: the first seq that was skipped */
-    val from: Long? = null,
     val name: String? = null,
     val reason: String? = null,
     val role: String? = null,
     val room: String? = null,
     val status: String? = null,
-    /** with restored: the last seq that was skipped */
-    val to: Long? = null,
     val until: Long? = null,
     val user: String? = null,
+    /** with restored: the first seq that was skipped */
+    val from: Long? = null,
+    /** with restored: the last seq that was skipped */
+    val to: Long? = null,
 )
 
 @Serializable
