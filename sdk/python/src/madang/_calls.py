@@ -21,6 +21,7 @@ ROUTES = {
     "cluster.owners": ["GET","/cluster/owners"],
     "cluster.owners.take": ["PUT","/cluster/owners"],
     "cluster.promote": ["POST","/cluster/promote"],
+    "cluster.rebalance": ["POST","/cluster/rebalance"],
     "cluster.remove": ["POST","/cluster/remove","force"],
     "cluster.series": ["GET","/cluster/series","since"],
     "cluster.status": ["GET","/cluster"],
@@ -373,6 +374,8 @@ class HttpCalls(Caller):
     async def call(self, call: Literal["cluster.owners.take"], /, *, confirm: str | None = None, namespace: str | None = None) -> Owners: ...
     @overload
     async def call(self, call: Literal["cluster.promote"], /, *, node: str) -> ClusterStatus: ...
+    @overload
+    async def call(self, call: Literal["cluster.rebalance"], /) -> ClusterStatus: ...
     @overload
     async def call(self, call: Literal["cluster.remove"], /, *, node: str, force: bool | None = None) -> ClusterStatus: ...
     @overload

@@ -970,7 +970,7 @@ ClusterNode = TypedDict("ClusterNode", {
     "disk_free_bytes": NotRequired[int],  # free space on the disk of node.data_dir
     "disk_total_bytes": NotRequired[int],  # size of that disk
     "draining": NotRequired[bool],  # the node moves its clients to others
-    "failed": NotRequired[list[str]],  # checks of /readyz that fail there: disk
+    "failed": NotRequired[list[str]],  # checks of /readyz?leader that fail there: disk, leader
     "files_lost": NotRequired[int],  # files that the voter has found on no voter
     "files_missing": NotRequired[int],  # files that the voter has still to fetch from another
     "lag": NotRequired[int],  # raft entries that other nodes have applied and this one has not

@@ -18,6 +18,7 @@ export const routes: Record<keyof HttpCalls, [method: string, path: string, ...q
   'cluster.owners': ['GET', '/cluster/owners'],
   'cluster.owners.take': ['PUT', '/cluster/owners'],
   'cluster.promote': ['POST', '/cluster/promote'],
+  'cluster.rebalance': ['POST', '/cluster/rebalance'],
   'cluster.remove': ['POST', '/cluster/remove', 'force'],
   'cluster.series': ['GET', '/cluster/series', 'since'],
   'cluster.status': ['GET', '/cluster'],

@@ -1370,6 +1370,11 @@ export interface HttpCalls {
     }
     result: ClusterStatus
   }
+  /** Move clients slowly from fuller to emptier nodes */
+  'cluster.rebalance': {
+    params: {}
+    result: ClusterStatus
+  }
   /** Remove a node from the cluster */
   'cluster.remove': {
     params: {
@@ -1589,7 +1594,7 @@ export interface HttpCalls {
   /** Whether this process answers, or with a check whether it should get clients */
   health: {
     params: {
-      /** ready: fail when /readyz does, as during a drain; leader: also after 10 s without a leader */
+      /** ready: fail when /readyz does; leader: also while behind */
       check?: 'ready' | 'leader'
     }
     result: Health
@@ -4617,7 +4622,7 @@ export interface ClusterNode {
   disk_total_bytes?: number
   /** the node moves its clients to others */
   draining?: boolean
-  /** checks of /readyz that fail there: disk */
+  /** checks of /readyz?leader that fail there: disk, leader */
   failed?: string[]
   /** files that the voter has found on no voter */
   files_lost?: number
