@@ -43,6 +43,7 @@ export async function start({ set = [], env = {}, config, dev = true, clusterPor
   let log = ''
   const node = {
     dir, url, ops: `http://127.0.0.1:${ops}`, mqtt: `mqtt://127.0.0.1:${mqtt}`,
+    get pid() { return child.pid },
     get log() { return log },
     async run() {
       child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...env } })
@@ -72,8 +73,11 @@ export async function start({ set = [], env = {}, config, dev = true, clusterPor
 }
 
 // startCluster returns the running nodes of a new cluster. settingsOf returns more settings for the node with an index.
-export async function startCluster(size, settingsOf = () => []) {
+// relay takes the index and the cluster port of a node, and returns the port at which the others reach it.
+export async function startCluster(size, settingsOf = () => [], relay = (_, port) => port) {
   const ports = await Promise.all(Array.from({ length: size }, freePort))
-  const shared = [`cluster.bootstrap_expect=${size}`, `cluster.join=${ports.map((port) => `127.0.0.1:${port}`)}`]
-  return Promise.all(ports.map((clusterPort, i) => start({ clusterPort, set: [`node.name=n${i + 1}`, ...shared, ...settingsOf(i)] })))
+  const addresses = await Promise.all(ports.map(async (port, i) => `127.0.0.1:${await relay(i, port)}`))
+  const shared = [`cluster.bootstrap_expect=${size}`, `cluster.join=${addresses}`]
+  const ownOf = (i) => [`node.name=n${i + 1}`, `cluster.advertise=${addresses[i]}`, ...settingsOf(i)]
+  return Promise.all(ports.map((clusterPort, i) => start({ clusterPort, set: [...shared, ...ownOf(i)] })))
 }

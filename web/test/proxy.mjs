@@ -3,10 +3,13 @@
 import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import packets from 'mqtt-packet'
 import { startCluster } from './madang.mjs'
+import { Partition } from './partition.mjs'
 import { until } from './until.mjs'
 
 const segment = 1400 // bytes; connections take turns with this much
+const binaryFrame = 0x82 // This byte begins a whole binary message of WebSocket.
 const timerSlack = 5 // ms by which a late timer does not lower the bandwidth
 
 async function sleepUntil(time) {
@@ -54,7 +57,7 @@ class Network {
     }
     deliver(() => {
       if (direction === 'up') to.destroySoon() // also after a cut, so that the node has no connection left
-      else if (!link.isCut) to.end()
+      else if (!link.isCut) to.end(link.lastFrame)
     })
   }
 
@@ -106,6 +109,15 @@ export async function startProxy(t, node, quality = {}) {
     // After cut, the open WebSockets forward nothing, and nobody is told. New ones work. cutAll includes HTTP.
     cut() { for (const link of links) link.isCut ||= link.isWebSocket },
     cutAll() { for (const link of links) link.isCut = true },
+    // refer ends the open WebSockets as a rebalance does. Their node still accepts clients.
+    refer(url) {
+      const properties = { serverReference: `${url.replace('http', 'ws')}/mqtt` }
+      const packet = packets.generate({ cmd: 'disconnect', reasonCode: 0x9c, properties }, { protocolVersion: 5 })
+      for (const link of webSockets()) {
+        link.lastFrame = Uint8Array.of(binaryFrame, packet.length, ...packet)
+        link.far.destroy()
+      }
+    },
     // Between stall and flow all bytes wait, as in a tunnel.
     stall() { network.tunnel ??= new Promise((resolve) => { endTunnel = resolve }) },
     flow() {
@@ -133,10 +145,19 @@ export async function startFarCluster(t, quality, settings = []) {
   const targets = [{}, {}, {}]
   const proxy = await startProxy(t, targets[0], quality)
   const urls = [proxy.url, await proxy.forward(targets[1]), await proxy.forward(targets[2])]
-  const nodes = await startCluster(3, (i) => [`listeners.web.advertise=${new URL(urls[i]).host}`, ...settings])
+  const partition = new Partition(t)
+  const nodes = await startCluster(3, (i) => [`listeners.web.advertise=${new URL(urls[i]).host}`, ...settings], partition.relay)
+  partition.nodes = nodes
   t.after(() => Promise.all(nodes.map((node) => node.stop())))
   for (const [i, node] of nodes.entries()) Object.assign(targets[i], { url: node.url, node })
-  const listed = async ({ url }) => (await (await fetch(`${url}/api/v1/connect`)).json()).servers.length
-  await until(async () => (await Promise.all(nodes.map(listed))).every((count) => count === 3))
-  return { proxy, urls, nodes }
+  await untilHealthy(nodes)
+  return { proxy, urls, nodes, partition }
+}
+
+export const countListed = async ({ url }) => (await (await fetch(`${url}/api/v1/connect`)).json()).servers.length
+
+// untilHealthy waits until no node is behind, and each lists all.
+export async function untilHealthy(nodes) {
+  const isHealthy = async (node) => (await fetch(`${node.ops}/readyz?leader`)).ok && await countListed(node) === nodes.length
+  await until(async () => (await Promise.all(nodes.map(isHealthy))).every(Boolean))
 }

@@ -29,6 +29,12 @@ const withoutSlash = (url: string) => url.replace(/\/$/, '')
 /** httpAddressOf returns the address of a node whose WebSocket has this URL. */
 export const httpAddressOf = (url: string): string => url.replace(/^ws(.*)\/mqtt$/, 'http$1')
 
+/** fetchLineage returns the lineage id that an address shows. A node of 0.4.0 has none. */
+export async function fetchLineage(url: string): Promise<string | undefined> {
+  const { lineage } = await request<Listing>(url, '/api/v1/connect')
+  return typeof lineage === 'string' ? lineage : undefined
+}
+
 /** Addresses has the nodes that a chat may use: the given ones, and those that a node has named. */
 export class Addresses {
   /** The first given address. */
@@ -43,6 +49,7 @@ export class Addresses {
   #given: string[]
   #learned: string[]
   #learnedAt = -Infinity
+  #referred: string[] = [] // A server reference counts until the next connection opens.
   #saved: Record<string, Remembered> = {} // stands in for a storage that is missing or full
   readonly #store: Store
 
@@ -56,10 +63,14 @@ export class Addresses {
     this.name = this.#nameIn(records)
   }
 
-  /** all returns the addresses in the order in which they are tried. */
+  /**
+   * all returns the addresses in the order in which they are tried. Only one referred address comes before the given
+   * ones, since all of them may be unreachable behind a balancer.
+   */
   get all(): string[] {
     const learned = this.#learned.filter(url => mayFollow(this.#home, url))
-    return [...new Set([this.current, ...this.#given, ...learned].map(withoutSlash))]
+    const ordered = [...this.#referred.slice(0, 1), this.current, ...this.#given, ...this.#referred, ...learned]
+    return [...new Set(ordered.map(withoutSlash))]
   }
 
   get isAtFirst(): boolean {
@@ -76,10 +87,32 @@ export class Addresses {
   }
 
   /** verify throws unless the address answers. A learned one must show the lineage id, since it may have changed hands. */
-  async verify(url: string): Promise<void> {
-    const { lineage } = await request<Listing>(url, '/api/v1/connect')
-    if (this.isGiven(url) || (isText(lineage) && lineage === this.lineage)) return
+  async verify(url: string, mayBeForeign = this.isGiven(url)): Promise<void> {
+    const lineage = await fetchLineage(url)
+    if (mayBeForeign || (lineage && lineage === this.lineage)) return
     throw new ChatError('offline', `${url} belongs to another cluster.`)
+  }
+
+  /** verifyHealth throws unless the address leads to a node of this cluster that accepts clients and is not behind. */
+  async verifyHealth(url: string): Promise<void> {
+    await request(url, '/api/v1/health?check=leader')
+    await this.verify(url, !this.lineage && this.isGiven(url))
+  }
+
+  /** refer takes the server reference of reason 0x9C. Its addresses get no more trust than learned ones. */
+  refer(reference: string): void {
+    const urls = reference.split(' ').filter(url => /^wss?:\/\/.+\/mqtt$/.test(url))
+    this.#referred = urls
+      .slice(0, mostLearned)
+      .map(httpAddressOf)
+      .filter(url => mayFollow(this.#home, url))
+    if (this.#referred.some(url => !this.isGiven(url) && !this.#learned.includes(url))) this.#learnedAt = -Infinity
+  }
+
+  /** use records the address of a new connection. */
+  use(url: string): void {
+    this.current = this.inUse = url
+    this.#referred = []
   }
 
   /** failed ends the trust in a learned address. */
@@ -88,13 +121,14 @@ export class Addresses {
   }
 
   /** findOther makes another address that answers the current one, and reports whether there is one. */
-  async findOther(): Promise<boolean> {
-    const [failed = '', ...others] = this.all
+  async findOther(mustBeHealthy: boolean): Promise<boolean> {
+    const failed = withoutSlash(this.current)
+    const others = this.all.filter(url => url !== failed)
     this.failed(failed)
     return new Promise(resolve => {
       let isFound = false
       const tries = others.map(async url => {
-        await this.verify(url)
+        await (mustBeHealthy ? this.verifyHealth(url) : this.verify(url))
         if (!isFound) this.current = url
         isFound = true
         resolve(true)
@@ -109,6 +143,7 @@ export class Addresses {
   moveTo(url: string): void {
     this.current = url
     this.#given = [url]
+    this.#referred = []
     this.#learned = []
     this.#learnedAt = -Infinity
   }
@@ -129,7 +164,7 @@ export class Addresses {
     if (lineage !== this.lineage) return
     this.#learnedAt = Date.now()
     const listed = servers.flatMap(({ ws }) => (typeof ws === 'string' ? httpAddressOf(ws) : []))
-    if (listed.length < 2) return // the only node is the current one, perhaps behind a proxy
+    if (listed.length < 2 && this.isGiven(this.current)) return // the only node is the current one, perhaps behind a proxy
     this.#learned = [...new Set([...listed, ...this.#learned])].slice(0, mostLearned)
     this.#save()
   }

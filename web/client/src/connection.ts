@@ -1,4 +1,5 @@
-import { Addresses } from './addresses.js'
+import { Addresses, fetchLineage } from './addresses.js'
+import { Failover } from './failover.js'
 import { browser } from './globals.js'
 import { Link } from './link.js'
 import { whyRefused } from './login.js'
@@ -42,6 +43,7 @@ export class Connection {
   login: Login | null | undefined // null: guest
   isPaused = false // no connection is opened and no token is renewed
   readonly addresses: Addresses
+  readonly failover = new Failover()
   #link: Link | undefined
   #early: { url: string; socket: WebSocket | undefined } | undefined // until the first connection takes it
   #clientID: string | undefined
@@ -200,13 +202,15 @@ export class Connection {
     return this.addresses.isAtFirst ? undefined : this.url
   }
 
-  /** logInAnywhere repeats a login that has got no answer with the address of another node. */
+  /** logInAnywhere repeats a login that has got no answer or no quorum with the address of another node. */
   async #logInAnywhere(): Promise<Login | null> {
     try {
       return await this.#logIn()
     } catch (error) {
-      const isUnanswered = asError(error).code === 'offline' && !this.#isLeaving()
-      if (!isUnanswered || !await this.addresses.findOther() || this.#isLeaving()) throw error
+      const { code } = asError(error)
+      const lacksQuorum = code === 'no_quorum' || code === 'outcome_unknown'
+      const mayWorkElsewhere = (code === 'offline' || lacksQuorum) && !this.#isLeaving()
+      if (!mayWorkElsewhere || !await this.addresses.findOther(lacksQuorum) || this.#isLeaving()) throw error
       return this.#logIn()
     }
   }
@@ -247,13 +251,25 @@ export class Connection {
     const { default: mqtt } = await import('mqtt')
     if (this.#isLeaving()) return
     const startRace = (routes = this.#routes()) => {
-      const open = (route: Route) => new Socket(mqtt, route, this.login?.token, this.#takeEarly(route.url))
+      const open = (route: Route) => {
+        const referred = (reference: string) => { this.#follow(route.url, reference).catch(() => {}) }
+        return new Socket(mqtt, route, this.login?.token, referred, this.#takeEarly(route.url))
+      }
       return new Race(this.addresses, routes, open, Math.max(shortestHeadStart, 5 * this.#roundTrip))
     }
     const race = startRace()
     this.drop = () => { race.stop() }
     let socket = await race.result
     while (socket) socket = await this.#serve(socket, startRace)
+  }
+
+  /** follow takes a server reference. A chat that was never connected also needs the lineage id to verify its addresses. */
+  async #follow(from: string, reference: string): Promise<void> {
+    const { addresses } = this
+    const needsLineage = () => !addresses.lineage && addresses.isGiven(from) && !this.isStopped()
+    addresses.refer(reference)
+    const lineage = needsLineage() && await fetchLineage(from)
+    if (lineage && needsLineage()) this.handlers.entered(lineage)
   }
 
   /** routes has HTTP only in browsers, whose users cannot choose their proxy. */
@@ -265,6 +281,7 @@ export class Connection {
   /**
    * serve uses a connection until it ends. While the connection is in doubt, a second one is opened beside it. If that
    * one answers first, the network works and the old connection is dead; serve then returns the successor.
+   * A connection to a node that is behind also stays until its successor is open.
    */
   async #serve(socket: Socket, startRace: (routes?: Route[]) => Race): Promise<Socket | undefined> {
     const { client, lineage } = socket
@@ -275,13 +292,17 @@ export class Connection {
       if (socket.movedTo ?? this.#isLeaving()) return undefined
       return await new Promise<Socket | undefined>((resolve, reject) => {
         const end = this.drop = () => { resolve(undefined) }
-        const replace = (routes?: Route[], mayChange = () => true) => {
-          spare?.stop()
-          spare = startRace(routes)
-          spare.result.then(next => {
+        const raceForSuccessor = (routes?: Route[], mayChange = () => true) => {
+          const race = startRace(routes)
+          race.result.then(next => {
             if (next && this.#link?.client === client && mayChange()) resolve(next)
             else next?.end()
           }, () => {}) // the old one may still answer
+          return race
+        }
+        const replace = (routes?: Route[], mayChange?: () => boolean) => {
+          spare?.stop()
+          spare = raceForSuccessor(routes, mayChange)
         }
         const own = pulse = new Pulse({
           ping: () => { client.sendPing() },
@@ -297,7 +318,9 @@ export class Connection {
         const { url, isHTTP = false } = socket.route
         if (isHTTP) upgrades = setInterval(() => { if (own.isIdle) replace([{ url }], () => own.isQuiet) }, webSocketPause)
         this.#clientID = socket.clientID
-        this.addresses.current = this.addresses.inUse = url
+        // The search includes this address, which may be that of a balancer.
+        this.failover.search = () => raceForSuccessor(this.addresses.all.map(to => ({ url: to, isHTTP, mustBeHealthy: true })))
+        this.addresses.use(url)
         if (lineage) this.handlers.entered(lineage)
         this.#open(client, socket.connack, own).then(() => this.addresses.learn().catch(() => {}), reject)
       })

@@ -23,6 +23,7 @@ interface Payloads {
   'me/rooms': wire.Listed | wire.Removed
   'me/changes': wire.ListChanges
   'me/settings': { ver: number }
+  'me/node': { behind: boolean }
   'me/signal': wire.Signalled
   'me/sync': wire.Gap
   'me/threads': wire.ThreadMark
@@ -141,6 +142,7 @@ const kinds: Record<keyof Payloads, [number, Check]> = {
   'me/rooms': [2, rowChange],
   'me/changes': [2, shape({ rooms: Array.isArray, next: text })],
   'me/settings': [2, shape({ ver: isCount })],
+  'me/node': [2, shape({ behind: isBoolean })],
   'me/signal': [2, shape({ from: shape({ ...person, device: text }), ts: isNumber })],
   'me/sync': [2, shape({ room: isText })],
   'me/threads': [2, shape({ room: isText, thread: isCount, read: isCount, unread: isCount })],

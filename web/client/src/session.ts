@@ -104,6 +104,10 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     return this.connection.isPaused
   }
 
+  get behind(): boolean {
+    return this.connection.failover.isBehind
+  }
+
   get url(): string {
     return this.connection.url
   }
@@ -306,6 +310,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     this.#wasOpened = false
     this.#sync?.end('closed')
     this.#sync = undefined
+    this.connection.failover.setBehind(false)
     this.calls.closed()
     this.outbox.closed()
     this.topics.closed()
@@ -354,6 +359,10 @@ export class Session extends Emitter<ChatEvents> implements Hub {
         break
       case 'me/settings':
         account.settings.received(packet.value.ver)
+        break
+      case 'me/node':
+        if (this.link) this.connection.failover.setBehind(packet.value.behind)
+        this.changed()
         break
       case 'me/signal':
         this.#signalled(packet.value)

@@ -24,12 +24,14 @@ export interface Connack {
 export interface Route {
   url: string
   isHTTP?: boolean
+  mustBeHealthy?: boolean
 }
 
 type Mqtt = typeof import('mqtt').default
 
 /** Reason codes of a CONNACK that a new token can cure: bad user name or password, not authorized, banned. */
 const refusedLogin: unknown[] = [0x86, 0x87, 0x8a]
+const useAnotherServer = 0x9c
 const serverMoved = 0x9d
 const partSize = 2048 // bytes in a WebSocket message; a browser shows nothing of one before its end
 const handshakes = 3 // round trips until the CONNACK: TCP, WebSocket and MQTT
@@ -65,6 +67,7 @@ export class Socket {
     mqtt: Mqtt,
     readonly route: Route,
     token: string | undefined,
+    referred: (reference: string) => void,
     early?: WebSocket,
   ) {
     const { url } = route
@@ -91,6 +94,7 @@ export class Socket {
       })
       client.on('packetreceive', packet => {
         const { reasonCode, properties } = packet as Connack
+        if (reasonCode === useAnotherServer) referred(properties?.serverReference ?? '')
         if (reasonCode !== serverMoved) return
         const moved = httpAddressOf(properties?.serverReference ?? '')
         if (!mayFollow(url, moved)) return
@@ -189,7 +193,8 @@ export class Race {
 
   async #try(route: Route): Promise<void> {
     const { addresses } = this
-    if (!addresses.isTrusted(route.url)) await addresses.verify(route.url)
+    if (route.mustBeHealthy) await addresses.verifyHealth(route.url)
+    else if (!addresses.isTrusted(route.url)) await addresses.verify(route.url)
     if (this.#isOver) return
     const socket = this.open(route)
     this.#sockets.add(socket)

@@ -19,6 +19,11 @@ export interface Chat extends Events<{ change: void; notice: Notice; problem: Pr
   readonly status: 'connecting' | 'online' | 'offline' | 'logged-out'
   /** True from pause until resume. The status of a paused chat is "offline" once its connection has ended. */
   readonly paused: boolean
+  /**
+   * True while the connected node is behind its cluster: new messages may be missing, and sent ones wait.
+   * The chat changes to a healthy node as soon as there is one.
+   */
+  readonly behind: boolean
   /** The address of the node that has answered last. Use it for requests of your own, and for the paths of avatars. */
   readonly url: string
   readonly me: User
