@@ -11,7 +11,8 @@ from madang import Chat, Room, UnavailableError
 async def report(chat: Chat, room: Room) -> None:
     said = None
     while True:
-        state = {"online": chat.status == "online", "shown": [message.text for message in room.messages if message.seq]}
+        shown = [message.text for message in room.messages if message.seq]
+        state = {"online": chat.status == "online", "behind": chat.is_behind, "shown": shown}
         if state != said:
             print(json.dumps(said := state), flush=True)
         await chat.changed()

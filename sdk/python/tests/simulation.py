@@ -35,6 +35,9 @@ class Node:
     state: str = "up"  # or "down", "silent", or "full", which refuses only MQTT
     secrets: list[str] = field(default_factory=list)  # the passwords and tokens that it has got
     stored: list[str] = field(default_factory=list)
+    is_behind: bool = False
+    health_checks: int = 0
+    reference: str = ""  # A full node sends this server reference.
 
 
 class Network:
@@ -52,6 +55,12 @@ class Network:
         for socket in self.sockets:
             socket.is_dead = True
 
+    def set_behind(self, node, is_behind):
+        node.is_behind = is_behind
+        for socket in self.sockets:
+            if socket.node is node:
+                socket.report_behind(is_behind)
+
     async def reach(self, url):
         """Return whether a new connection opens."""
         await asyncio.sleep(self.round_trip if self.nodes[url].state != "silent" else 1e6)
@@ -66,8 +75,14 @@ class Network:
         if seconds > limits["read"]:
             raise httpx.ReadTimeout("late")
         if request.url.path.endswith("/connect"):
-            servers = [{"ws": f"ws{other[4:]}/mqtt"} for other in self.nodes]
+            servers = [{"ws": f"ws{other[4:]}/mqtt"} for other in ([url] if node.is_behind else self.nodes)]
             return httpx.Response(200, json={"servers": servers} | ({"lineage": node.lineage} if node.lineage else {}))
+        is_check = request.url.raw_path == b"/api/v1/health?check=leader"
+        node.health_checks += is_check
+        if node.is_behind:
+            return httpx.Response(503, json={"code": "no_quorum", "status": 503})
+        if is_check:
+            return httpx.Response(200, json={"status": "ok"})
         node.secrets.append(request.url.path.rpartition("/")[2])
         return httpx.Response(
             200, json={"token": "token", "renewal": "renewal", "expires_at": 2**62, "size": len(request.content)}
@@ -101,7 +116,7 @@ class Socket:
                 return self.on_lost("refused")
             await asyncio.sleep(self.network.round_trip)  # for WebSocket
             self.node.secrets.append(token)
-            connack = Connack(0x9C if self.node.state == "full" else 0, lineage=self.node.lineage)
+            connack = Connack(0x9C if self.node.state == "full" else 0, server=self.node.reference, lineage=self.node.lineage)
             self.carry("up", 1, lambda: self.carry("down", 1, lambda: on_connack(connack)))
 
         self.url, self.node = url, self.network.nodes[url]
@@ -111,8 +126,12 @@ class Socket:
         self.sent.append("ping")
         self.carry("up", 2, lambda: self.carry("down", 2, lambda: None))
 
-    def subscribe(self, _topic):
-        pass
+    def subscribe(self, topic):
+        if topic == "chat/me/#" and self.node.is_behind:
+            self.report_behind(True)
+
+    def report_behind(self, is_behind):
+        self.carry("down", 1, lambda: self.on_packet("chat/me/node", json.dumps({"behind": is_behind}).encode()))
 
     def publish(self, topic, payload, on_ack):
         name, request = topic.rpartition("/")[2], json.loads(payload)

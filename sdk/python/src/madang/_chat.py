@@ -75,6 +75,11 @@ class Chat(MqttCalls):
         return self._connection.status
 
     @property
+    def is_behind(self) -> bool:
+        """Whether the connected node is behind its cluster: new messages may be missing, and sent ones wait."""
+        return self._connection.failover.is_behind
+
+    @property
     def rooms(self) -> list[ListedRoom]:
         """The user's rooms, with the newest messages first."""
         return self._parts.listed.newest_first()
@@ -88,7 +93,7 @@ class Chat(MqttCalls):
         return self.room("~".join(["dm", *sorted([self._connection.user, user])]))
 
     async def changed(self) -> None:
-        """Wait until status, rooms or messages may have changed."""
+        """Wait until status, is_behind, rooms or messages may have changed."""
         self._need_start()
         await self._connection.changed()
 

@@ -8,11 +8,13 @@ from contextlib import suppress
 from typing import Any, Literal
 
 from ._errors import AuthenticationError, MadangError, log, offline
+from ._failover import Failover
 from ._http import Api, bearer
 from ._lineage import Lineage
 from ._link import Link
 from ._login import Login
-from ._nodes import http_url
+from ._mqtt import USE_ANOTHER_SERVER
+from ._nodes import Referral, http_url
 from ._store import Store
 from .types import ListedRoom
 
@@ -29,6 +31,7 @@ class Connection:
         self.api, self.login, self._namespace = api, login, namespace or "chat"
         self._store, self._lineage, self._nodes = store, lineage, api.nodes
         self.status: Status = "offline"
+        self.failover = Failover(api.nodes, self._can_connect)
         self.has_been_online = False
         self.identified_link: Link | None = None  # the open connection, once its user is certain
         self.on_identified: list[Callable[[], None]] = []
@@ -160,14 +163,28 @@ class Connection:
         finally:
             self._link = self.identified_link = None
             link.close()
+            self.failover.set_behind(link, False)
+            if isinstance(reason := link.closed.result(), Referral):
+                self._nodes.refer(reason)
         if connack.reason not in _REFUSED_LOGIN:
             self._nodes.failed(url)
             if connack.reason == _SERVER_MOVED:
                 self._nodes.follow(http_url(connack.server))
+            elif connack.reason == USE_ANOTHER_SERVER:
+                self._nodes.refer(Referral.parse(connack.server))
             raise offline(connack.text)
         if must_renew:
             raise AuthenticationError("unauthenticated", connack.text)
         return await self._serve(must_renew=True)
+
+    async def _can_connect(self, url: str) -> bool:
+        trial = Link(self.api, self._namespace, lambda _path, _event: None, self._read_over_http)
+        try:
+            return (await trial.open(url, await self.login.token())).reason == 0
+        except MadangError:
+            return False
+        finally:
+            trial.close()
 
     async def _use(self, link: Link, url: str, lineage: str) -> bool:
         if not self._nodes.accepts(url, lineage):
@@ -226,6 +243,9 @@ class Connection:
         link.close_when_idle(self._is_paused)
 
     def _received(self, path: list[str], event: Any) -> None:
+        if self._link and path == ["me", "node"]:  # The list of rooms may never come from such a node.
+            self.failover.set_behind(self._link, event.get("behind") is True)
+            self.notify()
         if path in (["me", "ack"], ["me", "error"]):
             for listener in self.on_answer:
                 listener(path, event)

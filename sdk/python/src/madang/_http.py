@@ -66,6 +66,8 @@ class Api:
             return result
         if hops and result["code"] == "moved" and self.nodes.follow(result.get("location", "")):
             return await self.request(method, path, headers, hops - 1, size, **parts)
+        if result["code"] in ("no_quorum", "outcome_unknown"):  # The node may be cut off from the others.
+            self.nodes.failed(url)
         raise error_of(result)
 
     async def call(self, name: str, params: dict[str, Any], headers: Mapping[str, str]) -> Any:

@@ -15,6 +15,10 @@ from paho.mqtt.enums import CallbackAPIVersion, MQTTErrorCode
 from paho.mqtt.packettypes import PacketTypes
 from paho.mqtt.properties import Properties
 
+from ._nodes import Referral
+
+USE_ANOTHER_SERVER = 0x9C
+
 _KEEP_ALIVE = 30
 _PING_INTERVAL = 20  # the longest; the broker also needs packets while a large reply is on its way
 
@@ -23,7 +27,7 @@ class Connack(NamedTuple):
     reason: int
     text: str = ""
     max_packet: int = 1 << 28
-    server: str = ""  # to which the namespace has moved
+    server: str = ""  # It names other nodes, or the cluster to which the namespace has moved.
     lineage: str = ""
 
 
@@ -82,7 +86,7 @@ class Socket:
         )
         client.on_message = lambda _client, _data, packet: self._post(on_packet, packet.topic, packet.payload)
         client.on_publish = lambda _client, _data, mid, reason, properties: self._post(self._acked, mid, reason.value, properties)
-        client.on_disconnect = lambda _client, _data, _flags, reason, _properties: self._post(on_lost, reason)
+        client.on_disconnect = lambda _client, _data, _flags, reason, properties: self._post(self._lost, reason, properties)
         client.on_bytes, client.pinged_at = lambda: self._post(on_bytes), time.monotonic()
         client.on_socket_open = _keep_partial_writes
         client.connect_timeout = _KEEP_ALIVE
@@ -136,6 +140,10 @@ class Socket:
         elif open_socket := self._client.socket():  # paho's thread then reads the end, and closes it
             with suppress(OSError), socket.fromfd(open_socket.fileno(), socket.AF_INET, socket.SOCK_STREAM) as copy:
                 copy.shutdown(socket.SHUT_RDWR)
+
+    def _lost(self, reason: Any, properties: object) -> None:
+        is_referred = reason.value == USE_ANOTHER_SERVER
+        self._on_lost(Referral.parse(getattr(properties, "ServerReference", "")) if is_referred else reason)
 
     def _acked(self, mid: int, reason: int, properties: object) -> None:
         if on_ack := self._acks.pop(mid, None):

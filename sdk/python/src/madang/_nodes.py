@@ -2,8 +2,8 @@
 
 import asyncio
 import re
-from collections.abc import Sequence
-from typing import NamedTuple
+from collections.abc import Callable, Coroutine, Sequence
+from typing import Any, NamedTuple
 
 import httpx
 
@@ -21,6 +21,19 @@ class _Survey(NamedTuple):
     urls: list[str]
 
 
+class Referral(NamedTuple):
+    """Ends a connection in favour of other addresses, the best first."""
+
+    urls: list[str]
+
+    @classmethod
+    def parse(cls, server_reference: str) -> "Referral":
+        return cls([url for url in map(http_url, server_reference.split()) if url])
+
+    def __str__(self) -> str:
+        return "the chat changes to another node"
+
+
 class Nodes:
     """Has the given addresses, and those that GET /connect names. Only url may get a token or a password."""
 
@@ -34,9 +47,17 @@ class Nodes:
         self.is_doubtful = False  # the next use of url needs a search first
         self._client = client
         self._failed: list[str] = []  # since the last success, the newest last
+        self._referred = ""  # A search asks this address first, until a connection opens.
 
     def worked(self, url: str) -> None:
-        self.url, self.is_doubtful, self._failed = url, False, []
+        self.url, self.is_doubtful, self._failed, self._referred = url, False, [], ""
+
+    def refer(self, referral: Referral) -> None:
+        """Learn the addresses, and let the next search begin with the best one."""
+        if referral.urls:
+            self._learn(referral.urls)
+            self._referred, self.is_doubtful = referral.urls[0], True
+            self._failed = [url for url in self._failed if url != self._referred]
 
     def failed(self, url: str) -> None:
         """Let the next search ask this address last."""
@@ -68,25 +89,37 @@ class Nodes:
         """Change to the first node that responds, and learn its addresses. Without one, change to a given address."""
         if survey := await self._first_survey():
             self.url, self.is_doubtful = survey.url, False
-            # The former addresses stay, because a node that is cut off names no others.
-            self.learned = list(dict.fromkeys(survey.urls + self.learned))[:_MAX_LEARNED]
+            self._learn(survey.urls)
         elif self.is_doubtful:
             self.url = next(url for url in self._in_order() if url in self.given)
         return survey is not None
+
+    async def find_healthy(self) -> str | None:
+        """Return an address of this cluster whose node is not behind. It can be url, if that leads to a balancer."""
+        survey = await self._race(self._survey_if_healthy)
+        return survey.url if survey else None
+
+    def _learn(self, urls: list[str]) -> None:
+        """Keep the former addresses too, because a node that is cut off names no others."""
+        self.learned = list(dict.fromkeys(urls + self.learned))[:_MAX_LEARNED]
 
     def _in_order(self) -> list[str]:
         needs_tls = any(url.startswith("https://") for url in self.given)
         urls = [*self.given, *(url for url in self.learned if url.startswith("https://") or not needs_tls)]
         failed = self._failed  # another thread may replace the list
-        return sorted(dict.fromkeys(urls), key=lambda url: failed.index(url) if url in failed else -1 - (url == self.url))
+        urls.sort(key=lambda url: (failed.index(url) if url in failed else -1, url != self._referred, url != self.url))
+        return list(dict.fromkeys(urls))
 
     async def _first_survey(self) -> _Survey | None:
+        return await self._race(self._survey)
+
+    async def _race(self, ask: Callable[[str], Coroutine[Any, Any, _Survey | None]]) -> _Survey | None:
         waiting, asked = self._in_order(), set[asyncio.Task[_Survey | None]]()
         try:
             async with asyncio.timeout(_SEARCH_TIME):
                 while waiting or asked:
                     if waiting:
-                        asked.add(asyncio.create_task(self._survey(waiting.pop(0))))
+                        asked.add(asyncio.create_task(ask(waiting.pop(0))))
                     done, asked = await asyncio.wait(asked, timeout=_HEAD_START, return_when=asyncio.FIRST_COMPLETED)
                     for task in done:
                         if (survey := task.result()) and self.accepts(survey.url, survey.lineage):
@@ -97,6 +130,14 @@ class Nodes:
             for task in asked:
                 task.cancel()
         return None
+
+    async def _survey_if_healthy(self, url: str) -> _Survey | None:
+        try:
+            (await self._client.request("GET", f"{url}/api/v1/health?check=leader")).raise_for_status()
+        except (httpx.HTTPError, httpx.InvalidURL, ValueError):
+            return None
+        survey = await self._survey(url)
+        return survey if survey and survey.lineage == self.lineage else None
 
     async def _survey(self, url: str, **parts: float) -> _Survey | None:
         try:
