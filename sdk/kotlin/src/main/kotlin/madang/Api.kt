@@ -53,6 +53,7 @@ internal class Api(val nodes: Nodes, private val platform: Platform) {
                 throw offline("$url has sent another page") // as a captive portal does
             }
             val problem = answer.decode<Problem>()
+            if (problem.code in listOf("no_quorum", "outcome_unknown")) nodes.failed(url) // The node may be cut off.
             if (problem.code != "moved" || !nodes.follow(problem.location.orEmpty())) throw problem.toException()
         }
         throw offline("the clusters refer to each other")

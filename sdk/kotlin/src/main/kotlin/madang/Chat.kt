@@ -78,6 +78,9 @@ class Chat internal constructor(
     val status: StateFlow<Status> = connection.status.asStateFlow()
     val user: StateFlow<String?> = connection.user.asStateFlow()
 
+    /** Whether the connected node is behind its cluster: new messages may be missing, and sent ones wait. */
+    val isBehind: StateFlow<Boolean> = connection.failover.isBehind.asStateFlow()
+
     /** The user's rooms, with the newest messages first. */
     val rooms: StateFlow<List<ListedRoom>> = shownRooms.asStateFlow()
 

@@ -11,6 +11,7 @@ import kotlinx.coroutines.launch
 import kotlinx.coroutines.withTimeoutOrNull
 import kotlinx.coroutines.yield
 import madang.api.Calls
+import madang.api.isTrue
 import madang.api.string
 
 /** Connection keeps a user connected (rules 2, 3 and 5 to 8 of docs/build/clients.md). */
@@ -49,6 +50,7 @@ internal class Connection(
     var identifiedLink: Link? = null // the open connection, once its user is certain
         private set
     val presences = UserPresences(this)
+    val failover = Failover(platform, api, login)
     private val nodes = api.nodes
     private val wake = Channel<Unit>(Channel.CONFLATED)
     private var failures = 0
@@ -93,6 +95,7 @@ internal class Connection(
         val sync = ListSync()
         val held = ArrayDeque<() -> Unit>() // until the list of rooms is there
         val next = Link(scope, platform, api, nodes.url, namespace, { api.readEntries(it, login.token()) }) {
+            if (it.kind == "me/node") failover.isBehind.value = it.event.isTrue("behind")
             listener.answered(it)
             val update = sync.received(it)
             val handle = { if (update != null) listener.listed(update) else received(it, listener) }
@@ -102,6 +105,7 @@ internal class Connection(
         try {
             connack = next.open(token)
             if (connack.reason == 0) {
+                next.scope.launch { failover.watch(next) }
                 goOnline(next, connack, sync, listener)
                 while (held.isNotEmpty()) held.removeAt(0).invoke()
                 return stayOnline(next)
@@ -113,11 +117,14 @@ internal class Connection(
             link = null
             identifiedLink = null
             next.close()
+            failover.isBehind.value = false
+            next.referral?.let(nodes::refer)
             if (next.pulse.hasWitness) wake.trySend(Unit) // the network works, so there is no back-off
         }
         if (connack.reason !in REFUSED_LOGIN) {
             nodes.failed(next.url)
             if (connack.reason == SERVER_MOVED) nodes.follow(httpUrl(connack.server))
+            if (connack.reason == USE_ANOTHER_SERVER) nodes.refer(Referral(connack.server))
             throw offline(connack.text)
         }
         if (mustRenew) throw failure(401, "unauthenticated", connack.text)

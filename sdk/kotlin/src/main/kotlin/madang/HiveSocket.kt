@@ -5,6 +5,7 @@ import com.hivemq.client.mqtt.datatypes.MqttQos
 import com.hivemq.client.mqtt.exceptions.MqttEncodeException
 import com.hivemq.client.mqtt.mqtt5.Mqtt5Client
 import com.hivemq.client.mqtt.mqtt5.exceptions.Mqtt5ConnAckException
+import com.hivemq.client.mqtt.mqtt5.exceptions.Mqtt5DisconnectException
 import com.hivemq.client.mqtt.mqtt5.exceptions.Mqtt5PubAckException
 import com.hivemq.client.mqtt.mqtt5.message.publish.Mqtt5PublishResult.Mqtt5Qos1Result
 import kotlinx.coroutines.CompletableDeferred
@@ -37,7 +38,8 @@ internal class HiveSocket(url: URI, clientId: String, private val listener: Sock
                 Connack(reasonCode.code, "${reasonString.orElse(null) ?: reasonCode}", "${serverReference.orElse(null)}"),
             )
         }
-        listener.lost(cause)
+        val referring = (cause as? Mqtt5DisconnectException)?.mqttMessage?.takeIf { it.reasonCode.code == USE_ANOTHER_SERVER }
+        listener.lost(if (referring == null) cause else Referral("${referring.serverReference.orElse(null)}"))
     }
 
     override fun connect(token: String): Deferred<Connack> {

@@ -57,6 +57,8 @@ internal class Link(
     private var refusal: MadangException? = null // the newest of a call without a reply
     private var lastId = 0L
     private var waiting = 0
+    var referral: Referral? = null
+        private set
     var closesWhenIdle = false
         set(closes) {
             field = closes
@@ -185,7 +187,10 @@ internal class Link(
     }
 
     override fun lost(reason: Any?) {
-        scope.launch { close(offline(reason)) }
+        scope.launch {
+            referral = reason as? Referral
+            close(offline(reason))
+        }
     }
 }
 

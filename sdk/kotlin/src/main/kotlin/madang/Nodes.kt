@@ -10,6 +10,13 @@ import madang.api.json
 import madang.api.string
 import java.net.URI
 
+/** Referral ends a connection in favour of other addresses, the best first. */
+internal class Referral(val urls: List<String>) {
+    constructor(serverReference: String) : this(serverReference.split(" ").map(::httpUrl).filter { it.isNotEmpty() })
+
+    override fun toString() = "the chat changes to another node"
+}
+
 /** Nodes has the given addresses of a cluster, and those that GET /connect names. Only [url] may get a token or a password. */
 internal class Nodes(urls: List<String>, private val platform: Platform) {
     private class Survey(val url: String, val lineage: String, val urls: List<String>)
@@ -20,6 +27,7 @@ internal class Nodes(urls: List<String>, private val platform: Platform) {
     var lineage = "" // empty until a node has shown one; a node of 0.4.0 has none
     var isDoubtful = false // the next use of url needs a search first
     private var failed = emptyList<String>() // since the last success, the newest last
+    private var referred: String? = null // A search asks this address first, until a connection opens.
 
     init {
         require(given.isNotEmpty() && given.all { URI(it).scheme in listOf("http", "https") }) {
@@ -34,6 +42,16 @@ internal class Nodes(urls: List<String>, private val platform: Platform) {
         url = at
         isDoubtful = false
         failed = emptyList()
+        referred = null
+    }
+
+    /** Learns the addresses, and lets the next search begin with the best one. */
+    fun refer(referral: Referral) {
+        val best = referral.urls.firstOrNull() ?: return
+        learn(referral.urls)
+        referred = best
+        failed = failed - best
+        isDoubtful = true
     }
 
     /** Lets the next search ask this address last. */
@@ -68,28 +86,40 @@ internal class Nodes(urls: List<String>, private val platform: Platform) {
 
     /** Changes to the first node that responds, and learns its addresses. Without one, it changes to a given address. */
     suspend fun search(): Boolean {
-        val survey = firstSurvey()
+        val survey = firstSurvey { survey(it) }
         if (survey == null) {
             if (isDoubtful) url = inOrder().first { it in given }
             return false
         }
         url = survey.url
         isDoubtful = false
-        learned = (survey.urls + learned).distinct().take(MAX_LEARNED) // a node that is cut off names no others
+        learn(survey.urls)
         return true
+    }
+
+    /** Returns an address of this cluster whose node is not behind. It can be [url], if that leads to a balancer. */
+    suspend fun findHealthy(): String? =
+        firstSurvey { at -> if (isHealthy(at)) survey(at)?.takeIf { it.lineage == lineage } else null }?.url
+
+    private suspend fun isHealthy(at: String) =
+        runCatching { platform.request("$at/api/v1/health?check=leader", null, JSON_TYPE, null).second }.getOrDefault(false)
+
+    /** Keeps the former addresses too, because a node that is cut off names no others. */
+    private fun learn(urls: List<String>) {
+        learned = (urls + learned).distinct().take(MAX_LEARNED)
     }
 
     private fun inOrder(): List<String> {
         val needsTls = given.any { it.isTls }
         val urls = (given + learned.filter { it.isTls || !needsTls }).distinct()
-        return (urls - failed.toSet()).sortedBy { it != url } + failed.filter { it in urls }
+        return (urls - failed.toSet()).sortedBy { it != url }.sortedBy { it != referred } + failed.filter { it in urls }
     }
 
-    private suspend fun firstSurvey() = withTimeoutOrNull(SEARCH_TIME) {
+    private suspend fun firstSurvey(ask: suspend (String) -> Survey?) = withTimeoutOrNull(SEARCH_TIME) {
         val first = CompletableDeferred<Survey?>()
         val asking = launch {
             inOrder().map { at ->
-                val asked = launch { survey(at)?.takeIf { first.isActive && accepts(at, it.lineage) }?.let(first::complete) }
+                val asked = launch { ask(at)?.takeIf { first.isActive && accepts(at, it.lineage) }?.let(first::complete) }
                 asked.apply { withTimeoutOrNull(HEAD_START) { join() } }
             }.joinAll()
             first.complete(null)

@@ -2,6 +2,8 @@ package madang
 
 import kotlinx.coroutines.Deferred
 
+internal const val USE_ANOTHER_SERVER = 0x9C
+
 internal class Connack(
     val reason: Int,
     val text: String = "",

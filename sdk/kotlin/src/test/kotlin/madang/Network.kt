@@ -20,9 +20,11 @@ import java.io.InputStream
 /** A FULL node refuses only MQTT. */
 internal enum class State { UP, DOWN, SILENT, FULL }
 
-internal class Node(var lineage: String = "original", var state: State = State.UP) {
+internal class Node(var lineage: String = "original", var state: State = State.UP, var isBehind: Boolean = false) {
     val secrets = ArrayList<String>() // the logins and tokens that it has got
     var hasChanges = false
+    var healthChecks = 0
+    var reference = "" // A full node sends this server reference.
     val stored = LinkedHashSet<String>()
 }
 
@@ -67,6 +69,11 @@ internal class Network(private val test: TestScope) : Platform() {
 
     fun cut() = sockets.forEach { it.isDead = true }
 
+    fun setBehind(node: Node, isBehind: Boolean) {
+        node.isBehind = isBehind
+        sockets.filter { it.node == node }.forEach { it.reportBehind() }
+    }
+
     override fun now() = 1_800_000_000_000 + uptime()
 
     override fun uptime() = test.testScheduler.currentTime
@@ -83,8 +90,12 @@ internal class Network(private val test: TestScope) : Platform() {
         val node = nodes.getValue(url.substringBefore("/api"))
         if (!opens(node)) throw offline("refused")
         delay(roundTrip)
-        val servers = nodes.keys.map { jsonOf("ws" to "ws${it.drop(4)}/mqtt") }
+        val servers = nodes.filterValues { it == node || !node.isBehind }.keys.map { jsonOf("ws" to "ws${it.drop(4)}/mqtt") }
         if (url.endsWith("/connect")) return "${jsonOf("servers" to servers, "lineage" to node.lineage.ifEmpty { null })}" to true
+        val isCheck = url.endsWith("/health?check=leader")
+        if (isCheck) node.healthChecks++
+        if (node.isBehind) return "${jsonOf("code" to "no_quorum", "status" to 503)}" to false
+        if (isCheck) return "${jsonOf("status" to "ok")}" to true
         node.secrets += url.substringAfterLast("/").substringBefore("?")
         return "${jsonOf("token" to "token", "renewal" to "renewal", "expires_at" to now() + 3_600_000)}" to true
     }
@@ -92,7 +103,7 @@ internal class Network(private val test: TestScope) : Platform() {
     override fun socket(url: String, clientId: String, listener: Socket.Listener) =
         Wire(nodes.getValue(url), listener).also { sockets += it }
 
-    inner class Wire(private val node: Node, private val listener: Socket.Listener) : Socket {
+    inner class Wire(val node: Node, val listener: Socket.Listener) : Socket {
         val sent = ArrayList<String>()
         val filters = ArrayList<String>()
         var isDead = false
@@ -116,13 +127,15 @@ internal class Network(private val test: TestScope) : Platform() {
 
         fun deliver(topic: String, payload: String) = carry(false, payload.length) { listener.received("chat/$topic", payload) }
 
+        fun reportBehind() = deliver("me/node", "${jsonOf("behind" to node.isBehind)}")
+
         override fun connect(token: String) = CompletableDeferred<Connack>().apply {
             test.backgroundScope.launch {
                 if (!opens(node)) return@launch listener.lost("refused")
                 delay(roundTrip) // for WebSocket
                 node.secrets += token
                 val reason = if (node.state == State.FULL) 0x9C else 0
-                echo { complete(Connack(reason, lineage = node.lineage, hasChanges = node.hasChanges)) }
+                echo { complete(Connack(reason, server = node.reference, lineage = node.lineage, hasChanges = node.hasChanges)) }
             }
         }
 
@@ -133,6 +146,7 @@ internal class Network(private val test: TestScope) : Platform() {
 
         override fun subscribe(filter: String) = CompletableDeferred<Unit>().apply {
             filters += filter
+            if (filter == "chat/me/#" && node.isBehind) reportBehind()
             echo { complete(Unit) }
         }
 

@@ -21,6 +21,7 @@ fun main(): Unit = runBlocking {
     val room = chat.open(System.getenv("RIDE_ROOM"))
     // These collectors run at each change, so they also report a short loss of the connection.
     launch(Dispatchers.Unconfined) { chat.status.collect { println(jsonOf("online" to (it == Status.ONLINE))) } }
+    launch(Dispatchers.Unconfined) { chat.isBehind.collect { println(jsonOf("behind" to it)) } }
     launch(Dispatchers.Unconfined) {
         room.messages.collect { all -> println(jsonOf("shown" to all.filter { it.seq > 0 }.map { it.text })) }
     }
