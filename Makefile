@@ -397,7 +397,7 @@ $(RIDER_kotlin): sdk/kotlin/pom.xml $(wildcard sdk/kotlin/src/*/kotlin/madang/*.
 	mvn --batch-mode --quiet --file sdk/kotlin process-test-classes
 
 .PHONY: ride
-ride: library build $(foreach name,$(RIDERS),$(RIDER_$(name))) ## a train ride for each library of RIDERS: LAPS (5) laps of slow links, tunnels, losses and a killed node, with a new SEED
+ride: library build $(foreach name,$(RIDERS),$(RIDER_$(name))) ## a train ride for each library of RIDERS: LAPS (5) laps of slow links, tunnels, losses, a killed and a cut-off node, with a new SEED
 	RIDERS='$(RIDERS)' RIDE_LAPS=$(LAPS) RIDE_SEED=$(or $(SEED),$$$$) $(NODE_TEST) web/test/ride/ride.test.mjs
 
 .PHONY: test-stories

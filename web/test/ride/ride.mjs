@@ -6,6 +6,7 @@
 //   stdin   {"send":TEXT}                  put a message into the outbox
 //           {"upload":BYTES,"text":TEXT}   upload a file of that size, and then send a message with it; later messages may pass it
 //   stdout  {"online":BOOLEAN}             at each change of the status
+//           {"behind":BOOLEAN}             at each change: whether its node is behind
 //           {"shown":[TEXT,…]}             at each change: the stored messages that the room shows, oldest first
 //
 // The rider ends when its stdin does.
@@ -18,11 +19,13 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { logIn, request } from '@madang/chat'
-import { startFarCluster } from '../proxy.mjs'
+import { startFarCluster, untilHealthy } from '../proxy.mjs'
 import { until } from '../until.mjs'
 
 const room = 'compartment'
 const worst = { rtt: 2000, kbit: 32 }
+const fair = { rtt: 200, kbit: 400 }
+const longestPartition = 30_000 // A reader at a cut-off node has the next message within these ms.
 const longestRecovery = 300_000 // ms; it only ends a ride that hangs
 
 // Dice gives the same choices for the same seed.
@@ -39,6 +42,7 @@ class Dice {
 
 class Ride {
   isOnline = false
+  wasBehind = false
   losses = 0
   shown = []
   screens = [] // all that the rider has shown
@@ -47,13 +51,13 @@ class Ride {
   received = [] // from the other user
   #count = 0
 
-  constructor(t, dice, { proxy, nodes }) { Object.assign(this, { t, dice, proxy, nodes }) }
+  constructor(t, dice, { proxy, nodes, partition }) { Object.assign(this, { t, dice, proxy, nodes, partition }) }
 
   // call makes a request of the other user, which has a good link, until a node answers it.
   async call(path, body) {
     let answer
     await until(async () => {
-      for (const { url } of this.nodes) {
+      for (const { url } of this.nodes.filter((node) => node !== this.partition.isolated)) {
         answer ??= await request(url, `/api/v1${path}`, { token: this.token, body }).catch(() => undefined)
       }
       return answer
@@ -72,7 +76,8 @@ class Ride {
       await rm(dir, { recursive: true, force: true, maxRetries: 3 })
     })
     createInterface({ input: this.rider.stdout }).on('line', (line) => {
-      const { online = this.isOnline, shown } = JSON.parse(line)
+      const { online = this.isOnline, behind, shown } = JSON.parse(line)
+      this.wasBehind ||= behind
       if (this.isOnline && !online) this.losses++
       this.isOnline = online
       if (shown) this.screens.push(this.shown = shown.map(nameOf))
@@ -85,9 +90,14 @@ class Ride {
 
   // talk lets both users write a message, of about that many bytes.
   async talk(bytes = 20) {
-    const [own, other] = [this.#newText(bytes), this.#newText(bytes)]
+    const own = this.#newText(bytes)
     this.sent.push(nameOf(own))
     this.rider.stdin.write(`${JSON.stringify({ send: own })}\n`)
+    await this.receive(bytes)
+  }
+
+  async receive(bytes = 20) {
+    const other = this.#newText(bytes)
     this.received.push(nameOf(other))
     await this.call(`/rooms/${room}/messages`, { cid: nameOf(other), data: { text: other } })
   }
@@ -168,25 +178,56 @@ const legs = {
   },
 }
 
+// These legs end each lap. They have a fair link, since their results depend on time.
+const lastLegs = {
+  // A node that reaches nobody keeps its clients, so the library must leave by itself. In odd laps the node can still dial.
+  async partition(ride, lap) {
+    await untilHealthy(ride.nodes)
+    ride.wasBehind = false
+    await ride.partition.isolate(ride.proxy.target.node, lap % 2 === 0)
+    const cutAt = performance.now()
+    await ride.receive()
+    await until(() => ride.wasBehind)
+    await ride.talk()
+    await ride.settle()
+    const took = Math.round(performance.now() - cutAt)
+    assert.ok(took <= longestPartition, `the rider has the messages ${took} ms after the partition`)
+    ride.partition.heal()
+    await untilHealthy(ride.nodes)
+  },
+  async rebalance(ride) {
+    const node = ride.nodes.find((other) => other !== ride.proxy.target.node)
+    const target = { url: node.url, node }
+    ride.proxy.refer(await ride.proxy.forward(target)) // Only the server reference has this address.
+    await ride.talk()
+    await ride.settle()
+    assert.ok(ride.proxy.target === target, 'the rider has not followed the server reference')
+  },
+}
+
 // ride runs each kind of leg for each lap, in the order of the seed. A single lap is short.
 export async function ride(t, { rider, env, seed, laps }) {
   const dice = new Dice(seed)
   const train = new Ride(t, dice, await startFarCluster(t, { rtt: 50 }))
+  const runLeg = async (name, quality, leg) => {
+    const beganAt = performance.now()
+    train.proxy.set(quality)
+    try {
+      await leg()
+      await train.settle()
+    } finally {
+      t.diagnostic(`${name} at ${quality.rtt} ms and ${quality.kbit} kbit/s: ${Math.round(performance.now() - beganAt)} ms`)
+    }
+  }
   await train.board(rider, env)
   for (let lap = 0; lap < laps; lap++) {
     const order = Object.keys(legs).map((name) => [dice.between(0, 1000), name]).sort(([a], [b]) => a - b)
     for (const [, name] of order) {
       const drawn = { rtt: dice.pick(laps === 1 ? [50, 200, 400] : [50, 200, 400, 1000, 2000]), kbit: dice.pick([32, 64, 400]) }
       const quality = name === 'slow' && lap === 0 ? worst : drawn
-      const beganAt = performance.now()
-      train.proxy.set(quality)
-      try {
-        await legs[name](train, quality, laps === 1 ? 1 : 3)
-        await train.settle()
-      } finally {
-        t.diagnostic(`${name} at ${quality.rtt} ms and ${quality.kbit} kbit/s: ${Math.round(performance.now() - beganAt)} ms`)
-      }
+      await runLeg(name, quality, () => legs[name](train, quality, laps === 1 ? 1 : 3))
     }
+    for (const [name, leg] of Object.entries(lastLegs)) await runLeg(name, fair, () => leg(train, lap))
   }
   await train.check()
 }

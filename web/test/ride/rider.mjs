@@ -10,7 +10,7 @@ const say = (line) => { process.stdout.write(`${JSON.stringify(line)}\n`) }
 const login = (last, url = RIDE_URL) => last ? renew(url, last) : logIn(url, RIDE_USER, RIDE_PASSWORD)
 const chat = connect({ url: RIDE_URL, storage: memory(), login })
 const room = chat.room(RIDE_ROOM)
-chat.on('change', () => { say({ online: chat.status === 'online' }) })
+chat.on('change', () => { say({ online: chat.status === 'online', behind: chat.behind }) })
 room.on('change', () => { say({ shown: room.messages.filter(({ status }) => status === 'sent').map(({ data }) => data.text) }) })
 await room.open()
 
