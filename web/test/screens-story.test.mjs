@@ -11,6 +11,7 @@ import { shows } from './until.mjs'
 
 const version = { protocolVersion: 5 }
 const standIn = /Unsupported message|The room was updated|cannot be shown|undefined|\[object|(svc|guest|deleted)~/
+const openSockets = new Map() // It has the newest WebSocket of each page.
 let node, pages
 
 before(async () => { [node, pages] = await Promise.all([start(), openPages()]) })
@@ -23,6 +24,7 @@ after(async () => {
 const replaceHistory = (historyOf) => (page) => page.routeWebSocket(/mqtt/, (near) => {
   const far = near.connectToServer()
   const results = new Map()
+  openSockets.set(page, near)
   const up = packets.parser(version).on('packet', ({ topic, payload }) => {
     if (!topic?.endsWith('/rpc/history')) return
     const { id, params } = JSON.parse(payload)
@@ -53,6 +55,13 @@ async function checkRows(frame, entries) {
   assert.deepEqual(pages.faults, [])
 }
 
+async function checkBehindNotice(page, frame = page) {
+  for (const behind of [true, false]) {
+    openSockets.get(page).send(packets.generate({ cmd: 'publish', topic: 'chat/me/node', payload: JSON.stringify({ behind }) }, version))
+    await frame.getByText('may not be up to date').waitFor({ state: behind ? 'visible' : 'detached' })
+  }
+}
+
 function isProper(text, entry) {
   if (entry.deleted) return text.includes('deleted')
   if (typesOfApps.includes(entry.type)) return text.includes(`Unsupported message (${entry.type})`)
@@ -74,6 +83,7 @@ test('each entry of the story has its row on the chat page', async (t) => {
     await page.getByRole('heading', { name: id }).waitFor()
     await checkRows(page, history.timeline.messages)
   }
+  await checkBehindNotice(page)
 })
 
 test('each entry of the story that is a message has its row in the widget and the inbox', async (t) => {
@@ -88,9 +98,12 @@ test('each entry of the story that is a message has its row in the widget and th
   const messages = Object.values(story.rooms).flatMap(({ history }) => history.chat.messages).map((entry, i) => ({ ...entry, seq: i + 1000 }))
   shown = { messages, head: messages.at(-1).seq, more: false }
   await shop.reload()
-  await checkRows(await openPanel(shop), messages)
+  const panel = await openPanel(shop)
+  await checkRows(panel, messages)
+  await checkBehindNotice(shop, panel)
   const inbox = await pages.visit(t, `${node.url}/support/inbox/?desk=shop#talk.${conversation}`, { prepare })
   await field(inbox, 'User name').fill('admin')
   await button(inbox, 'Log in').click()
   await checkRows(inbox, messages)
+  await checkBehindNotice(inbox)
 })

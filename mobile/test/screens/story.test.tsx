@@ -6,7 +6,7 @@ import { connect, type Client } from '@madang/chat'
 import { ChatProvider } from '@madang/chat/react'
 import { act, render, screen } from '@testing-library/react-native'
 import { Madang } from '../../src'
-import { Screen } from '../../src/screens/parts/screen'
+import { Header, Screen } from '../../src/screens/parts/screen'
 import type { Scene } from '../../src/screens/room/context'
 import { itemsOf } from '../../src/screens/room/items'
 import { MessageRow } from '../../src/screens/room/message-row'
@@ -22,7 +22,7 @@ interface Entry {
 interface Recording {
   story: { rooms: Record<string, { history: { timeline: { messages: Entry[] } } }> }
   typesOfApps: string[]
-  clientOf: (rooms: object) => Client
+  clientOf: (rooms: object) => Client & { deliver: (topic: string, payload: object) => void }
   wordsOf: (entry: Entry) => string[]
 }
 
@@ -62,6 +62,32 @@ test.each(Object.entries(story.rooms))('each entry of %s has its row', async (id
       screen.unmount()
     }
   } finally {
+    await chat.close()
+  }
+})
+
+test('the header says so while the node is behind', async () => {
+  const client = clientOf(story.rooms)
+  const chat = connect({ mqtt: client })
+  render(
+    <Madang phone={mockPhone()} language="en">
+      <ChatProvider chat={chat}>
+        <Screen>
+          <Header title="Chats" />
+        </Screen>
+      </ChatProvider>
+    </Madang>,
+  )
+  try {
+    for (const behind of [false, true, false]) {
+      await act(async () => {
+        client.deliver('chat/me/node', { behind })
+        await new Promise(resolve => chat.on('change', resolve))
+      })
+      expect(screen.queryAllByText(en.behind)).toHaveLength(behind ? 1 : 0)
+    }
+  } finally {
+    screen.unmount()
     await chat.close()
   }
 })

@@ -67,6 +67,7 @@ function Workplace({ chat }: { chat: Chat }) {
   useLayoutEffect(() => desk.follow(), [desk])
   useAlerts(desk)
   const isOffline = useValue(chat, c => c?.status === 'offline')
+  const isBehind = useValue(chat, c => !!c?.behind)
   const isAdmin = useValue(chat.rules, rules => rules?.isAdmin)
   const words = useSignal('')
   const place = route.openRoom.value
@@ -87,7 +88,7 @@ function Workplace({ chat }: { chat: Chat }) {
   return (
     <DeskContext.Provider value={desk}>
       <div class={`inbox${id ? ' inbox-talking' : ''}`}>
-        {isOffline && <div class="banner" role="status">{t.offline}</div>}
+        {(isOffline || isBehind) && <div class="banner" role="status">{isBehind ? t.behind : t.offline}</div>}
         <nav class="rail" aria-label={t.screens}>
           {link('', 'bubble', t.inbox, desk.waiting.value.length)}
           {link('canned', 'bookmark', t.cannedShort)}

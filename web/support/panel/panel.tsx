@@ -91,7 +91,7 @@ function Content({ ui, visit, info: { value: info }, isOpen: { value: isOpen }, 
   const escape = (event: KeyboardEvent) => { if (event.key === 'Escape' && !event.isComposing) close?.() }
   return (
     <div class="panel" onKeyDown={escape}>
-      <Header info={info} status={status} link={link} close={close} />
+      <Header info={info} status={status} link={chat.behind ? 'behind' : link} close={close} />
       {hasFeed && <Feed key={room} sent={sent} view={room} actions={actions} language={t.code} line={0} />}
       {!hasFeed && <Welcome info={info} visit={visit} isLoading={!!login && !isLoaded && !hasEnded} isOffline={link === 'offline'} hasEnded={hasEnded} />}
       <Held visit={visit} />
@@ -105,12 +105,15 @@ function Content({ ui, visit, info: { value: info }, isOpen: { value: isOpen }, 
   )
 }
 
-function Header({ info, status, link, close }: { info: DeskInfo | undefined; status: Status | undefined; link: Chat['status']; close: Props['close'] }) {
+function Header({ info, status, link, close }: {
+  info: DeskInfo | undefined; status: Status | undefined; link: Chat['status'] | 'behind'; close: Props['close']
+}) {
   const t = usePanelTexts().panel
   const operator = status?.status === 'open' ? status.operator : undefined
   const name = operator?.name || operator?.id
   const presence = name ? t.helping(name) : info && (info.open ? t.here : t.away)
-  const trouble = link === 'offline' ? t.connecting : link === 'connecting' ? t.opening : undefined
+  const troubles: Partial<Record<typeof link, string>> = { offline: t.connecting, connecting: t.opening, behind: t.behind }
+  const trouble = troubles[link]
   return (
     <header class="panel-head">
       {operator ? <Avatar id={operator.id} name={operator.name} /> : <span class="avatar panel-logo"><Icon name="bubble" /></span>}

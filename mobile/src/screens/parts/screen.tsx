@@ -87,7 +87,8 @@ export function Header({ title, note, picture, onBack, children }: HeaderProps) 
 
 function ConnectionLine() {
   const t = useTexts()
-  const { status } = useChat()
+  const { status, behind } = useChat()
+  if (behind) return <StatusLine text={t.behind} />
   if (status === 'offline') return <StatusLine text={t.offline} />
   return status === 'connecting' ? <Delayed><StatusLine text={t.connecting} /></Delayed> : null
 }
