@@ -24,11 +24,11 @@ after(async () => {
 const replaceHistory = (historyOf) => (page) => page.routeWebSocket(/mqtt/, (near) => {
   const far = near.connectToServer()
   const results = new Map()
-  openSockets.set(page, near)
   const up = packets.parser(version).on('packet', ({ topic, payload }) => {
     if (!topic?.endsWith('/rpc/history')) return
     const { id, params } = JSON.parse(payload)
     results.set(id, historyOf(params))
+    openSockets.set(page, { near, namespace: topic.split('/')[0] })
   })
   const down = packets.parser(version).on('packet', (packet) => {
     const { id } = packet.topic?.endsWith('/me/reply') ? JSON.parse(packet.payload) : {}
@@ -56,8 +56,9 @@ async function checkRows(frame, entries) {
 }
 
 async function checkBehindNotice(page, frame = page) {
+  const { near, namespace } = openSockets.get(page)
   for (const behind of [true, false]) {
-    openSockets.get(page).send(packets.generate({ cmd: 'publish', topic: 'chat/me/node', payload: JSON.stringify({ behind }) }, version))
+    near.send(packets.generate({ cmd: 'publish', topic: `${namespace}/me/node`, payload: JSON.stringify({ behind }) }, version))
     await frame.getByText('may not be up to date').waitFor({ state: behind ? 'visible' : 'detached' })
   }
 }
