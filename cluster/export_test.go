@@ -11,6 +11,9 @@ import (
 // Raft returns the raft node.
 func (n *Node) Raft() *raft.Raft { return n.raft }
 
+// EndFreshness has the effect of a first heartbeat on a node with an empty disk.
+func (n *Node) EndFreshness() { n.fresh.Store(false) }
+
 // OpenSnapshots opens the snapshot store of a stopped node.
 var OpenSnapshots = openSnapshots
 

@@ -405,7 +405,14 @@ func (n *Node) noticeRemoval() {
 
 // isRemoved reports whether another node knows a leader and its members do not include this node.
 func (n *Node) isRemoved() bool {
-	for _, m := range n.Members() {
+	members := n.Members()
+	if len(members) == 0 { // The node has got a heartbeat, but no entry.
+		seen, _ := n.querySeeds(n.ctx)
+		for _, r := range seen {
+			members = append(members, Member{ID: r.ID, Address: r.Address})
+		}
+	}
+	for _, m := range members {
 		if m.ID == n.cfg.NodeID {
 			continue
 		}

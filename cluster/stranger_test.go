@@ -49,6 +49,23 @@ func TestANodeThatStopsAsItJoins(t *testing.T) {
 	})
 }
 
+// A node without an entry knows no member that it could ask.
+func TestNodeNoticesItsRemovalBeforeItsFirstEntry(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		_, cfg := pair(t)
+		if err := cfg.Disk.MkdirAll(cfg.Dir); err != nil {
+			t.Fatal(err)
+		}
+		writeFile(t, cfg, filepath.Join(cfg.Dir, "promise"), []byte(`{"taken":true}`))
+		removed := open(t, cfg)
+		removed.EndFreshness()
+		if err := wait(t, removed.Failed(), "the node ends"); !errors.Is(err, cluster.ErrRemoved) {
+			t.Errorf("the node ends with %v, want %v", err, cluster.ErrRemoved)
+		}
+	})
+}
+
 // TestAStrangerWithACertificateChangesNothing checks that a client with a valid certificate that is not a member cannot
 // change the cluster or add a node.
 func TestAStrangerWithACertificateChangesNothing(t *testing.T) {
