@@ -29,7 +29,7 @@ NODE_TEST = MADANG_TEST_TOOLS=required node --test --test-reporter=./web/test/re
 VERSION = $(shell scripts/version.sh)
 
 # Test nodes live briefly and have small heaps, so the garbage collector would take much of their time.
-test test-simulated test-sockets test-portable race race-short stress walk: export GOGC = 400
+test test-simulated test-sockets test-portable race race-short stress walk fault-search: export GOGC = 400
 
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
@@ -289,6 +289,11 @@ SEEDS ?= 1
 walk: ## the random walk over all calls: new seeds for DURATION (10m), or SEEDS (1) seeds from SEED on
 	$(GO) test ./internal/test/walk -run '^TestWalk$$' -count=1 -v -timeout 25h \
 		$(if $(SEED),-walk.seed=$(SEED) -walk.seeds=$(SEEDS),-walk.duration=$(DURATION)) $(ARGS)
+
+.PHONY: fault-search
+fault-search: ## clusters under overlapping faults: new seeds for DURATION (10m), or SEEDS (1) seeds from SEED on
+	$(GO) test ./internal/test/faultsearch -run '^TestSearch$$' -count=1 -v -timeout 25h \
+		$(if $(SEED),-search.seed=$(SEED) -search.seeds=$(SEEDS),-search.duration=$(DURATION)) $(ARGS)
 
 RELEASE ?= $(error usage: make golden RELEASE=COMMIT)
 .PHONY: golden

@@ -3,7 +3,7 @@
 # A broken build ends the run. Any other failed step does not stop the others.
 # STEPS names the steps to run. The name "failed" means each step that failed or did not finish in its last run.
 # ROUNDS, DURATION and FUZZTIME set the rounds of faults, and the length of the soak tests and each fuzz target.
-# WALK sets the length of the random walk.
+# WALK and SEARCH set the length of the random walk and of the fault search.
 # SUITES names a checkout of eclipse/paho.mqtt.testing.
 set -u
 cd "$(dirname "$0")/.." || exit
@@ -31,6 +31,7 @@ crash           | shared     |                  | ROUNDS=${ROUNDS:-3}
 upgrade         | shared     |                  | ROUNDS=${ROUNDS:-1}
 growth          | shared     |                  | USERS=${USERS:-500}
 walk            | shared     |                  | DURATION=${WALK:-30m}
+fault-search    | shared     |                  | DURATION=${SEARCH:-30m}
 chaos           | alone      | chaos            | ROUNDS=${ROUNDS:-1}
 soak            | alone      | chaos            | DURATION=${DURATION:-1m}
 soak-messenger  | alone      |                  | DURATION=${DURATION:-1m} USERS=${USERS:-500}

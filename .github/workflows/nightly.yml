@@ -11,7 +11,7 @@ permissions:
 jobs:
   nightly:
     runs-on: ubuntu-24.04
-    timeout-minutes: 360 # A hosted job may take no longer. With one round of faults, two cores need about 150 minutes.
+    timeout-minutes: 360 # A hosted job may take no longer. With one round of faults, two cores need about 180 minutes.
     steps:
       - uses: actions/checkout@v5
         with:

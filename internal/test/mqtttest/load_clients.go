@@ -154,9 +154,7 @@ func (r *follower) run(t testing.TB) {
 				return
 			}
 			if r.home%2 == 0 { // many libraries subscribe again, although the session has the subscription
-				again := packets.Packet{FixedHeader: packets.FixedHeader{Type: packets.Subscribe}, PacketID: c.id()}
-				again.Filters = packets.Subscriptions{{Filter: r.l.filter(), Qos: 1}}
-				_ = c.write(&again) // read reports the end of the connection
+				_ = c.SendSubscribe(r.l.filter()) // read reports the end of the connection
 			}
 			err = r.read(c)
 			c.Cut()

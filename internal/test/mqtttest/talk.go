@@ -185,6 +185,12 @@ func (c *Client) Subscribe(filters ...string) {
 	}
 }
 
+// SendSubscribe subscribes at QoS 1, and does not wait for the SUBACK.
+func (c *Client) SendSubscribe(filter string) error {
+	header := packets.FixedHeader{Type: packets.Subscribe}
+	return c.write(&packets.Packet{FixedHeader: header, PacketID: c.id(), Filters: []Filter{{Filter: filter, Qos: 1}}})
+}
+
 // SubscribeAs sends a SUBSCRIBE and returns the SUBACK.
 func (c *Client) SubscribeAs(props func(*packets.Properties), filters ...Filter) packets.Packet {
 	c.t.Helper()

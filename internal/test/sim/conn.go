@@ -22,13 +22,14 @@ type pipe struct {
 	changed sync.Cond
 	bytes   bytes.Buffer
 	size    int
-	delay   time.Duration // until written bytes can be read
-	delayed int           // newest bytes of the buffer, which cannot be read yet
-	ended   bool          // the writer has closed its side
-	deaf    bool          // the reader has closed its side
-	broken  bool          // a write followed that, so further writes fail
-	largest int           // A larger write is lost, unless this is 0.
-	lossy   bool          // A write was lost, so all later bytes are lost too.
+	delay   func(size int) time.Duration // It returns how long a write travels, unless it is nil.
+	arrival time.Time                    // The newest write can be read from then on.
+	delayed int                          // newest bytes of the buffer, which cannot be read yet
+	ended   bool                         // the writer has closed its side
+	deaf    bool                         // the reader has closed its side
+	broken  bool                         // a write followed that, so further writes fail
+	largest int                          // A larger write is lost, unless this is 0.
+	lossy   bool                         // A write was lost, so all later bytes are lost too.
 	read    deadline
 	write   deadline
 }
@@ -88,16 +89,24 @@ func (p *pipe) putLocked(b []byte) (int, error) {
 		p.bytes.Write(b[:n])
 		p.changed.Broadcast()
 	}
-	if n > 0 && p.delay > 0 {
-		p.delayed += n
-		time.AfterFunc(p.delay, func() { _ = p.change(func() { p.delayed -= n }) })
+	if n > 0 && p.delay != nil {
+		p.delayLocked(n)
 	}
 	return n, nil
 }
 
+// delayLocked hides the newest n bytes while they travel. They never overtake earlier bytes.
+func (p *pipe) delayLocked(n int) {
+	if delay := max(p.delay(n), time.Until(p.arrival)); delay > 0 {
+		p.arrival = time.Now().Add(delay)
+		p.delayed += n
+		time.AfterFunc(delay, func() { _ = p.change(func() { p.delayed -= n }) })
+	}
+}
+
 func timeout(op string) error { return &net.OpError{Op: op, Net: "tcp", Err: os.ErrDeadlineExceeded} }
 
-// conn is one end of a connection in memory. Bytes arrive at once, unless SetRoundTrip was called.
+// conn is one end of a connection in memory. Bytes arrive at once, unless DelayWrites or SetRoundTrip was called.
 type conn struct {
 	in, out       *pipe
 	local, remote netip.AddrPort
@@ -166,9 +175,15 @@ func (c *conn) SetReadBuffer(size int) error { return c.in.change(func() { c.in.
 
 // SetRoundTrip delays further bytes of a connection in memory by half of roundTrip in each direction.
 func SetRoundTrip(c net.Conn, roundTrip time.Duration) {
-	for _, p := range []*pipe{c.(*conn).in, c.(*conn).out} {
-		_ = p.change(func() { p.delay = roundTrip / 2 })
+	for _, end := range []net.Conn{c, OtherEnd(c)} {
+		DelayWrites(end, func(int) time.Duration { return roundTrip / 2 })
 	}
+}
+
+// DelayWrites lets delay decide how long each further write of c travels. delay must neither wait nor use c.
+func DelayWrites(c net.Conn, delay func(size int) time.Duration) {
+	p := c.(*conn).out
+	_ = p.change(func() { p.delay = delay })
 }
 
 // OtherEnd returns the other end of a connection in memory.
