@@ -57,7 +57,7 @@ func (p *process) load(n node) {
 		if p.w.isCalm.Load() {
 			pace = 2 * time.Second
 		} else if rand.N(20) == 0 {
-			size = largestWrite + 1000
+			size = 3 * largestWrite // TLS begins a connection with small records.
 		}
 		if whole, ok := n.(*wholeNode); ok && rand.N(2) == 0 {
 			p.w.running.Go(whole.checkStrongRead)

@@ -14,7 +14,7 @@ import (
 )
 
 // largestWrite is the number of bytes above which a link with a wrong MTU loses a write.
-const largestWrite = 4000
+const largestWrite = 1400
 
 // fault runs in its own goroutine.
 type fault func(scene)
@@ -23,7 +23,8 @@ var (
 	linkFaults = []fault{scene.cutLinks, scene.split, scene.loseDirection, scene.loseLargeWrites, scene.refuseDials}
 	nodeFaults = []fault{
 		scene.holdConnections, scene.deliverLate, scene.pause, scene.pauseAnywhere, scene.starve, scene.slowDisks,
-		scene.cutPower, scene.cutPower, scene.restart, scene.stepClocks, scene.transfer, scene.removeMember, scene.loseDisk,
+		scene.cutPower, scene.cutPower, scene.flicker, scene.flicker, scene.restart, scene.stepClocks, scene.transfer,
+		scene.removeMember, scene.loseDisk,
 	}
 )
 
@@ -207,6 +208,15 @@ func (s scene) cutPower() {
 		}
 		return 0
 	})
+}
+
+// flicker cuts the power of all hosts several times, so that they hold elections with unequal logs.
+func (s scene) flicker() {
+	s.group, s.lasts = s.w.hosts, 0
+	for range 4 {
+		s.cutPower()
+		s.w.sleep(4 * time.Second)
+	}
 }
 
 func (s scene) restart() {

@@ -115,7 +115,7 @@ func (w *world) holdFaults() {
 	for range 1 + w.dice.IntN(2) {
 		w.begin(pick(w.dice, linkFaults...), time.Hour)
 	}
-	w.sleep(15 * time.Second) // The faults of the storm end, and large writes meet the new ones.
+	w.sleep(20 * time.Second) // The faults of the storm end, and large writes meet the new ones.
 	w.isCalm.Store(true)
 	if !w.sleep(steadyTime) {
 		return
