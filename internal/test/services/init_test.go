@@ -28,8 +28,8 @@ const onOwnMachine = `
 	shift 2
 	exec "$@"`
 
-// TestInitBehindProxy founds a cluster from the unchanged output of madang init, and chats through the real proxy.
-func TestInitBehindProxy(t *testing.T) {
+func needOwnNetwork(t *testing.T) {
+	t.Helper()
 	links, err := net.Interfaces()
 	if err != nil {
 		t.Fatal(err)
@@ -39,6 +39,11 @@ func TestInitBehindProxy(t *testing.T) {
 			t.Skip("SKIPPED: the proxies listen on all addresses, so the test needs its own network namespace")
 		}
 	}
+}
+
+// TestInitBehindProxy founds a cluster from the unchanged output of madang init, and chats through the real proxy.
+func TestInitBehindProxy(t *testing.T) {
+	needOwnNetwork(t)
 	madang := process.Build(t)
 	for proxy, command := range map[string][]string{
 		"haproxy": {"/usr/sbin/haproxy", "-db", "-f", "/etc/haproxy/haproxy.cfg"},
