@@ -138,6 +138,7 @@ func (c *call) run(g generator) {
 		}
 		return
 	}
+	c.checkSuccess(c.caller, c.name, c.params)
 	c.recordTexts()
 	c.checkResponse(c.caller, c.name, c.response.body)
 	if c.item != nil {

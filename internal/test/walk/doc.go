@@ -6,6 +6,7 @@
 //  1. Nobody gets a text that is not theirs (texts_test.go).
 //  2. What has ended stays ended, and no number names two messages (bags_test.go, messages_test.go).
 //  3. All views agree (views_test.go).
+//  4. No call succeeds in a room that is closed to its caller, and only admins make their calls (rights_test.go).
 //
 // generators_test.go has a row for each call, and events_test.go one for each other step.
 package walk

@@ -18,6 +18,7 @@ var events = []struct {
 	{10, scene.connectSomebody},
 	{8, scene.sendPiece},
 	{6, scene.inspect},
+	{5, scene.tryAllTokens},
 	{4, scene.passTime},
 	{2, scene.killLeader},
 	{2, scene.restore},

@@ -1,0 +1,65 @@
+package walk
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/madang-chat/madang/hooks/topic"
+)
+
+// openToOutsiders has the calls about a room that may succeed for a caller who cannot read it, each with the reason.
+var openToOutsiders = map[string]string{
+	"room.leave":         "leaving twice is no error",
+	"invitations.remove": "declining twice is no error",
+}
+
+// adminCalls succeed for no other caller.
+var adminCalls = strings.Fields(`broadcast.post clients cluster.namespaces cluster.owners cluster.owners.take
+	imports.check imports.list namespace.set occupancy password.link register_token room.import room.put trace
+	user.events webhooks webhooks.dead webhooks.retry`)
+
+// exclusion returns why a room is closed to the holder of a token, or "".
+func (s scene) exclusion(caller *item, room string) string {
+	switch r := s.space().rooms[room]; {
+	case r == nil, caller.isAdmin():
+		return ""
+	case time.Now().Before(r.bannedUntil[caller.user]):
+		return "in spite of a ban"
+	case r.isPublic, r.members[caller.user], topic.InDirect(room, caller.user):
+		return ""
+	}
+	return "in a room of others"
+}
+
+// checkSuccess judges a call that has succeeded, before the model learns from it.
+func (s scene) checkSuccess(caller *item, name string, params object) {
+	if slices.Contains(adminCalls, name) && !caller.isAdmin() {
+		s.violate(name+" succeeds without an admin", "%s", caller)
+	}
+	if why := s.exclusion(caller, params.text("room")); why != "" && openToOutsiders[name] == "" {
+		s.violate(name+" succeeds "+why, "%s with %.200s", caller, encode(params))
+	}
+}
+
+// tryAllTokens makes every read with every token, about one room. Outsiders of that room also try to write.
+func (s scene) tryAllTokens() {
+	place := s.newCall("", generator{})
+	s.note("all tokens try %s", place.room)
+	for _, place.caller = range s.usable((*item).isBearer) {
+		isOutsider := s.exclusion(place.caller, place.room) != ""
+		for _, row := range s.node().Calls().Rows() {
+			g := generators[row.Name]
+			waits := row.Name == "trace" || (row.Name == "events" && !isOutsider)
+			if row.Method == "GET" && g.prepare == nil && !waits {
+				clear(place.params)
+				place.drawParams(g.params)
+				s.read(place.caller, row.Name, place.params)
+			}
+		}
+		if isOutsider {
+			name := pick(s, "message.post", "message.post", "stream.start", "state.set", "room.join")
+			place.followUp(name, generators[name])
+		}
+	}
+}
