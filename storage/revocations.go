@@ -79,6 +79,7 @@ func (t *tx) keepRevocationsOf(k UserKey, later *tx) {
 	if next != nil {
 		rec.KeysVer, rec.Lapses = max(rec.KeysVer, next.KeysVer), max(rec.Lapses, next.Lapses)
 		rec.NotBefore = max(rec.NotBefore, next.NotBefore) // see endTokensOfBlockedName
+		rec.EndedAhead = max(rec.EndedAhead, next.EndedAhead)
 		if rec.Link != nil && !next.Link.Matches(rec.Link.Sum) {
 			rec.Link = nil
 		}

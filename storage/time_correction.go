@@ -135,8 +135,12 @@ func (t *tx) correctUser(k []byte, by int64) {
 	if rec.Creation != 0 { // Tokens name an older account by Created.
 		times = append(times, &rec.Created)
 	}
+	ended := rec.NotBefore
 	for i := range rec.Endings {
-		times = append(times, &rec.Endings[i].At)
+		times, ended = append(times, &rec.Endings[i].At), max(ended, rec.Endings[i].At)
+	}
+	if ended > t.now {
+		rec.EndedAhead = max(rec.EndedAhead, ended)
 	}
 	for i := range rec.Former {
 		times = append(times, &rec.Former[i].Until)

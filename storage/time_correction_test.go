@@ -53,6 +53,9 @@ func TestCorrectionKeepsEndingsAndAllowsFreshTokens(t *testing.T) {
 	fresh := &command.Login{External: true, Client: "phone", Issued: l.now/1000 + 1}
 	for i := range users {
 		u := noError(l.s.User("chat", fmt.Sprint("u", i)))
+		if u.EndedAhead <= l.now+300*msPerDay {
+			t.Fatalf("user %d has lost the original time of the ending: %d", i, u.EndedAhead)
+		}
 		for login, want := range map[*command.Login]bool{old: true, {Client: "phone"}: true, fresh: false} {
 			if u.HasEnded(login) != want {
 				t.Fatalf("user %d, %+v: ended is not %v", i, login, want)

@@ -54,6 +54,9 @@ type userRecord struct {
 	Lapses uint64 `cbor:"89,keyasint,omitempty"`
 
 	Former formerOwners `cbor:"90,keyasint,omitempty"` // since level 5: the deleted users who had the name before
+
+	// EndedAhead is the latest time of an ending that a correction has moved back. It exists since level 6.
+	EndedAhead int64 `cbor:"91,keyasint,omitempty"`
 }
 
 func userKey(k UserKey) []byte { return appendName(key(prefixUser, k.NS), k.User) }

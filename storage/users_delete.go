@@ -60,7 +60,7 @@ func (t *tx) deleteUser(c *command.DeleteUser) command.Result {
 	t.keepFormerOwners(rec, next)
 	t.cacheAccount(c.Key, next) // before the sessions end, so that they publish no wills
 	t.endTokens(next)
-	next.Lapses = rec.Lapses
+	next.Lapses, next.EndedAhead = rec.Lapses, rec.EndedAhead
 	t.endMadeLinks(next)
 	t.noteDeletedSource(c.Key.NS, sourceOfUser(rec), c.Mode)
 	t.deleteRecords(&deleteTarget{user: c.Key, was: rec, next: next})

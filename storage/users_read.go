@@ -25,6 +25,7 @@ type User struct {
 	Creation      Creation // 0 = no account, or one from below level 5
 	Privacy       command.Privacy
 	Lapses        uint64 // see PasswordLink.MakerLapses
+	EndedAhead    int64  // See userRecord.
 	KeysVer       uint64 // number of changes of the published keys
 	Disabled      bool
 	Deleted       command.DeleteMode
@@ -71,7 +72,7 @@ func decodeUser(k UserKey, b []byte) (*User, error) {
 func (rec *userRecord) asUser(k UserKey) *User {
 	u := &User{
 		Key: k, There: rec.Created != 0, Name: rec.shownName(), Hash: rec.Hash, Attributes: rec.Attributes, Level: levelOf(rec.Attributes),
-		Lapses:  rec.Lapses,
+		Lapses: rec.Lapses, EndedAhead: rec.EndedAhead,
 		Created: rec.Created, Updated: rec.Updated, Disabled: rec.Disabled, Deleted: rec.Deleted, Removed: rec.Removed,
 		Logouts: rec.Logouts, EndedAll: rec.EndedAll, NotBefore: rec.NotBefore, Spared: rec.Spared, Endings: rec.Endings,
 		Seen: rec.Seen, Privacy: rec.Privacy, IsNameClaimed: rec.shownName() != rec.Name, stamp: rec.Stamp, Link: rec.Link, KeysVer: rec.KeysVer,

@@ -131,13 +131,21 @@ func checkEnded(id Identity, u *storage.User) *Refusal {
 	switch why := u.InactiveReason(); {
 	case why != "":
 		r = unauthenticated(why)
-	case u.HasEnded(&l):
+	case u.HasEnded(&l), endedByUncorrectedTime(&id, u.EndedAhead):
 		r = loggedOut(id)
 	default:
 		return nil
 	}
 	r.IsRevoked = u.HasRevoked(&l)
 	return r
+}
+
+// endedByUncorrectedTime reports whether an issuer's token is older than the original time of an ending that a
+// correction has moved back. That time applies again once the clock reaches it. So no token returns if the correction
+// was a mistake, or if the issuer had the wrong clock too.
+func endedByUncorrectedTime(id *Identity, endedAt int64) bool {
+	hasIssueTime := id.Method == MethodJWT && !id.Issued.IsZero()
+	return hasIssueTime && endedAt != 0 && id.Issued.Unix() <= endedAt/1000 && clock.UnixMilli() >= endedAt
 }
 
 // markRevoked sets IsRevoked of a refusal that an expiry, a changed users file or a restored backup can cause too.

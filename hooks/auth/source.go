@@ -95,8 +95,9 @@ func (c *Chain) checkNamespaceCreation(id *Identity) *Refusal {
 	if byIssuer {
 		creation = p.Creation
 	}
+	isNewer := id.Issued.Unix() > p.CreatedAt()/1000 && !endedByUncorrectedTime(id, p.Creation.Time())
 	switch {
-	case byIssuer && (creation == 0 || id.Issued.Unix() > p.CreatedAt()/1000):
+	case byIssuer && (creation == 0 || isNewer):
 		return nil
 	case !byIssuer && id.Source.Namespace == uint64(creation):
 		return nil
