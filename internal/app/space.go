@@ -153,6 +153,7 @@ func (a *App) seeSpace(free, total, least uint64) {
 		a.log.Error("the disk is nearly full: free some space; writes need a majority of nodes with free space",
 			"alert", "disk_low", "dir", a.space.dir, "free_mib", free>>20, "of_mib", total>>20, "disk_free_mib", least>>20)
 	case full && free >= least+least*spaceAgain/100:
+		a.refusing.Store(nil) // Writes must pass as soon as /readyz does.
 		a.full.Store(false)
 		a.log.Info("the disk has free space again", "dir", a.space.dir, "free_mib", free>>20)
 	}
