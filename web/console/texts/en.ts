@@ -144,6 +144,8 @@ export const en = {
     backup_old: 'Backup is overdue',
     disk_low: 'Disk is nearly full',
     disk_stalled: 'Disk is stalled',
+    clock_suspect: 'Clock may be wrong',
+    other_cluster: 'Another cluster among the seeds',
     node_lags: 'Node lags behind',
     push_failing: 'Push is failing',
     webhook_failing: 'Webhook is failing',

@@ -138,6 +138,8 @@ export const ko: Texts = {
     backup_old: '백업 기한 초과',
     disk_low: '디스크 공간 부족',
     disk_stalled: '디스크 응답 없음',
+    clock_suspect: '시계 오류 의심',
+    other_cluster: '시드에 다른 클러스터 있음',
     node_lags: '노드 복제 지연',
     push_failing: '푸시 전송 실패',
     webhook_failing: '웹훅 전송 실패',
