@@ -119,6 +119,8 @@ type App struct {
 	roster  *roster
 	giveWay chan struct{} // 1-buffered: makes stepDown check at once whether to step down
 
+	isUnreachable atomic.Bool // The node gives up its leadership because most voters cannot reach it.
+
 	drainMu        sync.Mutex // It guards drains.
 	drains         drainReasons
 	askRebalance   *peer.Question[struct{}, struct{}]

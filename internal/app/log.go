@@ -120,8 +120,11 @@ func (a *App) watchQuorum() {
 		case a.node.Leader() != "":
 			a.leaderLost.Store(nil)
 		case lost == nil:
-			now := clock.Now()
-			a.leaderLost.Store(&now)
+			since := clock.Now()
+			if a.isUnreachable.Swap(false) { // Its successor will hardly reach it, so its clients must not wait again.
+				since = since.Add(-cluster.BehindAfter)
+			}
+			a.leaderLost.Store(&since)
 		}
 		select {
 		case <-changes:
@@ -147,7 +150,11 @@ func (a *App) stepDown() {
 			reachedAt = clock.Now()
 		} else if clock.Since(reachedAt) >= cluster.BehindAfter {
 			a.log.Warn("letting another node lead: most voters cannot reach this one; check its cluster.advertise and firewall")
+			a.isUnreachable.Store(true)
 			a.handOver(a.ctx)
+			if a.node.Leader() != "" {
+				a.isUnreachable.Store(false)
+			}
 			reachedAt = clock.Now()
 		}
 		if a.node.IsLeader() && (a.broker.Draining() || a.full.Load() && a.othersHaveRoom()) {

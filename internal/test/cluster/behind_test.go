@@ -76,7 +76,7 @@ func TestNodeThatIsBehindSendsClientsAway(t *testing.T) {
 			}
 			began, latest := time.Now(), 18*time.Second
 			if tc.isLeader {
-				latest += 15 * time.Second // It first gives up its leadership.
+				latest += 4 * time.Second // It first gives up its leadership.
 			}
 			sendLarge(t, client)
 			expectBehind(t, client, "true")
