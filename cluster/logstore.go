@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -139,6 +140,9 @@ func (s *logStore) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{
 // GetLog implements raft.LogStore.
 func (s *logStore) GetLog(index uint64, l *raft.Log) error {
 	err := s.wal.GetLog(index, l)
+	if errors.Is(err, os.ErrClosed) { // raft-wal can close a deleted segment during a slow read.
+		err = s.wal.GetLog(index, l)
+	}
 	if err == nil {
 		err = checkEntry(index, l)
 	}
