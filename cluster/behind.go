@@ -23,8 +23,9 @@ const (
 
 	// largeRead is more than a heartbeat or an empty append has.
 	largeRead = 1 << 10
-	// leastTransfer is how many bytes between two checks count as progress. The first packet of a lost append has fewer.
-	leastTransfer = 4 << 10
+	// leastTransfer is how many such bytes a connection carries before they count as progress. TLS begins with small
+	// records, so each attempt gets a little way through a link that loses large packets.
+	leastTransfer = 64 << 10
 
 	// yieldTimeouts is the number of heartbeat timeouts in which the other voters notice a silent leader and replace it.
 	yieldTimeouts = 6
@@ -66,7 +67,7 @@ func (n *Node) watchProgress(t *raftTransport) {
 	knewLeader := false
 	for range n.ticks(progressCheckEvery) {
 		own, leads := n.prop.progress(), n.raft.State() == raft.Leader
-		isReceiving := t.largeBytes.Swap(0) >= leastTransfer || n.snaps.installing.Load() > 0
+		isReceiving := t.hasReceived.Swap(false) || n.snaps.installing.Load() > 0
 		// Raft's applied index rises when it queues an entry for the fsm, and seenFSM when the fsm has finished it.
 		queued, isApplying := n.raft.AppliedIndex(), n.stalls.under[stallApply].Load() != 0
 		hasEntries := max(t.leaderCommit.Load(), n.raft.LastIndex()) > queued
@@ -118,7 +119,7 @@ func (n *Node) watchCommits() {
 	}
 }
 
-// IsMajorityOfFollowers reports whether the matching voters that answer this leader could elect another one among
+// IsMajorityOfFollowers reports whether the matching voters that answer this leader could elect a new leader among
 // themselves. A nil function matches all.
 func (n *Node) IsMajorityOfFollowers(matches func(id string) bool) bool {
 	voters, followers := 0, 0
@@ -155,21 +156,25 @@ func (p *proposer) progress() proposerProgress {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return proposerProgress{
-		steps: p.head + p.stats.committed, awaitsLeader: p.via == nil || p.inFlight > 0 || p.hasUnsent(),
+		steps: p.head + p.stats.committed, awaitsLeader: p.via == nil || p.broken || p.inFlight > 0 || p.hasUnsent(),
 		awaitsResults: p.head < p.tail, bytesInFlight: p.flying.bytes,
 	}
 }
 
-// meteredConn counts the bytes of large appends and snapshots, which can take minutes on a slow link.
+// meteredConn reports the bytes of large appends and snapshots, which can take minutes on a slow link.
 type meteredConn struct {
 	net.Conn
-	largeBytes *atomic.Int64
+	hasReceived *atomic.Bool
+	largeBytes  int64
 }
 
-func (c meteredConn) Read(b []byte) (int, error) {
+func (c *meteredConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if n >= largeRead {
-		c.largeBytes.Add(int64(n))
+		c.largeBytes += int64(n)
+		if c.largeBytes > leastTransfer {
+			c.hasReceived.Store(true)
+		}
 	}
 	return n, err
 }

@@ -24,7 +24,7 @@ func (t *raftTransport) serve(c *link.Conn) {
 	}
 	end := make(chan struct{})
 	select {
-	case in.streams <- &watched{Conn: meteredConn{c, &t.largeBytes}, ended: func() { close(end) }}:
+	case in.streams <- &watched{Conn: &meteredConn{Conn: c, hasReceived: &t.hasReceived}, ended: func() { close(end) }}:
 	case <-t.done:
 		return
 	}

@@ -66,7 +66,7 @@ type raftTransport struct {
 
 	suspended    atomic.Bool   // No calls are made, and those of other nodes are refused.
 	leaderCommit atomic.Uint64 // It is the commit index in the newest append.
-	largeBytes   atomic.Int64  // See meteredConn.
+	hasReceived  atomic.Bool   // See meteredConn.
 
 	mu     sync.Mutex
 	in     map[string]*inbound
