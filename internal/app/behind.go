@@ -82,10 +82,13 @@ func (p *othersProgress) observe(serving []nodeEntry, ownApplied uint64) {
 	for _, n := range serving {
 		newest = max(newest, n.Applied)
 	}
-	if p.applied > 0 && newest > p.applied {
+	switch {
+	case p.applied == 0: // Later entries of this node do not count, since it may apply them and still be unable to write.
+		p.applied = max(newest, ownApplied)
+	case newest > p.applied:
+		p.applied = newest
 		p.advances++
 	}
-	p.applied = max(p.applied, newest, ownApplied)
 }
 
 // showProgress commits a command without effect while a node that is stalled or behind keeps clients. From new commits,

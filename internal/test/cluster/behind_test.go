@@ -106,7 +106,7 @@ func TestNodeThatIsBehindSendsClientsAway(t *testing.T) {
 	}
 }
 
-// No node reaches another one, so each may be the last. They keep their clients, also while they recover.
+// All links are cut, so each node may be the last. They keep their clients, also while they recover.
 func TestLastNodeKeepsAndNotifiesClients(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
