@@ -263,14 +263,14 @@ func TestMetaStoreSurvivesAndRefusesDamage(t *testing.T) {
 func TestBootNumberRises(t *testing.T) {
 	dir := t.TempDir()
 	last := uint64(0)
-	for _, wall := range []int64{100, 50, 101, -1, 1000} {
+	for _, wall := range []int64{100, 50, 101, -1, 1e9} {
 		boot, err := nextBoot(disk.OS(), dir, "a b", wall)
 		if err != nil || boot <= last {
 			t.Fatalf("boot %d after %d, %v", boot, last, err)
 		}
 		last = boot
 	}
-	if last != 1000 {
+	if last != 1e9 {
 		t.Fatalf("boot %d does not follow the wall clock", last)
 	}
 	for _, content := range []string{"", "madang-boot 1 \n", "madang-boot 1 x a\n", "madang-boot 0 5 a\n"} {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -275,6 +276,9 @@ const (
 	bootMagic = "madang-boot 1"
 )
 
+// maxBootStep is 10 ms in the nanoseconds of a boot number, so a correct clock soon overtakes it.
+const maxBootStep = 10_000_000
+
 // nextBoot returns the number of this start of the node, which is larger than every earlier one. It syncs the number
 // before it returns, because (node, boot, n) must identify one command only. The number is not below floor, which
 // keeps it rising when the directory was wiped or restored since the last start.
@@ -288,7 +292,10 @@ func nextBoot(d disk.Disk, dir, node string, floor int64) (uint64, error) {
 	case owner != node:
 		return 0, fmt.Errorf("%w: %s is node %q, started as %q; set node.name to %q", ErrOtherNode, dir, owner, node, owner)
 	}
-	boot := max(last+1, uint64(max(floor, 0)))
+	boot := uint64(max(floor, 0))
+	if boot <= last+1 { // The clock is behind. With a fixed step, an old copy of the disk would repeat a number.
+		boot = last + 1 + rand.Uint64N(maxBootStep)
+	}
 	line := fmt.Sprintf("%s %d %s\n", bootMagic, boot, node)
 	if err := disk.WriteFile(d, name, []byte(line)); err != nil {
 		return 0, fmt.Errorf("write boot number: %w", err)

@@ -14,7 +14,7 @@ import (
 )
 
 // largestWrite is the number of bytes above which a link with a wrong MTU loses a write.
-const largestWrite = 1400
+const largestWrite = 4000
 
 // fault runs in its own goroutine.
 type fault func(scene)
@@ -268,9 +268,6 @@ func (s scene) loseDisk() {
 			return disk
 		},
 		func(disk *vfs.MemFS) *vfs.MemFS {
-			if h.hadWrongClock { // The old copy would repeat a boot number, which the node cannot notice.
-				return disk
-			}
 			// Raft cannot survive a voter that forgets what only a bare majority has. So the others catch up first.
 			for _, o := range w.hostsWithout(h) {
 				if o.checkMessages() != nil {

@@ -29,7 +29,6 @@ type host struct {
 	w             *world
 	name, address string
 	isReplica     bool
-	hadWrongClock bool // A process has started with a wrong clock. Only the goroutine of supervise uses it.
 
 	current    atomic.Pointer[process]
 	clockError atomic.Int64
@@ -61,7 +60,6 @@ func (h *host) supervise() {
 		p := &process{host: h, disk: disk, stops: make(chan struct{}, 1), logWaits: logWaits{skipped: make(chan struct{})}}
 		p.ctx, p.cancel = context.WithCancel(h.w.ctx)
 		h.current.Store(p)
-		h.hadWrongClock = h.hadWrongClock || h.clockError.Load() != 0
 		err := p.run()
 		disk = p.left
 		switch {
