@@ -75,9 +75,10 @@ func (n *Node) watchProgress(t *raftTransport) {
 		if !isApplying {
 			applied = queued
 		}
-		commits.check(own.steps, own.awaitsLeader && !leads)
 		entries.check(t.appends.Load(), !leads && !isReceiving && !isApplying) // An idle leader sends empty appends.
 		applies.check(applied, (hasEntries || isApplying || own.awaitsResults) && !isReceiving)
+		// The wait of a leader that is stuck continues when it follows, so its clients do not wait twice.
+		commits.check(own.steps, own.awaitsLeader && (!leads || applies.waited > 0))
 
 		knowsLeader := n.Leader() != ""
 		switch patience := BehindAfter + transferTime(own.bytesInFlight); {
