@@ -13,8 +13,9 @@ import (
 )
 
 const (
-	// rebalanceTime is how long a node keeps to its share. Clients that ignore the server reference can return meanwhile.
-	rebalanceTime = 90 * time.Second
+	// A round moves each client at most once. Later rounds are for clients that have ignored the server reference.
+	rebalanceRounds    = 3
+	rebalanceRoundTime = 30 * time.Second
 	// rebalancePortions limits the pace: a node moves one such portion of its connections for each rosterEvery.
 	rebalancePortions = 50
 )
@@ -47,19 +48,21 @@ func (a *App) serveRebalances() {
 	for {
 		select {
 		case <-a.rebalanceAsked:
-			a.rebalance()
+			for range rebalanceRounds {
+				a.rebalanceRound()
+			}
 		case <-a.ctx.Done():
 			return
 		}
 	}
 }
 
-// rebalance moves connections for rebalanceTime, or until the next request.
-func (a *App) rebalance() {
+// rebalanceRound moves connections for rebalanceRoundTime, or until the next request.
+func (a *App) rebalanceRound() {
 	movable, portion := a.broker.Movable(), a.broker.Connections()/rebalancePortions+1
 	firstMean := meanConnections(a.roster.serving())
-	for range rebalanceTime / rosterEvery {
-		if !clock.Sleep(a.ctx, rosterEvery) || len(a.rebalanceAsked) > 0 {
+	for range rebalanceRoundTime / rosterEvery {
+		if len(a.rebalanceAsked) > 0 || !clock.Sleep(a.ctx, rosterEvery) {
 			return
 		}
 		nodes := a.roster.serving()

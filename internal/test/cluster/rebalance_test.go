@@ -81,7 +81,7 @@ func TestRebalanceAfterRollingRestart(t *testing.T) {
 			t.Fatalf("the last node has %d connections before the rebalance", n)
 		}
 		chat.MustRequest(t, c.Nodes[1], token, "POST /cluster/rebalance", "")
-		for range scale.Of(30, 95) {
+		for range scale.Of(50, 95) {
 			if moved := talk(); moved > len(roamers)/10 {
 				t.Errorf("%d clients move within a second", moved)
 			}
