@@ -211,6 +211,7 @@ var filters = []string{
 var subscribed = []string{
 	"msg", "meta", "head", "roomPresence", "occupancy", "receipts", "tally", "stream", "userPresence", "inbox", "broadcast",
 	"ack", "error", "reply", "sync", "meRead", "meRooms", "meChanges", "meSettings", "meSignal", "meThreads", "rpc",
+	"meNode",
 }
 
 // others are the calls that neither store nor return a name or a text of another user.
