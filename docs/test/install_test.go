@@ -134,10 +134,11 @@ func expectChat(t *testing.T, program, version string) {
 	if !strings.Contains(string(page), "/lib/hashed/chat-") {
 		t.Errorf("the chat page has no script:\n%s", page)
 	}
-	ann := mqtttest.Dial(t, mqtttest.Addresses{MQTT: addressIn(t, banner, "MQTT")}, mqtttest.Options{User: "ann"})
-	ann.Subscribe("chat/rooms/lobby/msg/#")
-	ann.Say("lobby", "hello")
-	if got := string(ann.Next().Payload); !strings.Contains(got, `"text":"hello"`) {
+	// The example with hooks asks its own users for a password, and leaves this name to --dev.
+	eve := mqtttest.Dial(t, mqtttest.Addresses{MQTT: addressIn(t, banner, "MQTT")}, mqtttest.Options{User: "eve"})
+	eve.Subscribe("chat/rooms/lobby/msg/#")
+	eve.Say("lobby", "hello")
+	if got := string(eve.Next().Payload); !strings.Contains(got, `"text":"hello"`) {
 		t.Errorf("the room delivers %s", got)
 	}
 }
