@@ -188,7 +188,7 @@ func TestAsyncAPI(t *testing.T) {
 			list.Subscribe("chat/me/changes")
 			deadline := time.After(patience)
 			for len(seen.missing()) > 0 {
-				n.Broker().SetBehind(true) // The node's own check takes this back each second.
+				n.Broker().SetBehind(true) // The node's own check soon takes this back.
 				for _, c := range []*mqtttest.Client{ann, bob, list} {
 					for c.Waiting() > 0 {
 						pk := c.Next()
