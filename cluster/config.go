@@ -105,6 +105,9 @@ type Config struct {
 	// Monotonic returns the time since some fixed moment and never jumps; nil: use the monotonic reading of Clock.
 	Monotonic func() time.Duration
 	Disk      disk.Disk // nil: disk.OS
+	// Preempt is called while raft builds a request or a response. A simulation pauses the goroutine there, as a
+	// scheduler can. It may be nil.
+	Preempt func()
 
 	// Identity returns the id of the cluster in the state machine, or "" while it has none. It may be nil.
 	Identity func() string

@@ -203,6 +203,7 @@ func open(cfg Config, sm StateMachine) (_ *Node, err error) {
 	var over *raftTransport
 	if cfg.Port != nil {
 		over = newRaftTransport(cfg.Port, cfg.Address, cfg.urgentTime(), cfg.Logger)
+		over.preempt = cfg.Preempt
 		trans, own = over, over
 		if lost != (position{}) {
 			cfg.Logger.Warn("the end of this node's log is damaged; it asks the leader for the entries and does not lead before it has them",

@@ -52,6 +52,7 @@ type raftTransport struct {
 	term atomic.Pointer[func() uint64]
 	// checkHistory can refuse an append before raft gets it. It is set before raft starts, and may be nil.
 	checkHistory func(call *raft.AppendEntriesRequest, currentTerm func() uint64) error
+	preempt      func() // See Config.Preempt.
 	// leads is called by replicates; nil until raft has started.
 	leads atomic.Pointer[func(term uint64, id raft.ServerID, at raft.ServerAddress) bool]
 
@@ -117,6 +118,14 @@ func (t *raftTransport) suspend(on bool) {
 
 // LocalAddr implements raft.Transport.
 func (t *raftTransport) LocalAddr() raft.ServerAddress { return t.address }
+
+// EncodePeer implements raft.Transport. Raft calls it for each message that it builds.
+func (t *raftTransport) EncodePeer(id raft.ServerID, at raft.ServerAddress) []byte {
+	if t.preempt != nil {
+		t.preempt()
+	}
+	return t.NetworkTransport.EncodePeer(id, at)
+}
 
 // Close ends all connections and with them all running calls, which would otherwise wait for their timeouts. It does
 // not close the port.

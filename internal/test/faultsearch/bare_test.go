@@ -33,6 +33,7 @@ func openBare(p *process) (node, error) {
 	cfg.Address, cfg.Seeds, cfg.Expect, cfg.Replica = p.address, p.w.seedAddresses(), p.w.voters, p.isReplica
 	cfg.SnapshotInterval, cfg.SnapshotThreshold = time.Second, uint64(p.w.keptLog)
 	cfg.TrailingLogs, cfg.KeepLogBytes, cfg.SegmentBytes = uint64(p.w.keptLog), 0, 16<<10
+	cfg.Preempt = func() { p.pass(builds, "") }
 	machine, err := clustertest.OpenMachine(cfg.Disk, "/store")
 	if err != nil {
 		return nil, err

@@ -28,6 +28,7 @@ const (
 	syncsLog                   // A segment of the raft log is synced.
 	readsLog                   // An entry is read that raft has not cached.
 	applies                    // The state machine of a bare node gets entries.
+	builds                     // Raft builds a request or a response on a bare node.
 	logsALine                  // Raft calls its logger, as it does between most steps of an election.
 )
 

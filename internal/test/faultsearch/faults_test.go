@@ -55,14 +55,16 @@ func (w *world) hostsWithout(h *host) []*host {
 	return slices.DeleteFunc(slices.Clone(w.hosts), func(o *host) bool { return o == h })
 }
 
-// addLatency lets each send, sync and read take a random time. Most take a small part of the longest time.
+// addLatency lets each message, sync and read take a random time. Most take a small part of the longest time.
 func (w *world) addLatency() {
 	longest := map[eventKind]time.Duration{
 		sends:    pick(w.dice, 0, time.Millisecond, 20*time.Millisecond),
+		builds:   pick(w.dice, 0, 20*time.Millisecond, 200*time.Millisecond),
 		syncsLog: pick(w.dice, 5*time.Millisecond, 100*time.Millisecond),
 		readsLog: pick(w.dice, 100*time.Millisecond, time.Second),
 	}
-	w.notef("a send takes up to %v, a sync %v and a read %v", longest[sends], longest[syncsLog], longest[readsLog])
+	w.notef("a message is built in up to %v and sent in %v; a sync takes %v and a read %v",
+		longest[builds], longest[sends], longest[syncsLog], longest[readsLog])
 	w.addRule(stormTime, func(e event, _ time.Duration) time.Duration {
 		return time.Duration(float64(longest[e.kind]) * math.Pow(rand.Float64(), 4))
 	})
