@@ -41,7 +41,7 @@ func FuzzFiles(f *testing.F) {
 		}
 		n := &Node{cfg: Config{Disk: disk.OS(), Dir: dir}}
 		write(promiseFile, data)
-		if w, err := n.readPromise(); err == nil {
+		if w, err := n.cfg.readPromise(); err == nil {
 			w.promises(nil)
 		} else if !damagedOrNewer(err) {
 			t.Fatalf("%q as a promise: %v", data, err)

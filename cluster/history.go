@@ -35,7 +35,13 @@ func checkLogExists(cfg *Config, dir string, sm StateMachine, snaps *snapshotSto
 	isSegment := func(name string) bool { return filepath.Ext(name) == ".wal" }
 	hasUnlistedSegments := len(state.Segments) == 0 && slices.ContainsFunc(names, isSegment)
 	_, hasSnapshot := snaps.newest()
-	if applied, _ := sm.Applied(); applied > 0 || hasSnapshot || hasUnlistedSegments {
+	promise, err := cfg.readPromise()
+	if err != nil {
+		return err
+	}
+	// A node creates its log before it promises to join. It can then vote before its store has any entry.
+	mayHaveVoted := len(state.Segments) == 0 && promise != nil && !promise.Kept
+	if applied, _ := sm.Applied(); applied > 0 || hasSnapshot || hasUnlistedSegments || mayHaveVoted {
 		return fmt.Errorf("%w. If you have moved files out of %s, put them back", errLogDeleted, dir)
 	}
 	return nil

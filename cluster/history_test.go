@@ -91,6 +91,35 @@ func TestVoterWithoutItsLogDoesNotStart(t *testing.T) {
 	}
 }
 
+// The node was admitted and may have voted, but it has never been ready.
+func TestNewVoterWithoutItsLogDoesNotStart(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		cfg := afterAdmission(t, several(t, 3)[0])
+		removeAll(t, cfg, filepath.Join(cfg.Dir, "wal"))
+		_, err := tryOpen(cfg)
+		expectRefusal(t, err, cluster.ErrLogLost, "madang cluster remove")
+		if err := cfg.Port.Close(); err != nil {
+			t.Fatal(err)
+		}
+	})
+}
+
+// afterAdmission gives an empty disk the files of a node that was admitted, and has stopped before its first entry.
+func afterAdmission(t *testing.T, cfg cluster.Config) cluster.Config {
+	t.Helper()
+	alone := cfg
+	alone.Seeds, alone.Expect = []string{cfg.Address}, 3
+	n, err := tryOpen(alone)
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.close(t)
+	writeFile(t, cfg, filepath.Join(cfg.Dir, "promise"), []byte(`{"taken":true}`))
+	withPort(t, &cfg)
+	return cfg
+}
+
 // Node b returns on an old disk, and elects a leader with c, which was away. Only a has the commands in between.
 // Its store has not synced them, as after a crash.
 func TestNodeEndsBeforeItDropsAnAppliedEntry(t *testing.T) {

@@ -87,7 +87,7 @@ func (n *Node) Waiting() string {
 // tryJoin makes one attempt to join. why says what is missing.
 func (n *Node) tryJoin(ctx context.Context) (why string, err error) {
 	seen, unreachable := n.querySeeds(ctx)
-	w, err := n.readPromise()
+	w, err := n.cfg.readPromise()
 	if err != nil {
 		return "", err
 	}
@@ -225,7 +225,7 @@ func (n *Node) promise(from string, q question) error {
 func (n *Node) makePromise(w foundingPromise) error {
 	n.admitMu.Lock()
 	defer n.admitMu.Unlock()
-	old, err := n.readPromise()
+	old, err := n.cfg.readPromise()
 	if err != nil {
 		return err
 	}
@@ -248,7 +248,7 @@ func (n *Node) makePromise(w foundingPromise) error {
 
 // recallPromise opens raft's transport to other nodes if this node has data or made a promise before.
 func (n *Node) recallPromise() error {
-	w, err := n.readPromise()
+	w, err := n.cfg.readPromise()
 	if w != nil && !w.Kept || !n.fresh.Load() {
 		if w != nil {
 			n.cfg.Port.SetCluster(w.Cluster, protoMembers)
@@ -265,7 +265,7 @@ func (n *Node) recallPromise() error {
 func (n *Node) retirePromise() error {
 	n.admitMu.Lock()
 	defer n.admitMu.Unlock()
-	w, err := n.readPromise()
+	w, err := n.cfg.readPromise()
 	if err != nil || w == nil || w.Kept {
 		return err
 	}
@@ -283,8 +283,8 @@ func (c *Config) writePromise(w foundingPromise) error {
 
 func (c *Config) promisePath() string { return filepath.Join(c.Dir, promiseFile) }
 
-func (n *Node) readPromise() (*foundingPromise, error) {
-	data, err := disk.ReadFile(n.cfg.Disk, n.cfg.promisePath(), promiseLimit)
+func (c *Config) readPromise() (*foundingPromise, error) {
+	data, err := disk.ReadFile(c.Disk, c.promisePath(), promiseLimit)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}
@@ -293,7 +293,7 @@ func (n *Node) readPromise() (*foundingPromise, error) {
 	}
 	var w foundingPromise
 	if err := json.Unmarshal(data, &w); err != nil {
-		return nil, fmt.Errorf("%w: %s", ErrDamaged, n.cfg.promisePath())
+		return nil, fmt.Errorf("%w: %s", ErrDamaged, c.promisePath())
 	}
 	return &w, nil
 }

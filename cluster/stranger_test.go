@@ -54,11 +54,7 @@ func TestNodeNoticesItsRemovalBeforeItsFirstEntry(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
 		_, cfg := pair(t)
-		if err := cfg.Disk.MkdirAll(cfg.Dir); err != nil {
-			t.Fatal(err)
-		}
-		writeFile(t, cfg, filepath.Join(cfg.Dir, "promise"), []byte(`{"taken":true}`))
-		removed := open(t, cfg)
+		removed := open(t, afterAdmission(t, cfg))
 		removed.EndFreshness()
 		if err := wait(t, removed.Failed(), "the node ends"); !errors.Is(err, cluster.ErrRemoved) {
 			t.Errorf("the node ends with %v, want %v", err, cluster.ErrRemoved)
