@@ -27,6 +27,7 @@ const (
 	PushFailing         = "push_failing"
 	CertificateExpiring = "certificate_expiring"
 	ClockSuspect        = "clock_suspect"
+	ClientsRefused      = "clients_refused"
 	JWKSOld             = "jwks_old"
 	OtherCluster        = "other_cluster"
 	ReloadFailed        = "reload_failed"
@@ -91,6 +92,7 @@ var rules = map[string]rule{
 	NodeLags:            {remedy: "madang cluster drain NODE"},
 	CertificateExpiring: {remedy: readLog},
 	ClockSuspect:        {remedy: "timedatectl"},
+	ClientsRefused:      {remedy: "madang cluster status"},
 	JWKSOld:             {remedy: readLog},
 	OtherCluster:        {remedy: readLog},
 	ReloadFailed:        {remedy: "madang config --check --config /etc/madang/madang.yaml"},

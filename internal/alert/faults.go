@@ -31,7 +31,8 @@ type Facts struct {
 	BackupLag       time.Duration // of the continuous backup; a follower has one only if the leader writes none
 	IsBackupRefused bool          // BackupError says what the operator must do
 	BackupError     error         // its cause
-	Panics          uint64        // recovered since the process started
+	Refused         Refusals
+	Panics          uint64 // recovered since the process started
 }
 
 // takesWrites reports whether the node knows a leader and makes progress.
@@ -178,6 +179,9 @@ func (m *Monitor) ownFaultsLocked(facts *Facts, now time.Time) (faults []*fault)
 	}
 	if facts.ClockFault != "" {
 		add(ClockSuspect, "%s", facts.ClockFault)
+	}
+	if text := m.refusals.update(facts.Refused, now); text != "" {
+		add(ClientsRefused, "%s", text).isMuted = !facts.takesWrites() // Another alert names that cause.
 	}
 	if facts.HasKeySet && now.Sub(facts.KeysFetched) > jwksAge {
 		add(JWKSOld, "The node cannot fetch auth.jwt.jwks_url. Tokens of new keys fail, and those of withdrawn keys work.").grace = faultGrace

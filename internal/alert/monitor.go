@@ -43,6 +43,7 @@ type Monitor struct {
 	records    map[recordKey]Record
 	dueSince   map[change]time.Time
 	positions  []uint64 // the highest applied index of the other nodes at the last evaluations
+	refusals   recentRefusals
 	summary    *summary // the newest; nil = none yet
 	summaryAt  time.Time
 	panics     uint64 // that summaries have counted

@@ -19,6 +19,7 @@ import (
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/cluster/peer"
+	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/alert"
@@ -84,6 +85,7 @@ func (a *App) alertFacts() alert.Facts {
 	f.Applied, _ = a.store.Applied()
 	f.BackupLag, f.BackupError = a.backup.Lag()
 	f.IsBackupRefused = backup.IsRefusal(f.BackupError)
+	f.Refused = alert.Refusals{Busy: a.refusals.Count(limit.ConnectQueue), Full: a.refusals.Count(limit.Connections)}
 	f.ForeignSeeds = a.node.ForeignSeeds()
 	f.OthersApplied = a.roster.newestApplied()
 	f.KeysFetched, f.HasKeySet = a.auth.KeysFetched()
