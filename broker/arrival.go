@@ -41,7 +41,15 @@ func (a *arrival) onFirstBytes(head []byte, start func()) {
 		answer(err)
 		return
 	}
-	a.b.connects.Ask(answer)
+	a.start().AskToConnect(answer)
+}
+
+// start returns the position of the client in the admission. Without a TLS handshake of its own, it gets one now.
+func (a *arrival) start() *gate.Start {
+	if a.conn.Start == nil {
+		a.conn.Start = a.b.connects.NewStart()
+	}
+	return a.conn.Start
 }
 
 // wholeConnect reports whether b begins with a complete CONNECT.
@@ -81,7 +89,7 @@ func (a *arrival) accept() *client {
 func (a *arrival) endTurn() {
 	if a.answered && a.err == nil {
 		a.answered = false
-		a.b.connects.Leave()
+		a.b.connects.EndConnect()
 	}
 }
 
@@ -91,7 +99,7 @@ func (a *arrival) awaitTurn() error {
 	if !a.answered {
 		a.answered = true
 		if a.err = b.checkConnectRate(a.conn.Client()); a.err == nil {
-			a.err = b.connects.Enter(b.ctx)
+			a.err = a.start().BeginConnect(b.ctx)
 		}
 	}
 	switch {
@@ -120,3 +128,6 @@ func (b *Broker) Busy() time.Duration {
 	}
 	return 0
 }
+
+// Admission returns the queue of starting clients, in which the listeners let TLS handshakes wait.
+func (b *Broker) Admission() *gate.Admission { return b.connects }

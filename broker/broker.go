@@ -49,7 +49,7 @@ type Broker struct {
 	refusalCounts  refusalCounts
 	troubles       troubles
 	delayedBytes   atomic.Int64 // memory of all delayed publishes
-	connects       *gate.Connects
+	connects       *gate.Admission
 	repeats        *gate.Repeats
 	releases       *turns.Queue
 	lastSeen       lastSeen
@@ -107,7 +107,7 @@ func New(cfg Config) *Broker {
 	b.live = live.NewValues()
 	b.releases = gate.NewReleases()
 	b.repeats = gate.NewRepeats()
-	b.connects = gate.NewConnects(takeWait, cfg.Limits.Connecting, cfg.Limits.ConnectQueue)
+	b.connects = gate.NewAdmission(cfg.Limits.Connecting, cfg.Limits.ConnectQueue)
 	b.pool = delivery.New(delivery.Config{
 		Store: cfg.Store, Log: cfg.Log, Access: cfg.Rules.Access, Visibility: cfg.Visibility,
 		Calls: cfg.Calls, Peers: cfg.Peers, Presence: b.presence,

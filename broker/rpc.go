@@ -46,13 +46,24 @@ func (c *client) call(ack *delivery.Answer, in *publish.Call, qos byte, correlat
 		if mayEndCaller(in.Method) {
 			defer c.trackEndingCall()()
 		}
-		answer := c.b.cfg.Table.Serve(ctx, c.Identity(), c.replies, c.methods(), in.Method, in.Payload)
+		answer := c.serveCall(ctx, in)
 		c.replyTo(responseTopic, answer, correlation)
 		if !c.Reply(answer, qos, correlation) {
 			c.replyTooLarge(len(answer), in, qos, correlation)
 		}
 	})
 	return nil
+}
+
+// serveCall returns the answer to a call. While the client starts, a read of this node's store waits for a turn. Other
+// calls may wait for the log, a hook or another node, and so take none.
+func (c *client) serveCall(ctx context.Context, in *publish.Call) []byte {
+	row := c.b.cfg.Table.Find(in.Method)
+	readsStore := row != nil && row.Has(calls.Strong)
+	if readsStore && c.Conn.Start.BeginStep(ctx.Done()) {
+		defer c.Conn.Start.EndStep()
+	}
+	return c.b.cfg.Table.Serve(ctx, c.Identity(), c.replies, c.methods(), in.Method, in.Payload)
 }
 
 // replyTooLarge answers a call whose answer is above the client's Maximum Packet Size. If the detail does not fit

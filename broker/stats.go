@@ -86,7 +86,7 @@ func (b *Broker) Collectors() []prometheus.Collector {
 		}, func() float64 { return float64(panics.Total()) }),
 		counter("connections_refused_busy_total", "Connections refused because too many clients connected at once (limits.connect_queue).", &b.connects.Refused),
 		counter("connections_delayed_refusals_total", "Refusals of a CONNECT that were sent after a delay of one second.", &b.connects.Delayed),
-		gauge("connections_waiting", "Connections whose CONNECT waits in the queue.", func() float64 {
+		gauge("connections_waiting", "Handshakes, CONNECTs and first requests that wait for a turn.", func() float64 {
 			n, _ := b.connects.Waiting()
 			return float64(n)
 		}),

@@ -49,6 +49,9 @@ func (c *client) subscribe(body []byte) error {
 	if err := c.preparePlainSubscribe(r.Plain); err != nil {
 		return err
 	}
+	if c.Conn.Start.BeginStep(c.Context.Done()) {
+		defer c.Conn.Start.EndStep()
+	}
 	a := &delivery.Answer{Kind: frame.TypeSubscribe, PacketID: pk.PacketID, Since: c.b.now()}
 	if !c.Answers.Push(a, 1<<16, 0) {
 		return closeError{}

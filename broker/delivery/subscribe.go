@@ -288,6 +288,7 @@ func (w *worker) finishSubscribe(c *Subscriber, r *Request, pos uint64) {
 		w.readAllRooms(c, r.pos, func() { w.sendRetained(c, r.withRetained(topic.Filter.AllRooms)...) })
 	}
 	w.serve(c)
+	w.holdTurn(c)
 }
 
 // unsubscribe does the work of Unsubscribe. Stored positions are deleted, so that a later subscription does not

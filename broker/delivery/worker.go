@@ -81,6 +81,8 @@ type worker struct {
 	ticking  []*Subscriber // see needsTick
 	seconds  int           // calls of tickPlain
 
+	starting []*Subscriber // See holdTurn.
+
 	sweptSince []time.Duration // room.sweepSince of the sweeps that ended in this round
 
 	lagWatched     []*Subscriber // see watchLag
@@ -159,6 +161,7 @@ func (w *worker) round() {
 	w.submit()
 	w.observeDeliveries()
 	w.touched = w.touched[:0]
+	w.endTurns()
 	if moreChores || morePlain || len(w.sweeping) > 0 || len(w.waiting) > 0 || len(w.syncs.ready) > 0 || len(w.gathered.due) > 0 {
 		wakeup.Send(w.wake) // the next round continues, together with the new inbox
 	}
@@ -255,4 +258,5 @@ func (w *worker) adopt(c *Subscriber, sess *storage.Session) {
 	}
 	w.startListSync(c)
 	w.resume(c, sess)
+	w.holdTurn(c)
 }

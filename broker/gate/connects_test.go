@@ -8,13 +8,11 @@ import (
 	"time"
 )
 
-const patience = 5 * time.Second
-
 // TestConnects checks that a fixed number of CONNECTs is handled at once, in the order of arrival. A fixed number
 // waits, and further ones are refused at once.
 func TestConnects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := NewConnects(patience, 2, 3)
+		c := NewAdmission(2, 3)
 		c.Open()
 		var mu sync.Mutex
 		var came []int
@@ -22,7 +20,7 @@ func TestConnects(t *testing.T) {
 		var running sync.WaitGroup
 		for i := range 7 {
 			running.Go(func() {
-				ok := c.Enter(t.Context()) == nil
+				ok := c.NewStart().BeginConnect(t.Context()) == nil
 				if ok != (i < 5) {
 					t.Errorf("number %d: let in: %v", i, ok)
 				}
@@ -33,7 +31,7 @@ func TestConnects(t *testing.T) {
 				came = append(came, i)
 				mu.Unlock()
 				<-leave
-				c.Leave()
+				c.EndConnect()
 			})
 			synctest.Wait()
 		}
@@ -48,7 +46,7 @@ func TestConnects(t *testing.T) {
 			}
 		}
 		running.Wait()
-		if c.handled != 0 || len(c.queue) != 0 || c.abandoned != 0 {
+		if c.handled != 0 || c.connects.Len() != 0 {
 			t.Errorf("left behind: %+v", c)
 		}
 	})
@@ -58,16 +56,16 @@ func TestConnects(t *testing.T) {
 // in the queue.
 func TestConnectsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := NewConnects(patience, 1, 100)
+		c := NewAdmission(1, 100)
 		began := time.Now()
-		if c.Enter(t.Context()) == nil {
+		if c.NewStart().BeginConnect(t.Context()) == nil {
 			t.Error("let in before the node may serve")
 		}
-		if took := time.Since(began); took != patience {
+		if took := time.Since(began); took != 5*time.Second {
 			t.Errorf("told after %v", took)
 		}
 		c.Open()
-		if c.Enter(t.Context()) != nil {
+		if c.NewStart().BeginConnect(t.Context()) != nil {
 			t.Fatal("not let in")
 		}
 		for range 5 {
@@ -75,7 +73,7 @@ func TestConnectsAreBounded(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			for range 100 {
 				running.Go(func() {
-					if c.Enter(ctx) == nil {
+					if c.NewStart().BeginConnect(ctx) == nil {
 						t.Error("let in")
 					}
 				})
@@ -87,14 +85,14 @@ func TestConnectsAreBounded(t *testing.T) {
 			cancel()
 			running.Wait()
 		}
-		if n, _ := c.Waiting(); n != 0 || len(c.queue) > 100 {
-			t.Errorf("%d wait, %d places are kept", n, len(c.queue))
+		if n, _ := c.Waiting(); n != 0 || c.connects.Len() > 100 {
+			t.Errorf("%d wait, %d places are kept", n, c.connects.Len())
 		}
 		if got := c.RetryAfter(); got < time.Second {
 			t.Errorf("to come again after %v", got)
 		}
-		c.Leave()
-		if c.Enter(t.Context()) != nil {
+		c.EndConnect()
+		if c.NewStart().BeginConnect(t.Context()) != nil {
 			t.Error("the place is lost")
 		}
 	})
@@ -105,18 +103,18 @@ func TestConnectsAreBounded(t *testing.T) {
 // queue is now too long.
 func TestConnectsAreReloaded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := NewConnects(patience, 1, 4)
+		c := NewAdmission(1, 4)
 		c.Open()
 		leave := make(chan struct{})
 		var running sync.WaitGroup
 		come := func(ok bool) {
 			running.Go(func() {
-				if got := c.Enter(t.Context()) == nil; got != ok {
+				if got := c.NewStart().BeginConnect(t.Context()) == nil; got != ok {
 					t.Errorf("let in: %v", got)
 				}
 				if ok {
 					<-leave
-					c.Leave()
+					c.EndConnect()
 				}
 			})
 			synctest.Wait()

@@ -1,8 +1,11 @@
 package transport
 
 import (
+	"crypto/tls"
 	"net"
 	"net/http"
+
+	"github.com/madang-chat/madang/broker/gate"
 )
 
 // carrier is a connection whose bytes travel in HTTP requests.
@@ -32,9 +35,21 @@ func (h *WebSocketHandler) Carry(
 		return false
 	}
 	c := newConn(h.carried, anyStream{open(func() { release(); total.release() })}, addr)
-	c.client = key
+	c.client, c.Start = key, takeStart(r)
 	h.running.Go(func() { c.run(h.handle) })
 	return true
+}
+
+// takeStart returns the start that began with the TLS handshake of a request's socket. It does so once, and else
+// returns nil.
+func takeStart(r *http.Request) *gate.Start {
+	switch c := r.Context().Value(http2ConnKey{}).(type) {
+	case *http2Conn:
+		return c.tls.NetConn().(*socket).start.Swap(nil)
+	case *tls.Conn:
+		return c.NetConn().(*socket).start.Swap(nil)
+	}
+	return nil
 }
 
 // AdmitOrigin lets a page of an allowed origin read the response to r. It refuses any other page, and returns false.

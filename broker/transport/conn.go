@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/madang-chat/madang/broker/gate"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/panics"
 )
@@ -84,6 +85,9 @@ func (h *host) setLimit(queue int) {
 //
 // One goroutine calls Read. All other methods are safe for concurrent use, and only Read waits for the client.
 type Conn struct {
+	// Start is the position of the client in the admission. If it is nil, the Handler may set it.
+	Start *gate.Start
+
 	parking
 	host   *host
 	tcp    stream

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/madang-chat/madang/broker/gate"
 	"github.com/madang-chat/madang/hooks/limit"
 )
 
@@ -46,6 +47,9 @@ func (e *perAddress) Unwrap() error { return ErrTooManyConnections }
 func limitOf(err error) limit.Key {
 	if one := (*perAddress)(nil); errors.As(err, &one) {
 		return limit.ConnectionsPerAddress
+	}
+	if errors.Is(err, gate.ErrLate) {
+		return limit.ConnectQueue
 	}
 	return limit.Connections
 }

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/madang-chat/madang/broker/gate"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/internal/logs"
 )
@@ -44,6 +45,9 @@ type ListenerConfig struct {
 	SendBuffer       int             // SO_SNDBUF of the connections; 0 = the kernel's choice
 	Refusals         *limit.Refusals // counts the clients that a limit refuses; nil = not counted
 	Events           *logs.Events    // records refused connections; default: they are only logged
+
+	// Admission gives TLS handshakes their turns. If it is nil, they never wait.
+	Admission *gate.Admission
 
 	// Listen opens the port on another network than the operating system's, such as one in memory; nil = TCP.
 	Listen func(bind string) (net.Listener, error)
@@ -87,6 +91,7 @@ type Listener struct {
 	active, accepted, acceptErrors, refusedLimit, refusedProxy, handshakeFailed atomic.Int64
 
 	acceptGate logGate
+	proxies    *gate.Admission // See newStart.
 }
 
 // Listen opens the port. The kernel queues connections until Serve or the first Accept.
@@ -106,6 +111,7 @@ func Listen(cfg ListenerConfig, log *slog.Logger) (*Listener, error) {
 		limit:     newLimiter(cfg.MaxConnections, cfg.PerAddress),
 		done:      make(chan struct{}),
 		preparing: make(map[io.Closer]struct{}),
+		proxies:   gate.NewAdmission(runtime.GOMAXPROCS(0), 0),
 	}
 	l.limit.total = cfg.Total
 	if cfg.ProxyProtocol && len(cfg.TrustedProxies) == 0 {
@@ -254,7 +260,6 @@ func (l *Listener) serveNet(handle Handler) {
 		s, err := l.acceptNet()
 		if err == nil {
 			l.running.Go(func() { l.serveSocket(s, handle) })
-			runtime.Gosched() // connected clients get their turn before the next accept
 		}
 		return err
 	})
@@ -293,11 +298,9 @@ func (l *Listener) prepare(s *socket) (t *tls.Conn, key netip.Addr, err error) {
 	if err != nil || l.cert == nil {
 		return nil, key, err
 	}
-	t = tls.Server(s, l.cert.config)
-	if err = l.runRecovered(s.remote, func() error { return l.runWithTimeout(s.Conn, l.cfg.HandshakeTimeout, t.Handshake) }); err != nil {
-		l.handshakeFailed.Add(1)
+	t, err = l.shakeHands(s)
+	if err != nil {
 		l.limit.release(key)
-		l.refused(s.remote, logs.ReasonTLS, err)
 	}
 	return t, key, err
 }

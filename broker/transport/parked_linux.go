@@ -270,13 +270,15 @@ func recvError(errno syscall.Errno) error {
 func (c *Conn) Left() bool {
 	c.wmu.Lock()
 	defer c.wmu.Unlock()
-	if c.fdClosed {
-		return true
-	}
-	if c.fd == noDescriptor {
-		return c.tcp.(anyStream).isClosedByPeer()
+	return c.fdClosed || isClosedByPeer(c.tcp)
+}
+
+// isClosedByPeer reports whether the next read would return the end of an open stream.
+func isClosedByPeer(s stream) bool {
+	if s.number() == noDescriptor {
+		return s.(anyStream).isClosedByPeer()
 	}
 	var one [1]byte
-	n, errno := recv(c.fd, one[:], unix.MSG_PEEK)
+	n, errno := recv(s.number(), one[:], unix.MSG_PEEK)
 	return errno == 0 && n == 0 || errno != 0 && errno != unix.EAGAIN
 }

@@ -51,8 +51,10 @@ func (*Conn) AwaitFirst(func(head []byte, start func())) bool { return false }
 func (c *Conn) Left() bool {
 	c.wmu.Lock()
 	defer c.wmu.Unlock()
-	return c.fdClosed || c.tcp.(anyStream).isClosedByPeer()
+	return c.fdClosed || isClosedByPeer(c.tcp)
 }
+
+func isClosedByPeer(s stream) bool { return s.(anyStream).isClosedByPeer() }
 
 func newStream(conn net.Conn) (stream, error) { return anyStream{conn}, nil }
 

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"syscall"
 
+	"github.com/madang-chat/madang/broker/gate"
 	"github.com/madang-chat/madang/internal/logs"
 )
 
@@ -42,6 +43,9 @@ func refusal(listener string, remote netip.AddrPort, reason string, err error) l
 	case logs.ReasonLimit:
 		e.SetLimit(limitOf(err))
 		e.Remedy = "raise the limit; if the address is your proxy, add it to " + key + ".trusted_proxies"
+	}
+	if errors.Is(err, gate.ErrLate) {
+		e.Remedy = "the clients try again; if this lasts, add processors or nodes"
 	}
 	e.Detail = err.Error()
 	return e

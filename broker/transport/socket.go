@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"sync/atomic"
 	"time"
+
+	"github.com/madang-chat/madang/broker/gate"
 )
 
 // socket is an accepted TCP connection as tls.Conn and net/http use it. Before attach it is an ordinary blocking
@@ -17,15 +19,24 @@ type socket struct {
 	conn    atomic.Pointer[Conn]
 	release func() // releases the connection under the listener's limits; may be nil
 	closed  atomic.Bool
+
+	handshake *handshake                 // It is nil outside the TLS handshake.
+	start     atomic.Pointer[gate.Start] // The first MQTT connection on the socket takes it.
 }
 
 // attach redirects writes to the queue of c. No write may be in progress.
-func (s *socket) attach(c *Conn) { s.conn.Store(c) }
+func (s *socket) attach(c *Conn) {
+	c.Start = s.start.Swap(nil)
+	s.conn.Store(c)
+}
 
 // Write may block before attach, but never after it.
 func (s *socket) Write(p []byte) (int, error) {
 	if c := s.conn.Load(); c != nil {
 		return c.seal(p)
+	}
+	if s.handshake != nil {
+		s.handshake.endTurn()
 	}
 	n, err := s.Conn.Write(p)
 	s.bytes.sent(n)
@@ -33,6 +44,13 @@ func (s *socket) Write(p []byte) (int, error) {
 }
 
 func (s *socket) Read(p []byte) (int, error) {
+	if s.handshake != nil {
+		return s.handshake.read(p, s.receive)
+	}
+	return s.receive(p)
+}
+
+func (s *socket) receive(p []byte) (int, error) {
 	n, err := s.Conn.Read(p)
 	s.bytes.received(n)
 	return n, err

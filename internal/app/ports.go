@@ -82,7 +82,7 @@ func (a *App) listenerConfig(name string, l *config.Listener) transport.Listener
 		Name: name, Bind: l.Bind, CertFile: l.CertFile, KeyFile: l.KeyFile, ProxyProtocol: l.ProxyProtocol,
 		TrustedProxies: prefixes(l.TrustedProxies), Total: a.places,
 		PerAddress: a.cfg.Limits.ConnectionsPerAddress, QueueLimit: queueLimit(a.cfg), SendBuffer: sendBuffer, Refusals: a.refusals,
-		Events: a.events, Traffic: a.broker.Traffic, Listen: a.listen,
+		Events: a.events, Traffic: a.broker.Traffic, Listen: a.listen, Admission: a.broker.Admission(),
 	}
 	if l.HasACME() {
 		c.CertFile, c.KeyFile, c.ConfigForClient = acmeFile(a.cfg), acmeFile(a.cfg), a.acme.ConfigForClient
@@ -182,6 +182,7 @@ func (a *App) openOps() error {
 	}
 	lc := a.listenerConfig("ops", &c.Listeners.Ops.Listener)
 	lc.Total, lc.MaxConnections = nil, opsConnections // operators can connect while clients hold every slot
+	lc.Admission = nil
 	lc.AskClientCert = c.Listeners.Ops.ClientCAFile != ""
 	l, err := transport.Listen(lc, log)
 	if err != nil {

@@ -180,7 +180,7 @@ var inner = []struct {
 	{"broker/plain", []string{"broker", "broker/delivery"}, "only the broker has connections to deliver to"},
 	{"broker/live", []string{"broker", "broker/delivery"}, "only the broker has clients that send live values"},
 	{"broker/delivery", []string{"broker"}, "only the broker has connections to deliver to"},
-	{"broker/gate", []string{"broker"}, "a connection waits before it is served, and before its session is released"},
+	{"broker/gate", []string{"broker", "broker/transport"}, "a connection waits there when it starts and when it ends"},
 	{"internal/lab/chatload", []string{"internal/lab/peers"}, "the binary needs no client for other chat servers"},
 }
 

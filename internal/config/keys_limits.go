@@ -115,10 +115,11 @@ func limitKeys() []*Key {
 		l("connect_rate", "100", off, "CONNACK 0x9F `rate_limited`", nowhere, "New connections per second from one address.",
 			func(l *Limits) any { return &l.ConnectRate }),
 		l("connecting", "64", nil, nowhere, nowhere,
-			"CONNECTs that the node processes at the same time, apart from those that wait for a slow hook. Others wait in a queue.",
+			"CONNECTs that the node processes at the same time, apart from those that wait for a slow hook. "+
+				"Others wait in a queue, with the TLS handshakes and first requests of other clients.",
 			func(l *Limits) any { return &l.Connecting }),
 		l("connect_queue", "20000", nil, "CONNACK 0x89; WebSocket 503", nowhere,
-			"CONNECTs in this queue. Each waits for at most 5 s.",
+			"CONNECTs in this queue. Each waits for at most 5 s. A TLS handshake that waits as long is closed.",
 			func(l *Limits) any { return &l.ConnectQueue }),
 		l("register_rate", "1", off, "HTTP 429 `rate_limited`", nowhere,
 			"Registrations per second from one address. Bursts of four are allowed.",

@@ -76,6 +76,8 @@ type Options struct {
 	// SO_RCVBUF; 0 = system default. Below 64 KiB, the MSS of loopback, a stream is very slow
 	ReadBuffer int
 	From       net.IP // local address of a real TCP connection; nil = any
+	// Wrap gets the new socket, and returns the connection to use, such as one with TLS. It may be nil.
+	Wrap func(net.Conn) net.Conn
 }
 
 // Client is one connection. Its methods fail the test when an expected packet does not come. All methods are safe for
@@ -129,7 +131,7 @@ func TryDial(t testing.TB, at Addresses, o Options) (*Client, error) {
 	t.Helper()
 	o.Version = cmp.Or(o.Version, V311)
 	o.Hears = cmp.Or(o.Hears, sim.Patience)
-	conn, err := open(at, o.Flavour, o.From, o.Hears)
+	conn, err := open(at, o)
 	if err != nil {
 		return nil, err
 	}
@@ -160,18 +162,27 @@ func TryDial(t testing.TB, at Addresses, o Options) (*Client, error) {
 }
 
 // Open opens a connection without sending a packet.
-func Open(at Addresses, f Flavour) (net.Conn, error) { return open(at, f, nil, sim.Patience) }
+func Open(at Addresses, f Flavour) (net.Conn, error) {
+	return open(at, Options{Flavour: f, Hears: sim.Patience})
+}
 
-func open(at Addresses, f Flavour, from net.IP, within time.Duration) (net.Conn, error) {
-	if from != nil {
-		return (&net.Dialer{Timeout: within, LocalAddr: &net.TCPAddr{IP: from}}).Dial("tcp", at.MQTT)
+func open(at Addresses, o Options) (net.Conn, error) {
+	if o.From != nil {
+		return (&net.Dialer{Timeout: o.Hears, LocalAddr: &net.TCPAddr{IP: o.From}}).Dial("tcp", at.MQTT)
 	}
-	if !f.Web {
-		ctx, cancel := context.WithTimeout(context.Background(), within)
+	dial := func(ctx context.Context, kind, address string) (net.Conn, error) {
+		conn, err := sim.Dial(ctx, kind, address)
+		if err == nil && o.Wrap != nil {
+			conn = o.Wrap(conn)
+		}
+		return conn, err
+	}
+	if !o.Web {
+		ctx, cancel := context.WithTimeout(context.Background(), o.Hears)
 		defer cancel()
-		return sim.Dial(ctx, "tcp", at.MQTT)
+		return dial(ctx, "tcp", at.MQTT)
 	}
-	d := websocket.Dialer{NetDialContext: sim.Dial, Subprotocols: []string{"mqtt"}, HandshakeTimeout: within}
+	d := websocket.Dialer{NetDialContext: dial, Subprotocols: []string{"mqtt"}, HandshakeTimeout: o.Hears}
 	ws, resp, err := d.Dial("ws://"+at.Web+"/mqtt", http.Header{})
 	if err != nil {
 		return nil, err

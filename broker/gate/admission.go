@@ -1,0 +1,175 @@
+// Package gate has the queues for thousands of clients that connect or disconnect at once.
+//
+//	Admission  clients that start, from their handshake to their first list of rooms
+//	Repeats    logins that are refused again and again
+//	Releases   ended connections that wait to release their session
+package gate
+
+import (
+	"container/heap"
+	"errors"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/madang-chat/madang/internal/clock"
+)
+
+const (
+	// patience is the longest wait for a turn. It must stay well below the timeouts of clients. Otherwise a long queue
+	// would admit only clients that are about to give up.
+	patience = 5 * time.Second
+	// turnsPerProcessor keeps the processors busy while a start passes between goroutines. With more turns, each packet
+	// of a connected client would wait behind more work.
+	turnsPerProcessor = 4
+)
+
+// Reasons why a start does not get its turn.
+var (
+	ErrFull = errors.New("the queue of connecting clients is full")
+	ErrLate = errors.New("too many clients are connecting")
+)
+
+// Admission decides which starting clients the node works for. It is safe for concurrent use.
+//
+// A start is a series of steps, with waits for the network between them. Each step needs one of a few turns, and the
+// oldest start gets the next turn. So the node finishes the starts that it has begun before it begins more, and a
+// silent client blocks no other.
+type Admission struct {
+	Refused atomic.Uint64 // It counts the handshakes and CONNECTs that got no turn.
+	Delayed atomic.Uint64 // It counts the refusals that were sent after a delay.
+
+	starts   atomic.Uint64 // It is the number of the newest start.
+	waited   atomic.Int64  // The last CONNECT has waited for so many ns.
+	delaying atomic.Int64  // So many refusals are being delayed.
+
+	mu       sync.Mutex
+	atOnce   int // It limits handled; 0 turns the admission off.
+	turns    int // It limits working.
+	longest  int // It limits the length of connects; 0 means no limit.
+	isOpen   bool
+	handled  int // So many CONNECTs are being handled.
+	working  int // So many starts have a turn.
+	connects queue
+	steps    queue // It has all steps but CONNECTs.
+}
+
+// NewAdmission returns an Admission in which CONNECTs wait until Open. SetLimits explains the parameters.
+func NewAdmission(atOnce, longest int) *Admission {
+	a := new(Admission)
+	a.SetLimits(atOnce, longest)
+	return a
+}
+
+// SetLimits changes how many CONNECTs are handled at once, and how many may wait. Zero means no limit. Waiting CONNECTs
+// stay, even if they are now too many.
+func (a *Admission) SetLimits(atOnce, longest int) {
+	a.mu.Lock()
+	defer a.advanceAndUnlock()
+	a.atOnce, a.longest = atOnce, longest
+	a.turns = min(atOnce, turnsPerProcessor*runtime.GOMAXPROCS(0))
+}
+
+// Stop ends all waits with ErrLate.
+func (a *Admission) Stop() {
+	var all []*step
+	a.mu.Lock()
+	for _, q := range []*queue{&a.connects, &a.steps} {
+		for q.Len() > 0 {
+			all = append(all, q.first())
+			a.removeLocked(q.first())
+		}
+	}
+	a.mu.Unlock()
+	for _, s := range all {
+		s.answer(ErrLate)
+	}
+}
+
+// add queues a step. Its answer can come before add returns.
+func (a *Admission) add(s *step) {
+	a.mu.Lock()
+	if s.queue == &a.connects && a.isFullLocked() {
+		a.mu.Unlock()
+		s.answer(ErrFull)
+		return
+	}
+	defer a.advanceAndUnlock()
+	s.since = clock.Now()
+	heap.Push(s.queue, s)
+	if a.nextLocked() != s {
+		s.late = time.AfterFunc(patience, func() { a.giveUp(s) })
+	}
+}
+
+// wait queues a step, and returns its answer. When cancel is closed first, that is ErrLate.
+func (a *Admission) wait(cancel <-chan struct{}, start *Start, q *queue) error {
+	answered := make(chan error, 1)
+	s := &step{start: start, queue: q, answer: func(err error) { answered <- err }}
+	a.add(s)
+	select {
+	case err := <-answered:
+		return err
+	case <-cancel:
+		a.giveUp(s)
+		return <-answered
+	}
+}
+
+// giveUp answers a step with ErrLate, if it still waits.
+func (a *Admission) giveUp(s *step) {
+	a.mu.Lock()
+	isQueued := s.isQueued
+	if isQueued {
+		a.removeLocked(s)
+	}
+	a.mu.Unlock()
+	if isQueued {
+		s.answer(ErrLate)
+	}
+}
+
+func (a *Admission) removeLocked(s *step) {
+	heap.Remove(s.queue, s.index)
+	if s.late != nil {
+		s.late.Stop()
+	}
+	if s.queue == &a.connects {
+		a.waited.Store(int64(clock.Since(s.since)))
+	}
+}
+
+// nextLocked returns the step that may begin now, or nil. CONNECTs that wait for the log hold up only other CONNECTs,
+// so HTTPS still works on a node without a leader.
+func (a *Admission) nextLocked() *step {
+	isOff := a.atOnce <= 0
+	if !isOff && a.working >= a.turns {
+		return nil
+	}
+	connect, other := a.connects.first(), a.steps.first()
+	mayConnect := connect != nil && a.isOpen && (isOff || a.handled < a.atOnce)
+	if mayConnect && (other == nil || connect.isBefore(other)) {
+		return connect
+	}
+	return other
+}
+
+// advanceAndUnlock lets all steps begin that may. It answers them after it has released mu.
+func (a *Admission) advanceAndUnlock() {
+	var begun []*step
+	for s := a.nextLocked(); s != nil; s = a.nextLocked() {
+		a.removeLocked(s)
+		if s.queue == &a.connects {
+			a.handled++
+			s.start.connectedAt = clock.Now()
+		} else {
+			s.start.holdLocked()
+		}
+		begun = append(begun, s)
+	}
+	a.mu.Unlock()
+	for _, s := range begun {
+		s.answer(nil)
+	}
+}

@@ -1,0 +1,140 @@
+package gate
+
+import (
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func openAdmission(atOnce int) *Admission {
+	a := NewAdmission(atOnce, 0)
+	a.Open()
+	return a
+}
+
+func connected(t testing.TB, a *Admission) *Start {
+	t.Helper()
+	s := a.NewStart()
+	if err := s.BeginConnect(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	a.EndConnect()
+	return s
+}
+
+// Each start has four steps of 10 ms, with 15 ms on the network after each. In the order of arrival of the steps, the
+// first start would end after three quarters of all work.
+func TestOldestStartGetsTheTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const steps, stepTime = 4, 10 * time.Millisecond
+		a, began := openAdmission(1), time.Now()
+		ends := make([]time.Duration, 100)
+		var running sync.WaitGroup
+		for i := range ends {
+			s := a.NewStart()
+			running.Go(func() {
+				for range steps {
+					if !s.BeginStep(nil) {
+						t.Errorf("start %d got no turn", i)
+						return
+					}
+					time.Sleep(stepTime)
+					s.EndStep()
+					ends[i] = time.Since(began)
+					time.Sleep(15 * time.Millisecond)
+				}
+			})
+			synctest.Wait()
+		}
+		running.Wait()
+		for i, end := range ends {
+			if i > 0 && end <= ends[i-1] {
+				t.Errorf("start %d ends before its predecessor", i)
+			}
+			if workOfTwoMore := time.Duration(i+3) * steps * stepTime; end > workOfTwoMore {
+				t.Errorf("start %d ends after %v, want at most %v", i, end, workOfTwoMore)
+			}
+		}
+	})
+}
+
+func TestHangingStepLosesItsTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, began := openAdmission(1), time.Now()
+		hanging, next := a.NewStart(), a.NewStart()
+		hanging.BeginStep(nil)
+		next.BeginStep(nil)
+		if waited := time.Since(began); waited != time.Second {
+			t.Errorf("the next start waits for %v, want a second", waited)
+		}
+		hanging.EndStep()
+		if a.working != 1 {
+			t.Errorf("%d turns are in use, want that of the next start", a.working)
+		}
+		if hanging.BeginStepNow() {
+			t.Error("the hanging start gets another turn")
+		}
+	})
+}
+
+func TestStepsOfAStartShareItsTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := openAdmission(1)
+		s := connected(t, a)
+		s.BeginStep(nil)
+		s.BeginStep(nil)
+		s.BeginStepNow()
+		for _, want := range []int{1, 1, 0} {
+			s.EndStep()
+			if a.working != want {
+				t.Errorf("%d turns are in use, want %d", a.working, want)
+			}
+		}
+	})
+}
+
+func TestStartEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := openAdmission(1)
+		busy, quiet, steps := connected(t, a), connected(t, a), 0
+		for ; steps < 100 && busy.BeginStep(nil); steps++ {
+			busy.EndStep()
+		}
+		if steps != 16 {
+			t.Errorf("a start has %d steps behind its CONNECT, want 16", steps)
+		}
+		time.Sleep(11 * time.Second)
+		if quiet.BeginStep(nil) {
+			t.Error("a client still needs turns 11 s after its CONNECT")
+		}
+	})
+}
+
+func TestHangingConnectsHoldUpNoHandshake(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for _, a := range []*Admission{NewAdmission(1, 0), openAdmission(1)} {
+			for range 3 {
+				a.NewStart().AskToConnect(func(error) {})
+			}
+			began := time.Now()
+			if err := a.NewStart().BeginHandshake(nil); err != nil {
+				t.Error(err)
+			}
+			if waited := time.Since(began); waited > 0 {
+				t.Errorf("the handshake waits for %v", waited)
+			}
+		}
+	})
+}
+
+func BenchmarkStart(b *testing.B) {
+	a := openAdmission(64)
+	for b.Loop() {
+		s := connected(b, a)
+		for range 6 {
+			s.BeginStep(nil)
+			s.EndStep()
+		}
+	}
+}
