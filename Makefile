@@ -339,6 +339,10 @@ bench-waits: library build ## what a user of the chat page waits for on a slow l
 	scripts/deps.sh browser
 	MADANG_WAITS='$(ARGS)' MADANG_TEST_TOOLS=required $(GO) test -tags real -count=1 -timeout 30m -v ./internal/test/waits
 
+.PHONY: bench-crowd
+bench-crowd: ## a crowd arrives at real nodes, as docs/reference/bench.md describes: ARGS='-runs 3 storm reading'
+	MADANG_CROWD='$(ARGS)' $(GO) test -tags real -count=1 -timeout 0 -v -run '^TestBench$$' ./internal/test/arrival
+
 .PHONY: bench-hostile
 bench-hostile: ## effect of hostile clients on others, compared with mosquitto, into docs/reference/hostile.md
 	scripts/deps.sh peers
