@@ -38,6 +38,10 @@ class Node:
     is_behind: bool = False
     health_checks: int = 0
     reference: str = ""  # A full node sends this server reference.
+    refusal: Connack | None = None
+    queue_time: float = 0  # A handshake waits this long.
+    stalls_starts: bool = False  # The node reads nothing after a CONNECT.
+    surveys: int = 0
 
 
 class Network:
@@ -68,6 +72,7 @@ class Network:
 
     async def http(self, request):
         url, limits = f"{request.url.scheme}://{request.url.host}", request.extensions["timeout"]
+        self.nodes[url].surveys += request.url.path.endswith("/connect")
         if not await self.reach(url):
             raise httpx.ConnectError("refused")
         seconds, node = self.round_trip + len(request.content) / self.rate, self.nodes[url]
@@ -93,6 +98,7 @@ class Socket:
     def __init__(self, network, _client_id, on_packet, on_lost, on_bytes):
         self.network, self.on_packet, self.on_lost, self.on_bytes = network, on_packet, on_lost, on_bytes
         self.is_dead, self.free_at, self.sent = False, {"up": 0, "down": 0}, []
+        self.opened_at = network.now()
         network.sockets.append(self)
 
     def carry(self, direction, size, then):
@@ -114,10 +120,14 @@ class Socket:
         async def connect():
             if not await self.network.reach(url):
                 return self.on_lost("refused")
-            await asyncio.sleep(self.network.round_trip)  # for WebSocket
+            await asyncio.sleep(self.network.round_trip + self.node.queue_time)  # for WebSocket
             self.node.secrets.append(token)
             connack = Connack(0x9C if self.node.state == "full" else 0, server=self.node.reference, lineage=self.node.lineage)
-            self.carry("up", 1, lambda: self.carry("down", 1, lambda: on_connack(connack)))
+            self.carry("up", 1, lambda: self.carry("down", 1, lambda: respond(self.node.refusal or connack)))
+
+        def respond(connack):
+            self.is_dead = self.node.stalls_starts
+            on_connack(connack)
 
         self.url, self.node = url, self.network.nodes[url]
         self.opening = asyncio.create_task(connect())

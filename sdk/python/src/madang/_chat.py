@@ -80,6 +80,11 @@ class Chat(MqttCalls):
         return self._connection.failover.is_behind
 
     @property
+    def is_busy(self) -> bool:
+        """Whether the chat is offline because a busy node has turned it away. It tries again by itself."""
+        return self._connection.backoff.is_busy and self.status == "offline"
+
+    @property
     def rooms(self) -> list[ListedRoom]:
         """The user's rooms, with the newest messages first."""
         return self._parts.listed.newest_first()
@@ -93,7 +98,7 @@ class Chat(MqttCalls):
         return self.room("~".join(["dm", *sorted([self._connection.user, user])]))
 
     async def changed(self) -> None:
-        """Wait until status, is_behind, rooms or messages may have changed."""
+        """Wait until status, is_behind, is_busy, rooms or messages may have changed."""
         self._need_start()
         await self._connection.changed()
 

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any, Literal
 
+from ._backoff import BUSY_REASONS, Backoff, busy
 from ._errors import AuthenticationError, MadangError, log, offline
 from ._failover import Failover
 from ._http import Api, bearer
@@ -23,6 +24,7 @@ Status = Literal["offline", "online", "paused", "logged-out", "closed"]
 _REFUSED_LOGIN = (0x86, 0x87, 0x8A)
 _SERVER_MOVED = 0x9D
 _LEARNING_INTERVAL = 3600
+_LEARNING_DELAY = (60, 300)  # GET /connect costs a handshake, so it waits until a crowd is in.
 
 
 class Connection:
@@ -44,7 +46,8 @@ class Connection:
         self._topics = Counter({"me/#": 1})
         self._changed, self._wake = asyncio.Event(), asyncio.Event()
         self._is_paused = False
-        self._failures = 0
+        self.backoff = Backoff()
+        self._issued = ""  # The attempts share an issuer's token until a start is complete.
         self._ending: Exception | None = None
 
     @property
@@ -109,6 +112,7 @@ class Connection:
     async def run(self) -> None:
         """Connect again and again. Raise the refusal that no repeat can overcome."""
         while True:
+            retry_after = 0.0
             try:
                 if not self._is_paused:
                     self._set_status("offline")
@@ -118,13 +122,20 @@ class Connection:
                 if not error.is_temporary:
                     raise
                 log.warning("%s", error)
-            self._set_status("paused" if self._is_paused else "offline")
-            self._wake.clear()
-            seconds = random.uniform(0, min(30, 0.5 * 2 ** min(self._failures, 6)))
-            self._failures += 1
-            with suppress(TimeoutError):
-                async with asyncio.timeout(None if self._is_paused else seconds):
+                retry_after = error.retry_after or 0
+            await self._back_off(self.backoff.draw_pause(retry_after))
+
+    async def _back_off(self, seconds: float) -> None:
+        """Wait before the next attempt. A resume ends the wait, unless the node is busy."""
+        end = asyncio.get_running_loop().time() + seconds
+        with suppress(TimeoutError):
+            while True:
+                self._set_status("paused" if self._is_paused else "offline")
+                self._wake.clear()
+                async with asyncio.timeout_at(None if self._is_paused else end):
                     await self._wake.wait()
+                if not self.backoff.is_busy:
+                    return
 
     async def find_data(self) -> None:
         """At a new address, ask the node whose stored data applies."""
@@ -148,18 +159,16 @@ class Connection:
         else:
             await self._nodes.reach()
         self._update_lineage()
-        token = await self.login.token(must_renew)
+        token = self._issued if self._issued and not must_renew else await self.login.token(must_renew)
+        self._issued = token if self.login.has_issuer else ""
         url, link = self._nodes.url, Link(self.api, self._namespace, self._received, self._read_over_http)
         try:
             connack = await link.open(url, token)
             if connack.reason == 0:
                 return await self._use(link, url, connack.lineage)
-        except MadangError as error:
+        except MadangError:
             self._nodes.failed(url)
-            if not link.pulse.has_witness:
-                raise
-            log.warning("%s", error)
-            return True
+            raise
         finally:
             self._link = self.identified_link = None
             link.close()
@@ -172,7 +181,8 @@ class Connection:
                 self._nodes.follow(http_url(connack.server))
             elif connack.reason == USE_ANOTHER_SERVER:
                 self._nodes.refer(Referral.parse(connack.server))
-            raise offline(connack.text)
+            are_all_full = connack.reason == USE_ANOTHER_SERVER and self.backoff.refers_again(url)
+            raise busy(connack.text) if are_all_full or connack.reason in BUSY_REASONS else offline(connack.text)
         if must_renew:
             raise AuthenticationError("unauthenticated", connack.text)
         return await self._serve(must_renew=True)
@@ -193,16 +203,24 @@ class Connection:
         if self._update_lineage():
             return True  # the other data has its own login
         self._lineage.pin()
+        link.pulse.set_start_wait(self.backoff.begin_start())
         await self._go_online(link)
+        link.pulse.set_start_wait(0)
+        self.backoff.complete_start()
+        self._issued = ""
         link.spawn(self._learn())
         reason = await asyncio.shield(link.closed)
+        if link.refusal:
+            raise link.refusal
         log.info("offline: %s", reason)
         if not isinstance(reason, Exception):  # own work that has failed, as on a full disk, will fail again
-            self._failures = 0
+            self.backoff.reset_pause()
         self._nodes.is_doubtful = not link.pulse.has_witness and not (self._is_paused and url in self._nodes.given)
         return link.pulse.has_witness
 
     async def _learn(self) -> None:
+        if self._nodes.learned:
+            await asyncio.sleep(random.uniform(*_LEARNING_DELAY))
         seconds = 5
         while True:
             seconds = _LEARNING_INTERVAL if await self._nodes.search() else min(2 * seconds, _LEARNING_INTERVAL)

@@ -13,7 +13,7 @@ import httpx
 from ._caller import encode
 from ._calls import ROUTES
 from ._clients import BlockingClient, Client, ClientPerLoop
-from ._errors import BadRequestError, error_of, offline
+from ._errors import BadRequestError, MadangError, error_of, offline
 from ._nodes import BlockingNodes, Nodes
 from ._pulse import SLOWEST_LINK
 from .types import UploadedFile
@@ -61,14 +61,14 @@ class Api:
             result = None
         if not isinstance(result, dict) or not (answer.is_success or "code" in result):
             self.nodes.failed(url)
-            raise offline(f"{url} has sent another page, with status {answer.status_code}")
+            raise _with_retry_after(offline(f"{url} has sent another page, with status {answer.status_code}"), answer)
         if answer.is_success:
             return result
         if hops and result["code"] == "moved" and self.nodes.follow(result.get("location", "")):
             return await self.request(method, path, headers, hops - 1, size, **parts)
         if result["code"] in ("no_quorum", "outcome_unknown"):  # The node may be cut off from the others.
             self.nodes.failed(url)
-        raise error_of(result)
+        raise _with_retry_after(error_of(result), answer)
 
     async def call(self, name: str, params: dict[str, Any], headers: Mapping[str, str]) -> Any:
         if name not in ROUTES:
@@ -111,6 +111,13 @@ class BlockingApi(Api):
 
     async def _open(self, path: str | os.PathLike[str]) -> BinaryIO:
         return _open_file(path)
+
+
+def _with_retry_after(error: MadangError, response: httpx.Response) -> MadangError:
+    seconds = response.headers.get("Retry-After", "")
+    if error.retry_after is None and seconds.isdecimal():
+        error.retry_after = int(seconds)
+    return error
 
 
 def _open_file(path: str | os.PathLike[str]) -> BinaryIO:

@@ -43,6 +43,12 @@ class Link:
         self._max_packet = self._busy = 0
         self._closes_when_idle = False
 
+    @property
+    def refusal(self) -> MadangError | None:
+        """The error with which a busy node has ended the connection."""
+        reason = self.closed.result()
+        return reason if isinstance(reason, MadangError) and reason.code == "offline" and reason.retry_after else None
+
     async def open(self, url: str, token: str) -> Connack:
         answer = asyncio.Future[Connack]()
         self._socket.connect(url, self._api.tls, token, lambda connack: resolve(answer, connack))
@@ -105,7 +111,7 @@ class Link:
             await asyncio.wait(either, return_when=asyncio.FIRST_COMPLETED)
         if answer.done():
             return answer.result()
-        raise offline(self.closed.result())
+        raise self.refusal or offline(self.closed.result())
 
     def subscribe(self, topic: str) -> None:
         self._socket.subscribe(self._prefix + topic)

@@ -15,6 +15,7 @@ from paho.mqtt.enums import CallbackAPIVersion, MQTTErrorCode
 from paho.mqtt.packettypes import PacketTypes
 from paho.mqtt.properties import Properties
 
+from ._backoff import BUSY_REASONS, busy
 from ._nodes import Referral
 
 USE_ANOTHER_SERVER = 0x9C
@@ -117,7 +118,8 @@ class Socket:
             if self._is_closed:
                 self._client.disconnect()
         except (OSError, ValueError) as error:
-            self._post(self._on_lost, error)
+            is_refused = "connection not upgraded" in str(error)  # paho-mqtt shows neither the status nor Retry-After.
+            self._post(self._on_lost, busy("it has refused the WebSocket") if is_refused else error)
 
     def ping(self) -> None:
         self._client.ping()
@@ -142,8 +144,12 @@ class Socket:
                 copy.shutdown(socket.SHUT_RDWR)
 
     def _lost(self, reason: Any, properties: object) -> None:
-        is_referred = reason.value == USE_ANOTHER_SERVER
-        self._on_lost(Referral.parse(getattr(properties, "ServerReference", "")) if is_referred else reason)
+        if reason.value == USE_ANOTHER_SERVER:
+            self._on_lost(Referral.parse(getattr(properties, "ServerReference", "")))
+        elif reason.value in BUSY_REASONS:
+            self._on_lost(busy(getattr(properties, "ReasonString", str(reason))))
+        else:
+            self._on_lost(reason)
 
     def _acked(self, mid: int, reason: int, properties: object) -> None:
         if on_ack := self._acks.pop(mid, None):

@@ -13,8 +13,8 @@ _LONGEST_ROUND_TRIP = 2.5  # a longer sample is a tunnel or a slow call
 _LAST_CHANCE = 10  # seconds after an unanswered ping
 _LAST_CHANCE_IN_UPLOAD = 60  # ping and witness can queue behind an upload in the router
 _WITNESS_LEAD = 0.5  # seconds by which a new connection must be faster
-_OPENING_PATIENCE = 5
-_OPENING_LAST_CHANCE = 25
+_OPENING_PATIENCE = 7  # A busy node refuses only after 6 s.
+_OPENING_LAST_CHANCE = 23
 
 
 class Pulse:
@@ -32,6 +32,7 @@ class Pulse:
         self._requests_changed = asyncio.Event()
         self._life = asyncio.Future[None]()
         self.has_witness = False
+        self._start_wait = 0.0
 
     @property
     def sending_time(self) -> float:
@@ -41,6 +42,11 @@ class Pulse:
     @property
     def _patience(self) -> float:
         return max(_LEAST_PATIENCE, 4 * self._round_trip)
+
+    def set_start_wait(self, seconds: float) -> None:
+        """Wait at least this long for a response, while the start may be in the node's queue."""
+        self._start_wait = seconds
+        self._requests_changed.set()
 
     def heard(self) -> None:
         """Record that bytes have arrived."""
@@ -79,7 +85,7 @@ class Pulse:
     async def watch(self, connack: asyncio.Future[Any]) -> None:
         """Return when the connection is dead."""
         await asyncio.wait([connack], timeout=_OPENING_PATIENCE)
-        if not await self._survives(connack, _OPENING_LAST_CHANCE, lambda took: _LEAST_PATIENCE + 2 * took):
+        if not await self._survives(connack, _OPENING_LAST_CHANCE, lambda took: 2 * took):
             return
         while True:
             await self._wait_for_silence()
@@ -100,7 +106,7 @@ class Pulse:
     def _suspicious_at(self) -> float:
         if not self._requests:
             return self._heard_at + _IDLE
-        return max(self._heard_at, self._busy_since) + self._patience / 2 + self.sending_time
+        return max(self._heard_at, self._busy_since) + max(self._patience / 2, self._start_wait) + self.sending_time
 
     async def _survives(self, life: asyncio.Future[Any], seconds: float, lead: Callable[[float], float]) -> bool:
         """Wait for life. Give up early if a witness is ahead by lead, which gets the seconds that the witness took."""

@@ -1,0 +1,59 @@
+"""Spaces the attempts to connect (rule 6 of docs/build/clients.md)."""
+
+import random
+import re
+
+from ._errors import UnavailableError
+
+BUSY_REASONS = (0x89, 0x97, 0x9F)  # They mean server busy, quota exceeded and connection rate exceeded.
+
+# All times are in seconds.
+_FIRST_PAUSE = 0.5
+_LONGEST_PAUSE = 30
+_DEFAULT_RETRY_AFTER = 2
+_LONGEST_NAMED_WAIT = 300
+_FIRST_START_WAIT = 4  # With the wait for a ping, it outlasts the 5 s of a node's queue.
+_LONGEST_START_WAIT = 16
+
+
+def busy(reason: str) -> UnavailableError:
+    """Return the error for a refusal. Its reason string may name the time to wait."""
+    named = re.search(r"try again in ([1-9]\d{0,5})s", reason)
+    seconds = int(named[1]) if named else _DEFAULT_RETRY_AFTER
+    return UnavailableError("offline", f"The broker is busy: {reason}. The chat tries again by itself.", seconds)
+
+
+class Backoff:
+    """Only a complete start resets it."""
+
+    def __init__(self) -> None:
+        self.is_busy = False  # A node has turned the last attempt away.
+        self._range, self._start_wait = _FIRST_PAUSE, _FIRST_START_WAIT
+        self._referrers: set[str] = set()
+
+    def begin_start(self) -> float:
+        """Record a CONNACK. Return how long a response may take in this start, before a ping."""
+        seconds = self._start_wait
+        self._start_wait = min(2 * seconds, _LONGEST_START_WAIT)
+        return seconds
+
+    def complete_start(self) -> None:
+        self.is_busy, self._start_wait = False, _FIRST_START_WAIT
+        self._referrers.clear()
+
+    def reset_pause(self) -> None:
+        self._range = _FIRST_PAUSE
+
+    def refers_again(self, url: str) -> bool:
+        """Record a CONNACK with 0x9C. A second one from that address means that the other nodes are full too."""
+        is_repeat = url in self._referrers
+        self._referrers.add(url)
+        return is_repeat
+
+    def draw_pause(self, retry_after: float) -> float:
+        """Return the pause after an attempt. retry_after is the wait that a busy node has asked for, or 0."""
+        self.is_busy = retry_after > 0
+        named = min(retry_after, _LONGEST_NAMED_WAIT)
+        jitter = random.uniform(0, max(named, self._range))
+        self._range = min(2 * self._range, _LONGEST_PAUSE)
+        return named + jitter
