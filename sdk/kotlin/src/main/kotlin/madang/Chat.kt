@@ -81,6 +81,9 @@ class Chat internal constructor(
     /** Whether the connected node is behind its cluster: new messages may be missing, and sent ones wait. */
     val isBehind: StateFlow<Boolean> = connection.failover.isBehind.asStateFlow()
 
+    /** True while the chat waits because a busy node has turned it away. It tries again by itself. */
+    val isBusy: StateFlow<Boolean> = connection.backoff.isBusy.asStateFlow()
+
     /** The user's rooms, with the newest messages first. */
     val rooms: StateFlow<List<ListedRoom>> = shownRooms.asStateFlow()
 

@@ -51,9 +51,10 @@ internal class Connection(
         private set
     val presences = UserPresences(this)
     val failover = Failover(platform, api, login)
+    val backoff = Backoff(platform)
     private val nodes = api.nodes
     private val wake = Channel<Unit>(Channel.CONFLATED)
-    private var failures = 0
+    private var issued: String? = null // The attempts share an issuer's token until a start is complete.
     var isPaused = true
         set(pauses) {
             field = pauses
@@ -73,7 +74,14 @@ internal class Connection(
     }
 
     /** Connects again and again, and returns the refusal that has ended the login. null means that the address has other data. */
-    suspend fun run(namespace: String, listener: Listener): MadangException? {
+    suspend fun run(namespace: String, listener: Listener): MadangException? = try {
+        keepConnected(namespace, listener)
+    } finally {
+        backoff.isBusy.value = false
+    }
+
+    private suspend fun keepConnected(namespace: String, listener: Listener): MadangException? {
+        issued = null
         while (true) {
             wake.tryReceive()
             val error = if (isPaused) null else runCatching { serve(namespace, listener, mustRenew = false) }.exceptionOrNull()
@@ -82,16 +90,20 @@ internal class Connection(
             problem.value = error
             if (error is MadangException.Unauthenticated) return error
             if (error is MadangException.Forbidden) return error
-            showOffline()
-            val ms = if (isPaused) Long.MAX_VALUE else platform.randomUpTo(minOf(30_000L, 500L shl minOf(failures++, 6)))
-            withTimeoutOrNull(ms) { wake.receive() }
+            var ms = if (isPaused && error == null) 0 else backoff.drawPause(error)
+            do {
+                showOffline()
+                withTimeoutOrNull(if (isPaused) Long.MAX_VALUE else ms) { wake.receive() }
+                ms = backoff.heldFor
+            } while (ms > 0)
         }
     }
 
     private suspend fun serve(namespace: String, listener: Listener, mustRenew: Boolean) {
         if (mustRenew || login.needsRenewal) nodes.search() else nodes.reach() // a copy would refuse the renewal
         saveNodes()
-        val token = login.token(mustRenew)
+        val token = issued.takeUnless { mustRenew } ?: login.token(mustRenew)
+        issued = token.takeIf { login.usesIssuer }
         val sync = ListSync()
         val held = ArrayDeque<() -> Unit>() // until the list of rooms is there
         val next = Link(scope, platform, api, nodes.url, namespace, { api.readEntries(it, login.token()) }) {
@@ -119,13 +131,13 @@ internal class Connection(
             next.close()
             failover.isBehind.value = false
             next.referral?.let(nodes::refer)
-            if (next.pulse.hasWitness) wake.trySend(Unit) // the network works, so there is no back-off
         }
         if (connack.reason !in REFUSED_LOGIN) {
             nodes.failed(next.url)
             if (connack.reason == SERVER_MOVED) nodes.follow(httpUrl(connack.server))
             if (connack.reason == USE_ANOTHER_SERVER) nodes.refer(Referral(connack.server))
-            throw offline(connack.text)
+            val areAllFull = connack.reason == USE_ANOTHER_SERVER && backoff.refersAgain(next.url)
+            throw if (areAllFull || connack.reason in BUSY_REASONS) busy(connack.text) else offline(connack.text)
         }
         if (mustRenew) throw failure(401, "unauthenticated", connack.text)
         serve(namespace, listener, mustRenew = true)
@@ -141,15 +153,17 @@ internal class Connection(
         open.closesWhenIdle = isPaused
         open.scope.launch { learnNodes() }
         val reason = open.closed.await()
+        if (open.pulse.hasWitness) wake.trySend(Unit) // The network works, so there is no back-off.
         nodes.isDoubtful = if (reason == null) open.url !in nodes.given else !open.pulse.hasWitness
         // Own work that has failed, as on a full disk, will fail again.
-        if (reason == null || (reason as? MadangException)?.code == "offline") failures = 0
+        if (reason == null || (reason as? MadangException)?.code == "offline") backoff.resetPause()
         if (reason == null) return
         // Only the next CONNECT shows whether the login has ended.
         throw if (reason is MadangException && !reason.isTemporary) offline(reason) else reason
     }
 
     private suspend fun learnNodes() {
+        if (nodes.learned.isNotEmpty()) delay(SHORTEST_LEARNING_DELAY + platform.randomUpTo(LEARNING_JITTER))
         var ms = 5000L
         while (true) {
             ms = if (nodes.search()) LEARNING_INTERVAL else minOf(2 * ms, LEARNING_INTERVAL)
@@ -168,6 +182,7 @@ internal class Connection(
         if (!nodes.accepts(next.url, connack.lineage)) throw offline("${next.url} has other data")
         nodes.worked(next.url)
         saveNodes()
+        next.pulse.startWait = backoff.beginStart()
         val filters = listOf("me/#") + listener.filters + sync.start(connack, listener.syncToken)
         next.startSubscriptions(filters)
         if (!login.usesIssuer) identify(next, listener)
@@ -175,6 +190,9 @@ internal class Connection(
         if (login.usesIssuer && listener.hasUnsent) identify(next, listener, next.call(Calls.whoami()).user)
         yield() // the outbox goes first
         val update = sync.load(next) { identify(next, listener, it) }
+        next.pulse.startWait = 0
+        backoff.completeStart()
+        issued = null
         link = next
         presences.wentOnline(next)
         listener.wentOnline(next, update)
@@ -191,5 +209,7 @@ internal class Connection(
 }
 
 private const val LEARNING_INTERVAL = 3_600_000L
+private const val SHORTEST_LEARNING_DELAY = 60_000L // GET /connect costs a handshake, so it waits until a crowd is in.
+private const val LEARNING_JITTER = 240_000L
 private const val SERVER_MOVED = 0x9D
 private val REFUSED_LOGIN = listOf(0x86, 0x87, 0x8A)

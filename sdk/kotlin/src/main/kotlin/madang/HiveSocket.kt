@@ -8,6 +8,7 @@ import com.hivemq.client.mqtt.mqtt5.exceptions.Mqtt5ConnAckException
 import com.hivemq.client.mqtt.mqtt5.exceptions.Mqtt5DisconnectException
 import com.hivemq.client.mqtt.mqtt5.exceptions.Mqtt5PubAckException
 import com.hivemq.client.mqtt.mqtt5.message.publish.Mqtt5PublishResult.Mqtt5Qos1Result
+import io.netty.handler.codec.http.websocketx.WebSocketClientHandshakeException
 import kotlinx.coroutines.CompletableDeferred
 import kotlinx.coroutines.Deferred
 import java.net.URI
@@ -38,8 +39,20 @@ internal class HiveSocket(url: URI, clientId: String, private val listener: Sock
                 Connack(reasonCode.code, "${reasonString.orElse(null) ?: reasonCode}", "${serverReference.orElse(null)}"),
             )
         }
-        val referring = (cause as? Mqtt5DisconnectException)?.mqttMessage?.takeIf { it.reasonCode.code == USE_ANOTHER_SERVER }
-        listener.lost(if (referring == null) cause else Referral("${referring.serverReference.orElse(null)}"))
+        val packet = (cause as? Mqtt5DisconnectException)?.mqttMessage
+        val reason = when {
+            packet == null -> refusedUpgrade(cause) ?: cause
+            packet.reasonCode.code == USE_ANOTHER_SERVER -> Referral("${packet.serverReference.orElse(null)}")
+            packet.reasonCode.code in BUSY_REASONS -> busy("${packet.reasonString.orElse(null) ?: packet.reasonCode}")
+            else -> cause
+        }
+        listener.lost(reason)
+    }
+
+    private fun refusedUpgrade(cause: Throwable): MadangException? {
+        val failure = generateSequence(cause) { it.cause }.filterIsInstance<WebSocketClientHandshakeException>().firstOrNull()
+        val seconds = failure?.response()?.headers()?.get("Retry-After")?.toLongOrNull() ?: return null
+        return busy("it has refused the WebSocket", seconds)
     }
 
     override fun connect(token: String): Deferred<Connack> {

@@ -189,7 +189,7 @@ internal class Link(
     override fun lost(reason: Any?) {
         scope.launch {
             referral = reason as? Referral
-            close(offline(reason))
+            close(reason as? MadangException ?: offline(reason))
         }
     }
 }

@@ -62,6 +62,9 @@ internal open class Platform {
             if (type != JSON_TYPE) http.setChunkedStreamingMode(0)
             if (content != null) send(content, http.outputStream, sent)
             val isSuccess = http.responseCode < 300
+            val isProxyPage = !isSuccess && "json" !in http.contentType.orEmpty()
+            val retryAfter = http.getHeaderField("Retry-After")?.toLongOrNull()
+            if (isProxyPage && retryAfter != null) throw busy("the status is ${http.responseCode}", retryAfter)
             return (if (isSuccess) http.inputStream else http.errorStream)?.reader()?.readText().orEmpty() to isSuccess
         } catch (error: IOException) {
             throw offline(error)

@@ -22,8 +22,16 @@ internal class Pulse(private val platform: Platform, private val api: Api, priva
     private val requestsChanged = Channel<Unit>(Channel.CONFLATED)
     private var life = CompletableDeferred<Unit>()
     private val patience get() = maxOf(LEAST_PATIENCE, 4 * roundTrip)
+    private val responseWait get() = maxOf(patience / 2, startWait)
     var hasWitness = false
         private set
+
+    /** The shortest wait for a response while the start may be in the node's queue. After the start it is 0. */
+    var startWait = 0L
+        set(ms) {
+            field = ms
+            requestsChanged.trySend(Unit)
+        }
 
     /** The time that the unanswered requests need on the slowest link. */
     val sendingTime get() = requestBytes / SLOWEST_LINK
@@ -65,7 +73,7 @@ internal class Pulse(private val platform: Platform, private val api: Api, priva
 
     /** Returns when the connection is dead. */
     suspend fun watch(connack: Job) {
-        var isAlive = survives(connack, OPENING_PATIENCE, OPENING_LAST_CHANCE) { took -> LEAST_PATIENCE + 2 * took }
+        var isAlive = survives(connack, OPENING_PATIENCE, OPENING_LAST_CHANCE) { took -> 2 * took }
         while (isAlive) {
             while (silenceLeft() > 0) withTimeoutOrNull(silenceLeft()) { requestsChanged.receive() }
             life = CompletableDeferred()
@@ -76,7 +84,7 @@ internal class Pulse(private val platform: Platform, private val api: Api, priva
     }
 
     private fun silenceLeft() =
-        (if (requests == 0) heardAt + IDLE else maxOf(heardAt, busySince) + patience / 2 + sendingTime) - platform.uptime()
+        (if (requests == 0) heardAt + IDLE else maxOf(heardAt, busySince) + responseWait + sendingTime) - platform.uptime()
 
     /** Waits for life, and after [patience] also for a witness. [lead] gets the time that the witness took. */
     private suspend fun survives(life: Job, patience: Long, lastChance: Long, lead: (Long) -> Long) = coroutineScope {
@@ -101,5 +109,5 @@ private const val LONGEST_ROUND_TRIP = 2500L // a longer sample is a tunnel or a
 private const val LAST_CHANCE = 10_000L // after an unanswered ping
 private const val LAST_CHANCE_IN_UPLOAD = 60_000L // ping and witness can queue behind an upload in the router
 private const val WITNESS_LEAD = 500L // by which a new connection must be faster
-private const val OPENING_PATIENCE = 5000L
-private const val OPENING_LAST_CHANCE = 25_000L
+private const val OPENING_PATIENCE = 7000L // A busy node refuses only after 6 s.
+private const val OPENING_LAST_CHANCE = 23_000L

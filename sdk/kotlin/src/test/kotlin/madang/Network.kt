@@ -25,6 +25,10 @@ internal class Node(var lineage: String = "original", var state: State = State.U
     var hasChanges = false
     var healthChecks = 0
     var reference = "" // A full node sends this server reference.
+    var refusal: Connack? = null
+    var queueTime = 0L // A handshake waits this long.
+    var stallsStarts = false // The node reads nothing after a CONNECT.
+    var surveys = 0
     val stored = LinkedHashSet<String>()
 }
 
@@ -88,6 +92,7 @@ internal class Network(private val test: TestScope) : Platform() {
 
     override suspend fun request(url: String, token: String?, type: String, body: (() -> InputStream)?): Pair<String, Boolean> {
         val node = nodes.getValue(url.substringBefore("/api"))
+        if (url.endsWith("/connect")) node.surveys++
         if (!opens(node)) throw offline("refused")
         delay(roundTrip)
         val servers = nodes.filterValues { it == node || !node.isBehind }.keys.map { jsonOf("ws" to "ws${it.drop(4)}/mqtt") }
@@ -106,6 +111,7 @@ internal class Network(private val test: TestScope) : Platform() {
     inner class Wire(val node: Node, val listener: Socket.Listener) : Socket {
         val sent = ArrayList<String>()
         val filters = ArrayList<String>()
+        val openedAt = uptime()
         var isDead = false
         private val freeAt = hashMapOf(true to 0L, false to 0L)
 
@@ -132,10 +138,14 @@ internal class Network(private val test: TestScope) : Platform() {
         override fun connect(token: String) = CompletableDeferred<Connack>().apply {
             test.backgroundScope.launch {
                 if (!opens(node)) return@launch listener.lost("refused")
-                delay(roundTrip) // for WebSocket
+                delay(roundTrip + node.queueTime) // for WebSocket
                 node.secrets += token
                 val reason = if (node.state == State.FULL) 0x9C else 0
-                echo { complete(Connack(reason, server = node.reference, lineage = node.lineage, hasChanges = node.hasChanges)) }
+                val connack = Connack(reason, server = node.reference, lineage = node.lineage, hasChanges = node.hasChanges)
+                echo {
+                    isDead = node.stallsStarts
+                    complete(node.refusal ?: connack)
+                }
             }
         }
 

@@ -1,0 +1,57 @@
+package madang
+
+import kotlinx.coroutines.flow.MutableStateFlow
+import madang.api.Problem
+
+/** Backoff spaces the attempts to connect (rule 6 of docs/build/clients.md). Only a complete start resets it. */
+internal class Backoff(private val platform: Platform) {
+    val isBusy = MutableStateFlow(false) // A node has turned the last attempt away.
+    private var range = FIRST_PAUSE
+    private var startWait = FIRST_START_WAIT
+    private var heldUntil = platform.uptime()
+    private val referrers = HashSet<String>()
+
+    /** The remaining ms of the wait after a refusal. No event may shorten it. */
+    val heldFor get() = heldUntil - platform.uptime()
+
+    /** Records a CONNACK. Returns how many ms a response may take in this start, before a ping. */
+    fun beginStart() = startWait.also { startWait = minOf(2 * it, LONGEST_START_WAIT) }
+
+    fun completeStart() {
+        isBusy.value = false
+        startWait = FIRST_START_WAIT
+        referrers.clear()
+    }
+
+    fun resetPause() {
+        range = FIRST_PAUSE
+    }
+
+    /** Records a CONNACK with 0x9C. A second one from that address means that the other nodes are full too. */
+    fun refersAgain(url: String) = !referrers.add(url)
+
+    /** Records the end of an attempt, and returns the ms until the next one. */
+    fun drawPause(error: Throwable?): Long {
+        val named = ((error as? MadangException)?.problem?.retryAfter ?: 0).coerceIn(0, LONGEST_RETRY_AFTER) * 1000
+        val pause = named + platform.randomUpTo(maxOf(named, range))
+        range = minOf(2 * range, LONGEST_PAUSE)
+        isBusy.value = named > 0
+        if (named > 0) heldUntil = platform.uptime() + pause
+        return pause
+    }
+}
+
+/** Returns the error for a refusal. Without [seconds], its reason string may name the time to wait. */
+internal fun busy(reason: String, seconds: Long? = null): MadangException {
+    val named = seconds ?: Regex("try again in ([1-9]\\d{0,5})s").find(reason)?.let { it.groupValues[1].toLong() }
+    val title = "The broker is busy: $reason. Try again later."
+    return Problem(code = "offline", status = 503, title = title, retryAfter = named ?: DEFAULT_RETRY_AFTER).toException()
+}
+
+internal val BUSY_REASONS = listOf(0x89, 0x97, 0x9F) // They mean server busy, quota exceeded and connection rate exceeded.
+private const val DEFAULT_RETRY_AFTER = 2L
+private const val LONGEST_RETRY_AFTER = 300L
+private const val FIRST_PAUSE = 500L
+private const val LONGEST_PAUSE = 30_000L
+private const val FIRST_START_WAIT = 4000L // With the wait for a ping, it outlasts the 5 s of a node's queue.
+private const val LONGEST_START_WAIT = 16_000L
