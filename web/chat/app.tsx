@@ -38,7 +38,7 @@ function Screen({ chat }: { chat: Chat | null }) {
 function Main({ chat }: { chat: Chat }) {
   const app = useApp()
   const t = useTexts()
-  const status = useValue(chat, c => c?.behind ? 'behind' : c?.status)
+  const status = useValue(chat, c => c?.behind ? 'behind' : c?.busy ? 'busy' : c?.status)
   const id = app.route.openRoom.value
   const hasList = !app.route.onlyRoom.value
   useEffect(() => {
@@ -57,7 +57,7 @@ function Main({ chat }: { chat: Chat }) {
   }, [chat])
   return (
     <div class={`page ${id ? 'page-room' : 'page-rooms'}${hasList ? '' : ' page-one-room'}`}>
-      {(status === 'offline' || status === 'behind') && <div class="banner" role="status">{t[status]}</div>}
+      {(status === 'offline' || status === 'behind' || status === 'busy') && <div class="banner" role="status">{t[status]}</div>}
       {status === 'connecting' && <div class="connecting" role="status">{t.connecting}</div>}
       {hasList && <Rooms chat={chat} />}
       {id

@@ -1,8 +1,10 @@
 // The library on links that are slow or dead. These tests mostly wait, so they run together.
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
 import { after, before, describe, test } from 'node:test'
-import { logIn, request } from '@madang/chat'
+import { connect, logIn, request } from '@madang/chat'
 import { fillRoom, openChat, texts } from './chats.mjs'
 import { start } from './madang.mjs'
 import { startProxy } from './proxy.mjs'
@@ -73,4 +75,14 @@ test('after a reconnect the outbox goes before the calls', async (t) => {
   chat.resume()
   await posted
   assert.deepEqual(publish.mock.calls.slice(0, 2).map((call) => call.arguments[0]), ['chat/rooms/of-fay/send/text', 'chat/me/rpc/home'])
+})
+
+test('a WebSocket that gets status 503 shows as busy', async (t) => {
+  const server = createServer((_, response) => response.writeHead(503).end()).listen(0, '127.0.0.1')
+  t.after(() => server.close())
+  await once(server, 'listening')
+  const chat = connect({ url: `http://127.0.0.1:${server.address().port}` })
+  t.after(() => chat.close())
+  await until(() => chat.status === 'offline', chat)
+  assert.equal(chat.busy, true)
 })

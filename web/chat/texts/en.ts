@@ -70,6 +70,7 @@ export const en = {
   somebody: 'Someone',
   open: 'Open',
   offline: 'No connection. Your messages will be sent when you’re back online.',
+  busy: 'The server is busy. You’ll be connected automatically.',
   behind: 'This chat may not be up to date. Your messages will be sent when the server recovers.',
 
   badUserName: 'A user name can have up to 60 letters (a–z), numbers, periods, underscores and hyphens.',

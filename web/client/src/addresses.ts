@@ -46,6 +46,8 @@ export class Addresses {
   /** The name of the saved data. All addresses of one lineage share it. */
   name: string
   lineage: string | undefined
+  /** isNew is true from the first connection to a cluster until a node has listed the others. */
+  isNew = false
   #given: string[]
   #learned: string[]
   #learnedAt = -Infinity
@@ -143,6 +145,7 @@ export class Addresses {
   moveTo(url: string): void {
     this.current = url
     this.#given = [url]
+    this.isNew = true
     this.#referred = []
     this.#learned = []
     this.#learnedAt = -Infinity
@@ -152,6 +155,7 @@ export class Addresses {
   enter(lineage: string): void {
     if (lineage === this.lineage) return
     this.lineage = lineage
+    this.isNew = true
     this.#learned = []
     this.#learnedAt = -Infinity
     this.name = this.#nameIn(this.#save())
@@ -163,6 +167,7 @@ export class Addresses {
     const { lineage, servers = [] } = await request<Listing>(this.current, '/api/v1/connect')
     if (lineage !== this.lineage) return
     this.#learnedAt = Date.now()
+    this.isNew = false
     const listed = servers.flatMap(({ ws }) => (typeof ws === 'string' ? httpAddressOf(ws) : []))
     if (listed.length < 2 && this.isGiven(this.current)) return // the only node is the current one, perhaps behind a proxy
     this.#learned = [...new Set([...listed, ...this.#learned])].slice(0, mostLearned)

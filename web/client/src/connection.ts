@@ -1,4 +1,5 @@
 import { Addresses, fetchLineage } from './addresses.js'
+import { Backoff } from './backoff.js'
 import { Failover } from './failover.js'
 import { browser } from './globals.js'
 import { Link } from './link.js'
@@ -7,6 +8,7 @@ import { asError, ChatError, endsLogin } from './problem.js'
 import { Pulse } from './pulse.js'
 import { isText, maybe, shape } from './shape.js'
 import { openEarly, Race, refusedToken, Socket, type Connack, type Route } from './socket.js'
+import { Alarm } from './time.js'
 import type { Client, Login, Options } from './types/index.js'
 
 /** Handlers are what a connection reports to. */
@@ -24,7 +26,10 @@ export interface Handlers {
 // Times in ms.
 const patience = 2000 // for the answer to a ping
 const patienceWithoutParts = 15_000 // an older node sends a large packet as one message, of which nothing shows
-const shortestHeadStart = 3000 // of one route before the next
+const openingHeadStart = 7000 // The next route waits this long, since a busy node refuses only after 6 s.
+const spareHeadStart = 3000 // It applies beside a connection in doubt, where a writer may wait.
+const shortestLearningDelay = 60_000 // GET /connect costs a handshake, so it waits until a crowd is in.
+const learningJitter = 240_000
 const webSocketPause = 60_000 // between two tries of WebSocket, while HTTP carries the connection
 
 // React Native without Expo has no TextDecoder. There, the Buffer of MQTT.js decodes itself.
@@ -44,13 +49,14 @@ export class Connection {
   isPaused = false // no connection is opened and no token is renewed
   readonly addresses: Addresses
   readonly failover = new Failover()
+  readonly backoff = new Backoff()
   #link: Link | undefined
   #early: { url: string; socket: WebSocket | undefined } | undefined // until the first connection takes it
   #clientID: string | undefined
   #stopped = false
   #ended: Promise<void> | undefined
   #attempt: Promise<void> | undefined // ends with the newest connection
-  #failures = 0
+  #usedHTTP = false // HTTP has carried the last connection.
   #hurried = false // retry was called since the last attempt began
   #roundTrip = 0 // ms, of the last connection
   #endPause = () => {}
@@ -121,7 +127,7 @@ export class Connection {
     return this.handlers.opened(this.#link)
   }
 
-  /** retry ends the pause between two attempts, or leaves it out after the one that is under way. */
+  /** retry ends the pause between two attempts, or leaves it out after the one that is under way. The wait for a busy node stays. */
   retry(): void {
     this.#hurried = true
     this.#endPause()
@@ -136,7 +142,8 @@ export class Connection {
   /** resume begins a new attempt unless a connection is open. An attempt over the last network could take long to fail. */
   resume(): void {
     this.isPaused = false
-    this.#failures = 0
+    if (this.backoff.isBusy) return // A new attempt would lose its place in the node's queue.
+    this.backoff.failures = 0
     if (!this.link) this.drop()
   }
 
@@ -164,6 +171,10 @@ export class Connection {
         await new Promise<void>(resolve => { this.#endPause = resolve })
         continue
       }
+      if (this.backoff.heldFor > 0) {
+        await this.#pause(this.backoff.heldFor)
+        continue
+      }
       const fresh = refused || !this.login || this.login.expires_at < Date.now() + 60_000
       try {
         if (fresh) {
@@ -172,7 +183,6 @@ export class Connection {
         }
         refused = false
         await (this.#attempt = this.#connect())
-        this.#failures = 0
       } catch (thrown) {
         const error = asError(thrown)
         const wasRefused = endsLogin(error)
@@ -182,11 +192,11 @@ export class Connection {
         }
         refused = wasRefused
         if (!refused) {
-          this.#failures++
+          this.backoff.fail(error.retryAfter)
           this.handlers.closed(error)
         }
       }
-      if (!this.isStopped() && !refused) await this.#pause(Math.random() * Math.min(30_000, 500 * 2 ** this.#failures))
+      if (!this.isStopped() && !refused) await this.#pause(this.backoff.heldFor || this.backoff.drawPause())
     }
   }
 
@@ -246,21 +256,25 @@ export class Connection {
     })
   }
 
-  /** connect opens a connection and returns when it has ended without a successor. It throws if none was opened. */
+  /** connect opens a connection and returns when it has ended without a successor. It throws after a failure or a refusal. */
   async #connect(): Promise<void> {
     const { default: mqtt } = await import('mqtt')
     if (this.#isLeaving()) return
-    const startRace = (routes = this.#routes()) => {
+    const startRace = (routes = this.#routes(), headStart = spareHeadStart) => {
       const open = (route: Route) => {
         const referred = (reference: string) => { this.#follow(route.url, reference).catch(() => {}) }
-        return new Socket(mqtt, route, this.login?.token, referred, this.#takeEarly(route.url))
+        return new Socket(mqtt, route, this.login?.token, this.backoff, referred, this.#takeEarly(route.url))
       }
-      return new Race(this.addresses, routes, open, Math.max(shortestHeadStart, 5 * this.#roundTrip))
+      return new Race(this.addresses, routes, open, Math.max(headStart, 5 * this.#roundTrip))
     }
-    const race = startRace()
+    const race = startRace(undefined, openingHeadStart)
     this.drop = () => { race.stop() }
     let socket = await race.result
-    while (socket) socket = await this.#serve(socket, startRace)
+    while (socket) {
+      const next = await this.#serve(socket, startRace)
+      if (!next && socket.refusal) throw socket.refusal
+      socket = next
+    }
   }
 
   /** follow takes a server reference. A chat that was never connected also needs the lineage id to verify its addresses. */
@@ -275,7 +289,9 @@ export class Connection {
   /** routes has HTTP only in browsers, whose users cannot choose their proxy. */
   #routes(): Route[] {
     const isBrowser = !!browser.location && !!browser.document
-    return this.addresses.all.flatMap(url => isBrowser ? [{ url }, { url, isHTTP: true }] : { url })
+    const isThirdAttempt = this.backoff.failures % 3 === 2 // A proxy that refuses slowly looks like a node's queue.
+    const isOptional = !this.#usedHTTP && !isThirdAttempt
+    return this.addresses.all.flatMap(url => isBrowser ? [{ url }, { url, isHTTP: true, isOptional }] : { url })
   }
 
   /**
@@ -288,6 +304,8 @@ export class Connection {
     let spare: Race | undefined
     let pulse: Pulse | undefined
     let upgrades: ReturnType<typeof setInterval> | undefined
+    const learn = () => { this.addresses.learn().catch(() => {}) }
+    const learning = new Alarm(learn)
     try {
       if (socket.movedTo ?? this.#isLeaving()) return undefined
       return await new Promise<Socket | undefined>((resolve, reject) => {
@@ -312,21 +330,30 @@ export class Connection {
           isHidden: () => !!browser.document?.hidden,
           isUploading: () => this.handlers.isUploading(),
         }, socket.roundTrip, lineage ? patience : patienceWithoutParts)
+        own.startWait = this.backoff.beginStart()
         client.stream.on('data', ({ length }: Uint8Array) => { own.heard(length) })
         client.on('message', (topic, payload) => { this.handlers.received(topic, text(payload)) })
         void socket.closed.then(end)
         const { url, isHTTP = false } = socket.route
         if (isHTTP) upgrades = setInterval(() => { if (own.isIdle) replace([{ url }], () => own.isQuiet) }, webSocketPause)
         this.#clientID = socket.clientID
+        this.#usedHTTP = isHTTP
         // The search includes this address, which may be that of a balancer.
         this.failover.search = () => raceForSuccessor(this.addresses.all.map(to => ({ url: to, isHTTP, mustBeHealthy: true })))
         this.addresses.use(url)
         if (lineage) this.handlers.entered(lineage)
-        this.#open(client, socket.connack, own).then(() => this.addresses.learn().catch(() => {}), reject)
+        this.#open(client, socket.connack, own).then(() => {
+          if (this.#link?.client !== client) return
+          if (this.addresses.isNew && this.backoff.failures === 0) learn()
+          else learning.set(shortestLearningDelay + Math.random() * learningJitter)
+          own.startWait = 0
+          this.backoff.completeStart()
+        }, reject)
       })
     } finally {
       this.addresses.inUse = undefined
       clearInterval(upgrades)
+      learning.set(Infinity)
       spare?.stop()
       pulse?.stop()
       this.#roundTrip = pulse?.roundTrip ?? this.#roundTrip

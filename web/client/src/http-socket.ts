@@ -1,11 +1,14 @@
 // MQTT over HTTP, for browsers behind a proxy that refuses WebSocket. broker/longpoll/doc.go describes the requests.
+import { defaultRetryAfter } from './backoff.js'
 import { browser } from './globals.js'
+import { retryAfterOf } from './request.js'
 import { pause } from './time.js'
 
 const maxSend = 32 << 10
 const silenceMs = 35_000 // a node responds within 25 s, so a request without progress for this long is lost
 const retryPausesMs = [0, 100, 300, 900, 2000]
 const maxNotFound = 20 // nodes of 0.4.0 respond with 404, and the balancer may choose another node the next time
+const busyStatuses = [429, 503]
 const finalStatuses = [400, 403, 409, 410]
 
 // React Native has no EventTarget. It never opens this socket, but must be able to load the module.
@@ -31,6 +34,8 @@ export class HttpSocket extends Target {
   binaryType = 'arraybuffer'
   bufferedAmount = 0 // bytes that the node has not taken yet
   readonly url: string
+  /** retryAfter has the seconds to wait, if a busy node has refused the opening. */
+  retryAfter: number | undefined
   #id = ''
   #unsent: Uint8Array[] = []
   #sent = 0
@@ -174,6 +179,8 @@ export class HttpSocket extends Target {
       const response = await fetch(this.url, { method: 'POST', body, signal: request.signal })
       if (!response.ok || response.headers.get('Content-Type') !== 'application/mqtt' || !response.body) {
         await response.text() // an unread response would cost its TCP connection
+        const isTurnedAway = !this.#id && busyStatuses.includes(response.status)
+        if (isTurnedAway) this.retryAfter = retryAfterOf(response) ?? defaultRetryAfter
         throw new Refusal(response.status)
       }
       const reader = response.body.getReader()

@@ -6,6 +6,7 @@ const shortestWait = 1000 // for an answer, before a ping
 const lastWait = 10_000 // for any sign of life, after the doubt
 const lastWaitInUpload = 60_000 // a ping can queue behind an upload in the device or its router
 const longestSample = 4000 // of a round trip; a longer one was a tunnel
+const longestLateSample = 3000 // After one such ping, a writer still replaces a dead link within 8 s.
 const smallPacket = 1000 // bytes; the answer to a larger one measures the bandwidth too
 
 /** slowestRate is the bandwidth, in bytes per ms, above which a link counts as alive: 16 kbit/s. */
@@ -35,6 +36,8 @@ export class Pulse {
   #stageAt = now() // when the stage began, or a byte arrived
   #owedBytes = 0 // of packets without an answer
   #owedSince = 0
+  #pingedAt = 0
+  #startWait = 0
   readonly #alarm = new Alarm(() => {
     this.#advance()
   })
@@ -58,10 +61,23 @@ export class Pulse {
     return this.#owedBytes === 0
   }
 
+  /** startWait is the shortest wait for a response while the start may be in the node's queue. After the start it is 0. */
+  get startWait(): number {
+    return this.#startWait
+  }
+
+  set startWait(ms: number) {
+    this.#startWait = ms
+    this.#plan()
+  }
+
   heard(bytes: number): void {
     const was = this.#stage
     if (was === 'ended') return
-    if (was === 'pinged' && this.isQuiet) this.#measure(this.#stageAt)
+    if (was === 'pinged' && this.isQuiet) this.#measure(this.#pingedAt)
+    // A false doubt raises the round trip, and so delays the next doubt. Prompt responses lower it again.
+    const wasPingLate = was === 'doubted' && this.isQuiet && !this.owner.isUploading()
+    if (wasPingLate) this.#measure(this.#pingedAt, longestLateSample)
     this.received += bytes
     this.#stage = 'quiet'
     this.#stageAt = now()
@@ -89,6 +105,7 @@ export class Pulse {
   check(): void {
     if (this.#stage !== 'quiet') return
     this.#enter('pinged')
+    this.#pingedAt = now()
     this.owner.ping()
   }
 
@@ -96,8 +113,8 @@ export class Pulse {
     this.#enter('ended')
   }
 
-  #measure(since: number): void {
-    this.roundTrip += (Math.min(now() - since, longestSample) - this.roundTrip) / 4
+  #measure(since: number, longest = longestSample): void {
+    this.roundTrip += (Math.min(now() - since, longest) - this.roundTrip) / 4
   }
 
   #enter(stage: 'pinged' | 'doubted' | 'ended'): void {
@@ -118,7 +135,7 @@ export class Pulse {
     switch (this.#stage) {
       case 'quiet':
         if (this.isQuiet) return owner.isHidden() ? Infinity : since + idleTime
-        return since + Math.max(shortestWait, 2 * roundTrip)
+        return since + Math.max(shortestWait, this.#startWait, 2 * roundTrip)
       case 'pinged':
         return since + Math.max(this.patience, 3 * roundTrip)
       case 'doubted':

@@ -66,7 +66,15 @@ export async function request<T>(url: string, path: string, options: RequestOpti
   if (answer.ok && result) return result as T
   const moved = (result as Partial<Failure> | undefined)?.location
   if (hops && mayFollow(url, moved)) return request(moved, path, options, hops - 1)
-  throw errorOfAnswer(answer.status, result)
+  const error = errorOfAnswer(answer.status, result)
+  const retryAfter = error.retryAfter ?? retryAfterOf(answer)
+  throw retryAfter ? Object.assign(error, { retryAfter }) : error
+}
+
+/** retryAfterOf returns the seconds of the header Retry-After. An app's replacement of fetch may have no headers. */
+export function retryAfterOf({ headers }: Partial<Response>): number | undefined {
+  const seconds = Number(headers?.get('Retry-After'))
+  return seconds > 0 ? seconds : undefined
 }
 
 /** readText calls heard whenever bytes arrive. React Native has no streams; its fetch returns with the whole body. */

@@ -108,6 +108,10 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     return this.connection.failover.isBehind
   }
 
+  get busy(): boolean {
+    return this.connection.backoff.isBusy && this.status === 'offline' && !this.paused
+  }
+
   get url(): string {
     return this.connection.url
   }

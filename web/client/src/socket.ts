@@ -2,6 +2,7 @@
 
 import type { MqttClient } from 'mqtt'
 import { httpAddressOf, type Addresses } from './addresses.js'
+import { defaultRetryAfter, type Backoff } from './backoff.js'
 import { randomID } from './globals.js'
 import { HttpSocket } from './http-socket.js'
 import { asError, ChatError } from './problem.js'
@@ -14,6 +15,7 @@ export interface Connack {
   properties?:
     | {
         maximumPacketSize?: number | undefined
+        reasonString?: string | undefined
         serverReference?: string | undefined
         userProperties?: Record<string, unknown> | undefined
       }
@@ -24,6 +26,8 @@ export interface Connack {
 export interface Route {
   url: string
   isHTTP?: boolean
+  /** A race skips this HTTP route if the WebSocket before it may have waited in the node's queue. */
+  isOptional?: boolean
   mustBeHealthy?: boolean
 }
 
@@ -31,10 +35,15 @@ type Mqtt = typeof import('mqtt').default
 
 /** Reason codes of a CONNACK that a new token can cure: bad user name or password, not authorized, banned. */
 const refusedLogin: unknown[] = [0x86, 0x87, 0x8a]
+/** Reason codes that ask for a wait: server busy, quota exceeded, connection rate exceeded. */
+const busyReasons: unknown[] = [0x89, 0x97, 0x9f]
 const useAnotherServer = 0x9c
 const serverMoved = 0x9d
 const partSize = 2048 // bytes in a WebSocket message; a browser shows nothing of one before its end
 const handshakes = 3 // round trips until the CONNACK: TCP, WebSocket and MQTT
+
+// A node closes a handshake after 5 s in its queue. A proxy that blocks WebSocket refuses it sooner, or never responds.
+const queuedMs = { from: 2500, to: 6500 }
 
 export const refusedToken = new ChatError(
   'unauthenticated',
@@ -42,6 +51,11 @@ export const refusedToken = new ChatError(
 )
 
 const webSocketOf = (url: string) => `${url.replace(/^http/, 'ws')}/mqtt?part=${partSize}`
+
+/** namedWaitOf returns the seconds that the reason string of a refusal names. */
+function namedWaitOf(reason = ''): number | undefined {
+  return Number(/try again in (\d+)s/.exec(reason)?.[1]) || undefined
+}
 
 /** openEarly begins the handshakes of a WebSocket, which need no token. It returns nothing if the browser refuses. */
 export function openEarly(url: string): WebSocket | undefined {
@@ -62,16 +76,21 @@ export class Socket {
   connack: Connack = {}
   movedTo: string | undefined
   roundTrip = 0 // ms
+  hasConnack = false
+  /** refusal is set if a busy node has refused or ended the connection. */
+  refusal: ChatError | undefined
 
   constructor(
     mqtt: Mqtt,
     readonly route: Route,
     token: string | undefined,
+    backoff: Backoff,
     referred: (reference: string) => void,
     early?: WebSocket,
   ) {
     const { url } = route
     const beganAt = now()
+    let http: HttpSocket | undefined
     const client = (this.client = mqtt.connect(webSocketOf(url), {
       protocolVersion: 5,
       clean: true,
@@ -79,11 +98,17 @@ export class Socket {
       reconnectPeriod: 0,
       keepalive: 240,
       timerVariant: 'native', // the default timers need a blob: worker, which strict pages forbid
-      ...(route.isHTTP && { createWebsocket: () => new HttpSocket(url), forceNativeWebSocket: true }),
+      ...(route.isHTTP && { createWebsocket: () => (http = new HttpSocket(url)), forceNativeWebSocket: true }),
       properties: { userProperties: { lineage: 'on', ...(token !== undefined && { changes: 'on' }) } },
       ...(early && { createWebsocket: () => early }),
       ...(token !== undefined && { username: '-', password: token }),
     }))
+    const noteBusy = (seconds = defaultRetryAfter) => {
+      this.refusal = new ChatError('offline', `${url} is busy. The chat tries again by itself.`, seconds)
+    }
+    client.stream.on('error', ({ message }: Error) => {
+      if (/response: (429|503)/.test(message)) noteBusy() // Only Node shows the status of a refused upgrade.
+    })
     let close = () => {}
     this.closed = new Promise(resolve => (close = resolve))
     this.opened = new Promise((resolve, reject) => {
@@ -94,6 +119,11 @@ export class Socket {
       })
       client.on('packetreceive', packet => {
         const { reasonCode, properties } = packet as Connack
+        const isConnack = packet.cmd === 'connack'
+        if (!isConnack && packet.cmd !== 'disconnect') return
+        this.hasConnack = true
+        const areAllFull = isConnack && reasonCode === useAnotherServer && backoff.refersAgain(url)
+        if (areAllFull || busyReasons.includes(reasonCode)) noteBusy(namedWaitOf(properties?.reasonString))
         if (reasonCode === useAnotherServer) referred(properties?.serverReference ?? '')
         if (reasonCode !== serverMoved) return
         const moved = httpAddressOf(properties?.serverReference ?? '')
@@ -103,7 +133,9 @@ export class Socket {
         close()
       })
       const failed = ({ message = '', code }: { message?: string; code?: unknown }) => {
+        if (http?.retryAfter) noteBusy(http.retryAfter)
         if (refusedLogin.includes(code)) reject(refusedToken)
+        else if (this.refusal) reject(this.refusal)
         else reject(message ? new ChatError('offline', `${url}: ${message}`) : unreachable(url))
         close()
       }
@@ -141,14 +173,16 @@ export class Socket {
  * goes on, since it may only be slow.
  */
 export class Race {
-  /** result has no socket after stop. It fails with the first error if all routes have failed, or at a refused token. */
+  /** result has no socket after stop. It fails at a refused token, or if all routes have failed. */
   readonly result: Promise<Socket | undefined>
   readonly #sockets = new Set<Socket>()
   readonly #late = new Alarm(() => {
     this.#startNext()
   })
   #running = 0
-  #firstError: unknown
+  #newest: Route | undefined
+  #startedAt = 0 // The newest route began then.
+  #error: ChatError | undefined // It is the first error, unless a later one asks for a longer wait.
   #isOver = false
   #settle: (winner?: Socket, error?: unknown) => void = () => {}
 
@@ -175,20 +209,34 @@ export class Race {
   #startNext(): void {
     const route = this.routes.shift()
     if (!route) {
-      if (this.#running === 0) this.#end(undefined, this.#firstError)
+      if (this.#running === 0) this.#end(undefined, this.#error)
       return
     }
+    if (route.isHTTP && this.#isNeedless(route)) {
+      this.#startNext()
+      return
+    }
+    this.#newest = route
+    this.#startedAt = now()
     this.#running++
     this.#late.set(this.headStart)
     this.#try(route).catch((error: unknown) => {
       if (this.#isOver) return
       this.#running--
-      this.#firstError ??= error
+      const failure = asError(error)
+      if (!this.#error || (failure.retryAfter ?? 0) > (this.#error.retryAfter ?? 0)) this.#error = failure
       this.addresses.failed(route.url)
       if (error === refusedToken) this.#end(undefined, error)
-      else this.#startNext()
+      else if (route === this.#newest || this.#running === 0) this.#startNext()
     })
     if (route.isHTTP) this.#startNext() // WebSocket may have failed because the node is down
+  }
+
+  /** isNeedless reports whether an HTTP route would only add to the load of a node that WebSocket reaches. */
+  #isNeedless({ url, isOptional }: Route): boolean {
+    const waited = now() - this.#startedAt
+    if (isOptional && waited >= queuedMs.from && waited < queuedMs.to) return true
+    return [...this.#sockets].some(({ route, hasConnack }) => route.url === url && hasConnack)
   }
 
   async #try(route: Route): Promise<void> {

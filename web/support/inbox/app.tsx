@@ -67,6 +67,7 @@ function Workplace({ chat }: { chat: Chat }) {
   useLayoutEffect(() => desk.follow(), [desk])
   useAlerts(desk)
   const isOffline = useValue(chat, c => c?.status === 'offline')
+  const isBusy = useValue(chat, c => !!c?.busy)
   const isBehind = useValue(chat, c => !!c?.behind)
   const isAdmin = useValue(chat.rules, rules => rules?.isAdmin)
   const words = useSignal('')
@@ -88,7 +89,7 @@ function Workplace({ chat }: { chat: Chat }) {
   return (
     <DeskContext.Provider value={desk}>
       <div class={`inbox${id ? ' inbox-talking' : ''}`}>
-        {(isOffline || isBehind) && <div class="banner" role="status">{isBehind ? t.behind : t.offline}</div>}
+        {(isOffline || isBehind) && <div class="banner" role="status">{isBehind ? t.behind : isBusy ? t.busy : t.offline}</div>}
         <nav class="rail" aria-label={t.screens}>
           {link('', 'bubble', t.inbox, desk.waiting.value.length)}
           {link('canned', 'bookmark', t.cannedShort)}

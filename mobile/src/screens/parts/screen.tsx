@@ -87,7 +87,8 @@ export function Header({ title, note, picture, onBack, children }: HeaderProps) 
 
 function ConnectionLine() {
   const t = useTexts()
-  const { status, behind } = useChat()
+  const { status, behind, busy } = useChat()
+  if (busy) return <StatusLine text={t.busy} />
   if (behind) return <StatusLine text={t.behind} />
   if (status === 'offline') return <StatusLine text={t.offline} />
   return status === 'connecting' ? <Delayed><StatusLine text={t.connecting} /></Delayed> : null

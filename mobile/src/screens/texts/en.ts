@@ -18,6 +18,7 @@ export const en = {
   loading: 'Loading…',
   connecting: 'Connecting…',
   offline: 'No connection. Messages will be sent later.',
+  busy: 'The server is busy. You’ll be connected automatically.',
   behind: 'Chats may not be up to date. Messages will be sent later.',
   you: 'You',
   deletedUser: 'Deleted account',

@@ -13,6 +13,7 @@ export const ko: Texts = {
   loading: '불러오는 중…',
   connecting: '연결하는 중…',
   offline: '연결이 끊겼습니다. 다시 연결되면 전송됩니다.',
+  busy: '서버가 혼잡합니다. 잠시 후 자동으로 연결됩니다.',
   behind: '최신 대화가 아닐 수 있습니다. 서버가 복구되면 전송됩니다.',
   you: '나',
   deletedUser: '탈퇴한 사용자',

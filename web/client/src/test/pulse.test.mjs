@@ -66,6 +66,19 @@ test('a byte ends the doubt, and an upload delays the end', (t) => {
   assert.deepEqual(pass(100_000), ['trust 70000', 'ping 85000', 'doubt 87000', 'dead 148600'])
 })
 
+test('a false doubt delays the next one, until pings are prompt again', (t) => {
+  const { pulse, pass } = startPulse(t)
+  const isDoubted = (ms) => {
+    pulse.check()
+    const events = pass(ms)
+    pulse.heard(2)
+    return events.some((event) => event.startsWith('doubt'))
+  }
+  assert.deepEqual([3000, 3000, 3000].map(isDoubted), [true, false, false])
+  Array(10).fill(400).forEach(isDoubted)
+  assert.equal(isDoubted(2000), true)
+})
+
 test('the round trip follows the answers, and a tunnel counts little', (t) => {
   const { pulse, pass } = startPulse(t, { roundTrip: 100 })
   for (const [ms, wanted] of [[500, 200], [10_000, 1150]]) {

@@ -24,6 +24,8 @@ export interface Chat extends Events<{ change: void; notice: Notice; problem: Pr
    * The chat changes to a healthy node as soon as there is one.
    */
   readonly behind: boolean
+  /** True while the chat is offline because a busy node has turned it away. It tries again by itself, and loses nothing. */
+  readonly busy: boolean
   /** The address of the node that has answered last. Use it for requests of your own, and for the paths of avatars. */
   readonly url: string
   readonly me: User
@@ -74,7 +76,7 @@ export interface Chat extends Events<{ change: void; notice: Notice; problem: Pr
   handle(work: (message: Message, room: Room) => Promise<void>, options?: HandleOptions): () => void
   /** call makes any call of docs/reference/calls.md. TypedChat checks its params and result. */
   call<T = any>(method: string, params?: object): Promise<T>
-  /** reconnect tries now instead of after its pause. It checks an open connection. */
+  /** reconnect tries now instead of after its pause, unless the node is busy. It checks an open connection. */
   reconnect(): void
   /**
    * pause finishes running uploads, sends the read marks and unsent messages over an open connection, and then disconnects.

@@ -8,6 +8,7 @@ export const en = {
   figures: 'Figures',
   settings: 'Settings',
   offline: 'No connection. The inbox updates when you’re back online.',
+  busy: 'The server is busy. You’ll be connected automatically.',
   behind: 'The inbox may not be up to date. It updates when the server recovers.',
 
   // login and account

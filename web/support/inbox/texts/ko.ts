@@ -8,6 +8,7 @@ export const ko: Texts = {
   figures: '통계',
   settings: '설정',
   offline: '연결이 끊겼습니다. 다시 연결되면 상담함이 갱신됩니다.',
+  busy: '서버가 혼잡합니다. 잠시 후 자동으로 연결됩니다.',
   behind: '최신 내용이 아닐 수 있습니다. 서버가 복구되면 상담함이 갱신됩니다.',
 
   logIn: '로그인',

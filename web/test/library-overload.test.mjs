@@ -1,0 +1,151 @@
+// The library adds no load to a busy node. These tests run in simulated time, without a node.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { Network } from './contract/network.mjs'
+import { connect, logIn } from '@madang/chat'
+import { settle, simulateTime } from './contract/clock.mjs'
+import { memory } from './until.mjs'
+
+const url = 'https://a.invalid'
+const home = { user: { user: 'ann' }, inbox: { seq: 0 }, rooms: [], unread: 0, more: false }
+const tooMany = 'too many clients are connecting; try again in 5s'
+
+// Each of these functions is one way in which the node treats an attempt.
+const refuse = (reasonCode, reasonString) => (client) => {
+  client.emit('packetreceive', { cmd: 'connack', reasonCode, properties: { reasonString } })
+  client.emit('error', { code: reasonCode })
+}
+const closeAfter = (ms) => (client) => setTimeout(() => client.close(), ms)
+const stall = (client, network) => {
+  client.isSilent = true
+  network.receive({ connack: 0 })
+}
+const admit = (_, network) => {
+  network.receive({ connack: 0 })
+  setTimeout(() => network.receive({ reply: 'home', result: home }))
+}
+
+// startChat starts a chat in a browser. attempts and requests have the second of each connection and HTTP request.
+async function startChat(t, treat, options) {
+  const [clock, network] = [simulateTime(0), new Network()]
+  const world = { treat, network, attempts: [], requests: [], logins: 0, wait: (seconds) => clock.wait(seconds * 1000) }
+  t.mock.method(Math, 'random', () => 1)
+  Object.assign(globalThis, { location: { origin: url }, document: new globalThis.EventTarget() })
+  globalThis.fetch = async (address) => {
+    world.requests.push(Date.now() / 1000)
+    if (address.endsWith('/connect')) return { ok: true, text: async () => '{"lineage":"recorded"}' }
+    return { status: 503, headers: new Map([['Retry-After', '7']]), text: async () => 'busy' }
+  }
+  network.connect = (settings) => {
+    const client = Network.prototype.connect.call(network, settings)
+    const { createWebsocket } = settings
+    world.attempts.push(createWebsocket ? `HTTP ${Date.now() / 1000}` : Date.now() / 1000)
+    setTimeout(() => world.treat(client, network, createWebsocket))
+    return client
+  }
+  const login = async () => ({ user: 'ann', token: `token-${++world.logins}`, expires_at: Infinity })
+  world.chat = connect({ url, storage: memory(), login, ...options })
+  t.after(async () => {
+    network.cut()
+    void world.chat.forget()
+    await settle()
+    clock.restore()
+    network.restore()
+  })
+  await import('mqtt')
+  await settle()
+  return world
+}
+
+test('a refused chat waits despite wake-ups, and keeps its login and its outbox', async (t) => {
+  const world = await startChat(t, refuse(0x89, tooMany))
+  const { chat } = world
+  chat.room('r').send('hello')
+  for (let second = 0; second < 50; second++) {
+    await world.wait(1)
+    document.dispatchEvent(new globalThis.Event('visibilitychange'))
+    await chat.pause()
+    chat.resume()
+    await settle()
+  }
+  assert.deepEqual([chat.status, chat.busy], ['offline', true])
+  world.treat = admit
+  await world.wait(14)
+  assert.deepEqual(world.attempts, [0, 10, 20, 30, 43, 64])
+  assert.deepEqual([chat.status, chat.busy, world.logins], ['online', false, 1])
+  assert.deepEqual(world.network.sent.flatMap(({ payload }) => payload?.data.text ?? []), ['hello'])
+})
+
+test('a DISCONNECT of a busy node asks for a wait', async (t) => {
+  const { network, attempts, wait } = await startChat(t, admit)
+  await wait(1)
+  network.client.emit('packetreceive', { cmd: 'disconnect', reasonCode: 0x89 })
+  network.client.close()
+  await settle()
+  await wait(10)
+  assert.deepEqual(attempts, [0, 5])
+})
+
+test('full nodes that refer to each other are busy', async (t) => {
+  const { chat, attempts, wait } = await startChat(t, refuse(0x9c), { urls: ['https://b.invalid'] })
+  await wait(15)
+  assert.deepEqual([attempts, chat.busy], [[0, 0, 1, 1, 5, 5, 11, 11], true])
+})
+
+test('a CONNACK alone does not reset the back-off', async (t) => {
+  const { attempts, wait } = await startChat(t, (client, network) => {
+    stall(client, network)
+    closeAfter(0)(client)
+  })
+  await wait(20)
+  assert.deepEqual(attempts, [0, 1, 3, 7, 15])
+})
+
+test('each unfinished start gets more time', async (t) => {
+  const { attempts, wait } = await startChat(t, stall)
+  await wait(60)
+  assert.deepEqual(attempts.map(Math.floor), [0, 6, 16, 34, 52])
+})
+
+test('a queued handshake stays alone, and HTTP follows only in the third attempt', async (t) => {
+  const { attempts, wait } = await startChat(t, closeAfter(5000), { urls: ['https://b.invalid'] })
+  await wait(28)
+  assert.deepEqual(attempts, [0, 5, 11, 16, 23, 'HTTP 28', 28])
+})
+
+test('HTTP follows a WebSocket that never responds', async (t) => {
+  const { attempts, wait } = await startChat(t, () => {})
+  await wait(10)
+  assert.deepEqual(attempts, [0, 'HTTP 7'])
+})
+
+test('a browser gets the wait for a refused WebSocket from HTTP', async (t) => {
+  const { attempts, wait } = await startChat(t, (client, _, openHTTP) => {
+    if (openHTTP) openHTTP().addEventListener('close', () => client.close())
+    else client.close()
+  })
+  await wait(20)
+  assert.deepEqual(attempts, [0, 'HTTP 0', 14, 'HTTP 14'])
+})
+
+test('a login waits for Retry-After', async (t) => {
+  const { chat, requests, wait } = await startChat(t, admit, { login: () => logIn(url, 'ann', 'x', { device: 'd' }) })
+  await wait(30)
+  assert.deepEqual([requests, chat.busy], [[0, 14, 28], true])
+})
+
+for (const [name, first, saved, wanted] of [
+  ['a first visit learns the nodes at once', admit, {}, [0]],
+  ['a first visit that was turned away learns the nodes later', refuse(0x89), {}, [304]],
+  ['a returning chat learns the nodes later', admit, { [url]: { lineage: 'recorded' } }, [300]],
+]) {
+  test(name, async (t) => {
+    const storage = memory()
+    storage.setItem('madang:addresses', JSON.stringify(saved))
+    const world = await startChat(t, first, { storage })
+    await world.wait(1)
+    world.treat = admit
+    await world.wait(400)
+    assert.deepEqual(world.requests, wanted)
+  })
+}
