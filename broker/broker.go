@@ -162,6 +162,7 @@ func (b *Broker) tick() {
 		}
 		b.clock.Update()
 		b.pool.Tick()
+		b.connects.Pace(b.pool.CheckOverload())
 		if n%int(time.Second/clock.CoarseTick) == 0 {
 			b.pool.Inspect()
 			b.inspectTroubles()

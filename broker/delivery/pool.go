@@ -110,6 +110,7 @@ type Pool struct {
 	queuedBytes      atomic.Int64  // bytes that wait for sockets, approximately
 	presenceWatchers atomic.Int64  // subscribers that follow the presence of users
 	isBehind         atomic.Bool   // See SetBehind.
+	overloadedUntil  atomic.Int64  // See CheckOverload.
 	sysFilters       atomic.Int64  // filters on $SYS
 }
 

@@ -2,6 +2,23 @@ package delivery
 
 import "slices"
 
+// These times are in ms. A round normally takes a few, and each PINGRESP and PUBACK waits for its end.
+const (
+	longRound      = 300
+	overloadMemory = 1000
+)
+
+// CheckOverload reports whether a worker is in a long round, or was at a recent call. Call it with each Tick.
+func (p *Pool) CheckOverload() bool {
+	now := p.cfg.Clock.Now()
+	for _, w := range p.workers {
+		if began := w.roundBegan.Load(); began != 0 && now-began > longRound {
+			p.overloadedUntil.Store(now + overloadMemory)
+		}
+	}
+	return now < p.overloadedUntil.Load()
+}
+
 // holdTurn gives a starting client a turn of the admission until its rooms are loaded. That work passes several times
 // through the queue of reads. If thousands of clients were in it, all would advance together and none would finish.
 func (w *worker) holdTurn(c *Subscriber) {

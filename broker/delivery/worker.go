@@ -81,7 +81,8 @@ type worker struct {
 	ticking  []*Subscriber // see needsTick
 	seconds  int           // calls of tickPlain
 
-	starting []*Subscriber // See holdTurn.
+	starting   []*Subscriber // See holdTurn.
+	roundBegan atomic.Int64  // It is in coarse ms, and 0 between two rounds.
 
 	sweptSince []time.Duration // room.sweepSince of the sweeps that ended in this round
 
@@ -108,7 +109,9 @@ func (w *worker) run() {
 	for {
 		select {
 		case <-w.wake:
+			w.roundBegan.Store(w.p.cfg.Clock.Now())
 			w.round()
+			w.roundBegan.Store(0)
 		case <-w.p.ctx.Done():
 			w.mu.Lock()
 			w.stopped, w.alone = true, true

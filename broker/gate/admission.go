@@ -49,8 +49,10 @@ type Admission struct {
 	turns    int // It limits working.
 	longest  int // It limits the length of connects; 0 means no limit.
 	isOpen   bool
-	handled  int // So many CONNECTs are being handled.
-	working  int // So many starts have a turn.
+	isPaced  bool // See Pace.
+	isPaused bool // No further start may begin before the next call of Pace.
+	handled  int  // So many CONNECTs are being handled.
+	working  int  // So many starts have a turn.
 	connects queue
 	steps    queue // It has all steps but CONNECTs.
 }
@@ -69,6 +71,14 @@ func (a *Admission) SetLimits(atOnce, longest int) {
 	defer a.advanceAndUnlock()
 	a.atOnce, a.longest = atOnce, longest
 	a.turns = min(atOnce, turnsPerProcessor*runtime.GOMAXPROCS(0))
+}
+
+// Pace must be called regularly. While connected clients wait for the node, only one start begins between two calls.
+// Such clients open second connections, whose handshakes would take the time that their messages lack.
+func (a *Admission) Pace(areClientsWaiting bool) {
+	a.mu.Lock()
+	defer a.advanceAndUnlock()
+	a.isPaced, a.isPaused = areClientsWaiting && a.atOnce > 0, false
 }
 
 // Stop ends all waits with ErrLate.
@@ -147,7 +157,7 @@ func (a *Admission) nextLocked() *step {
 	if !isOff && a.working >= a.turns {
 		return nil
 	}
-	connect, other := a.connects.first(), a.steps.first()
+	connect, other := a.unlessPausedLocked(a.connects.first()), a.unlessPausedLocked(a.steps.first())
 	mayConnect := connect != nil && a.isOpen && (isOff || a.handled < a.atOnce)
 	if mayConnect && (other == nil || connect.isBefore(other)) {
 		return connect
@@ -155,11 +165,21 @@ func (a *Admission) nextLocked() *step {
 	return other
 }
 
+func (a *Admission) unlessPausedLocked(s *step) *step {
+	if s != nil && a.isPaused && !s.start.hasBegun {
+		return nil
+	}
+	return s
+}
+
 // advanceAndUnlock lets all steps begin that may. It answers them after it has released mu.
 func (a *Admission) advanceAndUnlock() {
 	var begun []*step
 	for s := a.nextLocked(); s != nil; s = a.nextLocked() {
 		a.removeLocked(s)
+		if !s.start.hasBegun {
+			s.start.hasBegun, a.isPaused = true, a.isPaced
+		}
 		if s.queue == &a.connects {
 			a.handled++
 			s.start.connectedAt = clock.Now()

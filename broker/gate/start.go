@@ -25,8 +25,9 @@ type Start struct {
 	hasEnded  atomic.Bool
 
 	// Admission.mu guards these fields.
-	running     int16 // So many steps use the turn.
-	steps       int16 // So many steps have followed the CONNECT.
+	hasBegun    bool
+	running     int8 // So many steps use the turn.
+	steps       int8 // So many steps have followed the CONNECT.
 	overdue     *time.Timer
 	connectedAt time.Time
 }
@@ -83,11 +84,12 @@ func (s *Start) countStep() bool {
 	if s.connectedAt.IsZero() {
 		return true
 	}
-	s.steps++
-	if s.steps > startSteps || clock.Since(s.connectedAt) > startTime {
+	if s.steps == startSteps || clock.Since(s.connectedAt) > startTime {
 		s.hasEnded.Store(true)
+		return false
 	}
-	return !s.hasEnded.Load()
+	s.steps++
+	return true
 }
 
 // shareTurn adds a step to the turn of the start, if it has one.

@@ -128,6 +128,27 @@ func TestHangingConnectsHoldUpNoHandshake(t *testing.T) {
 	})
 }
 
+func TestNewStartsYieldToConnectedClients(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, begun := openAdmission(64), 0
+		admitted, began := connected(t, a), time.Now()
+		a.Pace(true)
+		for range 10 {
+			a.NewStart().AskToConnect(func(error) { begun++ })
+		}
+		admitted.BeginStep(nil)
+		if waited := time.Since(began); waited > 0 {
+			t.Errorf("an admitted start waits for %v", waited)
+		}
+		for i, want := range []int{1, 2, 3, 10} {
+			if begun != want {
+				t.Errorf("after call %d, %d starts have begun, want %d", i+1, begun, want)
+			}
+			a.Pace(i < 2)
+		}
+	})
+}
+
 func BenchmarkStart(b *testing.B) {
 	a := openAdmission(64)
 	for b.Loop() {
