@@ -11,7 +11,7 @@ import (
 const (
 	maxReplies      = 64      // stored answers
 	maxRepliesBytes = 1 << 20 // total size of the stored answers
-	smallReply      = 4 << 10 // answers of writes are smaller than this; large answers of reads do not displace them
+	smallReply      = 4 << 10 // Most answers are smaller than this, and larger ones do not displace them.
 )
 
 // Replies stores the answers of one connection, so that a call repeated under its id has no second effect. Old answers

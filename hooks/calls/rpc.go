@@ -72,8 +72,8 @@ func AppendReply(dst []byte, id, result json.RawMessage, p *problem.Problem) []b
 }
 
 // Serve runs one rpc of a connection and returns the payload of the answer, which must not be changed. replies holds
-// the answers of this connection: a repeated id gets the earlier answer. nil = no repeats are detected. own are methods
-// of this connection, which take precedence over all others.
+// the answers of this connection: a repeated id gets the earlier answer, but a read runs again. nil = no repeats are
+// detected. own are methods of this connection, which take precedence over all others.
 func (t *Table) Serve(
 	ctx context.Context, id auth.Identity, replies *Replies, own map[string]Method, method string, payload []byte,
 ) []byte {
@@ -89,7 +89,7 @@ func (t *Table) Serve(
 		}
 		return AppendReply(nil, req.ID, result, nil)
 	}
-	if replies == nil || len(req.ID) == 0 {
+	if replies == nil || len(req.ID) == 0 || t.isRead(method) {
 		return run()
 	}
 	answer, err := replies.Do(ctx, string(req.ID), run)

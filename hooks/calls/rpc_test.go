@@ -95,6 +95,24 @@ func TestRepliesAnswerOnce(t *testing.T) {
 	}
 }
 
+func TestRepliesKeepNoRead(t *testing.T) {
+	r := newRig(t, nil).rooms()
+	var replies Replies
+	call := func(method, params string) string {
+		request := fmt.Appendf(nil, `{"id":%q,"params":%s}`, method, params)
+		return string(r.Serve(t.Context(), as("carol"), &replies, nil, method, request))
+	}
+	created := call("room.create", `{"room":"new"}`)
+	for method, params := range map[string]string{"history": `{"room":"new"}`, "home": `{}`, "room.search": `{"q":"n"}`} {
+		if answer := call(method, params); !strings.Contains(answer, `"ok":true`) {
+			t.Error(answer)
+		}
+	}
+	if replies.bytes != len(created) {
+		t.Errorf("the connection keeps %d bytes; the answer of its write has %d", replies.bytes, len(created))
+	}
+}
+
 func TestRepliesAreBounded(t *testing.T) {
 	var r Replies
 	small := func(s string) func() []byte { return func() []byte { return []byte(s) } }

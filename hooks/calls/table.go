@@ -54,6 +54,12 @@ func (t *Table) Rows() []*Call { return t.rows }
 // Find returns the row with that name, or nil.
 func (t *Table) Find(name string) *Call { return t.byName[name] }
 
+// isRead reports whether an rpc method of the table changes nothing, so that a repeat may run again.
+func (t *Table) isRead(name string) bool {
+	c := t.Find(name)
+	return c != nil && c.isRPC() && (c.Method == "GET" || c.Has(Strong) || c.Scope == auth.ScopeRead)
+}
+
 // Call is a row of Table.
 type Call struct {
 	Name    string       // of the rpc method, and of the operation in OpenAPI
