@@ -98,7 +98,10 @@ func TestCommandsWriteFewKeysInLargeRooms(t *testing.T) {
 }
 
 func TestCachesFollowTheMemory(t *testing.T) {
-	for memory, want := range map[int64][2]int64{0: {32 << 20, 100_000}, 1 << 30: {32 << 20, 100_000}, 32 << 30: {1 << 30, 262_144}} {
+	for memory, want := range map[int64][2]int64{
+		0: {32 << 20, 100_000}, 1 << 30: {32 << 20, 100_000}, 32 << 30: {1 << 30, 262_144},
+		64 << 20: {4 << 20, 12_500}, 512 << 20: {16 << 20, 50_000},
+	} {
 		if blocks, rooms := cacheSizes(memory); [2]int64{blocks, int64(rooms)} != want {
 			t.Errorf("%d bytes give %d for blocks, and %d rooms", memory, blocks, rooms)
 		}

@@ -63,7 +63,28 @@ const (
 // collection doubles that.
 func cacheSizes(memory int64) (blockBytes int64, rooms int) {
 	const bytesOfRoom = 2 << 10
-	return max(memory/32, defaultCache), max(int(memory/64/bytesOfRoom), defaultRooms)
+	blockBytes = max(memory/32, int64(scaleDown(defaultCache, memory)))
+	return blockBytes, max(int(memory/64/bytesOfRoom), scaleDown(defaultRooms, memory))
+}
+
+// scaleDown lowers the size of a cache in proportion on a node with less than 1 GiB, to an eighth at least.
+func scaleDown(size int, memory int64) int {
+	const steps, stepBytes = 8, 128 << 20
+	if memory == 0 {
+		return size
+	}
+	return size / steps * int(min((memory+stepBytes-1)/stepBytes, steps))
+}
+
+// ShrinkCaches empties the caches of users, and halves the block cache until grow is called.
+func (s *Store) ShrinkCaches() (grow func()) {
+	s.resetUserCaches()
+	return s.cache.Reserve(int(s.opts.CacheSize / 2))
+}
+
+func (s *Store) resetUserCaches() {
+	s.users.reset(scaleDown(usersKept, s.opts.Memory))
+	s.pushes.reset(scaleDown(pushUsersKept, s.opts.Memory))
 }
 
 // Store is the replicated state of one node. The package comment says which methods may be called concurrently.
@@ -151,7 +172,8 @@ func Open(o Options) (*Store, error) {
 	if err := Recover(o); err != nil {
 		return nil, err
 	}
-	s := &Store{opts: o, log: o.Logger, cache: pebble.NewCache(o.CacheSize + memTables*memTableSize)}
+	tableBytes := int64(memTables * scaleDown(memTableSize, o.Memory))
+	s := &Store{opts: o, log: o.Logger, cache: pebble.NewCache(o.CacheSize + tableBytes)}
 	s.tailBytes.Store(o.TailBytes)
 	s.compared.ready = make(chan struct{}, 1)
 	s.slow.log.Interval = 10 * time.Second
@@ -173,7 +195,7 @@ func (s *Store) open(mustExist bool) error {
 		FS:                 wal,
 		Cache:              s.cache,
 		Cleaner:            deleteAtOnce{},
-		MemTableSize:       memTableSizeOf(s.opts.Node),
+		MemTableSize:       uint64(scaleDown(int(memTableSizeOf(s.opts.Node)), s.opts.Memory)),
 		WALBytesPerSync:    walBytesPerSync,
 		MaxOpenFiles:       s.opts.Files,
 		ErrorIfNotExists:   mustExist,
@@ -201,8 +223,7 @@ func (s *Store) open(mustExist bool) error {
 	s.nodes = map[string]nodeState{}
 	s.indexedNames = nil
 	s.epochs = map[SessionID]cachedEpoch{}
-	s.users.reset(usersKept)
-	s.pushes.reset(pushUsersKept)
+	s.resetUserCaches()
 	s.accounts = map[UserKey]*account{}
 	s.rooms.reset(s.opts.Rooms)
 	s.tail.reset(s.tailBytes.Load())
