@@ -74,6 +74,7 @@ type Config struct {
 
 	DefaultNamespace string        // admins of this namespace may change the cluster; "chat"
 	Discard          func() int64  // maximal bytes of a refused body to read and discard; 16 MiB
+	BufferBytes      int64         // It lowers the memory for all bodies, and that for large responses; 64 MiB each.
 	Version          string        // for the OpenAPI document; "dev"
 	ReadyWait        time.Duration // how long a request waits while the node starts; 5 s
 	Timeout          time.Duration // for a request; the AckWait of the calls and 5 s
@@ -141,6 +142,9 @@ func New(cfg Config) (*API, error) {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	a := &API{cfg: cfg, log: cfg.Logger.With("component", "api"), mux: http.NewServeMux(), budgets: newBudgets(), streams: newStreams()}
+	if n := cfg.BufferBytes; n > 0 {
+		a.budgets.bodies.limit, a.budgets.answers.limit = min(n, maxBodies), min(n, maxAnswers)
+	}
 	a.routes = sync.OnceValue(a.buildRoutes)
 	if !cfg.LazyRoutes {
 		if err := a.routes(); err != nil {

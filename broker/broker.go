@@ -27,6 +27,8 @@ import (
 
 // Broker serves MQTT connections over the state of one node.
 type Broker struct {
+	memory memoryState
+
 	cfg Config
 	log *slog.Logger
 
@@ -249,7 +251,10 @@ func (b *Broker) serveFirst(c *client, pr *transport.PacketReader) transport.Han
 		c.traceSummary(frame.Summary{Type: "PUBACK", ID: id, Bytes: 4})
 		c.Acked(id)
 	})
-	pr.OnPart(c.receivedPart)
+	pr.OnPart(func(n int) {
+		c.receivedPart(n)
+		c.checkPacketMemory(pr.Buffered())
+	})
 	pr.OnPacket(c.handleParked)
 	c.next = func(*transport.Conn) transport.Handler { return b.serve(c, pr) }
 	return b.serve(c, pr)

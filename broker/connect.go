@@ -138,7 +138,7 @@ func (b *Broker) refuse(conn *transport.Conn, pk *packets.Packet, err error) {
 		r.why += " (" + r.limit.String() + ")"
 	}
 	if r.delayed || b.countRefusedLogin(conn, pk, err) {
-		b.connects.DelayRefusal(b.ctx)
+		b.delayRefusal()
 	}
 	if version != frame.V5 && r.v3 == 0 {
 		_ = conn.Close()

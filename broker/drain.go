@@ -10,6 +10,7 @@ import (
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/internal/memory"
 )
 
 const (
@@ -18,18 +19,25 @@ const (
 	drainGrace = 5 * time.Second // for the answers to packets that a client has sent
 )
 
-// checkCapacity refuses a CONNECT while the node drains or has too many connections. The refusal names another server
-// if there is one.
+// checkCapacity refuses a CONNECT while the node drains, has too many connections or is short of memory. The refusal
+// names another server if there is one.
 func (b *Broker) checkCapacity(conn *transport.Conn) *refusal {
 	b.mu.Lock()
 	draining, n := b.draining != nil, len(b.clients)
 	b.mu.Unlock()
-	if most := b.limits().Connections; !draining && (most <= 0 || n < most) {
+	most := b.limits().Connections
+	isFull := most > 0 && n >= most
+	if !draining && !isFull && b.Pressure() < memory.Low {
 		return nil
 	}
 	r := &refusal{v5: frame.ReasonServerBusy, v3: frame.V3Unavailable, delayed: true, why: "the node is shutting down for maintenance"}
-	if !draining {
+	switch {
+	case draining:
+	case isFull:
 		r.why, r.limit = "the node has reached its limit of connections", limit.Connections
+	default:
+		r.why = shortOfMemory
+		b.memory.refused.Add(1)
 	}
 	if r.reference = b.cfg.Elsewhere(conn.Transport()); r.reference != "" {
 		r.v5 = frame.ReasonUseAnother

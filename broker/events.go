@@ -2,6 +2,7 @@ package broker
 
 import (
 	"errors"
+	"strings"
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
@@ -93,6 +94,8 @@ func (b *Broker) recordLoginRefused(conn *transport.Conn, pk *packets.Packet, er
 	switch {
 	case r.limit != limit.None:
 		e.Code, e.Limit = string(problem.Limit), r.limit.String()
+	case strings.HasPrefix(r.why, shortOfMemory):
+		e.Code = string(problem.Limit)
 	case r.v3 == frame.V3Unavailable:
 		e.Code = string(problem.NoQuorum)
 	}

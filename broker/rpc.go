@@ -27,9 +27,9 @@ const (
 // call acknowledges the PUBLISH of an rpc, runs it and sends its answer on me/reply. Answers are sent in the order in which
 // the calls end. While too many calls run, it does nothing and returns that limit.
 func (c *client) call(ack *delivery.Answer, in *publish.Call, qos byte, correlation []byte, responseTopic string) *problem.Problem {
-	if c.calling.Add(1) > callsAtOnce {
+	if most := c.b.maxCalls(); c.calling.Add(1) > most {
 		c.calling.Add(-1)
-		return problem.New(problem.RateLimited, "At most %d calls may run at once.", callsAtOnce).After(callRetry)
+		return problem.New(problem.RateLimited, "At most %d calls may run at once.", most).After(callRetry)
 	}
 	if c.replies == nil {
 		c.replies = new(calls.Replies)

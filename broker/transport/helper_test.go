@@ -134,6 +134,9 @@ func serve(t testing.TB, transport string, o options, handle func(*Conn)) *serve
 	}
 	srv := NewHTTPServer(mux)
 	srv.ErrorLog = slog.NewLogLogger(o.log.Handler(), slog.LevelDebug)
+	if cfg.Total != nil {
+		srv.ConnState = l.TrackIdle
+	}
 	l.OfferHTTP2(srv, s.ws.cfg.Refuse)
 	ln := l.NetListener()
 	wg.Go(func() { _ = srv.Serve(ln) })

@@ -24,8 +24,10 @@ type limiter struct {
 
 // Total limits the connections of several listeners together. It is safe for concurrent use; nil means no limit.
 type Total struct {
-	limit atomic.Int64
-	n     atomic.Int64
+	limit   atomic.Int64
+	n       atomic.Int64
+	ceiling atomic.Int64 // It limits n for new sockets while memory is critical; 0 = no limit.
+	idle    idleConns
 }
 
 // SetLimit changes the limit. Existing connections stay.
@@ -51,6 +53,9 @@ func limitOf(err error) limit.Key {
 	if errors.Is(err, gate.ErrLate) {
 		return limit.ConnectQueue
 	}
+	if errors.Is(err, errMemory) {
+		return limit.None
+	}
 	return limit.Connections
 }
 
@@ -61,7 +66,9 @@ func NewTotal(limit int) *Total {
 	return t
 }
 
-func (t *Total) take() error {
+func (t *Total) take() error { return t.displaceIdle(nil, t.takeFree) }
+
+func (t *Total) takeFree() error {
 	if t == nil {
 		return nil
 	}
@@ -100,6 +107,10 @@ func (l *limiter) acquire(addr netip.Addr) (release func(), err error) {
 }
 
 func (l *limiter) take(key netip.Addr) error {
+	return l.total.displaceIdle(l, func() error { return l.takeFree(key) })
+}
+
+func (l *limiter) takeFree(key netip.Addr) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.all > 0 && l.n >= l.all {
@@ -110,7 +121,7 @@ func (l *limiter) take(key netip.Addr) error {
 			return &perAddress{key, l.per}
 		}
 	}
-	if err := l.total.take(); err != nil {
+	if err := l.total.takeFree(); err != nil {
 		return err
 	}
 	if key.IsValid() {

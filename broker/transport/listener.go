@@ -334,7 +334,7 @@ func (l *Listener) admit(conn io.ReadCloser, peer netip.AddrPort) (remote netip.
 	if !contains(l.cfg.TrustedProxies, remote.Addr()) {
 		key = limit.OriginOf(remote.Addr())
 	}
-	if err = l.limit.take(key); err != nil {
+	if err = l.limit.takeSocket(key); err != nil {
 		l.cfg.Refusals.Add(limitOf(err))
 		l.refusedLimit.Add(1)
 		l.refused(remote, logs.ReasonLimit, err)

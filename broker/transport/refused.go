@@ -41,6 +41,10 @@ func refusal(listener string, remote netip.AddrPort, reason string, err error) l
 		e.Remedy = "check that clients use TLS and trust " + key + ".cert_file; behind a proxy that sends a PROXY header, turn " +
 			key + ".proxy_protocol on"
 	case logs.ReasonLimit:
+		if errors.Is(err, errMemory) {
+			e.Remedy = "add memory or a node"
+			break
+		}
 		e.SetLimit(limitOf(err))
 		e.Remedy = "raise the limit; if the address is your proxy, add it to " + key + ".trusted_proxies"
 	}

@@ -130,9 +130,6 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: MADANG_CLUSTER__ADVERTISE
               value: $(MADANG_NODE__NAME).madang-nodes.$(NAMESPACE).svc:7946
-            # Go does not read the container's limit. The rest is for thumbnails, sockets and the page cache.
-            - name: GOMEMLIMIT
-              value: 1536MiB
           # At SIGTERM the node closes its ports at once. The load balancer must have dropped the pod by then.
           lifecycle:
             preStop:
@@ -156,7 +153,7 @@ spec:
             timeoutSeconds: 2
           resources:
             requests: {cpu: 500m, memory: 2Gi}
-            limits: {memory: 2Gi} # change GOMEMLIMIT too
+            limits: {memory: 2Gi}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

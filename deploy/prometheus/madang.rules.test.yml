@@ -111,6 +111,18 @@ tests:
               summary: A receiver accepts no events. See GET /api/v1/webhooks.
   - interval: 1m
     input_series:
+      - {series: 'madang_alert{job="good", instance="n1", name="memory_low"}', values: '0+0x20'}
+      - {series: 'madang_alert{job="bad", instance="n1", name="memory_low"}', values: '0 1+0x20'}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: MadangMemoryLow, exp_alerts: []}
+      - eval_time: 10m
+        alertname: MadangMemoryLow
+        exp_alerts:
+          - exp_labels: {severity: critical, job: bad, instance: n1, name: memory_low}
+            exp_annotations:
+              summary: The node refuses new clients. Add memory or a node.
+  - interval: 1m
+    input_series:
       - {series: 'madang_alert{job="good", instance="n1", name="push_failing"}', values: '0+0x20'}
       - {series: 'madang_alert{job="bad", instance="n1", name="push_failing"}', values: '0 1+0x20'}
     alert_rule_test:

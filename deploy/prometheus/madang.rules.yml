@@ -42,6 +42,11 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The disk does not answer. Check the kernel log.
+      - alert: MadangMemoryLow
+        expr: madang_alert{name="memory_low"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: The node refuses new clients. Add memory or a node.
       - alert: MadangWebhookFailing
         expr: rate(madang_webhook_failed_total[5m]) > 0 and rate(madang_webhook_sent_total[5m]) == 0
         for: 1m

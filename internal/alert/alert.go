@@ -22,6 +22,7 @@ const (
 	BackupLags          = "backup_lags"
 	DiskLow             = "disk_low"
 	DiskStalled         = "disk_stalled"
+	MemoryLow           = "memory_low"
 	NodeLags            = "node_lags"
 	WebhookFailing      = "webhook_failing"
 	PushFailing         = "push_failing"
@@ -89,6 +90,7 @@ var rules = map[string]rule{
 	BackupLags:          {remedy: readLog},
 	DiskLow:             {remedy: "df -h"},
 	DiskStalled:         {remedy: "journalctl -k -n 200"},
+	MemoryLow:           {remedy: "systemctl status madang"},
 	NodeLags:            {remedy: "madang cluster drain NODE"},
 	CertificateExpiring: {remedy: readLog},
 	ClockSuspect:        {remedy: "timedatectl"},

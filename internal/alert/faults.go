@@ -21,6 +21,7 @@ type Facts struct {
 	DataDir         string
 	IsDiskLow       bool
 	IsDiskStalled   bool
+	IsMemoryLow     bool
 	FailingWebhooks map[string]string // last error by name; only the leader has any
 	FailingPushes   map[string]string // the same for push providers
 	Certificates    []string          // one sentence for each certificate that has expired or expires soon
@@ -155,6 +156,9 @@ func (m *Monitor) ownFaultsLocked(facts *Facts, now time.Time) (faults []*fault)
 	}
 	if facts.IsDiskLow {
 		add(DiskLow, "The disk of %s has less free space than limits.disk_free. Free some space.", facts.DataDir)
+	}
+	if facts.IsMemoryLow {
+		add(MemoryLow, "The node is short of memory and refuses new MQTT connections. Add memory or a node.")
 	}
 	if facts.IsDiskStalled {
 		add(DiskStalled, "A write to the disk of %s does not end. The node takes no part in the cluster until it does.", facts.DataDir)

@@ -81,6 +81,7 @@ func (a *App) alertFacts() alert.Facts {
 		FailingWebhooks: a.webhooks.Failing(), Certificates: a.certificateFaults(), ReloadError: a.reloadError(), Panics: panics.Total(),
 	}
 	f.FailingPushes = a.pushSender.Failing()
+	f.IsMemoryLow = a.memory.isAlerting.Load()
 	f.ClockFault = a.node.ClockFault()
 	f.Applied, _ = a.store.Applied()
 	f.BackupLag, f.BackupError = a.backup.Lag()

@@ -65,6 +65,7 @@ import (
 	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/inspect"
 	"github.com/madang-chat/madang/internal/logs"
+	"github.com/madang-chat/madang/internal/memory"
 	"github.com/madang-chat/madang/internal/smtp"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -87,6 +88,8 @@ type Options struct {
 	Level int
 	// Usage returns the free and total bytes of the disk that holds a directory; nil = ask FS.
 	Usage func(dir string) (free, total uint64, err error)
+	// Memory is the budget that the node keeps. Nodes of tests share a process, and so have none by default.
+	Memory memory.Budget
 	// Listen opens all ports of the node; nil = TCP of the operating system.
 	Listen func(bind string) (net.Listener, error)
 	// Calls returns more rows for the table of calls, for tests; nil = none.
@@ -171,6 +174,7 @@ type App struct {
 
 	leaderLost atomic.Pointer[time.Time] // nil = a leader is known
 	space      space
+	memory     memoryState
 
 	startedAt int64         // ms since the epoch
 	messages  atomic.Uint64 // that came through this node and were stored
@@ -240,6 +244,7 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 	a.openEvents(o.Logger, backlog)
 	a.newestLevel = cmp.Or(o.Level, command.Newest)
 	a.limited.Store(cfg)
+	a.memory.Budget = o.Memory
 	a.startedAt, a.usage.scans = clock.UnixMilli(), make(chan chan struct{})
 	a.ctx, a.cancel = context.WithCancel(context.Background())
 	defer func() {
@@ -260,6 +265,7 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 			return nil, err
 		}
 	}
+	a.resizeBuffers()
 	a.register()
 	return a, nil
 }
@@ -322,6 +328,7 @@ func (a *App) Start() {
 	a.running.Go(a.forgetDeletedNamespaces)
 	a.running.Go(a.becomeReady)
 	a.running.Go(a.watchSpace)
+	a.running.Go(a.watchMemory)
 	a.running.Go(a.watchStore)
 	a.running.Go(a.recordSeries)
 	a.running.Go(a.watchQuorum)

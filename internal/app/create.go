@@ -10,6 +10,7 @@ import (
 	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/disk"
+	"github.com/madang-chat/madang/internal/memory"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -36,7 +37,7 @@ func createData(c *config.Config, o storage.Options, build func(storage.Options)
 		return err
 	}
 	defer files.Close()
-	o.Dir, o.Memory = filepath.Join(dir, restoreDir), nodeMemory()
+	o.Dir, o.Memory = filepath.Join(dir, restoreDir), memory.Total()
 	if err := os.RemoveAll(o.Dir); err != nil { // left by an interrupted call
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/madang-chat/madang/files/blob"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/memory"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -32,7 +33,7 @@ func (a *App) openData(o *Options) error {
 		},
 	}
 	if o.FS == nil {
-		so.FS, so.Memory = vfs.Default, nodeMemory()
+		so.FS, so.Memory = vfs.Default, memory.Total()
 		if err := a.lockData(dir); err != nil {
 			return err
 		}

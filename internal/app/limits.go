@@ -124,9 +124,7 @@ func (a *App) ReloadLimits(c *config.Config) {
 	l := &c.Limits
 	a.quotas.set(l)
 	a.calls.SetLimits(callLimits(l))
-	a.broker.SetLimits(a.brokerLimits(c))
-	a.node.SetPendingBytes(pendingBytes(l))
-	a.store.SetTailBytes(l.TailBytes)
+	a.resizeBuffers()
 	_, places := a.share(l)
 	a.places.SetLimit(places)
 	for _, p := range a.listeners {
@@ -161,7 +159,7 @@ func (limitMetrics) Describe(out chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (m limitMetrics) Collect(out chan<- prometheus.Metric) {
-	c := m.a.limited.Load()
+	c := m.a.fittedConfig()
 	for _, k := range config.Keys() {
 		if k.Section() != "limits" {
 			continue

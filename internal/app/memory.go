@@ -1,22 +1,104 @@
 package app
 
 import (
-	"math"
-	"runtime/debug"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"time"
 
-	"github.com/KimMachineGun/automemlimit/memlimit"
+	"github.com/madang-chat/madang/internal/alert"
+	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/memory"
 )
 
-// nodeMemory returns the lowest of the machine's memory, the limit of the cgroup and GOMEMLIMIT, or 0 if none is known.
-func nodeMemory() int64 {
-	lowest := uint64(debug.SetMemoryLimit(-1))
-	for _, read := range []memlimit.Provider{memlimit.FromSystem, memlimit.FromCgroup} {
-		if limit, err := read(); err == nil && limit > 0 {
-			lowest = min(lowest, limit)
+// A buffer of the node gets at most one of so many parts of the memory budget.
+const (
+	queueParts = 8
+	tailParts  = 16
+	httpParts  = 16
+	hashParts  = 8
+	tightParts = 64 // Socket queues and recent entries each shrink to this while memory is tight.
+)
+
+const (
+	hashBytes = 19 << 20 // One password hash takes this much memory.
+	// memoryAlertTime keeps the alert open while a full node admits a client for each one that leaves.
+	memoryAlertTime = 30 * time.Second
+)
+
+// memoryState has the budget of the node, and the last findings of watchMemory.
+type memoryState struct {
+	memory.Budget
+	live       atomic.Int64
+	isTight    atomic.Bool
+	isAlerting atomic.Bool
+	resizing   sync.Mutex // It orders the calls of resizeBuffers.
+}
+
+// watchMemory keeps the node within its memory budget, until the node stops.
+func (a *App) watchMemory() {
+	var growCaches func()
+	var lastLow time.Time
+	a.memory.Watch(a.ctx, func(p memory.Pressure, live int64) {
+		a.memory.live.Store(live)
+		a.broker.SetPressure(p)
+		isTight := p >= memory.Tight
+		if a.memory.isTight.Swap(isTight) != isTight {
+			a.resizeBuffers()
+			if isTight {
+				growCaches = a.store.ShrinkCaches()
+			} else {
+				growCaches()
+			}
 		}
+		if p >= memory.Low {
+			lastLow = clock.Now()
+		}
+		wasLow := clock.Since(lastLow) < memoryAlertTime
+		if wasAlerting := a.memory.isAlerting.Swap(wasLow); wasLow && !wasAlerting {
+			a.log.Warn("the node is short of memory and refuses new MQTT connections; add memory or a node",
+				"alert", alert.MemoryLow, "live_mib", live>>20, "budget_mib", a.memory.Bytes>>20)
+		}
+		a.places.Relieve(p)
+	})
+}
+
+// resizeBuffers applies the limits that depend on the memory.
+func (a *App) resizeBuffers() {
+	a.memory.resizing.Lock()
+	defer a.memory.resizing.Unlock()
+	c := a.fittedConfig()
+	a.broker.SetLimits(a.brokerLimits(c))
+	a.node.SetPendingBytes(pendingBytes(&c.Limits))
+	a.store.SetTailBytes(c.Limits.TailBytes)
+}
+
+// fittedConfig returns the configuration with buffers that fit the budget. An operator's sizes hold until memory is
+// tight.
+func (a *App) fittedConfig() *config.Config {
+	c := *a.limited.Load()
+	l, m := &c.Limits, &a.memory
+	if c.Source("limits.outbound_bytes").Layer == config.Default {
+		l.OutboundBytes = m.Fit(l.OutboundBytes, queueParts)
 	}
-	if lowest == math.MaxInt64 {
-		return 0
+	if c.Source("limits.pending_bytes").Layer == config.Default {
+		l.PendingBytes = min(l.PendingBytes, max(m.Fit(l.PendingBytes, queueParts), 2*l.LargestMessage(), mostEntry))
 	}
-	return int64(lowest)
+	if c.Source("limits.tail_bytes").Layer == config.Default {
+		l.TailBytes = m.Fit(l.TailBytes, tailParts)
+	}
+	if m.isTight.Load() {
+		l.OutboundBytes, l.TailBytes = m.Fit(l.OutboundBytes, tightParts), m.Fit(l.TailBytes, tightParts)
+	}
+	return &c
+}
+
+// hashConcurrency returns how many passwords the node hashes at once. A small container may see many processors.
+func (a *App) hashConcurrency() int {
+	if n := a.cfg.Auth.HashConcurrency; n != 0 {
+		return n
+	}
+	wanted := int64(max(runtime.GOMAXPROCS(0)/2, 1))
+	return int(max(a.memory.Fit(wanted*hashBytes, hashParts)/hashBytes, 1))
 }

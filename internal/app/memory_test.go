@@ -1,14 +1,151 @@
-package app
+package app_test
 
 import (
-	"runtime/debug"
+	"bufio"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
+
+	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/internal/memory"
+	"github.com/madang-chat/madang/internal/test/chat"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
-func TestMemoryLimitLowersTheNodeMemory(t *testing.T) {
-	half := nodeMemory() / 2
-	defer debug.SetMemoryLimit(debug.SetMemoryLimit(half))
-	if got := nodeMemory(); got != half || half < 64<<20 {
-		t.Errorf("the node has %d bytes with a limit of %d", got, half)
+var mqtt5 = mqtttest.Flavour{Version: mqtttest.V5}
+
+// heap simulates 400 MiB, in percent. A node sees a change only after a collection.
+type heap struct {
+	used, measured atomic.Int64
+	collections    atomic.Uint64
+}
+
+func (h *heap) budget() memory.Budget {
+	return memory.Budget{Bytes: 400 << 20, Collect: h.collect, Measure: func() (int64, uint64) {
+		return h.measured.Load() * (4 << 20), h.collections.Load()
+	}}
+}
+
+func (h *heap) collect() {
+	h.measured.Store(h.used.Load())
+	h.collections.Add(1)
+}
+
+func (h *heap) set(t *testing.T, percent int64) {
+	h.used.Store(percent)
+	h.collect()
+	sim.Sleep(t, 101*time.Millisecond)
+}
+
+func expectEqual[T comparable](t *testing.T, what string, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Errorf("%s: got %v, want %v", what, got, want)
 	}
+}
+
+func expectMemoryRefusal(t *testing.T, n *testcluster.Node, as mqtttest.Flavour) {
+	t.Helper()
+	c, err := mqtttest.TryDial(t, n.At(), mqtttest.Options{Flavour: as, User: "bob"})
+	if c == nil {
+		t.Fatal(err)
+	}
+	expectEqual(t, "code", c.Connack.ReasonCode, frame.ReasonServerBusy)
+	expectEqual(t, "reason", c.Connack.Properties.ReasonString, "the node is short of memory; try again later")
+}
+
+func TestLowMemoryRefusesOnlyNewClients(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		var h heap
+		n := testcluster.Start(t, testcluster.Options{Budget: h.budget()})
+		h.set(t, 64)
+		ann := chat.Caller(t, n, mqtt5, "ann")
+		h.set(t, 65)
+		expectMemoryRefusal(t, n, mqtt5)
+		expectMemoryRefusal(t, n, mqtttest.Flavour{Version: mqtttest.V5, Web: true})
+		expectEqual(t, "refusals", n.Metric("madang_connections_refused_memory_total"), 2)
+		expectEqual(t, "live bytes", n.Metric("madang_memory_live_bytes"), 260<<20)
+
+		h.set(t, 80)
+		began := time.Now()
+		expectMemoryRefusal(t, n, mqtt5)
+		sim.ExpectTime(t, "a refusal holds no connection", began, 0, 100*time.Millisecond)
+		expectEqual(t, "PUBACK", ann.Say("lobby", "still here").ReasonCode, 0)
+		chat.Call(t, ann, "history", `{"room":"lobby"}`)
+		chat.MustRequest(t, n, chat.Login(t, n, "ann"), "GET /rooms/lobby", "")
+		_, _ = ann.Send(mqtttest.Message("camera", strings.Repeat("x", 1<<20), 1))
+		expectEqual(t, "DISCONNECT after a large packet", ann.Ended(), frame.ReasonServerBusy)
+		before := h.collections.Load()
+		sim.Sleep(t, 22*time.Second)
+		expectEqual(t, "collections", h.collections.Load()-before, 4)
+		expectEqual(t, "alert", n.Metric(`madang_alert{name="memory_low"}`), 1)
+
+		h.used.Store(50) // Clients have left, and the quiet node allocates nothing.
+		sim.Sleep(t, 6*time.Second)
+		chat.ExpectService(t, n, mqtt5)
+		sim.Sleep(t, 35*time.Second)
+		expectEqual(t, "alert", n.Metric(`madang_alert{name="memory_low"}`), 0)
+	})
+}
+
+func TestNodesWithLowMemoryDoNotReferToEachOther(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		var h heap
+		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{Budget: h.budget()})
+		c.Meet()
+		h.set(t, 70)
+		sim.Sleep(t, 2*time.Second)
+		expectMemoryRefusal(t, c.Leader(), mqtt5)
+	})
+}
+
+func TestBuffersFollowTheMemory(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		var h heap
+		n := testcluster.Start(t, testcluster.Options{Budget: h.budget(), Set: []string{"limits.tail_bytes=100MiB"}})
+		sizes := func() (mib [3]float64) {
+			for i, key := range []string{"outbound", "pending", "tail"} {
+				mib[i] = n.Metric(`madang_limit{limit="limits.`+key+`_bytes"}`) / (1 << 20)
+			}
+			return mib
+		}
+		for range 2 {
+			expectEqual(t, "normal", sizes(), [3]float64{50, 50, 100})
+			h.set(t, 60)
+			expectEqual(t, "tight", sizes(), [3]float64{6.25, 50, 6.25})
+			h.set(t, 49)
+		}
+	})
+}
+
+func TestIdleHTTPKeepsNoUserOut(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.connections=40"}})
+		for i := range 40 {
+			chat.Caller(t, n, mqtttest.Flavour{Web: i%2 == 0}, fmt.Sprint("user", i))
+			conn, err := sim.Dial(t.Context(), "tcp", n.Addr("web"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { _ = conn.Close() })
+			_, _ = io.WriteString(conn, "GET /api/v1/connect HTTP/1.1\r\nHost: localhost\r\n\r\n")
+			response, err := http.ReadResponse(bufio.NewReader(conn), nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			_ = response.Body.Close()
+			sim.Sleep(t, 100*time.Millisecond)
+		}
+		expectEqual(t, "users", n.Metric("madang_users_online"), 40)
+	})
 }

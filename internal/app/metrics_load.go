@@ -31,6 +31,10 @@ var (
 	messagesTotal      = describe("messages_total", "Messages of rooms and plain topics that came through this node and were stored.")
 	listenerBytes      = describe("listener_bytes_total", "Bytes on the sockets of a listener, by direction: in or out.", "listener", "direction")
 	certificateExpiry  = describe("certificate_expiry_timestamp_seconds", "End of the certificate that a listener uses.", "listener")
+
+	memoryBudget  = describe("memory_budget_bytes", "Memory budget of the node; 0 = none.")
+	memoryLive    = describe("memory_live_bytes", "Part of the memory budget in use after the last garbage collection.")
+	memoryRefused = describe("connections_refused_memory_total", "CONNECTs refused because memory was low.")
 )
 
 // loadMetrics collects the latencies, the traffic and the sizes of a node.
@@ -55,6 +59,7 @@ func (loadMetrics) Describe(out chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		publishSeconds, deliverySeconds, logAppendSeconds, connectSeconds, httpRequestSeconds, httpStreams, usersOnline,
 		clusterUsersOnline, usersStored, roomsStored, sessionsStored, storeBytes, messagesTotal, listenerBytes, certificateExpiry,
+		memoryBudget, memoryLive, memoryRefused,
 	} {
 		out <- d
 	}
@@ -70,6 +75,9 @@ func (m loadMetrics) Collect(ch chan<- prometheus.Metric) {
 	out.gauge(usersOnline, float64(a.broker.UsersConnected()))
 	out.gauge(clusterUsersOnline, float64(a.broker.UsersOnline()))
 	out.gauge(storeBytes, float64(a.usage.storeBytes.Load()))
+	out.gauge(memoryBudget, float64(a.memory.Bytes))
+	out.gauge(memoryLive, float64(a.memory.live.Load()))
+	out.counter(memoryRefused, a.broker.RefusedForMemory())
 	out.counter(messagesTotal, a.messages.Load())
 	if c := a.countStore(); c != nil {
 		out.gauge(usersStored, float64(c.Users))

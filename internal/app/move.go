@@ -10,6 +10,7 @@ import (
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/disk"
+	"github.com/madang-chat/madang/internal/memory"
 	"github.com/madang-chat/madang/internal/shard"
 	"github.com/madang-chat/madang/storage"
 )
@@ -43,7 +44,7 @@ func MoveNamespace(ctx context.Context, c *config.Config, m *shard.Move, dial ou
 			return err
 		}
 	}
-	final := storage.Options{Dir: filepath.Join(dir, storeDir), Logger: m.Logger, Fatal: fatal, Memory: nodeMemory()}
+	final := storage.Options{Dir: filepath.Join(dir, storeDir), Logger: m.Logger, Fatal: fatal, Memory: memory.Total()}
 	if !exists(final.Dir) {
 		m.Store, m.Files = final, archive.Dir(c.FilesDir())
 		m.Store.Dir = filepath.Join(work, storeDir)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/cluster/peer"
+	"github.com/madang-chat/madang/internal/memory"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -85,6 +86,9 @@ func (a *App) rosterEntry() nodeEntry {
 	n.FilesMissing, n.FilesLost = copies.Missing, copies.Lost
 	if a.maxConnections() > 0 {
 		n.Load = float64(n.Connections) / float64(a.maxConnections())
+		if a.broker.Pressure() >= memory.Low {
+			n.Load = 1 // Other nodes then refer no client to this one.
+		}
 	}
 	mqtt := "mqtt"
 	if c.MQTT.TLS() {

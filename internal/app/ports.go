@@ -120,6 +120,7 @@ func (a *App) openWeb(o *Options) error {
 		Address:     func(r *http.Request) netip.Addr { return transport.ClientAddr(r, trusted).Addr() },
 		AllowOrigin: ws.AllowOrigin, Members: a, Alerts: a, Barrier: a.barrier, Unready: a.unreadyForProxy, Level: a.store.Level, Accounts: accountsOf(&c.Auth),
 		LazyRoutes: o.LazyRoutes, Streams: a.streams, Logins: a.accounts, Transfer: a.transfer, LineageID: a.lineageID,
+		BufferBytes: a.memory.Bytes / httpParts,
 	})
 	if err != nil {
 		return errors.Join(err, l.Close())
@@ -141,7 +142,7 @@ func (a *App) openWeb(o *Options) error {
 	if !c.Listeners.Web.ProxyProtocol { // the PROXY header has given the address
 		a.web.http.Handler = transport.WarnOfForwarded(a.web.http.Handler, "web", trusted, a.events)
 	}
-	a.web.http.IdleTimeout = webIdleTime
+	a.web.http.IdleTimeout, a.web.http.ConnState = webIdleTime, l.TrackIdle
 	l.OfferHTTP2(a.web.http, api.Refuse)
 	a.web.http.ErrorLog = slog.NewLogLogger(log.Handler(), slog.LevelDebug)
 	a.web.http.RegisterOnShutdown(h.EndStreams)
@@ -152,7 +153,7 @@ func (a *App) openWeb(o *Options) error {
 
 // webIdleTime is how long the web listener keeps a connection between two requests. A load balancer must close first,
 // or it sends requests into closed connections. That of Google Cloud waits for 600 s. Idle connections count against
-// limits.connections and limits.connections_per_address.
+// limits.connections and limits.connections_per_address, but give way to new ones.
 const webIdleTime = 620 * time.Second
 
 func accountsOf(c *config.Auth) api.Accounts {

@@ -130,7 +130,7 @@ func TestWebListenerOutwaitsALoadBalancer(t *testing.T) {
 			return string(response)
 		}
 		second, began := make(chan string, 1), time.Now()
-		time.AfterFunc(5*time.Minute, func() { second <- ask() })
+		time.AfterFunc(time.Second/2, func() { second <- ask() }) // Later it would displace the idle connection.
 		if got := ask(); !strings.Contains(got, http.StatusText(http.StatusOK)) {
 			t.Errorf("the response is %q", got)
 		}

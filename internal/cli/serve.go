@@ -19,6 +19,7 @@ import (
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/gcpace"
+	"github.com/madang-chat/madang/internal/memory"
 )
 
 // stopTime bounds a graceful shutdown. With the last second for raft it takes less than ten; systemd's TimeoutStopSec
@@ -56,6 +57,7 @@ func (p Program) newServeCommand() *cobra.Command {
 // serve runs a node until ctx ends or the node cannot continue.
 func (p Program) serve(ctx context.Context, f *configFlags, c *config.Config, stdout io.Writer, log *slog.Logger, level *slog.LevelVar) error {
 	ctx, cancel := context.WithCancel(ctx)
+	defer memory.SetDefaultLimit()()
 	var pacing sync.WaitGroup
 	defer pacing.Wait()
 	defer cancel()
@@ -90,7 +92,7 @@ func (p Program) serve(ctx context.Context, f *configFlags, c *config.Config, st
 
 // startNode opens and starts a node. It does not wait until the node is ready.
 func (p Program) startNode(c *config.Config, log *slog.Logger, cancel context.CancelFunc) (*Node, error) {
-	a, err := app.New(c, app.Options{Logger: log, Version: p.build().version, Hooks: p.Hooks})
+	a, err := app.New(c, app.Options{Logger: log, Version: p.build().version, Hooks: p.Hooks, Memory: memory.OfProcess()})
 	if err != nil {
 		return nil, err
 	}

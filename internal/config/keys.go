@@ -361,7 +361,8 @@ func restKeys() []*Key {
 		{
 			Name: "auth.hash_concurrency", Default: "0",
 			field: func(c *Config) any { return &c.Auth.HashConcurrency },
-			Doc:   "Number of passwords that are checked at the same time. Each check uses a processor. 0 = half of the processors.",
+			Doc: "Number of passwords that are checked at the same time. Each check uses a processor. " +
+				"0 = half of the processors, or fewer on a node with little memory.",
 		},
 		{
 			Name: "auth.back_off", Default: "true", Dev: new("false"), field: func(c *Config) any { return &c.Auth.BackOff },

@@ -41,12 +41,13 @@ func limitKeys() []*Key {
 		l("in_flight_bytes", "1MiB", nil, "read more slowly", nowhere, "Bytes of one connection's publishes that wait for their outcome.",
 			func(l *Limits) any { return &l.InFlightBytes }),
 		l("pending_bytes", "256MiB", nil, "read more slowly; HTTP 503 `rate_limited`", nowhere,
-			"Bytes of publishes that wait for their outcome, for the whole node.",
+			"Bytes of publishes that wait for their outcome, for the whole node."+smallNode,
 			func(l *Limits) any { return &l.PendingBytes }),
-		l("tail_bytes", "64MiB", nil, nowhere, nowhere, "Memory for the entries of the last minute, of all rooms. It cannot be off: 0 = 64MiB.",
+		l("tail_bytes", "64MiB", nil, nowhere, nowhere,
+			"Memory for the entries of the last minute, of all rooms. It cannot be off: 0 = 64MiB."+smallNode,
 			func(l *Limits) any { return &l.TailBytes }),
 		l("outbound_bytes", "512MiB", nil, "new entries wait in the log", nowhere,
-			"Bytes queued for all sockets of the node.",
+			"Bytes queued for all sockets of the node."+smallNode,
 			func(l *Limits) any { return &l.OutboundBytes }),
 		l("connection_bytes", "1MiB", nil, "new entries wait in the log", nowhere,
 			"Bytes queued for one socket.",
@@ -194,3 +195,5 @@ func limitKeys() []*Key {
 			func(l *Limits) any { return &l.Tickets }),
 	}
 }
+
+const smallNode = " A node with little memory uses less than the default."

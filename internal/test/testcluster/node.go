@@ -19,6 +19,7 @@ import (
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/disk/vfsdisk"
+	"github.com/madang-chat/madang/internal/memory"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
@@ -45,6 +46,8 @@ type Options struct {
 	// wraps the file system in memory, to inject faults; nil = none
 	Faults   func(disk vfs.FS) vfs.FS
 	FaultsOf func(node string, disk vfs.FS) vfs.FS // like Faults, with the name of the node
+
+	Budget memory.Budget // See app.Options.Memory.
 
 	name string
 	net  *network
@@ -155,6 +158,7 @@ func (n *Node) tryStart() error {
 		n.o.Log = newWarnings(n.t, n.o.name)
 	}
 	o := app.Options{Logger: slog.New(slog.NewTextHandler(n.o.Log, nil)), Version: "test", Usage: n.o.Usage, ShortLog: n.o.ShortLog}
+	o.Memory = n.o.Budget
 	if slices.Contains(n.o.Set, "log.format=json") {
 		o.Logger = slog.New(slog.NewJSONHandler(n.o.Log, nil))
 	}

@@ -1,0 +1,60 @@
+package broker
+
+import (
+	"sync/atomic"
+
+	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/internal/memory"
+)
+
+const (
+	shortOfMemory = "the node is short of memory"
+
+	// delayedWhenTight limits the delayed refusals. Each holds a connection, so thousands would keep the memory low.
+	delayedWhenTight = 128
+	// packetWhenCritical limits the received bytes of one packet.
+	packetWhenCritical = 128 << 10
+	// callsWhenCritical replaces callsAtOnce. A call holds its answer while the window of the client is full.
+	callsWhenCritical = 2
+)
+
+// memoryState has the broker's part of the memory budget.
+type memoryState struct {
+	pressure atomic.Int32
+	delaying atomic.Int32
+	refused  atomic.Uint64
+}
+
+// SetPressure sets how short the node's memory is.
+func (b *Broker) SetPressure(p memory.Pressure) { b.memory.pressure.Store(int32(p)) }
+
+// Pressure returns the value of SetPressure.
+func (b *Broker) Pressure() memory.Pressure { return memory.Pressure(b.memory.pressure.Load()) }
+
+// RefusedForMemory returns how many CONNECTs the broker has refused because memory was low.
+func (b *Broker) RefusedForMemory() uint64 { return b.memory.refused.Load() }
+
+// delayRefusal waits before a refusal is sent, if the node has memory for the connection.
+func (b *Broker) delayRefusal() {
+	delaying := b.memory.delaying.Add(1)
+	defer b.memory.delaying.Add(-1)
+	if p := b.Pressure(); p == memory.Normal || (p < memory.Critical && delaying <= delayedWhenTight) {
+		b.connects.DelayRefusal(b.ctx)
+	}
+}
+
+// checkPacketMemory ends a connection that sends a large packet while memory is critical. A pause would not free the
+// bytes that have arrived.
+func (c *client) checkPacketMemory(received int) {
+	if received > packetWhenCritical && c.b.Pressure() == memory.Critical {
+		c.DisconnectWith(frame.ReasonServerBusy, "", shortOfMemory+" for a large packet; try again later")
+	}
+}
+
+// maxCalls returns how many calls of one connection may run at once.
+func (b *Broker) maxCalls() int32 {
+	if b.Pressure() == memory.Critical {
+		return callsWhenCritical
+	}
+	return callsAtOnce
+}
