@@ -95,6 +95,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	} else {
 		body, err = s.forward(ctx, q.node, body)
 	}
+	transport.SetPolling(r, err == nil && q.offset > 0 && q.verb != "close") // A refused client stays at offset 0.
 	s.respond(w, body, err)
 }
 

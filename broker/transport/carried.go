@@ -43,7 +43,7 @@ func (h *WebSocketHandler) Carry(
 // takeStart returns the start that began with the TLS handshake of a request's socket. It does so once, and else
 // returns nil.
 func takeStart(r *http.Request) *gate.Start {
-	switch c := r.Context().Value(http2ConnKey{}).(type) {
+	switch c := r.Context().Value(connKey{}).(type) {
 	case *http2Conn:
 		return c.tls.NetConn().(*socket).start.Swap(nil)
 	case *tls.Conn:

@@ -1,7 +1,6 @@
 package transport
 
 import (
-	"context"
 	"crypto/tls"
 	"net"
 	"net/http"
@@ -28,8 +27,6 @@ type http2Conn struct {
 	isInUse  atomic.Bool // a request has the connection's own slot under the limits
 }
 
-type http2ConnKey struct{}
-
 // OfferHTTP2 lets clients of a TLS port choose HTTP/2. Without TLS it does nothing. s is a server of NewHTTPServer with
 // its final handler. Call it before NetListener.
 //
@@ -45,12 +42,9 @@ func (l *Listener) OfferHTTP2(s *http.Server, refuse func(w http.ResponseWriter,
 		MaxConcurrentStreams: http2Streams, MaxReadFrameSize: http2Frame, WriteByteTimeout: s.WriteTimeout,
 		MaxReceiveBufferPerStream: http2Window, MaxReceiveBufferPerConnection: 2 * http2Window,
 	}
-	s.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
-		return context.WithValue(ctx, http2ConnKey{}, c)
-	}
 	next := s.Handler
 	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		c, ok := r.Context().Value(http2ConnKey{}).(*http2Conn)
+		c, ok := r.Context().Value(connKey{}).(*http2Conn)
 		if ok {
 			r = r.WithContext(r.Context()) // a handler must not change the request of net/http
 			r.TLS = &c.state

@@ -2,6 +2,7 @@ package transport
 
 import (
 	"container/list"
+	"context"
 	"crypto/tls"
 	"errors"
 	"net"
@@ -20,12 +21,15 @@ type idleKind int
 const (
 	idleUsed    idleKind = iota // The client has had its responses.
 	idleUnused                  // The first request has not arrived.
+	idlePolling                 // It carries MQTT for a connected client, who would otherwise need a new handshake.
 	idleOfProxy                 // A proxy responds with 502 if it sends a request into a connection that is closing.
 	idleKinds
 )
 
-// minIdle is how long a connection stays in any case. Its next request may be on the way, as between two polls.
-var minIdle = [idleKinds]time.Duration{idleUsed: time.Second, idleUnused: 5 * time.Second, idleOfProxy: time.Second}
+// minIdle is how long a connection stays in any case. Its next request may be on the way.
+var minIdle = [idleKinds]time.Duration{
+	idleUsed: time.Second, idleUnused: 5 * time.Second, idlePolling: 30 * time.Second, idleOfProxy: time.Second,
+}
 
 // idleOwner is a client address at one port.
 type idleOwner struct {
@@ -49,16 +53,36 @@ type idleConns struct {
 	byOwner  map[idleOwner]*list.List
 }
 
-// TrackIdle is the ConnState of the port's http.Server. It lets idle connections give way to new ones.
-// The port must have a Total.
-func (l *Listener) TrackIdle(conn net.Conn, state http.ConnState) {
+// connKey is the key of the net.Conn in the context of a request.
+type connKey struct{}
+
+func withConn(ctx context.Context, c net.Conn) context.Context {
+	return context.WithValue(ctx, connKey{}, c)
+}
+
+// socketOf returns the socket below a connection of NetListener, or nil for any other value.
+func socketOf(conn any) *socket {
 	if c, ok := conn.(*http2Conn); ok {
 		conn = c.tls
 	}
 	if c, ok := conn.(*tls.Conn); ok {
 		conn = c.NetConn()
 	}
-	s, idle := conn.(*socket), &l.cfg.Total.idle
+	s, _ := conn.(*socket)
+	return s
+}
+
+// SetPolling records whether the connection of r carries MQTT for a connected client. It may then be idle for longer.
+func SetPolling(r *http.Request, isPolling bool) {
+	if s := socketOf(r.Context().Value(connKey{})); s != nil {
+		s.isPolling.Store(isPolling)
+	}
+}
+
+// TrackIdle is the ConnState of the port's http.Server. It lets idle connections give way to new ones.
+// The port must have a Total.
+func (l *Listener) TrackIdle(conn net.Conn, state http.ConnState) {
+	s, idle := socketOf(conn), &l.cfg.Total.idle
 	idle.mu.Lock()
 	defer idle.mu.Unlock()
 	idle.removeLocked(s)
@@ -66,9 +90,12 @@ func (l *Listener) TrackIdle(conn net.Conn, state http.ConnState) {
 		return
 	}
 	c := &idleConn{socket: s, owner: idleOwner{l.limit, limit.OriginOf(s.remote.Addr())}, since: clock.Now()}
-	if contains(l.cfg.TrustedProxies, s.remote.Addr()) {
+	switch {
+	case contains(l.cfg.TrustedProxies, s.remote.Addr()):
 		c.kind, c.owner.addr = idleOfProxy, netip.Addr{}
-	} else if state == http.StateNew {
+	case s.isPolling.Load():
+		c.kind = idlePolling
+	case state == http.StateNew:
 		c.kind = idleUnused
 	}
 	idle.addLocked(c)

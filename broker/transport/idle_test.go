@@ -76,7 +76,7 @@ func TestIdleConnectionsGiveWayInOrder(t *testing.T) {
 		sim.Sleep(t, 4*time.Second)
 		p.open("newer", 2, http.StateIdle)
 		sim.Sleep(t, time.Second)
-		p.open("between two polls", 1, http.StateIdle)
+		p.open("just used", 1, http.StateIdle)
 		for range 4 {
 			p.open("new", 3, http.StateNew)
 		}

@@ -18,7 +18,7 @@ var errMemory = fmt.Errorf("%w: the node is short of memory", ErrTooManyConnecti
 
 // Relieve closes idle HTTP connections and limits new sockets, as far as the pressure requires. Call it regularly.
 func (t *Total) Relieve(p memory.Pressure) {
-	last, age := idleUnused, idleWhenTight
+	last, age := idlePolling, idleWhenTight
 	if p == memory.Critical {
 		last, age = idleOfProxy, 0
 		t.ceiling.CompareAndSwap(0, t.n.Load()+spareSockets)

@@ -22,6 +22,7 @@ type socket struct {
 
 	handshake *handshake                 // It is nil outside the TLS handshake.
 	start     atomic.Pointer[gate.Start] // The first MQTT connection on the socket takes it.
+	isPolling atomic.Bool                // See SetPolling.
 }
 
 // attach redirects writes to the queue of c. No write may be in progress.

@@ -92,6 +92,7 @@ func NewHTTPServer(handler http.Handler) *http.Server {
 		WriteTimeout:                 60 * time.Second,
 		IdleTimeout:                  2 * time.Minute,
 		MaxHeaderBytes:               16 << 10,
+		ConnContext:                  withConn,
 		Protocols:                    protocols,
 	}
 }

@@ -133,19 +133,54 @@ func TestIdleHTTPKeepsNoUserOut(t *testing.T) {
 		n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.connections=40"}})
 		for i := range 40 {
 			chat.Caller(t, n, mqtttest.Flavour{Web: i%2 == 0}, fmt.Sprint("user", i))
-			conn, err := sim.Dial(t.Context(), "tcp", n.Addr("web"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			t.Cleanup(func() { _ = conn.Close() })
-			_, _ = io.WriteString(conn, "GET /api/v1/connect HTTP/1.1\r\nHost: localhost\r\n\r\n")
-			response, err := http.ReadResponse(bufio.NewReader(conn), nil)
-			if err != nil {
-				t.Fatal(err)
-			}
-			_ = response.Body.Close()
+			expectEqual(t, "has a response", openHTTP(t, n)("GET /api/v1/connect", "") != "", true)
 			sim.Sleep(t, 100*time.Millisecond)
 		}
 		expectEqual(t, "users", n.Metric("madang_users_online"), 40)
+	})
+}
+
+// openHTTP returns a function that makes requests on one connection. It returns the body, or "" after the end.
+func openHTTP(t *testing.T, n *testcluster.Node) func(line, body string) string {
+	conn, err := sim.Dial(t.Context(), "tcp", n.Addr("web"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = conn.Close() })
+	return func(line, body string) string {
+		_, _ = fmt.Fprintf(conn, "%s HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s", line, len(body), body)
+		response, err := http.ReadResponse(bufio.NewReader(conn), nil)
+		if err != nil {
+			return ""
+		}
+		defer response.Body.Close()
+		b, _ := io.ReadAll(response.Body)
+		return string(b)
+	}
+}
+
+func TestLowMemoryKeepsTheSocketsOfPollingClients(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		const poll = "POST /mqtt/http"
+		var h heap
+		n := testcluster.Start(t, testcluster.Options{Budget: h.budget()})
+		connect, _ := mqtttest.Encode(mqtttest.ConnectPacket(mqtttest.Options{Flavour: mqtt5, User: "ann"}))
+		start := func(ask func(line, body string) string) (id, connack string) {
+			id = ask(poll, "open\n")
+			ask(poll, "send "+id+" 0\n"+string(connect))
+			return id, ask(poll, "read "+id+" 0\n")
+		}
+		connected, refused := openHTTP(t, n), openHTTP(t, n)
+		id, _ := start(connected)
+		ping := fmt.Sprintf("send %s %d\n\xc0\x00", id, len(connect))
+		connected(poll, ping)
+		h.set(t, 80)
+		if _, connack := start(refused); !strings.Contains(connack, "short of memory") {
+			t.Errorf("the CONNACK is %q", connack)
+		}
+		sim.Sleep(t, 20*time.Second)
+		expectEqual(t, "response to the connected client", connected(poll, ping), fmt.Sprint(len(connect)+2))
+		expectEqual(t, "response to the refused client", refused(poll, "open\n"), "")
 	})
 }
