@@ -143,6 +143,7 @@ export const en = {
     backup_lags: 'Continuous backup is behind',
     backup_old: 'Backup is overdue',
     disk_low: 'Disk is nearly full',
+    memory_low: 'Memory is nearly full',
     disk_stalled: 'Disk is stalled',
     clock_suspect: 'Clock may be wrong',
     other_cluster: 'Another cluster among the seeds',

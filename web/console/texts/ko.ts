@@ -137,6 +137,7 @@ export const ko: Texts = {
     backup_lags: '연속 백업 지연',
     backup_old: '백업 기한 초과',
     disk_low: '디스크 공간 부족',
+    memory_low: '메모리 부족',
     disk_stalled: '디스크 응답 없음',
     clock_suspect: '시계 오류 의심',
     other_cluster: '시드에 다른 클러스터 있음',
