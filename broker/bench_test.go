@@ -284,19 +284,19 @@ func BenchmarkIdleConnection(b *testing.B) {
 	for range b.N {
 		b.StopTimer()
 		r := newRig(b)
-		before := memory()
+		before := memoryInUse()
 		b.StartTimer()
 		for i := range count {
 			r.connect(b, mqtttest.V311, fmt.Sprint("reader", i), "chat/rooms/r/msg/#", 1)
 		}
 		b.StopTimer()
-		after := memory()
+		after := memoryInUse()
 		b.ReportMetric(float64(after.HeapAlloc-before.HeapAlloc)/count, "heap-B/conn")
 		b.ReportMetric(float64(after.StackInuse-before.StackInuse)/count, "stack-B/conn")
 	}
 }
 
-func memory() (m runtime.MemStats) {
+func memoryInUse() (m runtime.MemStats) {
 	runtime.GC()
 	runtime.GC()
 	runtime.ReadMemStats(&m)

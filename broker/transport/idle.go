@@ -168,7 +168,7 @@ func (i *idleConns) closeOldestOf(owner idleOwner) bool {
 }
 
 // displaceIdle calls try until it gets a slot. After each refusal it closes an idle connection that counts against the
-// same limit, or returns the refusal if there is none.
+// same limit. Without one, it returns the refusal.
 func (t *Total) displaceIdle(port *limiter, try func() error) error {
 	for {
 		err := try()
