@@ -1,7 +1,6 @@
 package transport
 
 import (
-	"crypto/tls"
 	"net"
 	"net/http"
 
@@ -43,11 +42,8 @@ func (h *WebSocketHandler) Carry(
 // takeStart returns the start that began with the TLS handshake of a request's socket. It does so once, and else
 // returns nil.
 func takeStart(r *http.Request) *gate.Start {
-	switch c := r.Context().Value(connKey{}).(type) {
-	case *http2Conn:
-		return c.tls.NetConn().(*socket).start.Swap(nil)
-	case *tls.Conn:
-		return c.NetConn().(*socket).start.Swap(nil)
+	if s := socketOf(r.Context().Value(connKey{})); s != nil {
+		return s.start.Swap(nil)
 	}
 	return nil
 }
