@@ -101,10 +101,10 @@ test('a CONNACK alone does not reset the back-off', async (t) => {
   assert.deepEqual(attempts, [0, 1, 3, 7, 15])
 })
 
-test('each unfinished start gets more time', async (t) => {
+test('a link that dies during a start is replaced after 6 s, each time', async (t) => {
   const { attempts, wait } = await startChat(t, stall)
-  await wait(60)
-  assert.deepEqual(attempts.map(Math.floor), [0, 6, 16, 34, 52])
+  await wait(28)
+  assert.deepEqual(attempts.map(Math.floor), [0, 6, 12, 18, 24])
 })
 
 test('a queued handshake stays alone, and HTTP follows only in the third attempt', async (t) => {

@@ -61,11 +61,11 @@ async def test_full_nodes_that_refer_to_each_other_are_busy(network):
 
 
 @simulated
-async def test_each_unfinished_start_gets_more_time_and_a_longer_pause(network):
+async def test_each_unfinished_start_gets_a_longer_pause(network):
     network.nodes["http://a"].stalls_starts, network.round_trip = True, 0
     async with network.chat():
-        await asyncio.sleep(70)
-        assert gaps(network) == [7, 11.5, 20.5, 22.5]
+        await asyncio.sleep(40)
+        assert gaps(network) == [7, 7.5, 8.5, 10.5]
 
 
 @simulated

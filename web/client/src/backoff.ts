@@ -4,8 +4,6 @@ import { now } from './pulse.js'
 const firstPause = 500
 const longestPause = 30_000
 const longestNamedWait = 300_000
-const firstStartWait = 4000 // With the wait for a ping, it outlasts the 5 s of a node's queue.
-const longestStartWait = 16_000
 
 /** defaultRetryAfter is the wait in seconds after a busy node has named none. */
 export const defaultRetryAfter = 2
@@ -24,9 +22,9 @@ export class Backoff {
     return Math.max(0, Math.ceil(this.#heldUntil - now()))
   }
 
-  /** beginStart records a CONNACK. It returns how long a response may take in this start, before a ping. */
-  beginStart(): number {
-    return Math.min(longestStartWait, firstStartWait * 2 ** this.#unfinishedStarts++)
+  /** beginStart records a CONNACK. */
+  beginStart(): void {
+    this.#unfinishedStarts++
   }
 
   completeStart(): void {

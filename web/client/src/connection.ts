@@ -26,6 +26,7 @@ export interface Handlers {
 // Times in ms.
 const patience = 2000 // for the answer to a ping
 const patienceWithoutParts = 15_000 // an older node sends a large packet as one message, of which nothing shows
+const startWait = 4000 // With the wait for a ping, it outlasts the 5 s of a node's queue.
 const openingHeadStart = 7000 // The next route waits this long, since a busy node refuses only after 6 s.
 const spareHeadStart = 3000 // It applies beside a connection in doubt, where a writer may wait.
 const shortestLearningDelay = 60_000 // GET /connect costs a handshake, so it waits until a crowd is in.
@@ -330,7 +331,8 @@ export class Connection {
           isHidden: () => !!browser.document?.hidden,
           isUploading: () => this.handlers.isUploading(),
         }, socket.roundTrip, lineage ? patience : patienceWithoutParts)
-        own.startWait = this.backoff.beginStart()
+        this.backoff.beginStart()
+        own.setStartWait(startWait)
         client.stream.on('data', ({ length }: Uint8Array) => { own.heard(length) })
         client.on('message', (topic, payload) => { this.handlers.received(topic, text(payload)) })
         void socket.closed.then(end)
@@ -346,7 +348,7 @@ export class Connection {
           if (this.#link?.client !== client) return
           if (this.addresses.isNew && this.backoff.failures === 0) learn()
           else learning.set(shortestLearningDelay + Math.random() * learningJitter)
-          own.startWait = 0
+          own.setStartWait(0)
           this.backoff.completeStart()
         }, reject)
       })

@@ -67,7 +67,7 @@ export class Link {
     const timer = setInterval(() => {
       if (pulse.isQuiet && pulse.received - received < pingBytes) silent()
       received = pulse.received
-    }, Math.max(longestSilence, 3 * pulse.startWait))
+    }, longestSilence)
     return () => { clearInterval(timer) }
   }
 

@@ -61,12 +61,8 @@ export class Pulse {
     return this.#owedBytes === 0
   }
 
-  /** startWait is the shortest wait for a response while the start may be in the node's queue. After the start it is 0. */
-  get startWait(): number {
-    return this.#startWait
-  }
-
-  set startWait(ms: number) {
+  /** setStartWait sets the shortest wait for a response while the start may be in the node's queue. */
+  setStartWait(ms: number): void {
     this.#startWait = ms
     this.#plan()
   }

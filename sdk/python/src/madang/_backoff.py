@@ -12,8 +12,7 @@ _FIRST_PAUSE = 0.5
 _LONGEST_PAUSE = 30
 _DEFAULT_RETRY_AFTER = 2
 _LONGEST_NAMED_WAIT = 300
-_FIRST_START_WAIT = 4  # With the wait for a ping, it outlasts the 5 s of a node's queue.
-_LONGEST_START_WAIT = 16
+START_WAIT = 4  # With the wait for a ping, it outlasts the 5 s of a node's queue.
 
 
 def busy(reason: str) -> UnavailableError:
@@ -28,17 +27,11 @@ class Backoff:
 
     def __init__(self) -> None:
         self.is_busy = False  # A node has turned the last attempt away.
-        self._range, self._start_wait = _FIRST_PAUSE, _FIRST_START_WAIT
+        self._range = _FIRST_PAUSE
         self._referrers: set[str] = set()
 
-    def begin_start(self) -> float:
-        """Record a CONNACK. Return how long a response may take in this start, before a ping."""
-        seconds = self._start_wait
-        self._start_wait = min(2 * seconds, _LONGEST_START_WAIT)
-        return seconds
-
     def complete_start(self) -> None:
-        self.is_busy, self._start_wait = False, _FIRST_START_WAIT
+        self.is_busy = False
         self._referrers.clear()
 
     def reset_pause(self) -> None:

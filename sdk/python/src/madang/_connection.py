@@ -7,7 +7,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any, Literal
 
-from ._backoff import BUSY_REASONS, Backoff, busy
+from ._backoff import BUSY_REASONS, START_WAIT, Backoff, busy
 from ._errors import AuthenticationError, MadangError, log, offline
 from ._failover import Failover
 from ._http import Api, bearer
@@ -203,7 +203,7 @@ class Connection:
         if self._update_lineage():
             return True  # the other data has its own login
         self._lineage.pin()
-        link.pulse.set_start_wait(self.backoff.begin_start())
+        link.pulse.set_start_wait(START_WAIT)
         await self._go_online(link)
         link.pulse.set_start_wait(0)
         self.backoff.complete_start()

@@ -7,19 +7,14 @@ import madang.api.Problem
 internal class Backoff(private val platform: Platform) {
     val isBusy = MutableStateFlow(false) // A node has turned the last attempt away.
     private var range = FIRST_PAUSE
-    private var startWait = FIRST_START_WAIT
     private var heldUntil = platform.uptime()
     private val referrers = HashSet<String>()
 
     /** The remaining ms of the wait after a refusal. No event may shorten it. */
     val heldFor get() = heldUntil - platform.uptime()
 
-    /** Records a CONNACK. Returns how many ms a response may take in this start, before a ping. */
-    fun beginStart() = startWait.also { startWait = minOf(2 * it, LONGEST_START_WAIT) }
-
     fun completeStart() {
         isBusy.value = false
-        startWait = FIRST_START_WAIT
         referrers.clear()
     }
 
@@ -53,5 +48,4 @@ private const val DEFAULT_RETRY_AFTER = 2L
 private const val LONGEST_RETRY_AFTER = 300L
 private const val FIRST_PAUSE = 500L
 private const val LONGEST_PAUSE = 30_000L
-private const val FIRST_START_WAIT = 4000L // With the wait for a ping, it outlasts the 5 s of a node's queue.
-private const val LONGEST_START_WAIT = 16_000L
+internal const val START_WAIT = 4000L // With the wait for a ping, it outlasts the 5 s of a node's queue.

@@ -182,7 +182,7 @@ internal class Connection(
         if (!nodes.accepts(next.url, connack.lineage)) throw offline("${next.url} has other data")
         nodes.worked(next.url)
         saveNodes()
-        next.pulse.startWait = backoff.beginStart()
+        next.pulse.startWait = START_WAIT
         val filters = listOf("me/#") + listener.filters + sync.start(connack, listener.syncToken)
         next.startSubscriptions(filters)
         if (!login.usesIssuer) identify(next, listener)

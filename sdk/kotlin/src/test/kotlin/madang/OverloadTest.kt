@@ -55,12 +55,12 @@ class OverloadTest {
         assertEquals(listOf(500, 1000, 4000, 6000) to true, gaps to chat.isBusy.value)
     }
 
-    @Test fun eachUnfinishedStartGetsMoreTimeAndALongerPause() = simulated {
+    @Test fun eachUnfinishedStartGetsALongerPause() = simulated {
         roundTrip = 0
         a.stallsStarts = true
         start().logIn("ann", "password")
-        delay(70_000)
-        assertEquals(listOf(7000, 11_500, 20_500, 22_500), gaps)
+        delay(40_000)
+        assertEquals(listOf(7000, 7500, 8500, 10_500), gaps)
     }
 
     @Test fun queuedHandshakeAndStartCauseNoFurtherRequest() = simulated {
