@@ -20,11 +20,12 @@ const (
 // http2Conn is a TLS connection that has agreed on HTTP/2. It hides its type from net/http, which then chooses the
 // protocol by the first bytes. Some WebSocket libraries offer h2 by ALPN, and speak HTTP/1.1 regardless.
 type http2Conn struct {
-	net.Conn // the same as tls
-	tls      *tls.Conn
-	state    tls.ConnectionState
-	client   netip.Addr  // key of the limit per address
-	isInUse  atomic.Bool // a request has the connection's own slot under the limits
+	net.Conn  // the same as tls
+	tls       *tls.Conn
+	state     tls.ConnectionState
+	client    netip.Addr  // key of the limit per address
+	isInUse   atomic.Bool // a request has the connection's own slot under the limits
+	isSending atomic.Bool // A second request uses the slot of the MQTT connection that this one carries.
 }
 
 // OfferHTTP2 lets clients of a TLS port choose HTTP/2. Without TLS it does nothing. s is a server of NewHTTPServer with
@@ -70,6 +71,9 @@ func (l *Listener) OfferHTTP2(s *http.Server, refuse func(w http.ResponseWriter,
 func (l *Listener) reserveRequest(c *http2Conn) (release func(), err error) {
 	if c.isInUse.CompareAndSwap(false, true) {
 		return func() { c.isInUse.Store(false) }, nil
+	}
+	if socketOf(c).isPolling.Load() && c.isSending.CompareAndSwap(false, true) {
+		return func() { c.isSending.Store(false) }, nil
 	}
 	if err := l.limit.take(c.client); err != nil {
 		l.cfg.Refusals.Add(limitOf(err))

@@ -179,6 +179,21 @@ func TestHTTP2RefusalDoesNotWaitForTheBody(t *testing.T) {
 	})
 }
 
+func TestHTTP2ClientThatPollsCanSendAtTheLimit(t *testing.T) {
+	sim.Always(t, func(t *testing.T) {
+		_, post := serveHTTP2(t, ListenerConfig{Total: NewTotal(1)}, func(w http.ResponseWriter, r *http.Request) {
+			SetPolling(r, true)
+			_ = http.NewResponseController(w).Flush()
+			<-r.Context().Done()
+		})
+		for i, want := range []int{http.StatusOK, http.StatusOK, http.StatusServiceUnavailable} {
+			if got := post(nil).StatusCode; got != want {
+				t.Errorf("request %d has status %d, want %d", i+1, got, want)
+			}
+		}
+	})
+}
+
 func TestHTTP2RequestsCountAsConnections(t *testing.T) {
 	for _, cfg := range []ListenerConfig{{PerAddress: 3}, {Total: NewTotal(3)}} {
 		sim.Always(t, func(t *testing.T) {
