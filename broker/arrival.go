@@ -8,6 +8,8 @@ import (
 	"github.com/madang-chat/madang/broker/gate"
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/hooks/limit"
+	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/memory"
 )
 
 // errClientLeft is not a refusal: the client closed the connection while it waited.
@@ -111,7 +113,7 @@ func (a *arrival) awaitTurn() error {
 		return unavailable("the node is shutting down")
 	case errors.Is(a.err, gate.ErrLate) && !b.connects.IsOpen():
 		return unavailable("the node is not ready; try again in a few seconds")
-	case errors.Is(a.err, gate.ErrLate), errors.Is(a.err, gate.ErrFull):
+	case gate.IsRefusal(a.err):
 		return &refusal{
 			v5: frame.ReasonServerBusy, v3: frame.V3Unavailable, delayed: true, limit: limit.ConnectQueue,
 			why: "too many clients are connecting; try again in " + b.connects.RetryAfter().Round(time.Second).String(),
@@ -131,3 +133,24 @@ func (b *Broker) Busy() time.Duration {
 
 // Admission returns the queue of starting clients, in which the listeners let TLS handshakes wait.
 func (b *Broker) Admission() *gate.Admission { return b.connects }
+
+// nextPace returns how many starts may begin until the next tick.
+//
+// While connected clients wait for the node, they open second connections. Those handshakes would take the time that
+// their messages lack. Each handshake also holds memory until its client responds, so a small node spreads a crowd out.
+func (b *Broker) nextPace() gate.Pace {
+	pace := gate.FullPace()
+	if b.pool.CheckOverload() {
+		pace.Starts = 1
+	}
+	perTick := b.limits().CrowdHandshakes / int(time.Second/clock.CoarseTick)
+	waiting, _ := b.connects.Waiting()
+	switch pressure := b.Pressure(); {
+	case perTick == 0:
+	case pressure == memory.Critical:
+		pace.Handshakes = 1
+	case pressure >= memory.Tight, waiting > perTick:
+		pace.Handshakes = perTick
+	}
+	return pace
+}

@@ -164,7 +164,7 @@ func (b *Broker) tick() {
 		}
 		b.clock.Update()
 		b.pool.Tick()
-		b.connects.Pace(b.pool.CheckOverload())
+		b.connects.SetPace(b.nextPace())
 		if n%int(time.Second/clock.CoarseTick) == 0 {
 			b.pool.Inspect()
 			b.inspectTroubles()

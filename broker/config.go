@@ -74,6 +74,7 @@ type Limits struct {
 	Connections             int           // of the node
 	Connecting              int           // CONNECTs handled at once
 	ConnectQueue            int           // CONNECTs that wait for their turn
+	CrowdHandshakes         int           // It limits the TLS handshakes a second in a crowd, and while memory is tight.
 	FloodRefusals           int           // useless packets of a client above its limits before it is disconnected
 	ConnectTimeout          time.Duration // from the start of a connection to a complete CONNECT
 	KeepAliveMin            time.Duration // shortest keep-alive

@@ -8,6 +8,7 @@ package gate
 import (
 	"container/heap"
 	"errors"
+	"math"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -31,6 +32,9 @@ var (
 	ErrLate = errors.New("too many clients are connecting")
 )
 
+// IsRefusal reports whether err is ErrFull or ErrLate.
+func IsRefusal(err error) bool { return errors.Is(err, ErrFull) || errors.Is(err, ErrLate) }
+
 // Admission decides which starting clients the node works for. It is safe for concurrent use.
 //
 // A start is a series of steps, with waits for the network between them. Each step needs one of a few turns, and the
@@ -44,28 +48,29 @@ type Admission struct {
 	waited   atomic.Int64  // The last CONNECT has waited for so many ns.
 	delaying atomic.Int64  // So many refusals are being delayed.
 
-	mu       sync.Mutex
-	atOnce   int // It limits handled; 0 turns the admission off.
-	turns    int // It limits working.
-	longest  int // It limits the length of connects; 0 means no limit.
-	isOpen   bool
-	isPaced  bool // See Pace.
-	isPaused bool // No further start may begin before the next call of Pace.
-	handled  int  // So many CONNECTs are being handled.
-	working  int  // So many starts have a turn.
-	connects queue
-	steps    queue // It has all steps but CONNECTs.
+	mu      sync.Mutex
+	atOnce  int // It limits handled; 0 turns the admission off.
+	turns   int // It limits working.
+	longest int // It limits the lengths of handshakes and connects; 0 means no limit.
+	isOpen  bool
+	left    Pace // So many may still begin before the next call of SetPace.
+	handled int  // So many CONNECTs are being handled.
+	working int  // So many starts have a turn.
+
+	handshakes queue // It has their first steps.
+	connects   queue
+	steps      queue // It has all other steps.
 }
 
 // NewAdmission returns an Admission in which CONNECTs wait until Open. SetLimits explains the parameters.
 func NewAdmission(atOnce, longest int) *Admission {
-	a := new(Admission)
+	a := &Admission{left: FullPace()}
 	a.SetLimits(atOnce, longest)
 	return a
 }
 
-// SetLimits changes how many CONNECTs are handled at once, and how many may wait. Zero means no limit. Waiting CONNECTs
-// stay, even if they are now too many.
+// SetLimits changes how many CONNECTs are handled at once, and how many CONNECTs and handshakes may each wait. Zero
+// means no limit. Waiting clients stay, even if they are now too many.
 func (a *Admission) SetLimits(atOnce, longest int) {
 	a.mu.Lock()
 	defer a.advanceAndUnlock()
@@ -73,19 +78,27 @@ func (a *Admission) SetLimits(atOnce, longest int) {
 	a.turns = min(atOnce, turnsPerProcessor*runtime.GOMAXPROCS(0))
 }
 
-// Pace must be called regularly. While connected clients wait for the node, only one start begins between two calls.
-// Such clients open second connections, whose handshakes would take the time that their messages lack.
-func (a *Admission) Pace(areClientsWaiting bool) {
+// Pace limits how many starts begin until the next call of SetPace.
+type Pace struct {
+	Starts     int
+	Handshakes int // It counts only the starts that begin with a TLS handshake.
+}
+
+// FullPace sets no limit.
+func FullPace() Pace { return Pace{Starts: math.MaxInt, Handshakes: math.MaxInt} }
+
+// SetPace replaces what is left of the last Pace. Starts that have begun are not affected.
+func (a *Admission) SetPace(p Pace) {
 	a.mu.Lock()
 	defer a.advanceAndUnlock()
-	a.isPaced, a.isPaused = areClientsWaiting && a.atOnce > 0, false
+	a.left = p
 }
 
 // Stop ends all waits with ErrLate.
 func (a *Admission) Stop() {
 	var all []*step
 	a.mu.Lock()
-	for _, q := range []*queue{&a.connects, &a.steps} {
+	for _, q := range a.queues() {
 		for q.Len() > 0 {
 			all = append(all, q.first())
 			a.removeLocked(q.first())
@@ -100,7 +113,7 @@ func (a *Admission) Stop() {
 // add queues a step. Its answer can come before add returns.
 func (a *Admission) add(s *step) {
 	a.mu.Lock()
-	if s.queue == &a.connects && a.isFullLocked() {
+	if s.queue != &a.steps && a.isFullLocked(s.queue) {
 		a.mu.Unlock()
 		s.answer(ErrFull)
 		return
@@ -150,27 +163,37 @@ func (a *Admission) removeLocked(s *step) {
 	}
 }
 
-// nextLocked returns the step that may begin now, or nil. CONNECTs that wait for the log hold up only other CONNECTs,
-// so HTTPS still works on a node without a leader.
-func (a *Admission) nextLocked() *step {
-	isOff := a.atOnce <= 0
-	if !isOff && a.working >= a.turns {
-		return nil
+// nextLocked returns the step that may begin now, or nil.
+func (a *Admission) nextLocked() (next *step) {
+	for _, q := range a.queues() {
+		if s := q.first(); s != nil && a.mayBeginLocked(s) && (next == nil || s.isBefore(next)) {
+			next = s
+		}
 	}
-	connect, other := a.unlessPausedLocked(a.connects.first()), a.unlessPausedLocked(a.steps.first())
-	mayConnect := connect != nil && a.isOpen && (isOff || a.handled < a.atOnce)
-	if mayConnect && (other == nil || connect.isBefore(other)) {
-		return connect
-	}
-	return other
+	return next
 }
 
-func (a *Admission) unlessPausedLocked(s *step) *step {
-	if s != nil && a.isPaused && !s.start.hasBegun {
-		return nil
+// mayBeginLocked reports whether the limits allow a step. CONNECTs that wait for the log hold up only other CONNECTs,
+// so HTTPS still works on a node without a leader.
+func (a *Admission) mayBeginLocked(s *step) bool {
+	switch {
+	case s.queue == &a.connects && !a.isOpen:
+		return false
+	case a.atOnce <= 0:
+		return true
+	case a.working >= a.turns, !s.start.hasBegun && a.left.Starts <= 0:
+		return false
+	case s.queue == &a.handshakes:
+		return a.left.Handshakes > 0
+	case s.queue == &a.connects:
+		return a.handled < a.atOnce
 	}
-	return s
+	return true
 }
+
+func (a *Admission) queues() [3]*queue { return [...]*queue{&a.handshakes, &a.connects, &a.steps} }
+
+func (a *Admission) isFullLocked(q *queue) bool { return a.longest > 0 && q.Len() >= a.longest }
 
 // advanceAndUnlock lets all steps begin that may. It answers them after it has released mu.
 func (a *Admission) advanceAndUnlock() {
@@ -178,7 +201,11 @@ func (a *Admission) advanceAndUnlock() {
 	for s := a.nextLocked(); s != nil; s = a.nextLocked() {
 		a.removeLocked(s)
 		if !s.start.hasBegun {
-			s.start.hasBegun, a.isPaused = true, a.isPaced
+			s.start.hasBegun = true
+			a.left.Starts--
+		}
+		if s.queue == &a.handshakes {
+			a.left.Handshakes--
 		}
 		if s.queue == &a.connects {
 			a.handled++

@@ -67,10 +67,8 @@ func (a *Admission) IsOpen() bool {
 func (a *Admission) Waiting() (n int, full bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.connects.Len() + a.steps.Len(), a.isFullLocked()
+	return a.handshakes.Len() + a.connects.Len() + a.steps.Len(), a.isFullLocked(&a.connects)
 }
-
-func (a *Admission) isFullLocked() bool { return a.longest > 0 && a.connects.Len() >= a.longest }
 
 // RetryAfter returns how long a refused client should wait: as long as the last CONNECT did, at least a second.
 func (a *Admission) RetryAfter() time.Duration {

@@ -37,11 +37,11 @@ func (a *Admission) NewStart() *Start { return &Start{admission: a, number: a.st
 
 // BeginHandshake waits for the first turn. Unless it returns an error, the caller must call EndStep.
 func (s *Start) BeginHandshake(cancel <-chan struct{}) error {
-	return s.admission.countRefusal(s.admission.wait(cancel, s, &s.admission.steps))
+	return s.admission.countRefusal(s.admission.wait(cancel, s, &s.admission.handshakes))
 }
 
-// BeginStep waits for a turn. If it returns true, the caller must call EndStep, and wait for neither the network nor the
-// log until then. Otherwise the caller goes on without a turn, since a refusal would waste the earlier steps.
+// BeginStep waits for a turn. If it returns true, the caller must call EndStep, and wait for neither the network nor
+// the log until then. Otherwise the caller goes on without a turn, since a refusal would waste the earlier steps.
 func (s *Start) BeginStep(cancel <-chan struct{}) (hasTurn bool) {
 	if !s.countStep() {
 		return false

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"errors"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -132,7 +133,7 @@ func TestNewStartsYieldToConnectedClients(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, begun := openAdmission(64), 0
 		admitted, began := connected(t, a), time.Now()
-		a.Pace(true)
+		a.SetPace(Pace{Starts: 1})
 		for range 10 {
 			a.NewStart().AskToConnect(func(error) { begun++ })
 		}
@@ -140,11 +141,33 @@ func TestNewStartsYieldToConnectedClients(t *testing.T) {
 		if waited := time.Since(began); waited > 0 {
 			t.Errorf("an admitted start waits for %v", waited)
 		}
-		for i, want := range []int{1, 2, 3, 10} {
+		for i, want := range []int{1, 2, 4, 7, 10} {
 			if begun != want {
 				t.Errorf("after call %d, %d starts have begun, want %d", i+1, begun, want)
 			}
-			a.Pace(i < 2)
+			a.SetPace(Pace{Starts: i + 1})
+		}
+	})
+}
+
+func TestHeldBackHandshakesAreBoundedAndBlockNoOtherStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, began := NewAdmission(64, 1), time.Now()
+		a.Open()
+		a.SetPace(Pace{Starts: 10})
+		held := make(chan error)
+		go func() { held <- a.NewStart().BeginHandshake(nil) }()
+		synctest.Wait()
+		if err := a.NewStart().BeginHandshake(nil); !errors.Is(err, ErrFull) {
+			t.Errorf("a second handshake gets %v, want %v", err, ErrFull)
+		}
+		connected(t, a).BeginStep(nil)
+		if waited := time.Since(began); waited > 0 {
+			t.Errorf("a start without TLS waits for %v", waited)
+		}
+		a.SetPace(FullPace())
+		if err := <-held; err != nil {
+			t.Error(err)
 		}
 	})
 }

@@ -3,7 +3,6 @@ package transport
 import (
 	"crypto/tls"
 	"encoding/binary"
-	"errors"
 	"io"
 	"net"
 
@@ -120,7 +119,7 @@ func (l *Listener) newStart(s *socket) *gate.Start {
 
 func (l *Listener) countHandshake(s *socket, err error) {
 	switch {
-	case errors.Is(err, gate.ErrLate):
+	case gate.IsRefusal(err):
 		l.cfg.Refusals.Add(limit.ConnectQueue)
 		l.refusedLimit.Add(1)
 		l.refused(s.remote, logs.ReasonLimit, err)

@@ -50,7 +50,7 @@ func limitOf(err error) limit.Key {
 	if one := (*perAddress)(nil); errors.As(err, &one) {
 		return limit.ConnectionsPerAddress
 	}
-	if errors.Is(err, gate.ErrLate) {
+	if gate.IsRefusal(err) {
 		return limit.ConnectQueue
 	}
 	if errors.Is(err, errMemory) {

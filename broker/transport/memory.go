@@ -19,8 +19,11 @@ var errMemory = fmt.Errorf("%w: the node is short of memory", ErrTooManyConnecti
 // Relieve closes idle HTTP connections and limits new sockets, as far as the pressure requires. Call it regularly.
 func (t *Total) Relieve(p memory.Pressure) {
 	last, age := idlePolling, idleWhenTight
+	if p >= memory.Low {
+		age = 0 // Each refused client of MQTT over HTTP leaves an idle connection.
+	}
 	if p == memory.Critical {
-		last, age = idleOfProxy, 0
+		last = idleOfProxy
 		t.ceiling.CompareAndSwap(0, t.n.Load()+spareSockets)
 	} else {
 		t.ceiling.Store(0)

@@ -48,7 +48,7 @@ func refusal(listener string, remote netip.AddrPort, reason string, err error) l
 		e.SetLimit(limitOf(err))
 		e.Remedy = "raise the limit; if the address is your proxy, add it to " + key + ".trusted_proxies"
 	}
-	if errors.Is(err, gate.ErrLate) {
+	if gate.IsRefusal(err) {
 		e.Remedy = "the clients try again; if this lasts, add processors or nodes"
 	}
 	e.Detail = err.Error()

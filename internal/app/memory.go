@@ -23,6 +23,11 @@ const (
 
 const (
 	hashBytes = 19 << 20 // One password hash takes this much memory.
+	// A waiting client takes up to this much memory.
+	waiterBytes = 24 << 10
+	// A node begins one handshake a second for this much of its budget. If each holds 60 kB for two seconds, they take
+	// an eighth of it.
+	budgetPerHandshake = 1 << 20
 	// memoryAlertTime keeps the alert open while a full node admits a client for each one that leaves.
 	memoryAlertTime = 30 * time.Second
 )
@@ -87,6 +92,9 @@ func (a *App) fittedConfig() *config.Config {
 	}
 	if c.Source("limits.tail_bytes").Layer == config.Default {
 		l.TailBytes = m.Fit(l.TailBytes, tailParts)
+	}
+	if c.Source("limits.connect_queue").Layer == config.Default {
+		l.ConnectQueue = int(m.Fit(int64(l.ConnectQueue)*waiterBytes, queueParts) / waiterBytes)
 	}
 	if m.isTight.Load() {
 		l.OutboundBytes, l.TailBytes = m.Fit(l.OutboundBytes, tightParts), m.Fit(l.TailBytes, tightParts)

@@ -120,7 +120,8 @@ func limitKeys() []*Key {
 				"Others wait in a queue, with the TLS handshakes and first requests of other clients.",
 			func(l *Limits) any { return &l.Connecting }),
 		l("connect_queue", "20000", nil, "CONNACK 0x89; WebSocket 503", nowhere,
-			"CONNECTs in this queue. Each waits for at most 5 s. A TLS handshake that waits as long is closed.",
+			"CONNECTs in this queue. Each waits for at most 5 s. As many TLS handshakes can wait as long, and others "+
+				"are closed."+smallNode,
 			func(l *Limits) any { return &l.ConnectQueue }),
 		l("register_rate", "1", off, "HTTP 429 `rate_limited`", nowhere,
 			"Registrations per second from one address. Bursts of four are allowed.",

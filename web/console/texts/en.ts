@@ -145,6 +145,7 @@ export const en = {
     disk_low: 'Disk is nearly full',
     memory_low: 'Memory is nearly full',
     disk_stalled: 'Disk is stalled',
+    clients_refused: 'Clients are turned away',
     clock_suspect: 'Clock may be wrong',
     other_cluster: 'Another cluster among the seeds',
     node_lags: 'Node lags behind',

@@ -139,6 +139,7 @@ export const ko: Texts = {
     disk_low: '디스크 공간 부족',
     memory_low: '메모리 부족',
     disk_stalled: '디스크 응답 없음',
+    clients_refused: '클라이언트 접속 거부',
     clock_suspect: '시계 오류 의심',
     other_cluster: '시드에 다른 클러스터 있음',
     node_lags: '노드 복제 지연',
