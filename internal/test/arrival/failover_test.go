@@ -33,14 +33,15 @@ func failover(r *run) {
 	cpu, ended := a.cpu()+b.cpu(), c.count("ended")
 	r.restartClock()
 	victim.Kill()
-	after := before
+	neededTerms := 0.0
 	if !r.killsFollower {
-		after = r.awaitLeader(before.Term)
+		neededTerms = 1
+		r.awaitLeader(before.Term)
 		f["new_leader_s"] = time.Since(r.began).Seconds()
 	}
 	defer func() {
 		term := float64(max(a.status().Term, b.status().Term))
-		f["terms"], f["further_terms"] = term-float64(before.Term), term-float64(after.Term)
+		f["further_terms"] = term - float64(before.Term) - neededTerms
 		f["users_in"], f["lost_connections"] = float64(c.count("online")), float64(c.count("ended")-ended)
 		f["peak_mb"], f["chat_p99_ms"] = max(a.megabytes("VmHWM"), b.megabytes("VmHWM")), c.takeP99("acked")
 	}()
