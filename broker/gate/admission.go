@@ -131,8 +131,14 @@ func (a *Admission) wait(cancel <-chan struct{}, start *Start, q *queue) error {
 	answered := make(chan error, 1)
 	s := &step{start: start, queue: q, answer: func(err error) { answered <- err }}
 	a.add(s)
+	if len(answered) > 0 {
+		return <-answered
+	}
 	select {
 	case err := <-answered:
+		// A passed turn wakes this goroutine in the processor's own run queue. While that queue never empties, Go hardly
+		// runs the goroutines that the network has woken, such as those for pings and for raft's heartbeats.
+		runtime.Gosched()
 		return err
 	case <-cancel:
 		a.giveUp(s)
