@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/memory"
 	"github.com/madang-chat/madang/internal/test/certtest"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
@@ -30,6 +31,11 @@ type crowdedNode struct {
 
 func startCrowded(t *testing.T, set ...string) *crowdedNode {
 	t.Helper()
+	return startCrowdedWithin(t, memory.Budget{}, set...)
+}
+
+func startCrowdedWithin(t *testing.T, budget memory.Budget, set ...string) *crowdedNode {
+	t.Helper()
 	authority := certtest.New(t)
 	cert, key := authority.Issue(t, filepath.Join(t.TempDir(), "node.pem"))
 	set = append(set, "limits.connecting=1", "limits.connections_per_address=0", "listeners.mqtts.bind=127.0.0.1:0")
@@ -37,7 +43,7 @@ func startCrowded(t *testing.T, set ...string) *crowdedNode {
 		set = append(set, "listeners."+name+".cert_file="+cert, "listeners."+name+".key_file="+key)
 	}
 	return &crowdedNode{
-		Node: testcluster.Start(t, testcluster.Options{Set: set}), t: t,
+		Node: testcluster.Start(t, testcluster.Options{Set: set, Budget: budget}), t: t,
 		tls: &tls.Config{RootCAs: authority.Pool, ServerName: "127.0.0.1", MinVersion: tls.VersionTLS12},
 	}
 }
@@ -263,5 +269,30 @@ func TestSlowAndSilentClientsHoldNoTurn(t *testing.T) {
 			began = clock.Now()
 		}
 		running.Wait()
+	})
+}
+
+// Handshakes take no simulated time, so only the pace spreads them. It allows 10 in each 250 ms.
+func TestSmallNodeSpreadsTheHandshakesOfACrowd(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		n := startCrowdedWithin(t, memory.Budget{Bytes: 40 << 20, Measure: func() (int64, uint64) { return 0, 0 }})
+		shakeHands := func() {
+			if err := tls.Client(n.open("web"), n.tls).HandshakeContext(t.Context()); err != nil {
+				t.Error(err)
+			}
+		}
+		began := clock.Now()
+		for range 50 {
+			shakeHands()
+		}
+		sim.ExpectTime(t, "50 handshakes in turn", began, 0, 0)
+		n.occupy(time.Second)
+		var crowd sync.WaitGroup
+		for range 50 {
+			crowd.Go(shakeHands)
+		}
+		crowd.Wait()
+		sim.ExpectTime(t, "50 handshakes that have waited for a second", began, 1750*time.Millisecond, 2*time.Second)
 	})
 }
