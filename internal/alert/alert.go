@@ -90,7 +90,7 @@ var rules = map[string]rule{
 	BackupLags:          {remedy: readLog},
 	DiskLow:             {remedy: "df -h"},
 	DiskStalled:         {remedy: "journalctl -k -n 200"},
-	MemoryLow:           {remedy: "systemctl status madang"},
+	MemoryLow:           {remedy: readLog},
 	NodeLags:            {remedy: "madang cluster drain NODE"},
 	CertificateExpiring: {remedy: readLog},
 	ClockSuspect:        {remedy: "timedatectl"},
