@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -105,6 +106,11 @@ func TestRollingUpgrade(t *testing.T) {
 	entries := c.load.Finish(t)
 	t.Logf("%d messages, %d of them twice without cid", len(entries), c.load.Twice())
 	c.agree()
+	for _, n := range c.nodes {
+		if strings.Contains(n.out.String(), "the node is behind;") {
+			t.Errorf("%s has asked its clients to change the node, although it had service:\n%s", n.name, n.log())
+		}
+	}
 }
 
 // startRelease founds a cluster of a release.
