@@ -37,7 +37,6 @@ func failover(r *run) {
 	if !r.killsFollower {
 		neededTerms = 1
 		r.awaitLeader(before.Term)
-		f["new_leader_s"] = time.Since(r.began).Seconds()
 	}
 	defer func() {
 		term := float64(max(a.status().Term, b.status().Term))
