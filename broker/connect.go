@@ -45,6 +45,7 @@ type refusal struct {
 	reference string    // another server to use
 	limit     limit.Key // the exceeded limit
 	delayed   bool      // delay the answer: the client may reconnect at once
+	forMemory bool      // The node is short of memory.
 }
 
 func (r *refusal) Error() string { return r.why }

@@ -36,7 +36,7 @@ func (b *Broker) checkCapacity(conn *transport.Conn) *refusal {
 	case isFull:
 		r.why, r.limit = "the node has reached its limit of connections", limit.Connections
 	default:
-		r.why = shortOfMemory
+		r.why, r.forMemory = shortOfMemory, true
 		b.memory.refused.Add(1)
 	}
 	if r.reference = b.cfg.Elsewhere(conn.Transport()); r.reference != "" {

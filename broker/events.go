@@ -2,7 +2,6 @@ package broker
 
 import (
 	"errors"
-	"strings"
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
@@ -94,7 +93,7 @@ func (b *Broker) recordLoginRefused(conn *transport.Conn, pk *packets.Packet, er
 	switch {
 	case r.limit != limit.None:
 		e.Code, e.Limit = string(problem.Limit), r.limit.String()
-	case strings.HasPrefix(r.why, shortOfMemory):
+	case r.forMemory:
 		e.Code = string(problem.Limit)
 	case r.v3 == frame.V3Unavailable:
 		e.Code = string(problem.NoQuorum)

@@ -10,8 +10,9 @@ import (
 const (
 	shortOfMemory = "the node is short of memory"
 
-	// delayedWhenTight limits the delayed refusals. Each holds a connection, so thousands would keep the memory low.
-	delayedWhenTight = 128
+	// These limit the delayed refusals. Each holds a connection, so thousands would keep a tight memory low.
+	delayedWhenNormal = 5_000
+	delayedWhenTight  = 128
 	// packetWhenCritical limits the received bytes of one packet.
 	packetWhenCritical = 128 << 10
 	// callsWhenCritical replaces callsAtOnce. A call holds its answer while the window of the client is full.
@@ -21,7 +22,6 @@ const (
 // memoryState has the broker's part of the memory budget.
 type memoryState struct {
 	pressure atomic.Int32
-	delaying atomic.Int32
 	refused  atomic.Uint64
 }
 
@@ -36,10 +36,11 @@ func (b *Broker) RefusedForMemory() uint64 { return b.memory.refused.Load() }
 
 // delayRefusal waits before a refusal is sent, if the node has memory for the connection.
 func (b *Broker) delayRefusal() {
-	delaying := b.memory.delaying.Add(1)
-	defer b.memory.delaying.Add(-1)
-	if p := b.Pressure(); p == memory.Normal || (p < memory.Critical && delaying <= delayedWhenTight) {
-		b.connects.DelayRefusal(b.ctx)
+	switch p := b.Pressure(); {
+	case p == memory.Normal:
+		b.connects.DelayRefusal(b.ctx, delayedWhenNormal)
+	case p < memory.Critical:
+		b.connects.DelayRefusal(b.ctx, delayedWhenTight)
 	}
 }
 

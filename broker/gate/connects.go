@@ -75,16 +75,13 @@ func (a *Admission) RetryAfter() time.Duration {
 	return max(time.Duration(a.waited.Load()), time.Second)
 }
 
-const (
-	refusalDelay = time.Second // a library without back-off reconnects at once
-	delayedMost  = 5_000       // refusals delayed at a time; further ones are sent at once
-)
+const refusalDelay = time.Second
 
 // DelayRefusal waits before the refusal of a CONNECT is sent, or until ctx ends. So a client that reconnects at once
-// costs only one attempt a second.
-func (a *Admission) DelayRefusal(ctx context.Context) {
+// costs only one attempt a second. It returns at once if limit refusals are waiting already.
+func (a *Admission) DelayRefusal(ctx context.Context, limit int64) {
 	defer a.delaying.Add(-1)
-	if a.delaying.Add(1) > delayedMost {
+	if a.delaying.Add(1) > limit {
 		return
 	}
 	a.Delayed.Add(1)

@@ -7,7 +7,6 @@ import (
 	"net"
 
 	"github.com/madang-chat/madang/broker/gate"
-	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/logs"
 )
@@ -52,19 +51,21 @@ func (l *Listener) shakeHands(s *socket) (t *tls.Conn, err error) {
 	defer func() { l.countHandshake(s, err) }()
 	h, began := &handshake{cancel: l.done}, clock.Now()
 	defer h.endTurn()
-	err = l.runWithTimeout(s.Conn, l.cfg.HandshakeTimeout, func() (err error) {
+	err = l.runWithTimeout(s.Conn, l.cfg.HandshakeTimeout, 0, func() (err error) {
 		h.hello, err = readHello(s)
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	timeLeft := l.cfg.HandshakeTimeout - clock.Since(began) // The time in the queue does not count.
+	spent := clock.Since(began) // The time in the queue does not count.
 	if err := l.awaitTurn(s, h); err != nil {
 		return nil, err
 	}
 	t, s.handshake = tls.Server(s, l.cert.config), h
-	err = l.runRecovered(s.remote, func() error { return l.runWithTimeout(s.Conn, timeLeft, t.Handshake) })
+	err = l.runRecovered(s.remote, func() error {
+		return l.runWithTimeout(s.Conn, l.cfg.HandshakeTimeout, spent, t.Handshake)
+	})
 	s.handshake = nil
 	return t, err
 }
@@ -120,9 +121,7 @@ func (l *Listener) newStart(s *socket) *gate.Start {
 func (l *Listener) countHandshake(s *socket, err error) {
 	switch {
 	case gate.IsRefusal(err):
-		l.cfg.Refusals.Add(limit.ConnectQueue)
-		l.refusedLimit.Add(1)
-		l.refused(s.remote, logs.ReasonLimit, err)
+		l.refusedAtLimit(s.remote, err)
 	case err != nil:
 		l.handshakeFailed.Add(1)
 		l.refused(s.remote, logs.ReasonTLS, err)

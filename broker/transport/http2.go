@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"sync/atomic"
 
-	"github.com/madang-chat/madang/internal/logs"
 )
 
 const (
@@ -76,9 +75,7 @@ func (l *Listener) reserveRequest(c *http2Conn) (release func(), err error) {
 		return func() { c.isSending.Store(false) }, nil
 	}
 	if err := l.limit.take(c.client); err != nil {
-		l.cfg.Refusals.Add(limitOf(err))
-		l.refusedLimit.Add(1)
-		l.refused(c.tls.NetConn().(*socket).remote, logs.ReasonLimit, err)
+		l.refusedAtLimit(socketOf(c).remote, err)
 		return nil, err
 	}
 	return func() { l.limit.release(c.client) }, nil

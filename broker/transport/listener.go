@@ -335,9 +335,7 @@ func (l *Listener) admit(conn io.ReadCloser, peer netip.AddrPort) (remote netip.
 		key = limit.OriginOf(remote.Addr())
 	}
 	if err = l.limit.takeSocket(key); err != nil {
-		l.cfg.Refusals.Add(limitOf(err))
-		l.refusedLimit.Add(1)
-		l.refused(remote, logs.ReasonLimit, err)
+		l.refusedAtLimit(remote, err)
 	}
 	return remote, key, err
 }
@@ -349,7 +347,7 @@ func (l *Listener) readProxy(conn io.ReadCloser, peer netip.AddrPort) (netip.Add
 			peer.Addr(), l.cfg.Name)
 	}
 	remote := peer
-	err := l.runWithTimeout(conn, l.cfg.ProxyTimeout, func() error {
+	err := l.runWithTimeout(conn, l.cfg.ProxyTimeout, 0, func() error {
 		addr, ok, err := readProxyHeader(conn)
 		if ok {
 			remote = addr
@@ -360,8 +358,8 @@ func (l *Listener) readProxy(conn io.ReadCloser, peer netip.AddrPort) (netip.Add
 }
 
 // runWithTimeout runs a step of the handshake. It closes the connection when the step takes too long or the listener is
-// closed.
-func (l *Listener) runWithTimeout(conn io.Closer, limit time.Duration, step func() error) (err error) {
+// closed. Earlier steps have spent a part of the limit.
+func (l *Listener) runWithTimeout(conn io.Closer, limit, spent time.Duration, step func() error) (err error) {
 	l.mu.Lock()
 	if l.preparing == nil {
 		l.mu.Unlock()
@@ -369,7 +367,7 @@ func (l *Listener) runWithTimeout(conn io.Closer, limit time.Duration, step func
 	}
 	l.preparing[conn] = struct{}{}
 	l.mu.Unlock()
-	timer := time.AfterFunc(limit, func() { _ = conn.Close() })
+	timer := time.AfterFunc(limit-spent, func() { _ = conn.Close() })
 	defer func() { // also after a panic
 		if !timer.Stop() {
 			err = fmt.Errorf("%w after %v", ErrHandshakeTimeout, limit)

@@ -70,3 +70,10 @@ func WarnOfForwarded(next http.Handler, listener string, trusted []netip.Prefix,
 		next.ServeHTTP(w, r)
 	})
 }
+
+// refusedAtLimit counts and logs a connection that a limit has refused.
+func (l *Listener) refusedAtLimit(remote netip.AddrPort, err error) {
+	l.cfg.Refusals.Add(limitOf(err))
+	l.refusedLimit.Add(1)
+	l.refused(remote, logs.ReasonLimit, err)
+}
