@@ -81,7 +81,7 @@ func (a *Admission) SetLimits(atOnce, longest int) {
 // Pace limits how many starts begin until the next call of SetPace.
 type Pace struct {
 	Starts     int
-	Handshakes int // It counts only the starts that begin with a TLS handshake.
+	Handshakes int // It counts only the starts that begin with a TLS handshake, or open MQTT over HTTP.
 }
 
 // FullPace sets no limit.

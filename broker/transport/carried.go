@@ -28,15 +28,36 @@ func (h *WebSocketHandler) Carry(
 	if release == nil {
 		return false
 	}
+	start, err := h.awaitStart(r)
+	if err != nil {
+		release()
+		h.refuseAsBusy(w, h.cfg.Admission.RetryAfter())
+		return false
+	}
 	if err := total.take(); err != nil {
 		release()
 		h.refuseAtLimit(w, addr, err)
 		return false
 	}
 	c := newConn(h.carried, anyStream{open(func() { release(); total.release() })}, addr)
-	c.client, c.Start = key, takeStart(r)
+	c.client, c.Start = key, start
 	h.running.Go(func() { c.run(h.handle) })
 	return true
+}
+
+// awaitStart returns the start of a carried client. Like a TLS handshake, an opened connection holds memory for several
+// round trips before its CONNECT. So a client without a handshake of its own waits in the queue of handshakes.
+func (h *WebSocketHandler) awaitStart(r *http.Request) (*gate.Start, error) {
+	start := takeStart(r)
+	if start != nil || h.cfg.Admission == nil {
+		return start, nil
+	}
+	start = h.cfg.Admission.NewStart()
+	if err := start.BeginHandshake(r.Context().Done()); err != nil {
+		return nil, err
+	}
+	start.EndStep()
+	return start, nil
 }
 
 // takeStart returns the start that began with the TLS handshake of a request's socket. It does so once, and else

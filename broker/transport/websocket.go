@@ -17,6 +17,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
+	"github.com/madang-chat/madang/broker/gate"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/internal/logs"
 )
@@ -52,6 +53,8 @@ type WSConfig struct {
 	// Busy returns after how long a refused client should retry, while no more clients can connect; 0 or nil =
 	// clients can connect.
 	Busy func() time.Duration
+	// Admission queues the clients of Carry. If it is nil, they do not wait.
+	Admission *gate.Admission
 
 	// Refuse answers a request that is not an acceptable handshake; default http.Error.
 	Refuse func(w http.ResponseWriter, status int, why string)
@@ -239,11 +242,7 @@ func (h *WebSocketHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (h *WebSocketHandler) reserve(w http.ResponseWriter, addr netip.AddrPort) (key netip.Addr, release func()) {
 	if h.cfg.Busy != nil {
 		if wait := h.cfg.Busy(); wait > 0 {
-			h.refusedOther.Add(1)
-			h.cfg.Refusals.Add(limit.ConnectQueue)
-			w.Header().Set("Retry-After", strconv.FormatInt(int64((wait+time.Second-1)/time.Second), 10))
-			w.Header().Set("Connection", "close")
-			h.cfg.Refuse(w, http.StatusServiceUnavailable, fmt.Sprintf("too many clients are connecting, try again later (%v)", limit.ConnectQueue))
+			h.refuseAsBusy(w, wait)
 			return key, nil
 		}
 	}
@@ -256,6 +255,15 @@ func (h *WebSocketHandler) reserve(w http.ResponseWriter, addr netip.AddrPort) (
 		h.refuseAtLimit(w, addr, err)
 	}
 	return key, release
+}
+
+func (h *WebSocketHandler) refuseAsBusy(w http.ResponseWriter, wait time.Duration) {
+	h.refusedOther.Add(1)
+	h.cfg.Refusals.Add(limit.ConnectQueue)
+	w.Header().Set("Retry-After", strconv.FormatInt(int64((wait+time.Second-1)/time.Second), 10))
+	w.Header().Set("Connection", "close")
+	h.cfg.Refuse(w, http.StatusServiceUnavailable,
+		fmt.Sprintf("too many clients are connecting, try again later (%v)", limit.ConnectQueue))
 }
 
 func (h *WebSocketHandler) refuseAtLimit(w http.ResponseWriter, addr netip.AddrPort, err error) {

@@ -184,3 +184,25 @@ func TestLowMemoryKeepsTheSocketsOfPollingClients(t *testing.T) {
 		expectEqual(t, "response to the refused client", refused(poll, "open\n"), "")
 	})
 }
+
+func TestOpeningsOverHTTPFollowThePaceOfHandshakes(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		var h heap
+		n := testcluster.Start(t, testcluster.Options{Budget: h.budget()})
+		h.set(t, 80)
+		sim.Sleep(t, time.Second)
+		responses := make(chan string, 50)
+		for range cap(responses) {
+			ask := openHTTP(t, n)
+			go func() { responses <- ask("POST /mqtt/http", "open\n") }()
+		}
+		opened := 0
+		for range cap(responses) {
+			if !strings.Contains(<-responses, "too many clients are connecting") {
+				opened++
+			}
+		}
+		expectEqual(t, "openings at once and then four a second, for five seconds", opened, 1+4*5)
+	})
+}
