@@ -87,6 +87,11 @@ export const en = {
   refused: 'Not sent',
   retry: 'Try again',
   discard: 'Discard',
+  cancelSending: 'Cancel sending',
+  logoutDropsUnsent: (n: number) => `If you log out now, ${count(n, 'unsent message', 'unsent messages')} will be deleted.`,
+  logOutAnyway: 'Log out anyway',
+  cannotLoad: 'Couldn’t load this. Check your connection.',
+  tryAgain: 'Try again',
 
   // actions on a message
   react: 'React',

@@ -80,6 +80,11 @@ export const ko: Texts = {
   refused: '전송되지 않음',
   retry: '다시 보내기',
   discard: '삭제',
+  cancelSending: '전송 취소',
+  logoutDropsUnsent: n => `지금 로그아웃하면 보내지 않은 메시지 ${n}개가 삭제됩니다.`,
+  logOutAnyway: '그래도 로그아웃',
+  cannotLoad: '불러오지 못했습니다. 연결을 확인해 주세요.',
+  tryAgain: '다시 시도',
 
   react: '공감',
   reactions: (emoji, n) => `${emoji} 공감 ${number(n)}개`,
