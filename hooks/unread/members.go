@@ -19,11 +19,12 @@ type waitingMember struct {
 	user    string
 	isAtAll bool   // every message notifies them
 	from    uint64 // first entry that can notify them
+	earlier earlierReminder
 }
 
-// findReminded calls add for each member whom a span notifies, unless they have a reminder of the room. It scans the
+// findReminded calls add for each member whom a span notifies, unless an earlier reminder still holds. It scans the
 // members only if the room's default is all, and then once for the whole span.
-func (r *Reminders) findReminded(k storage.RoomKey, due span, add func(user string, _ command.RemindedRoom)) error {
+func (r *Reminders) findReminded(k storage.RoomKey, due span, add func(waitingMember, command.RemindedRoom)) error {
 	room, err := r.Store.Room(k)
 	if room == nil {
 		return err
@@ -51,8 +52,8 @@ func (r *Reminders) findReminded(k storage.RoomKey, due span, add func(user stri
 		if n == nil {
 			n = r.newestNotice(room, m, byUser[m.user])
 		}
-		if n != nil {
-			add(m.user, command.RemindedRoom{Room: k.Room, Message: n.Message.Seq, Entry: n.By})
+		if n != nil && m.earlier.givesWayTo(n.Message) {
+			add(m, command.RemindedRoom{Room: k.Room, Message: n.Message.Seq, Entry: n.By})
 		}
 	}
 	return nil
@@ -81,10 +82,10 @@ func (r *Reminders) waitingListeners(room *storage.Room, due span, addressed []s
 	return r.waitingAmong(room, due, slices.Compact(users))
 }
 
-// waitingAmong returns the users who have not read a span, have not muted the room, and have no reminder of it. It
+// waitingAmong returns the users who have not read a span, have not muted the room, and may get a reminder. It
 // leaves out services.
 func (r *Reminders) waitingAmong(room *storage.Room, due span, users []string) (waiting []waitingMember, err error) {
-	now := r.Store.Now()
+	now, messages := r.Store.Now(), map[uint64]*storage.Entry{}
 	for _, user := range users {
 		mark, err := r.Store.Mark(room.Key, user)
 		if err != nil {
@@ -95,8 +96,15 @@ func (r *Reminders) waitingAmong(room *storage.Room, due span, users []string) (
 			from = 1
 		}
 		notify := mark.Choices().At(room, now).EffectiveNotify(room)
-		if from <= due.to && notify != command.NotifyNone && mark.RemindedOf(r.Hook) == 0 && !topic.IsService(user) {
-			waiting = append(waiting, waitingMember{user: user, isAtAll: notify == command.NotifyAll, from: from})
+		if from > due.to || notify == command.NotifyNone || topic.IsService(user) {
+			continue
+		}
+		m := waitingMember{user: user, isAtAll: notify == command.NotifyAll, from: from}
+		if m.earlier, err = r.readEarlier(room.Key, user, mark.RemindedOf(r.Hook), messages); err != nil {
+			return nil, err
+		}
+		if m.earlier.holdsUntil <= now {
+			waiting = append(waiting, m)
 		}
 	}
 	return waiting, nil

@@ -153,19 +153,26 @@ func (p *planner) planDue(ctx context.Context) error {
 // planRooms commits the reminders for rooms of one namespace. The oldest message comes first in an event.
 func (p *planner) planRooms(ctx context.Context, ns string, rooms []storage.RoomKey) error {
 	slices.SortFunc(rooms, func(a, b storage.RoomKey) int { return cmp.Compare(p.due[a].item, p.due[b].item) })
-	byUser, planned := map[string][]command.RemindedRoom{}, 0
+	byUser, ended, planned := roomsByUser{}, roomsByUser{}, 0
 	for i, k := range rooms {
-		err := p.findReminded(k, p.due[k], func(user string, room command.RemindedRoom) {
-			byUser[user] = append(byUser[user], room)
+		err := p.findReminded(k, p.due[k], func(m waitingMember, room command.RemindedRoom) {
+			if m.earlier.message != 0 {
+				ended[m.user] = append(ended[m.user], command.RemindedRoom{Room: k.Room, Message: m.earlier.message})
+			}
+			byUser[m.user] = append(byUser[m.user], room)
 			planned++
 		})
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
 		if planned >= maxPlanned || i == len(rooms)-1 {
-			if err := p.commitAll(ctx, ns, byUser); err != nil {
+			if err := p.commitAll(ctx, command.Remind{NS: ns, Hook: p.Hook, IsUndo: true}, ended); err != nil {
 				return err
 			}
+			if err := p.commitAll(ctx, command.Remind{NS: ns, Hook: p.Hook}, byUser); err != nil {
+				return err
+			}
+			clear(ended)
 			clear(byUser)
 			planned = 0
 		}
@@ -173,23 +180,25 @@ func (p *planner) planRooms(ctx context.Context, ns string, rooms []storage.Room
 	return nil
 }
 
-// commitAll commits reminders in pages. The rooms of a user stay together if they fit into one command.
-func (p *planner) commitAll(ctx context.Context, ns string, byUser map[string][]command.RemindedRoom) error {
-	var page []command.Reminder
+type roomsByUser map[string][]command.RemindedRoom
+
+// commitAll commits copies of page, each with some users. The rooms of a user stay together if they fit into one.
+func (p *planner) commitAll(ctx context.Context, page command.Remind, byUser roomsByUser) error {
 	size := 0
 	for _, user := range slices.Sorted(maps.Keys(byUser)) {
 		for rooms := range slices.Chunk(byUser[user], command.MaxRemindedRooms) {
 			if size+len(rooms) > command.MaxRemindedRooms {
-				if err := p.commit(ctx, &command.Remind{NS: ns, Hook: p.Hook, Users: page}); err != nil {
+				full := page
+				if err := p.commit(ctx, &full); err != nil {
 					return err
 				}
-				page, size = nil, 0
+				page.Users, size = nil, 0
 			}
-			page, size = append(page, command.Reminder{User: user, Rooms: rooms}), size+len(rooms)
+			page.Users, size = append(page.Users, command.Reminder{User: user, Rooms: rooms}), size+len(rooms)
 		}
 	}
 	if size == 0 {
 		return nil
 	}
-	return p.commit(ctx, &command.Remind{NS: ns, Hook: p.Hook, Users: page})
+	return p.commit(ctx, &page)
 }

@@ -5,7 +5,7 @@
 //
 // Apply does nothing for a message but write the feed. The planner finds the members whom the due messages notify, by
 // the rules of push. Its command records each room in the member's mark, until they read it. So a new leader can plan
-// the same messages again without a second event.
+// the same messages again without a second event. The planner replaces a record that no longer holds (earlier.go).
 //
 // The new item gives the event its id, its retries and its dead letter. It has only rooms and seqs. Each attempt reads
 // counts and texts again, so it shows nothing that the user can no longer read.
@@ -29,10 +29,11 @@ import (
 // firstLevel is the first level with command.Remind.
 const firstLevel = 5
 
-// Reminders makes the reminders of one webhook. All fields are required.
+// Reminders makes the reminders of one webhook. All fields but Repeat are required.
 type Reminders struct {
 	Hook      string        // name of the webhook
 	After     time.Duration // for which a message must stay unread
+	Repeat    time.Duration // A message that is this much newer than the reminded one reminds again; 0 = never.
 	WantsRoom func(ns, room string) bool
 
 	Store    *storage.Store

@@ -372,3 +372,54 @@ func TestRemindersSurviveAKilledLeader(t *testing.T) {
 		}
 	})
 }
+
+func TestReminderEndsWithItsMessage(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		r := startReminders(t, remindsSoon)
+		rooms := []string{"blocked", "collapsed", "deleted", "erased", "expired"} // Each has a reader of its name.
+		for _, room := range rooms {
+			r.room(room, room, "w"+room)
+			r.call("ann", "PUT /rooms/"+room+"/push", `{"notify":"none"}`)
+			r.call("w"+room, "PUT /rooms/"+room+"/push", `{"notify":"none"}`)
+		}
+		r.call("wblocked", "POST /rooms/blocked/messages", `{"data":{"text":"old"}}`)
+		r.call("werased", "POST /rooms/erased/messages", `{"data":{"text":"old"}}`)
+		r.say("collapsed", "old", `"collapse_key":"status"`)
+		r.say("expired", "old", `"ttl":60`)
+		deleted := r.say("deleted", "old")
+		r.expect(reminded, "blocked blocked:1:0:old", "collapsed collapsed:1:0:old", "deleted deleted:1:0:old",
+			"erased erased:1:0:old", "expired expired:1:0:old")
+
+		r.call("blocked", "PUT /me/blocks/wblocked", "")
+		r.call("werased", "DELETE /users/werased?mode=erase", "")
+		r.call("ann", fmt.Sprint("DELETE /rooms/deleted/messages/", deleted), "")
+		r.expect(2 * time.Minute)
+		for _, room := range rooms {
+			r.say(room, "new", `"collapse_key":"status"`)
+		}
+		r.expect(reminded, "blocked blocked:2:0:new", "deleted deleted:1:0:new", "erased erased:1:0:new",
+			"expired expired:1:0:new")
+		for _, room := range rooms {
+			r.say(room, "newest")
+		}
+		r.expect(reminded)
+	})
+}
+
+func TestLaterMessageRemindsAgainIfTheWebhookAsks(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		r := startReminders(t, remindsSoon+"    unread_repeat: 1m\n")
+		r.room("r", "bob")
+		r.say("r", "first")
+		r.expect(55*time.Second, "bob r:1:0:first")
+		r.say("r", "too early")
+		r.expect(2 * time.Minute)
+		r.say("r", "again")
+		r.expect(reminded, "bob r:3:0:again")
+		r.n.Restart()
+		r.say("r", "too early again")
+		r.expect(2 * time.Minute)
+	})
+}

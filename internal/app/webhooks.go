@@ -58,7 +58,7 @@ func (a *App) webhooksOf(c *config.Config) (out []webhook.Hook) {
 		}
 		if w.Reminds() {
 			hook.Reminders = &unread.Reminders{
-				Hook: w.Name, After: w.UnreadAfter, WantsRoom: hook.Filter.WantsRoom,
+				Hook: w.Name, After: w.UnreadAfter, Repeat: w.UnreadRepeat, WantsRoom: hook.Filter.WantsRoom,
 				Store: a.store, Follower: a.follower, Push: a.pushSender, Logger: a.log.With("component", "webhooks"),
 			}
 		}

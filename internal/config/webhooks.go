@@ -26,6 +26,7 @@ type Webhook struct {
 	Retries      []string // durations
 	AllowPrivate bool
 	UnreadAfter  time.Duration
+	UnreadRepeat time.Duration
 }
 
 // Hooks configures the services that the node calls during an operation.
@@ -95,6 +96,11 @@ var webhookTable = []*Key{
 	{
 		Name: "unread_after", Default: "10m", Min: 1, field: func(c *Config) any { return &c.hook().UnreadAfter },
 		Doc: "Time for which a message must stay unread before `user.unread` is sent. At most 48h.",
+	},
+	{
+		Name: "unread_repeat", Default: "0s", field: func(c *Config) any { return &c.hook().UnreadRepeat },
+		Doc: "Time after which a new message causes another `user.unread` for a room that is still unread, such as 24h. " +
+			"0 = never.",
 	},
 	{
 		Name: "namespaces", field: func(c *Config) any { return &c.hook().Namespaces },
