@@ -57,14 +57,25 @@ func (c JWTConfig) secretFiles() (all []secretFile) {
 	return all
 }
 
-// Warnings returns a sentence for each file of an HMAC secret that has several lines of text. Such a file is valid, since
-// the issuer may use all its bytes too.
+// Warnings returns a sentence for each file of an HMAC secret that has several lines of text, or blanks around its
+// text. Such a file is valid, since the issuer may use all its bytes too.
 func (c JWTConfig) Warnings() (all []string) {
 	for _, f := range c.secretFiles() {
 		secret, _ := ReadSecretFile(f.path) // loadKeys reports the error
-		if text, err := textfile.UTF8(secret); err == nil && utf8.Valid(text) && bytes.ContainsRune(bytes.TrimSpace(text), '\n') {
+		text, err := textfile.UTF8(secret)
+		if err != nil || !utf8.Valid(text) {
+			continue
+		}
+		if bytes.IndexByte(secret, 0) >= 0 { // ReadSecretFile leaves the line break of UTF-16.
+			text = trimLineBreak(text)
+		}
+		switch trimmed := bytes.TrimSpace(text); {
+		case bytes.ContainsRune(trimmed, '\n'):
 			all = append(all, fmt.Sprintf("%s %s has several lines, which together are one secret; "+
 				"to accept two secrets, put one in auth.jwt.hmac_previous_secret_file", f.key, f.path))
+		case len(trimmed) < len(text):
+			all = append(all, fmt.Sprintf("%s %s begins or ends with a blank or an empty line, which is part of the secret; "+
+				"remove it, unless the issuer of the tokens signs with it too", f.key, f.path))
 		}
 	}
 	return all

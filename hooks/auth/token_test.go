@@ -432,3 +432,17 @@ func writeFuzzSecret(f *testing.F) string {
 	}
 	return path
 }
+
+func TestBlanksAroundASecretGetAWarning(t *testing.T) {
+	secret := strings.Repeat("s", 32)
+	for content, want := range map[string]int{
+		secret: 0, secret + "\n": 0, secret + "\r\n": 0, "\ufeff" + secret + "\r\n": 0, "a phrase " + secret: 0,
+		"\xff\xfe" + strings.Repeat("s\x00", 32) + "\r\x00\n\x00": 0, "\x80" + secret + " ": 0,
+
+		secret + " ": 1, secret + " \r\n": 1, secret + "\n\n": 1, "\t" + secret: 1, secret + "\u00a0": 1,
+	} {
+		if got := (JWTConfig{HMACSecretFile: writeFile(t, "s", content)}).Warnings(); len(got) != want {
+			t.Errorf("%q gets the warnings %q, want %d", content, got, want)
+		}
+	}
+}
