@@ -155,13 +155,24 @@ func initialise(cmd *cobra.Command, o setup.Options, out string, group int) erro
 			}
 		}
 		if o.App != "" {
-			if _, err := cmd.OutOrStdout().Write(plan.Variables); err != nil {
+			if err := printVariables(cmd.OutOrStdout(), plan.Variables); err != nil {
 				return err
 			}
 		}
 		_, err := textOutput(cmd, o).Write(plan.Instructions(out))
 		return err
 	})
+}
+
+// printVariables begins with a line break if it appends to a file, since many editors end a file without one.
+func printVariables(w io.Writer, variables []byte) error {
+	if file, ok := w.(*os.File); ok {
+		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() && info.Size() > 0 {
+			variables = append([]byte("\n"), variables...)
+		}
+	}
+	_, err := w.Write(variables)
+	return err
 }
 
 // checkMoved checks the files of a node as serve does. They are in dir now, and the configuration names them in target.
