@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { example, files } from './marketplace-page.mjs'
 
 test('the page has the files of the example', async () => {
-  assert.equal(files.length, 5)
+  assert.equal(files.length, 6)
   for (const { name, code } of files) assert.equal(code, await readFile(join(example, name), 'utf8'), name)
 })
 

@@ -1,5 +1,4 @@
 import { ChatProvider, UnreadBadge } from '@madang/chat/react'
-import { logInToChat } from '@/lib/chat'
 import { Document, Navigation } from '@/lib/frame'
 import { currentUser } from '@/lib/shop'
 
@@ -10,7 +9,7 @@ export default function Layout(props: LayoutProps<'/'>) {
 async function Shop({ children }: LayoutProps<'/'>) {
   const user = await currentUser()
   return (
-    <ChatProvider ssr url={process.env.MADANG_URL} user={user?.id ?? null} login={logInToChat}>
+    <ChatProvider ssr url={process.env.MADANG_URL} user={user?.id ?? null} login="/api/chat-token">
       <Navigation user={user} badge={<UnreadBadge />} />
       <main>{children}</main>
     </ChatProvider>

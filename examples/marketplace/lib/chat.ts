@@ -1,12 +1,8 @@
 'use server'
-import { createService, createToken } from '@madang/chat/server'
-import { charge, requireOrder, requireUser } from './shop'
+import { createService } from '@madang/chat/server'
+import { charge, requireOrder } from './shop'
 
 const chat = createService({ url: process.env.MADANG_URL, key: process.env.MADANG_KEY })
-
-export async function logInToChat() {
-  return createToken({ secret: process.env.MADANG_SECRET, user: (await requireUser()).id })
-}
 
 export async function openConversation(orderID: string) {
   const { id, item, price, buyer, seller } = await requireOrder(orderID)

@@ -46,6 +46,14 @@ export async function requireUser(): Promise<User> {
   return (await currentUser()) ?? redirect('/')
 }
 
+/** withUser makes a route that responds with 401 unless a user is logged in. */
+export const withUser = (respond: (user: User) => Response) => async (): Promise<Response> => {
+  const user = await currentUser()
+  const response = user ? respond(user) : new Response(null, { status: 401 })
+  response.headers.set('Cache-Control', 'no-store')
+  return response
+}
+
 /** requireOrder returns an order of the current user. */
 export async function requireOrder(id: string): Promise<Order> {
   return ordersOf(await requireUser()).find(order => order.id === id) ?? notFound()

@@ -176,6 +176,7 @@ test('the next user of a browser sees only their own conversations', async () =>
 
 test('the server renders the shop, and refuses an event without a signature', async () => {
   assert.match(await (await fetch(origin, { headers: { Cookie: 'user=u17' } })).text(), /<h1>Your orders<\/h1>/)
+  assert.equal((await fetch(`${origin}/api/chat-token`)).status, 401)
   const body = JSON.stringify({ type: 'user.unread', data: { user: 'u18', rooms: [{ name: 'Forged', unread: 1 }] } })
   assert.equal((await fetch(`${origin}/api/madang`, { method: 'POST', body })).status, 500)
   assert.deepEqual(mails.filter((mail) => mail.includes('Forged')), [])
