@@ -152,9 +152,9 @@ func (a *App) openWeb(o *Options) error {
 }
 
 // webIdleTime is how long the web listener keeps a connection between two requests. A load balancer must close first,
-// or it sends requests into closed connections. That of Google Cloud waits for 600 s. Idle connections count against
+// or it sends requests into closed connections. Cloudflare waits for 900 s. Idle connections count against
 // limits.connections and limits.connections_per_address, but give way to new ones.
-const webIdleTime = 620 * time.Second
+const webIdleTime = 920 * time.Second
 
 func accountsOf(c *config.Auth) api.Accounts {
 	password := "none"

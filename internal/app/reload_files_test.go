@@ -134,7 +134,7 @@ func TestWebListenerOutwaitsALoadBalancer(t *testing.T) {
 		if got := ask(); !strings.Contains(got, http.StatusText(http.StatusOK)) {
 			t.Errorf("the response is %q", got)
 		}
-		sim.ExpectTime(t, "the idle connection ends", began, 620*time.Second, 621*time.Second)
+		sim.ExpectTime(t, "the idle connection ends", began, 920*time.Second, 921*time.Second)
 		if got := <-second; got != "" {
 			t.Errorf("the idle connection does not count against the limit: %q", got)
 		}

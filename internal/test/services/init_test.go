@@ -90,6 +90,9 @@ func chatThroughProxy(t *testing.T, madang, certificate, password string, killNo
 	if servers := api("/connect"); !strings.Contains(servers, `"wss://127.0.0.1/mqtt"`) || strings.Contains(servers, "127.0.0.2") {
 		t.Errorf("/connect must name only the proxy: %s", servers)
 	}
+	if version := api("/health", "-o", "/dev/null", "-w", "%{http_version}"); version != "2" {
+		t.Errorf("the proxy speaks HTTP/%s, want HTTP/2", version)
+	}
 	client := func(url string, args ...string) []string {
 		return append(args, "--url", url, "--cafile", certificate, "-u", "-", "-P", token, "-q", "1")
 	}
