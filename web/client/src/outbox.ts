@@ -168,10 +168,12 @@ export class Outbox {
     this.update(item)
   }
 
+  /** discard ends the attempts to send an item. If one has reached the broker, its entry still arrives. */
   discard(item: Item): void {
     this.#settle(item, { code: 'closed', title: 'The message was discarded.' })
     this.#remove(item)
     for (const other of this.#followers(item)) this.#remove(other)
+    if (this.#lanes.get(item.room)?.item === item) this.#done(item.room)
   }
 
   /** acknowledged is called for each message of this user that the broker has stored. */

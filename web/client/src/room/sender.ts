@@ -6,6 +6,8 @@ import { sentMessage } from './messages.js'
 
 const typingPause = 3000 // ms; the broker ends typing after 6 s
 
+const isHalted = (item: Item) => !!item.refused || isUploading(item)
+
 export function draftOf(message: string | Draft | TextDraft): Draft {
   if (typeof message === 'string') return { data: { text: message } }
   const { text } = message as TextDraft
@@ -36,11 +38,12 @@ export class Sender {
   }
 
   retry(message: Message): void {
-    for (const item of this.#halted(message)) this.channel.hub.outbox.retry(item)
+    for (const item of this.#unsent(message).filter(isHalted)) this.channel.hub.outbox.retry(item)
   }
 
   discard(message: Message): void {
-    for (const item of this.#halted(message)) this.channel.hub.outbox.discard(item)
+    const unsent = this.#unsent(message).reverse() // The end of the first item would send the next.
+    for (const item of unsent.some(isHalted) ? unsent.filter(isHalted) : unsent) this.channel.hub.outbox.discard(item)
   }
 
   startTyping(): void {
@@ -64,9 +67,9 @@ export class Sender {
     return sentMessage(item, [], this.channel.hub)
   }
 
-  /** halted returns the message or its changes, if they are refused or wait for an upload. */
-  #halted({ key, seq }: Message): Item[] {
-    const halted = this.channel.hub.outbox.items.filter(item => (item.refused || isUploading(item)) && item.room === this.channel.id)
-    return halted.filter(item => item.cid === key || seq !== undefined && contentOf(item).target === seq)
+  /** unsent returns the message, or its edits and its deletion, if they are in the outbox. */
+  #unsent({ key, seq }: Message): Item[] {
+    const unsent = this.channel.hub.outbox.items.filter(item => item.type !== 'reaction' && item.room === this.channel.id)
+    return unsent.filter(item => item.cid === key || seq !== undefined && contentOf(item).target === seq)
   }
 }

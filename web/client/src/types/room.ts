@@ -105,8 +105,9 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
   react(message: Message, emoji: string, on: boolean): void
   /** Reports a message of another user to the moderators. Its writer does not learn of that. */
   report(seq: number, reason: ReportReason, text?: string): Promise<void>
-  /** retry and discard are for refused messages. discard also cancels a message whose files are not uploaded yet. */
+  /** retry sends a refused message again. */
   retry(message: Message): void
+  /** discard removes a refused or waiting message. A message that has already reached the broker returns as sent. */
   discard(message: Message): void
   /** Call startTyping at each key press. */
   startTyping(): void
