@@ -30,7 +30,10 @@ function Screen({ chat }: { chat: Chat | null }) {
   const { session } = useApp()
   const t = useTexts()
   const hasEnded = useValue(chat, c => c?.status === 'logged-out')
-  if (chat && !hasEnded) return <Main chat={chat} />
+  const isVerifying = useValue(chat, c => c?.verifying)
+  const userChanges = useValue(chat, c => c?.userChanges)
+  if (isVerifying) return <div class="log-in"><Mark /><p role="status">{t.connecting}</p></div>
+  if (chat && !hasEnded) return <Main key={userChanges} chat={chat} />
   if (!session.isHosted.value) return <LogIn ended={hasEnded} />
   return <div class="log-in"><Mark />{hasEnded && <p role="alert">{t.loggedOut}</p>}</div>
 }

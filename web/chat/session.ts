@@ -62,7 +62,10 @@ export class ChatSession extends Session {
       if (parseAddress(chat.url)) this.ui.node.value = chat.url
     }
     follow()
-    return chat.on('change', follow)
+    const stops = [chat.on('change', follow), this.followUser(chat)]
+    return () => {
+      for (const stop of stops) stop()
+    }
   }
 
   // enterByName logs in on a node for development, which accepts any password, and opens the room that each such node has.

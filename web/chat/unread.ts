@@ -6,7 +6,7 @@ import { badgeOf } from '@madang/chat/display'
 export interface Unread { badge: number; unread: number; rooms: Record<string, number> }
 
 function count(chat: Chat | null, onlyRoom: string): Unread {
-  if (!chat || chat.status === 'logged-out') return { badge: 0, unread: 0, rooms: {} }
+  if (!chat || chat.verifying || chat.status === 'logged-out') return { badge: 0, unread: 0, rooms: {} }
   const rooms = chat.rooms.filter(room => room.unread > 0 && (!onlyRoom || room.id === onlyRoom))
   return {
     badge: onlyRoom ? chat.room(onlyRoom).badge : badgeOf(chat),

@@ -28,6 +28,15 @@ export class Session {
     this.tokenKey = `${url}:console-token`
     this.issuedKey = `${url}:console-issued`
     this.anonymous = new Api(this.base, '')
+    // Back can restore this page after a logout on another one.
+    addEventListener('pagehide', ({ persisted }) => { if (persisted) this.suspend() })
+    addEventListener('pageshow', ({ persisted }) => { if (persisted) void this.resume() })
+  }
+
+  private suspend(): void {
+    this.leaveChatLogin()
+    this.isResuming.value = true
+    this.login.value = null
   }
 
   // resume continues the login of this tab after a reload, or else that of the chat page.

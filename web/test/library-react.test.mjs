@@ -1,6 +1,8 @@
 // The hooks of @madang/chat/react in StrictMode, against a real node. The renderer has no DOM, as in React Native.
 import assert from 'node:assert/strict'
 import { Blob } from 'node:buffer'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
 import { after, before, test } from 'node:test'
 import { connect, logIn } from '@madang/chat'
 import { ChatProvider, useChat, useContacts, useFeed, useFileLink, useRoom, useRooms, useSnapshot, useUserSearch } from '@madang/chat/react'
@@ -100,6 +102,27 @@ test('onProblem gets a refused login', async (t) => {
   mount(t, h(ChatProvider, { url: node.url, login, onProblem: ({ code }) => problems.push(code) }, h(Status)))
   await until(() => Status.last === 'logged-out')
   assert.deepEqual(problems, ['unauthenticated'])
+})
+
+test('a URL as login is asked again after each failure, and ends the chat with 401', async (t) => {
+  const login = JSON.stringify({ ...await logIn(node.url, 'ann', 'x'), expires_at: 0 })
+  const responses = [[403, '{"code":"forbidden"}'], [200, '<p>Log in to the Wi-Fi'], [200, login]]
+  const cacheHeaders = new Set()
+  const app = createServer(({ headers }, response) => {
+    const [status, body] = responses.shift() ?? [401]
+    cacheHeaders.add(headers['cache-control'])
+    response.writeHead(status).end(body)
+  }).listen(0, '127.0.0.1')
+  t.after(() => app.close())
+  await once(app, 'listening')
+  const Chat = probe(useChat)
+  mount(t, h(ChatProvider, { url: node.url, login: `http://127.0.0.1:${app.address().port}/` }, h(Chat)))
+  await until(() => Chat.last?.status === 'online')
+  assert.equal(Chat.last.me.id, 'ann')
+  await Chat.last.pause()
+  Chat.last.resume()
+  await until(() => Chat.last.status === 'logged-out')
+  assert.deepEqual([...cacheHeaders], ['no-cache'])
 })
 
 test('two components share a room, and the last one closes it', async (t) => {

@@ -28,6 +28,10 @@ export class Session {
     this.login = new SharedLogin(this.url, `${ui.place.scope}login`, {
       loggedIn: login => { if (!this.isAlive && !this.isHosted.value) this.start(login) },
       loggedOut: () => { void this.forgetUser() },
+      replaced: () => {
+        this.route.go('')
+        this.resume()
+      },
     })
   }
 
@@ -84,7 +88,20 @@ export class Session {
 
   protected use(chat: Chat): void {
     chat.on('change', () => { if (this.chat.value === chat) this.ui.node.value = chat.url })
+    this.followUser(chat)
     this.chat.value = chat
+  }
+
+  // followUser closes the room and the dialogs of a user whom another has replaced. It returns a function that stops.
+  protected followUser(chat: Chat): () => void {
+    let { userChanges } = chat
+    return chat.on('change', () => {
+      if (this.chat.value !== chat) return
+      const isOther = userChanges !== chat.userChanges
+      userChanges = chat.userChanges
+      if (isOther || chat.verifying) this.ui.overlay.clear()
+      if (isOther) this.route.go('')
+    })
   }
 
   // endLogin drops a login that the node has refused, and its saved rooms. A revocation before its expiry deletes the user's

@@ -11,7 +11,7 @@ export interface TabLogin extends Login { id?: string; renewal_expires_at?: numb
 // A note to other tabs has a copy of a login, or one of the two other fields.
 type Note = Partial<TabLogin> & { started?: TabLogin; ended?: string }
 
-interface OtherTabs { loggedIn(login: TabLogin): void; loggedOut(): void }
+interface OtherTabs { loggedIn(login: TabLogin): void; loggedOut(): void; replaced?(): void }
 
 const answerTime = 250 // ms
 
@@ -31,9 +31,17 @@ export class SharedLogin {
   private channel: BroadcastChannel | undefined
   private releaseLock: (() => void) | undefined
 
+  // A page gets no notes while it is in the back-forward cache, so it may have missed a logout.
+  private readonly checkRestored = ({ persisted }: PageTransitionEvent): void => {
+    if (!persisted || !this.current || this.isCurrent(this.stored())) return
+    this.current = null
+    this.others?.replaced?.()
+  }
+
   constructor(private readonly url: string, private readonly key: string, private readonly others?: OtherTabs) {
     this.channel = new BroadcastChannel(`madang-chat:${this.key}`)
     this.channel.onmessage = ({ data }: MessageEvent<Note>) => { this.receive(data) }
+    addEventListener('pageshow', this.checkRestored)
     const closed = new Promise<void>(resolve => { this.releaseLock = resolve })
     if ('locks' in navigator) navigator.locks.request(this.lockName, { mode: 'shared' }, () => closed).catch(() => undefined)
   }
@@ -82,6 +90,7 @@ export class SharedLogin {
   }
 
   close(): void {
+    removeEventListener('pageshow', this.checkRestored)
     this.channel?.close()
     this.channel = undefined
     this.releaseLock?.()

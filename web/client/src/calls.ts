@@ -1,7 +1,7 @@
 import { readResult } from './incoming.js'
 import type { Link } from './link.js'
 import { loadOmitted, type Call } from './omitted.js'
-import { asError, hasCode, isTemporary, problemFrom, sendError, type ChatError } from './problem.js'
+import { asError, ChatError, hasCode, isTemporary, problemFrom, sendError } from './problem.js'
 import type { Node } from './request.js'
 import { pause } from './time.js'
 import type { Reply } from './wire.js'
@@ -15,6 +15,8 @@ interface Pending extends Call {
 
 /** Calls makes the calls of docs/reference/calls.md. A call that is made without a connection waits for one. */
 export class Calls {
+  /** userChanges counts how often another user has taken over the chat. */
+  userChanges = 0
   #link: Link | undefined
   #ended: ChatError | undefined
   #next = Math.floor(Math.random() * 2 ** 48) // an app that shares the MQTT client has ids of its own
@@ -41,6 +43,17 @@ export class Calls {
     for (const go of this.#waiting.splice(0)) go()
   }
 
+  /** changeUser refuses the calls that wait for a connection, so that the next user does not make them. */
+  changeUser(): void {
+    this.userChanges++
+    for (const go of this.#waiting.splice(0)) go()
+  }
+
+  /** checkUser throws if the user has changed since userChanges had this value. */
+  checkUser(userChanges: number): void {
+    if (userChanges !== this.userChanges) throw new ChatError('closed', 'The call was not made, because another user has logged in.')
+  }
+
   #take(id: number): Pending | undefined {
     const pending = this.#pending.get(id)
     this.#pending.delete(id)
@@ -61,15 +74,18 @@ export class Calls {
   }
 
   async call<T>(method: string, params: object = {}): Promise<T> {
+    const { userChanges } = this
     while (!this.#link?.client.connected && !this.#ended) {
       await new Promise<void>(go => { this.#waiting.push(go) })
+      this.checkUser(userChanges)
     }
+    if (!this.#link) throw this.#ended ?? sendError({})
+    return this.callOn(this.#link, method, params)
+  }
+
+  /** callOn also works on a connection that is not yet open to other calls. */
+  callOn<T>(link: Link, method: string, params: object = {}): Promise<T> {
     return new Promise<T>((resolve, reject) => {
-      const link = this.#link
-      if (!link) {
-        reject(this.#ended ?? sendError({}))
-        return
-      }
       const id = ++this.#next
       const payload = JSON.stringify({ id, params }) // it may throw, so it comes first
       const pending: Pending = { method, params, resolve, reject }
@@ -83,12 +99,14 @@ export class Calls {
 
   /** read repeats a call that changes nothing until the connection lasts long enough for its answer. */
   async read<T>(method: string, params?: object): Promise<T> {
+    const { userChanges } = this
     for (;;) {
       try {
         return await this.call<T>(method, params)
       } catch (error) {
         if (this.#ended || !hasCode(error, 'offline')) throw error
         await pause(20) // the end of a connection may be reported late
+        this.checkUser(userChanges)
       }
     }
   }

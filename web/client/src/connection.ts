@@ -1,14 +1,16 @@
 import { Addresses, fetchLineage } from './addresses.js'
 import { Backoff } from './backoff.js'
+import { inTime } from './deadline.js'
 import { Failover } from './failover.js'
 import { browser } from './globals.js'
 import { Link } from './link.js'
 import { whyRefused } from './login.js'
-import { asError, ChatError, endsLogin } from './problem.js'
-import { Pulse } from './pulse.js'
+import { asError, ChatError, endsLogin, hasCode } from './problem.js'
+import { now, Pulse } from './pulse.js'
 import { isText, maybe, shape } from './shape.js'
 import { openEarly, Race, refusedToken, Socket, type Connack, type Route } from './socket.js'
 import { Alarm } from './time.js'
+import { ownerOf } from './token.js'
 import type { Client, Login, Options } from './types/index.js'
 
 /** Handlers are what a connection reports to. */
@@ -31,6 +33,7 @@ const openingHeadStart = 7000 // The next route waits this long, since a busy no
 const spareHeadStart = 3000 // It applies beside a connection in doubt, where a writer may wait.
 const shortestLearningDelay = 60_000 // GET /connect costs a handshake, so it waits until a crowd is in.
 const learningJitter = 240_000
+const shortestLoginWait = 5000 // A younger login outlasts a change of the network, since it has probably begun on the new one.
 const webSocketPause = 60_000 // between two tries of WebSocket, while HTTP carries the connection
 
 // React Native without Expo has no TextDecoder. There, the Buffer of MQTT.js decodes itself.
@@ -54,6 +57,10 @@ export class Connection {
   #link: Link | undefined
   #early: { url: string; socket: WebSocket | undefined } | undefined // until the first connection takes it
   #clientID: string | undefined
+  #renewed: Login | undefined // The broker has not accepted this login for the present user, so no request may use it.
+  #asking: { since: number; stop: AbortController } | undefined // This is the newest call of the app's function login.
+  #isCached = false // The page is in the browser's back-forward cache.
+  #isInDoubt = false // The app's user may have changed since the last login.
   #stopped = false
   #ended: Promise<void> | undefined
   #attempt: Promise<void> | undefined // ends with the newest connection
@@ -145,7 +152,18 @@ export class Connection {
     this.isPaused = false
     if (this.backoff.isBusy) return // A new attempt would lose its place in the node's queue.
     this.backoff.failures = 0
-    if (!this.link) this.drop()
+    if (this.link) return
+    if (this.#asking && now() - this.#asking.since >= shortestLoginWait) this.#asking.stop.abort()
+    this.drop()
+  }
+
+  /** setCached ends the connection of a page that enters or leaves the back-forward cache. The next one needs a new login. */
+  setCached(isCached: boolean): void {
+    this.#isCached = isCached
+    this.#isInDoubt = true
+    this.#asking?.stop.abort()
+    this.drop()
+    this.retry()
   }
 
   /** stop closes the connection and returns when that is done. */
@@ -168,7 +186,7 @@ export class Connection {
     let refused = false
     while (!this.isStopped()) {
       this.#hurried = false
-      if (this.isPaused) {
+      if (this.isPaused || this.#isCached) {
         await new Promise<void>(resolve => { this.#endPause = resolve })
         continue
       }
@@ -176,12 +194,11 @@ export class Connection {
         await this.#pause(this.backoff.heldFor)
         continue
       }
-      const fresh = refused || !this.login || this.login.expires_at < Date.now() + 60_000
+      const last = this.#renewed ?? this.login
+      const fresh = refused || this.#isInDoubt || !last || last.expires_at < Date.now() + 60_000
       try {
-        if (fresh) {
-          this.login = checked(await this.#logInAnywhere())
-          this.handlers.loggedIn(this.login)
-        }
+        if (fresh) this.#use(await this.#logInAnywhere())
+        else if (this.#renewed) this.#use(this.#renewed)
         refused = false
         await (this.#attempt = this.#connect())
       } catch (thrown) {
@@ -199,6 +216,13 @@ export class Connection {
       }
       if (!this.isStopped() && !refused) await this.#pause(this.backoff.heldFor || this.backoff.drawPause())
     }
+  }
+
+  #use(login: Login | null): void {
+    this.login = login
+    this.#renewed = undefined
+    this.#isInDoubt = false
+    this.handlers.loggedIn(login)
   }
 
   /** giveUp ends the attempts after a new login was refused. */
@@ -220,7 +244,7 @@ export class Connection {
     } catch (error) {
       const { code } = asError(error)
       const lacksQuorum = code === 'no_quorum' || code === 'outcome_unknown'
-      const mayWorkElsewhere = (code === 'offline' || lacksQuorum) && !this.#isLeaving()
+      const mayWorkElsewhere = (code === 'offline' || lacksQuorum) && !this.#isLeaving() && !this.#asking?.stop.signal.aborted
       if (!mayWorkElsewhere || !await this.addresses.findOther(lacksQuorum) || this.#isLeaving()) throw error
       return this.#logIn()
     }
@@ -228,23 +252,43 @@ export class Connection {
 
   /** logIn asks the app for a login. If the last one cannot be renewed, it asks for a new one. */
   async #logIn(): Promise<Login | null> {
-    const { login } = this.options
-    if (!login) return null
-    if (!this.login) return login(undefined, this.#otherURL)
+    const last = this.#renewed ?? this.login
+    if (!last) return this.#ask()
+    if (this.#isInDoubt) { // With the last login, the app would renew it without a look at its present user.
+      const next = await this.#ask()
+      const isOlderCopy = next?.renewal && ownerOf(next) === ownerOf(last) && next.expires_at < last.expires_at
+      if (!isOlderCopy) return next
+    }
     try {
-      return await login(this.login, this.#otherURL)
+      return await this.#ask(last)
     } catch (error) {
       if (!endsLogin(error)) throw error
-      return login(undefined, this.#otherURL)
+      return this.#ask()
     }
   }
 
-  /** renew passes the next login to the open connection. If that fails, the broker closes it, and the next one logs in again. */
+  async #ask(last?: Login): Promise<Login | null> {
+    const stop = new AbortController()
+    this.#asking = { since: now(), stop }
+    return checked(await inTime('The function login', this.options.login?.(last, this.#otherURL), stop.signal))
+  }
+
+  /**
+   * renew passes the next login to the open connection. If that fails, the next connection uses it, since its renewal secret
+   * may have replaced the last one. The broker refuses the token of another user, which then gets a new connection at once.
+   */
   async renew(pass: (token: string) => Promise<unknown>): Promise<void> {
-    const next = !this.isPaused && this.login && await this.options.login?.(this.login, this.#otherURL)
-    if (!next) return
-    this.login = next // also if the connection is lost now: its renewal secret may have replaced the last one
-    await pass(next.token)
+    const { login } = this
+    const next = !this.isPaused && login && await this.#ask(this.#renewed ?? login)
+    if (!next || this.login !== login) return
+    this.#renewed = next
+    if (!this.link) return
+    try {
+      await pass(next.token)
+      if (this.#renewed === next) this.#use(next)
+    } catch (error) {
+      if (hasCode(error, 'forbidden')) this.drop()
+    }
   }
 
   #pause(ms: number): Promise<void> {
@@ -260,7 +304,7 @@ export class Connection {
   /** connect opens a connection and returns when it has ended without a successor. It throws after a failure or a refusal. */
   async #connect(): Promise<void> {
     const { default: mqtt } = await import('mqtt')
-    if (this.#isLeaving()) return
+    if (this.#isLeaving() || this.#isInDoubt) return
     const startRace = (routes = this.#routes(), headStart = spareHeadStart) => {
       const open = (route: Route) => {
         const referred = (reference: string) => { this.#follow(route.url, reference).catch(() => {}) }

@@ -81,6 +81,10 @@ export class PagedList<Item, Shown> extends Loader implements List<Shown> {
     this.#part = part
   }
 
+  protected override clear(): void {
+    this.#part = { items: [], next: undefined }
+  }
+
   async #add(): Promise<void> {
     await this.load()
     const before = this.#part

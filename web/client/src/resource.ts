@@ -31,6 +31,7 @@ export abstract class Loader extends Emitter implements Resource {
   #problem: ChatError | undefined
   #isInvalid = true
   #losses = 0
+  #userChanges = 0
   #notBefore = 0
   #running: Promise<void> | undefined
   readonly #alarm = new Alarm(() => { if (this.hasListeners) this.use() })
@@ -41,6 +42,9 @@ export abstract class Loader extends Emitter implements Resource {
 
   /** fetch asks the broker and stores the content. */
   protected abstract fetch(): Promise<void>
+
+  /** clear drops the private content of the last user. */
+  protected clear?(): void
 
   get status(): Resource['status'] {
     this.use()
@@ -63,9 +67,13 @@ export abstract class Loader extends Emitter implements Resource {
   }
 
   async load(): Promise<void> {
+    const { calls } = this.shared
+    const { userChanges } = calls
     await this.#running // it may have begun before the last change
+    this.#followUser()
     if (this.#isStale || this.#problem) this.#running ??= this.#run()
     await this.#running
+    calls.checkUser(userChanges) // The caller may go on to write.
     if (this.#problem) throw this.#problem
   }
 
@@ -76,6 +84,7 @@ export abstract class Loader extends Emitter implements Resource {
 
   /** use begins a load if the content may be out of date. */
   use(): void {
+    this.#followUser()
     if (this.#running || !this.#isStale) return
     const wait = this.#notBefore - Date.now()
     if (wait > 0 && wait <= retryTime) this.#alarm.set(wait)
@@ -95,6 +104,17 @@ export abstract class Loader extends Emitter implements Resource {
     await this.reload().catch(() => {}) // the call has succeeded, and the resource has the problem
   }
 
+  /** followUser begins anew if another user has taken over the chat. */
+  #followUser(): void {
+    const { userChanges } = this.shared.calls
+    if (userChanges === this.#userChanges) return
+    this.#userChanges = userChanges
+    this.#status = 'loading'
+    this.#problem = undefined
+    this.#isInvalid = true
+    this.clear?.()
+  }
+
   get #isStale(): boolean {
     return this.#isInvalid || this.#losses !== this.shared.losses
   }
@@ -102,7 +122,10 @@ export abstract class Loader extends Emitter implements Resource {
   async #run(): Promise<void> {
     this.#isInvalid = false
     this.#losses = this.shared.losses
+    const userChanges = this.#userChanges
     const problem = await this.fetch().then(() => undefined, asError)
+    this.#followUser()
+    if (userChanges !== this.#userChanges) return this.#run()
     const willRetry = problem !== undefined && isTemporary(problem)
     this.#problem = problem
     this.#status = problem ? 'failed' : 'ready'

@@ -20,11 +20,13 @@ import { isMessage, type Row } from './room/row.js'
 import { Rooms } from './rooms.js'
 import { Store } from './store.js'
 import { Clock } from './time.js'
+import { ownerOf } from './token.js'
 import { Topics } from './topics.js'
-import type { Broadcast, Chat, Notice, Options, Problem, Signal, User } from './types/index.js'
+import type { Broadcast, Chat, Login, Notice, Options, Problem, Signal, User } from './types/index.js'
 import type { From, Home, Listed, Refused, Removed, Signalled } from './wire.js'
 
 const allHeads = 'rooms/+/head'
+const pageEvents = ['pagehide', 'pageshow'] as const
 const markedRooms = 100 // the newest rooms, whose marks are sent after a connect
 
 interface ChatEvents {
@@ -39,6 +41,7 @@ interface ChatEvents {
 export class Session extends Emitter<ChatEvents> implements Hub {
   status: Chat['status'] = 'connecting'
   me: User = { id: '', name: '' }
+  verifying = false
   keeper: Keeper | undefined
   readonly calls: Calls = new Calls(() => { this.connection.drop() }, () => this.connection)
   readonly clock = new Clock()
@@ -74,6 +77,10 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   #loadingHome: Promise<void> | undefined // ends when a new connection has sent the read marks
   #sync: ListSync | undefined // missing if the connection uses me/rooms and head
   #knownToken: string | undefined // the broker has confirmed that it belongs to me
+  #appUser: string | undefined // The app has given this name last. The broker may have another id for it.
+  readonly #owners = new Set<string>() // The tokens have named these users since me was set.
+  #isConfirmed = false // The broker has named me.
+  #unnamedLink: Link | undefined // Nothing may use this connection until the broker has named its user.
   #wasOpened = false // since the last loss
 
   /** wake checks the connection when the page or the network returns. */
@@ -81,11 +88,19 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     if (!browser.document?.hidden) this.reconnect()
   }
 
+  /** followPage asks for the user again after Back has restored the page, since they may have logged out on another one. */
+  readonly #followPage = ({ type, persisted }: PageTransitionEvent) => {
+    if (!persisted || !this.options.login || this.options.mqtt) return
+    this.verifying = true
+    this.connection.setCached(type === 'pagehide')
+    this.emit('change') // A timer would fire only after the browser has shown the page again.
+  }
+
   constructor(readonly options: Options) {
     super()
     this.namespace = options.namespace ?? 'chat'
     this.connection = new Connection(options, {
-      loggedIn: login => { if (login?.user) this.#identify(login.user) },
+      loggedIn: login => { this.#loggedIn(login) },
       loggedOut: problem => { this.end('logged-out', problem) },
       namespace: () => this.namespace,
       isUploading: () => this.outbox.isUploading,
@@ -96,6 +111,8 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     })
     browser.window?.addEventListener?.('online', this.#wake)
     browser.document?.addEventListener('visibilitychange', this.#wake)
+    for (const type of pageEvents) browser.window?.addEventListener?.(type, this.#followPage)
+    this.#appUser = options.user
     if (options.user) this.#identify(options.user)
     this.connection.start()
   }
@@ -122,7 +139,12 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   }
 
   get link(): Link | undefined {
-    return this.connection.link
+    const { link } = this.connection
+    return link === this.#unnamedLink ? undefined : link
+  }
+
+  get userChanges(): number {
+    return this.calls.userChanges
   }
 
   report(problem: Problem): void {
@@ -184,6 +206,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   protected end(status: Chat['status'], reason: ChatError): void {
     browser.window?.removeEventListener?.('online', this.#wake)
     browser.document?.removeEventListener('visibilitychange', this.#wake)
+    for (const type of pageEvents) browser.window?.removeEventListener?.(type, this.#followPage)
     this.handler?.stop()
     this.keeper?.stop()
     this.calls.end(reason)
@@ -193,20 +216,71 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     this.recent.clear()
     this.#closed()
     this.status = status
+    if (this.verifying) { // Another person may be looking at the restored page.
+      this.outbox.items = []
+      this.list.reset()
+      this.#changeUser()
+      this.#endVerifying()
+    }
     if (status === 'logged-out') this.report(reason)
   }
 
+  #loggedIn(login: Login | null): void {
+    if (this.connection.isStopped() && this.me.id) return // forget must not delete the data of the next user.
+    const hasLeft = !login && this.options.login && (this.#appUser || this.#knownToken)
+    if (hasLeft) this.#identify('')
+    else if (login?.user && login.user !== this.#appUser) this.#identify(login.user)
+    this.#appUser = login?.user
+    if (login) this.#owners.add(ownerOf(login))
+    if (!this.#mayBeOther(login)) this.#endVerifying()
+  }
+
+  #endVerifying(): void {
+    if (this.verifying) this.changed()
+    this.verifying = false
+  }
+
+  #isMe(user: string): boolean {
+    const [id, namespace = this.namespace] = user.split('/').reverse()
+    return this.me.id === id && this.namespace === namespace
+  }
+
+  /** mayBeOther reports whether only the broker can say that a login belongs to me. */
+  #mayBeOther(login: Login | null | undefined): boolean {
+    return !!login && !!this.me.id && login.token !== this.#knownToken && !this.#isMe(ownerOf(login))
+  }
+
+  /** confirm takes the user whom the broker names. At first that may only be its id for the name that the app has given. */
+  #confirm(user: string): void {
+    this.#identify(user, !this.#isConfirmed && this.#owners.size === 1)
+    this.#isConfirmed = true
+  }
+
+  /** changeUser ends what the last user has begun. Screens learn of it before they can take another key press. */
+  #changeUser(): void {
+    this.calls.changeUser()
+    this.resources.renamed()
+    void Promise.resolve().then(() => { this.emit('change') })
+  }
+
   /** identify sets the user, and continues with the messages that they could not send before. */
-  #identify(user: string): void {
+  #identify(user: string, isCorrection = false): void {
+    if (this.#isMe(user)) return
     const [id = '', namespace = this.namespace] = user.split('/').reverse()
-    if (this.me.id === id && this.namespace === namespace) return
     const hadUser = this.me.id !== ''
+    this.#isConfirmed = false
+    this.#owners.clear()
+    this.#knownToken = undefined
+    if (hadUser && !isCorrection) this.#changeUser()
     this.namespace = namespace
     this.me = { id, name: id }
     if (hadUser) this.#reset()
     this.list.nameDirectRooms()
     if (!hadUser) this.#attachCache()
-    this.outbox.load(this.store('out'))
+    if (hadUser) this.handler = this.handler?.successor()
+    const isFirstLogin = isCorrection && !this.options.user
+    this.outbox.load(this.store('out'), item => isFirstLogin && this.outbox.isEarly(item))
+    for (const { views } of this.list.all) views.refresh()
     this.#updateTransfers()
   }
 
@@ -254,13 +328,24 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     this.list.sort()
   }
 
+  async #askForUser(link: Link): Promise<void> {
+    this.#unnamedLink = link
+    link.subscribe('me/reply')
+    const { user } = await this.calls.callOn<From>(link, 'whoami')
+    link.unsubscribe('me/reply')
+    this.#confirm(user)
+    this.#unnamedLink = undefined
+    this.#endVerifying()
+  }
+
   async #opened(link: Link): Promise<void> {
     this.#wasOpened = true
+    const { login } = this.connection
+    if (this.#mayBeOther(login)) await this.#askForUser(link)
     if (link.hasChanges) this.#sync = new ListSync(link, this.list, { listed: change => { this.#listed(change) }, silent: this.calls.silent })
     else link.subscribe('me/#')
     this.topics.opened(link)
     link.subscribe(...this.#sync ? [] : [allHeads], 'users/+/inbox', 'broadcast/#')
-    const { login } = this.connection
     if (login && (login.user || login.token === this.#knownToken)) this.outbox.opened(link) // else home names the sender first
     this.calls.opened(link)
     this.resources.opened()
@@ -287,7 +372,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
       this.#goOnline()
       return
     }
-    this.#identify(home.user.user)
+    this.#confirm(home.user.user)
     this.me = this.people.learn(personOf(home.user))
     this.topics.follow(['users', this.me.id], 'presence', this) // it has the user's own name and avatar
     this.list.totals = home

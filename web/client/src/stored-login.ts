@@ -4,6 +4,7 @@ import { renew } from './login.js'
 import type { Login } from './types/index.js'
 
 export { endsLogin } from './problem.js'
+export { claimsOf, subjectOf } from './token.js'
 
 /** LoginStore keeps one login. It may save an empty token; the next start then renews first. */
 export interface LoginStore<L extends Login = Login> {

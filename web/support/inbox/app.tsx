@@ -34,6 +34,7 @@ function Gate({ chat }: { chat: Chat }) {
   const t = useTexts()
   const status = useValue(chat, c => c?.status)
   const isMember = useValue(chat.room(deskRoom), room => room?.role !== undefined)
+  const isVerifying = useValue(chat, c => c?.verifying)
   const isRefused = useSignal(false)
   useEffect(() => {
     if (isMember || status !== 'online') return
@@ -46,7 +47,7 @@ function Gate({ chat }: { chat: Chat }) {
   }, [isMember, status])
 
   if (status === 'logged-out') return <LogIn hasEnded />
-  if (isMember) return <Workplace chat={chat} />
+  if (isMember && !isVerifying) return <Workplace chat={chat} />
   const text = isRefused.value ? t.notOperator(chat.me.id) : status === 'offline' ? t.problem.offline : t.loadingPart
   return (
     <div class="log-in">

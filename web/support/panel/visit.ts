@@ -16,6 +16,7 @@ export interface Connection { chat: Chat; room: Room; login?: VisitorLogin }
 // unconnected returns a chat that never logs in and opens no socket. The composer needs its room before the first message.
 function unconnected(): Connection {
   const chat = connect({ url, login: () => new Promise(() => undefined) })
+  void chat.pause()
   return { chat, room: chat.room(talkPrefix) }
 }
 

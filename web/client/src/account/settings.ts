@@ -44,6 +44,11 @@ export class UserSettings extends Loader implements Settings {
     if (version !== this.#stored.ver) this.invalidate()
   }
 
+  protected override clear(): void {
+    this.#stored = { ver: 0, settings: {} }
+    this.#privacy = { hideReceipts: false, hidePresence: false }
+  }
+
   protected async fetch(): Promise<void> {
     this.#stored = await this.shared.calls.read<Stored>('settings.get')
     const privacy = this.#stored.settings[privacyKey]

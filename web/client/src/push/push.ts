@@ -53,7 +53,10 @@ export class LazyPush extends Loader implements Push {
   }
 
   async #load(): Promise<PushClient> {
+    const { calls } = this.host.resources
+    const { userChanges } = calls
     const { PushClient } = await import('./client.js')
+    calls.checkUser(userChanges)
     return this.#client ??= new PushClient(this.host, this)
   }
 }

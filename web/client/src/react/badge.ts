@@ -1,7 +1,7 @@
-import { createElement, useCallback, useSyncExternalStore, type CSSProperties, type ReactNode } from 'react'
+import { createElement, type CSSProperties, type ReactNode } from 'react'
 import { badgeOf } from '../display/previews.js'
 import type { Chat } from '../index.js'
-import { useChatIfAny } from './provider.js'
+import { useChatValue } from './provider.js'
 
 export interface UnreadBadgeProps {
   /** Counts only this room. */
@@ -27,20 +27,14 @@ const builtInLook: CSSProperties = {
   textAlign: 'center',
 }
 
-function countOf(chat: Chat | null, room: string | undefined): number {
-  if (!chat || chat.status === 'logged-out') return 0
+function countOf(chat: Chat, room: string | undefined): number {
+  if (chat.verifying || chat.status === 'logged-out') return 0
   return room === undefined ? badgeOf(chat) : chat.room(room).badge
 }
 
 /** UnreadBadge shows the number of unread messages that notify the user, or nothing. It loads no screens. */
 export function UnreadBadge({ room, className, style }: UnreadBadgeProps): ReactNode {
-  const chat = useChatIfAny()
-  const subscribe = useCallback((changed: () => void) => chat?.on('change', changed) ?? (() => {}), [chat])
-  const count = useSyncExternalStore(
-    subscribe,
-    () => countOf(chat, room),
-    () => 0,
-  )
+  const count = useChatValue(chat => countOf(chat, room), 0)
   if (count === 0) return null
   const look = className === undefined ? { ...builtInLook, ...style } : style
   return createElement('span', { className, style: look }, count > largestCount ? `${largestCount}+` : count)

@@ -1,10 +1,16 @@
-import { createContext, createElement, startTransition, useContext, useEffect, useInsertionEffect, useRef, useState, type ReactNode } from 'react'
+import {
+  createContext, createElement, Fragment, startTransition, useCallback, useContext, useEffect, useInsertionEffect, useRef, useState,
+  useSyncExternalStore, type ReactNode,
+} from 'react'
 import { connect, type Chat, type Options, type Problem } from '../index.js'
+import { fetchLogin } from './route-login.js'
 
 const ChatContext = createContext<Chat | null | undefined>(undefined)
 
 /** With these props the provider connects when it mounts, and closes the chat when it unmounts. */
-interface ConnectingProps extends Omit<Options, 'mqtt' | 'user'> {
+interface ConnectingProps extends Omit<Options, 'mqtt' | 'user' | 'login'> {
+  /** A function as in connect, or the URL of a route that responds to GET with its result, or with 401 after a logout. */
+  login?: NonNullable<Options['login']> | string
   /** Names the user whom login logs in. Another user, url or namespace gets a new chat, and the children mount again. null connects nobody. */
   user?: string | null | undefined
   /** Renders the children also without a chat, as on the server, and never mounts them again. Hooks then need ChatReady. */
@@ -48,7 +54,7 @@ function ConnectingProvider(props: ConnectingProps): ReactNode {
     ChatContext.Provider,
     { value: chat },
     props.user !== null && createElement(Connector, { key: identity, props, setOpened }),
-    chat || props.ssr ? props.children : props.fallback,
+    props.ssr ? props.children : createElement(ChatReady, { fallback: props.fallback }, props.children),
   )
 }
 
@@ -89,7 +95,10 @@ function connectWith(latest: { readonly current: ConnectingProps }): Chat {
     ...namespace !== undefined && { namespace },
     ...storage && { storage },
     ...cache && user && { cache, user },
-    login: async (last, nodeURL) => await latest.current.login?.(last, nodeURL) ?? null,
+    login: async (last, nodeURL) => {
+      const { login } = latest.current
+      return typeof login === 'string' ? fetchLogin(login) : await login?.(last, nodeURL) ?? null
+    },
   })
   chat.on('problem', problem => latest.current.onProblem?.(problem))
   return chat
@@ -109,12 +118,30 @@ export function useProvidedChat(): Chat {
   return chat
 }
 
+/** useChatValue follows one value of a chat. The server, and a provider without a chat, have the value none. */
+export function useChatValue<T>(read: (chat: Chat) => T, none: T): T {
+  const chat = useChatIfAny()
+  const subscribe = useCallback((changed: () => void) => chat?.on('change', changed) ?? (() => {}), [chat])
+  return useSyncExternalStore(subscribe, () => chat ? read(chat) : none, () => none)
+}
+
+/** useUserState is a state that returns to its first value for each new chat and each new user. */
+export function useUserState<T>(first: T): [T, (value: T) => void] {
+  const chat = useChatIfAny()
+  const userChanges = useChatValue(chat => chat.userChanges, 0)
+  const [kept, keep] = useState({ chat, userChanges, value: first })
+  const isCurrent = kept.chat === chat && kept.userChanges === userChanges
+  return [isCurrent ? kept.value : first, value => { keep({ chat, userChanges, value }) }]
+}
+
 export interface ChatReadyProps {
   fallback?: ReactNode
   children?: ReactNode
 }
 
-/** ChatReady shows its children while there is a chat. Below a provider with ssr, components with hooks need it. */
+/** ChatReady shows its children while there is a chat, and mounts them again for another user. Below a provider with ssr, components with hooks need it. */
 export function ChatReady({ fallback = null, children }: ChatReadyProps): ReactNode {
-  return useChatIfAny() ? children : fallback
+  const key = useChatValue(chat => chat.userChanges, 0)
+  const isVerifying = useChatValue(chat => chat.verifying, false)
+  return useChatIfAny() && !isVerifying ? createElement(Fragment, { key }, children) : fallback
 }

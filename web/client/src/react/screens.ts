@@ -9,7 +9,7 @@ import {
   type ReactNode,
 } from 'react'
 import type { LinkTo, MountScreens, Part, ScreenOptions, Screens } from '../embedding.js'
-import { useChatIfAny } from './provider.js'
+import { useChatIfAny, useUserState } from './provider.js'
 import { Slots, SlotStore, type MessageRenderer, type RoomNode } from './slots.js'
 
 interface SharedProps {
@@ -60,7 +60,7 @@ export function Conversation({ room, header, empty, ...shared }: ConversationPro
 
 /** Inbox shows the user's rooms beside the open one, or one of the two where it is narrow. */
 export function Inbox({ room, onRoomChange, header, empty, emptyRoom, placeholder, ...shared }: InboxProps): ReactNode {
-  const [ownChoice, setOwnChoice] = useState('')
+  const [ownChoice, setOwnChoice] = useUserState('')
   const onChoice = (chosen: string) => {
     if (room === undefined) setOwnChoice(chosen)
     onRoomChange?.(chosen || null)

@@ -29,6 +29,10 @@ export interface Chat extends Events<{ change: void; notice: Notice; problem: Pr
   /** The address of the node that has answered last. Use it for requests of your own, and for the paths of avatars. */
   readonly url: string
   readonly me: User
+  /** It rises when another user takes over the chat. Use it as the key of your screens, so that they drop the last user's state. */
+  readonly userChanges: number
+  /** True in a page that the browser has restored, until login has named the user again. Show nothing of the chat meanwhile. */
+  readonly verifying: boolean
   /** The joined rooms, newest message first. Archived and hidden rooms are among them. */
   readonly rooms: readonly Room[]
   readonly unread: number
