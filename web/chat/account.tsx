@@ -37,7 +37,7 @@ function Account({ chat }: { chat: Chat }) {
           <Icon name="globe" />{t.otherLanguage}
         </button>
       )}
-      {!session.isHosted.value && <MenuItem icon="logOut" label={session.isGuest.value ? t.logIn : t.logOut} run={() => session.leave()} />}
+      {!session.isHosted.value && <MenuItem icon="logOut" label={session.isGuest.value ? t.logIn : t.logOut} run={() => session.askAndLeave()} />}
     </div>
   )
 }

@@ -106,6 +106,7 @@ test('tabs share a login, and a logout in one of them deletes drafts and unsent 
 
   await button(first, 'Your account').click()
   await button(first, 'Log out').click()
+  await button(first.getByRole('dialog', { name: '1 unsent message' }), 'Log out anyway').click()
   await second.getByLabel('User name').waitFor()
   await until(async () => (await storedKeys()).length === 0)
 

@@ -130,6 +130,7 @@ test('a logout deletes unsent messages also while the login cannot be renewed', 
   assert.equal(await unsent(), 1)
   await button(page, 'Your account').click()
   await button(page, 'Log out').click()
+  await button(page.getByRole('dialog', { name: '1 unsent message' }), 'Log out anyway').click()
   await until(async () => await unsent() === 0)
 })
 

@@ -184,6 +184,7 @@ test('a picture that was written offline is sent once after a reload, also with 
   await until(async () => await keptFiles(page) === 1)
   await button(page, 'Your account').click()
   await button(page, 'Log out').click()
+  await button(page.getByRole('dialog', { name: '1 unsent message' }), 'Log out anyway').click()
   await until(async () => await databasesOf(page) === 0)
 })
 

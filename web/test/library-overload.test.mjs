@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Network } from './contract/network.mjs'
 import { connect, logIn } from '@madang/chat'
+import { storedLogin } from '@madang/chat/login'
 import { settle, simulateTime } from './contract/clock.mjs'
 import { memory } from './until.mjs'
 
@@ -74,6 +75,52 @@ test('a refused chat waits despite wake-ups, and keeps its login and its outbox'
   assert.deepEqual(world.attempts, [0, 10, 20, 30, 43, 64])
   assert.deepEqual([chat.status, chat.busy, world.logins], ['online', false, 1])
   assert.deepEqual(world.network.sent.flatMap(({ payload }) => payload?.data.text ?? []), ['hello'])
+})
+
+for (const [action, act] of Object.entries({
+  message: (chat) => chat.room('r').send('hello'),
+  call: (chat) => chat.call('whoami').catch(() => {}),
+})) {
+  for (const [name, treat, wanted] of [
+    ['ends a back-off, at most every 2 s', refuse(0x80), [0, 1, 3, 7, 15, 21, 23, 25]],
+    ['does not end the wait for a busy node', refuse(0x89, tooMany), [0, 10, 20]],
+  ]) {
+    test(`a ${action} ${name}`, async (t) => {
+      const { chat, attempts, wait } = await startChat(t, treat)
+      await wait(21)
+      for (let i = 0; i < 10; i++) {
+        act(chat)
+        await settle()
+        await wait(0.5)
+      }
+      assert.deepEqual(attempts, wanted)
+    })
+  }
+}
+
+// hangOnce returns a function whose first call never ends. Later calls return a login.
+function hangOnce() {
+  const results = [new Promise(() => {})]
+  return () => results.pop() ?? { user: 'ann', token: 'token', expires_at: Infinity }
+}
+
+for (const [name, login] of [['function', hangOnce()], ['store', storedLogin(url, { load: hangOnce() })]]) {
+  test(`a login whose ${name} hangs is repeated after 30 s`, async (t) => {
+    const { attempts, wait } = await startChat(t, admit, { login })
+    await wait(40)
+    assert.deepEqual(attempts, [31])
+  })
+}
+
+test('the return of the network ends the wait for a login', async (t) => {
+  globalThis.window = new globalThis.EventTarget()
+  t.after(() => delete globalThis.window)
+  const { attempts, wait } = await startChat(t, admit, { login: hangOnce() })
+  await wait(10)
+  window.dispatchEvent(new globalThis.Event('online'))
+  await settle()
+  await wait(1)
+  assert.deepEqual(attempts, [10])
 })
 
 test('a DISCONNECT of a busy node asks for a wait', async (t) => {

@@ -49,6 +49,13 @@ export class Session {
 
   async enter(user: string, password: string): Promise<void> { this.start(await logIn(this.url, user, password)) }
 
+  // askAndLeave lets the user decide if the logout would delete a message.
+  async askAndLeave(): Promise<void> {
+    const unsent = this.chat.value?.unsent
+    const t = this.ui.texts.value
+    if (!unsent || await this.ui.overlay.ask(t.logoutDropsUnsent(unsent), t.logOutAnyway)) await this.leave()
+  }
+
   // leave logs out in all tabs that share the login.
   async leave(): Promise<void> {
     const ended = this.login.current

@@ -84,7 +84,8 @@ export class SharedLogin {
       },
       sync: async () => {
         this.announce()
-        if (this.isInTab || await this.mayHaveOtherTabs()) await new Promise(resolve => setTimeout(resolve, answerTime))
+        const answered = new Promise(resolve => setTimeout(resolve, answerTime))
+        if (this.isInTab || await Promise.race([this.mayHaveOtherTabs(), answered])) await answered
       },
     })
   }

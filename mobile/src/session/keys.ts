@@ -3,6 +3,7 @@
 import type { Login } from '@madang/chat'
 import type { Phone } from '../phone'
 import { nameOf } from '../saved'
+import { inTime } from './deadline'
 
 export interface DeviceLogin extends Login {
   device: string
@@ -25,6 +26,10 @@ function keyOf(phone: Phone): string {
   return `madang.${nameOf(phone).replace(/[^A-Za-z0-9.]/g, character => `_${character.charCodeAt(0).toString(16)}-`)}`
 }
 
+function fromStore<T>(result: Promise<T>): Promise<T> {
+  return inTime('The key store', result, 'storage')
+}
+
 function isLogin(value: unknown): value is DeviceLogin {
   const { user, token, device } = (value ?? {}) as Partial<Record<string, unknown>>
   return [user, token, device].every(field => typeof field === 'string')
@@ -32,7 +37,7 @@ function isLogin(value: unknown): value is DeviceLogin {
 
 /** readKeys treats a damaged value as none. */
 export async function readKeys(phone: Phone): Promise<Keys> {
-  const text = await phone.secrets.get(keyOf(phone))
+  const text = await fromStore(phone.secrets.get(keyOf(phone)))
   try {
     const { owner, login, isErasing, logouts } = JSON.parse(text ?? '') as Partial<Record<keyof Keys, unknown>>
     return {
@@ -47,8 +52,9 @@ export async function readKeys(phone: Phone): Promise<Keys> {
 }
 
 export async function writeKeys(phone: Phone, keys: Keys): Promise<void> {
-  if (keys.owner === undefined && keys.logouts.length === 0) return phone.secrets.remove(keyOf(phone))
+  if (keys.owner === undefined && keys.logouts.length === 0) return fromStore(phone.secrets.remove(keyOf(phone)))
   // A token that can be renewed is left out, because some key stores refuse values above 2 KB.
   const shorten = (login: DeviceLogin) => login.renewal ? { ...login, token: '', expires_at: 0 } : login
-  await phone.secrets.set(keyOf(phone), JSON.stringify({ ...keys, login: keys.login && shorten(keys.login), logouts: keys.logouts.map(shorten) }))
+  const text = JSON.stringify({ ...keys, login: keys.login && shorten(keys.login), logouts: keys.logouts.map(shorten) })
+  await fromStore(phone.secrets.set(keyOf(phone), text))
 }

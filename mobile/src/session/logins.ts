@@ -5,8 +5,6 @@ import { endsLogin } from '@madang/chat/login'
 import type { Phone } from '../phone'
 import type { DeviceLogin } from './keys'
 
-const patience = 20_000 // ms for the app's own function login
-
 export const loggedOutByApp = new ChatError('logged_out', 'The app has ended this login. Log in again.')
 export const revoked = Object.assign(
   new ChatError('unauthenticated', 'Another device or an admin has ended this login, or the password or account has changed. Log in again.'),
@@ -31,14 +29,6 @@ function userID(user: string): string {
 function newDevice(model: string): string {
   const suffix = Array.from(crypto.getRandomValues(new Uint8Array(4)), byte => byte.toString(16).padStart(2, '0')).join('')
   return `${model.replace(/[^\w ().,-]/g, '').trim().slice(0, 60) || 'Phone'} ${suffix}`
-}
-
-/** inTime fails if an answer takes too long. source names where it must come from. */
-export function inTime<T>(source: string, answer: Promise<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => { reject(new ChatError('offline', `${source} does not answer. Check the network and try again.`)) }, patience)
-    void answer.then(resolve, reject).finally(() => { clearTimeout(timer) })
-  })
 }
 
 /** passwordLogin names the user as the broker does, which escapes some names of its users file. */

@@ -4,6 +4,7 @@ import { PictureCache } from '../picture-cache'
 import { vaultOf } from '../pictures'
 import { followPush, type FollowedPush } from '../push'
 import { fileName, folderName, nameOf, openSaved, type Saved } from '../saved'
+import { inTime } from './deadline'
 import type { Navigation } from './navigation'
 
 export interface Handlers {
@@ -34,7 +35,10 @@ export class Visit {
     const { databases } = phone
     const url = nameOf(phone)
     let file: Database | undefined
-    const watched: Databases = { open: async name => file = await databases.open(name), remove: name => databases.remove(name) }
+    const watched: Databases = {
+      open: async name => file = await inTime('The database', databases.open(name), 'storage'),
+      remove: name => databases.remove(name),
+    }
     const saved = await openSaved(watched, url, user).catch(async (error: unknown) => {
       await file?.close()
       if (!/not a database|malformed/.test(String(error))) throw error

@@ -24,7 +24,7 @@ export class Calls {
   #waiting: (() => void)[] = []
 
   /** silent is called when an answer is lost, so that the connection must end. node has the address for HTTP. */
-  constructor(readonly silent: () => void, readonly node: () => Node) {}
+  constructor(readonly silent: () => void, readonly node: () => Node, readonly needsConnection?: () => void) {}
 
   opened(link: Link): void {
     this.#link = link
@@ -73,7 +73,12 @@ export class Calls {
     else resolve(reply.result)
   }
 
-  async call<T>(method: string, params: object = {}): Promise<T> {
+  call<T>(method: string, params?: object): Promise<T> {
+    if (!this.#link) this.needsConnection?.()
+    return this.#callWhenOpen(method, params)
+  }
+
+  async #callWhenOpen<T>(method: string, params?: object): Promise<T> {
     const { userChanges } = this
     while (!this.#link?.client.connected && !this.#ended) {
       await new Promise<void>(go => { this.#waiting.push(go) })
@@ -100,9 +105,10 @@ export class Calls {
   /** read repeats a call that changes nothing until the connection lasts long enough for its answer. */
   async read<T>(method: string, params?: object): Promise<T> {
     const { userChanges } = this
+    if (!this.#link) this.needsConnection?.()
     for (;;) {
       try {
-        return await this.call<T>(method, params)
+        return await this.#callWhenOpen<T>(method, params)
       } catch (error) {
         if (this.#ended || !hasCode(error, 'offline')) throw error
         await pause(20) // the end of a connection may be reported late

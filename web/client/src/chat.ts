@@ -1,4 +1,5 @@
 import { noticeOf, noticePager } from './account/inbox.js'
+import { inTime } from './deadline.js'
 import type { Work } from './handler.js'
 import { listAll, PagedList } from './pages.js'
 import { ChatError } from './problem.js'
@@ -38,6 +39,7 @@ export class MadangChat extends Session implements Chat {
 
   get rooms(): readonly Room[] { return this.list.joined }
   get unread(): number { return this.list.unread }
+  get unsent(): number { return this.outbox.unsent }
   get badge(): number { return this.list.badge }
   get blocks(): Blocks { return this.account.blocks }
   get broadcasts(): Broadcasts { return this.account.broadcasts }
@@ -145,11 +147,11 @@ export class MadangChat extends Session implements Chat {
     this.#isForgotten = true
     const emptied = this.keeper?.forget()
     this.#clearStorage()
-    this.connection.addresses.forget() // also now, since a login that never answers delays the rest for ever
+    this.connection.addresses.forget() // also now, since a login that never answers delays the rest
     await stopped
-    await emptied
+    await inTime('The cache', emptied).catch(() => {})
     this.#clearStorage() // a login that was under way has named the user only now
-    await this.options.vault?.clear().catch(() => {})
+    await inTime('The vault', this.options.vault?.clear()).catch(() => {})
     await this.push.forget().catch(() => {}) // the logout has to go on
     this.connection.addresses.forget()
   }

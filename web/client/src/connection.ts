@@ -33,6 +33,7 @@ const openingHeadStart = 7000 // The next route waits this long, since a busy no
 const spareHeadStart = 3000 // It applies beside a connection in doubt, where a writer may wait.
 const shortestLearningDelay = 60_000 // GET /connect costs a handshake, so it waits until a crowd is in.
 const learningJitter = 240_000
+const hurriedPause = 2000 // It bounds the attempts of a program that sends all the time.
 const shortestLoginWait = 5000 // A younger login outlasts a change of the network, since it has probably begun on the new one.
 const webSocketPause = 60_000 // between two tries of WebSocket, while HTTP carries the connection
 
@@ -66,6 +67,8 @@ export class Connection {
   #attempt: Promise<void> | undefined // ends with the newest connection
   #usedHTTP = false // HTTP has carried the last connection.
   #hurried = false // retry was called since the last attempt began
+  #isNeeded = false // The user has acted since the last attempt began.
+  #hasRested = false // The present pause has lasted for hurriedPause.
   #roundTrip = 0 // ms, of the last connection
   #endPause = () => {}
   drop = () => {}  // closes a connection that no longer answers, and opens a new one
@@ -141,6 +144,13 @@ export class Connection {
     this.#endPause()
   }
 
+  /** hurry shortens the present or next pause, because an action of the user waits. The wait for a busy node stays. */
+  hurry(): void {
+    if (this.link) return
+    this.#isNeeded = true
+    if (this.#hasRested) this.#endPause()
+  }
+
   /** disconnect closes the connection or ends the attempt to open one, and returns when that is done. */
   async disconnect(): Promise<void> {
     this.drop()
@@ -185,7 +195,7 @@ export class Connection {
   async #keepConnected(): Promise<void> {
     let refused = false
     while (!this.isStopped()) {
-      this.#hurried = false
+      this.#hurried = this.#isNeeded = this.#hasRested = false
       if (this.isPaused || this.#isCached) {
         await new Promise<void>(resolve => { this.#endPause = resolve })
         continue
@@ -293,11 +303,16 @@ export class Connection {
 
   #pause(ms: number): Promise<void> {
     return new Promise(resolve => {
-      const timer = setTimeout(resolve, this.#hurried ? 0 : ms)
-      this.#endPause = () => {
+      const end = this.#endPause = () => {
         clearTimeout(timer)
+        clearTimeout(rest)
         resolve()
       }
+      const timer = setTimeout(end, this.#hurried ? 0 : ms)
+      const rest = setTimeout(() => {
+        this.#hasRested = true
+        if (this.#isNeeded) end()
+      }, hurriedPause)
     })
   }
 

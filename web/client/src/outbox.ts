@@ -3,17 +3,20 @@ import { contentOf, isItem, isUploading, keyOf, type Content, type Item } from '
 import type { Link } from './link.js'
 import { ChatError, isTemporary, problemFrom } from './problem.js'
 import type { Store } from './store.js'
+import { Alarm } from './time.js'
 import type { Problem } from './types/index.js'
 import type { Ack, Refused } from './wire.js'
 
 const pathOf = ({ room, type }: Item) => ['rooms', room, 'send', type]
 
+const takeoverDelay = 5000 // Another tab has this many ms to send its item itself.
 const dedupeWindow = 72 * 3_600_000 // limits.dedupe_window: after it, a repeat would be a second message
 
 /** Reports are the calls that an outbox makes to its chat. */
 export interface Reports {
   adding(item: Item): void // before the storage has it
   changed(item: Item): void
+  needsConnection(): void
   stored(item: Item): void
   refused(item: Item, problem: Problem): void // for good
 }
@@ -38,11 +41,21 @@ export class Outbox {
   readonly #uploadingRooms = new Set<string>()
   readonly #idleWaits: (() => void)[] = []
   readonly #awaited = new Map<Item, (problem?: Problem) => void>()
+  readonly #saved = new WeakSet<Item>() // The storage has had these items.
+  readonly #takeover = new Alarm(() => { this.#catchUp() })
+  #isShared = false // Another tab has written to the store.
+  #isOutdated = false // It has done so since the store was last read.
 
   constructor(readonly reports: Reports) {}
 
   get isUploading(): boolean {
     return this.#uploadingRooms.size > 0
+  }
+
+  /** unsent counts the messages and their changes that a logout would delete, also those of other tabs. */
+  get unsent(): number {
+    const all = [...this.items.filter(item => !this.#hasEndedElsewhere(item)), ...this.#readStore().values()]
+    return new Set(all.filter(({ type }) => type !== 'reaction').map(keyOf)).size
   }
 
   /** load continues with the stored items of a user, those of closed tabs too. Of another store's items, only the carried ones come along. */
@@ -56,19 +69,59 @@ export class Outbox {
     }
     this.#store = store
     for (const item of this.items) this.#save(item)
-    const known = new Set(this.items.map(keyOf))
+    this.#adopt()
+  }
+
+  /** storeChanged is called when another tab may have written to the store. That tab can close at any time. */
+  storeChanged(): void {
+    if (!this.#isOutdated) this.#takeover.set(takeoverDelay)
+    this.#isShared = this.#isOutdated = true
+  }
+
+  #readStore(): Map<string, Item> {
+    const items = new Map<string, Item>()
+    for (const key of this.#store?.keys() ?? []) {
+      const stored = this.#store?.get(key)
+      if (isItem(key, stored)) items.set(key, stored)
+    }
+    return items
+  }
+
+  /** adopt takes over the stored items that this tab lacks, and those that the user has retried in another tab. */
+  #adopt(): void {
+    const known = new Map(this.items.map(item => [keyOf(item), item]))
     const found: Item[] = []
-    for (const key of store.keys()) {
-      const stored = store.get(key)
-      if (!isItem(key, stored)) continue
-      if (!known.has(keyOf(stored))) found.push(stored)
-      known.add(keyOf(stored))
+    for (const [key, stored] of this.#readStore()) {
+      const own = known.get(keyOf(stored))
+      if (!own) {
+        known.set(keyOf(stored), stored)
+        this.#saved.add(stored)
+        found.push(stored)
+      } else if (own.refused && stored.at > own.at) {
+        found.push(Object.assign(own, { at: stored.at, refused: !!stored.refused, problem: stored.problem }))
+      }
       if (key === keyOf(stored)) continue
       this.#save(stored) // an older version has stored it
-      store.remove(key)
+      this.#store?.remove(key)
     }
-    this.items = [...this.items, ...found].sort((a, b) => a.at - b.at)
+    if (found.length > 0) this.items = [...new Set([...this.items, ...found])].sort((a, b) => a.at - b.at)
     for (const item of found) this.reports.changed(item)
+  }
+
+  /** catchUp takes over what other tabs have done, and sends what is ready. The broker stores an item of two tabs once. */
+  #catchUp(): void {
+    if (this.#isOutdated && !this.ended) {
+      this.#isOutdated = false
+      this.#adopt()
+      for (const item of this.items.filter(item => this.#hasEndedElsewhere(item))) this.discard(item)
+    }
+    for (const room of new Set(this.items.map(item => item.room))) this.#next(room)
+  }
+
+  /** hasEndedElsewhere reports whether another tab has sent or cancelled an item. It is false if this tab needs the item's seq. */
+  #hasEndedElsewhere(item: Item): boolean {
+    const isGone = (one: Item) => this.#saved.has(one) && !!this.#store?.isMissing(keyOf(one))
+    return this.#isShared && isGone(item) && !this.#awaited.has(item) && this.#followers(item).every(isGone)
   }
 
   /** isEarly reports whether an item was added since the start of the app, and no connection has been open yet. */
@@ -79,7 +132,7 @@ export class Outbox {
   opened(link: Link): void {
     this.#link = link
     this.#early = undefined
-    for (const room of new Set(this.items.map(item => item.room))) this.#next(room)
+    this.#catchUp()
   }
 
   closed(): void {
@@ -135,6 +188,8 @@ export class Outbox {
 
   /** add stores an item before it is sent. */
   add(room: string, type: string, content: Omit<Content, 'cid'> & { cid?: string | undefined }, more?: Partial<Item>): Item {
+    if (this.#isOutdated) this.#catchUp() // The older items of a closed tab go first.
+    if (!this.#link) this.reports.needsConnection()
     const cid = content.cid || randomID()
     const at = Math.max(Date.now(), (this.items.at(-1)?.at ?? 0) + 0.001) // keeps the order after a reload
     const item: Item = { cid, room, type, at, payload: JSON.stringify({ ...content, cid }), ...more }
@@ -164,6 +219,7 @@ export class Outbox {
 
   /** retry sends a refused item again. */
   retry(item: Item): void {
+    if (!this.#link) this.reports.needsConnection()
     Object.assign(item, { at: Date.now(), refused: false, problem: undefined })
     this.update(item)
   }
@@ -206,6 +262,10 @@ export class Outbox {
   }
 
   #refuse(item: Item, problem: Problem): void {
+    if (this.#hasEndedElsewhere(item)) {
+      this.discard(item)
+      return
+    }
     item.problem = problem
     item.refused = !isTemporary(problem)
     if (item.refused) this.#settle(item, problem)
@@ -223,6 +283,11 @@ export class Outbox {
     if (!link || this.#lanes.has(room)) return
     const item = this.items.find(item => item.room === room && !item.refused && !item.follows && !isUploading(item))
     if (!item) return
+    if (this.#hasEndedElsewhere(item)) {
+      this.discard(item)
+      this.#next(room)
+      return
+    }
     if (Date.now() - item.at > dedupeWindow) {
       this.#refuse(item, { code: 'too_old', title: 'This message is too old.' })
       return
@@ -259,5 +324,7 @@ export class Outbox {
 
   #save(item: Item): void {
     this.#store?.set(keyOf(item), { ...item, local: undefined })
+    if (this.#store?.isMissing(keyOf(item)) === false) this.#saved.add(item)
+    else this.#saved.delete(item)
   }
 }

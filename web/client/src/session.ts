@@ -43,7 +43,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   me: User = { id: '', name: '' }
   verifying = false
   keeper: Keeper | undefined
-  readonly calls: Calls = new Calls(() => { this.connection.drop() }, () => this.connection)
+  readonly calls: Calls = new Calls(() => { this.connection.drop() }, () => this.connection, () => { this.connection.hurry() })
   readonly clock = new Clock()
   readonly people = new People(users => this.calls.call('profiles', { users }), () => { this.#renamed() })
   readonly recent = new Recent<Row>()
@@ -58,6 +58,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
       for (const { views } of this.list.known(item.room)) views.refresh()
       if (item.files) this.#updateTransfers()
     },
+    needsConnection: () => { this.connection.hurry() },
     stored: item => {
       for (const { views } of this.list.known(item.room)) views.storedItem(item)
     },
@@ -83,13 +84,23 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   #unnamedLink: Link | undefined // Nothing may use this connection until the broker has named its user.
   #wasOpened = false // since the last loss
 
-  /** wake checks the connection when the page or the network returns. */
+  /** networkReturned also ends an attempt that has begun without the network. */
+  readonly #networkReturned = () => {
+    if (!this.paused) this.resume()
+  }
+
+  readonly #followTabs = ({ key }: StorageEvent) => {
+    if (key?.startsWith(this.store('out').prefix)) this.outbox.storeChanged()
+  }
+
+  /** wake checks the connection when the page returns. */
   readonly #wake = () => {
     if (!browser.document?.hidden) this.reconnect()
   }
 
   /** followPage asks for the user again after Back has restored the page, since they may have logged out on another one. */
   readonly #followPage = ({ type, persisted }: PageTransitionEvent) => {
+    if (persisted) this.outbox.storeChanged()
     if (!persisted || !this.options.login || this.options.mqtt) return
     this.verifying = true
     this.connection.setCached(type === 'pagehide')
@@ -109,7 +120,8 @@ export class Session extends Emitter<ChatEvents> implements Hub {
       closed: problem => { this.#closed(problem) },
       received: (topic, payload) => { this.#received(topic, payload) },
     })
-    browser.window?.addEventListener?.('online', this.#wake)
+    browser.window?.addEventListener?.('online', this.#networkReturned)
+    browser.window?.addEventListener?.('storage', this.#followTabs)
     browser.document?.addEventListener('visibilitychange', this.#wake)
     for (const type of pageEvents) browser.window?.addEventListener?.(type, this.#followPage)
     this.#appUser = options.user
@@ -204,7 +216,8 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   }
 
   protected end(status: Chat['status'], reason: ChatError): void {
-    browser.window?.removeEventListener?.('online', this.#wake)
+    browser.window?.removeEventListener?.('online', this.#networkReturned)
+    browser.window?.removeEventListener?.('storage', this.#followTabs)
     browser.document?.removeEventListener('visibilitychange', this.#wake)
     for (const type of pageEvents) browser.window?.removeEventListener?.(type, this.#followPage)
     this.handler?.stop()

@@ -1,5 +1,6 @@
 // The entry @madang/chat/login: a login that outlives the app, and whose refresh token rotates.
 
+import { inTime } from './deadline.js'
 import { renew } from './login.js'
 import type { Login } from './types/index.js'
 
@@ -34,19 +35,21 @@ export function storedLogin<L extends Login>(
 }
 
 async function nextLogin<L extends Login>(url: string, store: LoginStore<L>, last?: Login): Promise<L | null> {
+  const source = 'The store of the login'
+  const load = () => inTime(source, store.load())
   const isUsable = ({ token, expires_at }: L) =>
     !!token && expires_at > Math.max(Date.now() + 60_000, last?.expires_at ?? 0)
-  let login = await store.load()
+  let login = await load()
   if (login && !isUsable(login) && store.sync) {
-    await store.sync()
-    login = await store.load()
+    await inTime(source, store.sync())
+    login = await load()
   }
   if (!login || isUsable(login)) return login
 
   const next = { ...login, ...(await renew(url, login, { rotate: true })) }
   try {
-    const now = await store.load() // a logout, a new login or another tab may have changed it meanwhile
-    if (now && (now.renewal === login.renewal || isOlderCopy(now, next))) await store.save(next)
+    const now = await load() // a logout, a new login or another tab may have changed it meanwhile
+    if (now && (now.renewal === login.renewal || isOlderCopy(now, next))) await inTime(source, store.save(next))
   } catch (error) {
     store.onSaveError?.(error)
   }

@@ -39,7 +39,7 @@ function Menu({ desk: { chat } }: { desk: Desk }) {
       <MenuItem icon="megaphone" label={isMuted.value ? t.soundOn : t.soundOff} run={toggleSound} />
       <ChangePasswordItem chat={chat} />
       <MenuItem icon="globe" label={t.otherLanguage} run={() => { ui.chooseLanguage(t.otherLanguageCode) }} />
-      <MenuItem icon="logOut" label={t.logOut} run={() => session.leave()} />
+      <MenuItem icon="logOut" label={t.logOut} run={() => session.askAndLeave()} />
     </div>
   )
 }

@@ -55,7 +55,7 @@ function Gate({ chat }: { chat: Chat }) {
         <Mark />
         <h1>{t.inbox}</h1>
         <p role="status">{text}</p>
-        <button type="button" class="link" onClick={() => { void ui.overlay.attempt(() => session.leave()) }}>{t.logOut}</button>
+        <button type="button" class="link" onClick={() => { void ui.overlay.attempt(() => session.askAndLeave()) }}>{t.logOut}</button>
       </div>
     </div>
   )

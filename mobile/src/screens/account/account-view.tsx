@@ -36,6 +36,10 @@ function Account({ onBack }: AccountViewProps) {
     const [picture] = await phone.pictures?.pick(1) ?? []
     if (picture) await chat.setAvatar(picture.data)
   }
+  const askToLogOut = () => {
+    const { unsent } = chat
+    confirm(unsent ? t.logoutDropsUnsent(unsent) : t.logOutAsk, unsent ? t.logOutAnyway : t.logOut, () => session.logOut())
+  }
   return (
     <Page>
       <Header title={t.account} onBack={onBack} />
@@ -57,7 +61,7 @@ function Account({ onBack }: AccountViewProps) {
         <Section title={t.security} />
         <Row icon="device" title={t.devices} onPress={() => { show(t.devices, <DevicesSheet />) }} />
         {!phone.login && <Row icon="lock" title={t.changePassword} onPress={() => { show(t.changePassword, <PasswordSheet />) }} />}
-        <Row icon="logOut" title={t.logOut} onPress={() => { confirm(t.logOutAsk, t.logOut, () => session.logOut()) }} />
+        <Row icon="logOut" title={t.logOut} onPress={askToLogOut} />
         {canDeleteAccount && <Row icon="trash" title={t.deleteAccount} isDanger onPress={() => { show(t.deleteAccount, <DeleteSheet />) }} />}
       </ScrollView>
     </Page>

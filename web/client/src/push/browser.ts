@@ -1,5 +1,6 @@
 // The browser's side of Web Push: what it supports, its service worker and its subscription.
 
+import { inTime, longestWait } from '../deadline.js'
 import { browser } from '../globals.js'
 import { ChatError } from '../problem.js'
 import type { PushOptions } from '../types/index.js'
@@ -38,7 +39,8 @@ function isAppleTab(): boolean {
 /** changeSubscription runs one change at a time in all tabs, and explains a refusal of the browser. */
 export async function changeSubscription<T>(change: () => Promise<T>): Promise<T> {
   try {
-    return await navigator.locks.request('madang-push', change)
+    const signal = AbortSignal.timeout(longestWait) // A suspended tab can keep the lock.
+    return await navigator.locks.request('madang-push', { signal }, () => inTime('The browser’s push service', change()))
   } catch (error) {
     if (error instanceof ChatError) throw error
     throw new ChatError('refused', `The browser cannot subscribe to its push service: ${(error as Error).message}`)

@@ -38,6 +38,8 @@ export interface Chat extends Events<{ change: void; notice: Notice; problem: Pr
   readonly unread: number
   /** The number for the app's icon. It respects the level of notifications of each room. */
   readonly badge: number
+  /** The number of waiting and refused messages in all tabs. forget deletes them, so ask the user first. */
+  readonly unsent: number
 
   /** room returns any room. Reading a public room needs no membership. */
   room(id: string): Room
