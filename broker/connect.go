@@ -407,6 +407,9 @@ func (b *Broker) connack(c *client, pk *packets.Packet, present bool, expiry uin
 		if b.cfg.LineageID != nil && userProperty(pk.Properties.User, "lineage") == "on" {
 			p.User = append(p.User, packets.UserProperty{Key: "lineage", Val: b.cfg.LineageID()})
 		}
+		if userProperty(pk.Properties.User, "time") == "on" { // The clock of a device can be wrong by hours.
+			p.User = append(p.User, packets.UserProperty{Key: "time", Val: strconv.FormatInt(b.cfg.Store.Now(), 10)})
+		}
 		p.RetainAvailableFlag, p.RetainAvailable = true, 1
 		p.WildcardSubAvailableFlag, p.WildcardSubAvailable = true, 1
 		p.SubIDAvailableFlag, p.SubIDAvailable = true, 1

@@ -41,9 +41,12 @@ export class Notifier {
 
   // watch shows new messages and mentions, as the user has chosen for each room. It returns a function that stops.
   watch(chat: Chat): () => void {
-    let shownUntil = Date.now()
+    const watchedFrom = performance.now()
+    let shownUntil: number | undefined
     const stopMessages = chat.on('change', () => {
-      const fresh = chat.rooms.filter(({ last, unread }) => last && unread > 0 && last.at > shownUntil && last.from.id !== chat.me.id)
+      if (chat.status !== 'online') return // Only a connection brings the node's time.
+      const since = shownUntil ??= chat.now() - (performance.now() - watchedFrom)
+      const fresh = chat.rooms.filter(({ last, unread }) => last && unread > 0 && last.at > since && last.from.id !== chat.me.id)
       for (const room of fresh) {
         shownUntil = Math.max(shownUntil, room.last?.at ?? 0)
         if (room.notify === 'all') this.show(chat, room, lastLine(room, chat.me.id, this.texts.value))
@@ -86,7 +89,7 @@ export class Notifier {
   private show(chat: Chat, room: Room, text: string): void {
     const { id, last } = room
     const { state, choices } = chat.push
-    if (state === 'on' || !this.isOn(chat) || isSilent(choices) || !document.hidden || !this.route.canOpen(id)) return
+    if (state === 'on' || !this.isOn(chat) || isSilent(choices, chat.now()) || !document.hidden || !this.route.canOpen(id)) return
     const { content = 'text' } = choices
     const t = this.texts.value
     const name = fullTitleOf(chat, room, t)
@@ -99,10 +102,10 @@ export class Notifier {
 }
 
 // isSilent reports whether notifications are paused or in their quiet hours, which may span midnight.
-function isSilent({ pausedUntil = 0, quiet }: PushChoices): boolean {
-  if (pausedUntil > Date.now()) return true
+function isSilent({ pausedUntil = 0, quiet }: PushChoices, time: number): boolean {
+  if (pausedUntil > time) return true
   if (!quiet) return false
   const { from, to, zone } = quiet
-  const now = new Date().toLocaleTimeString('en-GB', { timeStyle: 'short', timeZone: zone })
+  const now = new Date(time).toLocaleTimeString('en-GB', { timeStyle: 'short', timeZone: zone })
   return from <= to ? from <= now && now < to : from <= now || now < to
 }

@@ -2,6 +2,7 @@
 import type { Person, User } from '@madang/chat'
 import { useEffect, useState } from 'preact/hooks'
 import { PersonAvatar } from '../ui/avatar'
+import { useUi } from '../ui/context'
 import { useChanges } from '../ui/live'
 import { userFor } from '../ui/names'
 import { shortTime } from '../ui/time'
@@ -23,8 +24,8 @@ export function PersonLine({ user, note = handleOf(user), online = false }: { us
   )
 }
 
-function timeSince(at: number, t: Texts): string {
-  const minutes = Math.floor((Date.now() - at) / minute)
+function timeSince(at: number, now: number, t: Texts): string {
+  const minutes = Math.floor((now - at) / minute)
   const relative = new Intl.RelativeTimeFormat(t.code)
   if (minutes < 1) return t.justNow
   if (minutes < 60) return relative.format(-minutes, 'minute')
@@ -35,11 +36,12 @@ function timeSince(at: number, t: Texts): string {
 export function usePresence(person: Person | null): string {
   useChanges(person)
   const t = useTexts()
+  const { clock } = useUi()
   const [, setNow] = useState(0)
   useEffect(() => {
-    const timer = setInterval(() => { setNow(Date.now()) }, minute)
+    const timer = setInterval(() => { setNow(clock.now()) }, minute)
     return () => { clearInterval(timer) }
   }, [])
   if (person?.online) return t.isOnline
-  return person?.lastActiveAt ? t.lastSeen(timeSince(person.lastActiveAt, t)) : ''
+  return person?.lastActiveAt ? t.lastSeen(timeSince(person.lastActiveAt, clock.now(), t)) : ''
 }

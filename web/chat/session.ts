@@ -56,7 +56,7 @@ export class ChatSession extends Session {
   borrow(chat: Chat): () => void {
     this.login.close() // a logout in the form of another tab does not concern this chat
     this.isBorrowed = this.isHosted.value = true
-    this.chat.value = chat
+    this.chat.value = this.ui.clock = chat
     const follow = () => {
       this.isGuest.value = chat.me.id.startsWith('guest~')
       if (parseAddress(chat.url)) this.ui.node.value = chat.url

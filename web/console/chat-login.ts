@@ -2,6 +2,7 @@
 import { ChatError, endsLogin } from '@madang/chat/api'
 import { keptInTab } from '../ui/memory'
 import { SharedLogin } from '../ui/shared-login'
+import { nodeTime } from './clock'
 
 export interface ChatLogin {
   // token renews the login when that is due.
@@ -20,7 +21,9 @@ export function joinChatLogin(url: string, loggedOut: () => void): ChatLogin | u
   shared.begin(stored, keptInTab('trial') !== null)
   const next = shared.source()
   const token = async () => {
-    const login = await next().catch((error: unknown) => {
+    const { current } = shared
+    const isEnding = current && current.expires_at < nodeTime() + 60_000
+    const login = await next(isEnding ? current : undefined).catch((error: unknown) => {
       if (endsLogin(error)) return null
       if (!shared.current?.token) throw error
       return shared.current // a renewal needs a majority, and the console must work without one

@@ -1,4 +1,5 @@
 // Figures and times as the reader's language writes them. A figure that the node does not know is a dash.
+import { nodeTime } from './clock'
 import type { Texts } from './texts'
 
 export const unknown = '–'
@@ -30,7 +31,7 @@ export function duration(seconds: number, t: Texts, unitDisplay: 'long' | 'short
   return Math.max(Math.floor(seconds / size), 0).toLocaleString(t.code, { style: 'unit', unit, unitDisplay })
 }
 
-export const age = (at: number | undefined, t: Texts): string => at ? duration((Date.now() - at) / 1000, t) : unknown
+export const age = (at: number | undefined, t: Texts): string => at ? duration((nodeTime() - at) / 1000, t) : unknown
 
 const timeOfDay = { hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23' } as const
 

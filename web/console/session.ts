@@ -4,6 +4,7 @@ import { signal } from '@preact/signals'
 import { keepInTab, keptInTab } from '../ui/memory'
 import { Api, isRefusedLogin, isToken, type Token } from './api'
 import { joinChatLogin, type ChatLogin } from './chat-login'
+import { readNodeTime } from './clock'
 import type { Console } from './context'
 import { Polls } from './poll'
 import { explain, type Texts } from './texts'
@@ -41,6 +42,7 @@ export class Session {
 
   // resume continues the login of this tab after a reload, or else that of the chat page.
   async resume(): Promise<void> {
+    await readNodeTime()
     const token = keptInTab(this.tokenKey)
     if (!token) this.chatLogin = joinChatLogin(this.url, () => { this.end() })
     const found = token ?? this.chatLogin?.token

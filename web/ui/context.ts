@@ -25,6 +25,7 @@ export class Ui {
   readonly overlay = new Overlay(this.texts)
   readonly drafts: Drafts
   findPicture?: (address: string | undefined, node: string) => string | undefined // replaces the rule of ownPicture
+  clock: { now(): number } = Date // It has the node's time once that is known.
   readonly node: Signal<string> // address of the node that has answered last
 
   constructor(readonly place: Place) {

@@ -19,7 +19,7 @@ class Copy {
   private timer = 0
   private readonly stops: (() => void)[]
 
-  constructor(chat: Chat, private readonly room: Room, private readonly seq: number) {
+  constructor(private readonly chat: Chat, private readonly room: Room, private readonly seq: number) {
     const readState = () => [chat.status, room.visibleFrom].join()
     let state = readState()
     const check = () => {
@@ -42,7 +42,7 @@ class Copy {
     const isCleared = this.seq < (this.room.visibleFrom ?? 0)
     const found = isCleared ? undefined : await this.room.message(this.seq).catch(() => undefined)
     if (load !== this.loads) return
-    const remaining = (found?.expiresAt ?? Infinity) - Date.now()
+    const remaining = (found?.expiresAt ?? Infinity) - this.chat.now()
     this.message.value = remaining > 0 ? found : undefined
     clearTimeout(this.timer)
     if (remaining < longestTimer) this.timer = window.setTimeout(() => { this.message.value = undefined }, remaining)

@@ -96,6 +96,7 @@ export class Session {
   protected use(chat: Chat): void {
     chat.on('change', () => { if (this.chat.value === chat) this.ui.node.value = chat.url })
     this.followUser(chat)
+    this.ui.clock = chat
     this.chat.value = chat
   }
 
@@ -117,7 +118,7 @@ export class Session {
     const login = this.login.current
     this.login.drop()
     void this.saved?.forget()
-    if (!login || !isRevoked || Date.now() >= (login.renewal_expires_at ?? 0)) return
+    if (!login || !isRevoked || this.ui.clock.now() >= (login.renewal_expires_at ?? 0)) return
     this.route.go('')
     void this.clearStorage(login.user)
   }

@@ -250,7 +250,7 @@ export class Keeper {
   /** refused deletes the data only after a revocation, as of a stolen phone. A wrong clock or key causes the same code. */
   async #refused(problem: Problem): Promise<void> {
     const { login } = this.#keys
-    const isExpired = !!login && hasExpired(login)
+    const isExpired = !!login && hasExpired(login, (this.#state.chat ?? Date).now())
     // The broker's reason helps with a token of the app's issuer. For a renewal secret it names no single cause.
     if (problem.isRevoked && !isExpired) return this.#erase({ isLoginAlive: false, problem: this.phone.login ? problem : revoked })
     await this.#detach({ status: 'logged-out', problem: isExpired ? expired : problem })?.close()

@@ -16,8 +16,8 @@ export function problemOf(thrown: unknown, code: string): ChatError {
   return thrown instanceof ChatError ? thrown : new ChatError(code, thrown instanceof Error ? thrown.message : String(thrown))
 }
 
-export function hasExpired(login: DeviceLogin): boolean {
-  return Date.now() >= (login.renewal_expires_at ?? login.expires_at)
+export function hasExpired(login: DeviceLogin, now: number): boolean {
+  return now >= (login.renewal_expires_at ?? login.expires_at)
 }
 
 /** userID returns the user without their namespace. */
@@ -50,11 +50,9 @@ export async function issuerLogin(phone: Phone, last?: DeviceLogin): Promise<Dev
   return { ...login, user, token, expires_at, device: last?.user === user ? last.device : newDevice(phone.model) }
 }
 
-/** renewed returns the login with a new token, and does not rotate. A login without a renewal secret lasts as long as its token. */
+/** renewed returns the login with a new token, and does not rotate. A login without a renewal secret lasts until the broker refuses it. */
 export async function renewed(url: string, login: DeviceLogin): Promise<DeviceLogin> {
-  if (login.renewal) return { ...login, ...await renew(url, login) }
-  if (hasExpired(login)) throw expired
-  return login
+  return login.renewal ? { ...login, ...await renew(url, login) } : login
 }
 
 /** endLogin ends a login with its push token. It returns false if it must be tried again. */

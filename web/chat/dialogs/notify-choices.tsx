@@ -46,8 +46,9 @@ export function NotifyChoices({ push }: { push: Push }) {
 function Pause({ until, change }: { until: number; change: (until: number | null) => void }) {
   const texts = useAccountTexts()
   const t = texts.account.notify
-  const isPaused = until > Date.now()
-  const pause = (hours: number) => { change(hours ? Date.now() + hours * hour : null) }
+  const { clock } = useApp().ui
+  const isPaused = until > clock.now()
+  const pause = (hours: number) => { change(hours ? clock.now() + hours * hour : null) }
   return (
     <label class="field">
       <span>{t.pause}</span>

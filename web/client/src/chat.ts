@@ -50,6 +50,10 @@ export class MadangChat extends Session implements Chat {
   get rules(): Rules { return this.account.rules }
   get settings(): Settings { return this.account.settings }
 
+  now(): number {
+    return this.clock.now()
+  }
+
   room(id: string): Room {
     return this.list.get(id)
   }

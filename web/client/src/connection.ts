@@ -9,12 +9,13 @@ import { asError, ChatError, endsLogin, hasCode } from './problem.js'
 import { now, Pulse } from './pulse.js'
 import { isText, maybe, shape } from './shape.js'
 import { openEarly, Race, refusedToken, Socket, type Connack, type Route } from './socket.js'
-import { Alarm } from './time.js'
+import { Alarm, type Clock } from './time.js'
 import { ownerOf } from './token.js'
 import type { Client, Login, Options } from './types/index.js'
 
 /** Handlers are what a connection reports to. */
 export interface Handlers {
+  readonly clock: Clock
   loggedIn(login: Login | null): void
   namespace(): string
   isUploading(): boolean
@@ -205,7 +206,8 @@ export class Connection {
         continue
       }
       const last = this.#renewed ?? this.login
-      const fresh = refused || this.#isInDoubt || !last || last.expires_at < Date.now() + 60_000
+      const fresh = refused || this.#isInDoubt || !last || last.expires_at < this.handlers.clock.now() + 60_000
+      const isFirst = !last || this.#isInDoubt
       try {
         if (fresh) this.#use(await this.#logInAnywhere())
         else if (this.#renewed) this.#use(this.#renewed)
@@ -214,7 +216,9 @@ export class Connection {
       } catch (thrown) {
         const error = asError(thrown)
         const wasRefused = endsLogin(error)
-        if (wasRefused && fresh) {
+        // With a clock that is behind, an app takes its stored token for valid. The next call of login renews it.
+        const mayRenew = isFirst && error === refusedToken && this.login?.renewal
+        if (wasRefused && fresh && !mayRenew) {
           await this.#giveUp(error)
           return
         }
@@ -402,6 +406,8 @@ export class Connection {
         // The search includes this address, which may be that of a balancer.
         this.failover.search = () => raceForSuccessor(this.addresses.all.map(to => ({ url: to, isHTTP, mustBeHealthy: true })))
         this.addresses.use(url)
+        const time = Number(socket.connack.properties?.userProperties?.['time']) // A node of 0.5.0 sends none.
+        if (time) this.handlers.clock.set(time)
         if (lineage) this.handlers.entered(lineage)
         this.#open(client, socket.connack, own).then(() => {
           if (this.#link?.client !== client) return

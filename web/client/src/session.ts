@@ -111,6 +111,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     super()
     this.namespace = options.namespace ?? 'chat'
     this.connection = new Connection(options, {
+      clock: this.clock,
       loggedIn: login => { this.#loggedIn(login) },
       loggedOut: problem => { this.end('logged-out', problem) },
       namespace: () => this.namespace,

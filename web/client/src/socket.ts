@@ -99,7 +99,7 @@ export class Socket {
       keepalive: 240,
       timerVariant: 'native', // the default timers need a blob: worker, which strict pages forbid
       ...(route.isHTTP && { createWebsocket: () => (http = new HttpSocket(url)), forceNativeWebSocket: true }),
-      properties: { userProperties: { lineage: 'on', ...(token !== undefined && { changes: 'on' }) } },
+      properties: { userProperties: { lineage: 'on', time: 'on', ...(token !== undefined && { changes: 'on' }) } },
       ...(early && { createWebsocket: () => early }),
       ...(token !== undefined && { username: '-', password: token }),
     }))

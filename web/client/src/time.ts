@@ -12,7 +12,12 @@ export class Clock {
   #offset = 0
 
   now(): number {
-    return Date.now() + this.#offset
+    return this.fromDevice(Date.now())
+  }
+
+  /** fromDevice converts a time of the device's clock. */
+  fromDevice(time: number): number {
+    return time + this.#offset
   }
 
   /** untilPassed returns the ms until a time has passed on the broker, even if the estimate is a little ahead. */

@@ -1,6 +1,7 @@
 // Keeps the report and the top words current while the screen is open.
 import type { Chat } from '@madang/chat'
 import { useEffect, useRef, useState } from 'preact/hooks'
+import { useUi } from '../../ui/context'
 import { deskRoom, type Ticket } from '../wire'
 import { dayLength, daysUntil, type Calendar } from './calendar'
 import { RecordReader, WordReader, wordRounds } from './readers'
@@ -57,7 +58,7 @@ export function useLive(chat: Chat, tickets: Record<string, Ticket>, calendar: C
     }, failed, signal)
     const refresh = repeater(async () => {
       await recordReader.read(signal)
-      report = reportOf(recordReader.records.rounds(current.current.tickets, Date.now()), days, calendar)
+      report = reportOf(recordReader.records.rounds(current.current.tickets, chat.now()), days, calendar)
       show({ report })
       refreshWords()
     }, failed, signal)
@@ -79,10 +80,11 @@ export function useLive(chat: Chat, tickets: Record<string, Ticket>, calendar: C
 
 // useClock returns a value that depends on the time. It checks each second, and renders the component again if the value has changed.
 export function useClock<T>(valueAt: (now: number) => T): T {
+  const { clock } = useUi()
   const [, setValue] = useState<T>()
   useEffect(() => {
-    const timer = setInterval(() => { setValue(valueAt(Date.now())) }, 1000)
+    const timer = setInterval(() => { setValue(valueAt(clock.now())) }, 1000)
     return () => { clearInterval(timer) }
   }, [valueAt])
-  return valueAt(Date.now())
+  return valueAt(clock.now())
 }

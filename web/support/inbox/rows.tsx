@@ -39,12 +39,13 @@ function Row({ id, name, text, time, tag, seq, isUrgent }: RowProps) {
 
 // useMinute returns the time, and renders the component again several times a minute.
 function useMinute(): number {
+  const { chat } = useDesk()
   const ticks = useSignal(0)
   useEffect(() => {
     const timer = setInterval(() => { ticks.value++ }, 15_000)
     return () => { clearInterval(timer) }
   }, [])
-  return Math.max(ticks.value, Date.now())
+  return Math.max(ticks.value, chat.now())
 }
 
 export function TicketRows({ tickets, none }: { tickets: [string, Ticket][]; none: string }) {

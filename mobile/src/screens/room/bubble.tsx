@@ -1,6 +1,7 @@
 // The content of a message: files, quote and text.
 
 import type { Message, Room } from '@madang/chat'
+import { useChat } from '@madang/chat/react'
 import { useEffect, useState } from 'react'
 import { Linking, Pressable, StyleSheet, Text, View } from 'react-native'
 import { piecesOf } from '../links'
@@ -64,6 +65,7 @@ export function Bubble({ message, scene, quoted, isMine, isBlocked, startsGroup 
 
 /** useFetched asks for a message that the list has not loaded, and again when it is edited or deleted. It drops one that expires. */
 function useFetched(room: Room, seq: number, isNeeded: boolean): Message | undefined {
+  const chat = useChat()
   const [message, setMessage] = useState<Message>()
   useEffect(() => {
     if (!isNeeded) return undefined
@@ -74,9 +76,9 @@ function useFetched(room: Room, seq: number, isNeeded: boolean): Message | undef
   const expiresAt = message?.expiresAt
   useEffect(() => {
     if (expiresAt === undefined) return undefined
-    const timer = setTimeout(() => { setMessage(undefined) }, Math.min(expiresAt - Date.now(), longestTimer))
+    const timer = setTimeout(() => { setMessage(undefined) }, Math.min(expiresAt - chat.now(), longestTimer))
     return () => { clearTimeout(timer) }
-  }, [expiresAt])
+  }, [chat, expiresAt])
   return message
 }
 

@@ -45,7 +45,7 @@ export class Listing {
   /** take replaces the row. What this device has seen or read since the broker made it stays. */
   take(row: Listed | undefined, isNew: boolean): void {
     const old = this.row
-    if (isNew && !old) this.#since = Date.now()
+    if (isNew && !old) this.#since = this.channel.hub.clock.now()
     this.#rowsTaken++
     this.row = row
     if (row && old?.last && this.#hasHead && old.n > row.n) this.headed({ ...old.last, seq: old.head, n: old.n })

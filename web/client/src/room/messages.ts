@@ -2,6 +2,7 @@ import { filesOf } from '../file.js'
 import { contentOf, type Item } from '../item.js'
 import type { People } from '../people.js'
 import { isObject } from '../shape.js'
+import type { Clock } from '../time.js'
 import type { Answers, Message, RoomEvent, User } from '../types/index.js'
 import type { Entry } from '../wire.js'
 import type { Reader } from './readers.js'
@@ -11,6 +12,7 @@ import { expiryOf, rowOf, textOf, withEdit, withoutContent, withReaction, type R
 export interface Scene {
   me: User
   people: People
+  clock?: Clock
   readers?: readonly Reader[]
   hasAllReaders?: boolean
   streams?: ReadonlyMap<number, { text: string }>
@@ -60,7 +62,8 @@ export function foundMessage(entry: Entry, scene: Scene): Message {
 export function sentMessage(item: Item, changes: readonly Item[], scene: Scene): Message {
   const { room, type, at, files, seq = 0 } = item
   const { cid, data, reply_to, thread, mentions, meta, silent } = contentOf(item)
-  const entry = { cid, data, files, reply_to, thread, mentions, meta, silent, room, type, seq, ts: Math.floor(at), from: { user: scene.me.id } } as Entry
+  const ts = Math.floor(scene.clock?.fromDevice(at) ?? at)
+  const entry = { cid, data, files, reply_to, thread, mentions, meta, silent, room, type, seq, ts, from: { user: scene.me.id } } as Entry
   return messageOf(rowOf(entry), changes, scene, item)
 }
 

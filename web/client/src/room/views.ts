@@ -80,8 +80,8 @@ export class Views implements ThreadOwner {
   }
 
   get scene(): Scene {
-    const { me, people } = this.channel.hub
-    return { me, people, readers: this.readers.all, hasAllReaders: this.readers.isComplete, streams: this.streams.texts }
+    const { me, people, clock } = this.channel.hub
+    return { me, people, clock, readers: this.readers.all, hasAllReaders: this.readers.isComplete, streams: this.streams.texts }
   }
 
   get isMember(): boolean {

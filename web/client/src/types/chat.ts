@@ -41,6 +41,9 @@ export interface Chat extends Events<{ change: void; notice: Notice; problem: Pr
   /** The number of waiting and refused messages in all tabs. forget deletes them, so ask the user first. */
   readonly unsent: number
 
+  /** now returns the broker's time in ms. Compare the broker's times with it, since a device's clock can be wrong by hours. */
+  now(): number
+
   /** room returns any room. Reading a public room needs no membership. */
   room(id: string): Room
   /** The id of a direct room is final when "me" is known. direct(me.id) is the user's room with themselves. */
