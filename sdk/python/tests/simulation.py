@@ -1,6 +1,7 @@
 """Nodes behind a link with delay and bandwidth, in simulated time."""
 
 import asyncio
+import base64
 import functools
 import inspect
 import json
@@ -42,6 +43,17 @@ class Node:
     queue_time: float = 0  # A handshake waits this long.
     stalls_starts: bool = False  # The node reads nothing after a CONNECT.
     surveys: int = 0
+    uploads: list[int | str] = field(default_factory=list)  # An upload in parts has its size, or the code of its refusal.
+
+    def put(self, part):
+        if "upload" not in part:
+            self.uploads.append(part["size"])
+        upload = part.get("upload", len(self.uploads) - 1)
+        if isinstance(size := self.uploads[upload], str):
+            return httpx.Response(400, json={"code": size})
+        offset = part.get("offset", 0) + len(base64.b64decode(part.get("data", "")))
+        file = {"file": {"size": size}} if offset == size else {}
+        return httpx.Response(200, json={"upload": upload, "offset": offset} | file)
 
 
 class Network:
@@ -88,6 +100,8 @@ class Network:
             return httpx.Response(503, json={"code": "no_quorum", "status": 503})
         if is_check:
             return httpx.Response(200, json={"status": "ok"})
+        if request.url.path.endswith("/uploads"):
+            return node.put(json.loads(request.content))
         node.secrets.append(request.url.path.rpartition("/")[2])
         return httpx.Response(
             200, json={"token": "token", "renewal": "renewal", "expires_at": 2**62, "size": len(request.content)}

@@ -36,7 +36,7 @@ async def test_refusals_have_types(url):
             await room.post("other", cid="a")
     with pytest.raises(MadangError, match="closed"):
         await room.post("late")
-    await until(lambda: not any(thread.name.startswith("paho") for thread in threading.enumerate()))
+    await until(lambda: not any(thread.name.startswith("madang") for thread in threading.enumerate()))
 
 
 @story
@@ -154,15 +154,14 @@ async def test_bot_of_a_desk_gets_the_first_question(url):
 
 @story
 async def test_largest_message_through_a_small_socket(url, tmp_path, monkeypatch):
-    def connect(*args, real=socket.create_connection, **options):
-        made = real(*args, **options)
+    def connect(made, address, real=socket.socket.connect):
         made.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 16_384)
-        return made
+        real(made, address)
 
     def start_bot():
         return asyncio.create_task(Chat(url, "ivy", "x", storage=tmp_path / "db").handle(lambda m, _: handled.put(m.text)))
 
-    monkeypatch.setattr(socket, "create_connection", connect)
+    monkeypatch.setattr(socket.socket, "connect", connect)
     handled, long = asyncio.Queue(), "x" * (256 * 1024 - 100)
     async with Chat(url, "hal", "x") as hal:
         bot = start_bot()

@@ -6,10 +6,9 @@ import sqlite3
 
 import httpx
 import pytest
-from paho.mqtt.client import Client
 from world import HTTP, Node, story
 
-from madang import Chat, UnavailableError, _mqtt
+from madang import Chat, UnavailableError
 from madang._store import Store
 
 
@@ -72,8 +71,3 @@ async def test_packets_pass_a_socket_that_takes_them_in_parts(url, monkeypatch):
     async with Chat(url, "cat", "x") as chat:
         sent = await asyncio.gather(*(chat.room(room).post(room * 20_000) for room in "ab"))
         assert [message.seq for message in sent] == [1, 1]
-
-
-def test_no_private_method_of_paho_is_overridden():
-    private = {name for name in vars(Client) if name.startswith("_") and not name.endswith("__")}
-    assert private & vars(_mqtt._Client).keys() == set()

@@ -111,4 +111,4 @@ async def test_status_503_asks_for_a_wait():
         with pytest.raises(UnavailableError) as upgrade:
             await Link(api, "chat", None, None).open(url, "token")
         await api.close()
-    assert (request.value.retry_after, upgrade.value.retry_after) == (7, 2)
+    assert (request.value.retry_after, upgrade.value.retry_after) == (7, 7)

@@ -10,7 +10,7 @@ import socket
 import subprocess
 import threading
 import time
-from contextlib import contextmanager, suppress
+from contextlib import asynccontextmanager, contextmanager, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
@@ -80,6 +80,47 @@ def serving(post):
             yield f"http://127.0.0.1:{server.server_port}"
         finally:
             server.shutdown()
+
+
+class Relay:
+    """Leads connections to a node, also as an HTTP proxy. It counts the bytes of both directions, and its link can break."""
+
+    def __init__(self, url, breaks_after=2**62):
+        self.port, self.breaks_after = int(url.rpartition(":")[2]), breaks_after
+        self.bytes, self.breaks = 0, 0
+
+    @asynccontextmanager
+    async def listening(self, port=0):
+        async with await asyncio.start_server(self.serve, "127.0.0.1", port) as server:
+            yield f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}"
+
+    async def serve(self, reader, writer):
+        from_node, to_node = await asyncio.open_connection("127.0.0.1", self.port)
+        with suppress(asyncio.IncompleteReadError):
+            head = await reader.readuntil(b"\r\n\r\n")
+            self.bytes += len(head)
+            if head.startswith(b"CONNECT"):
+                writer.write(b"HTTP/1.1 200 OK\r\n\r\n")
+            else:
+                to_node.write(head)
+        await asyncio.gather(self.copy(reader, to_node), self.copy(from_node, writer))
+
+    async def copy(self, reader, writer):
+        with suppress(OSError):
+            while data := await reader.read(65536):
+                self.bytes += len(data)
+                if self.bytes // self.breaks_after > self.breaks:
+                    self.breaks += 1
+                    if self.breaks % 2:  # Each second break lets the node's response to half a request through.
+                        writer.write_eof()
+                        await reader.read()
+                    break
+                writer.write(data)
+        writer.close()
+
+
+def token_of(url, user):
+    return HTTP.post(f"{url}/api/v1/auth/login", json={"user": user, "password": "x"}).json()["token"]
 
 
 def story(test):

@@ -12,13 +12,15 @@ _FIRST_PAUSE = 0.5
 _LONGEST_PAUSE = 30
 _DEFAULT_RETRY_AFTER = 2
 _LONGEST_NAMED_WAIT = 300
+HURRIED_PAUSE = 5  # A bot that sends in a loop causes no more attempts than this allows.
+RESUMED_PATIENCE = 7  # A busy node refuses only after 6 s.
 START_WAIT = 4  # With the wait for a ping, it outlasts the 5 s of a node's queue.
 
 
-def busy(reason: str) -> UnavailableError:
+def busy(reason: str, retry_after: int = _DEFAULT_RETRY_AFTER) -> UnavailableError:
     """Return the error for a refusal. Its reason string may name the time to wait."""
     named = re.search(r"try again in ([1-9]\d{0,5})s", reason)
-    seconds = int(named[1]) if named else _DEFAULT_RETRY_AFTER
+    seconds = int(named[1]) if named else retry_after
     return UnavailableError("offline", f"The broker is busy: {reason}. The chat tries again by itself.", seconds)
 
 

@@ -45,6 +45,7 @@ class Chat(MqttCalls):
     ) -> None:
         api = Api([url, *urls], tls, idle_connections=0)  # an idle connection may have died with that of MQTT
         self._store = store = Store(storage)
+        api.nodes.clock.keep_in(store.of("machine"))
         lineage = Lineage(store, api.nodes, user)
         self._connection = connection = Connection(api, Login(api, store, user, secret, device), store, lineage, user)
         listed, outbox = RoomList(connection), Outbox(connection, store)
@@ -85,6 +86,11 @@ class Chat(MqttCalls):
         return self._connection.backoff.is_busy and self.status == "offline"
 
     @property
+    def unsent(self) -> int:
+        """The number of messages that wait in the outbox. log_out drops them."""
+        return sum(not item.is_refused for item in self._parts.outbox.items.values())
+
+    @property
     def rooms(self) -> list[ListedRoom]:
         """The user's rooms, with the newest messages first."""
         return self._parts.listed.newest_first()
@@ -98,7 +104,7 @@ class Chat(MqttCalls):
         return self.room("~".join(["dm", *sorted([self._connection.user, user])]))
 
     async def changed(self) -> None:
-        """Wait until status, is_behind, is_busy, rooms or messages may have changed."""
+        """Wait until status, is_behind, is_busy, unsent, rooms or messages may have changed."""
         self._need_start()
         await self._connection.changed()
 
@@ -149,7 +155,6 @@ class Chat(MqttCalls):
         """Delete the user's data, and end the login. After an UnavailableError, call it again later."""
         await self._stop(AuthenticationError("unauthenticated", "The user has logged out."))
         await self._connection.find_data()
-        self._store.clear()
         await self._connection.login.log_out()
 
     async def _call(self, name: str, params: dict[str, Any]) -> Any:

@@ -1,16 +1,17 @@
 """Keeps a user connected (rules 2, 3 and 5 to 8 of docs/build/clients.md)."""
 
 import asyncio
+import math
 import random
 from collections import Counter
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Any, Literal
 
-from ._backoff import BUSY_REASONS, START_WAIT, Backoff, busy
+from ._backoff import BUSY_REASONS, HURRIED_PAUSE, RESUMED_PATIENCE, START_WAIT, Backoff, busy
 from ._errors import AuthenticationError, MadangError, log, offline
 from ._failover import Failover
-from ._http import Api, bearer
+from ._http import Api, Request
 from ._lineage import Lineage
 from ._link import Link
 from ._login import Login
@@ -46,6 +47,9 @@ class Connection:
         self._topics = Counter({"me/#": 1})
         self._changed, self._wake = asyncio.Event(), asyncio.Event()
         self._is_paused = False
+        self._longest_pause = math.inf  # A resume or an action of the user lowers it for one back-off.
+        self._opening: tuple[asyncio.Timeout, float] | None = None  # An attempt has this limit and start until its CONNACK.
+        self._patience = RESUMED_PATIENCE
         self.backoff = Backoff()
         self._issued = ""  # The attempts share an issuer's token until a start is complete.
         self._ending: Exception | None = None
@@ -68,6 +72,7 @@ class Connection:
         await self._changed.wait()
 
     async def online(self) -> Link:
+        self.hurry()
         while not (link := self.link):
             await self.changed()
         return link
@@ -98,7 +103,18 @@ class Connection:
             link.close_when_idle(is_paused)
             if not is_paused:
                 link.pulse.check()
-        else:
+            return
+        self._longest_pause = 0
+        self._wake.set()
+        if self._opening and not is_paused:
+            limit, began = self._opening
+            if not limit.expired():
+                limit.reschedule(began + self._patience)
+
+    def hurry(self) -> None:
+        """Shorten the back-off after an action of the user."""
+        if not self.link and self._longest_pause > HURRIED_PAUSE:
+            self._longest_pause = HURRIED_PAUSE
             self._wake.set()
 
     def end(self, reason: Exception) -> None:
@@ -112,11 +128,11 @@ class Connection:
     async def run(self) -> None:
         """Connect again and again. Raise the refusal that no repeat can overcome."""
         while True:
-            retry_after = 0.0
+            retry_after, self._longest_pause = 0.0, math.inf
             try:
                 if not self._is_paused:
                     self._set_status("offline")
-                    if await self._serve(must_renew=False):
+                    if await self._attempt():
                         continue
             except MadangError as error:
                 if not error.is_temporary:
@@ -126,16 +142,39 @@ class Connection:
             await self._back_off(self.backoff.draw_pause(retry_after))
 
     async def _back_off(self, seconds: float) -> None:
-        """Wait before the next attempt. A resume ends the wait, unless the node is busy."""
-        end = asyncio.get_running_loop().time() + seconds
+        """Wait before the next attempt. Nothing shortens the wait that a busy node has asked for."""
+        began = asyncio.get_running_loop().time()
         with suppress(TimeoutError):
             while True:
                 self._set_status("paused" if self._is_paused else "offline")
                 self._wake.clear()
-                async with asyncio.timeout_at(None if self._is_paused else end):
+                pause = seconds if self.backoff.is_busy else min(seconds, self._longest_pause)
+                async with asyncio.timeout_at(None if self._is_paused else began + pause):
                     await self._wake.wait()
-                if not self.backoff.is_busy:
-                    return
+
+    async def _attempt(self) -> bool:
+        """Serve one connection. A resume ends a slow opening, which may wait on a network that has gone."""
+        try:
+            async with asyncio.timeout(None) as limit:
+                self._opening = limit, asyncio.get_running_loop().time()
+                return await self._serve(must_renew=False)
+        except TimeoutError:
+            self._patience *= 2  # Frequent resumes must not starve a slow link.
+            self._nodes.failed(self._nodes.url)
+            raise offline("the network has changed") from None
+        finally:
+            self._opening = None
+
+    def _end_opening(self) -> None:
+        if self._opening:
+            self._opening[0].reschedule(None)
+        self._opening, self._patience, self._longest_pause = None, RESUMED_PATIENCE, math.inf
+
+    async def authorized(self, request: Request) -> Any:
+        """Make an HTTP request as the user of this chat."""
+        self.raise_if_ended()
+        await self.find_data()
+        return await self.login.authorized(request)
 
     async def find_data(self) -> None:
         """At a new address, ask the node whose stored data applies."""
@@ -165,7 +204,8 @@ class Connection:
         try:
             connack = await link.open(url, token)
             if connack.reason == 0:
-                return await self._use(link, url, connack.lineage)
+                self._end_opening()
+                return await self._use(link, url, token, connack.lineage)
         except MadangError:
             self._nodes.failed(url)
             raise
@@ -196,7 +236,7 @@ class Connection:
         finally:
             trial.close()
 
-    async def _use(self, link: Link, url: str, lineage: str) -> bool:
+    async def _use(self, link: Link, url: str, token: str, lineage: str) -> bool:
         if not self._nodes.accepts(url, lineage):
             raise offline(f"{url} has other data")
         self._nodes.worked(url)
@@ -204,7 +244,7 @@ class Connection:
             return True  # the other data has its own login
         self._lineage.pin()
         link.pulse.set_start_wait(START_WAIT)
-        await self._go_online(link)
+        await self._go_online(link, token)
         link.pulse.set_start_wait(0)
         self.backoff.complete_start()
         self._issued = ""
@@ -227,27 +267,27 @@ class Connection:
             self._update_lineage()
             await asyncio.sleep(seconds)
 
-    def _identify(self, link: Link, user: str | None = None) -> None:
+    def _identify(self, link: Link, token: str, user: str | None = None) -> None:
         if user:
-            self.login.check_user(user)
+            self.login.confirm(token, user)
             self.user = user
         if not self.identified_link:
             self.identified_link = link
             for listener in self.on_identified:
                 listener()
 
-    async def _go_online(self, link: Link) -> None:
+    async def _go_online(self, link: Link, token: str) -> None:
         self._link, self._held = link, []
         self.login.forget_password()
         for topic in (*self._topics, "rooms/+/head"):
             link.subscribe(topic)
         if not self.login.has_issuer:
-            self._identify(link)
+            self._identify(link, token)
         elif self._store.all("outbox"):
-            self._identify(link, (await link.call("whoami", {}))["user"])
+            self._identify(link, token, (await link.call("whoami", {}))["user"])
         await asyncio.sleep(0)  # the outbox goes first
         page = await link.call("home", {})
-        self._identify(link, page["user"]["user"])
+        self._identify(link, token, page["user"]["user"])
         rooms = page["rooms"]
         while page["more"]:
             page = await link.call("rooms.list", {"sort": "newest", "limit": 1000, "after": page["next"]})
@@ -280,7 +320,9 @@ class Connection:
         self.notify()
 
     async def _read_over_http(self, name: str, params: dict[str, Any]) -> Any:
-        return await self.api.call(name, {**params, "consistency": "strong"}, bearer(await self.login.token()))
+        return await self.authorized(lambda headers: self.api.call(name, {**params, "consistency": "strong"}, headers))
 
     async def _renew(self, link: Link) -> None:
-        await link.call("auth.renew", {"token": await self.login.token(must_renew=True)})
+        token = await self.login.token(must_renew=True)
+        await link.call("auth.renew", {"token": token})  # The node refuses the token of another user.
+        self.login.confirm(token, self.user)

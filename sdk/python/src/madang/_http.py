@@ -4,8 +4,9 @@ import asyncio
 import os
 import re
 import ssl
-from collections.abc import Callable, Mapping, Sequence
-from typing import Any, BinaryIO, cast
+import time
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from typing import Any, BinaryIO
 from urllib.parse import quote
 
 import httpx
@@ -16,11 +17,11 @@ from ._clients import BlockingClient, Client, ClientPerLoop
 from ._errors import BadRequestError, MadangError, error_of, offline
 from ._nodes import BlockingNodes, Nodes
 from ._pulse import SLOWEST_LINK
-from .types import UploadedFile
 
-File = bytes | str | os.PathLike[str]
+Request = Callable[[Mapping[str, str]], Awaitable[Any]]  # It takes the headers that name the caller.
 
 _CONNECT_TIME = 20
+STALL_TIME = 30
 RESPONSE_TIME = 45  # seconds; a node waits 30 s for its quorum
 
 
@@ -32,28 +33,38 @@ class Api:
         self.tls = tls or httpx.create_ssl_context()
         limits = httpx.Limits(max_connections=100, max_keepalive_connections=idle_connections)
         self._client = self._client_class(verify=self.tls, timeout=RESPONSE_TIME, limits=limits)
+        self._part_client = self._client_class(verify=self.tls)  # The parts of an upload always share a connection.
         self.nodes = self._nodes_class(urls, self._client)
         self.uploads = 0  # that are running
 
     async def close(self) -> None:
         await self._client.aclose()
+        await self._part_client.aclose()
 
     async def request(
-        self, method: str, path: str, headers: Mapping[str, str], hops: int = 3, size: int = 0, **parts: Any
+        self,
+        method: str,
+        path: str,
+        headers: Mapping[str, str],
+        hops: int = 3,
+        size: int = 0,
+        is_part: bool = False,
+        **parts: Any,
     ) -> Any:
         """Make a request whose body has size bytes. Repeat it only where it cannot have had an effect."""
         await self.nodes.reach()
         url = self.nodes.url
         # The kernel takes megabytes at once, so the wait for the response includes their way up.
-        timeout = httpx.Timeout(RESPONSE_TIME + size / SLOWEST_LINK, connect=_CONNECT_TIME)
+        timeout = httpx.Timeout(STALL_TIME if is_part else RESPONSE_TIME + size / SLOWEST_LINK, connect=_CONNECT_TIME)
+        client = self._part_client if is_part else self._client
         try:
-            answer = await self._client.request(method, f"{url}/api/v1{path}", headers=headers, timeout=timeout, **parts)
+            answer = await client.request(method, f"{url}/api/v1{path}", headers=headers, timeout=timeout, **parts)
         except httpx.HTTPError as error:
             self.nodes.failed(url)
             if hops and isinstance(error, httpx.ConnectError | httpx.ConnectTimeout):
                 await self.nodes.reach()
                 if self.nodes.url != url:
-                    return await self.request(method, path, headers, hops - 1, size, **parts)
+                    return await self.request(method, path, headers, hops - 1, size, is_part, **parts)
             raise offline(repr(error)) from error
         try:
             result = answer.json()
@@ -62,10 +73,11 @@ class Api:
         if not isinstance(result, dict) or not (answer.is_success or "code" in result):
             self.nodes.failed(url)
             raise _with_retry_after(offline(f"{url} has sent another page, with status {answer.status_code}"), answer)
+        self.nodes.clock.read(answer)
         if answer.is_success:
             return result
         if hops and result["code"] == "moved" and self.nodes.follow(result.get("location", "")):
-            return await self.request(method, path, headers, hops - 1, size, **parts)
+            return await self.request(method, path, headers, hops - 1, size, is_part, **parts)
         if result["code"] in ("no_quorum", "outcome_unknown"):  # The node may be cut off from the others.
             self.nodes.failed(url)
         raise _with_retry_after(error_of(result), answer)
@@ -82,24 +94,13 @@ class Api:
         content = encode(params).encode()
         return await self.request(method, path, headers, size=len(content), params=query, content=content)
 
-    async def upload(self, headers: Mapping[str, str], room: str, file: File, name: str | None) -> UploadedFile:
-        self.uploads += 1
-        try:
-            return await self._upload(headers, room, file, name)
-        finally:
-            self.uploads -= 1
+    def uptime(self) -> float:
+        return asyncio.get_running_loop().time()
 
-    async def _upload(self, headers: Mapping[str, str], room: str, file: File, name: str | None) -> UploadedFile:
-        path = f"/rooms/{segment(room)}/files"
-        if isinstance(file, bytes):
-            uploaded = await self.request("POST", path, headers, size=len(file), params={"name": name or "file"}, content=file)
-        else:
-            with await self._open(file) as content:
-                query, size = {"name": name or os.path.basename(file)}, os.fstat(content.fileno()).st_size
-                uploaded = await self.request("POST", path, headers, size=size, params=query, files={"file": content})
-        return cast(UploadedFile, uploaded)
+    async def sleep(self, seconds: float) -> None:
+        await asyncio.sleep(seconds)
 
-    async def _open(self, path: str | os.PathLike[str]) -> BinaryIO:
+    async def open(self, path: str | os.PathLike[str]) -> BinaryIO:
         return await asyncio.to_thread(_open_file, path)
 
 
@@ -109,7 +110,13 @@ class BlockingApi(Api):
     _client_class = BlockingClient
     _nodes_class = BlockingNodes
 
-    async def _open(self, path: str | os.PathLike[str]) -> BinaryIO:
+    def uptime(self) -> float:
+        return time.monotonic()
+
+    async def sleep(self, seconds: float) -> None:
+        time.sleep(seconds)  # noqa: ASYNC251
+
+    async def open(self, path: str | os.PathLike[str]) -> BinaryIO:
         return _open_file(path)
 
 

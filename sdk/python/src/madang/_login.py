@@ -1,13 +1,15 @@
 """The token of a user (rules 1 to 4 of docs/build/clients.md)."""
 
 import asyncio
+import base64
+import json
 import secrets
-import time
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
+from typing import Any
 
 from ._errors import AuthenticationError, BadRequestError, ForbiddenError, offline
-from ._http import Api, bearer
+from ._http import STALL_TIME, Api, Request, bearer
 from ._store import Store
 from .types import Token
 
@@ -22,6 +24,7 @@ class Login:
         self.load()
 
     def load(self) -> None:
+        self._confirmed = ""  # A node has said that this token of the issuer is the owner's.
         saved = self._store.all("login")
         self._current: Token | None = saved.get("token")
         self._device = self._given_device or saved.get("device") or f"Python {secrets.token_hex(4)}"
@@ -34,7 +37,7 @@ class Login:
     @property
     def needs_request(self) -> bool:
         """Whether the next token takes a login or a renewal."""
-        return not self.has_issuer and (not self._current or self._current["expires_at"] < (time.time() + 60) * 1000)
+        return not self.has_issuer and (not self._current or self._current["expires_at"] < self._api.nodes.clock.now() + 60_000)
 
     def forget_password(self) -> None:
         """Let a logout end this process too, once a refresh token has replaced the password."""
@@ -46,16 +49,56 @@ class Login:
         if not (owner := self._store.all("user").get("id")):
             self._store.set("user", "id", user)
         elif owner != user:
-            raise AuthenticationError("unauthenticated", f"The token belongs to {user}, not {owner}; give each their own Chat.")
+            raise _other_user(user, owner)
+
+    def confirm(self, token: str, user: str) -> None:
+        """Take a token with the user that a node has named for it. Refuse it unless that user owns the stored data."""
+        if not self._store.all("user") and user != self._user.rpartition("/")[2]:
+            # The given name need not be the id, as for a visitor. The issuer's first token then stands for the owner.
+            first = self._store.all("subject").get("first")
+            if first and first != _subject_of(token) and self._store.all("outbox"):
+                raise _other_user(user, self._user)
+        self.check_user(user)
+        self._confirmed = token
+
+    async def authorized(self, request: Request) -> Any:
+        """Make an HTTP request as the owner. Only the node knows whether a token has expired, so a refusal renews it once."""
+        token = await self._own_token(must_renew=False)
+        try:
+            return await request(bearer(token))
+        except AuthenticationError as error:
+            if error.is_revoked and not self.has_issuer:
+                raise
+            return await request(bearer(await self._own_token(must_renew=True)))
+
+    async def _own_token(self, must_renew: bool) -> str:
+        if not self.has_issuer:
+            return await self.token(must_renew)
+        if must_renew or not self._confirmed:
+            token = await self.token()
+            caller = await self._api.call("whoami", {}, bearer(token))
+            if caller["namespace"] != (self._user.rpartition("/")[0] or "chat"):
+                raise _other_user(f"{caller['namespace']}/{caller['user']}", self._user)
+            self.confirm(token, caller["user"])
+        return self._confirmed
+
+    async def _issue(self, issuer: Issuer) -> str:
+        try:
+            async with asyncio.timeout(STALL_TIME) as limit:
+                token = await issuer()
+        except AuthenticationError:
+            raise
+        except Exception as error:
+            fault = f"not returned within {STALL_TIME} s" if limit.expired() else f"raised {error!r}"
+            raise offline(f"the function for tokens has {fault}") from error
+        if not self._store.all("subject"):
+            self._store.set("subject", "first", _subject_of(token))
+        return token
 
     async def token(self, must_renew: bool = False) -> str:
+        """Return a token for MQTT. That of an issuer may be another user's."""
         if callable(self._secret):
-            try:
-                return await self._secret()
-            except AuthenticationError:
-                raise
-            except Exception as error:
-                raise offline(f"the function for tokens has raised {error!r}") from error
+            return await self._issue(self._secret)
         async with self._renewing:
             if must_renew or not self._current or self.needs_request:
                 # The broker accepts the stored refresh token until its successor is used, so the save comes first.
@@ -88,6 +131,22 @@ class Login:
         return token
 
     async def log_out(self) -> None:
-        with suppress(AuthenticationError):  # it has ended already
-            await self._api.request("POST", "/auth/logout", bearer(await self.token()), json={})
+        owner = self._store.all("user").get("id")
+        self._store.clear()
+        if owner and self.has_issuer:  # A repeat after a failure must not log another user out.
+            self._store.set("user", "id", owner)
+        with suppress(AuthenticationError):  # It has ended already, or the issuer has no token of the owner.
+            await self.authorized(lambda headers: self._api.request("POST", "/auth/logout", headers, json={}))
         self._store.delete("login", "token")
+        self._store.clear()
+
+
+def _other_user(user: str, owner: str) -> AuthenticationError:
+    return AuthenticationError("unauthenticated", f"The token belongs to {user}, not {owner}; give each their own Chat.")
+
+
+def _subject_of(token: str) -> object:
+    """Return the claim sub, or None if the token is no JWT."""
+    with suppress(ValueError, LookupError, TypeError):
+        return json.loads(base64.urlsafe_b64decode(token.split(".")[1] + "=="))["sub"]
+    return None

@@ -1,27 +1,24 @@
-"""One connection of paho-mqtt, with its callbacks on the event loop."""
+"""One MQTT connection over WebSocket, with its callbacks on the event loop."""
 
 import asyncio
-import socket
 import ssl
-import threading
-import time
+from collections import deque
 from collections.abc import Callable
 from contextlib import suppress
+from functools import partial
 from typing import Any, NamedTuple
-from urllib.parse import urlsplit
 
-from paho.mqtt.client import Client, MQTTv5
-from paho.mqtt.enums import CallbackAPIVersion, MQTTErrorCode
 from paho.mqtt.packettypes import PacketTypes
-from paho.mqtt.properties import Properties
 
+from . import _packets
 from ._backoff import BUSY_REASONS, busy
 from ._nodes import Referral
+from ._websocket import WebSocket
 
 USE_ANOTHER_SERVER = 0x9C
 
-_KEEP_ALIVE = 30
-_PING_INTERVAL = 20  # the longest; the broker also needs packets while a large reply is on its way
+_MAX_IN_FLIGHT = 20
+_HIGHEST_ID = 65535
 
 
 class Connack(NamedTuple):
@@ -37,39 +34,6 @@ class Puback(NamedTuple):
     seq: int = 0
 
 
-class _Client(Client):
-    on_bytes: Callable[[], None]
-    pinged_at = 0.0
-
-    def ping(self) -> None:
-        self.pinged_at = time.monotonic()
-        self._send_pingreq()
-
-    def loop_read(self, max_packets: int = 1) -> MQTTErrorCode:
-        self.on_bytes()
-        return super().loop_read(max_packets)
-
-    def loop_misc(self) -> MQTTErrorCode:
-        """Replace the keep-alive of paho-mqtt, which drops a connection while a large packet is on its way up."""
-        if not self.socket():
-            return MQTTErrorCode.MQTT_ERR_NO_CONN
-        if self.is_connected() and time.monotonic() - self.pinged_at > _PING_INTERVAL:
-            self.ping()
-        return MQTTErrorCode.MQTT_ERR_SUCCESS
-
-
-def _keep_partial_writes(_client: Client, _data: object, websocket: Any) -> None:
-    """Let a WebSocket block until it has written a whole packet. paho-mqtt 2.2 drops the packet if send returns 0."""
-    send: Callable[[bytes], int] = websocket.send
-
-    def send_or_block(packet: bytes) -> int:
-        if sent := send(packet):
-            return sent
-        raise BlockingIOError
-
-    websocket.send = send_or_block
-
-
 class Socket:
     def __init__(
         self,
@@ -79,81 +43,98 @@ class Socket:
         on_bytes: Callable[[], None],
     ) -> None:
         self._loop = asyncio.get_running_loop()
-        self._on_lost = on_lost
-        self._acks: dict[int, Callable[[Puback], None]] = {}
-        self._is_closed = False
-        client = _Client(
-            CallbackAPIVersion.VERSION2, client_id, protocol=MQTTv5, transport="websockets", reconnect_on_failure=False
-        )
-        client.on_message = lambda _client, _data, packet: self._post(on_packet, packet.topic, packet.payload)
-        client.on_publish = lambda _client, _data, mid, reason, properties: self._post(self._acked, mid, reason.value, properties)
-        client.on_disconnect = lambda _client, _data, _flags, reason, properties: self._post(self._lost, reason, properties)
-        client.on_bytes, client.pinged_at = lambda: self._post(on_bytes), time.monotonic()
-        client.on_socket_open = _keep_partial_writes
-        client.connect_timeout = _KEEP_ALIVE
-        self._client = client
+        self._client_id, self._on_packet, self._on_lost, self._on_bytes = client_id, on_packet, on_lost, on_bytes
+        self._websocket: WebSocket | None = None
+        self._incoming = bytearray()  # Only the thread of the WebSocket uses it.
+        self._acks: dict[bytes, Callable[[Puback], None]] = {}
+        self._queued = deque[tuple[str, bytes, Callable[[Puback], None]]]()
+        self._window = 0  # It limits the publishes in flight, and opens with the CONNACK.
+        self._last_id = 0
 
     def connect(self, url: str, tls: ssl.SSLContext, token: str, on_connack: Callable[[Connack], None]) -> None:
-        def connected(_client: Client, _data: object, _flags: object, reason: Any, properties: object) -> None:
-            has = vars(properties) if properties else {}
-            text, max_packet = has.get("ReasonString", str(reason)), has.get("MaximumPacketSize", 1 << 28)
-            lineage = dict(has.get("UserProperty", [])).get("lineage", "")
-            self._post(on_connack, Connack(reason.value, text, max_packet, has.get("ServerReference", ""), lineage))
-
-        address = urlsplit(url)
-        if address.scheme == "https":
-            self._client.tls_set_context(tls)
-        self._client.ws_set_options(f"{address.path}/mqtt")
-        self._client.username_pw_set("-", token)
-        self._client.on_connect = connected
-        port = address.port or (443 if address.scheme == "https" else 80)
-        threading.Thread(target=self._open, args=(address.hostname, port), daemon=True).start()
-
-    def _open(self, host: str, port: int) -> None:
-        properties = Properties(PacketTypes.CONNECT)  # type: ignore[no-untyped-call]
-        properties.UserProperty = "lineage", "on"
+        self._on_connack = on_connack
+        on_bytes, on_lost = partial(self._post, self._on_bytes), partial(self._post, self._on_lost)
         try:
-            self._client.connect(host, port, keepalive=_KEEP_ALIVE, clean_start=True, properties=properties)
-            self._client.loop_start()
-            if self._is_closed:
-                self._client.disconnect()
-        except (OSError, ValueError) as error:
-            is_refused = "connection not upgraded" in str(error)  # paho-mqtt shows neither the status nor Retry-After.
-            self._post(self._on_lost, busy("it has refused the WebSocket") if is_refused else error)
+            self._websocket = WebSocket(f"{url}/mqtt", tls, _packets.PINGREQ, on_bytes, self._read, on_lost)
+        except OSError as error:  # The process may open no more files.
+            on_lost(error)
+        self._send(_packets.connect(self._client_id, token))
 
     def ping(self) -> None:
-        self._client.ping()
+        self._send(_packets.PINGREQ)
 
     def subscribe(self, topic: str) -> None:
-        self._client.subscribe(topic, qos=1)
+        self._send(_packets.subscribe(self._next_id(), topic))
 
     def unsubscribe(self, topic: str) -> None:
-        self._client.unsubscribe(topic)
+        self._send(_packets.unsubscribe(self._next_id(), topic))
 
     def publish(self, topic: str, payload: bytes, on_ack: Callable[[Puback], None] | None) -> None:
-        mid = self._client.publish(topic, payload, qos=1 if on_ack else 0).mid
         if on_ack:
-            self._acks[mid] = on_ack
+            self._queued.append((topic, payload, on_ack))
+            self._send_queued()
+        else:
+            self._send(_packets.publish(b"", topic, payload))
 
     def close(self, sends_disconnect: bool) -> None:
-        self._is_closed = True
-        if sends_disconnect:
-            self._client.disconnect()
-        elif open_socket := self._client.socket():  # paho's thread then reads the end, and closes it
-            with suppress(OSError), socket.fromfd(open_socket.fileno(), socket.AF_INET, socket.SOCK_STREAM) as copy:
-                copy.shutdown(socket.SHUT_RDWR)
-
-    def _lost(self, reason: Any, properties: object) -> None:
-        if reason.value == USE_ANOTHER_SERVER:
-            self._on_lost(Referral.parse(getattr(properties, "ServerReference", "")))
-        elif reason.value in BUSY_REASONS:
-            self._on_lost(busy(getattr(properties, "ReasonString", str(reason))))
+        if not self._websocket:
+            return
+        if sends_disconnect and self._window:
+            self._send(_packets.DISCONNECT)
+            self._websocket.close()
         else:
-            self._on_lost(reason)
+            self._websocket.abort()
 
-    def _acked(self, mid: int, reason: int, properties: object) -> None:
-        if on_ack := self._acks.pop(mid, None):
-            on_ack(Puback(reason, int(dict(getattr(properties, "UserProperty", [])).get("seq", 0))))
+    def _next_id(self) -> bytes:
+        while True:
+            self._last_id = self._last_id % _HIGHEST_ID + 1
+            if (packet_id := self._last_id.to_bytes(2)) not in self._acks:
+                return packet_id
+
+    def _send(self, packet: bytes) -> None:
+        if self._websocket:
+            self._websocket.send(packet)
+
+    def _send_queued(self) -> None:
+        while self._queued and len(self._acks) < self._window:
+            packet_id = self._next_id()
+            topic, payload, self._acks[packet_id] = self._queued.popleft()
+            self._send(_packets.publish(packet_id, topic, payload))
+
+    def _read(self, message: bytes) -> None:
+        """Pass the packets to the event loop. A malformed one raises, which ends the connection."""
+        self._incoming += message
+        for kind, flags, body in _packets.take_packets(self._incoming):
+            match kind:
+                case PacketTypes.PUBLISH:
+                    packet_id, topic, payload = _packets.read_publish(flags, body)
+                    self._post(self._on_packet, topic, payload)
+                    if packet_id:
+                        self._send(_packets.puback(packet_id))
+                case PacketTypes.PUBACK:
+                    self._post(self._acked, body[:2], *_packets.read_reason(kind, body[2:]))
+                case PacketTypes.CONNACK:
+                    self._post(self._connected, *_packets.read_reason(kind, body[1:]))
+                case PacketTypes.DISCONNECT:
+                    self._post(self._disconnected, *_packets.read_reason(kind, body))
+
+    def _connected(self, reason: int, properties: dict[str, Any]) -> None:
+        self._window = min(properties.get("ReceiveMaximum", _MAX_IN_FLIGHT), _MAX_IN_FLIGHT)
+        max_packet, lineage = properties.get("MaximumPacketSize", 1 << 28), dict(properties["UserProperty"]).get("lineage", "")
+        self._on_connack(Connack(reason, properties["ReasonString"], max_packet, properties["ServerReference"], lineage))
+
+    def _disconnected(self, reason: int, properties: dict[str, Any]) -> None:
+        if reason == USE_ANOTHER_SERVER:
+            self._on_lost(Referral.parse(properties["ServerReference"]))
+        elif reason in BUSY_REASONS:
+            self._on_lost(busy(properties["ReasonString"]))
+        else:
+            self._on_lost(properties["ReasonString"])
+
+    def _acked(self, packet_id: bytes, reason: int, properties: dict[str, Any]) -> None:
+        if on_ack := self._acks.pop(packet_id, None):
+            self._send_queued()
+            on_ack(Puback(reason, int(dict(properties["UserProperty"]).get("seq", 0))))
 
     def _post(self, callback: Callable[..., None], *args: object) -> None:
         with suppress(RuntimeError):  # the loop has ended

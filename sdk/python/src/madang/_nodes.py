@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 import httpx
 
 from ._clients import Client
+from ._clock import NodeClock
 
 _HEAD_START = 1  # seconds before the next address is asked too
 _SEARCH_TIME = 20
@@ -45,6 +46,7 @@ class Nodes:
         self.lineage = ""  # empty until a node has shown one; a node of 0.4.0 has none
         self.url = self.given[0]
         self.is_doubtful = False  # the next use of url needs a search first
+        self.clock = NodeClock()
         self._client = client
         self._failed: list[str] = []  # since the last success, the newest last
         self._referred = ""  # A search asks this address first, until a connection opens.
@@ -141,8 +143,10 @@ class Nodes:
 
     async def _survey(self, url: str, **parts: float) -> _Survey | None:
         try:
-            found = (await self._client.request("GET", f"{url}/api/v1/connect", **parts)).raise_for_status().json()
+            response = await self._client.request("GET", f"{url}/api/v1/connect", **parts)
+            found = response.raise_for_status().json()
             urls = [http_url(server.get("ws", "")) for server in found["servers"]]
+            self.clock.read(response)
             return _Survey(url, str(found.get("lineage", "")), [url for url in urls if url])
         except (httpx.HTTPError, httpx.InvalidURL, ValueError, LookupError, TypeError, AttributeError):  # as at a captive portal
             return None

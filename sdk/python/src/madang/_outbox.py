@@ -77,6 +77,7 @@ class Outbox:
         item = Item(room, cid, kind, encode(envelope), time.time())
         if item.key not in self.items or self.items[item.key].is_refused:
             self._put(item)
+        self._connection.hurry()
         return self.items[item.key]
 
     async def drain(self) -> None:
@@ -86,8 +87,19 @@ class Outbox:
     def retry(self, item: Item) -> None:
         item.is_refused, item.problem, item.error, item.at = False, None, None, time.time()
         self._put(item)
+        self._connection.hurry()
+
+    def cancel(self, item: Item) -> bool:
+        """Remove an item, unless it is on its way to the broker."""
+        if any(sent is item for sent, _ in self._in_flight.values()):
+            return False
+        item.is_refused, item.error = True, MadangError("closed", "The message was cancelled; post it again if you need it.")
+        self.remove(item)
+        return True
 
     def remove(self, item: Item) -> None:
+        if self.items.get(item.key, item) is not item:  # A new message has taken its cid.
+            return
         self._store.delete("outbox", item.key)
         self.items.pop(item.key, None)
         self._connection.notify()

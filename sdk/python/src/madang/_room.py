@@ -8,12 +8,12 @@ from typing import Unpack
 from ._caller import given
 from ._connection import Connection
 from ._errors import BadRequestError, NotFoundError
-from ._http import File, bearer
 from ._message import Envelope, Message, StreamEnvelope, envelope_of, is_message
 from ._outbox import Item, Outbox
 from ._room_list import RoomList
 from ._stream import StreamWriter, Tokens
 from ._timelines import Timelines
+from ._upload import File, Upload
 from .types import StreamState, UploadedFile
 
 _TYPING_INTERVAL = 3
@@ -60,6 +60,14 @@ class Room:
         if item := self._refused(message):
             self._parts.outbox.remove(item)
 
+    def cancel(self, message: Message) -> bool:
+        """Take a message out of the outbox. Return False if that is too late.
+
+        A message that was on its way when the connection broke may be stored all the same, and then appears again.
+        """
+        item = self._unsent(message)
+        return item is not None and self._parts.outbox.cancel(item)
+
     async def stream(self, tokens: Tokens, *, max_silence: float = 600, **fields: Unpack[StreamEnvelope]) -> StreamState:
         """Send a message that grows, and return its end. Stop cancels the source.
 
@@ -77,11 +85,12 @@ class Room:
         return [*(m for m in earlier if m.text and not m.entry.get("silent") and m.entry.get("end") != "interrupted"), message]
 
     async def upload(self, file: File, name: str | None = None) -> UploadedFile:
-        """Upload bytes, or the file at a path. Give its id to post."""
-        return await self._connection.api.upload(bearer(await self._connection.login.token()), self.id, file, name)
+        """Upload bytes, or the file at a path. Give its id to post. A large file outlasts outages."""
+        return await Upload(self._connection.api, self._connection.authorized, self.id, file, name).run()
 
     async def open(self) -> None:
         """Load the newest page into `messages`, and keep them current until close."""
+        self._connection.hurry()
         timeline = self._parts.timelines.open(self.id)
         while timeline.is_open and timeline.held is not None:
             await self._connection.changed()
@@ -118,8 +127,11 @@ class Room:
         envelope = envelope_of(text, fields)
         return self._parts.outbox.add(self.id, _topic_level("type", envelope.pop("type", "text")), envelope)
 
+    def _unsent(self, message: Message) -> Item | None:
+        return self._parts.outbox.items.get(f"{self.id}/{message.entry.get('cid')}")
+
     def _refused(self, message: Message) -> Item | None:
-        item = self._parts.outbox.items.get(f"{self.id}/{message.entry.get('cid')}")
+        item = self._unsent(message)
         return item if item and item.is_refused else None
 
 

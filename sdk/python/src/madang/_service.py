@@ -9,9 +9,10 @@ from typing import Any, Self, Unpack
 from ._caller import given
 from ._calls import HttpCalls
 from ._clients import complete
-from ._http import Api, BlockingApi, File, bearer
+from ._http import Api, BlockingApi, bearer
 from ._message import Envelope, envelope_of
 from ._sync_calls import SyncHttpCalls
+from ._upload import File, Upload
 from .types import Posted, UploadedFile
 
 
@@ -51,7 +52,7 @@ class Service(HttpCalls):
 
     async def upload(self, room: str, file: File, name: str | None = None) -> UploadedFile:
         """Upload bytes, or the file at a path. Give its id to post."""
-        return await self._api.upload(self._headers, room, file, name)
+        return await Upload(self._api, lambda request: request(self._headers), room, file, name).run(tries_whole=True)
 
     async def _call(self, name: str, params: dict[str, Any]) -> Any:
         return await self._api.call(name, params, self._headers)

@@ -1,7 +1,6 @@
 """Keeps the timelines of open and saved rooms current (rules 23 and 24 of docs/build/clients.md)."""
 
 import asyncio
-import time
 from typing import Any
 
 from ._connection import Connection
@@ -25,7 +24,7 @@ class Timelines:
         self._updates: dict[str, asyncio.Task[object]] = {}
         self._unsaved: set[str] = set()
         self._saving: asyncio.TimerHandle | None = None
-        self._skew = 0.0  # ms by which the broker's clock is ahead
+        self._clock = connection.api.nodes.clock
         self._load()
         connection.on_online.append(self._went_online)
         connection.on_packet.append(self._received)
@@ -45,7 +44,7 @@ class Timelines:
     def entries(self, room: str) -> list[Entry]:
         if not (timeline := self._all.get(room)):
             return []
-        timeline.drop_expired(round(time.time() * 1000 + self._skew))
+        timeline.drop_expired(self._clock.now())
         first = self._listed.rows[room].get("visible_from", 0) if room in self._listed.rows else 0
         return [entry for entry in timeline.rows.values() if entry["seq"] >= first]
 
@@ -96,7 +95,7 @@ class Timelines:
             return
         match path:
             case ["rooms", _, "msg", _]:
-                self._skew = event["ts"] - time.time() * 1000
+                self._clock.set(event["ts"])
                 timeline.arrived(event)
             case ["rooms", _, "tally"]:
                 for seq, counts in event.get("reactions", {}).items():

@@ -1,0 +1,85 @@
+"""Waiting messages, deadlines and the end of a back-off, in simulated time."""
+
+import asyncio
+
+import pytest
+from simulation import Node, simulated, status_of
+
+from madang import MadangError
+from madang._mqtt import Connack
+
+
+def issuer_that_takes(*seconds):
+    delays = iter(seconds)
+    return lambda: asyncio.sleep(next(delays, 0), "token")
+
+
+@simulated
+async def test_cancelled_message_is_never_sent(network, tmp_path):
+    async with network.chat(storage=tmp_path / "db") as chat:
+        chat.pause()
+        room = chat.room("r")
+        posting = asyncio.create_task(room.post("one", cid="a"))
+        await asyncio.sleep(1)
+        room.send("two")
+        assert chat.unsent == 2
+        assert room.cancel(room.messages[0])
+        assert chat.unsent == 1
+        room.send("corrected", cid="a")
+        with pytest.raises(MadangError, match="cancelled"):
+            await posting
+    async with network.chat(storage=tmp_path / "db") as chat:
+        await chat.room("r").post("three")
+    assert network.nodes["http://a"].stored == ["two", "corrected", "three"]
+
+
+@simulated
+async def test_message_on_its_way_cannot_be_cancelled(network):
+    async with network.chat() as chat:
+        await status_of(chat, "online")
+        message = chat.room("r").send("one")
+        await asyncio.sleep(0.1)
+        assert not chat.room("r").cancel(message)
+
+
+@pytest.mark.parametrize(("resumes", "online_at"), [(False, 30.5), (True, 10)])
+@simulated
+async def test_hanging_issuer_is_asked_again(network, resumes, online_at):
+    network.round_trip = 0
+    async with network.chat(secret=issuer_that_takes(1e6)) as chat:
+        await asyncio.sleep(10)
+        if resumes:
+            chat.resume()
+        await status_of(chat, "online")
+        assert round(network.now(), 1) == online_at
+
+
+@simulated
+async def test_frequent_resumes_let_a_slow_issuer_finish(network):
+    async with network.chat(secret=issuer_that_takes(*[10] * 25)) as chat:
+        for _ in range(25):
+            await asyncio.sleep(1)
+            chat.resume()
+        assert chat.status == "online"
+
+
+@pytest.mark.parametrize("act", [lambda c: c.room("r").post("hi"), lambda c: c.room("r").open(), lambda c: c.call("whoami")])
+@simulated
+async def test_action_ends_the_back_off(network, act):
+    network.round_trip, network.nodes["http://a"].state = 0, "down"
+    async with network.chat() as chat:
+        await asyncio.sleep(70)
+        network.nodes["http://a"].state = "up"
+        await act(chat)
+        assert round(network.now(), 1) == 70
+
+
+@pytest.mark.parametrize(("node", "gap"), [(Node(state="down"), 5), (Node(refusal=Connack(0x89, "try again in 20s")), 40)])
+@simulated
+async def test_loop_of_messages_spares_a_dead_or_busy_node(network, node, gap):
+    network.round_trip, network.nodes["http://a"] = 0, node
+    async with network.chat(secret=issuer_that_takes(0)) as chat:
+        for _ in range(100):
+            chat.room("r").send("hello")
+            await asyncio.sleep(0.5)
+        assert round(network.sockets[-1].opened_at - network.sockets[-2].opened_at, 1) == gap

@@ -1,0 +1,145 @@
+"""The WebSocket and its packets, on real sockets."""
+
+import asyncio
+import os
+import resource
+import ssl
+import subprocess
+import threading
+from contextlib import ExitStack, asynccontextmanager
+
+import pytest
+from simulation import TLS
+from websockets.asyncio.server import serve
+from world import PATIENCE, Node, Relay, story
+
+from madang import Chat, _packets, _websocket
+from madang._mqtt import Socket
+
+
+@pytest.fixture(autouse=True)
+def without_proxies(monkeypatch):
+    for name in [name for name in os.environ if name.lower().endswith("_proxy")]:
+        monkeypatch.delenv(name)
+
+
+@pytest.mark.parametrize("scheme", ["http", "https"])
+def test_chat_connects_through_a_proxy(tmp_path, monkeypatch, scheme):
+    @story
+    async def post(url):
+        relay = Relay(url)
+        async with relay.listening() as proxy:
+            monkeypatch.setenv(f"{scheme.upper()}_PROXY", proxy)
+            async with Chat(url, "ann", "x", tls=ssl.create_default_context(cafile=tmp_path / "cert")) as chat:
+                await chat.room("r").post("x" * 200_000)
+        assert relay.bytes > 200_000
+
+    command = "openssl req -x509 -newkey rsa:2048 -nodes -keyout key -out cert -subj /CN=test -addext subjectAltName=IP:127.0.0.1"
+    subprocess.run(command.split(), cwd=tmp_path, check=True)
+    settings = ["listeners.web.cert_file=cert", "listeners.web.key_file=key"] if scheme == "https" else []
+    with Node(tmp_path, *settings) as node:
+        post(url=node.url.replace("http", scheme))
+
+
+@pytest.mark.parametrize(
+    ("variables", "proxy"),
+    [
+        ({"ALL_PROXY": "proxy.test:3128"}, "http://proxy.test:3128"),
+        ({"HTTPS_PROXY": "http://proxy.test"}, None),
+        ({"HTTP_PROXY": "http://proxy.test", "NO_PROXY": "chat.test"}, None),
+    ],
+)
+def test_choice_of_the_proxy(monkeypatch, variables, proxy):
+    for name, value in variables.items():
+        monkeypatch.setenv(name, value)
+    assert _websocket.proxy_of("http://chat.test:8080/mqtt") == proxy
+
+
+@story
+async def test_many_open_files_and_many_messages_in_flight(tmp_path):
+    with Node(tmp_path) as node, ExitStack() as stack:
+        limits = resource.getrlimit(resource.RLIMIT_NOFILE)
+        stack.callback(resource.setrlimit, resource.RLIMIT_NOFILE, limits)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (2048, limits[1]))
+        for _ in range(1100):
+            stack.callback(os.close, os.open(os.devnull, os.O_RDONLY))
+        async with Chat(node.url, "ann", "x") as chat:
+            sent = await asyncio.gather(*(chat.direct(f"user{number}").post("hello") for number in range(30)))
+    assert [message.seq for message in sent] == [1] * 30
+
+
+@asynccontextmanager
+async def socket_to(handler, on_bytes=lambda: None, **options):
+    """Yield the queue of the reasons for which a socket to this handler is lost."""
+    async with serve(handler, "127.0.0.1", 0, **options) as server:
+        lost = asyncio.Queue()
+        socket = Socket("id", None, lost.put_nowait, on_bytes)
+        socket.connect(f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}", TLS, "token", None)
+        yield lost
+        socket.close(sends_disconnect=False)
+
+
+@story
+async def test_redirect_gets_no_token():
+    def redirect(connection, _request):
+        response = connection.respond(302, "")
+        response.headers["Location"] = "/other"
+        return response
+
+    async with socket_to(None, process_request=redirect) as lost:
+        assert "HTTP 302" in await lost.get()
+
+
+@pytest.mark.parametrize(
+    ("packet", "reason"),
+    [(b"\xe0\x01\x89", "is busy"), (b"\xe0\x01\x9c", "another node"), (b"\xe0\0", "0x0"), (b"\x30\xff\xff\xff\xff", "Integer")],
+)
+@story
+async def test_last_packet_names_the_reason(packet, reason):
+    async def end(connection):
+        await connection.recv()
+        await connection.send(packet)
+        connection.transport.close()
+
+    async with socket_to(end) as lost:
+        assert reason in str(await lost.get())
+
+
+@story
+async def test_half_a_frame_shows_that_the_connection_lives():
+    async def begin_frame(connection):
+        await connection.recv()
+        connection.transport.write(b"\x82\x10half")
+        await connection.wait_closed()
+
+    heard = asyncio.Event()
+    async with socket_to(begin_frame, heard.set) as lost:
+        await heard.wait()
+        assert lost.empty()
+
+
+@story
+async def test_pings_continue_while_the_bot_blocks_its_loop(monkeypatch):
+    async def read(connection):
+        received.extend([await connection.recv() for _ in range(3)])
+        done.set()
+
+    async def block(url):
+        Socket("id", None, lambda _: None, lambda: None).connect(url, TLS, "token", None)
+        done.wait(PATIENCE)
+
+    received, done = [], threading.Event()
+    monkeypatch.setattr(_websocket, "_HEARTBEAT_INTERVAL", 0.05)
+    async with serve(read, "127.0.0.1", 0) as server:
+        await asyncio.to_thread(asyncio.run, block(f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}"))
+    assert received.count(b"\xc0\0") >= 2
+
+
+@pytest.mark.parametrize("step", [1, 3, 100_000])
+def test_packets_need_not_end_with_their_frames(step):
+    sent = [(packet_id, "방/t", bytes(size)) for packet_id in (b"", b"\1\2") for size in (0, 200, 20_000)]
+    stream, buffer, received = b"".join(_packets.publish(*fields) for fields in sent), bytearray(), []
+    for start in range(0, len(stream), step):
+        buffer += stream[start : start + step]
+        received += [_packets.read_publish(flags, body) for _, flags, body in _packets.take_packets(buffer)]
+    assert received == sent
