@@ -25,10 +25,15 @@
       <artifactId>hivemq-mqtt-client</artifactId>
       <version>1.4.2</version>
     </dependency>
-    <!-- For WebSocket, in the version of the other parts of Netty. -->
+    <!-- For WebSocket and proxies, in the version of the other parts of Netty. -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-codec-http</artifactId>
+      <version>4.1.140.Final</version>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-handler-proxy</artifactId>
       <version>4.1.140.Final</version>
     </dependency>
     <dependency>

@@ -26,9 +26,10 @@ internal class Account(
     private var saving: Job? = null
     private var showing: Job? = null
     private var expiring: Job? = null
-    private var skew = 0L // by which the broker's clock is ahead
-    private val now get() = connection.platform.now() + skew
+    private val clock = connection.platform.nodeClock.apply { load(saved) }
+    private val now get() = clock.now()
     val isActive get() = scope.coroutineContext.job.isActive
+    override val owner = Owner(connection, saved) { isActive }
     val list = RoomList(connection, saved)
     val threadMarks = ThreadMarks(connection, saved, list)
     val outbox = Outbox(connection, saved.section("outbox")) { room, stored ->
@@ -46,6 +47,7 @@ internal class Account(
 
     fun end() {
         scope.cancel()
+        connection.endedAccounts++
         opened.values.forEach { it.end() }
         onChange(emptyList(), 0)
     }
@@ -55,6 +57,7 @@ internal class Account(
     }
 
     fun open(id: String): OpenRoom {
+        connection.hurry()
         val room = opened.getOrPut(id) { OpenRoom(id, timelineOf(id), connection) }
         if (room.screens++ == 0) update(id, needsPage = true)
         unshown += id
@@ -97,13 +100,6 @@ internal class Account(
         }
     }
 
-    /** An issuer can return the token of another user, who must not send this outbox. */
-    override fun identified(user: String) {
-        val owner = saved.load<String>("id") ?: user.also { saved.save("id", it) }
-        if (owner != user) throw failure(401, "unauthenticated", "The token is that of $user, not of $owner; call logIn.")
-        connection.user.value = user
-    }
-
     override fun sendOutbox() = outbox.startAll()
 
     override fun answered(packet: Packet) = outbox.received(packet)
@@ -143,7 +139,7 @@ internal class Account(
         list.received(packet)
         threadMarks.send()
         val id = packet.room ?: return
-        if (packet.kind == "rooms/msg") skew = packet.entry.ts - connection.platform.now()
+        if (packet.kind == "rooms/msg") clock.set(packet.entry.ts)
         opened[id]?.let { room ->
             room.received(packet) { showSoon(id) }
             val hasOtherRights = packet.kind == "me/rooms" && (packet.event.isTrue("removed") || room.timeline.refusal != null)
@@ -197,6 +193,7 @@ internal class Account(
     }
 
     fun save() {
+        clock.save(saved)
         list.saveMarks()
         threadMarks.save()
         if (savesMessages) {

@@ -14,7 +14,8 @@ import java.net.URLEncoder
 /** Api makes requests over HTTP. It uses a node of the cluster that serves the namespace. */
 internal class Api(val nodes: Nodes, private val platform: Platform) {
     var uploads = 0 // that are running
-        private set
+
+    suspend fun get(path: String, token: String) = request(path, token, JSON_TYPE, null)
 
     suspend fun post(path: String, body: JsonObject, token: String? = null) =
         request(path, token, JSON_TYPE) { "$body".byteInputStream() }
@@ -24,16 +25,15 @@ internal class Api(val nodes: Nodes, private val platform: Platform) {
         if (call.name == "sync") return post("/sync?consistency=strong", call.params, token)
         val params = call.params.mapValues { URLEncoder.encode(it.value.jsonPrimitive.content, "UTF-8") }
         val query = (params - "room").entries.joinToString("") { "&${it.key}=${it.value}" }
-        return request("/rooms/${params["room"]}/messages?consistency=strong$query", token, JSON_TYPE, null)
+        return get("/rooms/${params["room"]}/messages?consistency=strong$query", token)
     }
 
-    suspend fun upload(path: String, token: String, content: () -> InputStream): JsonObject {
-        uploads++
-        try {
-            return request(path, token, "application/octet-stream", content)
-        } finally {
-            uploads--
-        }
+    suspend fun upload(path: String, token: String, type: String, content: ByteArray): JsonObject = try {
+        request(path, token, type) { content.inputStream() }
+    } catch (error: MadangException.BadRequest) {
+        // Only this text tells a body that the network has cut from a damaged file.
+        val isCut = error.problem.status == 408L || error.problem.detail.orEmpty().startsWith("The body is incomplete")
+        throw if (isCut) offline("the request was cut") else error
     }
 
     private suspend fun request(path: String, token: String?, type: String, body: (() -> InputStream)?): JsonObject {

@@ -48,4 +48,6 @@ private const val DEFAULT_RETRY_AFTER = 2L
 private const val LONGEST_RETRY_AFTER = 300L
 private const val FIRST_PAUSE = 500L
 private const val LONGEST_PAUSE = 30_000L
+internal const val HURRIED_PAUSE = 5000L // An app that sends in a loop causes no more attempts than this allows.
+internal const val RESUMED_PATIENCE = 7000L // A busy node refuses only after 6 s.
 internal const val START_WAIT = 4000L // With the wait for a ping, it outlasts the 5 s of a node's queue.

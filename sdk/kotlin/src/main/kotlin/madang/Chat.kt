@@ -87,7 +87,7 @@ class Chat internal constructor(
     /** The user's rooms, with the newest messages first. */
     val rooms: StateFlow<List<ListedRoom>> = shownRooms.asStateFlow()
 
-    /** The number of waiting items in the outbox. */
+    /** The number of waiting items in the outbox. [logOut] drops them, so ask the user first. */
     val unsent: StateFlow<Int> = shownUnsent.asStateFlow()
 
     /** The newest failure that no caller gets: of the connection, the store or a push token. A new connection clears it. */

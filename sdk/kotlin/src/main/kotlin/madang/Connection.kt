@@ -1,7 +1,9 @@
 package madang
 
 import kotlinx.coroutines.CoroutineScope
+import kotlinx.coroutines.Job
 import kotlinx.coroutines.channels.Channel
+import kotlinx.coroutines.coroutineScope
 import kotlinx.coroutines.currentCoroutineContext
 import kotlinx.coroutines.delay
 import kotlinx.coroutines.ensureActive
@@ -10,6 +12,8 @@ import kotlinx.coroutines.flow.first
 import kotlinx.coroutines.launch
 import kotlinx.coroutines.withTimeoutOrNull
 import kotlinx.coroutines.yield
+import kotlinx.serialization.json.JsonObject
+import madang.api.Call
 import madang.api.Calls
 import madang.api.isTrue
 import madang.api.string
@@ -26,8 +30,7 @@ internal class Connection(
         val filters: List<String>
         val hasUnsent: Boolean
         val syncToken: String?
-
-        fun identified(user: String)
+        val owner: Owner
 
         fun sendOutbox()
 
@@ -54,18 +57,31 @@ internal class Connection(
     val backoff = Backoff(platform)
     private val nodes = api.nodes
     private val wake = Channel<Unit>(Channel.CONFLATED)
+    private val resumed = Channel<Unit>(Channel.CONFLATED)
+    private val hurried = Channel<Unit>(Channel.CONFLATED)
+    private var opening: Job? = null // It watches an attempt until its CONNACK.
+    private var patience = RESUMED_PATIENCE
+    var endedAccounts = 0
     private var issued: String? = null // The attempts share an issuer's token until a start is complete.
     var isPaused = true
         set(pauses) {
             field = pauses
             if (!pauses && status.value == Status.PAUSED) status.value = Status.OFFLINE
             link?.apply { closesWhenIdle = pauses } ?: wake.trySend(Unit)
-            if (!pauses) link?.pulse?.check()
+            if (!pauses) link?.pulse?.check() ?: resumed.trySend(Unit)
         }
+
+    /** Shortens the back-off after an action of the user. */
+    fun hurry() {
+        if (link == null) hurried.trySend(Unit)
+    }
 
     /** Waits a while for a connection, so that a screen can show the failure. */
     suspend fun online(): Link {
+        val endedBefore = endedAccounts
+        hurry()
         withTimeoutOrNull(15_000) { status.first { it != Status.OFFLINE && it != Status.STARTING } }
+        if (endedAccounts != endedBefore) throw loggedOut() // The connection may be the next user's.
         return link ?: throw if (status.value == Status.LOGGED_OUT) loggedOut() else offline("the chat is ${status.value}")
     }
 
@@ -83,8 +99,8 @@ internal class Connection(
     private suspend fun keepConnected(namespace: String, listener: Listener): MadangException? {
         issued = null
         while (true) {
-            wake.tryReceive()
-            val error = if (isPaused) null else runCatching { serve(namespace, listener, mustRenew = false) }.exceptionOrNull()
+            listOf(wake, resumed, hurried).forEach { it.tryReceive() }
+            val error = if (isPaused) null else runCatching { attempt(namespace, listener) }.exceptionOrNull()
             currentCoroutineContext().ensureActive()
             if (lineage.isOutdated) return null
             problem.value = error
@@ -93,10 +109,32 @@ internal class Connection(
             var ms = if (isPaused && error == null) 0 else backoff.drawPause(error)
             do {
                 showOffline()
-                withTimeoutOrNull(if (isPaused) Long.MAX_VALUE else ms) { wake.receive() }
+                if (isPaused) wake.receive() else backOff(ms)
                 ms = backoff.heldFor
             } while (ms > 0)
         }
+    }
+
+    private suspend fun backOff(ms: Long) = withTimeoutOrNull(ms) {
+        val shortcut = launch {
+            delay(HURRIED_PAUSE)
+            hurried.receive()
+            wake.trySend(Unit)
+        }
+        wake.receive()
+        shortcut.cancel()
+    }
+
+    /** Serves one connection. A resume ends a slow opening, which may wait on a network that has gone. */
+    private suspend fun attempt(namespace: String, listener: Listener): Unit = coroutineScope {
+        opening = launch {
+            delay(patience)
+            resumed.receive()
+            patience *= 2 // Frequent resumes must not starve a slow link.
+            nodes.failed(nodes.url)
+            throw offline("the network has changed")
+        }
+        serve(namespace, listener, mustRenew = false)
     }
 
     private suspend fun serve(namespace: String, listener: Listener, mustRenew: Boolean) {
@@ -106,7 +144,8 @@ internal class Connection(
         issued = token.takeIf { login.usesIssuer }
         val sync = ListSync()
         val held = ArrayDeque<() -> Unit>() // until the list of rooms is there
-        val next = Link(scope, platform, api, nodes.url, namespace, { api.readEntries(it, login.token()) }) {
+        val overHttp: suspend (Call<*>) -> JsonObject = { call -> listener.owner.authorized { api.readEntries(call, it) } }
+        val next = Link(scope, platform, api, nodes.url, namespace, overHttp) {
             if (it.kind == "me/node") failover.isBehind.value = it.event.isTrue("behind")
             listener.answered(it)
             val update = sync.received(it)
@@ -117,8 +156,10 @@ internal class Connection(
         try {
             connack = next.open(token)
             if (connack.reason == 0) {
+                opening?.cancel()
+                patience = RESUMED_PATIENCE
                 next.scope.launch { failover.watch(next) }
-                goOnline(next, connack, sync, listener)
+                goOnline(next, token, connack, sync, listener)
                 while (held.isNotEmpty()) held.removeAt(0).invoke()
                 return stayOnline(next)
             }
@@ -172,24 +213,24 @@ internal class Connection(
         }
     }
 
-    private fun identify(next: Link, listener: Listener, user: String? = null) {
-        user?.let(listener::identified)
+    private fun identify(next: Link, listener: Listener, token: String, user: String? = null) {
+        if (user != null) listener.owner.confirm(token, user)
         identifiedLink = next
         listener.sendOutbox()
     }
 
-    private suspend fun goOnline(next: Link, connack: Connack, sync: ListSync, listener: Listener) {
+    private suspend fun goOnline(next: Link, token: String, connack: Connack, sync: ListSync, listener: Listener) {
         if (!nodes.accepts(next.url, connack.lineage)) throw offline("${next.url} has other data")
         nodes.worked(next.url)
         saveNodes()
         next.pulse.startWait = START_WAIT
         val filters = listOf("me/#") + listener.filters + sync.start(connack, listener.syncToken)
         next.startSubscriptions(filters)
-        if (!login.usesIssuer) identify(next, listener)
+        if (!login.usesIssuer) identify(next, listener, token)
         next.subscribe(filters)
-        if (login.usesIssuer && listener.hasUnsent) identify(next, listener, next.call(Calls.whoami()).user)
+        if (login.usesIssuer && listener.hasUnsent) identify(next, listener, token, next.call(Calls.whoami()).user)
         yield() // the outbox goes first
-        val update = sync.load(next) { identify(next, listener, it) }
+        val update = sync.load(next) { identify(next, listener, token, it) }
         next.pulse.startWait = 0
         backoff.completeStart()
         issued = null
@@ -200,9 +241,15 @@ internal class Connection(
         status.value = Status.ONLINE
     }
 
+    private suspend fun renew(open: Link, owner: Owner) {
+        val token = login.token(mustRenew = true)
+        open.call(Calls.authRenew(token = token)) // The node refuses the token of another user.
+        owner.confirm(token, me)
+    }
+
     private fun received(packet: Packet, listener: Listener) {
         if (packet.kind == "me/error" && packet.event.string("code") == "token_expiring") {
-            link?.apply { scope.launch { call(Calls.authRenew(token = login.token(mustRenew = true))) } }
+            link?.apply { scope.launch { renew(this@apply, listener.owner) } }
         }
         if (packet.kind == "users/presence") presences.received(packet) else listener.received(packet)
     }

@@ -1,6 +1,8 @@
 package madang
 
 import com.hivemq.client.mqtt.MqttGlobalPublishFilter
+import com.hivemq.client.mqtt.MqttProxyConfig
+import com.hivemq.client.mqtt.MqttProxyProtocol
 import com.hivemq.client.mqtt.datatypes.MqttQos
 import com.hivemq.client.mqtt.exceptions.MqttEncodeException
 import com.hivemq.client.mqtt.mqtt5.Mqtt5Client
@@ -11,6 +13,9 @@ import com.hivemq.client.mqtt.mqtt5.message.publish.Mqtt5PublishResult.Mqtt5Qos1
 import io.netty.handler.codec.http.websocketx.WebSocketClientHandshakeException
 import kotlinx.coroutines.CompletableDeferred
 import kotlinx.coroutines.Deferred
+import java.net.InetSocketAddress
+import java.net.Proxy
+import java.net.ProxySelector
 import java.net.URI
 import java.util.concurrent.TimeUnit.MILLISECONDS
 
@@ -26,12 +31,21 @@ internal class HiveSocket(url: URI, clientId: String, private val listener: Sock
         .transportConfig()
         .serverHost(url.host)
         .serverPort(url.port.takeIf { it > 0 } ?: if (isSecure) 443 else 80)
+        .proxyConfig(proxyOf(url))
         .socketConnectTimeout(CONNECT_TIME, MILLISECONDS)
         .webSocketConfig().serverPath("${url.path}/mqtt").handshakeTimeout(CONNECT_TIME, MILLISECONDS).applyWebSocketConfig()
         .let { if (isSecure) it.sslConfig().handshakeTimeout(CONNECT_TIME, MILLISECONDS).applySslConfig() else it }
         .applyTransportConfig()
         .addDisconnectedListener { disconnected(it.cause) }
         .buildAsync()
+
+    /** Returns the proxy that HTTP requests to this address take. */
+    private fun proxyOf(url: URI): MqttProxyConfig? {
+        val proxy = ProxySelector.getDefault()?.select(url)?.firstOrNull() ?: return null
+        val address = proxy.address() as? InetSocketAddress ?: return null
+        val protocol = if (proxy.type() == Proxy.Type.SOCKS) MqttProxyProtocol.SOCKS_5 else MqttProxyProtocol.HTTP
+        return MqttProxyConfig.builder().protocol(protocol).address(address).handshakeTimeout(CONNECT_TIME, MILLISECONDS).build()
+    }
 
     private fun disconnected(cause: Throwable) {
         (cause as? Mqtt5ConnAckException)?.mqttMessage?.run {

@@ -1,11 +1,16 @@
 package madang
 
+import kotlinx.coroutines.currentCoroutineContext
+import kotlinx.coroutines.ensureActive
 import kotlinx.coroutines.sync.Mutex
 import kotlinx.coroutines.sync.withLock
 import madang.api.Token
 import madang.api.decode
+import madang.api.json
 import madang.api.jsonOf
+import madang.api.string
 import java.util.UUID
+import kotlin.io.encoding.Base64
 
 /** Login has the tokens of this device (rules 1 to 4 of docs/build/clients.md). */
 internal class Login(
@@ -21,7 +26,7 @@ internal class Login(
     val hasLogouts get() = ending.keys().isNotEmpty()
     val usesIssuer get() = issuer != null && secrets.load<Token>("login")?.renewal == null
     val needsRenewal get() = !usesIssuer && secrets.load<Token>("login")?.isFresh == false
-    private val Token.isFresh get() = expiresAt > platform.now() + 60_000
+    private val Token.isFresh get() = expiresAt > platform.nodeClock.now() + 60_000
     val device get() = secrets.load<String>("device") ?: "Android ${UUID.randomUUID()}".also { secrets.save("device", it) }
 
     /** Returns a new login, which counts only after [keep]. */
@@ -37,13 +42,27 @@ internal class Login(
         secrets.save("login", token)
     }
 
+    /** Saves a token of the issuer for the logout, once its user is certain. */
+    fun keepIssued(token: String) {
+        if (secrets.load<Token>("login")?.token != token) keep(Token(token = token, expiresAt = Long.MAX_VALUE))
+    }
+
+    /** Reports whether a token has the claim sub of the saved one. A token that is no JWT has none. */
+    fun hasSubjectOf(token: String) = subjectOf(token) == subjectOf(secrets.load<Token>("login")?.token.orEmpty())
+
+    private fun subjectOf(token: String) = runCatching {
+        val claims = Base64.UrlSafe.withPadding(Base64.PaddingOption.ABSENT_OPTIONAL).decode(token.split(".")[1])
+        json.parseToJsonElement(String(claims)).string("sub")
+    }.getOrNull()
+
     /**
      * Returns a valid token. A renewal always sends the refresh token of the store, which the broker accepts until
      * its successor is used. So the login survives a lost response, a failed save, and a kill before the save.
      */
     suspend fun token(mustRenew: Boolean = false): String = lock.withLock {
         val saved = secrets.load<Token>("login") ?: throw loggedOut()
-        val next = if (usesIssuer) issued() else fresh(saved, mustRenew, rotates = true)
+        if (usesIssuer) return@withLock issued().token
+        val next = fresh(saved, mustRenew, rotates = true)
         if (secrets.load<Token>("login") != saved) throw loggedOut() // meanwhile
         if (next != saved) keep(next)
         next.token
@@ -51,7 +70,10 @@ internal class Login(
 
     private suspend fun issued(): Token {
         val issue = requireNotNull(issuer) { "Give logIn a password, or Chat an issuer." }
-        val token = runCatching { issue() }.getOrElse { throw it as? MadangException ?: offline(it) }
+        val token = runCatching { platform.awaitApp("a token", issue) }.getOrElse {
+            currentCoroutineContext().ensureActive()
+            throw it as? MadangException ?: offline(it)
+        }
         return Token(token = token, expiresAt = Long.MAX_VALUE)
     }
 

@@ -42,14 +42,25 @@ internal class Outbox(
         val shown = JsonObject(sent - "files").decode<Entry>()
             .copy(room = room, type = type, from = Sender(user = connection.me), ts = connection.platform.now(), files = files)
         put(Unsent(++lastPlace, "$sent", shown))
+        connection.hurry()
     }
 
-    fun retry(item: Unsent) = put(item.copy(problem = null, entry = item.entry.copy(ts = connection.platform.now())))
+    fun retry(item: Unsent) {
+        put(item.copy(problem = null, entry = item.entry.copy(ts = connection.platform.now())))
+        connection.hurry()
+    }
 
     fun remove(item: Unsent, seq: Long? = null) {
         saved.delete("${item.place}")
         items.remove(item.place)
-        onChange(item.entry.room, seq?.let { item.entry.copy(seq = it) })
+        onChange(item.entry.room, seq?.let { item.entry.copy(seq = it, ts = connection.platform.nodeClock.now()) })
+    }
+
+    /** Removes the items, unless one of them is on its way to the broker. */
+    fun cancel(chosen: List<Unsent>): Boolean {
+        if (chosen.isEmpty() || chosen.any { it in inFlight.values }) return false
+        chosen.forEach { remove(it) }
+        return true
     }
 
     private fun put(item: Unsent) {

@@ -21,6 +21,10 @@ internal open class Platform {
     /** All state of a chat belongs to this dispatcher, so it needs no locks. */
     open val dispatcher: CoroutineDispatcher = Dispatchers.IO.limitedParallelism(1)
 
+    /** Runs the functions of the app and the work on files, which may block. */
+    open val blocking: CoroutineDispatcher = Dispatchers.IO
+    val nodeClock = NodeClock { now() }
+
     open fun now() = System.currentTimeMillis()
 
     /** The ms of a clock that nobody sets. */
@@ -30,13 +34,24 @@ internal open class Platform {
 
     open fun socket(url: String, clientId: String, listener: Socket.Listener): Socket = HiveSocket(URI(url), clientId, listener)
 
+    /** Waits for a function of the app. The function may ignore a cancellation, so it is no child of the caller. */
+    suspend fun <T : Any> awaitApp(what: String, function: suspend () -> T): T {
+        val work = CoroutineScope(blocking).async { function() }
+        try {
+            return withTimeoutOrNull(STALL_TIME) { work.await() }
+                ?: throw failure(503, "offline", "The app has not delivered $what within 30 s. Check its source and the network.")
+        } finally {
+            work.cancel()
+        }
+    }
+
     /** Returns the body of the answer, and whether its status is a success. A request without a body is a GET. */
     open suspend fun request(url: String, token: String?, type: String, body: (() -> InputStream)?): Pair<String, Boolean> {
         val sent = AtomicLong()
         // A cancelled caller must not wait for a blocked socket, so the work is not its child.
         val work = CoroutineScope(Dispatchers.IO).async { body?.invoke().use { exchange(url, token, type, it, sent) } }
         try {
-            if (type != JSON_TYPE) awaitUpload(work, sent::get)
+            if (type == FILE_TYPE) awaitUpload(work, sent::get)
             return work.await()
         } finally {
             work.cancel()
@@ -51,25 +66,31 @@ internal open class Platform {
         sent: AtomicLong,
     ): Pair<String, Boolean> {
         val http = URI(url).toURL().openConnection() as HttpURLConnection
+        var staysOpen = false
         try {
             http.connectTimeout = CONNECT_TIME.toInt()
-            http.readTimeout = if (type == JSON_TYPE) RESPONSE_TIME.toInt() else LONGEST_UPLOAD_WAIT
+            http.readTimeout = if (type == FILE_TYPE) LONGEST_UPLOAD_WAIT else RESPONSE_TIME.toInt()
             http.instanceFollowRedirects = false
             http.doOutput = content != null
             http.setRequestProperty("Content-Type", type)
-            http.setRequestProperty("Connection", "close") // an idle connection may have died with that of MQTT
+            // An idle connection may die with that of MQTT, so only the parts of an upload share one.
+            if (type != PART_TYPE) http.setRequestProperty("Connection", "close")
             if (token != null) http.setRequestProperty("Authorization", "Bearer $token")
-            if (type != JSON_TYPE) http.setChunkedStreamingMode(0)
+            if (type == FILE_TYPE) http.setChunkedStreamingMode(0)
             if (content != null) send(content, http.outputStream, sent)
             val isSuccess = http.responseCode < 300
-            val isProxyPage = !isSuccess && "json" !in http.contentType.orEmpty()
+            val isJson = "json" in http.contentType.orEmpty()
+            if (isJson && http.date > 0) nodeClock.setRoughly(http.date)
+            val isProxyPage = !isSuccess && !isJson
             val retryAfter = http.getHeaderField("Retry-After")?.toLongOrNull()
             if (isProxyPage && retryAfter != null) throw busy("the status is ${http.responseCode}", retryAfter)
-            return (if (isSuccess) http.inputStream else http.errorStream)?.reader()?.readText().orEmpty() to isSuccess
+            val text = (if (isSuccess) http.inputStream else http.errorStream)?.reader()?.use { it.readText() }
+            staysOpen = isSuccess && type == PART_TYPE
+            return text.orEmpty() to isSuccess
         } catch (error: IOException) {
             throw offline(error)
         } finally {
-            http.disconnect()
+            if (!staysOpen) http.disconnect()
         }
     }
 
@@ -96,6 +117,9 @@ internal suspend fun awaitUpload(work: Job, sent: () -> Long) {
 }
 
 internal const val JSON_TYPE = "application/json"
+internal const val PART_TYPE = "application/json; charset=utf-8" // Another part of the upload follows on this connection.
+internal const val FILE_TYPE = "application/octet-stream"
+internal const val STALL_TIME = 30_000L
 internal const val CONNECT_TIME = 30_000L
 internal const val RESPONSE_TIME = 45_000L // a node waits 30 s for its quorum
 private const val LONGEST_UPLOAD_WAIT = 3_600_000 // it only frees the thread

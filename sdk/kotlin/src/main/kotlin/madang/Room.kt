@@ -10,12 +10,10 @@ import kotlinx.serialization.json.JsonObject
 import madang.api.Calls
 import madang.api.EntryFilesItem
 import madang.api.UploadedFile
-import madang.api.decode
 import madang.api.json
 import madang.api.jsonOf
 import java.io.Closeable
 import java.io.InputStream
-import java.net.URLEncoder
 import java.util.concurrent.atomic.AtomicBoolean
 
 /** An open room. Its messages stay current until [close]. Any thread can call it. */
@@ -60,6 +58,12 @@ class Room internal constructor(private val open: OpenRoom, private val account:
 
     suspend fun discard(message: Message) = write { refused(message).forEach { remove(it) } }
 
+    /**
+     * Takes a message out of the outbox, or the unsent changes of a stored one. It returns false if that is too late.
+     * A message that was on its way when the connection broke may be stored all the same, and then appears again.
+     */
+    suspend fun cancel(message: Message): Boolean = write { cancel(unsent(message)) }
+
     /** Takes the newest message that the user has seen. The mentions up to that message end, also those in threads. */
     fun markRead(message: Message) = markRead(message, withThreads = true)
 
@@ -103,10 +107,12 @@ class Room internal constructor(private val open: OpenRoom, private val account:
         }
     }
 
-    /** Uploads a file for [Draft.files]. It needs a network, and closes the stream. */
+    /** Uploads a file for [Draft.files]. It needs a network to begin, and closes the stream. A large file outlasts outages. */
     suspend fun upload(name: String, content: () -> InputStream): UploadedFile = confined {
-        val path = "/rooms/${URLEncoder.encode(id, "UTF-8")}/files?name=${URLEncoder.encode(name, "UTF-8")}"
-        connection.api.upload(path, connection.login.token(), content).decode()
+        Spool(connection.platform).use { spool ->
+            spool.fill(content)
+            Upload(account, id, name, spool).run()
+        }
     }
 
     /** Returns the address of a file or of its preview, which needs no login for some hours. null means that there is none. */
@@ -124,15 +130,14 @@ class Room internal constructor(private val open: OpenRoom, private val account:
         add(id, type, jsonOf("target" to message.seq, "data" to data))
     }
 
-    private fun refused(message: Message) =
-        account.outbox.of(id).filter { it.isRefused && (it.entry.cid == message.entry.cid || it.entry.target == message.seq) }
+    private fun unsent(message: Message) =
+        account.outbox.of(id).filter { it.entry.cid == message.entry.cid || it.entry.target == message.seq }
+
+    private fun refused(message: Message) = unsent(message).filter { it.isRefused }
 
     /** A screen that closes must not cancel the last message of its user. */
-    private suspend fun write(work: Outbox.() -> Unit) = withContext(NonCancellable) {
-        confined {
-            account.outbox.work()
-            account.show()
-        }
+    private suspend fun <T> write(work: Outbox.() -> T): T = withContext(NonCancellable) {
+        confined { account.outbox.work().also { account.show() } }
     }
 
     private suspend fun <T> confined(work: suspend () -> T) =

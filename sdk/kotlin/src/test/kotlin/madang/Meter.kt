@@ -7,13 +7,14 @@ import java.util.concurrent.atomic.AtomicInteger
 import kotlin.concurrent.thread
 import java.net.Socket as TcpSocket
 
-/** Meter leads all connections of a chat to one node, and counts their bytes in both directions. */
-internal class Meter(private val node: String) :
+/** Meter leads all connections of a chat to one node, and counts their bytes in both directions. Its link can break. */
+internal class Meter(private val node: String, private val breaksAfter: Int = Int.MAX_VALUE) :
     Platform(),
     Closeable {
     private val server = listen()
     private val address = "http://127.0.0.1:${server.localPort}"
     private val bytes = AtomicInteger()
+    val breaks = AtomicInteger()
     private val open = AtomicInteger()
 
     init {
@@ -42,7 +43,10 @@ internal class Meter(private val node: String) :
         while (true) {
             val size = from.getInputStream().read(buffer)
             if (size < 0) return
-            bytes.addAndGet(size)
+            if (bytes.addAndGet(size) % breaksAfter < size) {
+                breaks.incrementAndGet()
+                return
+            }
             to.getOutputStream().write(buffer, 0, size)
         }
     }

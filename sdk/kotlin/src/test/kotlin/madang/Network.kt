@@ -46,6 +46,7 @@ internal fun simulated(test: suspend Network.() -> Unit) = runTest {
 @OptIn(kotlinx.coroutines.ExperimentalCoroutinesApi::class)
 internal class Network(private val test: TestScope) : Platform() {
     override val dispatcher = StandardTestDispatcher(test.testScheduler)
+    override val blocking get() = dispatcher
     var roundTrip = 400L
     var kbit = Int.MAX_VALUE
     val a = Node()
@@ -56,6 +57,7 @@ internal class Network(private val test: TestScope) : Platform() {
     var page = emptyList<JsonElement>()
     var ignoredCall: String? = null
     val results = HashMap<String, (params: JsonElement) -> JsonElement>() // These answer the calls with their names.
+    var onPart: (part: JsonElement) -> JsonElement = { error("the test expects no upload in parts") }
 
     /** Starts the app with the stored data. */
     fun start(vararg urls: String = arrayOf("http://a"), issuer: (suspend () -> String)? = null) =
@@ -101,6 +103,11 @@ internal class Network(private val test: TestScope) : Platform() {
         if (isCheck) node.healthChecks++
         if (node.isBehind) return "${jsonOf("code" to "no_quorum", "status" to 503)}" to false
         if (isCheck) return "${jsonOf("status" to "ok")}" to true
+        if (url.endsWith("/uploads")) {
+            val part = body!!().reader().readText()
+            delay(part.length * 8L / kbit)
+            return onPart(json.parseToJsonElement(part)).let { "$it" to (it.string("code") == null) }
+        }
         node.secrets += url.substringAfterLast("/").substringBefore("?")
         return "${jsonOf("token" to "token", "renewal" to "renewal", "expires_at" to now() + 3_600_000)}" to true
     }
