@@ -74,6 +74,11 @@ func (a *API) registerFiles(h huma.API) {
 		}
 		return u.Finish(r.Context(), in.Description)
 	})
+	registerUpload(a, h, "files.append", func(r fileRequest, in *files.FileAppendInput) (files.FileProgress, error) {
+		progress, err := s.Append(r.Context(), r.id, *in, r.Body)
+		return progress, uploadProblem(err)
+	})
+	delete(h.OpenAPI().Paths[a.operation("files.append").Path].Put.RequestBody.Content, multipartType)
 	registerUpload(a, h, "user.avatar.set", func(r fileRequest, in *accounts.UserInput) (userAvatar, error) {
 		address, err := a.setAvatar(r, files.Owner{User: in.User})
 		return userAvatar{address}, err
@@ -120,7 +125,7 @@ func registerUpload[In, Out any](a *API, h huma.API, name string, f func(fileReq
 		return err
 	})
 	item := h.OpenAPI().Paths[op.Path]
-	cmp.Or(item.Post, item.Put).RequestBody = &huma.RequestBody{Content: map[string]*huma.MediaType{
+	cmp.Or(item.Put, item.Post).RequestBody = &huma.RequestBody{Content: map[string]*huma.MediaType{
 		bytesType: {Schema: binarySchema()},
 		multipartType: {Schema: &huma.Schema{
 			Type: huma.TypeObject, Required: []string{filePart}, Properties: map[string]*huma.Schema{filePart: binarySchema(), posterPart: binarySchema()},

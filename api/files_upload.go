@@ -53,6 +53,11 @@ func receive(r *http.Request, u *files.Upload, d *files.Description) (err error)
 	} else {
 		_, err = io.Copy(u, r.Body)
 	}
+	return uploadProblem(err)
+}
+
+// uploadProblem returns the refusal for a body that cannot be read. It leaves nil and a refusal unchanged.
+func uploadProblem(err error) error {
 	_, isRefusal := errors.AsType[*problem.Problem](err)
 	switch {
 	case err == nil, isRefusal:

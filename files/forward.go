@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
+	"time"
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
@@ -17,11 +18,15 @@ const (
 	PartsPath = "/parts"
 
 	maxForwarded = 2 * partSize // bytes of a request or an answer
+
+	// forwardedTime is shorter than the wait of the forwarding node, which would take a long copy for a dead node.
+	forwardedTime = partTime - 2*time.Second
 )
 
 type forwardedPart struct {
 	Caller auth.Identity
 	Part   FilePutInput
+	Cancel bool `json:",omitempty"` // A node of 0.5.0 ignores it.
 }
 
 type forwardedAnswer struct {
@@ -33,9 +38,9 @@ type forwardedAnswer struct {
 type plainProblem problem.Problem
 
 // forward passes a part to the node that has its upload.
-func (s *Service) forward(ctx context.Context, node string, id auth.Identity, in *FilePutInput) (FileProgress, error) {
-	part := FilePutInput{Room: in.Room, Upload: in.Upload, Offset: in.Offset, Data: in.Data}
-	answer, err := s.ask(ctx, node, forwardedPart{id, part})
+func (s *Service) forward(ctx context.Context, node string, p forwardedPart) (FileProgress, error) {
+	p.Part.Description = Description{}
+	answer, err := s.ask(ctx, node, p)
 	switch {
 	case err != nil:
 		return FileProgress{}, problem.New(problem.NoQuorum,
@@ -71,7 +76,9 @@ func (s *Service) ServeParts(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "the part is not well formed", http.StatusBadRequest)
 		return
 	}
-	progress, err := s.putHere(r.Context(), in.Caller, &in.Part)
+	ctx, cancel := context.WithTimeout(r.Context(), forwardedTime)
+	defer cancel()
+	progress, err := s.putHere(ctx, in)
 	answer := forwardedAnswer{Progress: progress}
 	if err != nil {
 		answer.Refusal = (*plainProblem)(calls.ProblemFrom(err))

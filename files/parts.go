@@ -3,6 +3,7 @@ package files
 import (
 	"context"
 	"crypto/rand"
+	"io"
 	"strings"
 	"sync"
 	"time"
@@ -85,30 +86,54 @@ func (s *Service) Put(ctx context.Context, id auth.Identity, in FilePutInput) (F
 		return FileProgress{}, problem.New(problem.BadPayload, "A part has at most %d bytes, and an offset of 0 or more.", partSize)
 	}
 	if in.Upload == "" {
-		x, err := s.beginSeries(ctx, id, &in)
+		x, err := s.beginSeries(ctx, id, &in, nil, 0)
 		if err != nil {
 			return FileProgress{}, err
 		}
 		return x.put(ctx, id, &in)
 	}
-	if at := strings.LastIndexByte(in.Upload, '~'); at > 0 && in.Upload[:at] != s.cfg.Node {
-		return s.forward(ctx, in.Upload[:at], id, &in)
+	return s.route(ctx, forwardedPart{Caller: id, Part: in})
+}
+
+// route passes a part to its upload, on any node.
+func (s *Service) route(ctx context.Context, p forwardedPart) (FileProgress, error) {
+	upload := p.Part.Upload
+	if at := strings.LastIndexByte(upload, '~'); at > 0 && upload[:at] != s.cfg.Node {
+		return s.forward(ctx, upload[:at], p)
 	}
-	return s.putHere(ctx, id, &in)
+	return s.putHere(ctx, p)
 }
 
 // putHere passes a part to its upload on this node.
-func (s *Service) putHere(ctx context.Context, id auth.Identity, in *FilePutInput) (FileProgress, error) {
+func (s *Service) putHere(ctx context.Context, p forwardedPart) (FileProgress, error) {
+	id, in := p.Caller, &p.Part
 	s.parts.mu.Lock()
 	x := s.parts.byID[in.Upload]
 	s.parts.mu.Unlock()
 	if x == nil || x.user != (storage.UserKey{NS: id.Namespace, User: id.User}) || x.room != in.Room {
 		return FileProgress{}, noUpload()
 	}
+	if p.Cancel {
+		x.cancel(ctx)
+		return FileProgress{Upload: x.id}, nil
+	}
 	return x.put(ctx, id, in)
 }
 
-func (s *Service) beginSeries(ctx context.Context, id auth.Identity, in *FilePutInput) (*series, error) {
+// cancel ends an unfinished upload, and waits briefly until its slot is free. A complete file is stored all the same.
+func (x *series) cancel(ctx context.Context) {
+	x.end()
+	select {
+	case <-x.done:
+	case <-ctx.Done():
+	case <-time.After(retrySoon):
+	}
+}
+
+// beginSeries starts an upload. It reads posterSize bytes from poster.
+func (s *Service) beginSeries(
+	ctx context.Context, id auth.Identity, in *FilePutInput, poster io.Reader, posterSize int64,
+) (*series, error) {
 	if in.Offset != 0 || in.Size < int64(len(in.Data)) {
 		return nil, problem.New(problem.BadPayload, "The first part must have the size of the whole file, and no offset; later parts must have upload.")
 	}
@@ -117,6 +142,10 @@ func (s *Service) beginSeries(ctx context.Context, id auth.Identity, in *FilePut
 	}
 	u, err := s.Begin(ctx, id, in.Room, Length{in.Size, in.Size})
 	if err != nil {
+		return nil, err
+	}
+	if _, err := io.CopyN(u.Poster(), poster, posterSize); err != nil {
+		u.Close()
 		return nil, err
 	}
 	x := &series{id: s.cfg.Node + "~" + rand.Text(), user: u.user(), room: in.Room, inbox: make(chan *part), done: make(chan struct{})}

@@ -17,6 +17,9 @@ func (s *Service) Rows() []*calls.Call {
 		calls.Define("files.put", "POST /rooms/{room}/uploads", auth.ScopeSendAs, "Upload a file in parts\n"+
 			"The first answer has upload, which each further part names. The last answer has the file. A part may be repeated.",
 			s.Put, calls.Conflict, calls.LargeBody),
+		calls.Declare("files.append", "PUT /rooms/{room}/uploads", auth.ScopeSendAs, "Upload a file in binary parts\n"+
+			"It works like files.put, but the body has the bytes, and may have any length. "+
+			"The node keeps the start of a body that breaks off. An empty body returns the offset.", calls.Conflict),
 		calls.Declare("files.download", "GET /rooms/{room}/files/{id}", auth.ScopeRead, "Get the content of a file"+ranges),
 		calls.Define("files.get", "", auth.ScopeRead, "Get a part of a file, in base64", s.Get),
 		calls.Declare("files.thumb", "GET /rooms/{room}/files/{id}/thumb", auth.ScopeRead, "Get the preview of a file"+ranges),

@@ -86,6 +86,7 @@ var visitorCalls = []string{
 	"support.get", "support.visitor", "whoami", "auth.renew", "logout",
 	"home", "rooms.list", "room.get", "members", "history", "sync", "read", "state.get", "stream.get", "stream.stop",
 	"files.quota", "files.upload", "files.put", "files.links", "files.download", "files.thumb", "files.get",
+	"files.append",
 }
 
 // CheckVisitorCall refuses the visitor id a call that visitors do not have.

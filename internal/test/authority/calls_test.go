@@ -194,6 +194,7 @@ var table = []one{
 	{rpc: "stream.start", http: "POST /rooms/{room}/streams", may: func(r role, h hall) bool { return r.writes(h) && !r.isGuest() }},
 	{http: "POST /rooms/{room}/files", may: uploads},
 	{rpc: "files.put", http: "POST /rooms/{room}/uploads", params: with("size", 2, "data", "aGk="), may: uploads},
+	{http: "PUT /rooms/{room}/uploads", may: uploads},
 	{rpc: "files.get", http: "GET /rooms/{room}/files/{id}", params: firstFile, may: role.sees},
 	{http: "GET /rooms/{room}/files/{id}/thumb", params: firstFile, may: role.sees},
 	{rpc: "files.list", http: "GET /rooms/{room}/files", may: role.sees},

@@ -24,7 +24,7 @@ var ofVisitors = struct{ inRoom, other, withoutToken []string }{
 		"room.get", "members", "history", "read", "state.get", "files.put", "files.get", "files.links",
 		"GET /rooms/{room}", "GET /rooms/{room}/members", "GET /rooms/{room}/messages", "POST /rooms/{room}/read",
 		"GET /rooms/{room}/state/{key}", "POST /rooms/{room}/files", "POST /rooms/{room}/uploads", "POST /rooms/{room}/links",
-		"GET /rooms/{room}/files/{id}", "GET /rooms/{room}/files/{id}/thumb",
+		"GET /rooms/{room}/files/{id}", "GET /rooms/{room}/files/{id}/thumb", "PUT /rooms/{room}/uploads",
 		"stream.get", "stream.stop", "GET /rooms/{room}/streams/{seq}", "POST /rooms/{room}/streams/{seq}/stop",
 	},
 	other: []string{

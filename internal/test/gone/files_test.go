@@ -31,6 +31,7 @@ func (w *world) linkFiles() {
 }
 
 func (w *world) writeFiles() {
+	w.must(w.request(user, "PUT /rooms/r/uploads?name=MARKunsent&size=2", "hi"))
 	w.must(w.call("message.post", user, params{"room": "r", "files": []string{w.upload("r", "MARKfile")}}))
 	w.linkFiles()
 	w.must(w.request(user, "PUT /rooms/r/avatar", chat.Picture(w.t, 2, 2)))

@@ -92,7 +92,9 @@ var writes = []write{
 }
 
 // bodies are the writes whose body is no object of params. world.prepare and world.write make them.
-var bodies = []string{"room.import", "publish.bulk", "broadcast.post", "files.upload", "user.avatar.set", "room.avatar.set"}
+var bodies = []string{
+	"room.import", "publish.bulk", "broadcast.post", "files.upload", "files.append", "user.avatar.set", "room.avatar.set",
+}
 
 // fileReads return the content of a file, or its address. world.readFiles makes them.
 var fileReads = []string{"files.download", "files.get", "files.thumb", "files.links", "avatar.get"}

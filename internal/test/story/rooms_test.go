@@ -97,6 +97,7 @@ func (s *story) shareFiles() {
 	uploaded := s.upload("ann", "files.upload", `{"room":"club","name":"board.png"}`, binaryType, picture.Bytes())
 	board := field(uploaded, "id")
 	note := field(s.call("ann", "files.put", `{"room":"club","name":"note.txt","size":5,"data":"aGVsbG8="}`), "file", "id")
+	s.upload("ann", "files.append", `{"room":"club","name":"moves.txt","size":8}`, binaryType, []byte("1. e4"))
 	s.post("ann", "club", `"data":{"text":"The final position"},"files":[%s]`, board)
 	s.call("bob", "files.list", club)
 	s.post("ann", "club", `"files":[%s]`, note)

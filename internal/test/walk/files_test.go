@@ -18,6 +18,11 @@ func chooseFile(c *call) {
 	}
 }
 
+func chooseFileBytes(c *call) {
+	c.body, c.contentType = c.write(text{audience: roomReaders}), "text/plain"
+	c.params["size"] = len(c.body)
+}
+
 func chooseFilePart(c *call) {
 	content := c.write(text{audience: roomReaders})
 	c.params["size"], c.params["data"] = len(content), []byte(content)

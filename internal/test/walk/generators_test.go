@@ -128,6 +128,7 @@ func init() {
 
 		// Files
 		"files.upload":       {params: "room name=text", weight: 5, prepare: chooseFile, then: attachFile},
+		"files.append":       {params: "room name=text", prepare: chooseFileBytes, then: attachFile},
 		"files.put":          {params: "room name=text", prepare: chooseFilePart, then: attachFile},
 		"files.download":     {params: "room id=file", by: anybody, about: hasFile},
 		"files.get":          {params: "room id=file", by: anybody, about: hasFile, then: checkFilePart},
