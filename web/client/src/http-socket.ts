@@ -1,11 +1,17 @@
 // MQTT over HTTP, for browsers behind a proxy that refuses WebSocket. broker/longpoll/doc.go describes the requests.
 import { defaultRetryAfter } from './backoff.js'
 import { browser } from './globals.js'
+import { now, slowestRate } from './pulse.js'
 import { retryAfterOf } from './request.js'
-import { pause } from './time.js'
+import { Alarm, pause } from './time.js'
 
 const maxSend = 32 << 10
+const pingBytes = 2
 const silenceMs = 35_000 // a node responds within 25 s, so a request without progress for this long is lost
+const holdMs = 25_000 // A node holds a read for this long if it has no bytes.
+const queueMs = 6000 // A busy node refuses an opening or a CONNECT within this time.
+const shortestPatienceMs = 1000
+const patienceInRoundTrips = 4
 const retryPausesMs = [0, 100, 300, 900, 2000]
 const maxNotFound = 20 // nodes of 0.4.0 respond with 404, and the balancer may choose another node the next time
 const busyStatuses = [429, 503]
@@ -21,9 +27,14 @@ class Refusal extends Error {
   }
 }
 
+/** Late is the failure of a request whose response has not begun in time. */
+class Late extends Error {}
+
 /**
  * HttpSocket has the part of the interface of WebSocket that MQTT.js uses. One request waits for the node's bytes, and
  * another one sends the client's. Both have an offset, so a failed request is repeated without losing or doubling bytes.
+ * A late request is repeated too, since the balancer may have given it to a frozen node. The repeat replaces it and waits
+ * twice as long, so a slow node never has more requests of this socket at a time.
  */
 export class HttpSocket extends Target {
   readonly CONNECTING = 0
@@ -41,6 +52,9 @@ export class HttpSocket extends Target {
   #sent = 0
   #received = 0
   #isSending = false
+  #roundTrip = 0 // It is in ms, and includes the time in a busy node.
+  #pingEnd = Infinity // It is the offset after a ping, until any bytes arrive.
+  #hurryRead: (() => void) | undefined
   readonly #requests = new Set<AbortController>()
   readonly #leavePage = () => {
     this.close()
@@ -67,6 +81,11 @@ export class HttpSocket extends Target {
     this.#startSending()
   }
 
+  /** expectResponse is called before a ping. Once the node has taken that, a silent read is late. */
+  expectResponse(): void {
+    this.#pingEnd = Math.min(this.#pingEnd, this.#sent + this.bufferedAmount + pingBytes)
+  }
+
   /** close sends the remaining bytes, and then closes the connection. */
   close(): void {
     if (this.readyState === this.OPEN && this.bufferedAmount > maxSend) this.readyState = this.CLOSING
@@ -74,19 +93,31 @@ export class HttpSocket extends Target {
   }
 
   async #receive(): Promise<void> {
-    this.#id = await this.#ask(() => bodyOf('open'))
+    this.#id = await this.#ask(() => bodyOf('open'), queueMs)
     if (this.readyState !== this.CONNECTING) return
     this.readyState = this.OPEN
     this.dispatchEvent(new Event('open'))
     while (this.readyState === this.OPEN) {
-      await this.#repeat(() =>
-        this.#post(bodyOf(`read ${this.#id} ${String(this.#received)}`), bytes => {
-          this.#received += bytes.length
-          if (this.readyState === this.OPEN)
-            this.dispatchEvent(Object.assign(new Event('message'), { data: new Uint8Array(bytes).buffer }))
-        }),
-      )
+      await this.#repeat(patience => this.#read(patience))
     }
+  }
+
+  #read(patience: number): Promise<void> {
+    const onBytes = (bytes: Uint8Array) => {
+      this.#received += bytes.length
+      this.#pingEnd = Infinity
+      if (this.readyState === this.OPEN)
+        this.dispatchEvent(Object.assign(new Event('message'), { data: new Uint8Array(bytes).buffer }))
+    }
+    return this.#post(bodyOf(`read ${this.#id} ${String(this.#received)}`), onBytes, late => {
+      late.set((this.#received > 0 ? holdMs : queueMs) + patience)
+      this.#hurryRead = () => {
+        if (this.#sent < this.#pingEnd) return
+        late.set(patience)
+        this.#hurryRead = undefined
+      }
+      this.#hurryRead()
+    })
   }
 
   #startSending(): void {
@@ -105,6 +136,7 @@ export class HttpSocket extends Target {
       this.#unsent = cut(this.#unsent, taken, Infinity)
       this.#sent += taken
       this.bufferedAmount -= taken
+      this.#hurryRead?.()
     }
     this.#isSending = false
     if (this.readyState === this.CLOSING) this.#end()
@@ -136,24 +168,35 @@ export class HttpSocket extends Target {
     }
   }
 
-  /** ask returns the text of the response to a request. */
-  #ask(body: () => BufferSource): Promise<string> {
-    return this.#repeat(async () => {
+  /** ask returns the text of the response to a request, which a node may hold for heldMs. */
+  #ask(nextBody: () => BufferSource, heldMs = 0): Promise<string> {
+    return this.#repeat(async patience => {
+      const body = nextBody()
+      const sentAt = now()
       let text = ''
-      await this.#post(body(), bytes => {
+      const onBytes = (bytes: Uint8Array) => {
         text += String.fromCharCode(...bytes)
+      }
+      await this.#post(body, onBytes, late => {
+        late.set(heldMs + patience + body.byteLength / slowestRate)
       })
+      const sample = now() - sentAt
+      this.#roundTrip = Math.max(sample, (this.#roundTrip + sample) / 2)
       return text
     })
   }
 
   /** repeat calls request until it succeeds. It gives up after some failures in a row without arriving bytes. */
-  async #repeat<T>(request: () => Promise<T>): Promise<T> {
-    for (let failures = 0, notFound = 0; ;) {
+  async #repeat<T>(request: (patience: number) => Promise<T>): Promise<T> {
+    for (let failures = 0, notFound = 0, lates = 0; ;) {
       const before = this.#received
       try {
-        return await request()
+        return await request(Math.max(shortestPatienceMs, patienceInRoundTrips * this.#roundTrip) * 2 ** lates)
       } catch (error) {
+        if (error instanceof Late) {
+          lates++
+          continue // The doubling ends at silenceMs, where the request fails.
+        }
         const status = error instanceof Refusal ? error.status : 0
         if (this.#received > before) failures = 0
         const ms = status === 404 ? (notFound++ < maxNotFound ? 0 : undefined) : retryPausesMs[failures++]
@@ -166,7 +209,7 @@ export class HttpSocket extends Target {
   }
 
   /** post makes one request, and passes on the bytes of its response as they arrive. It needs no CORS preflight. */
-  async #post(body: BufferSource, onBytes: (bytes: Uint8Array) => void): Promise<void> {
+  async #post(body: BufferSource, onBytes: (bytes: Uint8Array) => void, plan: (late: Alarm) => void): Promise<void> {
     if (this.readyState === this.CLOSED) throw new Refusal(410)
     const request = new AbortController()
     const watch = () =>
@@ -174,9 +217,15 @@ export class HttpSocket extends Target {
         request.abort()
       }, silenceMs)
     let timer = watch()
+    let isWaiting = true
+    const late = new Alarm(() => {
+      if (isWaiting) request.abort(new Late())
+    })
+    plan(late)
     this.#requests.add(request)
     try {
       const response = await fetch(this.url, { method: 'POST', body, signal: request.signal })
+      isWaiting = false
       if (!response.ok || response.headers.get('Content-Type') !== 'application/mqtt' || !response.body) {
         await response.text() // an unread response would cost its TCP connection
         const isTurnedAway = !this.#id && busyStatuses.includes(response.status)
@@ -189,7 +238,10 @@ export class HttpSocket extends Target {
         timer = watch()
         onBytes(part.value)
       }
+    } catch (error) {
+      throw request.signal.reason instanceof Late ? request.signal.reason : error
     } finally {
+      late.set(Infinity)
       clearTimeout(timer)
       this.#requests.delete(request)
     }

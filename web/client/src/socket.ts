@@ -109,6 +109,9 @@ export class Socket {
     client.stream.on('error', ({ message }: Error) => {
       if (/response: (429|503)/.test(message)) noteBusy() // Only Node shows the status of a refused upgrade.
     })
+    client.on('packetsend', ({ cmd }) => {
+      if (cmd === 'pingreq') http?.expectResponse()
+    })
     let close = () => {}
     this.closed = new Promise(resolve => (close = resolve))
     this.opened = new Promise((resolve, reject) => {
