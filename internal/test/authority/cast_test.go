@@ -155,6 +155,9 @@ func (s *stage) must(r role, op string, params map[string]any) map[string]any {
 // ask makes an HTTP call.
 func (s *stage) ask(r role, op string, params map[string]any) (status int, answer map[string]any) {
 	s.t.Helper()
+	if op == "PUT /rooms/{room}/uploads" {
+		op += "?size=2&name=" // The file is the body {}, and its name is the question mark that Ask appends.
+	}
 	return webtest.Caller{Addr: s.Addr("web"), Token: s.tokens[r]}.Ask(s.t, op, params)
 }
 
