@@ -1,7 +1,7 @@
 // Builds one part of dist for each mode. A page is a build of its own, so that it starts with one script and one style sheet.
 // Files directly in lib keep their addresses in later versions. All that they and the pages load is in lib/hashed.
 import { defineConfig, type Plugin, type Rolldown, type UserConfig } from 'vite'
-import { copies, imports, lettersInHashes, offlineList, recovery, source, withoutBots, worker } from './scripts/app-files.ts'
+import { copies, imports, lettersInHashes, offlineDigests, offlineList, recovery, source, withoutBots, withoutSmallParts, worker } from './scripts/app-files.ts'
 import { cleanDist } from './scripts/clean-dist.ts'
 import { emojiData } from './scripts/emoji-data.ts'
 import { mqttLicenses } from './scripts/mqtt-licenses.ts'
@@ -75,7 +75,7 @@ function element(): UserConfig {
 
 // The chat page contains all packages that the other builds contain.
 function chat(): UserConfig {
-  const config = page('chat', 'chat', [offlineList, worker('chat/worker.ts', 'chat/worker.js'), copies('chat/install', 'chat'), mqttLicenses])
+  const config = page('chat', 'chat', [offlineList, offlineDigests, worker('chat/worker.ts', 'chat/worker.js'), copies('chat/install', 'chat'), mqttLicenses])
   return { ...config, build: { ...config.build, license: { fileName: 'licenses.md' } } }
 }
 
@@ -103,10 +103,10 @@ function loader(): UserConfig {
 
 // The screens of the npm package contain Preact and their styles, so an app's bundler needs no setting. They use the package's library.
 function screens(): UserConfig {
-  const paths = { '@madang/chat': '../index.js', '@madang/chat/cache': '../cache/index.js', '@madang/chat/display': '../display/index.js' }
+  const paths = Object.fromEntries(['', '/cache', '/display', '/parts'].map(entry => [`@madang/chat${entry}`, `..${entry}/index.js`]))
   return {
     publicDir: false,
-    plugins: [emojiData],
+    plugins: [emojiData, withoutSmallParts],
     define: { 'import.meta.url': 'location.origin' }, // no node has served this element
     build: {
       outDir: 'client/dist/screens',
@@ -116,7 +116,7 @@ function screens(): UserConfig {
       lib: { entry: { embed: source('chat/embed.tsx'), element: source('chat/element.tsx') }, formats: ['es'] },
       rolldownOptions: {
         external: ['mqtt', ...Object.keys(paths)],
-        checks: { bundlerTimings: false },
+        checks: { bundlerTimings: false, ineffectiveDynamicImport: false },
         output: { paths, chunkFileNames: 'part-[name].js' },
       },
     },

@@ -1,5 +1,6 @@
 // The user's own choices for a room, as items of a menu. The room's header and the list of rooms both show them.
 import type { Chat, Room } from '@madang/chat'
+import { loadPart } from '@madang/chat/parts'
 import { useApp, useTexts, type AppState } from './context'
 import { MenuItem } from '../ui/menu-item'
 import { useRights } from './rights'
@@ -27,7 +28,7 @@ export function RoomChoices({ chat, room }: { chat: Chat; room: Room }) {
   const title = fullTitleOf(chat, room, texts)
   const isPinned = room.pinnedAt !== undefined
   const chooseNotifications = async () => {
-    const { Notifications } = await import('./room-notifications')
+    const { Notifications } = await loadPart(() => import('./room-notifications'), 'Notifications')
     await showDialog(t.notifications, close => <Notifications room={room} close={close} />)
   }
   const unhide = () => room.arrange({ hidden: false })

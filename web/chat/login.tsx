@@ -1,5 +1,6 @@
 // The first screen. A node for development asks for a name only; other nodes also for a password.
 import { accounts, type Accounts } from '@madang/chat'
+import { loadPart } from '@madang/chat/parts'
 import { useSignal } from '@preact/signals'
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
 import { read } from '../ui/form'
@@ -50,7 +51,7 @@ export function LogIn({ ended }: { ended: boolean }) {
   }, [])
 
   // MQTT.js loads while the user types. The library reports a failure later.
-  useEffect(() => { if (ways.value) import('mqtt').catch(() => undefined) }, [ways.value])
+  useEffect(() => { if (ways.value) loadPart(() => import('mqtt'), 'default').catch(() => undefined) }, [ways.value])
 
   const submit = async (event: SubmitEvent) => {
     event.preventDefault()

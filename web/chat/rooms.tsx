@@ -1,9 +1,9 @@
 // The list of rooms with search above it.
 import type { Chat } from '@madang/chat'
 import { useSignal } from '@preact/signals'
-import { useEffect } from 'preact/hooks'
 import { Icon } from '../ui/icons'
 import { useChanges } from '../ui/live'
+import { usePart } from '../ui/part'
 import { AccountButton } from './account'
 import { InviteLink } from './admin'
 import { BroadcastRow } from './broadcasts'
@@ -43,11 +43,7 @@ export function Rooms({ chat }: { chat: Chat }) {
 function Found(props: { chat: Chat; words: string; done: () => void }) {
   const t = useTexts()
   const isGuest = useApp().session.isGuest.value
-  const loaded = useSignal<typeof import('./search') | 'failed' | null>(null)
-  useEffect(() => {
-    import('./search').then(search => { loaded.value = search }, () => { loaded.value = 'failed' })
-  }, [])
-  const search = loaded.value
+  const search = usePart(() => import('./search'), 'SearchResults')
   return (
     <div class="list results">
       {!search ? <p class="hint" role="status">{t.loadingPart}</p>

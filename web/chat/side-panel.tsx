@@ -1,6 +1,7 @@
 // The panel beside the open room. Its contents load at their first use.
-import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
+import { useLayoutEffect, useState } from 'preact/hooks'
 import { focusedNear } from '../ui/focus'
+import { usePart } from '../ui/part'
 import { useApp, useTexts } from './context'
 import { PanelFrame, type PanelProps } from './panel-frame'
 
@@ -8,10 +9,7 @@ export function SidePanel(props: PanelProps) {
   const t = useTexts()
   const { route, ui: { overlay: { frame } } } = useApp()
   useLayoutEffect(() => route.closeOnBack?.(() => { props.panel.value = null }), [])
-  const [loaded, setLoaded] = useState<typeof import('./panels/panels') | 'failed'>()
-  useEffect(() => {
-    import('./panels/panels').then(setLoaded, () => { setLoaded('failed') })
-  }, [])
+  const loaded = usePart(() => import('./panels/panels'), 'PanelContent')
 
   const [opener] = useState(() => focusedNear(frame.current))
   useLayoutEffect(() => () => {

@@ -1,5 +1,7 @@
 // The service worker of the chat page. It shows pushes, and starts the page from a saved copy. The copy contains no data of a user.
-import { fetchHashed } from '../ui/hashed-files'
+import { inTime } from '@madang/chat/parts'
+import { digestOf } from '../ui/digest'
+import { fetchHashed, isPage } from '../ui/hashed-files'
 import { showPushes } from '../ui/push-worker'
 
 // TypeScript cannot load the types of a worker beside those of a page, so these are the parts in use.
@@ -26,17 +28,32 @@ function filesOf(html: string): string[] {
   return /<meta name="madang-files" content="([^"]+)"/.exec(html)?.[1]?.split(' ').map(file => new URL(file, page).href) ?? []
 }
 
+// saveVerified saves a file only if it has its digest. A page of 0.5.0 lists no digests, and its worker has saved any response.
+async function saveVerified(cache: Cache, file: string, digest: string | undefined): Promise<void> {
+  const isRight = async (response: Response) => !isPage(response) && (!digest || await digestOf(response.clone()) === digest)
+  const copy = await saved(file)
+  if (copy && await isRight(copy)) return
+  if (copy) await cache.delete(file, { ignoreVary: true })
+  for (const mode of ['default', 'reload'] as const) { // The browser's own cache may have the wrong content too.
+    const response = await fetchHashed(file, mode)
+    if (await isRight(response)) return cache.put(file, response)
+  }
+  throw new Error(`Cannot save ${file}, because a proxy has changed it.`)
+}
+
 // update saves the node's page after all its files. The files of the page before stay, for tabs that are still open.
 async function update(): Promise<void> {
-  const response = await fetch(page, { cache: 'no-cache', redirect: 'manual' })
+  const response = await inTime(page, fetch(page, { cache: 'no-cache', redirect: 'manual' }))
   if (response.status >= 500) return
   const cache = await caches.open(cacheName)
-  const html = await response.clone().text()
+  const html = await inTime(page, response.clone().text())
   const oldHTML = await (await saved(page))?.text() ?? ''
   const files = filesOf(html)
   if (html !== oldHTML) await cache.put(outdated, new Response())
   if (!response.ok || files.length === 0) return // the page of an older node, or the login of a proxy
-  await Promise.all(files.map(async file => await saved(file) ?? cache.put(file, await fetchHashed(file))))
+  if (!html.includes('</html>')) return
+  const digests = /data-digests="([^"]+)"/.exec(html)?.[1]?.split(' ')
+  await Promise.all(files.map((file, i) => saveVerified(cache, file, digests?.[i])))
   await cache.put(page, response) // also if only its content policy has changed, which lists the nodes
   await cache.delete(outdated)
   if (html === oldHTML) return

@@ -1,5 +1,6 @@
 // Vite plugins that add files and tags to a build.
 import { build, type Plugin, type Rolldown } from 'vite'
+import { digestOf } from '../ui/digest.ts'
 
 export const source = (path: string): string => new URL(`../${path}`, import.meta.url).pathname
 
@@ -40,6 +41,18 @@ export const imports = (helper: 'importInPage' | 'importInSite'): Plugin => ({
   enforce: 'pre',
   load: id => id.includes('vite/preload-helper') ? `export { ${helper} as __vitePreload } from '${source('ui/hashed-files.ts')}'` : undefined,
 })
+
+// withoutSmallParts puts the lazy parts of the screens into their first file, for an app's bundler. A part would import that
+// file by its address, which Firefox never loads again after a failure. Emoji and languages are too large, and stay apart.
+export const withoutSmallParts: Plugin = {
+  name: 'without-small-parts',
+  enforce: 'pre',
+  transform(code, id) {
+    if (id.includes('/node_modules/') || id.startsWith(source('chat/element.'))) return undefined
+    const parts = [...code.matchAll(/=> import\('(\.[^']+)'\)/g)].map(([, part = '']) => part)
+    return code + parts.filter(part => !/emoji|\.json/.test(part)).map(part => `\nimport '${part}'`).join('')
+  },
+}
 
 // lettersInHashes spells the hexadecimal hash of each script with the letters a to p. The released names below lib have
 // only letters, and scripts that copy the library find its parts by that form.
@@ -88,5 +101,18 @@ export const offlineList: Plugin = {
       const content = files.map(file => `../${file}`).sort().join(' ')
       return [{ tag: 'meta', attrs: { name: 'madang-files', content }, injectTo: 'head' }]
     },
+  },
+}
+
+// offlineDigests adds the digest of each file of offlineList to the chat page. It runs last, when their content is final.
+export const offlineDigests: Plugin = {
+  name: 'offline-digests',
+  async writeBundle() {
+    const page = source('dist/chat/index.html')
+    const html = await this.fs.readFile(page, { encoding: 'utf8' })
+    const [list = '', files = ''] = /<meta name="madang-files" content="([^"]+)"/.exec(html) ?? []
+    const read = async (file: string) => new Blob([new Uint8Array(await this.fs.readFile(source(`dist/chat/${file}`)))])
+    const digests = await Promise.all(files.split(' ').map(async file => digestOf(await read(file))))
+    await this.fs.writeFile(page, html.replace(list, `${list} data-digests="${digests.join(' ')}"`))
   },
 }

@@ -28,7 +28,7 @@ after(async () => {
   assert.deepEqual(browser.faults, [])
 })
 
-// Each build answers a request for a file. The next one is this one, with other names for all hashed files.
+// Each build answers a request for a file. The next one is this one, with other names for all hashed files, and so without their digests.
 const builds = {
   async released(path, answer) {
     const name = path.replace(/\/$/, '/index.html')
@@ -43,7 +43,7 @@ const builds = {
   async next(path, answer) {
     if (path.includes('/hashed/') && !path.includes('.next.')) return answer.writeHead(404).end()
     const got = await fetch(node.url + path.replace('.next.', '.'))
-    const text = (await got.text()).replace(/(-[\w-]{8})\.(js|css|svg)\b/g, '$1.next.$2')
+    const text = (await got.text()).replace(/(-[\w-]{8})\.(js|css|svg)\b/g, '$1.next.$2').replace(/ data-digests="[^"]+"/, '')
     answer.writeHead(got.status, Object.fromEntries(['Content-Type', 'Cache-Control', 'Content-Security-Policy'].map((name) => [name, got.headers.get(name)]))).end(text)
   },
 }

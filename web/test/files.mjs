@@ -42,17 +42,23 @@ export const fileOf = (name, content = name, type = '') => new File([content], n
 /**
  * startGate returns a proxy in front of a node, which ends with the test. uploads has the names of the files that it has seen.
  * The test can set before, which may wait, and may return the problem with which the gate refuses the request.
+ * It may also end the answer itself.
  */
 export async function startGate(t, node) {
   const { port } = new URL(node.url)
   const sockets = new Set()
   let isOffline = false
+  let name // An upload in parts has its name in the request before its first bytes.
   const server = createServer(async (incoming, answer) => {
     const { pathname, searchParams } = new URL(incoming.url, node.url)
     if (isOffline && pathname.startsWith('/mqtt')) return answer.destroy() // or a page would connect over HTTP
-    const upload = incoming.method === 'POST' && pathname.endsWith('/files') ? searchParams.get('name') : undefined
+    const isWhole = incoming.method === 'POST' && pathname.endsWith('/files')
+    const isPart = incoming.method === 'PUT' && pathname.endsWith('/uploads')
+    if (isWhole || isPart) name = searchParams.get('name') ?? name
+    const upload = isWhole || (isPart && searchParams.get('offset') === '0') ? name : undefined
     if (upload) gate.uploads.push(upload)
-    const problem = await gate.before?.({ upload, incoming })
+    const problem = await gate.before?.({ upload, incoming, answer })
+    if (answer.writableEnded || answer.destroyed) return
     if (problem) {
       incoming.resume().on('end', () => answer.writeHead(problem.status).end(JSON.stringify({ title: 'Refused by the gate.', ...problem })))
       return

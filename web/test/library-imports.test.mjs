@@ -73,3 +73,9 @@ test('the pages and the phone import only exported entries of the library', () =
   assert.deepEqual(files.filter((file) => !isLibrary(file)).flatMap(privateImports), [])
   assert.notDeepEqual(privateImports('web/client/src/index.ts'), [], 'such an import would be found')
 })
+
+test('each dynamic import can be repeated after a failure', () => {
+  const sources = files.filter((file) => /^web\/(client\/src|chat|ui|support|console)\/.*\.tsx?$/.test(file))
+  const hasBareImport = (file) => /(?<!typeof |(loadPart|usePart)\(\s*\(\) => )\bimport\(/.test(read(file))
+  assert.deepEqual(sources.filter(hasBareImport), ['web/client/src/parts/import-address.ts'])
+})

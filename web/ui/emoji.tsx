@@ -1,8 +1,8 @@
 // Opens the emoji picker, for reactions and for the text field. Its code and data load at the first use.
-import { useEffect, useState } from 'preact/hooks'
 import { useTexts } from './context'
 import { commonEmoji } from './emoji-text'
 import type { Overlay } from './overlay'
+import { usePart } from './part'
 
 export function showEmoji({ showPopup, closePopup }: Overlay, button: Element, label: string, chosen: (emoji: string) => void): void {
   const choose = (emoji: string) => {
@@ -14,10 +14,7 @@ export function showEmoji({ showPopup, closePopup }: Overlay, button: Element, l
 
 function LoadedPicker({ choose }: { choose: (emoji: string) => void }) {
   const t = useTexts()
-  const [loaded, setLoaded] = useState<typeof import('./emoji-picker') | 'failed'>()
-  useEffect(() => {
-    import('./emoji-picker').then(setLoaded, () => { setLoaded('failed') })
-  }, [])
+  const loaded = usePart(() => import('./emoji-picker'), 'EmojiPicker')
   if (typeof loaded === 'object') return <loaded.EmojiPicker choose={choose} />
   return (
     <div class="picker">

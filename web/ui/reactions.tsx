@@ -1,5 +1,6 @@
 // The reactions below a message.
 import type { Message, Room } from '@madang/chat'
+import { loadPart } from '@madang/chat/parts'
 import { useState } from 'preact/hooks'
 import { nameOf } from './content'
 import { useOverlay, useTexts } from './context'
@@ -19,7 +20,7 @@ export function Reactions({ message, actions }: { message: Message; actions: Act
   const showAll = (event: MouseEvent) => {
     const anchor = event.currentTarget as Element
     void attempt(async () => {
-      const { Reactors } = await import('./name-lists')
+      const { Reactors } = await loadPart(() => import('./name-lists'), 'Reactors')
       showPopup(anchor, t.whoGave, () => <Reactors message={message} room={actions.room} />)
     })
   }

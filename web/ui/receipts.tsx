@@ -1,5 +1,6 @@
 // Who has read a message: ticks in a direct room, and in a group the number of members who have not.
 import type { Feed, Message } from '@madang/chat'
+import { loadPart } from '@madang/chat/parts'
 import { useTexts, useUi, type Ui } from './context'
 import { Icon, type IconName } from './icons'
 import type { Texts } from './texts'
@@ -19,7 +20,7 @@ export function Delivery({ message }: { message: Message }) {
 
 export function showReaders({ overlay, texts }: Ui, anchor: Element, message: Message, view: Feed): void {
   void overlay.attempt(async () => {
-    const { Readers } = await import('./name-lists')
+    const { Readers } = await loadPart(() => import('./name-lists'), 'Readers')
     overlay.showPopup(anchor, texts.value.receipt.title, () => <Readers message={message} view={view} />)
   })
 }

@@ -1,4 +1,5 @@
 import type { Message } from '@madang/chat'
+import { keepTrying, loadPart } from '@madang/chat/parts'
 import type { ComponentChildren } from 'preact'
 import { useCallback, useLayoutEffect, useState } from 'preact/hooks'
 import { plainOf, type Extensions } from './extensions'
@@ -14,9 +15,14 @@ export function Rendered({ message, renderer, children }: Props) {
   const [node, setNode] = useState<Node | null>()
   useLayoutEffect(() => {
     let isCurrent = true
+    let stopLoading: (() => void) | undefined
     const draw = async () => {
       const drawing = await renderer(plainOf(message))
-      return drawing && (drawing instanceof Node ? drawing : (await import('./card')).drawCard(drawing))
+      if (!drawing || drawing instanceof Node) return drawing
+      const { drawCard } = await new Promise<typeof import('./card')>(resolve => {
+        if (isCurrent) stopLoading = keepTrying(() => loadPart(() => import('./card'), 'drawCard'), resolve)
+      })
+      return drawCard(drawing)
     }
     void draw()
       .catch(console.error)
@@ -25,6 +31,7 @@ export function Rendered({ message, renderer, children }: Props) {
       })
     return () => {
       isCurrent = false
+      stopLoading?.()
     }
   }, [message.data, message.seq, renderer])
   const attach = useCallback(

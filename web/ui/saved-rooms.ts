@@ -1,14 +1,15 @@
 // The rooms and messages that a browser saves for one node. They belong to one user; the next user's rooms replace them.
 import type { Options } from '@madang/chat'
 import { createCache } from '@madang/chat/cache'
-import { BrowserShelf, readContent, resultOf, table, type Content, type Owner } from './shelf'
+import { Database } from '@madang/chat/parts'
+import { BrowserShelf, readContent, table, type Content, type Owner } from './shelf'
 
 const patience = 2000 // ms for which the start waits for the database
 
 export class SavedRooms {
   private readonly name: string
   private isOn = false
-  private database: Promise<IDBDatabase | undefined> | undefined
+  private database: Database | undefined
   private content: Content | undefined // as load has read it, until a chat takes it
 
   constructor(scope: string) {
@@ -23,7 +24,7 @@ export class SavedRooms {
   async load(): Promise<void> {
     this.isOn = true
     const read = this.open()
-      .then(database => database && readContent(database))
+      .transact('readonly', readContent)
       .catch(() => undefined)
     this.content = await Promise.race([read, new Promise<undefined>(resolve => setTimeout(resolve, patience))])
   }
@@ -54,25 +55,15 @@ export class SavedRooms {
   }
 
   close(): void {
-    void this.database?.then(database => database?.close())
+    this.database?.close()
     this.database = undefined
   }
 
-  private open(): Promise<IDBDatabase | undefined> {
-    return (this.database ??= this.connect().catch(() => undefined))
-  }
-
-  private async connect(): Promise<IDBDatabase> {
-    const request = indexedDB.open(this.name)
-    request.onupgradeneeded = () => {
-      request.result.createObjectStore(table)
-    }
-    const database = await resultOf(request)
-    database.onversionchange = () => {
-      // another tab deletes the database
-      database.close()
+  private open(): Database {
+    this.database ??= new Database(this.name, table, () => {
       this.content = this.database = undefined
-    }
-    return database
+    })
+    this.database.open().catch(() => undefined) // Each transaction tries again.
+    return this.database
   }
 }

@@ -1,5 +1,6 @@
 // The shelf of the library's cache, on IndexedDB. It has all rows in memory too, because the cache reads synchronously.
 import { cacheFormat, type Shelf, type ShelfChange } from '@madang/chat/cache'
+import { resultOf, type Database } from '@madang/chat/parts'
 
 export const table = 'rows'
 const headKey = 'head'
@@ -24,18 +25,8 @@ export interface Content {
   rows: Row[]
 }
 
-export function resultOf<T>(request: IDBRequest<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    request.onsuccess = () => {
-      resolve(request.result)
-    }
-    request.onerror = reject
-  })
-}
-
 // readContent returns nothing if the database is empty or has another format.
-export async function readContent(database: IDBDatabase): Promise<Content | undefined> {
-  const store = database.transaction(table).objectStore(table)
+export async function readContent(store: IDBObjectStore): Promise<Content | undefined> {
   const allRows = IDBKeyRange.lowerBound([]) // arrays sort after texts
   const [head, rows] = await Promise.all([
     resultOf(store.get(headKey) as IDBRequest<Head | undefined>),
@@ -65,7 +56,7 @@ export class BrowserShelf implements Shelf {
   private revision: string | undefined
 
   constructor(
-    private readonly database: Promise<IDBDatabase | undefined>,
+    private readonly database: Database,
     private readonly owner: Owner,
     content?: Content,
   ) {
@@ -92,14 +83,11 @@ export class BrowserShelf implements Shelf {
     for (const id of change.removedPeople) this.memory.person.delete(id)
     for (const { room, seq } of change.removedMessages) this.memory.message.get(room)?.delete(seq)
     this.remember(rowsOf(change))
-    this.revision = await this.store(change).catch(() => undefined)
+    this.revision = await this.database.transact('readwrite', store => this.store(store, change)).catch(() => undefined)
   }
 
   // store returns the new revision, if it has written.
-  private async store(change: ShelfChange): Promise<string | undefined> {
-    const transaction = (await this.database)?.transaction(table, 'readwrite')
-    if (!transaction) return undefined
-    const store = transaction.objectStore(table)
+  private async store(store: IDBObjectStore, change: ShelfChange): Promise<string | undefined> {
     const head = await resultOf(store.get(headKey) as IDBRequest<Head | undefined>)
     const isOwn = head !== undefined && head.revision === this.revision
     if (head && !isOwn && !document.hasFocus()) return undefined
@@ -112,10 +100,6 @@ export class BrowserShelf implements Shelf {
       store.put(row, row.slice(0, 3))
     const revision = crypto.getRandomValues(new Uint32Array(2)).join()
     store.put({ ...this.owner, format: cacheFormat, revision } satisfies Head, headKey)
-    await new Promise((resolve, reject) => {
-      transaction.oncomplete = resolve
-      transaction.onabort = reject
-    })
     return revision
   }
 

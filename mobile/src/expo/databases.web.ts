@@ -1,6 +1,7 @@
 // The databases of the web. SQLite runs in memory, IndexedDB has a copy of the file, and localStorage the queries since that copy.
 // The synchronous calls of expo-sqlite fail on the web: they keep only the low byte of a result's length (its web/WorkerChannel.ts).
 
+import { Database as BrowserDatabase } from '@madang/chat/parts'
 import loadSQLite from 'sql.js/dist/sql-wasm-inline.js'
 import type { Database, Databases, Statement } from '../phone'
 import { databaseOn } from './database'
@@ -13,21 +14,7 @@ interface Change extends Statement { version: number }
 const lockPatience = 10_000 // ms; a page that reloads releases its lock earlier
 const keyOf = (name: string) => `madang:sqlite:${name}`
 
-async function inFiles<T>(ask: (files: IDBObjectStore) => IDBRequest<T>): Promise<T> {
-  const opening = indexedDB.open('madang:sqlite')
-  opening.onupgradeneeded = () => opening.result.createObjectStore('files')
-  await new Promise((resolve, reject) => {
-    opening.onsuccess = resolve
-    opening.onerror = () => { reject(opening.error ?? new Error('IndexedDB cannot be opened.')) }
-  })
-  const transaction = opening.result.transaction('files', 'readwrite')
-  const request = ask(transaction.objectStore('files'))
-  opening.result.close() // after the transaction
-  return new Promise((resolve, reject) => {
-    transaction.oncomplete = () => { resolve(request.result) }
-    transaction.onabort = () => { reject(transaction.error ?? new Error('IndexedDB has refused a change.')) }
-  })
-}
+const inFiles = <T>(ask: (files: IDBObjectStore) => IDBRequest<T>) => BrowserDatabase.once('madang:sqlite', 'files', ask)
 
 /** lock keeps other tabs from overwriting the file, and returns the function that ends that. Pages without https have no locks. */
 function lock(name: string): Promise<() => void> {

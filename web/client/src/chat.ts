@@ -2,6 +2,7 @@ import { noticeOf, noticePager } from './account/inbox.js'
 import { inTime } from './deadline.js'
 import type { Work } from './handler.js'
 import { listAll, PagedList } from './pages.js'
+import { keepTrying, loadPart } from './parts/load.js'
 import { ChatError } from './problem.js'
 import { LazyPush } from './push/push.js'
 import { foundMessage } from './room/messages.js'
@@ -116,7 +117,7 @@ export class MadangChat extends Session implements Chat {
 
   handle(work: Work, options?: HandleOptions): () => void {
     let isWanted = true
-    void import('./handler.js').then(({ Handler }) => { // pages do without it
+    keepTrying(() => loadPart(() => import('./handler.js'), 'Handler'), ({ Handler }) => { // pages do without it
       if (!isWanted) return
       this.handler?.stop()
       this.handler = new Handler({

@@ -5,6 +5,7 @@ import { Failover } from './failover.js'
 import { browser } from './globals.js'
 import { Link } from './link.js'
 import { whyRefused } from './login.js'
+import { loadPart } from './parts/load.js'
 import { asError, ChatError, endsLogin, hasCode } from './problem.js'
 import { now, Pulse } from './pulse.js'
 import { isText, maybe, shape } from './shape.js'
@@ -98,7 +99,7 @@ export class Connection {
       this.#watch(this.options.mqtt)
       return
     }
-    import('mqtt').catch(() => {}) // it loads during the login; connect reports a failure
+    loadPart(() => import('mqtt'), 'default').catch(() => {}) // it loads during the login; connect reports a failure
     // A page that starts from its cache renews its token first. The handshakes of the WebSocket pass meanwhile.
     const [url = ''] = this.addresses.all
     if (browser.document && this.options.user && this.options.cache) this.#early = { url, socket: openEarly(url) }
@@ -322,7 +323,7 @@ export class Connection {
 
   /** connect opens a connection and returns when it has ended without a successor. It throws after a failure or a refusal. */
   async #connect(): Promise<void> {
-    const { default: mqtt } = await import('mqtt')
+    const { default: mqtt } = await loadPart(() => import('mqtt'), 'default')
     if (this.#isLeaving() || this.#isInDoubt) return
     const startRace = (routes = this.#routes(), headStart = spareHeadStart) => {
       const open = (route: Route) => {

@@ -1,3 +1,4 @@
+import { browser } from './globals.js'
 import { ChatError } from './problem.js'
 import { Alarm } from './time.js'
 
@@ -20,4 +21,10 @@ export function inTime<T>(source: string, result: T | Promise<T>, signal?: Abort
         alarm.set(Infinity)
       })
   })
+}
+
+/** onNetworkReturn calls a listener when a browser is online again, until its result is called. */
+export function onNetworkReturn(listener: () => void): () => void {
+  browser.window?.addEventListener?.('online', listener)
+  return () => browser.window?.removeEventListener?.('online', listener)
 }

@@ -1,5 +1,6 @@
 // The entry @madang/chat/element. In a browser it loads and defines <madang-chat>; on a server it does nothing.
 import type { LinkTo } from './embedding.js'
+import { keepTrying, loadPart } from './parts/load.js'
 import type { Login } from './types/index.js'
 
 export type { LinkTo, MountScreens, Part, ScreenListeners, ScreenOptions, Slot } from './embedding.js'
@@ -12,4 +13,8 @@ export interface ChatElement extends HTMLElement {
   logOut(): Promise<void>
 }
 
-if (typeof customElements !== 'undefined') void import('./screens/element.js')
+if (typeof customElements !== 'undefined')
+  keepTrying(
+    () => loadPart(() => import('./screens/element.js')),
+    () => {},
+  )

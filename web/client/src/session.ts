@@ -12,6 +12,7 @@ import type { Keeper } from './keeper.js'
 import type { Link } from './link.js'
 import { ListSync } from './list-sync.js'
 import { Outbox } from './outbox.js'
+import { keepTrying, loadPart } from './parts/load.js'
 import { People, personOf } from './people.js'
 import { asError, ChatError, hasCode, problemFrom } from './problem.js'
 import { Recent } from './recent.js'
@@ -75,6 +76,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   protected handler: Handler | undefined
   namespace: string
   #transfers: Promise<Transfers> | undefined
+  #stopUpdate: (() => void) | undefined
   #loadingHome: Promise<void> | undefined // ends when a new connection has sent the read marks
   #sync: ListSync | undefined // missing if the connection uses me/rooms and head
   #knownToken: string | undefined // the broker has confirmed that it belongs to me
@@ -197,16 +199,19 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   }
 
   transfers(): Promise<Transfers> {
-    return this.#transfers ??= import('./files/index.js').then(({ Files }) => new Files(this, this.connection), (error: unknown) => {
+    return this.#transfers ??= loadPart(() => import('./files/index.js'), 'Files').then(({ Files }) => new Files(this, this.connection), (error: unknown) => {
       this.#transfers = undefined
       throw asError(error)
     })
   }
 
-  /** updateTransfers fails only without a network, and is called again on the next connection. */
+  /** updateTransfers loads the code for files if the outbox needs it. It tries until the chat ends. */
   #updateTransfers(): void {
     const hasFiles = this.options.vault ?? this.outbox.items.some(({ files }) => files) // a vault can have orphans
-    if (this.#transfers ?? hasFiles) this.transfers().then(files => { files.update() }, () => {})
+    if (!this.#transfers && !hasFiles) return
+    this.#stopUpdate?.()
+    const stopIfEnded = () => { if (this.outbox.ended) this.#stopUpdate?.() }
+    this.#stopUpdate = keepTrying(() => this.transfers(), files => { files.update() }, stopIfEnded)
   }
 
   /** startHandler lets a bot continue in all joined rooms. */

@@ -1,4 +1,4 @@
-import { browser } from './globals.js'
+import { deleteDatabase } from './parts/database.js'
 
 /**
  * Store keeps values under keys that begin with a prefix. Where storage is forbidden or full, the app goes on without it.
@@ -39,7 +39,7 @@ export class Store {
 
   /** clear also deletes the database of this name, which has the files of unsent messages. */
   clear(): void {
-    attempt(() => browser.indexedDB?.deleteDatabase(this.prefix))
+    attempt(() => { deleteDatabase(this.prefix) })
     for (const key of this.keys()) this.remove(key)
   }
 

@@ -1,12 +1,11 @@
 // The screen Figures, whose code loads when it is first opened.
-import { useEffect, useState } from 'preact/hooks'
+import { usePart } from '../../ui/part'
 import { useDesk, useTexts } from './context'
 
 export function FiguresScreen({ onSearch }: { onSearch: (word: string) => void }) {
   const { chat, tickets, duty, settings } = useDesk()
   const t = useTexts()
-  const [part, setPart] = useState<typeof import('../figures') | 'failed'>()
-  useEffect(() => { import('../figures').then(setPart, () => { setPart('failed') }) }, [])
+  const part = usePart(() => import('../figures'), 'Figures')
   if (typeof part !== 'object') return <div class="nothing screen"><h1>{part ? t.problem.offline : t.loadingPart}</h1></div>
   return (
     <div class="screen screen-wide">

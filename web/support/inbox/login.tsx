@@ -1,5 +1,6 @@
 // The first screen. A node for development asks for no password.
 import { accounts } from '@madang/chat'
+import { loadPart } from '@madang/chat/parts'
 import { useSignal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { read } from '../../ui/form'
@@ -15,7 +16,7 @@ export function LogIn({ hasEnded }: { hasEnded: boolean }) {
   const problem = useSignal(hasEnded ? t.loggedOut : '')
   useEffect(() => {
     document.title = t.inbox
-    import('mqtt').catch(() => undefined) // it loads while the operator types; the library reports a failure later
+    loadPart(() => import('mqtt'), 'default').catch(() => undefined) // it loads while the operator types; the library reports a failure later
     accounts(app.ui.place.url).then(({ password }) => { needsPassword.value = password !== 'any' }, () => undefined) // the login says why
   }, [])
 

@@ -1,4 +1,5 @@
 // The panel's page. It follows the loader of the site around it. Without a site, it is a chat page of its own.
+import { keepTrying, loadPart } from '@madang/chat/parts'
 import { effect, signal } from '@preact/signals'
 import { render } from 'preact'
 import { keepInTab, keptInTab } from '../../ui/memory'
@@ -85,7 +86,7 @@ const visitorToken = link.get('visitor') ?? keptInTab(`${scope}link`)
 addEventListener('hashchange', () => { location.reload() })
 
 if (stopToken !== null) {
-  void import('./unsubscribe').then(page => { page.showUnsubscribe(ui, stopToken, main) })
+  keepTrying(() => loadPart(() => import('./unsubscribe'), 'showUnsubscribe'), page => { page.showUnsubscribe(ui, stopToken, main) })
 } else {
   if (isFramed) refresh()
   else if (visitorToken) followLink(visitorToken)

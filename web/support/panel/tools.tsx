@@ -1,8 +1,9 @@
 // Stands in for ui/tools.tsx in the panel's build. A message has tools there only if the site adds actions, so they load on request.
+import { loadPart } from '@madang/chat/parts'
 import type { RowProps } from '../../ui/row-props'
 import { later } from './later'
 
-const load = () => import('../../ui/tools')
+const load = () => loadPart(() => import('../../ui/tools'), 'Tools')
 
 export const Tools = later(async () => (await load()).Tools)
 

@@ -1,5 +1,6 @@
 // The files in the bubble of a message: an album of its pictures and videos, and cards for the others.
 import type { Feed, Message, MessageFile, Room, Thread } from '@madang/chat'
+import { loadPart } from '@madang/chat/parts'
 import { useTexts, useUi, type Ui } from '../context'
 import { Icon } from '../icons'
 import { ratioOf, rowsOf } from './album'
@@ -13,7 +14,7 @@ interface Props { room: Room; view: Feed | Thread; message: Message }
 // showViewer opens a picture or video at full size.
 export async function showViewer({ overlay, texts }: Ui, props: Omit<ViewerProps, 'close'>): Promise<void> {
   await overlay.attempt(async () => {
-    const { Viewer } = await import('./viewer')
+    const { Viewer } = await loadPart(() => import('./viewer'), 'Viewer')
     await overlay.showDialog(texts.value.files.viewer, close => <Viewer {...props} close={close} />)
   })
 }

@@ -1,5 +1,6 @@
 // The addresses of files, and the limits of uploads.
 import type { Chat, FileLimits, FileLink, Room } from '@madang/chat'
+import { keepTrying } from '@madang/chat/parts'
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { useValue } from '../live'
 
@@ -10,11 +11,11 @@ export function useFileLimits(chat: Chat): FileLimits | undefined {
   const isOnline = useValue(chat, c => c?.status === 'online')
   const [limits, setLimits] = useState(lastLimits.get(chat))
   useEffect(() => {
-    if (!isOnline) return
-    chat.fileLimits().then(found => {
+    if (!isOnline) return undefined
+    return keepTrying(() => chat.fileLimits(), found => {
       lastLimits.set(chat, found)
       setLimits(found)
-    }, () => undefined) // the next connection asks again
+    })
   }, [chat, isOnline])
   return limits?.enabled ? limits : undefined
 }

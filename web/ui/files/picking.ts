@@ -1,6 +1,6 @@
 // Joins the tray of files to a composer.
 import type { Attachment } from '@madang/chat'
-import { useEffect, useState } from 'preact/hooks'
+import { usePart } from '../part'
 import type { Picked, Tray } from './tray'
 
 const filesPerMessage = 10
@@ -13,9 +13,6 @@ export async function groupsOf(picked: readonly Picked[]): Promise<Attachment[][
 
 // useTray loads the tray as soon as files can be sent, since it cannot load later without a network.
 export function useTray(isWanted: boolean): typeof Tray | 'failed' | undefined {
-  const [loaded, setLoaded] = useState<typeof import('./tray') | 'failed'>()
-  useEffect(() => {
-    if (isWanted) import('./tray').then(setLoaded, () => { setLoaded('failed') })
-  }, [isWanted])
+  const loaded = usePart(() => import('./tray'), 'Tray', isWanted)
   return typeof loaded === 'object' ? loaded.Tray : loaded
 }

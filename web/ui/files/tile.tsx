@@ -1,5 +1,6 @@
 // The preview of a picture or video. It fills a box that its parent has sized, and opens the viewer.
 import type { MessageFile, Room } from '@madang/chat'
+import { loadPart } from '@madang/chat/parts'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { useTexts } from '../context'
 import { Icon } from '../icons'
@@ -45,7 +46,7 @@ export function Tile({ room, file, open, grow }: Props) {
 function Blur({ hash }: { hash: string }) {
   const canvas = useRef<HTMLCanvasElement>(null)
   useEffect(() => {
-    import('fast-blurhash').then(({ decodeBlurHash }) => {
+    loadPart(() => import('fast-blurhash'), 'decodeBlurHash').then(({ decodeBlurHash }) => {
       const pixels = new ImageData(blurSize, blurSize)
       pixels.data.set(decodeBlurHash(hash, blurSize, blurSize))
       canvas.current?.getContext('2d')?.putImageData(pixels, 0, 0)

@@ -1,3 +1,4 @@
+import { keepTrying, loadPart } from '@madang/chat/parts'
 import type { Ui } from '../context'
 
 // followPasswordLink shows the form of a password link if the address is one, and else calls start.
@@ -13,7 +14,10 @@ export function followPasswordLink(
   })
   if (token === undefined) start()
   else
-    void import('./link-page').then(page => {
-      page.showLinkPage({ ui, token, logIn })
-    })
+    keepTrying(
+      () => loadPart(() => import('./link-page'), 'showLinkPage'),
+      page => {
+        page.showLinkPage({ ui, token, logIn })
+      },
+    )
 }

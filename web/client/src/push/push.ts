@@ -1,3 +1,4 @@
+import { loadPart } from '../parts/load.js'
 import { Loader } from '../resource.js'
 import type { Push, PushChoices, PushOptions, PushResult, PushState } from '../types/index.js'
 import type { PushClient } from './client.js'
@@ -55,7 +56,7 @@ export class LazyPush extends Loader implements Push {
   async #load(): Promise<PushClient> {
     const { calls } = this.host.resources
     const { userChanges } = calls
-    const { PushClient } = await import('./client.js')
+    const { PushClient } = await loadPart(() => import('./client.js'), 'PushClient')
     calls.checkUser(userChanges)
     return this.#client ??= new PushClient(this.host, this)
   }

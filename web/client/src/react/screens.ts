@@ -9,6 +9,7 @@ import {
   type ReactNode,
 } from 'react'
 import type { LinkTo, MountScreens, Part, ScreenOptions, Screens } from '../embedding.js'
+import { keepTrying, loadPart } from '../parts/load.js'
 import { useChatIfAny, useUserState } from './provider.js'
 import { Slots, SlotStore, type MessageRenderer, type RoomNode } from './slots.js'
 
@@ -129,19 +130,12 @@ function optionsOf(props: HostProps): ScreenOptions {
   return { room, hasList, seq, lang, texts, linkTo, hide, pictureOrigins, slots, serviceTypes, memberTypes }
 }
 
-/** useLoadedScreens loads the screens. As React.lazy does, it throws to the nearest error boundary if that fails. */
+/** useLoadedScreens loads the screens. After a failure it tries again by itself. */
 function useLoadedScreens(): MountScreens | undefined {
-  const [loaded, setLoaded] = useState<{ mount?: MountScreens; failure?: Error }>({})
+  const [loaded, setLoaded] = useState<{ mountScreens: MountScreens }>()
   useEffect(() => {
-    import('../screens/embed.js').then(
-      ({ mountScreens }) => {
-        setLoaded({ mount: mountScreens })
-      },
-      (cause: unknown) => {
-        setLoaded({ failure: new Error('Cannot load the screens of the chat. Reload the page.', { cause }) })
-      },
-    )
+    const load = () => loadPart(() => import('../screens/embed.js'), 'mountScreens')
+    return keepTrying(load, setLoaded, console.warn)
   }, [])
-  if (loaded.failure) throw loaded.failure
-  return loaded.mount
+  return loaded?.mountScreens
 }

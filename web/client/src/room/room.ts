@@ -1,3 +1,4 @@
+import { keepTrying, loadPart } from '../parts/load.js'
 import { asError } from '../problem.js'
 import type {
   Announcement, Draft, EditOptions, Feed, DiskFile, FileLink, Hold, LinkListener, List, Member, Message, Moderation, Notify, Room, RoomChange, RoomFile,
@@ -125,16 +126,12 @@ export class ChatRoom extends RoomState implements Room {
   }
 
   followLink(file: string, listener: LinkListener): () => void {
-    let isWanted = true
-    let stop: (() => void) | undefined
-    this.hub.transfers().then(
-      files => { if (isWanted) stop = files.followLink(this.id, file, listener) },
-      (error: unknown) => { if (isWanted) listener(undefined, asError(error)) },
+    let stop = keepTrying(
+      () => this.hub.transfers(),
+      files => { stop = files.followLink(this.id, file, listener) },
+      error => { listener(undefined, asError(error)) },
     )
-    return () => {
-      isWanted = false
-      stop?.()
-    }
+    return () => { stop() }
   }
 
   send(message: string | Draft | TextDraft): Message {
@@ -147,7 +144,7 @@ export class ChatRoom extends RoomState implements Room {
   }
 
   async stream(source: StreamSource, options: WriterOptions = {}): Promise<Message> {
-    return (await import('./stream-writer.js')).writeStream(this, this.channel, source, options)
+    return (await loadPart(() => import('./stream-writer.js'), 'writeStream')).writeStream(this, this.channel, source, options)
   }
 
   async stopStream({ seq }: Message): Promise<void> {
