@@ -12,6 +12,7 @@ export interface Item {
   follows?: string // cid of a message that has no seq yet: the target, which is added when it is known
   files?: readonly MessageFile[] // the payload gets their ids when all are uploaded
   local?: readonly Attachment[] | undefined // their content, which the storage does not have
+  upload?: { id: string; index: number } | undefined // The node has the start of the file with that index.
   problem?: Problem | undefined
   refused?: boolean // it is sent again only when the user wants it
   seq?: number // set when the broker has stored it
@@ -51,6 +52,7 @@ const hasFields = shape({
   payload: isText,
   follows: maybe(isText),
   files: maybe(listOf(isFile)),
+  upload: maybe(shape({ id: isText, index: isCount })),
   local: is(undefined),
   seq: is(undefined),
   problem: maybe(shape({ code: isText, title: isText })),

@@ -18,3 +18,9 @@ export function addressOf({ url }: Node, path: string): string {
 export function roomPath(room: string, below: string): string {
   return `/api/v1/rooms/${encodeURIComponent(room)}/${below}`
 }
+
+export type Params = Record<string, string | number | boolean>
+
+export function queryOf(params: Params): string {
+  return new URLSearchParams(Object.entries(params).map(([key, value]) => [key, String(value)])).toString()
+}

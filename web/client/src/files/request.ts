@@ -1,5 +1,6 @@
 // HTTP requests that report how much of their body was sent.
 
+import { longestWait, onNetworkReturn } from '../deadline.js'
 import { ChatError } from '../problem.js'
 import { now, slowestRate } from '../pulse.js'
 import { errorOfAnswer } from '../request.js'
@@ -7,24 +8,27 @@ import { fromJSON } from '../shape.js'
 import { Alarm } from '../time.js'
 import type { DiskFile } from '../types/index.js'
 
-const longestStall = 90_000 // ms without progress or an answer, after the time that the buffered bytes need
 const stallInDoubt = 10_000 // ms
 const mostBuffered = 1 << 20 // bytes that the system may have taken from a request, and not sent yet
 const pieceSize = 256 << 10 // bytes; a Blob in memory is read as one piece, which would show no progress
 const binary = 'application/octet-stream'
+const json = 'application/json'
 
 export interface Request {
   method: string
   url: string
   token: string
-  body: Blob | DiskFile | FormData | null
+  /** A text is sent as JSON. */
+  body: Blob | DiskFile | FormData | string | null
   signal?: AbortSignal
   progress?: (bytes: number) => void
   /** isInDoubt is true once another connection has died, so that this one has probably died too. */
   isInDoubt?: () => boolean
+  /** A part gets no time for its buffered bytes, since its repeat continues behind those that have arrived. */
+  isPart?: boolean
 }
 
-type Sending = Required<Omit<Request, 'isInDoubt'>>
+type Sending = Required<Omit<Request, 'isInDoubt' | 'isPart'>>
 
 interface Answer {
   status: number
@@ -32,8 +36,8 @@ interface Answer {
 }
 
 /** isOnDisk also accepts the File of expo-file-system, which React Native cannot send as a Blob. */
-export function isOnDisk(body: Request['body']): body is DiskFile {
-  return body !== null && 'uri' in body
+export function isOnDisk(body: Request['body'] | undefined): body is DiskFile {
+  return !!body && typeof body === 'object' && 'uri' in body
 }
 
 /** partOf returns a file in the form that XMLHttpRequest and FormData take. React Native reads a plain object with a uri. */
@@ -53,18 +57,20 @@ export async function request(wanted: Request): Promise<unknown> {
     else stall.set(stallInDoubt)
   })
   const progress = (bytes: number) => {
-    stallsAt = now() + longestStall + Math.min(bytes, mostBuffered) / slowestRate
+    stallsAt = now() + longestWait + (wanted.isPart ? 0 : Math.min(bytes, mostBuffered) / slowestRate)
     stall.set(stallInDoubt)
     wanted.progress?.(bytes)
   }
   const send = hasXHR ? sendByXHR : sendByFetch
   wanted.signal?.addEventListener('abort', abort)
+  const unwatch = onNetworkReturn(abort)
   progress(0)
   const answer = await send({ ...wanted, signal: stop.signal, progress }).catch(() => undefined)
   abort() // a refused body may still be on its way
   stall.set(Infinity)
+  unwatch()
   wanted.signal?.removeEventListener('abort', abort)
-  if (!answer) throw new ChatError('offline', 'The upload was interrupted. Check the network, and try again.')
+  if (!answer || answer.status === 408) throw new ChatError('offline', 'The upload was interrupted. Check the network, and try again.')
   return resultOf(answer)
 }
 
@@ -82,7 +88,8 @@ function sendByXHR({ method, url, token, body, signal, progress }: Sending): Pro
     const xhr = new XMLHttpRequest()
     xhr.open(method, url)
     xhr.setRequestHeader('Authorization', `Bearer ${token}`)
-    const isOneFile = body !== null && !(body instanceof FormData)
+    const isOneFile = body !== null && typeof body === 'object' && !(body instanceof FormData)
+    if (typeof body === 'string') xhr.setRequestHeader('Content-Type', json)
     if (isOneFile) xhr.setRequestHeader('Content-Type', binary) // Android refuses a body without it
     xhr.upload.onprogress = ({ loaded }) => { progress(loaded) }
     xhr.onload = () => { resolve({ status: xhr.status, text: xhr.responseText }) }
@@ -96,7 +103,7 @@ function sendByXHR({ method, url, token, body, signal, progress }: Sending): Pro
 
 /** sendByFetch counts the bytes that the connection takes from a stream. */
 async function sendByFetch({ method, url, token, body, signal, progress }: Sending): Promise<Answer> {
-  const encoded = new Response(body as BodyInit | null)
+  const encoded = new Response(body as BodyInit | null, typeof body === 'string' ? { headers: { 'Content-Type': json } } : {})
   const cutter = new TransformStream<Uint8Array, Uint8Array>({
     transform(chunk, next) {
       for (let at = 0; at < chunk.length; at += pieceSize) next.enqueue(chunk.subarray(at, at + pieceSize))

@@ -1,40 +1,55 @@
 // One attempt to upload one file.
 
 import { isFile } from '../file.js'
-import { ChatError } from '../problem.js'
+import { ChatError, hasCode } from '../problem.js'
 import type { Node } from '../request.js'
 import type { Attachment, MessageFile } from '../types/index.js'
-import { addressOf, roomPath, type Host } from './host.js'
+import { addressOf, queryOf, roomPath, type Host, type Params } from './host.js'
 import { isOnDisk, partOf, request, type Request } from './request.js'
+import type { Resumable } from './resumable.js'
 
-const partSize = 128 << 10
+const largestWhole = 1 << 20 // A file with more bytes goes up in parts.
 
 export interface Transfer {
   room: string
   name: string
   attachment: Attachment
+  resumable: Resumable
   signal: AbortSignal
   progress: (bytes: number) => void
 }
 
 /** transfer returns the file as the node has stored it. Without a token it uploads over the MQTT connection. */
 export async function transfer(host: Host, node: Node, wanted: Transfer): Promise<MessageFile> {
-  const file = await (node.login ? post(host, node, node.login.token, wanted) : putParts(host, wanted))
+  const file = await send(host, node, wanted)
   if (isFile(file) && (file as MessageFile).id) return file as MessageFile
   throw new ChatError('offline', 'The answer to the upload is not a file. Check the address of the server.')
 }
 
 /** factsOf returns what the app has said about a file, as the params of an upload. */
-function factsOf({ name, attachment: { width, height, duration, blurhash, original } }: Transfer): [string, string | number | boolean][] {
-  return Object.entries({ name, width, height, duration, blurhash, original }).flatMap(([key, value]) => value ? [[key, value]] : [])
+function factsOf({ name, attachment: { width, height, duration, blurhash, original } }: Transfer): Params {
+  const facts = Object.entries({ name, width, height, duration, blurhash, original })
+  return Object.fromEntries(facts.filter(([, value]) => value)) as Params
 }
 
-function post({ resources }: Host, node: Node, token: string, wanted: Transfer): Promise<unknown> {
-  const { room, attachment, signal, progress } = wanted
-  const query = new URLSearchParams(factsOf(wanted).map(([key, value]) => [key, String(value)]))
-  const url = addressOf(node, roomPath(room, `files?${query.toString()}`))
+async function send({ resources }: Host, node: Node, wanted: Transfer): Promise<unknown> {
+  const { room, attachment, signal, progress, resumable } = wanted
+  const { data } = attachment
+  const poster = node.login ? attachment.poster : undefined
   const { losses } = resources
-  return request({ method: 'POST', url, token, body: bodyOf(attachment), signal, progress, isInDoubt: () => resources.losses > losses })
+  const watching = { signal, progress, isInDoubt: () => resources.losses > losses }
+  const facts = factsOf(wanted)
+  const wantsParts = !node.login || data.size > largestWhole
+  if (wantsParts && !isOnDisk(data) && !isOnDisk(poster)) {
+    try {
+      return await resumable.send({ data, poster, facts, ...watching })
+    } catch (error) {
+      if (!poster || !hasCode(error, 'unsupported')) throw error // A node of 0.5.0 takes a poster only with the whole file.
+    }
+  }
+  if (!node.login) throw new ChatError('unsupported', 'A file with a uri needs a token. Connect with the options url and login.')
+  const url = addressOf(node, roomPath(room, `files?${queryOf(facts)}`))
+  return request({ method: 'POST', url, token: node.login.token, body: bodyOf(attachment), ...watching })
 }
 
 function bodyOf({ data, poster }: Attachment): Request['body'] {
@@ -43,25 +58,4 @@ function bodyOf({ data, poster }: Attachment): Request['body'] {
   form.append('thumb', partOf(poster))
   form.append('file', partOf(data))
   return form
-}
-
-async function putParts({ calls }: Host, wanted: Transfer): Promise<unknown> {
-  const { room, attachment: { data }, signal, progress } = wanted
-  if (isOnDisk(data)) throw new ChatError('unsupported', 'A file with a uri needs a token. Connect with the options url and login.')
-  let params: object = { ...Object.fromEntries(factsOf(wanted)), size: data.size }
-  let offset = 0
-  while (!signal.aborted) {
-    const part = await base64Of(data.slice(offset, offset + partSize))
-    const answer = await calls.call<{ upload: string; offset: number; file?: unknown }>('files.put', { ...params, room, offset, data: part })
-    if (answer.file) return answer.file
-    params = { upload: answer.upload }
-    offset = answer.offset
-    progress(offset)
-  }
-  return undefined
-}
-
-async function base64Of(part: Blob): Promise<string> {
-  const bytes = new Uint8Array(await part.arrayBuffer())
-  return btoa(Array.from(bytes, byte => String.fromCharCode(byte)).join(''))
 }

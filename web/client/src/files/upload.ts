@@ -1,3 +1,4 @@
+import { inTime } from '../deadline.js'
 import { browser } from '../globals.js'
 import { contentOf, isItem, isUploading, keyOf, type Item } from '../item.js'
 import { asError, ChatError, hasCode, isTemporary } from '../problem.js'
@@ -6,6 +7,7 @@ import type { Store } from '../store.js'
 import type { Attachment, MessageFile } from '../types/index.js'
 import type { Host } from './host.js'
 import { checkLimits, limitsOf } from './limits.js'
+import { Resumable } from './resumable.js'
 import { transfer } from './transfer.js'
 import type { Keeper } from './vault.js'
 
@@ -19,6 +21,8 @@ export class Upload {
   readonly #key: string
   readonly #isShared: boolean // the storage has the item, so other tabs may send or discard it
   readonly #prepared: Promise<void>
+  readonly #resumable: Resumable
+  #sending = 0 // It is the index of the file that goes up.
   #isClaimed = false
   #setRunning: (isRunning: boolean) => void = () => {}
 
@@ -26,6 +30,11 @@ export class Upload {
     this.#store = host.store('out')
     this.#key = keyOf(item)
     this.#isShared = !item.local || this.#store.get(this.#key) !== undefined
+    this.#resumable = new Resumable(host, node, {
+      room: () => item.room,
+      get: () => item.upload?.index === this.#sending ? item.upload.id : undefined,
+      set: id => { if (this.#merge()) this.#save({ upload: id ? { id, index: this.#sending } : undefined }) },
+    })
     this.#prepared = item.local ? this.#keep(item.local) : this.#restore()
   }
 
@@ -65,6 +74,7 @@ export class Upload {
   /** remove ends the upload and deletes its files. It also deletes the stored item, which the outbox keeps for a previous user. */
   remove(): void {
     this.stop()
+    this.#resumable.cancel()
     this.#store.remove(this.#key)
     this.#prepared.then(() => this.vault.remove(this.#key)).catch(() => {}) // the next start removes an orphan
   }
@@ -77,14 +87,14 @@ export class Upload {
   async #keep(attachments: readonly Attachment[]): Promise<void> {
     if (this.host.options.vault && await this.#kept()) return
     try {
-      await this.vault.set(this.#key, attachments)
+      await inTime('The vault', this.vault.set(this.#key, attachments))
     } catch (error) {
       this.host.report(new ChatError('not_saved', `A restart would lose an unsent file: ${asError(error).title}`))
     }
   }
 
   #kept(): Promise<readonly Attachment[] | undefined> {
-    return this.vault.get(this.#key).catch(() => undefined)
+    return inTime('The vault', this.vault.get(this.#key)).catch(() => undefined)
   }
 
   async #restore(): Promise<void> {
@@ -96,7 +106,7 @@ export class Upload {
   #dropIDs(): void {
     const files = this.#files.map(file => ({ ...file, progress: 0 }))
     for (const file of files) delete file.id
-    if (this.#files.some(({ id }) => id)) this.#save({ files })
+    if (this.#files.some(({ id }) => id)) this.#save({ files, upload: undefined })
   }
 
   /** uploadInOneTab lets one tab at a time upload, where locks exist. */
@@ -114,15 +124,19 @@ export class Upload {
   }
 
   async #uploadAll(): Promise<void> {
+    const stored = this.#store.get(this.#key)
+    if (isItem(this.#key, stored)) this.item.upload ??= stored.upload // Another tab may have begun it.
     let failures = 0
     while (this.#merge() && isUploading(this.item)) {
       const { losses } = this.host.resources
+      const { offset } = this.#resumable
       try {
         await this.#uploadNext()
         failures = 0
       } catch (thrown) {
         const error = asError(thrown)
-        const isCounted = error.code !== 'rate_limited' && losses === this.host.resources.losses
+        const hasAdvanced = error.code === 'offline' && this.#resumable.offset > offset
+        const isCounted = !hasAdvanced && error.code !== 'rate_limited' && losses === this.host.resources.losses
         failures = isCounted ? failures + 1 : 0
         if (!mayRepeat(error) || failures >= mostFailures) throw error
         await this.#pause(error.retryAfter ? error.retryAfter * 1000 : 500 * 2 ** failures)
@@ -139,14 +153,17 @@ export class Upload {
     const attachment = local?.[index]
     if (!file) return
     if (!attachment) throw new ChatError('file_lost', `This device no longer has ${file.name}. Discard the message, and send it again.`)
-    checkLimits(limits, this.#files)
+    this.#sending = index
+    if (!this.item.upload) checkLimits(limits, this.#files) // The quota may already count a file whose response was lost.
 
     const progress = (bytes: number) => {
       if (this.#files[index]?.id) return
       this.item.files = this.#replace(index, { ...file, progress: Math.min(1, bytes / (file.size || 1)) })
       this.host.outbox.reports.changed(this.item)
     }
-    const stored = await transfer(this.host, this.node, { room: this.item.room, name: file.name, attachment, signal: this.#stop.signal, progress })
+    const wanted = { room: this.item.room, name: file.name, attachment, signal: this.#stop.signal, progress }
+    const stored = await transfer(this.host, this.node, { ...wanted, resumable: this.#resumable })
+    this.item.upload = undefined
     if (this.#merge() && !this.#files[index]?.id) this.#save({ files: this.#replace(index, { ...stored, progress: 1 }) })
   }
 

@@ -1,3 +1,4 @@
+import { Database } from '../parts/database.js'
 import { listOf, maybe, shape } from '../shape.js'
 import type { Attachment, Vault } from '../types/index.js'
 
@@ -33,31 +34,7 @@ export class BrowserVault implements Keeper {
     return await this.#use(files => files.getAllKeys()) as string[] | undefined ?? []
   }
 
-  /** use runs one transaction. It closes the database again, since an open one would delay its deletion. */
-  async #use<T>(work: (files: IDBObjectStore) => IDBRequest<T>): Promise<T | undefined> {
-    let database: IDBDatabase | undefined
-    try {
-      database = await this.#open()
-      const transaction = database.transaction(table, 'readwrite')
-      const request = work(transaction.objectStore(table))
-      await new Promise((resolve, reject) => {
-        transaction.oncomplete = resolve
-        transaction.onabort = reject
-      })
-      return request.result
-    } catch {
-      return undefined
-    } finally {
-      database?.close()
-    }
-  }
-
-  #open(): Promise<IDBDatabase> {
-    return new Promise((resolve, reject) => {
-      const opening = indexedDB.open(this.name)
-      opening.onupgradeneeded = () => { opening.result.createObjectStore(table) }
-      opening.onsuccess = () => { resolve(opening.result) }
-      opening.onerror = reject
-    })
+  #use<T>(ask: (files: IDBObjectStore) => IDBRequest<T>): Promise<T | undefined> {
+    return Database.once(this.name, table, ask).catch(() => undefined)
   }
 }

@@ -1,0 +1,152 @@
+// The upload of one file in parts, which continues at the node's offset after a failure.
+
+import { ChatError, hasCode } from '../problem.js'
+import type { Node } from '../request.js'
+import { isCount, isText, shape } from '../shape.js'
+import { addressOf, queryOf, roomPath, type Host, type Params } from './host.js'
+import { request, type Request } from './request.js'
+
+// Sizes of parts in bytes. Each part costs a round trip, and a proxy that buffers requests loses all of a broken one.
+const smallestPart = 32 << 10
+const firstPart = 4 << 20
+const largestPart = 16 << 20
+const largestEncodedPart = 128 << 10
+const growth = 1.25
+const shrinkage = 4
+
+const mostNodeFailures = 3 // Then the node that has the parts counts as lost.
+
+interface Progress {
+  upload: string
+  offset: number
+  file?: unknown
+}
+
+const isProgress = shape({ upload: isText, offset: isCount })
+
+export interface Attempt extends Required<Pick<Request, 'signal' | 'progress' | 'isInDoubt'>> {
+  data: Blob
+  poster: Blob | undefined
+  facts: Params
+}
+
+/** Bookmark has the id of the unfinished upload where a reloaded page finds it. */
+export interface Bookmark {
+  room(): string
+  get(): string | undefined
+  set(id: string | undefined): void
+}
+
+export class Resumable {
+  /** offset is the number of bytes that the node has confirmed. */
+  offset = 0
+  #partSize = firstPart
+  #nodeFailures = 0
+  #hasMetOldNode = false // A node of 0.5.0 has only files.put.
+
+  constructor(
+    readonly host: Host,
+    readonly node: Node,
+    readonly bookmark: Bookmark,
+  ) {}
+
+  /** send returns the stored file. It fails with "unsupported" if an older node cannot take the poster. */
+  async send(attempt: Attempt): Promise<unknown> {
+    try {
+      let progress = await this.#begin(attempt)
+      while (!progress.file) {
+        if (progress.offset > this.offset) this.#nodeFailures = 0
+        this.offset = progress.offset
+        attempt.progress(this.offset)
+        progress = await this.#sendNext(attempt, progress)
+      }
+      return progress.file
+    } catch (error) {
+      if (hasCode(error, 'no_quorum')) this.#nodeFailures++
+      if (this.#nodeFailures >= mostNodeFailures) {
+        this.cancel()
+        this.bookmark.set(undefined)
+      }
+      throw error
+    }
+  }
+
+  /** cancel frees the node's space at once. If it fails, the node drops the upload later. */
+  cancel(): void {
+    const upload = this.bookmark.get()
+    if (upload && this.node.login) this.#request('PUT', { upload, cancel: true }, { body: null }).catch(() => {})
+  }
+
+  /** begin asks for the offset of the unfinished upload, or starts a new one. */
+  async #begin(attempt: Attempt): Promise<Progress> {
+    const upload = this.bookmark.get()
+    try {
+      if (upload) return await this.#put(attempt, { upload })
+    } catch (error) {
+      if (!hasCode(error, 'not_found')) throw error
+    }
+    this.offset = this.#nodeFailures = 0
+    const { data, poster, facts, signal, isInDoubt } = attempt
+    const params = { ...facts, size: data.size }
+    const progress = await (poster && this.node.login
+      ? this.#request('PUT', { ...params, thumb_size: poster.size }, { body: poster, signal, isInDoubt })
+      : this.#put(attempt, params))
+    this.bookmark.set(progress.upload)
+    return progress
+  }
+
+  async #sendNext(attempt: Attempt, { upload, offset }: Progress): Promise<Progress> {
+    const part = attempt.data.slice(offset, offset + this.#partSize)
+    try {
+      const progress = await this.#put(attempt, { upload, offset }, part)
+      this.#partSize = Math.min(Math.ceil(this.#partSize * growth), largestPart)
+      return progress
+    } catch (error) {
+      if (hasCode(error, 'not_found')) throw new ChatError('no_quorum', 'The server has lost the upload. Try again.')
+      if (hasCode(error, 'offline')) this.#partSize = Math.max(Math.ceil(this.#partSize / shrinkage), smallestPart)
+      throw error
+    }
+  }
+
+  /** put sends a part, or its start. While the nodes copy the complete file, it asks again without the bytes. */
+  async #put(attempt: Attempt, params: Params, part?: Blob): Promise<Progress> {
+    if (attempt.signal.aborted) throw new ChatError('closed', 'The upload was cancelled.')
+    const isBinary = !!this.node.login && !this.#hasMetOldNode
+    const { signal, isInDoubt } = attempt
+    const { offset } = this
+    const progress = (bytes: number) => {
+      if (part) attempt.progress(offset + bytes)
+    }
+    try {
+      if (isBinary) return await this.#request('PUT', params, { body: part ?? null, signal, isInDoubt, progress })
+      const encoded = { ...params, data: part && (await base64Of(part.slice(0, largestEncodedPart))) }
+      if (this.node.login) return await this.#request('POST', {}, { body: JSON.stringify(encoded), signal, isInDoubt })
+      return await this.host.calls.call<Progress>('files.put', { ...encoded, room: this.bookmark.room() })
+    } catch (error) {
+      const { upload } = params
+      if (upload && hasCode(error, 'outcome_unknown')) return this.#put(attempt, { upload })
+      if (!isBinary || !hasCode(error, 'unsupported')) throw error
+      this.#hasMetOldNode = true
+      return this.#put(attempt, params, part)
+    }
+  }
+
+  /** request takes the present address and token, since both can change during a long upload. */
+  async #request(method: string, query: Params, rest: Omit<Request, 'method' | 'url' | 'token'>): Promise<Progress> {
+    const url = addressOf(this.node, roomPath(this.bookmark.room(), `uploads?${queryOf(query)}`))
+    const result = await request({
+      method,
+      url,
+      token: this.node.login?.token ?? '',
+      isPart: 'offset' in query,
+      ...rest,
+    })
+    if (isProgress(result)) return result as Progress
+    throw new ChatError('offline', 'The response to the upload has no offset. Check the address of the server.')
+  }
+}
+
+async function base64Of(part: Blob): Promise<string> {
+  const bytes = new Uint8Array(await new Response(part).arrayBuffer()) // A Blob of React Native has no arrayBuffer.
+  return btoa(Array.from(bytes, byte => String.fromCharCode(byte)).join(''))
+}

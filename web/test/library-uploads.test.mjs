@@ -1,0 +1,151 @@
+// A large upload continues where it stopped.
+import assert from 'node:assert/strict'
+import { Blob, Buffer } from 'node:buffer'
+import { createHash, randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { connect, createServer } from 'node:net'
+import { buffer } from 'node:stream/consumers'
+import { after, before, test } from 'node:test'
+import { openChat } from './chats.mjs'
+import { png, startGate } from './files.mjs'
+import { startCluster } from './madang.mjs'
+import { memory, until } from './until.mjs'
+
+const content = Buffer.concat([Buffer.alloc(16), randomBytes(20e6 - 16)])
+const poster = new Blob([png(16, 9)])
+let nodes
+before(async () => { nodes = await startCluster(3) })
+after(() => Promise.all(nodes.map((node) => node.stop())))
+
+const draftOf = (size, more) => ({ files: [{ data: new Blob([content.subarray(0, size)]), name: 'film', ...more }] })
+const paramOf = ({ url }, name) => new URL(url, 'http://gate').searchParams.get(name)
+const isLaterPart = ({ incoming }) => Number(paramOf(incoming, 'offset')) > 0
+
+async function postAndCheck(chat, size, more) {
+  const { files: [file] } = await chat.room('lobby').post(draftOf(size, more))
+  assert.equal(file.sha256, createHash('sha256').update(content.subarray(0, size)).digest('hex'))
+  return file
+}
+
+// startBrittleLink gives each connection to the next target, and breaks all of them after each 3 MB that go up.
+async function startBrittleLink(t, targets) {
+  const open = new Set()
+  const link = { bytes: 0, breaks: 0 }
+  const cut = () => { for (const socket of open) socket.destroy() }
+  let turn = 0
+  const server = createServer((near) => {
+    const far = connect(new URL(targets[turn++ % targets.length].url).port, '127.0.0.1').on('error', () => near.destroy())
+    open.add(near.on('error', () => {}).on('close', () => far.end().resume()))
+    near.pipe(far).pipe(near).on('data', ({ length }) => {
+      link.bytes += length
+      if (link.bytes < (link.breaks + 1) * 3e6) return
+      link.breaks++
+      cut()
+    })
+  }).listen(0, '127.0.0.1')
+  t.after(() => {
+    server.close()
+    cut()
+  })
+  await once(server, 'listening')
+  return Object.assign(link, { url: `http://127.0.0.1:${server.address().port}` })
+}
+
+// startBuffer returns a proxy that passes only complete parts on. refusalOf may replace the node's response.
+async function startBuffer(t, refusalOf = () => undefined) {
+  const gate = await startGate(t, nodes[0])
+  gate.before = async ({ incoming, answer }) => {
+    if (incoming.method !== 'PUT') return
+    const body = await buffer(incoming).catch(() => undefined)
+    if (!body) return void answer.destroy()
+    const got = await fetch(nodes[0].url + incoming.url, { method: 'PUT', body, headers: { Authorization: incoming.headers.authorization } })
+    const result = await got.json()
+    const refusal = refusalOf(result, body)
+    answer.writeHead(refusal?.status ?? got.status).end(JSON.stringify(refusal ?? result))
+  }
+  return gate
+}
+
+// startOldNode refuses files.append as a node of 0.5.0 does.
+async function startOldNode(t) {
+  const gate = await startGate(t, nodes[0])
+  gate.before = ({ incoming }) => incoming.method === 'PUT' && { status: 405, code: 'unsupported' }
+  return gate
+}
+
+for (const [name, startProxy] of [['any node'], ['a proxy that buffers', startBuffer], ['a node of 0.5.0', startOldNode]]) {
+  test(`20 MB reach ${name} over a link that breaks after each 3 MB, for at most 30 MB`, async (t) => {
+    const link = await startBrittleLink(t, startProxy ? [await startProxy(t)] : nodes)
+    await postAndCheck(await openChat(t, link, 'ann'), 20e6)
+    t.diagnostic(`${link.bytes} bytes and ${link.breaks} breaks`)
+    assert.ok(link.breaks >= 6, 'the whole file has taken the link')
+    assert.ok(link.bytes <= 30e6)
+  })
+}
+
+test('a large file keeps its poster and its description, also at a node of 0.5.0', async (t) => {
+  for (const target of [nodes[1], await startOldNode(t)]) {
+    const { name, thumb, duration } = await postAndCheck(await openChat(t, target, 'bob'), 2e6, { poster, duration: 3 })
+    assert.deepEqual([name, thumb, duration], ['film', true, 3])
+  }
+})
+
+test('no byte goes up again while the nodes copy the file, or after a proxy has ended the response', async (t) => {
+  const refusals = [{ status: 504 }, ...Array(8).fill({ status: 503, code: 'outcome_unknown' })]
+  let bytes = 0
+  const gate = await startBuffer(t, ({ file }, body) => {
+    bytes += body.length
+    return file && refusals.shift()
+  })
+  await postAndCheck(await openChat(t, gate, 'cat'), 2e6)
+  assert.deepEqual([bytes, refusals], [2e6, []])
+})
+
+test('an upload starts again if the node that has its parts stays away', async (t) => {
+  let first
+  const gate = await startBuffer(t, ({ upload, offset }) => {
+    first ??= upload
+    return upload === first && offset > 0 ? { status: 503, code: 'no_quorum', retry_after: 0.01 } : undefined
+  })
+  await postAndCheck(await openChat(t, gate, 'dan'), 5e6)
+  assert.deepEqual(gate.uploads, ['film', 'film'])
+})
+
+// sendFirstPart returns the id of an upload whose second part the gate holds.
+function sendFirstPart(gate, chat) {
+  chat.room('lobby').send(draftOf(5e6))
+  return new Promise((resolve) => {
+    gate.hold((seen) => {
+      if (isLaterPart(seen)) resolve(paramOf(seen.incoming, 'upload'))
+      return isLaterPart(seen)
+    })
+  })
+}
+
+test('discard deletes the parts on the node', async (t) => {
+  const gate = await startGate(t, nodes[0])
+  const chat = await openChat(t, gate, 'eve')
+  const upload = await sendFirstPart(gate, chat)
+  const room = chat.room('lobby')
+  room.discard(room.messages.at(-1))
+  await until(() => chat.call('files.put', { room: 'lobby', upload }).then(() => false, ({ code }) => code === 'not_found'))
+})
+
+test('the next start of the app continues an upload', async (t) => {
+  const gate = await startGate(t, nodes[0])
+  const kept = new Map()
+  const vault = {
+    get: async (key) => kept.get(key),
+    set: async (key, files) => kept.set(key, files),
+    remove: async (key) => kept.delete(key),
+    keys: async () => [...kept.keys()],
+  }
+  const options = { storage: memory(), vault }
+  const chat = await openChat(t, gate, 'fay', options)
+  await sendFirstPart(gate, chat)
+  await chat.close()
+  gate.before = undefined
+  const next = await openChat(t, gate, 'fay', options)
+  await until(async () => (await next.fileLimits()).used === 5e6)
+  assert.deepEqual(gate.uploads, ['film'])
+})
