@@ -48,7 +48,7 @@ export const withoutSmallParts: Plugin = {
   name: 'without-small-parts',
   enforce: 'pre',
   transform(code, id) {
-    if (id.includes('/node_modules/') || id.startsWith(source('chat/element.'))) return undefined
+    if (id.includes('/node_modules/') || id.startsWith(source('chat/element'))) return undefined
     const parts = [...code.matchAll(/=> import\('(\.[^']+)'\)/g)].map(([, part = '']) => part)
     return code + parts.filter(part => !/emoji|\.json/.test(part)).map(part => `\nimport '${part}'`).join('')
   },
