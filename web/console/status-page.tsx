@@ -4,6 +4,7 @@ import { render } from 'preact'
 import { Frame } from '../ui/frame'
 import { keepInTab, keptInTab } from '../ui/memory'
 import { Api, isRefusedLogin, isToken } from './api'
+import { readNodeTime } from './clock'
 import { ConsoleContext, useTexts, type Console } from './context'
 import { fieldOf, Gate, GateForm, TokenField } from './parts/gate'
 import { newUi, Page } from './parts/page'
@@ -55,4 +56,5 @@ function App() {
 }
 
 render(<App />, document.body)
+void readNodeTime()
 void open(keptInTab(tokenKey) ?? '')

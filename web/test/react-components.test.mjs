@@ -111,6 +111,19 @@ test('a server renders the page, and a badge loads no screens', async () => {
   assert.deepEqual([await page.locator('nav span').count(), await page.getByLabel('Note').inputValue()], [0, 'stays'])
 })
 
+test('the next user of an inbox gets neither the room nor the draft of the last one', async () => {
+  await order('o-next', 'Chair', [person('last'), person('next')])
+  const page = await visit({ user: 'last', view: 'own' })
+  await page.locator('.room-row').click()
+  await page.locator('textarea').fill('a private draft')
+  await page.route('**/login?*', async (route) => route.fulfill({ json: await logIn(node.url, 'next', 'x') }))
+  await page.evaluate(() => window.dispatchEvent(new window.PageTransitionEvent('pageshow', { persisted: true })))
+  await shown(page, 'next is online')
+  await page.locator('.room-none').waitFor()
+  await page.locator('.room-row').click()
+  assert.equal(await page.locator('textarea').inputValue(), '')
+})
+
 test('an inbox tells orders apart, follows the app, and shows its nodes', async (t) => {
   const other = origin.replace('127.0.0.1', 'localhost')
   const page = await visit({ user: 'sam', view: 'inbox', pictures: other })

@@ -175,6 +175,21 @@ test('an identified visitor has one conversation on each device, until the shop 
   await shows(() => second.locator('article').count(), 0)
 })
 
+test('a restored page follows a reset on another page', async (t) => {
+  await setSettings({})
+  const page = await pages.visit(t, shop)
+  const panel = await identify(page, sign('jun'))
+  await say(panel, 'A private question')
+  const other = await page.context().newPage()
+  await other.goto(shop)
+  await other.evaluate(() => { window.Madang.reset() })
+  await shows(() => storedKeys(other), [])
+  await page.evaluate(() => window.dispatchEvent(new window.PageTransitionEvent('pageshow', { persisted: true })))
+  await shows(() => panel.locator('article').count(), 0)
+  await say(panel, 'The next person')
+  await shows(() => panel.locator('article .text').allTextContents(), ['The next person'])
+})
+
 test('a visitor who logs in keeps the conversation on each device, and the next person at the computer gets nothing', async (t) => {
   await setSettings({})
   const inbox = await pages.visit(t, `${node.url}/support/inbox/?desk=shop`)

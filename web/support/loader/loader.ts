@@ -75,7 +75,7 @@ function load(): void {
     post()
     setTimeout(() => {
       if (panel) return
-      console.error(`Madang: ${address.href} is blocked or down. Add ${location.origin} to the desk's origins, allow the node in this page's frame-src, and remove X-Frame-Options from proxies.`)
+      console.error(`Madang: ${address.href} is blocked or down. Add ${location.origin} to the desk's origins, allow the node in frame-src, and remove X-Frame-Options from proxies.`)
       if (isOpen) note.textContent = failure
       created.remove()
       frame = undefined
@@ -105,6 +105,7 @@ addEventListener('message', ({ source, origin, data }: MessageEvent<PanelState>)
   if (data.wantsClose) button.focus()
 })
 ;(window as { navigation?: EventTarget }).navigation?.addEventListener('currententrychange', update)
+addEventListener('pageshow', update)
 // Back can change the page behind the panel, or return to a page as it was left.
 for (const type of ['popstate', 'pagehide']) addEventListener(type, () => { if (coversPage()) toggle(false) })
 

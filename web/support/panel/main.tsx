@@ -21,6 +21,7 @@ const ui = new PanelUi(visit)
 const { info } = ui
 const isOpen = signal(!isFramed)
 const unread = signal(0)
+let endedIdentity: string | undefined // The loader of a restored page still names this customer.
 let site: string | undefined // the origin of the page around the frame
 
 // Browsers refuse storage to the frame of another site, or keep it only until they quit. A node on a subdomain of the site has
@@ -48,14 +49,16 @@ addEventListener('message', ({ source, origin, data, ports: [port] }: MessageEve
   if (typeof data?.page !== 'string') return
   if (!site && data.saved) visit.restore(data.saved) // later messages may have a login that has just ended
   site = origin
-  if (data.mustReset) {
+  const hasMissedReset = !data.mustReset && visit.hasMissedReset(data.saved)
+  if (hasMissedReset) endedIdentity = data.identity
+  if (data.mustReset || hasMissedReset) {
     ui.drafts.clear()
     ui.overlay.clear()
     visit.reset()
   }
   ui.language.value = data.language ?? navigator.language
   visit.page = data.page.replace(/#.*/, '').slice(0, longestPage)
-  visit.identify(data.identity)
+  visit.identify(data.identity === endedIdentity ? undefined : data.identity)
   isOpen.value = data.isOpen === true
   report()
 })
