@@ -26,7 +26,7 @@ export function filesOf(files: unknown): MessageFile[] {
 
 /** attach returns the fields of an item for the files of a draft. */
 export function attach(given: readonly (Blob | Attachment)[]): { files: MessageFile[]; local: Attachment[] } {
-  const local = given.map(file => file instanceof Blob ? { data: file } : file)
+  const local = given.map(file => file instanceof Blob ? { data: file } : { ...file }) // IndexedDB refuses a Proxy, as from Vue.
   const files = local.map(({ data, name = (data as Partial<File> | undefined)?.name || 'file', width, height, duration, blurhash }) => (
     (data instanceof Blob || shape({ uri: isText })(data)) && { name, type: data.type, size: data.size, width, height, duration, blurhash, progress: 0 }
   ))
