@@ -9,6 +9,7 @@ import { onLongPress } from './long-press'
 import { Row } from './message'
 import { hasTools, type Actions, type RowProps } from './row-props'
 import { showMenu } from './tools'
+import { isEndUncovered, isFaded } from './visibility'
 
 const maxRows = 300
 const step = 100         // rows by which the part of the feed in the page moves
@@ -228,12 +229,20 @@ this.loading = false
 
   private moveMark(): void {
     const { view, actions: { room } } = this.props
-    const bottom = this.scroller.current?.getBoundingClientRect().bottom ?? 0
+    const box = this.scroller.current
+    if (!box) return
+    const { bottom } = box.getBoundingClientRect()
     const stored = this.rows().filter(row => row.dataset.seq)
     // A mark on a message that still grows would prevent the push at its end.
-    const row = stored.findLast(r => r.getBoundingClientRect().bottom <= bottom + nearEnd && !r.querySelector('.cursor'))
-    const seq = Number(row?.dataset.seq ?? 0)
-    const isAtEnd = row === stored.at(-1) && this.state.last === null && !view.hasNewer
+    const reached = stored.filter(r => r.getBoundingClientRect().bottom <= bottom + nearEnd && !r.querySelector('.cursor'))
+    const candidates = stored.length ? reached : [box]
+    const row = isFaded(box) ? undefined : candidates.findLast(r => isEndUncovered(r, nearEnd))
+    const last = candidates.at(-1)
+    const hasUnread = room.unread + room.mentions > 0 || Number(last?.dataset.seq) > (this.thread ?? room).readUntil
+    if (row !== last && hasUnread) this.markRead() // No event reports that the page has uncovered a row.
+    if (!row) return
+    const seq = Number(row.dataset.seq ?? 0)
+    const isAtEnd = row === (stored.at(-1) ?? box) && this.state.last === null && !view.hasNewer
     if (this.thread) this.thread.markRead(seq)
     else if (room.markedUnread) return // a mark that moves would end the flag
     else if (isAtEnd && room.unread + room.mentions > 0) room.markRead() // answers in threads and edits have no row in the timeline
