@@ -55,7 +55,7 @@ function draw(): void {
 }
 
 function post(): void {
-  const state: PageState = { isOpen, identity, mustReset, language, page: location.href, saved: stored('localStorage') }
+  const state: PageState = { isOpen, identity, mustReset, language, theme: dataset.theme, page: location.href, saved: stored('localStorage') }
   frame?.contentWindow?.postMessage(state, address.origin)
   mustReset = false
 }

@@ -5,6 +5,7 @@ export interface PageState {
   isOpen: boolean
   page: string
   language: string
+  theme: string | undefined
   identity: string | undefined
   mustReset: boolean // the panel forgets its visitor before it applies the rest
   saved: string | null // the value in the site's localStorage, which may be a login

@@ -57,6 +57,7 @@ addEventListener('message', ({ source, origin, data, ports: [port] }: MessageEve
     visit.reset()
   }
   ui.language.value = data.language ?? navigator.language
+  document.documentElement.setAttribute('theme', data.theme ?? 'auto')
   visit.page = data.page.replace(/#.*/, '').slice(0, longestPage)
   visit.identify(data.identity === endedIdentity ? undefined : data.identity)
   isOpen.value = data.isOpen === true

@@ -1,5 +1,6 @@
 // The entry @madang/chat/display: the rules by which a client shows rooms and messages. It needs no DOM.
 
+export * from './colors.js'
 export * from './links.js'
 export * from './previews.js'
 export * from './rights.js'

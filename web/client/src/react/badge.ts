@@ -13,6 +13,11 @@ export interface UnreadBadgeProps {
 
 const largestCount = 99
 
+/** The number is white on a dark colour and black on a light one. Older browsers keep it white. */
+const hasRelativeColors =
+  typeof CSS !== 'undefined' && 'supports' in CSS && CSS.supports('color', 'lch(from red calc(62 - l) 0 0)')
+const onMain = hasRelativeColors ? 'lch(from var(--madang-main, #1d6b50) calc((62 - l) * 999) 0 0)' : '#fff'
+
 const builtInLook: CSSProperties = {
   display: 'inline-block',
   boxSizing: 'border-box',
@@ -20,7 +25,7 @@ const builtInLook: CSSProperties = {
   padding: '0 6px',
   borderRadius: 10,
   background: 'var(--madang-main, #1d6b50)',
-  color: 'var(--madang-on-main, #fff)',
+  color: `var(--madang-on-main, ${onMain})`,
   fontSize: 12,
   fontWeight: 700,
   lineHeight: '20px',

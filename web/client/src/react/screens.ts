@@ -27,6 +27,8 @@ interface SharedProps {
   pictureOrigins?: readonly string[] | undefined
   /** Without it, messages have no "Copy link". */
   linkTo?: LinkTo | undefined
+  /** The default is auto, which follows the system. */
+  theme?: 'light' | 'dark' | 'auto' | undefined
   lang?: string | undefined
   texts?: Record<string, unknown> | undefined
   /** Shown on the server, and until the chat and the screens are there. */
@@ -116,7 +118,7 @@ function Host(props: HostProps): ReactNode {
   const contents = { nodes, renderers: { ...memberMessageTypes, ...messageTypes } }
   return createElement(
     'div',
-    { ref: element, className, style },
+    { ref: element, className, style, theme: props.theme },
     createElement('div', { style: reservedSpace }, !(chat && mount) && fallback),
     chat && createElement(Slots, { chat, store, contents }),
   )
