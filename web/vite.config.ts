@@ -68,7 +68,7 @@ function library(): UserConfig {
 
 // The element starts from one file, so a node of any version can answer that request alone.
 function element(): UserConfig {
-  return part({ 'lib/element': 'chat/element.tsx' }, [imports('importInSite')], {
+  return part({ 'lib/element': 'lib/element.ts' }, [imports('importInSite')], {
     codeSplitting: { groups: [{ name: 'element', tags: ['$initial'] }, emoji] },
   })
 }
@@ -113,7 +113,7 @@ function screens(): UserConfig {
       target: 'es2022',
       reportCompressedSize: false,
       license: { fileName: 'licenses.md' },
-      lib: { entry: { embed: source('chat/embed.tsx'), element: source('chat/element.tsx') }, formats: ['es'] },
+      lib: { entry: { embed: source('chat/embed.tsx'), element: source('chat/element-lazy.ts') }, formats: ['es'] },
       rolldownOptions: {
         external: ['mqtt', ...Object.keys(paths)],
         checks: { bundlerTimings: false, ineffectiveDynamicImport: false },

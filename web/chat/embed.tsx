@@ -8,6 +8,8 @@ import { Drafts } from '../ui/drafts'
 import { Route } from '../ui/route'
 import { App } from './app'
 import { AppState } from './context'
+import { divideInput } from './input'
+import { Palette } from './palette'
 import { shadowOf, watchUse } from './shadow'
 
 // HostRoute leaves the choice of the room to the host, whose router may accept it later or never.
@@ -38,6 +40,7 @@ const draftsByChat = new WeakMap<Chat, Drafts>()
 export const mountScreens: MountScreens = (host, chat, { onRoomChange, onSlots }) => {
   const root = shadowOf(host)
   const listeners = new AbortController()
+  divideInput(root, listeners.signal)
   const url = new URL(chat.url || '/', document.baseURI).href.replace(/\/$/, '')
   const route = new HostRoute(onRoomChange)
   const drafts = draftsByChat.get(chat) ?? new Drafts()
@@ -63,7 +66,13 @@ export const mountScreens: MountScreens = (host, chat, { onRoomChange, onSlots }
       })
       if (!applied) {
         root.replaceChildren()
-        render(<App app={app} />, root)
+        render(
+          <>
+            <App app={app} />
+            <Palette />
+          </>,
+          root,
+        )
       }
       applied = options
     },

@@ -3,6 +3,7 @@ import type { Chat, Room } from '@madang/chat'
 import type { Signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
+import { takeEscape } from '../ui/escape'
 import { focusedNear } from '../ui/focus'
 import { IconButton } from '../ui/icons'
 import { useApp, useTexts } from './context'
@@ -37,7 +38,7 @@ export function PanelFrame({ title, panel, parent, class: kind = '', children }:
     panel.value = null
   }
   const press = (event: KeyboardEvent) => {
-    if (event.key === 'Escape' && !event.isComposing) close()
+    if (takeEscape(event)) close()
   }
   return (
     <section ref={ref} class={`details ${kind}`} aria-label={title} tabIndex={-1} onKeyDown={press}>

@@ -29,9 +29,8 @@ const entries = new Map(['web/client', 'mobile'].flatMap((dir) => {
     ...to['react-native'] ? [[`${name}${path.slice(1)} in React Native`, sourceOf(to['react-native'])]] : [],
   ])
 }))
-const element = join(root, 'web/chat/element.tsx')
 const loader = join(root, 'web/support/loader/loader.ts')
-entries.set('/lib/element.js', element)
+entries.set('/lib/element.js', join(root, 'web/lib/element.ts'))
 entries.set('/lib/widget.js', join(root, 'web/lib/widget.ts'))
 
 // texts has the file, the variable and the prefix of the English texts that a site can replace (docs/build/customize.md).
@@ -153,7 +152,7 @@ for (const [entry, path] of entries) {
   }
 }
 
-walk(program.getSourceFile(element), (node) => {
+for (const file of ['element-class.ts', 'element.tsx']) walk(program.getSourceFile(join(root, 'web/chat', file)), (node) => {
   if (ts.isPropertyDeclaration(node) && node.name.text === 'observedAttributes') {
     for (const { text } of node.initializer.elements) add('element attribute', text)
   }

@@ -6,6 +6,7 @@ import { nameOf, previewOf, textOf } from './content'
 import { useTexts, useUi } from './context'
 import { showEmoji } from './emoji'
 import { EnterKey } from './enter'
+import { takeEscape } from './escape'
 import { groupsOf, useTray } from './files/picking'
 import type { Picked } from './files/tray'
 import { hasTouch } from './focus'
@@ -185,8 +186,7 @@ function Field({ room, me, thread, label, gate, limits, intent, sent, outlet }: 
       if (event.key === 'Escape') suggestions.show()
       else if (event.key === 'Tab') mention(user)
       else suggestions.move(event.key === 'ArrowDown' ? 1 : -1)
-    } else if (event.key === 'Escape' && intent.value) {
-      event.stopPropagation()
+    } else if (intent.value && takeEscape(event)) {
       cancel()
     } else if (event.key === 'ArrowUp' && !event.altKey && !ref.current?.value && !intent.value) {
       const last = view.messages.findLast(m => m.from.id === me && m.seq !== undefined && !m.deleted && m.type === 'text')

@@ -3,6 +3,7 @@ import type { Chat } from '@madang/chat'
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { UiContext, useOverlay, useTexts, type Ui } from './context'
+import { takeEscape } from './escape'
 import { IconButton } from './icons'
 import { useChanges } from './live'
 import type { Dialog, Toast } from './overlay'
@@ -43,7 +44,7 @@ function DialogLayer({ label, opener, content, close, isCovered }: Dialog & { is
   const keepFocus = (event: MouseEvent) => { if (event.target === event.currentTarget) event.preventDefault() }
   return (
     <div class="backdrop" inert={isCovered} onMouseDown={keepFocus}>
-      <dialog ref={ref} aria-label={label} tabIndex={-1} onKeyDown={event => { if (event.key === 'Escape' && !event.isComposing) close() }}>
+      <dialog ref={ref} aria-label={label} tabIndex={-1} onKeyDown={event => { if (takeEscape(event)) close() }}>
         {content(close)}
       </dialog>
     </div>

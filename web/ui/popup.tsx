@@ -1,6 +1,7 @@
 // A small menu beside the button that has opened it. It stays inside the frame.
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { useOverlay } from './context'
+import { takeEscape } from './escape'
 import { focusedNear } from './focus'
 import type { Popup } from './overlay'
 
@@ -65,9 +66,10 @@ export function PopupLayer({ anchor, label, content, isHeld }: Popup) {
     for (const type of ['scroll', 'resize']) window.addEventListener(type, follow, { capture: true, signal: stop.signal })
     // Each popup closes itself, because iOS before 18.3 ignores a tap outside a popover (https://webkit.org/b/267688).
     const dismiss = (event: Event) => {
-      if (event instanceof KeyboardEvent ? event.key === 'Escape' && !event.isComposing : !event.composedPath().includes(box)) closePopup()
+      if (event instanceof KeyboardEvent ? takeEscape(event) : !event.composedPath().includes(box)) closePopup()
     }
     for (const type of ['pointerdown', 'keydown']) window.addEventListener(type, dismiss, { signal: stop.signal })
+    frame.current?.addEventListener('keydown', dismiss, { capture: true, signal: stop.signal })
     return () => {
       resizes.disconnect()
       stop.abort()

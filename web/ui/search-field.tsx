@@ -1,11 +1,10 @@
 import type { Signal } from '@preact/signals'
+import { takeEscape } from './escape'
 import { Icon, IconButton } from './icons'
 
 export function SearchField({ label, words, t }: { label: string; words: Signal<string>; t: { search: string; clear: string } }) {
   const press = (event: KeyboardEvent) => {
-    if (event.key !== 'Escape' || event.isComposing || !words.value) return
-    event.stopPropagation() // the panel or dialog around the field stays until the next Escape
-    words.value = ''
+    if (words.value && takeEscape(event)) words.value = ''
   }
   return (
     <div class="search-field">

@@ -3,6 +3,7 @@ import type { Member, Room } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useMemo } from 'preact/hooks'
+import { takeEscape } from '../../ui/escape'
 import { Icon } from '../../ui/icons'
 import { useSettled } from '../settled'
 import { Paged } from './paged'
@@ -19,7 +20,7 @@ export function MemberSearch({ room, row }: { room: Room; row: (member: Member) 
   }, [list])
   const press = (event: KeyboardEvent) => {
     if (event.key === 'Enter') event.preventDefault()
-    if (event.key === 'Escape' && typed.value) event.stopPropagation() // the browser empties the field, and the panel stays
+    if (typed.value && takeEscape(event)) typed.value = ''
   }
   return (
     <>

@@ -1,6 +1,6 @@
-// The entry @madang/chat/element. In a browser it loads and defines <madang-chat>; on a server it does nothing.
+// The entry @madang/chat/element. In a browser it defines <madang-chat> and loads its screens; on a server it does nothing.
 import type { LinkTo } from './embedding.js'
-import { keepTrying, loadPart } from './parts/load.js'
+import './screens/element.js'
 import type { Login } from './types/index.js'
 
 export type { LinkTo, MountScreens, Part, ScreenListeners, ScreenOptions, Slot } from './embedding.js'
@@ -12,9 +12,3 @@ export interface ChatElement extends HTMLElement {
   texts: Record<string, unknown> | undefined
   logOut(): Promise<void>
 }
-
-if (typeof customElements !== 'undefined')
-  keepTrying(
-    () => loadPart(() => import('./screens/element.js')),
-    () => {},
-  )

@@ -43,7 +43,9 @@ export function Viewer({ room, files, source, first, close }: ViewerProps) {
   const press = (event: KeyboardEvent) => {
     const by = { ArrowLeft: -1, ArrowRight: 1 }[event.key]
     const hasOwnKeys = (event.target as Element).matches('video, .stage-zoomed')
-    if (by && !hasOwnKeys && !event.altKey) move(by)
+    if (!by || hasOwnKeys || event.altKey) return
+    event.preventDefault()
+    move(by)
   }
   return (
     <div ref={root} class="viewer" tabIndex={-1} autofocus onKeyDown={press}>

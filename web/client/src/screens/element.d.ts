@@ -1,2 +1,2 @@
-// The bundle of web/chat/element.tsx, which defines the element.
+// The bundle of web/chat/element-lazy.ts, which defines the element.
 export {}
