@@ -2,15 +2,16 @@
 
 import { createContext, useContext, useMemo, type ReactNode } from 'react'
 import { useColorScheme } from 'react-native'
+import { completeTheme } from './colors'
 import { en, type Texts } from './texts/en'
 import { ko } from './texts/ko'
-import { darkTheme, lightTheme, type Theme } from './theme'
+import type { Theme } from './theme'
 
 export type Language = 'en' | 'ko'
 
 /** LookProps replace single colours and texts. Keep the objects outside the component, or every row renders again with it. */
 export interface LookProps {
-  /** isDark chooses the theme that has the other colours. Default: the scheme of the system. */
+  /** isDark chooses the theme that has the other colours. Default: the scheme of background, else that of the system. */
   theme?: Partial<Theme> | undefined
   texts?: Partial<Texts> | undefined
 }
@@ -44,8 +45,7 @@ export function LookProvider({ theme, texts, language, children }: LookProviderP
     const ownTheme = { ...outer?.theme, ...theme }
     const ownTexts = { ...outer?.ownTexts, ...texts }
     const chosen = language ?? outer?.language ?? systemLanguage()
-    const base = ownTheme.isDark ?? isSystemDark ? darkTheme : lightTheme
-    return { theme: ownTheme, ownTexts, language: chosen, colours: { ...base, ...ownTheme }, texts: { ...languages[chosen], ...ownTexts } }
+    return { theme: ownTheme, ownTexts, language: chosen, colours: completeTheme(ownTheme, isSystemDark), texts: { ...languages[chosen], ...ownTexts } }
   }, [outer, theme, texts, language, isSystemDark])
   return <LookContext.Provider value={look}>{children}</LookContext.Provider>
 }

@@ -51,9 +51,9 @@ export function useSession(): Session {
 }
 
 /** useShownRoom hides the banners of a room while the component is mounted. */
-export function useShownRoom(id: string): void {
+export function useShownRoom(id: string, isShown = true): void {
   const navigation = useContext(NavigationContext)
-  useEffect(() => navigation.show(id), [navigation, id])
+  useEffect(() => isShown ? navigation.show(id) : undefined, [navigation, id, isShown])
 }
 
 /**

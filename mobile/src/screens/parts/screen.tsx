@@ -44,9 +44,10 @@ export function Layer({ isCovered = false, children }: { isCovered?: boolean; ch
   )
 }
 
-/** useBackButton handles Android's back button while it has an action. The action that was set last comes first. */
+/** useBackButton handles Android's back button while it has an action and no page covers it. The action that was set last comes first. */
 export function useBackButton(goBack: (() => void) | undefined): void {
-  const isActive = goBack !== undefined && Platform.OS === 'android'
+  const isCovered = useContext(CoveredContext)
+  const isActive = goBack !== undefined && !isCovered && Platform.OS === 'android'
   const handle = useEffectEvent(() => {
     goBack?.()
     return true

@@ -3,13 +3,13 @@
 import type { Message, Room, User } from '@madang/chat'
 import { isInside } from '@madang/chat/display'
 import { useChat, useFeed } from '@madang/chat/react'
-import { useEffect, useImperativeHandle, useMemo, useRef, useState, type Ref } from 'react'
+import { useContext, useEffect, useImperativeHandle, useMemo, useRef, useState, type Ref } from 'react'
 import { ActivityIndicator, FlatList, Platform, Pressable, StyleSheet, View, type ViewToken } from 'react-native'
 import { useIsInForeground } from '../../session/context'
 import { useBlocked } from '../blocked'
 import { useTexts, useTheme } from '../look'
 import { Badge, Icon, Label, layout, nativeLabel, target } from '../parts/basics'
-import { useOverlay } from '../parts/overlay'
+import { CoveredContext, useOverlay } from '../parts/overlay'
 import { Failure, Notice, Spinner } from '../parts/rows'
 import { useStable } from '../parts/stable'
 import type { Intent, RenderMessage, Scene } from './context'
@@ -27,14 +27,13 @@ export interface MessagesHandle {
 interface Props {
   room: Room
   ref: Ref<MessagesHandle>
-  isCovered: boolean
   renderMessage: RenderMessage | undefined
   onIntent: (intent: Intent) => void
   onPerson: (user: User) => void
   onRetry: () => void
 }
 
-export function Messages({ room, ref, isCovered, renderMessage, onIntent, onPerson, onRetry }: Props) {
+export function Messages({ room, ref, renderMessage, onIntent, onPerson, onRetry }: Props) {
   const theme = useTheme()
   const t = useTexts()
   const chat = useChat()
@@ -45,6 +44,7 @@ export function Messages({ room, ref, isCovered, renderMessage, onIntent, onPers
   const blocked = room.peer ? undefined : allBlocked
   const { messages, hasOlder, hasNewer } = feed
   const isOnline = chat.status === 'online'
+  const isCovered = useContext(CoveredContext)
   const isShown = useIsInForeground() && !isCovered
 
   const line = useUnreadLine(room, isShown, isOnline && feed.status === 'ready')

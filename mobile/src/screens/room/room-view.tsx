@@ -1,13 +1,13 @@
 import type { Room, User } from '@madang/chat'
 import { isInside } from '@madang/chat/display'
 import { useChat, useSnapshot } from '@madang/chat/react'
-import { useRef, useState } from 'react'
+import { useContext, useRef, useState } from 'react'
 import { View } from 'react-native'
 import { useShownRoom } from '../../session/context'
 import { useTexts, useTheme, type LookProps } from '../look'
 import { RoomAvatar } from '../parts/avatar'
 import { IconButton, layout } from '../parts/basics'
-import { useOverlay } from '../parts/overlay'
+import { CoveredContext, useOverlay } from '../parts/overlay'
 import { Header, Layer, Page, Screen } from '../parts/screen'
 import { PersonSheet } from '../people/person'
 import { isAccount, presenceOf, subjectOf, titleOf } from '../words'
@@ -38,7 +38,7 @@ function OpenRoom({ room: id, onBack, onOpen, renderMessage }: RoomViewProps) {
   const [intent, setIntent] = useState<Intent>()
   const [wantsDetails, setWantsDetails] = useState(false)
   const [tries, setTries] = useState(0)
-  useShownRoom(id)
+  useShownRoom(id, !useContext(CoveredContext))
 
   const hasDetails = wantsDetails && room.role !== undefined
   const closeDetails = () => { setWantsDetails(false) }
@@ -54,7 +54,7 @@ function OpenRoom({ room: id, onBack, onOpen, renderMessage }: RoomViewProps) {
           {room.peer ? <DirectHeader room={room} peer={room.peer} onBack={onBack} onDetails={showDetails} /> : <RoomHeader room={room} onBack={onBack} onDetails={showDetails} />}
           <View style={[layout.fill, { backgroundColor: theme.wallpaper }]}>
             <Messages
-              key={tries} ref={messages} room={room} isCovered={hasDetails} renderMessage={renderMessage}
+              key={tries} ref={messages} room={room} renderMessage={renderMessage}
               onIntent={setIntent} onPerson={showPerson} onRetry={() => { setTries(tries + 1) }}
             />
           </View>
