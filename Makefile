@@ -432,6 +432,11 @@ test-marketplace: library build ## docs/build/app.md in an empty Next.js project
 	scripts/deps.sh browser
 	$(NODE_TEST) web/test/marketplace/marketplace.test.mjs
 
+.PHONY: test-hosts
+test-hosts: testdata/hosts/node_modules/.done library build ## the packed library in a Vue app and in a dialog of Radix, in Chromium; installs them with npm
+	scripts/deps.sh browser
+	$(NODE_TEST) web/test/hosts/hosts.test.mjs
+
 export EXPO_OFFLINE = 1
 export EXPO_NO_TELEMETRY = 1
 MOBILE = mobile-package mobile-sample mobile-jest mobile-node mobile-check
@@ -484,6 +489,10 @@ testdata/mqttjs/node_modules/.done: testdata/mqttjs/package-lock.json
 testdata/webpush/node_modules/.done: testdata/webpush/package-lock.json
 	scripts/deps.sh services
 	cd $(@D)/.. && npm ci --no-audit --no-fund --loglevel=error
+	touch $@
+
+testdata/hosts/node_modules/.done: testdata/hosts/package-lock.json
+	cd $(@D)/.. && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error
 	touch $@
 
 testdata/browser/node_modules/.done: testdata/browser/package-lock.json

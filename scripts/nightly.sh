@@ -40,6 +40,7 @@ web             | alone      | test             |
 test-docs       | alone      | browser          | -j2 --output-sync
 test-browser    | alone      | browser          |
 test-marketplace | alone     | browser          |
+test-hosts      | alone      | browser          |
 test-engines    | alone      | engines browser  |
 test-mobile     | alone      | browser          | MADANG_TEST_SLOW=1
 "
