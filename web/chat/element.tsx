@@ -1,12 +1,11 @@
 // The chat app inside <madang-chat>, in a page of any framework.
 import type { Login } from '@madang/chat'
-import type { Part } from '@madang/chat/element'
+import type { ChatElement, Part } from '@madang/chat/element'
 import { render } from 'preact'
 import { preferredLanguage } from '../ui/context'
 import type { Extensions } from '../ui/extensions'
 import { App } from './app'
 import { AppState } from './context'
-import type { MadangChatElement } from './element-class'
 import { divideInput } from './input'
 import { Palette } from './palette'
 import { Route } from '../ui/route'
@@ -19,7 +18,7 @@ const scriptNode = import.meta.url.replace(/\/lib\/[^/]*$/, '')
 const lostLogin = '<madang-chat> cannot log in, because login is an attribute. Set it as a property; in Vue, write :login.prop.'
 
 export class ElementApp {
-  readonly #host: MadangChatElement
+  readonly #host: ChatElement
   readonly #root: ShadowRoot
   readonly #extensions: () => Extensions
   #app: AppState | undefined
@@ -30,7 +29,7 @@ export class ElementApp {
   #savesRooms = false                         // the attribute save-rooms at the start of the app
   #isReading = false                          // the app waits for its saved rooms
 
-  constructor(host: MadangChatElement, extensions: () => Extensions) {
+  constructor(host: ChatElement, extensions: () => Extensions) {
     this.#host = host
     this.#root = shadowOf(host)
     this.#extensions = extensions
