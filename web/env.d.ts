@@ -15,3 +15,14 @@ declare module 'emojibase-data/ko/data.json?words' {
   const words: string[]
   export default words
 }
+
+// scripts/texts.ts makes these parts of a translation.
+declare module '*.json?inbox' {
+  const texts: Record<string, unknown>
+  export default texts
+}
+
+declare module '*.json?console' {
+  const texts: Record<string, unknown>
+  export default texts
+}

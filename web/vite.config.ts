@@ -5,15 +5,18 @@ import { copies, imports, lettersInHashes, offlineDigests, offlineList, recovery
 import { cleanDist } from './scripts/clean-dist.ts'
 import { emojiData } from './scripts/emoji-data.ts'
 import { mqttLicenses } from './scripts/mqtt-licenses.ts'
+import { earlyTranslation, reducedTexts } from './scripts/texts.ts'
 
 const hashed = 'lib/hashed/[name]-[hash]'
+const json = { namedExports: false, stringify: false }
 const emoji = { name: 'emoji', test: /emojibase-data|\/lib\/emoji\.ts$/ }
 
 function part(input: Record<string, string>, plugins: Plugin[], output: Rolldown.OutputOptions): UserConfig {
   return {
     base: './',
+    json,
     publicDir: false,
-    plugins: [emojiData, ...plugins],
+    plugins: [emojiData, reducedTexts, ...plugins],
     resolve: { tsconfigPaths: true },
     build: {
       outDir: 'dist',
@@ -75,7 +78,8 @@ function element(): UserConfig {
 
 // The chat page contains all packages that the other builds contain.
 function chat(): UserConfig {
-  const config = page('chat', 'chat', [offlineList, offlineDigests, worker('chat/worker.ts', 'chat/worker.js'), copies('chat/install', 'chat'), mqttLicenses])
+  const translation = earlyTranslation('localStorage.getItem("madang-chat:language")')
+  const config = page('chat', 'chat', [translation, offlineList, offlineDigests, worker('chat/worker.ts', 'chat/worker.js'), copies('chat/install', 'chat'), mqttLicenses])
   return { ...config, build: { ...config.build, license: { fileName: 'licenses.md' } } }
 }
 
@@ -87,7 +91,8 @@ const standIns: Plugin = {
 }
 
 function panel(): UserConfig {
-  return page('panel', 'support/panel', [standIns], [{ name: 'later', test: /\/ui\/(card\.|files\/)|fast-blurhash/ }])
+  const translation = earlyTranslation('new URLSearchParams(location.search).get("lang")')
+  return page('panel', 'support/panel', [standIns, translation], [{ name: 'later', test: /\/ui\/(card\.|files\/)|fast-blurhash/ }])
 }
 
 function inbox(): UserConfig {
@@ -106,6 +111,7 @@ function screens(): UserConfig {
   const paths = Object.fromEntries(['', '/cache', '/display', '/parts'].map(entry => [`@madang/chat${entry}`, `..${entry}/index.js`]))
   return {
     publicDir: false,
+    json,
     plugins: [emojiData, withoutSmallParts],
     define: { 'import.meta.url': 'location.origin' }, // no node has served this element
     build: {

@@ -26,7 +26,7 @@ export function PersonLine({ user, note = handleOf(user), online = false }: { us
 
 function timeSince(at: number, now: number, t: Texts): string {
   const minutes = Math.floor((now - at) / minute)
-  const relative = new Intl.RelativeTimeFormat(t.code)
+  const relative = new Intl.RelativeTimeFormat(t.locale)
   if (minutes < 1) return t.justNow
   if (minutes < 60) return relative.format(-minutes, 'minute')
   return minutes < 24 * 60 ? relative.format(-Math.floor(minutes / 60), 'hour') : shortTime(at, t)

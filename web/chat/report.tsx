@@ -20,21 +20,11 @@ const en = {
   sent: 'Thanks. Your report was sent.',
 }
 
-const ko: typeof en = {
-  title: '메시지 신고',
-  hint: who => `이 메시지가 운영자에게 전달됩니다. ${who} 님에게는 신고 사실을 알리지 않아요.`,
-  why: '신고 사유',
-  reason: { spam: '스팸 또는 사기', abuse: '괴롭힘 또는 혐오 표현', sexual: '성적인 콘텐츠', violence: '폭력 또는 위협', other: '기타' },
-  details: '상세 내용 (선택)',
-  block: who => `${who} 님도 차단하기`,
-  sent: '신고가 접수되었습니다.',
-}
-
 interface Props { chat: Chat; room: Room; seq: number; writer: User; close: () => void }
 
 export function Report({ chat, room, seq, writer, close }: Props) {
   const texts = useTexts()
-  const t = withOwn(texts.code === 'ko' ? ko : en, texts, 'reportForm.')
+  const t = withOwn(en, texts, 'reportForm.')
   const { toast } = useOverlay()
   const reason = useSignal<ReportReason | undefined>(undefined)
   useChanges(chat.blocks)

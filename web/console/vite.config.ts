@@ -1,4 +1,5 @@
 import { defineConfig } from 'vite'
+import { reducedTexts } from '../scripts/texts.ts'
 
 const source = (path: string) => new URL(path, import.meta.url).pathname
 
@@ -10,6 +11,7 @@ const codeSplitting = { groups: [{ name: 'shared', test: /(?<!console\/(main|sta
 export default defineConfig({
   base: './',
   publicDir: false,
+  plugins: [reducedTexts],
   resolve: { tsconfigPaths: true },
   build: {
     outDir: '../dist/console',

@@ -341,7 +341,7 @@ test('every error code of the broker and of the library has a text', async () =>
     ...codesIn(library, /(?:ChatError\(|\{ code: )'(\w+)'/g),
   ]
   assert.ok(codes.includes('muted') && codes.includes('too_old'))
-  const texts = await read('../ui/texts/en.ts') // the compiler checks that Korean has the same keys
+  const texts = await read('../ui/texts/en.ts') // texts.test.mjs checks that each language has the same keys
   const explained = codesIn(texts.slice(texts.indexOf('  problem: {')), /^ {4}(\w+):/gm)
   assert.deepEqual(codes.filter((code) => !explained.includes(code)), [])
 })

@@ -38,7 +38,7 @@ async function openWidget(t, path) {
 
 async function reorder(page, place) {
   await place.getByText('<b>39 €</b>').hover()
-  await button(place, 'Show more').click()
+  await button(place, 'Mehr anzeigen').click()
   await button(place, 'Erneut bestellen').click()
   await shows(() => new URL(page.url()).hash, '#reorder-7')
 }

@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import ts from 'typescript'
+import { textTables } from './text-tables.mjs'
 
 const today = fileURLToPath(new URL('../..', import.meta.url))
 const file = join(today, 'internal/test/frozen/testdata/types.txt')
@@ -24,7 +25,7 @@ const inputs = new RegExp(`(Options|Props|Draft)$|^(${[
 const entries = new Map(['web/client', 'mobile'].flatMap((dir) => {
   const { name, exports } = JSON.parse(readFileSync(join(root, dir, 'package.json'), 'utf8'))
   const sourceOf = (to) => join(root, dir, to.default.replace(/dist(.*)js$/, 'src$1ts'))
-  return Object.entries(exports).flatMap(([path, to]) => [
+  return Object.entries(exports).filter(([path]) => path !== './texts/*').flatMap(([path, to]) => [
     [name + path.slice(1), sourceOf(to)],
     ...to['react-native'] ? [[`${name}${path.slice(1)} in React Native`, sourceOf(to['react-native'])]] : [],
   ])
@@ -33,13 +34,7 @@ const loader = join(root, 'web/support/loader/loader.ts')
 entries.set('/lib/element.js', join(root, 'web/lib/element.ts'))
 entries.set('/lib/widget.js', join(root, 'web/lib/widget.ts'))
 
-// texts has the file, the variable and the prefix of the English texts that a site can replace (docs/build/customize.md).
-const texts = [
-  ['ui/texts/en.ts', 'en', ''], ['ui/files/texts.ts', 'en', 'fileTools.'], ['support/panel/texts.ts', 'en', 'panel.'],
-  ['chat/texts/en.ts', 'en', ''], ['chat/texts/room.en.ts', 'roomEn', ''], ['chat/texts/account.en.ts', 'account', 'account.'],
-  ['chat/texts/panels.en.ts', 'panelsEn', 'sidePanels.'], ['chat/report.tsx', 'en', 'reportForm.'],
-  ['ui/password/texts.ts', 'en', 'passwordForm.'],
-].map(([path, name, prefix]) => ({ path: join(root, 'web', path), name, prefix }))
+const texts = textTables(root)
 
 // Other packages stay unresolved, so the rows do not depend on what is installed.
 const options = {

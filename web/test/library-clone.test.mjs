@@ -19,7 +19,9 @@ test('a fresh clone packs a package with a version, and with all its entries', a
   assert.notEqual(version, '0.0.0')
 
   const outputOf = async (program) => (await run(process.execPath, ['--input-type=module', '--eval', program], { cwd: project })).stdout
-  for (const [entry, { types }] of Object.entries(exports)) {
+  const german = "(await import('@madang/chat/texts/de.json', { with: { type: 'json' } })).default"
+  assert.equal(await outputOf(`console.log(${german}.send)`), 'Senden\n')
+  for (const [entry, { types }] of Object.entries(exports).filter(([name]) => name !== './texts/*')) {
     assert.match(await readFile(join(installed, types), 'utf8'), /^export /m)
     const load = `await import('${join('@madang/chat', entry)}')`
     if (entry === './push-worker') { // it exports nothing, and listens to the events of a service worker

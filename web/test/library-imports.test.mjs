@@ -68,7 +68,7 @@ test('no module of the pages or the phone imports itself through others', () => 
 
 test('the pages and the phone import only exported entries of the library', () => {
   const entries = Object.keys(JSON.parse(read('web/client/package.json')).exports).map((entry) => join('@madang/chat', entry))
-  const isPrivate = (name) => /^(web\/client|@madang\/chat)\//.test(name) && !entries.includes(name)
+  const isPrivate = (name) => /^(web\/client|@madang\/chat)\//.test(name) && !entries.includes(name.replace(/\w+\.json(\?\w+)?$/, '*'))
   const privateImports = (file) => importsOf(file).filter(isPrivate).map((name) => `${file} -> ${name}`)
   assert.deepEqual(files.filter((file) => !isLibrary(file)).flatMap(privateImports), [])
   assert.notDeepEqual(privateImports('web/client/src/index.ts'), [], 'such an import would be found')

@@ -6,8 +6,9 @@ import { Drafts } from './drafts'
 import type { Extensions } from './extensions'
 import { keep, kept } from './memory'
 import { Overlay } from './overlay'
-import { textsFor, type Texts } from './texts'
-import { inLanguage } from './texts/own'
+import { textsFor, type Texts, type Translations } from './texts'
+import { primaryLanguage } from './texts/locale'
+import type { OwnTexts } from './texts/own'
 
 export interface Place {
   url: string             // address of the node, without a slash at its end
@@ -21,14 +22,25 @@ export const preferredLanguage = (): string => kept('language') ?? navigator.lan
 export class Ui {
   readonly language = signal(preferredLanguage())
   readonly extensions = signal<Extensions>({})
-  readonly texts = computed(() => inLanguage(textsFor(this.language.value), this.language.value, this.extensions.value.texts))
+  private lastShown: { language: string; translation: OwnTexts | undefined } | undefined
+  // The last language stays while the next one loads. Before the first one, the frame is empty.
+  readonly shown = computed(() => {
+    const language = this.language.value
+    const translation = this.translations(primaryLanguage(language))
+    if (translation !== 'loading') this.lastShown = { language, translation }
+    return this.lastShown
+  })
+  readonly texts = computed(() => {
+    const { language = 'en', translation } = this.shown.value ?? {}
+    return textsFor(language, translation, this.extensions.value.texts)
+  })
   readonly overlay = new Overlay(this.texts)
   readonly drafts: Drafts
   findPicture?: (address: string | undefined, node: string) => string | undefined // replaces the rule of ownPicture
   clock: { now(): number } = Date // It has the node's time once that is known.
   readonly node: Signal<string> // address of the node that has answered last
 
-  constructor(readonly place: Place) {
+  constructor(readonly place: Place, private readonly translations: Translations) {
     this.drafts = place.drafts ?? new Drafts(place.scope)
     this.node = signal(place.url)
   }

@@ -24,7 +24,7 @@ export function sentenceOf(run: readonly Message[], me: string, t: Texts): strin
     const names = [...users.values()].map((user, i) => name(user, isJoin && i === 0))
     const named = names.length > mostNames ? names.slice(0, mostNames - 1) : names
     const people = words.people(named, names.length - named.length)
-    return isJoin ? words.joined(people) : words.invited(by, people)
+    return isJoin ? words.joined(people, names.length) : words.invited(by, people)
   }
   const sentence = describe(event, by, event.user ? name(event.user, false) : '', t)
   return event.reason ? words.withReason(sentence, event.reason) : sentence

@@ -23,7 +23,7 @@ export function Frame({ ui, chat, children }: { ui: Ui; chat: Chat | null; child
   return (
     <UiContext.Provider value={ui}>
       <div class="frame" ref={ui.overlay.frame} lang={code} dir={directionOf(code)} tabIndex={-1} onDragOver={guard} onDrop={guard}>
-        <div class="frame-content" inert={dialogs.length > 0}>{children}</div>
+        <div class="frame-content" inert={dialogs.length > 0}>{ui.shown.value && children}</div>
         {dialogs.map(dialog => <DialogLayer key={dialog} {...dialog} isCovered={dialog !== dialogs.at(-1)} />)}
         {popup && <PopupLayer key={popup} {...popup} />}
         <Toasts chat={chat} />

@@ -5,9 +5,9 @@ import type { Texts } from './texts'
 const formats = new Map<string, Intl.DateTimeFormat>()
 
 function format(t: Texts, kind: string, options: Intl.DateTimeFormatOptions): Intl.DateTimeFormat {
-  const key = t.code + kind
+  const key = t.locale + kind
   let found = formats.get(key)
-  if (!found) formats.set(key, found = new Intl.DateTimeFormat(t.code, options))
+  if (!found) formats.set(key, found = new Intl.DateTimeFormat(t.locale, options))
   return found
 }
 
@@ -46,5 +46,5 @@ export function endOf(at: number, t: Texts): string {
 // durationOf returns a time in the largest unit that divides it.
 export function durationOf(seconds: number, t: Texts): string {
   const [unit, size] = seconds % 3600 === 0 ? ['hour', 3600] : seconds % 60 === 0 ? ['minute', 60] : ['second', 1]
-  return new Intl.NumberFormat(t.code, { style: 'unit', unit, unitDisplay: 'long' }).format(seconds / size)
+  return new Intl.NumberFormat(t.locale, { style: 'unit', unit, unitDisplay: 'long' }).format(seconds / size)
 }

@@ -3,11 +3,11 @@
 import { createContext, useContext, useMemo, type ReactNode } from 'react'
 import { useColorScheme } from 'react-native'
 import { completeTheme } from './colors'
-import { en, type Texts } from './texts/en'
-import { ko } from './texts/ko'
+import { systemLanguage, textsIn, type Language } from './texts'
+import type { Texts } from './texts/en'
 import type { Theme } from './theme'
 
-export type Language = 'en' | 'ko'
+export type { Language }
 
 /** LookProps replace single colours and texts. Keep the objects outside the component, or every row renders again with it. */
 export interface LookProps {
@@ -17,7 +17,7 @@ export interface LookProps {
 }
 
 export interface LookProviderProps extends LookProps {
-  /** Default: Korean on a Korean phone, else English. */
+  /** Default: the phone's language if the package has it, else English. */
   language?: Language | undefined
   children?: ReactNode
 }
@@ -30,12 +30,10 @@ interface Look {
   colours: Theme
 }
 
-const languages = { en, ko }
+const languages: Partial<Record<Language, Texts>> = {}
 const LookContext = createContext<Look | undefined>(undefined)
 
-function systemLanguage(): Language {
-  return /^ko\b/.test(new Intl.DateTimeFormat().resolvedOptions().locale) ? 'ko' : 'en'
-}
+const builtInTexts = (language: Language): Texts => languages[language] ??= textsIn(language)
 
 /** LookProvider sets colours and texts for its children. It keeps what an outer one has set, unless it replaces that. */
 export function LookProvider({ theme, texts, language, children }: LookProviderProps) {
@@ -45,7 +43,7 @@ export function LookProvider({ theme, texts, language, children }: LookProviderP
     const ownTheme = { ...outer?.theme, ...theme }
     const ownTexts = { ...outer?.ownTexts, ...texts }
     const chosen = language ?? outer?.language ?? systemLanguage()
-    return { theme: ownTheme, ownTexts, language: chosen, colours: completeTheme(ownTheme, isSystemDark), texts: { ...languages[chosen], ...ownTexts } }
+    return { theme: ownTheme, ownTexts, language: chosen, colours: completeTheme(ownTheme, isSystemDark), texts: { ...builtInTexts(chosen), ...ownTexts } }
   }, [outer, theme, texts, language, isSystemDark])
   return <LookContext.Provider value={look}>{children}</LookContext.Provider>
 }
@@ -57,5 +55,7 @@ function useLook(): Look {
 }
 
 export const useTheme = (): Theme => useLook().colours
+
+export const useLanguage = (): Language => useLook().language
 
 export const useTexts = (): Texts => useLook().texts

@@ -3,8 +3,8 @@
 import type { Message } from '@madang/chat'
 import { piecesOf } from '../../src/screens/links'
 import { itemsOf } from '../../src/screens/room/items'
+import { textsIn } from '../../src/screens/texts'
 import { en } from '../../src/screens/texts/en'
-import { ko } from '../../src/screens/texts/ko'
 import { darkTheme, lightTheme } from '../../src/screens/theme'
 import { explain, nameOf, sentenceOf } from '../../src/screens/words'
 
@@ -38,7 +38,7 @@ test('a writer, a pause, a day and the unread line each start a group', () => {
 test('invitations by one user share a line', () => {
   const invited = (by: string, user: string) => messageOf(user, by, '01T10:00:00', { type: 'invited', user: userOf(user) })
   const items = itemsOf([invited('ann', 'bob'), invited('ann', 'cy'), invited('ann', 'di'), invited('bob', 'eve')], undefined)
-  expect(items.map(({ message, others }) => sentenceOf(message, others, ko))).toEqual(['bob님이 eve님을 초대했습니다.', 'ann님이 bob님 외 2명을 초대했습니다.'])
+  expect(items.map(({ message, others }) => sentenceOf(message, others, textsIn('ko')))).toEqual(['bob님이 eve님을 초대했습니다.', 'ann님이 bob님 외 2명을 초대했습니다.'])
 })
 
 test('unknown events and problems get general words', () => {

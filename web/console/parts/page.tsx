@@ -1,4 +1,5 @@
 // What surrounds a screen: the bar at the top, and the warning about stale figures.
+import korean from '@madang/chat/texts/ko.json?console'
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect } from 'preact/hooks'
 import { Ui, useUi } from '../../ui/context'
@@ -11,7 +12,7 @@ import '../styles/index.css'
 // newUi returns the state of a page. path leads from the page to the root of its listener, which a proxy may have moved.
 export function newUi(path: string): Ui {
   const url = new URL(path, location.href).href.replace(/\/$/, '')
-  return new Ui({ url, scope: url, mayFocus: () => true })
+  return new Ui({ url, scope: url, mayFocus: () => true }, code => code === 'ko' ? korean : undefined)
 }
 
 export function Brand({ name }: { name: string }) {

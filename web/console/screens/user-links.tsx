@@ -115,7 +115,7 @@ function ShownLink({ title, link, close }: { title: string; link: PasswordLink; 
       <h2>{title}</h2>
       <p class="soft">
         {t.link.passOn(
-          new Date(link.expires_at).toLocaleString(texts.value.code, { dateStyle: 'medium', timeStyle: 'short' }),
+          new Date(link.expires_at).toLocaleString(texts.value.locale, { dateStyle: 'medium', timeStyle: 'short' }),
         )}
       </p>
       <label class="field">

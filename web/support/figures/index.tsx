@@ -2,8 +2,9 @@
 import type { Chat } from '@madang/chat'
 import { useMemo, useState } from 'preact/hooks'
 import { nameOf } from '../../ui/content'
+import { useTexts } from '../../ui/context'
 import { useChanges } from '../../ui/live'
-import { explain, textsFor } from '../../ui/texts'
+import { explain } from '../../ui/texts'
 import type { Duty, Settings, Ticket } from '../wire'
 import { Meter } from './bars'
 import { calendarOf, knownZone } from './calendar'
@@ -76,10 +77,10 @@ function Words({ words, onSearch, t }: { words: TopWord[] | undefined; onSearch:
   )
 }
 
-function OperatorName({ chat, id, t }: { chat: Chat; id: string; t: Texts }) {
+function OperatorName({ chat, id }: { chat: Chat; id: string }) {
   const person = chat.user(id)
   useChanges(person)
-  return <bdi>{nameOf(person.user, textsFor(t.code))}</bdi>
+  return <bdi>{nameOf(person.user, useTexts())}</bdi>
 }
 
 export function Figures({ chat, tickets, duty, settings, language, onSearch }: {
@@ -91,6 +92,7 @@ export function Figures({ chat, tickets, duty, settings, language, onSearch }: {
   onSearch: (word: string) => void
 }) {
   const t = texts[language]
+  const shared = useTexts()
   const [dayCount, setDayCount] = useState(7)
   const zone = useMemo(() => knownZone(settings.hours?.zone), [settings.hours?.zone])
   const calendar = useMemo(() => calendarOf(zone), [zone])
@@ -110,7 +112,7 @@ export function Figures({ chat, tickets, duty, settings, language, onSearch }: {
         </div>
         {report && <Download title={t.volume} sheet={sheet('conversations', () => roundRows(report.rounds, calendar))} t={t} />}
       </div>
-      {problem !== undefined && <p class="problem" role="alert">{explain(problem, textsFor(language))}</p>}
+      {problem !== undefined && <p class="problem" role="alert">{explain(problem, shared)}</p>}
       {!report?.rounds.length ? <p class="fig-card fig-empty" role="status">{report ? t.empty : t.loading}</p> : (
         <>
           <Totals report={report} t={t} />
@@ -122,7 +124,7 @@ export function Figures({ chat, tickets, duty, settings, language, onSearch }: {
           </div>
           {report.byOperator.length > 0 && (
             <Card title={t.byOperator} sheet={sheet('operators', () => operatorRows(report, id => chat.user(id).user.name))} t={t}>
-              <GroupTable title={t.byOperator} column={t.operator} groups={report.byOperator} labelOf={id => <OperatorName chat={chat} id={id} t={t} />} t={t} />
+              <GroupTable title={t.byOperator} column={t.operator} groups={report.byOperator} labelOf={id => <OperatorName chat={chat} id={id} />} t={t} />
             </Card>
           )}
           <p class="hint">{t.method(zone)}</p>

@@ -8,7 +8,7 @@ import { HashRoute } from '../../ui/route'
 import { Session } from '../../ui/session'
 import { workerAddress } from '../../ui/worker-address'
 import type { Desk } from './desk'
-import { withInboxTexts, type Texts } from './texts'
+import { translationOf, withInboxTexts, type Texts } from './texts'
 
 const scope = 'inbox:'
 const deskKey = `${scope}desk` // the namespace of the last login
@@ -22,7 +22,7 @@ export class AppState {
   namespace = new URLSearchParams(location.search).get('desk') ?? kept(deskKey) ?? ''
 
   constructor(url: string) {
-    this.ui = new Ui({ url, scope, mayFocus: () => true })
+    this.ui = new Ui({ url, scope, mayFocus: () => true }, translationOf)
     this.session = new Session(this.ui, this.route)
   }
 

@@ -39,7 +39,7 @@ export function Details({ id, name, messages }: { id: string; name: string; mess
       <dt>{t.name} {desk.tickets.value[id]?.verified === true && <span class="tag tag-good">{t.verified}</span>}</dt>
       <dd dir="auto">{name}</dd>
       {customer && <><dt>{t.customer} <span class="tag tag-good">{t.verified}</span></dt><dd dir="auto">{customer}</dd></>}
-      {customer && typeof known.identified_at === 'number' && <dd class="hint">{t.anonymousUntil(new Date(known.identified_at).toLocaleString(t.code))}</dd>}
+      {customer && typeof known.identified_at === 'number' && <dd class="hint">{t.anonymousUntil(new Date(known.identified_at).toLocaleString(t.locale))}</dd>}
       {typed(t.givenName, textIn(contact, 'name'))}
       {typed(t.email, textIn(contact, 'email'))}
       {page && <><dt>{t.page}</dt><dd>{link ? <a href={link} target="_blank" rel="noopener noreferrer">{cut(link, 300)}</a> : cut(page, 300)}</dd></>}

@@ -1,9 +1,11 @@
 // The desk's own texts for the panel and for mails, one language at a time.
 import { useSignal } from '@preact/signals'
+import { primaryLanguage } from '../../ui/texts/locale'
 import { panelTextsFor } from '../panel/texts'
 import { useApp, useDesk, useTexts } from './context'
 import { fieldsOf, textIn } from './desk'
 import { Form } from './form'
+import { translationOf } from './texts'
 
 const languageTag = /^[a-z]{2,3}(-[A-Za-z0-9]{2,8})*$/
 
@@ -27,7 +29,7 @@ function flatten(table: object, prefix = ''): [key: string, text: string][] {
 
 // editableTexts returns the texts that most visitors see.
 function editableTexts(language: string): [key: string, text: string][] {
-  const t = panelTextsFor(language)
+  const t = panelTextsFor(language, translationOf(primaryLanguage(language)))
   const {
     panel,
     write,

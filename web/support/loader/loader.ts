@@ -70,7 +70,7 @@ function load(): void {
   const created = frame = create('iframe')
   created.title = label
   created.allow = 'clipboard-write; fullscreen'
-  created.src = address.href
+  created.src = `${address.href}&lang=${language}`
   created.onload = () => {
     post()
     setTimeout(() => {

@@ -134,7 +134,7 @@ function Welcome({ info, visit, isLoading, isOffline, hasEnded }: {
   if (isLoading) return <div class="welcome"><p class="hint" role="status">{isOffline ? t.loadsWhenOnline : t.loading}</p></div>
   return (
     <div class="welcome">
-      <p class="greeting" dir="auto">{withOwn({ greeting: info?.greeting || t.greeting }, texts, 'panel.').greeting}</p>
+      <p class="greeting" dir="auto">{withOwn({ greeting: info?.greeting || t.greeting }, { ...texts, translation: undefined }, 'panel.').greeting}</p>
       <p class="hint">{hasEnded && visit.hasWritten.value ? t.ended : t.hint}</p>
       {info && !info.open && <div class="card"><Away info={info} /><p class="hint">{t.leaveMessage}</p></div>}
     </div>

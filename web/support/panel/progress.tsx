@@ -65,9 +65,9 @@ function Step({ visit, room, info, status }: Props) {
 
 // Away names the next opening in the visitor's own time zone.
 export function Away({ info: { opens_at: opensAt } }: { info: DeskInfo }) {
-  const { code, panel: t } = usePanelTexts()
+  const { locale, panel: t } = usePanelTexts()
   const date = opensAt && opensAt - Date.now() > week ? { month: 'long', day: 'numeric' } as const : {}
-  const time = opensAt && new Date(opensAt).toLocaleString(code, { ...date, weekday: 'long', hour: 'numeric', minute: '2-digit' })
+  const time = opensAt && new Date(opensAt).toLocaleString(locale, { ...date, weekday: 'long', hour: 'numeric', minute: '2-digit' })
   return <p class="card-title"><Icon name="clock" />{time ? t.backAt(time) : t.backSoon}</p>
 }
 

@@ -1,6 +1,6 @@
 // The texts of the panel. They replace those shared texts that speak of rooms, logins or admins.
 import { textsFor, type Texts } from '../../ui/texts'
-import { inLanguage, withOwn, type OwnTexts } from '../../ui/texts/own'
+import { withOwn, type OwnTexts } from '../../ui/texts/own'
 
 const en = {
   title: 'Support chat',
@@ -61,69 +61,11 @@ const en = {
   fileProblem: { limit: 'You can’t send more files in this conversation.', forbidden: 'You can send files after we have answered.' },
 }
 
-const ko: typeof en = {
-  title: '채팅 상담',
-  greeting: '안녕하세요! 무엇을 도와드릴까요?',
-  hint: '아래에 문의 내용을 남겨 주세요. 가입은 필요 없습니다.',
-  minimize: '채팅 닫기',
-  here: '지금 상담할 수 있습니다',
-  away: '지금은 부재중입니다',
-  helping: name => `${name} 님이 상담 중입니다`,
-  opening: '연결하는 중…',
-  connecting: '연결이 끊겨 다시 시도하는 중…',
-  behind: '최신 대화가 아닐 수 있습니다.',
-  loadsWhenOnline: '연결되면 대화를 불러옵니다.',
-  loading: '대화를 불러오는 중…',
-  next: '다음 차례입니다.',
-  place: n => `대기 순서는 ${n}번째입니다.`,
-  soon: '곧 상담원이 연결됩니다.',
-  typing: name => `${name} 님이 입력 중…`,
-  bot: '챗봇이 답변하고 있습니다.',
-  person: '상담원 연결',
-  backAt: time => `${time}에 상담을 다시 시작합니다.`,
-  backSoon: '지금은 상담원이 없습니다.',
-  leaveMessage: '메시지를 남기시면 확인 후 답변드립니다.',
-  leaveAddress: '이메일 주소를 남기시면 메일로도 답변드립니다.',
-  email: '이메일 주소',
-  changeAddress: '주소 변경',
-  answerTo: address => `${address} 주소로도 답변드립니다.`,
-  leaveContact: '답변은 이곳에 표시됩니다. 담당자에게 연락처를 남기실 수도 있습니다.',
-  hasContact: address => `${address} 주소를 담당자에게 전달했습니다.`,
-  unsubscribeAsk: '이 채팅의 메일을 더 이상 받지 않으시겠어요?',
-  unsubscribe: '수신 거부',
-  unsubscribed: '이 채팅의 메일을 더 이상 보내지 않습니다.',
-  badLink: '잘못되었거나 만료된 링크입니다.',
-  closed: '상담이 종료되었습니다. 메시지를 보내면 다시 시작됩니다.',
-  rate: '상담은 어떠셨나요?',
-  score: n => `5점 만점에 ${n}점`,
-  comment: '의견을 남겨 주세요 (선택)',
-  sendRating: '평가 보내기',
-  thanks: '평가해 주셔서 감사합니다!',
-  ended: '대화가 끝났습니다. 메시지를 보내면 새 대화가 시작됩니다.',
-  sent: { contact: '이메일 주소를 남겼습니다.', rating: '평가를 보냈습니다.', handover: '상담원 연결을 요청했습니다.' },
-  start: {
-    rate_limited: '이 네트워크에서 시작한 상담이 너무 많습니다. 나중에 다시 시도해 주세요.',
-    limit: '지금은 대기 중인 문의가 너무 많습니다. 나중에 다시 시도해 주세요.',
-    unauthenticated: '회원 정보를 확인하지 못했습니다. 페이지를 새로 고친 뒤 다시 시도해 주세요.',
-    token_expired: '회원 정보를 확인하지 못했습니다. 페이지를 새로 고친 뒤 다시 시도해 주세요.',
-    not_found: '채팅 상담이 아직 준비되지 않았습니다.',
-    forbidden: '이 채팅에서는 메시지를 보낼 수 없습니다.',
-  },
-  problem: {
-    banned: '이 채팅에서는 메시지를 보낼 수 없습니다.',
-    not_member: '대화가 끝났습니다. 새로 시작하려면 페이지를 새로 고쳐 주세요.',
-    rate_limited: '메시지를 너무 빨리 보내고 있습니다. 잠시 후 자동으로 전송됩니다.',
-    unsupported: '지금은 채팅을 이용할 수 없습니다. 나중에 다시 시도해 주세요.',
-    storage_full: '지금은 메시지를 저장할 수 없습니다. 나중에 다시 시도해 주세요.',
-  },
-  fileProblem: { limit: '이 대화에서는 파일을 더 보낼 수 없습니다.', forbidden: '파일은 상담원이 답변한 뒤에 보낼 수 있습니다.' },
-}
-
 export type PanelTexts = Texts & { panel: typeof en }
 
-export function panelTextsFor(language: string, own?: OwnTexts): PanelTexts {
-  const shared = inLanguage(textsFor(language), language, own)
-  const panel = withOwn(shared.code === 'ko' ? ko : en, shared, 'panel.')
+export function panelTextsFor(language: string, translation?: OwnTexts, own?: OwnTexts): PanelTexts {
+  const shared = textsFor(language, translation, own)
+  const panel = withOwn(en, shared, 'panel.')
   return {
     ...shared,
     panel,

@@ -2,6 +2,7 @@
 import { computed, signal } from '@preact/signals'
 import { Ui, useTexts } from '../../ui/context'
 import { Drafts } from '../../ui/drafts'
+import { allTranslations } from '../../ui/texts/translations'
 import type { DeskInfo } from '../wire'
 import { url } from './desk'
 import { panelTextsFor, type PanelTexts } from './texts'
@@ -29,15 +30,16 @@ export class PanelUi extends Ui {
   readonly info = signal<DeskInfo | undefined>(undefined)
   // The texts of the site replace those of the desk.
   override readonly texts = computed(() => {
-    const language = this.language.value
+    const { language = 'en', translation } = this.shown.value ?? {}
     const all = this.info.value?.texts
     const layers = [all?.[language.replace(/-.*/, '')], all?.[language], this.extensions.value.texts]
-    return panelTextsFor(language, layers.reduce((own, more) => more ? { ...own, ...more } : own))
+    return panelTextsFor(language, translation, layers.reduce((own, more) => more ? { ...own, ...more } : own))
   })
   override readonly drafts: VisitDrafts
 
   constructor(visit: Visit) {
-    super({ url, scope, mayFocus: () => document.hasFocus() })
+    super({ url, scope, mayFocus: () => document.hasFocus() }, allTranslations)
+    this.language.value = new URLSearchParams(location.search).get('lang') ?? this.language.value
     this.drafts = new VisitDrafts(visit)
   }
 }

@@ -20,7 +20,7 @@ export function labelOf(files: readonly MessageFile[], t: Texts): string {
 export function sizeOf(bytes: number, t: Texts): string {
   const units = ['B', 'KB', 'MB', 'GB']
   const step = Math.max(0, units.findLastIndex((_, power) => bytes >= 1000 ** power))
-  return `${(bytes / 1000 ** step).toLocaleString(t.code, { maximumFractionDigits: step > 1 ? 1 : 0 })} ${units[step] ?? ''}`
+  return `${(bytes / 1000 ** step).toLocaleString(t.locale, { maximumFractionDigits: step > 1 ? 1 : 0 })} ${units[step] ?? ''}`
 }
 
 export function lengthOf(seconds: number): string {

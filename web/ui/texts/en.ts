@@ -41,7 +41,7 @@ export const en = {
   roomEvent: {
     you: (_name: string, isSubject: boolean): string => isSubject ? 'You' : 'you',
     people: (names: readonly string[], others: number) => list.format(others ? [...names, count(others, 'other', 'others')] : names),
-    joined: (people: string) => `${people} joined`,
+    joined: (...[people]: [people: string, count: number]) => `${people} joined`,
     invited: (by: string, people: string) => `${by} invited ${people}`,
     left: (by: string) => `${by} left`,
     removed: (by: string, user: string) => `${by} removed ${user}`,
@@ -105,6 +105,7 @@ export const en = {
   unpin: 'Unpin',
   copy: 'Copy text',
   copyLink: 'Copy link',
+  copyCode: 'Copy code',
   textCopied: 'Text copied',
   linkCopied: 'Link copied',
   copyByHand: 'Select and copy',
@@ -202,5 +203,3 @@ export const en = {
     offline: 'Can’t reach the server. Check your connection and try again.',
   },
 }
-
-export type Texts = typeof en

@@ -1,11 +1,17 @@
 // The texts of the shared parts.
 import { en } from './en'
-import { ko } from './ko'
-import type { Language } from './own'
+import { languageFor } from './locale'
+import { withOwn, type Language, type OwnTexts } from './own'
 
 export type Texts = typeof en & Language
 
-export const textsFor = (language: string): Texts => /^ko\b/i.test(language) ? ko : en
+// Translations returns the built-in texts of a language, if the page has them. It may read signals.
+export type Translations = (code: string) => OwnTexts | 'loading' | undefined
+
+export function textsFor(wanted: string, translation?: OwnTexts, own?: OwnTexts): Texts {
+  const language = languageFor(wanted, translation, own)
+  return { ...withOwn(en, language), ...language }
+}
 
 // Only the broker's detail says which limit or field is meant.
 const needsDetail = ['limit', 'bad_payload', 'conflict']

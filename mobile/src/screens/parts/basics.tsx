@@ -1,7 +1,7 @@
 // Text, icons and buttons in the colours of the theme.
 
 import type { ReactNode } from 'react'
-import { ActivityIndicator, Image, Platform, Pressable, StyleSheet, Text, View, type TextProps, type TextStyle } from 'react-native'
+import { ActivityIndicator, I18nManager, Image, Platform, Pressable, StyleSheet, Text, View, type TextProps, type TextStyle } from 'react-native'
 import { useTheme } from '../look'
 import { icons } from './icons'
 
@@ -41,7 +41,8 @@ export function Label({ kind = 'body', color, style, ...rest }: TextProps & { ki
 
 export function Icon({ name, color, size = 24, label }: { name: IconName; color?: string; size?: number; label?: string }) {
   const theme = useTheme()
-  const box = { width: size, height: size }
+  const isMirrored = I18nManager.isRTL && ['back', 'chevron', 'reply', 'logOut'].includes(name)
+  const box = { width: size, height: size, ...isMirrored && { transform: [{ scaleX: -1 }] } }
   if (Platform.OS === 'web') {
     // A CSS mask is cheaper than an Image, which on the web renders three times and needs an SVG filter for its colour.
     const mask = onWeb({ mask: `url(${icons[name]}) center / contain`, forcedColorAdjust: 'none' })

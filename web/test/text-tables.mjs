@@ -1,0 +1,9 @@
+import { join } from 'node:path'
+
+// textTables has the file, the variable and the prefix of the English texts that a site can replace (docs/build/customize.md).
+export const textTables = (root) => [
+  ['ui/texts/en.ts', 'en', ''], ['ui/files/texts.ts', 'en', 'fileTools.'], ['support/panel/texts.ts', 'en', 'panel.'],
+  ['chat/texts/en.ts', 'en', ''], ['chat/texts/room.en.ts', 'roomEn', ''], ['chat/texts/account.en.ts', 'account', 'account.'],
+  ['chat/texts/panels.en.ts', 'panelsEn', 'sidePanels.'], ['chat/report.tsx', 'en', 'reportForm.'],
+  ['ui/password/texts.ts', 'en', 'passwordForm.'],
+].map(([path, name, prefix]) => ({ path: join(root, 'web', path), name, prefix }))
