@@ -9,7 +9,7 @@ import { earlyTranslation, reducedTexts } from './scripts/texts.ts'
 
 const hashed = 'lib/hashed/[name]-[hash]'
 const json = { namedExports: false, stringify: false }
-const emoji = { name: 'emoji', test: /emojibase-data|\/lib\/emoji\.ts$/ }
+const emoji = { name: 'emoji', test: /emojibase-data\/\w+\/data|\/lib\/emoji\.ts$/ }
 
 function part(input: Record<string, string>, plugins: Plugin[], output: Rolldown.OutputOptions): UserConfig {
   return {

@@ -2,7 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { chromium } from 'playwright-core'
 
-const names = `addPerson alert archive back bell bellOff block bookmark bubble check chevron clock close copy device down download edit
+const names = `addPerson alert archive back bell bellOff block bookmark bubble check checks chevron clock close copy device down download edit
   file link lock logOut megaphone more people person pin plus reply search send trash unread`.split(/\s+/)
 const ownPaths = { picture: 'M4 5h16v14H4zM4 16l5-5 4.5 4.5L16 13l4 4M15.5 9h.01', flag: 'M6 20V4.5h12l-2.5 4 2.5 4H6' }
 

@@ -3,6 +3,7 @@ import type { User } from '@madang/chat'
 import type { ComponentChildren } from 'preact'
 import { PersonAvatar } from '../ui/avatar'
 import { useOverlay } from '../ui/context'
+import { withPhoneNumbers } from '../ui/phone-numbers'
 import { handleOf } from './person'
 
 export function PersonRow({ user, note = handleOf(user), children }: { user: User; note?: string | undefined; children?: ComponentChildren }) {
@@ -13,7 +14,7 @@ export function Entry({ picture, title, note, children }: { picture: ComponentCh
   return (
     <li class="entry">
       {picture}
-      <span class="entry-text"><b>{title}</b>{note && <span>{note}</span>}</span>
+      <span class="entry-text"><b>{withPhoneNumbers(title)}</b>{note && <span>{note}</span>}</span>
       <span class="entry-actions">{children}</span>
     </li>
   )

@@ -3,7 +3,7 @@ import type { Message } from '@madang/chat'
 import { cut } from '@madang/chat/display'
 import type { ComponentChildren } from 'preact'
 import { useMemo } from 'preact/hooks'
-import { languageOf, summaryOf } from '../ui/content'
+import { inReadingOrder, languageOf, summaryOf } from '../ui/content'
 import { useTexts } from './context'
 import { Marked } from './marked'
 import { plainLine } from './preview'
@@ -28,7 +28,7 @@ export function Excerpt({
   return (
     <span class="excerpt" lang={languageOf(line)}>
       {children}
-      <Marked text={line} words={words} />
+      <Marked text={inReadingOrder(line, t)} words={words} />
     </span>
   )
 }

@@ -2,9 +2,11 @@
 import type { Chat, User } from '@madang/chat'
 import { useSignal, type Signal } from '@preact/signals'
 import { useMemo, useRef } from 'preact/hooks'
+import { isComposing } from '../ui/escape'
 import { Icon } from '../ui/icons'
 import { useChanges } from '../ui/live'
 import { explain } from '../ui/texts'
+import { useColleagues } from './colleagues'
 import { useTexts } from './context'
 import { PersonLine } from './person'
 import { useSettled } from './settled'
@@ -20,6 +22,7 @@ interface Props {
 }
 
 // useCandidates returns the user's contacts and direct chats that match the words, and then the results of the node.
+// Without words, the members of the user's groups follow instead.
 function useCandidates(chat: Chat, words: string) {
   useChanges(chat.rules)
   useChanges(chat.contacts)
@@ -27,11 +30,12 @@ function useCandidates(chat: Chat, words: string) {
   const settled = useSettled(words)
   const search = useMemo(() => settled && !isSearchOff ? chat.findUsers(settled) : null, [chat, settled, isSearchOff])
   useChanges(search)
+  const colleagues = useColleagues(chat, !isSearchOff && chat.rules.status !== 'loading')
 
   const known = [...chat.contacts.items.map(({ user }) => user), ...chat.rooms.flatMap(room => room.peer ?? [])]
   const matching = known.filter(({ id, name }) => `${id}\n${name}`.toLowerCase().includes(words.toLowerCase()))
   const current = settled === words ? search : null
-  const users = [...new Map([...matching, ...current?.items ?? []].map(user => [user.id, user])).values()]
+  const users = [...new Map([...matching, ...words ? current?.items ?? [] : colleagues].map(user => [user.id, user])).values()]
   const isSearching = words !== '' && !isSearchOff && (!current || current.status === 'loading')
   return { users, search: current, isSearching, isSearchOff }
 }
@@ -61,7 +65,7 @@ export function PeoplePicker({ chat, label, chosen, except = [], pick }: Props) 
     if (event.key === 'Backspace' && !typed.value && !event.repeat) chosen.value = chosen.value.slice(0, -1)
     if (event.key !== 'Enter' || !words) return
     event.preventDefault() // it would submit the form around the picker
-    if (offered[0] && !event.isComposing) add(offered[0])
+    if (offered[0] && !isComposing(event)) add(offered[0])
   }
   const status = () => {
     if (isFull) return t.isFull(mostChosen)

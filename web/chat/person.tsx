@@ -5,6 +5,7 @@ import { PersonAvatar } from '../ui/avatar'
 import { useUi } from '../ui/context'
 import { useChanges } from '../ui/live'
 import { userFor } from '../ui/names'
+import { withPhoneNumbers } from '../ui/phone-numbers'
 import { shortTime } from '../ui/time'
 import { useTexts } from './context'
 import type { Texts } from './texts'
@@ -19,7 +20,7 @@ export function PersonLine({ user, note = handleOf(user), online = false }: { us
   return (
     <>
       <PersonAvatar user={user} online={online} small />
-      <span class="person-text"><span>{user.name}</span>{note && <small>{note}</small>}</span>
+      <span class="person-text"><span>{withPhoneNumbers(user.name)}</span>{note && <small>{note}</small>}</span>
     </>
   )
 }

@@ -1,7 +1,7 @@
 // One line that stands for a message, in lists and notifications.
 import type { Broadcast, Room } from '@madang/chat'
 import { previewOfRoom, textOfData } from '@madang/chat/display'
-import { nameOf } from '../ui/content'
+import { inReadingOrder, nameOf } from '../ui/content'
 import { parseMarkdown, type Part } from '../ui/markdown'
 import type { Texts } from './texts'
 
@@ -23,7 +23,7 @@ export function lastLine(room: Room, me: string, t: Texts): string {
   if (!preview) return ''
   const { text, type, file, writer } = preview
   const kinds: Record<string, string> = t.list.kinds
-  const line = plainLine(text) || (file && t.files.label(file, 1)) || (Object.hasOwn(kinds, type) ? kinds[type] : undefined) || t.list.otherKind
+  const line = inReadingOrder(plainLine(text), t) || (file && t.files.label(file, 1)) || (Object.hasOwn(kinds, type) ? kinds[type] : undefined) || t.list.otherKind
   return writer ? t.said(writer.id === me ? t.you : nameOf(writer, t), line) : line
 }
 

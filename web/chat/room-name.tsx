@@ -2,13 +2,14 @@
 import type { Chat, Room } from '@madang/chat'
 import { headingOf } from '@madang/chat/display'
 import { pictureOf, RoomAvatar } from '../ui/avatar'
+import { inReadingOrder } from '../ui/content'
 import { Icon } from '../ui/icons'
 import { useChanges } from '../ui/live'
 import type { Texts } from './texts'
 
 export const isSavedMessages = (chat: Chat, room: Room): boolean => room.peer?.id === chat.me.id
 
-export const titleOf = (chat: Chat, room: Room, t: Texts): string => isSavedMessages(chat, room) ? t.savedMessages : headingOf(room).title
+export const titleOf = (chat: Chat, room: Room, t: Texts): string => isSavedMessages(chat, room) ? t.savedMessages : inReadingOrder(headingOf(room).title, t)
 
 // fullTitleOf adds the name of a managed room to that of its peer, for places with one line.
 export const fullTitleOf = (chat: Chat, room: Room, t: Texts): string => [titleOf(chat, room, t), headingOf(room).subject].filter(Boolean).join(' · ')

@@ -46,14 +46,14 @@ test('Markdown becomes elements', (t) => assertShown(t, 'marks', {
   '**bold** *slanted* _too_ ~~gone~~ `a*b* <i>`': 'strong{bold} em{slanted} em{too} s{gone} code{a*b* <i>}',
   '이건 **중요**합니다\n둘째 줄': '이건 strong{중요}합니다\n둘째 줄',
   '***both*** &amp; <b>': 'em{strong{both}} &amp; <b>',
-  'look:\n```js\nif (a) {\n  **b**\n}\n```\ndone': 'p{look:}pre{code{if (a) {\n  **b**\n}}}p{done}',
+  'look:\n```js\nif (a) {\n  **b**\n}\n```\ndone': 'p{look:}pre{button{svg{path{}}}code{if (a) {\n  **b**\n}}}p{done}',
   '```no language\nhere```': 'code{no language\nhere}',
   '- one\n- **two**\n  - three': 'ul{li{p{one}}li{p{strong{two}}ul{li{p{three}}}}}',
   '3. three\n4. four': 'ol{li{p{three}}li{p{four}}}',
   '> said\n\nanswer': 'blockquote{p{said}}p{answer}',
   '# 1\n**a**\n---\n¯\\_(ツ)_/¯': 'p{# 1\nstrong{a}}hr{}p{¯\\_(ツ)_/¯}',
   'a\n* * *\n ## b': 'p{a}hr{}h3{b}',
-  '````\na\n```\n````': 'pre{code{a\n```}}',
+  '````\na\n```\n````': 'pre{button{svg{path{}}}code{a\n```}}',
   '- [x] done\n-\t[ ] open': 'ul{li{p{[x] done}}li{p{[ ] open}}}',
 }))
 

@@ -27,7 +27,8 @@ test('two tabs with two names are a chat', async () => {
   await say(hana, '안녕하세요')
   await bubble(ann, '안녕하세요').waitFor()
   await ann.locator('.writer', { hasText: '김하나' }).waitFor()
-  await ann.locator('.unread-count').waitFor({ state: 'detached' })
+  await ann.locator('.delivery.is-read').waitFor()
+  await hana.locator('.unread-count').waitFor({ state: 'detached' })
   assert.deepEqual(await textsOf(ann), ['hello', '안녕하세요'])
   await ann.reload()
   await bubble(ann, 'hello').waitFor() // the login outlives a reload
@@ -167,7 +168,7 @@ test('a hidden page shows notifications, if its user wants them', async (t) => {
 test('a message written while the node is down is sent once', async (t) => {
   const dan = await browser.enter('Dan')
   await say(dan, 'before')
-  await dan.locator('.delivery').waitFor({ state: 'detached' }) // a group shows it only while a message waits
+  await dan.locator('.delivery .icon-clock').waitFor({ state: 'detached' })
   await node.kill()
   await dan.getByText('No connection.').waitFor()
   await write(dan, 'written offline')

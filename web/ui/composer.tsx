@@ -2,11 +2,12 @@
 import type { Attachment, FileLimits, Message, Room, TextDraft, Thread, User } from '@madang/chat'
 import { useSignal, type Signal } from '@preact/signals'
 import { useId, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
+import { endsInCode, endsInCodeBlock } from './code-marks'
 import { nameOf, previewOf, textOf } from './content'
 import { useTexts, useUi } from './context'
 import { showEmoji } from './emoji'
 import { EnterKey } from './enter'
-import { takeEscape } from './escape'
+import { isComposing, takeEscape } from './escape'
 import { groupsOf, useTray } from './files/picking'
 import type { Picked } from './files/tray'
 import { hasTouch } from './focus'
@@ -14,7 +15,8 @@ import { Icon, IconButton } from './icons'
 import { useValue } from './live'
 import { useMaskNotice } from './masking'
 import { Mentions } from './mentions'
-import { SuggestionList, Suggestions } from './suggestions'
+import { usePart } from './part'
+import { SuggestionList, Suggestions, type Suggestion } from './suggestions'
 import { endOf } from './time'
 
 // Intent is what the next message does: answer a message or change one.
@@ -57,6 +59,8 @@ function Field({ room, me, thread, label, gate, limits, intent, sent, outlet }: 
   const picked = useSignal<readonly Picked[]>([])
   const chooser = useRef<HTMLInputElement>(null)
   const Tray = useTray(limits !== undefined)
+  const needsCodes = useSignal(false)
+  const codes = usePart(() => import('./emoji-codes'), 'replaceCodes', needsCodes.value)
   const watchMask = useMaskNotice(view)
   const mentions = useMemo(() => new Mentions(room, () => (
     [...view.messages.filter(({ event }) => !event).map(({ from }) => from), ...room.people ?? []].filter(canBeMentioned)
@@ -121,29 +125,41 @@ function Field({ room, me, thread, label, gate, limits, intent, sent, outlet }: 
     else send()
   }
 
+  const beforeCursor = () => ref.current?.value.slice(0, ref.current.selectionStart) ?? ''
   // The word before the cursor, if it begins with @.
-  const typedMention = () => /(?:^|\s)@([^\s@]*)$/.exec(ref.current?.value.slice(0, ref.current.selectionStart) ?? '')?.[1]
-  const input = () => {
+  const typedMention = () => /(?:^|\s)@([^\s@]*)$/.exec(beforeCursor())?.[1]
+  const typedCode = () => endsInCode(beforeCursor()) ? undefined : /(?:^|\s)(:[a-z+][\w+-]+)$/.exec(beforeCursor())?.[1]
+  const replaceCodes = () => {
+    const typed = beforeCursor()
+    if (/(?<!\w):[\w+-]/.test(typed)) needsCodes.value = true
+    const replaced = typeof codes === 'object' ? codes.replaceCodes(typed) : typed
+    if (replaced !== typed) ref.current?.setRangeText(replaced, 0, typed.length, 'end')
+  }
+  const input = (event?: InputEvent) => {
+    if (!event?.isComposing) replaceCodes()
     fit()
     const text = ref.current?.value ?? ''
     if (intent.value?.kind !== 'edit') ui.drafts.set(me, draftKey, text)
     if (text) room.startTyping()
-    suggestions.show(typedMention())
+    const code = typedCode()
+    if (code && typeof codes === 'object') suggestions.showEmoji(codes.completeCode(code))
+    else suggestions.show(typedMention())
   }
+  useLayoutEffect(() => { if (typeof codes === 'object' && beforeCursor()) input() }, [codes])
   const insert = (text: string, from: number) => {
     ref.current?.focus()
     ref.current?.setRangeText(text, from, ref.current.selectionStart, 'end')
     input()
   }
-  const mention = (user: User) => {
-    const word = typedMention()
+  const complete = (user: Suggestion) => {
+    const word = user.emoji ? typedCode()?.slice(1) : typedMention()
     if (word === undefined) suggestions.show() // the cursor has left the word
-    else insert(`${mentions.pick(user)} `, (ref.current?.selectionStart ?? 0) - word.length - 1)
+    else insert(`${user.emoji ?? mentions.pick(user)} `, (ref.current?.selectionStart ?? 0) - word.length - 1)
   }
 
   // Enter takes the chosen person while there is a choice. The last syllable of a Korean name is still being written then.
   const enter = () => {
-    if (suggestions.chosen) mention(suggestions.chosen)
+    if (suggestions.chosen) complete(suggestions.chosen)
     else request()
   }
   useLayoutEffect(() => {
@@ -153,7 +169,7 @@ function Field({ room, me, thread, label, gate, limits, intent, sent, outlet }: 
     mentions.learn(draft)
     if (hasTouch || !ref.current) return undefined // on a phone's keyboard Enter starts a new line
     ui.offerFocus(ref.current)
-    return new EnterKey(enter).attach(ref.current)
+    return new EnterKey(enter, () => !suggestions.chosen && endsInCodeBlock(beforeCursor())).attach(ref.current)
   }, [suggestions])
 
   const now = intent.value
@@ -179,12 +195,13 @@ function Field({ room, me, thread, label, gate, limits, intent, sent, outlet }: 
     ref.current?.focus()
   }
   const press = (event: KeyboardEvent) => {
+    if (isComposing(event)) return
     const user = suggestions.chosen
-    if (user && !event.isComposing && ['Tab', 'ArrowDown', 'ArrowUp', 'Escape'].includes(event.key)) {
+    if (user && ['Tab', 'ArrowDown', 'ArrowUp', 'Escape'].includes(event.key)) {
       event.preventDefault()
       event.stopPropagation()
       if (event.key === 'Escape') suggestions.show()
-      else if (event.key === 'Tab') mention(user)
+      else if (event.key === 'Tab') complete(user)
       else suggestions.move(event.key === 'ArrowDown' ? 1 : -1)
     } else if (intent.value && takeEscape(event)) {
       cancel()
@@ -215,7 +232,7 @@ function Field({ room, me, thread, label, gate, limits, intent, sent, outlet }: 
   const placeholder = thread ? t.threadLink.write : t.write
   const composer = (
     <div class="composer">
-      {hasSuggestions && <SuggestionList id={listId} suggestions={suggestions} pick={mention} />}
+      {hasSuggestions && <SuggestionList id={listId} suggestions={suggestions} pick={complete} />}
       {now && <IntentBar intent={now} cancel={cancel} />}
       <form class="compose" onKeyDown={press} onSubmit={submit}>
         <IconButton icon="smile" label={t.emoji} onClick={pickEmoji} />

@@ -1,8 +1,9 @@
 // What a message says, as plain text.
 import type { Message, User } from '@madang/chat'
-import { cut, isDeletedUser, isService, textOfData } from '@madang/chat/display'
+import { cut, isDeletedUser, isService, orderPhoneNumbers, textOfData } from '@madang/chat/display'
 import { labelOf } from './files/kinds'
 import type { Texts } from './texts'
+import { directionOf } from './texts/own'
 
 // textOf returns the text of a message or an announcement, also of one with a type of another app.
 export function textOf(message: Message, t: Texts): string {
@@ -15,13 +16,16 @@ export function textOf(message: Message, t: Texts): string {
 // summaryOf also has words for files without a caption.
 export const summaryOf = (message: Message, t: Texts): string => textOf(message, t) || (message.files.length > 0 ? labelOf(message.files, t) : '')
 
+// inReadingOrder keeps the order of phone numbers in a name or a preview.
+export const inReadingOrder = (text: string, t: Texts): string => orderPhoneNumbers(text, directionOf(t.code) === 'rtl')
+
 export function nameOf(user: User, t: Texts): string {
   if (isDeletedUser(user)) return t.deletedUser
-  return isService(user) ? user.name.replace(/^svc~/, '') : user.name
+  return isService(user) ? user.name.replace(/^svc~/, '') : inReadingOrder(user.name, t)
 }
 
 // previewOf returns the start of a message, for places that show one line of it.
-export const previewOf = (message: Message, t: Texts): string => cut(summaryOf(message, t), 300)
+export const previewOf = (message: Message, t: Texts): string => inReadingOrder(cut(summaryOf(message, t), 300), t)
 
 // mayHaveMarks reports whether a text can have Markdown. It is cheaper than reading that.
 export const mayHaveMarks = (text: string): boolean => /[*_~`[>\\|]|^ *(?:-|#+\s|\d+[.)]\s)/m.test(text)

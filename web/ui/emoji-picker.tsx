@@ -3,6 +3,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { useTexts } from './context'
 import { allEmoji, emojiOf, searchEmoji, type Emoji } from './emoji-data'
 import { commonEmoji, withoutSelectors } from './emoji-text'
+import { isComposing } from './escape'
 import { hasTouch } from './focus'
 import { keep, kept } from './memory'
 
@@ -55,7 +56,7 @@ export function EmojiPicker({ choose }: { choose: (emoji: string) => void }) {
   }
   const pressInSearch = (event: KeyboardEvent) => {
     const [first] = shown
-    if (event.isComposing || !first || !['Enter', 'ArrowDown'].includes(event.key)) return
+    if (isComposing(event) || !first || !['Enter', 'ArrowDown'].includes(event.key)) return
     event.preventDefault()
     event.stopPropagation()
     if (event.key === 'Enter' && isSearch) pick(first)

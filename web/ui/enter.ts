@@ -1,5 +1,6 @@
 // Decides when the Enter key sends a message. With Korean input the key ends the last syllable and sends; with Japanese and
 // Chinese input it accepts a candidate. Browsers send the events of this key in different orders.
+import { isComposing } from './escape'
 
 const endsInHangul = /[\u1100-\u11ff\u3130-\u318f\ua960-\ua97f\uac00-\ud7ff]$/
 
@@ -11,7 +12,8 @@ export class EnterKey {
   private sendAtEnd = false  // Enter came during a Korean composition
   private used = false       // this key press has sent a message or accepted a candidate
 
-  constructor(private readonly send: () => void) {}
+  // While needsLineBreak is true, only Ctrl or Command with Enter sends.
+  constructor(private readonly send: () => void, private readonly needsLineBreak: () => boolean) {}
 
   // attach listens to the field. It returns a function that stops.
   attach(field: HTMLElement): () => void {
@@ -41,9 +43,8 @@ export class EnterKey {
       event.preventDefault()
       return
     }
-    // 229 marks a key that the input method has handled. Only this old property shows it after compositionend.
-    // eslint-disable-next-line @typescript-eslint/no-deprecated
-    const byInputMethod = this.composing || event.isComposing || event.keyCode === 229
+    if (this.needsLineBreak() && !event.ctrlKey && !event.metaKey) return
+    const byInputMethod = this.composing || isComposing(event)
     this.used = true
     if (byInputMethod && !endsInHangul.test(this.composed)) return
     event.preventDefault()

@@ -4,11 +4,14 @@ import { cut, findLinks } from '@madang/chat/display'
 import { h, type ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import { languageOf } from './content'
-import { useTexts } from './context'
+import { useTexts, useUi } from './context'
+import { copy } from './copy'
+import { IconButton } from './icons'
 import { safeAddress } from './links'
 import { longestSection, parseMarkdown, sectionsOf, type Part } from './markdown'
 import { useMentioned } from './mentioned'
 import { findMentions } from './mentions'
+import { withPhoneNumbers } from './phone-numbers'
 
 const shownAtFirst = 3000 // a message can have 256 KiB
 
@@ -66,7 +69,7 @@ function draw(parts: Part[], drawText: (text: string) => ComponentChildren): Com
     switch (part.kind) {
       case 'hr': return <hr />
       case 'code': return <code>{part.text}</code>
-      case 'pre': return <pre dir="ltr"><code>{part.text}</code></pre>
+      case 'pre': return <CodeBlock text={part.text} />
       case 'li': return <li value={part.number}>{draw(part.parts, drawText)}</li>
       case 'link': { // the label is no link, so the reader always clicks on the address itself
         const address = anchor(part.address, part.href)
@@ -75,6 +78,12 @@ function draw(parts: Part[], drawText: (text: string) => ComponentChildren): Com
       default: return h(part.kind, null, draw(part.parts, drawText))
     }
   })
+}
+
+function CodeBlock({ text }: { text: string }) {
+  const ui = useUi()
+  const t = useTexts()
+  return <pre dir="ltr"><IconButton icon="copy" label={t.copyCode} onClick={() => { void copy(ui, text, t.textCopied) }} /><code>{text}</code></pre>
 }
 
 // The title has the host in ASCII, which exposes letters that only look Latin.
@@ -96,8 +105,8 @@ function withMentions(text: string, users: readonly User[]): ComponentChildren[]
   const parts: ComponentChildren[] = []
   let done = 0
   for (const [start, end] of findMentions(text, users)) {
-    parts.push(text.slice(done, start), <b class="mention">{text.slice(start, end)}</b>)
+    parts.push(withPhoneNumbers(text.slice(done, start)), <b class="mention">{text.slice(start, end)}</b>)
     done = end
   }
-  return [...parts, text.slice(done)]
+  return [...parts, withPhoneNumbers(text.slice(done))]
 }

@@ -2,6 +2,7 @@
 import type { Message } from '@madang/chat'
 import { isService } from '@madang/chat/display'
 import { Component, type ComponentChildren } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
 import { Boundary } from './boundary'
 import { isOnlyEmoji, nameOf, textOf } from './content'
 import { useTexts } from './context'
@@ -12,16 +13,19 @@ import { Attached } from './files/attached'
 import { isVisual } from './files/kinds'
 import { Formatted } from './formatted'
 import { Reactions } from './reactions'
-import { Delivery, UnreadCount } from './receipts'
+import { Delivery, GroupTicks, UnreadCount } from './receipts'
 import { Rendered } from './rendered'
+import { useRightClick } from './right-click'
 import { hasTools, type Actions, type RowProps } from './row-props'
 import { StreamState } from './stream'
 import { explain } from './texts'
 import { ThreadOrigin, ThreadSummary } from './thread-links'
 import { dayOf, exactTime, timeOf } from './time'
 import { useToday } from './today'
-import { Tools } from './tools'
+import { showMenu, Tools } from './tools'
 import { Writer } from './writer'
+
+const usualDelivery = 2000 // ms
 
 // Row renders again only if one of its properties has changed: a feed has up to 300 rows.
 export class Row extends Component<RowProps> {
@@ -74,6 +78,7 @@ function Written(props: RowProps) {
       {answers && seq !== undefined && !props.inThread && <ThreadSummary seq={seq} answers={answers} actions={actions} />}
       {answers && props.inThread && <div class="replies-line">{t.threadLink.replies(answers.count)}</div>}
       {message.problem && <Refusal message={message} actions={actions} />}
+      {message.status === 'waiting' && message.files.every(({ id }) => id) && <Cancel message={message} actions={actions} />}
     </>
   )
 }
@@ -82,15 +87,16 @@ function Written(props: RowProps) {
 function Marks({ message, actions, view, timed, inThread, hasCounts }: RowProps) {
   const t = useTexts()
   const isUnsent = message.status !== 'sent'
-  const hasTicks = message.from.id === actions.me && !inThread && !hasCounts
-  const hasCount = hasCounts && !isUnsent && !message.deleted && message.unreadBy.length > 0
+  const usesNumbers = hasCounts && t.code === 'ko' // Outside Korea, a bare number reads as a reaction.
+  const hasTicks = message.from.id === actions.me && !inThread && !usesNumbers
+  const hasCount = usesNumbers && !isUnsent && !message.deleted && message.unreadBy.length > 0
   if (!timed && !isUnsent && !hasCount) return null
   return (
     <span class="marks">
       {hasCount && <UnreadCount message={message} view={view} />}
       {(timed || isUnsent) && (
         <span class="marks-time">
-          {(hasTicks || isUnsent) && <Delivery message={message} />}
+          {(hasTicks || isUnsent) && (hasCounts && !isUnsent ? <GroupTicks message={message} view={view} /> : <Delivery message={message} />)}
           <span title={exactTime(message.at, t)}>{timeOf(message.at, t)}</span>
         </span>
       )}
@@ -98,7 +104,9 @@ function Marks({ message, actions, view, timed, inThread, hasCounts }: RowProps)
   )
 }
 
-function Bubble({ message, quoted, root, actions, view, inThread }: RowProps) {
+function Bubble(props: RowProps) {
+  const { message, quoted, root, actions, view, inThread } = props
+  const rightClick = useRightClick(hasTools(props) ? bubble => { showMenu(props, bubble, true) } : undefined)
   const t = useTexts()
   const text = textOf(message, t)
   const { replyTo, thread, deleted, files } = message
@@ -119,7 +127,7 @@ function Bubble({ message, quoted, root, actions, view, inThread }: RowProps) {
     </>
   )
   return (
-    <div class={kind.filter(Boolean).join(' ')} style={{ width }}>
+    <div class={kind.filter(Boolean).join(' ')} style={{ width }} {...rightClick}>
       {thread !== undefined && !inThread && !deleted && <ThreadOrigin seq={thread} root={root} actions={actions} />}
       {replyTo !== undefined && !deleted && <Quote seq={replyTo} quoted={quoted} actions={actions} />}
       {files.length > 0 && <Attached room={actions.room} view={view} message={message} />}
@@ -138,6 +146,18 @@ function Quote({ seq, quoted, actions }: { seq: number; quoted: Message | undefi
       <span>{text}</span>
     </button>
   )
+}
+
+// Cancel appears once a message waits for longer than usual. An upload has its own button.
+function Cancel({ message, actions }: { message: Message; actions: Actions }) {
+  const t = useTexts()
+  const [isLate, setLate] = useState(false)
+  useEffect(() => {
+    const timer = setTimeout(setLate, usualDelivery, true)
+    return () => { clearTimeout(timer) }
+  }, [])
+  if (!isLate) return null
+  return <div class="cancel-sending"><button type="button" class="link" onClick={() => { actions.room.discard(message) }}>{t.cancelSending}</button></div>
 }
 
 // Refusal says why a message is not stored yet. The library itself repeats a message that only has to wait.

@@ -1,4 +1,4 @@
-// Who has read a message: ticks in a direct room, and in a group the number of members who have not.
+// Who has read a message: ticks, and in a Korean group the number of members who have not.
 import type { Feed, Message } from '@madang/chat'
 import { loadPart } from '@madang/chat/parts'
 import { useTexts, useUi, type Ui } from './context'
@@ -23,6 +23,21 @@ export function showReaders({ overlay, texts }: Ui, anchor: Element, message: Me
     const { Readers } = await loadPart(() => import('./name-lists'), 'Readers')
     overlay.showPopup(anchor, texts.value.receipt.title, () => <Readers message={message} view={view} />)
   })
+}
+
+// GroupTicks has two ticks once a member has read the message, and colours them when all have. Large groups have no receipts.
+export function GroupTicks({ message, view }: { message: Message; view: Feed }) {
+  const t = useTexts()
+  const ui = useUi()
+  const { readBy, unreadBy } = message
+  if (readBy.length + unreadBy.length === 0) return <Delivery message={message} />
+  const label = unreadBy.length ? t.receipt.unreadBy(unreadBy.length) : t.receipt.read
+  return (
+    <button
+      type="button" class={unreadBy.length ? 'delivery' : 'delivery is-read'} title={label} aria-haspopup="dialog" tabIndex={-1}
+      onClick={event => { showReaders(ui, event.currentTarget, message, view) }}
+    ><Icon name={readBy.length ? 'checks' : 'check'} /><span class="hidden">{label}</span></button>
+  )
 }
 
 // UnreadCount is no tab stop, because the menu of the message opens the same list.

@@ -1,4 +1,4 @@
-// The members whom the composer offers after "@".
+// The members whom the composer offers after "@", and the emoji after ":".
 import type { User } from '@madang/chat'
 import { signal } from '@preact/signals'
 import { PersonAvatar } from './avatar'
@@ -9,19 +9,22 @@ import { userFor } from './names'
 const mostShown = 6
 const searchDelay = 150 // ms without a key press
 
+// An emoji has its code as id and name.
+export type Suggestion = User & { emoji?: string }
+
 export class Suggestions {
-  readonly users = signal<readonly User[]>([])
+  readonly users = signal<readonly Suggestion[]>([])
   readonly index = signal(0)
   private word: string | undefined
   private timer = 0
 
   constructor(private readonly mentions: Mentions, private readonly me: string) {}
 
-  get chosen(): User | undefined { return this.users.value[this.index.value] }
+  get chosen(): Suggestion | undefined { return this.users.value[this.index.value] }
 
   // show offers the known users at once, and the node's answer when it comes. It closes the list if word is undefined.
   show(word?: string): void {
-    if (word === this.word) return
+    if (word !== undefined && word === this.word) return
     clearTimeout(this.timer)
     this.word = word
     this.offer(word === undefined ? [] : this.mentions.suggest(word))
@@ -33,6 +36,11 @@ export class Suggestions {
     }, searchDelay)
   }
 
+  showEmoji(codes: readonly [code: string, emoji: string][]): void {
+    this.show()
+    this.offer(codes.map(([code, emoji]) => ({ id: code, name: code, emoji })))
+  }
+
   move(by: 1 | -1): void {
     const count = this.users.value.length
     this.index.value = (this.index.value + by + count) % count
@@ -42,22 +50,22 @@ export class Suggestions {
   private offer(users: readonly User[], chosen?: User): void {
     const isExact = ({ id, name }: User) => Number([id, name].some(text => text.toLowerCase() === this.word?.toLowerCase()))
     const shown = users.filter(({ id }) => id !== this.me).sort((a, b) => isExact(b) - isExact(a)).slice(0, mostShown)
-    this.users.value = shown
+    if (shown.length + this.users.value.length > 0) this.users.value = shown
     this.index.value = Math.max(0, shown.findIndex(({ id }) => id === chosen?.id))
   }
 }
 
-export function SuggestionList({ id, suggestions, pick }: { id: string; suggestions: Suggestions; pick: (user: User) => void }) {
+export function SuggestionList({ id, suggestions, pick }: { id: string; suggestions: Suggestions; pick: (user: Suggestion) => void }) {
   const t = useTexts()
   const users = suggestions.users.value
   const hasTwin = (user: User) => users.some(other => other !== user && other.name === user.name)
   return (
-    <ul class="mentions" id={id} role="listbox" aria-label={t.mention} onMouseDown={event => { event.preventDefault() }}>
+    <ul class="mentions" id={id} role="listbox" aria-label={users[0]?.emoji ? t.emoji : t.mention} onMouseDown={event => { event.preventDefault() }}>
       {users.map((user, i) => (
         <li key={user.id} id={`${id}-${i}`} role="option" aria-selected={i === suggestions.index.value} onClick={() => { pick(user) }}>
-          <PersonAvatar user={user} small />
+          {user.emoji ? <span>{user.emoji}</span> : <PersonAvatar user={user} small />}
           {user.name}
-          <span>{userFor(user.name) === user.id && !hasTwin(user) ? '' : user.id}</span>
+          <span>{user.emoji || (userFor(user.name) === user.id && !hasTwin(user)) ? '' : user.id}</span>
         </li>
       ))}
     </ul>

@@ -1,6 +1,7 @@
 // What a user can do with a message: the buttons beside it, and its menu.
 import { textOf } from './content'
-import { useTexts, type Ui } from './context'
+import { useTexts } from './context'
+import { copy } from './copy'
 import { showEmoji } from './emoji'
 import { commonEmoji } from './emoji-text'
 import { actionsFor, plainOf } from './extensions'
@@ -23,7 +24,7 @@ function threadOpener({ message, actions: { openThread }, inThread }: Props): ((
   return openThread && !inThread && seq !== undefined ? () => { openThread(seq) } : undefined
 }
 
-// showMenu opens the menu of a message. After a long press it also has what the buttons beside the message do.
+// showMenu opens the menu of a message. After a long press or a right click it also has what the buttons beside the message do.
 export function showMenu(props: Props, anchor: Element, isHeld: boolean): void {
   const { overlay, texts } = props.actions.ui
   overlay.showPopup(anchor, texts.value.actions, () => <Menu {...props} anchor={anchor} isHeld={isHeld} />, isHeld)
@@ -90,23 +91,4 @@ function QuickActions({ anchor, ...props }: Props & { anchor: Element }) {
       {openThread && <MenuItem icon="thread" label={t.threadLink.reply} run={openThread} />}
     </>
   )
-}
-
-// copy shows the text in a dialog if the clipboard is not available, as on a page without https.
-async function copy({ overlay, texts }: Ui, text: string, confirmation: string): Promise<void> {
-  try {
-    await navigator.clipboard.writeText(text)
-    overlay.toast(() => confirmation)
-  } catch {
-    const t = texts.value
-    await overlay.showDialog(t.copyByHand, close => (
-      <>
-        <label class="field">
-          {t.copyByHand}
-          <textarea class="copy-field" readOnly rows={3} value={text} onFocus={event => { event.currentTarget.select() }} />
-        </label>
-        <div class="buttons"><button type="button" class="button" onClick={close}>{t.close}</button></div>
-      </>
-    ))
-  }
 }

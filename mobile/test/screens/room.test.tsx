@@ -81,6 +81,7 @@ test('a message is answered, edited and deleted, with receipts, typing and react
   await find('Not read by 1 member', 'img')
   theirs.markRead(theirs.messages.at(-1)?.seq)
   await gone('Not read by 1 member')
+  await find('Read', 'img')
   theirs.startTyping()
   await sees('Bob is typing…')
 
@@ -116,6 +117,30 @@ test('the field has neither value nor maxLength, and a draft and an unsent messa
   phone.changeNetwork()
   bob.reconnect()
   await until(() => { expect(theirs.messages.map(({ data }) => data as unknown)).toEqual([{ text: 'on the train' }]) })
+})
+
+test('a cancelled message is never sent', async () => {
+  const { theirs, bob, watch } = await trip()
+  const phone = await watch()
+  network.set('down')
+  await sees(/^No connection/)
+  await write('regretted')
+  await hold('You: regretted')
+  await press('Cancel sending')
+  await gone('You: regretted')
+  await write('meant')
+  network.set('up')
+  phone.changeNetwork()
+  bob.reconnect()
+  await until(() => { expect(theirs.messages.map(({ data }) => data as unknown)).toEqual([{ text: 'meant' }]) })
+})
+
+test.each([['ko', '1명 안 읽음', '1'], ['ar', 'لم يقرأها عضو واحد', '']] as const)('only Korean counts unread members: %s', async (language, label, shown) => {
+  const { ann, id } = await trip()
+  await ann.room(id).post('رقمي 050 123 4567')
+  await show(<RoomView room={id} />, { as: ann, language })
+  expect(await find(label, 'img')).toHaveTextContent(shown)
+  await sees('رقمي \u2066\u202d050 123 4567\u202c\u2069')
 })
 
 test('any data is shown as text, links open, and an expired message leaves', async () => {

@@ -2,6 +2,7 @@
 import { useSignal } from '@preact/signals'
 import type { ComponentChildren, RefObject } from 'preact'
 import { useId, useLayoutEffect } from 'preact/hooks'
+import { isComposing } from '../../ui/escape'
 import { useDesk, useTexts } from './context'
 import type { Canned } from './desk'
 
@@ -39,7 +40,7 @@ export function useCannedChoice(box: RefObject<HTMLElement | null>): { list: Com
   }
   const press = (event: KeyboardEvent) => {
     const { length } = findAnswers()
-    if (length === 0 || event.isComposing || event.altKey || !['Tab', 'ArrowDown', 'ArrowUp', 'Escape'].includes(event.key)) return
+    if (length === 0 || isComposing(event) || event.altKey || !['Tab', 'ArrowDown', 'ArrowUp', 'Escape'].includes(event.key)) return
     event.preventDefault()
     event.stopPropagation()
     if (event.key === 'Escape') word.value = undefined

@@ -75,7 +75,7 @@ function load(): void {
     post()
     setTimeout(() => {
       if (panel) return
-      console.error(`Madang: ${address.href} is blocked or down. Add ${location.origin} to the desk's origins, allow the node in frame-src, and remove X-Frame-Options from proxies.`)
+      console.error(`Madang: ${address.href} is not available. Add ${location.origin} to the desk's origins and the node to frame-src, and remove X-Frame-Options from proxies.`)
       if (isOpen) note.textContent = failure
       created.remove()
       frame = undefined

@@ -3,6 +3,7 @@
 import { languageOf, mayHaveMarks } from '../../ui/content'
 import type { FormattedProps } from '../../ui/formatted'
 import { usePart } from '../../ui/part'
+import { withPhoneNumbers } from '../../ui/phone-numbers'
 
 const mayHaveLinks = /@|https?:|www\./i
 const longestPlain = 3000
@@ -14,5 +15,5 @@ export function Formatted(props: FormattedProps) {
   const isNeeded = text.length > longestPlain || mayHaveMarks(text) || mayHaveLinks.test(text)
   const part = usePart(() => import('../../ui/formatted'), 'Formatted', isNeeded)
   if (typeof part === 'object') loaded = part
-  return loaded ? <loaded.Formatted {...props} /> : <div class="text" dir="auto" lang={languageOf(text)}>{text}</div>
+  return loaded ? <loaded.Formatted {...props} /> : <div class="text" dir="auto" lang={languageOf(text)}>{withPhoneNumbers(text)}</div>
 }

@@ -5,6 +5,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks'
 import { Announcer } from '../../ui/announcer'
 import { Avatar } from '../../ui/avatar'
 import { Composer, type Intent } from '../../ui/composer'
+import { isComposing } from '../../ui/escape'
 import { Feed } from '../../ui/feed'
 import { useFileLimits } from '../../ui/files/hooks'
 import { hasTouch } from '../../ui/focus'
@@ -88,7 +89,7 @@ function Content({ ui, visit, info: { value: info }, isOpen: { value: isOpen }, 
   const isAnswered = room.messages.some(({ from }) => from.id === status?.operator?.id)
   const deskLink = ui.isUnreachable.value ? 'offline' : info ? 'online' : 'connecting'
   const link = login && !hasEnded ? chat.status : deskLink // a visitor has no connection before the first message
-  const escape = (event: KeyboardEvent) => { if (event.key === 'Escape' && !event.isComposing) close?.() }
+  const escape = (event: KeyboardEvent) => { if (event.key === 'Escape' && !isComposing(event)) close?.() }
   return (
     <div class="panel" onKeyDown={escape}>
       <Header info={info} status={status} link={chat.behind ? 'behind' : link} close={close} />

@@ -7,14 +7,14 @@ import type { OwnTexts } from './own'
 const patience = 3000 // After so many ms the chat shows English until the translation arrives.
 
 const files = new Map<string, () => Promise<{ default: OwnTexts }>>([
-  ['ar', () => import('@madang/chat/texts/ar.json')],
-  ['de', () => import('@madang/chat/texts/de.json')],
-  ['es', () => import('@madang/chat/texts/es.json')],
-  ['fr', () => import('@madang/chat/texts/fr.json')],
-  ['ja', () => import('@madang/chat/texts/ja.json')],
-  ['ko', () => import('@madang/chat/texts/ko.json')],
-  ['pt', () => import('@madang/chat/texts/pt.json')],
-  ['zh', () => import('@madang/chat/texts/zh.json')],
+  ['ar', () => loadPart(() => import('@madang/chat/texts/ar.json'), 'default')],
+  ['de', () => loadPart(() => import('@madang/chat/texts/de.json'), 'default')],
+  ['es', () => loadPart(() => import('@madang/chat/texts/es.json'), 'default')],
+  ['fr', () => loadPart(() => import('@madang/chat/texts/fr.json'), 'default')],
+  ['ja', () => loadPart(() => import('@madang/chat/texts/ja.json'), 'default')],
+  ['ko', () => loadPart(() => import('@madang/chat/texts/ko.json'), 'default')],
+  ['pt', () => loadPart(() => import('@madang/chat/texts/pt.json'), 'default')],
+  ['zh', () => loadPart(() => import('@madang/chat/texts/zh.json'), 'default')],
 ])
 
 type State = Signal<ReturnType<Translations>>
@@ -27,11 +27,7 @@ function load(file: () => Promise<{ default: OwnTexts }>): State {
     if (state.peek() === 'loading') state.value = undefined
   }
   setTimeout(stopWaiting, patience)
-  keepTrying(
-    () => loadPart(file, 'default'),
-    loaded => (state.value = loaded.default),
-    stopWaiting,
-  )
+  keepTrying(file, loaded => (state.value = loaded.default), stopWaiting)
   return state
 }
 

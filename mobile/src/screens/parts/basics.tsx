@@ -1,6 +1,7 @@
 // Text, icons and buttons in the colours of the theme.
 
-import type { ReactNode } from 'react'
+import { orderPhoneNumbers } from '@madang/chat/display'
+import { Children, type ReactNode } from 'react'
 import { ActivityIndicator, I18nManager, Image, Platform, Pressable, StyleSheet, Text, View, type TextProps, type TextStyle } from 'react-native'
 import { useTheme } from '../look'
 import { icons } from './icons'
@@ -33,10 +34,11 @@ const kinds = StyleSheet.create({
 } satisfies Record<string, TextStyle>)
 
 /** Label is text. Notes and small text have the secondary colour. */
-export function Label({ kind = 'body', color, style, ...rest }: TextProps & { kind?: keyof typeof kinds; color?: string }) {
+export function Label({ kind = 'body', color, style, children, ...rest }: TextProps & { kind?: keyof typeof kinds; color?: string }) {
   const theme = useTheme()
   const usual = kind === 'note' || kind === 'small' ? theme.secondaryText : theme.text
-  return <Text lineBreakStrategyIOS="hangul-word" style={[kinds[kind], { color: color ?? usual }, style]} {...rest} />
+  const ordered = Children.map(children, child => typeof child === 'string' ? orderPhoneNumbers(child, I18nManager.isRTL) : child)
+  return <Text lineBreakStrategyIOS="hangul-word" style={[kinds[kind], { color: color ?? usual }, style]} {...rest}>{ordered}</Text>
 }
 
 export function Icon({ name, color, size = 24, label }: { name: IconName; color?: string; size?: number; label?: string }) {

@@ -63,7 +63,8 @@ function Actions({ room, message, isHidden, onIntent }: Omit<Props, 'messageKey'
         <MenuItem icon="people" title={t.receipts} action={() => { show(t.receipts, <><Readers title={t.notRead} users={unreadBy} /><Readers title={t.read} users={readBy} /></>) }} />
       )}
       {(isRefused || isUploading) && <MenuItem icon="trash" title={t.discard} isDanger action={() => { room.discard(message) }} />}
-      {isMine && !isRefused && !isUploading && <MenuItem icon="trash" title={t.delete} isDanger action={askToDelete(() => { room.delete(message) })} />}
+      {status === 'waiting' && !isUploading && <MenuItem icon="close" title={t.cancelSending} isDanger action={() => { room.discard(message) }} />}
+      {isMine && !isRefused && seq !== undefined && <MenuItem icon="trash" title={t.delete} isDanger action={askToDelete(() => { room.delete(message) })} />}
       {!isMine && seq !== undefined && (
         <>
           {canModerate && !room.peer && <MenuItem icon="trash" title={t.delete} isDanger action={askToDelete(() => room.moderation.deleteMessage(seq))} />}

@@ -4,7 +4,7 @@ import type { Message } from '@madang/chat'
 import { isService } from '@madang/chat/display'
 import { memo } from 'react'
 import { Pressable, StyleSheet, View } from 'react-native'
-import { useTexts, useTheme } from '../look'
+import { useLanguage, useTexts, useTheme } from '../look'
 import { Avatar } from '../parts/avatar'
 import { Icon, IconButton, Label, layout, nativeLabel } from '../parts/basics'
 import { cut, explain, longestText, nameOf, sentenceOf } from '../words'
@@ -91,6 +91,7 @@ function State({ message, scene, isMine, hasTime }: { message: Message; scene: S
   const theme = useTheme()
   const t = useTexts()
   const { status, unreadCount = 0, edited, deleted, at, stream } = message
+  const usesNumbers = useLanguage() === 'ko' // Outside Korea, a bare number reads as a reaction.
   const style = [styles.state, isMine && styles.ownColumn]
   if (status === 'refused') {
     return <View style={style}><IconButton icon="alert" label={t.refused} color={theme.danger} onPress={() => { scene.showMenu(message) }} /></View>
@@ -98,12 +99,25 @@ function State({ message, scene, isMine, hasTime }: { message: Message; scene: S
   if (status === 'waiting') return <View accessible role="img" aria-label={t.waiting} style={style}><Icon name="clock" size={16} color={theme.secondaryText} /></View>
   return (
     <View style={style}>
-      {unreadCount > 0 && !deleted && (
+      {!usesNumbers && isMine && !deleted && <Ticks message={message} />}
+      {usesNumbers && unreadCount > 0 && !deleted && (
         <View accessible role="img" aria-label={t.unreadBy(unreadCount)}><Label color={theme.accent} style={[styles.tiny, styles.count]}>{unreadCount}</Label></View>
       )}
       {edited && !deleted && <Label kind="small" style={styles.tiny}>{t.edited}</Label>}
       {(stream === 'stopped' || stream === 'interrupted') && <Label kind="small" style={styles.tiny}>{t[stream]}</Label>}
       {hasTime && <Label kind="small" style={styles.tiny}>{t.time(new Date(at))}</Label>}
+    </View>
+  )
+}
+
+/** Ticks are two once a member has read the message, and coloured when all have. Large groups have no receipts. */
+function Ticks({ message: { unreadCount = 0, readBy } }: { message: Message }) {
+  const theme = useTheme()
+  const t = useTexts()
+  if (unreadCount + readBy.length === 0) return null
+  return (
+    <View accessible role="img" aria-label={unreadCount ? t.unreadBy(unreadCount) : t.read}>
+      <Icon name={readBy.length ? 'checks' : 'check'} size={14} color={unreadCount ? theme.secondaryText : theme.accent} />
     </View>
   )
 }

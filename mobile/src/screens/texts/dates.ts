@@ -7,8 +7,10 @@ type Dates = Pick<Texts, 'time' | 'shortDate' | 'longDate'>
 const day = (date: Date) => `${date.getMonth() + 1}월 ${date.getDate()}일`
 
 const korean: Dates = {
-  time: date => `${date.getHours() < 12 ? '오전' : '오후'} ${date.getHours() % 12 || 12}:${String(date.getMinutes()).padStart(2, '0')}`,
-  shortDate: (date, hasYear) => hasYear ? `${date.getFullYear()}. ${date.getMonth() + 1}. ${date.getDate()}.` : day(date),
+  time: date =>
+    `${date.getHours() < 12 ? '오전' : '오후'} ${date.getHours() % 12 || 12}:${String(date.getMinutes()).padStart(2, '0')}`,
+  shortDate: (date, hasYear) =>
+    hasYear ? `${date.getFullYear()}. ${date.getMonth() + 1}. ${date.getDate()}.` : day(date),
   longDate: date => `${date.getFullYear()}년 ${day(date)} ${'일월화수목금토'.charAt(date.getDay())}요일`,
 }
 

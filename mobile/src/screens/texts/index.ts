@@ -28,11 +28,15 @@ export function systemLanguage(): Language {
 /** textsFrom makes texts from JSON in the form of the package's texts/en.json. Missing keys stay English. */
 export function textsFrom(json: Record<string, unknown>, locale: string): Texts {
   const numbers = new Intl.NumberFormat(locale)
-  const rules: TextRules = { pluralOf: pluralRule(primaryLanguage(locale)), formatNumber: value => numbers.format(value) }
+  const rules: TextRules = {
+    pluralOf: pluralRule(primaryLanguage(locale)),
+    formatNumber: value => numbers.format(value),
+  }
   const translate = (key: string, english: unknown): unknown => {
     if (typeof english === 'string') return fillText(json[key], [], rules) ?? english
     if (typeof english !== 'function') return translateAll(english as object, `${key}.`)
-    return (...args: unknown[]) => fillText(json[key], args, rules) ?? (english as (...args: unknown[]) => string)(...args)
+    return (...args: unknown[]) =>
+      fillText(json[key], args, rules) ?? (english as (...args: unknown[]) => string)(...args)
   }
   const translateAll = (table: object, prefix: string) =>
     Object.fromEntries(Object.entries(table).map(([key, text]) => [key, translate(prefix + key, text)]))
