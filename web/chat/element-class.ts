@@ -6,11 +6,11 @@ import type { ElementApp } from './element'
 import type { LoginSource } from './session'
 
 const isBrowser = typeof customElements !== 'undefined'
-const Base = (isBrowser ? HTMLElement : Object) as typeof HTMLElement
+const HTMLElement = (isBrowser ? globalThis.HTMLElement : Object) as typeof globalThis.HTMLElement
 
 let screens: Promise<{ ElementApp: typeof ElementApp }>
 
-export class MadangChatElement extends Base {
+export class MadangChatElement extends HTMLElement {
   static readonly observedAttributes = [
     'url',
     'room',

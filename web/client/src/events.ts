@@ -2,15 +2,13 @@ import type { Events } from './types/index.js'
 
 const frame = 16 // ms
 
-/** Opaque is the base of each class whose objects an app gets. Private fields throw behind a Proxy, and Vue wraps no object with a tag. */
-export class Opaque {
-  get [Symbol.toStringTag](): string {
-    return 'Madang'
-  }
+/** markOpaque tags a class whose objects an app gets. Private fields throw behind a Proxy, and Vue wraps no object with a tag. */
+export function markOpaque(prototype: object): void {
+  Object.defineProperty(prototype, Symbol.toStringTag, { value: 'Madang' })
 }
 
 /** Emitter calls the listeners of events. A listener that throws does not stop the others. */
-export class Emitter<T extends { change: void } = { change: void }> extends Opaque implements Events<T> {
+export class Emitter<T extends { change: void } = { change: void }> implements Events<T> {
   readonly #listeners = new Map<keyof T, Set<(value: any) => void>>()
   #isPlanned = false
 
@@ -47,3 +45,5 @@ export class Emitter<T extends { change: void } = { change: void }> extends Opaq
     }
   }
 }
+
+markOpaque(Emitter.prototype)

@@ -1,4 +1,4 @@
-import { Opaque } from '../events.js'
+import { markOpaque } from '../events.js'
 import { PagedList, pagerOf } from '../pages.js'
 import type { AuditRecord, Moderation, Restricted, Restriction, Role, User } from '../types/index.js'
 import type { From } from '../wire.js'
@@ -17,7 +17,7 @@ interface Audited {
 }
 
 /** RoomModeration makes the calls of moderators, and has their lists. */
-export class RoomModeration extends Opaque implements Moderation {
+export class RoomModeration implements Moderation {
   readonly bans: PagedList<ListedUser, Restricted>
   readonly mutes: PagedList<ListedUser, Restricted>
   readonly invited: PagedList<ListedUser, User>
@@ -25,7 +25,6 @@ export class RoomModeration extends Opaque implements Moderation {
 
   /** acted is called after each action, which a closed room would not learn of. */
   constructor(readonly channel: Channel, readonly acted: () => void) {
-    super()
     const { people, resources } = channel.hub
     const usersOf = (method: string) => people.learning(pagerOf<ListedUser>(channel, { method, items: 'users' }))
     const restricted = (listed: ListedUser) => ({ user: people.of(listed), until: listed.until })
@@ -94,3 +93,5 @@ export class RoomModeration extends Opaque implements Moderation {
     this.acted()
   }
 }
+
+markOpaque(RoomModeration.prototype)
