@@ -7,7 +7,9 @@ import { createServer } from 'node:http'
 import { buffer } from 'node:stream/consumers'
 import { after, before, test } from 'node:test'
 import mqtt from 'mqtt'
+import { Backoff } from '../../dist/backoff.js'
 import { HttpSocket } from '../../dist/http-socket.js'
+import { Socket } from '../../dist/socket.js'
 import { startCluster } from '../../../test/madang.mjs'
 import { shows, until } from '../../../test/until.mjs'
 
@@ -23,6 +25,7 @@ async function startBalancer(t, faultOf = () => '') {
     const { url } = nodes[requests.length % nodes.length]
     requests.push({ method: request.method, url: request.url, type: request.headers['content-type'] })
     const fault = faultOf(/^\w*/.exec(body.toString('latin1'))[0])
+    if (fault === 'frozen') return undefined
     if (fault === 'lost request') return response.destroy()
     if (fault === 'old node') return response.writeHead(404).end()
     if (fault === 'portal') return response.writeHead(200, { 'Content-Type': 'text/html' }).end('<h1>Please log in</h1>')
@@ -91,6 +94,20 @@ test('the last packets arrive before the end, and only an end without DISCONNECT
   const rude = await connectTo(t, url, { will: { topic: 'ends', payload: 'rude' } })
   rude.end(true)
   await shows(() => received, ['last      ', 'rude'], undefined, 20_000) // before the node would drop it by itself
+})
+
+test('pings get their responses although a frozen node holds each third request', async (t) => {
+  const counts = { open: 0, read: 0, send: 0 }
+  const { url } = await startBalancer(t, (verb) => ++counts[verb] % 3 === 0 ? 'frozen' : '')
+  const socket = new Socket(mqtt, { url, isHTTP: true }, undefined, new Backoff(), assert.fail)
+  t.after(() => { socket.end() })
+  await socket.opened
+  let responses = 0
+  socket.client.on('packetreceive', () => responses++)
+  for (let pings = 1; pings <= 3; pings++) {
+    socket.client.sendPing()
+    await shows(() => responses, pings, undefined, 24_000) // A silent read would be repeated after 25 s anyway.
+  }
 })
 
 test('a refused client gets the reason', async (t) => {
