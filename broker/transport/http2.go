@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/netip"
 	"sync/atomic"
-
 )
 
 const (
