@@ -29,7 +29,7 @@ test('a fresh clone packs a package with a version, and with all its entries', a
     } else if (entry === './element') { // it exports only types, and a server that renders a page loads it too
       assert.equal(await outputOf(`${load}; console.log('loaded')`), 'loaded\n')
     } else {
-      assert.match(await outputOf(`console.log(Object.keys(${load}).join())`), /connect|createCache|createService|requestOf|rightsOf|storedLogin|useChat/)
+      assert.match(await outputOf(`console.log(Object.keys(${load}).join())`), /connect|createCache|createService|requestOf|rightsOf|storedLogin|loadPart|useChat/)
     }
   }
 })
