@@ -112,11 +112,13 @@ export interface Folder {
   add(name: string, uri: string): void
   /** find returns the present address of a file, if it exists. */
   find(name: string): string | undefined
+  /** read returns a part of a file. Without it, an interrupted upload starts again from its beginning. */
+  read?(name: string, offset: number, length: number): Uint8Array
   remove(name: string): void
   clear(): void
 }
 
-export interface CacheFolder extends Omit<Folder, 'add'> {
+export interface CacheFolder extends Omit<Folder, 'add' | 'read'> {
   /** list returns the files, oldest first. It is called before the first download, and deletes the rest of unfinished ones. */
   list(): { name: string; size: number }[]
   /** download returns the size of the file. It leaves no file if it fails, or if the signal was aborted before its end. */

@@ -48,7 +48,7 @@ class FolderVault implements Vault {
 
   get(key: string): Promise<Attachment[] | undefined> {
     return now(() => {
-      const found = this.#read(key).map(kept => withURIs(kept, name => this.folder.find(name) ?? ''))
+      const found = this.#read(key).map(kept => this.#find(kept))
       return found.length > 0 && found.flatMap(filesOf).every(({ uri }) => uri) ? found : undefined
     })
   }
@@ -81,6 +81,12 @@ class FolderVault implements Vault {
       this.folder.clear()
       for (const key of this.#keys()) this.storage.removeItem(prefix + key)
     })
+  }
+
+  #find(kept: Kept): Kept {
+    const found = withURIs(kept, name => this.folder.find(name) ?? '')
+    const read = this.folder.read?.bind(this.folder, kept.data.uri)
+    return read ? { ...found, data: { ...found.data, read } } : found
   }
 
   #keys(): string[] {

@@ -1,4 +1,4 @@
-import type { Attachment, Vault } from '@madang/chat'
+import type { Attachment, DiskFile, Vault } from '@madang/chat'
 import { launchImageLibraryAsync } from 'expo-image-picker'
 import { expoPictures } from '../src/expo/pictures'
 import { pictureURI, vaultOf } from '../src/pictures'
@@ -30,6 +30,11 @@ jest.mock('expo-file-system', () => {
     move(to: Entry) {
       this.copySync(to)
       this.delete()
+    }
+    open() {
+      const bytes = Uint8Array.from(mockDisk.files.get(this.uri) ?? '', letter => letter.charCodeAt(0))
+      mockDisk.held++
+      return { offset: 0, readBytes(length: number) { return bytes.slice(this.offset, this.offset + length) }, close() { mockDisk.held-- } }
     }
     rename(name: string) { this.move(new Entry(this.uri.replace(/[^/]*$/, name))) }
   }
@@ -108,6 +113,14 @@ test('an unsent picture outlasts an empty cache and a new path of the app', asyn
   expect(kept?.[0]).toMatchObject({ name: 'IMG.0.jpg', width: 10 })
   await vault.remove('club/1')
   expect([documents(), await vault.keys(), await vault.get('club/1')]).toEqual([[], [], undefined])
+})
+
+test('an unsent file can be read in parts', async () => {
+  const vault = await vaultFor('ann')
+  await vault.set('club/1', await pick(1, '10x20'))
+  const data = (await vault.get('club/1'))?.[0]?.data as DiskFile
+  expect(String.fromCharCode(...await data.read?.(2, 2) ?? [])).toBe('x2')
+  expect(mockDisk.held).toBe(0)
 })
 
 test('each message and user has a copy of their own', async () => {

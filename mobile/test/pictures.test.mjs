@@ -1,12 +1,14 @@
 // Pictures on a disk, against a real node.
 import assert from 'node:assert/strict'
+import { Buffer } from 'node:buffer'
+import { createHash, randomBytes } from 'node:crypto'
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { connect, logIn } from '@madang/chat'
-import { png, startGate } from '../../web/test/files.mjs'
+import { png, startBrittleLink, startGate } from '../../web/test/files.mjs'
 import { start } from '../../web/test/madang.mjs'
 import { shows, until } from '../../web/test/until.mjs'
 import { memoryDatabases } from './database.mjs'
@@ -16,7 +18,7 @@ const { pictureURI, vaultOf } = await importBuilt('pictures')
 const { openSaved } = await importBuilt('saved')
 const { AbortController, Blob, FormData: WebFormData } = globalThis
 
-// These two take what React Native's do: a file only as a plain object with a uri, and only with a type.
+// These two take what React Native's do: a file only as bytes or as a plain object with a uri, and only with a type.
 globalThis.FormData = class {
   parts = []
   append(name, part) { this.parts.push([name, part]) }
@@ -31,11 +33,13 @@ globalThis.XMLHttpRequest = class {
   send(body) { this.#send(body).then(this.onload, this.onerror) }
   async #send(given) {
     const read = (file, type) => {
-      assert.ok(type && Object.hasOwn(file, 'uri'))
+      assert.ok(type)
+      if (file instanceof Uint8Array) return file
+      assert.ok(Object.hasOwn(file, 'uri'))
       return new Blob([readFileSync(new URL(file.uri))])
     }
-    const body = given.parts ? new WebFormData() : read(given, this.#headers['Content-Type'])
-    for (const [name, part] of given.parts ?? []) body.append(name, read(part, part.type), part.name)
+    const body = given?.parts ? new WebFormData() : given && read(given, this.#headers['Content-Type'])
+    for (const [name, part] of given?.parts ?? []) body.append(name, read(part, part.type), part.name)
     const answer = await fetch(this.url, { method: this.method, headers: this.#headers, body, signal: this.#stop.signal })
     Object.assign(this, { status: answer.status, responseText: await answer.text() })
   }
@@ -45,7 +49,7 @@ const node = await start()
 after(() => node.stop())
 
 // openPhone returns a phone whose app the test starts, behind a gate.
-async function openPhone(t, user) {
+async function openPhone(t, user, target = node) {
   const root = mkdtempSync(join(tmpdir(), 'madang-phone-'))
   t.after(() => rmSync(root, { recursive: true }))
   let home = join(root, 'v1')
@@ -56,10 +60,11 @@ async function openPhone(t, user) {
       copyFileSync(new URL(uri), join(home, name))
     },
     find: (name) => existsSync(join(home, name)) ? pathToFileURL(join(home, name)).href : undefined,
+    read: (name, offset, length) => readFileSync(join(home, name)).subarray(offset, offset + length),
     remove: (name) => rmSync(join(home, name), { force: true }),
     clear() { for (const name of readdirSync(home)) this.remove(name) },
   })
-  const [gate, databases] = [await startGate(t, node), await memoryDatabases()]
+  const [gate, databases] = [await startGate(t, target), await memoryDatabases()]
   const { url } = gate
   const phone = {
     gate,
@@ -118,6 +123,26 @@ test('the upload reads the copy when the system has deleted the original', async
   rmSync(new URL(picture.data.uri))
   chat.resume()
   assert.equal((await posted).files[0].width, 31)
+})
+
+test('a film of 20 MB with a poster passes a link that breaks after each 3 MB, for at most 30 MB', async (t) => {
+  const link = await startBrittleLink(t, [node])
+  const { phone, room } = await openPhone(t, 'gus', link)
+  const { uri } = phone.pick(41).data
+  const content = Buffer.concat([Buffer.alloc(16), randomBytes(20e6 - 16)])
+  writeFileSync(new URL(uri), content)
+  const film = { data: { uri, type: 'video/mp4', size: content.length }, poster: phone.pick(42).data }
+  const { files: [file] } = await room.post({ files: [film] })
+  t.diagnostic(`${link.bytes} bytes and ${link.breaks} breaks`)
+  assert.deepEqual([file.sha256, file.thumb], [createHash('sha256').update(content).digest('hex'), true])
+  assert.ok(link.breaks >= 6, 'the whole file has taken the link')
+  assert.ok(link.bytes <= 30e6)
+})
+
+test('a large file whose copy has become shorter is refused', async (t) => {
+  const { phone, room } = await openPhone(t, 'hal')
+  const { uri } = phone.pick(43).data
+  await assert.rejects(room.post({ files: [{ data: { uri, type: 'video/mp4', size: 2e6 } }] }), { code: 'file_lost' })
 })
 
 test('a discard and a logout delete the copies', async (t) => {

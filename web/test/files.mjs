@@ -2,7 +2,7 @@
 import { Buffer, File } from 'node:buffer'
 import { once } from 'node:events'
 import { createServer, request } from 'node:http'
-import { connect } from 'node:net'
+import { connect, createServer as createTcpServer } from 'node:net'
 import { crc32, deflateSync } from 'node:zlib'
 
 function chunk(type, data) {
@@ -100,4 +100,28 @@ export async function startGate(t, node) {
     server.close().closeAllConnections()
   })
   return gate
+}
+
+// startBrittleLink gives each connection to the next target, and breaks all of them after each 3 MB that go up.
+export async function startBrittleLink(t, targets) {
+  const open = new Set()
+  const link = { bytes: 0, breaks: 0 }
+  const cut = () => { for (const socket of open) socket.destroy() }
+  let turn = 0
+  const server = createTcpServer((near) => {
+    const far = connect(new URL(targets[turn++ % targets.length].url).port, '127.0.0.1').on('error', () => near.destroy())
+    open.add(near.on('error', () => {}).on('close', () => far.end().resume()))
+    near.pipe(far).pipe(near).on('data', ({ length }) => {
+      link.bytes += length
+      if (link.bytes < (link.breaks + 1) * 3e6) return
+      link.breaks++
+      cut()
+    })
+  }).listen(0, '127.0.0.1')
+  t.after(() => {
+    server.close()
+    cut()
+  })
+  await once(server, 'listening')
+  return Object.assign(link, { url: `http://127.0.0.1:${server.address().port}` })
 }

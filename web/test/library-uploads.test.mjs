@@ -2,12 +2,10 @@
 import assert from 'node:assert/strict'
 import { Blob, Buffer } from 'node:buffer'
 import { createHash, randomBytes } from 'node:crypto'
-import { once } from 'node:events'
-import { connect, createServer } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { after, before, test } from 'node:test'
 import { openChat } from './chats.mjs'
-import { png, startGate } from './files.mjs'
+import { png, startBrittleLink, startGate } from './files.mjs'
 import { startCluster } from './madang.mjs'
 import { memory, until } from './until.mjs'
 
@@ -25,30 +23,6 @@ async function postAndCheck(chat, size, more) {
   const { files: [file] } = await chat.room('lobby').post(draftOf(size, more))
   assert.equal(file.sha256, createHash('sha256').update(content.subarray(0, size)).digest('hex'))
   return file
-}
-
-// startBrittleLink gives each connection to the next target, and breaks all of them after each 3 MB that go up.
-async function startBrittleLink(t, targets) {
-  const open = new Set()
-  const link = { bytes: 0, breaks: 0 }
-  const cut = () => { for (const socket of open) socket.destroy() }
-  let turn = 0
-  const server = createServer((near) => {
-    const far = connect(new URL(targets[turn++ % targets.length].url).port, '127.0.0.1').on('error', () => near.destroy())
-    open.add(near.on('error', () => {}).on('close', () => far.end().resume()))
-    near.pipe(far).pipe(near).on('data', ({ length }) => {
-      link.bytes += length
-      if (link.bytes < (link.breaks + 1) * 3e6) return
-      link.breaks++
-      cut()
-    })
-  }).listen(0, '127.0.0.1')
-  t.after(() => {
-    server.close()
-    cut()
-  })
-  await once(server, 'listening')
-  return Object.assign(link, { url: `http://127.0.0.1:${server.address().port}` })
 }
 
 // startBuffer returns a proxy that passes only complete parts on. refusalOf may replace the node's response.

@@ -47,6 +47,15 @@ export const folder: Pictures['folder'] = name => {
       const file = new File(directory, name)
       return file.exists ? file.uri : undefined
     },
+    read(name, offset, length) {
+      const handle = new File(directory, name).open()
+      try {
+        handle.offset = offset
+        return handle.readBytes(length)
+      } finally {
+        handle.close()
+      }
+    },
     remove(name) {
       remove(new File(directory, name))
     },

@@ -19,7 +19,7 @@ export interface Request {
   url: string
   token: string
   /** A text is sent as JSON. */
-  body: Blob | DiskFile | FormData | string | null
+  body: Blob | DiskFile | Uint8Array | FormData | string | null
   signal?: AbortSignal
   progress?: (bytes: number) => void
   /** isInDoubt is true once another connection has died, so that this one has probably died too. */
@@ -97,7 +97,7 @@ function sendByXHR({ method, url, token, body, signal, progress }: Sending): Pro
     xhr.onabort = reject
     xhr.ontimeout = reject // React Native reports a timeout of the system so
     signal.addEventListener('abort', () => { xhr.abort() })
-    xhr.send(isOneFile ? partOf(body) : body)
+    xhr.send(isOnDisk(body) ? partOf(body) : body as XMLHttpRequestBodyInit | null)
   })
 }
 

@@ -3,14 +3,16 @@
 import { ChatError, hasCode } from '../problem.js'
 import type { Node } from '../request.js'
 import { isCount, isText, shape } from '../shape.js'
+import type { DiskFile } from '../types/index.js'
 import { addressOf, queryOf, roomPath, type Host, type Params } from './host.js'
-import { request, type Request } from './request.js'
+import { isOnDisk, request, type Request } from './request.js'
 
 // Sizes of parts in bytes. Each part costs a round trip, and a proxy that buffers requests loses all of a broken one.
 const smallestPart = 32 << 10
 const firstPart = 4 << 20
 const largestPart = 16 << 20
 const largestEncodedPart = 128 << 10
+const largestDiskPart = 512 << 10 // React Native encodes a body in JavaScript, and its screens wait meanwhile.
 const growth = 1.25
 const shrinkage = 4
 
@@ -24,9 +26,14 @@ interface Progress {
 
 const isProgress = shape({ upload: isText, offset: isCount })
 
+/** Source is a file that can be read in parts. */
+type Source = Blob | Required<DiskFile>
+
+export const isSource = (data: Blob | DiskFile): data is Source => !isOnDisk(data) || !!data.read
+
 export interface Attempt extends Required<Pick<Request, 'signal' | 'progress' | 'isInDoubt'>> {
-  data: Blob
-  poster: Blob | undefined
+  data: Source
+  poster: Blob | DiskFile | undefined
   facts: Params
 }
 
@@ -96,7 +103,7 @@ export class Resumable {
   }
 
   async #sendNext(attempt: Attempt, { upload, offset }: Progress): Promise<Progress> {
-    const part = attempt.data.slice(offset, offset + this.#partSize)
+    const part = await readPart(attempt.data, offset, this.#partSize)
     try {
       const progress = await this.#put(attempt, { upload, offset }, part)
       this.#partSize = Math.min(Math.ceil(this.#partSize * growth), largestPart)
@@ -109,7 +116,7 @@ export class Resumable {
   }
 
   /** put sends a part, or its start. While the nodes copy the complete file, it asks again without the bytes. */
-  async #put(attempt: Attempt, params: Params, part?: Blob): Promise<Progress> {
+  async #put(attempt: Attempt, params: Params, part?: Blob | Uint8Array): Promise<Progress> {
     if (attempt.signal.aborted) throw new ChatError('closed', 'The upload was cancelled.')
     const isBinary = !!this.node.login && !this.#hasMetOldNode
     const { signal, isInDoubt } = attempt
@@ -146,7 +153,20 @@ export class Resumable {
   }
 }
 
-async function base64Of(part: Blob): Promise<string> {
-  const bytes = new Uint8Array(await new Response(part).arrayBuffer()) // A Blob of React Native has no arrayBuffer.
+async function readPart(data: Source, offset: number, most: number): Promise<Blob | Uint8Array> {
+  if (!isOnDisk(data)) return data.slice(offset, offset + most)
+  const length = Math.min(most, largestDiskPart, data.size - offset)
+  try {
+    const part = await data.read(offset, length)
+    if (part.length > 0) return part
+  } catch {
+    // A missing file and a shorter one have the same remedy.
+  }
+  throw new ChatError('file_lost', 'This device can no longer read the file. Discard the message, and send it again.')
+}
+
+async function base64Of(part: Blob | Uint8Array): Promise<string> {
+  // A Blob of React Native has no arrayBuffer.
+  const bytes = part instanceof Uint8Array ? part : new Uint8Array(await new Response(part).arrayBuffer())
   return btoa(Array.from(bytes, byte => String.fromCharCode(byte)).join(''))
 }

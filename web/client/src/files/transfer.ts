@@ -5,8 +5,8 @@ import { ChatError, hasCode } from '../problem.js'
 import type { Node } from '../request.js'
 import type { Attachment, MessageFile } from '../types/index.js'
 import { addressOf, queryOf, roomPath, type Host, type Params } from './host.js'
-import { isOnDisk, partOf, request, type Request } from './request.js'
-import type { Resumable } from './resumable.js'
+import { partOf, request, type Request } from './request.js'
+import { isSource, type Resumable } from './resumable.js'
 
 const largestWhole = 1 << 20 // A file with more bytes goes up in parts.
 
@@ -40,7 +40,7 @@ async function send({ resources }: Host, node: Node, wanted: Transfer): Promise<
   const watching = { signal, progress, isInDoubt: () => resources.losses > losses }
   const facts = factsOf(wanted)
   const wantsParts = !node.login || data.size > largestWhole
-  if (wantsParts && !isOnDisk(data) && !isOnDisk(poster)) {
+  if (wantsParts && isSource(data)) {
     try {
       return await resumable.send({ data, poster, facts, ...watching })
     } catch (error) {

@@ -2,11 +2,13 @@
 
 import type { Problem, User } from './base.js'
 
-/** DiskFile is a file of a React Native app. The system uploads it from its address, so its bytes never enter JavaScript. */
+/** DiskFile is a file of a React Native app. The system uploads it from its address. */
 export interface DiskFile {
   readonly uri: string
   readonly type: string
   readonly size: number
+  /** With read, a large file goes up in parts that pass through JavaScript, and continues after a failure. */
+  readonly read?: (offset: number, length: number) => Uint8Array | Promise<Uint8Array>
 }
 
 /** Attachment is a file to send, with what the app knows about it. The node measures most pictures itself. */
