@@ -176,7 +176,7 @@ for (const [code, name, line] of [['de', 'Planung', 'Nummer:'], ['ja', '企画�
     const codes = new Set()
     watchLanguages(page, codes)
     await page.goto(await startSite(t, `<script async src="${node.url}/support/loader.js" data-desk="shop" data-lang="${code}"></script>`))
-    await page.getByRole('button').click()
+    await button(page, texts['panel.title']).click()
     const panel = page.frameLocator('iframe')
     await say(panel, `${line} +966 50 123`)
     await shows(() => orderIn(panel, '.text', '966'), '+ 966 50 123')

@@ -17,12 +17,12 @@ test('the inbox has at most 165 kB beside MQTT.js, without the figures and the e
   assert.ok(sumOf(sizes) <= 165_000, `${sumOf(sizes)} bytes`)
 })
 
-test('the loader has at most 2 kB, and the panel 90 kB beside MQTT.js', async () => {
+test('the loader has at most 3 kB, and the panel 90 kB beside MQTT.js', async () => {
   const dist = new URL('../dist/support/', import.meta.url)
   const sizes = await sizesOf('support/panel')
   assert.ok([...sizes.keys()].some((name) => name.startsWith('panel-')))
   const panel = sumOf(sizes)
   assert.ok(panel <= 90_000, `the panel has ${panel} bytes`)
   const loader = gzipSync(await readFile(new URL('loader.js', dist)), { level: 9 }).length
-  assert.ok(loader <= 2000, `the loader has ${loader} bytes`)
+  assert.ok(loader <= 3000, `the loader has ${loader} bytes`)
 })

@@ -175,16 +175,58 @@ test('an identified visitor has one conversation on each device, until the shop 
   await shows(() => second.locator('article').count(), 0)
 })
 
+// Playwright turns the back-forward cache off. So the page drops the events that it would miss there, and gets pageshow.
+async function leavePage(page) {
+  await page.evaluate(() => window.addEventListener('storage', (event) => event.stopImmediatePropagation(), { capture: true }))
+  return () => page.evaluate(() => window.dispatchEvent(new window.PageTransitionEvent('pageshow', { persisted: true })))
+}
+
+async function inOtherTab(page, work, argument) {
+  const other = await page.context().newPage()
+  await other.goto(shop)
+  await other.evaluate(work, argument)
+  return other
+}
+
+async function assertNextPersonIsAlone(page) {
+  const panel = await openPanel(page)
+  await say(panel, 'The next person')
+  await shows(() => panel.locator('article .text').allTextContents(), ['The next person'])
+}
+
 test('a restored page follows a reset on another page', async (t) => {
   await setSettings({})
   const page = await pages.visit(t, shop)
-  const panel = await identify(page, sign('jun'))
-  await say(panel, 'A private question')
-  const other = await page.context().newPage()
-  await other.goto(shop)
-  await other.evaluate(() => { window.Madang.reset() })
+  await say(await identify(page, sign('jun')), 'A private question')
+  const restore = await leavePage(page)
+  const other = await inOtherTab(page, () => { window.Madang.reset() })
   await shows(() => storedKeys(other), [])
+  await restore()
+  assert.equal(await page.locator('iframe').count(), 0)
+  await assertNextPersonIsAlone(page)
+})
+
+test('a restored page drops a customer who has written only on another device', async (t) => {
+  await setSettings({})
+  const [page, phone] = [await pages.visit(t, shop), await pages.visit(t, shop)]
+  await say(await identify(phone, sign('ria')), 'A private question')
+  await page.evaluate((jwt) => { window.Madang.identify(jwt) }, await sign('ria'))
+  const restore = await leavePage(page)
+  await inOtherTab(page, () => { window.Madang.reset() })
+  await shows(() => storedKeys(page), [])
+  await restore()
+  await assertNextPersonIsAlone(page)
+})
+
+test('a restored page keeps a customer who is still logged in, and an open tab drops one who was replaced', async (t) => {
+  await setSettings({})
+  const page = await pages.visit(t, shop)
+  await say(await identify(page, sign('sora')), 'A private question')
   await page.evaluate(() => window.dispatchEvent(new window.PageTransitionEvent('pageshow', { persisted: true })))
+  const panel = page.frameLocator('iframe')
+  await bubble(panel, 'A private question').waitFor()
+
+  await inOtherTab(page, (jwt) => { window.Madang.identify(jwt) }, await sign('teo'))
   await shows(() => panel.locator('article').count(), 0)
   await say(panel, 'The next person')
   await shows(() => panel.locator('article .text').allTextContents(), ['The next person'])

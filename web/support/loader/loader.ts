@@ -1,19 +1,21 @@
 // The script that a site embeds. It draws the button, and creates the panel's frame at a click or for a returning visitor.
 // It uses no inline style, no HTML text and no request, so the site's content policy needs only script-src and frame-src.
+import { subjectOf } from '@madang/chat/login'
 import styles from './loader.css?inline'
 import type { PageState, PanelState } from './messages'
+import { textsOf } from './texts'
 
 const patience = 4000 // ms from the frame's load event to the panel's answer
 
 const { src, dataset } = document.currentScript as HTMLScriptElement
 const address = new URL(`panel/?desk=${dataset.desk ?? ''}`, src)
 const language = dataset.lang ?? (document.documentElement.lang || navigator.language)
-const isKorean = /^ko\b/i.test(language)
-const { label = isKorean ? '채팅 상담' : 'Support chat', failure = isKorean ? '지금은 채팅을 열 수 없습니다.' : 'The chat is not available.' } = dataset
+const { label, failure } = { ...textsOf(language), ...dataset }
+const deskKey = `madang:${address.href}`
+const customerKey = `${deskKey}:customer` // It has the id of the customer whom a page has identified last, until a reset.
 
 // stored reads this desk's value, after it has written one or deleted it with ''.
-function stored(area: 'localStorage' | 'sessionStorage', value?: string): string | null {
-  const key = `madang:${address.href}`
+function stored(area: 'localStorage' | 'sessionStorage', value?: string, key = deskKey): string | null {
   try {
     if (value) window[area].setItem(key, value)
     else if (value === '') window[area].removeItem(key)
@@ -38,7 +40,7 @@ const path = createShape('path')
 
 let frame: HTMLIFrameElement | undefined
 let panel: PanelState | undefined // missing until the panel has answered
-let identity = dataset.identity
+let identity: string | undefined
 let isOpen = !!stored('sessionStorage') && !coversPage()
 let mustReset = stored('localStorage') === 'reset' // a logout often leaves the page before the panel has heard of it
 
@@ -74,15 +76,36 @@ function load(): void {
   created.onload = () => {
     post()
     setTimeout(() => {
-      if (panel) return
+      if (panel || frame !== created) return
       console.error(`Madang: ${address.href} is not available. Add ${location.origin} to the desk's origins and the node to frame-src, and remove X-Frame-Options from proxies.`)
       if (isOpen) note.textContent = failure
-      created.remove()
-      frame = undefined
+      unload()
       toggle(false)
     }, patience)
   }
   root.prepend(created)
+}
+
+function unload(): void {
+  frame?.remove()
+  frame = panel = undefined
+}
+
+function setIdentity(jwt: string | undefined): void {
+  identity = jwt
+  stored('localStorage', subjectOf(jwt ?? ''), customerKey)
+}
+
+// hasCustomerLeft reports whether another page has called reset, or has identified another customer.
+const hasCustomerLeft = () => !!identity && stored('localStorage', undefined, customerKey) !== subjectOf(identity)
+
+// restart replaces the panel, so that the page has only what a new page would get from the storage.
+function restart(): void {
+  if (hasCustomerLeft()) identity = undefined
+  unload()
+  mustReset = stored('localStorage') === 'reset'
+  isOpen &&= !!stored('sessionStorage')
+  start()
 }
 
 function toggle(wanted: boolean): void {
@@ -105,7 +128,9 @@ addEventListener('message', ({ source, origin, data }: MessageEvent<PanelState>)
   if (data.wantsClose) button.focus()
 })
 ;(window as { navigation?: EventTarget }).navigation?.addEventListener('currententrychange', update)
-addEventListener('pageshow', update)
+// A page in the back-forward cache gets no events, so it may have missed a logout.
+addEventListener('pageshow', ({ persisted }) => { if (persisted) restart() })
+addEventListener('storage', ({ key }) => { if (key === customerKey && hasCustomerLeft()) restart() })
 // Back can change the page behind the panel, or return to a page as it was left.
 for (const type of ['popstate', 'pagehide']) addEventListener(type, () => { if (coversPage()) toggle(false) })
 
@@ -113,11 +138,11 @@ Object.assign(window, {
   Madang: {
     open() { toggle(true) },
     identify(jwt: string) {
-      identity = jwt
+      setIdentity(jwt)
       update()
     },
     reset() {
-      identity = undefined
+      setIdentity(undefined)
       mustReset = true
       stored('sessionStorage', '')
       if (stored('localStorage')) stored('localStorage', 'reset')
@@ -127,12 +152,13 @@ Object.assign(window, {
 })
 
 function start(): void {
-  document.body.append(host)
+  if (!host.isConnected) document.body.append(host)
   if (stored('localStorage')) load()
   else isOpen &&= !!frame
   draw()
 }
 
+if (dataset.identity) setIdentity(dataset.identity)
 sheet.replaceSync(styles)
 root.adoptedStyleSheets = [sheet]
 note.role = 'alert'

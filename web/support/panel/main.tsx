@@ -21,7 +21,6 @@ const ui = new PanelUi(visit)
 const { info } = ui
 const isOpen = signal(!isFramed)
 const unread = signal(0)
-let endedIdentity: string | undefined // The loader of a restored page still names this customer.
 let site: string | undefined // the origin of the page around the frame
 
 // Browsers refuse storage to the frame of another site, or keep it only until they quit. A node on a subdomain of the site has
@@ -49,9 +48,7 @@ addEventListener('message', ({ source, origin, data, ports: [port] }: MessageEve
   if (typeof data?.page !== 'string') return
   if (!site && data.saved) visit.restore(data.saved) // later messages may have a login that has just ended
   site = origin
-  const hasMissedReset = !data.mustReset && visit.hasMissedReset(data.saved)
-  if (hasMissedReset) endedIdentity = data.identity
-  if (data.mustReset || hasMissedReset) {
+  if (data.mustReset) {
     ui.drafts.clear()
     ui.overlay.clear()
     visit.reset()
@@ -59,7 +56,7 @@ addEventListener('message', ({ source, origin, data, ports: [port] }: MessageEve
   ui.language.value = data.language ?? navigator.language
   document.documentElement.setAttribute('theme', data.theme ?? 'auto')
   visit.page = data.page.replace(/#.*/, '').slice(0, longestPage)
-  visit.identify(data.identity === endedIdentity ? undefined : data.identity)
+  visit.identify(data.identity)
   isOpen.value = data.isOpen === true
   report()
 })

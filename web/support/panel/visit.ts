@@ -72,12 +72,6 @@ export class Visit {
     if (login.expires_at < Date.now() + renewBelow) this.renew(login).catch(() => undefined) // the old token still serves
   }
 
-  // hasMissedReset reports whether another page has called reset, as before Back restores this one. saved is the site's value.
-  hasMissedReset(saved: string | null | undefined): boolean {
-    const isDone = !saved && kept(writtenKey) === null
-    return this.hasWritten.value && (saved === 'reset' || isDone)
-  }
-
   // reset ends the login, and removes all that this browser has of the visitor.
   reset(): void {
     const { chat, login } = this.connection.value
