@@ -6,7 +6,8 @@ const shortestWait = 1000 // for an answer, before a ping
 const lastWait = 10_000 // for any sign of life, after the doubt
 const lastWaitInUpload = 60_000 // a ping can queue behind an upload in the device or its router
 const longestSample = 4000 // of a round trip; a longer one was a tunnel
-const longestLateSample = 3000 // After one such ping, a writer still replaces a dead link within 8 s.
+const longestLateSample = 3000
+const longestAfterLatePings = 1400 // With this round trip, a writer still replaces a dead link within 8 s.
 const smallPacket = 1000 // bytes; the answer to a larger one measures the bandwidth too
 
 /** slowestRate is the bandwidth, in bytes per ms, above which a link counts as alive: 16 kbit/s. */
@@ -73,7 +74,7 @@ export class Pulse {
     if (was === 'pinged' && this.isQuiet) this.#measure(this.#pingedAt)
     // A false doubt raises the round trip, and so delays the next doubt. Prompt responses lower it again.
     const wasPingLate = was === 'doubted' && this.isQuiet && !this.owner.isUploading()
-    if (wasPingLate) this.#measure(this.#pingedAt, longestLateSample)
+    if (wasPingLate) this.#measureLatePing()
     this.received += bytes
     this.#stage = 'quiet'
     this.#stageAt = now()
@@ -111,6 +112,12 @@ export class Pulse {
 
   #measure(since: number, longest = longestSample): void {
     this.roundTrip += (Math.min(now() - since, longest) - this.roundTrip) / 4
+  }
+
+  #measureLatePing(): void {
+    const limit = Math.max(this.roundTrip, longestAfterLatePings)
+    this.#measure(this.#pingedAt, longestLateSample)
+    this.roundTrip = Math.min(this.roundTrip, limit)
   }
 
   #enter(stage: 'pinged' | 'doubted' | 'ended'): void {
