@@ -195,7 +195,8 @@ test('the app and the chat page', async t => {
     await ann.press('Back')
     await ann.tab('Account')
     await ann.press('Log out')
-    await button(page.getByRole('dialog'), 'Log out').click()
+    await ann.sees('If you log out now, 1 unsent message will be deleted.')
+    await button(page.getByRole('dialog'), 'Log out anyway').click()
     await ann.sees('Welcome')
     await shows(async () => (await ann.stored()).length, 1) // the secret, with which the app still has to end the login
     await ann.setNetwork(true)
