@@ -29,7 +29,7 @@ export class Session {
     this.tokenKey = `${url}:console-token`
     this.issuedKey = `${url}:console-issued`
     this.anonymous = new Api(this.base, '')
-    // Back can restore this page after a logout on another one.
+    // The browser can restore this page after a logout on a second page.
     addEventListener('pagehide', ({ persisted }) => { if (persisted) this.suspend() })
     addEventListener('pageshow', ({ persisted }) => { if (persisted) void this.resume() })
   }
