@@ -128,7 +128,8 @@ func (s *story) unsubscribeToken() []byte {
 	return found[1]
 }
 
-// deleteUsers deletes two writers, which rewrites their entries.
+// deleteUsers deletes two writers, which rewrites their entries. They leave first, because a live reader gets the
+// event "left" of a deletion with or without the name, depending on the speed of its delivery.
 func (s *story) deleteUsers() {
 	for _, c := range []struct{ user, mode string }{{"eve", "anonymise"}, {"fay", "erase"}} {
 		s.call("admin", "user.register", `{"user":%q}`, c.user)
@@ -137,6 +138,7 @@ func (s *story) deleteUsers() {
 		s.call(c.user, "contacts.add", `{"user":"bob"}`)
 		s.post(c.user, "cafe", `"data":{"text":"Goodbye, and %s me"},"mentions":["bob"]`, c.mode)
 		s.call(c.user, "user.export", `{"user":%q}`, c.user)
+		s.call(c.user, "room.leave", `{"room":"cafe"}`)
 		s.call("admin", "user.delete", `{"user":%q,"mode":%q}`, c.user, c.mode)
 	}
 }
