@@ -246,10 +246,11 @@ func TestCrashQuorumLost(t *testing.T) {
 	checkSession(t, c.nodes[(best+2)%3], restored)
 	mqtttest.Dial(t, c.nodes[(best+1)%3].at(), mqtttest.Options{User: "late", ClientID: "l"}).Say("r", "after")
 	// A node that returns with its old data, under the name of a new member, gets the store of the new cluster.
+	// Its disk has no id here, as in 0.5.0. The members would refuse a disk with an old id.
 	back := (best + 1) % 3
 	c.nodes[back].stop()
 	dir := c.args[back][slices.Index(c.args[back], "--data-dir")+1]
-	if err := errors.Join(os.RemoveAll(dir), os.Rename(dir+".old", dir)); err != nil {
+	if err := errors.Join(os.RemoveAll(dir), os.Rename(dir+".old", dir), os.RemoveAll(dir+"/raft/disks")); err != nil {
 		t.Fatal(err)
 	}
 	c.nodes[back] = startNode(t, c.args[back]...)
