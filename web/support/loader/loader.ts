@@ -10,7 +10,8 @@ const patience = 4000 // ms from the frame's load event to the panel's answer
 const { src, dataset } = document.currentScript as HTMLScriptElement
 const address = new URL(`panel/?desk=${dataset.desk ?? ''}`, src)
 const language = dataset.lang ?? (document.documentElement.lang || navigator.language)
-const { label, failure } = { ...textsOf(language), ...dataset }
+const texts = textsOf(language)
+const { label = texts.label, failure = texts.failure } = dataset
 const deskKey = `madang:${address.href}`
 const customerKey = `${deskKey}:customer` // It has the id of the customer whom a page has identified last, until a reset.
 
