@@ -162,5 +162,5 @@ func (s scene) command(args ...string) (output string, isOK bool) {
 	var stdout, stderr strings.Builder
 	code := cli.Program{Dial: sim.Dial}.Run(s.t.Context(), args, strings.NewReader(""), &stdout, &stderr)
 	s.note("madang %.60s -> %d %.600q", strings.Join(args, " "), code, stdout.String())
-	return stderr.String(), code == 0
+	return stdout.String() + stderr.String(), code == 0
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -31,6 +32,7 @@ type workspace struct {
 	guest       string
 	mergesUsers bool // the operator says that equal names are the same people
 	channels    []*channel
+	reports     string // It has the output of all imports.
 }
 
 type channel struct {
@@ -42,8 +44,15 @@ type channel struct {
 
 func slackID(user string) string { return "U" + strings.ToUpper(user) }
 
-// spareName is the name that an import gives a person whose own name is in use.
-func spareName(user string) string { return "slack-" + strings.ToLower(slackID(user)) }
+// spareNames returns the names that imports give a person whose own name is in use. If the first of them is in use too,
+// an import reports another one.
+func (w *workspace) spareNames(user string) []string {
+	names := []string{"slack-" + strings.ToLower(slackID(user))}
+	for _, found := range regexp.MustCompile(slackID(user)+` becomes ([\w-]+)`).FindAllStringSubmatch(w.reports, -1) {
+		names = append(names, found[1])
+	}
+	return names
+}
 
 // changeWorkspace lets the people in Slack write, come and go, and change the kind of channels.
 func (w *world) changeWorkspace() {
@@ -93,6 +102,7 @@ func (s scene) importFromSlack() {
 	output, isOK := s.command("import", "slack", s.exportWorkspace(), "--links", links,
 		fmt.Sprint("--merge-users=", s.slack.mergesUsers),
 		"--server", s.url(), "--token", s.operatorToken().secret)
+	s.slack.reports += output
 	if !isOK {
 		s.violate("an import fails", "%s", output)
 	}
@@ -124,7 +134,9 @@ func (s scene) recordChannel(ch *channel, name string) {
 	}
 	r, inSource := s.roomNamed(name), marksIn(ch.messages)
 	for _, user := range ch.members {
-		r.members[spareName(user)] = true
+		for _, spare := range s.slack.spareNames(user) {
+			r.members[spare] = true
+		}
 		if s.slack.mergesUsers || s.space().accounts[user].isFromSlack {
 			r.members[user] = true
 		}
@@ -151,7 +163,7 @@ func (s scene) keepImportedLinks(file string) {
 		user, holder := row[0], person(s.newID())
 		if s.space().accounts[user].isFromSlack || !slices.Contains(userNames, user) {
 			holder = s.ownerOf(user)
-			isGuest := user == s.slack.guest || user == spareName(s.slack.guest)
+			isGuest := user == s.slack.guest || slices.Contains(s.slack.spareNames(s.slack.guest), user)
 			s.changeAccount(user, func(a *account) { a.isSlackGuest = isGuest })
 		}
 		_, secret, _ := strings.Cut(row[3], "#password=")
