@@ -4,7 +4,6 @@ import { test } from 'node:test'
 import { Network } from './contract/network.mjs'
 import { connect, logIn } from '@madang/chat'
 import { storedLogin } from '@madang/chat/login'
-import { Pulse } from '../client/dist/pulse.js'
 import { settle, simulateTime } from './contract/clock.mjs'
 import { memory } from './until.mjs'
 
@@ -153,25 +152,6 @@ test('a link that dies during a start is replaced after 6 s, each time', async (
   const { attempts, wait } = await startChat(t, stall)
   await wait(28)
   assert.deepEqual(attempts.map(Math.floor), [0, 6, 12, 18, 24])
-})
-
-test('after any number of late pings, a writer doubts a dead link after 7 s', async (t) => {
-  const clock = simulateTime(0)
-  t.after(() => clock.restore())
-  let doubtedAt
-  const ignore = () => {}
-  const owner = { ping: ignore, trust: ignore, dead: ignore, isHidden: ignore, isUploading: ignore, doubt: () => { doubtedAt = Date.now() } }
-  const pulse = new Pulse(owner, 50, 2000)
-  for (let late = 0; late < 20; late++) {
-    pulse.check()
-    await clock.wait(9500)
-    pulse.heard(2)
-  }
-  const sentAt = Date.now()
-  pulse.expect(100) // These bytes get 50 ms more.
-  await clock.wait(16_000)
-  pulse.stop()
-  assert.equal(doubtedAt - sentAt, 7050)
 })
 
 test('a queued handshake stays alone, and HTTP follows only in the third attempt', async (t) => {

@@ -79,6 +79,17 @@ test('a false doubt delays the next one, until pings are prompt again', (t) => {
   assert.equal(isDoubted(2000), true)
 })
 
+test('after any number of late pings, a writer doubts a dead link after 7 s', (t) => {
+  const { pulse, pass } = startPulse(t)
+  for (let late = 0; late < 20; late++) {
+    pulse.check()
+    pass(10_000)
+    pulse.heard(2)
+  }
+  pulse.expect(200)
+  assert.deepEqual(pass(8000).slice(1), ['ping 202900', 'doubt 207100'])
+})
+
 test('the round trip follows the answers, and a tunnel counts little', (t) => {
   const { pulse, pass } = startPulse(t, { roundTrip: 100 })
   for (const [ms, wanted] of [[500, 200], [10_000, 1150]]) {
