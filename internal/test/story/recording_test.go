@@ -136,7 +136,12 @@ func (s *story) factsOf(r recording) (facts []string) {
 	}
 	for _, c := range slices.Concat(r.Calls, r.Refusals) {
 		if measuringCall.MatchString(c.Name) {
-			c.Params, c.Result = encode(keysOf(as[object](c.Params))), encode(keysOf(as[object](c.Result)))
+			result := as[object](c.Result)
+			if c.Name == "cluster.status" { // It lacks these fields until a job in the background has counted.
+				delete(result, "users")
+				delete(result, "rooms")
+			}
+			c.Params, c.Result = encode(keysOf(as[object](c.Params))), encode(keysOf(result))
 		}
 		add(c)
 	}
