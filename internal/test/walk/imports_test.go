@@ -44,8 +44,8 @@ type channel struct {
 
 func slackID(user string) string { return "U" + strings.ToUpper(user) }
 
-// spareNames returns the names that imports give a person whose own name is in use. If the first of them is in use too,
-// an import reports another one.
+// spareNames returns the names that imports give a person whose own name is in use. If the default name is in use too,
+// the import reports the name that it has chosen.
 func (w *workspace) spareNames(user string) []string {
 	names := []string{"slack-" + strings.ToLower(slackID(user))}
 	for _, found := range regexp.MustCompile(slackID(user)+` becomes ([\w-]+)`).FindAllStringSubmatch(w.reports, -1) {
