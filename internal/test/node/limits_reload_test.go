@@ -56,7 +56,8 @@ func TestConnectTimeoutIsReloaded(t *testing.T) {
 		l.set("5m")
 		open := func() net.Conn { return chat.OpenConn(t, n, mqtttest.Flavour{}) }
 		before := open()
-		l.open(mqtttest.Options{}) // it is accepted after the one before, which therefore has the old limit
+		l.open(mqtttest.Options{}) // The node accepts this connection after the one before.
+		sim.Settle()               // The goroutine of that one has now read the old limit.
 		l.set("1s")
 		began := clock.Now()
 		chat.AwaitClosed(t, open())
