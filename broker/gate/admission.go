@@ -132,6 +132,11 @@ func (a *Admission) wait(cancel <-chan struct{}, start *Start, q *queue) error {
 	s := &step{start: start, queue: q, answer: func(err error) { answered <- err }}
 	a.add(s)
 	if len(answered) > 0 {
+		// Go may hold a thousand other starts in its run queue. If each ran at once, it would find a free turn, and a
+		// ping would wait behind all their handshakes. So this one keeps its turn, and lets them enter our queue.
+		if q == &a.handshakes {
+			runtime.Gosched()
+		}
 		return <-answered
 	}
 	select {

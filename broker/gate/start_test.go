@@ -2,7 +2,9 @@ package gate
 
 import (
 	"errors"
+	"runtime"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -170,6 +172,45 @@ func TestHeldBackHandshakesAreBoundedAndBlockNoOtherStart(t *testing.T) {
 			t.Error(err)
 		}
 	})
+}
+
+// A burst of accepted sockets fills Go's run queue. A goroutine behind them, such as the one for a ping, must run
+// after a few of their handshakes.
+func TestBurstOfHandshakesWaitsInTheAdmission(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	const burst = 200
+	a := openAdmission(64)
+	var all sync.WaitGroup
+	var finished atomic.Int64
+	for range burst {
+		all.Go(func() {
+			s := a.NewStart()
+			if err := s.BeginHandshake(nil); err != nil {
+				t.Error(err)
+				return
+			}
+			finished.Add(1)
+			s.EndStep()
+		})
+	}
+	all.Go(func() {
+		if n := finished.Load(); n > burst/8 {
+			t.Errorf("the ping waited for %d of %d handshakes", n, burst)
+		}
+	})
+	all.Go(func() {}) // Go runs the newest goroutine first.
+	all.Wait()
+}
+
+func BenchmarkHandshakeTurn(b *testing.B) {
+	a := openAdmission(64)
+	for b.Loop() {
+		s := a.NewStart()
+		if err := s.BeginHandshake(nil); err != nil {
+			b.Fatal(err)
+		}
+		s.EndStep()
+	}
 }
 
 func BenchmarkStart(b *testing.B) {
