@@ -14,8 +14,6 @@ const droppedOfEntries = {
   'edited.ts': 'A message says only whether it was edited.',
   'from.deleted': 'The id deleted~ says the same; isDeletedUser reads it.',
   'from.device': ofThatTime,
-  'from.level': ofThatTime,
-  'from.role': ofThatTime,
   if_ver: 'It is a condition for writing a state value, and means nothing in a message.',
   n: 'Only the list of rooms needs it, to count unread messages.',
 }

@@ -46,7 +46,7 @@ const from = shape(person)
 const failure = { code: isText, title: text, detail: text, retry_after: maybe(isNumber) }
 const described = { kind: isText, managed: flag, name: text, attributes: maybe(isObject) }
 const head = shape({ seq: isCount, n: count, ts: isNumber, from: maybe(from), text, type: text, file: text, expires_at: time, silent: count })
-const logged = { seq: isCount, n: count, ts: isNumber, type: isText, from }
+const logged = { seq: isCount, n: count, ts: isNumber, type: isText, from: shape({ ...person, role: text, level: maybe(isNumber) }) }
 
 const broadcast = either(shape(logged), shape({ seq: isCount, type: is('system') })) // The event restored has no writer here.
 const notice = shape({ seq: isCount, type: isText, ts: isNumber, data: shape({ room: text, by: maybe(from) }) })

@@ -1,11 +1,17 @@
 // Payloads of the broker, as far as the library reads them. docs/reference/mqtt.md and docs/reference/calls.md describe them; incoming.ts checks them.
 
-import type { Contact, Notice, Notify, Role } from './types/index.js'
+import type { Contact, Notice, Notify, Role, WriterRole } from './types/index.js'
 
 export interface From {
   user: string
   name?: string
   avatar?: string
+}
+
+/** Writer has the role and the level that the broker has recorded with a message. */
+export interface Writer extends From {
+  role?: WriterRole
+  level?: number
 }
 
 /** Entry is one entry of a room's log. */
@@ -15,7 +21,7 @@ export interface Entry {
   n: number
   ts: number
   type: string
-  from: From
+  from: Writer
   data: unknown
   encoding?: 'base64' | undefined
   files?: unknown

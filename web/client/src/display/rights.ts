@@ -1,6 +1,7 @@
 // The rights of the user in a room. The broker decides; a client only hides the controls that it would refuse.
 
 import type { Message, Room, Rules } from '../types/index.js'
+import { isDeletedUser, isService } from './previews.js'
 
 export interface Rights {
   /** A moderator can act on the members whose rankOf is lower. Admins rank above all roles. */
@@ -39,6 +40,16 @@ export function rightsOf(room: Room, { isAdmin, values }: Rules): Rights {
   const canWrite = isInside(room) && !isMuted && !isFrozen
   const canInvite = room.managed ? isAdmin : rank >= rankOf(inviters[values.invite]) && (canModerate || canWrite)
   return { rank, canModerate, canManage: rank >= rankOf('owner'), canInvite, canWrite, isMuted, isFrozen }
+}
+
+/** canRestrict reports whether a user can mute or ban the writer of a message. The writer's role may have changed since. */
+export function canRestrict(
+  { canModerate, rank }: Rights,
+  { from, role }: Pick<Message, 'from' | 'role'>,
+  user: string,
+): boolean {
+  const isPerson = !isService(from) && !isDeletedUser(from)
+  return canModerate && isPerson && from.id !== user && role !== 'admin' && rank > rankOf(role)
 }
 
 /** canLeave is false in a direct room, and in a managed room, whose members the backend sets. */

@@ -1,4 +1,5 @@
 import { Loader } from '../resource.js'
+import { Alarm } from '../time.js'
 import type { RoomInfo } from '../wire.js'
 import type { Channel } from './channel.js'
 
@@ -6,6 +7,7 @@ import type { Channel } from './channel.js'
 export class Details extends Loader {
   #info: RoomInfo | undefined
   #unwatch: (() => void) | undefined
+  readonly #muteEnd = new Alarm(() => { this.invalidate() }) // No packet reports the end of a mute.
 
   constructor(readonly channel: Channel, readonly loaded: () => void) {
     super(channel.hub.resources)
@@ -25,5 +27,6 @@ export class Details extends Loader {
 
   protected async fetch(): Promise<void> {
     this.#info = await this.channel.read<RoomInfo>('room.get')
+    this.#muteEnd.set(this.channel.hub.clock.untilPassed(this.#info.muted_until ?? Infinity))
   }
 }

@@ -29,13 +29,19 @@ export class History {
     return false
   }
 
-  /** page returns at least one row, unless there is none in that direction. The broker may end a page before it finds one. */
+  /** page is find, and also gives the page to the cache. */
   async page(where: Where): Promise<Page> {
+    const page = await this.find(where)
+    this.channel.hub.keeper?.paged(this, where, page)
+    return page
+  }
+
+  /** find returns at least one row, unless there is none in that direction. The broker may end a page before it finds one. */
+  async find(where: Where): Promise<Page> {
     let page = await this.ask(where)
     while (page.messages.length === 0 && page.more && page.next !== undefined) {
       page = await this.ask(where.after === undefined ? { before: page.next } : { after: page.next })
     }
-    this.channel.hub.keeper?.paged(this, where, page)
     return page
   }
 

@@ -101,6 +101,12 @@ export class Lists {
     this.#threads?.invalidate()
   }
 
+  /** forgetDetails drops what room.get has said to the last user. */
+  forgetDetails(): void {
+    this.#details?.stop()
+    this.#details = undefined
+  }
+
   closed(): void {
     this.#details?.stop()
   }

@@ -8,10 +8,12 @@ import type { Entry } from '../wire.js'
 import type { Reader } from './readers.js'
 import { expiryOf, rowOf, textOf, withEdit, withoutContent, withReaction, type Row } from './row.js'
 
+type Names = Pick<People, 'of'>
+
 /** Scene is what the messages of a room show beside their content. */
 export interface Scene {
   me: User
-  people: People
+  people: Names
   clock?: Clock
   readers?: readonly Reader[]
   hasAllReaders?: boolean
@@ -31,6 +33,8 @@ export function messageOf(stored: Row, changes: readonly Item[], scene: Scene, s
     seq: entry.seq || undefined,
     ...progressOf([...sending ? [sending] : [], ...changes.filter(({ type }) => type !== 'reaction')]),
     from: isMine ? me : people.of(entry.from),
+    ...entry.from.role && { role: entry.from.role },
+    ...entry.from.level !== undefined && { level: entry.from.level },
     at: entry.ts,
     type: entry.type,
     data: stream === 'open' ? { text: scene.streams?.get(entry.seq)?.text ?? '' } : entry.data,
@@ -96,13 +100,13 @@ function receiptsOf(entry: Entry, { me, people, readers = [], hasAllReaders }: S
   }
 }
 
-function answersOf({ answers }: Row, people: People): Answers | undefined {
+function answersOf({ answers }: Row, people: Names): Answers | undefined {
   if (!answers) return undefined
   const { count, last, unread = 0, read = 0 } = answers
   return { count, last: { seq: last.seq, at: last.ts, from: people.of(last.from) }, unread, readUntil: read }
 }
 
-export function eventOf(data: unknown, people: People): RoomEvent {
+export function eventOf(data: unknown, people: Names): RoomEvent {
   const fields = isObject(data) ? data : {}
   const text = (name: string) => typeof fields[name] === 'string' ? fields[name] : undefined
   const number = (name: string) => typeof fields[name] === 'number' ? fields[name] : undefined

@@ -16,6 +16,10 @@ interface Audited {
   reason?: string
 }
 
+function paramsOf(user: string, { seconds, reason, deleteMessages }: Restriction = {}): object {
+  return { user, seconds, reason, delete_messages: deleteMessages }
+}
+
 /** RoomModeration makes the calls of moderators, and has their lists. */
 export class RoomModeration implements Moderation {
   readonly bans: PagedList<ListedUser, Restricted>
@@ -45,7 +49,7 @@ export class RoomModeration implements Moderation {
   }
 
   ban(user: string, restriction?: Restriction): Promise<void> {
-    return this.#act('mod.ban', { user, seconds: restriction?.seconds, reason: restriction?.reason })
+    return this.#act('mod.ban', paramsOf(user, restriction))
   }
 
   unban(user: string): Promise<void> {
@@ -53,7 +57,7 @@ export class RoomModeration implements Moderation {
   }
 
   mute(user: string, restriction?: Restriction): Promise<void> {
-    return this.#act('mod.mute', { user, seconds: restriction?.seconds, reason: restriction?.reason })
+    return this.#act('mod.mute', paramsOf(user, restriction))
   }
 
   unmute(user: string): Promise<void> {

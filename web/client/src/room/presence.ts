@@ -6,13 +6,17 @@ import type { PresenceEvent } from '../wire.js'
 export class Presence {
   people: readonly User[] | undefined // undefined: too many for a list
   typing: readonly User[] = []
-  #count = 0
+  #count = 0 // It includes guests.
   #version = 0
 
   constructor(readonly known: People) {}
 
   get online(): number {
     return this.people?.length ?? this.#count
+  }
+
+  get viewers(): number {
+    return Math.max(this.#count, this.people?.length ?? 0)
   }
 
   counted({ users }: { users: number }): void {

@@ -20,7 +20,7 @@ export class ChatRoom extends RoomState implements Room {
   get name(): string { return (this.managed && this.described?.name) || (this.peer?.name ?? (this.described?.name || this.id)) }
   get managed(): boolean { return this.described?.managed ?? false }
   get kind(): Room['kind'] { return this.described?.kind }
-  get members(): number | undefined { return this.listed?.members }
+  get members(): number | undefined { return (this.listed ?? this.#details)?.members }
   get attributes(): Room['attributes'] { return this.described?.attributes ?? noAttributes }
 
   get peer(): User | undefined {
@@ -43,8 +43,8 @@ export class ChatRoom extends RoomState implements Room {
   get pinnedAt(): number | undefined { return this.listed?.pinned_at }
   get archived(): boolean { return this.listed?.archived ?? false }
   get hidden(): boolean { return this.listed?.hidden ?? false }
-  get muted(): boolean { return this.listed?.muted ?? false }
-  get mutedUntil(): number | undefined { return this.listed?.muted_until }
+  get muted(): boolean { return (this.listed ?? this.#details)?.muted ?? false }
+  get mutedUntil(): number | undefined { return (this.listed ?? this.#details)?.muted_until }
   get visibleFrom(): number | undefined { return this.listed?.visible_from }
 
   get last(): Room['last'] {
@@ -59,6 +59,7 @@ export class ChatRoom extends RoomState implements Room {
   get history(): Room['history'] { return this.meta?.history ?? 'all' }
   get notifyDefault(): Notify | undefined { return this.#details?.notify_default }
   get online(): number { return this.presence.online }
+  get viewers(): number { return this.presence.viewers }
   get people(): readonly User[] | undefined { return this.presence.people }
   get typing(): readonly User[] { return this.presence.typing }
   get state(): ReadonlyMap<string, Value> { return this.values.state }
@@ -72,7 +73,7 @@ export class ChatRoom extends RoomState implements Room {
   }
 
   get #details(): RoomInfo | undefined {
-    return this.views.isOpen ? this.lists.details.watch() : undefined
+    return this.isShown ? this.lists.details.watch() : undefined
   }
 
   get messages(): readonly Message[] { return this.views.chat.messages }

@@ -1,11 +1,11 @@
 import { Emitter } from '../events.js'
 import type { Hub } from '../hub.js'
 import type { RoomPacket } from '../incoming.js'
+import { isObject } from '../shape.js'
 import type { Described, Entry, Head, Listed, Meta, ThreadMark } from '../wire.js'
 import { Channel, smallRoom } from './channel.js'
 import { Listing } from './listing.js'
 import { Lists } from './lists.js'
-import { eventOf } from './messages.js'
 import { Presence } from './presence.js'
 import { headOf } from './preview.js'
 import { isMessage } from './row.js'
@@ -14,6 +14,15 @@ import { Views } from './views.js'
 
 /** memberChanges has the events that change the members, and by how many. A banned user may not have been a member. */
 const memberChanges = new Map([['joined', 1], ['invited', 1], ['left', -1], ['removed', -1], ['banned', 0]])
+
+/** Watcher is a view with subscriptions of its own. */
+export interface Watcher {
+  arrived(entry: Entry): void
+  /** lost is called when entries may have been missed. */
+  lost(): void
+  /** reset is called when another user has taken over the chat. */
+  reset(): void
+}
 
 /** RoomState has the parts of a room, and takes each packet to those that it concerns. */
 export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<string, number>>; revised: number }> {
@@ -25,6 +34,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
   protected values: Values
   protected described: Described | undefined // the name stays when the user has left
   protected meta: Meta | undefined
+  readonly #watchers = new Set<Watcher>()
   #head = 0 // seq of the last packet on the topic head
   #counted = 0 // the number of members includes the entries up to this seq
 
@@ -61,6 +71,20 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     return this.listing.row
   }
 
+  /** isShown reports whether a view or a watcher follows the room. */
+  protected get isShown(): boolean {
+    return this.views.isOpen || this.#watchers.size > 0
+  }
+
+  /** watch passes the room's entries to a watcher, until the returned function is called. */
+  watch(watcher: Watcher): () => void {
+    this.#watchers.add(watcher)
+    return () => {
+      this.#watchers.delete(watcher)
+      if (!this.isShown) this.lists.closed()
+    }
+  }
+
   /** list takes a row of the list, or its removal. */
   list(row: Listed | undefined, isNew = false): void {
     const old = this.listed
@@ -87,7 +111,9 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     this.described = undefined
     this.meta = undefined
     this.values = new Values(this.hub.people)
+    this.lists.forgetDetails()
     this.views.reset()
+    for (const watcher of this.#watchers) watcher.reset()
   }
 
   /** received handles a packet of one of the room's topics. */
@@ -146,11 +172,13 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
   /** reload loads the open views again. It fails only without access, and then they keep their messages. */
   reload(): void {
     this.views.reload().catch(() => {})
+    for (const watcher of this.#watchers) watcher.lost()
   }
 
   /** lost forgets what is true only while connected. */
   lost(): void {
     this.views.lost()
+    for (const watcher of this.#watchers) watcher.lost()
     this.values.lost()
     this.presence.lost()
     this.changed()
@@ -169,14 +197,18 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
 
   #arrived(entry: Entry): void {
     this.views.arrived(entry)
+    for (const watcher of this.#watchers) watcher.arrived(entry)
     this.lists.arrived(entry)
     this.presence.typed(entry.from.user, false)
     if (entry.silent) this.listing.headed({ ts: 0, ...this.listed?.last, seq: entry.seq, n: entry.n, silent: 1 })
     else if (isMessage(entry)) this.listing.headed(headOf(entry))
     if (entry.target && ['edit', 'delete'].includes(entry.type)) this.emit('revised', entry.target)
     if (entry.type !== 'system') return
-    this.hub.people.of(entry.from) // The writer has the name of a user who joins, and the event only the id.
-    this.#happened(eventOf(entry.data, this.hub.people).type, entry.seq)
+    // The writer has the name of a user who joins, and the event only the id. A crowd of watchers asks for no profile.
+    if (this.views.isOpen || this.listed) this.hub.people.of(entry.from)
+    const { event, user } = isObject(entry.data) ? entry.data : {}
+    if (user === this.hub.me.id && !this.listed) this.lists.settingsChanged() // A viewer has no row with the mute.
+    this.#happened(String(event), entry.seq)
   }
 
   #happened(event: string, seq: number): void {

@@ -3,6 +3,9 @@
 import type { Events, Problem, User } from './base.js'
 import type { Attachment, MessageFile } from './files.js'
 
+/** WriterRole is a role in the room, or the kind of a writer who needs none. */
+export type WriterRole = 'owner' | 'operator' | 'member' | 'guest' | 'admin' | 'service'
+
 /** Message is never modified. A change replaces the object. */
 export interface Message {
   /** The key of its row. It stays the same when the message gets its seq. */
@@ -13,6 +16,9 @@ export interface Message {
   readonly status: 'waiting' | 'sent' | 'refused'
   readonly problem: Problem | undefined
   readonly from: User
+  /** The broker records the writer's role and level when it stores the message. So draw badges from these, never from a name. */
+  readonly role?: WriterRole
+  readonly level?: number
   readonly at: number
   readonly type: string
   /** { text } for the type text, also if it was sent as plain text. {} for a deleted message, and for files without a caption. */

@@ -17,7 +17,7 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
   readonly managed: boolean
   /** The other user of a direct room, or of a managed room with two members. In the user's room with themselves it is the user. */
   readonly peer: User | undefined
-  /** Known to members. It follows others who join or leave while a view is open. */
+  /** Viewers know it while a view is open. For members it follows others who join or leave while a view is open. */
   readonly members: number | undefined
   /** What the owners have set, such as a topic. */
   readonly attributes: Readonly<Record<string, any>>
@@ -41,7 +41,7 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
   readonly pinnedAt: number | undefined
   readonly archived: boolean
   readonly hidden: boolean
-  /** Whether a moderator has forbidden the user to write, and until when. */
+  /** Whether a moderator has forbidden the user to write, and until when. Viewers know it while a view is open. */
   readonly muted: boolean
   readonly mutedUntil: number | undefined
   /** The first seq that the user can read, if earlier ones are hidden or cleared. */
@@ -56,6 +56,8 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
   readonly notifyDefault: Notify | undefined
   readonly announcement: Announcement | undefined
   readonly online: number
+  /** The number of users and guests who watch the room. */
+  readonly viewers: number
   /** Missing above 100 users online. */
   readonly people: readonly User[] | undefined
   readonly typing: readonly User[]
@@ -187,6 +189,8 @@ export interface Restriction {
   /** Default: until it is lifted. */
   seconds?: number
   reason?: string
+  /** Also deletes what the user has written in the room in so many seconds, at most seven days. */
+  deleteMessages?: number
 }
 
 export interface AuditRecord {
