@@ -9,12 +9,15 @@ export class Topics {
 
   /** follow subscribes to a topic below the path. A path with a wrong name is ignored: the calls about it say why. */
   follow(path: Path, last: string, follower: object): void {
+    this.followAll(path, [last], follower)
+  }
+
+  /** followAll subscribes to several topics with one packet. */
+  followAll(path: Path, lasts: readonly string[], follower: object): void {
     if (badLevel(path)) return
-    const filter = [...path, last].join('/')
-    const followers = this.#followers.get(filter) ?? new Set()
-    if (followers.has(follower)) return
-    this.#followers.set(filter, followers.add(follower))
-    this.#link?.subscribe(filter) // also for a second follower, which needs the retained values
+    const filters = lasts.map(last => [...path, last].join('/')).filter(filter => !this.#followers.get(filter)?.has(follower))
+    for (const filter of filters) this.#followers.set(filter, (this.#followers.get(filter) ?? new Set()).add(follower))
+    if (filters.length > 0) this.#link?.subscribe(...filters) // also for a second follower, which needs the retained values
   }
 
   /** unfollow ends all subscriptions of a follower. */

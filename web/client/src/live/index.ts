@@ -1,0 +1,15 @@
+// The entry @madang/chat/live: the newest messages of a busy room, for a chat beside a stream.
+import type { ChatRoom } from '../room/room.js'
+import type { Room } from '../types/index.js'
+import type { LiveFeed } from './types.js'
+import { LiveView } from './view.js'
+
+export type { LiveFeed } from './types.js'
+
+/**
+ * openLive follows a room until close. After a guest's login, pass the guest's feed of that room as `last`. The new
+ * feed then shows the same messages until it has loaded.
+ */
+export function openLive(room: Room, last?: LiveFeed): LiveFeed {
+  return new LiveView(room as ChatRoom, last as LiveView | undefined)
+}

@@ -1,0 +1,100 @@
+import { expiryOf, isMessage, rowOf, withEdit, withoutContent, type Row } from '../room/row.js'
+import type { Entry, Page } from '../wire.js'
+
+const mostRows = 100
+
+/** Rows has the messages of a live view in their order. Unlike a Log, it may have gaps. */
+export class Rows {
+  /** Every deletion up to this seq is applied. */
+  seen = 0
+  /** A reader has stopped the view at these rows. */
+  held: readonly Row[] | undefined
+  #all: Row[] = []
+  readonly #loads = new Set<Entry[]>() // Each has the changes that have arrived since it asked for a page.
+
+  get newest(): Entry | undefined {
+    return this.#all.at(-1)?.entry
+  }
+
+  /** before returns the message that lies so many before the newest one. */
+  before(count: number): Entry | undefined {
+    return this.#all.at(-1 - count)?.entry
+  }
+
+  /** upTo returns the newest rows that are not later than a time, and drops the older ones. */
+  upTo(time: number): Row[] {
+    const end = this.#all.findLastIndex(({ entry }) => entry.ts <= time) + 1
+    const rows = this.#all.slice(Math.max(0, end - mostRows), end)
+    this.#all.splice(0, end - rows.length)
+    return rows
+  }
+
+  /** arrive applies an entry of the subscription. A message is added only if the view is at the present. */
+  arrive(entry: Entry, isPresent: boolean): void {
+    this.seen = Math.max(this.seen, entry.seq)
+    if (!isMessage(entry)) this.change(entry)
+    else if (isPresent) this.#add(rowOf(entry))
+  }
+
+  change(entry: Entry): void {
+    for (const changes of this.#loads) changes.push(entry)
+    for (const row of [...this.#all, ...(this.held ?? [])]) applyChange(row, entry)
+  }
+
+  /** load asks for a page and adds its rows. They include the changes that have overtaken the page. */
+  async load(ask: () => Promise<Page>, isWanted: () => boolean, replaces = false): Promise<Page> {
+    const changes: Entry[] = []
+    this.#loads.add(changes)
+    const page = await ask().finally(() => this.#loads.delete(changes))
+    if (!isWanted()) return page
+    if (replaces) this.#all = this.#all.filter(({ entry }) => entry.seq > page.head)
+    for (const entry of page.messages) {
+      const row = rowOf(entry, page.head)
+      for (const change of changes) applyChange(row, change)
+      this.#add(row)
+    }
+    return page
+  }
+
+  /** expire turns expired messages into stubs, and returns the time of the next expiry. */
+  expire(now: number): number {
+    let next = Infinity
+    for (const row of [...this.#all, ...(this.held ?? [])].filter(({ deleted }) => !deleted)) {
+      const expiry = expiryOf(row.entry)
+      if (expiry <= now) remove(row)
+      else next = Math.min(next, expiry)
+    }
+    return next
+  }
+
+  clear(): void {
+    this.#all = []
+  }
+
+  #add(row: Row): void {
+    const { seq, collapse_key: key, from } = row.entry
+    const at = this.#all.findLastIndex(({ entry }) => entry.seq <= seq)
+    if (this.#all[at]?.entry.seq === seq) return
+    this.#all.splice(at + 1, 0, row)
+    if (!key) return
+    const isReplaced = ({ entry }: Row) => entry.collapse_key === key && entry.from.user === from.user
+    this.#all
+      .slice(0, at + 1)
+      .filter(isReplaced)
+      .forEach(remove)
+  }
+}
+
+function applyChange(row: Row, change: Entry): void {
+  if (row.entry.seq !== change.target || row.asOf >= change.seq || row.deleted) return
+  row.asOf = change.seq
+  if (change.type === 'delete') remove(row)
+  if (change.type !== 'edit') return
+  row.entry = withEdit(row.entry, change)
+  row.edited = !change.end
+}
+
+function remove(row: Row): void {
+  row.entry = withoutContent(row.entry)
+  row.deleted = true
+}
