@@ -1,8 +1,8 @@
 // The form of a dialog: a title, fields and two buttons. It closes when its action has succeeded, and else shows the reason.
 import { useSignal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
+import { useTexts } from '../ui/context'
 import { explain } from '../ui/texts'
-import { useTexts } from './context'
 
 interface Props {
   title: string

@@ -1,11 +1,10 @@
 // The dialog in which a user reports a message, and can block its writer.
 import type { Chat, ReportReason, Room, User } from '@madang/chat'
 import { useSignal } from '@preact/signals'
-import { useOverlay } from '../ui/context'
+import { useOverlay, useTexts } from '../ui/context'
 import { read } from '../ui/form'
 import { useChanges } from '../ui/live'
 import { withOwn } from '../ui/texts/own'
-import { useTexts } from './context'
 import { DialogForm } from './dialog-form'
 
 const reasons = ['spam', 'abuse', 'sexual', 'violence', 'other'] as const
@@ -20,16 +19,16 @@ const en = {
   sent: 'Thanks. Your report was sent.',
 }
 
-interface Props { chat: Chat; room: Room; seq: number; writer: User; close: () => void }
+interface Props { chat: Chat; room: Room; seq: number; writer: User; close: () => void; offersBlock?: boolean }
 
-export function Report({ chat, room, seq, writer, close }: Props) {
+export function Report({ chat, room, seq, writer, close, offersBlock = true }: Props) {
   const texts = useTexts()
   const t = withOwn(en, texts, 'reportForm.')
   const { toast } = useOverlay()
   const reason = useSignal<ReportReason | undefined>(undefined)
-  useChanges(chat.blocks)
+  useChanges(offersBlock ? chat.blocks : null)
   const isUser = !writer.id.includes('~') // guests, services and deleted users cannot be blocked
-  const canBlock = isUser && !chat.blocks.items.some(({ id }) => id === writer.id)
+  const canBlock = offersBlock && isUser && !chat.blocks.items.some(({ id }) => id === writer.id)
   const send = async (form: HTMLFormElement) => {
     const blocks = new FormData(form).has('block')
     await room.report(seq, reason.value ?? 'other', read(form, 'text'))

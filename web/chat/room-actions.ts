@@ -11,6 +11,7 @@ import { useApp } from './context'
 import type { Panel } from './panel-frame'
 import { showProfile } from './profile-card'
 import { showReport } from './report-opening'
+import { RestrictItems } from './restrict'
 import { useRights } from './rights'
 import { MessageSlot } from './slot'
 
@@ -31,6 +32,7 @@ export function useActions(chat: Chat, room: Room, intent: Signal<Intent | null>
     linkTo: hasLinks ? ({ seq = 0 }) => route.linkToMessage(room.id, seq) : undefined,
     drawOwn: (message, children) => host.draws(message) ? h(MessageSlot, { message, children }) : undefined,
     openThread: isOlderNode ? undefined : seq => { panel.value = { kind: 'thread', seq } },
+    moderate: canModerate ? message => h(RestrictItems, { chat, room, message }) : undefined,
     report: isOlderNode || isGuest ? undefined : message => showReport(app, chat, room, message),
     markUnread: isOlderNode ? undefined : () => markUnread(app, room),
   }), [room, me, isGuest, canModerate, isOlderNode, hasLinks])

@@ -25,6 +25,8 @@ export interface Actions {
   linkTo?: ((message: Message) => string) | undefined
   // drawOwn returns the content of a bubble, if the embedding app draws this message. text shows until then.
   drawOwn?: (message: Message, text: ComponentChildren) => ComponentChildren
+  // moderate returns the items of the menu with which a moderator stops the writer.
+  moderate?: ((message: Message) => ComponentChildren) | undefined
   // report lets the user report a message of another user.
   report?: ((message: Message) => unknown) | undefined
   // markUnread flags the room and should close it. The feed of a thread does not offer it.

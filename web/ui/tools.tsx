@@ -68,6 +68,7 @@ function Menu({ anchor, isHeld, ...props }: Props & { anchor: Element; isHeld: b
       {actions.canModerate && <MenuItem icon="pin" label={pinned ? t.unpin : t.pin} run={() => { actions.pin(message, !pinned) }} />}
       {report && !isOwn && <MenuItem icon="alert" label={t.report} run={() => report(message)} />}
       {(isOwn || actions.canModerate) && <MenuItem icon="trash" label={t.delete} run={remove} isDanger />}
+      {actions.moderate?.(message)}
       <p class="hint">{exactTime(message.at, t)}</p>
     </div>
   )

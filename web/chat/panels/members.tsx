@@ -1,21 +1,18 @@
 // The members of a room, each with a menu for moderators.
-import type { Chat, Member, Role, Room, User } from '@madang/chat'
+import type { Chat, Member, Role, Room } from '@madang/chat'
 import { rankOf } from '@madang/chat/display'
-import { useOverlay } from '../../ui/context'
-import { read } from '../../ui/form'
+import { useUi } from '../../ui/context'
 import { IconButton } from '../../ui/icons'
-import { durationOf } from '../../ui/time'
 import { useApp, useTexts } from '../context'
-import { DialogForm } from '../dialog-form'
 import { MenuItem } from '../../ui/menu-item'
 import { handleOf, PersonLine } from '../person'
 import { showProfile } from '../profile-card'
+import { showRestrict } from '../restrict'
 import { useRights } from '../rights'
 import { MemberSearch } from './member-search'
 import { usePanelTexts } from './texts'
 
 const roles = ['owner', 'operator', 'member'] as const
-const restrictionSeconds = [600, 3600, 8 * 3600, 24 * 3600]
 
 export function Members({ chat, room }: { chat: Chat; room: Room }) {
   const app = useApp()
@@ -49,7 +46,8 @@ export function Members({ chat, room }: { chat: Chat; room: Room }) {
 
 function Manage({ chat, room, member: { user, role, muted } }: { chat: Chat; room: Room; member: Member }) {
   const t = usePanelTexts()
-  const { ask, showDialog } = useOverlay()
+  const ui = useUi()
+  const { ask } = ui.overlay
   const { canManage } = useRights(chat, room)
   const { moderation } = room
   const offered = roles.filter(next => next !== role && !(next === 'owner' && room.managed))
@@ -59,7 +57,7 @@ function Manage({ chat, room, member: { user, role, muted } }: { chat: Chat; roo
   const remove = async () => {
     if (await ask(t.removeAsk(user.name), t.remove)) await moderation.kick(user.id)
   }
-  const restrict = (act: 'mute' | 'ban') => showDialog(t[act].title(user.name), close => <Restrict room={room} user={user} act={act} close={close} />)
+  const restrict = (act: 'mute' | 'ban') => showRestrict(ui, { room, user, act })
   return (
     <div class="menu">
       {canManage && offered.map(next => <MenuItem key={next} icon="person" label={t.make[next]} run={() => appoint(next)} />)}
@@ -69,29 +67,5 @@ function Manage({ chat, room, member: { user, role, muted } }: { chat: Chat; roo
       <MenuItem icon="logOut" label={t.remove} run={remove} isDanger />
       <MenuItem icon="block" label={t.ban.action} run={() => restrict('ban')} isDanger />
     </div>
-  )
-}
-
-function Restrict({ room, user, act, close }: { room: Room; user: User; act: 'mute' | 'ban'; close: () => void }) {
-  const t = useTexts()
-  const own = usePanelTexts()
-  const submit = (form: HTMLFormElement) => {
-    const seconds = Number(read(form, 'seconds'))
-    const reason = read(form, 'reason')
-    return room.moderation[act](user.id, { ...seconds > 0 && { seconds }, ...reason && { reason } })
-  }
-  return (
-    <DialogForm title={own[act].title(user.name)} action={own[act].action} submit={submit} close={close} isDanger>
-      <p>{own[act].effect}</p>
-      <label class="field">
-        <span>{own.duration}</span>
-        <select name="seconds">
-          {(act === 'mute' ? [...restrictionSeconds, 0] : [0, ...restrictionSeconds]).map(seconds => (
-            <option key={seconds} value={seconds}>{seconds ? durationOf(seconds, t) : own.untilLifted}</option>
-          ))}
-        </select>
-      </label>
-      <label class="field"><span>{own.reason}</span><input name="reason" maxLength={80} autocomplete="off" /></label>
-    </DialogForm>
   )
 }
