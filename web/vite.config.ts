@@ -76,6 +76,13 @@ function element(): UserConfig {
   })
 }
 
+// The live layout alone, for a site that needs no messenger.
+function live(): UserConfig {
+  return part({ 'lib/live': 'lib/live.ts' }, [imports('importInSite'), withoutBots], {
+    codeSplitting: { groups: [{ name: 'live', tags: ['$initial'] }] },
+  })
+}
+
 // The chat page contains all packages that the other builds contain.
 function chat(): UserConfig {
   const translation = earlyTranslation('localStorage.getItem("madang-chat:language")')
@@ -108,7 +115,8 @@ function loader(): UserConfig {
 
 // The screens of the npm package contain Preact and their styles, so an app's bundler needs no setting. They use the package's library.
 function screens(): UserConfig {
-  const paths = Object.fromEntries(['', '/cache', '/display', '/parts'].map(entry => [`@madang/chat${entry}`, `..${entry}/index.js`]))
+  const entries = { embed: 'embed.tsx', element: 'element-lazy.ts', live: 'live/mount.tsx', 'live-element': 'element-live.ts' }
+  const paths = Object.fromEntries(['', '/cache', '/display', '/live', '/parts'].map(entry => [`@madang/chat${entry}`, `..${entry}/index.js`]))
   return {
     publicDir: false,
     json,
@@ -119,7 +127,7 @@ function screens(): UserConfig {
       target: 'es2022',
       reportCompressedSize: false,
       license: { fileName: 'licenses.md' },
-      lib: { entry: { embed: source('chat/embed.tsx'), element: source('chat/element-lazy.ts') }, formats: ['es'] },
+      lib: { entry: Object.fromEntries(Object.entries(entries).map(([name, path]) => [name, source(`chat/${path}`)])), formats: ['es'] },
       rolldownOptions: {
         external: ['mqtt', ...Object.keys(paths)],
         checks: { bundlerTimings: false, ineffectiveDynamicImport: false },
@@ -129,6 +137,6 @@ function screens(): UserConfig {
   }
 }
 
-const parts: Record<string, () => UserConfig> = { screens, element, chat, panel, inbox, loader, board: () => page('board', 'examples/board', []) }
+const parts: Record<string, () => UserConfig> = { screens, element, live, chat, panel, inbox, loader, board: () => page('board', 'examples/board', []) }
 
 export default defineConfig(({ mode }) => (parts[mode] ?? library)())

@@ -35,8 +35,8 @@ const (
 // hashedPath has the files whose names contain a hash of their content.
 const hashedPath = "/lib/hashed/"
 
-// elementPath is the element's script. Its later parts import it by this address.
-const elementPath = "/lib/element.js"
+// elementPaths are the element's scripts. Their later parts import them by these addresses.
+var elementPaths = []string{"/lib/element.js", "/lib/live.js"}
 
 // strict is the start of every content policy.
 const strict = "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
@@ -150,8 +150,8 @@ func inlineSource(name string, content []byte) string {
 
 // elementAlias answers a request for the element with a query, which sites add to avoid caches. Browsers would
 // otherwise run the element's code twice, once for each address.
-func elementAlias() *file {
-	return &file{kind: contentTypeOf(elementPath), tag: "alias", plain: []byte(`export * from "./element.js"`)}
+func elementAlias(name string) *file {
+	return &file{kind: contentTypeOf(name), tag: "alias", plain: []byte(`export * from "./` + path.Base(name) + `"`)}
 }
 
 // contentTypeOf returns the media type of a file. Go knows that of a manifest only where the system lists it.
@@ -182,8 +182,8 @@ func (p *Pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case name == "/":
 		redirect(w, strings.TrimPrefix(ChatPath, "/"))
 		return
-	case name == elementPath && r.URL.RawQuery != "":
-		elementAlias().serve(w, r, name, closed)
+	case slices.Contains(elementPaths, name) && r.URL.RawQuery != "":
+		elementAlias(name).serve(w, r, name, closed)
 		return
 	case p.files[name] != nil:
 	case strings.HasSuffix(name, "/"):

@@ -2,13 +2,26 @@
 // It imports no screens, so a page can define the element before they have loaded.
 import type { LinkTo } from '@madang/chat/element'
 import type { Extensions } from '../ui/extensions'
-import type { ElementApp } from './element'
-import type { LoginSource } from './session'
+import type { LoginSource } from './host-login'
 
-const isBrowser = typeof customElements !== 'undefined'
+export const isBrowser = typeof customElements !== 'undefined'
 const HTMLElement = (isBrowser ? globalThis.HTMLElement : Object) as typeof globalThis.HTMLElement
 
-let screens: Promise<{ ElementApp: typeof ElementApp }>
+// ElementScreens fill one element.
+export interface ElementScreens {
+  // update applies the attributes and properties. isNewLogin says that the page has set login since the last update.
+  update(isNewLogin: boolean): void
+  logOut(): Promise<void>
+  stop(): void
+}
+
+type Layout = 'messenger' | 'live'
+type Screens = Promise<new (host: MadangChatElement, extensions: () => Extensions) => ElementScreens>
+type Layouts = Partial<Record<Layout, () => Screens>>
+
+const layouts: Layouts = {}
+const connected = new Set<MadangChatElement>()
+const lacksMessenger = '<madang-chat> has only the live layout. Set layout="live", or load the whole element.'
 
 export class MadangChatElement extends HTMLElement {
   static readonly observedAttributes = [
@@ -20,9 +33,19 @@ export class MadangChatElement extends HTMLElement {
     'hide',
     'picture-origins',
     'theme',
+    'layout',
   ]
 
-  #app: ElementApp | undefined
+  // addLayouts lets a second script of the page add the layouts that the first one lacks.
+  static addLayouts(more: Layouts): void {
+    Object.assign(layouts, { ...more, ...layouts })
+    for (const element of connected) void element.#update()
+  }
+
+  #app: ElementScreens | undefined
+  #layout: Layout | undefined // It is the layout of the app.
+  #isNewLogin = false
+  #at: number | undefined
   #login: LoginSource | undefined
   #linkTo: LinkTo | undefined
   #extensions: Extensions = {}
@@ -31,8 +54,9 @@ export class MadangChatElement extends HTMLElement {
     super()
     new MutationObserver(() => void this.#update()).observe(this, { childList: true })
     // A value that was set before this script loaded hides its accessor.
-    const { login, linkTo, texts, renderers, actions } = this
-    for (const name of ['login', 'linkTo', 'texts', 'renderers', 'actions']) Reflect.deleteProperty(this, name)
+    const { login, linkTo, texts, renderers, actions, at } = this
+    for (const name of ['login', 'linkTo', 'texts', 'renderers', 'actions', 'at']) Reflect.deleteProperty(this, name)
+    this.#at = at
     this.#login = login
     this.#linkTo = linkTo
     this.#extensions = { texts, renderers, actions }
@@ -67,6 +91,15 @@ export class MadangChatElement extends HTMLElement {
   }
   set login(source: LoginSource | null | undefined) {
     this.#login = source ?? undefined
+    this.#isNewLogin = true
+    void this.#update()
+  }
+
+  get at(): number | undefined {
+    return this.#at
+  }
+  set at(time: number | null | undefined) {
+    this.#at = time ?? undefined
     void this.#update()
   }
 
@@ -85,9 +118,11 @@ export class MadangChatElement extends HTMLElement {
   }
 
   connectedCallback(): void {
+    connected.add(this)
     void this.#update()
   }
   disconnectedCallback(): void {
+    connected.delete(this)
     void this.#update()
   }
   attributeChangedCallback(): void {
@@ -96,15 +131,30 @@ export class MadangChatElement extends HTMLElement {
 
   // Changes are applied together, at the earliest in a microtask. So an element that is only moved keeps its connection.
   async #update(): Promise<void> {
-    const { ElementApp } = await screens
-    this.#app ??= new ElementApp(this, () => this.#extensions)
-    this.#app.update()
+    const wanted = () => (this.getAttribute('layout') === 'live' ? 'live' : 'messenger')
+    const layout = wanted()
+    const App = await layouts[layout]?.()
+    if (layout !== wanted()) return // The change of the attribute has begun another update.
+    if (layout !== this.#layout) {
+      this.#app?.stop()
+      this.#app = undefined
+      if (!App && this.isConnected) console.warn(lacksMessenger)
+    }
+    this.#layout = layout
+    this.#app ??= App && new App(this, () => this.#extensions)
+    this.#app?.update(this.#isNewLogin)
+    this.#isNewLogin = false
   }
 }
 
-// defineElement defines <madang-chat> at once, and loads its screens. On a server it does nothing.
-export function defineElement(load: () => typeof screens): void {
-  if (!isBrowser || customElements.get('madang-chat')) return
-  screens = load()
+// defineElement defines <madang-chat> at once. An element loads the screens of its layout. On a server it does nothing.
+export function defineElement(own: Layouts): void {
+  if (!isBrowser) return
+  const defined = customElements.get('madang-chat') as Partial<typeof MadangChatElement> | undefined
+  if (defined) {
+    defined.addLayouts?.(own)
+    return
+  }
+  MadangChatElement.addLayouts(own)
   customElements.define('madang-chat', MadangChatElement)
 }

@@ -1,21 +1,18 @@
 // The chat app inside <madang-chat>, in a page of any framework.
-import type { Login } from '@madang/chat'
 import type { ChatElement, Part } from '@madang/chat/element'
 import { render } from 'preact'
 import { preferredLanguage } from '../ui/context'
 import type { Extensions } from '../ui/extensions'
 import { App } from './app'
 import { AppState } from './context'
+import { givenLogin, lostLogin, nodeOf, tokenLogin, type LoginSource } from './host-login'
 import { divideInput } from './input'
 import { Palette } from './palette'
 import { Route } from '../ui/route'
-import type { LoginSource } from './session'
 import { shadowOf, watchUse } from './shadow'
+import styles from './styles/index.css?inline'
 import { identityOf, subjectOf } from '../ui/token'
 import type { Unread } from './unread'
-
-const scriptNode = import.meta.url.replace(/\/lib\/[^/]*$/, '')
-const lostLogin = '<madang-chat> cannot log in, because login is an attribute. Set it as a property; in Vue, write :login.prop.'
 
 export class ElementApp {
   readonly #host: ChatElement
@@ -31,7 +28,7 @@ export class ElementApp {
 
   constructor(host: ChatElement, extensions: () => Extensions) {
     this.#host = host
-    this.#root = shadowOf(host)
+    this.#root = shadowOf(host, styles)
     this.#extensions = extensions
   }
 
@@ -39,9 +36,9 @@ export class ElementApp {
 
   // update applies the attributes and properties of the element.
   update(): void {
-    const url = new URL(this.#host.getAttribute('url') || scriptNode, document.baseURI).href.replace(/\/$/, '')
+    const url = nodeOf(this.#host)
     const hasChanged = this.#app?.ui.place.url !== url || this.#savesRooms !== this.#host.hasAttribute('save-rooms')
-    if (!this.#host.isConnected || hasChanged) this.#stop()
+    if (!this.#host.isConnected || hasChanged) this.stop()
     if (!this.#host.isConnected) return
     const app = this.#app ??= this.#start(url)
     if (this.#isReading) return
@@ -73,7 +70,7 @@ export class ElementApp {
     this.update()
   }
 
-  #stop(): void {
+  stop(): void {
     if (!this.#app) return
     render(null, this.#root)
     this.#listeners?.abort()
@@ -83,10 +80,8 @@ export class ElementApp {
 
   // A newer token of the same user keeps the session; the library asks for it before the old one ends.
   #updateSession({ session, route }: AppState): void {
-    const isLoginLost = this.#host.hasAttribute('login') && !this.#host.login
-    if (isLoginLost && this.#identity === undefined) console.error(lostLogin)
-    const token = this.#host.getAttribute('token') ?? (isLoginLost ? '' : null)
-    const identity = this.#host.login ?? (token === null ? '' : identityOf(token))
+    const { token, identity, isLost } = givenLogin(this.#host)
+    if (isLost && this.#identity === undefined) console.error(lostLogin)
     const canRevive = token !== null && token !== this.#usedToken && !session.isAlive
     this.#usedToken = token
     if (identity === this.#identity && !canRevive) return
@@ -94,11 +89,8 @@ export class ElementApp {
     this.#identity = identity
     if (this.#host.login) session.host(this.#host.login)
     else if (token === null) session.resume()
-    else session.host(token ? this.#tokenLogin : null, subjectOf(token), subjectOf(token) && identityOf(token))
+    else session.host(token ? () => tokenLogin(this.#usedToken) : null, subjectOf(token), subjectOf(token) && identityOf(token))
   }
-
-  // The broker names the user. With an expiry of 0 the library asks for the current token at each connection.
-  readonly #tokenLogin = (): Promise<Login> => Promise.resolve({ user: '', token: this.#usedToken ?? '', expires_at: 0 })
 
   readonly #reportUnread = (detail: Unread): void => {
     this.#host.dispatchEvent(new CustomEvent('madang-unread', { detail, bubbles: true, composed: true }))

@@ -11,6 +11,7 @@ import { AppState } from './context'
 import { divideInput } from './input'
 import { Palette } from './palette'
 import { shadowOf, watchUse } from './shadow'
+import styles from './styles/index.css?inline'
 
 // HostRoute leaves the choice of the room to the host, whose router may accept it later or never.
 class HostRoute extends Route {
@@ -38,7 +39,7 @@ class HostRoute extends Route {
 const draftsByChat = new WeakMap<Chat, Drafts>()
 
 export const mountScreens: MountScreens = (host, chat, { onRoomChange, onSlots }) => {
-  const root = shadowOf(host)
+  const root = shadowOf(host, styles)
   const listeners = new AbortController()
   divideInput(root, listeners.signal)
   const url = new URL(chat.url || '/', document.baseURI).href.replace(/\/$/, '')

@@ -1,10 +1,9 @@
 // The further ways into the chat app: by a host page, by a name alone, with a new account, or as a guest.
-import { ChatError, connect, logIn, register, type Chat, type Login } from '@madang/chat'
+import { connect, logIn, register, type Chat } from '@madang/chat'
 import { userFor } from '../ui/names'
 import { parseAddress } from '../ui/parse-address'
 import { Session } from '../ui/session'
-
-export type LoginSource = (last?: Login, url?: string) => Promise<Login | null>
+import { askHost, type LoginSource } from './host-login'
 
 // With this storage each login is a new device. Two logins of one device would replace each other's renewal secret.
 const noStorage: Storage = {
@@ -14,17 +13,6 @@ const noStorage: Storage = {
   setItem() {},
   removeItem() {},
   clear() {},
-}
-
-// askHost returns the login of the host page. /lib/element.js has its own copy of the library, which would take a
-// ChatError of the page's copy for a failure of the network.
-async function askHost(source: LoginSource, last?: Login, url?: string): Promise<Login | null> {
-  try {
-    return await source(last, url)
-  } catch (error) {
-    const isChatError = error instanceof Error && error.name === 'ChatError'
-    throw isChatError ? Object.assign(new ChatError('offline', error.message), error) : error
-  }
 }
 
 export class ChatSession extends Session {

@@ -1,7 +1,6 @@
 // What the element and the React components share: the styles of their shadow tree, and their rule for the focus.
 import base from '../ui/styles/base.css?inline'
 import box from './styles/element.css?inline'
-import styles from './styles/index.css?inline'
 
 // The frame defines variables with common names, such as --radius. The host's nodes in a slot get the host's values back.
 const variables = [...new Set(base.match(/--[a-z-]+(?=:)/g))]
@@ -9,13 +8,19 @@ const saved = variables.map(name => `--host${name}: var(${name});`).join('')
 const restored = variables.map(name => `${name}: var(--host${name});`).join('')
 
 // A content policy blocks style elements, but not a constructed sheet.
-const sheet = new CSSStyleSheet()
-sheet.replaceSync(`${box}${base}${styles} :host {${saved}} ::slotted(*) {${restored}}`)
+const sheets = new Map<string, CSSStyleSheet>()
 
-// shadowOf returns the styled shadow tree of an element.
-export function shadowOf(host: HTMLElement): ShadowRoot {
+function sheetOf(styles: string): CSSStyleSheet {
+  const sheet = new CSSStyleSheet()
+  sheet.replaceSync(`${box}${base}${styles} :host {${saved}} ::slotted(*) {${restored}}`)
+  sheets.set(styles, sheet)
+  return sheet
+}
+
+// shadowOf returns the shadow tree of an element, with the styles of a layout.
+export function shadowOf(host: HTMLElement, styles: string): ShadowRoot {
   const root = host.shadowRoot ?? host.attachShadow({ mode: 'open' })
-  root.adoptedStyleSheets = [sheet]
+  root.adoptedStyleSheets = [sheets.get(styles) ?? sheetOf(styles)]
   return root
 }
 

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 export const textTables = (root) => [
   ['ui/texts/en.ts', 'en', ''], ['ui/files/texts.ts', 'en', 'fileTools.'], ['support/panel/texts.ts', 'en', 'panel.'],
   ['chat/texts/en.ts', 'en', ''], ['chat/texts/room.en.ts', 'roomEn', ''], ['chat/texts/account.en.ts', 'account', 'account.'],
-  ['chat/texts/panels.en.ts', 'panelsEn', 'sidePanels.'], ['chat/report.tsx', 'en', 'reportForm.'],
-  ['ui/password/texts.ts', 'en', 'passwordForm.'],
+  ['chat/texts/panels.en.ts', 'panelsEn', 'sidePanels.'], ['chat/texts/moderation.en.ts', 'moderationEn', 'sidePanels.'],
+  ['chat/report.tsx', 'en', 'reportForm.'],
+  ['chat/live/texts.ts', 'en', 'live.'], ['ui/password/texts.ts', 'en', 'passwordForm.'],
 ].map(([path, name, prefix]) => ({ path: join(root, 'web', path), name, prefix }))

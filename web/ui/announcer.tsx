@@ -10,7 +10,7 @@ const pause = 2000
 const longest = 3000 // characters
 
 // Announcer must be mounted after the view has loaded: it treats all later messages as new.
-export function Announcer({ view, me }: { view: Feed; me: string }) {
+export function Announcer({ view, me }: { view: Pick<Feed, 'messages' | 'on'> & { hasNewer?: boolean }; me: string }) {
   const { texts } = useUi()
   const announcement = useSignal({ key: '', text: '' })
   useLayoutEffect(() => {

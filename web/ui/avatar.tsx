@@ -5,7 +5,7 @@ import { parseAddress } from './parse-address'
 
 const colours = 8
 
-function colourOf(id: string): number {
+export function colourOf(id: string): number {
   let sum = 0
   for (const letter of id) sum = (sum * 31 + (letter.codePointAt(0) ?? 0)) % 65521
   return sum % colours

@@ -1,5 +1,5 @@
 // The contract between the React components and the screens in web/chat, which build.mjs bundles into dist/screens.
-import type { Chat, Message } from './types/index.js'
+import type { Chat, Login, Message } from './types/index.js'
 
 /** Part is a part of the screens that an app can hide. account is the user's whole menu. */
 export type Part = 'account' | 'contacts' | 'devices' | 'profile' | 'new-rooms'
@@ -47,3 +47,28 @@ export interface Screens {
 
 /** MountScreens uses a chat that stays open after the screens have gone. */
 export type MountScreens = (host: HTMLElement, chat: Chat, listeners: ScreenListeners) => Screens
+
+/** LiveOptions are the settings of a mounted live chat. */
+export interface LiveOptions {
+  /** It is null before the first chat, and between those of two users. */
+  chat: Chat | null
+  room: string
+  at: number | undefined
+  lang: string | undefined
+  texts: Record<string, unknown> | undefined
+  /** Without it, a guest gets no button to log in. */
+  onLogin: (() => void) | undefined
+}
+
+/** MountLive fills an element with a live chat. The element shows its children until it has a chat. */
+export type MountLive = (host: HTMLElement) => { update(options: LiveOptions): void; unmount(): void }
+
+/** ChatElement has the main properties of <madang-chat>. docs/build/element.md describes them. */
+export interface ChatElement extends HTMLElement {
+  login: ((last?: Login, url?: string) => Promise<Login | null>) | null | undefined
+  linkTo: LinkTo | undefined
+  texts: Record<string, unknown> | undefined
+  /** The live layout shows the chat as of this time, in ms since the epoch. */
+  at?: number | null | undefined
+  logOut(): Promise<void>
+}

@@ -20,6 +20,7 @@ export type {
   Message,
   Problem,
   Profile,
+  Report,
   RoomInfo,
   RoomUser,
   WebhookInfo,

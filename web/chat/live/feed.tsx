@@ -1,0 +1,68 @@
+// The rows of a live chat, and the button that returns to the present.
+import type { Message } from '@madang/chat'
+import { useLayoutEffect, useRef } from 'preact/hooks'
+import { Announcer } from '../../ui/announcer'
+import { useTexts, useUi } from '../../ui/context'
+import { Icon } from '../../ui/icons'
+import { useChanges } from '../../ui/live'
+import { explain } from '../../ui/texts'
+import { Aiming } from './aiming'
+import { showMenu } from './menu'
+import { Row } from './row'
+import type { Scene } from './scene'
+import { useLiveTexts } from './texts'
+
+export function Feed({ scene }: { scene: Scene }) {
+  const { chat, feed } = scene
+  useChanges(feed)
+  const ui = useUi()
+  const t = useTexts()
+  const own = useLiveTexts()
+  const area = useRef<HTMLDivElement>(null)
+  const list = useRef<HTMLDivElement>(null)
+  const aiming = useRef<Aiming>(null)
+  useLayoutEffect(() => {
+    if (!area.current || !list.current) return undefined
+    aiming.current = new Aiming(feed, area.current, list.current, ui.overlay)
+    return aiming.current.start()
+  }, [feed])
+
+  const openMenu = ({ target }: MouseEvent) => {
+    const row = (target as Element).closest<HTMLElement>('article')
+    const message = feed.messages.find(({ seq }) => String(seq) === row?.dataset['seq'])
+    const isSelecting = getSelection()?.type === 'Range'
+    if (!row || !message || message.deleted || isSelecting || (target as Element).closest('a')) return
+    showMenu(ui, scene, message, row.querySelector('.name') ?? row)
+  }
+  const { messages, status, problem, waiting } = feed
+  const note = { loading: t.loadingPart, ready: own.empty, failed: explain(problem, t) }[status]
+  return (
+    <div class="live-area" ref={area}>
+      <div class="live-list" ref={list} role="group" aria-label={t.messages} tabIndex={0} onKeyDown={walk}>
+        {messages.length === 0 && <p class="hint live-note">{note}</p>}
+        <div onClick={openMenu}>
+          {messages.map((message: Message) => (
+            <Row key={message.seq} message={message} isHeld={feed.isHeld} t={t} own={own} />
+          ))}
+        </div>
+      </div>
+      {waiting > 0 && (
+        <button type="button" class="button button-main to-present" onClick={() => aiming.current?.release()}>
+          <Icon name="down" />
+          {t.moreBelow(waiting)}
+        </button>
+      )}
+      {status === 'ready' && <Announcer view={feed} me={chat.me.id} />}
+    </div>
+  )
+}
+
+// walk moves the focus between the writers with the arrow keys. The list is a single stop for Tab.
+function walk(event: KeyboardEvent): void {
+  const step = { ArrowUp: -1, ArrowDown: 1 }[event.key]
+  if (!step) return
+  event.preventDefault()
+  const names = [...(event.currentTarget as HTMLElement).querySelectorAll<HTMLElement>('button.name')]
+  const now = names.indexOf(event.target as HTMLElement)
+  names[now < 0 ? names.length - 1 : now + step]?.focus()
+}

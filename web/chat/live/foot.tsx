@@ -1,0 +1,126 @@
+// The field below the rows, or the reason why the viewer cannot write, and one line for the state of the chat.
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useTexts, useUi } from '../../ui/context'
+import { EnterKey } from '../../ui/enter'
+import { IconButton } from '../../ui/icons'
+import { useValue } from '../../ui/live'
+import { explain } from '../../ui/texts'
+import { durationOf } from '../../ui/time'
+import { cheerName } from './cheers'
+import { isGuest, useRights, type Scene } from './scene'
+import { useLiveTexts } from './texts'
+
+const usualDelivery = 2000 // ms
+
+interface Props {
+  scene: Scene
+  isReplay: boolean
+  onLogin: (() => void) | undefined
+}
+
+// useCountdown returns the time that is left, such as 0:07. It is empty afterwards.
+function useCountdown(end: number | undefined): string {
+  const { clock } = useUi()
+  const [, setTick] = useState(0)
+  const left = Math.max(0, (end ?? 0) - clock.now())
+  useEffect(() => {
+    if (left === 0) return undefined
+    const timer = setTimeout(setTick, left % 1000 || 1000, left)
+    return () => {
+      clearTimeout(timer)
+    }
+  })
+  const seconds = Math.ceil(left / 1000)
+  const parts = [seconds / 3600, (seconds / 60) % 60, seconds % 60].map(part =>
+    String(Math.floor(part)).padStart(2, '0'),
+  )
+  return seconds > 0 ? parts.join(':').replace(/^(00:)?0?/, '') : ''
+}
+
+export function Foot({ scene, isReplay, onLogin }: Props) {
+  const { chat, room, feed } = scene
+  const t = useTexts()
+  const own = useLiveTexts()
+  const rights = useRights(scene)
+  const isOffline = useValue(chat, () => chat.behind || ['connecting', 'offline'].includes(chat.status))
+  const asksForLogin = useValue(chat, () => isGuest(chat))
+  const isSkipping = useValue(feed, () => feed.isSkipping)
+  const slowMode = useValue(room, () => room.slowMode)
+  const [sentAt, setSentAt] = useState(0)
+  const isSlowed = slowMode > 0 && !rights?.canModerate
+  const wait = useCountdown(rights?.isMuted ? room.mutedUntil : isSlowed ? sentAt + slowMode * 1000 : undefined)
+  const isClosed = rights?.isFrozen ?? room.frozen
+  const notes = [
+    isOffline && own.connecting,
+    !isReplay && wait && own.wait(wait),
+    isSkipping && own.skipping,
+    !isReplay && room.frozen && !isClosed && own.closed,
+    !isReplay && slowMode > 0 && own.slowMode(durationOf(slowMode, t)),
+  ]
+  const note = <p class="hint live-state">{notes.find(Boolean)}</p>
+  if (isReplay) return <div class="live-foot">{note}</div>
+
+  const isBanned = feed.problem?.code === 'banned'
+  const obstacle = [isBanned && t.problem.banned, isClosed && own.closed, rights?.isMuted && own.muted].find(Boolean)
+  return (
+    <div class="live-foot">
+      <div class="live-entry">
+        {obstacle && <p role="status">{obstacle}</p>}
+        {!obstacle && asksForLogin && onLogin && (
+          <button type="button" class="button button-main" onClick={onLogin}>
+            {own.logIn}
+          </button>
+        )}
+        {rights && <Field scene={scene} isHidden={!!obstacle} mustWait={wait !== ''} sent={setSentAt} />}
+      </div>
+      {note}
+    </div>
+  )
+}
+
+interface FieldProps {
+  scene: Scene
+  isHidden: boolean // The field keeps its text through a mute or a freeze.
+  mustWait: boolean
+  sent: (at: number) => void
+}
+
+function Field({ scene: { chat, room, feed }, isHidden, mustWait, sent }: FieldProps) {
+  const { overlay } = useUi()
+  const t = useTexts()
+  const own = useLiveTexts()
+  const field = useRef<HTMLInputElement>(null)
+  const send = async () => {
+    const input = field.current
+    const text = input?.value.trim()
+    if (!input || !text || mustWait) return
+    input.value = ''
+    sent(chat.now())
+    const late = setTimeout(overlay.toast, usualDelivery, () => t.waiting)
+    try {
+      await feed.post(text)
+      sent(chat.now())
+    } catch (error) {
+      input.value ||= text
+      sent(0)
+      overlay.toast(() => explain(error, t))
+    }
+    clearTimeout(late)
+  }
+  const latest = useRef(send)
+  latest.current = send
+  useLayoutEffect(() => {
+    const enter = new EnterKey(
+      () => void latest.current(),
+      () => false,
+    )
+    return field.current ? enter.attach(field.current) : undefined
+  }, [])
+  return (
+    <div class="live-field" hidden={isHidden}>
+      <input ref={field} aria-label={t.write} placeholder={t.write} dir="auto" autocomplete="off" enterKeyHint="send" />
+      <IconButton icon="heart" label={own.cheer} onClick={() => room.cheer(cheerName)} />
+      <IconButton icon="send" class={mustWait ? '' : 'live-send'} label={t.send} onClick={() => void send()} />
+    </div>
+  )
+}

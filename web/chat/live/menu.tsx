@@ -1,0 +1,60 @@
+// The menu of a message: its whole text, a report, and the actions of moderators.
+import type { Message } from '@madang/chat'
+import { nameOf, previewOf, summaryOf } from '../../ui/content'
+import { useTexts, useUi, type Ui } from '../../ui/context'
+import { MenuItem } from '../../ui/menu-item'
+import { exactTime } from '../../ui/time'
+import { DialogForm } from '../dialog-form'
+import { Report } from '../report'
+import { Quote, RestrictItems } from '../restrict'
+import { useRights, type Scene } from './scene'
+
+// A ban proposes to delete the writer's messages of so many seconds.
+export const recentSeconds = 24 * 3600
+
+export function showMenu({ overlay, texts }: Ui, scene: Scene, message: Message, anchor: Element): void {
+  overlay.showPopup(anchor, texts.value.actions, () => <Menu scene={scene} message={message} />, true)
+}
+
+function Menu({ scene, message }: { scene: Scene; message: Message }) {
+  const { chat, room } = scene
+  const { overlay } = useUi()
+  const t = useTexts()
+  const rights = useRights(scene)
+  const { seq = 0, from } = message
+  const isOwn = from.id === chat.me.id
+  const isPinned = room.pinned.includes(seq)
+  const report = () =>
+    overlay.showDialog(t.report, close => (
+      <Report chat={chat} room={room} seq={seq} writer={from} close={close} offersBlock={false} />
+    ))
+  const remove = async () => {
+    if (isOwn) room.delete(message)
+    else await room.moderation.deleteMessage(seq)
+  }
+  const askAndRemove = () =>
+    overlay.showDialog(t.deleteAsk, close => (
+      <DialogForm title={t.deleteAsk} action={t.delete} submit={remove} close={close} isDanger>
+        <Quote text={t.said(nameOf(from, t), previewOf(message, t))} />
+      </DialogForm>
+    ))
+  return (
+    <div class="menu live-menu">
+      <div class="live-card">
+        <b dir="auto">{nameOf(from, t)}</b>
+        <p class="hint">{exactTime(message.at, t)}</p>
+        <p class="whole" dir="auto" tabIndex={0}>
+          {summaryOf(message, t)}
+        </p>
+      </div>
+      {rights?.canModerate && (
+        <MenuItem icon="pin" label={isPinned ? t.unpin : t.pin} run={() => room.moderation.pin(seq, !isPinned)} />
+      )}
+      {rights && !rights.canModerate && !isOwn && <MenuItem icon="alert" label={t.report} run={report} />}
+      {rights && (rights.canModerate || isOwn) && (
+        <MenuItem icon="trash" label={t.delete} run={askAndRemove} isDanger />
+      )}
+      {rights?.canModerate && <RestrictItems chat={chat} room={room} message={message} banDeletes={recentSeconds} />}
+    </div>
+  )
+}

@@ -1,0 +1,105 @@
+// The live layout in a shadow tree, on a chat that the element or the React app owns.
+import type { LiveOptions, MountLive } from '@madang/chat/element'
+import { openLive } from '@madang/chat/live'
+import { render } from 'preact'
+import { preferredLanguage, Ui } from '../../ui/context'
+import { Frame } from '../../ui/frame'
+import { allTranslations } from '../../ui/texts/translations'
+import { divideInput } from '../input'
+import { Palette } from '../palette'
+import { shadowOf, watchUse } from '../shadow'
+import { isGuest, type Scene } from './scene'
+import { LiveScreen } from './screen'
+import styles from './styles.css?inline'
+
+class MountedLive {
+  readonly #root: ShadowRoot
+  readonly #listeners = new AbortController()
+  readonly #ui: Ui
+  #options: LiveOptions | undefined
+  #scene: Scene | undefined
+  #unfollow: (() => void) | undefined
+  #isGuests = false // A guest has loaded the rows, so the next user may see them.
+  #generation = 0 // It rises when the screen must forget its draft and its place.
+
+  constructor(host: HTMLElement) {
+    this.#root = shadowOf(host, styles)
+    this.#root.replaceChildren(document.createElement('slot'))
+    const { signal } = this.#listeners
+    divideInput(this.#root, signal)
+    this.#ui = new Ui({ url: '', scope: 'live:', mayFocus: watchUse(host, signal) }, allTranslations)
+  }
+
+  update(options: LiveOptions): void {
+    const { chat, room, at, lang, texts } = options
+    const last = this.#options
+    this.#options = options
+    if (lang !== last?.lang) this.#ui.language.value = lang || preferredLanguage()
+    if (texts !== last?.texts) this.#ui.extensions.value = { texts }
+    if (chat !== last?.chat || room !== last.room) this.#open(options)
+    this.#scene?.feed.seek(Number.isFinite(at) ? Math.max(0, Math.floor(at ?? 0)) : undefined)
+    this.#render()
+  }
+
+  unmount(): void {
+    this.#close()
+    this.#clear()
+    this.#listeners.abort()
+  }
+
+  #open({ chat, room: id }: LiveOptions): void {
+    const kept = this.#isGuests && this.#scene?.room.id === id ? this.#scene : undefined
+    this.#close()
+    if (!kept) this.#generation++
+    this.#scene = kept
+    if (!chat) return
+    const room = chat.room(id)
+    this.#scene = { chat, room, feed: openLive(room, kept?.feed) }
+    this.#ui.clock = chat
+    let { userChanges, verifying } = chat
+    this.#isGuests = isGuest(chat)
+    this.#unfollow = chat.on('change', () => {
+      this.#isGuests = chat.me.id.startsWith('guest~')
+      if (userChanges === chat.userChanges && verifying === chat.verifying) return
+      if (userChanges !== chat.userChanges) this.#generation++
+      ;({ userChanges, verifying } = chat)
+      this.#ui.overlay.clear()
+      this.#render()
+    })
+  }
+
+  #close(): void {
+    this.#unfollow?.()
+    this.#scene?.feed.close()
+    this.#ui.overlay.clear()
+  }
+
+  #render(): void {
+    const scene = this.#scene
+    if (!scene) {
+      this.#clear()
+      return
+    }
+    const { at, onLogin } = this.#options ?? {}
+    this.#root.querySelector('slot')?.remove()
+    render(
+      <>
+        <Frame ui={this.#ui} chat={null}>
+          {!scene.chat.verifying && (
+            <LiveScreen key={this.#generation} scene={scene} isReplay={Number.isFinite(at)} onLogin={onLogin} />
+          )}
+        </Frame>
+        <Palette />
+      </>,
+      this.#root,
+    )
+  }
+
+  // A shadow tree cannot be removed, so it shows the host's children.
+  #clear(): void {
+    render(null, this.#root)
+    this.#root.replaceChildren(document.createElement('slot'))
+  }
+}
+
+export const mountLive: MountLive = host => new MountedLive(host)

@@ -1,0 +1,34 @@
+// The texts of the live layout.
+import { useMemo } from 'preact/hooks'
+import { useTexts } from '../../ui/context'
+import { withOwn } from '../../ui/texts/own'
+
+const en = {
+  title: 'Live chat',
+  replay: 'Chat replay',
+  viewers: (count: string) => `Watching: ${count}`,
+  empty: 'No messages yet.',
+  logIn: 'Log in to chat',
+  connecting: 'Connecting…',
+  skipping: 'Skipping messages to keep up',
+  closed: 'The chat is closed.',
+  slowMode: (time: string) => `Slow mode: ${time}`,
+  wait: (time: string) => `You can send again in ${time}`,
+  muted: 'You’re muted.',
+  cheer: 'Send a heart',
+  pinned: 'Pinned message',
+  badge: { owner: 'Host', operator: 'Moderator', admin: 'Admin', service: 'Official' },
+  level: (level: string) => `Level ${level}`,
+  tools: 'Moderator tools',
+  reports: 'Reports',
+  noReports: 'No open reports.',
+  reportCount: (count: string) => `Reports: ${count}`,
+  dismiss: 'Dismiss',
+}
+
+export type LiveTexts = typeof en
+
+export function useLiveTexts(): LiveTexts {
+  const t = useTexts()
+  return useMemo(() => withOwn(en, t, 'live.'), [t])
+}

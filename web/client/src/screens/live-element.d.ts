@@ -1,0 +1,2 @@
+// The bundle of web/chat/element-live.ts, which defines the element.
+export {}
