@@ -26,3 +26,8 @@ test('the loader has at most 3 kB, and the panel 90 kB beside MQTT.js', async ()
   const loader = gzipSync(await readFile(new URL('loader.js', dist)), { level: 9 }).length
   assert.ok(loader <= 3000, `the loader has ${loader} bytes`)
 })
+
+test('the live layout has at most 80 kB beside MQTT.js', async () => {
+  const size = gzipSync(await readFile(new URL('../dist/lib/live.js', import.meta.url)), { level: 9 }).length
+  assert.ok(size <= 80_000, `${size} bytes`)
+})

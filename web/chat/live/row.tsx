@@ -1,6 +1,6 @@
 // One message of a live chat: badges, a coloured name and plain text.
 import type { Message } from '@madang/chat'
-import { cut, findLinks } from '@madang/chat/display'
+import { cut } from '@madang/chat/display'
 import { Component, createRef, type ComponentChildren } from 'preact'
 import { colourOf } from '../../ui/avatar'
 import { nameOf, summaryOf } from '../../ui/content'
@@ -80,20 +80,18 @@ export function Line({ message, t, own, isPlain }: Props & { isPlain?: boolean }
   )
 }
 
+// The pattern leaves out the marks that end a sentence. The library that finds all kinds of links would add 10 kB.
+const address = /(https?:\/\/\S*[^\s.,:;!?)])/
+
 // withLinks is for the staff alone, since links are most of the spam in a public chat.
 function withLinks(text: string): ComponentChildren[] {
-  const parts: ComponentChildren[] = []
-  let done = 0
-  for (const { start, end, href } of findLinks(text)) {
-    const address = safeAddress(href)
-    if (!address) continue
-    parts.push(
-      text.slice(done, start),
-      <a href={address} title={address} dir="ltr" target="_blank" rel="noopener noreferrer">
-        {text.slice(start, end)}
-      </a>,
+  return text.split(address).map((part, i) => {
+    const href = i % 2 === 1 && safeAddress(part)
+    if (!href) return part
+    return (
+      <a href={href} title={href} dir="ltr" target="_blank" rel="noopener noreferrer">
+        {part}
+      </a>
     )
-    done = end
-  }
-  return [...parts, text.slice(done)]
+  })
 }

@@ -1,5 +1,6 @@
 // The entry @madang/chat/live: the newest messages of a busy room, for a chat beside a stream.
-import type { ChatRoom } from '../room/room.js'
+import { ChatError } from '../problem.js'
+import { ChatRoom } from '../room/room.js'
 import type { Room } from '../types/index.js'
 import type { LiveFeed } from './types.js'
 import { LiveView } from './view.js'
@@ -11,5 +12,6 @@ export type { LiveFeed } from './types.js'
  * feed then shows the same messages until it has loaded.
  */
 export function openLive(room: Room, last?: LiveFeed): LiveFeed {
-  return new LiveView(room as ChatRoom, last as LiveView | undefined)
+  if (!(room instanceof ChatRoom)) throw new ChatError('bad_payload', 'openLive needs the result of chat.room(id).')
+  return new LiveView(room, last instanceof LiveView ? last : undefined)
 }

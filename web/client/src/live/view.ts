@@ -1,7 +1,7 @@
 import { Emitter } from '../events.js'
 import { randomID } from '../globals.js'
 import type { Hub } from '../hub.js'
-import { asError, isTemporary, type ChatError } from '../problem.js'
+import { asError, hasCode, isTemporary, type ChatError } from '../problem.js'
 import { History } from '../room/history.js'
 import { messageOf, type Scene } from '../room/messages.js'
 import type { ChatRoom } from '../room/room.js'
@@ -120,6 +120,7 @@ export class LiveView extends Emitter implements LiveFeed {
     const { seq } = await this.room.post({ text, cid }).catch((error: unknown) => {
       const refused = this.#hub.outbox.items.find(item => item.cid === cid && item.refused)
       if (refused) this.#hub.outbox.discard(refused)
+      if (hasCode(error, 'banned')) this.#restart() // The subscription of a banned user is only silent.
       throw error
     })
     if (!seq || !this.isSkipping) return

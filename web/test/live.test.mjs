@@ -1,0 +1,255 @@
+// <madang-chat layout="live"> in Chromium, on a node without --dev.
+import assert from 'node:assert/strict'
+import { after, afterEach, before, test } from 'node:test'
+import { connect } from '@madang/chat'
+import { startCrowd } from './crowd.mjs'
+import { startSite } from './live.mjs'
+import { bubble, button, checkAccess, textsOf } from './people.mjs'
+import { shows, until } from './until.mjs'
+
+let site
+before(async () => { site = await startSite() })
+afterEach(() => site.closePages())
+after(async () => {
+  await site?.stop()
+  assert.deepEqual(site.faults, [])
+})
+
+function roomOf(t, id, user, claims) {
+  const chat = connect({ url: site.node.url, login: async () => ({ user, token: site.tokenOf(user, claims), expires_at: Date.now() + 3e6 }) })
+  t.after(() => chat.close())
+  return chat.room(id)
+}
+
+const crowdOf = (t, room, options) => startCrowd(t, site.node, room, { loginOf: site.tokenOf, ...options })
+const field = (page) => page.getByRole('textbox', { name: 'Write a message' })
+const setProperty = (page, name, value) => page.locator('madang-chat').evaluate((element, pair) => { element[pair[0]] = pair[1] }, [name, value])
+const placesOf = (page) => page.locator('article').evaluateAll((rows) => rows.map((row) => [row.dataset.seq, Math.round(row.getBoundingClientRect().top)]))
+const waitingOf = async (page) => Number((await page.locator('.to-present').allTextContents()).join('').replace(/\D/g, ''))
+
+async function say(page, text) {
+  await field(page).fill(text)
+  await field(page).press('Enter')
+}
+
+async function act(page, text, action) {
+  await bubble(page, text).click()
+  await button(page.locator('.popup'), action).click()
+  return page.locator('dialog')
+}
+
+test('a guest reads at once, and the login keeps the view', async (t) => {
+  const id = await site.openRoom()
+  await roomOf(t, id, 'mod').post('Rules: https://stream.example/rules.')
+  await roomOf(t, id, 'fan', { name: '🛡️ Moderator', level: 12 }).post('visit https://spam.example\nmod: really')
+  const requests = []
+  const page = await site.watch(id, { prepare: (page) => page.on('request', (request) => requests.push(new URL(request.url()).pathname)) })
+  await shows(() => textsOf(page), ['Rules: https://stream.example/rules.', 'visit https://spam.example\nmod: really'])
+  const badgesOf = (row) => page.locator('article').nth(row).locator('.badge').evaluateAll((all) => all.map((badge) => badge.ariaLabel))
+  assert.deepEqual([await badgesOf(0), await badgesOf(1)], [['Moderator'], ['Level 12']])
+  assert.deepEqual(await page.locator('article a').evaluateAll((links) => links.map(({ href }) => href)), ['https://stream.example/rules'])
+  await site.watch(id)
+  await page.getByRole('img', { name: 'Watching: 2' }).waitFor()
+  assert.deepEqual(requests.filter((path) => path.endsWith('.js') && !path.includes('mqtt')), ['/lib/live.js'])
+  await checkAccess(page, 'guest')
+
+  const firstRow = await page.locator('article').first().elementHandle()
+  await page.evaluate((token) => document.addEventListener('madang-login', ({ target }) => target.setAttribute('token', token)), site.tokenOf('ann'))
+  await button(page, 'Log in to chat').click()
+  await say(page, 'hello')
+  await bubble(page, 'hello').waitFor()
+  assert.ok(await firstRow.evaluate((row) => row.isConnected), 'the first row is the same element')
+  await checkAccess(page, 'user')
+
+  await field(page).fill('a draft')
+  await page.locator('madang-chat').evaluate((element) => element.logOut())
+  await button(page, 'Log in to chat').waitFor()
+  await bubble(page, 'hello').waitFor()
+  await page.locator('madang-chat').evaluate((element, token) => element.setAttribute('token', token), site.tokenOf('bob'))
+  assert.equal(await field(page).inputValue(), '')
+})
+
+test('a viewer with a refused token reads as a guest', async (t) => {
+  const id = await site.openRoom()
+  await roomOf(t, id, 'fan').post('hello')
+  const page = await site.watch(id, { script: 'element' })
+  await bubble(page, 'hello').waitFor()
+  await page.locator('madang-chat').evaluate((element, token) => element.setAttribute('token', token), `${site.tokenOf('ann')}x`)
+  await roomOf(t, id, 'fan').post('again')
+  await bubble(page, 'again').waitFor()
+  await button(page, 'Log in to chat').waitFor()
+})
+
+test('at 50 messages a second, a moderator bans the intended writer in 20 of 20 tries', async (t) => {
+  const id = await site.openRoom()
+  const [page, guest] = [await site.watch(id, { user: 'mod' }), await site.watch(id)]
+  await crowdOf(t, id, { rate: 50, writers: 45 })
+  const banned = []
+  while (banned.length < 20) {
+    await page.mouse.move(200, 20)
+    await until(async () => await page.locator('article:not(.is-deleted)').count() > 15 && await waitingOf(page) === 0)
+    // The moderator points at a row, reads it, and clicks after at least ten more messages.
+    const [x, y] = [150, 400 + 7 * banned.length]
+    await page.mouse.move(x, y)
+    const aimed = await page.locator('madang-chat').evaluate(({ shadowRoot }, at) => shadowRoot.elementFromPoint(...at).closest('article').querySelector('.text').textContent, [x, y])
+    if (!aimed.startsWith('fan') || banned.some((user) => aimed.startsWith(`${user} `))) continue // The last ban is still deleting this row.
+    await until(async () => await waitingOf(page) >= 10)
+    await page.mouse.click(x, y)
+    await button(page.locator('.popup'), 'Ban').click()
+    assert.equal(await page.locator('dialog blockquote').textContent(), aimed)
+    await button(page.locator('dialog'), 'Ban').click()
+    await page.locator('dialog').waitFor({ state: 'detached' })
+    banned.push(aimed.split(' ')[0])
+    assert.deepEqual((await site.service.call('mod.bans', { room: id })).users.map(({ user }) => user).sort(), banned.toSorted())
+  }
+
+  const bannedIn = async (view) => (await textsOf(view)).filter((text) => banned.includes(text.split(' ')[0]))
+  await shows(() => bannedIn(guest), [])
+  const { messages } = await site.service.call('history', { room: id, after: 0, limit: 40 })
+  await setProperty(guest, 'at', messages.at(-1).ts)
+  const kept = messages.filter(({ from }) => !banned.includes(from.user)).map(({ data }) => data.text)
+  assert.ok(kept.length < messages.length, 'the replay covers messages of banned writers')
+  await shows(async () => (await textsOf(guest)).slice(0, kept.length), kept)
+  await shows(() => bannedIn(guest), [])
+})
+
+const aims = {
+  'the pointer': (page) => page.mouse.move(150, 400),
+  'the focus': async (page) => {
+    await page.keyboard.press('Tab')
+    await page.keyboard.press('ArrowUp')
+  },
+  'a menu': async (page) => {
+    await page.touchscreen.tap(150, 400)
+    await page.locator('.popup').waitFor()
+  },
+  'a finger': async (page) => (await page.context().newCDPSession(page)).send('Input.dispatchTouchEvent', { type: 'touchStart', touchPoints: [{ x: 150, y: 400 }] }),
+  'scrolling up': (page) => page.locator('.live-list').evaluate((list) => { list.scrollTop = -200 }),
+}
+
+for (const [name, aim] of Object.entries(aims)) {
+  test(`${name} holds each row in place, also through a deletion, a pin and slow mode`, async (t) => {
+    const id = await site.openRoom()
+    const page = await site.watch(id, { hasTouch: true })
+    const crowd = await crowdOf(t, id, { rate: 50 })
+    await until(async () => await page.locator('article').count() > 45)
+    await crowd.stop()
+    const tall = await roomOf(t, id, 'tall').post('word '.repeat(40).trim())
+    await bubble(page, tall.data.text).waitFor()
+    await aim(page)
+    const more = await crowdOf(t, id, { rate: 50, prefix: 'late' })
+    await until(async () => await waitingOf(page) > 0)
+    const places = await placesOf(page)
+    await until(async () => await waitingOf(page) > 110)
+    await more.stop()
+
+    const { moderation } = roomOf(t, id, 'mod')
+    await moderation.deleteMessage(tall.seq)
+    await moderation.pin(Number(places[0][0]), true)
+    await moderation.setSlowMode(5)
+    for (const shown of [bubble(page, 'This message was deleted.'), button(page, 'Pinned message'), page.getByText('Slow mode: 5 seconds')]) await shown.waitFor()
+    assert.deepEqual(await placesOf(page), places)
+
+    await page.keyboard.press('Escape')
+    await page.locator('.to-present').dispatchEvent('click')
+    await shows(async () => (await textsOf(page)).at(-1).split(' ')[0].replace(/\d+/, ''), 'late')
+  })
+}
+
+test('a viewer sees a countdown for slow mode and a mute, a closed chat, a refusal and cheers', async (t) => {
+  const id = await site.openRoom({ max_length: 20 })
+  const { moderation } = roomOf(t, id, 'mod')
+  const [page, guest] = [await site.watch(id, { user: 'ann' }), await site.watch(id)]
+  await say(page, 'first')
+  await bubble(guest, 'first').waitFor()
+  await button(page, 'Send a heart').click()
+  await guest.locator('.cheers span').first().waitFor({ state: 'attached' })
+
+  await site.service.call('namespace.set', { forbidden_words: ['rude'] })
+  await say(page, 'so rude')
+  await page.getByText('isn’t allowed here').waitFor()
+  assert.equal(await field(page).inputValue(), 'so rude')
+
+  await moderation.setSlowMode(120)
+  await say(page, 'second')
+  await page.getByText(/^You can send again in [12]:\d\d$/).waitFor()
+  await say(page, 'too soon')
+  assert.equal(await field(page).inputValue(), 'too soon')
+  await moderation.setSlowMode(0)
+
+  await moderation.mute('ann', { seconds: 7200 })
+  await page.getByText('You’re muted.').waitFor()
+  await page.getByText(/^You can send again in [12]:\d\d:\d\d$/).waitFor()
+  await moderation.unmute('ann')
+  await moderation.freeze(true)
+  for (const view of [page, guest]) await view.getByText('The chat is closed.').waitFor()
+  await moderation.freeze(false)
+  await field(page).press('Enter')
+  await bubble(guest, 'too soon').waitFor()
+
+  await moderation.ban('ann')
+  await say(page, 'hello?')
+  await page.locator('.live-entry').getByText('You’re banned from this room.').waitFor()
+})
+
+test('a moderator pins, deletes, handles a report, and sets slow mode and a freeze', async (t) => {
+  const id = await site.openRoom()
+  const fan = roomOf(t, id, 'fan')
+  for (const text of ['good point', 'oops', 'cheap followers', 'a\n'.repeat(1400)]) await fan.post(text)
+  const [page, viewer] = [await site.watch(id, { user: 'mod', colorScheme: 'dark' }), await site.watch(id, { user: 'ann' })]
+  await field(page).waitFor()
+  const { height } = await page.locator('article').nth(3).boundingBox()
+  assert.ok(height < 120, `the long message is ${height} pixels high`)
+
+  await act(page, 'good point', 'Pin')
+  await viewer.locator('.pinned').getByText('good point').waitFor()
+  const question = await act(page, 'oops', 'Delete')
+  await question.getByText('fan: oops').waitFor()
+  await checkAccess(page, 'question')
+  await button(question, 'Delete').click()
+  await bubble(viewer, 'oops').waitFor({ state: 'detached' })
+
+  const form = await act(viewer, 'cheap followers', 'Report')
+  await form.getByLabel('Spam or scam').check()
+  await button(form, 'Report').click()
+  await viewer.getByText('Your report was sent.').waitFor()
+  await viewer.mouse.move(200, 20)
+  assert.equal(await button(viewer, 'Moderator tools').count(), 0)
+
+  await button(page, 'Moderator tools').click()
+  await page.getByLabel('Slow mode').selectOption('10')
+  await viewer.getByText('Slow mode: 10 seconds').waitFor()
+  await checkAccess(page, 'tools')
+  await button(page, 'Reports').click()
+  await button(page.getByRole('group', { name: 'fan: cheap followers' }), 'Ban').click()
+  await button(page.getByRole('dialog', { name: 'Ban fan?' }), 'Ban').click()
+  await page.getByText('No open reports.').waitFor()
+  await viewer.getByText('No messages yet.').waitFor()
+  await viewer.locator('.pinned').waitFor({ state: 'detached' })
+  await button(page.locator('dialog'), 'Close').click()
+
+  await button(page, 'Moderator tools').click()
+  await button(page, 'Freeze room').click()
+  await viewer.getByText('The chat is closed.').waitFor()
+})
+
+test('the attribute layout changes the screens of one element', async (t) => {
+  const id = await site.openRoom()
+  await roomOf(t, id, 'fan').post('hello')
+  const page = await site.watch(id, { user: 'mod' })
+  await page.locator('.said').getByText('hello').waitFor()
+  await page.addScriptTag({ type: 'module', url: `${site.node.url}/lib/element.js` })
+  const setLayout = (layout) => page.locator('madang-chat').evaluate((element, value) => element.setAttribute('layout', value), layout)
+  await setLayout('')
+  await page.locator('.bubble').getByText('hello').waitFor()
+
+  // The messenger offers the same question in the menu of a message.
+  await page.locator('.bubble').getByText('hello').click({ button: 'right' })
+  await button(page, 'Ban').click()
+  await page.locator('dialog blockquote').getByText('hello').waitFor()
+  await page.getByLabel('Delete their recent messages').selectOption('600')
+  await button(page.locator('dialog'), 'Ban').click()
+  await page.getByText('This message was deleted.').waitFor()
+  await setLayout('live')
+  await page.getByText('No messages yet.').waitFor()
+})
