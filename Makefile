@@ -339,6 +339,11 @@ bench-waits: library build ## what a user of the chat page waits for on a slow l
 	scripts/deps.sh browser
 	MADANG_WAITS='$(ARGS)' MADANG_TEST_TOOLS=required $(GO) test -tags real -count=1 -timeout 30m -v ./internal/test/waits
 
+.PHONY: bench-live
+bench-live: library build ## the live layout at 200 messages a second: main thread, a slow phone and a slow link; 8 minutes: ARGS='--minutes 1'
+	scripts/deps.sh browser
+	node web/test/live-figures.mjs $(ARGS)
+
 .PHONY: bench-crowd
 bench-crowd: ## a crowd arrives at real nodes, as docs/reference/bench.md describes: ARGS='-runs 3 storm reading'
 	MADANG_CROWD='$(ARGS)' $(GO) test -tags real -count=1 -timeout 0 -v -run '^TestBench$$' ./internal/test/arrival
@@ -362,8 +367,17 @@ web: web-check ## build the pages and the client library into web/dist, after th
 	cd web && npm run build
 
 .PHONY: web-check
-web-check: library
+web-check: library examples/live/node_modules/.done
 	cd web && npm run check
+	cd examples/live && npm run check
+
+examples/live/node_modules/.done: examples/live/package.json | web/node_modules/.done
+	cd examples/live && npm install --no-package-lock --ignore-scripts --offline --no-audit --no-fund
+	touch $@
+
+.PHONY: live
+live: library build examples/live/node_modules/.done ## a stream with a chat and a simulated audience, at http://localhost:3000; needs Node
+	MADANG=$(CURDIR)/bin/madang node examples/live/start.mjs
 
 .PHONY: api-types
 api-types: web/node_modules/.done build ## write the types of all calls into the client library and the SDKs, after a change of a call
@@ -388,7 +402,7 @@ library: web/node_modules/.done
 	cd web/client && npm run prepack
 
 # A test of web/test needs Chromium if it imports one of these helpers.
-BROWSER_TESTS = $(shell grep -lE "\./(admin|browser|people|support)\.mjs" web/test/*.test.mjs)
+BROWSER_TESTS = $(shell grep -lE "\./(admin|browser|live|people|support)\.mjs" web/test/*.test.mjs)
 # The files of the stories, and the start of their names. The reporter fails a file in which no test matches.
 STORIES = $(patsubst %,web/test/%.test.mjs,support-story screens-story chat-push console chat-element chat)
 STORY_NAMES = a visitor asks|each entry of the story|a closed page shows one|an admin moderates|two lines give|two tabs with two names
@@ -416,7 +430,7 @@ test-stories: library build ## one story each for chat page, element, push, cons
 	MADANG_TEST_BROWSER=1 $(call real-suite,browser,-run RestoredRooms)
 
 .PHONY: test-browser
-test-browser: testdata/browser/node_modules/.done library build ## all tests of the pages, in Chromium
+test-browser: testdata/browser/node_modules/.done examples/live/node_modules/.done library build ## all tests of the pages, in Chromium
 	scripts/deps.sh browser
 	MADANG_TEST_BROWSER=1 $(call real-suite,browser)
 	$(NODE_TEST) --test-concurrency=$(BROWSERS) $(BROWSER_TESTS)

@@ -120,10 +120,10 @@ test('the language of the examples holds across pages and visits', async (t) => 
   await expectShown('Python')
 })
 
-test('the home page has three ways in, and its pictures and links work', async (t) => {
+test('the home page has four ways in, and its pictures and links work', async (t) => {
   const page = await open(t, '/', 1280)
-  await page.waitForFunction(() => [...document.images].filter((image) => image.naturalWidth > 0).length === 4)
-  for (const [way, path] of [['Chat in my app', 'build/app'], ['A support desk', 'features/support'], ['A chat for my team', 'operate/install']]) {
+  await page.waitForFunction(() => [...document.images].filter((image) => image.naturalWidth > 0).length === 5)
+  for (const [way, path] of [['Chat in my app', 'build/app'], ['A chat for a live stream', 'build/live'], ['A support desk', 'features/support'], ['A chat for my team', 'operate/install']]) {
     const link = page.locator('.ways section', { has: page.getByRole('heading', { name: way }) }).getByRole('link').last()
     assert.equal(await link.getAttribute('href'), `/${path}.html`)
   }

@@ -1,0 +1,39 @@
+// The site. Its users are in memory, and its login has no password.
+import { readFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import { loginOf, openChat } from './chat.mjs'
+
+export const stream = { id: 'stream-1', moderators: ['moderator', 'referee'], began: Date.now() }
+const users = [
+  { id: 'viewer', name: 'MarbleFan', level: 3 },
+  { id: 'moderator', name: 'TrackMod', level: 0 },
+]
+const files = ['index.html', 'style.css', 'chat.js', 'site.js', 'race.js']
+const types = new Map([
+  ['html', 'text/html'],
+  ['css', 'text/css'],
+  ['js', 'text/javascript'],
+])
+
+await openChat(stream)
+
+createServer(async (request, response) => {
+  const path = new URL(request.url ?? '', 'http://site').pathname
+  const user = users.find(({ id }) => request.headers.cookie?.split('; ').includes(`live-user=${id}`))
+  const file = files.find(name => path === `/${name}` || path === '/')
+  /** @param {unknown} value */
+  const json = value =>
+    response
+      .writeHead(200, { 'Content-Type': 'application/json', 'Cache-Control': 'no-store' })
+      .end(JSON.stringify(value))
+
+  if (path === '/chat-token') json(loginOf(user))
+  else if (path === '/stream') json({ began: stream.began, user: user?.id })
+  else if (request.method === 'POST' && /^\/as\/\w+$/.test(path)) {
+    response.writeHead(204, { 'Set-Cookie': `live-user=${path.slice(4)}; Path=/; SameSite=Strict` }).end()
+  } else if (file) {
+    const text = await readFile(new URL(file, import.meta.url), 'utf8')
+    response.writeHead(200, { 'Content-Type': `${types.get(file.replace(/.*\./, ''))}; charset=utf-8` })
+    response.end(text.replace('http://127.0.0.1:8080', process.env.MADANG_URL ?? ''))
+  } else response.writeHead(404).end()
+}).listen(Number(process.env.PORT), 'localhost')
