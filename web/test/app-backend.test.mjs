@@ -57,9 +57,9 @@ async function outcomeInPage(t, pageOrigin, login) {
 
 test('a token of createToken logs in', async (t) => {
   for (const user of [0, 17, 2n ** 63n, 'auth0|64f1c2']) {
-    const chat = await chatOf(t, { secret: `${secret}\r\n`, user, name: '박미아', picture: null })
+    const chat = await chatOf(t, { secret: `${secret}\r\n`, user, name: '박미아', picture: null, level: 7 })
     const me = await chat.call('whoami')
-    assert.deepEqual([me.user, me.name, chat.me.id], [String(user), '박미아', String(user)])
+    assert.deepEqual([me.user, me.name, me.level, chat.me.id], [String(user), '박미아', 7, String(user)])
   }
   const other = await chatOf(t, { user: 'ann', namespace: 'shop' })
   assert.equal((await other.call('whoami')).namespace, 'shop')
@@ -74,6 +74,7 @@ test('createToken names the wrong option', () => {
     secret: [undefined, '', 'short', 7],
     user: [undefined, null, '', '-', 'other/ann', 'svc~app', 'a+b@example.com', 'ann\n', 'a'.repeat(61), 1.5, 2 ** 53, NaN, {}],
     namespace: ['', 'a/b', null],
+    level: [1.5, '7', NaN, 2 ** 53],
     ttl: [0, 1.5, '1h'],
   }
   for (const [option, values] of Object.entries(wrong)) {

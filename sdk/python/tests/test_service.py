@@ -171,10 +171,11 @@ def test_node_accepts_a_created_token(backend):
         return HTTP.get(f"{backend[0]}/api/v1/whoami", headers={"Authorization": f"Bearer {login['token']}"}).json()
 
     for user in (0, 17, uuid.uuid4(), "auth0|64f1c2"):
-        login = create_token(JWT_SECRET + "\r\n", user, name="박미아", ttl=120)
+        login = create_token(JWT_SECRET + "\r\n", user, name="박미아", level=7, ttl=120)
         me = whoami(login)
         assert (me["user"], me["name"], me["expires_at"]) == (str(user), "박미아", login["expires_at"])
         assert login["user"] == str(user)
+        assert me["level"] == 7
     before = int(time.time())
     login = create_token(JWT_SECRET, "ann", namespace="shop")
     assert before + 3600 <= login["expires_at"] / 1000 <= time.time() + 3600
@@ -188,6 +189,7 @@ def test_node_accepts_a_created_token(backend):
         ("secret", [None, "", "short", b"s" * 32]),
         ("user", [None, "", "-", "other/ann", "svc~shop", "a+b@example.com", "ann\n", "미아", "a" * 61, True, 1.5]),
         ("namespace", ["", "a/b"]),
+        ("level", [1.5, "7", True]),
         ("ttl", [0, 1.5, "1h"]),
     ],
 )

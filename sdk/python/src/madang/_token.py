@@ -24,6 +24,7 @@ def create_token(
     *,
     name: str | None = None,
     picture: str | None = None,
+    level: int | None = None,
     namespace: str | None = None,
     ttl: int = 3600,
 ) -> Login:
@@ -36,10 +37,12 @@ def create_token(
         raise ValueError("namespace must be 1 to 60 of A-Z a-z 0-9 . _ : -")
     if type(ttl) is not int or ttl < 1:
         raise ValueError("ttl must be a whole number of seconds, at least 1")
+    if level is not None and type(level) is not int:
+        raise ValueError("level must be a whole number")
 
     now = int(time.time())
     subject = f"{namespace}/{user_id}" if namespace else user_id
-    claims = given({"sub": subject, "name": name, "picture": picture, "iat": now, "exp": now + ttl})
+    claims = given({"sub": subject, "name": name, "picture": picture, "level": level, "iat": now, "exp": now + ttl})
     signed = ".".join(_base64(encode(part).encode()) for part in ({"alg": "HS256", "typ": "JWT"}, claims))
     signature = _base64(hmac.digest(key, signed.encode(), "sha256"))
     return {"user": subject, "token": f"{signed}.{signature}", "expires_at": (now + ttl) * 1000}

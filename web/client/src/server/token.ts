@@ -10,6 +10,8 @@ export interface TokenOptions {
   name?: string | null | undefined
   /** The address of the avatar. */
   picture?: string | null | undefined
+  /** A rank in your app, as a whole number. Each message of the user records it. */
+  level?: number | null | undefined
   /** Default: the broker's default namespace. */
   namespace?: string | undefined
   /** The lifetime of the token in seconds. Default: one hour. */
@@ -26,7 +28,7 @@ const userID = /^(?!-$)[\w.:@|=-]{1,60}$/
 const namespaceName = /^[\w.:-]{1,60}$/
 
 /** createToken signs a user's token without a request. The function login of a page can return the result as it is. */
-export function createToken({ secret, user, name, picture, namespace, ttl = 3600 }: TokenOptions): Login {
+export function createToken({ secret, user, name, picture, level, namespace, ttl = 3600 }: TokenOptions): Login {
   const key = keyOf(secret)
   const id = idOf(user)
   if (namespace !== undefined && !matches(namespaceName, namespace)) {
@@ -35,12 +37,14 @@ export function createToken({ secret, user, name, picture, namespace, ttl = 3600
   if (!Number.isSafeInteger(ttl) || ttl < 1) {
     throw new ChatError('bad_payload', 'ttl must be a whole number of seconds, at least 1.')
   }
+  if (!Number.isSafeInteger(level ?? 0)) throw new ChatError('bad_payload', 'level must be a whole number.')
 
   const iat = Math.floor(Date.now() / 1000)
   const claims = {
     sub: namespace === undefined ? id : `${namespace}/${id}`,
     name: name ?? undefined,
     picture: picture ?? undefined,
+    level: level ?? undefined,
     iat,
     exp: iat + ttl,
   }
