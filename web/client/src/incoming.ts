@@ -87,6 +87,8 @@ const meta = shape({
   pinned: maybe(either(is(null), listOf(isCount))),
   guest: text,
   history: text,
+  max_length: count,
+  no_files: flag,
 })
 
 const row = shape({
@@ -98,6 +100,7 @@ const row = shape({
   n: isCount,
   read: count,
   unread: count,
+  frozen: flag,
   peer: maybe(from),
   last: maybe(head),
   mentions: count,

@@ -119,6 +119,7 @@ export interface Listed extends Described, OwnFields {
   n: number
   read?: number
   unread?: number
+  frozen?: boolean
   peer?: From
   last?: Head | undefined
 }
@@ -147,6 +148,8 @@ export interface Meta extends Described {
   pinned: number[] | null
   guest?: 'none' | 'read' | 'write'
   history?: 'all' | 'joined'
+  max_length?: number
+  no_files?: boolean
 }
 
 export interface Head {

@@ -52,11 +52,13 @@ export class ChatRoom extends RoomState implements Room {
     return last?.from && { from: this.hub.people.of(last.from), text: last.text ?? '', at: last.ts, type: last.type, ...last.file && { file: last.file } }
   }
 
-  get frozen(): boolean { return this.meta?.frozen ?? false }
+  get frozen(): boolean { return this.meta?.frozen ?? this.listed?.frozen ?? false }
   get slowMode(): number { return this.meta?.slow_mode ?? 0 }
   get pinned(): readonly number[] { return this.meta?.pinned ?? noPins }
   get guests(): Room['guests'] { return this.meta?.guest }
   get history(): Room['history'] { return this.meta?.history ?? 'all' }
+  get maxLength(): number | undefined { return this.meta?.max_length || undefined }
+  get allowsFiles(): boolean { return !this.meta?.no_files }
   get notifyDefault(): Notify | undefined { return this.#details?.notify_default }
   get online(): number { return this.presence.online }
   get viewers(): number { return this.presence.viewers }
@@ -228,8 +230,9 @@ export class ChatRoom extends RoomState implements Room {
     this.lists.eventHappened()
   }
 
-  async update({ name, kind, attributes, guests, history, notifyDefault }: RoomChange): Promise<void> {
-    const change = { name, kind, attributes, guest: guests, history, notify: notifyDefault }
+  async update({ name, kind, attributes, guests, history, notifyDefault, maxLength, allowsFiles }: RoomChange): Promise<void> {
+    const limits = { max_length: maxLength, no_files: allowsFiles === undefined ? undefined : !allowsFiles }
+    const change = { name, kind, attributes, guest: guests, history, notify: notifyDefault, ...limits }
     let before = this.described
     let info: RoomInfo | undefined = await this.channel.call<RoomInfo>('room.set', change)
     while (info && this.described !== before) { // a packet has come, which may be older or newer than the answer

@@ -46,13 +46,17 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
   readonly mutedUntil: number | undefined
   /** The first seq that the user can read, if earlier ones are hidden or cleared. */
   readonly visibleFrom: number | undefined
+  /** Only moderators can write in a frozen room. Viewers know it while a view is open. */
+  readonly frozen: boolean
 
   // These are current while a view of the room is open.
-  readonly frozen: boolean
   readonly slowMode: number
   readonly pinned: readonly number[]
   readonly guests: 'none' | 'read' | 'write' | undefined
   readonly history: 'all' | 'joined'
+  /** The most characters that the text of a message can have, if the room limits them. */
+  readonly maxLength: number | undefined
+  readonly allowsFiles: boolean
   readonly notifyDefault: Notify | undefined
   readonly announcement: Announcement | undefined
   readonly online: number
@@ -153,6 +157,9 @@ export interface RoomChange {
   guests?: 'none' | 'read' | 'write'
   history?: 'all' | 'joined'
   notifyDefault?: Notify | 'default'
+  /** 0 removes the limit. */
+  maxLength?: number
+  allowsFiles?: boolean
 }
 
 export interface Announcement {
