@@ -16,7 +16,7 @@ export async function startSite(set = []) {
     response.setHeader('Content-Type', 'text/html; charset=utf-8')
     const body = new URL(request.url, 'http://site').searchParams.get('body')
     response.end(`<!doctype html><html lang="en"><meta name="viewport" content="width=device-width"><title>Stream</title><main><h1>Stream</h1>${body}</main>`)
-  }).listen(0, '127.0.0.1')
+  }).listen(0, '127.0.0.1').unref()
   await once(server, 'listening')
   const origin = `http://localhost:${server.address().port}`
   const home = await mkdtemp(join(tmpdir(), 'madang-init-'))
