@@ -217,6 +217,9 @@ func (t *tx) checkUploader(c *command.AddFile) command.Result {
 		return t.checkAutoCreate(&command.Append{Room: c.Room, From: c.From, AutoCreate: c.AutoCreate, ByService: c.ByService})
 	}
 	_, r := t.checkWriter(d, c.From)
+	if r.Outcome == command.Done && !c.Imported {
+		return d.settings.CheckFiles()
+	}
 	return r
 }
 

@@ -147,7 +147,8 @@ func (t *tx) openImported(d *draft, p *Imported, exportedAt int64) {
 	r, st := p.Room, d.changeSettings()
 	t.addDirectUsers(d, exportedAt)
 	st.Kind, st.Guest, st.Frozen, st.Slow = r.Kind, r.Guest, r.Frozen, max(r.Slow, 0)
-	st.HistoryFrom = min(r.HistoryFrom, d.head.Seq+1)
+	st.HistoryFrom, st.MaxLength, st.NoFiles = min(r.HistoryFrom, d.head.Seq+1), r.MaxLength, r.NoFiles
+	d.setPair(st.Pair) // The room was private during its import.
 	st.Pinned = slices.DeleteFunc(slices.Clone(r.Pinned), func(seq uint64) bool {
 		e, _ := t.referencedMessage(d, seq)
 		return e == nil || e.Erased > 0
@@ -181,7 +182,9 @@ func (t *tx) importSettings(d *draft, p *Imported, r *command.ImportRoom) comman
 		return unknownNotify()
 	case r.HistoryFrom > 0 && r.Kind != command.Private:
 		return refused("only a private room can hide its history from new members")
-	case r.IsManaged && (r.Kind != command.Private || r.Owner != ""):
+	case r.IsManaged && (r.Kind == command.Direct || r.Owner != ""):
+		return refused("a managed room is public or private, and has no owner")
+	case r.IsManaged && r.Kind == command.Public && t.level < 6:
 		return refused("a managed room is private and has no owner")
 	case (r.Kind == command.Direct) != isDirect:
 		return refused("a direct room has the name of its two users, and no other room has")

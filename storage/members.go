@@ -24,6 +24,9 @@ func (t *tx) join(c *command.Join) command.Result {
 	if was.Banned > t.now && !c.By.Admin {
 		return t.checkSilenced(was)
 	}
+	if d.settings.isPublicManaged() && !c.By.Admin {
+		return governedByBackend("you can read and write here without joining")
+	}
 	invitation := t.invitation(d, c.By.User)
 	if d.settings.Kind != command.Public && !c.By.Admin && invitation == nil {
 		return command.Result{Outcome: command.Forbidden, Detail: fmt.Sprintf("room %q is %s; ask an owner to add you", c.Room.Room, d.settings.Kind)}

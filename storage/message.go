@@ -57,6 +57,9 @@ func (t *tx) appendMessage(c *command.Append) command.Result {
 	if refusal.Outcome != command.Done {
 		return refusal
 	}
+	if refusal = d.settings.checkContent(c, role); refusal.Outcome != command.Done {
+		return refusal
+	}
 	do, repeated, refusal := t.checkReference(d, c, role)
 	if refusal.Outcome != command.Done || repeated {
 		return refusal

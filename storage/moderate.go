@@ -167,7 +167,7 @@ func setFrozen(on bool) func(*tx, *draft, *command.Moderate, command.Member) (*a
 		if d.settings.Frozen == on {
 			return nil, command.Result{}
 		}
-		d.changeSettings().Frozen = on
+		d.changeSettings().Frozen, d.described = on, true // Lists of rooms show it.
 		return &actResult{}, command.Result{}
 	}
 }
@@ -189,9 +189,18 @@ func (t *tx) lastMessageTime(k RoomKey, user string) int64 {
 	return int64(binary.BigEndian.Uint64(v))
 }
 
+// takesTurn reports whether an entry counts for slow mode. In a public managed room an edit does, since it shows a
+// crowd new text. The edit that ends a stream belongs to its message.
+func (t *tx) takesTurn(d *draft, c *command.Append) bool {
+	if c.Type == TypeEdit && d.settings.isPublicManaged() {
+		return t.get(streamKey(d.key, c.Target)) == nil
+	}
+	return countsAsMessage(c.Type)
+}
+
 // checkSlowMode refuses a message that comes too early in slow mode. Operators, owners and admins are exempt.
 func (t *tx) checkSlowMode(d *draft, c *command.Append, role Role) command.Result {
-	if d.settings.Slow == 0 || c.From.Admin || rankOf(role) >= rankOperator || !countsAsMessage(c.Type) {
+	if d.settings.Slow == 0 || c.From.Admin || rankOf(role) >= rankOperator || !t.takesTurn(d, c) {
 		return command.Result{}
 	}
 	last := t.lastMessageTime(d.key, c.From.User) // It can be in the future after a correction of log time.

@@ -103,8 +103,8 @@ func (t *tx) roomSet(c *command.RoomSet) command.Result {
 	if c.Kind != nil && *c.Kind != d.settings.Kind && (d.settings.Kind == command.Direct || *c.Kind == command.Direct) {
 		return command.Result{Outcome: command.Conflict, Detail: "the kind of a direct room cannot change, and no other room can become one"}
 	}
-	if c.Kind != nil && *c.Kind != command.Private && d.settings.IsManaged {
-		return refused("kind: a managed room is always private")
+	if c.Kind != nil && *c.Kind != d.settings.Kind && d.settings.IsManaged {
+		return keepsItsKind(d)
 	}
 	if c.Kind != nil && !c.Kind.Known() || c.Guest != nil && !c.Guest.Known() {
 		return command.Result{Outcome: command.Conflict, Detail: "unknown kind of room or guest access"}
@@ -170,6 +170,8 @@ func (t *tx) roomSet(c *command.RoomSet) command.Result {
 	if c.BeforeSend != nil {
 		st.BeforeSend = *c.BeforeSend
 	}
+	setIfGiven(&st.MaxLength, c.MaxLength)
+	setIfGiven(&st.NoFiles, c.NoFiles)
 	t.appendFeedChange(d, FeedUpdated, c.By.User)
 	return command.Result{Seq: d.head.Seq}
 }
@@ -222,6 +224,10 @@ type settings struct {
 	// Since level 5.
 	IsManaged bool     `cbor:"105,keyasint,omitempty"`
 	Pair      []string `cbor:"106,keyasint,omitempty"` // the members of a managed room that has two; immutable once stored
+
+	// Since level 6.
+	MaxLength uint32 `cbor:"110,keyasint,omitempty"` // A text has at most this many characters; 0 is no limit.
+	NoFiles   bool   `cbor:"111,keyasint,omitempty"`
 }
 
 // Room is an immutable snapshot of a room: its settings and its head. Its slices must not be changed.

@@ -1,14 +1,16 @@
 package storage
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// A managed room is a private room that admins and service keys govern. It has no owner, and its members can change
-// neither its settings nor its members. Such rooms exist from level 5 on.
+// A managed room is a room that admins and service keys govern. It has no owner, and its members can change neither its
+// settings nor its members. Private ones exist from level 5 on. Public ones exist from level 6 on, and their members are
+// their staff.
 
 // MaxPutMembers limits the members that a RoomPut lists, and those that it replaces.
 const MaxPutMembers = 100
@@ -25,8 +27,11 @@ func (t *tx) roomPut(c *command.RoomPut) command.Result {
 	if r.Created {
 		t.makeManagedRoom(d, c, attributes)
 	} else {
-		isChanged = t.putNameAndAttributes(d, c, attributes) || isChanged
-		isChanged = t.putMembers(d, c) || isChanged
+		head := d.head.Seq
+		isChanged = t.putRoomSettings(d, c, attributes) || isChanged
+		t.putMembers(d, c)
+		t.putModeration(c)
+		isChanged = isChanged || d.head.Seq != head
 	}
 	if t.meta.Outbox > outbox {
 		r.Outbox = t.meta.Outbox
@@ -50,6 +55,9 @@ func (t *tx) checkRoomPut(d *draft, c *command.RoomPut) ([]command.Attribute, co
 		detail := fmt.Sprintf("members can list and replace at most %d users; use room.invite and mod.kick", MaxPutMembers)
 		return nil, command.Result{Outcome: command.Limit, Detail: detail}
 	}
+	if r := t.checkPutSettings(d, c); r.Outcome != command.Done {
+		return nil, r
+	}
 	for _, m := range c.Members {
 		if r := t.checkPutMember(c, m); r.Outcome != command.Done {
 			r.Detail = fmt.Sprintf("members: %q: %s", m.User, r.Detail)
@@ -61,6 +69,39 @@ func (t *tx) checkRoomPut(d *draft, c *command.RoomPut) ([]command.Attribute, co
 		stored = d.settings.Attributes
 	}
 	return mergeAttributes("room", stored, c.Attributes)
+}
+
+// kindAfter returns the kind of a managed room after the command.
+func kindAfter(d *draft, c *command.RoomPut) command.RoomKind {
+	switch {
+	case d.exists():
+		return d.settings.Kind
+	case c.Kind != nil:
+		return *c.Kind
+	}
+	return command.Private
+}
+
+func keepsItsKind(d *draft) command.Result {
+	return refused("kind: this managed room stays %s; for another kind, create another room", d.settings.Kind)
+}
+
+func (t *tx) checkPutSettings(d *draft, c *command.RoomPut) command.Result {
+	switch kind := kindAfter(d, c); {
+	case kind != command.Public && kind != command.Private:
+		return refused("kind: a managed room is public or private")
+	case c.Kind != nil && *c.Kind != kind:
+		return keepsItsKind(d)
+	case c.Guest != nil && !c.Guest.Known():
+		return refused("guest: it must be none, read or write")
+	case c.Guest != nil && *c.Guest > command.GuestNone && kind != command.Public:
+		return refused("guest: only a public room admits guests; create the room with the kind public")
+	case c.HideHistory != nil && *c.HideHistory && kind != command.Private:
+		return refused("history: only a private room can hide its history from new members")
+	case c.Slow != nil && (*c.Slow < 0 || *c.Slow > maxSeconds):
+		return refused("slow_mode: it must not be negative or too large")
+	}
+	return command.Result{}
 }
 
 func (t *tx) isBeingImported(d *draft) bool {
@@ -75,6 +116,8 @@ func (t *tx) checkPutMember(c *command.RoomPut, m command.PutMember) command.Res
 	profile := profileChange(c, m)
 	rec := t.user(profile.Key)
 	switch {
+	case m.Role != "" && m.Role != command.RoleOperator && m.Role != command.RoleMember:
+		return refused("role must be operator or member")
 	case rec == nil:
 		return command.Result{}
 	case rec.Deleted != "":
@@ -107,18 +150,26 @@ func (t *tx) putProfiles(c *command.RoomPut) (isChanged bool) {
 
 // makeManagedRoom creates the room. As in a direct room, its users are members from its first entry on.
 func (t *tx) makeManagedRoom(d *draft, c *command.RoomPut, attributes []command.Attribute) {
-	name := ""
+	name, guest := "", command.GuestDefault
 	setIfGiven(&name, c.Name)
+	setIfGiven(&guest, c.Guest)
 	if d.settings == nil {
 		t.assumeNoMembers(d, c.Members)
 	}
-	t.makeRoom(d, "", command.Private, name, command.GuestDefault, attributes...)
+	t.makeRoom(d, "", kindAfter(d, c), name, guest, attributes...)
 	st := d.changeSettings()
+	setIfGiven(&st.Frozen, c.Frozen)
+	setIfGiven(&st.Slow, c.Slow)
+	setIfGiven(&st.MaxLength, c.MaxLength)
+	setIfGiven(&st.NoFiles, c.NoFiles)
+	if c.HideHistory != nil && *c.HideHistory {
+		st.HistoryFrom = d.head.Seq + 1
+	}
 	var users []string
 	for _, m := range c.Members {
 		if !slices.Contains(users, m.User) {
 			users = append(users, m.User)
-			t.setMember(d, m.User, command.Member{Role: command.RoleMember, Since: d.head.Seq, At: t.now})
+			t.setMember(d, m.User, command.Member{Role: cmp.Or(m.Role, command.RoleMember), Since: d.head.Seq, At: t.now})
 		}
 	}
 	// Only now, so that setMember does not search the store for the pair.
@@ -138,22 +189,43 @@ func (t *tx) assumeNoMembers(d *draft, users []command.PutMember) {
 	}
 }
 
-// putNameAndAttributes changes these settings of a room, and reports whether there was a change.
-func (t *tx) putNameAndAttributes(d *draft, c *command.RoomPut, attributes []command.Attribute) (isChanged bool) {
-	if (c.Name == nil || *c.Name == d.settings.Name) && equalAttributes(attributes, d.settings.Attributes) {
-		return false
+// putRoomSettings changes the settings that RoomSet has too, and reports whether there was a change.
+func (t *tx) putRoomSettings(d *draft, c *command.RoomPut, attributes []command.Attribute) (isChanged bool) {
+	st := d.settings
+	isChanged = differs(c.Name, st.Name) || !equalAttributes(attributes, st.Attributes) ||
+		differs(c.Guest, st.GuestMay()) || differs(c.HideHistory, st.HistoryFrom > 0) ||
+		differs(c.MaxLength, st.MaxLength) || differs(c.NoFiles, st.NoFiles)
+	if isChanged {
+		t.roomSet(&command.RoomSet{
+			Room: c.Room, By: c.By, Name: c.Name, Attributes: c.Attributes, Guest: c.Guest, HideHistory: c.HideHistory,
+			MaxLength: c.MaxLength, NoFiles: c.NoFiles,
+		})
 	}
-	t.roomSet(&command.RoomSet{Room: c.Room, By: c.By, Name: c.Name, Attributes: c.Attributes})
-	return true
+	return isChanged
 }
 
-// putMembers removes and adds members as a moderator does, and reports whether there was a change. It adds no banned
-// user.
-func (t *tx) putMembers(d *draft, c *command.RoomPut) (isChanged bool) {
-	if !c.SetsMembers {
-		return false
+func differs[T comparable](given *T, stored T) bool { return given != nil && *given != stored }
+
+// putModeration sets the freeze and the slow mode as a moderator does. Each change appends an entry.
+func (t *tx) putModeration(c *command.RoomPut) {
+	if c.Slow != nil {
+		t.moderate(&command.Moderate{Room: c.Room, By: c.By, Act: command.ActSlow, Seconds: *c.Slow})
 	}
-	head := d.head.Seq
+	if c.Frozen != nil {
+		act := command.ActUnfreeze
+		if *c.Frozen {
+			act = command.ActFreeze
+		}
+		t.moderate(&command.Moderate{Room: c.Room, By: c.By, Act: act})
+	}
+}
+
+// putMembers removes and adds members, and sets their roles, as a moderator does. Each change appends an entry. It adds
+// no banned user.
+func (t *tx) putMembers(d *draft, c *command.RoomPut) {
+	if !c.SetsMembers {
+		return
+	}
 	listed := map[string]bool{}
 	staying := uint64(0)
 	for _, m := range c.Members {
@@ -169,10 +241,17 @@ func (t *tx) putMembers(d *draft, c *command.RoomPut) (isChanged bool) {
 			}
 		}
 	}
+	var takeOver []string
 	for _, m := range c.Members {
-		t.moderate(&command.Moderate{Room: c.Room, By: c.By, Act: command.ActInvite, User: m.User})
+		r := t.moderate(&command.Moderate{Room: c.Room, By: c.By, Act: command.ActInvite, User: m.User})
+		if isAdded := r.Outcome == command.Done && !r.Present; isAdded && m.IsUnread {
+			takeOver = append(takeOver, m.User)
+		}
+		if m.Role != "" {
+			t.moderate(&command.Moderate{Room: c.Room, By: c.By, Act: command.ActRole, User: m.User, Role: m.Role})
+		}
 	}
-	return d.head.Seq != head
+	t.handOver(d, takeOver)
 }
 
 // membersOf returns the members of a small room, in byte order.
@@ -192,7 +271,7 @@ func (t *tx) updatePair(d *draft) {
 
 func (d *draft) setPair(members []string) {
 	var pair []string
-	if len(members) == 2 {
+	if len(members) == 2 && d.settings.Kind == command.Private {
 		pair = slices.Sorted(slices.Values(members))
 	}
 	if !slices.Equal(pair, d.settings.Pair) {
@@ -206,11 +285,13 @@ func (d *draft) governsAsService(by command.Actor) bool {
 	return d.settings.IsManaged && by.IsService()
 }
 
+func (st *settings) isPublicManaged() bool { return st.IsManaged && st.Kind == command.Public }
+
 func governedByBackend(remedy string) command.Result {
 	return command.Result{Outcome: command.Forbidden, Detail: "the app's backend manages this room; " + remedy}
 }
 
-// IsOneToOne reports whether the room is a direct room, or a managed room with two members.
+// IsOneToOne reports whether the room is a direct room, or a private managed room with two members.
 func (st *settings) IsOneToOne() bool { return st.Kind == command.Direct || st.Pair != nil }
 
 // PeerOf returns the peer of a user in a one-to-one room. In other rooms, and for other users, it is "".

@@ -73,6 +73,8 @@ func (t *tx) setState(c *command.SetState) command.Result {
 		return refused
 	}
 	switch standing := t.rank(d, c.From); {
+	case standing < rankMember && d.settings.isPublicManaged():
+		return governedByBackend("only its staff can set state keys")
 	case standing < rankMember:
 		return command.Result{Outcome: command.NotMember, Detail: "only members can set state keys; join the room first"}
 	case d.settings.StateBy == command.StateByOperators && standing < rankOperator:

@@ -70,9 +70,10 @@ func (c *verifier) settings(k, b []byte) error {
 	return c.checkPair(RoomKey{NS: n[0], Room: n[1]}, &st)
 }
 
-// checkPair checks that a managed room with two members names them, and that no other room does.
+// checkPair checks that a private managed room with two members names them, and that no other room does.
 func (c *verifier) checkPair(k RoomKey, st *settings) error {
-	if isPair := st.IsManaged && st.Members == 2; !st.Deleted && isPair != (len(st.Pair) == 2) {
+	isPair := st.IsManaged && st.Kind == command.Private && st.Members == 2
+	if !st.Deleted && isPair != (len(st.Pair) == 2) {
 		return fmt.Errorf("%w: a room with %d members has the pair %q", ErrEntry, st.Members, st.Pair)
 	}
 	for _, user := range st.Pair {

@@ -43,6 +43,15 @@ func encodeRow(r *ListedRoom, buf []byte) ([]byte, error) {
 	if r.Managed {
 		b = append(b, `,"managed":true`...)
 	}
+	if r.Frozen {
+		b = append(b, `,"frozen":true`...)
+	}
+	if r.MaxLength > 0 {
+		b = b.number(`,"max_length":`, uint64(r.MaxLength))
+	}
+	if r.NoFiles {
+		b = append(b, `,"no_files":true`...)
+	}
 	if r.OwnFields == (OwnFields{}) {
 		return append(b, '}'), nil
 	}

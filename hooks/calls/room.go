@@ -56,6 +56,9 @@ type RoomSetInput struct {
 	StateInterval *int64  `json:"state_interval_ms,omitempty" doc:"minimal time between two updates of a state key for a reader; 0 = every update"`
 	LiveInterval  *int64  `json:"live_interval_ms,omitempty" doc:"minimal time between two updates of a live value for a reader; 0 = every update"`
 	BeforeSend    *string `json:"before_send,omitempty" enum:"default,off,open,closed" doc:"whether the before-send hook is asked, and the outcome if it does not answer"`
+
+	MaxLength *int64 `json:"max_length,omitempty" doc:"the most characters of a message's text; 0 = no limit"`
+	NoFiles   *bool  `json:"no_files,omitempty" doc:"refuse uploads, and messages with files"`
 }
 
 // RoomInfo describes a room to the caller.
@@ -73,6 +76,9 @@ type RoomInfo struct {
 
 	History string `json:"history,omitempty"` // joined; absent = all
 	Managed bool   `json:"managed,omitempty"`
+
+	MaxLength uint32 `json:"max_length,omitempty" doc:"the most characters of a message's text; absent = no limit"`
+	NoFiles   bool   `json:"no_files,omitempty" doc:"the room refuses uploads, and messages with files"`
 
 	BeforeSend string                     `json:"before_send,omitempty"` // off, open or closed; absent = as configured on the nodes
 	Attributes map[string]json.RawMessage `json:"attributes,omitempty"`
@@ -113,7 +119,7 @@ func (c *Calls) infoOf(r *storage.Room, role storage.Role) RoomInfo {
 		History: historyOf(r), BeforeSend: BeforeSendOf(r), Attributes: AttributesOf(r.Attributes),
 		Room: r.Key.Room, Kind: r.Kind.String(), Name: r.Name, Guest: r.GuestMay().String(), Frozen: r.Frozen,
 		SlowMode: r.Slow, State: r.StateBy.String(), StateInterval: r.StateMS, LiveInterval: r.LiveMS,
-		NotifyDefault: NotifyName(r.Notify), Managed: r.IsManaged,
+		NotifyDefault: NotifyName(r.Notify), Managed: r.IsManaged, MaxLength: r.MaxLength, NoFiles: r.NoFiles,
 		Pinned: c.ReadablePins(r), Members: r.Members,
 		Head: r.Head.Seq, N: r.Head.N, First: r.Head.First, CreatedAt: r.Made, Role: role,
 	}
@@ -249,10 +255,14 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 	if err != nil {
 		return RoomInfo{}, err
 	}
-	cmd := &command.RoomSet{Room: k, By: ActorOf(id)}
+	cmd := &command.RoomSet{Room: k, By: ActorOf(id), NoFiles: in.NoFiles}
 	if reflect.DeepEqual(in, RoomSetInput{Room: in.Room}) {
 		return RoomInfo{}, problem.New(problem.BadPayload,
-			"There is nothing to change; give name, kind, guest, history, attributes, notify, state, state_interval_ms, live_interval_ms or before_send.")
+			"There is nothing to change; give name, kind, guest, history, attributes, notify, state, "+
+				"state_interval_ms, live_interval_ms, before_send, max_length or no_files.")
+	}
+	if cmd.MaxLength, err = readMaxLength(in.MaxLength); err != nil {
+		return RoomInfo{}, err
 	}
 	if cmd.Attributes, err = ReadAttributes(in.Attributes, nil); err != nil {
 		return RoomInfo{}, err
@@ -322,6 +332,7 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 			(cmd.BeforeSend == nil || r.BeforeSend == *cmd.BeforeSend) && haveAttributes(r.Attributes, cmd.Attributes) &&
 			(cmd.Notify == nil || r.Notify == *cmd.Notify) &&
 			(cmd.HideHistory == nil || *cmd.HideHistory == (r.HistoryFrom > 0)) &&
+			(cmd.MaxLength == nil || r.MaxLength == *cmd.MaxLength) && (cmd.NoFiles == nil || r.NoFiles == *cmd.NoFiles) &&
 			same(r.StateMS, cmd.StateMS) && same(r.LiveMS, cmd.LiveMS), err
 	})
 	if err != nil {
@@ -394,6 +405,19 @@ func readGuest(s string) (command.GuestAccess, error) {
 		return 0, problem.New(problem.BadPayload, "guest must be none, read or write, not %.40q.", s)
 	}
 	return guest, nil
+}
+
+// largestMaxLength is the maximum of max_length.
+const largestMaxLength = 1_000_000
+
+func readMaxLength(n *int64) (*uint32, error) {
+	if n == nil {
+		return nil, nil
+	}
+	if *n < 0 || *n > largestMaxLength {
+		return nil, problem.New(problem.BadPayload, "max_length must be between 0 and %d characters.", largestMaxLength)
+	}
+	return new(uint32(*n)), nil
 }
 
 // checkGuestOf is hooks.CheckGuestAccess for a change of a room's settings.

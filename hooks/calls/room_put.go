@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -23,6 +24,16 @@ type RoomPutInput struct {
 	Attributes map[string]json.RawMessage `json:"attributes,omitempty" doc:"JSON values to change; null removes one"`
 
 	Members *[]ManagedMember `json:"members,omitempty" doc:"all members, at most 100; other members are removed"`
+
+	Kind    *string `json:"kind,omitempty" doc:"public, or private by default; it is fixed at the creation"`
+	Guest   *string `json:"guest,omitempty" doc:"what guests may do in a public room: none, read or write"`
+	History *string `json:"history,omitempty" enum:"all,joined" doc:"joined: new members read nothing from before"`
+
+	Frozen   *bool  `json:"frozen,omitempty" doc:"only operators can write; needs the scope moderate"`
+	SlowMode *int64 `json:"slow_mode,omitempty" doc:"seconds between two messages of a user; needs the scope moderate"`
+
+	MaxLength *int64 `json:"max_length,omitempty" doc:"the most characters of a message's text; 0 = no limit"`
+	NoFiles   *bool  `json:"no_files,omitempty" doc:"refuse uploads, and messages with files"`
 }
 
 // ManagedMember is a member in the params of RoomPut.
@@ -30,6 +41,14 @@ type ManagedMember struct {
 	User    string `json:"user" doc:"id of the user"`
 	Name    string `json:"name,omitempty" doc:"the user's display name in all rooms; needs the scope users"`
 	Picture string `json:"picture,omitempty" doc:"address of the user's picture in all rooms; needs the scope users"`
+
+	Role   storage.Role `json:"role,omitempty" doc:"operator or member; without it, a member keeps their role"`
+	Unread bool         `json:"unread,omitempty" doc:"if this call adds the member, the readable history is unread"`
+}
+
+// MemberBlock names two members of whom one has blocked the other.
+type MemberBlock struct {
+	Users []string `json:"users" doc:"ids of the two members, in byte order"`
 }
 
 // ManagedRoom is the result of RoomPut.
@@ -39,6 +58,10 @@ type ManagedRoom struct {
 	Created bool     `json:"created" doc:"this call has created the room"`
 	Changed bool     `json:"changed" doc:"this call has created or changed the room, or changed a name or picture"`
 	Banned  []string `json:"banned,omitempty" doc:"listed users who are no members, because they are banned"`
+
+	CleanedNames    []string      `json:"cleaned_names,omitempty" doc:"listed users whose name was shortened or cleaned"`
+	DroppedPictures []string      `json:"dropped_pictures,omitempty" doc:"listed users whose picture was too long to use"`
+	Blocks          []MemberBlock `json:"blocks,omitempty" doc:"blocks between members of a private room"`
 }
 
 // RoomPut creates a managed room, or brings it to the given state. On return the RoomsList of each member includes it.
@@ -58,7 +81,11 @@ func (c *Calls) RoomPut(ctx context.Context, id auth.Identity, in RoomPutInput) 
 	if err != nil {
 		return ManagedRoom{}, c.StoreError(err)
 	}
-	return c.managedRoomAfter(cmd, res)
+	out, err := c.managedRoomAfter(cmd, res)
+	if err == nil && in.Members != nil {
+		out.noteCleaning(*in.Members, cmd.Members)
+	}
+	return out, err
 }
 
 // roomPutOf checks the caller and the params, and returns the command.
@@ -79,11 +106,51 @@ func (c *Calls) roomPutOf(id auth.Identity, in *RoomPutInput) (cmd *command.Room
 	if cmd.Attributes, err = ReadAttributes(in.Attributes, nil); err != nil {
 		return nil, err
 	}
+	if err := cmp.Or(in.readSettings(cmd), in.readModeration(id, cmd)); err != nil {
+		return nil, err
+	}
 	if in.Members != nil {
 		cmd.SetsMembers = true
 		cmd.Members, err = c.readManagedMembers(id, *in.Members)
 	}
 	return cmd, err
+}
+
+// readSettings adds the params that room.set has too. Apply checks whether they suit the kind of the room.
+func (in *RoomPutInput) readSettings(cmd *command.RoomPut) (err error) {
+	if in.Kind != nil {
+		cmd.Kind = new(command.RoomKind)
+		if *cmd.Kind, err = readKind(*in.Kind); err != nil {
+			return err
+		}
+	}
+	if in.Guest != nil {
+		cmd.Guest = new(command.GuestAccess)
+		if *cmd.Guest, err = readGuest(*in.Guest); err != nil {
+			return err
+		}
+	}
+	if cmd.HideHistory, err = readHistory(in.History); err != nil {
+		return err
+	}
+	cmd.NoFiles = in.NoFiles
+	cmd.MaxLength, err = readMaxLength(in.MaxLength)
+	return err
+}
+
+// readModeration adds the params of mod.freeze and mod.slow, which need the scope of those calls.
+func (in *RoomPutInput) readModeration(id auth.Identity, cmd *command.RoomPut) error {
+	const needsScope = "%s: a service key needs the scope %s; this one has %s."
+	switch mayModerate := !LacksScope(id, auth.ScopeModerate); {
+	case in.Frozen != nil && !mayModerate:
+		return problem.New(problem.Forbidden, needsScope, "frozen", auth.ScopeModerate, id.Scopes)
+	case in.SlowMode != nil && !mayModerate:
+		return problem.New(problem.Forbidden, needsScope, "slow_mode", auth.ScopeModerate, id.Scopes)
+	case in.SlowMode != nil && checkSeconds(*in.SlowMode) != nil:
+		return problem.New(problem.BadPayload, "slow_mode must be between 0 and %d seconds.", MaxSeconds)
+	}
+	cmd.Frozen, cmd.Slow = in.Frozen, in.SlowMode
+	return nil
 }
 
 func (c *Calls) readManagedMembers(id auth.Identity, listed []ManagedMember) (out []command.PutMember, err error) {
@@ -104,9 +171,33 @@ func (c *Calls) readManagedMembers(id auth.Identity, listed []ManagedMember) (ou
 				"members[%d]: for a name or picture a service key needs the scope %s; this one has %s.",
 				i, auth.ScopeUsers, id.Scopes)
 		}
-		out = append(out, command.PutMember{User: m.User, Name: m.Name, Fold: text.LowerName(m.Name), Picture: m.Picture})
+		out = append(out, m.cleaned())
 	}
 	return out, nil
+}
+
+// cleaned treats name and picture like the claims of a token, so that a customer's odd profile cannot stop an order.
+func (m ManagedMember) cleaned() command.PutMember {
+	out := command.PutMember{User: m.User, Role: m.Role, IsUnread: m.Unread}
+	if name := text.CleanName(m.Name, MaxUserName); auth.ValidDisplayName(name) {
+		out.Name, out.Fold = name, text.LowerName(name)
+	}
+	if utf8.ValidString(m.Picture) && len(m.Picture) <= maxAvatar {
+		out.Picture = m.Picture
+	}
+	return out
+}
+
+// noteCleaning lists the members whose name or picture was not stored as given.
+func (r *ManagedRoom) noteCleaning(given []ManagedMember, stored []command.PutMember) {
+	for i, m := range given {
+		if stored[i].Name != strings.TrimSpace(m.Name) {
+			r.CleanedNames = append(r.CleanedNames, m.User)
+		}
+		if stored[i].Picture != m.Picture {
+			r.DroppedPictures = append(r.DroppedPictures, m.User)
+		}
+	}
 }
 
 // faultOfMember returns the wrong field of a member with its rule, or "".
@@ -118,10 +209,8 @@ func (c *Calls) faultOfMember(ns string, m ManagedMember, earlier []command.PutM
 		return "user must not be a visitor of the support desk"
 	case slices.ContainsFunc(earlier, func(other command.PutMember) bool { return other.User == m.User }):
 		return "user must differ from the earlier members, but " + m.User + " is listed twice"
-	case m.Name != "" && !auth.ValidDisplayName(m.Name):
-		return fmt.Sprintf("name must be one line of at most %d characters", MaxUserName)
-	case !utf8.ValidString(m.Picture) || len(m.Picture) > maxAvatar:
-		return fmt.Sprintf("picture must be an address of at most %d bytes", maxAvatar)
+	case m.Role != "" && m.Role != command.RoleOperator && m.Role != command.RoleMember:
+		return fmt.Sprintf("role must be operator or member, not %.40q; a managed room has no owner", m.Role)
 	}
 	return ""
 }
@@ -135,6 +224,7 @@ func (c *Calls) managedRoomAfter(cmd *command.RoomPut, res command.Result) (Mana
 		return ManagedRoom{}, outcomeUnknown()
 	}
 	out := ManagedRoom{RoomInfo: c.infoOf(room, ""), Created: res.Created, Changed: !res.Present}
+	var members []string
 	for _, listed := range cmd.Members {
 		m, err := c.cfg.Store.Member(cmd.Room, listed.User)
 		if err != nil {
@@ -142,7 +232,30 @@ func (c *Calls) managedRoomAfter(cmd *command.RoomPut, res command.Result) (Mana
 		}
 		if m.Role == "" && m.Banned != 0 {
 			out.Banned = append(out.Banned, listed.User)
+		} else {
+			members = append(members, listed.User)
 		}
 	}
-	return out, nil
+	if !cmd.SetsMembers {
+		members = room.Pair
+	}
+	if room.Kind == command.Private {
+		out.Blocks, err = c.blocksAmong(cmd.Room.NS, slices.Sorted(slices.Values(members)))
+	}
+	return out, err
+}
+
+func (c *Calls) blocksAmong(ns string, users []string) (blocks []MemberBlock, _ error) {
+	for i, one := range users {
+		for _, two := range users[i+1:] {
+			isBlocked, err := c.Visibility().EitherBlocks(ns, one, two)
+			if err != nil {
+				return nil, c.StoreError(err)
+			}
+			if isBlocked {
+				blocks = append(blocks, MemberBlock{[]string{one, two}})
+			}
+		}
+	}
+	return blocks, nil
 }

@@ -51,6 +51,10 @@ type ListedRoom struct {
 	Managed    bool                       `json:"managed,omitempty"`
 	Recent     uint64                     `json:"recent,omitempty" doc:"entries of the last five minutes; only in the list of all rooms"`
 
+	Frozen    bool   `json:"frozen,omitempty" doc:"only owners and operators can write"`
+	MaxLength uint32 `json:"max_length,omitempty" doc:"the most characters of a message's text; absent = no limit"`
+	NoFiles   bool   `json:"no_files,omitempty" doc:"the room refuses uploads, and messages with files"`
+
 	OwnFields
 }
 

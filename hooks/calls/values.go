@@ -28,6 +28,9 @@ type Meta struct {
 	History    string                     `json:"history,omitempty"` // joined; absent = all
 	Managed    bool                       `json:"managed,omitempty"`
 	Attributes map[string]json.RawMessage `json:"attributes,omitempty"`
+
+	MaxLength uint32 `json:"max_length,omitempty" doc:"the most characters of a message's text; absent = no limit"`
+	NoFiles   bool   `json:"no_files,omitempty" doc:"the room refuses uploads, and messages with files"`
 }
 
 // MetaLimits are the limits of a room; 0 = no limit.
@@ -43,6 +46,7 @@ func (c *Calls) Meta(r *storage.Room) []byte {
 		State:  r.StateBy.String(),
 		Limits: MetaLimits{Message: c.limits().Message, Members: c.cfg.RoomMembers}, Pinned: c.ReadablePins(r),
 		History: historyOf(r), Managed: r.IsManaged, Attributes: AttributesOf(r.Attributes),
+		MaxLength: r.MaxLength, NoFiles: r.NoFiles,
 	})
 	if err != nil {
 		c.log.Error("encode meta", "room", r.Key.Room, "err", err)

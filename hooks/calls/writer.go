@@ -11,7 +11,7 @@ import (
 
 // These checks refuse a request before its large body is read. They use the state of this node; Apply decides in the end.
 
-// Writable returns the key of a room to which the caller may send a message. It also returns the kind of room that the message
+// Writable returns the key of a room to which the caller may send a file. It also returns the kind of room that the message
 // would create if the room does not exist, or 0. The caller must not be a guest.
 func (c *Calls) Writable(id auth.Identity, name string) (k storage.RoomKey, creates command.RoomKind, err error) {
 	if k, err = roomKey(id, name); err != nil {
@@ -32,6 +32,9 @@ func (c *Calls) Writable(id auth.Identity, name string) (k storage.RoomKey, crea
 	}
 	if bad := c.Access().MayWriteLive(id, k); bad != nil && (bad.Code != problem.NotFound || creates == 0) {
 		return k, 0, bad
+	}
+	if room, _ := c.cfg.Store.Room(k); room != nil && room.NoFiles { // MayWriteLive has reported a failed read.
+		return k, 0, ProblemOf(room.CheckFiles())
 	}
 	return k, creates, nil
 }

@@ -3,6 +3,7 @@ package stream
 import (
 	"bytes"
 	"slices"
+	"unicode/utf8"
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
@@ -39,6 +40,10 @@ func (s *Service) write(id auth.Identity, room storage.RoomKey, seq uint64, offs
 	if err := s.mayContinue(id, room, seq); err != nil {
 		return nil, err
 	}
+	state, err := s.cfg.Store.Room(room)
+	if err != nil {
+		return nil, s.cfg.Calls.StoreError(err)
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	st := s.streamLocked(room, seq)
@@ -57,6 +62,11 @@ func (s *Service) write(id auth.Identity, room storage.RoomKey, seq uint64, offs
 	}
 	if bad := s.cfg.Calls.CheckSize(len(src.text) + len(text)); bad != nil {
 		return nil, bad
+	}
+	if state != nil && state.MaxLength > 0 {
+		if bad := calls.ProblemOf(state.CheckLength(utf8.RuneCount(src.text) + utf8.RuneCount(text))); bad != nil {
+			return nil, bad
+		}
 	}
 	cost := max(0, streamBytes+len(src.text)+len(text)-st.counted)
 	if !s.writtenBytes.Fits(id.Namespace, cost, maxBytes) || s.userBytes[id.Login()]+cost > maxUserBytes {

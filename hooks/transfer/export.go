@@ -67,6 +67,8 @@ type ExportRoom struct {
 	Owner         string   `json:"owner,omitempty"` // user who created it
 	CreatedAt     int64    `json:"created_at,omitempty"`
 	Managed       bool     `json:"managed,omitempty"`
+	MaxLength     uint32   `json:"max_length,omitempty"`
+	NoFiles       bool     `json:"no_files,omitempty"`
 
 	HistoryFrom uint64 `json:"history_from,omitempty"` // members since this seq read nothing from before their joining
 
@@ -194,6 +196,7 @@ func (s *Service) ExportRoom(id auth.Identity, name string) (*Export, error) {
 			BeforeSend: calls.BeforeSendOf(room), Owner: owner, CreatedAt: room.Made,
 			HistoryFrom: room.HistoryFrom, Attributes: calls.AttributesOf(room.Attributes),
 			Notify: calls.NotifyName(room.Notify), Managed: room.IsManaged,
+			MaxLength: room.MaxLength, NoFiles: room.NoFiles,
 		},
 	}}
 	e.reader = id

@@ -49,6 +49,7 @@ func parseImportRoom(r *ExportRoom) (*command.ImportRoom, error) {
 	out := &command.ImportRoom{
 		Kind: command.Private, Name: r.Name, Frozen: r.Frozen, Slow: r.SlowMode, Pinned: r.Pinned, StateMS: r.StateInterval,
 		LiveMS: r.LiveInterval, Made: r.CreatedAt, Owner: r.Owner, HistoryFrom: r.HistoryFrom, IsManaged: r.Managed,
+		MaxLength: r.MaxLength, NoFiles: r.NoFiles,
 	}
 	ok := true
 	if r.Kind != "" {

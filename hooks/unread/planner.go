@@ -112,16 +112,20 @@ func (p *planner) readDue() (wait time.Duration, err error) {
 	return p.After, nil
 }
 
-// mayNotify reports whether an item is a message, or an edit, which can add a mention or end a stream.
+// mayNotify reports whether an item is a message, a handover, or an edit, which can add a mention or end a stream.
 func (p *planner) mayNotify(it *storage.FeedItem) bool {
 	isEdit := it.Type == storage.TypeEdit && it.Only == ""
-	return (isEdit || feed.IsMessage(it)) && p.WantsRoom(it.Room.NS, it.Room.Room)
+	isHandover := it.Only == storage.HandoverHook
+	return (isEdit || isHandover || feed.IsMessage(it)) && p.WantsRoom(it.Room.NS, it.Room.Room)
 }
 
 func (p *planner) addDue(it *storage.FeedItem) {
 	s, isKnown := p.due[it.Room]
 	if !isKnown {
 		s = span{from: it.Seq, item: it.ID}
+	}
+	if it.Only == storage.HandoverHook {
+		s.from = min(s.from, max(it.Seq, storage.HandoverEntries+1)-storage.HandoverEntries)
 	}
 	s.to = it.Seq
 	p.due[it.Room] = s

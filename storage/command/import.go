@@ -27,6 +27,9 @@ type Import struct {
 func (c *Import) valid() bool { return validRoom(c.Room) && ValidName(c.By.User) }
 
 func (c *Import) fieldsSince() int {
+	if slices.ContainsFunc(c.Lines, func(l ImportLine) bool { return l.Room.needsLevel6() }) {
+		return 6
+	}
 	isManaged := func(l ImportLine) bool { return l.Room != nil && l.Room.IsManaged }
 	if c.ExportedAt != 0 || slices.ContainsFunc(c.Lines, isManaged) {
 		return 5
@@ -93,6 +96,14 @@ type ImportRoom struct {
 	HistoryFrom uint64 `cbor:"95,keyasint,omitempty"` // members from this seq on read nothing from before their joining; from level 3 on
 
 	IsManaged bool `cbor:"105,keyasint,omitempty"` // from level 5 on
+
+	// These fields exist from level 6 on.
+	MaxLength uint32 `cbor:"110,keyasint,omitempty"`
+	NoFiles   bool   `cbor:"111,keyasint,omitempty"`
+}
+
+func (r *ImportRoom) needsLevel6() bool {
+	return r != nil && (r.MaxLength > 0 || r.NoFiles || (r.IsManaged && r.Kind == Public))
 }
 
 // ImportEntry is an entry with its original numbers. With Seq 0 it gets the next number, with N 0 the current count of

@@ -15,6 +15,15 @@ type RoomPut struct {
 
 	SetsMembers bool        `cbor:"5,keyasint,omitempty"` // Members is the whole list, also if it is empty
 	Members     []PutMember `cbor:"6,keyasint,omitempty"`
+
+	// These fields exist from level 6 on. Kind must be that of the room, if the room exists.
+	Kind        *RoomKind    `cbor:"7,keyasint,omitempty"`
+	Guest       *GuestAccess `cbor:"8,keyasint,omitempty"`
+	HideHistory *bool        `cbor:"9,keyasint,omitempty"`
+	Frozen      *bool        `cbor:"10,keyasint,omitempty"`
+	Slow        *int64       `cbor:"11,keyasint,omitempty"`
+	MaxLength   *uint32      `cbor:"12,keyasint,omitempty"`
+	NoFiles     *bool        `cbor:"13,keyasint,omitempty"`
 }
 
 // PutMember is a member of a managed room. An empty name or picture leaves that of the user unchanged.
@@ -23,6 +32,19 @@ type PutMember struct {
 	Name    string `cbor:"2,keyasint,omitempty"`
 	Fold    string `cbor:"3,keyasint,omitempty"` // Name in lower case, for searches
 	Picture string `cbor:"4,keyasint,omitempty"`
+
+	// These fields exist from level 6 on.
+	Role     Role `cbor:"5,keyasint,omitempty"` // An empty role leaves that of a member unchanged.
+	IsUnread bool `cbor:"6,keyasint,omitempty"` // A new member gets the readable history as unread.
+}
+
+func (c *RoomPut) fieldsSince() int {
+	hasSettings := c.Kind != nil || c.Guest != nil || c.HideHistory != nil || c.MaxLength != nil || c.NoFiles != nil
+	hasNewField := func(m PutMember) bool { return m.Role != "" || m.IsUnread }
+	if hasSettings || c.Frozen != nil || c.Slow != nil || slices.ContainsFunc(c.Members, hasNewField) {
+		return 6
+	}
+	return 5
 }
 
 func (c *RoomPut) valid() bool {

@@ -31,11 +31,12 @@ const (
 	Outdated // the Condition of the command does not hold
 	Paused   // the namespace takes no writes for a moment
 	Moved    // another cluster serves the namespace
+	TooLarge // The message is longer than its room allows.
 )
 
 var outcomeNames = [...]string{
 	"done", "fenced", "not_found", "not_member", "forbidden", "guest_read_only", "room_frozen", "cid_conflict", "conflict", "limit",
-	"muted", "banned", "slow_mode", "conflict", "no_quorum", "moved",
+	"muted", "banned", "slow_mode", "conflict", "no_quorum", "moved", "too_large",
 }
 
 // String returns the code that clients get.

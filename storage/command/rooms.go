@@ -54,9 +54,16 @@ type RoomSet struct {
 	HideHistory *bool `cbor:"95,keyasint,omitempty"` // new members read nothing from before their joining; from level 3 on
 
 	If *Condition `cbor:"53,keyasint,omitempty"` // from level 3 on
+
+	// These fields exist from level 6 on.
+	MaxLength *uint32 `cbor:"110,keyasint,omitempty"`
+	NoFiles   *bool   `cbor:"111,keyasint,omitempty"`
 }
 
 func (c *RoomSet) fieldsSince() int {
+	if c.MaxLength != nil || c.NoFiles != nil {
+		return 6
+	}
 	if c.Notify != nil || c.HideHistory != nil {
 		return 3
 	}

@@ -15,6 +15,12 @@ import (
 
 // newFields are fields that a release does not know, as "Command.Field", with the level that writes them first.
 var newFields = map[string]int{
+	"RoomPut.Kind": 6, "RoomPut.Guest": 6, "RoomPut.HideHistory": 6, "RoomPut.Frozen": 6, "RoomPut.Slow": 6,
+	"RoomPut.MaxLength": 6, "RoomPut.NoFiles": 6, "RoomPut.Members.Role": 6, "RoomPut.Members.IsUnread": 6,
+	"RoomSet.MaxLength": 6, "RoomSet.NoFiles": 6, "Import.Lines.Room.MaxLength": 6, "Import.Lines.Room.NoFiles": 6,
+	"ImportHistory.Begin.MaxLength": 6, "ImportHistory.Begin.NoFiles": 6, "Moderate.DeleteSeconds": 6,
+	"Import.Lines.Entry.Avatar": 6,
+
 	"PutUser.LinkMaker": 5, "PutUser.IsNew": 5, "Import.ExportedAt": 5,
 	"Import.Lines.Room.IsManaged": 5, "Import.Lines.Member.Member.IsManaged": 5,
 	"ImportHistory.Begin.IsManaged": 5, "Renew.Proof": 5, "Renew.Salt": 5, "Renew.NextProof": 5,

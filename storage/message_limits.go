@@ -1,0 +1,65 @@
+package storage
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"unicode/utf8"
+
+	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// A room can limit the length of messages, and forbid files. Only commands of level 6 set these limits.
+
+// minOtherData is the number of characters that data may always have beside its text, such as for a format or an emoji.
+const minOtherData = 128
+
+// CheckFiles refuses an upload, or a message with files, if the room forbids them.
+func (st *settings) CheckFiles() command.Result {
+	if st.NoFiles {
+		return command.Result{Outcome: command.Forbidden, Detail: "this room takes no files (no_files); send only text"}
+	}
+	return command.Result{}
+}
+
+// CheckLength refuses a text of that many characters if the room's limit is lower.
+func (st *settings) CheckLength(characters int) command.Result {
+	if st.MaxLength == 0 || int64(characters) <= int64(st.MaxLength) {
+		return command.Result{}
+	}
+	const detail = "the text has %d characters, and this room allows %d (max_length); shorten it"
+	return command.Result{Outcome: command.TooLarge, Detail: fmt.Sprintf(detail, characters, st.MaxLength)}
+}
+
+// checkContent refuses an entry that breaks a limit of the room. The reason of a moderator's deletion has its own limit.
+func (st *settings) checkContent(c *command.Append, role Role) command.Result {
+	if len(c.Files) > 0 && st.NoFiles {
+		return st.CheckFiles()
+	}
+	isModerator := c.From.Admin || rankOf(role) >= rankOperator
+	if st.MaxLength == 0 || (c.Type == TypeDelete && isModerator) {
+		return command.Result{}
+	}
+	inText, inOther := countCharacters(c.Tail)
+	if most := max(st.MaxLength, minOtherData); int64(inOther) > int64(most) {
+		const detail = "data has %d characters beside its text, and this room allows %d (max_length); shorten it"
+		return command.Result{Outcome: command.TooLarge, Detail: fmt.Sprintf(detail, inOther, most)}
+	}
+	return st.CheckLength(inText)
+}
+
+// countCharacters returns the code points of the text in a message's data, and those of the remaining JSON of the data.
+// The text is data.text, or data itself if that is a string.
+func countCharacters(tail []byte) (inText, inOther int) {
+	data := text.Member(slices.Concat([]byte(`{"":0`), tail, []byte("}")), "data")
+	quoted := data
+	if len(data) > 0 && data[0] == '{' {
+		quoted = text.Member(data, "text")
+	}
+	var said string
+	if json.Unmarshal(quoted, &said) != nil {
+		return 0, utf8.RuneCount(data)
+	}
+	return utf8.RuneCountInString(said), utf8.RuneCount(data) - utf8.RuneCount(quoted)
+}
