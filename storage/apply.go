@@ -137,6 +137,8 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.clear(c)
 	case *command.Moderate:
 		return t.moderate(c)
+	case *command.DeleteMessages:
+		return t.deleteMessages(c)
 	case *command.Marks:
 		return t.marks(c)
 	case *command.SetChoices:

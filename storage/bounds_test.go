@@ -22,6 +22,7 @@ var bounds = map[string]string{
 	"MaxPutMembers and maxRestricted":            "RoomPut",
 	"MaxPageUsers":                               "RemoveMembers EndRestrictions",
 	"inboxStep and maxInvitationsOfUser":         "FollowUp Block",
+	"maxPageMessages and maxEdits":               "DeleteMessages",
 	"MaxRemindedRooms":                           "Remind",
 	"maxTombstones":                              "SetState",
 	"MaxPageRooms and MaxPageEntries":            "DeletePage ForgetUser",

@@ -65,6 +65,7 @@ const (
 	prefixKeyPackages   = '7'
 	prefixDeletedSource = '8'
 	prefixBackupState   = '9'
+	prefixBulkDeletion  = '!'
 	prefixClaim         = 'n'
 	prefixPlain         = 't'
 	prefixSearch        = search.Prefix

@@ -142,7 +142,7 @@ func (t *tx) moderate(c *command.Moderate) command.Result {
 	}
 	t.audit(d, e, AuditRecord{
 		By: c.By.User, Act: string(c.Act), User: c.User, Reason: c.Reason, Until: did.until, Seconds: did.seconds,
-		Role: c.Role, Target: c.Target,
+		Role: c.Role, Target: c.Target, DeleteSeconds: t.beginBulkDeletion(d, c, e),
 	})
 	return r
 }
@@ -203,14 +203,18 @@ func (t *tx) checkSlowMode(d *draft, c *command.Append, role Role) command.Resul
 	if d.settings.Slow == 0 || c.From.Admin || rankOf(role) >= rankOperator || !t.takesTurn(d, c) {
 		return command.Result{}
 	}
-	last := t.lastMessageTime(d.key, c.From.User) // It can be in the future after a correction of log time.
+	writer, each := c.From.User, ""
+	if c.From.Guest && d.settings.isPublicManaged() { // Each new token gives a guest a new name.
+		writer, each = "guest~", " for all guests together; log in"
+	}
+	last := t.lastMessageTime(d.key, writer) // It can be in the future after a correction of log time.
 	if last != 0 && last <= t.now && t.now < last+d.settings.Slow*1000 {
 		return command.Result{
 			Outcome: command.SlowMode, TS: last + d.settings.Slow*1000 - t.now,
-			Detail: fmt.Sprintf("the room is in slow mode: one message every %d seconds", d.settings.Slow),
+			Detail: fmt.Sprintf("the room is in slow mode: one message every %d seconds%s", d.settings.Slow, each),
 		}
 	}
-	t.set(lastMessageKey(d.key, c.From.User), kv.AppendNumber([]byte{lastMessageVersion}, uint64(max(t.now, 1))))
+	t.set(lastMessageKey(d.key, writer), kv.AppendNumber([]byte{lastMessageVersion}, uint64(max(t.now, 1))))
 	return command.Result{}
 }
 
@@ -456,6 +460,8 @@ type AuditRecord struct {
 	Role    Role   `cbor:"9,keyasint,omitempty"`
 	Target  uint64 `cbor:"10,keyasint,omitempty"` // seq of the message affected
 	Action  string `cbor:"11,keyasint,omitempty"` // of AuditResolve
+
+	DeleteSeconds int64 `cbor:"12,keyasint,omitempty"` // A mute or ban has deleted the messages of this many seconds.
 
 	Pos uint64 `cbor:"-"` // position over all rooms; identifies the record for the next page
 }

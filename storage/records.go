@@ -182,6 +182,10 @@ func roomRecords() []recordKind {
 			deleteRoom: duty{by: "removeMembers"}, exportRoom: isDelivery,
 			deleteUser: duty{by: "removeMembers"}, exportUser: isDelivery, endMessage: noMessage,
 		},
+		{ // ! ns 00 room 00 seq: progress of deleting the messages that a mute or ban covers (moderate_delete.go)
+			prefix: string(prefixBulkDeletion), owner: ofRoom, cbor: []any{bulkDeletion{}}, isNumbered: true,
+			check: isRecord[bulkDeletion], deleteRoom: wholeRoom, exportRoom: isDelivery, endMessage: noMessage,
+		},
 		{ // u ns 00 room 00 user: a member who chose all notifications (choices.go)
 			prefix: string(prefixNotifyAll), owner: ofRoom, check: (*verifier).notifyAll,
 			deleteRoom: duty{by: "writeNotifyAll"}, exportRoom: isDerived,

@@ -139,6 +139,9 @@ func sampleAt(t *testing.T, fs vfs.FS, level int) *testLog {
 	if level >= 4 {
 		l.done(&command.AddKeyPackages{Device: device, Packages: []string{"1"}})
 	}
+	if level >= 6 {
+		l.done(&command.Moderate{Room: r, By: admin, Act: command.ActMute, User: "cat", DeleteSeconds: 1})
+	}
 	l.done(&command.RoomCreate{Room: room("cellar"), By: user, Kind: command.Private})
 	return l
 }

@@ -59,6 +59,8 @@ type ForTimeInput struct {
 	User    string `json:"user" doc:"name of the user"`
 	Seconds int64  `json:"seconds,omitempty" doc:"duration in seconds; 0 = no end, the default"`
 	Reason  string `json:"reason,omitempty" doc:"shown in the room and stored in its audit log"`
+
+	DeleteMessages int64 `json:"delete_messages,omitempty" doc:"delete the user's messages of this many last seconds"`
 }
 
 // RoleInput are the params of mod.role.
@@ -237,7 +239,25 @@ func (c *Calls) actForTime(ctx context.Context, id auth.Identity, a command.Act,
 	if err := checkUser(in.User); err != nil {
 		return Acted{}, err
 	}
-	return c.commitAction(ctx, id, in.Room, &command.Moderate{Act: a, User: in.User, Seconds: in.Seconds, Reason: in.Reason})
+	if in.DeleteMessages < 0 || in.DeleteMessages > storage.MaxDeleteSeconds {
+		return Acted{}, problem.New(problem.BadPayload,
+			"delete_messages must be between 0 and %d seconds, which is seven days.", storage.MaxDeleteSeconds)
+	}
+	cmd := &command.Moderate{
+		Act: a, User: in.User, Seconds: in.Seconds, Reason: in.Reason, DeleteSeconds: in.DeleteMessages,
+	}
+	acted, err := c.commitAction(ctx, id, in.Room, cmd)
+	if err != nil || in.DeleteMessages == 0 {
+		return acted, err
+	}
+	err = c.Settle(ctx, func() (bool, error) { // The leader finishes a long deletion after the response.
+		isBusy, err := c.cfg.Store.IsDeletingMessages(cmd.Room, acted.Seq)
+		return !isBusy, err
+	})
+	if err != nil {
+		return Acted{}, c.StoreError(err)
+	}
+	return acted, nil
 }
 
 func (c *Calls) actOn(ctx context.Context, id auth.Identity, a command.Act, in OnUserInput) (Acted, error) {

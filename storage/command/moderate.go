@@ -33,6 +33,17 @@ type Moderate struct {
 	Reason     string  `cbor:"8,keyasint,omitempty"`  // free text; shown in the room and kept in its audit log
 	Data       []byte  `cbor:"9,keyasint,omitempty"`  // a JSON value
 	MaxMembers uint64  `cbor:"10,keyasint,omitempty"` // limit of members of the room, for an invitation; 0 = no limit
+
+	// DeleteSeconds lets a mute or ban also delete the user's messages of that many last seconds.
+	// It exists from level 6 on.
+	DeleteSeconds int64 `cbor:"11,keyasint,omitempty"`
+}
+
+func (c *Moderate) fieldsSince() int {
+	if c.DeleteSeconds != 0 {
+		return 6
+	}
+	return 1
 }
 
 func (c *Moderate) valid() bool {
@@ -50,3 +61,13 @@ type EndRestrictions struct {
 }
 
 func (c *EndRestrictions) valid() bool { return isRoom(c.Room) && validNames(c.Users) }
+
+// DeleteMessages deletes one page of the messages that a mute or ban covers. Apply leaves other entries as they are.
+type DeleteMessages struct {
+	Room   RoomKey  `cbor:"1,keyasint"`
+	Action uint64   `cbor:"2,keyasint"` // This seq names the entry of the mute or ban.
+	Seqs   []uint64 `cbor:"3,keyasint,omitempty"`
+	Before uint64   `cbor:"4,keyasint,omitempty"` // The next page looks below this seq. The last page has 0.
+}
+
+func (c *DeleteMessages) valid() bool { return isRoom(c.Room) }

@@ -111,6 +111,7 @@ var table = []row{
 	kind[ClaimKeyPackage](178, 4),
 	kind[NoteBackup](190, 5),
 	fillsDisk(kind[RoomPut](200, 5)),
+	kind[DeleteMessages](230, 6),
 	alone(kind[CorrectTime](225, 6)),
 	// RaiseLevel belongs to level 1, because it leads from level 1 to 2. Package cluster proposes it once all members
 	// know the new level.
