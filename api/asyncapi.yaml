@@ -255,6 +255,9 @@ components:
             attributes: {type: object}
             visible_from: {$ref: "#/components/schemas/number"}
             managed: {type: boolean}
+            frozen: {type: boolean}
+            max_length: {$ref: "#/components/schemas/number"}
+            no_files: {type: boolean}
             mentions: {$ref: "#/components/schemas/number"}
             muted: {type: boolean}
             muted_until: {$ref: "#/components/schemas/number"}
@@ -412,6 +415,7 @@ components:
         role: {$ref: "#/components/schemas/role"}
         level: {type: integer}
         device: {type: string}
+        avatar: {description: "The writer's picture, in a message of a public managed room.", type: string}
         deleted: {description: "the user was deleted, and user is deleted~", type: boolean, const: true}
     Message: &message
       description: "An entry of a room's log: a message, or a change of one (edit, delete, reaction), or an event of the room (system)."
@@ -569,6 +573,8 @@ components:
         history: {type: string, const: joined}
         state: {type: string, enum: [members, operators]}
         managed: {type: boolean}
+        max_length: {$ref: "#/components/schemas/number"}
+        no_files: {type: boolean}
         limits: {type: object}
         pinned: {type: array, items: {$ref: "#/components/schemas/number"}}
         attributes: {type: object}

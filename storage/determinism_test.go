@@ -59,11 +59,21 @@ func drawCommand(t *rapid.T) command.Command {
 		}
 		return a
 	}
-	switch rapid.IntRange(0, 64).Draw(t, "command") {
+	switch rapid.IntRange(0, 66).Draw(t, "command") {
+	case 66:
+		return &command.DeleteMessages{Room: r, Action: small("action", 6), Seqs: []uint64{3, 2, 1}, Before: small("next", 2)}
+	case 65:
+		return &command.Moderate{Room: r, By: byAdmin, Act: command.ActMute, User: user.User, Seconds: 1, DeleteSeconds: 60}
 	case 63, 64:
 		put := &command.RoomPut{Room: r, By: command.Actor{User: "svc~shop", Admin: true}, SetsMembers: true}
 		for _, member := range rapid.SliceOfN(rapid.SampledFrom(testUsers), 0, 3).Draw(t, "listed members") {
-			put.Members = append(put.Members, command.PutMember{User: member, Name: "Bea"[:small("name", 2)]})
+			put.Members = append(put.Members, command.PutMember{
+				User: member, Name: "Bea"[:small("name", 2)], Picture: "p"[:small("picture", 1)],
+				Role: rapid.SampledFrom([]Role{"", command.RoleOperator}).Draw(t, "role"), IsUnread: small("unread", 1) == 1,
+			})
+		}
+		if rapid.Bool().Draw(t, "public") {
+			put.Kind, put.Slow, put.MaxLength = new(command.Public), new(int64(small("slow", 1))), new(uint32(small("most", 3)))
 		}
 		return put
 	case 62:

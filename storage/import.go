@@ -256,7 +256,11 @@ func (t *tx) importEntry(d *draft, c *command.ImportEntry, base uint64) command.
 	}
 	h.Seq = seq - 1
 	e.Erased = countIf(c.Erased)
-	t.pushAt(d, e, c.TS, c.From, c.Role, tailWithFiles(c.Tail, files), c.TTL)
+	avatar := c.Avatar
+	if !isIndexedUser(c.From.User) { // Guests and deleted users have no picture.
+		avatar = ""
+	}
+	t.pushAt(d, e, c.TS, c.From, avatar, c.Role, tailWithFiles(c.Tail, files), c.TTL)
 	t.attachFiles(d.key, e, files)
 	t.refold(d, e, c)
 	return command.Result{}

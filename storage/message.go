@@ -153,14 +153,16 @@ func (t *tx) push(d *draft, typ string, from command.Actor, device string, role 
 // pushEntry is like push, for an entry with type, user, device and maybe a collapse_key.
 func (t *tx) pushEntry(d *draft, e *Entry, from command.Actor, role Role, tail []byte, ttl int64) *Entry {
 	d.skipTo(t.meta.Floor) // an imported room can end below it
-	t.pushAt(d, e, max(t.now, d.head.TS), t.currentSender(d.key.NS, from), role, tail, ttl)
+	t.pushAt(d, e, max(t.now, d.head.TS), t.currentSender(d.key.NS, from), t.avatarOf(d, e), role, tail, ttl)
 	t.appendFeedEntry(d, e)
 	return e
 }
 
 // pushAt is like pushEntry, but uses the given time and sender, and adds nothing to the feed. The time must not be
 // before that of the newest entry.
-func (t *tx) pushAt(d *draft, e *Entry, ts int64, from command.Actor, role Role, tail []byte, ttl int64) *Entry {
+func (t *tx) pushAt(
+	d *draft, e *Entry, ts int64, from command.Actor, avatar string, role Role, tail []byte, ttl int64,
+) *Entry {
 	t.meta.Pos++
 	h := &d.head
 	h.Seq++
@@ -173,7 +175,7 @@ func (t *tx) pushAt(d *draft, e *Entry, ts int64, from command.Actor, role Role,
 	if ttl > 0 {
 		e.Expiry = h.TS + min(ttl, maxTTL)*1000
 	}
-	t.json = appendJSON(t.json[:0], d.key, e, from, role, tail)
+	t.json = withAvatar(appendJSON(t.json[:0], d.key, e, from, role, tail), avatar)
 	e.JSON = bytes.Clone(t.json)
 	if e.Erased > 0 { // an imported stub: the original size is not known
 		e.Erased = uint64(len(e.JSON))

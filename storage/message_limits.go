@@ -32,7 +32,7 @@ func (st *settings) CheckLength(characters int) command.Result {
 	return command.Result{Outcome: command.TooLarge, Detail: fmt.Sprintf(detail, characters, st.MaxLength)}
 }
 
-// checkContent refuses an entry that breaks a limit of the room. The reason of a moderator's deletion has its own limit.
+// checkContent refuses an entry that breaks a limit of the room. A moderator's deletion is exempt, for its reason.
 func (st *settings) checkContent(c *command.Append, role Role) command.Result {
 	if len(c.Files) > 0 && st.NoFiles {
 		return st.CheckFiles()
@@ -54,8 +54,9 @@ func (st *settings) checkContent(c *command.Append, role Role) command.Result {
 func countCharacters(tail []byte) (inText, inOther int) {
 	data := text.Member(slices.Concat([]byte(`{"":0`), tail, []byte("}")), "data")
 	quoted := data
-	if len(data) > 0 && data[0] == '{' {
-		quoted = text.Member(data, "text")
+	var members map[string]json.RawMessage // Clients write data in any form, which text.Member cannot read.
+	if json.Unmarshal(data, &members) == nil {
+		quoted = members["text"]
 	}
 	var said string
 	if json.Unmarshal(quoted, &said) != nil {

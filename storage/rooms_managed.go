@@ -9,8 +9,8 @@ import (
 )
 
 // A managed room is a room that admins and service keys govern. It has no owner, and its members can change neither its
-// settings nor its members. Private ones exist from level 5 on. Public ones exist from level 6 on, and their members are
-// their staff.
+// settings nor its members. Private ones exist from level 5 on. Public ones exist from level 6 on, and their members
+// are their staff.
 
 // MaxPutMembers limits the members that a RoomPut lists, and those that it replaces.
 const MaxPutMembers = 100

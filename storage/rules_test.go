@@ -73,6 +73,8 @@ var rulesOfLevels = map[string]string{
 
 	"importReader": "TestImportedMemberReadsNoHiddenMessageFromLevel6",
 
+	"importSettings": "TestPublicManagedRoomIsImportedFromLevel6",
+
 	"advanceTime": "TestJumpRemovesNoLoginFromLevel6",
 
 	"newCreation": "TestNamesHaveCreationsFromLevel5",

@@ -17,7 +17,7 @@ type Display struct {
 }
 
 // maxAvatar limits the avatars in lists, in bytes. An attribute may be larger, and lists repeat it for each reader.
-const maxAvatar = 1024
+const maxAvatar = storage.MaxAvatarBytes
 
 // DisplayOf returns what apps show of a user.
 func (c *Calls) DisplayOf(ns, user string) (Display, error) {

@@ -109,7 +109,7 @@ func readList(param string, list *[]string, check func(string) error, into **com
 	return nil
 }
 
-// Namespace returns the rules of the caller's namespace. Only admins get the forbidden words and links.
+// Namespace returns the rules of the caller's namespace. Only those who may set the lists get them.
 func (c *Calls) Namespace(_ context.Context, id auth.Identity, _ NamespaceInput) (NamespaceRules, error) {
 	r := c.cfg.Store.Rules(id.Namespace)
 	out := NamespaceRules{
@@ -120,17 +120,27 @@ func (c *Calls) Namespace(_ context.Context, id auth.Identity, _ NamespaceInput)
 	if c.IsBackendOnly(id.Namespace) { // older apps hide their buttons by the other two
 		out.BackendOnly, out.CreateRooms, out.FindUsers = true, string(command.OnlyAdmins), string(command.FindNone)
 	}
-	if id.Admin {
+	if id.Service && id.May(auth.ScopeModerate) {
+		out.ForbiddenWords, out.ForbiddenLinks = r.ForbiddenWords, r.ForbiddenLinks
+	}
+	if id.Admin && (!id.Service || id.May(auth.ScopeAdmin)) {
 		out.Admin, out.ForbiddenWords, out.AllowedWords, out.ForbiddenLinks = true, r.ForbiddenWords, r.AllowedWords, r.ForbiddenLinks
 		out.StreamWriters = r.StreamWriters
 	}
 	return out, nil
 }
 
-// SetNamespace changes rules of the caller's namespace, all or none. Only admins may do that.
+// SetNamespace changes rules of the caller's namespace, all or none. Only admins may do that. A service key with the
+// scope moderate may set the forbidden words and links.
 func (c *Calls) SetNamespace(ctx context.Context, id auth.Identity, in NamespaceSetInput) (NamespaceRules, error) {
 	if !id.Admin {
 		return NamespaceRules{}, problem.New(problem.Forbidden, "Only admins can change the rules of the namespace.")
+	}
+	onlyFilter := NamespaceSetInput{ForbiddenWords: in.ForbiddenWords, ForbiddenLinks: in.ForbiddenLinks}
+	if in != onlyFilter && LacksScope(id, auth.ScopeAdmin) {
+		return NamespaceRules{}, problem.New(problem.Forbidden,
+			"For other rules than forbidden_words and forbidden_links a service key needs the scope %s; this one has %s.",
+			auth.ScopeAdmin, id.Scopes)
 	}
 	if in == (NamespaceSetInput{}) {
 		return NamespaceRules{}, problem.New(problem.BadPayload, `There is nothing to change; give a rule, such as {"create_rooms":"admins"}.`)

@@ -122,7 +122,8 @@ func (c *Calls) Rows() []*Call {
 		),
 		About("namespace",
 			Define("namespace.get", "GET /namespace", 0, "Get the rules of your namespace", c.Namespace, Strong),
-			Define("namespace.set", "PATCH /namespace", auth.ScopeAdmin, "Change rules of your namespace, as an admin",
+			Define("namespace.set", "PATCH /namespace", auth.ScopeAdmin, "Change rules of your namespace, as an admin\n"+
+				"For forbidden_words and forbidden_links alone, the scope moderate is enough.",
 				c.SetNamespace, Conflict, NeedsBody),
 		),
 		About("broadcast",

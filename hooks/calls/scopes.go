@@ -23,6 +23,9 @@ func (t *Table) Allow(id auth.Identity, call string) (auth.Identity, error) {
 	if row := t.Find(call); row != nil {
 		need = row.Scope
 	}
+	if call == "namespace.set" && id.Scopes&auth.ScopeModerate != 0 { // SetNamespace checks which rules it sets.
+		need = auth.ScopeModerate
+	}
 	if need != 0 && id.Scopes&(need|auth.ScopeAdmin) == 0 {
 		return id, problem.New(problem.Forbidden, "For %s a service key needs the scope %s; this one has %s.", call, need, id.Scopes)
 	}

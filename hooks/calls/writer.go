@@ -11,8 +11,8 @@ import (
 
 // These checks refuse a request before its large body is read. They use the state of this node; Apply decides in the end.
 
-// Writable returns the key of a room to which the caller may send a file. It also returns the kind of room that the message
-// would create if the room does not exist, or 0. The caller must not be a guest.
+// Writable returns the key of a room to which the caller may send a file. It also returns the kind of room that its
+// message would create if the room does not exist, or 0. The caller must not be a guest.
 func (c *Calls) Writable(id auth.Identity, name string) (k storage.RoomKey, creates command.RoomKind, err error) {
 	if k, err = roomKey(id, name); err != nil {
 		return k, 0, err

@@ -11,7 +11,7 @@ const (
 	ScopeSendAs                      // send messages, as itself and, with the header Madang-As, as any user
 	ScopeUsers                       // register, change and delete users
 	ScopeRooms                       // create, change and delete rooms, and their members
-	ScopeModerate                    // everything that operators of rooms may do
+	ScopeModerate                    // everything that operators of rooms may do, and the forbidden words and links
 	ScopeBroadcast                   // send messages to all users
 	ScopeRead                        // read every room, like an auditor
 )

@@ -239,6 +239,7 @@ func parseImportEntry(b []byte) (*command.ImportEntry, error) {
 		Role    storage.Role `json:"role"`
 		Level   *int64       `json:"level"`
 		Device  string       `json:"device"`
+		Avatar  string       `json:"avatar"`
 		Deleted bool         `json:"deleted"` // the name then stands for all deleted users
 	}
 	var flag, tail, encoding, data, deleted []byte
@@ -264,6 +265,9 @@ func parseImportEntry(b []byte) (*command.ImportEntry, error) {
 			continue
 		case "from":
 			err = calls.ReadObject(f.value, &from)
+			if len(from.Avatar) <= storage.MaxAvatarBytes {
+				e.Avatar = from.Avatar
+			}
 			continue
 		case "target":
 			err = as(&e.Target)

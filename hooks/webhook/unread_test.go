@@ -285,6 +285,21 @@ func TestReminderOfAManagedRoomNamesTheWriter(t *testing.T) {
 	})
 }
 
+func TestHandoverRemindsTheNewMember(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		const members = `{"members":[{"user":"ann"},{"user":"bob","unread":true},{"user":"cat"}]}`
+		r := startReminders(t, remindsSoon)
+		r.call("admin", "PUT /rooms/order", `{"members":[{"user":"ann"}]}`)
+		r.say("order", "no nuts")
+		r.expect(reminded)
+		r.call("admin", "PUT /rooms/order", members)
+		r.expect(reminded, "bob order:1:0:no nuts")
+		r.call("admin", "PUT /rooms/order", members)
+		r.expect(reminded)
+	})
+}
+
 func TestRemindersFollowThePlacement(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {

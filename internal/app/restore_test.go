@@ -12,6 +12,8 @@ import (
 
 func TestManagedRoomSurvivesARestore(t *testing.T) {
 	const order = `{"name":"Red bike","members":[{"user":"bea","name":"Bea"},{"user":"sam"}]}`
+	const live = `{"kind":"public","guest":"write","frozen":true,"slow_mode":5,"max_length":200,"no_files":true,
+		"members":[{"user":"mod","role":"operator"}]}`
 	expect := func(a *app.App, user, line, body, want string) {
 		t.Helper()
 		_, answer := webtest.Login(t, a.Addr("web"), user, "x").Send(t, line, body)
@@ -20,8 +22,9 @@ func TestManagedRoomSurvivesARestore(t *testing.T) {
 		}
 	}
 	old := start(t, load(t), options())
-	sim.Eventually(t, "the level has risen", func() bool { return old.Store().Level() >= 5 })
+	sim.Eventually(t, "the level has risen", func() bool { return old.Store().Level() >= 6 })
 	expect(old, "admin", "PUT /rooms/order", order, `"created":true`)
+	expect(old, "admin", "PUT /rooms/live", live, `"created":true`)
 	var backup bytes.Buffer
 	if err := old.Backup(&backup); err != nil {
 		t.Fatal(err)
@@ -32,6 +35,7 @@ func TestManagedRoomSurvivesARestore(t *testing.T) {
 	}
 	restored := start(t, c, options())
 	expect(restored, "admin", "PUT /rooms/order", order, `"created":false,"changed":false`)
+	expect(restored, "admin", "PUT /rooms/live", live, `"created":false,"changed":false`)
 	expect(restored, "sam", "GET /rooms", "", `"peer":{"user":"bea","name":"Bea"},"managed":true`)
 	expect(restored, "bea", "POST /rooms/order/leave", "", `"code":"forbidden"`)
 }

@@ -78,6 +78,7 @@ func newInitCommand() *cobra.Command {
 	fl.StringVar(&o.App, "app", "",
 		"`origin` of the pages of your app; without --domain, --dir defaults to "+setup.LocalDir)
 	fl.StringVar(&o.Webhook, "webhook", "", "`URL` at which the backend of --app receives the event user.unread")
+	fl.BoolVar(&o.IsLive, "live", false, "with --app, let guests read public rooms, such as the chat of a live stream")
 	return cmd
 }
 

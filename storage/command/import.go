@@ -27,7 +27,9 @@ type Import struct {
 func (c *Import) valid() bool { return validRoom(c.Room) && ValidName(c.By.User) }
 
 func (c *Import) fieldsSince() int {
-	if slices.ContainsFunc(c.Lines, func(l ImportLine) bool { return l.Room.needsLevel6() }) {
+	if slices.ContainsFunc(c.Lines, func(l ImportLine) bool {
+		return l.Room.needsLevel6() || (l.Entry != nil && l.Entry.Avatar != "")
+	}) {
 		return 6
 	}
 	isManaged := func(l ImportLine) bool { return l.Room != nil && l.Room.IsManaged }
@@ -126,6 +128,8 @@ type ImportEntry struct {
 	Erased   bool   `cbor:"15,keyasint,omitempty"`
 
 	Files []string `cbor:"140,keyasint,omitempty"` // ids of files that AddFile has imported; from level 3 on
+
+	Avatar string `cbor:"110,keyasint,omitempty"` // The picture of the sender exists from level 6 on.
 }
 
 // ImportState is the value of a state key.

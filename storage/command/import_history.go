@@ -1,5 +1,7 @@
 package command
 
+import "slices"
+
 // ImportHistory adds messages of another system to a room. They have rising ids, and the log keeps the last one. So an
 // import can resume, and a newer export adds only newer messages. The room is closed until the first End.
 //
@@ -37,4 +39,12 @@ type HistoryMember struct {
 // Apply checks the messages and members one by one.
 func (c *ImportHistory) valid() bool {
 	return validRoom(c.Room) && ValidName(c.By.User) && c.Source != ""
+}
+
+func (c *ImportHistory) fieldsSince() int {
+	hasAvatar := func(m HistoryMessage) bool { return m.Entry.Avatar != "" }
+	if c.Begin.needsLevel6() || slices.ContainsFunc(c.Messages, hasAvatar) {
+		return 6
+	}
+	return 4
 }

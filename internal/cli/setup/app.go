@@ -32,6 +32,8 @@ func (o *Options) checkApp() error {
 	switch {
 	case o.App == "" && o.Webhook != "":
 		return errors.New("--webhook needs --app, the origin of the app's pages")
+	case o.App == "" && o.IsLive:
+		return errors.New("--live needs --app, the origin of the app's pages")
 	case o.App == "":
 		return nil
 	case !strings.Contains(o.App, "://") || config.CheckOrigin(o.App) != nil:

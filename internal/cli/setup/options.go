@@ -30,6 +30,7 @@ type Options struct {
 
 	App     string // origin of the pages of an app whose backend governs the chat; "" = none
 	Webhook string // URL at which that backend receives user.unread; "" = none
+	IsLive  bool   // The app has public rooms that guests read.
 }
 
 // Node is one node of the installation.

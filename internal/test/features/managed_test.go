@@ -148,8 +148,6 @@ func TestWrongPutNamesItsFieldAndChangesNothing(t *testing.T) {
 		s.expect("PUT /rooms/dm~bea~sam", "{}", code("bad_payload"), "room: ")
 		s.expect(putOrder, with(`{"user":"a b"}`), code("bad_payload"), "members[1].user")
 		s.expect(putOrder, with(`{"user":"kim"}`), code("bad_payload"), "members[1].user", "twice")
-		s.expect(putOrder, with(`{"user":"sam","name":"a\nb"}`), code("bad_payload"), "members[1].name")
-		s.expect(putOrder, with(`{"user":"sam","picture":"`+strings.Repeat("x", 1025)+`"}`), "members[1].picture")
 		s.expect(putOrder, with(many), code("bad_payload"), "members must have at most 100")
 		s.expect(putOrder, with(`{"user":"gone"}`), code("not_found"), "Members: ", "gone", "was deleted")
 		s.expect(putOrder, `{"attributes":{"a":"`+strings.Repeat("x", 5000)+`"},"members":[{"user":"kim","name":"Kim"}]}`,

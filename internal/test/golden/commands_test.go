@@ -19,7 +19,7 @@ var newFields = map[string]int{
 	"RoomPut.MaxLength": 6, "RoomPut.NoFiles": 6, "RoomPut.Members.Role": 6, "RoomPut.Members.IsUnread": 6,
 	"RoomSet.MaxLength": 6, "RoomSet.NoFiles": 6, "Import.Lines.Room.MaxLength": 6, "Import.Lines.Room.NoFiles": 6,
 	"ImportHistory.Begin.MaxLength": 6, "ImportHistory.Begin.NoFiles": 6, "Moderate.DeleteSeconds": 6,
-	"Import.Lines.Entry.Avatar": 6,
+	"Import.Lines.Entry.Avatar": 6, "ImportHistory.Messages.Entry.Avatar": 6,
 
 	"PutUser.LinkMaker": 5, "PutUser.IsNew": 5, "Import.ExportedAt": 5,
 	"Import.Lines.Room.IsManaged": 5, "Import.Lines.Member.Member.IsManaged": 5,

@@ -85,7 +85,11 @@ auth:
   register: closed # only admins add users; open = anybody can register
   min_password_length: 8
   {{- if .App}}
+  {{- if .IsLive}}
+  guest: read # anybody reads public rooms without a login
+  {{- else}}
   guest: "off"
+  {{- end}}
   backend_only: [chat] # users cannot create rooms, set names or pictures, or find people outside their rooms
   own_attributes: [avatar] # others see only this attribute, and backend_only reserves it for the backend
   # Plain MQTT topics stay closed while there is no acl_file.
