@@ -19,7 +19,7 @@ func (l *testLog) deleteInPages() (pages [][]uint64) {
 			return pages
 		}
 		if err := l.s.FillPage(next[0]); err != nil {
-			l.t.Fatal(err)
+			l.t.Fatalf("read the next page: %v", err)
 		}
 		l.done(next[0])
 		l.done(next[0]) // A new leader can repeat a page.
