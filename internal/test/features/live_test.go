@@ -157,7 +157,7 @@ func TestViewerCannotPassForStaff(t *testing.T) {
 			expectTexts(t, payload, string(shown.From), `"user":"viewer"`, "!role", "!level")
 			expectTexts(t, payload, string(shown.Type), "!system")
 		}
-		expectRefused(t, viewer, sendLive+"/system", `{"data":{"event":"role"}}`, "bad_payload")
+		expectRefused(t, viewer, sendLive+"/system", `{"data":{"event":"role"}}`, "forbidden")
 		s.expect("GET /rooms/live", "", `"members":2`)
 	})
 }

@@ -184,6 +184,21 @@ func (s *story) visitCafe() {
 	s.call("dan", "rooms.list", `{"public":true}`)
 }
 
+// goLive shows a public managed room. Joe writes without joining, and a ban deletes his message.
+func (s *story) goLive() {
+	s.logIn("joe")
+	s.call("admin", "user.set", `{"user":"joe","name":"Joe","attributes":{"avatar":"https://app.example/joe.png"}}`)
+	s.call("admin", "room.put", `{"room":"live","kind":"public","guest":"read","slow_mode":5,"max_length":200,
+		"no_files":true,"members":[{"user":"dan","role":"operator"}]}`)
+	s.post("joe", "live", `"data":{"text":"Buy followers"}`)
+	s.call("dan", "history", `{"room":"live"}`)
+	s.call("dan", "mod.ban", `{"room":"live","user":"joe","delete_messages":3600}`)
+	s.call("dan", "mod.audit", `{"room":"live"}`)
+	s.call("admin", "room.put", `{"room":"live","frozen":true}`)
+	s.call("dan", "rooms.list", `{}`)
+	s.call("admin", "room.delete", `{"room":"live"}`)
+}
+
 func (s *story) importRoom() {
 	const header = `{"madang":"history","version":1,"source":"forum:7","room":{"kind":"private","name":"Old times"}}`
 	s.upload("admin", "room.import", `{"room":"old"}`, linesType, []byte(header+`
