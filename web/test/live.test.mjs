@@ -150,7 +150,9 @@ for (const [name, aim] of Object.entries(aims)) {
     for (const shown of [bubble(page, 'This message was deleted.'), button(page, 'Pinned message'), page.getByText('Slow mode: 5 seconds')]) await shown.waitFor()
     assert.deepEqual(await placesOf(page), places)
 
-    await page.keyboard.press('Escape')
+    if (name === 'a menu') await page.keyboard.press('Escape')
+    await page.locator('.popup').waitFor({ state: 'detached' })
+    assert.deepEqual(await placesOf(page), places)
     await page.locator('.to-present').dispatchEvent('click')
     await shows(async () => (await textsOf(page)).at(-1).split(' ')[0].replace(/\d+/, ''), 'late')
   })

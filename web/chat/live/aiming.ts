@@ -1,6 +1,5 @@
 // Holds the feed while the user aims at a row: with the pointer, a finger, the focus or a menu, or by scrolling up.
 import type { LiveFeed } from '@madang/chat/live'
-import { effect } from '@preact/signals'
 import type { Overlay } from '../../ui/overlay'
 
 const afterTouch = 1500 // A finger may aim again for so many ms.
@@ -10,6 +9,7 @@ export class Aiming {
   #isPointing = false
   #touchTimer: ReturnType<typeof setTimeout> | undefined
   #isTouching = false
+  #usesKeys = false // A dialog gives the focus back to its row. That holds the feed only for a user of the keyboard.
 
   // area is the list with the button above it. list scrolls from its bottom.
   constructor(
@@ -22,13 +22,16 @@ export class Aiming {
   // start listens until the returned function is called.
   start(): () => void {
     const listeners = new AbortController()
+    const options = { capture: true, passive: true, signal: listeners.signal }
     const on = <K extends keyof HTMLElementEventMap>(types: K[], work?: (event: HTMLElementEventMap[K]) => void) => {
       const listener = (event: HTMLElementEventMap[K]) => {
         work?.(event)
         this.#update()
       }
-      const options = { capture: true, passive: true, signal: listeners.signal }
       for (const type of types) this.area.addEventListener(type, listener, options)
+    }
+    for (const type of ['keydown', 'pointerdown']) {
+      window.addEventListener(type, () => (this.#usesKeys = type === 'keydown'), options)
     }
     on(['pointermove', 'pointerdown'], ({ pointerType }) => (this.#isPointing = pointerType !== 'touch'))
     on(['pointerleave'], ({ target }) => (this.#isPointing &&= target !== this.area))
@@ -36,8 +39,15 @@ export class Aiming {
       this.#touched(touches.length > 0)
     })
     on(['scroll', 'focusin', 'keyup'])
-    on(['focusout'], () => setTimeout(this.#update)) // The next element has the focus by then.
-    const stops = [effect(this.#update), this.feed.on('change', () => setTimeout(this.#update))]
+    // The next element has the focus by then, and a menu has made way for its dialog.
+    const updateSoon = () => {
+      setTimeout(() => {
+        if (!listeners.signal.aborted) this.#update()
+      })
+    }
+    this.area.addEventListener('focusout', updateSoon, options)
+    const { popup, dialogs } = this.overlay
+    const stops = [popup.subscribe(updateSoon), dialogs.subscribe(updateSoon), this.feed.on('change', updateSoon)]
     return () => {
       listeners.abort()
       clearTimeout(this.#touchTimer)
@@ -63,10 +73,10 @@ export class Aiming {
     }, afterTouch)
   }
 
-  readonly #update = (): void => {
+  #update(): void {
     const { popup, dialogs } = this.overlay
     const hasOverlay = [popup.value, ...dialogs.value].some(Boolean)
-    const hasFocus = this.area.querySelector(':focus-visible') !== null
+    const hasFocus = this.#usesKeys && this.area.matches(':focus-within')
     const isScrolled = Math.abs(this.list.scrollTop) > nearBottom
     const isAiming = this.#isPointing || this.#isTouching || hasFocus || hasOverlay || isScrolled
     this.feed.hold(isAiming && this.feed.messages.length > 0)

@@ -45,22 +45,23 @@ export function Foot({ scene, isReplay, onLogin }: Props) {
   const isOffline = useValue(chat, () => chat.behind || ['connecting', 'offline'].includes(chat.status))
   const asksForLogin = useValue(chat, () => isGuest(chat))
   const isSkipping = useValue(feed, () => feed.isSkipping)
+  const isBanned = useValue(feed, () => feed.problem?.code === 'banned')
+  const isFrozen = useValue(room, () => room.frozen)
   const slowMode = useValue(room, () => room.slowMode)
   const [sentAt, setSentAt] = useState(0)
   const isSlowed = slowMode > 0 && !rights?.canModerate
   const wait = useCountdown(rights?.isMuted ? room.mutedUntil : isSlowed ? sentAt + slowMode * 1000 : undefined)
-  const isClosed = rights?.isFrozen ?? room.frozen
+  const isClosed = rights?.isFrozen ?? isFrozen
   const notes = [
     isOffline && own.connecting,
     !isReplay && wait && own.wait(wait),
     isSkipping && own.skipping,
-    !isReplay && room.frozen && !isClosed && own.closed,
+    !isReplay && isFrozen && !isClosed && own.closed,
     !isReplay && slowMode > 0 && own.slowMode(durationOf(slowMode, t)),
   ]
   const note = <p class="hint live-state">{notes.find(Boolean)}</p>
   if (isReplay) return <div class="live-foot">{note}</div>
 
-  const isBanned = feed.problem?.code === 'banned'
   const obstacle = [isBanned && t.problem.banned, isClosed && own.closed, rights?.isMuted && own.muted].find(Boolean)
   return (
     <div class="live-foot">
@@ -90,6 +91,7 @@ function Field({ scene: { chat, room, feed }, isHidden, mustWait, sent }: FieldP
   const t = useTexts()
   const own = useLiveTexts()
   const field = useRef<HTMLInputElement>(null)
+  const maxLength = useValue(room, () => room.maxLength)
   const send = async () => {
     const input = field.current
     const text = input?.value.trim()
@@ -118,7 +120,15 @@ function Field({ scene: { chat, room, feed }, isHidden, mustWait, sent }: FieldP
   }, [])
   return (
     <div class="live-field" hidden={isHidden}>
-      <input ref={field} aria-label={t.write} placeholder={t.write} dir="auto" autocomplete="off" enterKeyHint="send" />
+      <input
+        ref={field}
+        maxLength={maxLength}
+        aria-label={t.write}
+        placeholder={t.write}
+        dir="auto"
+        autocomplete="off"
+        enterKeyHint="send"
+      />
       <IconButton icon="heart" label={own.cheer} onClick={() => room.cheer(cheerName)} />
       <IconButton icon="send" class={mustWait ? '' : 'live-send'} label={t.send} onClick={() => void send()} />
     </div>

@@ -13,7 +13,7 @@ import { useRights, type Scene } from './scene'
 export const recentSeconds = 24 * 3600
 
 export function showMenu({ overlay, texts }: Ui, scene: Scene, message: Message, anchor: Element): void {
-  overlay.showPopup(anchor, texts.value.actions, () => <Menu scene={scene} message={message} />, true)
+  overlay.showPopup(anchor, texts.value.actions, () => <Menu scene={scene} message={message} />)
 }
 
 function Menu({ scene, message }: { scene: Scene; message: Message }) {
