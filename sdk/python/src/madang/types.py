@@ -68,6 +68,7 @@ BlocksPage = TypedDict("BlocksPage", {
 
 Sender = TypedDict("Sender", {
     "user": str,  # id of the user
+    "avatar": NotRequired[str],  # The writer's picture, in a message of a public managed room.
     "deleted": NotRequired[bool],  # the user was deleted, and user is deleted~
     "device": NotRequired[str],  # client id with which it was sent
     "level": NotRequired[int],  # the attribute level of the user
@@ -323,13 +324,16 @@ ListedRoom = TypedDict("ListedRoom", {
     "room": str,  # id of the room
     "archived": NotRequired[bool],  # you have archived the room
     "attributes": NotRequired[dict[str, Any]],  # JSON values by name
+    "frozen": NotRequired[bool],  # only owners and operators can write
     "hidden": NotRequired[bool],  # you have hidden the room; a direct room is hidden until its next message
     "last": NotRequired[LastMessage],  # the newest message; absent if no message is stored
     "managed": NotRequired[bool],  # the app's backend governs the room: members cannot invite, leave, or change it
     "marked_unread": NotRequired[bool],  # you have marked the room as unread, and your read mark has not moved since
+    "max_length": NotRequired[int],  # the most characters of a message's text; absent = no limit
     "mentions": NotRequired[int],  # unread messages that mention you, at most 100
     "muted": NotRequired[bool],  # a moderator has forbidden you to write
     "muted_until": NotRequired[int],  # end of your mute, in ms since the epoch; absent = no end
+    "no_files": NotRequired[bool],  # the room refuses uploads, and messages with files
     "notify": NotRequired[str],  # which messages notify you now; absent = all
     "notify_own": NotRequired[str],  # your own choice of notify; absent = the default of the room
     "notify_until": NotRequired[int],  # when notify_own ends, in ms since the epoch; absent = no end
@@ -498,6 +502,7 @@ Audited = TypedDict("Audited", {
     "seq": int,  # number of the entry in the room
     "ts": int,  # time in ms since the epoch
     "action": NotRequired[str],  # with the act resolve: the decision about the reported message
+    "delete_messages": NotRequired[int],  # the mute or ban has deleted messages of this many seconds
     "reason": NotRequired[str],  # the reason that was given
     "role": NotRequired[str],  # the role that was given
     "seconds": NotRequired[int],  # duration that was given
@@ -711,9 +716,11 @@ RoomInfo = TypedDict("RoomInfo", {
     "history": NotRequired[str],  # new members read nothing from before their joining; absent = they read everything
     "managed": NotRequired[bool],  # the app's backend governs the room: members cannot invite, leave, or change it
     "marked_unread": NotRequired[bool],  # you have marked the room as unread, and your read mark has not moved since
+    "max_length": NotRequired[int],  # the most characters of a message's text; absent = no limit
     "mentions": NotRequired[int],  # unread messages that mention you, at most 100
     "muted": NotRequired[bool],  # a moderator has forbidden you to write
     "muted_until": NotRequired[int],  # end of your mute, in ms since the epoch; absent = no end
+    "no_files": NotRequired[bool],  # the room refuses uploads, and messages with files
     "notify": NotRequired[str],  # which messages notify you now; absent = all
     "notify_default": NotRequired[str],  # which messages notify members without a choice of their own; absent = all up to 100 members, else mentions
     "notify_own": NotRequired[str],  # your own choice of notify; absent = the default of the room
@@ -740,6 +747,12 @@ ManagedMember = TypedDict("ManagedMember", {
     "user": str,  # id of the user
     "name": NotRequired[str],  # the user's display name in all rooms; needs the scope users
     "picture": NotRequired[str],  # address of the user's picture in all rooms; needs the scope users
+    "role": NotRequired[str],  # operator or member; without it, a member keeps their role
+    "unread": NotRequired[bool],  # if this call adds the member, the readable history is unread
+})
+
+MemberBlock = TypedDict("MemberBlock", {
+    "users": list[str],  # ids of the two members, in byte order
 })
 
 ManagedRoom = TypedDict("ManagedRoom", {
@@ -765,13 +778,18 @@ ManagedRoom = TypedDict("ManagedRoom", {
     "attributes": NotRequired[dict[str, Any]],  # JSON values by name
     "banned": NotRequired[list[str]],  # listed users who are no members, because they are banned
     "before_send": NotRequired[str],  # whether the before-send hook is asked, and the outcome if it does not answer; absent = as configured on the nodes
+    "blocks": NotRequired[list[MemberBlock]],  # blocks between members of a private room
+    "cleaned_names": NotRequired[list[str]],  # listed users whose name was shortened or cleaned
+    "dropped_pictures": NotRequired[list[str]],  # listed users whose picture was too long to use
     "hidden": NotRequired[bool],  # you have hidden the room; a direct room is hidden until its next message
     "history": NotRequired[str],  # new members read nothing from before their joining; absent = they read everything
     "managed": NotRequired[bool],  # the app's backend governs the room: members cannot invite, leave, or change it
     "marked_unread": NotRequired[bool],  # you have marked the room as unread, and your read mark has not moved since
+    "max_length": NotRequired[int],  # the most characters of a message's text; absent = no limit
     "mentions": NotRequired[int],  # unread messages that mention you, at most 100
     "muted": NotRequired[bool],  # a moderator has forbidden you to write
     "muted_until": NotRequired[int],  # end of your mute, in ms since the epoch; absent = no end
+    "no_files": NotRequired[bool],  # the room refuses uploads, and messages with files
     "notify": NotRequired[str],  # which messages notify you now; absent = all
     "notify_default": NotRequired[str],  # which messages notify members without a choice of their own; absent = all up to 100 members, else mentions
     "notify_own": NotRequired[str],  # your own choice of notify; absent = the default of the room

@@ -370,6 +370,8 @@ export interface MqttCalls {
   /** Remove a user and forbid them to return */
   'mod.ban': {
     params: {
+      /** delete the user's messages of this many last seconds */
+      delete_messages?: number
       /** shown in the room and stored in its audit log */
       reason?: string
       /** id of the room */
@@ -430,6 +432,8 @@ export interface MqttCalls {
   /** Forbid a user to write */
   'mod.mute': {
     params: {
+      /** delete the user's messages of this many last seconds */
+      delete_messages?: number
       /** shown in the room and stored in its audit log */
       reason?: string
       /** id of the room */
@@ -842,12 +846,26 @@ export interface MqttCalls {
       attributes?: {
         [k: string]: any
       }
+      /** only operators can write; needs the scope moderate */
+      frozen?: boolean
+      /** what guests may do in a public room: none, read or write */
+      guest?: string
+      /** joined: new members read nothing from before */
+      history?: 'all' | 'joined'
+      /** public, or private by default; it is fixed at the creation */
+      kind?: string
+      /** the most characters of a message's text; 0 = no limit */
+      max_length?: number
       /** all members, at most 100; other members are removed */
       members?: ManagedMember[]
       /** display name */
       name?: string
+      /** refuse uploads, and messages with files */
+      no_files?: boolean
       /** id of the room */
       room: string
+      /** seconds between two messages of a user; needs the scope moderate */
+      slow_mode?: number
     }
     result: ManagedRoom
   }
@@ -880,8 +898,12 @@ export interface MqttCalls {
       kind?: string
       /** minimal time between two updates of a live value for a reader; 0 = every update */
       live_interval_ms?: number
+      /** the most characters of a message's text; 0 = no limit */
+      max_length?: number
       /** display name */
       name?: string
+      /** refuse uploads, and messages with files */
+      no_files?: boolean
       /** which messages notify members without a choice of their own; default: all up to 100 members, else mentions */
       notify?: 'all' | 'mentions' | 'none' | 'default'
       /** id of the room */
@@ -1874,6 +1896,8 @@ export interface HttpCalls {
     params: {
       /** id of the room */
       room: string
+      /** delete the user's messages of this many last seconds */
+      delete_messages?: number
       /** shown in the room and stored in its audit log */
       reason?: string
       /** duration in seconds; 0 = no end, the default */
@@ -1936,6 +1960,8 @@ export interface HttpCalls {
     params: {
       /** id of the room */
       room: string
+      /** delete the user's messages of this many last seconds */
+      delete_messages?: number
       /** shown in the room and stored in its audit log */
       reason?: string
       /** duration in seconds; 0 = no end, the default */
@@ -2416,10 +2442,24 @@ export interface HttpCalls {
       attributes?: {
         [k: string]: any
       }
+      /** only operators can write; needs the scope moderate */
+      frozen?: boolean
+      /** what guests may do in a public room: none, read or write */
+      guest?: string
+      /** joined: new members read nothing from before */
+      history?: 'all' | 'joined'
+      /** public, or private by default; it is fixed at the creation */
+      kind?: string
+      /** the most characters of a message's text; 0 = no limit */
+      max_length?: number
       /** all members, at most 100; other members are removed */
       members?: ManagedMember[]
       /** display name */
       name?: string
+      /** refuse uploads, and messages with files */
+      no_files?: boolean
+      /** seconds between two messages of a user; needs the scope moderate */
+      slow_mode?: number
     }
     result: ManagedRoom
   }
@@ -2442,8 +2482,12 @@ export interface HttpCalls {
       kind?: 'public' | 'private'
       /** minimal time between two updates of a live value for a reader; 0 = every update */
       live_interval_ms?: number
+      /** the most characters of a message's text; 0 = no limit */
+      max_length?: number
       /** display name */
       name?: string
+      /** refuse uploads, and messages with files */
+      no_files?: boolean
       /** which messages notify members without a choice of their own; default: all up to 100 members, else mentions */
       notify?: 'all' | 'mentions' | 'none' | 'default'
       /** who may set state keys: members or operators */
@@ -3074,6 +3118,8 @@ export interface ListedRoom {
   attributes?: {
     [k: string]: any
   }
+  /** only owners and operators can write */
+  frozen?: boolean
   /** seq of the newest entry */
   head: number
   /** you have hidden the room; a direct room is hidden until its next message */
@@ -3086,6 +3132,8 @@ export interface ListedRoom {
   managed?: boolean
   /** you have marked the room as unread, and your read mark has not moved since */
   marked_unread?: boolean
+  /** the most characters of a message's text; absent = no limit */
+  max_length?: number
   /** number of members */
   members: number
   /** unread messages that mention you, at most 100 */
@@ -3098,6 +3146,8 @@ export interface ListedRoom {
   n: number
   /** display name; empty for a direct room */
   name: string
+  /** the room refuses uploads, and messages with files */
+  no_files?: boolean
   /** which messages notify you now; absent = all */
   notify?: 'mentions' | 'none'
   /** your own choice of notify; absent = the default of the room */
@@ -3378,6 +3428,8 @@ export interface RoomInfo {
   managed?: boolean
   /** you have marked the room as unread, and your read mark has not moved since */
   marked_unread?: boolean
+  /** the most characters of a message's text; absent = no limit */
+  max_length?: number
   /** number of members */
   members: number
   /** unread messages that mention you, at most 100 */
@@ -3390,6 +3442,8 @@ export interface RoomInfo {
   n: number
   /** display name; empty for a direct room */
   name: string
+  /** the room refuses uploads, and messages with files */
+  no_files?: boolean
   /** which messages notify you now; absent = all */
   notify?: 'mentions' | 'none'
   /** which messages notify members without a choice of their own; absent = all up to 100 members, else mentions */
@@ -3441,6 +3495,10 @@ export interface ManagedMember {
   name?: string
   /** address of the user's picture in all rooms; needs the scope users */
   picture?: string
+  /** operator or member; without it, a member keeps their role */
+  role?: string
+  /** if this call adds the member, the readable history is unread */
+  unread?: boolean
   /** id of the user */
   user: string
 }
@@ -3458,12 +3516,18 @@ export interface ManagedRoom {
   banned?: string[]
   /** whether the before-send hook is asked, and the outcome if it does not answer; absent = as configured on the nodes */
   before_send?: 'off' | 'open' | 'closed'
+  /** blocks between members of a private room */
+  blocks?: MemberBlock[]
   /** this call has created or changed the room, or changed a name or picture */
   changed: boolean
+  /** listed users whose name was shortened or cleaned */
+  cleaned_names?: string[]
   /** this call has created the room */
   created: boolean
   /** when it was created, in ms since the epoch */
   created_at: number
+  /** listed users whose picture was too long to use */
+  dropped_pictures?: string[]
   /** seq of the oldest stored entry that you can read */
   first: number
   /** only owners, operators and admins write */
@@ -3484,6 +3548,8 @@ export interface ManagedRoom {
   managed?: boolean
   /** you have marked the room as unread, and your read mark has not moved since */
   marked_unread?: boolean
+  /** the most characters of a message's text; absent = no limit */
+  max_length?: number
   /** number of members */
   members: number
   /** unread messages that mention you, at most 100 */
@@ -3496,6 +3562,8 @@ export interface ManagedRoom {
   n: number
   /** display name */
   name: string
+  /** the room refuses uploads, and messages with files */
+  no_files?: boolean
   /** which messages notify you now; absent = all */
   notify?: 'mentions' | 'none'
   /** which messages notify members without a choice of their own; absent = all up to 100 members, else mentions */
@@ -4362,6 +4430,8 @@ export interface Audited {
   action?: 'dismiss' | 'delete' | 'mute' | 'ban'
   /** the user who did it */
   by: string
+  /** the mute or ban has deleted messages of this many seconds */
+  delete_messages?: number
   /** the reason that was given */
   reason?: string
   /** the role that was given */
@@ -4485,7 +4555,14 @@ export interface Announcement {
   ts: number
 }
 
+export interface MemberBlock {
+  /** ids of the two members, in byte order */
+  users: string[]
+}
+
 export interface Sender {
+  /** The writer's picture, in a message of a public managed room. */
+  avatar?: string
   /** the user was deleted, and user is deleted~ */
   deleted?: true
   /** client id with which it was sent */

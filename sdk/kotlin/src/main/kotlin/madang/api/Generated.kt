@@ -133,8 +133,8 @@ object Calls {
         Call("mod.audit", jsonOf("room" to room, "before" to before, "limit" to limit), serializer())
 
     /** Remove a user and forbid them to return */
-    fun modBan(room: String, user: String, reason: String? = null, seconds: Long? = null): Call<Acted> =
-        Call("mod.ban", jsonOf("room" to room, "user" to user, "reason" to reason, "seconds" to seconds), serializer())
+    fun modBan(room: String, user: String, deleteMessages: Long? = null, reason: String? = null, seconds: Long? = null): Call<Acted> =
+        Call("mod.ban", jsonOf("room" to room, "user" to user, "delete_messages" to deleteMessages, "reason" to reason, "seconds" to seconds), serializer())
 
     /** List the banned users of a room */
     fun modBans(room: String, after: String? = null, limit: Long? = null): Call<RoomUsersPage> =
@@ -153,8 +153,8 @@ object Calls {
         Call("mod.kick", jsonOf("room" to room, "user" to user, "reason" to reason), serializer())
 
     /** Forbid a user to write */
-    fun modMute(room: String, user: String, reason: String? = null, seconds: Long? = null): Call<Acted> =
-        Call("mod.mute", jsonOf("room" to room, "user" to user, "reason" to reason, "seconds" to seconds), serializer())
+    fun modMute(room: String, user: String, deleteMessages: Long? = null, reason: String? = null, seconds: Long? = null): Call<Acted> =
+        Call("mod.mute", jsonOf("room" to room, "user" to user, "delete_messages" to deleteMessages, "reason" to reason, "seconds" to seconds), serializer())
 
     /** List the muted users of a room */
     fun modMutes(room: String, after: String? = null, limit: Long? = null): Call<RoomUsersPage> =
@@ -289,16 +289,16 @@ object Calls {
         Call("room.leave", jsonOf("room" to room), serializer())
 
     /** Create a managed room or bring it to this state, as an admin or a service */
-    fun roomPut(room: String, attributes: Map<String, JsonElement>? = null, members: List<ManagedMember>? = null, name: String? = null): Call<ManagedRoom> =
-        Call("room.put", jsonOf("room" to room, "attributes" to attributes, "members" to members, "name" to name), serializer())
+    fun roomPut(room: String, attributes: Map<String, JsonElement>? = null, frozen: Boolean? = null, guest: String? = null, history: String? = null, kind: String? = null, maxLength: Long? = null, members: List<ManagedMember>? = null, name: String? = null, noFiles: Boolean? = null, slowMode: Long? = null): Call<ManagedRoom> =
+        Call("room.put", jsonOf("room" to room, "attributes" to attributes, "frozen" to frozen, "guest" to guest, "history" to history, "kind" to kind, "max_length" to maxLength, "members" to members, "name" to name, "no_files" to noFiles, "slow_mode" to slowMode), serializer())
 
     /** Find public rooms */
     fun roomSearch(after: String? = null, limit: Long? = null, q: String? = null): Call<RoomsPage> =
         Call("room.search", jsonOf("after" to after, "limit" to limit, "q" to q), serializer())
 
     /** Change the settings of a room, as an owner */
-    fun roomSet(room: String, attributes: Map<String, JsonElement>? = null, beforeSend: String? = null, guest: String? = null, history: String? = null, kind: String? = null, liveIntervalMs: Long? = null, name: String? = null, notify: String? = null, state: String? = null, stateIntervalMs: Long? = null): Call<RoomInfo> =
-        Call("room.set", jsonOf("room" to room, "attributes" to attributes, "before_send" to beforeSend, "guest" to guest, "history" to history, "kind" to kind, "live_interval_ms" to liveIntervalMs, "name" to name, "notify" to notify, "state" to state, "state_interval_ms" to stateIntervalMs), serializer())
+    fun roomSet(room: String, attributes: Map<String, JsonElement>? = null, beforeSend: String? = null, guest: String? = null, history: String? = null, kind: String? = null, liveIntervalMs: Long? = null, maxLength: Long? = null, name: String? = null, noFiles: Boolean? = null, notify: String? = null, state: String? = null, stateIntervalMs: Long? = null): Call<RoomInfo> =
+        Call("room.set", jsonOf("room" to room, "attributes" to attributes, "before_send" to beforeSend, "guest" to guest, "history" to history, "kind" to kind, "live_interval_ms" to liveIntervalMs, "max_length" to maxLength, "name" to name, "no_files" to noFiles, "notify" to notify, "state" to state, "state_interval_ms" to stateIntervalMs), serializer())
 
     /** List your rooms, the public rooms, or as an admin all rooms */
     fun roomsList(after: String? = null, all: Boolean? = null, limit: Long? = null, public: Boolean? = null, q: String? = null, sort: String? = null): Call<RoomsPage> =
@@ -524,6 +524,8 @@ data class Sender(
     val name: String? = null,
     /** role of the writer in the room, for messages */
     val role: String? = null,
+    /** The writer's picture, in a message of a public managed room. */
+    val avatar: String? = null,
     /** the user was deleted, and user is deleted~ */
     val deleted: Boolean? = null,
 )
@@ -1004,6 +1006,12 @@ data class ListedRoom(
     val unread: Long? = null,
     /** the first seq that you can read, if the room hides its history or you have cleared it */
     @SerialName("visible_from") val visibleFrom: Long? = null,
+    /** only owners and operators can write */
+    val frozen: Boolean? = null,
+    /** the most characters of a message's text; absent = no limit */
+    @SerialName("max_length") val maxLength: Long? = null,
+    /** the room refuses uploads, and messages with files */
+    @SerialName("no_files") val noFiles: Boolean? = null,
 )
 
 @Serializable
@@ -1282,6 +1290,8 @@ data class Audited(
     val until: Long? = null,
     /** the affected user */
     val user: String? = null,
+    /** the mute or ban has deleted messages of this many seconds */
+    @SerialName("delete_messages") val deleteMessages: Long? = null,
 )
 
 @Serializable
@@ -1671,6 +1681,10 @@ data class RoomInfo(
     val role: String? = null,
     /** the first seq that you can read, if the room hides its history or you have cleared it */
     @SerialName("visible_from") val visibleFrom: Long? = null,
+    /** the most characters of a message's text; absent = no limit */
+    @SerialName("max_length") val maxLength: Long? = null,
+    /** the room refuses uploads, and messages with files */
+    @SerialName("no_files") val noFiles: Boolean? = null,
 )
 
 @Serializable
@@ -1699,6 +1713,16 @@ data class ManagedMember(
     val name: String? = null,
     /** address of the user's picture in all rooms; needs the scope users */
     val picture: String? = null,
+    /** operator or member; without it, a member keeps their role */
+    val role: String? = null,
+    /** if this call adds the member, the readable history is unread */
+    val unread: Boolean? = null,
+)
+
+@Serializable
+data class MemberBlock(
+    /** ids of the two members, in byte order */
+    val users: List<String> = emptyList(),
 )
 
 @Serializable
@@ -1779,6 +1803,16 @@ data class ManagedRoom(
     val role: String? = null,
     /** the first seq that you can read, if the room hides its history or you have cleared it */
     @SerialName("visible_from") val visibleFrom: Long? = null,
+    /** blocks between members of a private room */
+    val blocks: List<MemberBlock>? = null,
+    /** listed users whose name was shortened or cleaned */
+    @SerialName("cleaned_names") val cleanedNames: List<String>? = null,
+    /** listed users whose picture was too long to use */
+    @SerialName("dropped_pictures") val droppedPictures: List<String>? = null,
+    /** the most characters of a message's text; absent = no limit */
+    @SerialName("max_length") val maxLength: Long? = null,
+    /** the room refuses uploads, and messages with files */
+    @SerialName("no_files") val noFiles: Boolean? = null,
 )
 
 @Serializable
