@@ -146,7 +146,7 @@ func (s scene) recordChannel(ch *channel, name string) {
 		if _, isKnown := s.space().texts[mark]; slices.Contains(inSource, mark) && !isKnown {
 			s.space().texts[mark] = text{
 				audience: roomReaders, writer: s.space().accounts[user].owner, room: name, roomID: r.id, seq: m.number("seq"),
-				isImported: true, isPrivateSource: ch.isPrivate,
+				isImported: true, isOld: true, isPrivateSource: ch.isPrivate,
 			}
 			r.messages = append(r.messages, message{seq: m.number("seq"), writer: user})
 		}

@@ -37,6 +37,8 @@ type room struct {
 	creator     string
 	isPublic    bool
 	isManaged   bool
+	maxLength   uint64
+	hasNoFiles  bool
 	members     map[string]bool // with the invited users
 	bannedUntil map[string]time.Time
 	messages    []message

@@ -40,6 +40,26 @@ func (s scene) checkSuccess(caller *item, name string, params object) {
 	if why := s.exclusion(caller, params.text("room")); why != "" && openToOutsiders[name] == "" {
 		s.violate(name+" succeeds "+why, "%s with %.200s", caller, encode(params))
 	}
+	if r := s.space().rooms[params.text("room")]; r != nil {
+		if why := r.brokenRule(caller, name, params); why != "" {
+			s.violate(name+" succeeds "+why, "%s with %.200s", caller, encode(params))
+		}
+	}
+}
+
+// brokenRule returns the setting of the room that forbids a call, or "".
+func (r *room) brokenRule(caller *item, name string, params object) string {
+	isViewer := r.isManaged && !caller.isAdmin() && !r.members[caller.user]
+	data, _ := params["data"].(object)
+	switch {
+	case isViewer && (name == "room.join" || name == "state.set"):
+		return "for a user who is not on the staff"
+	case r.hasNoFiles && name == "files.upload":
+		return "in spite of no_files"
+	case r.maxLength > 0 && name == "message.post" && uint64(len([]rune(data.text("text")))) > r.maxLength:
+		return "in spite of max_length"
+	}
+	return ""
 }
 
 // tryAllTokens makes every read with every token, about one room. Outsiders of that room also try to write.

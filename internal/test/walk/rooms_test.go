@@ -5,6 +5,13 @@ import (
 	"time"
 )
 
+const (
+	limitParams = "max_length=most? no_files=rarely?"
+	putParams   = "room name? kind? frozen=rarely? slow_mode=slow? " + limitParams
+	banParams   = "room user seconds=length reason? " + deleteParam
+	deleteParam = "delete_messages=week?"
+)
+
 func (c *call) chooseFreeRoom() {
 	free := filter(roomNames, func(name string) bool { return c.space().rooms[name] == nil })
 	c.room = cmp.Or(pick(c, free...), roomNames[0])
@@ -30,12 +37,19 @@ func chooseManagedRoom(c *call) {
 	if r := c.space().rooms[c.room]; (r == nil || !r.isManaged) && !c.oneIn(4) {
 		c.chooseFreeRoom()
 	}
+	if c.params["kind"] == "private" {
+		c.drawParams("history?")
+	}
 	if c.oneIn(5) {
 		return
 	}
 	members := []object{}
 	for _, user := range c.someUsers() {
-		members = append(members, object{"user": user})
+		member := object{"user": user, "unread": c.oneIn(2)}
+		if c.oneIn(2) {
+			member["role"] = pick(c, "operator", "member")
+		}
+		members = append(members, member)
 	}
 	c.params["members"] = members
 }
@@ -43,6 +57,7 @@ func chooseManagedRoom(c *call) {
 func recordPut(c *call) {
 	r := c.roomNamed(c.room)
 	r.isManaged = true
+	recordSet(c)
 	listed, isGiven := c.params["members"].([]object)
 	if !isGiven {
 		return
@@ -53,6 +68,21 @@ func recordPut(c *call) {
 			r.members[user] = true
 		}
 	}
+}
+
+func recordSet(c *call) {
+	r := c.roomNamed(c.room)
+	changesKind := c.params["kind"] != nil && r.isPublic != (c.params["kind"] == "public")
+	if r.isManaged && changesKind && c.result()["created"] != true {
+		c.violate("a managed room changes its kind", "%s", c.room)
+	}
+	if length, isGiven := c.params["max_length"].(uint64); isGiven {
+		r.maxLength = length
+	}
+	if hasNoFiles, isGiven := c.params["no_files"].(bool); isGiven {
+		r.hasNoFiles = hasNoFiles
+	}
+	recordKind(c)
 }
 
 func recordKind(c *call) {
@@ -94,9 +124,24 @@ func recordKick(c *call) { delete(c.roomNamed(c.room).members, c.user) }
 
 func recordBan(c *call) {
 	recordKick(c)
+	recordBulkDeletion(c)
 	const forever = 1e6
 	length := time.Duration(cmp.Or(c.params.number("seconds"), forever)) * time.Second
 	c.roomNamed(c.room).bannedUntil[c.user] = time.Now().Add(length - clockTolerance)
+}
+
+// recordBulkDeletion ends the messages that the present owner of the name has written, if the moderator sees them.
+func recordBulkDeletion(c *call) {
+	if c.params["delete_messages"] == nil {
+		return
+	}
+	r, writer := c.roomNamed(c.room), c.space().accounts[c.user].owner
+	c.changeTexts(func(mark string, t *text) {
+		isTheirs := t.roomID == r.id && t.seq != 0 && writer != 0 && t.writer == writer
+		if isTheirs && !t.isOld && t.endedBy == "" && !c.isHidden(c.caller, mark) {
+			t.endedBy = messageDeleted
+		}
+	})
 }
 
 func recordUnban(c *call) { delete(c.roomNamed(c.room).bannedUntil, c.user) }
