@@ -57,8 +57,8 @@ func (t *tx) appendMessage(c *command.Append) command.Result {
 	if refusal.Outcome != command.Done {
 		return refusal
 	}
-	if refusal = d.settings.checkContent(c, role); refusal.Outcome != command.Done {
-		return refusal
+	if r := d.settings.checkContent(c, role); r.Outcome != command.Done {
+		return r
 	}
 	do, repeated, refusal := t.checkReference(d, c, role)
 	if refusal.Outcome != command.Done || repeated {

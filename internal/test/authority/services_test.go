@@ -69,7 +69,9 @@ func TestEveryScope(t *testing.T) {
 			c.Subscribe("chat/me/reply")
 			for _, op := range offers {
 				need := needed(s.Calls(), op)
-				has := need == "" || need == string(key) || key == "admin"
+				// TestScopeModerateSetsOnlyTheFilter checks which rules this scope may set.
+				setsFilter := key == "moderate" && (op == "namespace.set" || op == "PATCH /namespace")
+				has := need == "" || need == string(key) || key == "admin" || setsFilter
 				if has && (key == "admin" && strings.Contains(op, "/cluster") || op == "GET /rooms/{room}/export") {
 					continue // the call would stop the node, or its answer is not JSON
 				}
