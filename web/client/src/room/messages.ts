@@ -5,7 +5,7 @@ import { isObject } from '../shape.js'
 import type { Clock } from '../time.js'
 import type { Answers, Message, RoomEvent, User } from '../types/index.js'
 import type { Entry } from '../wire.js'
-import type { Reader } from './readers.js'
+import { hasReached, type Reader } from './readers.js'
 import { expiryOf, rowOf, textOf, withEdit, withoutContent, withReaction, type Row } from './row.js'
 
 type Names = Pick<People, 'of'>
@@ -17,6 +17,7 @@ export interface Scene {
   clock?: Clock
   readers?: readonly Reader[]
   hasAllReaders?: boolean
+  hidesHistory?: boolean
   streams?: ReadonlyMap<number, { text: string }>
 }
 
@@ -88,13 +89,13 @@ function progressOf(items: readonly Item[]): Pick<Message, 'status' | 'problem'>
 
 type Receipts = 'deliveredTo' | 'readBy' | 'unreadBy' | 'unreadCount'
 
-function receiptsOf(entry: Entry, { me, people, readers = [], hasAllReaders }: Scene): Pick<Message, Receipts> {
+function receiptsOf(entry: Entry, { me, people, readers = [], hasAllReaders, hidesHistory = false }: Scene): Pick<Message, Receipts> {
   const seq = entry.seq || Infinity
   const others = readers.filter(({ user }) => user !== me.id && user !== entry.from.user)
-  const unread = hasAllReaders && entry.type !== 'system' ? others.filter(({ read, since }) => read < seq && since < seq) : undefined
+  const unread = hasAllReaders && entry.type !== 'system' ? others.filter(({ read }) => read < seq) : undefined
   return {
-    deliveredTo: others.filter(({ delivered }) => delivered >= seq).map(people.of),
-    readBy: others.filter(({ read }) => read >= seq).map(people.of),
+    deliveredTo: others.filter(reader => hasReached(reader, reader.delivered, seq, hidesHistory)).map(people.of),
+    readBy: others.filter(reader => hasReached(reader, reader.read, seq, hidesHistory)).map(people.of),
     unreadBy: unread?.map(people.of) ?? [],
     unreadCount: unread?.length,
   }

@@ -7,6 +7,14 @@ export interface Reader {
   read: number
   delivered: number
   since: number // seq with which the membership began
+  /** The member has written, or has got the history as unread. So a mark at or below since shows real reading. */
+  isActive: boolean
+}
+
+/** hasReached reports whether a mark covers a message. Marks begin at since, so joining alone covers no earlier message. */
+export function hasReached({ since, isActive }: Reader, mark: number, seq: number, hidesHistory: boolean): boolean {
+  if (mark < seq) return false
+  return seq > since || (!hidesHistory && (isActive || mark > since))
 }
 
 export interface ReadersOwner {
@@ -38,10 +46,19 @@ export class Readers {
 
   received({ seq, delivered, ...from }: Receipt): void {
     this.channel.hub.people.learn(from)
-    const old = this.#byUser.get(from.user) ?? { user: from.user, read: 0, delivered: 0, since: Infinity }
+    const old = this.#byUser.get(from.user) ?? { user: from.user, read: 0, delivered: 0, since: 0, isActive: false }
     this.#byUser.set(from.user, { ...old, read: Math.max(seq, old.read), delivered: Math.max(delivered, old.delivered) })
-    if (seq > old.read) this.owner.moved(old.read, seq)
-    if (delivered > old.delivered) this.owner.moved(old.delivered, delivered)
+    const startOf = (mark: number) => mark > old.since ? mark : 0 // The first move also covers the messages before the joining.
+    if (seq > old.read) this.owner.moved(startOf(old.read), seq)
+    if (delivered > old.delivered) this.owner.moved(startOf(old.delivered), delivered)
+  }
+
+  /** wrote records that a member has written. The broker moves the writer's mark, but sends no receipt. */
+  wrote(user: string): void {
+    const old = this.#byUser.get(user)
+    if (!old || old.isActive) return
+    this.#byUser.set(user, { ...old, isActive: true })
+    if (old.read === old.since) this.owner.moved(0, old.since)
   }
 
   /** membersChanged loads the members again. Large rooms have too many such changes, and no receipts. */
@@ -72,7 +89,9 @@ export class Readers {
       this.channel.hub.people.learn({ ...from, user })
       if (read === undefined) continue // the user may not see this member's marks
       const old = known.get(user) // a receipt may be newer than the answer
-      this.#byUser.set(user, { user, since, read: Math.max(read, old?.read ?? 0), delivered: Math.max(delivered, old?.delivered ?? 0) })
+      const marks = { read: Math.max(read, old?.read ?? 0), delivered: Math.max(delivered, old?.delivered ?? 0) }
+      const isActive = read < since || (old?.since === since && old.isActive)
+      this.#byUser.set(user, { user, since, ...marks, isActive })
     }
     const { id } = this.channel.hub.me
     this.isComplete = this.all.some(({ user }) => user !== id) || members.length === 1

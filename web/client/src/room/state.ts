@@ -52,6 +52,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     this.views = new Views(this.channel, {
       isMember: () => this.listed !== undefined,
       visibleFrom: () => this.listed?.visible_from ?? 0,
+      hidesHistory: () => this.meta?.history === 'joined',
       counted: members => { this.listing.counted(members) },
       changed,
       loaded: () => { void this.confirmState() },
@@ -130,9 +131,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
         if (this.views.isOpen) this.views.streams.received(value)
         return
       case 'rooms/meta':
-        if (this.meta) this.lists.settingsChanged()
-        this.meta = value
-        this.described = value
+        this.#described(value)
         break
       case 'rooms/presence':
         this.presence.changed(value)
@@ -194,6 +193,14 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
   renamed(): void {
     this.presence.renamed()
     this.views.renamed()
+  }
+
+  #described(meta: Meta): void {
+    const old = this.meta
+    if (old) this.lists.settingsChanged()
+    this.meta = meta
+    this.described = meta
+    if ((old?.history === 'joined') !== (meta.history === 'joined')) this.views.renamed() // The receipts depend on it.
   }
 
   #arrived(entry: Entry): void {

@@ -6,7 +6,7 @@ import { ChatFeed } from './feed.js'
 import { History, TimelineHistory } from './history.js'
 import type { Scene } from './messages.js'
 import { Readers } from './readers.js'
-import { expiryOf } from './row.js'
+import { expiryOf, isMessage } from './row.js'
 import { Sender } from './sender.js'
 import { Streams } from './streams.js'
 import { ChatThread, type ThreadOwner } from './thread.js'
@@ -17,6 +17,8 @@ const mostMissed = 1000 // after more missed entries, the newest page is loaded 
 export interface ViewsOwner {
   isMember(): boolean
   visibleFrom(): number
+  /** hidesHistory reports whether new members cannot read earlier messages. */
+  hidesHistory(): boolean
   counted(members: number): void
   /** changed is called when the room's own messages have changed. */
   changed(): void
@@ -81,7 +83,8 @@ export class Views implements ThreadOwner {
 
   get scene(): Scene {
     const { me, people, clock } = this.channel.hub
-    return { me, people, clock, readers: this.readers.all, hasAllReaders: this.readers.isComplete, streams: this.streams.texts }
+    const { all: readers, isComplete: hasAllReaders } = this.readers
+    return { me, people, clock, readers, hasAllReaders, hidesHistory: this.owner.hidesHistory(), streams: this.streams.texts }
   }
 
   get isMember(): boolean {
@@ -148,6 +151,7 @@ export class Views implements ThreadOwner {
 
   arrived(entry: Entry): void {
     for (const feed of this.#open) feed.arrived(entry)
+    if (isMessage(entry) && !entry.silent) this.readers.wrote(entry.from.user)
     this.streams.arrived(entry)
     this.#watchExpiry(entry)
   }

@@ -44,10 +44,10 @@ export interface Message {
   readonly answers: Answers | undefined
   readonly mentions: readonly string[]
   readonly reactions: readonly { emoji: string; count: number; mine: boolean }[]
-  /** Receipts exist in rooms of at most 100 members. They leave out the writer and the user. */
+  /** Receipts exist in rooms of at most 100 members. They leave out the writer, the user, and later members who have not read on. */
   readonly deliveredTo: readonly User[]
   readonly readBy: readonly User[]
-  /** How many members have not read the message, without those who joined after it. Missing without receipts. */
+  /** How many members have not read the message, without those who joined after it and did not get it as unread. Missing without receipts. */
   readonly unreadCount: number | undefined
   /** The members whom unreadCount counts. */
   readonly unreadBy: readonly User[]

@@ -65,6 +65,7 @@ internal class OpenRoom(val id: String, val timeline: Timeline, private val conn
             "rooms/tally" -> packet.event["reactions"]?.let { all -> timelines.forEach { it.tallied(all.decode()) } }
             "rooms/presence", "rooms/occupancy" -> presence.received(packet)
             "rooms/receipts" -> readers.received(packet.event)
+            "rooms/meta" -> readers.hidesHistory = packet.event.string("history") == "joined"
             "me/threads" -> threadMarked(packet.event.number("thread") ?: 0, packet.event.number("read") ?: 0)
             "rooms/stream" -> addPiece(packet.event, onChange)
             "rooms/live" -> if (packet.path[3] == "typing") setTyping(packet.path[4], packet.payload != "")
@@ -74,6 +75,7 @@ internal class OpenRoom(val id: String, val timeline: Timeline, private val conn
     private fun arrived(entry: Entry) {
         timelines.forEach { it.arrived(entry) }
         if (entry.type == "system" && entry.data.string("event") in MEMBER_EVENTS) readers.membersChanged()
+        if (entry.isMessage && entry.silent != true) readers.wrote(entry.from.user)
         setTyping(entry.from.user, false)
         if (entry.type == "edit" || entry.type == "delete") streams.remove(entry.target)
     }

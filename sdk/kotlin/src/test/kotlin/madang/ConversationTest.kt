@@ -71,6 +71,25 @@ class ConversationTest {
         shows("[] [] []", shown)
     }
 
+    @Test fun joiningIsNotReading() = talk { url ->
+        val early = his.post(Draft("no nuts"))
+        val shown = { his.receipts.value.run { "${deliveredTo(early)} ${readBy(early)} ${unreadBy(early)}" } }
+        listOf("cat", "dan").forEach { bob.call(Calls.roomInvite(room = "team", user = it)) }
+        val late = his.post(Draft("are you there?"))
+        shows(listOf("ann", "cat", "dan")) { his.receipts.value.unreadBy(late) }
+        shows("[ann] [] [ann]", shown)
+        val (cat, dan) = listOf("cat", "dan").map { Chat(url, MemoryStore()).connect(it) }
+        try {
+            cat.call(Calls.read(room = "team", seq = late.seq))
+            dan.open("team").post(Draft("on my way"))
+            shows("[ann, cat, dan] [cat, dan] [ann]", shown)
+            bob.call(Calls.roomSet(room = "team", history = "joined"))
+            shows("[ann] [] [ann]", shown)
+        } finally {
+            listOf(cat, dan).forEach { it.close() }
+        }
+    }
+
     @Test fun threadHasItsAnswersAndCounts() = talk {
         val root = his.post(Draft("where?"))
         val first = mention("noodles", root)
