@@ -56,6 +56,7 @@ export class Feed extends Component<Props, State> {
   private hasFailed = false // the last page did not load; only the reader's scrolling tries again
   private folded: FeedRows & { source: readonly Message[] } | undefined
   private rowProps: RowProps[] = []
+  private kept: { seq: number; release: () => void } | undefined // It is the lowest visible message, while the reader is above the newest.
 
   private get thread(): Thread | undefined {
     const { view } = this.props
@@ -88,6 +89,7 @@ export class Feed extends Component<Props, State> {
 
   override componentWillUnmount(): void {
     for (const stop of this.stops) stop()
+    this.kept?.release()
     this.screenWatcher.disconnect()
     document.removeEventListener('visibilitychange', this.markRead)
     window.removeEventListener('focus', this.markRead)
@@ -117,7 +119,20 @@ export class Feed extends Component<Props, State> {
     this.arrive()
     this.hadNewer = this.props.view.hasNewer
         this.fill()
+    this.keepPlace()
     this.markRead()
+  }
+
+  // keepPlace asks the view to keep the messages on the screen, however many others arrive.
+  private keepPlace(): void {
+    const box = this.scroller.current
+    if (!box?.clientHeight) return // A hidden feed keeps its last place.
+    const { bottom } = box.getBoundingClientRect()
+    const rows = this.state.last === null ? [] : this.rows()
+    const seq = Number(rows.findLast(row => row.dataset.seq && row.getBoundingClientRect().top < bottom)?.dataset.seq)
+    if (seq === this.kept?.seq) return
+    this.kept?.release()
+    this.kept = seq ? { seq, release: this.props.view.keepPlace(seq) } : undefined
   }
 
   // fill adds messages at an end of the rows, where the browser sends no more scroll events. Folded events may not even fill the screen.
@@ -201,6 +216,7 @@ export class Feed extends Component<Props, State> {
     } else if (this.state.last !== null) {
       this.setState({ last: null })
     }
+    this.keepPlace()
     this.markRead()
   }
 
@@ -253,9 +269,16 @@ this.loading = false
   private part(): { start: number; end: number } {
     const { messages } = this
     const { last } = this.state
-    const index = last === null ? -1 : messages.findLastIndex(m => m.key === last)
-    const end = index < 0 ? messages.length : index + 1
+    const index = last === null ? messages.length - 1 : messages.findLastIndex(m => m.key === last)
+    const end = index < 0 ? this.endNearPlace() : index + 1
     return { start: Math.max(0, end - maxRows), end }
+  }
+
+  // endNearPlace stands in for a last row that has left the view, such as an expired message.
+  private endNearPlace(): number {
+    const { messages, kept } = this
+    const index = kept ? messages.findIndex(({ seq = 0 }) => seq >= kept.seq) : -1
+    return index < 0 ? messages.length : Math.min(index + step, messages.length)
   }
 
   private readonly activate = (event: Event): void => {

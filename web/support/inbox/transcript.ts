@@ -8,7 +8,8 @@ const pageSize = 100
 class Reader extends Emitter {
   messages: readonly Message[] = []
   hasOlder = false
-  readonly hasNewer = false
+  hasNewer = false
+  places = 0 // It counts the feeds whose reader has scrolled up.
   private readonly messageOf: (entry: Entry) => Message
   private turn: Promise<unknown> = Promise.resolve()
 
@@ -18,9 +19,12 @@ class Reader extends Emitter {
   }
 
   // open loads the newest page. It keeps the older messages if no gap lies between them and the page.
-  open(): Promise<void> {
+  // After a gap, a refresh leaves the messages in place for a reader who has scrolled up.
+  open(isRefresh = false): Promise<void> {
     return this.load(() => ({}), (page, more) => {
       const start = more ? this.messages.findIndex(({ seq }) => seq === page[0]?.seq) : -1
+      this.hasNewer = isRefresh && more && start < 0 && this.places > 0
+      if (this.hasNewer) return
       this.messages = [...this.messages.slice(0, Math.max(start, 0)), ...page]
       if (start < 0) this.hasOlder = more
     })
@@ -30,6 +34,13 @@ class Reader extends Emitter {
     return this.load(() => ({ before: this.messages[0]?.seq }), (page, more) => {
       this.messages = [...page, ...this.messages]
       this.hasOlder = more
+    })
+  }
+
+  newer(): Promise<void> {
+    return this.load(() => ({ after: this.messages.at(-1)?.seq }), (page, more) => {
+      this.messages = [...this.messages, ...page]
+      this.hasNewer = more
     })
   }
 
@@ -80,7 +91,7 @@ export class Transcript extends Emitter implements Feed {
   }
 
   // read loads the newest messages through a call.
-  read(): void { this.report(this.reader.open()) }
+  read(): void { this.report(this.reader.open(true)) }
 
   // hold follows the room until the release. The user must be a member.
   hold(): Hold {
@@ -99,9 +110,18 @@ export class Transcript extends Emitter implements Feed {
     return { opened, release: leave }
   }
 
+  keepPlace(seq: number): () => void {
+    const release = this.room.timeline.keepPlace(seq)
+    this.reader.places++
+    return () => {
+      this.reader.places--
+      release()
+    }
+  }
+
   open(): Promise<void> { return this.source.open() }
   older(): Promise<void> { return this.source.older() }
-  async newer(): Promise<void> { if ('newer' in this.source) await this.source.newer() }
+  newer(): Promise<void> { return this.source.newer() }
   close(): void { this.source = this.reader }
 
   private formOf(message: Message): Message {

@@ -18,7 +18,7 @@ import { itemsOf, type Item } from './items'
 import { MessageMenu } from './message-menu'
 import { MessageRow } from './message-row'
 import { firstUnreadOf, useReadMark, useUnreadLine } from './reading'
-import { nearEnd, useScrolling } from './scrolling'
+import { nearEnd, usePlace, useScrolling } from './scrolling'
 
 export interface MessagesHandle {
   toNewest: () => void
@@ -68,7 +68,9 @@ export function Messages({ room, ref, renderMessage, onIntent, onPerson, onRetry
   })
 
   const [oldestSeen, setOldestSeen] = useState<number>() // seq of the highest row that has been on the screen
+  const keepPlace = usePlace(source.timeline, isAtEnd)
   const onViewable = useStable(({ viewableItems }: { viewableItems: ViewToken<Item>[] }) => {
+    keepPlace(viewableItems.find(({ item }) => item.message.seq !== undefined)?.item.message.seq)
     const top = viewableItems.at(-1)?.item.message.seq
     if (top !== undefined && top < (oldestSeen ?? Infinity)) setOldestSeen(top)
   })

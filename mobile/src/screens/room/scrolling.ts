@@ -74,3 +74,18 @@ export function useScrolling(timeline: Feed, items: readonly Item[]) {
   }
   return { listProps, isNearEnd, marked: items[index]?.message.key, jumpTo, jumpNear, toNewest }
 }
+
+/** usePlace keeps the messages on the screen loaded while the user is above the end. Call its result with the lowest visible seq. */
+export function usePlace(timeline: Feed, isAtEnd: boolean): (seq: number | undefined) => void {
+  const place = useRef<{ seq?: number | undefined; release?: (() => void) | undefined }>({})
+  const move = useStable((seq: number | undefined) => {
+    const lowest = seq ?? place.current.seq // A fast scroll shows no row for a moment.
+    place.current.release?.()
+    place.current = { seq: lowest, release: isAtEnd || lowest === undefined ? undefined : timeline.keepPlace(lowest) }
+  })
+  useEffect(() => {
+    move(undefined)
+    return () => { place.current.release?.() }
+  }, [move, timeline, isAtEnd])
+  return move
+}

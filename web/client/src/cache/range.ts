@@ -179,6 +179,7 @@ export class Range {
     const log = new Log({
       me: () => this.me,
       isMember: () => true,
+      place: () => Infinity,
       shows: entry => isMessage(entry) || entry.type === 'system',
       touched: row => { this.#copies.delete(row) },
       recount: ({ entry }) => { this.#recount(entry.seq) },

@@ -38,6 +38,7 @@ export class ChatFeed extends Emitter implements Feed {
   #holds = 0
   #closings = 0
   #held: Promise<void> | undefined // the opening by a hold; without it, the view is closed or the app has opened it
+  readonly #places = new Set<{ seq: number }>()
   readonly #uncounted = new Set<Row>()
   #marks: ThreadMark[] | undefined // those that arrive while a page loads, which may be older than they are
   readonly #expiry = new Alarm(() => { this.refresh() })
@@ -47,6 +48,7 @@ export class ChatFeed extends Emitter implements Feed {
     this.log = new Log({
       me: () => owner.channel.hub.me.id,
       isMember: () => owner.isMember,
+      place: () => this.#place,
       shows: entry => history.shows(entry) || this.#isStray(entry),
       touched: row => { this.shown.forget(row) },
       recount: (row, newAnswer) => { this.#recount(row, newAnswer) },
@@ -143,11 +145,18 @@ export class ChatFeed extends Emitter implements Feed {
     return { opened, release }
   }
 
+  keepPlace(seq: number): () => void {
+    const place = { seq }
+    this.#places.add(place)
+    return () => { this.#places.delete(place) }
+  }
+
   /** reload loads the page again that the user reads. */
   async reload(): Promise<void> {
     const { rows, hasNewer } = this.log
     const middle = rows[Math.floor(rows.length / 2)]
-    if (this.isOpen) await this.open(hasNewer ? middle?.entry.seq : undefined)
+    const place = rows.find(({ entry }) => entry.seq >= this.#place) ?? (hasNewer ? middle : undefined)
+    if (this.isOpen) await this.open(place?.entry.seq)
   }
 
   /** refresh builds the list of messages again when it is read the next time. */
@@ -240,6 +249,10 @@ export class ChatFeed extends Emitter implements Feed {
     }).finally(() => { this.#marks = undefined })
     for (const mark of marks) this.threadMarked(mark)
     this.#settle()
+  }
+
+  get #place(): number {
+    return Math.min(...Array.from(this.#places, ({ seq }) => seq))
   }
 
   #loadAfter(after: number): Promise<void> {

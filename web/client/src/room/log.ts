@@ -2,6 +2,7 @@ import type { Entry, Page } from '../wire.js'
 import { isMessage, reactionsOf, rowOf, withEdit, withoutContent, withReaction, type Row } from './row.js'
 
 const maxRows = 1000
+const abovePlace = 100 // So many rows stay above the reader's place, which fills any screen.
 
 /** beginsThread reports whether an entry can have answers. */
 function beginsThread({ entry }: Row): boolean {
@@ -20,6 +21,8 @@ export interface LogOwner {
   recount(row: Row, newAnswer?: Entry): void
   /** isMember reports whether the user has unread answers at all. */
   isMember(): boolean
+  /** place returns the seq of the oldest message at which somebody reads, or Infinity. */
+  place(): number
 }
 
 /** Log is the loaded part of a view, with edits, deletions, reactions and answers applied to their targets. */
@@ -167,8 +170,15 @@ export class Log {
     this.#tail = entry.seq
     if (entry.collapse_key) this.#collapse(entry)
     if (!this.owner.shows(entry)) return
+    this.hasNewer = this.#isFull
+    if (this.hasNewer) return
     this.rows = [...this.rows, this.#add(entry, entry.seq)]
     this.#dropOldest()
+  }
+
+  /** isFull reports whether one more row would drop one that a reader sees. The rows then end, and still get their changes. */
+  get #isFull(): boolean {
+    return this.rows.length >= maxRows && (this.rows[abovePlace]?.entry.seq ?? 0) >= this.owner.place()
   }
 
   /** behind returns the row with a seq if it does not include the entry yet. */

@@ -107,6 +107,10 @@ export class ChatRoom extends RoomState implements Room {
     return this.views.chat.hold()
   }
 
+  keepPlace(seq: number): () => void {
+    return this.views.chat.keepPlace(seq)
+  }
+
   thread(seq: number): Thread {
     return this.views.thread(seq)
   }

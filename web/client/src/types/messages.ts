@@ -141,6 +141,11 @@ export interface Feed extends Events<{ change: void }> {
   close(): void
   /** hold opens the view for one of several components. The last release closes it. */
   hold(): Hold
+  /**
+   * keepPlace keeps the messages around a seq loaded and current, until the returned function is called. Use it while the user
+   * has scrolled up. A full view then takes no new messages and sets hasNewer; open returns to the present.
+   */
+  keepPlace(seq: number): () => void
 }
 
 /** Thread is a view of the answers to one message. Use the room to edit, delete and react. */

@@ -78,6 +78,7 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
   newer(): Promise<void>
   close(): void
   hold(): Hold
+  keepPlace(seq: number): () => void
 
   /** Messages, events and announcements, without the answers of threads. Open it instead of the room. */
   readonly timeline: Feed
