@@ -88,6 +88,14 @@ test('a long answer is formatted to its end', async (t) => {
   assert.doesNotMatch(await text.textContent(), /[*`#]/)
 })
 
+test('a message of many short lines is folded', async (t) => {
+  const page = await show(t, 'tall', ['a\n'.repeat(1399) + 'z'])
+  const text = page.locator('article .text').first()
+  assert.equal(await text.textContent(), 'a\n'.repeat(29) + 'a')
+  await page.locator('.show-all').click()
+  await shows(async () => (await text.textContent()).at(-1), 'z')
+})
+
 test('text that only looks like Markdown stays as typed', (t) => assertShown(t, 'plain', Object.fromEntries([
   '2*3*4', '2 * 3 * 4', '2**3**4', 'snake_case_name', '__init__', '<b>x</b>', '# 1', '¯\\_(ツ)_/¯', '¯\\_(ツ)_/¯ ¯\\_(ツ)_/¯', '>_<', '^_^ ^_^',
   '-_- -_-', '*^^*', '1~2, 3~4', '좋아~~ 그래~~', '2026. 12. 26.', '+ 1', '-', 'C:\\*\\_x', 'src/*/a/*.go', '[x]: y', 'a\n\n\n    b_c', 'main.py',

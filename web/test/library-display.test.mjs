@@ -1,7 +1,9 @@
 // The rules of @madang/chat/display, in a process without a DOM.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { accountRightsOf, canLeave, cut, findLinks, headingOf, isSafeAddress, isService, previewOfRoom, rightsOf, rowsOf, textOfData } from '@madang/chat/display'
+import {
+  accountRightsOf, canLeave, cut, findLinks, firstLines, headingOf, isSafeAddress, isService, previewOfRoom, rightsOf, rowsOf, textOfData,
+} from '@madang/chat/display'
 
 test('a link ends before a Korean particle, and misleading addresses are no links', () => {
   assert.deepEqual(findLinks('https://example.com처럼'), [{ start: 0, end: 19, href: 'https://example.com' }])
@@ -60,4 +62,13 @@ test('in a namespace of the backend only admins have rights outside of rooms', (
   assert.deepEqual(granted({ backendOnly: false }), new Set([true]))
   assert.deepEqual(granted({ backendOnly: true }), new Set([false]))
   assert.deepEqual(granted({ backendOnly: true, isAdmin: true }), new Set([true]))
+})
+
+test('a folded text has 30 lines, whatever ends them', () => {
+  for (const end of ['\n', '\r\n', '\r', '\u2028']) {
+    const lines = (count) => Array(count).fill('a').join(end)
+    assert.equal(firstLines(lines(1400)), lines(30))
+    assert.equal(firstLines(lines(31)), lines(30))
+    assert.equal(firstLines(lines(30) + end), lines(30) + end)
+  }
 })

@@ -336,3 +336,12 @@ test('an open desk asks for an address after three minutes, and without a mail s
   await panel.getByText('Our answer will appear here.').waitFor()
   await panel.getByText('We’re online').waitFor()
 })
+
+test('the panel folds a message of many short lines', async (t) => {
+  const panel = await openPanel(await pages.visit(t, shop))
+  await panel.locator('textarea').fill('a\n'.repeat(399) + 'z')
+  await button(panel, 'Send').click()
+  await panel.locator('.delivery[title=Sent], .delivery[title=Delivered]').waitFor()
+  await button(panel, 'Show all').waitFor()
+  assert.equal(await panel.locator('article .text').textContent(), 'a\n'.repeat(29) + 'a')
+})

@@ -1,6 +1,6 @@
 // The text of a message with its formatting, links and mentions. It builds elements and never sets HTML.
 import type { Room, User } from '@madang/chat'
-import { cut, findLinks } from '@madang/chat/display'
+import { cut, findLinks, firstLines } from '@madang/chat/display'
 import { h, type ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import { languageOf } from './content'
@@ -14,6 +14,7 @@ import { findMentions } from './mentions'
 import { withPhoneNumbers } from './phone-numbers'
 
 const shownAtFirst = 3000 // a message can have 256 KiB
+const linesOfStream = 200
 
 export interface FormattedProps {
   text: string
@@ -25,8 +26,9 @@ export interface FormattedProps {
 export function Formatted({ text, room, mentions, isGrowing = false }: FormattedProps) {
   const t = useTexts()
   const [isExpanded, setExpanded] = useState(false)
-  const [most] = useState(isGrowing ? longestSection : shownAtFirst) // the end of a stream must not fold it
-  const shown = isExpanded ? text : startOf(text, most)
+  const [isStream] = useState(isGrowing) // the end of a stream must not fold it
+  const folded = isStream ? firstLines(startOf(text, longestSection), linesOfStream) : firstLines(startOf(text, shownAtFirst))
+  const shown = isExpanded ? text : folded
   const users = useMentioned(room, text.includes('@') ? mentions : undefined)
   return (
     <>

@@ -1,5 +1,6 @@
 // Stands in for ui/formatted.tsx in the panel's build. Markdown and links need a quarter of the panel's code, so that code
 // loads only for a text that may have them.
+import { firstLines } from '@madang/chat/display'
 import { languageOf, mayHaveMarks } from '../../ui/content'
 import type { FormattedProps } from '../../ui/formatted'
 import { usePart } from '../../ui/part'
@@ -12,8 +13,9 @@ let loaded: typeof import('../../ui/formatted') | undefined
 
 export function Formatted(props: FormattedProps) {
   const { text } = props
-  const isNeeded = text.length > longestPlain || mayHaveMarks(text) || mayHaveLinks.test(text)
+  const start = firstLines(text)
+  const isNeeded = text.length > longestPlain || start !== text || mayHaveMarks(text) || mayHaveLinks.test(text)
   const part = usePart(() => import('../../ui/formatted'), 'Formatted', isNeeded)
   if (typeof part === 'object') loaded = part
-  return loaded ? <loaded.Formatted {...props} /> : <div class="text" dir="auto" lang={languageOf(text)}>{withPhoneNumbers(text)}</div>
+  return loaded ? <loaded.Formatted {...props} /> : <div class="text" dir="auto" lang={languageOf(text)}>{withPhoneNumbers(start)}</div>
 }

@@ -11,6 +11,7 @@ import { useOverlay } from '../parts/overlay'
 import { cut, longestText, nameOf, summaryOf, textOf } from '../words'
 import type { Scene } from './context'
 import { Files } from './files'
+import { useFolded } from './folding'
 
 const longestTimer = 2 ** 31 - 1 // ms
 const onlyEmoji = /^(?:\p{Extended_Pictographic}(?:\ufe0f|\p{Emoji_Modifier}|\u200d\p{Extended_Pictographic})*\s*){1,3}$/u
@@ -37,6 +38,7 @@ export function Bubble({ message, scene, quoted, isMine, isBlocked, startsGroup 
   const hasQuote = replyTo !== undefined && !isHidden
   const isLarge = !hasQuote && text.length < 100 && onlyEmoji.test(text)
   const color = isLarge ? theme.text : isMine ? theme.onOwnBubble : theme.onBubble
+  const [shown, showMore] = useFolded(text, color, message.stream === 'open')
   const showMenu = () => { scene.showMenu(message) }
   const face = [styles.bubble, startsGroup && (isMine ? styles.ownTail : styles.tail), { backgroundColor: isMine ? theme.ownBubble : theme.bubble }]
   return (
@@ -50,13 +52,14 @@ export function Bubble({ message, scene, quoted, isMine, isBlocked, startsGroup 
           {hasQuote && <Quote seq={replyTo} loaded={quoted} scene={scene} color={color} onLongPress={showMenu} />}
           {text !== '' && (
             <Label color={standIn && !isMine ? theme.secondaryText : color} style={[styles.text, standIn !== undefined && styles.standIn, isLarge && styles.large]}>
-              {piecesOf(text).map(({ text: piece, url }, i) => url === undefined ? piece : (
+              {piecesOf(shown).map(({ text: piece, url }, i) => url === undefined ? piece : (
                 <Text key={i} role="link" onPress={() => { attempt(() => Linking.openURL(url)) }} onLongPress={showMenu} style={[styles.link, !isMine && { color: theme.accent }]}>
                   {piece}
                 </Text>
               ))}
             </Label>
           )}
+          {showMore}
         </Pressable>
       )}
     </View>

@@ -10,6 +10,7 @@ import { Icon, IconButton, Label, layout, nativeLabel } from '../parts/basics'
 import { cut, explain, longestText, nameOf, sentenceOf } from '../words'
 import { Bubble } from './bubble'
 import type { Scene } from './context'
+import { useFolded } from './folding'
 import type { Item } from './items'
 import { Stop } from './stop'
 
@@ -41,13 +42,15 @@ function Event({ message, others }: { message: Message; others: number }) {
   const theme = useTheme()
   const t = useTexts()
   const text = message.event?.type === 'announced' ? message.event.text : undefined
+  const [shown, showMore] = useFolded(cut(text ?? '', longestText), theme.accent)
   if (text === undefined) return <Label kind="small" style={styles.event}>{sentenceOf(message, others, t)}</Label>
   return (
     <View style={[styles.announcement, { backgroundColor: theme.bubble }]}>
       <Icon name="megaphone" color={theme.accent} />
       <View style={layout.fill}>
         <Label kind="small">{t.announcement} · {nameOf(message.from, t)}</Label>
-        <Label color={theme.onBubble}>{cut(text, longestText)}</Label>
+        <Label color={theme.onBubble}>{shown}</Label>
+        {showMore}
       </View>
     </View>
   )

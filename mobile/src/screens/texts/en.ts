@@ -145,6 +145,7 @@ export const en = {
   // a message
   said: (who: string, text: string) => `${who}: ${text}`,
   edited: 'edited',
+  showMore: 'Show more',
   stop: 'Stop',
   stopped: 'stopped',
   interrupted: 'interrupted',

@@ -26,6 +26,17 @@ export function cut(text: string, length: number, ending?: string): string {
   return text.length <= length ? text : text.slice(0, length).replace(/[\ud800-\udbff]$/, '') + (ending ?? '')
 }
 
+/** firstLines returns the start of a text that a folded message shows. Short lines make a high message of few characters. */
+export function firstLines(text: string, count = 30): string {
+  const lineBreak = /\r\n|[\n\v\f\r\u0085\u2028\u2029]/g
+  let found: RegExpExecArray | null = null
+  for (let i = 0; i < count; i++) {
+    found = lineBreak.exec(text)
+    if (!found) return text
+  }
+  return lineBreak.lastIndex < text.length ? text.slice(0, found?.index) : text
+}
+
 export function isDeletedUser({ id }: Pick<User, 'id'>): boolean {
   return id === 'deleted~'
 }
