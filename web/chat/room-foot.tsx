@@ -1,5 +1,6 @@
 // The text field below a timeline or a thread, or the reason why the user cannot write there.
 import type { Chat, Room, Thread, User } from '@madang/chat'
+import { isClosed } from '@madang/chat/display'
 import type { Signal } from '@preact/signals'
 import { Composer, type Intent } from '../ui/composer'
 import { useFileLimits } from '../ui/files/hooks'
@@ -21,10 +22,11 @@ export function Foot({ chat, room, thread, intent, sent }: Props) {
   const blocked = blocks?.items.find(({ id }) => id === room.peer?.id)
   if (session.isGuest.value) return <GuestNote />
   if (blocked) return <BlockedNote chat={chat} user={blocked} />
-  if (isFrozen) return <div class="instead"><p><Icon name="lock" /> {t.frozen}</p></div>
+  const frozen = isClosed(room) ? t.closed : t.frozen
+  if (isFrozen) return <div class="instead"><p><Icon name="lock" /> {frozen}</p></div>
   return (
     <>
-      {room.frozen && <p class="foot-note">{t.frozen}</p>}
+      {room.frozen && <p class="foot-note">{frozen}</p>}
       {room.slowMode > 0 && !canModerate && <p class="foot-note">{t.slowMode(durationOf(room.slowMode, t))}</p>}
       <Composer key={room.id} room={room} me={chat.me.id} thread={thread} limits={limits} intent={intent} sent={sent} />
     </>

@@ -1,6 +1,6 @@
 // The header of the open room: name, topic, presence and menu.
 import type { Chat, Room } from '@madang/chat'
-import { headingOf } from '@madang/chat/display'
+import { canJoin, headingOf } from '@madang/chat/display'
 import type { Signal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
 import { useFileLimits } from '../ui/files/hooks'
@@ -53,7 +53,7 @@ export function Header({ chat, room, panel }: Props) {
     <header class="bar">
       {!route.onlyRoom.value && <IconButton icon="back" class="only-phone" label={t.back} onClick={() => { route.go('') }} />}
       <Title chat={chat} room={room} />
-      {!room.role && !room.peer && !room.managed && !isGuest && isOnline && (
+      {canJoin(room) && !isGuest && isOnline && (
         <button type="button" class="button button-main" onClick={() => { void overlay.attempt(() => room.join()) }}>{t.join}</button>
       )}
       {!isOlderNode && <IconButton icon="thread" class="only-wide" label={t.threads} expanded={shown === 'threads'} onClick={toggle('threads')} />}

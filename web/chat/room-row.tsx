@@ -1,6 +1,6 @@
 // One row in the list of rooms, and its menu.
 import type { Chat, Room } from '@madang/chat'
-import { headingOf } from '@madang/chat/display'
+import { headingOf, isClosed } from '@madang/chat/display'
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { Icon, IconButton, type IconName } from '../ui/icons'
@@ -45,6 +45,7 @@ export function RoomRow({ chat, room, hasMenu }: { chat: Chat; room: Room; hasMe
         <RoomPicture chat={chat} room={room} />
         <span class="room-row-title">
           <span class="room-row-name">{titleOf(chat, room, t)}</span>
+          {isClosed(room) && <span class="room-row-closed">{t.list.isClosed}</span>}
           {room.kind === 'private' && !room.managed && <Sign icon="lock" label={t.list.isPrivate} />}
           {room.kind === 'public' && <Sign icon="globe" label={t.list.isPublic} />}
           {isMuted(room) && <Sign icon="bellOff" label={t.list.isMuted} />}

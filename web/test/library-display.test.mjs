@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
-  accountRightsOf, canLeave, cut, findLinks, firstLines, headingOf, isSafeAddress, isService, previewOfRoom, rightsOf, rowsOf, textOfData,
+  accountRightsOf, canJoin, canLeave, cut, findLinks, firstLines, headingOf, isSafeAddress, isService, previewOfRoom, rightsOf,
+  rowsOf, textOfData,
 } from '@madang/chat/display'
 
 test('a link ends before a Korean particle, and misleading addresses are no links', () => {
@@ -20,6 +21,10 @@ test('rights follow the role, a freeze and a mute, and an admin has all', () => 
     [{ role: 'member' }, false, 'members', 'canInvite canWrite'],
     [{ role: 'member' }, false, 'operators', 'canWrite'],
     [{ role: 'member', managed: true }, false, 'members', 'canWrite'],
+    [{ kind: 'public' }, false, 'members', ''],
+    [{ kind: 'private', managed: true }, false, 'members', ''],
+    [{ kind: 'public', managed: true }, false, 'members', 'canWrite'],
+    [{ kind: 'public', managed: true, frozen: true }, false, 'members', 'isFrozen'],
     [{ role: 'member', frozen: true }, false, 'members', 'isFrozen'],
     [{ role: 'member', muted: true }, false, 'members', 'isMuted'],
     [{ role: 'operator', frozen: true }, false, 'owners', 'canModerate canWrite'],
@@ -53,6 +58,7 @@ test('a managed room names its peer and its subject, and has no way out', () => 
   assert.deepEqual(headingOf({ name: 'Bea', peer }), { title: 'Bea', subject: undefined })
   assert.deepEqual(headingOf({ name: 'Red bike' }), { title: 'Red bike', subject: undefined })
   assert.deepEqual([{ role: 'member' }, { role: 'member', managed: true }, { role: 'member', peer }, {}].map(canLeave), [true, false, false, false])
+  assert.deepEqual([{ kind: 'public' }, { kind: 'public', managed: true }, { kind: 'public', role: 'member' }, {}].map(canJoin), [true, false, false, false])
   assert.deepEqual([{ id: 'svc~shop' }, peer].map(isService), [true, false])
 })
 

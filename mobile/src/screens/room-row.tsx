@@ -1,4 +1,5 @@
 import type { Chat, Room } from '@madang/chat'
+import { isClosed } from '@madang/chat/display'
 import { memo } from 'react'
 import { Pressable, StyleSheet, View } from 'react-native'
 import { useDraft } from './drafts'
@@ -31,7 +32,7 @@ export const RoomRow = memo(function RoomRow({ chat, room, blocked, onOpen }: Pr
   const when = last ? whenOf(last.at, t) : ''
   const isPinned = room.pinnedAt !== undefined
   const label = [
-    title, subject, unread > 0 && t.unread(unread), mentions > 0 && t.mentioned, markedUnread && t.markedUnread,
+    title, subject, isClosed(room) && t.isClosed, unread > 0 && t.unread(unread), mentions > 0 && t.mentioned, markedUnread && t.markedUnread,
     isSilent(room) && t.isMuted, isPinned && t.isPinned, draft ? `${t.draft} ${draft}` : line, when,
   ].filter(Boolean).join(', ')
   const showMenu = () => { show(t.optionsOf(title), <RoomMenu room={room} title={title} />) }
@@ -46,6 +47,7 @@ export const RoomRow = memo(function RoomRow({ chat, room, blocked, onOpen }: Pr
         <View style={layout.line}>
           <Label kind="name" numberOfLines={1} style={layout.shrink}>{title}</Label>
           {!room.peer && members > 1 && <Label kind="note" {...asPicture(t.members(members))}>{members}</Label>}
+          {isClosed(room) && <Label kind="small">{t.isClosed}</Label>}
           {isPinned && <Icon name="pin" label={t.isPinned} size={16} color={theme.secondaryText} />}
           {isSilent(room) && <Icon name="bellOff" label={t.isMuted} size={16} color={theme.secondaryText} />}
           <Label kind="small" style={styles.time}>{when}</Label>

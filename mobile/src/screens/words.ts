@@ -57,9 +57,17 @@ export function lastLineOf(room: Room, me: string, isBlocked: boolean, t: Texts)
   return isBlocked ? t.blockedMessage : t.said(writer.id === me ? t.you : nameOf(writer, t), line)
 }
 
-export function sentenceOf({ event, from }: Message, others: number, t: Texts): string {
-  const describe = entryOf<(by: string, user: string, others: number) => string>(t.events, event?.type ?? '')
-  return describe?.(nameOf(from, t), nameOf(event?.user ?? from, t), others) ?? t.otherEvent
+/** sentenceOf describes an event. In a managed room it does not name the backend. */
+export function sentenceOf({ event, from }: Message, others: number, t: Texts, isManaged = false): string {
+  const type = event?.type ?? ''
+  const user = nameOf(event?.user ?? from, t)
+  if (isManaged && isService(from) && type !== 'restored') {
+    if (type === 'invited') return t.events.joined(user, user, others)
+    if (type === 'removed') return t.events.left(user)
+    return entryOf<(user: string) => string>(t.backendEvents, type)?.(user) ?? t.otherEvent
+  }
+  const describe = entryOf<(by: string, user: string, others: number) => string>(t.events, type)
+  return describe?.(nameOf(from, t), user, others) ?? t.otherEvent
 }
 
 /** dayOf numbers the days of the phone's time zone. */

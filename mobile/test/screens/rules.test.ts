@@ -41,6 +41,13 @@ test('invitations by one user share a line', () => {
   expect(items.map(({ message, others }) => sentenceOf(message, others, textsIn('ko')))).toEqual(['bob님이 eve님을 초대했습니다.', 'ann님이 bob님 외 2명을 초대했습니다.'])
 })
 
+test('the events of a managed room do not name the backend', () => {
+  const sentence = (from: string, type: string, isManaged = true) => sentenceOf(messageOf('a', from, '01T10:00:00', { type, user: userOf('Mehmet') }), 0, en, isManaged)
+  expect(['invited', 'removed', 'muted', 'frozen'].map(type => sentence('svc~app', type))).toEqual(['Mehmet joined', 'Mehmet left', 'Mehmet was muted', 'The chat was closed'])
+  expect(Object.keys(en.events).map(type => sentence('svc~app', type)).filter(text => /\bapp\b/.test(text))).toEqual([])
+  expect([sentence('ann', 'muted'), sentence('svc~app', 'muted', false)]).toEqual(['ann muted Mehmet', 'app muted Mehmet'])
+})
+
 test('unknown events and problems get general words', () => {
   expect(sentenceOf(messageOf('a', 'ann', '01T10:00:00', { type: 'constructor' }), 0, en)).toBe(en.otherEvent)
   expect([explain({ code: 'constructor', title: 'Why' }, en), explain(null, en)]).toEqual([`${en.otherProblem} (Why)`, en.otherProblem])

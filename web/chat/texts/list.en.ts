@@ -5,6 +5,7 @@ export const list = {
   optionsOf: (room: string) => `Options for ${room}`,
   isPrivate: 'Private',
   isPublic: 'Public',
+  isClosed: 'Closed',
   isMuted: 'Muted',
   isPinned: 'Pinned',
   isHidden: 'Hidden',

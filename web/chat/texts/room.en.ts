@@ -14,6 +14,7 @@ export const roomEn = {
   pinnedOf: (n: number, all: number) => `Pinned message ${n} of ${all}`,
 
   // below the feed
+  closed: 'This chat is closed.',
   frozen: 'This room is frozen. Only owners and operators can send messages.',
   guest: 'You’re viewing as a guest.',
   guestLogIn: 'Log in to chat',

@@ -5,6 +5,7 @@ export const count = (n: number, one: string, many: string) => `${n.toLocaleStri
 
 const list = new Intl.ListFormat('en')
 const until = (end: string) => end && ` until ${end}`
+const was = (user: string) => `${user} ${user === 'You' ? 'were' : 'was'}`
 const roles: Record<string, string> = { owner: 'an owner', operator: 'an operator' }
 const kinds = { picture: 'Picture', video: 'Video', audio: 'Audio', file: 'File' }
 
@@ -62,6 +63,20 @@ export const en = {
     other: 'The room was updated',
     withReason: (sentence: string, reason: string) => `${sentence} (reason: ${reason})`,
     announcement: 'Announcement',
+  },
+
+  // These name no actor. They are for what the backend does in a managed room.
+  backendEvent: {
+    banned: (user: string, end: string) => `${was(user)} banned${until(end)}`,
+    unbanned: (user: string) => `${was(user)} unbanned`,
+    muted: (user: string, end: string) => `${was(user)} muted${until(end)}`,
+    unmuted: (user: string) => `${was(user)} unmuted`,
+    role: (user: string) => `${user} got a new role`,
+    frozen: 'The chat was closed',
+    unfrozen: 'The chat was reopened',
+    slow: 'Slow mode was changed',
+    pinned: 'A message was pinned',
+    unpinned: 'A message was unpinned',
   },
 
   threadLink: {

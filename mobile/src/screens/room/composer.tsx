@@ -1,7 +1,7 @@
 // The text field of a room, or the reason why the user cannot write there.
 
 import type { Room } from '@madang/chat'
-import { isInside } from '@madang/chat/display'
+import { canJoin, isClosed } from '@madang/chat/display'
 import { useChat, useSnapshot } from '@madang/chat/react'
 import { useEffect, useRef, useState, type ReactNode } from 'react'
 import { Platform, StyleSheet, View, type TextInput } from 'react-native'
@@ -31,13 +31,14 @@ export function Foot(props: Props) {
   const blocks = useSnapshot(useChat().blocks)
   const { room } = props
   const { peer, mutedUntil } = room
-  const { canWrite, isMuted } = useRights(room)
+  const { canWrite, isMuted, isFrozen } = useRights(room)
   if (peer && blocks.items.some(({ id }) => id === peer.id)) {
     return <Instead text={t.isBlocked(peer.name)}><Button title={t.unblock} kind="link" onPress={() => { attempt(() => blocks.remove(peer.id)) }} /></Instead>
   }
-  if (!isInside(room)) return room.kind === 'public' ? <Instead><Button title={t.join} onPress={() => { attempt(() => room.join()) }} /></Instead> : null
+  if (canJoin(room)) return room.kind === 'public' ? <Instead><Button title={t.join} onPress={() => { attempt(() => room.join()) }} /></Instead> : null
   if (isMuted) return <Instead text={t.youAreMuted(mutedUntil ? whenOf(mutedUntil, t) : '')} />
-  return canWrite ? <Composer {...props} /> : <Instead text={t.problems.room_frozen} />
+  if (isFrozen) return <Instead text={isClosed(room) ? t.closed : t.problems.room_frozen} />
+  return canWrite ? <Composer {...props} /> : null
 }
 
 function Instead({ text, children }: { text?: string; children?: ReactNode }) {

@@ -2,6 +2,7 @@
 
 import type { Message } from '@madang/chat'
 import { isService } from '@madang/chat/display'
+import { useSnapshot } from '@madang/chat/react'
 import { memo } from 'react'
 import { Pressable, StyleSheet, View } from 'react-native'
 import { useLanguage, useTexts, useTheme } from '../look'
@@ -32,18 +33,19 @@ export const MessageRow = memo(function MessageRow(props: Props) {
       {startsUnread && <View style={[layout.line, styles.unread]}>{rule}<Label kind="small" color={theme.accent} style={styles.bold}>{t.newMessages}</Label>{rule}</View>}
       <View>
         {isMarked && !message.event && <View style={[StyleSheet.absoluteFill, styles.mark, { backgroundColor: theme.accent }]} />}
-        {message.event ? <Event message={message} others={props.others} /> : <Written {...props} />}
+        {message.event ? <Event {...props} /> : <Written {...props} />}
       </View>
     </View>
   )
 })
 
-function Event({ message, others }: { message: Message; others: number }) {
+function Event({ message, others, scene }: Props) {
+  const { managed } = useSnapshot(scene.room)
   const theme = useTheme()
   const t = useTexts()
   const text = message.event?.type === 'announced' ? message.event.text : undefined
   const [shown, showMore] = useFolded(cut(text ?? '', longestText), theme.accent)
-  if (text === undefined) return <Label kind="small" style={styles.event}>{sentenceOf(message, others, t)}</Label>
+  if (text === undefined) return <Label kind="small" style={styles.event}>{sentenceOf(message, others, t, managed)}</Label>
   return (
     <View style={[styles.announcement, { backgroundColor: theme.bubble }]}>
       <Icon name="megaphone" color={theme.accent} />

@@ -60,6 +60,7 @@ export const en = {
   markedUnread: 'Marked as unread',
   isMuted: 'Muted',
   isPinned: 'Pinned',
+  isClosed: 'Closed',
   mute: 'Mute',
   unmute: 'Unmute',
   pin: 'Pin',
@@ -140,6 +141,7 @@ export const en = {
   toNewest: 'Jump to latest',
   messageIsGone: 'This message is no longer available.',
   announcement: 'Announcement',
+  closed: 'This chat is closed.',
   youAreMuted: (end: string) => `You’re muted in this chat${until(end)}.`,
 
   // a message
@@ -204,6 +206,19 @@ export const en = {
     pinned: (by: string) => `${by} pinned a message`,
     unpinned: (by: string) => `${by} unpinned a message`,
     restored: (): string => 'This chat was restored from a backup. Some messages may be missing',
+  },
+  // These name no actor. They are for what the backend does in a managed room.
+  backendEvents: {
+    banned: (user: string) => `${user} was banned`,
+    unbanned: (user: string) => `${user} was unbanned`,
+    muted: (user: string) => `${user} was muted`,
+    unmuted: (user: string) => `${user} was unmuted`,
+    role: (user: string) => `${user} got a new role`,
+    frozen: (): string => 'The chat was closed',
+    unfrozen: (): string => 'The chat was reopened',
+    slow: (): string => 'Slow mode was changed',
+    pinned: (): string => 'A message was pinned',
+    unpinned: (): string => 'A message was unpinned',
   },
   otherEvent: 'The chat was updated',
 

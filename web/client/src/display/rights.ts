@@ -10,7 +10,7 @@ export interface Rights {
   /** Covers the settings, the roles and the deletion of the room. */
   canManage: boolean
   canInvite: boolean
-  /** The user is inside the room, and neither a mute nor a freeze applies. */
+  /** The user is inside the room or needs no membership, and neither a mute nor a freeze applies. */
   canWrite: boolean
   /** A mute applies to this user. None applies to an admin. */
   isMuted: boolean
@@ -37,7 +37,7 @@ export function rightsOf(room: Room, { isAdmin, values }: Rules): Rights {
   const canModerate = rank >= rankOf('operator')
   const isMuted = room.muted && !isAdmin
   const isFrozen = room.frozen && !canModerate
-  const canWrite = isInside(room) && !isMuted && !isFrozen
+  const canWrite = (isInside(room) || (room.managed && room.kind === 'public')) && !isMuted && !isFrozen
   const canInvite = room.managed ? isAdmin : rank >= rankOf(inviters[values.invite]) && (canModerate || canWrite)
   return { rank, canModerate, canManage: rank >= rankOf('owner'), canInvite, canWrite, isMuted, isFrozen }
 }
@@ -50,6 +50,16 @@ export function canRestrict(
 ): boolean {
   const isPerson = !isService(from) && !isDeletedUser(from)
   return canModerate && isPerson && from.id !== user && role !== 'admin' && rank > rankOf(role)
+}
+
+/** canJoin is false in a managed room, and until the kind of the room is known. */
+export function canJoin(room: Room): boolean {
+  return !isInside(room) && room.kind !== undefined && !room.managed
+}
+
+/** isClosed reports whether a managed room is frozen, as after the end of its order or stream. */
+export function isClosed({ managed, frozen }: Pick<Room, 'managed' | 'frozen'>): boolean {
+  return managed && frozen
 }
 
 /** canLeave is false in a direct room, and in a managed room, whose members the backend sets. */
