@@ -1,6 +1,6 @@
 /** @jest-environment ./test/environment.js */
 
-import { connect, logIn, type Message, type Room } from '@madang/chat'
+import { connect, logIn, type Feed, type Message, type Room } from '@madang/chat'
 import { useChat, useFeed, useSnapshot } from '@madang/chat/react'
 import { fireEvent, screen } from '@testing-library/react-native'
 import { Linking, Text } from 'react-native'
@@ -311,5 +311,65 @@ test('an admin who is a plain member writes in a frozen room, also when muted', 
   } finally {
     await Promise.all([admin.forget(), bob.forget()])
     await node.stop()
+  }
+})
+
+test('a moderator mutes and bans the writer of a message, and a member gets no such offer', async () => {
+  const { ann, bob, id, theirs, watch } = await trip()
+  await ann.room(id).post('Buy coins')
+  await theirs.post('Stop that')
+  await watch()
+  await hold('Bob: Stop that')
+  await find('Report')
+  expect(screen.queryAllByRole('button', { name: /^(Mute|Ban)$/ }).length).toBe(0)
+
+  await show(<><RoomView room={id} /><Live id={id} /></>, { as: bob })
+  await sees('live')
+  await hold('Ann: Buy coins')
+  await press('Mute')
+  await find('Mute Ann?', 'heading')
+  expect(screen.getAllByText('Buy coins').length).toBe(2)
+  await press('Mute')
+  await sees('Bob muted Ann')
+  await gone('Mute Ann?')
+  const [muted] = (await bob.call<{ messages: { ts: number; data: unknown }[] }>('history', { room: id, view: 'timeline', limit: 1 })).messages
+  expect(muted?.data).toMatchObject({ event: 'muted', until: (muted?.ts ?? 0) + 600_000 })
+
+  await hold('Ann: Buy coins')
+  await press('Ban')
+  await press('7 days', 'radio')
+  await press('Ban')
+  await sees('Bob banned Ann')
+  await sees('This message was deleted.')
+})
+
+test('a message of many short lines is folded', async () => {
+  const { theirs, watch } = await trip()
+  await theirs.post('a\n'.repeat(1399) + 'z')
+  await watch()
+  await sees(/^(a\s){29}a$/)
+  await press('Show more')
+  await sees(/^(a\s){1399}z$/)
+})
+
+test('the room keeps the place of a reader only while they are above its end', async () => {
+  const { theirs, watch } = await trip()
+  const { seq } = await theirs.post('here')
+  const places = new Set<object>()
+  const keepPlace = jest.spyOn(Object.getPrototypeOf(theirs.timeline) as Feed, 'keepPlace').mockImplementation(kept => {
+    const place = { seq: kept }
+    places.add(place)
+    return () => places.delete(place)
+  })
+  try {
+    await watch()
+    fireEvent(screen.getByLabelText('Messages'), 'viewableItemsChanged', { viewableItems: [{ item: { message: { seq } } }] })
+    expect([...places]).toEqual([])
+    scrollTo(400)
+    await until(() => { expect([...places]).toEqual([{ seq }]) })
+    scrollTo(0)
+    await until(() => { expect([...places]).toEqual([]) })
+  } finally {
+    keepPlace.mockRestore()
   }
 })

@@ -1,6 +1,7 @@
 // The sheet that a long press on a message opens.
 
 import type { Message, Room, User } from '@madang/chat'
+import { canRestrict } from '@madang/chat/display'
 import { useChat, useSnapshot } from '@madang/chat/react'
 import { Linking, Pressable, StyleSheet, Text, View } from 'react-native'
 import { usePhone } from '../../session/context'
@@ -11,6 +12,7 @@ import { Label, layout } from '../parts/basics'
 import { MenuItem, useOverlay } from '../parts/overlay'
 import { Row, Section } from '../parts/rows'
 import { ReportSheet } from '../people/report'
+import { RestrictSheet } from '../people/restrict'
 import { cut, explain, longestText, nameOf, summaryOf, textOf } from '../words'
 import type { Intent } from './context'
 import { useRights } from './rights'
@@ -37,7 +39,8 @@ function Actions({ room, message, isHidden, onIntent }: Omit<Props, 'messageKey'
   const t = useTexts()
   const phone = usePhone()
   const { me } = useChat()
-  const { canModerate, canWrite } = useRights(room)
+  const rights = useRights(room)
+  const { canModerate, canWrite } = rights
   const { confirm, show, toast } = useOverlay()
   const { seq, status, problem, files, readBy, unreadBy } = message
   const text = isHidden ? '' : textOf(message) ?? ''
@@ -48,9 +51,13 @@ function Actions({ room, message, isHidden, onIntent }: Omit<Props, 'messageKey'
   // A screen reader cannot reach a link inside a bubble.
   const links = [...new Set(piecesOf(cut(text, longestText)).flatMap(({ url }) => url ?? []))].slice(0, 3)
   const askToDelete = (action: () => unknown) => () => { confirm(t.deleteAsk, t.delete, action) }
+  const summary = isHidden ? t.blockedMessage : summaryOf(message, t)
+  const askToRestrict = (act: 'mute' | 'ban') => () => {
+    show(t.restrict[act].action, <RestrictSheet room={room} message={message} act={act} quote={summary} />)
+  }
   return (
     <>
-      <Label kind="note" numberOfLines={isRefused ? 3 : 1} style={styles.summary}>{isRefused ? explain(problem, t) : isHidden ? t.blockedMessage : summaryOf(message, t)}</Label>
+      <Label kind="note" numberOfLines={isRefused ? 3 : 1} style={styles.summary}>{isRefused ? explain(problem, t) : summary}</Label>
       {canAnswer && <Emojis room={room} message={message} />}
       {isRefused && <MenuItem icon="send" title={t.resend} action={() => { room.retry(message) }} />}
       {canAnswer && <MenuItem icon="reply" title={t.reply} action={() => { onIntent({ kind: 'reply', message }) }} />}
@@ -68,6 +75,12 @@ function Actions({ room, message, isHidden, onIntent }: Omit<Props, 'messageKey'
       {!isMine && seq !== undefined && (
         <>
           {canModerate && !room.peer && <MenuItem icon="trash" title={t.delete} isDanger action={askToDelete(() => room.moderation.deleteMessage(seq))} />}
+          {!room.peer && canRestrict(rights, message, me.id) && (
+            <>
+              <MenuItem icon="bellOff" title={t.restrict.mute.action} action={askToRestrict('mute')} />
+              <MenuItem icon="block" title={t.restrict.ban.action} isDanger action={askToRestrict('ban')} />
+            </>
+          )}
           <MenuItem icon="flag" title={t.report} isDanger action={() => { show(t.reportMessage, <ReportSheet title={t.reportMessage} message={message} seq={seq} />) }} />
         </>
       )}

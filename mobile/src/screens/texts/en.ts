@@ -121,6 +121,20 @@ export const en = {
   alsoBlock: (who: string) => `Also block ${who}`,
   reportSent: 'Thanks. Your report was sent.',
 
+  // mutes and bans
+  restrict: {
+    mute: { action: 'Mute', title: (who: string) => `Mute ${who}?`, effect: 'They can still read, but can’t send messages.' },
+    ban: { action: 'Ban', title: (who: string) => `Ban ${who}?`, effect: 'They’re removed from the chat and can’t read or rejoin it.' },
+    duration: 'Duration',
+    untilLifted: 'Until lifted',
+    deleteRecent: 'Delete their recent messages',
+    keepMessages: 'Keep all',
+    tenMinutes: '10 minutes',
+    hour: '1 hour',
+    day: '1 day',
+    week: '7 days',
+  },
+
   // a room
   messages: 'Messages',
   roomDetails: 'Chat details',
