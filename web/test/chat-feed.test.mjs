@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { readdir, readFile } from 'node:fs/promises'
 import { after, afterEach, before, test } from 'node:test'
 import axe from 'axe-core'
+import { fillRoom, numbered } from './chats.mjs'
 import { start } from './madang.mjs'
 import { bubble, elsewhere, openBrowser, say, write } from './people.mjs'
 import { shows, until } from './until.mjs'
@@ -346,4 +347,23 @@ test('every error code of the broker and of the library has a text', async () =>
   const texts = await read('../ui/texts/en.ts') // texts.test.mjs checks that each language has the same keys
   const explained = codesIn(texts.slice(texts.indexOf('  problem: {')), /^ {4}(\w+):/gm)
   assert.deepEqual(codes.filter((code) => !explained.includes(code)), [])
+})
+
+test('a reader who has scrolled up keeps the place in a flood, and sees a deletion there', async (t) => {
+  const ann = await elsewhere(t, node.url, 'ann')
+  const room = await ann.create('flood', { kind: 'public' })
+  await fillRoom(node, 'ann', 'flood', numbered(45))
+  const page = await browser.enter('ivy', { hash: '#flood' })
+  await rowOf(page, 'number 45').waitFor()
+  await page.locator('.feed').evaluate((feed) => { feed.scrollTop -= 300 })
+  await button(page, 'Jump to latest').waitFor()
+  const read = rowOf(page, 'number 30')
+  const { y } = await read.boundingBox()
+
+  await fillRoom(node, 'ann', 'flood', [...Array(1100).fill('more'), 'the end'])
+  await room.moderation.deleteMessage(Number(await rowOf(page, 'number 45').getAttribute('data-seq')))
+  await page.locator('.bubble-deleted').waitFor()
+  assert.ok(Math.abs((await read.boundingBox()).y - y) <= 1)
+  await button(page, 'Jump to latest').click()
+  await rowOf(page, 'the end').waitFor()
 })

@@ -1,5 +1,6 @@
 // The field in which messages are written, with drafts, answers, edits and mentions.
 import type { Attachment, FileLimits, Message, Room, TextDraft, Thread, User } from '@madang/chat'
+import { excessOf } from '@madang/chat/display'
 import { useSignal, type Signal } from '@preact/signals'
 import { useId, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
 import { endsInCode, endsInCodeBlock } from './code-marks'
@@ -55,6 +56,9 @@ function Field({ room, me, thread, label, gate, limits, intent, sent, outlet }: 
   const ref = useRef<HTMLTextAreaElement>(null)
   const listId = useId()
   const isEmpty = useSignal(true)
+  const excess = useSignal(0)
+  const maxLength = useValue(room, () => room.maxLength)
+  const allowsFiles = useValue(room, () => room.allowsFiles)
   const alsoToRoom = useSignal(false)
   const picked = useSignal<readonly Picked[]>([])
   const chooser = useRef<HTMLInputElement>(null)
@@ -71,9 +75,11 @@ function Field({ room, me, thread, label, gate, limits, intent, sent, outlet }: 
     const field = ref.current
     if (!field) return
     isEmpty.value = !field.value.trim()
+    excess.value = excessOf(field.value.trim(), room)
     field.style.height = 'auto'
     field.style.height = `${field.scrollHeight + 2}px`
   }
+  useLayoutEffect(fit, [maxLength])
   const fill = (text: string) => {
     if (!ref.current) return
     ref.current.value = text
@@ -106,7 +112,7 @@ function Field({ room, me, thread, label, gate, limits, intent, sent, outlet }: 
   const send = () => {
     const text = ref.current?.value.trim() ?? ''
     const intended = intent.peek()
-    const hasFiles = picked.value.length > 0 && intended?.kind !== 'edit'
+    const hasFiles = picked.value.length > 0 && room.allowsFiles && intended?.kind !== 'edit'
     if (!text && !hasFiles) return
     intent.value = null
     suggestions.show()
@@ -121,6 +127,7 @@ function Field({ room, me, thread, label, gate, limits, intent, sent, outlet }: 
     fill('')
   }
   const request = () => {
+    if (excessOf(ref.current?.value.trim() ?? '', room) > 0) return
     if (gate && (ref.current?.value.trim() || picked.value.length > 0)) gate(send)
     else send()
   }
@@ -227,7 +234,7 @@ function Field({ room, me, thread, label, gate, limits, intent, sent, outlet }: 
 
   const hasSuggestions = suggestions.users.value.length > 0
   const isEdit = now?.kind === 'edit'
-  const takesFiles = limits !== undefined && !isEdit
+  const takesFiles = limits !== undefined && allowsFiles && !isEdit
   const hasFiles = takesFiles && picked.value.length > 0
   const placeholder = thread ? t.threadLink.write : t.write
   const composer = (
@@ -245,11 +252,12 @@ function Field({ room, me, thread, label, gate, limits, intent, sent, outlet }: 
         {takesFiles && Tray && <IconButton icon="attach" label={t.files.attach} onClick={pickFiles} />}
         <button
           type="submit" class="icon-button send" aria-label={isEdit ? t.save : t.send} title={isEdit ? t.save : t.send}
-          disabled={isEmpty.value && !hasFiles}
+          disabled={(isEmpty.value && !hasFiles) || excess.value > 0}
         >
           <Icon name={isEdit ? 'check' : 'send'} />
         </button>
       </form>
+      {excess.value > 0 && <p class="refusal" role="status">{t.tooLong(excess.value)}</p>}
       {thread && !isEdit && (
         <label class="also-to-room">
           <input type="checkbox" checked={alsoToRoom.value} onChange={event => { alsoToRoom.value = event.currentTarget.checked }} />

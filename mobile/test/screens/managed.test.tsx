@@ -2,9 +2,9 @@
 
 import { connect, logIn } from '@madang/chat'
 import { screen } from '@testing-library/react-native'
-import { ChatApp } from '../../src'
+import { ChatApp, RoomView } from '../../src'
 import { api, startNode } from '../network'
-import { find, gone, hold, newPhone, password, press, sees, show, write } from './stage'
+import { find, gone, hold, newPhone, password, press, sees, show, type, write } from './stage'
 
 const buttons = (name: string | RegExp) => screen.queryAllByRole('button', { name }).length
 
@@ -47,6 +47,42 @@ test('a managed room shows its peer and its name, and offers nothing that the no
     await press(/^Tom, @tom/)
     await find('Block')
     expect(['Leave chat', 'Invite people', 'Send a message', 'Add contact'].map(buttons)).toEqual([0, 0, 0, 0])
+  } finally {
+    await bea.forget()
+    await node.stop()
+  }
+})
+
+test('a user writes in a public managed room without joining, within its limits, until it is closed', async () => {
+  const node = await startNode({ dev: true })
+  const bea = connect({ url: node.url, login: () => logIn(node.url, 'bea', password) })
+  try {
+    const { token } = await logIn(node.url, 'admin', password)
+    const put = async (room: string, fields: object) => {
+      expect(await api(node, token, 'PUT', `rooms/${room}`, fields)).toMatchObject({ changed: true })
+    }
+    const stream = { kind: 'public', members: [{ user: 'host' }], max_length: 5 }
+    await put('stream', stream)
+    await bea.room('stream').post('Hi')
+    const phone = () => newPhone({ url: node.url, pictures: { pick: () => Promise.resolve([]) } })
+    await show(<RoomView room="stream" />, { as: bea, phone: phone() })
+    await type('Write a message', 'Hello!!')
+    await sees('Too long by 2 characters')
+    expect(screen.getByRole('button', { name: 'Send' })).toBeDisabled()
+    await write('Hey 😀')
+    await sees('Hey 😀')
+    expect([buttons('Join'), buttons('Send photos')]).toEqual([0, 1])
+    await put('stream', { ...stream, no_files: true })
+    await gone('Send photos')
+    await put('stream', { ...stream, frozen: true })
+    await sees('This chat is closed.')
+
+    const order = { name: 'Order', members: [{ user: 'bea' }] }
+    await put('order', order)
+    await show(<ChatApp />, { as: bea, phone: phone() })
+    await find(/^Order/)
+    await put('order', { ...order, frozen: true })
+    await find(/^Order, Closed/)
   } finally {
     await bea.forget()
     await node.stop()

@@ -1,7 +1,7 @@
 // The text field of a room, or the reason why the user cannot write there.
 
 import type { Room } from '@madang/chat'
-import { canJoin, isClosed } from '@madang/chat/display'
+import { canJoin, excessOf, isClosed } from '@madang/chat/display'
 import { useChat, useSnapshot } from '@madang/chat/react'
 import { useEffect, useRef, useState, type ReactNode } from 'react'
 import { Platform, StyleSheet, View, type TextInput } from 'react-native'
@@ -77,7 +77,9 @@ function Writer({ room, intent, onIntentEnd, onSent }: Props) {
   const edited = intent?.kind === 'edit' ? intent.message : undefined
   const replyTo = intent?.kind === 'reply' ? intent.message.seq : undefined
   const [first] = useState(() => edited ? textOf(edited) ?? '' : drafts.get(room.id))
-  const [hasText, setHasText] = useState(first.trim() !== '')
+  const [trimmed, setTrimmed] = useState(first.trim())
+  const excess = excessOf(trimmed, room)
+  const canSend = trimmed !== '' && excess === 0
   const text = useRef(first)
   const input = useRef<TextInput>(null)
 
@@ -90,14 +92,14 @@ function Writer({ room, intent, onIntentEnd, onSent }: Props) {
 
   const change = (typed: string) => {
     text.current = typed
-    setHasText(typed.trim() !== '')
+    setTrimmed(typed.trim())
     if (edited) return
     drafts.set(room.id, typed)
     if (typed) room.startTyping()
   }
   const send = () => {
     const written = text.current.trim()
-    if (!written) return
+    if (!written || excessOf(written, room) > 0) return
     if (!edited) {
       room.send({ text: written, replyTo })
       input.current?.clear()
@@ -116,18 +118,19 @@ function Writer({ room, intent, onIntentEnd, onSent }: Props) {
     onSent()
     onIntentEnd()
   }
-  return (
+  const field = (
     <View style={styles.writer}>
-      {pictures && !edited
+      {pictures && room.allowsFiles && !edited
         ? <IconButton icon="picture" label={t.sendPictures} color={theme.secondaryText} onPress={() => { attempt(sendPictures) }} />
         : <View style={styles.margin} />}
       <Input ref={input} label={t.writeMessage} placeholder={t.writeMessage} defaultValue={first} onChangeText={change} multiline style={styles.input} />
       <IconButton
-        icon={edited ? 'check' : 'send'} label={edited ? t.save : t.send} isDisabled={!hasText} onPress={() => { attempt(send) }}
-        fill={hasText ? theme.accent : theme.surface} color={hasText ? theme.onAccent : theme.secondaryText}
+        icon={edited ? 'check' : 'send'} label={edited ? t.save : t.send} isDisabled={!canSend} onPress={() => { attempt(send) }}
+        fill={canSend ? theme.accent : theme.surface} color={canSend ? theme.onAccent : theme.secondaryText}
       />
     </View>
   )
+  return <>{excess > 0 && <Label kind="note" color={theme.danger} aria-live="polite" style={layout.centred}>{t.tooLong(excess)}</Label>}{field}</>
 }
 
 const styles = StyleSheet.create({

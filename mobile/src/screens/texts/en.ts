@@ -199,6 +199,7 @@ export const en = {
   cannotLoad: 'Couldn’t load this. Check your connection.',
   writeMessage: 'Write a message',
   send: 'Send',
+  tooLong: (n: number) => `Too long by ${count(n, 'character')}`,
   sendPictures: 'Send photos',
   replyingTo: (who: string) => `Replying to ${who}`,
   editing: 'Edit message',

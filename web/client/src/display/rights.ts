@@ -67,6 +67,11 @@ export function canLeave({ role, peer, managed }: Room): boolean {
   return role !== undefined && !peer && !managed
 }
 
+/** excessOf returns by how many characters a text is above the room's limit, or 0. The broker counts code points. */
+export function excessOf(text: string, { maxLength = Infinity }: Pick<Room, 'maxLength'>): number {
+  return text.length > maxLength ? Math.max(0, Array.from(text).length - maxLength) : 0
+}
+
 /** AccountRights are the rights of the user outside of rooms. */
 export interface AccountRights {
   canCreateRooms: boolean
