@@ -1,4 +1,6 @@
 // The texts that the loader needs before the panel has loaded its language.
+import { primaryLanguage } from '../../ui/texts/locale'
+
 const texts: Partial<Record<string, [label: string, failure: string]>> = {
   ar: ['الدردشة مع الدعم', 'الدردشة غير متاحة.'],
   de: ['Support-Chat', 'Der Chat ist nicht verfügbar.'],
@@ -11,7 +13,7 @@ const texts: Partial<Record<string, [label: string, failure: string]>> = {
 }
 
 export function textsOf(language: string): { label: string; failure: string } {
-  const code = /^([a-z]{2})\b/.exec(language.toLowerCase())?.[1] ?? ''
-  const [label, failure] = texts[code] ?? ['Support chat', 'The chat is not available.']
+  const known = texts[primaryLanguage(language)]
+  const [label, failure] = Array.isArray(known) ? known : ['Support chat', 'The chat is not available.']
   return { label, failure }
 }
