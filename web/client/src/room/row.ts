@@ -53,9 +53,12 @@ export function withEdit(entry: Entry, { data, mentions, meta, end }: Pick<Entry
   return asStored({ ...entry, data, encoding: undefined, open: undefined, end, ...mentions && { mentions }, ...meta !== undefined && { meta } })
 }
 
-/** withoutContent returns the stub of a deleted message. */
+/** withoutContent returns the stub of a deleted message. As in a page of history, it has no role and no level. */
 export function withoutContent(entry: Entry): Entry {
-  return { ...entry, data: {}, encoding: undefined, files: undefined, mentions: [], meta: undefined }
+  const from = { ...entry.from }
+  delete from.role
+  delete from.level
+  return { ...entry, from, data: {}, encoding: undefined, files: undefined, mentions: [], meta: undefined }
 }
 
 /** asStored returns the entry as the broker stores it: the data of type text is an object. So is that of files without any. */
