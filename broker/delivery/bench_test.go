@@ -25,11 +25,23 @@ func BenchmarkDelivery(b *testing.B) {
 	}
 }
 
-func benchmarkDelivery(b *testing.B, live bool, version, qos byte, count int) {
+// BenchmarkDeliveryToViewers gives each reader the further filters of the live layout.
+func BenchmarkDeliveryToViewers(b *testing.B) {
+	for _, count := range []int{1, 16} {
+		b.Run(fmt.Sprint(count), func(b *testing.B) {
+			benchmarkDelivery(b, true, mqtttest.V5, 1, count, "msg/delete", "msg/edit", "msg/system")
+		})
+	}
+}
+
+func benchmarkDelivery(b *testing.B, live bool, version, qos byte, count int, further ...string) {
 	const readers = 500
 	r := newRig(b)
 	for i := range readers {
-		_, conn := r.reader(b, version, fmt.Sprint("reader", i), qos)
+		c, conn := r.reader(b, version, fmt.Sprint("reader", i), qos)
+		for _, last := range further {
+			r.subscribe(b, c, conn, "chat/rooms/r/"+last, qos)
+		}
 		go discard(conn)
 	}
 	for range count {
@@ -48,7 +60,7 @@ func benchmarkDelivery(b *testing.B, live bool, version, qos byte, count int) {
 			w.sweepEntries(room, entries, live)
 			for _, cur := range room.cursors {
 				cur.client.window.base = cur.client.window.top
-				if !live {
+				if cur.client.touched {
 					w.addFlush(cur.client)
 					cur.client.touched = false
 				}

@@ -65,14 +65,16 @@ func (c *Subscriber) namesRoom(room string) bool {
 }
 
 func newCoverage(k storage.RoomKey, filters []*Subscription) coverage {
-	all := coverage{filters: filters, matchesAll: true, readsAll: includesAll(filters)}
+	all := coverage{filters: filters, readsAll: includesAll(filters)}
 	for _, s := range filters {
 		all.qos = max(all.qos, s.QoS)
-		all.matchesAll = all.matchesAll && !s.NoLocal && s.ID == 0 && s.acceptsType(k, anyType)
 		all.values |= s.values
 		all.identified = all.identified || s.ID != 0
 		all.joined = all.joined || s.Filter.JoinedRooms()
 	}
+	all.matchesAll = !all.identified && slices.ContainsFunc(filters, func(s *Subscription) bool {
+		return s.QoS == all.qos && !s.NoLocal && s.acceptsType(k, anyType)
+	})
 	if !k.IsRoom() {
 		all.values = 0
 	}

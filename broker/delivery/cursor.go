@@ -26,7 +26,7 @@ type cursor struct {
 	index       int32         // in room.cursors
 
 	qos        byte // highest of the filters
-	matchesAll bool // every filter takes every type, without No Local: no need to match entries
+	matchesAll bool // One filter takes every entry at qos, and none has an id, so entries need no matching.
 	identified bool // a filter has a subscription id
 	joined     bool // a filter on the joined rooms covers the room
 	readsAll   bool // a filter on $all/ gives access in any case
