@@ -42,6 +42,7 @@ var scenarios = map[string]struct {
 	"stallers": {stallers, 2000, 0},
 	"failover": {failover, 12_000, 0},
 	"cap":      {memoryCap, 10_000, 0},
+	"live":     {live, 10_000, 0},
 }
 
 // TestBench prints the figures of the scenarios. MADANG_CROWD has the flags; make bench-crowd sets it.
@@ -66,6 +67,7 @@ func TestSmallCrowd(t *testing.T) {
 		"-via tcp -mode stored messages",
 		"-via ws -mode guest starts",
 		"-via http -mode password -users 2 orderly",
+		"live",
 	} {
 		bench(t, largeGroup, small+args)
 	}
@@ -79,14 +81,15 @@ func bench(t *testing.T, town int, args string) {
 	modes := f.String("mode", "clean", "kinds of users, with commas: clean, stored, guest, password")
 	users := f.Int("users", 0, "users; each scenario has its own default")
 	cores := f.Float64("cores", -1, "share of cores for each node; 0 is no limit, and -1 the default of the scenario")
+	within := f.Duration("within", 0, "time in which all users arrive; by default 2s in storm and cap, and 10s in live")
 	f.StringVar(&o.binary, "binary", "", "madang binary; by default this tree is built")
 	f.StringVar(&o.dir, "dir", "bin/crowd", "directory that keeps the filled stores, the profiles and the logs")
 	f.BoolVar(&o.keepsProfiles, "profiles", true, "take a CPU profile of every 10 s")
 	f.StringVar(&o.goMemory, "gomemlimit", "2GiB", "GOMEMLIMIT of each node, except in cap")
 	f.DurationVar(&o.limit, "limit", 5*time.Minute, "longest wait for one state")
-	f.IntVar(&o.chatters, "chatters", 200, "storm, starts, cap: further users who are already chatting")
-	f.DurationVar(&o.within, "within", 2*time.Second, "storm, cap: time in which all users arrive")
-	f.DurationVar(&o.phase, "phase", 20*time.Second, "messages, starts: time of overload; cap: time without progress")
+	f.IntVar(&o.chatters, "chatters", 200, "storm, starts, cap, live: further users who are already chatting")
+	f.DurationVar(&o.phase, "phase", 20*time.Second,
+		"messages, starts: time of overload; cap: time without progress; live: time before the ban")
 	f.IntVar(&o.pages, "pages", 20, "reading: pages for each user")
 	f.DurationVar(&o.rest, "rest", 30*time.Second, "reading: longest wait for the node to drop the pages")
 	f.IntVar(&o.stallers, "stallers", 2000, "stallers: clients that stall")
@@ -110,6 +113,10 @@ func bench(t *testing.T, town int, args string) {
 	for _, name := range names {
 		s := scenarios[name]
 		o.users, o.cores = cmp.Or(*users, s.users), *cores
+		o.within = cmp.Or(*within, 2*time.Second)
+		if name == "live" {
+			o.within = cmp.Or(*within, 10*time.Second)
+		}
 		if o.cores < 0 {
 			o.cores = s.cores
 		}
@@ -135,6 +142,9 @@ func (o options) repeat(t *testing.T, name string, runs int) {
 	title := fmt.Sprintf("%s -via %s -mode %s -users %d -cores %g", name, o.via, o.mode, o.users, o.cores)
 	if o.mode == "guest" && slices.Contains([]string{"reading", "messages", "failover"}, name) {
 		t.Fatalf("cannot run %s because guests do not write; choose another mode", title)
+	}
+	if name == "live" && o.mode != "clean" {
+		t.Fatalf("cannot run %s because it has its own mix of guests and users; leave out -mode", title)
 	}
 	fmt.Fprintln(t.Output(), title)
 	var all []figures

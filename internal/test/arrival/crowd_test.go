@@ -69,6 +69,9 @@ func (c *crowd) newPhone(id int) *phone {
 	tickets := tls.NewLRUClientSessionCache(1)
 	p.tls = &tls.Config{InsecureSkipVerify: true, ServerName: "localhost", ClientSessionCache: tickets}
 	p.browser = sync.OnceValue(p.newBrowser)
+	if c.mode == "live" {
+		p.viewer = &viewer{phone: p, isGuest: id < c.run.users && id%viewersPerUser != 0}
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.phones = append(c.phones, p)
@@ -122,11 +125,16 @@ func (c *crowd) takeP99(key string) float64 {
 	defer c.mu.Unlock()
 	waits := c.waits[key]
 	delete(c.waits, key)
+	return percentileMS(waits, 99)
+}
+
+// percentileMS sorts the waits, and returns a percentile in milliseconds.
+func percentileMS(waits []time.Duration, percent int) float64 {
 	if len(waits) == 0 {
 		return math.Inf(1)
 	}
 	slices.Sort(waits)
-	return waits[len(waits)*99/100].Seconds() * 1000
+	return waits[len(waits)*percent/100].Seconds() * 1000
 }
 
 // start opens the app. The result is closed when the app is current for the first time.

@@ -31,6 +31,8 @@ type phone struct {
 	tls     *tls.Config
 	browser func() *http.Client
 	wrap    func(net.Conn) net.Conn // It makes the phone's sockets slow or mute, and may be nil.
+	isAdmin bool
+	viewer  *viewer // It replaces the packets of the messenger, and may be nil.
 
 	mu        sync.Mutex // It also guards the links.
 	lastRoute string

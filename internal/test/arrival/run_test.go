@@ -63,6 +63,8 @@ func (r *run) restartClock() {
 	r.began, r.reported, r.cpuBefore = time.Now(), time.Now(), cpuOf(os.Getpid())
 }
 
+func (r *run) generatorCPU() float64 { return cpuOf(os.Getpid()) - r.cpuBefore }
+
 func (r *run) finish() {
 	r.isInterrupted = r.ctx.Err() != nil
 	r.printProgress("the end")
@@ -101,7 +103,7 @@ func (r *run) printProgress(what string) {
 	r.reported = time.Now()
 	out := r.t.Output()
 	fmt.Fprintf(out, "%3.0f s, %s: generator %.1f CPU-s",
-		time.Since(r.began).Seconds(), what, cpuOf(os.Getpid())-r.cpuBefore)
+		time.Since(r.began).Seconds(), what, r.generatorCPU())
 	for _, n := range r.nodes {
 		fmt.Fprintf(out, "; %s %.1f CPU-s %.0f MB", n.name, n.cpu(), n.megabytes("VmRSS"))
 	}

@@ -34,6 +34,9 @@ type message struct {
 func (p *phone) token() string {
 	now := time.Now().Unix()
 	claims := jwt.MapClaims{"sub": name(p.id), "name": fmt.Sprint("Person ", p.id), "iat": now, "exp": now + 3600}
+	if p.isAdmin {
+		claims["roles"] = []string{"admin"}
+	}
 	token, _ := jwt.NewWithClaims(jwt.SigningMethodHS256, claims).SignedString([]byte(secret)) // HMAC takes any key.
 	return token
 }
@@ -42,9 +45,16 @@ func (p *phone) sendConnect(w *wire) {
 	const hasLogin, isClean, userProperty, sessionExpiry, keepAlive = 0xc0, 0x02, 0x26, 0x11, 240
 	flags, client := byte(hasLogin|isClean), fmt.Sprintf("%020d", rand.Uint64())
 	login := append(str("-"), str(p.token())...)
-	props := slices.Concat([]byte{userProperty}, str("lineage"), str("on"),
-		[]byte{userProperty}, str("changes"), str("on"))
+	on := func(key string) []byte { return slices.Concat([]byte{userProperty}, str(key), str("on")) }
+	props := slices.Concat(on("lineage"), on("changes"))
 	switch p.crowd.mode {
+	case "live":
+		props = slices.Concat(on("lineage"), on("time"))
+		if p.viewer.isGuest {
+			flags, login = isClean, nil
+		} else {
+			props = append(props, on("changes")...)
+		}
 	case "stored":
 		flags, client, props = hasLogin, "phone", []byte{sessionExpiry, 0, 9, 0, 0}
 	case "guest":
@@ -58,6 +68,8 @@ func (p *phone) sendConnect(w *wire) {
 // begin sends the first packets of a connection, as session.ts of release 0.5.0 does.
 func (p *phone) begin(l *link) {
 	switch p.crowd.mode {
+	case "live":
+		p.viewer.begin(l)
 	case "stored":
 		if !l.hasSession {
 			l.subscribe("chat/me/#", "chat/rooms/+/msg/#", "chat/users/+/inbox", "chat/broadcast/#")
@@ -108,10 +120,11 @@ func (p *phone) packetID() int {
 	return 1 + p.packets%60000
 }
 
-func (p *phone) call(l *link, method, params string) {
+func (p *phone) call(l *link, method, params string) (id int) {
 	l.missing++
-	id := p.packetID()
+	id = p.packetID()
 	l.publish(id, "chat/me/rpc/"+method, fmt.Sprintf(`{"id":%d,"params":%s}`, id, params))
+	return id
 }
 
 // ask repeats a call until it succeeds, and returns the response. It returns nil if the user leaves first.
@@ -134,8 +147,12 @@ func (p *phone) ask(method, params string) []byte {
 
 // write adds a message for the user's k-th room to the outbox. The PUBACK closes the result.
 func (p *phone) write(k int, due time.Time) <-chan struct{} {
+	return p.writeTo(p.room(k), p.sendTopic(k), due)
+}
+
+func (p *phone) writeTo(room, topic string, due time.Time) <-chan struct{} {
 	p.crowd.add("unacked", 1)
-	m := message{p, p.room(k), p.sendTopic(k), fmt.Sprintf("%016x", rand.Uint64()), due, make(chan struct{})}
+	m := message{p, room, topic, fmt.Sprintf("%016x", rand.Uint64()), due, make(chan struct{})}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	id := p.packetID()
@@ -155,14 +172,18 @@ func (p *phone) handle(l *link, first byte, body []byte) {
 	switch first & 0xf0 {
 	case suback:
 		l.missing--
-		if code := body[len(body)-1]; code >= 0x80 { // The library does not subscribe again.
+		const notAuthorized = 0x87 // The live layout asks for a user's topics also for a guest.
+		code, isGuest := body[len(body)-1], p.viewer != nil && p.viewer.isGuest
+		if code >= 0x80 && (code != notAuthorized || !isGuest) { // The library does not subscribe again.
 			p.crowd.note("wrong", "SUBACK "+reasonOf(code, body[2:]))
 		}
 	case puback:
 		p.handleAck(l, body)
 	case publish:
 		end := 2 + int(binary.BigEndian.Uint16(body))
-		if first&6 != 0 {
+		if hasID := first&6 != 0; hasID && p.viewer != nil { // A write for each would delay a burst of deletions.
+			l.acks = append(l.acks, puback, 2, body[end], body[end+1])
+		} else if hasID {
 			l.packet(puback, body[end:end+2])
 		}
 		p.handlePublish(l, string(body[2:end]), body[end:])
@@ -203,6 +224,7 @@ func (p *phone) handleAck(l *link, body []byte) {
 
 func (p *phone) handlePublish(l *link, topic string, body []byte) {
 	switch {
+	case p.viewer != nil && p.viewer.receive(l, topic, body):
 	case topic == "chat/me/changes":
 		p.handleList(l, body)
 	case topic == "chat/me/reply":
