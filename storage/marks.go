@@ -167,13 +167,14 @@ func (t *tx) moveMark(c *command.MarkOf) command.Result {
 	if !d.exists() {
 		return noRoom(c.Room)
 	}
-	if t.member(d, c.User).Role == "" {
+	member := t.member(d, c.User)
+	if member.Role == "" {
 		return command.Result{Outcome: command.NotMember}
 	}
 	m := t.mark(d, c.User)
 	was := m.Mark
 	now := was
-	if read := min(c.Read, d.head.Seq); read > now.Read {
+	if read := t.besideJoining(d, member, was, min(c.Read, d.head.Seq)); read > now.Read {
 		now.Read, now.N = read, t.countUpTo(d, read)
 		now.own, now.extra = now.own.after(now.N), t.extraAfterRead(d, m, read)
 	}

@@ -74,6 +74,7 @@ var rulesOfLevels = map[string]string{
 	"importReader": "TestImportedMemberReadsNoHiddenMessageFromLevel6",
 
 	"importSettings": "TestPublicManagedRoomIsImportedFromLevel6",
+	"besideJoining":  "TestMarkStopsBeforeTheJoiningFromLevel6",
 
 	"advanceTime": "TestJumpRemovesNoLoginFromLevel6",
 

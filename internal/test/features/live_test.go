@@ -314,6 +314,8 @@ func TestPutHandsTheHistoryOver(t *testing.T) {
 		kim.expect("POST /rooms/order/read", `{"seq":2}`)
 		s.expect(putOrder, handover, `"changed":false`)
 		kim.expect("GET /rooms", "", `"read":2,"unread":0`)
+		kim.expect("POST /rooms/order/read", `{"seq":4}`, `"seq":3`, `"unread":0`)
+		s.bea.expect("GET /rooms/order/members?q=kim", "", `"since":4`, `"read":3`)
 
 		kim.expect("POST /rooms/order/messages", hello)
 		s.expect(putOrder, order)
