@@ -16,8 +16,8 @@ export interface ElementScreens {
 }
 
 type Layout = 'messenger' | 'live'
-type Screens = Promise<new (host: MadangChatElement, extensions: () => Extensions) => ElementScreens>
-type Layouts = Partial<Record<Layout, () => Screens>>
+type LoadedLayout = Promise<new (host: MadangChatElement, extensions: () => Extensions) => ElementScreens>
+type Layouts = Partial<Record<Layout, () => LoadedLayout>>
 
 const layouts: Layouts = {}
 const connected = new Set<MadangChatElement>()

@@ -61,7 +61,7 @@ test('make live shows the chat beside the video, at both widths and in both sche
   for (const viewport of [{ width: 360, height: 720 }, { width: 1280, height: 720 }]) {
     for (const colorScheme of ['light', 'dark']) {
       await page.setViewportSize(viewport)
-      await page.emulateMedia({ colorScheme })
+      await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' }) // axe must not see the colours of a transition.
       await checkAccess(page, `${viewport.width} ${colorScheme}`)
       assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), viewport.width)
       await screenshot(page, `live-${viewport.width}-${colorScheme}`)
@@ -127,7 +127,7 @@ test('at most 25 lines of the manual give guests, logins, badges and moderators'
     await run(process.execPath, [join(web, 'node_modules/vite/bin/vite.js'), 'build'], { cwd: project, env: { ...process.env, NODE_ENV: 'development' } })
 
     const loaded = []
-    const open = (body) => visit(t, `${origin}/dist/`, {}, (page) => page.route('**/dist/**', async (route) => {
+    const open = (body) => visit(t, `${origin}/dist/`, { permissions: ['local-network-access'] }, (page) => page.route('**/dist/**', async (route) => {
       const { pathname } = new URL(route.request().url())
       if (pathname === '/dist/') return route.fulfill({ contentType: 'text/html', body })
       loaded.push(await readFile(join(project, pathname), 'utf8'))

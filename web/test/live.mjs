@@ -37,7 +37,7 @@ export async function startSite(set = []) {
     // watch opens a page with the element. Without a user it is a guest.
     async watch(room, { user, script = 'live', layout = 'live', url = node.url, prepare, ...options } = {}) {
       const page = await (await browser.newContext({ viewport: { width: 400, height: 720 }, locale: 'en', ...options })).newPage()
-      page.setDefaultTimeout(Number(process.env.PATIENCE ?? 60_000))
+      page.setDefaultTimeout(60_000)
       page.on('pageerror', (error) => faults.push(String(error)))
       await prepare?.(page)
       const token = user ? `token="${tokenOf(user)}"` : ''

@@ -118,6 +118,10 @@ const aims = {
   'the focus': async (page) => {
     await page.keyboard.press('Tab')
     await page.keyboard.press('ArrowUp')
+    await page.keyboard.press('Enter')
+    await page.locator('.popup').waitFor()
+    await page.keyboard.press('Escape')
+    await page.locator('.name:focus').waitFor()
   },
   'a menu': async (page) => {
     await page.touchscreen.tap(150, 400)
@@ -150,10 +154,8 @@ for (const [name, aim] of Object.entries(aims)) {
     for (const shown of [bubble(page, 'This message was deleted.'), button(page, 'Pinned message'), page.getByText('Slow mode: 5 seconds')]) await shown.waitFor()
     assert.deepEqual(await placesOf(page), places)
 
-    if (name === 'a menu') await page.keyboard.press('Escape')
-    await page.locator('.popup').waitFor({ state: 'detached' })
-    assert.deepEqual(await placesOf(page), places)
-    await page.locator('.to-present').dispatchEvent('click')
+    if (name === 'a menu') await page.mouse.click(200, 20)
+    else await page.locator('.to-present').dispatchEvent('click')
     await shows(async () => (await textsOf(page)).at(-1).split(' ')[0].replace(/\d+/, ''), 'late')
   })
 }

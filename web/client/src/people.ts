@@ -38,10 +38,10 @@ export class People {
   }
 
   /** of returns the writer of a message. If they are not known yet, their profile follows soon. */
-  readonly of = ({ user, name = user }: From): User => {
+  readonly of = ({ user, name = user, avatar }: From): User => {
     const known = this.#known.get(user)
     if (known) return known
-    const guess: User = { id: user, name }
+    const guess: User = { id: user, name, ...avatar && { avatar } }
     this.#known.set(user, guess)
     if (/^[\w.:@=|-]{1,60}$/.test(user)) { // guests, services and deleted users have no profile, and a wrong id would fail the call
       this.#unasked.add(user)

@@ -6,10 +6,7 @@ export interface From {
   user: string
   name?: string
   avatar?: string
-}
-
-/** Writer has the role and the level that the broker has recorded with a message. */
-export interface Writer extends From {
+  // Only the writer of an entry has these fields.
   role?: WriterRole
   level?: number
 }
@@ -21,7 +18,7 @@ export interface Entry {
   n: number
   ts: number
   type: string
-  from: Writer
+  from: From
   data: unknown
   encoding?: 'base64' | undefined
   files?: unknown

@@ -14,15 +14,16 @@ import { Replay } from './replay.js'
 import { Rows } from './rows.js'
 import type { LiveFeed } from './types.js'
 
-const changePause = 200 // ms
+const changePauses = { usual: 200, flood: 500 } // ms
+const flood = { messages: 50, ms: 500 } // Nobody can read that fast, so fewer changes only save the battery.
 const samplePause = 700 // ms
 const retryPauses = { temporary: 2000, lasting: 10_000 } // ms
 
 /** These topics are enough for a view that skips or replays. Typing, presence and receipts would be most of a crowd's packets. */
 const lightTopics = ['meta', 'occupancy', 'tally', 'msg/delete', 'msg/edit', 'msg/system']
 
-/** A crowd would ask for the profile of each writer, so a message has the name of its time. */
-const people = { of: ({ user, name = user }: From) => ({ id: user, name }) }
+/** A crowd would ask for the profile of each writer, so a message has the name and picture of its time. */
+const people = { of: ({ user, name = user, avatar }: From) => ({ id: user, name, ...(avatar && { avatar }) }) }
 
 const isShown = ({ deleted, entry }: Row) => !deleted && !entry.silent && !entry.open
 
@@ -257,7 +258,9 @@ export class LiveView extends Emitter implements LiveFeed {
   #planChange(): void {
     if (this.#isChangeDue || this.#isClosed) return
     this.#isChangeDue = true
-    this.#nextChange.set(Math.min(changePause, this.#changedAt + changePause - Date.now()))
+    const span = (this.#rows.newest?.ts ?? 0) - (this.#rows.before(flood.messages)?.ts ?? -Infinity)
+    const pause = changePauses[span < flood.ms ? 'flood' : 'usual']
+    this.#nextChange.set(Math.min(pause, this.#changedAt + pause - Date.now()))
   }
 
   /** publish emits the change at once. So a hold always has the rows that are on the screen. */
