@@ -26,10 +26,10 @@ test('a fresh clone packs a package with a version, and with all its entries', a
     const load = `await import('${join('@madang/chat', entry)}')`
     if (entry === './push-worker') { // it exports nothing, and listens to the events of a service worker
       assert.match(await outputOf(`globalThis.self = { addEventListener: (name) => console.log(name) }; ${load}`), /^push$/m)
-    } else if (entry === './element') { // it exports only types, and a server that renders a page loads it too
+    } else if (['./element', './live-element'].includes(entry)) { // it exports only types, and a server that renders a page loads it too
       assert.equal(await outputOf(`${load}; console.log('loaded')`), 'loaded\n')
     } else {
-      assert.match(await outputOf(`console.log(Object.keys(${load}).join())`), /connect|createCache|createService|requestOf|rightsOf|storedLogin|loadPart|useChat/)
+      assert.match(await outputOf(`console.log(Object.keys(${load}).join())`), /connect|createCache|createService|requestOf|rightsOf|storedLogin|loadPart|useChat|openLive/)
     }
   }
 })
