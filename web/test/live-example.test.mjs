@@ -57,6 +57,7 @@ test('make live shows the chat beside the video, at both widths and in both sche
   const { origin } = await serve(t, ['make', '-C', join(web, '..'), '--old-file=build', '--old-file=library', 'live'])
   const page = await visit(t, origin, { viewport: { width: 1280, height: 720 } })
   await page.locator('.pinned').waitFor()
+  const welcomedBy = Date.now()
   await until(async () => await page.locator('article').count() > 30)
   for (const viewport of [{ width: 360, height: 720 }, { width: 1280, height: 720 }]) {
     for (const colorScheme of ['light', 'dark']) {
@@ -79,7 +80,8 @@ test('make live shows the chat beside the video, at both widths and in both sche
   await button(page.getByRole('dialog', { name: 'Ban free_followers?' }), 'Ban').click()
   await shows(() => bubble(page, spam).count(), 0)
 
-  await page.getByRole('slider').fill('0.3')
+  const { began } = await (await fetch(`${origin}/stream`)).json()
+  await page.getByRole('slider').fill(String(Math.ceil(100 * (welcomedBy - began) / (Date.now() - began)) / 100))
   await page.getByText('Chat replay').waitFor()
   await until(async () => !(await textsOf(page)).includes('No spam, please') && (await textsOf(page)).length > 0)
   assert.equal(await bubble(page, spam).count(), 0)

@@ -243,7 +243,7 @@ test('React Native gets the hooks and no screens', async () => {
     const program = "console.log(Object.keys(await import('@madang/chat/react')).join())"
     return (await run(process.execPath, [...flags, '--input-type=module', '-e', program], { cwd: project })).stdout.trim().split(',')
   }
-  const forBrowsers = ['Conversation', 'Inbox', 'UnreadBadge']
+  const forBrowsers = ['Conversation', 'Inbox', 'LiveChat', 'UnreadBadge']
   assert.deepEqual([...await exportsFor('--conditions=react-native'), ...forBrowsers].sort(), await exportsFor())
 })
 
