@@ -114,8 +114,11 @@ function loader(): UserConfig {
 }
 
 // The screens of the npm package contain Preact and their styles, so an app's bundler needs no setting. They use the package's library.
-function screens(): UserConfig {
-  const entries = { embed: 'embed.tsx', element: 'element-lazy.ts', live: 'live/mount.tsx', 'live-element': 'element-live.ts' }
+// The live layout is a build of its own. A file that it shared with the messenger could not load again in Firefox.
+function screens(isLive: boolean): UserConfig {
+  const entries: Record<string, string> = isLive
+    ? { live: 'live/mount.tsx', 'live-element': 'element-live.ts' }
+    : { embed: 'embed.tsx', element: 'element-lazy.ts' }
   const paths = Object.fromEntries(['', '/cache', '/display', '/live', '/parts'].map(entry => [`@madang/chat${entry}`, `..${entry}/index.js`]))
   return {
     publicDir: false,
@@ -124,19 +127,23 @@ function screens(): UserConfig {
     define: { 'import.meta.url': 'location.origin' }, // no node has served this element
     build: {
       outDir: 'client/dist/screens',
+      emptyOutDir: false,
       target: 'es2022',
       reportCompressedSize: false,
-      license: { fileName: 'licenses.md' },
+      license: !isLive && { fileName: 'licenses.md' }, // The messenger contains all packages of the live layout.
       lib: { entry: Object.fromEntries(Object.entries(entries).map(([name, path]) => [name, source(`chat/${path}`)])), formats: ['es'] },
       rolldownOptions: {
         external: ['mqtt', ...Object.keys(paths)],
         checks: { bundlerTimings: false, ineffectiveDynamicImport: false },
-        output: { paths, chunkFileNames: 'part-[name].js' },
+        output: { paths, chunkFileNames: isLive ? 'part-live-[name].js' : 'part-[name].js' },
       },
     },
   }
 }
 
-const parts: Record<string, () => UserConfig> = { screens, element, live, chat, panel, inbox, loader, board: () => page('board', 'examples/board', []) }
+const parts: Record<string, () => UserConfig> = {
+  screens: () => screens(false), 'live-screens': () => screens(true),
+  element, live, chat, panel, inbox, loader, board: () => page('board', 'examples/board', []),
+}
 
 export default defineConfig(({ mode }) => (parts[mode] ?? library)())

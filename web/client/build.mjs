@@ -13,3 +13,4 @@ if (!existsSync(new URL('node_modules/typescript', web))) {
 rmSync(new URL('client/dist', web), { recursive: true, force: true })
 run('node node_modules/typescript/bin/tsc -p client --noCheck') // npm run check has the type check
 run('node node_modules/vite/bin/vite.js build --mode screens --logLevel warn')
+run('node node_modules/vite/bin/vite.js build --mode live-screens --logLevel warn')
