@@ -1,7 +1,7 @@
 #!/bin/sh
-# Installs a minimal Debian with systemd into a directory, unless the directory exists. It needs root.
+# Installs a minimal Debian with systemd, or with other packages, into a directory, unless the directory exists. It needs root.
 # The release and the mirror are those that apt uses on this machine; DEBIAN_MIRROR and DEBIAN_RELEASE name others.
-# usage: scripts/debian-root.sh DIRECTORY
+# usage: scripts/debian-root.sh DIRECTORY [PACKAGE,...]
 set -eu
 
 root=$1
@@ -19,5 +19,5 @@ fi
 # The directory gets its name at the end, so an interrupted run is not taken for a complete one.
 rm -rf --one-file-system "$root.partial"
 mkdir -p "$root.partial"
-PATH=$PATH:/usr/sbin:/sbin debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,curl,openssl "$release" "$root.partial" "$mirror" >&2
+PATH=$PATH:/usr/sbin:/sbin debootstrap --variant=minbase --include="${2:-systemd,systemd-sysv,dbus,curl,openssl}" "$release" "$root.partial" "$mirror" >&2
 mv "$root.partial" "$root"

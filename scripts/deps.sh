@@ -1,11 +1,11 @@
 #!/bin/sh
 # Checks that the programs are there which a make target needs besides Go. With --install it installs their Debian packages.
-# usage: scripts/deps.sh [--install] all | [test] [race] [unit] [browser] [engines] [chaos] [peers] [clients] [android] [services] [packages] [release]
+# usage: scripts/deps.sh [--install] all | [test] [race] [unit] [browser] [engines] [chaos] [peers] [clients] [swift] [android] [services] [packages] [release]
 set -eu
 
 installs=
 [ "${1:-}" != --install ] || { installs=1; shift; }
-[ "${1:-}" != all ] || set -- test race unit browser engines chaos peers clients android services packages release
+[ "${1:-}" != all ] || set -- test race unit browser engines chaos peers clients swift android services packages release
 
 missing=
 need() { # command, packages that contain it
@@ -86,6 +86,7 @@ for what in "${@:-test}"; do
 		need npm npm
 		[ "$(uname)" != Linux ] || [ -x /usr/sbin/ip ] || [ -x /sbin/ip ] || need ip iproute2
 		;;
+	swift) command -v swift >/dev/null 2>&1 || [ -x /usr/sbin/debootstrap ] || need debootstrap debootstrap ;;
 	release)
 		need zip zip
 		;;
@@ -103,7 +104,7 @@ for what in "${@:-test}"; do
 		need openssl openssl
 		;;
 	*)
-		echo "deps.sh: unknown group $what; one of test race unit browser engines chaos peers clients android services packages release" >&2
+		echo "deps.sh: unknown group $what; one of test race unit browser engines chaos peers clients swift android services packages release" >&2
 		exit 2
 		;;
 	esac

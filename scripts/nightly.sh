@@ -20,9 +20,9 @@ test-portable   | shared     |                  |
 test-full       | shared     | test unit        |
 race            | shared     | race             |
 test-library    | shared     | test             |
-ride            | shared     | test clients     |
+ride            | shared     | test clients swift |
 test-clients    | shared     | clients          |
-test-sdks       | shared     | clients android  |
+test-sdks       | shared     | clients swift android browser |
 test-services   | shared     | services browser |
 conformance     | shared     | test             |
 test-release    | shared     |                  |
