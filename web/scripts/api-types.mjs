@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { compile } from 'json-schema-to-typescript'
 import { start } from '../test/madang.mjs'
 import { kotlinFiles, pythonFiles } from './sdk-types.mjs'
+import { swiftFiles } from './swift-types.mjs'
 
 const banner = '// Generated from the OpenAPI document of a node. After a change of the calls run: make api-types\n'
 const json = 'application/json'
@@ -27,6 +28,7 @@ export async function generate() {
     'web/client/src/api/routes.ts': tableOf(routes),
     ...pythonFiles(document, methods, routes),
     ...kotlinFiles(document, methods),
+    ...swiftFiles(document, methods),
   }
 }
 

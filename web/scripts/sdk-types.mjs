@@ -1,8 +1,8 @@
 // Turns the schemas of the OpenAPI document into the types and calls of sdk/python and sdk/kotlin. api-types.mjs writes the files.
 import { readFileSync } from 'node:fs'
 
-const banner = 'Generated from the OpenAPI document of a node. After a change of the calls run: make api-types'
-const camel = (name) => name.replace(/[._](\w)/g, (_, letter) => letter.toUpperCase())
+export const banner = 'Generated from the OpenAPI document of a node. After a change of the calls run: make api-types'
+export const camel = (name) => name.replace(/[._](\w)/g, (_, letter) => letter.toUpperCase())
 const pascal = (name) => camel(`_${name}`)
 
 // The SDKs have their own Message, with its edits applied. Self is a word of Python.
@@ -10,8 +10,14 @@ const renamed = { Message: 'Entry', Self: 'Whoami' }
 // The SDKs use these schemas outside of calls.
 const alwaysNeeded = ['Problem', 'Token', 'UploadedFile', 'Posted']
 
+// A room with a malformed preview stays in the list.
+export const isPreview = (field) => field.type === 'LastMessage'
+
+const errorsPage = readFileSync(new URL('../../docs/reference/errors.md', import.meta.url), 'utf8')
+export const errorCodes = [...errorsPage.matchAll(/^\| `(\w+)` \| \d+ \|.*\| (.+) \|$/gm)].map(([, code, title]) => ({ code, title }))
+
 // Types collects the objects that schemas refer to, each after its own parts.
-class Types {
+export class Types {
   objects = new Map()
 
   constructor(document, language) {

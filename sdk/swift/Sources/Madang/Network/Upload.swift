@@ -1,0 +1,78 @@
+import Foundation
+
+/// Sends one file in parts, and continues at the node's offset after a failure.
+@MainActor
+struct Upload {
+    /// The slowest link carries the smallest part in 8 s.
+    private static let partSizes = (16 << 10)...(1 << 20)
+    private static let partTime = Duration.seconds(5)
+    private static let stallTime = Duration.seconds(30)
+    private static let longestOutage = Duration.seconds(600)
+    /// After so many responses without a quorum, the node that has the parts counts as dead.
+    private static let mostNodeFailures = 8
+    private static let mostRestarts = 2
+
+    let connection: Connection
+    let room: String
+    let name: String
+    let content: Data
+    let onProgress: @MainActor (Double) -> Void
+
+    private var platform: any Platform { connection.platform }
+
+    func run() async throws -> API.UploadedFile {
+        connection.nodes.uploads += 1
+        defer { connection.nodes.uploads -= 1 }
+        var restarts = 0
+        while true {
+            let begun = try await put(["name": name, "size": content.count])
+            do {
+                return try await sendParts(after: begun)
+            } catch let error as ChatError where [.notFound, .noQuorum].contains(error.code) {
+                restarts += 1
+                if restarts > Self.mostRestarts { throw error }
+            }
+        }
+    }
+
+    private func sendParts(after begun: API.FileProgress) async throws -> API.UploadedFile {
+        var (progress, advancedAt, nodeFailures) = (begun, platform.uptime, 0)
+        var partSize = Self.partSizes.lowerBound
+        var backoff = Backoff(from: .milliseconds(500), to: .seconds(8))
+        while true {
+            if let file = progress.file { return file }
+            let (began, offset) = (platform.uptime, max(progress.offset, 0))
+            do {
+                let part = Data(content.dropFirst(offset).prefix(partSize))
+                progress = try await put(["upload": begun.upload, "offset": offset], part)
+                let fitting = Double(partSize) * (Self.partTime / max(platform.uptime - began, .milliseconds(1)))
+                partSize = min(max(Int(fitting), Self.partSizes.lowerBound), Self.partSizes.upperBound)
+                guard progress.offset > offset else { continue }
+                (advancedAt, nodeFailures) = (platform.uptime, 0)
+                backoff.reset()
+                onProgress(Double(progress.offset) / Double(content.count))
+            } catch let error as ChatError where isRepeatable(error) {
+                if error.code == .noQuorum { nodeFailures += 1 }
+                if nodeFailures == Self.mostNodeFailures || began - advancedAt > Self.longestOutage { throw error }
+                partSize = 0  // An empty part asks how many bytes have arrived.
+                try await platform.sleep(for: backoff.nextPause(after: error, on: platform))
+            }
+        }
+    }
+
+    private func isRepeatable(_ error: ChatError) -> Bool {
+        // Only this text distinguishes a body that the network has cut from a damaged file.
+        let isCut = error.problem.status == 408 || error.problem.detail?.hasPrefix("The body is incomplete") == true
+        return isCut || [.offline, .rateLimited, .noQuorum, .outcomeUnknown].contains(error.code)
+    }
+
+    private func put(_ query: Fields, _ part: Data = Data()) async throws -> API.FileProgress {
+        let (http, path) = (connection.login.http, "/rooms/\(room.urlEncoded)/uploads")
+        let progress: API.FileProgress = try await platform.withTimeout(Self.stallTime, or: .offline("it has stalled"))
+        {
+            try await connection.authorized { try await http.request("PUT", path, query: query, body: part, token: $0) }
+        }
+        if progress.upload.isEmpty { throw ChatError.offline("a page without an upload came instead") }
+        return progress
+    }
+}
