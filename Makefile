@@ -172,6 +172,29 @@ test-kotlin: build ## the Kotlin SDK: ktlint, the API of Android 7 and the recor
 	mvn --batch-mode --quiet --file sdk/kotlin install
 	for app in examples/kotlin sdk/kotlin/robolectric; do mvn --batch-mode --quiet --file $$app ktlint:check || exit; done
 
+# Runs tests of web/test/sdks for the SDK of Swift or Dart.
+sdk-test = MADANG_SDK=$(1) $(NODE_TEST) --test-concurrency=2 $(patsubst %,web/test/sdks/%.test.mjs,$(2))
+
+SWIFT = scripts/toolchain.sh swift swift
+# On Linux, the Observation library of Swift 6.0 refers to a function that its runtime does not export.
+SWIFT_FLAGS = --scratch-path bin/swift -Xswiftc -warnings-as-errors $(if $(filter Linux,$(shell uname)),-Xlinker --allow-shlib-undefined)
+SWIFT_SOURCES = --configuration sdk/swift/.swift-format --recursive Package.swift sdk/swift examples/swift
+
+.PHONY: swift-build
+swift-build:
+	scripts/toolchain.sh swift --install
+	$(SWIFT) build --build-tests $(SWIFT_FLAGS)
+
+.PHONY: test-swift
+test-swift: swift-build library build ## the Swift SDK: swift-format, strict concurrency, the recordings, and an app against a node; installs Swift, as root
+	$(SWIFT) format lint --strict $(SWIFT_SOURCES)
+	$(SWIFT) test --skip-build $(SWIFT_FLAGS)
+	$(call sdk-test,swift,chat)
+
+.PHONY: format-sdks
+format-sdks: ## format the sources of the SDKs for Swift and Dart
+	$(SWIFT) format --in-place $(SWIFT_SOURCES)
+
 .PHONY: apk
 apk: ## the Android sample, shrunk by R8 and signed, as examples/android/target/madang-sample.apk
 	scripts/deps.sh android
@@ -179,13 +202,14 @@ apk: ## the Android sample, shrunk by R8 and signed, as examples/android/target/
 	examples/android/build.sh
 
 .PHONY: test-sdks
-test-sdks: test-python test-kotlin ## also both SDKs from their packages, with killed nodes and restarts; Kotlin after R8, and the Android sample in Robolectric
+test-sdks: test-python test-kotlin test-swift ## also the SDKs from their packages, with killed nodes, restarts and figures; Kotlin after R8, and the Android sample in Robolectric
 	scripts/deps.sh android
 	examples/android/build.sh
 	$(PYTEST) $(wildcard sdk/python/tests/long/test_*.py)
 	rm -rf examples/kotlin/target sdk/kotlin/robolectric/target
 	mvn --batch-mode --quiet --file examples/kotlin process-classes
 	MADANG_TEST_CLIENTS=1 $(call real-suite,clients,-run Kotlin)
+	$(call sdk-test,swift,manual figures)
 
 DEBIAN_ROOT ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/madang/debian
 .PHONY: test-packages
@@ -412,7 +436,8 @@ test-library: library build ## the tests of web that need no browser
 	$(NODE_TEST) --test-concurrency=$(PACKAGES) $(filter-out $(BROWSER_TESTS),$(wildcard web/test/*.test.mjs web/client/src/*/*.test.mjs))
 
 LAPS ?= 5
-RIDERS ?= javascript python kotlin
+RIDERS ?= javascript python kotlin swift
+RIDER_swift = swift-build
 RIDER_python = $(VENV)/.done
 RIDER_kotlin = sdk/kotlin/target/test-classes/madang/RiderKt.class
 $(RIDER_kotlin): sdk/kotlin/pom.xml $(wildcard sdk/kotlin/src/*/kotlin/madang/*.kt sdk/kotlin/src/main/kotlin/madang/*/*.kt)
@@ -489,7 +514,7 @@ cover: ## coverage of storage, cluster, hooks and broker, by package
 		$(CORE) ./internal/test/... -args -test.gocoverdir=$(CURDIR)/bin/cover
 	$(GO) tool covdata percent -i=bin/cover
 
-DEPS ?= test unit race chaos clients browser
+DEPS ?= test unit race chaos clients swift browser
 .PHONY: deps
 deps: ## install the Debian packages for all tests of .ci/run; for make nightly with DEPS=all
 	scripts/deps.sh --install $(DEPS)

@@ -1,0 +1,18 @@
+// The commands that start the programs around each library. make builds them.
+import { fileURLToPath } from 'node:url'
+
+export const pathOf = (name) => fileURLToPath(new URL(`../../../${name}`, import.meta.url))
+const classPath = ['classes', 'test-classes', 'lib/*'].map((name) => pathOf(`sdk/kotlin/target/${name}`)).join(':')
+const inSwift = (name) => [pathOf('scripts/toolchain.sh'), 'swift', pathOf(`bin/swift/debug/${name}`)]
+
+export const riders = {
+  javascript: { rider: [process.execPath, pathOf('web/test/ride/rider.mjs')] },
+  python: {
+    rider: [pathOf('bin/sdk/python/bin/python'), '-B', pathOf('sdk/python/tests/rider.py')],
+    env: { PYTHONPATH: pathOf('sdk/python/src') },
+  },
+  kotlin: { rider: ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', classPath, 'madang.RiderKt'] },
+  swift: { rider: inSwift('Rider') },
+}
+
+export const terminals = { swift: inSwift('TerminalChat') }

@@ -1,0 +1,105 @@
+// Drives the rider of the Swift or the Dart SDK as an app. MADANG_SDK names the SDK.
+//
+// Without RIDE_USER, a rider starts with the data in RIDE_DIR, and its issuer returns RIDE_TOKEN.
+// It answers each line {"do":ACTION,"text":TEXT} with {"done":RESULT} or {"failed":CODE}. A text also names a message.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { connect, logIn } from '@madang/chat'
+import { start } from '../madang.mjs'
+import { startProxy } from '../proxy.mjs'
+import { riders } from '../ride/riders.mjs'
+import { shows } from '../until.mjs'
+
+export const sdk = process.env.MADANG_SDK
+if (!['swift', 'dart'].includes(sdk)) throw new Error('MADANG_SDK must be swift or dart; make test-swift sets it.')
+
+const temporary = mkdtempSync(join(tmpdir(), 'madang-sdk-'))
+process.on('exit', () => { rmSync(temporary, { recursive: true, force: true, maxRetries: 3 }) })
+export const newDirectory = () => mkdtempSync(join(temporary, 'dir-'))
+
+// run starts a program that ends with the test.
+export function run(t, [command, ...args], { env, cwd } = {}) {
+  const child = spawn(command, args, { cwd, env: { ...process.env, ...env }, stdio: ['pipe', 'pipe', 'inherit'] })
+  const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
+  const exited = once(child, 'exit')
+  const kill = async () => {
+    child.kill('SIGKILL')
+    await exited
+  }
+  t.after(kill)
+  async function nextLine(pattern = /^/) {
+    for (;;) {
+      const { value, done } = await lines.next()
+      if (done) throw new Error(`${args.at(-1) ?? command} has ended with ${await exited}`)
+      if (pattern.test(value)) return value
+    }
+  }
+  return { pid: child.pid, stdin: child.stdin, exited, kill, nextLine }
+}
+
+export function launch(t, url, { dir = newDirectory(), token = '', prefix = [] } = {}) {
+  const rider = run(t, [...prefix, ...riders[sdk].rider], { env: { RIDE_URL: url, RIDE_DIR: dir, RIDE_TOKEN: token } })
+  const app = {
+    ...rider,
+    dir,
+    async do(action, text) {
+      rider.stdin.write(`${JSON.stringify({ do: action, text })}\n`)
+      const { done, failed } = JSON.parse(await rider.nextLine())
+      if (failed) throw Object.assign(new Error(`${action} has failed: ${failed}`), { code: failed })
+      return done
+    },
+    shows: (part, wanted, pick = (value) => value) => shows(async () => pick(await app.do(part)), wanted, undefined, 20_000),
+    async resume() {
+      await app.do('resume')
+      await app.shows('status', 'online')
+    },
+    async enter(user, room) {
+      await app.do('logIn', user)
+      await app.resume()
+      await app.do('open', room)
+      await app.shows('isCurrent', true)
+      return app
+    },
+    // countSaved returns the number of files in the store that have the text.
+    countSaved(text) {
+      try {
+        return readdirSync(dir).filter((name) => readFileSync(join(dir, name), 'utf8').includes(text)).length
+      } catch (error) {
+        if (error.code === 'ENOENT') return app.countSaved(text)
+        throw error
+      }
+    },
+  }
+  return app
+}
+
+export async function startNode(t, options) {
+  const node = await start(options)
+  t.after(() => node.stop())
+  return node
+}
+
+// startTeam returns a node, and the JavaScript chat of Bob, who has the room team with Ann.
+export async function startTeam(t, options) {
+  let bob = null
+  t.after(() => bob?.close())
+  const node = await startNode(t, options)
+  bob = connect({ url: node.url, login: () => logIn(node.url, 'bob', 'x') })
+  const team = await bob.create('team', { kind: 'private', members: ['ann'] })
+  await team.open()
+  const texts = () => team.messages.map(({ data }) => data.text)
+  return { node, bob, team, texts }
+}
+
+// startFarTeam adds a proxy. The node names only that address, so an app finds no way around it.
+export async function startFarTeam(t, quality) {
+  const target = {}
+  const proxy = await startProxy(t, target, quality)
+  const started = await startTeam(t, { set: [`listeners.web.advertise=${new URL(proxy.url).host}`] })
+  target.url = started.node.url
+  return { ...started, proxy, target }
+}

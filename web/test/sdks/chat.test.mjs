@@ -1,0 +1,300 @@
+// An app on the Swift or the Dart SDK chats with a user of the JavaScript library, on a real node.
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { generateKeyPairSync, randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { logIn, request } from '@madang/chat'
+import { binary } from '../madang.mjs'
+import { terminals } from '../ride/riders.mjs'
+import { shows, until } from '../until.mjs'
+import { launch, newDirectory, run, sdk, startFarTeam, startNode, startTeam } from './app.mjs'
+
+const tokenOf = async (node, user) => (await logIn(node.url, user, 'x')).token
+const callAs = async (node, user, path, body) => request(node.url, `/api/v1${path}`, { token: await tokenOf(node, user), body })
+
+function saveFile(content) {
+  const path = join(newDirectory(), 'file')
+  writeFileSync(path, content)
+  return path
+}
+
+test('messages, their changes, receipts, typing and presence reach the other side', async (t) => {
+  const { node, bob, team, texts } = await startTeam(t)
+  const ann = await launch(t, node.url).enter('ann', 'team')
+  await ann.do('watch', 'bob')
+  await ann.shows('isOnline', true)
+  await ann.shows('present', ['ann', 'bob'])
+  team.startTyping()
+  await ann.shows('typing', ['bob'])
+
+  await ann.do('send', '안녕 👨‍👩‍👧')
+  await shows(texts, ['안녕 👨‍👩‍👧'])
+  await shows(() => ann.do('receipts', '안녕 👨‍👩‍👧'), [[], ['bob']])
+  team.markRead(team.messages[0].seq)
+  await shows(() => ann.do('receipts', '안녕 👨‍👩‍👧'), [['bob'], []])
+  await ann.do('edit', '안녕 👨‍👩‍👧')
+  await shows(texts, ['edited 안녕 👨‍👩‍👧'])
+  await ann.do('delete', 'edited 안녕 👨‍👩‍👧')
+  await shows(() => team.messages[0].deleted, true)
+
+  await team.post('hello')
+  await ann.shows('rooms', 1, ([row]) => row.unread)
+  await ann.shows('texts', [null, 'hello'])
+  await ann.do('react', 'hello')
+  await ann.do('read', 'hello')
+  await shows(() => team.messages[1].unreadCount, 0)
+  await ann.shows('unsent', 0)
+  await ann.shows('newest', { '👍': 1 }, (entry) => entry.reactions)
+  await ann.do('type')
+  await shows(() => team.typing.length, 1)
+
+  await ann.do('openDirect', 'bob')
+  await ann.do('send', 'only for you')
+  await ann.shows('rooms', ['dm~ann~bob', 'team'], (rows) => rows.map(({ room }) => room))
+  await ann.shows('newest', 1, (entry) => entry?.n)
+  await shows(async () => (await bob.call('presence.get', { room: 'team' })).online.map(({ user }) => user), ['bob'])
+  await bob.close()
+  await ann.shows('isOnline', false)
+})
+
+test('a thread has its replies, counts and mentions', async (t) => {
+  const { node, bob, team } = await startTeam(t)
+  const { seq: thread } = await team.post('where?')
+  const mention = (text) => callAs(node, 'bob', '/rooms/team/messages', { data: { text }, thread, mentions: ['ann'] })
+  const mentions = async () => (await callAs(node, 'ann', '/rooms')).rooms[0].mentions
+  const first = await mention('noodles')
+  const ann = await launch(t, node.url).enter('ann', 'team')
+  await ann.do('openThread', 'where?')
+  await ann.do('reply', 'rice')
+  await ann.shows('counts', [2, 1])
+  await ann.shows('replies', ['noodles', 'rice'])
+  assert.equal(await mentions(), 1)
+  await ann.do('readThread', 'noodles')
+  await shows(mentions, undefined)
+  await bob.call('mod.delete', { room: 'team', seq: first.seq })
+  await ann.shows('counts', [1, null])
+
+  await mention('soup')
+  await ann.shows('replies', ['rice', 'soup'])
+  await ann.do('pause')
+  await ann.do('read', 'soup')
+  await ann.do('pause')
+  await ann.kill()
+  await launch(t, node.url, { dir: ann.dir }).resume()
+  await shows(mentions, undefined)
+})
+
+test('a stream grows, also for a reader who comes late', async (t) => {
+  const { node, team, texts } = await startTeam(t)
+  const pieces = new globalThis.TransformStream()
+  const writer = pieces.writable.getWriter()
+  const result = team.stream(pieces.readable)
+  await writer.write('바다')
+  await shows(texts, ['바다'])
+  const ann = await launch(t, node.url).enter('ann', 'team')
+  await writer.write('로 가자')
+  await ann.shows('texts', ['바다로 가자'])
+  await writer.write('!')
+  await writer.close()
+  await result
+  await ann.shows('newest', ['바다로 가자!', undefined], ({ data, open }) => [data.text, open])
+})
+
+test('odd data and the largest message hide nothing, live, in a page and in the store', async (t) => {
+  const { node } = await startTeam(t)
+  const ann = await launch(t, node.url).enter('ann', 'team')
+  const odd = [
+    '{"text":7}', '{"text":null}', '[1e308,-1e-400,9223372036854775808,-0.0,123456789012345678901234567890]', 'null',
+    String.raw`{"\u0000":"\u0000","\ud83d":"\udc00","\u00e9":1,"e\u0301":2,"a":1,"a":2}`, `${'['.repeat(55)}${']'.repeat(55)}`,
+    JSON.stringify('x'.repeat(256 * 1024 - 40)),
+  ]
+  const headers = { Authorization: `Bearer ${await tokenOf(node, 'bob')}`, 'Content-Type': 'application/json' }
+  for (const data of [...odd, '{"text":"last"}']) {
+    const response = await fetch(`${node.url}/api/v1/rooms/team/messages`, { method: 'POST', headers, body: `{"type":"odd","data":${data}}` })
+    assert.equal(response.status, 201, await response.text())
+  }
+  const wanted = [...odd.map(() => null), 'last']
+  await ann.shows('texts', wanted)
+  await ann.do('pause')
+  await ann.kill()
+  const again = launch(t, node.url, { dir: ann.dir })
+  await again.do('open', 'team')
+  assert.deepEqual(await again.do('texts'), wanted)
+  const second = await launch(t, node.url).enter('ann', 'team')
+  await second.do('loadOlder')
+  await second.do('loadOlder')
+  assert.deepEqual(await second.do('texts'), wanted)
+  await second.do('pause')
+  assert.equal(second.countSaved(odd.at(-1)), 1)
+})
+
+test('refusals have the code of the broker, and a ban empties the screen and the store', async (t) => {
+  const { node, bob, team } = await startTeam(t)
+  await team.post('for members')
+  const ann = await launch(t, node.url).enter('ann', 'team')
+  await assert.rejects(ann.do('open', 'a/#'), { code: 'bad_payload' })
+  for (const text of ['x'.repeat(257 * 1024), 'x'.repeat(2 << 20), 'small']) await ann.do('send', text)
+  await ann.shows('texts', ['for members', 'small'])
+  await shows(() => ann.countSaved('for members'), 1)
+  await bob.call('mod.ban', { room: 'team', user: 'ann' })
+  await ann.shows('error', 'banned')
+  assert.deepEqual(await ann.do('texts'), [])
+  await assert.rejects(ann.do('join', 'team'), { code: 'banned' })
+  await ann.do('send', 'let me in')
+  await ann.shows('refusals', ['too_large', 'too_large', 'banned'])
+  await shows(() => ann.countSaved('for members'), 0)
+})
+
+test('an app that is killed with a full outbox loses, doubles and reorders nothing', async (t) => {
+  const { proxy, team, texts } = await startFarTeam(t, { rtt: 10 })
+  let ann = await launch(t, proxy.url).enter('ann', 'team')
+  const written = Array.from({ length: 200 }, (_, i) => `m${i}`)
+  proxy.switchOff()
+  for (const text of written) await ann.do('send', text)
+  assert.equal(await ann.do('unsent'), 200)
+  for (const stored of [1, 30, 60, 90, 120, 200]) {
+    await ann.kill()
+    proxy.switchOn()
+    ann = launch(t, proxy.url, { dir: ann.dir })
+    await ann.do('resume')
+    await until(() => texts().length >= stored, team)
+  }
+  await ann.shows('unsent', 0)
+  await team.post('end')
+  await shows(texts, [...written, 'end'])
+})
+
+test('a logout ends the pushes, and a revoked login deletes the data', async (t) => {
+  const key = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'pkcs8', format: 'pem' })
+  const apple = await serve(t, (_, response) => response.end())
+  const provider = { name: 'apns', key_file: saveFile(key), key_id: 'ABC123DEFG', team_id: 'DEF123GHIJ', topic: 'a.b', url: apple, allow_private: true }
+  const { node, team } = await startTeam(t, { config: saveFile(JSON.stringify({ push: { providers: [provider] } })) })
+  const pushed = async () => (await callAs(node, 'ann', '/me/devices')).devices.filter(({ push }) => push)
+  await team.post('private')
+  const ann = launch(t, node.url, { token: await tokenOf(node, 'ann') })
+  await ann.do('push', 'ab'.repeat(32))
+  const revoke = async () => callAs(node, 'ann', '/auth/logout', { device: (await pushed())[0].device })
+  for (const [user, end] of [['', () => ann.do('logOut')], ['ann', () => ann.do('logOut')], ['ann', revoke]]) {
+    await ann.enter(user, 'team')
+    await shows(async () => (await pushed()).length, 1)
+    await shows(() => ann.countSaved('"text":"private"'), 2)
+    await end()
+    await ann.shows('status', 'loggedOut')
+    assert.deepEqual(await ann.do('texts'), [])
+    assert.deepEqual(await pushed(), [])
+    await shows(() => ann.countSaved('private'), 0)
+  }
+})
+
+test("an issuer's token of another user sends nothing", async (t) => {
+  const { node, texts } = await startTeam(t)
+  const ann = await launch(t, node.url, { token: await tokenOf(node, 'ann') }).enter('', 'team')
+  await ann.do('pause')
+  await ann.do('send', 'of Ann')
+  await ann.kill()
+  for (const user of ['bob', 'shop/ann']) {
+    const token = await tokenOf(node, user)
+    const other = launch(t, node.url, { dir: ann.dir, token })
+    await other.do('resume')
+    await other.shows('status', 'loggedOut')
+    await other.kill()
+    assert.equal(ann.countSaved(token), 0)
+  }
+  assert.deepEqual(texts(), [])
+  await launch(t, node.url, { dir: ann.dir, token: await tokenOf(node, 'ann') }).resume()
+  await shows(texts, ['of Ann'])
+})
+
+test('a restored cluster replaces the saved messages, and takes the outbox', async (t) => {
+  const { node, bob, team, proxy, target } = await startFarTeam(t)
+  const ann = await launch(t, proxy.url).enter('ann', 'team')
+  await team.post('kept')
+  const backup = join(newDirectory(), 'backup')
+  execFileSync(binary, ['backup', backup, '--server', node.url, '--token', await tokenOf(node, 'admin')], { stdio: 'pipe' })
+  await team.post('lost')
+  await ann.shows('texts', ['kept', 'lost'])
+  await bob.close()
+  await node.kill()
+  await ann.do('send', 'waited')
+  const fill = (dir) => execFileSync(binary, ['restore', backup, '--dev', '--data-dir', dir], { stdio: 'pipe' })
+  target.url = (await startNode(t, { fill })).url
+  await ann.resume()
+  await ann.shows('texts', ['kept', 'waited'])
+  assert.equal((await ann.do('newest')).seq, (await callAs(target, 'bob', '/rooms/team/messages')).head)
+  await shows(() => ann.countSaved('"lost"'), 0)
+})
+
+test('a file of 20 MB passes a link that breaks after each 3 MB', async (t) => {
+  const { node, proxy, team } = await startFarTeam(t, { kbit: 80_000 })
+  const ann = await launch(t, proxy.url).enter('ann', 'team')
+  const content = randomBytes(20_000_000)
+  const sent = ann.do('sendFile', saveFile(content))
+  for (let limit = 3_000_000; limit <= 15_000_000; limit += 3_000_000) {
+    await until(() => proxy.bytes > limit)
+    proxy.switchOff()
+    proxy.switchOn()
+  }
+  const link = (await sent).replace(proxy.url, node.url)
+  t.diagnostic(`the upload took ${proxy.bytes} bytes`)
+  assert.ok(proxy.bytes < 1.5 * content.length, `${proxy.bytes} bytes`)
+  assert.ok(content.equals(new Uint8Array(await (await fetch(link)).arrayBuffer())))
+  await shows(() => team.messages[0]?.files[0].name, '사진 a+b&c.bin')
+})
+
+test('it chats over TLS, and refuses an unknown certificate', async (t) => {
+  const [cert, key] = [saveFile(''), saveFile('')]
+  const names = ['-subj', '/CN=127.0.0.1', '-addext', 'subjectAltName=IP:127.0.0.1']
+  execFileSync('openssl', ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', ...names, '-out', cert, '-keyout', key], { stdio: 'pipe' })
+  const node = await startNode(t, { set: [`listeners.web.cert_file=${cert}`, `listeners.web.key_file=${key}`] })
+  const url = node.url.replace('http', 'https')
+  await assert.rejects(launch(t, url).do('logIn', 'ann'), { code: 'offline' })
+  // Only these apps see the certificate as the system's list of authorities.
+  const trust = 'mount --bind "$0" /etc/ssl/certs/ca-certificates.crt && exec "$@"'
+  const prefix = ['unshare', process.getuid() === 0 ? '-m' : '-rm', 'sh', '-c', trust, cert]
+  const ann = await launch(t, url, { prefix }).enter('ann', 'lobby')
+  await ann.do('send', 'first')
+  await ann.shows('unsent', 0)
+  const bob = await launch(t, url, { prefix }).enter('bob', 'lobby')
+  await bob.do('send', 'x'.repeat(200_000))
+  await bob.do('sendFile', saveFile(randomBytes(300_000)))
+  await ann.shows('texts', [5, 200_000, undefined], (texts) => texts.map((text) => text?.length))
+})
+
+async function serve(t, respond) {
+  const server = createServer(respond).listen(0, '127.0.0.1')
+  t.after(() => { server.close().closeAllConnections() })
+  await once(server, 'listening')
+  return `http://127.0.0.1:${server.address().port}`
+}
+
+test('a redirect gets no password, and a refused WebSocket means a busy node', async (t) => {
+  const paths = []
+  let logIn = (response) => response.writeHead(307, { Location: '/elsewhere' }).end()
+  const url = await serve(t, ({ url: path }, response) => {
+    paths.push(path)
+    if (path.endsWith('/connect')) response.end('{"servers":[],"lineage":"a"}')
+    else if (path.endsWith('/login')) logIn(response)
+    else response.writeHead(503, { 'Retry-After': '7' }).end('busy')
+  })
+  const ann = launch(t, url)
+  await assert.rejects(ann.do('logIn', 'ann'), { code: 'offline' })
+  assert.deepEqual(paths, ['/api/v1/connect', '/api/v1/auth/login'])
+  logIn = (response) => response.end(JSON.stringify({ token: 't', renewal: 'r', expires_at: Date.now() + 3_600_000 }))
+  await ann.do('logIn', 'ann')
+  await ann.do('resume')
+  await ann.shows('isBusy', true)
+})
+
+test('the terminal chat prints, sends and ends with its input', async (t) => {
+  const { node, team, texts } = await startTeam(t)
+  await team.post('hello\u001b[2J')
+  const ann = run(t, [...terminals[sdk], node.url, 'ann', 'team', newDirectory()], { env: { MADANG_PASSWORD: 'x' } })
+  assert.equal(await ann.nextLine(/^bob/), 'bob: hello [2J')
+  ann.stdin.end('one\ntwo\n')
+  assert.deepEqual(await ann.exited, [0, null])
+  await shows(() => texts().slice(1), ['one', 'two'])
+})
