@@ -191,9 +191,35 @@ test-swift: swift-build library build ## the Swift SDK: swift-format, strict con
 	$(SWIFT) test --skip-build $(SWIFT_FLAGS)
 	$(call sdk-test,swift,chat)
 
+DART = scripts/toolchain.sh dart dart --suppress-analytics
+DART_PACKAGES = sdk/dart/.dart_tool/package_config.json
+DART_SOURCES = $(DART_PACKAGES) $(wildcard sdk/dart/lib/*.dart sdk/dart/lib/src/*.dart sdk/dart/lib/src/*/*.dart sdk/dart/test/rider/*.dart)
+
+$(DART_PACKAGES): sdk/dart/pubspec.yaml
+	scripts/toolchain.sh dart --install
+	$(DART) pub get --offline --directory sdk/dart
+	touch $@
+
+vpath %.dart sdk/dart/example sdk/dart/test/rider
+bin/dart/rider bin/dart/terminal_chat: bin/dart/%: %.dart $(DART_SOURCES)
+	mkdir -p $(@D)
+	$(DART) compile exe --output $@ $<
+
+bin/dart/page.js: page.dart $(DART_SOURCES)
+	$(DART) compile js -O4 --output $@ $<
+
+.PHONY: test-dart
+test-dart: bin/dart/rider bin/dart/terminal_chat bin/dart/page.js library build ## the Dart SDK: its formatter and analyzer, the recordings, and an app against a node, also in Chromium; installs Dart, with micromamba
+	scripts/deps.sh browser
+	$(DART) format --output none --set-exit-if-changed sdk/dart
+	$(DART) analyze --fatal-infos sdk/dart
+	$(DART) run sdk/dart/test/all.dart
+	$(call sdk-test,dart,chat dart-page)
+
 .PHONY: format-sdks
 format-sdks: ## format the sources of the SDKs for Swift and Dart
 	$(SWIFT) format --in-place $(SWIFT_SOURCES)
+	$(DART) format sdk/dart
 
 .PHONY: apk
 apk: ## the Android sample, shrunk by R8 and signed, as examples/android/target/madang-sample.apk
@@ -202,7 +228,7 @@ apk: ## the Android sample, shrunk by R8 and signed, as examples/android/target/
 	examples/android/build.sh
 
 .PHONY: test-sdks
-test-sdks: test-python test-kotlin test-swift ## also the SDKs from their packages, with killed nodes, restarts and figures; Kotlin after R8, and the Android sample in Robolectric
+test-sdks: test-python test-kotlin test-swift test-dart ## also the SDKs from their packages, with killed nodes, restarts and figures; Kotlin after R8, and the Android sample in Robolectric
 	scripts/deps.sh android
 	examples/android/build.sh
 	$(PYTEST) $(wildcard sdk/python/tests/long/test_*.py)
@@ -210,6 +236,7 @@ test-sdks: test-python test-kotlin test-swift ## also the SDKs from their packag
 	mvn --batch-mode --quiet --file examples/kotlin process-classes
 	MADANG_TEST_CLIENTS=1 $(call real-suite,clients,-run Kotlin)
 	$(call sdk-test,swift,manual figures)
+	$(call sdk-test,dart,manual figures)
 
 DEBIAN_ROOT ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/madang/debian
 .PHONY: test-packages
@@ -436,7 +463,8 @@ test-library: library build ## the tests of web that need no browser
 	$(NODE_TEST) --test-concurrency=$(PACKAGES) $(filter-out $(BROWSER_TESTS),$(wildcard web/test/*.test.mjs web/client/src/*/*.test.mjs))
 
 LAPS ?= 5
-RIDERS ?= javascript python kotlin swift
+RIDERS ?= javascript python kotlin swift dart
+RIDER_dart = bin/dart/rider
 RIDER_swift = swift-build
 RIDER_python = $(VENV)/.done
 RIDER_kotlin = sdk/kotlin/target/test-classes/madang/RiderKt.class

@@ -3,6 +3,7 @@ import { writeFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { compile } from 'json-schema-to-typescript'
 import { start } from '../test/madang.mjs'
+import { dartFiles } from './dart-types.mjs'
 import { kotlinFiles, pythonFiles } from './sdk-types.mjs'
 import { swiftFiles } from './swift-types.mjs'
 
@@ -29,6 +30,7 @@ export async function generate() {
     ...pythonFiles(document, methods, routes),
     ...kotlinFiles(document, methods),
     ...swiftFiles(document, methods),
+    ...dartFiles(document, methods),
   }
 }
 

@@ -14,7 +14,12 @@ const alwaysNeeded = ['Problem', 'Token', 'UploadedFile', 'Posted']
 export const isPreview = (field) => field.type === 'LastMessage'
 
 const errorsPage = readFileSync(new URL('../../docs/reference/errors.md', import.meta.url), 'utf8')
-export const errorCodes = [...errorsPage.matchAll(/^\| `(\w+)` \| \d+ \|.*\| (.+) \|$/gm)].map(([, code, title]) => ({ code, title }))
+export const errorCodes = [
+  ...[...errorsPage.matchAll(/^\| `(\w+)` \| \d+ \|.*\| (.+) \|$/gm)].map(([, code, title]) => ({ code, title })),
+  { code: 'internal', title: 'The broker has a fault.' },
+  { code: 'offline', title: 'The broker has not responded. The request may have had its effect.' },
+  { code: 'too_old', title: 'A message has waited so long that the broker could store it twice.' },
+]
 
 // Types collects the objects that schemas refer to, each after its own parts.
 export class Types {

@@ -10,7 +10,7 @@ const header = `// swift-format-ignore-file\n// ${banner}\n`
 
 const isList = (type) => /^\[(?!String:)/.test(type)
 const zeroOf = (type) => zeros[type] ?? `${type}()`
-const nameOf = ({ name }) => camel(name).replace(/^(as|default|for|in|is|protocol|public)$/, '`$1`')
+const nameOf = ({ name }) => camel(name).replace(/^(as|default|for|in|internal|is|protocol|public)$/, '`$1`')
 const typeOf = ({ type, isRequired }) => (isRequired ? type : `${type}?`)
 const docOf = (text, indent) => (text ? `${indent}/// ${text}\n` : '')
 const fieldsOf = (fields) => `[${fields.map((f) => `"${f.name}": ${nameOf(f)}`).join(', ') || ':'}]`
@@ -51,7 +51,7 @@ export function swiftFiles(document, methods) {
     }
 `
   }
-  const codes = errorCodes.map(({ code, title }) => `    /// ${title}\n    public static let ${camel(code)} = Self(rawValue: "${code}")\n`)
+  const codes = errorCodes.map(({ code, title }) => `    /// ${title}\n    public static let ${nameOf({ name: code })} = Self(rawValue: "${code}")\n`)
   return {
     'sdk/swift/Sources/Madang/API/Generated.swift': `${header}
 extension ChatError.Code {\n${codes.join('')}}

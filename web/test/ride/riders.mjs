@@ -13,6 +13,7 @@ export const riders = {
   },
   kotlin: { rider: ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', classPath, 'madang.RiderKt'] },
   swift: { rider: inSwift('Rider') },
+  dart: { rider: [pathOf('bin/dart/rider')] },
 }
 
-export const terminals = { swift: inSwift('TerminalChat') }
+export const terminals = { swift: inSwift('TerminalChat'), dart: [pathOf('bin/dart/terminal_chat')] }

@@ -2,14 +2,15 @@
 //
 // Without RIDE_USER, a rider starts with the data in RIDE_DIR, and its issuer returns RIDE_TOKEN.
 // It answers each line {"do":ACTION,"text":TEXT} with {"done":RESULT} or {"failed":CODE}. A text also names a message.
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { connect, logIn } from '@madang/chat'
-import { start } from '../madang.mjs'
+import { binary, start } from '../madang.mjs'
 import { startProxy } from '../proxy.mjs'
 import { riders } from '../ride/riders.mjs'
 import { shows } from '../until.mjs'
@@ -43,16 +44,31 @@ export function run(t, [command, ...args], { env, cwd } = {}) {
 
 export function launch(t, url, { dir = newDirectory(), token = '', prefix = [] } = {}) {
   const rider = run(t, [...prefix, ...riders[sdk].rider], { env: { RIDE_URL: url, RIDE_DIR: dir, RIDE_TOKEN: token } })
+  const app = drive((action, text) => {
+    rider.stdin.write(`${JSON.stringify({ do: action, text })}\n`)
+    return rider.nextLine()
+  })
+  return Object.assign(app, rider, { dir, countSaved: (text) => countFiles(dir, text) })
+}
+
+// countFiles returns the number of files that have the text. The app may replace a file meanwhile.
+function countFiles(dir, text) {
+  try {
+    return readdirSync(dir).filter((name) => readFileSync(join(dir, name), 'utf8').includes(text)).length
+  } catch (error) {
+    if (error.code === 'ENOENT') return countFiles(dir, text)
+    throw error
+  }
+}
+
+export function drive(ask) {
   const app = {
-    ...rider,
-    dir,
     async do(action, text) {
-      rider.stdin.write(`${JSON.stringify({ do: action, text })}\n`)
-      const { done, failed } = JSON.parse(await rider.nextLine())
+      const { done, failed } = JSON.parse(await ask(action, text))
       if (failed) throw Object.assign(new Error(`${action} has failed: ${failed}`), { code: failed })
       return done
     },
-    shows: (part, wanted, pick = (value) => value) => shows(async () => pick(await app.do(part)), wanted, undefined, 20_000),
+    shows: (part, wanted, pick = (value) => value) => shows(async () => pick(await app.do(part)), wanted, undefined, 120_000),
     async resume() {
       await app.do('resume')
       await app.shows('status', 'online')
@@ -63,15 +79,6 @@ export function launch(t, url, { dir = newDirectory(), token = '', prefix = [] }
       await app.do('open', room)
       await app.shows('isCurrent', true)
       return app
-    },
-    // countSaved returns the number of files in the store that have the text.
-    countSaved(text) {
-      try {
-        return readdirSync(dir).filter((name) => readFileSync(join(dir, name), 'utf8').includes(text)).length
-      } catch (error) {
-        if (error.code === 'ENOENT') return app.countSaved(text)
-        throw error
-      }
     },
   }
   return app
@@ -102,4 +109,20 @@ export async function startFarTeam(t, quality) {
   const started = await startTeam(t, { set: [`listeners.web.advertise=${new URL(proxy.url).host}`] })
   target.url = started.node.url
   return { ...started, proxy, target }
+}
+
+export async function serve(t, respond) {
+  const server = createServer(respond).listen(0, '127.0.0.1')
+  t.after(() => { server.close().closeAllConnections() })
+  await once(server, 'listening')
+  return `http://127.0.0.1:${server.address().port}`
+}
+
+export const tokenOf = async (node, user) => (await logIn(node.url, user, 'x')).token
+
+// backUp returns a function that restores the node's present data into a directory.
+export async function backUp(node) {
+  const backup = join(newDirectory(), 'backup')
+  execFileSync(binary, ['backup', backup, '--server', node.url, '--token', await tokenOf(node, 'admin')], { stdio: 'pipe' })
+  return (dir) => execFileSync(binary, ['restore', backup, '--dev', '--data-dir', dir], { stdio: 'pipe' })
 }

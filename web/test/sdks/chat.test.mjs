@@ -2,18 +2,14 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { generateKeyPairSync, randomBytes } from 'node:crypto'
-import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
-import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { logIn, request } from '@madang/chat'
-import { binary } from '../madang.mjs'
+import { request } from '@madang/chat'
 import { terminals } from '../ride/riders.mjs'
 import { shows, until } from '../until.mjs'
-import { launch, newDirectory, run, sdk, startFarTeam, startNode, startTeam } from './app.mjs'
+import { backUp, launch, newDirectory, run, sdk, serve, startFarTeam, startNode, startTeam, tokenOf } from './app.mjs'
 
-const tokenOf = async (node, user) => (await logIn(node.url, user, 'x')).token
 const callAs = async (node, user, path, body) => request(node.url, `/api/v1${path}`, { token: await tokenOf(node, user), body })
 
 function saveFile(content) {
@@ -213,14 +209,12 @@ test('a restored cluster replaces the saved messages, and takes the outbox', asy
   const { node, bob, team, proxy, target } = await startFarTeam(t)
   const ann = await launch(t, proxy.url).enter('ann', 'team')
   await team.post('kept')
-  const backup = join(newDirectory(), 'backup')
-  execFileSync(binary, ['backup', backup, '--server', node.url, '--token', await tokenOf(node, 'admin')], { stdio: 'pipe' })
+  const fill = await backUp(node)
   await team.post('lost')
   await ann.shows('texts', ['kept', 'lost'])
   await bob.close()
   await node.kill()
   await ann.do('send', 'waited')
-  const fill = (dir) => execFileSync(binary, ['restore', backup, '--dev', '--data-dir', dir], { stdio: 'pipe' })
   target.url = (await startNode(t, { fill })).url
   await ann.resume()
   await ann.shows('texts', ['kept', 'waited'])
@@ -263,13 +257,6 @@ test('it chats over TLS, and refuses an unknown certificate', async (t) => {
   await bob.do('sendFile', saveFile(randomBytes(300_000)))
   await ann.shows('texts', [5, 200_000, undefined], (texts) => texts.map((text) => text?.length))
 })
-
-async function serve(t, respond) {
-  const server = createServer(respond).listen(0, '127.0.0.1')
-  t.after(() => { server.close().closeAllConnections() })
-  await once(server, 'listening')
-  return `http://127.0.0.1:${server.address().port}`
-}
 
 test('a redirect gets no password, and a refused WebSocket means a busy node', async (t) => {
   const paths = []

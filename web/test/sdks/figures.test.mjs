@@ -1,4 +1,4 @@
-// The traffic, the writes and the memory of an app on the Swift or the Dart SDK. docs/reference/timings.md has the figures.
+// The traffic, the writes and the memory of an app on the Swift or the Dart SDK. docs/build/ios-flutter.md has the figures.
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'

@@ -78,7 +78,6 @@ final class App {
         case "pause": await chat.pause().value
         case "open": room = try await chat.room(text)
         case "openDirect": room = try await chat.directRoom(with: text)
-        case "close": (room, thread) = (nil, nil)
         case "send": try await room.send(text)
         case "edit": try await room.edit(message, text: "edited \(text)")
         case "delete": try await room.delete(message)

@@ -8,13 +8,6 @@ public struct ChatError: LocalizedError, CustomStringConvertible, Hashable, Coda
 
         public init(rawValue: String) { self.rawValue = rawValue }
 
-        /// The broker has not responded. The request may have had its effect.
-        public static let offline = Code(rawValue: "offline")
-        /// A message has waited so long that the broker could store it twice.
-        public static let tooOld = Code(rawValue: "too_old")
-        /// The broker has a fault.
-        public static let `internal` = Code(rawValue: "internal")
-
         /// Lets you write `catch ChatError.Code.banned`.
         public static func ~= (code: Code, error: any Error) -> Bool { (error as? ChatError)?.code == code }
     }

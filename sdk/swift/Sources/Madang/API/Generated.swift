@@ -48,6 +48,12 @@ extension ChatError.Code {
     public static let outcomeUnknown = Self(rawValue: "outcome_unknown")
     /// Another cluster serves this namespace; use its address.
     public static let moved = Self(rawValue: "moved")
+    /// The broker has a fault.
+    public static let `internal` = Self(rawValue: "internal")
+    /// The broker has not responded. The request may have had its effect.
+    public static let offline = Self(rawValue: "offline")
+    /// A message has waited so long that the broker could store it twice.
+    public static let tooOld = Self(rawValue: "too_old")
 }
 
 extension Call {

@@ -1,0 +1,15 @@
+/// Rooms, messages and an outbox on the chat broker Madang. Begin with [Chat.open].
+library;
+
+export 'src/api/chat_exception.dart' show ChatException;
+export 'src/api/generated.dart'
+    show Call, Entry, EntryAnswers, EntryFilesItem, ErrorCode, ListedRoom, OnlineUser, Sender, UploadedFile;
+export 'src/chat.dart' show Chat, ChatStatus;
+export 'src/network/login.dart' show TokenProvider;
+export 'src/platform/system.dart' show openStore;
+export 'src/room.dart' show MessageThread, Room;
+export 'src/rooms/message.dart' show Delivery, Draft, Message;
+export 'src/rooms/presence.dart' show Occupancy, Presence;
+export 'src/rooms/receipts.dart' show Receipts;
+export 'src/storage/store.dart' show MemoryStore, Store;
+export 'src/support/value_stream.dart' show ValueStream;

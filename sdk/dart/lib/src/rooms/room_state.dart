@@ -1,0 +1,192 @@
+import 'dart:convert';
+
+import '../api/chat_exception.dart';
+import '../api/generated.dart';
+import '../api/json.dart';
+import '../network/calls.dart';
+import '../network/connection.dart';
+import '../network/link.dart';
+import '../support/async.dart';
+import '../support/value_stream.dart';
+import 'entry.dart';
+import 'message.dart';
+import 'presence.dart';
+import 'receipts.dart';
+import 'timeline.dart';
+
+/// What all screens of one open room share, with the values that nobody stores.
+final class RoomState {
+  RoomState(Timeline timeline, this._connection, this._onChange) : timelines = [timeline], id = timeline.room;
+
+  static const _typingInterval = Duration(seconds: 3);
+  static const _memberEvents = {'joined', 'invited', 'left', 'removed', 'banned'};
+
+  final String id;
+
+  /// Has the room's own timeline first, and then those of its open threads.
+  final List<Timeline> timelines;
+  final screens = <Notifier>{};
+  Set<String> typing = const {};
+  RoomPresence presence = RoomPresence();
+  Receipts receipts = const Receipts.empty();
+
+  final Connection _connection;
+  final void Function(String room) _onChange;
+
+  /// Has the text of each growing message in UTF-8. A piece can come before its message.
+  final _streams = <int, List<int>>{};
+  final _loadingStreams = <int>{};
+  Duration _typedAt = -_typingInterval;
+  bool _isLarge = false, _areMembersOutdated = false, _isLoadingMembers = false;
+
+  String get filter => 'rooms/$id/#';
+
+  void update({required bool withPage, required int members}) {
+    _connection.link?.subscribe(filter);
+    for (final timeline in timelines) {
+      timeline.update(withPage: withPage);
+    }
+    _isLarge = members > mostMembersWithReceipts;
+    if (_isLarge) receipts = receipts.withMembers([]);
+    _loadMembers();
+  }
+
+  void show(Iterable<Message> unsent) {
+    for (final timeline in timelines) {
+      final messages = timeline.list.messages(unsent, _connection.user).map(_withStreamedText);
+      timeline.shown = (
+        messages: List.unmodifiable(messages),
+        isCurrent: timeline.isCurrent,
+        refusal: timeline.refusal,
+      );
+      timeline.recount();
+    }
+    _notify();
+  }
+
+  void disconnect() {
+    typing = const {};
+    presence = RoomPresence();
+    _isLoadingMembers = false;
+    for (final timeline in timelines) {
+      timeline.disconnect();
+    }
+    _onChange(id);
+  }
+
+  void end() {
+    receipts = const Receipts.empty();
+    for (final timeline in timelines) {
+      timeline.shown = (messages: [], isCurrent: false, refusal: loggedOut);
+    }
+    disconnect();
+    for (final screen in screens) {
+      screen.close();
+    }
+  }
+
+  /// Never waits for a connection, since a late value is wrong (rule 22 of docs/build/clients.md).
+  void sendTyping() {
+    final (link, now) = (_connection.link, _connection.platform.uptime);
+    if (link == null || now - _typedAt < _typingInterval) return;
+    _typedAt = now;
+    link.notify('rooms/$id/live/typing/${_connection.user}', 1);
+  }
+
+  void markThread(int root, int read) {
+    for (final timeline in timelines) {
+      timeline.markThread(root, read);
+    }
+  }
+
+  void receive(Event event) {
+    final json = event.json;
+    switch ((event.path, json)) {
+      case ([_, _, 'msg', ...], _):
+        if (tryRead(Entry.fromJson, json) case final entry? when entry.isWellFormed) _receiveEntry(entry);
+      case ([_, _, 'tally'], {'reactions': final JsonObject reactions}):
+        for (final timeline in timelines) {
+          timeline.setReactions(tryRead(mapOf(mapOf(read<int>)), reactions) ?? {});
+        }
+      case ([_, _, 'presence'], final JsonObject change):
+        presence.apply(change);
+      case ([_, _, 'occupancy'], _):
+        presence.count = field(json, 'users') ?? 0;
+      case ([_, _, 'receipts'], {'user': final String user}) when user != _connection.user:
+        receipts = receipts.withReceipt(user, read: field(json, 'seq'), delivered: field(json, 'delivered'));
+      case ([_, _, 'meta'], _):
+        receipts = receipts.withHistory(isHidden: field(json, 'history') == 'joined');
+      case ([_, _, 'stream'], {'seq': final int seq, 'text': final String text}):
+        _addPiece(seq, field(json, 'offset') ?? 0, text);
+      case ([_, _, 'live', 'typing', final user], _):
+        _setTyping(user, isTyping: !event.isEmpty);
+      case (['me', 'threads'], {'thread': final int root, 'read': final int read}):
+        markThread(root, read);
+    }
+    _notify();
+  }
+
+  void _notify() {
+    for (final screen in screens) {
+      screen.notify();
+    }
+  }
+
+  void _receiveEntry(Entry entry) {
+    for (final timeline in timelines) {
+      timeline.receive(entry);
+    }
+    if (entry.type == 'system' && _memberEvents.contains(field(entry.data, 'event'))) _loadMembers();
+    if (entry.isMessage && entry.silent != true) receipts = receipts.withMessageOf(entry.from.user);
+    if (entry.type != 'reaction') _streams.remove(entry.target);
+    _setTyping(entry.from.user, isTyping: false);
+  }
+
+  void _setTyping(String user, {required bool isTyping}) {
+    if (user == _connection.user || typing.contains(user) == isTyping) return;
+    typing = isTyping ? {...typing, user} : typing.difference({user});
+  }
+
+  void _loadMembers() {
+    _areMembersOutdated = true;
+    final link = _connection.link;
+    if (link == null || _isLoadingMembers) return;
+    _isLoadingMembers = true;
+    link.run(() async {
+      while (_areMembersOutdated && !_isLarge) {
+        _areMembersOutdated = false;
+        final call = Call.members(room: id, limit: mostMembersWithReceipts);
+        final page = await _connection.callWithRetries(link, call) ?? const MembersPage();
+        _isLarge = page.total > mostMembersWithReceipts;
+        receipts = receipts.withMembers(page.members.where((member) => member.user != _connection.user));
+        _notify();
+      }
+      _isLoadingMembers = false;
+    });
+  }
+
+  Message _withStreamedText(Message message) {
+    final text = message.isStreaming ? _streams[message.seq] : null;
+    if (text == null) return message;
+    final entry = message.entry.copyWith(data: () => {'text': utf8.decode(text, allowMalformed: true)});
+    return Message(message.key, entry, delivery: message.delivery, error: message.error);
+  }
+
+  void _addPiece(int seq, int offset, String text) {
+    final (known, link) = (_streams[seq] ?? [], _connection.link);
+    if (offset >= 0 && offset <= known.length) return _grow(seq, known.sublist(0, offset) + utf8.encode(text));
+    link?.run(() async {
+      if (!_loadingStreams.add(seq)) return;
+      // A failure loses nothing, because the end of the stream has the whole text.
+      final state = await link.call(Call.streamGet(room: id, seq: seq)).orNull();
+      _loadingStreams.remove(seq);
+      _grow(seq, utf8.encode(state?.text ?? ''));
+    });
+  }
+
+  void _grow(int seq, List<int> text) {
+    if (text.length <= (_streams[seq]?.length ?? 0)) return;
+    _streams[seq] = text;
+    _onChange(id);
+  }
+}

@@ -1,0 +1,7 @@
+name: madang
+description: Rooms, messages and an outbox for Flutter and Dart apps, on the chat broker Madang.
+version: 0.5.0
+publish_to: none
+
+environment:
+  sdk: ^3.8.0

@@ -1,0 +1,115 @@
+// The app that tests against real nodes drive. web/test/sdks/app.mjs has its protocol.
+import 'dart:convert';
+import 'dart:typed_data';
+
+import 'package:madang/madang.dart';
+
+class CountingStore implements Store {
+  CountingStore(this.inner);
+
+  final Store inner;
+  int written = 0;
+
+  @override
+  Future<List<String>> keys() => inner.keys();
+
+  @override
+  Future<String?> read(String key) => inner.read(key);
+
+  @override
+  Future<void> delete(String key) => inner.delete(key);
+
+  @override
+  Future<void> write(String key, String value) {
+    written += utf8.encode(key + value).length;
+    return inner.write(key, value);
+  }
+}
+
+class App {
+  App(this.readFile);
+
+  final Future<Uint8List> Function(String) readFile;
+  late Chat chat;
+  late CountingStore store;
+  late Room room;
+  late MessageThread thread;
+  Room? former;
+  Presence? presence;
+
+  Future<void> start(String url, String path, [String token = '']) async {
+    store = CountingStore(await openStore(path));
+    chat = await Chat.open(Uri.parse(url), store: store, issuer: () async => token, paused: true);
+  }
+
+  Future<String> sendFile(Uint8List content, [String? text]) async {
+    final file = await room.uploadBytes(content, name: '사진 a+b&c.bin');
+    await room.sendDraft(Draft(text: text, files: [file]));
+    return file.id;
+  }
+
+  void show(Room next) {
+    former?.close();
+    former = room = next;
+  }
+
+  Future<String> answer(String action, String text) async {
+    try {
+      if (actions(text)[action] case final act?) {
+        await Future<void>.sync(act);
+        return '{"done":null}';
+      }
+      return jsonEncode({'done': await look(action, text)});
+    } on ChatException catch (error) {
+      return jsonEncode({'failed': error.code.name});
+    }
+  }
+
+  Message find(String text) => room.messages.value.lastWhere((message) => message.text == text);
+
+  Map<String, void Function()> actions(String text) => {
+    'start': () => start(text, 'chat'),
+    'logIn': () => text.isEmpty ? chat.logInWithIssuer() : chat.logIn(text, 'x'),
+    'logOut': () => chat.logOut(),
+    'resume': () => chat.resume(),
+    'pause': () => chat.pause(),
+    'open': () => chat.openRoom(text).then(show),
+    'openDirect': () => chat.openDirectRoom(text).then(show),
+    'send': () => room.send(text),
+    'edit': () => room.edit(find(text), 'edited $text'),
+    'delete': () => room.delete(find(text)),
+    'react': () => room.react(find(text), '👍'),
+    'read': () => room.markRead(find(text)),
+    'type': () => room.sendTyping(),
+    'loadOlder': () => room.loadOlder(),
+    'openThread': () => thread = room.openThread(find(text).seq!),
+    'reply': () => thread.send(text),
+    'readThread': () => thread.markRead(find(text)),
+    'watch': () => chat.presenceOf(text).listen((next) => presence = next),
+    'push': () => chat.setPushToken('apns', text),
+  };
+
+  Iterable<Message> having(Delivery delivery) => room.messages.value.where((message) => message.delivery == delivery);
+
+  Future<Object?> look(String part, String text) async => switch (part) {
+    'join' => (await chat.call(Call.roomJoin(room: text))).role,
+    'sendFile' => '${await room.fileUrl(await sendFile(await readFile(text)))}',
+    'status' => chat.status.value.name,
+    'isBusy' => chat.isBusy.value,
+    'rooms' => chat.rooms.value,
+    'unsent' => chat.unsentCount.value,
+    'written' => store.written,
+    'isCurrent' => room.isCurrent.value,
+    'texts' => [for (final message in having(Delivery.sent)) message.text],
+    'newest' => room.messages.value.lastOrNull?.entry,
+    'refusals' => [for (final message in having(Delivery.refused)) message.error?.code.name],
+    'error' => room.error.value?.code.name,
+    'typing' => [...room.typing.value],
+    'present' => room.occupancy.value.users?.map((each) => each.user).toList()?..sort(),
+    'isOnline' => presence?.isOnline,
+    'receipts' => [room.receipts.value.readBy(find(text)), room.receipts.value.unreadBy(find(text))],
+    'replies' => [for (final message in thread.replies.value) message.text],
+    'counts' => [thread.root.value?.replies?.count, thread.root.value?.replies?.unread],
+    _ => throw ArgumentError('$part is no order'),
+  };
+}
