@@ -35,10 +35,12 @@ changed() { git diff --name-only --diff-filter=d "$since" -- "$@" && git ls-file
 for _ in $(seq "$rounds"); do
 	[ -z "$(changed sdk/python/tests)" ] || step make test-python
 	[ -z "$(changed sdk/kotlin/src/test)" ] || step make test-kotlin
+	[ -z "$(changed sdk/swift/Tests web/test/sdks)" ] || step make test-swift
+	[ -z "$(changed sdk/dart/test web/test/sdks)" ] || step make test-dart
 done
 [ -z "$(changed sdk/python/tests/long sdk/kotlin/robolectric examples/android)" ] || echo "SKIPPED: the long tests of the SDKs; repeat make test-sdks"
 
-for_node=$(changed '*.test.mjs' ':!web/test/services' ':!web/test/engines') # those need servers and browsers of their own
+for_node=$(changed '*.test.mjs' ':!web/test/services' ':!web/test/engines' ':!web/test/sdks') # those need servers and browsers of their own
 for_jest=$(changed '*.test.ts' '*.test.tsx')
 [ -n "$for_node$for_jest" ] || exit 0
 make build library

@@ -19,7 +19,12 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
-      - run: .ci/run
+      - uses: mamba-org/setup-micromamba@v2 # installs Dart
+      # Ubuntu's libcurl has no WebSocket, so root installs the Swift of Debian instead of the runner's.
+      - run: |
+          sudo rm -f "$(command -v swift)"
+          sudo git config --global --add safe.directory "$PWD"
+          sudo env "PATH=$PATH" .ci/run
 
   macos:
     runs-on: macos-15

@@ -22,6 +22,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2 # installs the servers of make test-services, and geckodriver
       # Root can create the network namespaces and small disks of the chaos tests.
       - run: |
+          sudo rm -f "$(command -v swift)" # as in ci.yml
           sudo git config --global --add safe.directory "$PWD"
           sudo env "PATH=$PATH" make deps nightly DEPS=all ROUNDS=2 DURATION=5m FUZZTIME=10s
       - if: failure()

@@ -30,6 +30,7 @@ func TestPackagesHaveTheLastVersion(t *testing.T) {
 		"mobile/package.json":            npm,
 		"mobile/package-lock.json":       npm,
 		"sdk/python/pyproject.toml":      `(?m)^version = "(.*)"`,
+		"sdk/dart/pubspec.yaml":          `(?m)^version: (.*)`,
 		"sdk/kotlin/pom.xml":             maven,
 		"sdk/kotlin/robolectric/pom.xml": maven,
 		"examples/kotlin/pom.xml":        maven,
