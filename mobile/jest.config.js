@@ -6,7 +6,7 @@ module.exports = {
   roots: ['<rootDir>/src', '<rootDir>/test'],
   testMatch: ['**/*.test.ts?(x)'],
   reporters: ['default', '<rootDir>/test/reporter.mjs'],
-  testTimeout: 120_000, // the first render compiles React Native
+  testTimeout: 120_000,
   setupFiles: [...android.setupFiles, '<rootDir>/test/setup.ts'],
   transformIgnorePatterns: android.transformIgnorePatterns.map(pattern => pattern.replace('(.pnpm|', '(.pnpm|mqtt/dist|')),
   // @madang/chat is a link to web/client. From there, these modules would resolve to the copies in web/node_modules.

@@ -1,5 +1,7 @@
 // Real nodes for the tests that name test/environment.js, and a network that they can switch off.
 
+import { preload } from './preload'
+
 export interface Node {
   readonly url: string
   run(): Promise<void>
@@ -54,3 +56,5 @@ Object.assign(globalThis, {
     }
   },
 })
+
+preload() // MQTT.js reads the globals above while it loads.
