@@ -261,7 +261,7 @@ var fieldDocs = map[string]fieldDoc{
 		values: []any{"pending", "requested", "mutual"},
 	},
 	"RoomPresence.mode": {
-		doc:    "full: online has all users; count: there are too many to list",
+		doc:    "full: online has all users; count: they are too many, or hidden",
 		values: []any{"full", "count"},
 	},
 }

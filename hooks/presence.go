@@ -2,6 +2,7 @@ package hooks
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/madang-chat/madang/hooks/identity"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -28,6 +29,25 @@ type Memberships interface {
 type Visibility struct {
 	Rooms     Memberships
 	Relations Relations // nil = no contacts and no blocks
+
+	BackendOnly BackendOnly
+}
+
+// BackendOnly lists the namespaces that are reserved for their backend. "*" stands for all.
+type BackendOnly []string
+
+// Has reports whether a namespace is reserved.
+func (b BackendOnly) Has(ns string) bool { return slices.Contains(b, ns) || slices.Contains(b, "*") }
+
+// Binds reports whether id is a user or guest of a reserved namespace, and neither an admin nor the backend.
+func (b BackendOnly) Binds(id identity.Identity) bool {
+	return b.Has(id.Namespace) && !id.Admin && !id.Service && id.By == ""
+}
+
+// HidesViewers reports whether id gets only the number of the users who are present in a room. The viewers of a public
+// managed room are strangers, whom users of a reserved namespace must not find.
+func (v Visibility) HidesViewers(id identity.Identity, r *storage.Room) bool {
+	return r.IsManaged && r.Kind == command.Public && !id.Auditor && v.BackendOnly.Binds(id)
 }
 
 // SeesUser reports whether id may see the presence of a user. Users see themselves, their mutual contacts, and members

@@ -138,6 +138,7 @@ func (w *worker) roomPresenceChanged(n *roomNews) {
 		switch c := cur.client; {
 		case cur.values&valuePresence == 0 || len(events) == 0 && !turned:
 		case cur.pending&valuePresence != 0: // it will get the whole roster
+		case w.hidesViewers(cur, st):
 		case turned || cur.rosterTooLarge || c.Conn.Queued() >= w.p.queueRoom():
 			w.markPending(cur, valuePresence, false)
 		default:
@@ -156,12 +157,15 @@ func (w *worker) sendRoomPresence(cur *cursor) {
 		cur.pending &^= valuePresence | valueOccupancy
 		return
 	}
-	hidden := w.blocked(cur, cur.room.state())
+	st := cur.room.state()
+	hidden := w.blocked(cur, st)
 	if hidden {
 		online = &presence.Room{}
 	}
 	switch {
 	case cur.pending&valuePresence == 0:
+	case w.hidesViewers(cur, st):
+		w.sendRoster(cur, w.p.roster("", &presence.Room{Count: true}))
 	case hidden:
 		w.sendRoster(cur, w.p.roster(cur.room.key.NS, online))
 	default:
@@ -184,6 +188,11 @@ func (w *worker) sendRoster(cur *cursor, list []byte) {
 		cur.retained |= retained
 		w.sendValue(cur, topic.Presence, valuePresence, w.p.roster("", &presence.Room{Count: true}))
 	}
+}
+
+// hidesViewers reports whether the cursor gets the mode count, however few users are present in its room.
+func (w *worker) hidesViewers(cur *cursor, st *storage.Room) bool {
+	return st != nil && w.p.cfg.Visibility.HidesViewers(cur.client.Identity(), st)
 }
 
 // blocked reports whether the cursor is on a one-to-one room with a block between its two users. The reader then sees

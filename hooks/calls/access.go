@@ -46,7 +46,7 @@ func (c *Calls) Access() hooks.Access { return hooks.Access{Rooms: c.cfg.Store, 
 
 // Visibility returns the rules by which the calls decide who sees a user.
 func (c *Calls) Visibility() hooks.Visibility {
-	return hooks.Visibility{Rooms: c.cfg.Store, Relations: c.cfg.Relations}
+	return hooks.Visibility{Rooms: c.cfg.Store, Relations: c.cfg.Relations, BackendOnly: c.cfg.BackendOnly}
 }
 
 // Readable returns a room that the caller may read, and the caller's role in it; "" = not a member. Head.First and

@@ -1,8 +1,6 @@
 package calls
 
 import (
-	"slices"
-
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -14,12 +12,12 @@ import (
 
 // IsBackendOnly reports whether a namespace is reserved for its backend.
 func (c *Calls) IsBackendOnly(ns string) bool {
-	return slices.Contains(c.cfg.BackendOnly, ns) || slices.Contains(c.cfg.BackendOnly, "*")
+	return c.cfg.BackendOnly.Has(ns)
 }
 
 // IsBoundByBackend reports whether the caller is a user of such a namespace, and neither an admin nor the backend.
 func (c *Calls) IsBoundByBackend(id auth.Identity) bool {
-	return c.IsBackendOnly(id.Namespace) && !id.Admin && !id.Service && id.By == ""
+	return c.cfg.BackendOnly.Binds(id)
 }
 
 // RefuseIfBackendOnly refuses such a user an action, such as "create rooms".

@@ -40,7 +40,7 @@ type Config struct {
 	CheckDeskSettings func(data []byte) error    // nil = all are accepted
 	Visitors          *quota.Quotas              // limits for the messages of a visitor; nil = no limits
 	OwnAttributes     []string                   // attributes that users may set for themselves; "*" = all but the level
-	BackendOnly       []string                   // namespaces that are reserved for their backend; "*" = all
+	BackendOnly       hooks.BackendOnly          // namespaces that are reserved for their backend; "*" = all
 	NoSearch          bool                       // this node has no search index
 	SettleWait        time.Duration              // how long a write waits until this node's store shows it; 3 s
 	RPCWait           time.Duration              // time limit for a call by Dispatch; 10 s

@@ -41,12 +41,15 @@ func (c *Calls) PresentUsers(ctx context.Context, id auth.Identity, in PresentUs
 	if err != nil {
 		return PresentUsersPage{}, err
 	}
-	k, online, err := c.onlineIn(id, in.Room)
+	room, online, err := c.onlineIn(id, in.Room)
 	if err != nil {
 		return PresentUsersPage{}, err
 	}
+	if c.Visibility().HidesViewers(id, room) {
+		return PresentUsersPage{}, c.RefuseIfBackendOnly(id, "list the viewers of a public room")
+	}
 	page := PresentUsersPage{Online: []OnlineUser{}}
-	users, more, missing := online.RoomUsers(ctx, k, in.After, limit)
+	users, more, missing := online.RoomUsers(ctx, room.Key, in.After, limit)
 	n := CountFitting(users, in.Bytes())
 	page.Online, page.Missing = append(page.Online, users[:n]...), missing
 	if page.More = more || n < len(users); page.More {

@@ -132,27 +132,31 @@ func (c *Calls) UserPresence(_ context.Context, id auth.Identity, user string) (
 // RoomPresence returns the users present in a room that the caller may read. In a direct room, a block between the two
 // users hides them from each other.
 func (c *Calls) RoomPresence(_ context.Context, id auth.Identity, name string) (RoomPresence, error) {
-	k, online, err := c.onlineIn(id, name)
+	room, online, err := c.onlineIn(id, name)
 	if err != nil {
 		return RoomPresence{}, err
 	}
-	return online.RoomPresence(k), nil
+	p := online.RoomPresence(room.Key)
+	if c.Visibility().HidesViewers(id, room) {
+		p.Mode, p.Online = ModeCount, nil
+	}
+	return p, nil
 }
 
 // onlineIn returns a room that the caller may read, and who is online there for the caller.
-func (c *Calls) onlineIn(id auth.Identity, name string) (storage.RoomKey, Online, error) {
+func (c *Calls) onlineIn(id auth.Identity, name string) (*storage.Room, Online, error) {
 	room, _, err := c.Readable(id, name)
 	if err != nil {
-		return storage.RoomKey{}, nil, err
+		return nil, nil, err
 	}
 	blocked, err := c.Visibility().IsBlockedRoom(id, room)
 	if err != nil {
-		return room.Key, nil, c.StoreError(err)
+		return nil, nil, c.StoreError(err)
 	}
 	if blocked {
-		return room.Key, nobody{}, nil
+		return room, nobody{}, nil
 	}
-	return room.Key, c.cfg.Online, nil
+	return room, c.cfg.Online, nil
 }
 
 // BadDevice refuses a name that no device can have.

@@ -94,7 +94,7 @@ func (a *App) openRules(o *Options) error {
 		Node: a.nodeName(), Boot: a.node.Boot(), Store: a.store, Log: log, Peers: peers, Auth: chain, Calls: a.calls, Table: a.table, Before: a.before,
 		UserNews: a.people.Changed, Members: func() int { return len(a.node.Members()) },
 		Streams: a.streams, Ready: a.ready, Elsewhere: a.roster.Elsewhere, LineageID: a.lineageID,
-		Rules: a.rules, Visibility: hooks.Visibility{Rooms: a.store, Relations: a.store},
+		Rules: a.rules, Visibility: hooks.Visibility{Rooms: a.store, Relations: a.store, BackendOnly: c.Auth.BackendOnly},
 		Quotas: a.quotas.users, PlainQuotas: a.quotas.plain, Addresses: a.quotas.addresses, Logins: a.quotas.logins, Refusals: a.refusals,
 		Limits: a.brokerLimits(c), Logger: a.log.With("component", "broker"), Alone: !c.Node.IOUring, Version: a.version,
 		Events: a.events, CopyPerID: c.Plain.Overlap == "each",

@@ -362,3 +362,32 @@ func TestLiveRoomsWaitForLevel6(t *testing.T) {
 		c.expect(putOrder, order, `"changed":false`)
 	})
 }
+
+func TestViewersAreCountedButNotNamed(t *testing.T) {
+	asShow(t, func(t *testing.T, s show) {
+		const presence = "chat/rooms/live/presence"
+		s.viewer.dial(mqtttest.Options{ClientID: "viewer"}).Subscribe("chat/rooms/live/msg/#")
+		sim.Sleep(t, 5*time.Second)
+		watchers := map[string]*mqtttest.Client{}
+		for name, c := range map[string]caller{"stranger": s.byIssuer("stranger"), "guest": s.asGuest(), "mod": s.mod} {
+			c.expect("GET /rooms/live/presence", "", `"mode":"count"`, `"users":1`, "!viewer")
+			c.expect("GET /rooms/live/online", "", code("forbidden"), "auth.backend_only")
+			watchers[name] = c.dial(mqtttest.Options{ClientID: name})
+			watchers[name].Subscribe(presence)
+			expectTexts(t, name, string(watchers[name].Next().Payload), `{"mode":"count"}`)
+		}
+		s.expect("GET /rooms/live/presence", "", `"user":"viewer"`)
+		s.expect("GET /rooms/live/online", "", `"user":"viewer"`)
+		admin := s.as("admin").dial(mqtttest.Options{ClientID: "admin"})
+		admin.Subscribe(presence)
+		expectTexts(t, "admin", string(admin.Next().Payload), `"user":"viewer"`)
+
+		s.byIssuer("late").dial(mqtttest.Options{ClientID: "late"}).Subscribe("chat/rooms/live/msg/#")
+		expectTexts(t, "admin", string(admin.Next().Payload), `"user":"late"`)
+		sim.Sleep(t, 5*time.Second)
+		for name, client := range watchers {
+			client.Subscribe("chat/rooms/live/occupancy")
+			expectTexts(t, name, string(client.Next().Payload), `"users":2`)
+		}
+	})
+}

@@ -3290,7 +3290,7 @@ export interface PresenceOf {
 export interface RoomPresence {
   /** number of connections */
   connections: number
-  /** full: online has all users; count: there are too many to list */
+  /** full: online has all users; count: they are too many, or hidden */
   mode: 'full' | 'count'
   /** the users who are present; absent with mode count */
   online?: OnlineUser[]
