@@ -18,6 +18,7 @@ export class Listing {
   #since = 0 // when the room came into the list
   #read = 0 // the marks that this device has set
   #delivered = 0
+  #readCount: number | undefined // The room had this many messages when the device last read all of them.
   #rowsTaken = 0
   #threadsRead = 0 // mentions in threads up to this seq are to be read, once the broker has the mark of the room
   #hasHead = false // without one, the row may come from a cache, and from before a restore of the broker
@@ -49,7 +50,7 @@ export class Listing {
     this.#rowsTaken++
     this.row = row
     if (row && old?.last && this.#hasHead && old.n > row.n) this.headed({ ...old.last, seq: old.head, n: old.n })
-    if (row && this.#read > (row.read ?? 0) && this.#read <= (this.row?.head ?? 0)) this.#clearIfRead()
+    if (row && this.#read > (row.read ?? 0) && this.#read <= (this.row?.head ?? 0)) this.#applyOwnMark()
     for (const time of [row?.last?.expires_at, row?.notify_until, row?.muted_until]) this.#checkAt(time)
     this.#readThreads()
     this.changed()
@@ -58,6 +59,7 @@ export class Listing {
   /** reset drops the marks that this device has set. */
   reset(): void {
     this.#read = 0
+    this.#readCount = undefined
     this.#delivered = 0
     this.#threadsRead = 0
   }
@@ -118,7 +120,7 @@ export class Listing {
     if (!row || seq < (row.read ?? 0)) return
     const marked_unread = !!row.marked_unread && seq === (row.read ?? 0)
     this.row = { ...row, read: seq, unread, marked_unread }
-    if (this.#read > seq && this.#read <= row.head) this.#clearIfRead()
+    if (this.#read > seq && this.#read <= row.head) this.#applyOwnMark()
     this.changed()
   }
 
@@ -134,7 +136,7 @@ export class Listing {
     }
     if (seq <= this.readUntil) return
     this.#read = seq
-    this.#clearIfRead()
+    this.#applyOwnMark()
     this.#sendRead()
     this.changed()
   }
@@ -161,9 +163,16 @@ export class Listing {
     }, () => {}) // it fails only if the user has left
   }
 
-  #clearIfRead(): void {
+  /** applyOwnMark lowers the counts of the broker, which include messages that this device has read since. */
+  #applyOwnMark(): void {
     const { row } = this
-    if (!row || this.#read < (row.last?.seq ?? 0)) return
+    if (!row) return
+    if (this.#read < (row.last?.seq ?? 0)) {
+      const newer = row.n - (this.#readCount ?? row.n)
+      if (newer > 0) this.row = { ...row, unread: Math.min(row.unread ?? 0, newer) }
+      return
+    }
+    this.#readCount = row.n
     this.row = { ...row, unread: 0, ...this.#read >= row.head && { mentions: 0 } } // an edit after the last message can be a mention
   }
 
