@@ -196,6 +196,17 @@ test('a viewer sees a countdown for slow mode and a mute, a closed chat, a refus
   await page.locator('.live-entry').getByText('You’re banned from this room.').waitFor()
 })
 
+test('the field counts an emoji once, and keeps a text that is too long', async () => {
+  const page = await site.watch(await site.openRoom({ max_length: 5 }), { user: 'ann' })
+  await field(page).fill('🎉'.repeat(7))
+  await page.getByRole('status').getByText('Too long by 2 characters').waitFor()
+  await field(page).press('Enter')
+  assert.equal(await field(page).inputValue(), '🎉'.repeat(7))
+  await say(page, '🎉'.repeat(5))
+  await shows(() => textsOf(page), ['🎉'.repeat(5)])
+  assert.equal(await page.getByText('Too long').count(), 0)
+})
+
 test('a moderator pins, deletes, handles a report, and sets slow mode and a freeze', async (t) => {
   const id = await site.openRoom()
   const fan = roomOf(t, id, 'fan')

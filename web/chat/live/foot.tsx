@@ -1,4 +1,5 @@
 // The field below the rows, or the reason why the viewer cannot write, and one line for the state of the chat.
+import { excessOf } from '@madang/chat/display'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { useTexts, useUi } from '../../ui/context'
 import { EnterKey } from '../../ui/enter'
@@ -48,11 +49,16 @@ export function Foot({ scene, isReplay, onLogin }: Props) {
   const isBanned = useValue(feed, () => feed.problem?.code === 'banned')
   const isFrozen = useValue(room, () => room.frozen)
   const slowMode = useValue(room, () => room.slowMode)
+  const maxLength = useValue(room, () => room.maxLength)
+  const [draft, setDraft] = useState('')
   const [sentAt, setSentAt] = useState(0)
   const isSlowed = slowMode > 0 && !rights?.canModerate
   const wait = useCountdown(rights?.isMuted ? room.mutedUntil : isSlowed ? sentAt + slowMode * 1000 : undefined)
   const isClosed = rights?.isFrozen ?? isFrozen
+  const obstacle = [isBanned && t.problem.banned, isClosed && own.closed, rights?.isMuted && own.muted].find(Boolean)
+  const excess = obstacle ? 0 : excessOf(draft.trim(), { maxLength })
   const notes = [
+    excess > 0 && <span role="status">{t.tooLong(excess)}</span>,
     isOffline && own.connecting,
     !isReplay && wait && own.wait(wait),
     isSkipping && own.skipping,
@@ -62,7 +68,6 @@ export function Foot({ scene, isReplay, onLogin }: Props) {
   const note = <p class="hint live-state">{notes.find(Boolean)}</p>
   if (isReplay) return <div class="live-foot">{note}</div>
 
-  const obstacle = [isBanned && t.problem.banned, isClosed && own.closed, rights?.isMuted && own.muted].find(Boolean)
   return (
     <div class="live-foot">
       <div class="live-entry">
@@ -72,7 +77,15 @@ export function Foot({ scene, isReplay, onLogin }: Props) {
             {own.logIn}
           </button>
         )}
-        {rights && <Field scene={scene} isHidden={!!obstacle} mustWait={wait !== ''} sent={setSentAt} />}
+        {rights && (
+          <Field
+            scene={scene}
+            isHidden={!!obstacle}
+            mustWait={wait !== '' || excess > 0}
+            changed={setDraft}
+            sent={setSentAt}
+          />
+        )}
       </div>
       {note}
     </div>
@@ -83,20 +96,21 @@ interface FieldProps {
   scene: Scene
   isHidden: boolean // The field keeps its text through a mute or a freeze.
   mustWait: boolean
+  changed: (text: string) => void
   sent: (at: number) => void
 }
 
-function Field({ scene: { chat, room, feed }, isHidden, mustWait, sent }: FieldProps) {
+function Field({ scene: { chat, room, feed }, isHidden, mustWait, changed, sent }: FieldProps) {
   const { overlay } = useUi()
   const t = useTexts()
   const own = useLiveTexts()
   const field = useRef<HTMLInputElement>(null)
-  const maxLength = useValue(room, () => room.maxLength)
   const send = async () => {
     const input = field.current
     const text = input?.value.trim()
-    if (!input || !text || mustWait) return
+    if (!input || !text || mustWait || excessOf(text, room) > 0) return
     input.value = ''
+    changed('')
     sent(chat.now())
     const late = setTimeout(overlay.toast, usualDelivery, () => t.waiting)
     try {
@@ -104,6 +118,7 @@ function Field({ scene: { chat, room, feed }, isHidden, mustWait, sent }: FieldP
       sent(chat.now())
     } catch (error) {
       input.value ||= text
+      changed(input.value)
       sent(0)
       overlay.toast(() => explain(error, t))
     }
@@ -118,11 +133,19 @@ function Field({ scene: { chat, room, feed }, isHidden, mustWait, sent }: FieldP
     )
     return field.current ? enter.attach(field.current) : undefined
   }, [])
+  useEffect(
+    () => () => {
+      changed('')
+    },
+    [changed],
+  ) // The text ends with its field.
   return (
     <div class="live-field" hidden={isHidden}>
       <input
         ref={field}
-        maxLength={maxLength}
+        onInput={event => {
+          changed(event.currentTarget.value)
+        }}
         aria-label={t.write}
         placeholder={t.write}
         dir="auto"
