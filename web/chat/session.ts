@@ -1,6 +1,6 @@
 // The further ways into the chat app: by a host page, by a name alone, with a new account, or as a guest.
 import { connect, logIn, register, type Chat } from '@madang/chat'
-import { userFor } from '../ui/names'
+import { isGuestId, userFor } from '../ui/names'
 import { parseAddress } from '../ui/parse-address'
 import { Session } from '../ui/session'
 import { askHost, type LoginSource } from './host-login'
@@ -46,7 +46,7 @@ export class ChatSession extends Session {
     this.isBorrowed = this.isHosted.value = true
     this.chat.value = this.ui.clock = chat
     const follow = () => {
-      this.isGuest.value = chat.me.id.startsWith('guest~')
+      this.isGuest.value = isGuestId(chat.me.id)
       if (parseAddress(chat.url)) this.ui.node.value = chat.url
     }
     follow()

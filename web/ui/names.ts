@@ -1,5 +1,7 @@
 const userName = /^[a-z0-9._@-]{1,60}$/
 
+export const isGuestId = (id: string): boolean => id.startsWith('guest~')
+
 // userFor returns a user name for any name of a person, always the same one. Names like 김하나 contain letters that user names
 // cannot have.
 export function userFor(name: string): string {

@@ -4,6 +4,7 @@ import { openLive } from '@madang/chat/live'
 import { render } from 'preact'
 import { preferredLanguage, Ui } from '../../ui/context'
 import { Frame } from '../../ui/frame'
+import { isGuestId } from '../../ui/names'
 import { allTranslations } from '../../ui/texts/translations'
 import { divideInput } from '../input'
 import { Palette } from '../palette'
@@ -59,7 +60,7 @@ class MountedLive {
     let { userChanges, verifying } = chat
     this.#isGuests = isGuest(chat)
     this.#unfollow = chat.on('change', () => {
-      this.#isGuests = chat.me.id.startsWith('guest~')
+      this.#isGuests = isGuestId(chat.me.id)
       if (userChanges === chat.userChanges && verifying === chat.verifying) return
       if (userChanges !== chat.userChanges) this.#generation++
       ;({ userChanges, verifying } = chat)

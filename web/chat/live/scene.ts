@@ -3,6 +3,7 @@ import type { Chat, Room } from '@madang/chat'
 import { rightsOf, type Rights } from '@madang/chat/display'
 import type { LiveFeed } from '@madang/chat/live'
 import { useChanges, useValue } from '../../ui/live'
+import { isGuestId } from '../../ui/names'
 
 export interface Scene {
   chat: Chat
@@ -10,7 +11,7 @@ export interface Scene {
   feed: LiveFeed
 }
 
-export const isGuest = ({ me, status }: Chat): boolean => me.id.startsWith('guest~') || status === 'logged-out'
+export const isGuest = ({ me, status }: Chat): boolean => isGuestId(me.id) || status === 'logged-out'
 
 // isUser is false for a guest, and until the chat knows who has connected.
 export const isUser = (chat: Chat): boolean => chat.me.id !== '' && !isGuest(chat)
