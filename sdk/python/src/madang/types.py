@@ -584,7 +584,7 @@ PresenceGetResult = TypedDict("PresenceGetResult", {
     "status": NotRequired[str],  # whether the user is online
     "user": NotRequired[str],  # id of the user
     "connections": NotRequired[int],  # number of connections
-    "mode": NotRequired[str],  # full: online has all users; count: there are too many to list
+    "mode": NotRequired[str],  # full: online has all users; count: they are too many, or hidden
     "online": NotRequired[list[OnlineUser]],  # the users who are present; absent with mode count
     "room": NotRequired[str],  # id of the room
     "users": NotRequired[int],  # number of users
@@ -1160,7 +1160,7 @@ PresenceOf = TypedDict("PresenceOf", {
 
 RoomPresence = TypedDict("RoomPresence", {
     "connections": int,  # number of connections
-    "mode": str,  # full: online has all users; count: there are too many to list
+    "mode": str,  # full: online has all users; count: they are too many, or hidden
     "room": str,  # id of the room
     "users": int,  # number of users
     "v": int,  # version of the list; each change over MQTT has the next one

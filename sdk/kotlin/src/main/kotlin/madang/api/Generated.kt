@@ -1424,7 +1424,7 @@ data class PresenceGetResult(
     val user: String? = null,
     /** number of connections */
     val connections: Long? = null,
-    /** full: online has all users; count: there are too many to list */
+    /** full: online has all users; count: they are too many, or hidden */
     val mode: String? = null,
     /** the users who are present; absent with mode count */
     val online: List<OnlineUser>? = null,
