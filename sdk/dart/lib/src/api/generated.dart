@@ -2539,7 +2539,7 @@ final class PresenceGetResult {
   final String? user;
   /// number of connections
   final int? connections;
-  /// full: online has all users; count: there are too many to list
+  /// full: online has all users; count: they are too many, or hidden
   final String? mode;
   /// the users who are present; absent with mode count
   final List<OnlineUser>? online;

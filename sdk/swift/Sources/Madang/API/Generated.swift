@@ -2975,7 +2975,7 @@ extension API {
         public var user: String?
         /// number of connections
         public var connections: Int?
-        /// full: online has all users; count: there are too many to list
+        /// full: online has all users; count: they are too many, or hidden
         public var mode: String?
         /// the users who are present; absent with mode count
         public var online: [OnlineUser]?
