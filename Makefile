@@ -188,7 +188,7 @@ swift-build:
 .PHONY: test-swift
 test-swift: swift-build library build ## the Swift SDK: swift-format, strict concurrency, the recordings, and an app against a node; installs Swift, as root
 	$(SWIFT) format lint --strict $(SWIFT_SOURCES)
-	$(SWIFT) test --skip-build $(SWIFT_FLAGS)
+	$(SWIFT) test --skip-build --disable-swift-testing $(SWIFT_FLAGS)
 	$(call sdk-test,swift,chat)
 
 DART = scripts/toolchain.sh dart dart --suppress-analytics

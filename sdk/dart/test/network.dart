@@ -1,5 +1,5 @@
 // Dead links, busy nodes, failover and copies of a cluster.
-import 'package:madang/madang.dart';
+import 'package:madang/api.dart';
 import 'package:madang/src/platform/mqtt.dart';
 
 import 'simulation.dart';
@@ -115,11 +115,17 @@ void networkTests() {
     await world.leaveUnsent('one');
     world.nodes['https://a'] = copy;
     await world.launch();
+    await wait(1);
     expect(world.status, 'loggedOut');
     await (await world.logIn()).send('two');
     await wait();
     world.nodes['https://a'] = world.node;
     await world.launch();
+    await wait(1);
+    world.node.problems['auth/login'] = [const Problem(status: 401, code: 'unauthenticated')];
+    expect(await codeOf(world.logIn()), 'unauthenticated');
+    expect(world.status, 'loggedOut');
+    await world.logIn();
     expect(copy.stored, ['two']);
     expect(world.node.stored, ['one']);
   });
@@ -135,6 +141,43 @@ void networkTests() {
       expect(moved.stored, ['one']);
     });
   }
+
+  test('a revoked login without a refresh token loses its data', () async {
+    final world = World()..renewal = null;
+    await world.leaveUnsent('private');
+    world.node.refusal = Outcome(0x86);
+    world.node.problems['whoami'] = [const Problem(status: 401, code: 'unauthenticated', revoked: true)];
+    await world.launch();
+    expect(world.status, 'loggedOut');
+    expect(await world.store.contains('private'), false);
+  });
+
+  test('a fault of the node does not close a room', () async {
+    final world = World()..node.problems['history'] = [const Problem(status: 500, code: 'internal')];
+    final room = await world.logIn();
+    expect(room.isCurrent.value, false);
+    await wait(30);
+    expect(room.isCurrent.value, true);
+    expect(room.error.value, null);
+  });
+
+  test('a listener of the rooms can set the read mark', () async {
+    const entry = Entry(
+      seq: 1,
+      type: 'text',
+      from: Sender(user: 'bob'),
+    );
+    final world = World()..rooms = const [ListedRoom(room: 'r', unread: 1, last: LastMessage(seq: 1))];
+    world.results['history'] = (_) => const Page(head: 1, messages: [entry]);
+    final room = await world.logIn();
+    final counts = <int?>[];
+    world.chat.rooms.take(10).listen((rooms) {
+      counts.add(rooms.single.unread);
+      room.markRead(room.messages.value.last);
+    });
+    await wait();
+    expect(counts, [1, 0]);
+  });
 
   test('a waiting call ends with its user', () async {
     final world = World()..node.refusal = Outcome(0x88);
@@ -158,8 +201,13 @@ void networkTests() {
     world.node
       ..isDown = false
       ..secrets.clear();
+    world.node.problems['auth/logout'] = [
+      const Problem(status: 500, code: 'internal'),
+      const Problem(status: 401, code: 'token_expired'),
+    ];
+    await world.launch();
     await world.launch(hoursLater: 2);
-    expect(world.node.secrets, ['auth/renew', 'auth/logout']);
+    expect(world.node.secrets, ['auth/logout', 'auth/logout', 'auth/renew', 'auth/logout']);
     expect(await world.store.contains('renewal'), false);
   });
 

@@ -1,5 +1,6 @@
 import 'dart:convert';
 
+import 'package:madang/api.dart';
 import 'package:madang/madang.dart';
 import 'package:madang/src/api/chat_exception.dart';
 import 'package:madang/src/chat.dart';
@@ -17,6 +18,11 @@ class FakeNode {
   /// Has the requests and connections that brought a password or a token.
   final secrets = <String>[];
   final stored = <String>[];
+
+  /// Has the problems with which the next requests of a path or a call fail.
+  final problems = <String, List<Problem>>{};
+
+  Problem? takeProblem(String name) => problems[name]?.firstOrNull == null ? null : problems[name]!.removeAt(0);
 }
 
 /// An app with its store, and nodes that respond at once.
@@ -31,6 +37,7 @@ class World extends FakePlatform {
   Chat? _chat;
   String user = 'ann';
   Object rooms = const [ListedRoom(room: 'r')];
+  String? renewal = 'renewal';
   int clockError = 0;
 
   Chat get chat => _chat!;
@@ -68,10 +75,13 @@ class World extends FakePlatform {
     final node = _reach(url);
     final servers = nodes.keys.map((url) => {'ws': 'ws${url.substring(4)}/mqtt'});
     if (path.startsWith('auth')) node.secrets.add(path);
+    if (node.takeProblem(path) case final problem?) {
+      return (status: problem.status, body: jsonEncode(problem), retryAfter: null);
+    }
     final Map<String, Object> body = switch (path) {
       'connect' => {'servers': servers.toList(), 'lineage': node.lineage},
       'health?check=leader' => node.isBehind ? {'status': 503, 'code': 'no_quorum'} : {},
-      _ => {'token': 'token ${node.secrets.length}', 'renewal': 'renewal', 'expires_at': now - clockError + 3600000},
+      _ => {'token': 'token ${node.secrets.length}', 'renewal': ?renewal, 'expires_at': now - clockError + 3600000},
     };
     return (status: body['status'] as int? ?? 200, body: jsonEncode(body), retryAfter: null);
   }
@@ -92,6 +102,9 @@ class World extends FakePlatform {
         final (name, request) = (topic.split('/').last, Json.parse(payload));
         socket.deliver(Puback(id, Outcome()));
         if (name == 'text') return node.stored.add(request['data']['text'].text);
+        if (node.takeProblem(name) case final problem?) {
+          return socket.publish('chat/me/reply', {'id': request['id'], 'error': problem});
+        }
         final usual = name == 'home' ? {'user': Sender(user: user), 'rooms': rooms} : <String, Object>{};
         final result = results.containsKey(name) ? results[name]!(request['params']) : usual;
         if (result != null) socket.publish('chat/me/reply', {'id': request['id'], 'result': result});

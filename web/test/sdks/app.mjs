@@ -103,10 +103,10 @@ export async function startTeam(t, options) {
 }
 
 // startFarTeam adds a proxy. The node names only that address, so an app finds no way around it.
-export async function startFarTeam(t, quality) {
+export async function startFarTeam(t, quality, set = []) {
   const target = {}
   const proxy = await startProxy(t, target, quality)
-  const started = await startTeam(t, { set: [`listeners.web.advertise=${new URL(proxy.url).host}`] })
+  const started = await startTeam(t, { set: [`listeners.web.advertise=${new URL(proxy.url).host}`, ...set] })
   target.url = started.node.url
   return { ...started, proxy, target }
 }

@@ -6,6 +6,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { request } from '@madang/chat'
+import { binary } from '../madang.mjs'
 import { terminals } from '../ride/riders.mjs'
 import { shows, until } from '../until.mjs'
 import { backUp, launch, newDirectory, run, sdk, serve, startFarTeam, startNode, startTeam, tokenOf } from './app.mjs'
@@ -188,21 +189,46 @@ test('a logout ends the pushes, and a revoked login deletes the data', async (t)
 
 test("an issuer's token of another user sends nothing", async (t) => {
   const { node, texts } = await startTeam(t)
-  const ann = await launch(t, node.url, { token: await tokenOf(node, 'ann') }).enter('', 'team')
-  await ann.do('pause')
-  await ann.do('send', 'of Ann')
-  await ann.kill()
+  const dir = newDirectory()
+  const launchAs = async (user) => launch(t, node.url, { dir, token: await tokenOf(node, user) })
   for (const user of ['bob', 'shop/ann']) {
+    const ann = await launchAs('ann')
+    assert.equal(await ann.do('status'), 'loggedOut')
+    await ann.do('logIn')
+    await ann.do('open', 'team')
+    await ann.do('send', `not of ${user}`)
+    await ann.kill()
     const token = await tokenOf(node, user)
-    const other = launch(t, node.url, { dir: ann.dir, token })
+    const other = launch(t, node.url, { dir, token })
     await other.do('resume')
     await other.shows('status', 'loggedOut')
+    await shows(() => ann.countSaved('"ended":[{'), 1)
     await other.kill()
     assert.equal(ann.countSaved(token), 0)
   }
   assert.deepEqual(texts(), [])
-  await launch(t, node.url, { dir: ann.dir, token: await tokenOf(node, 'ann') }).resume()
-  await shows(texts, ['of Ann'])
+  await (await launchAs('ann')).enter('', 'team')
+  await shows(texts, ['not of bob', 'not of shop/ann'])
+})
+
+test('a login outlasts an empty node that waits for its restore', async (t) => {
+  const key = join(newDirectory(), 'key')
+  execFileSync(binary, ['backup', '--new-key', key], { stdio: 'pipe' })
+  const backups = newDirectory()
+  const set = [`backup.url=${backups}`, `backup.key_file=${key}`]
+  const { node, proxy, target, texts } = await startFarTeam(t, {}, set)
+  await until(async () => /^madang_backup_\w*timestamp\w* [1-9]/m.test(await (await fetch(`${node.ops}/metrics`)).text()))
+  const first = await launch(t, proxy.url).enter('ann', 'team')
+  await first.do('pause')
+  await first.do('send', 'waited')
+  target.url = (await startNode(t, { set })).url
+  await first.do('resume')
+  await first.shows('isBusy', true)
+  await first.do('pause')
+  await first.kill()
+  target.url = node.url
+  await launch(t, proxy.url, { dir: first.dir }).resume()
+  await shows(texts, ['waited'])
 })
 
 test('a restored cluster replaces the saved messages, and takes the outbox', async (t) => {

@@ -162,7 +162,10 @@ final class Chat {
 
   Future<void> _logIn((String, String)? credentials, String? device) => _switchUser(() async {
     await _nodes.search(_cancel);
-    if (_login.http.isOutdated) await _loadCluster();
+    if (_login.http.isOutdated) {
+      await _leaveAccount();
+      await _loadCluster();
+    }
     final grant = await _login.create(credentials, device, _cancel);
     await _account?.save();
     _endAccount();
@@ -183,8 +186,6 @@ final class Chat {
 
   /// Loads the login and the data of the cluster at the address. The data of a former cluster stays in the store.
   Future<void> _loadCluster() async {
-    await _account?.save();
-    _endAccount();
     final section = _clusters.section;
     final login = Login(Http(_nodes, _nodes.lineage), _secrets.section(section), _issuer);
     await _clusters.save();
@@ -222,12 +223,17 @@ final class Chat {
     if (_cancel.isCancelled) return;
     await _switchUser(() async {
       if (_account != account) return;
-      if (_login.http.isOutdated) return _loadCluster();
-      await account.save();
       _failure = error;
       // Any other refusal can come from a wrong clock or key, and must not delete the outbox.
-      error.problem.revoked == true ? await _forgetUser() : _endAccount();
+      await (error.problem.revoked == true ? _forgetUser() : _leaveAccount());
     });
+  }
+
+  /// Keeps the data. Somebody else may use the device from now on, so only a new login opens it again.
+  Future<void> _leaveAccount() async {
+    await _account?.save();
+    _endAccount();
+    await _login.keep(null);
   }
 
   Future<void> _forgetUser() async {

@@ -127,9 +127,9 @@ final class Room extends _Conversation {
   /// Takes the newest message that the user has seen. If your screen hides the replies in threads, pass false.
   void markRead(Message message, {bool includeThreads = true}) {
     final seq = _timeline.list.readMarkFor(message, _me);
-    if (includeThreads) _account.threadMarks.markMentions(id, seq, _timeline.list.mentionsOf(_me));
+    final endsMentions = includeThreads && _account.threadMarks.markMentions(id, seq, _timeline.list.mentionsOf(_me));
+    if (!_account.list.markRead(id, seq) && !endsMentions) return; // A listener of the rooms may be the caller.
     _account
-      ..list.markRead(id, seq)
       ..show()
       ..saveSoon();
   }

@@ -91,7 +91,7 @@ public final class Chat {
 
     /// Returns when `status` has left `starting`. It throws if the store cannot be read.
     public func waitUntilStarted() async throws {
-        if !hasStarted { try await changes.run { _ = try await currentCluster() } }
+        if !hasStarted { try await changes.run { _ = try await loadedCluster() } }
     }
 
     // MARK: - Login
@@ -107,7 +107,7 @@ public final class Chat {
     /// Deletes the user's data, and ends the login with its pushes. Without a network, a later ``resume()`` ends them.
     public func logOut() async throws {
         try await withoutCancellation { [self] in
-            try await changes.run { try await forgetUser(at: currentCluster()) }
+            try await changes.run { try await forgetUser(at: loadedCluster()) }
             try await cluster?.login.sendLogouts()
         }
     }
@@ -118,7 +118,7 @@ public final class Chat {
         }
         try await withoutCancellation { [self] in
             try await changes.run {
-                _ = try await currentCluster()
+                _ = try await loadedCluster()
                 try await nodes.search()
                 let cluster = try await currentCluster()
                 let grant = try await cluster.login.create(credentials, device: device)
@@ -211,12 +211,16 @@ public final class Chat {
         return account
     }
 
+    private func loadedCluster() async throws -> Cluster {
+        if let cluster { cluster } else { try await currentCluster() }
+    }
+
     /// Loads the login and the data of the cluster at the address. The data of a former cluster stays in the store.
     private func currentCluster() async throws -> Cluster {
-        if let cluster, hasStarted, cluster.login.http.lineage == nodes.lineage { return cluster }
+        if let cluster, !cluster.login.http.isOutdated { return cluster }
         await account?.save()
-        if account != nil { hasStarted = false }
         endAccount()
+        try await cluster?.login.keep(nil)
         let known =
             if let cluster { cluster.known } else {
                 try await KnownClusters(storage: storage, nodes: nodes, given: addresses)
@@ -250,13 +254,14 @@ public final class Chat {
 
     private func end(_ ended: Account, after error: any Error) async throws {
         try await changes.run {
-            let cluster = try await currentCluster()
-            guard account === ended else { return }
+            guard account === ended, let cluster else { return }
             await ended.save()
             endAccount()
             failure = error
             // Any other refusal can come from a wrong clock or key, and must not delete the outbox.
             if (error as? ChatError)?.problem.revoked == true { try await forgetUser(at: cluster) }
+            // Somebody else may use the device from now on, so only a new login opens the data again.
+            try await cluster.login.keep(nil)
         }
     }
 

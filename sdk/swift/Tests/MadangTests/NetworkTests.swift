@@ -120,12 +120,17 @@ final class NetworkTests: XCTestCase, @unchecked Sendable {
         try await world.leaveUnsent("one")
         (copy.lineage, world.nodes["https://a"]) = ("copy", copy)
         await world.launch()
+        await world.wait(1)
         XCTAssertEqual(world.chat.status, .loggedOut)
         try await world.logIn().send("two")
         await settle()
         world.nodes["https://a"] = world.node
         await world.launch()
-        await settle()
+        await world.wait(1)
+        world.node.problems["auth/login"] = [["status": 401, "code": "unauthenticated"]]
+        _ = try? await world.logIn()
+        XCTAssertEqual(world.chat.status, .loggedOut)
+        try await world.logIn()
         XCTAssertEqual(copy.stored, ["two"])
         XCTAssertEqual(world.node.stored, ["one"])
     }
@@ -141,6 +146,28 @@ final class NetworkTests: XCTestCase, @unchecked Sendable {
             XCTAssertEqual(moved.secrets, addresses.count == 1 ? ["auth/login", "CONNECT"] : ["CONNECT"])
             XCTAssertEqual(moved.stored, ["one"])
         }
+    }
+
+    @MainActor func testRevokedLoginWithoutARefreshTokenLosesItsData() async throws {
+        let world = World()
+        world.renewal = .null
+        try await world.logIn()
+        try await world.leaveUnsent("private")
+        world.node.refusal = .connack(reason: 0x86, Properties())
+        world.node.problems["whoami"] = [["status": 401, "code": "unauthenticated", "revoked": true]]
+        await world.launch()
+        XCTAssertEqual(world.chat.status, .loggedOut)
+        XCTAssertFalse(world.store.contains("private"))
+    }
+
+    @MainActor func testFaultOfTheNodeDoesNotCloseARoom() async throws {
+        let world = World()
+        world.node.problems["history"] = [["status": 500, "code": "internal"]]
+        let room = try await world.logIn()
+        XCTAssertFalse(room.isCurrent)
+        await world.wait(30)
+        XCTAssertTrue(room.isCurrent)
+        XCTAssertNil(room.error)
     }
 
     @MainActor func testWaitingCallEndsWithItsUser() async throws {
@@ -165,8 +192,12 @@ final class NetworkTests: XCTestCase, @unchecked Sendable {
         world.node.isDown = true
         try await world.chat.logOut()
         (world.node.isDown, world.node.secrets) = (false, [])
+        world.node.problems["auth/logout"] = [
+            ["status": 401, "code": "token_expired"], ["status": 500, "code": "internal"],
+        ]
+        await world.launch()
         await world.launch(hoursLater: 2)
-        XCTAssertEqual(world.node.secrets, ["auth/renew", "auth/logout"])
+        XCTAssertEqual(world.node.secrets, ["auth/logout", "auth/logout", "auth/renew", "auth/logout"])
         XCTAssertFalse(world.store.contains("renewal"))
     }
 }

@@ -10,6 +10,8 @@ final class FakeNode {
     var refusal: ServerPacket?
     /// Has the requests and connections that brought a password or a token.
     var secrets: [String] = []
+    /// Has the problems with which the next requests of a path or a call fail.
+    var problems: [String: [JSON]] = [:]
     var stored: [String] = []
 }
 
@@ -23,6 +25,7 @@ final class World {
     var chat: Chat!
     var user = "ann"
     var rooms: JSON = [["room": "r"]]
+    var renewal: JSON = "renewal"
     var clockError = 0
     /// Returns the result of a call from its params, or `nil` for no reply.
     var results: [String: (JSON) -> JSON?] = [:]
@@ -70,8 +73,12 @@ final class World {
         case "health?check=leader": body = node.isBehind ? ["status": 503, "code": "no_quorum"] : [:]
         default:
             node.secrets.append(parts[1])
+            if let problem = node.problems[parts[1]]?.popLast() {
+                body = problem
+                break
+            }
             let expiry = platform.now - clockError + 3_600_000
-            body = ["token": "token \(node.secrets.count)", "renewal": "renewal", "expires_at": .int(expiry)]
+            body = ["token": "token \(node.secrets.count)", "renewal": renewal, "expires_at": .int(expiry)]
         }
         return HTTPResponse(status: body["status"].int ?? 200, body: try body.encoded())
     }
@@ -87,6 +94,9 @@ final class World {
             let (name, request) = (String(topic.split(separator: "/").last!), try! payload.decoded(as: JSON.self))
             socket.deliver(.puback(id: id, reason: 0, Properties()))
             if let text = request["data"]["text"].string { return node.stored.append(text) }
+            if let problem = node.problems[name]?.popLast() {
+                return socket.publish("chat/me/reply", ["id": request["id"], "error": problem])
+            }
             let usual: JSON = name == "home" ? ["user": ["user": .string(user)], "rooms": rooms] : [:]
             guard let result = results[name, default: { _ in usual }](request["params"]) else { return }
             socket.publish("chat/me/reply", ["id": request["id"], "result": result])

@@ -20,7 +20,10 @@ final class ChatException implements Exception {
 
 extension Consequences on ChatException {
   bool get endsLogin => problem.status == 401 || problem.status == 403;
-  Duration get retryDelay => (problem.retryAfter ?? 0) > 0 ? retryAfter! : const Duration(seconds: 2);
+
+  /// A slow body or a fault of the node says nothing about the request.
+  bool get isFault => problem.status == 408 || problem.status == 500;
+  Duration get retryDelay => (problem.retryAfter ?? 0) > 0 ? retryAfter! : Duration(seconds: isFault ? 30 : 2);
 }
 
 ChatException failure(ErrorCode code, int status, String title, {int? retryAfter}) =>

@@ -40,7 +40,7 @@ extension Calls on Connection {
         return await callOnce(link, call);
       } on ChatException catch (error) {
         if (error.code == ErrorCode.moved) rethrow;
-        if (!error.isTemporary) {
+        if (!error.isTemporary && !error.isFault) {
           onRefusal?.call(error);
           return null;
         }

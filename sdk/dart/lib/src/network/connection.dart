@@ -89,9 +89,9 @@ final class Connection {
       await cancel.until(changes, () => !isPaused);
       _isHurried = _skipsPause = false;
       try {
+        await login.checkCluster(cancel);
         await _connect(listener);
       } catch (error) {
-        login.http.checkLineage();
         if (error is ChatException && error.endsLogin) rethrow;
         await _backOff(error);
       }

@@ -57,7 +57,7 @@ final class Login {
 
   Future<void> load() async {
     final json = await _secrets.load('login');
-    _device = field(json, 'device') ?? 'Dart ${randomId()}';
+    _device = field(json, 'device') ?? _newDevice();
     _current = tryRead(Grant.fromJson, field(json, 'current'));
     _ended = tryRead(listOf(Grant.fromJson), field(json, 'ended')) ?? [];
     if (current case final grant? when !_addresses.every(grant.addresses.contains)) await _update(grant, grant.token);
@@ -65,11 +65,14 @@ final class Login {
 
   /// Returns a new login, which counts only after [keep]. Without [credentials] it asks the issuer.
   Future<Grant> create((String, String)? credentials, String? name, CancelToken cancel) => _lock.run(() async {
-    final device = name ?? _device;
+    // The broker may know two names as one user. The logout of one name must not end the other's login.
+    final former = [..._ended, ?_current].where((old) => old.device == _device);
+    final isTaken = credentials != null && former.any((old) => old.owner != _qualify(credentials.$1));
+    final device = name ?? (isTaken ? _newDevice() : _device);
     final (owner, token) = switch (credentials) {
-      null => await _issue(cancel),
+      null => await _identify(await _askIssuer(cancel), cancel),
       (final user, final password) => (
-        user.contains('/') ? user : 'chat/$user',
+        _qualify(user),
         await _request('login', {'user': user, 'password': password, 'device': device}, cancel),
       ),
     };
@@ -95,7 +98,9 @@ final class Login {
     final mustAskIssuer = isIssued && _issuer != null && !_hasAskedIssuer;
     if (_isFresh(grant.token) && grant.token.token != refused && !mustAskIssuer) return grant.token.token;
     await http.nodes.search(cancel); // A copy of the cluster would refuse the token, and so end the login.
-    final (owner, next) = isIssued ? await _issue(cancel) : (grant.owner, await _renew(grant, cancel, rotate: true));
+    final (owner, next) = isIssued
+        ? await _reissue(grant, cancel)
+        : (grant.owner, await _renew(grant, cancel, rotate: true));
     // The user of the app may have changed. That user's token must not send the outbox.
     if (owner != grant.owner) {
       throw unauthenticated("The issuer's token is that of $owner, not of ${grant.owner}; log in again.");
@@ -104,6 +109,20 @@ final class Login {
     _hasAskedIssuer = true;
     return next.token;
   });
+
+  /// Throws if the address leads to another cluster. The error is temporary while that one waits for a restore.
+  Future<void> checkCluster(CancelToken cancel) async {
+    if (http.isOutdated) await http.nodes.search(cancel);
+    if (!http.isOutdated) return;
+    try {
+      if (current?.token.renewal case final renewal?) {
+        await Http(http.nodes, http.nodes.lineage).request('/auth/renew', cancel, body: {'renewal': renewal});
+      }
+    } on ChatException catch (error) {
+      if (error.isTemporary) rethrow;
+    }
+    throw unauthenticated('The address leads to another cluster; log in again.');
+  }
 
   /// Sends the queued logouts. Those that fail for now wait for the next call.
   Future<void> sendLogouts(CancelToken cancel) async {
@@ -115,16 +134,26 @@ final class Login {
   Future<void> _sendLogouts(CancelToken cancel) async {
     for (final grant in _ended.where(_isUsable)) {
       try {
-        final token = grant.token.renewal == null || _isFresh(grant.token) ? grant.token : await _renew(grant, cancel);
-        final body = {if (token.device == null) 'device': grant.device}; // An issuer's token names no device.
-        await http.request('/auth/logout', cancel, body: body, token: token.token);
+        await _sendLogout(grant, cancel);
       } on ChatException catch (error) {
-        if (error.isTemporary) return;
+        if (error.isTemporary || error.isFault) return;
       }
       await _save(_current, [..._ended]..remove(grant));
     }
   }
 
+  Future<void> _sendLogout(Grant grant, CancelToken cancel) async {
+    final body = {if (grant.token.device == null) 'device': grant.device}; // An issuer's token names no device.
+    try {
+      await http.request('/auth/logout', cancel, body: body, token: grant.token.token);
+    } on ChatException catch (error) {
+      if (error.problem.status != 401 || grant.token.renewal == null) rethrow;
+      await http.request('/auth/logout', cancel, body: body, token: (await _renew(grant, cancel)).token);
+    }
+  }
+
+  String _newDevice() => 'Dart ${randomId()}';
+  String _qualify(String user) => user.contains('/') ? user : 'chat/$user';
   bool _isUsable(Grant? grant) => grant != null && grant.addresses.any(_addresses.contains);
   bool _isFresh(Token token) => token.expiresAt > http.nodes.now + _margin;
 
@@ -136,11 +165,25 @@ final class Login {
     return token.token.isEmpty ? throw offline('a page without a token came instead') : token;
   }
 
-  Future<(String, Token)> _issue(CancelToken cancel) async {
+  Future<(String, Token)> _reissue(Grant grant, CancelToken cancel) async {
+    final issued = await _askIssuer(cancel).onError<Object>((error, stack) async {
+      // Only the refusal of the last token shows whether the login was revoked.
+      try {
+        await _identify(grant.token.token, cancel);
+      } on ChatException catch (refusal) {
+        if (refusal.problem.revoked == true) rethrow;
+      }
+      Error.throwWithStackTrace(error, stack);
+    });
+    return _identify(issued, cancel);
+  }
+
+  Future<String> _askIssuer(CancelToken cancel) async {
     final issuer = _issuer ?? (throw unauthenticated('Log in with a password, or give the chat an issuer.'));
-    final token = await cancel
-        .race(issuer())
-        .timeout(30.seconds, onTimeout: () => throw offline('the issuer is silent'));
+    return cancel.race(issuer()).timeout(30.seconds, onTimeout: () => throw offline('the issuer is silent'));
+  }
+
+  Future<(String, Token)> _identify(String token, CancelToken cancel) async {
     final caller = Whoami.fromJson(await http.request('/whoami', cancel, token: token));
     if (caller.user.isEmpty) throw offline('a page without a user came instead');
     return ('${caller.namespace}/${caller.user}', Token(token: token, expiresAt: caller.expiresAt ?? _never));

@@ -199,7 +199,7 @@ final class Account implements ConnectionListener {
     final kept = {for (final row in list.newestFirst.take(savesMessages ? _savedRooms : 0)) row.room};
     await _saved.retain(kept);
     await _storage.update('user', connection.user);
-    await _clusters.save();
+    if (!connection.login.http.isOutdated) await _clusters.save();
     await list.save(withRows: savesMessages);
     await threadMarks.save();
     for (final timeline in changed.intersection(kept).map(_timelineOf)) {

@@ -58,10 +58,12 @@ final class RoomList {
       .map((row) => row.copyWith(last: () => null))
       .forEach(_put);
 
-  void markRead(String room, int seq) {
-    if (seq <= (_read[room] ?? 0)) return;
+  /// Returns whether the mark has moved.
+  bool markRead(String room, int seq) {
+    if (seq <= (_read[room] ?? 0)) return false;
     _read[room] = seq;
     _sendReadMark(room);
+    return true;
   }
 
   /// Returns the rooms that have changed or gone. The first update of a connection repeats the marks that may be lost.

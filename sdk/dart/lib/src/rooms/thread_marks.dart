@@ -44,10 +44,10 @@ final class ThreadMarks {
     return true;
   }
 
-  /// Ends the mentions in threads, which the mark of the room leaves.
-  void markMentions(String room, int seq, Iterable<Entry> loaded) {
+  /// Ends the mentions in threads, which the mark of the room leaves. It returns whether a mark has moved.
+  bool markMentions(String room, int seq, Iterable<Entry> loaded) {
     _markThreads(loaded.where((entry) => entry.revision > (_list.rows[room]?.read ?? 0)), seq);
-    mark(room, null, seq);
+    return mark(room, null, seq);
   }
 
   /// Returns a row as it will be when the broker has the marks.

@@ -24,7 +24,9 @@ public struct ChatError: LocalizedError, CustomStringConvertible, Hashable, Coda
     public var isTemporary: Bool { [421, 429, 503].contains(problem.status) }
 
     var endsLogin: Bool { problem.status == 401 || problem.status == 403 }
-    var retryDelay: Duration { max(retryAfter ?? .seconds(2), .seconds(1)) }
+    /// A slow body or a fault of the node says nothing about the request.
+    var isFault: Bool { problem.status == 408 || problem.status == 500 }
+    var retryDelay: Duration { max(retryAfter ?? .seconds(isFault ? 30 : 2), .seconds(1)) }
 }
 
 extension ChatError {

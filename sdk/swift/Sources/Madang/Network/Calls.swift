@@ -22,7 +22,7 @@ extension Connection {
             do {
                 return .success(try await call(request, on: link))
             } catch let error as ChatError {
-                guard error.isTemporary else { return .failure(error) }
+                guard error.isTemporary || error.isFault else { return .failure(error) }
                 if error.code == .moved { throw error }
                 try await platform.sleep(for: error.retryDelay)
             }

@@ -110,10 +110,10 @@ final class Connection {
             try await condition.wait { !self.isPaused }
             (isHurried, skipsPause) = (false, false)
             do {
+                try await login.checkCluster()
                 try await connect(delegate)
             } catch {
                 try Task.checkCancellation()
-                try login.http.checkLineage()
                 if (error as? ChatError)?.endsLogin == true { throw error }
                 lastError = error
                 try await backOff(after: error)

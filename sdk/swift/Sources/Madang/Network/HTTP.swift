@@ -33,8 +33,10 @@ struct HTTPClient {
         throw ChatError.offline("the clusters refer to each other")
     }
 
+    var isOutdated: Bool { nodes.lineage != lineage }
+
     func checkLineage() throws {
-        if nodes.lineage != lineage { throw ChatError.otherCluster }
+        if isOutdated { throw ChatError.otherCluster }
     }
 }
 

@@ -45,7 +45,12 @@ final class Login {
     /// Returns a new login, which counts only after `keep`. Without a password it asks the issuer.
     func create(_ credentials: (user: String, password: String)?, device: String?) async throws -> Grant {
         try await queue.run {
-            let device = device ?? record.device
+            // The broker may know two names as one user. The logout of one name must not end the other's login.
+            let former = record.ended + [record.current].compactMap { $0 }
+            let isTaken = former.contains {
+                $0.device == record.device && $0.owner != credentials.map { Owner(name: $0.user) }
+            }
+            let device = device ?? (credentials != nil && isTaken ? Record().device : record.device)
             let (owner, token): (Owner, API.Token)
             if let (user, password) = credentials {
                 owner = Owner(name: user)
@@ -95,21 +100,40 @@ final class Login {
         }
     }
 
+    /// Throws if the address leads to another cluster. The error is temporary while that one waits for a restore.
+    func checkCluster() async throws {
+        if http.isOutdated { try await http.nodes.search() }
+        guard http.isOutdated else { return }
+        do {
+            if let renewal = current?.token.renewal {
+                let other = HTTPClient(nodes: http.nodes, lineage: http.nodes.lineage)
+                let _: JSON = try await other.post("/auth/renew", ["renewal": renewal])
+            }
+        } catch let error as ChatError where !error.isTemporary {}
+        throw ChatError(.unauthenticated, status: 401, "The address leads to another cluster; log in again.")
+    }
+
     /// Sends the queued logouts. Those that fail for now wait for the next call.
     func sendLogouts() async throws {
         guard record.ended.contains(where: { isUsable($0) }), (try? await http.nodes.search()) != nil else { return }
         try await queue.run {
             for grant in record.ended.filter({ isUsable($0) }) {
                 do {
-                    let token =
-                        grant.token.renewal == nil || isFresh(grant.token) ? grant.token : try await renew(grant)
-                    let device = token.device == nil ? grant.device : nil  // An issuer's token names no device.
-                    let _: JSON = try await http.post("/auth/logout", ["device": device], token: token.token)
+                    try await sendLogout(grant)
                 } catch let error as ChatError {
-                    if error.isTemporary { return }
+                    if error.isTemporary || error.isFault { return }
                 }
                 try await save { $0.ended.removeAll { $0.token == grant.token } }
             }
+        }
+    }
+
+    private func sendLogout(_ grant: Grant) async throws {
+        let body: Fields = ["device": grant.token.device == nil ? grant.device : nil]  // An issuer's token names none.
+        do {
+            let _: JSON = try await http.post("/auth/logout", body, token: grant.token.token)
+        } catch let error as ChatError where error.problem.status == 401 && grant.token.renewal != nil {
+            let _: JSON = try await http.post("/auth/logout", body, token: renew(grant).token)
         }
     }
 
@@ -127,7 +151,17 @@ final class Login {
 
     /// The user of the app may have changed. That user's token must not send the outbox.
     private func reissue(_ grant: Grant) async throws -> API.Token {
-        let (owner, token) = try await identify(askIssuer())
+        let issued: String
+        do {
+            issued = try await askIssuer()
+        } catch {
+            // Only the refusal of the last token shows whether the login was revoked.
+            do { _ = try await identify(grant.token.token) } catch let refusal as ChatError {
+                if refusal.problem.revoked == true { throw refusal }
+            }
+            throw error
+        }
+        let (owner, token) = try await identify(issued)
         guard owner == grant.owner else {
             let title = "The issuer's token is that of \(owner.user), not of \(grant.owner.user); call logIn."
             throw ChatError(.unauthenticated, status: 401, title)

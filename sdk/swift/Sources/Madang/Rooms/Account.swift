@@ -215,7 +215,7 @@ final class Account {
         var current = owner.value
         current.user = connection.user
         try await owner.save(current)
-        try await clusters.save()
+        if !connection.login.http.isOutdated { try await clusters.save() }
         try await list.save(withRows: savesMessages)
         try await threadMarks.save()
         let expired = saved.rooms(expiredAt: connection.nodes.now)

@@ -20,10 +20,12 @@ public actor FileStore: Store {
 
     public init(directory: URL) { self.directory = directory }
 
-    /// Uses the folder with this name in Application Support.
+    /// Uses the folder with this name in the app's Application Support.
     public init(name: String = "Madang") {
         let support = FileManager.default.urls(for: .applicationSupportDirectory, in: .userDomainMask)[0]
-        directory = support.appendingPathComponent(name)
+        // Mac apps without a sandbox share Application Support.
+        let app = Bundle.main.bundleIdentifier ?? ProcessInfo.processInfo.processName
+        directory = support.appendingPathComponent(app).appendingPathComponent(name)
     }
 
     public func keys() throws -> [String] {
