@@ -396,7 +396,7 @@ bench-live: library build ## the live layout at 200 messages a second: main thre
 	node web/test/live-figures.mjs $(ARGS)
 
 .PHONY: bench-crowd
-bench-crowd: ## a crowd arrives at real nodes, as docs/reference/bench.md describes: ARGS='-runs 3 storm reading'
+bench-crowd: ## a crowd arrives at real nodes, as internal/lab/DESIGN.md describes: ARGS='-runs 3 storm reading'
 	MADANG_CROWD='$(ARGS)' $(GO) test -tags real -count=1 -timeout 0 -v -run '^TestBench$$' ./internal/test/arrival
 
 .PHONY: bench-hostile

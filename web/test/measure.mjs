@@ -1,4 +1,4 @@
-// Measures the pages for docs/reference/performance.md. It asserts nothing, and make test-browser does not run it.
+// Measures the pages for internal/lab/DESIGN.md. It asserts nothing, and make test-browser does not run it.
 // usage: node web/test/measure.mjs start | chat [MINUTES [MESSAGES_PER_SECOND]] | board [MINUTES]
 import { setTimeout as pause } from 'node:timers/promises'
 import { connect, logIn } from '@madang/chat'

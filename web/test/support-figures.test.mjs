@@ -1,4 +1,4 @@
-// The inbox's screen Figures on a real node. With MADANG_FIGURES=1 it also measures the screen for docs/reference/timings.md.
+// The inbox's screen Figures on a real node. With MADANG_FIGURES=1 it also measures the screen for internal/lab/DESIGN.md.
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { performance } from 'node:perf_hooks'

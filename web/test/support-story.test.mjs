@@ -154,7 +154,7 @@ async function timeOf(from, type, act, to, text) {
   return await shown() - await from.evaluate(() => window.actedAt)
 }
 
-test('the times from screen to screen, for docs/reference/timings.md', { skip: !process.env.MADANG_FIGURES && 'it only measures; set MADANG_FIGURES=1' }, async (t) => {
+test('the times from screen to screen, for internal/lab/DESIGN.md', { skip: !process.env.MADANG_FIGURES && 'it only measures; set MADANG_FIGURES=1' }, async (t) => {
   const nodes = await startCluster(3)
   try {
     const { leader } = await call(nodes[0], 'admin', 'GET', '/cluster')

@@ -1,3 +1,3 @@
 // Package arrival measures real nodes while a crowd of users arrives. make bench-crowd runs it, and
-// docs/reference/bench.md describes its scenarios. Begin with bench_test.go.
+// internal/lab/DESIGN.md describes its scenarios. Begin with bench_test.go.
 package arrival
