@@ -364,7 +364,7 @@ trace: ## when a single message passes each step, on one node and on three
 	$(call real-suite,trace,-tags trace -v)
 
 .PHONY: distance
-distance: ## round trips of a message and a CONNECT with 100 ms between nodes, in simulated time, for docs/operate/scaling.md
+distance: ## round trips of a message and a CONNECT with 100 ms between nodes, in simulated time, for internal/lab/DESIGN.md
 	$(GO) test -count=1 -v -run '^TestDistance' -parallel 1 ./internal/test/cluster $(ARGS)
 
 .PHONY: idle
