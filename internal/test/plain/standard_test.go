@@ -18,7 +18,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
-// These tests check the statements in docs/reference/conformance.md that no test of a feature checks.
+// These tests check the statements in internal/test/DESIGN.md that no test of a feature checks.
 
 // rawPacket returns a packet whose body is shorter than 128 bytes.
 func rawPacket(first byte, body string) string { return string([]byte{first, byte(len(body))}) + body }
