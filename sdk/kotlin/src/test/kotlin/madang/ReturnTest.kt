@@ -10,7 +10,7 @@ import org.junit.rules.TemporaryFolder
 import java.io.File
 import java.util.UUID
 
-/** An app returns to a node with its store. docs/build/kotlin.md has the figures that this test prints. */
+/** An app returns to a node with its store. sdk/DESIGN.md has the figures that this test prints. */
 class ReturnTest {
     @get:Rule val temporary = TemporaryFolder()
     private val store = MemoryStore()
