@@ -32,6 +32,7 @@ const (
 type apiClient struct {
 	server, user, token, caFile string
 	passwordStdin               bool
+	refusesRedirects            bool
 }
 
 func (c *apiClient) register(cmd *cobra.Command) {
@@ -57,6 +58,11 @@ func (c *apiClient) call(cmd *cobra.Command, method, path string, body, result a
 
 // login returns the token for the request. Every command calls it first.
 func (c *apiClient) login(ctx context.Context, cmd *cobra.Command) (string, error) {
+	if !c.namesLogin(cmd) {
+		if err := c.useSavedLogin(ctx, cmd); err != nil {
+			return "", err
+		}
+	}
 	if err := c.chooseServer(cmd); err != nil {
 		return "", err
 	}
@@ -66,7 +72,8 @@ func (c *apiClient) login(ctx context.Context, cmd *cobra.Command) (string, erro
 		}
 		token := cmp.Or(c.token, os.Getenv("MADANG_TOKEN"))
 		if token == "" {
-			return "", shell.Usagef("no login: give --token or MADANG_TOKEN, or --user with --password-stdin")
+			return "", shell.Usagef("no login: give --token or MADANG_TOKEN, or --user with --password-stdin, " +
+				"or run `madang login`")
 		}
 		return token, nil
 	}
@@ -143,7 +150,11 @@ func (c *apiClient) stream(ctx context.Context, method, path, token, contentType
 	}
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: conf, DisableKeepAlives: true}
 	transport.DialContext = dialOf(ctx)
-	resp, err := (&http.Client{Transport: transport, CheckRedirect: keepTLS}).Do(req)
+	client := http.Client{Transport: transport, CheckRedirect: keepTLS}
+	if c.refusesRedirects {
+		client.CheckRedirect = refuseRedirect
+	}
+	resp, err := client.Do(req)
 	if err, ok := errors.AsType[*url.Error](err); ok {
 		return nil, pubsub.ConnectError(req.URL.Host, err.Err)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/madang-chat/madang/hooks/custom"
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/internal/cli/pubsub"
+	"github.com/madang-chat/madang/internal/cli/setup"
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/config"
 )
@@ -33,11 +34,15 @@ type Program struct {
 
 	// Dial connects commands to nodes and buckets, for tests in simulated time; nil = TCP.
 	Dial outbound.Dial
+
+	// Only Main sets these paths, so a test that calls Run touches no file of its user or machine.
+	loginFile, installedConfig string
 }
 
 // Main executes the arguments of the process, and ends the process with the exit code.
 func (p Program) Main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	p.loginFile, p.installedConfig = userLoginFile(), setup.DefaultDir+"/"+setup.ConfigFile
 	code := p.Run(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr)
 	stop()
 	os.Exit(code)
@@ -46,17 +51,26 @@ func (p Program) Main() {
 // Run executes the program and returns the exit code. Everything that it started has ended by then. A cancelled ctx has
 // the same effect as SIGTERM.
 func (p Program) Run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	ctx = context.WithValue(ctx, dialKey{}, p.Dial)
+	ctx = context.WithValue(ctx, programKey{}, p)
 	return shell.Run(ctx, p.newRootCommand(), args, stdin, stdout, stderr, lasting...)
 }
 
-type dialKey struct{}
+type programKey struct{}
+
+// programOf returns the program from the context of a command.
+func programOf(ctx context.Context) Program {
+	p, _ := ctx.Value(programKey{}).(Program)
+	return p
+}
+
+// hasInstalledConfig reports whether this machine has the configuration of a node, even one that the user cannot read.
+func (p Program) hasInstalledConfig() bool {
+	_, err := os.Stat(p.installedConfig)
+	return err == nil || os.IsPermission(err)
+}
 
 // dialOf returns Program.Dial from the context of a command.
-func dialOf(ctx context.Context) outbound.Dial {
-	dial, _ := ctx.Value(dialKey{}).(outbound.Dial)
-	return dial
-}
+func dialOf(ctx context.Context) outbound.Dial { return programOf(ctx).Dial }
 
 func (p Program) newRootCommand() *cobra.Command {
 	root := shell.NewGroup("madang", "An MQTT broker made for chat")
@@ -67,6 +81,7 @@ func (p Program) newRootCommand() *cobra.Command {
 		newInitCommand(), p.newServeCommand(), p.newConfigCommand(), newUserCommand(), p.newAuthCommand(), newTokenCommand(), newRoomCommand(),
 		newImportCommand(), newNamespaceCommand(), newClusterCommand(), newClientsCommand(), newTraceCommand(), newAlertCommand(), newBackupCommand(),
 		newRestoreCommand(), newVerifyCommand(), pubsub.NewPubCommand(), pubsub.NewSubCommand(), newBenchCommand(), p.newVersionCommand(),
+		newLoginCommand(), newLogoutCommand(),
 	)
 	return root
 }

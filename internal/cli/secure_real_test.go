@@ -4,6 +4,7 @@ package cli
 
 import (
 	"fmt"
+	"io"
 	"net"
 	"path/filepath"
 	"regexp"
@@ -117,6 +118,8 @@ func TestPasswordsAreEncrypted(t *testing.T) {
 			variants = mqtt
 		case "bench":
 			variants = bench
+		case "login": // It takes no token.
+			variants = []variant{api[1], api[3]}
 		}
 		for _, v := range variants {
 			t.Run(strings.ReplaceAll(name+" "+v.flags, "/", "|"), func(t *testing.T) {
@@ -125,7 +128,9 @@ func TestPasswordsAreEncrypted(t *testing.T) {
 				at := server.ln.Addr().(*net.TCPAddr)
 				flags := strings.NewReplacer("HOST", at.IP.String(), "PORT", fmt.Sprint(at.Port), "CA", ca).Replace(v.flags)
 				line := append(slices.Clone(args), strings.Fields(flags)...)
-				code, _, errOut := call(t, "secret\n", line...)
+				var errOut strings.Builder
+				program := Program{loginFile: filepath.Join(dir, "login.json")}
+				code := program.Run(t.Context(), line, strings.NewReader("secret\n"), io.Discard, &errOut)
 				got := server.close()
 				connects := v.handshake
 				want := shell.ExitFailure
@@ -139,7 +144,7 @@ func TestPasswordsAreEncrypted(t *testing.T) {
 					want = shell.ExitUsage
 				}
 				if code != want || (len(got) > 0) != connects || slices.ContainsFunc(got, func(b byte) bool { return b != tlsHandshake }) {
-					t.Errorf("exit code %d, first bytes %#x; stderr: %s", code, got, errOut)
+					t.Errorf("exit code %d, first bytes %#x; stderr: %s", code, got, &errOut)
 				}
 			})
 		}

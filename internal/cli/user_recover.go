@@ -29,7 +29,9 @@ func newUserRecover() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if c.user == "" && cmp.Or(c.token, os.Getenv("MADANG_TOKEN")) == "" {
 				if err := c.useBackupKey(cmd, dir); err != nil {
-					return err
+					if saved, _ := readLogin(cmd.Context()); saved == nil || cmd.Flags().Changed("dir") {
+						return err
+					}
 				}
 			}
 			path := "/users/" + url.PathEscape(args[0])
