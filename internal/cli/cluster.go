@@ -23,7 +23,7 @@ func newClusterCommand() *cobra.Command {
 		c.register(cmd)
 		group.AddCommand(cmd)
 	}
-	add(newTable(&c, "status", "List the nodes", "/cluster", clusterHeading, printCluster))
+	add(newStatusCommand(&c))
 	add(&cobra.Command{
 		Use: "leader", Short: "Print the name of the leader", Args: shell.ExactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
