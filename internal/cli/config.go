@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -22,6 +23,7 @@ type configFlags struct {
 	pidFile string
 
 	hooks []any // of the program; a login hook counts as authentication
+
 }
 
 func (f *configFlags) register(cmd *cobra.Command) {
@@ -93,20 +95,23 @@ func (p Program) newConfigCommand() *cobra.Command {
 		Use:   "config",
 		Short: "Print every configuration key with its value and source",
 		Long: "Print every configuration key with its value and source, then check the configuration as serve does.\n" +
-			"The exit code is 78 if serve would refuse it.",
+			"The exit code is 78 if serve would refuse it.\n" +
+			"--check without other flags or keys in the environment reads /etc/madang/madang.yaml, if that exists.\n" +
+			"If root runs --check, it reads keys and certificates as the owner of the data directory.",
 		Args: shell.ExactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if keys {
 				return config.WriteKeys(cmd.OutOrStdout())
 			}
+			if check {
+				return p.checkConfig(cmd, f)
+			}
 			c, err := f.load()
 			if err != nil {
 				return err
 			}
-			if !check {
-				if err := config.WriteValues(cmd.OutOrStdout(), c); err != nil {
-					return err
-				}
+			if err := config.WriteValues(cmd.OutOrStdout(), c); err != nil {
+				return err
 			}
 			if err := app.Check(c); err != nil {
 				return err
@@ -116,6 +121,57 @@ func (p Program) newConfigCommand() *cobra.Command {
 	}
 	f.registerServe(cmd)
 	cmd.Flags().BoolVar(&keys, "keys", false, "print all keys with type, default and description")
-	cmd.Flags().BoolVar(&check, "check", false, "print only errors and warnings")
+	cmd.Flags().BoolVar(&check, "check", false, "print only errors, warnings and the name of the checked file")
 	return cmd
+}
+
+// checkConfig checks a configuration as the user of the service, and prints which file it has read.
+func (p Program) checkConfig(cmd *cobra.Command, f configFlags) error {
+	c, err := f.load()
+	if err == nil && cmd.Flags().NFlag() == 1 && !hasKeysFromEnv(c) && p.hasInstalledConfig() {
+		f.file = p.installedConfig
+		c, err = f.load()
+	}
+	if err != nil {
+		return err
+	}
+	if err := app.Check(c); err != nil {
+		return err
+	}
+	if err := writeWarnings(cmd.ErrOrStderr(), c); err != nil {
+		return err
+	}
+	if err := checkAsOwner(cmd.ErrOrStderr(), c, f.file); err != nil {
+		return err
+	}
+	result := f.file + " is valid"
+	if f.file == "" {
+		result = "the defaults, flags and variables are valid; no file was read, since --config names none"
+	}
+	_, err = fmt.Fprintln(cmd.OutOrStdout(), result)
+	return err
+}
+
+func hasKeysFromEnv(c *config.Config) bool {
+	return slices.ContainsFunc(config.Keys(), func(k *config.Key) bool { return c.Source(k.Name).Layer == config.Env })
+}
+
+// checkAsOwner repeats root's check as the owner of the data directory, since root can read files that the node cannot.
+// An unreadable configuration is only a warning, because it may be a draft in root's own directory.
+func checkAsOwner(warnings io.Writer, c *config.Config, file string) error {
+	if dir, _ := os.Stat(c.Node.DataDir); dir == nil || os.Geteuid() != 0 {
+		return nil
+	}
+	if err := actAsOwner(c.Node.DataDir); err != nil {
+		return err
+	}
+	remedy := fmt.Sprintf("the node runs as user %d, who owns %s; give its files the group %d and mode 0640",
+		os.Geteuid(), c.Node.DataDir, os.Getegid())
+	if _, err := os.ReadFile(file); os.IsPermission(err) {
+		fmt.Fprintf(warnings, "madang: warning: %v: %s\n", err, remedy)
+	}
+	if err := app.Check(c); err != nil {
+		return fmt.Errorf("%w\n%s", err, remedy)
+	}
+	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -64,6 +65,32 @@ func TestRepairAsRoot(t *testing.T) {
 	makeData()
 	asRoot("restore", backup)
 	service.start(t, args...).node().stop()
+}
+
+// TestCheckAsRoot checks that config --check refuses a key that root can read, but the service's user cannot.
+func TestCheckAsRoot(t *testing.T) {
+	t.Parallel()
+	if os.Geteuid() != 0 {
+		t.Skip("SKIPPED: root can run commands for another user")
+	}
+	dir, _ := openDir(t)
+	key := filepath.Join(dir, "backup.age")
+	command(t, "", shell.ExitOK, "backup", "--new-key", key)
+	giveAndCheck := func(path string, want int) string {
+		t.Helper()
+		if err := os.Chown(path, strangerID, strangerID); err != nil {
+			t.Fatal(err)
+		}
+		p := surroundings{}.start(t, "config", "--check", "--data-dir", dir, "--set", "backup.key_file="+key)
+		if code := p.wait(); code != want {
+			t.Fatalf("exit code %d, want %d\n%s", code, want, p.err)
+		}
+		return p.err.String()
+	}
+	if said := giveAndCheck(dir, shell.ExitConfig); !strings.Contains(said, "backup.age: permission denied") {
+		t.Errorf("the check does not name the key: %s", said)
+	}
+	giveAndCheck(key, shell.ExitOK)
 }
 
 // belongsTo reports each file below dir that does not belong to the user and group id.

@@ -8,7 +8,9 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"os/user"
 	"path/filepath"
+	"strconv"
 	"syscall"
 )
 
@@ -53,8 +55,24 @@ func actAsOwner(dir string) error {
 	if err != nil || uid == 0 {
 		return err
 	}
-	if err := errors.Join(syscall.Setgroups([]int{gid}), syscall.Setgid(gid), syscall.Setuid(uid)); err != nil {
+	if err := errors.Join(syscall.Setgroups(groupsOf(uid, gid)), syscall.Setgid(gid), syscall.Setuid(uid)); err != nil {
 		return fmt.Errorf("act as user %d, who owns %s: %w; run this as that user (sudo -u)", uid, dir, err)
 	}
 	return nil
+}
+
+// groupsOf returns gid and the other groups of a user, such as ssl-cert. systemd gives the service these groups too.
+func groupsOf(uid, gid int) []int {
+	groups := []int{gid}
+	owner, err := user.LookupId(strconv.Itoa(uid))
+	if err != nil {
+		return groups
+	}
+	ids, _ := owner.GroupIds() // After an error the user has only gid.
+	for _, id := range ids {
+		if group, err := strconv.Atoi(id); err == nil {
+			groups = append(groups, group)
+		}
+	}
+	return groups
 }
