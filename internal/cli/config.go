@@ -24,6 +24,7 @@ type configFlags struct {
 
 	hooks []any // of the program; a login hook counts as authentication
 
+	fitCopy func(*config.Config) *config.Config // It is set while a copy runs; see app.ProbeCopyPorts.
 }
 
 func (f *configFlags) register(cmd *cobra.Command) {
