@@ -72,6 +72,12 @@ func newInitCommand() *cobra.Command {
 	fl.BoolVar(&o.HasACME, "acme", false, "let a single node get its certificate from Let's Encrypt, and serve HTTPS on port 443")
 	fl.StringVar(&o.Dir, "dir", setup.DefaultDir, "`directory` in which a node reads its files")
 	fl.StringSliceVar(&o.Nodes, "nodes", nil, "the 3 or 5 `nodes` of a cluster, each as HOST or NAME=HOST")
+	fl.StringSliceVar(&o.Advertise, "advertise", nil,
+		"`hosts` under which clients reach each of --nodes, for failover without a load balancer")
+	fl.StringVar(&o.BackupURL, "backup", "",
+		"`URL` of a bucket, or a directory, for the continuous backup; init makes the key that encrypts it")
+	fl.StringVar(&o.BackupCredentials, "backup-credentials", "",
+		"`file` to copy, with the lines aws_access_key_id=... and aws_secret_access_key=... for --backup")
 	fl.StringVar(&out, "out", "", "`directory` for the files of a cluster")
 	fl.StringVar(&o.Proxy, "proxy", "", "also configure a `proxy` that ends TLS: haproxy or nginx")
 	fl.StringSliceVar(&o.ProxyAddresses, "proxy-address", nil, "IP `addresses` or networks of the proxy (default: those of the nodes)")

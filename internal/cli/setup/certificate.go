@@ -31,12 +31,17 @@ func (p *Plan) certificate() (chain, key []byte, err error) {
 	if err := pair.Leaf.VerifyHostname(p.Domain); err != nil {
 		return nil, nil, fmt.Errorf("--cert does not fit --domain: %w", err)
 	}
+	for _, host := range p.Advertise {
+		if err := pair.Leaf.VerifyHostname(host); err != nil {
+			return nil, nil, fmt.Errorf("--cert does not fit --advertise: %w", err)
+		}
+	}
 	return encodePair(pair.Certificate, pair.PrivateKey)
 }
 
 // certificateHosts returns the names and addresses under which a client may reach a node or the proxy.
 func (p *Plan) certificateHosts() []string {
-	hosts := []string{cmp.Or(p.Domain, "localhost")}
+	hosts := append([]string{cmp.Or(p.Domain, "localhost")}, p.Advertise...)
 	for _, n := range append([]Node{{Host: "localhost"}}, p.Members...) {
 		if !slices.Contains(hosts, n.Host) {
 			hosts = append(hosts, n.Host)

@@ -3,6 +3,7 @@
 package setup
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -25,6 +26,11 @@ type Options struct {
 	CertFile, KeyFile string // "" = make a self-signed certificate
 	HasACME           bool   // the node orders its certificate instead
 
+	Advertise []string // Clients reach each of Nodes under its host here. Without hosts they use Domain.
+
+	BackupURL         string // The continuous backup goes to this bucket or directory.
+	BackupCredentials string // This file has the access key of the bucket.
+
 	Proxy          string   // haproxy, nginx or ""
 	ProxyAddresses []string // none = the proxy runs on the machine of a node
 
@@ -37,6 +43,8 @@ type Options struct {
 type Node struct {
 	Name string
 	Host string // IP address or host name under which the other nodes, a proxy and Prometheus reach it
+
+	ClientHost string // Clients reach the node under this host. It is "" without --advertise.
 }
 
 // Address returns host:port for a port of the node.
@@ -92,7 +100,26 @@ func (o *Options) check() error {
 	case strings.Contains(o.Admin, "/"):
 		return errors.New("--admin must be a user without a namespace, because only such an admin may manage the cluster")
 	}
-	return o.checkApp()
+	return cmp.Or(o.checkAdvertise(), o.checkApp())
+}
+
+func (o *Options) checkAdvertise() error {
+	switch {
+	case len(o.Advertise) == 0:
+		return nil
+	case len(o.Advertise) != len(o.Nodes):
+		return errors.New("--advertise must name one host for each of --nodes, in the same order")
+	case o.Proxy != "":
+		return errors.New("--advertise cannot be combined with --proxy, because clients then reach only the proxy")
+	case o.Domain == "":
+		return errors.New("--advertise needs --domain, the name that clients use first")
+	}
+	for _, host := range o.Advertise {
+		if !isHost(host) {
+			return fmt.Errorf("--advertise: %q must be a host name or an IP address, without scheme and port", host)
+		}
+	}
+	return nil
 }
 
 // nodes returns the nodes of the installation. A node without a name is called like its host. If that is an IP address,
@@ -123,6 +150,9 @@ func (o *Options) nodes() ([]Node, error) {
 			return nil, fmt.Errorf("--nodes: the directory %s has other files; give the node another name, as in n%d=%s", name, i+1, host)
 		}
 		nodes = append(nodes, Node{Name: name, Host: host})
+	}
+	for i, host := range o.Advertise {
+		nodes[i].ClientHost = host
 	}
 	return nodes, nil
 }

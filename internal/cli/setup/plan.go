@@ -81,6 +81,11 @@ func New(o Options) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	forBackup, err := p.backupFiles()
+	if err != nil {
+		return nil, err
+	}
+	shared = append(shared, forBackup...)
 	shared = append(shared, file{"cluster.secret", newSecret(), forNode})
 	switch {
 	case p.HasACME, p.IsLocal():
@@ -172,6 +177,31 @@ func (p *Plan) Public(port string) string {
 		host = p.Members[0].Host
 	}
 	return net.JoinHostPort(cmp.Or(p.Domain, host), port)
+}
+
+// Advertised returns host:port under which clients reach a port of one node.
+func (p *Plan) Advertised(n Node, port string) string {
+	return net.JoinHostPort(cmp.Or(n.ClientHost, p.Domain), port)
+}
+
+// Origins returns the origins of the pages that may connect. A page from the domain also connects to each node's host.
+func (p *Plan) Origins() (origins []string) {
+	if p.App != "" {
+		origins = append(origins, p.App)
+	}
+	if len(p.Advertise) > 0 {
+		origins = append(origins, "https://"+p.Web())
+	}
+	return origins
+}
+
+// InstallCommand returns the shell command that unpacks a node's files from stdin, and starts the service.
+func (p *Plan) InstallCommand() string {
+	command := fmt.Sprintf("mkdir -p %[1]s && tar -C %[1]s -x --no-same-owner && chgrp -R madang %[1]s", shellWord(p.Dir))
+	if p.Dir == DefaultDir {
+		command += " && systemctl enable --now madang madang-backup.timer"
+	}
+	return command
 }
 
 // Web returns the host of the chat page's URL, with its port unless that is 443.

@@ -45,18 +45,20 @@ listeners:
     cert_file: {{quote (.Path "tls/fullchain.pem")}}
     key_file: {{quote (.Path "tls/privkey.pem")}}
     {{- if .Domain}}
-    advertise: {{quote (.Public "8883")}}
+    advertise: {{quote (.Advertised .Node "8883")}}
     {{- end}}
   web: # HTTP API and MQTT over WebSocket
     bind: ":8443"
     cert_file: {{quote (.Path "tls/fullchain.pem")}}
     key_file: {{quote (.Path "tls/privkey.pem")}}
     {{- if .Domain}}
-    advertise: {{quote .Web}}
+    advertise: {{quote (.Advertised .Node "8443")}}
     {{- end}}
 {{- end}}
+{{- with .Origins}}
+    origins: {{list .}} # the pages that may connect
+{{- end}}
 {{- if .App}}
-    origins: [{{quote .App}}] # the pages that may connect
     pages: true # /lib/ and the console
 {{- else}}
     pages: true # the chat page
@@ -111,6 +113,15 @@ files:
 
 limits:
   disk_free: 128MiB # then messages
+{{- end}}
+{{- if .BackupURL}}
+
+backup:
+  url: {{quote .BackupURL}}
+  key_file: {{quote (.Path "backup.age")}} # no restore works without this file
+  {{- if .BackupCredentials}}
+  credentials_file: {{quote (.Path "backup.credentials")}}
+  {{- end}}
 {{- end}}
 {{- if .Webhook}}
 
