@@ -182,8 +182,7 @@ func addressIn(t *testing.T, banner <-chan string, what string) string {
 
 // pages that one node is not enough for, or whose commands take long. All others are followed to the letter.
 var special = map[string]func(t *testing.T, file string){
-	"operate/operations.md":    func(t *testing.T, file string) { followCluster(t, file, "127.88.77.", true) },
-	"operate/upgrading.md":     func(t *testing.T, file string) { followCluster(t, file, "127.88.78.", false) },
+	"operate/operations.md":    followCluster,
 	"reference/performance.md": measure,
 	"build/auth-http.md":       followHTTPLogin,
 	"operate/backup.md":        followBackup,
@@ -245,9 +244,10 @@ func measure(t *testing.T, file string) {
 	}
 }
 
-// followCluster runs the commands of a page on three nodes, which have a loopback network of their own. With grows a
+// followCluster runs the commands of a page on three nodes, which have a loopback network of their own. A
 // replica joins them after the first block.
-func followCluster(t *testing.T, file, network string, grows bool) {
+func followCluster(t *testing.T, file string) {
+	const network = "127.88.77."
 	root := built(t)
 	run := func(n, args string) <-chan string {
 		_, out := start(t, root, "make", isBuilt, "node", "N="+n, "NET="+network, "ARGS=--data-dir "+t.TempDir()+args)
@@ -255,11 +255,10 @@ func followCluster(t *testing.T, file, network string, grows bool) {
 	}
 	banners := []<-chan string{run("3", ""), run("1", ""), run("2", "")}
 	shell, out := startShell(t, root)
-	const backup = "before-upgrade.backup"
-	local := strings.NewReplacer("127.0.0.", network, backup, filepath.Join(t.TempDir(), backup))
+	local := strings.NewReplacer("127.0.0.", network)
 	nodes := 3
 	for i, block := range commands(t, file) {
-		if i == 1 && grows { // the block before it is the fourth node's
+		if i == 1 { // the block before it is the fourth node's
 			nodes = 4
 			banners = append(banners, run("4", " --set node.role=replica"))
 		}

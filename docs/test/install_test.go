@@ -32,19 +32,21 @@ func found(t *testing.T, file, pattern string) string {
 // followInstallation runs the commands for an empty server. A directory replaces the server's root, an address on
 // loopback its name, and the test's user the user madang. The test starts the command of the unit in place of systemd.
 func followInstallation(t *testing.T, file string) {
-	tool.Find(t, "openssl")
 	const host = "127.88.79.1"
 	root, server := built(t), t.TempDir()
 	local := strings.NewReplacer(
 		"make -s install", "make -s install DESTDIR="+server, "madang init", "madang init --dir "+server+"/etc/madang",
 		"--admin alice", "--admin alice | tee "+server+"/printed",
 		"read -rs PASSWORD", "PASSWORD=$(sed -n 's/.*password: //p' "+server+"/printed)",
+		// The test has no /etc/madang, so it gives the flags. TestSixTasksOfAnOperator logs in without them.
+		"madang login", "sed -n 's/.*password: //p' "+server+"/printed | madang login --user alice "+
+			"--server https://"+host+":8443 --cafile "+server+"/etc/madang/tls/fullchain.pem",
 		"/etc/", server+"/etc/", "/usr/", server+"/usr/", "chat.example.com", host, "127.0.0.1", host,
 	)
 	env := []string{
 		"PATH=" + server + "/usr/bin:" + os.Getenv("PATH"), "MADANG_NODE__DATA_DIR=" + server + "/var/lib/madang", "no_proxy=" + host,
 		"MADANG_LISTENERS__MQTTS__BIND=" + host + ":8883", "MADANG_LISTENERS__WEB__BIND=" + host + ":8443",
-		"MADANG_LISTENERS__OPS__BIND=" + host + ":8081",
+		"MADANG_LISTENERS__OPS__BIND=" + host + ":8081", "XDG_CONFIG_HOME=" + server,
 		"MAKEFLAGS=", "MAKELEVEL=", // the reader's make does not run inside another, which would pass on its flags
 	}
 	shell, out := start(t, root, "env", append(env, "bash")...)

@@ -80,8 +80,8 @@ func TestCommandsOfRestoreRepeatWhatItUndid(t *testing.T) {
 func TestCopyRunsBesideProduction(t *testing.T) {
 	t.Parallel()
 	tool.Find(t, "curl")
-	dir, web := t.TempDir(), porttest.Free(t)
-	local := strings.NewReplacer("/etc/madang", "etc", "127.0.0.1:9080", web)
+	dir := t.TempDir()
+	local := strings.NewReplacer("/etc/madang", "etc")
 	environment := "export PATH=" + built(t) + "/bin:$PATH MADANG_NODE__DATA_DIR=data MADANG_BACKUP__URL=$PWD/backup" +
 		" MADANG_LIMITS__DISK_RESERVE=0 MADANG_LISTENERS__WEB__BIND=" + porttest.Free(t) +
 		" MADANG_LISTENERS__MQTT__BIND=" + porttest.Free(t) + " MADANG_LISTENERS__MQTTS__BIND=" + porttest.Free(t) +
@@ -92,9 +92,9 @@ func TestCopyRunsBesideProduction(t *testing.T) {
 		out, err := cmd.CombinedOutput()
 		return string(out), err
 	}
-	serve := func(script string) {
+	serve := func(script string) string {
 		_, banner := start(t, dir, "bash", "-ec", environment+"exec "+local.Replace(script))
-		addressIn(t, banner, "HTTP API")
+		return addressIn(t, banner, "HTTP API")
 	}
 
 	out, err := run("madang init --domain localhost --dir $PWD/etc")
@@ -107,13 +107,13 @@ func TestCopyRunsBesideProduction(t *testing.T) {
 		_, err := run("madang restore --list --config /etc/madang/madang.yaml")
 		return err == nil
 	})
-	block := func(heading string) string {
-		return found(t, "operate/restore.md", "(?s)## "+heading+"\n.*?```sh\n(.*?)```")
+	line := func(command string) string {
+		return found(t, "operate/restore.md", "(?m)^(madang "+command+" .* drill)$")
 	}
-	if out, err := run("MOMENT=latest; " + block("Rehearse a restore")); err != nil {
+	if out, err := run(line("restore")); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	serve(block("Run a copy beside production"))
+	web := serve(line("serve"))
 	sim.Eventually(t, "the admin logs in to the copy without TLS", func() bool {
 		_, err := run("echo " + password[1] + " | madang room list --server http://" + web + " --user admin --password-stdin")
 		return err == nil

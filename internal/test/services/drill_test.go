@@ -151,17 +151,25 @@ func (d *drill) awaitBackup(admin uploader) string {
 	return moment.Format(time.RFC3339Nano)
 }
 
-// manualSteps returns the shell blocks of the drill in the manual.
-func manualSteps(t *testing.T) (steps []string) {
-	_, section, _ := strings.Cut(string(readFile(t, "../../../docs/operate/restore.md")), "## Rehearse a restore\n")
-	section, _, _ = strings.Cut(section, "\n## ")
+// manualBlocks returns the shell blocks between a heading of a page under Operate and the next heading.
+func manualBlocks(t *testing.T, page, heading string, want int) (blocks []string) {
+	t.Helper()
+	_, section, _ := strings.Cut(string(readFile(t, "../../../docs/operate/"+page)), "## "+heading+"\n")
+	section, _, _ = strings.Cut(section, "\n##")
 	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(section, -1) {
-		steps = append(steps, strings.ReplaceAll(block[1], "/etc/madang/madang.yaml", "n1.yaml"))
+		blocks = append(blocks, block[1])
 	}
-	if len(steps) != 3 {
-		t.Fatalf("the manual has %d steps; want restore, serve and the recovery of a room", len(steps))
+	if len(blocks) != want {
+		t.Fatalf("%q of %s has %d blocks, want %d", heading, page, len(blocks), want)
 	}
-	return steps
+	return blocks
+}
+
+// manualSteps returns the manual's commands that restore a copy, serve it, and recover a room.
+func manualSteps(t *testing.T) []string {
+	local := strings.NewReplacer("/etc/madang/madang.yaml", "n1.yaml", "latest", `"$MOMENT"`)
+	lines := strings.Split(local.Replace(manualBlocks(t, "restore.md", "Rehearse a restore", 2)[0]), "\n")
+	return []string{lines[1], lines[2], manualBlocks(t, "restore.md", "Recover a deleted room", 1)[0]}
 }
 
 func TestDrillOfTheManual(t *testing.T) {
