@@ -95,7 +95,7 @@ var fieldDocs = map[string]fieldDoc{
 	"read":               {doc: "all entries up to this seq have been read"},
 	"reason":             {doc: "the reason that was given"},
 	"removed":            {doc: "what the deletion has removed until now"},
-	"renewal_expires_at": {doc: "when the renewal secret expires if it is not used, in ms since the epoch"},
+	"renewal_expires_at": {doc: "when the refresh token expires if it is not used, in ms since the epoch"},
 	"requests":           {doc: "contact requests of others"},
 	"rest":               {doc: "users whose profiles did not fit into the answer; ask again for them"},
 	"retain":             {doc: "accepted and without effect: the topic determines what is stored"},
@@ -136,6 +136,11 @@ var fieldDocs = map[string]fieldDoc{
 	"mqtt":               {doc: "address for MQTT over TCP"},
 	"mqtts":              {doc: "address for MQTT over TLS"},
 	"zone":               {doc: "zone of the node"},
+
+	"LoginInput.device": {
+		doc: "name of the device, such as its client id; the response then has a refresh token, " +
+			"and a logout of the device ends both",
+	},
 
 	"Acted.seq":               {doc: "seq of the entry that records the action"},
 	"Audited.role":            {doc: "the role that was given", values: roles},

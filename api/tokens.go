@@ -94,7 +94,7 @@ func (a *API) registerTokens(h huma.API) {
 	})
 	huma.Register(h, huma.Operation{
 		OperationID: "renew", Method: http.MethodPost, Path: "/auth/renew", Tags: []string{"auth"},
-		Summary:      "Get a new token for a renewal secret, without the password",
+		Summary:      "Get a new token for a refresh token, without the password",
 		MaxBodyBytes: maxSmallBody, Errors: bodyErrors(), Middlewares: huma.Middlewares{a.address},
 	}, func(ctx context.Context, in *renewRequest) (*answer[accounts.Token], error) {
 		return answered(c.Renew(ctx, in.addr, in.Body))

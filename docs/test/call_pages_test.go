@@ -27,7 +27,7 @@ parameters, the result, the errors and an example. A running node also shows its
 * **Over MQTT**, subscribe to ` + "`chat/me/reply`" + ` and publish to ` + "`chat/me/rpc/NAME`" + `.
   The same parameters are in ` + "`params`" + `, and the same result in ` + "`result`" + `.
   Headers and ` + "`consistency`" + ` exist only over HTTP. [MQTT](mqtt.md#calls) has the details.
-* The **scope** is what a [service key](../build/auth.md#api-keys-service-keys) needs. Users need no scope.
+* The **scope** is what an [API key](../build/auth.md#api-keys-service-keys) needs. Users need no scope.
 * With ` + "`consistency=strong`" + `, a read includes everything that any node acknowledged before. Only a
   [read mark](../features/messages.md#read-receipts-and-read-marks) that was published over MQTT can follow its PUBACK
   by about a second.
@@ -155,7 +155,7 @@ func (w *callWriter) writeFacts(c apiCall) {
 	}
 	fmt.Fprintf(w, "* HTTP: %s\n* MQTT: %s\n", route, topic)
 	if c.scope != "" {
-		fmt.Fprintf(w, "* Scope of a service key: `%s`\n", c.scope)
+		fmt.Fprintf(w, "* Scope of an API key: `%s`\n", c.scope)
 	}
 	if c.op != nil {
 		statuses := slices.Sorted(maps.Keys(c.op.Responses))

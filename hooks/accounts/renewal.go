@@ -17,7 +17,7 @@ const renewalWait = 3 * time.Second
 
 // RenewInput are the fields of Renew.
 type RenewInput struct {
-	Renewal string `json:"renewal" doc:"renewal secret of a login with a device"`
+	Renewal string `json:"renewal" doc:"refresh token of a login with a device"`
 	Rotate  bool   `json:"rotate,omitempty" doc:"replace the secret by the one in the answer; a later use of an outdated secret ends the login"`
 }
 

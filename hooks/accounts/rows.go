@@ -29,7 +29,7 @@ func (s *Service) userRows() []*calls.Call {
 	return calls.About("users",
 		calls.Define("user.register", "POST /users", auth.ScopeUsers,
 			"Register a user\n"+
-				"auth.register sets who may register. Admins, and service keys with the scope users, always may.",
+				"auth.register sets who may register. Admins, and API keys with the scope users, always may.",
 			s.UserRegister, calls.Creates, calls.Conflict, calls.NoQuota, calls.NoLogin),
 		calls.Define("user.search", "GET /users", auth.ScopeUsers,
 			"Find users by a part of their id or name\nThose whose id or name begins with it come first.",
@@ -66,7 +66,7 @@ func (s *Service) settingsRows() []*calls.Call {
 }
 
 func (s *Service) deviceRows() []*calls.Call {
-	const afterKick = "\nIts tokens, connection, stored session and renewal secret end, " +
+	const afterKick = "\nIts tokens, connection, stored session and refresh token end, " +
 		"and its push tokens and keys are deleted. missing names the nodes that did not answer."
 	return calls.About("devices",
 		calls.Define("devices.list", "GET /me/devices", auth.ScopeUsers,

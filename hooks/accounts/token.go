@@ -57,7 +57,7 @@ func (s *Service) Whoami(_ context.Context, id auth.Identity, _ struct{}) (Self,
 type LoginInput struct {
 	User     string `json:"user" doc:"name of the user"`
 	Password string `json:"password" doc:"password of the user"`
-	Device   string `json:"device,omitempty" doc:"name of the device, such as its client id; the answer then has a renewal secret, and a logout of the device ends both"`
+	Device   string `json:"device,omitempty"`
 }
 
 // GuestInput are the fields of GuestToken.

@@ -29,7 +29,7 @@ const (
 
 // PushSendInput are the params of push.send.
 type PushSendInput struct {
-	User  string          `json:"user" doc:"the recipient; only a service key may name another user"`
+	User  string          `json:"user" doc:"the recipient; only an API key may name another user"`
 	Title string          `json:"title" doc:"first line of the notification"`
 	Body  string          `json:"body,omitempty" doc:"text of the notification"`
 	Data  json.RawMessage `json:"data,omitempty" doc:"any JSON for the app; at most 1,500 bytes together with title and body"`

@@ -60,7 +60,7 @@ type StreamEndInput struct {
 type StreamState struct {
 	Seq  uint64 `json:"seq" doc:"seq of the message that starts the stream"`
 	TS   int64  `json:"ts"`
-	Text string `json:"text" doc:"the text so far, or all of it; a service key needs the scope read for a user's text"`
+	Text string `json:"text" doc:"the text so far, or all of it; an API key needs the scope read for a user's text"`
 	End  string `json:"end,omitempty" enum:"done,stopped,interrupted" doc:"absent while the stream is open"`
 
 	IsTruncated bool `json:"truncated,omitempty" doc:"text has only its first 32 KiB, because a reply over MQTT has no space for all"`

@@ -98,7 +98,7 @@ func newServiceKeyCommand() *cobra.Command {
 	var namespace, scope string
 	cmd := &cobra.Command{
 		Use:   "service NAME --scope S",
-		Short: "Create a service key",
+		Short: "Create an API key",
 		Long: "Print a service key on stdout and its line for auth.service_keys_file on stderr. The key is shown only once, since the\n" +
 			"file has its hash. Use it as bearer token over HTTP, or over MQTT as password of the user \"-\". It acts as svc~NAME.\n\n" +
 			"Scopes: admin send_as users rooms moderate broadcast read.",

@@ -258,7 +258,7 @@ func restKeys() []*Key {
 		{
 			Name: "auth.register", Default: "closed", Dev: new("open"), OneOf: []string{"open", "token", "closed"},
 			field: func(c *Config) any { return &c.Auth.Register },
-			Doc: "Who may register (POST /users): anybody, users with a registration token, or nobody. Admins and service keys " +
+			Doc: "Who may register (POST /users): anybody, users with a registration token, or nobody. Admins and API keys " +
 				"always may. Keep `closed` if tokens of auth.jwt name the users, because others could take their names.",
 		},
 		{
@@ -270,8 +270,8 @@ func restKeys() []*Key {
 		{
 			Name: "auth.own_attributes", Default: "avatar,bio,lang,status,timezone",
 			field: func(c *Config) any { return &c.Auth.OwnAttributes },
-			Doc: "Attributes that users may set for themselves and that everybody sees. `*` = all except `level` and `imported_slack_id`. Admins and service " +
-				"keys set the others.",
+			Doc: "Attributes that users may set for themselves and that everybody sees. " +
+				"`*` = all except `level` and `imported_slack_id`. Admins and API keys set the others.",
 		},
 		{
 			Name: "auth.backend_only", field: func(c *Config) any { return &c.Auth.BackendOnly },

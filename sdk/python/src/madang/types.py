@@ -148,7 +148,7 @@ Device = TypedDict("Device", {
     "node": NotRequired[str],  # the node to which the device is connected
     "protocol": NotRequired[str],  # version of MQTT
     "push": NotRequired[list[PushToken]],  # push tokens of the device
-    "renewal_expires_at": NotRequired[int],  # when the renewal secret expires if it is not used, in ms since the epoch
+    "renewal_expires_at": NotRequired[int],  # when the refresh token expires if it is not used, in ms since the epoch
     "since": NotRequired[int],  # when the device connected, in ms since the epoch
     "transport": NotRequired[str],  # how the device is connected
 })
@@ -856,7 +856,7 @@ StateSet = TypedDict("StateSet", {
 
 StreamState = TypedDict("StreamState", {
     "seq": int,  # seq of the message that starts the stream
-    "text": str,  # the text so far, or all of it; a service key needs the scope read for a user's text
+    "text": str,  # the text so far, or all of it; an API key needs the scope read for a user's text
     "ts": int,  # time in ms since the epoch
     "end": NotRequired[str],  # absent while the stream is open
     "truncated": NotRequired[bool],  # text has only its first 32 KiB, because a reply over MQTT has no space for all

@@ -642,7 +642,7 @@ export interface MqttCalls {
       data?: any
       /** first line of the notification */
       title: string
-      /** the recipient; only a service key may name another user */
+      /** the recipient; only an API key may name another user */
       user: string
     }
     result: PushSent
@@ -1792,7 +1792,7 @@ export interface HttpCalls {
   /** Get a token for a user and password */
   login: {
     params: {
-      /** name of the device, such as its client id; the answer then has a renewal secret, and a logout of the device ends both */
+      /** name of the device, such as its client id; the response then has a refresh token, and a logout of the device ends both */
       device?: string
       /** password of the user */
       password: string
@@ -2218,7 +2218,7 @@ export interface HttpCalls {
   /** Send a push to all devices of a user */
   'push.send': {
     params: {
-      /** the recipient; only a service key may name another user */
+      /** the recipient; only an API key may name another user */
       user: string
       /** text of the notification */
       body?: string
@@ -2269,10 +2269,10 @@ export interface HttpCalls {
     }
     result: Token
   }
-  /** Get a new token for a renewal secret, without the password */
+  /** Get a new token for a refresh token, without the password */
   renew: {
     params: {
-      /** renewal secret of a login with a device */
+      /** refresh token of a login with a device */
       renewal: string
       /** replace the secret by the one in the answer; a later use of an outdated secret ends the login */
       rotate?: boolean
@@ -3676,7 +3676,7 @@ export interface StreamState {
   end?: 'done' | 'stopped' | 'interrupted'
   /** seq of the message that starts the stream */
   seq: number
-  /** the text so far, or all of it; a service key needs the scope read for a user's text */
+  /** the text so far, or all of it; an API key needs the scope read for a user's text */
   text: string
   /** text has only its first 32 KiB, because a reply over MQTT has no space for all */
   truncated?: boolean
@@ -4117,7 +4117,7 @@ export interface Device {
   protocol?: 'mqtt 3.1' | 'mqtt 3.1.1' | 'mqtt 5'
   /** push tokens of the device */
   push?: PushToken[]
-  /** when the renewal secret expires if it is not used, in ms since the epoch */
+  /** when the refresh token expires if it is not used, in ms since the epoch */
   renewal_expires_at?: number
   /** when the device connected, in ms since the epoch */
   since?: number

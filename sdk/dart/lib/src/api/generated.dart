@@ -969,7 +969,7 @@ final class Device {
   final String? protocol;
   /// push tokens of the device
   final List<PushToken>? push;
-  /// when the renewal secret expires if it is not used, in ms since the epoch
+  /// when the refresh token expires if it is not used, in ms since the epoch
   final int? renewalExpiresAt;
   /// when the device connected, in ms since the epoch
   final int? since;
@@ -3467,7 +3467,7 @@ final class StreamState {
 
   /// seq of the message that starts the stream
   final int seq;
-  /// the text so far, or all of it; a service key needs the scope read for a user's text
+  /// the text so far, or all of it; an API key needs the scope read for a user's text
   final String text;
   /// time in ms since the epoch
   final int ts;

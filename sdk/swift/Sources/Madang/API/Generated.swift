@@ -1139,7 +1139,7 @@ extension API {
         public var `protocol`: String?
         /// push tokens of the device
         public var push: [PushToken]?
-        /// when the renewal secret expires if it is not used, in ms since the epoch
+        /// when the refresh token expires if it is not used, in ms since the epoch
         public var renewalExpiresAt: Int?
         /// when the device connected, in ms since the epoch
         public var since: Int?
@@ -4134,7 +4134,7 @@ extension API {
     public struct StreamState: Codable, Hashable, Sendable {
         /// seq of the message that starts the stream
         public var seq: Int
-        /// the text so far, or all of it; a service key needs the scope read for a user's text
+        /// the text so far, or all of it; an API key needs the scope read for a user's text
         public var text: String
         /// time in ms since the epoch
         public var ts: Int

@@ -660,7 +660,7 @@ data class Device(
     val protocol: String? = null,
     /** push tokens of the device */
     val push: List<PushToken>? = null,
-    /** when the renewal secret expires if it is not used, in ms since the epoch */
+    /** when the refresh token expires if it is not used, in ms since the epoch */
     @SerialName("renewal_expires_at") val renewalExpiresAt: Long? = null,
     /** when the device connected, in ms since the epoch */
     val since: Long? = null,
@@ -1907,7 +1907,7 @@ data class StateSet(
 data class StreamState(
     /** seq of the message that starts the stream */
     val seq: Long = 0,
-    /** the text so far, or all of it; a service key needs the scope read for a user's text */
+    /** the text so far, or all of it; an API key needs the scope read for a user's text */
     val text: String = "",
     /** time in ms since the epoch */
     val ts: Long = 0,
