@@ -2,6 +2,7 @@ package calls
 
 import (
 	"cmp"
+	"context"
 	"log/slog"
 	"sync/atomic"
 	"time"
@@ -25,6 +26,9 @@ type Config struct {
 	Log   command.Log
 	Store *storage.Store
 	Auth  Tokens
+
+	// Barrier waits until this node has all acknowledged writes. With nil the node always has them.
+	Barrier func(context.Context) error
 
 	Level             func() int                 // of the cluster; nil = 2
 	Files             func() bool                // reports whether files are enabled; nil = never

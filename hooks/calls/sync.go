@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"slices"
 	"strconv"
+	"sync"
+	"time"
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
@@ -15,6 +17,9 @@ import (
 
 // maxSyncRooms is the maximal number of rooms in one Sync.
 const maxSyncRooms = 100
+
+// syncWait limits the wait of Sync for entries that its caller has and this node lacks.
+const syncWait = time.Second
 
 // SyncInput are the params of Sync.
 type SyncInput struct {
@@ -96,7 +101,7 @@ const syncedBytes = 160
 
 // Sync returns the entries that the caller missed in the given rooms, up to a limit. A room that cannot be read has an
 // Error; the others are not affected.
-func (c *Calls) Sync(_ context.Context, id auth.Identity, in SyncInput) (Synced, error) {
+func (c *Calls) Sync(ctx context.Context, id auth.Identity, in SyncInput) (Synced, error) {
 	limit, err := PageLimit(in.Limit, defaultHistory, maxHistory)
 	if err != nil {
 		return Synced{}, err
@@ -107,9 +112,18 @@ func (c *Calls) Sync(_ context.Context, id auth.Identity, in SyncInput) (Synced,
 	in.budget = cmp.Or(in.budget, pageBytes)
 	out := Synced{Rooms: make([]SyncedRoom, 0, len(in.Rooms))}
 	readable := make([]*storage.Room, 0, len(in.Rooms))
+	catchUp := sync.OnceValue(func() bool { return c.catchUp(ctx) })
 	for _, name := range syncOrder(in.Rooms) {
 		room, err := c.readLog(id, name)
 		r := SyncedRoom{Room: name}
+		switch have := in.Rooms[name]; {
+		case err != nil || have <= room.Head.Seq:
+		case catchUp():
+			room, err = c.readLog(id, name)
+		default: // The caller may come from a node that is ahead, so it has missed nothing that this node knows.
+			r.From, r.To, r.First, r.Live = have+1, have, room.Head.First, true
+			room = nil
+		}
 		if err != nil {
 			r.Room, r.Error = name[:min(len(name), topic.MaxRoom)], ProblemFrom(err)
 			in.budget -= len(r.appendJSON(nil))
@@ -132,6 +146,13 @@ func (c *Calls) Sync(_ context.Context, id auth.Identity, in SyncInput) (Synced,
 		out.More = out.More || !live
 	}
 	return out, nil
+}
+
+// catchUp waits briefly until this node has all acknowledged writes, and reports whether it has them.
+func (c *Calls) catchUp(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, syncWait)
+	defer cancel()
+	return c.cfg.Barrier == nil || c.cfg.Barrier(ctx) == nil
 }
 
 // syncRoom fills in r for a caller who has all entries up to and including have.
