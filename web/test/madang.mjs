@@ -6,6 +6,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { until } from './until.mjs'
 
 export const binary = process.env.MADANG ?? new URL('../../bin/madang', import.meta.url).pathname
 
@@ -79,5 +80,18 @@ export async function startCluster(size, settingsOf = () => [], relay = (_, port
   const addresses = await Promise.all(ports.map(async (port, i) => `127.0.0.1:${await relay(i, port)}`))
   const shared = [`cluster.bootstrap_expect=${size}`, `cluster.join=${addresses}`]
   const ownOf = (i) => [`node.name=n${i + 1}`, `cluster.advertise=${addresses[i]}`, ...settingsOf(i)]
-  return Promise.all(ports.map((clusterPort, i) => start({ clusterPort, set: [...shared, ...ownOf(i)] })))
+  const nodes = await Promise.all(ports.map((clusterPort, i) => start({ clusterPort, set: [...shared, ...ownOf(i)] })))
+  try {
+    for (const node of nodes) await until(() => hasRaisedLevel(node))
+  } catch (error) {
+    await Promise.all(nodes.map((node) => node.stop()))
+    throw error
+  }
+  return nodes
+}
+
+// A new cluster is ready at level 1, and rises to the newest level a moment later. Until then a login gets no refresh token.
+async function hasRaisedLevel({ ops }) {
+  const metrics = await (await fetch(`${ops}/metrics`)).text()
+  return Number(/^madang_cluster_level (\d+)/m.exec(metrics)?.[1]) > 1
 }
