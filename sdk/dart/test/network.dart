@@ -179,6 +179,14 @@ void networkTests() {
     expect(counts, [1, 0]);
   });
 
+  test('a late count makes no read message unread again', () async {
+    final world = World();
+    (await world.logIn()).markRead(const Message('', Entry(seq: 2)));
+    world.socket.publish('chat/me/rooms', const ListedRoom(room: 'r', unread: 3, last: LastMessage(seq: 3)));
+    await wait();
+    expect(world.chat.rooms.value.single.unread, 1);
+  });
+
   test('a waiting call ends with its user', () async {
     final world = World()..node.refusal = Outcome(0x88);
     await (await world.logIn()).send('of Ann');

@@ -170,6 +170,14 @@ final class NetworkTests: XCTestCase, @unchecked Sendable {
         XCTAssertNil(room.error)
     }
 
+    @MainActor func testLateCountMakesNoReadMessageUnreadAgain() async throws {
+        let world = World()
+        try await world.logIn().markRead(upTo: Message(API.Entry(seq: 2)))
+        world.socket.publish("chat/me/rooms", ["room": "r", "unread": 3, "last": ["seq": 3]])
+        await settle()
+        XCTAssertEqual(world.chat.rooms.map(\.unread), [1])
+    }
+
     @MainActor func testWaitingCallEndsWithItsUser() async throws {
         let world = World()
         world.node.refusal = .connack(reason: 0x88, Properties())

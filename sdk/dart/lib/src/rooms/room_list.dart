@@ -33,8 +33,10 @@ final class RoomList {
 
   /// Has the rooms as they will be when the broker has all marks.
   Iterable<ListedRoom> get shown => newestFirst.map((row) {
-    final isRead = (_read[row.room] ?? -1) >= (row.last?.seq ?? 0);
-    return isRead && row.unread != 0 ? row.copyWith(unread: () => 0) : row;
+    final mark = _read[row.room];
+    if (mark == null) return row;
+    final entriesAfterMark = max((row.last?.seq ?? 0) - mark, 0);
+    return entriesAfterMark < (row.unread ?? 0) ? row.copyWith(unread: () => entriesAfterMark) : row;
   });
 
   Future<void> load(List<String> keys) async {

@@ -34,7 +34,10 @@ final class RoomList {
     var shown: [API.ListedRoom] {
         newestFirst.map {
             var row = $0
-            if let mark = read[row.room], mark >= row.last?.seq ?? 0 { row.unread = 0 }
+            if let mark = read[row.room], let unread = row.unread {
+                let entriesAfterMark = max((row.last?.seq ?? 0) - mark, 0)
+                row.unread = min(unread, entriesAfterMark)
+            }
             return row
         }
     }
