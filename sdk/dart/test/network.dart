@@ -1,5 +1,6 @@
 // Dead links, busy nodes, failover and copies of a cluster.
 import 'package:madang/api.dart';
+import 'package:madang/madang.dart';
 import 'package:madang/src/platform/mqtt.dart';
 
 import 'simulation.dart';
