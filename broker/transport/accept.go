@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"runtime"
 	"sync/atomic"
 	"time"
 
@@ -15,6 +16,9 @@ const (
 	minBackoff = 5 * time.Millisecond
 	maxBackoff = time.Second
 	logEvery   = 10 * time.Second
+	// acceptBatch limits the new connections that wait in Go's run queue, ahead of the pings of connected clients. With a
+	// smaller batch, running handshakes would slow the accepts, and a crowd would wait in the kernel's queue instead.
+	acceptBatch = 32
 )
 
 // accept calls next, which accepts one connection, until the listener is closed. next must not block for long with
@@ -23,7 +27,10 @@ const (
 func (l *Listener) accept(next func() error) {
 	retry := backoff.New(minBackoff, maxBackoff)
 	arriving := yielder{traffic: l.cfg.Traffic}
-	for {
+	for attempt := 1; ; attempt++ {
+		if attempt%acceptBatch == 0 {
+			runtime.Gosched()
+		}
 		l.sleep(arriving.pause(0))
 		err := next()
 		if err == nil {
