@@ -1,4 +1,4 @@
-// Plays the recordings of testdata/contract. docs/build/clients.md has their format.
+// Plays the recordings of testdata/contract. sdk/DESIGN.md has their format.
 import 'dart:async';
 import 'dart:convert';
 import 'dart:io' as io;

@@ -1,4 +1,4 @@
-"""Plays the recordings of testdata/contract in simulated time. docs/build/clients.md has their format."""
+"""Plays the recordings of testdata/contract in simulated time. sdk/DESIGN.md has their format."""
 
 import asyncio
 import json

@@ -1,4 +1,4 @@
-// Plays the steps of a recording through the library, in simulated time and without a node. docs/build/clients.md has the format.
+// Plays the steps of a recording through the library, in simulated time and without a node. sdk/DESIGN.md has the format.
 import assert from 'node:assert/strict'
 import { App } from './app.mjs'
 import { settle, simulateTime } from './clock.mjs'

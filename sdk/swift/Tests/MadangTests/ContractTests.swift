@@ -3,7 +3,7 @@ import XCTest
 
 @testable import Madang
 
-/// Plays the recordings of testdata/contract. docs/build/clients.md has their format.
+/// Plays the recordings of testdata/contract. sdk/DESIGN.md has their format.
 final class ContractTests: XCTestCase, @unchecked Sendable {
     @MainActor func testRecordings() async throws { try await playAll(floor: 0) }
     @MainActor func testRecordingsWithNumbersOf14Digits() async throws { try await playAll(floor: 22_100_000_000_000) }

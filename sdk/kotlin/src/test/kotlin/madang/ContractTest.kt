@@ -28,7 +28,7 @@ import java.io.InputStream
 import java.net.URI
 import java.util.concurrent.ConcurrentHashMap
 
-/** Plays the recordings of testdata/contract in simulated time. docs/build/clients.md has their format. */
+/** Plays the recordings of testdata/contract in simulated time. sdk/DESIGN.md has their format. */
 @RunWith(Parameterized::class)
 class ContractTest(private val recording: File) {
     @Test fun plays() = play(recording.readText())
