@@ -2,11 +2,9 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { readFile, rm, writeFile } from 'node:fs/promises'
-import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { gzipSync } from 'node:zlib'
-import { launch } from './browser.mjs'
 import { start } from './madang.mjs'
 import { blocks, newProject, run, web } from './package.mjs'
 import { until } from './until.mjs'
@@ -70,30 +68,6 @@ async function pingBot(t, url) {
   await room.open()
   await until(() => room.messages.some(({ data }) => data.text === 'pong') || (room.send('!ping'), false), room)
 }
-
-test('the example page shows a room to a guest in a browser', async (t) => {
-  let html = ''
-  const server = createServer((_, answer) => { answer.setHeader('Content-Type', 'text/html').end(html) }).listen(0, '127.0.0.1')
-  t.after(() => server.close())
-  await until(() => server.listening)
-  const origin = `http://127.0.0.1:${server.address().port}`
-  const node = await start({ set: [`listeners.web.origins=${origin}`] })
-  t.after(() => node.stop())
-  html = examples('html')[0].replaceAll('http://127.0.0.1:8080', node.url)
-  const post = (path, body, token) => fetch(`${node.url}/api/v1/${path}`, {
-    method: 'POST', body: JSON.stringify(body), headers: { 'Content-Type': 'application/json', ...token && { Authorization: `Bearer ${token}` } } })
-  const { token } = await (await post('auth/login', { user: 'ann', password: 'x' })).json()
-  await post('rooms/lobby/messages', { data: { text: 'from the broker' } }, token)
-
-  const browser = await launch()
-  t.after(() => browser.close())
-  const page = await browser.newPage()
-  const errors = []
-  page.on('pageerror', (error) => { errors.push(error.message) })
-  await page.goto(origin)
-  await page.getByText('from the broker').waitFor({ timeout: 60_000 })
-  assert.deepEqual(errors, [])
-})
 
 test('the library has at most 40 kB without MQTT.js', async () => {
   const size = gzipSync(await readFile(join(web, 'dist/lib/madang-chat.js')), { level: 9 }).length

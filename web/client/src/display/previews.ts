@@ -37,6 +37,7 @@ export function firstLines(text: string, count = 30): string {
   return lineBreak.lastIndex < text.length ? text.slice(0, found?.index) : text
 }
 
+/** isDeletedUser reports whether the account was deleted. */
 export function isDeletedUser({ id }: Pick<User, 'id'>): boolean {
   return id === 'deleted~'
 }
@@ -52,13 +53,14 @@ export function headingOf({ name, peer }: Pick<Room, 'name' | 'peer'>): { title:
   return { title, subject: name === title ? undefined : name }
 }
 
+/** kindOfType returns picture, video, audio or file for the media type of a file. */
 export function kindOfType(type: string): FileKind {
   if (/^image\/(jpeg|png|gif|webp|avif)$/.test(type)) return 'picture'
   if (/^video\/(mp4|webm|quicktime|ogg)$/.test(type)) return 'video'
   return type.startsWith('audio/') ? 'audio' : 'file'
 }
 
-/** isTooLargeToShow reports whether a picture has no thumbnail, and more pixels than a device should decode. */
+/** isTooLargeToShow reports whether a picture has no thumbnail, and more than the 50 megapixels that a device should decode. */
 export function isTooLargeToShow({ width = 0, height = 0, thumb }: MessageFile): boolean {
   return !thumb && width * height > maxPixels
 }

@@ -16,6 +16,7 @@ export interface FeedRows {
 let dayStart = 0
 let dayEnd = 0
 
+/** isSameDay reports whether two times have the same date on this device. */
 export function isSameDay(a: number, b: number): boolean {
   if (a < dayStart || a >= dayEnd) {
     const day = new Date(a)
@@ -29,12 +30,12 @@ function haveSameWriter(above: Message, below: Message): boolean {
   return !above.event && !below.event && above.from.id === below.from.id
 }
 
-/** sharesName reports whether a message stands under the name and picture of the message above. */
+/** sharesName reports whether a message stands under the name and picture of the one above: one user wrote both within five minutes. */
 export function sharesName(above: Message, below: Message): boolean {
   return haveSameWriter(above, below) && below.at - above.at < maxPause && isSameDay(above.at, below.at)
 }
 
-/** sharesTime reports whether the time of the message below stands for both. */
+/** sharesTime reports whether the time of the message below stands for both: one user wrote them in the same minute. */
 export function sharesTime(above: Message, below: Message): boolean {
   return haveSameWriter(above, below) && Math.floor(above.at / 60_000) === Math.floor(below.at / 60_000)
 }
@@ -49,7 +50,7 @@ function continuesRun(run: readonly Message[], next: Message): boolean {
   return type === 'joined' || (type === 'invited' && first.from.id === next.from.id)
 }
 
-/** rowsOf puts neighbouring joins, and invitations by one user, into one row. It leaves out deleted events. */
+/** rowsOf puts up to 20 neighbouring joins, and invitations by one user, into one row. It leaves out deleted events. */
 export function rowsOf(all: readonly Message[]): FeedRows {
   const messages: Message[] = []
   const runs = new Map<string, Message[]>()
