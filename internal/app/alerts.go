@@ -86,7 +86,7 @@ func (a *App) alertFacts() alert.Facts {
 	f.Applied, _ = a.store.Applied()
 	f.BackupLag, f.BackupError = a.backup.Lag()
 	f.IsBackupRefused = backup.IsRefusal(f.BackupError)
-	f.Refused = alert.Refusals{Busy: a.refusals.Count(limit.ConnectQueue), Full: a.refusals.Count(limit.Connections)}
+	f.Refused = alert.Refusals{Busy: a.TurnedAway(), Full: a.refusals.Count(limit.Connections)}
 	f.ForeignSeeds = a.node.ForeignSeeds()
 	f.OthersApplied = a.roster.newestApplied()
 	f.KeysFetched, f.HasKeySet = a.auth.KeysFetched()
@@ -216,3 +216,6 @@ func (f replacedFile) Read() ([]byte, error) {
 func (f replacedFile) Write(content []byte) error {
 	return disk.WriteFileVia(vfsdisk.New(f.fs), f.path+".new", f.path, content)
 }
+
+// TurnedAway returns how many clients the node has refused because too many were connecting.
+func (a *App) TurnedAway() uint64 { return a.refusals.Count(limit.ConnectQueue) }

@@ -62,10 +62,7 @@ func (p Program) newServeCommand() *cobra.Command {
 func (p Program) serve(ctx context.Context, f *configFlags, c *config.Config, stdout io.Writer, log *slog.Logger, level *slog.LevelVar) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer memory.SetDefaultLimit()()
-	var pacing sync.WaitGroup
-	defer pacing.Wait()
 	defer cancel()
-	pacing.Go(func() { gcpace.Run(ctx) })
 	hup := make(chan os.Signal, 1)
 	signal.Notify(hup, syscall.SIGHUP) // before other programs can read the pid file
 	defer signal.Stop(hup)
@@ -86,6 +83,11 @@ func (p Program) serve(ctx context.Context, f *configFlags, c *config.Config, st
 	}
 	defer close(node.stopped)
 	a := node.app
+	var pacing sync.WaitGroup
+	defer pacing.Wait()
+	pacingCtx, stopPacing := context.WithCancel(ctx)
+	defer stopPacing()
+	pacing.Go(func() { gcpace.Run(pacingCtx, a.TurnedAway) })
 	announce(stdout, log, c, a)
 	n := newNotifier(log)
 	err = n.run(ctx, a, func() { reload(f, a, level) }, hup)

@@ -25,19 +25,33 @@ const (
 	minSeconds = 2        // between two collections
 	minGarbage = 32 << 20 // bytes
 	minShare   = 0.3      // of the live heap
+
+	// crowdTime covers the back-off of the clients that a busy node has turned away.
+	crowdTime = time.Minute
 )
 
 // Run decides once a second whether to collect, until ctx ends. It does nothing if the environment or the program has
 // set GOGC.
-func Run(ctx context.Context) {
+//
+// turnedAway counts the clients for which the node was too busy. Run starts no collection for a minute after that count
+// has risen, since the crowd needs the processor time.
+func Run(ctx context.Context, turnedAway func() uint64) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
 	before := 0.0
+	var seenTurnedAway uint64
+	var pausedUntil time.Time
 	clock.Every(ctx, time.Second, func(context.Context) {
 		allocated, live := read("/gc/heap/allocs:bytes"), read("/gc/heap/live:bytes")
 		rate := allocated - before
 		before = allocated
+		if n := turnedAway(); n != seenTurnedAway {
+			seenTurnedAway, pausedUntil = n, clock.Now().Add(crowdTime)
+		}
+		if clock.Now().Before(pausedUntil) {
+			return
+		}
 		garbage := read("/memory/classes/heap/objects:bytes") - live
 		allowed := allowedGarbage(rate, live, read("/gc/scan/total:bytes"))
 		// The next decision is a second away, so the time of a collection is rounded to the nearest second.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"runtime"
 	"runtime/debug"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -53,7 +54,7 @@ func TestEarlyCollection(t *testing.T) {
 		sim.Always(t, func(t *testing.T) {
 			ctx, stop := context.WithCancel(t.Context())
 			defer stop()
-			go Run(ctx)
+			go Run(ctx, func() uint64 { return 0 })
 			sim.Sleep(t, time.Minute)
 			if got := read("/gc/cycles/forced:gc-cycles") - before; got != tt.want {
 				t.Errorf("%+v: an idle process has collected %v times", tt, got)
@@ -63,4 +64,32 @@ func TestEarlyCollection(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestNoEarlyCollectionInACrowd(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(defaultPercent))
+	t.Setenv("GOGC", "")
+	cache := make([]byte, 256*mb)
+	defer runtime.KeepAlive(cache)
+	debug.FreeOSMemory()
+	dropped = make([]byte, 100*mb)
+	dropped = nil
+	before := read("/gc/cycles/forced:gc-cycles")
+	sim.Always(t, func(t *testing.T) {
+		var turnedAway atomic.Uint64
+		turnedAway.Add(1)
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		go Run(ctx, turnedAway.Load)
+		sim.Sleep(t, 30*time.Second)
+		turnedAway.Add(1)
+		sim.Sleep(t, 59*time.Second)
+		if got := read("/gc/cycles/forced:gc-cycles") - before; got != 0 {
+			t.Errorf("the process has collected %v times within a minute of a refusal", got)
+		}
+		sim.Sleep(t, 3*time.Second)
+		if got := read("/gc/cycles/forced:gc-cycles") - before; got != 1 {
+			t.Errorf("the process has collected %v times after the crowd, want 1", got)
+		}
+	})
 }
