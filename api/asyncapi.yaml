@@ -431,7 +431,7 @@ components:
         from: {description: "the writer", $ref: "#/components/schemas/from"}
         cid: {description: "the writer's id of the message; a message that is sent again with it is stored once", $ref: "#/components/schemas/cid"}
         target: {description: "seq of the message that this entry changes", $ref: "#/components/schemas/number"}
-        reply_to: {description: "seq of the message that this one answers", $ref: "#/components/schemas/number"}
+        reply_to: {description: "seq of the message to which this one replies", $ref: "#/components/schemas/number"}
         thread: {description: "seq of the message that began the thread", $ref: "#/components/schemas/number"}
         mentions: {description: "users that the message names", type: array, maxItems: 50, items: {$ref: "#/components/schemas/user"}}
         ttl: {description: "seconds after which the message expires", $ref: "#/components/schemas/number"}
@@ -475,23 +475,23 @@ components:
         mine: {description: "emoji that you chose; only in pages and searches", type: array, items: {type: string}}
         replies: {description: "number of replies; only in pages and searches", $ref: "#/components/schemas/number"}
         answers:
-          description: "the answers in the thread of this message; only in the views chat and timeline, and in the list of threads"
+          description: "the replies in the thread of this message; only in the views chat and timeline, and in the list of threads"
           type: object
           required: [count, last]
           additionalProperties: false
           properties:
-            count: {description: "number of answers", $ref: "#/components/schemas/number"}
+            count: {description: "number of replies", $ref: "#/components/schemas/number"}
             last:
-              description: "the newest answer"
+              description: "the newest reply"
               type: object
               required: [seq, ts, from]
               additionalProperties: false
               properties:
-                seq: {description: "seq of the answer", $ref: "#/components/schemas/number"}
+                seq: {description: "seq of the reply", $ref: "#/components/schemas/number"}
                 ts: {description: "when the broker stored it, in ms since the epoch", $ref: "#/components/schemas/number"}
                 from: {description: "the writer", $ref: "#/components/schemas/from"}
-            unread: {description: "answers of others after read, among the newest 100; for members", $ref: "#/components/schemas/number"}
-            read: {description: "you have read the answers up to this seq; for members", $ref: "#/components/schemas/number"}
+            unread: {description: "replies of others after read, among the newest 100; for members", $ref: "#/components/schemas/number"}
+            read: {description: "you have read the replies up to this seq; for members", $ref: "#/components/schemas/number"}
     entry: *message # the name in earlier documents
     broadcast:
       type: object

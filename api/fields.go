@@ -228,7 +228,7 @@ var fieldDocs = map[string]fieldDoc{
 	"Synced.more":             {doc: "some rooms have further entries; call again with the to of each room"},
 	"Synced.rooms":            {doc: "direct rooms first, then the others by id"},
 	"SyncRefusal.error":       {doc: "why you cannot read the room"},
-	"ThreadsPage.messages":    {doc: "the first messages of the threads, newest answer first", items: "Message"},
+	"ThreadsPage.messages":    {doc: "the first messages of the threads, newest reply first", items: "Message"},
 	"UserDeleted.mode":        {doc: "what happens to the messages of the user", values: []any{"anonymise", "erase"}},
 	"UsersPage.users":         {doc: "the users"},
 	"WebhookInfo.dead":        {doc: "dead letters, which can be sent again"},

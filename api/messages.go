@@ -126,7 +126,7 @@ func envelopeSchema() *huma.Schema {
 			"type":         {Type: huma.TypeString, Description: "message type; text when not given"},
 			"cid":          {Type: huma.TypeString, Description: "your id of the message, 1-64 characters; a message that is sent again with it is stored once"},
 			"target":       seq("seq of the message that an edit, a deletion or a reaction changes"),
-			"reply_to":     seq("seq of the message that this one answers"),
+			"reply_to":     seq("seq of the message to which this one replies"),
 			"thread":       seq("seq of the message that began the thread"),
 			"mentions":     {Type: huma.TypeArray, Items: &huma.Schema{Type: huma.TypeString}, Description: "up to 50 users that the message names; an edit replaces them if it has this key"},
 			"ttl":          seq("seconds after which the message expires"),

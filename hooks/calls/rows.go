@@ -85,8 +85,8 @@ func (c *Calls) Rows() []*Call {
 				"With emoji, a page can have few or no users although more follow, because the work for one page is limited.",
 				c.Reactions, Strong),
 			Define("read", "POST /rooms/{room}/read", auth.ScopeSendAs, "Move your read mark forward", c.Read, NeedsBody),
-			Define("threads.list", "GET /rooms/{room}/threads", auth.ScopeRead, "List the messages that have answers, newest answer first",
-				c.Threads, Strong, Heavy),
+			Define("threads.list", "GET /rooms/{room}/threads", auth.ScopeRead,
+				"List the messages that have replies, newest reply first", c.Threads, Strong, Heavy),
 			Define("threads.read", "POST /rooms/{room}/threads/{thread}/read", auth.ScopeSendAs, "Move your read mark in a thread forward\n"+
 				"All devices of the user get the mark on me/threads.", c.ThreadRead, Conflict),
 			Define("mod.delete", "DELETE /rooms/{room}/messages/{seq}", auth.ScopeModerate, "Replace a message by a stub", c.Delete, Conflict),

@@ -112,15 +112,15 @@ func (w *window) firstWithAnswers(thread uint64) (*storage.Entry, error) {
 type ThreadReadInput struct {
 	Room   string `json:"room" doc:"id of the room"`
 	Thread uint64 `json:"thread" doc:"seq of the message that began the thread"`
-	Seq    uint64 `json:"seq" doc:"all answers up to this seq have been read"`
+	Seq    uint64 `json:"seq" doc:"all replies up to this seq have been read"`
 }
 
 // ThreadMark is the position up to which a member has read a thread. It is also the payload of me/threads.
 type ThreadMark struct {
 	Room   string `json:"room"`
 	Thread uint64 `json:"thread" doc:"seq of the message that began the thread"`
-	Read   uint64 `json:"read" doc:"all answers up to this seq have been read"`
-	Unread uint64 `json:"unread" doc:"later answers of others, among the newest 100"`
+	Read   uint64 `json:"read" doc:"all replies up to this seq have been read"`
+	Unread uint64 `json:"unread" doc:"later replies of others, among the newest 100"`
 }
 
 // ThreadRead moves the caller's mark in a thread forward. It stores nothing for a thread without answers.
@@ -133,7 +133,8 @@ func (c *Calls) ThreadRead(ctx context.Context, id auth.Identity, in ThreadReadI
 		return ThreadMark{}, err
 	}
 	if in.Thread == 0 || in.Seq == 0 {
-		return ThreadMark{}, problem.New(problem.BadPayload, "thread must be the seq of the first message, and seq that of the newest answer that was read.")
+		return ThreadMark{}, problem.New(problem.BadPayload,
+			"thread must be the seq of the first message, and seq that of the newest reply that was read.")
 	}
 	res, err := c.Write(ctx, &command.ReadThread{Room: room.Key, User: id.User, Thread: in.Thread, Seq: in.Seq})
 	if err != nil {

@@ -89,7 +89,7 @@ Broadcast = TypedDict("Broadcast", {
     "if_ver": NotRequired[int],  # as the writer sent it; it has no effect on a message
     "mentions": NotRequired[list[str]],  # users that the message names
     "meta": NotRequired[Any],  # JSON object of the app
-    "reply_to": NotRequired[int],  # seq of the message that this one answers
+    "reply_to": NotRequired[int],  # seq of the message to which this one replies
     "target": NotRequired[int],  # seq of the message that this entry changes
     "thread": NotRequired[int],  # seq of the message that began the thread
     "ttl": NotRequired[int],  # seconds after which the message expires
@@ -224,15 +224,15 @@ FileQuota = TypedDict("FileQuota", {
 
 EntryAnswersLast = TypedDict("EntryAnswersLast", {
     "from": Sender,  # the writer
-    "seq": int,  # seq of the answer
+    "seq": int,  # seq of the reply
     "ts": int,  # when the broker stored it, in ms since the epoch
 })
 
 EntryAnswers = TypedDict("EntryAnswers", {
-    "count": int,  # number of answers
-    "last": EntryAnswersLast,  # the newest answer
-    "read": NotRequired[int],  # you have read the answers up to this seq; for members
-    "unread": NotRequired[int],  # answers of others after read, among the newest 100; for members
+    "count": int,  # number of replies
+    "last": EntryAnswersLast,  # the newest reply
+    "read": NotRequired[int],  # you have read the replies up to this seq; for members
+    "unread": NotRequired[int],  # replies of others after read, among the newest 100; for members
 })
 
 EntryEdited = TypedDict("EntryEdited", {
@@ -261,7 +261,7 @@ Entry = TypedDict("Entry", {
     "seq": int,  # number of the entry in the room
     "ts": int,  # when the broker stored it, in ms since the epoch
     "type": str,  # text, edit, delete, reaction, system, or a type of your app
-    "answers": NotRequired[EntryAnswers],  # the answers in the thread of this message; only in the views chat and timeline, and in the list of threads
+    "answers": NotRequired[EntryAnswers],  # the replies in the thread of this message; only in the views chat and timeline, and in the list of threads
     "cid": NotRequired[str],  # the writer's id of the message; a message that is sent again with it is stored once
     "collapse_key": NotRequired[str],  # of one writer's messages with the same key, only the newest counts
     "deleted": NotRequired[bool],  # the message was deleted; data is empty
@@ -276,7 +276,7 @@ Entry = TypedDict("Entry", {
     "open": NotRequired[bool],  # the message is a stream, whose text follows in an edit
     "reactions": NotRequired[dict[str, int]],  # how many users chose each emoji; only in pages and searches
     "replies": NotRequired[int],  # number of replies; only in pages and searches
-    "reply_to": NotRequired[int],  # seq of the message that this one answers
+    "reply_to": NotRequired[int],  # seq of the message to which this one replies
     "silent": NotRequired[bool],  # the message is not unread, and has no preview and no push
     "target": NotRequired[int],  # seq of the message that this entry changes
     "thread": NotRequired[int],  # seq of the message that began the thread
@@ -879,16 +879,16 @@ Synced = TypedDict("Synced", {
 })
 
 ThreadsPage = TypedDict("ThreadsPage", {
-    "messages": list[Entry],  # the first messages of the threads, newest answer first
+    "messages": list[Entry],  # the first messages of the threads, newest reply first
     "more": bool,  # further pages follow
     "next": NotRequired[int],  # pass this on to get the next page; absent on the last page
 })
 
 ThreadMark = TypedDict("ThreadMark", {
-    "read": int,  # all answers up to this seq have been read
+    "read": int,  # all replies up to this seq have been read
     "room": str,  # id of the room
     "thread": int,  # seq of the message that began the thread
-    "unread": int,  # later answers of others, among the newest 100
+    "unread": int,  # later replies of others, among the newest 100
 })
 
 UserDeleted = TypedDict("UserDeleted", {

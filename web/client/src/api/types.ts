@@ -1087,7 +1087,7 @@ export interface MqttCalls {
     }
     result: Synced
   }
-  /** List the messages that have answers, newest answer first */
+  /** List the messages that have replies, newest reply first */
   'threads.list': {
     params: {
       /** next of the previous page */
@@ -1104,7 +1104,7 @@ export interface MqttCalls {
     params: {
       /** id of the room */
       room: string
-      /** all answers up to this seq have been read */
+      /** all replies up to this seq have been read */
       seq: number
       /** seq of the message that began the thread */
       thread: number
@@ -1288,7 +1288,7 @@ export interface HttpCalls {
       meta?: {
         [k: string]: any
       }
-      /** seq of the message that this one answers */
+      /** seq of the message to which this one replies */
       reply_to?: number
       /** the message is not unread, and has no preview and no push */
       silent?: boolean
@@ -1850,7 +1850,7 @@ export interface HttpCalls {
       meta?: {
         [k: string]: any
       }
-      /** seq of the message that this one answers */
+      /** seq of the message to which this one replies */
       reply_to?: number
       /** the message is not unread, and has no preview and no push */
       silent?: boolean
@@ -2695,7 +2695,7 @@ export interface HttpCalls {
     }
     result: Synced
   }
-  /** List the messages that have answers, newest answer first */
+  /** List the messages that have replies, newest reply first */
   'threads.list': {
     params: {
       /** id of the room */
@@ -2716,7 +2716,7 @@ export interface HttpCalls {
       room: string
       /** seq of the message that began the thread */
       thread: number
-      /** all answers up to this seq have been read */
+      /** all replies up to this seq have been read */
       seq: number
     }
     result: ThreadMark
@@ -2897,7 +2897,7 @@ export interface Envelope {
   meta?: {
     [k: string]: any
   }
-  /** seq of the message that this one answers */
+  /** seq of the message to which this one replies */
   reply_to?: number
   /** the message is not unread, and has no preview and no push */
   silent?: boolean
@@ -3692,7 +3692,7 @@ export interface Synced {
 }
 
 export interface ThreadsPage {
-  /** the first messages of the threads, newest answer first */
+  /** the first messages of the threads, newest reply first */
   messages: Message[]
   /** further pages follow */
   more: boolean
@@ -3701,13 +3701,13 @@ export interface ThreadsPage {
 }
 
 export interface ThreadMark {
-  /** all answers up to this seq have been read */
+  /** all replies up to this seq have been read */
   read: number
   /** id of the room */
   room: string
   /** seq of the message that began the thread */
   thread: number
-  /** later answers of others, among the newest 100 */
+  /** later replies of others, among the newest 100 */
   unread: number
 }
 
@@ -4065,7 +4065,7 @@ export interface Broadcast {
   meta?: any
   /** number of the message among the messages of the room; other entries have that of the message before them */
   n: number
-  /** seq of the message that this one answers */
+  /** seq of the message to which this one replies */
   reply_to?: number
   /** number of the broadcast in its namespace */
   seq: number
@@ -4190,22 +4190,22 @@ export interface UploadedFile {
 
 /** An entry of a room's log: a message, or a change of one (edit, delete, reaction), or an event of the room (system). */
 export interface Message {
-  /** the answers in the thread of this message; only in the views chat and timeline, and in the list of threads */
+  /** the replies in the thread of this message; only in the views chat and timeline, and in the list of threads */
   answers?: {
-    /** number of answers */
+    /** number of replies */
     count: number
-    /** the newest answer */
+    /** the newest reply */
     last: {
       /** the writer */
       from: Sender
-      /** seq of the answer */
+      /** seq of the reply */
       seq: number
       /** when the broker stored it, in ms since the epoch */
       ts: number
     }
-    /** you have read the answers up to this seq; for members */
+    /** you have read the replies up to this seq; for members */
     read?: number
-    /** answers of others after read, among the newest 100; for members */
+    /** replies of others after read, among the newest 100; for members */
     unread?: number
   }
   /** the writer's id of the message; a message that is sent again with it is stored once */
@@ -4278,7 +4278,7 @@ export interface Message {
   }
   /** number of replies; only in pages and searches */
   replies?: number
-  /** seq of the message that this one answers */
+  /** seq of the message to which this one replies */
   reply_to?: number
   /** id of the room */
   room: string

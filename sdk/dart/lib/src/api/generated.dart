@@ -410,7 +410,7 @@ final class Call<T> {
   static Call<Synced> sync({required Map<String, int> rooms, int? limit}) =>
       Call._('sync', {'rooms': rooms, 'limit': ?limit}, Synced.fromJson);
 
-  /// List the messages that have answers, newest answer first
+  /// List the messages that have replies, newest reply first
   static Call<ThreadsPage> threadsList({required String room, int? after, int? limit}) =>
       Call._('threads.list', {'room': room, 'after': ?after, 'limit': ?limit}, ThreadsPage.fromJson);
 
@@ -765,7 +765,7 @@ final class Broadcast {
   final List<String>? mentions;
   /// JSON object of the app
   final Object? meta;
-  /// seq of the message that this one answers
+  /// seq of the message to which this one replies
   final int? replyTo;
   /// seq of the message that this entry changes
   final int? target;
@@ -1240,7 +1240,7 @@ final class EntryAnswersLast {
 
   /// the writer
   final Sender from;
-  /// seq of the answer
+  /// seq of the reply
   final int seq;
   /// when the broker stored it, in ms since the epoch
   final int ts;
@@ -1261,13 +1261,13 @@ final class EntryAnswers {
     );
   }
 
-  /// number of answers
+  /// number of replies
   final int count;
-  /// the newest answer
+  /// the newest reply
   final EntryAnswersLast last;
-  /// you have read the answers up to this seq; for members
+  /// you have read the replies up to this seq; for members
   final int? read;
-  /// answers of others after read, among the newest 100; for members
+  /// replies of others after read, among the newest 100; for members
   final int? unread;
 
   Map<String, Object?> toJson() => {'count': count, 'last': last, 'read': ?read, 'unread': ?unread};
@@ -1385,7 +1385,7 @@ final class Entry {
   final int ts;
   /// text, edit, delete, reaction, system, or a type of your app
   final String type;
-  /// the answers in the thread of this message; only in the views chat and timeline, and in the list of threads
+  /// the replies in the thread of this message; only in the views chat and timeline, and in the list of threads
   final EntryAnswers? answers;
   /// the writer's id of the message; a message that is sent again with it is stored once
   final String? cid;
@@ -1415,7 +1415,7 @@ final class Entry {
   final Map<String, int>? reactions;
   /// number of replies; only in pages and searches
   final int? replies;
-  /// seq of the message that this one answers
+  /// seq of the message to which this one replies
   final int? replyTo;
   /// the message is not unread, and has no preview and no push
   final bool? silent;
@@ -3547,7 +3547,7 @@ final class ThreadsPage {
     );
   }
 
-  /// the first messages of the threads, newest answer first
+  /// the first messages of the threads, newest reply first
   final List<Entry> messages;
   /// further pages follow
   final bool more;
@@ -3570,13 +3570,13 @@ final class ThreadMark {
     );
   }
 
-  /// all answers up to this seq have been read
+  /// all replies up to this seq have been read
   final int read;
   /// id of the room
   final String room;
   /// seq of the message that began the thread
   final int thread;
-  /// later answers of others, among the newest 100
+  /// later replies of others, among the newest 100
   final int unread;
 
   Map<String, Object?> toJson() => {'read': read, 'room': room, 'thread': thread, 'unread': unread};

@@ -487,7 +487,7 @@ extension Call {
         Self(name: "sync", params: ["rooms": rooms, "limit": limit])
     }
 
-    /// List the messages that have answers, newest answer first
+    /// List the messages that have replies, newest reply first
     public static func threadsList(room: String, after: Int? = nil, limit: Int? = nil) -> Self where Result == API.ThreadsPage {
         Self(name: "threads.list", params: ["room": room, "after": after, "limit": limit])
     }
@@ -887,7 +887,7 @@ extension API {
         public var mentions: [String]?
         /// JSON object of the app
         public var meta: JSON?
-        /// seq of the message that this one answers
+        /// seq of the message to which this one replies
         public var replyTo: Int?
         /// seq of the message that this entry changes
         public var target: Int?
@@ -1485,7 +1485,7 @@ extension API {
     public struct EntryAnswersLast: Codable, Hashable, Sendable {
         /// the writer
         public var from: Sender
-        /// seq of the answer
+        /// seq of the reply
         public var seq: Int
         /// when the broker stored it, in ms since the epoch
         public var ts: Int
@@ -1509,13 +1509,13 @@ extension API {
     }
 
     public struct EntryAnswers: Codable, Hashable, Sendable {
-        /// number of answers
+        /// number of replies
         public var count: Int
-        /// the newest answer
+        /// the newest reply
         public var last: EntryAnswersLast
-        /// you have read the answers up to this seq; for members
+        /// you have read the replies up to this seq; for members
         public var read: Int?
-        /// answers of others after read, among the newest 100; for members
+        /// replies of others after read, among the newest 100; for members
         public var unread: Int?
 
         public init(count: Int = 0, last: EntryAnswersLast = EntryAnswersLast(), read: Int? = nil, unread: Int? = nil) {
@@ -1629,7 +1629,7 @@ extension API {
         public var ts: Int
         /// text, edit, delete, reaction, system, or a type of your app
         public var type: String
-        /// the answers in the thread of this message; only in the views chat and timeline, and in the list of threads
+        /// the replies in the thread of this message; only in the views chat and timeline, and in the list of threads
         public var answers: EntryAnswers?
         /// the writer's id of the message; a message that is sent again with it is stored once
         public var cid: String?
@@ -1659,7 +1659,7 @@ extension API {
         public var reactions: [String: Int]?
         /// number of replies; only in pages and searches
         public var replies: Int?
-        /// seq of the message that this one answers
+        /// seq of the message to which this one replies
         public var replyTo: Int?
         /// the message is not unread, and has no preview and no push
         public var silent: Bool?
@@ -4234,7 +4234,7 @@ extension API {
     }
 
     public struct ThreadsPage: Codable, Hashable, Sendable {
-        /// the first messages of the threads, newest answer first
+        /// the first messages of the threads, newest reply first
         public var messages: [Entry]
         /// further pages follow
         public var more: Bool
@@ -4260,13 +4260,13 @@ extension API {
     }
 
     public struct ThreadMark: Codable, Hashable, Sendable {
-        /// all answers up to this seq have been read
+        /// all replies up to this seq have been read
         public var read: Int
         /// id of the room
         public var room: String
         /// seq of the message that began the thread
         public var thread: Int
-        /// later answers of others, among the newest 100
+        /// later replies of others, among the newest 100
         public var unread: Int
 
         public init(read: Int = 0, room: String = "", thread: Int = 0, unread: Int = 0) {

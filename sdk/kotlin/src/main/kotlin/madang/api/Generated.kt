@@ -352,7 +352,7 @@ object Calls {
     fun sync(rooms: Map<String, Long>, limit: Long? = null): Call<Synced> =
         Call("sync", jsonOf("rooms" to rooms, "limit" to limit), serializer())
 
-    /** List the messages that have answers, newest answer first */
+    /** List the messages that have replies, newest reply first */
     fun threadsList(room: String, after: Long? = null, limit: Long? = null): Call<ThreadsPage> =
         Call("threads.list", jsonOf("room" to room, "after" to after, "limit" to limit), serializer())
 
@@ -554,7 +554,7 @@ data class Broadcast(
     val mentions: List<String>? = null,
     /** JSON object of the app */
     val meta: JsonElement? = null,
-    /** seq of the message that this one answers */
+    /** seq of the message to which this one replies */
     @SerialName("reply_to") val replyTo: Long? = null,
     /** seq of the message that this entry changes */
     val target: Long? = null,
@@ -790,7 +790,7 @@ data class FileQuota(
 data class EntryAnswersLast(
     /** the writer */
     val from: Sender = Sender(),
-    /** seq of the answer */
+    /** seq of the reply */
     val seq: Long = 0,
     /** when the broker stored it, in ms since the epoch */
     val ts: Long = 0,
@@ -798,13 +798,13 @@ data class EntryAnswersLast(
 
 @Serializable
 data class EntryAnswers(
-    /** number of answers */
+    /** number of replies */
     val count: Long = 0,
-    /** the newest answer */
+    /** the newest reply */
     val last: EntryAnswersLast = EntryAnswersLast(),
-    /** you have read the answers up to this seq; for members */
+    /** you have read the replies up to this seq; for members */
     val read: Long? = null,
-    /** answers of others after read, among the newest 100; for members */
+    /** replies of others after read, among the newest 100; for members */
     val unread: Long? = null,
 )
 
@@ -856,7 +856,7 @@ data class Entry(
     val ts: Long = 0,
     /** text, edit, delete, reaction, system, or a type of your app */
     val type: String = "",
-    /** the answers in the thread of this message; only in the views chat and timeline, and in the list of threads */
+    /** the replies in the thread of this message; only in the views chat and timeline, and in the list of threads */
     val answers: EntryAnswers? = null,
     /** the writer's id of the message; a message that is sent again with it is stored once */
     val cid: String? = null,
@@ -884,7 +884,7 @@ data class Entry(
     val reactions: Map<String, Long>? = null,
     /** number of replies; only in pages and searches */
     val replies: Long? = null,
-    /** seq of the message that this one answers */
+    /** seq of the message to which this one replies */
     @SerialName("reply_to") val replyTo: Long? = null,
     /** the message is not unread, and has no preview and no push */
     val silent: Boolean? = null,
@@ -1947,7 +1947,7 @@ data class Synced(
 
 @Serializable
 data class ThreadsPage(
-    /** the first messages of the threads, newest answer first */
+    /** the first messages of the threads, newest reply first */
     val messages: List<Entry> = emptyList(),
     /** further pages follow */
     val more: Boolean = false,
@@ -1957,13 +1957,13 @@ data class ThreadsPage(
 
 @Serializable
 data class ThreadMark(
-    /** all answers up to this seq have been read */
+    /** all replies up to this seq have been read */
     val read: Long = 0,
     /** id of the room */
     val room: String = "",
     /** seq of the message that began the thread */
     val thread: Long = 0,
-    /** later answers of others, among the newest 100 */
+    /** later replies of others, among the newest 100 */
     val unread: Long = 0,
 )
 
