@@ -116,6 +116,7 @@ class Chat internal constructor(
         if (device != null && device != login.device) login.end(name)
         ofUser.save("name", name)
         login.keep(token, device)
+        ofUser.delete(NEEDS_LOGIN)
         start(name)
         scope.launch { sendLogouts() }
     }
@@ -193,7 +194,7 @@ class Chat internal constructor(
     }
 
     private fun startSaved() {
-        val name = ofUser.load<String>("name")?.takeIf { login.exists }
+        val name = ofUser.load<String>("name")?.takeIf { login.exists && ofUser.load<Boolean>(NEEDS_LOGIN) != true }
         if (name != null) start(name) else connection.status.value = Status.LOGGED_OUT
     }
 
@@ -220,6 +221,7 @@ class Chat internal constructor(
                 return@launch later { switchUser { changeData() } }
             }
             if (refusal.problem.revoked == true) forget() // a wrong clock or key must not delete the outbox
+            if (login.exists && login.usesIssuer) ofUser.save(NEEDS_LOGIN, true)
             connection.status.value = Status.LOGGED_OUT
         }
     }
@@ -246,3 +248,6 @@ class Chat internal constructor(
         scope.launch { work() }
     }
 }
+
+/** This key is set after a refused token of the issuer. The app's user may have changed, so the saved data stays closed. */
+private const val NEEDS_LOGIN = "needs_login"

@@ -35,6 +35,28 @@ class OwnerTest {
         }
     }
 
+    @Test fun savedRoomsStayClosedAfterTheTokenOfAnotherUser(): Unit = withNode(temporary.root) { url ->
+        val store = MemoryStore()
+        var token = tokenOf(url, "ann")!!
+        fun start() = Chat(url, store, issuer = { token })
+        start().apply { logIn("ann") }.apply { open("r").send("of Ann") }.close()
+        token = tokenOf(url, "bob")!!
+        val refused = start().apply { resume() }
+        shows(Status.LOGGED_OUT) { refused.status.value }
+        refused.close()
+
+        val ofBob = start()
+        assertEquals("unauthenticated", codeOf { ofBob.open("r") })
+        token = tokenOf(url, "ann")!!
+        ofBob.logIn("ann")
+        ofBob.close()
+
+        val ofAnn = start()
+        val room = ofAnn.open("r")
+        shows(listOf("of Ann")) { room.messages.value.map { it.text } }
+        ofAnn.close()
+    }
+
     @Test fun nameOfTheLoginNeedNotBeTheId(): Unit = withNode(temporary.root) { url ->
         val chat = Chat(url, MemoryStore(), issuer = { tokenOf(url, "ann")!! }).apply { logIn("me") }
         assertEquals(2L, chat.open("r").upload("file") { "hi".byteInputStream() }.size)
