@@ -47,8 +47,9 @@ internal class RoomList(private val connection: Connection, private val saved: S
 
     /** Returns the rooms with the newest messages first, as they will be when the broker has all marks. */
     fun shown(now: Long) = rows.values.sortedByDescending { it.last?.ts }.map { row ->
-        val isRead = (read[row.room] ?: -1) >= (row.last?.seq ?: 0)
-        row.withoutExpired(now).copy(unread = if (isRead) 0 else row.unread)
+        val entriesAfterMark = read[row.room]?.let { maxOf((row.last?.seq ?: 0) - it, 0) } ?: Long.MAX_VALUE
+        val unread = if (entriesAfterMark == 0L) 0 else row.unread?.coerceAtMost(entriesAfterMark)
+        row.withoutExpired(now).copy(unread = unread)
     }
 
     fun markRead(room: String, seq: Long) {

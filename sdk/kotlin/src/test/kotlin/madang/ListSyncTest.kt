@@ -1,6 +1,7 @@
 package madang
 
 import kotlinx.coroutines.delay
+import madang.api.Entry
 import madang.api.jsonOf
 import org.junit.Assert.assertEquals
 import org.junit.Test
@@ -53,6 +54,13 @@ class ListSyncTest {
             assertEquals(if (writes < 2) "ab" to since("first") else "abc" to since("second"), shown to filter)
             assertEquals(1, store.keys().count { "/list/" in it })
         }
+    }
+
+    @Test fun lateCountMakesNoReadMessageUnread() = synced {
+        chats.last().open("a").markRead(Message("", Entry(seq = 2)))
+        val late = jsonOf("room" to "a", "unread" to 3, "last" to jsonOf("seq" to 3))
+        deliver("me/changes", "rooms" to listOf(late), "next" to "second", "total" to 2)
+        assertEquals(1L, chats.last().rooms.value.single { it.room == "a" }.unread)
     }
 
     @Test fun wrongTotalLoadsTheWholeList() = synced {
