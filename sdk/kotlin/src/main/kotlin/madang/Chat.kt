@@ -248,6 +248,3 @@ class Chat internal constructor(
         scope.launch { work() }
     }
 }
-
-/** This key is set after a refused token of the issuer. The app's user may have changed, so the saved data stays closed. */
-private const val NEEDS_LOGIN = "needs_login"

@@ -48,6 +48,11 @@ internal class Owner(private val connection: Connection, private val saved: Sect
         if (!isActive()) throw loggedOut()
     }
 
-    private fun otherUser(user: String) =
-        failure(401, "unauthenticated", "The token is that of $user, not of ${connection.me}; call logIn.")
+    private fun otherUser(user: String): MadangException {
+        saved.save(NEEDS_LOGIN, true)
+        return failure(401, "unauthenticated", "The token is that of $user, not of ${connection.me}; call logIn.")
+    }
 }
+
+/** This key is set after a refused token of the issuer. The app's user may have changed, so the saved data stays closed. */
+internal const val NEEDS_LOGIN = "needs_login"

@@ -57,6 +57,22 @@ class OwnerTest {
         ofAnn.close()
     }
 
+    @Test fun savedRoomsStayClosedIfOnlyAnUploadHasMetTheOtherUser(): Unit = withNode(temporary.root) { url ->
+        for (other in listOf("shop/ann", "bob")) {
+            val store = MemoryStore()
+            var token = tokenOf(url, "ann")!!
+            fun start() = Chat(url, store, issuer = { token })
+            val ofAnn = start().apply { logIn("ann") }
+            token = tokenOf(url, other)!!
+            assertEquals("unauthenticated", codeOf { ofAnn.open("r").upload("file") { "of Ann".byteInputStream() } })
+            ofAnn.close()
+
+            val ofOther = start()
+            assertEquals("unauthenticated", codeOf { ofOther.open("r") })
+            ofOther.close()
+        }
+    }
+
     @Test fun nameOfTheLoginNeedNotBeTheId(): Unit = withNode(temporary.root) { url ->
         val chat = Chat(url, MemoryStore(), issuer = { tokenOf(url, "ann")!! }).apply { logIn("me") }
         assertEquals(2L, chat.open("r").upload("file") { "hi".byteInputStream() }.size)
