@@ -40,9 +40,13 @@ class RoomList:
     def _send_read(self, row: ListedRoom) -> None:
         seq = self._read.get(row["room"], 0)
         if seq > row.get("read", 0):
-            if seq >= _last_seq(row):
-                row["unread"] = 0
+            self._limit_unread(row)
             self._publish(row, seq=seq)
+
+    def _limit_unread(self, row: ListedRoom) -> None:
+        """A count can predate the mark. No more messages are unread than entries follow the mark."""
+        if seq := self._read.get(row["room"]):
+            row["unread"] = min(row.get("unread", 0), max(0, _last_seq(row) - seq))
 
     def _send_delivered(self, row: ListedRoom) -> None:
         if row.get("unread") and row["members"] <= _SMALL_ROOM and _last_seq(row) > self._delivered.get(row["room"], 0):
@@ -60,9 +64,11 @@ class RoomList:
                     known.pop(event["room"], None)
             case ["me", "rooms"]:
                 self.rows[event["room"]] = event
+                self._limit_unread(event)
                 self._send_delivered(event)
             case ["me", "read"] if (row := self.rows.get(event["room"])) and event["seq"] >= row.get("read", 0):
                 row["read"], row["unread"] = event["seq"], event["unread"]
+                self._limit_unread(row)
             case ["rooms", room, "head"] if row := self.rows.get(room):
                 self._apply_head(row, event)
                 self._send_delivered(row)
