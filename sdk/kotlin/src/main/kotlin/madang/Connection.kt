@@ -100,9 +100,9 @@ internal class Connection(
         issued = null
         while (true) {
             listOf(wake, resumed, hurried).forEach { it.tryReceive() }
-            val error = if (isPaused) null else runCatching { attempt(namespace, listener) }.exceptionOrNull()
+            var error = if (isPaused) null else runCatching { attempt(namespace, listener) }.exceptionOrNull()
             currentCoroutineContext().ensureActive()
-            if (lineage.isOutdated) return null
+            if (lineage.isOutdated) error = login.temporaryRefusal() ?: return null
             problem.value = error
             if (error is MadangException.Unauthenticated) return error
             if (error is MadangException.Forbidden) return error
@@ -138,7 +138,8 @@ internal class Connection(
     }
 
     private suspend fun serve(namespace: String, listener: Listener, mustRenew: Boolean) {
-        if (mustRenew || login.needsRenewal) nodes.search() else nodes.reach() // a copy would refuse the renewal
+        val mustSearch = mustRenew || login.needsRenewal || lineage.isOutdated // a copy would refuse the renewal
+        if (mustSearch) nodes.search() else nodes.reach()
         saveNodes()
         val token = issued.takeUnless { mustRenew } ?: login.token(mustRenew)
         issued = token.takeIf { login.usesIssuer }

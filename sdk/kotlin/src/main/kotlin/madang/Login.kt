@@ -68,6 +68,14 @@ internal class Login(
         next.token
     }
 
+    /** Offers the refresh token to a node with other data. While that node waits for its restore, the refusal is temporary. */
+    suspend fun temporaryRefusal(): MadangException? = try {
+        secrets.load<Token>("login")?.let { fresh(it, mustRenew = true) }
+        null
+    } catch (error: MadangException) {
+        error.takeIf { it.isTemporary }
+    }
+
     private suspend fun issued(): Token {
         val issue = requireNotNull(issuer) { "Give logIn a password, or Chat an issuer." }
         val token = runCatching { platform.awaitApp("a token", issue) }.getOrElse {

@@ -28,6 +28,7 @@ internal class Node(var lineage: String = "original", var state: State = State.U
     var refusal: Connack? = null
     var queueTime = 0L // A handshake waits this long.
     var stallsStarts = false // The node reads nothing after a CONNECT.
+    var awaitsRestore = false
     var surveys = 0
     val stored = LinkedHashSet<String>()
 }
@@ -103,6 +104,9 @@ internal class Network(private val test: TestScope) : Platform() {
         if (isCheck) node.healthChecks++
         if (node.isBehind) return "${jsonOf("code" to "no_quorum", "status" to 503)}" to false
         if (isCheck) return "${jsonOf("status" to "ok")}" to true
+        if (node.awaitsRestore && url.endsWith("/auth/renew")) {
+            return "${jsonOf("code" to "no_quorum", "status" to 503, "retry_after" to 10)}" to false
+        }
         if (url.endsWith("/uploads")) {
             val part = body!!().reader().readText()
             delay(part.length * 8L / kbit)

@@ -179,6 +179,18 @@ class NetworkTest {
         assertEquals(1, a.secrets.count { it == "login" })
     }
 
+    @Test fun loginOutlastsAnEmptyNodeThatWaitsForItsRestore() = simulated {
+        val chat = start().loggedIn().apply { leaveUnsent("one") }
+        val empty = Node("empty").apply { awaitsRestore = true }.also { nodes["http://a"] = it }
+        chat.resume()
+        delay(600_000)
+        assertEquals(Status.OFFLINE to true, chat.status.value to chat.isBusy.value)
+        nodes["http://a"] = a
+        chat.online().post("two")
+        assertEquals(emptyList<String>(), empty.stored.toList())
+        assertEquals(listOf("one", "two"), a.stored.toList())
+    }
+
     @Test fun copyGetsNothingOfTheOutbox() = listOf("", "original").forEach { firstLineage ->
         simulated {
             a.lineage = firstLineage // a node of 0.4.0 has none
