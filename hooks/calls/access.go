@@ -83,6 +83,17 @@ func (c *Calls) isBanned(id auth.Identity, m command.Member) bool {
 	return banned
 }
 
+// refuseBannedMember refuses a member who is banned. Only the two users of a direct room stay members during a ban.
+func (c *Calls) refuseBannedMember(id auth.Identity, m command.Member) error {
+	if m.Role == "" || m.Banned == 0 {
+		return nil
+	}
+	if left, banned := c.Access().BanLeft(id, m); banned {
+		return ProblemOf(command.Result{Outcome: command.Banned, TS: left})
+	}
+	return nil
+}
+
 // ExportableRoom returns a room that the caller may export. Owners of the room, admins, auditors and service keys may.
 // An owner gets only the history that the owner sees.
 func (c *Calls) ExportableRoom(id auth.Identity, name string) (*storage.Room, error) {

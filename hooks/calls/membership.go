@@ -38,10 +38,8 @@ func (c *Calls) RoomJoin(ctx context.Context, id auth.Identity, in RoomInput) (M
 			return Membership{}, err
 		}
 	}
-	if m.Role != "" && m.Banned != 0 { // A banned user stays a member of a direct room.
-		if _, _, err := c.Readable(id, in.Room); err != nil {
-			return Membership{}, err
-		}
+	if err := c.refuseBannedMember(id, m); err != nil {
+		return Membership{}, err
 	}
 	res, err := c.Write(ctx, &command.Join{Room: k, By: ActorOf(id), MaxMembers: uint64(c.cfg.RoomMembers)})
 	if err != nil {

@@ -102,6 +102,9 @@ func (c *Calls) MarkOf(id auth.Identity, in ReadInput) (command.MarkOf, error) {
 	if m.Role == "" {
 		return command.MarkOf{}, problem.New(problem.NotMember, "Read marks are for members; join the room first.")
 	}
+	if err := c.refuseBannedMember(id, m); err != nil {
+		return command.MarkOf{}, err
+	}
 	return command.MarkOf{Room: k, User: id.User, Read: in.Seq, Delivered: in.Delivered}, nil
 }
 
