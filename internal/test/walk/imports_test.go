@@ -148,7 +148,7 @@ func (s scene) recordChannel(ch *channel, name string) {
 				audience: roomReaders, writer: s.space().accounts[user].owner, room: name, roomID: r.id, seq: m.number("seq"),
 				isImported: true, isOld: true, isPrivateSource: ch.isPrivate,
 			}
-			r.messages = append(r.messages, message{seq: m.number("seq"), writer: user})
+			r.messages = append(r.messages, message{seq: m.number("seq"), writer: user, isOld: true})
 		}
 	}
 }

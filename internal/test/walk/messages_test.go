@@ -78,7 +78,7 @@ func (c *call) checkNumber() {
 func (c *call) bindTexts() {
 	for mark := range c.written {
 		t := c.space().texts[mark]
-		t.seq, t.expiresAt = c.message.seq, c.message.expiresAt
+		t.seq, t.expiresAt, t.isOld = c.message.seq, c.message.expiresAt, c.message.isOld
 		c.space().texts[mark] = t
 	}
 }

@@ -51,6 +51,7 @@ type message struct {
 	isOpen     bool   // a stream
 	streamed   string // its text so far
 	isReported bool
+	isOld      bool // It was imported with a time of years ago.
 	expiresAt  time.Time
 }
 

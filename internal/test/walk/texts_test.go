@@ -33,7 +33,7 @@ type text struct {
 	isOneTime    bool   // a key package
 
 	isImported      bool
-	isOld           bool     // It was written years ago, so no ban deletes it.
+	isOld           bool     // Its message was sent years ago, so no ban deletes it.
 	isPrivateSource bool     // only members could read it before its import
 	formerOwners    []string // names in its direct room whose owners were deleted since
 
