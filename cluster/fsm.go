@@ -14,7 +14,7 @@ import (
 )
 
 // StateMachine is the store to which the log is applied. The node calls Apply, Applied and Swap from one goroutine at a
-// time. Sync and Checkpoint may run concurrently with Apply.
+// time. Sync and Checkpoint may run concurrently with Apply and Swap.
 type StateMachine interface {
 	// Apply applies entries in order and returns the results: result[i][g][c] belongs to entries[i].Groups[g].Commands[c].
 	// nil means that the command was ignored, because its number was not the next one or is older than what is remembered.

@@ -26,6 +26,10 @@ type Machine struct {
 	disk disk.Disk
 	file string
 
+	// writing is the lock of file, since a store syncs only before or after a swap. It is a channel, so that simulated
+	// time can pass during a wait.
+	writing chan struct{}
+
 	mu    sync.Mutex
 	state machineState
 	fail  error
@@ -42,7 +46,7 @@ type machineState struct {
 
 // OpenMachine opens the machine that was last synced to dir on d.
 func OpenMachine(d disk.Disk, dir string) (*Machine, error) {
-	m := &Machine{disk: d, file: filepath.Join(dir, "state")}
+	m := &Machine{disk: d, file: filepath.Join(dir, "state"), writing: make(chan struct{}, 1)}
 	if err := d.MkdirAll(dir); err != nil {
 		return nil, err
 	}
@@ -136,7 +140,11 @@ func (m *Machine) Commands() []string {
 }
 
 // Sync implements cluster.StateMachine.
-func (m *Machine) Sync() error { return m.save(m.file) }
+func (m *Machine) Sync() error {
+	m.writing <- struct{}{}
+	defer func() { <-m.writing }()
+	return m.save(m.file)
+}
 
 func (m *Machine) save(name string) error {
 	m.mu.Lock()
@@ -172,6 +180,8 @@ func (m *Machine) Check(dir string) (uint64, error) {
 
 // Swap implements cluster.StateMachine.
 func (m *Machine) Swap(dir string) error {
+	m.writing <- struct{}{}
+	defer func() { <-m.writing }()
 	if err := m.disk.Rename(filepath.Join(dir, "state"), m.file); err != nil {
 		return err
 	}
