@@ -90,8 +90,9 @@ func (s *snapshotStore) markStore(received mark, logs *logStore) error {
 	if err != nil {
 		return err
 	}
-	sink.(*snapshotSink).mark(applied)
-	return sink.Close()
+	own := sink.(*snapshotSink)
+	own.mark(applied)
+	return s.publish(own.m, own.tmp)
 }
 
 // restore replaces the node's store by that of a received snapshot and turns the snapshot into a mark. After a crash at

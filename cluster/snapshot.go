@@ -385,8 +385,15 @@ func (k *snapshotSink) Close() error {
 	if err := k.store.publish(k.m, k.tmp); err != nil {
 		return errors.Join(err, k.store.disk.RemoveAll(k.tmp))
 	}
+	if newest, _ := k.store.newest(); k.marked && newest.Index > k.m.Index {
+		return errOvertaken
+	}
 	return k.store.dropPartial()
 }
+
+// errOvertaken ends a snapshot of this node during which a newer one has arrived. After a success, raft would take the
+// older one for its newest, and forget that it has the entries between them.
+var errOvertaken = errors.New("the leader has sent a newer snapshot meanwhile, so this one is not needed")
 
 func (k *snapshotSink) received() error {
 	if k.pipe == nil {
