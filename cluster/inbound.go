@@ -68,6 +68,7 @@ func (t *raftTransport) relay(peer string, in *inbound) {
 				}
 				t.recordCommit(call)
 				limitCommit(call)
+				t.skipCompacted(call)
 			}
 		case <-t.done:
 			return

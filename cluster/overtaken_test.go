@@ -26,6 +26,21 @@ func (c cuttableConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
+// deafConn drops what it reads while isDeaf is set.
+type deafConn struct {
+	net.Conn
+	isDeaf *atomic.Bool
+}
+
+func (c deafConn) Read(b []byte) (int, error) {
+	for {
+		n, err := c.Conn.Read(b)
+		if err != nil || !c.isDeaf.Load() {
+			return n, err
+		}
+	}
+}
+
 // markHoldingDisk holds the next mark file of a snapshot until resume is closed.
 type markHoldingDisk struct {
 	disk.Disk
@@ -82,6 +97,50 @@ func TestSlowOwnSnapshotDoesNotUndoAReceivedOne(t *testing.T) {
 		sim.Eventually(t, "b follows again", hasAll)
 		if got := b.Stats().SnapshotsReceived; got != 1 {
 			t.Errorf("b received %d snapshots, want 1", got)
+		}
+	})
+}
+
+// The leader has missed the answers, so it repeats entries that the follower has already deleted from its log.
+func TestFollowerAcceptsEntriesThatItsSnapshotCovers(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		var isDeaf atomic.Bool
+		conns := make(chan net.Conn, 1000)
+		a, config := pair(t, func(a *cluster.Config) {
+			a.Port.DialWith(func(ctx context.Context, network, address string) (net.Conn, error) {
+				conn, err := sim.Dial(ctx, network, address)
+				if err == nil {
+					conns <- conn
+				}
+				return deafConn{conn, &isDeaf}, err
+			})
+		})
+		config.KeepLogBytes, config.TrailingLogs = 0, 0
+		b := open(t, config)
+		wait(t, b.Ready(), "b is ready")
+		hasAll := func() bool { return slices.Equal(a.sm.Commands(), b.sm.Commands()) }
+		fill(t, a, 3)
+		sim.Eventually(t, "b follows", hasAll)
+
+		isDeaf.Store(true)
+		fill(t, a, 1)
+		sim.Eventually(t, "b has applied the entry", hasAll)
+		if err := b.Raft().Snapshot().Error(); err != nil {
+			t.Fatal(err)
+		}
+		if st := b.Stats(); st.LogFirst != 0 {
+			t.Fatalf("the log of b still begins at %d", st.LogFirst)
+		}
+		for range len(conns) {
+			_ = (<-conns).Close()
+		}
+		isDeaf.Store(false)
+
+		fill(t, a, 1)
+		sim.Eventually(t, "b follows again", hasAll)
+		if got := b.Stats().SnapshotsReceived; got != 0 {
+			t.Errorf("b received %d snapshots", got)
 		}
 	})
 }

@@ -52,7 +52,9 @@ type raftTransport struct {
 	term atomic.Pointer[func() uint64]
 	// checkHistory can refuse an append before raft gets it. It is set before raft starts, and may be nil.
 	checkHistory func(call *raft.AppendEntriesRequest, currentTerm func() uint64) error
-	preempt      func() // See Config.Preempt.
+	// skipCompacted is Node.skipCompacted. It is set before raft starts.
+	skipCompacted func(call *raft.AppendEntriesRequest)
+	preempt       func() // See Config.Preempt.
 	// leads is called by replicates; nil until raft has started.
 	leads atomic.Pointer[func(term uint64, id raft.ServerID, at raft.ServerAddress) bool]
 
@@ -81,6 +83,7 @@ func newRaftTransport(port *link.Port, address string, urgentTime time.Duration,
 	t := &raftTransport{
 		port: port, address: raft.ServerAddress(address), log: log, rpcs: make(chan raft.RPC), done: make(chan struct{}),
 		in: map[string]*inbound{}, out: map[*watched]struct{}{}, onHeartbeat: func(string, bool) {},
+		skipCompacted: func(*raft.AppendEntriesRequest) {},
 	}
 	t.NetworkTransport = t.network(&dialer{t: t, done: t.done}, raftIOTime)
 	t.urgent = t.network(&dialer{t: t, done: t.done}, urgentTime)
