@@ -71,6 +71,9 @@ func (c *Calls) RoomLeave(ctx context.Context, id auth.Identity, in RoomInput) (
 	if _, err := c.awaitMembership(ctx, k, id.User, res, false); err != nil {
 		return Membership{}, err
 	}
+	if !res.Present { // Seq is then the head, which would show outsiders how much a private room writes.
+		return Membership{Room: in.Room}, nil
+	}
 	return Membership{Room: in.Room, Seq: res.Seq}, nil
 }
 

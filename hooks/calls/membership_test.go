@@ -42,3 +42,11 @@ func TestBannedUserCannotUseTheirDirectRoom(t *testing.T) {
 		})
 	}
 }
+
+func TestLeaveShowsAnOutsiderNoHead(t *testing.T) {
+	r := newRig(t, nil).rooms()
+	r.post("alice", "priv", "hello")
+	if got, want := r.must("carol", "room.leave", `{"room":"priv"}`), `{"room":"priv","seq":0}`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
