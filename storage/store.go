@@ -189,7 +189,8 @@ func Open(o Options) (*Store, error) {
 func (s *Store) open(mustExist bool) error {
 	guard := &pebblefs.WALGuard{FS: s.diskTimer.Wrap(s.opts.FS), Dir: s.opts.Dir, Fatal: func(err error) { s.opts.Fatal(cannotWrite(err)) }}
 	var opened atomic.Pointer[pebble.DB]
-	paced := &pebblefs.Paced{FS: guard, MayRest: func() bool { return s.compactionMayRest(opened.Load()) }}
+	ordered := pebblefs.OrderedMarkers{FS: guard}
+	paced := &pebblefs.Paced{FS: ordered, MayRest: func() bool { return s.compactionMayRest(opened.Load()) }}
 	wal := &pebblefs.WALReader{FS: paced}
 	po := &pebble.Options{
 		FS:                 wal,
