@@ -49,7 +49,7 @@ func (t *tx) changeRow(d *draft, user string) {
 
 // HasRowChanged reports whether the row of a member may differ from that at a revision of this era. m is the member's mark.
 func (s *Store) HasRowChanged(r *Room, user string, m *Mark, since Revision) (bool, error) {
-	if max(r.Head.Stamp, m.stamp) > since.Index || m.Choices().NotifyUntil > since.Time ||
+	if max(r.Head.Stamp, m.stamp) > since.Index || s.endsAfter(m.Choices().NotifyUntil, since) ||
 		slices.ContainsFunc(m.mentions(), func(x mention) bool { return x.expiry != 0 }) {
 		return true, nil
 	}
@@ -59,12 +59,19 @@ func (s *Store) HasRowChanged(r *Room, user string, m *Mark, since Revision) (bo
 		}
 	}
 	if r.Restricted > 0 {
-		if member, err := s.Member(r.Key, user); err != nil || member.Muted > since.Time || member.Banned != 0 {
+		member, err := s.Member(r.Key, user)
+		if err != nil || s.endsAfter(member.Muted, since) || member.Banned != 0 {
 			return true, err
 		}
 	}
 	expiry, err := s.firstExpiry(r, m, 0)
 	return expiry != 0, err
+}
+
+// endsAfter reports whether a setting with this end was in force at a revision, or is now. A correction of the log time
+// can put a setting that had ended in force again.
+func (s *Store) endsAfter(end int64, since Revision) bool {
+	return end != 0 && (end > since.Time || end > s.Now())
 }
 
 // expiryHorizon limits how many ms ahead NextRowExpiry looks. A message that expires later updates the row when the

@@ -92,3 +92,17 @@ func TestEachChangeOfARowHasAStamp(t *testing.T) {
 		}
 	})
 }
+
+// The revision is from before a correction, which has put the log time back by ten seconds.
+func TestSettingThatIsInForceAgainChangesItsRow(t *testing.T) {
+	s := openOn(t, vfs.NewMem())
+	defer func() { _ = s.Close() }()
+	newLog(t, s).done(say("r", "ann", "x"))
+	now := s.Now()
+	since := Revision{Time: now + 10_000}
+	for end, want := range map[int64]bool{0: false, now: false, now + 5_000: true, now + 15_000: true} {
+		if got := s.endsAfter(end, since); got != want {
+			t.Errorf("a setting until %d gives %v at %d, want %v", end, got, now, want)
+		}
+	}
+}
