@@ -159,9 +159,9 @@ var _ hclog.Logger = (*hcLogger)(nil)
 // peerTroubles are the beginnings of raft's log lines while a node cannot be reached. Raft logs them as errors, and at
 // each of its many retries, even if either node was stopped on purpose.
 var peerTroubles = []string{
-	"failed to heartbeat to", "failed to appendEntries to", "failed to pipeline appendEntries to",
-	"failed to make requestVote RPC", "failed to make requestPreVote RPC", "failed to decode incoming command",
-	"failed to contact",
+	"failed to heartbeat to", "failed to appendEntries to", "failed to pipeline appendEntries",
+	"failed to start pipeline replication to", "failed to make requestVote RPC", "failed to make requestPreVote RPC",
+	"failed to decode incoming command", "failed to flush response", "failed to contact",
 }
 
 const (

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"log/slog"
+	"net"
 	"strings"
 	"testing"
 	"time"
@@ -24,6 +25,21 @@ func TestOrdinaryLinesAreForDebugging(t *testing.T) {
 	l.Warn("failed to get previous log", "previous-index", 7)
 	if b.Len() > 0 {
 		t.Errorf("logged:\n%s", &b)
+	}
+}
+
+// TestClosedConnectionIsAWarning checks each line that raft logs when a node stops in the middle of a call.
+func TestClosedConnectionIsAWarning(t *testing.T) {
+	for _, msg := range []string{
+		"failed to heartbeat to", "failed to appendEntries to", "failed to pipeline appendEntries",
+		"failed to start pipeline replication to", "failed to make requestVote RPC", "failed to decode incoming command",
+		"failed to flush response",
+	} {
+		var b bytes.Buffer
+		newHCLogger(slog.New(slog.NewTextHandler(&b, nil)), "raft").Error(msg, "error", net.ErrClosed)
+		if !strings.Contains(b.String(), "level=WARN") {
+			t.Errorf("%q is logged as %q, want a warning", msg, &b)
+		}
 	}
 }
 

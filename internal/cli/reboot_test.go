@@ -65,8 +65,7 @@ func TestChaosRollingReboot(t *testing.T) {
 	for _, n := range c.nodes {
 		n.stop()
 		for line := range strings.Lines(n.err.String()) {
-			// raft logs an error when a peer stops while entries are on their way to it.
-			if strings.Contains(line, "level=ERROR") && !strings.Contains(line, "failed to pipeline appendEntries") {
+			if strings.Contains(line, "level=ERROR") {
 				t.Errorf("a node logged an error: %s", line)
 			}
 		}
