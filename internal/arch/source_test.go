@@ -7,6 +7,7 @@ import (
 	"go/token"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -16,23 +17,37 @@ import (
 
 const root = "../.."
 
-// skipped contains directories without source files of this repository.
-var skipped = []string{".git", "bin", "node_modules", "madang-data", "dist", "target", "__pycache__"}
+// notSource returns git's own data, the built web client, and all paths that git ignores.
+func notSource(t *testing.T) []string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "git", "ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory")
+	cmd.Dir = root
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("git cannot list the ignored files; run this test in a git checkout: %v", err)
+	}
+	paths := []string{filepath.Join(root, ".git"), filepath.Join(root, "web", "dist")}
+	for _, path := range strings.FieldsFunc(string(out), func(r rune) bool { return r == 0 }) {
+		paths = append(paths, filepath.Join(root, path))
+	}
+	return paths
+}
 
 // files calls do for every file of the source tree, with its path relative to the root.
 func files(t *testing.T, do func(path string, text []byte)) {
 	t.Helper()
 	const large = 4 << 20 // larger files are not source files
+	skipped := notSource(t)
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
 		case d.IsDir():
-			if slices.Contains(skipped, d.Name()) {
+			if slices.Contains(skipped, path) {
 				return filepath.SkipDir
 			}
 			return nil
-		case !d.Type().IsRegular(), d.Name() == ".git": // in a git worktree, .git is a file
+		case !d.Type().IsRegular(), slices.Contains(skipped, path):
 			return nil
 		}
 		if info, err := d.Info(); err != nil || info.Size() > large {
