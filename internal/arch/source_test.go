@@ -20,7 +20,8 @@ const root = "../.."
 // notSource returns git's own data, the built web client, and all paths that git ignores.
 func notSource(t *testing.T) []string {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "git", "ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory")
+	cmd := exec.CommandContext(t.Context(),
+		"git", "ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory")
 	cmd.Dir = root
 	out, err := cmd.Output()
 	if err != nil {
