@@ -7,7 +7,6 @@ import (
 	"go/token"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -17,21 +16,26 @@ import (
 
 const root = "../.."
 
-// notSource returns git's own data, the built web client, and all paths that git ignores.
+// notSource returns the patterns of .gitignore, and patterns for git's own data and the built web client.
 func notSource(t *testing.T) []string {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(),
-		"git", "ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory")
-	cmd.Dir = root
-	out, err := cmd.Output()
+	text, err := os.ReadFile(filepath.Join(root, ".gitignore"))
 	if err != nil {
-		t.Fatalf("git cannot list the ignored files; run this test in a git checkout: %v", err)
+		t.Fatal(err)
 	}
-	paths := []string{filepath.Join(root, ".git"), filepath.Join(root, "web", "dist")}
-	for _, path := range strings.FieldsFunc(string(out), func(r rune) bool { return r == 0 }) {
-		paths = append(paths, filepath.Join(root, path))
-	}
-	return paths
+	return append(strings.Fields(string(text)), ".git", "/web/dist/")
+}
+
+// matchesAny reports whether a pattern matches path. A pattern begins with a slash for the root, or is a base name.
+func matchesAny(patterns []string, path string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		dir := filepath.Dir(path)
+		if strings.HasPrefix(pattern, "/") {
+			dir = root
+		}
+		matched, _ := filepath.Match(filepath.Join(dir, pattern), path)
+		return matched
+	})
 }
 
 // files calls do for every file of the source tree, with its path relative to the root.
@@ -44,11 +48,11 @@ func files(t *testing.T, do func(path string, text []byte)) {
 		case err != nil:
 			return err
 		case d.IsDir():
-			if slices.Contains(skipped, path) {
+			if matchesAny(skipped, path) {
 				return filepath.SkipDir
 			}
 			return nil
-		case !d.Type().IsRegular(), slices.Contains(skipped, path):
+		case !d.Type().IsRegular(), matchesAny(skipped, path):
 			return nil
 		}
 		if info, err := d.Info(); err != nil || info.Size() > large {
