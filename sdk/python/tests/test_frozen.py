@@ -39,6 +39,7 @@ def function_rows(place: str, node: ast.FunctionDef | ast.AsyncFunctionDef) -> I
     for arg, default in params:
         where = positional.index(arg) + 1 if arg in positional else "keyword"
         yield f"{place} {where} = {ast.unparse(arg)}" + (f" = {ast.unparse(default)}" if default else "")
+    yield from (f"{place} by name = {arg.arg}" for arg in args.args if arg in positional)  # It is not positional-only.
     for stars, arg in (("*", args.vararg), ("**", args.kwarg)):
         if arg:
             yield f"{place} {stars} = {ast.unparse(arg.annotation)}"

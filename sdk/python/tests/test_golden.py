@@ -10,13 +10,15 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from world import ROOT, Node, story, until
+from world import ROOT, Node, story, token_of, until
 
-from madang import Chat, Message, Room
+from madang import AuthenticationError, Chat, Message, Room
 
 TESTDATA = ROOT / "internal/test/golden/testdata"
 WITHOUT_SDK = {"make", "5798eb3", "10e6f18", "bc1337a"}
 WITHOUT_LINEAGE = {*WITHOUT_SDK, "192c577"}
+WITHOUT_CLOCK_AND_SUBJECT = {*WITHOUT_LINEAGE, "fe15de5"}
+CLOCK_ERROR = 600  # seconds by which the recording machine is ahead of its node
 SETTINGS = ("node.name=n1", "limits.disk_reserve=0", "auth.renewal_ttl=36500d", "auth.login_ttl=1h")
 
 
@@ -60,8 +62,10 @@ def start_bot(chat: Chat, handled: list[str]) -> asyncio.Task[None]:
 
 @pytest.mark.skipif("MADANG_GOLDEN" not in os.environ, reason="only scripts/golden.sh runs this")
 @story
-async def test_record(tmp_path: Path) -> None:
+async def test_record(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(time, "time", lambda real=time.time: real() + CLOCK_ERROR)
     with Node(tmp_path, *SETTINGS) as node:
+        token = token_of(node.url, "cat")
         ann = Chat(node.url, "ann", "x", storage=tmp_path / "storage", saves_messages=True)
         async with Chat(node.url, "bob", "x") as bob, ann:
             await bob.call("room.create", room="fruit", kind="private", name="Fruit", members=["ann"])
@@ -80,6 +84,9 @@ async def test_record(tmp_path: Path) -> None:
             await until(lambda: ann.status == "paused")
             room.send("unsent")
             screen = screen_of(ann)
+    async with Chat(node.url, "visitor", lambda: asyncio.sleep(0, token), storage=tmp_path / "storage") as visitor:
+        visitor.room("questions").send("before the first connection")
+        await until(lambda: visitor._store.all("subject"))
     write_fixture(tmp_path, url=node.url, screen=screen, device=device)
 
 
@@ -121,3 +128,20 @@ async def test_saved_lineage_finds_the_outbox(release: str, tmp_path: Path, monk
             await ann.room("fruit").post("new")
             stored = map(Message, (await ann.call("history", room="fruit"))["messages"])
             assert [message.text for message in stored if message.text] == ["apple", "pear", "plum", "unsent", "new"]
+
+
+@pytest.mark.parametrize("release", sorted(set(os.listdir(TESTDATA)) - WITHOUT_CLOCK_AND_SUBJECT))
+@story
+async def test_saved_clock_and_subject_apply(release: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    fixture, storage = unpack_fixture(release, tmp_path), tmp_path / "storage"
+    monkeypatch.setattr(time, "time", lambda: fixture["saved_at"])
+    with Node(tmp_path, *SETTINGS) as node:
+        storage.write_bytes(storage.read_bytes().replace(fixture["url"].encode(), node.url.encode()))
+        async with Chat(node.url, "visitor", lambda: asyncio.sleep(0, token_of(node.url, "dan")), storage=storage) as visitor:
+            assert visitor._connection.api.nodes.clock.now() / 1000 == pytest.approx(time.time() - CLOCK_ERROR, abs=10)
+            with pytest.raises(AuthenticationError, match="belongs to dan"):
+                await visitor.call("whoami")
+        async with Chat(node.url, "visitor", lambda: asyncio.sleep(0, token_of(node.url, "cat")), storage=storage) as visitor:
+            await visitor.room("questions").post("new")
+            stored = map(Message, (await visitor.call("history", room="questions"))["messages"])
+            assert [message.text for message in stored if message.text] == ["before the first connection", "new"]
