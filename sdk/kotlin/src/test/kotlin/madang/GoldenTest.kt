@@ -24,6 +24,8 @@ private class Fixture(
     val store: Map<String, String>,
     val screen: List<String>,
     val files: List<PackedFile>,
+    val deviceAhead: Long = 0, // ms by which the clock of the device was ahead of the node's
+    val lockedStore: Map<String, String>? = null, // the store of an app whose issuer returned another user's token
 )
 
 /** The log allocates megabytes of zeros, so [data] has none at its end. */
@@ -38,13 +40,15 @@ class GoldenTest {
         val to = System.getenv("MADANG_GOLDEN")
         assumeTrue("only scripts/golden.sh runs this", to != null)
         val (dir, store) = temporary.newFolder() to MemoryStore()
-        val (url, screen) = withNode(dir) { url -> url to talk(url, store) }
+        val locked = MemoryStore()
+        val (url, screen) = withNode(dir) { url -> url to talk(url, store).also { lockOut(url, locked) } }
         val files = dir.walk().filter { it.isFile }.map { file ->
             val bytes = file.readBytes()
             val data = Base64.getEncoder().encodeToString(bytes.copyOf(bytes.indexOfLast { it != 0.toByte() } + 1))
             PackedFile(file.toRelativeString(dir), file.length(), data)
         }
-        val fixture = Fixture(System.currentTimeMillis(), url, store.values, screen, files.toList())
+        val savedAt = System.currentTimeMillis() + DEVICE_AHEAD
+        val fixture = Fixture(savedAt, url, store.values, screen, files.toList(), DEVICE_AHEAD, locked.values)
         GZIPOutputStream(File(to, FIXTURE).outputStream()).writer().use { it.write(json.encodeToString(fixture)) }
         opens(File(to, FIXTURE))
     }
@@ -55,6 +59,8 @@ class GoldenTest {
         bob.call(Calls.roomCreate(room = "fruit", kind = "private", name = "Fruit", members = listOf("ann")))
         val his = bob.open("fruit").apply { send("apple") }
         val losesLogouts = object : Platform() {
+            override fun now() = super.now() + DEVICE_AHEAD
+
             override suspend fun request(url: String, token: String?, type: String, body: (() -> InputStream)?) =
                 if (url.endsWith("/logout")) throw offline("lost") else super.request(url, token, type, body)
         }
@@ -86,6 +92,25 @@ class GoldenTest {
         return screenOf(ann, room).also { listOf(ann, bob).forEach { it.close() } }
     }
 
+    /** Leaves an unsent message of dan in a store that only logIn opens. */
+    private suspend fun lockOut(url: String, store: Store) {
+        var user = "dan"
+        val chat = Chat(url, store, issuer = { tokenOf(url, user)!! }).apply { logIn("dan") }
+        chat.open("notes").send("of Dan")
+        user = "bob"
+        chat.resume()
+        shows(Status.LOGGED_OUT) { chat.status.value }
+        chat.close()
+    }
+
+    private suspend fun staysLocked(url: String, store: Store, platform: Platform) {
+        val chat = Chat(url, store, store, true, { tokenOf(url, "dan")!! }, platform)
+        shows(Status.LOGGED_OUT) { chat.status.value }
+        chat.logIn("dan")
+        assertEquals(listOf("of Dan"), chat.open("notes").messages.value.map { it.text })
+        chat.close()
+    }
+
     @Test fun opensTheStoreOfEachRelease() {
         assumeTrue("it needs the binary of make build", binary.exists() && System.getenv("MADANG_GOLDEN") == null)
         val releases = File("../../internal/test/golden/testdata").listFiles()!!.filter { it.name !in WITHOUT_SDK }
@@ -108,9 +133,12 @@ class GoldenTest {
             override fun now() = super.now() + shift
         }
         withNode(dir) { url ->
-            val store = MemoryStore().apply { fixture.store.mapKeysTo(values) { it.key.replace(fixture.url, url) } }
+            fun storeOf(saved: Map<String, String>) =
+                MemoryStore().apply { saved.mapKeysTo(values) { it.key.replace(fixture.url, url) } }
+            val store = storeOf(fixture.store)
             val migrating = Chat(url, store, store, true, null, platform)
             migrating.open("fruit").use { assertEquals(fixture.screen, screenOf(migrating, it)) }
+            assertEquals(-fixture.deviceAhead.toDouble(), platform.nodeClock.skew.toDouble(), 60_000.0)
             migrating.close()
             assertEquals(null, store["$url user/rooms"])
             val ann = Chat(url, store, store, true, null, platform)
@@ -131,6 +159,7 @@ class GoldenTest {
                 shows(0L) { ann.call(Calls.threadsList(room = "nuts")).messages.single().answers!!.unread ?: 0L }
             }
             listOf(ann, cat).forEach { it.close() }
+            fixture.lockedStore?.let { staysLocked(url, storeOf(it), platform) }
         }
     }
 
@@ -140,5 +169,6 @@ class GoldenTest {
 }
 
 private const val FIXTURE = "kotlin.json.gz"
+private const val DEVICE_AHEAD = 9 * 3_600_000L
 private const val WITHOUT_THREADS = "192c577"
 private val WITHOUT_SDK = listOf("make", "5798eb3", "10e6f18", "bc1337a")
