@@ -186,10 +186,10 @@ swift-build:
 	$(SWIFT) build --build-tests $(SWIFT_FLAGS)
 
 .PHONY: test-swift
-test-swift: swift-build library build ## the Swift SDK: swift-format, strict concurrency, the recordings, and an app against a node; installs Swift, as root
+test-swift: swift-build library build ## the Swift SDK: swift-format, strict concurrency, the recordings, released names and data, and an app against a node; installs Swift, as root
 	$(SWIFT) format lint --strict $(SWIFT_SOURCES)
 	$(SWIFT) test --skip-build --disable-swift-testing $(SWIFT_FLAGS)
-	$(call sdk-test,swift,chat)
+	$(call sdk-test,swift,chat frozen golden)
 
 DART = scripts/toolchain.sh dart dart --suppress-analytics
 DART_PACKAGES = sdk/dart/.dart_tool/package_config.json
@@ -209,12 +209,12 @@ bin/dart/page.js: page.dart $(DART_SOURCES)
 	$(DART) compile js -O4 --output $@ $<
 
 .PHONY: test-dart
-test-dart: bin/dart/rider bin/dart/terminal_chat bin/dart/page.js library build ## the Dart SDK: its formatter and analyzer, the recordings, and an app against a node, also in Chromium; installs Dart, with micromamba
+test-dart: bin/dart/rider bin/dart/terminal_chat bin/dart/page.js library build ## the Dart SDK: its formatter and analyzer, the recordings, released names and data, and an app against a node, also in Chromium; installs Dart, with micromamba
 	scripts/deps.sh browser
 	$(DART) format --output none --set-exit-if-changed sdk/dart
 	$(DART) analyze --fatal-infos sdk/dart
 	$(DART) run sdk/dart/test/all.dart
-	$(call sdk-test,dart,chat dart-page)
+	$(call sdk-test,dart,chat dart-page frozen golden)
 
 .PHONY: format-sdks
 format-sdks: ## format the sources of the SDKs for Swift and Dart

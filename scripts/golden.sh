@@ -9,10 +9,10 @@ commit=${1:?usage: golden.sh COMMIT}
 here=$PWD/internal/test/golden
 data=$here/testdata/$commit
 [ ! -e "$data" ] || { echo "$data exists, and data of a release never change; remove it to write it again" >&2; exit 1; }
-clients=(web/client/src mobile/src sdk/python/src sdk/kotlin/src/main)
+clients=(web/client/src mobile/src sdk/python/src sdk/kotlin/src/main sdk/swift/Sources sdk/dart/lib)
 git diff --quiet "$commit" -- "${clients[@]}" ||
 	{ echo "the clients are recorded in this tree, so ${clients[*]} must be those of $commit" >&2; exit 1; }
-make web/node_modules/.done mobile/node_modules/.done "$PWD/bin/sdk/python/.done"
+make web/node_modules/.done mobile/node_modules/.done "$PWD/bin/sdk/python/.done" swift-build bin/dart/rider bin/dart/page.js
 mkdir -p "$data"
 
 source=$(mktemp -d)
@@ -44,4 +44,7 @@ node --test web/test/golden/record-*.mjs
 # With MADANG_GOLDEN, these tests record before they check.
 bin/sdk/python/bin/pytest --quiet -p no:cacheprovider sdk/python/tests/test_{frozen,golden}.py
 mvn --batch-mode --quiet --file sdk/kotlin test -Dtest=FrozenTest,GoldenTest
+for sdk in swift dart; do
+	MADANG_SDK=$sdk node --test web/test/sdks/{frozen,golden}.test.mjs
+done
 ls -l "$data"

@@ -9,7 +9,7 @@ import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { connect, logIn } from '@madang/chat'
+import { connect, logIn, request } from '@madang/chat'
 import { binary, start } from '../madang.mjs'
 import { startProxy } from '../proxy.mjs'
 import { riders } from '../ride/riders.mjs'
@@ -119,6 +119,7 @@ export async function serve(t, respond) {
 }
 
 export const tokenOf = async (node, user) => (await logIn(node.url, user, 'x')).token
+export const callAs = async (node, user, path, body) => request(node.url, `/api/v1${path}`, { token: await tokenOf(node, user), body })
 
 // backUp returns a function that restores the node's present data into a directory.
 export async function backUp(node) {

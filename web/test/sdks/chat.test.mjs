@@ -5,13 +5,10 @@ import { generateKeyPairSync, randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { request } from '@madang/chat'
 import { binary } from '../madang.mjs'
 import { terminals } from '../ride/riders.mjs'
 import { shows, until } from '../until.mjs'
-import { backUp, launch, newDirectory, run, sdk, serve, startFarTeam, startNode, startTeam, tokenOf } from './app.mjs'
-
-const callAs = async (node, user, path, body) => request(node.url, `/api/v1${path}`, { token: await tokenOf(node, user), body })
+import { backUp, callAs, launch, newDirectory, run, sdk, serve, startFarTeam, startNode, startTeam, tokenOf } from './app.mjs'
 
 function saveFile(content) {
   const path = join(newDirectory(), 'file')

@@ -1,27 +1,21 @@
 // The Dart SDK, compiled to JavaScript, in a page of another origin than the node's.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { launch } from '../browser.mjs'
-import { pathOf } from '../ride/riders.mjs'
 import { shows } from '../until.mjs'
-import { backUp, drive, serve, startNode, startTeam } from './app.mjs'
+import { backUp, startNode, startTeam } from './app.mjs'
+import { launchIn, newContext, serveEmptyPage } from './page.mjs'
 
 test('it chats in Chromium with numbers of 14 digits, and keeps its outbox over a reload', async (t) => {
-  const origin = await serve(t, (_, response) => response.end('<!doctype html>'))
+  const origin = await serveEmptyPage(t)
   // The rooms of a restored cluster begin with large numbers.
   const fill = await backUp(await startNode(t))
   const { node, team, texts } = await startTeam(t, { fill, set: [`listeners.web.origins=${origin}`] })
-  const browser = await launch()
-  t.after(() => browser.close())
-  const context = await browser.newContext()
+  const context = await newContext(t)
   const errors = []
   context.on('weberror', (event) => errors.push(event.error()))
   async function load(page) {
     await page.goto(origin)
-    await page.addScriptTag({ path: pathOf('bin/dart/page.js') })
-    const app = drive((action, text = '') => page.evaluate((order) => globalThis.answer(...order), [action, text]))
-    await app.do('start', node.url)
-    return app
+    return launchIn(page, node.url)
   }
 
   const page = await context.newPage()
