@@ -1,7 +1,6 @@
 """Nodes behind a link with delay and bandwidth, in simulated time."""
 
 import asyncio
-import base64
 import functools
 import inspect
 import json
@@ -44,14 +43,20 @@ class Node:
     stalls_starts: bool = False  # The node reads nothing after a CONNECT.
     surveys: int = 0
     uploads: list[int | str] = field(default_factory=list)  # An upload in parts has its size, or the code of its refusal.
+    offsets: dict[int, int] = field(default_factory=dict)  # of the unfinished uploads
+    upload_slots: int = 4
 
-    def put(self, part):
-        if "upload" not in part:
-            self.uploads.append(part["size"])
-        upload = part.get("upload", len(self.uploads) - 1)
+    def append(self, query, body):
+        if "upload" not in query:
+            if len(self.offsets) >= self.upload_slots:
+                return httpx.Response(429, json={"code": "rate_limited", "status": 429, "retry_after": 1})
+            self.uploads.append(int(query["size"]))
+        upload = int(query.get("upload", len(self.uploads) - 1))
         if isinstance(size := self.uploads[upload], str):
             return httpx.Response(400, json={"code": size})
-        offset = part.get("offset", 0) + len(base64.b64decode(part.get("data", "")))
+        offset = self.offsets[upload] = max(self.offsets.get(upload, 0), int(query.get("offset", 0)) + len(body))
+        if offset == size or "cancel" in query:
+            del self.offsets[upload]
         file = {"file": {"size": size}} if offset == size else {}
         return httpx.Response(200, json={"upload": upload, "offset": offset} | file)
 
@@ -101,7 +106,7 @@ class Network:
         if is_check:
             return httpx.Response(200, json={"status": "ok"})
         if request.url.path.endswith("/uploads"):
-            return node.put(json.loads(request.content))
+            return node.append(request.url.params, request.content)
         node.secrets.append(request.url.path.rpartition("/")[2])
         return httpx.Response(
             200, json={"token": "token", "renewal": "renewal", "expires_at": 2**62, "size": len(request.content)}
@@ -130,7 +135,7 @@ class Socket:
             due = self.free_at[direction] + self.network.round_trip / 2
             asyncio.get_running_loop().call_at(due, arrive, start + SEGMENT >= size)
 
-    def connect(self, url, _tls, token, on_connack):
+    def connect(self, url, _tls, _proxy, token, on_connack):
         async def connect():
             if not await self.network.reach(url):
                 return self.on_lost("refused")

@@ -33,7 +33,7 @@ class Socket:
         if not self.is_lost:
             self.player.sent.append(packet)
 
-    def connect(self, _url, _tls, token, on_connack):
+    def connect(self, _url, _tls, _proxy, token, on_connack):
         self.on_connack = on_connack
         self.send(connect={"client_id": self.player.name(self.client_id), "clean": True, "password": token})
 

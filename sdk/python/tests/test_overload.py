@@ -12,6 +12,7 @@ from madang._backoff import busy
 from madang._http import Api
 from madang._link import Link
 from madang._mqtt import Connack
+from madang._proxy import ProxyPolicy
 
 BUSY = Connack(0x89, "too many clients are connecting; try again in 5s")
 
@@ -109,6 +110,6 @@ async def test_status_503_asks_for_a_wait():
         with pytest.raises(UnavailableError) as request:
             await api.request("GET", "/whoami", {})
         with pytest.raises(UnavailableError) as upgrade:
-            await Link(api, "chat", None, None).open(url, "token")
+            await Link(api, "chat", None, None).open(url, "token", ProxyPolicy(True))
         await api.close()
     assert (request.value.retry_after, upgrade.value.retry_after) == (7, 7)

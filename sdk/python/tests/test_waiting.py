@@ -1,11 +1,12 @@
 """Waiting messages, deadlines and the end of a back-off, in simulated time."""
 
 import asyncio
+from contextlib import suppress
 
 import pytest
 from simulation import Node, simulated, status_of
 
-from madang import MadangError
+from madang import AuthenticationError, MadangError, UnavailableError
 from madang._mqtt import Connack
 
 
@@ -42,7 +43,7 @@ async def test_message_on_its_way_cannot_be_cancelled(network):
         assert not chat.room("r").cancel(message)
 
 
-@pytest.mark.parametrize(("resumes", "online_at"), [(False, 30.5), (True, 10)])
+@pytest.mark.parametrize(("resumes", "online_at"), [(False, 30), (True, 10)])
 @simulated
 async def test_hanging_issuer_is_asked_again(network, resumes, online_at):
     network.round_trip = 0
@@ -52,6 +53,85 @@ async def test_hanging_issuer_is_asked_again(network, resumes, online_at):
             chat.resume()
         await status_of(chat, "online")
         assert round(network.now(), 1) == online_at
+
+
+@pytest.mark.parametrize("seconds", [35, 120.2, 290])
+@simulated
+async def test_late_token_is_accepted(network, seconds):
+    network.round_trip = 0
+    async with network.chat(secret=lambda: asyncio.sleep(seconds, "token")) as chat:
+        await status_of(chat, "online")
+        assert seconds <= network.now() < seconds + 0.5
+
+
+@simulated
+async def test_late_token_is_accepted_although_further_calls_fail(network):
+    async def issue():
+        if network.now() > 1:
+            raise OSError("a request is running")
+        return await asyncio.sleep(35, "token")
+
+    network.round_trip = 0
+    async with network.chat(secret=issue) as chat:
+        await status_of(chat, "online")
+        assert round(network.now()) == 35
+
+
+@simulated
+async def test_slow_issuer_renews_the_token_of_an_open_connection(network):
+    async with network.chat(secret=issuer_that_takes(0, 35, 35)) as chat:
+        await status_of(chat, "online")
+        network.sockets[0].on_packet("chat/me/error", b'{"code":"token_expiring"}')
+        await asyncio.sleep(100)
+        assert [socket.sent.count("auth.renew") for socket in network.sockets] == [1]
+
+
+@pytest.mark.parametrize("first_takes", [35, 130])
+@simulated
+async def test_later_connection_gets_a_new_token(network, first_takes):
+    """The spare calls return while the chat is online, or the only result arrives during a long pause."""
+
+    async def issue():
+        return await asyncio.sleep(first_takes, "old") if network.now() < 1000 else "new"
+
+    async with network.chat(secret=issue) as chat:
+        await asyncio.sleep(100)
+        chat.pause()
+        await asyncio.sleep(1000)
+        chat.resume()
+        await status_of(chat, "online")
+    assert network.nodes["http://a"].secrets[-1] == "new"
+
+
+@simulated
+async def test_issuer_that_always_hangs_fails_an_upload_and_piles_up_no_calls(network):
+    async with network.chat(secret=lambda: asyncio.Event().wait()) as chat:
+        with pytest.raises(UnavailableError, match="not returned within 120 s"):
+            await chat.room("r").upload(b"content")
+        await asyncio.sleep(3600)
+        assert len(asyncio.all_tasks()) < 15
+
+
+@pytest.mark.parametrize("logs_out", [False, True])
+@simulated
+async def test_token_after_close_or_logout_does_nothing(network, logs_out):
+    async def issue():
+        if network.now() > 40:
+            raise AuthenticationError("unauthenticated", "The user has left.")
+        with suppress(asyncio.CancelledError):
+            await asyncio.sleep(50)
+        return "late"
+
+    async with network.chat(secret=issue) as chat:
+        uploading = asyncio.create_task(chat.room("r").upload(b"content"))
+        await asyncio.sleep(45)
+        if logs_out:
+            await chat.log_out()
+    with pytest.raises(MadangError, match="logged out" if logs_out else "closed"):
+        await uploading
+    await asyncio.sleep(600)
+    assert chat.status == ("logged-out" if logs_out else "closed")
+    assert (network.sockets, network.nodes["http://a"].secrets) == ([], [])
 
 
 @simulated

@@ -11,10 +11,12 @@ from contextlib import ExitStack, asynccontextmanager
 import pytest
 from simulation import TLS
 from websockets.asyncio.server import serve
-from world import PATIENCE, Node, Relay, story
+from websockets.exceptions import ProxyError
+from world import PATIENCE, Node, Relay, free_address, story, token_of, until
 
 from madang import Chat, _packets, _websocket
 from madang._mqtt import Socket
+from madang._proxy import ProxyPolicy, proxy_of
 
 
 @pytest.fixture(autouse=True)
@@ -41,18 +43,82 @@ def test_chat_connects_through_a_proxy(tmp_path, monkeypatch, scheme):
         post(url=node.url.replace("http", scheme))
 
 
+@pytest.fixture(scope="module")
+def url(tmp_path_factory):
+    with Node(tmp_path_factory.mktemp("node")) as node:
+        yield node.url
+
+
+@asynccontextmanager
+async def refusing_proxy(url, monkeypatch, status):
+    relay = Relay(url)
+    relay.tunnel_status = status
+    async with relay.listening() as proxy:
+        monkeypatch.setenv("HTTP_PROXY", proxy)
+        yield relay
+
+
+@pytest.mark.parametrize("status", [403, 405])
+@story
+async def test_chat_connects_directly_only_while_the_proxy_refuses_tunnels(url, monkeypatch, caplog, status):
+    async with refusing_proxy(url, monkeypatch, status) as relay, Chat(url, "ann", "x") as chat:
+        for relay.tunnel_status, warnings in [(status, 1), (status, 1), (200, 1), (status, 2)]:
+            before = relay.bytes
+            chat.resume()
+            await chat.room("r").post("x" * 100_000)
+            assert (relay.bytes - before > 100_000) == (relay.tunnel_status == 200)
+            assert caplog.text.count("connects directly") == warnings
+            chat.pause()
+            await until(lambda: chat.status == "paused")
+
+
+@pytest.mark.parametrize(("status", "proxy_fallback"), [(403, False), (405, False), (407, True), (502, True), (504, True)])
+@story
+async def test_chat_does_not_bypass_the_proxy(url, monkeypatch, status, proxy_fallback):
+    async with refusing_proxy(url, monkeypatch, status) as relay, Chat(url, "ann", "x", proxy_fallback=proxy_fallback) as chat:
+        await until(lambda: relay.tunnels >= 2 or chat.status == "online")
+        assert chat.status == "offline"
+
+
+@pytest.mark.parametrize("failure", [TimeoutError(), ConnectionRefusedError(), ProxyError("failed to connect to SOCKS proxy")])
+@story
+async def test_failure_of_a_proxy_causes_no_direct_connection(monkeypatch, failure):
+    async def connect(proxy):
+        asked.append(proxy)
+        raise failure
+
+    asked = []
+    monkeypatch.setenv("ALL_PROXY", "socks5://proxy.test")
+    with pytest.raises(type(failure)):
+        await ProxyPolicy(True).open("http://chat.test/mqtt", connect)
+    assert asked == ["socks5://proxy.test"]
+
+
+@story
+async def test_chat_returns_to_the_proxy_when_the_direct_way_is_blocked(url, monkeypatch, caplog):
+    token = token_of(url, "ann")
+    async with (
+        refusing_proxy(url, monkeypatch, 403) as relay,
+        Chat(f"http://{free_address()}", "ann", lambda: asyncio.sleep(0, token)) as chat,
+    ):
+        await until(lambda: "with status 403, and the direct connection has failed" in caplog.text)
+        relay.tunnel_status = 200
+        assert (await chat.call("whoami"))["user"] == "ann"
+
+
 @pytest.mark.parametrize(
     ("variables", "proxy"),
     [
         ({"ALL_PROXY": "proxy.test:3128"}, "http://proxy.test:3128"),
         ({"HTTPS_PROXY": "http://proxy.test"}, None),
         ({"HTTP_PROXY": "http://proxy.test", "NO_PROXY": "chat.test"}, None),
+        ({"HTTP_PROXY": "http://proxy.test", "NO_PROXY": "other.test, http://chat.test"}, None),
     ],
 )
 def test_choice_of_the_proxy(monkeypatch, variables, proxy):
     for name, value in variables.items():
         monkeypatch.setenv(name, value)
-    assert _websocket.proxy_of("http://chat.test:8080/mqtt") == proxy
+    assert proxy_of("http://chat.test:8080/mqtt") == proxy
 
 
 @story
@@ -74,7 +140,7 @@ async def socket_to(handler, on_bytes=lambda: None, **options):
     async with serve(handler, "127.0.0.1", 0, **options) as server:
         lost = asyncio.Queue()
         socket = Socket("id", None, lost.put_nowait, on_bytes)
-        socket.connect(f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}", TLS, "token", None)
+        socket.connect(f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}", TLS, ProxyPolicy(True), "token", None)
         yield lost
         socket.close(sends_disconnect=False)
 
@@ -125,7 +191,7 @@ async def test_pings_continue_while_the_bot_blocks_its_loop(monkeypatch):
         done.set()
 
     async def block(url):
-        Socket("id", None, lambda _: None, lambda: None).connect(url, TLS, "token", None)
+        Socket("id", None, lambda _: None, lambda: None).connect(url, TLS, ProxyPolicy(True), "token", None)
         done.wait(PATIENCE)
 
     received, done = [], threading.Event()

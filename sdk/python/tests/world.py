@@ -88,6 +88,7 @@ class Relay:
     def __init__(self, url, breaks_after=2**62):
         self.port, self.breaks_after = int(url.rpartition(":")[2]), breaks_after
         self.bytes, self.breaks = 0, 0
+        self.tunnel_status, self.tunnels = 200, 0  # the response to CONNECT, and the number of those requests
 
     @asynccontextmanager
     async def listening(self, port=0):
@@ -100,7 +101,10 @@ class Relay:
             head = await reader.readuntil(b"\r\n\r\n")
             self.bytes += len(head)
             if head.startswith(b"CONNECT"):
-                writer.write(b"HTTP/1.1 200 OK\r\n\r\n")
+                self.tunnels += 1
+                writer.write(b"HTTP/1.1 %d Status\r\n\r\n" % self.tunnel_status)
+                if self.tunnel_status != 200:
+                    to_node.close()
             else:
                 to_node.write(head)
         await asyncio.gather(self.copy(reader, to_node), self.copy(from_node, writer))

@@ -12,10 +12,12 @@ from ._connection import Connection, Status
 from ._errors import AuthenticationError, MadangError, log
 from ._handler import Handler, Options
 from ._http import Api
+from ._issuer import Issuer
 from ._lineage import Lineage
-from ._login import Issuer, Login
+from ._login import Login
 from ._message import Message
 from ._outbox import Outbox
+from ._proxy import ProxyPolicy
 from ._room import Parts, Room
 from ._room_list import RoomList
 from ._store import Store
@@ -29,6 +31,7 @@ class Chat(MqttCalls):
     user is `name` or `namespace/name`. secret is the password, or an async function that returns a token of your own issuer.
     storage is a file for the login, the outbox and the positions of handle. With saves_messages it has the newest messages too.
     urls are further addresses of the same cluster. The chat learns more from its node.
+    With proxy_fallback, the WebSocket connects directly when an HTTP proxy refuses CONNECT with 403 or 405.
     """
 
     def __init__(
@@ -42,12 +45,14 @@ class Chat(MqttCalls):
         saves_messages: bool = False,
         device: str | None = None,
         tls: ssl.SSLContext | None = None,
+        proxy_fallback: bool = True,
     ) -> None:
         api = Api([url, *urls], tls, idle_connections=0)  # an idle connection may have died with that of MQTT
         self._store = store = Store(storage)
         api.nodes.clock.keep_in(store.of("machine"))
         lineage = Lineage(store, api.nodes, user)
-        self._connection = connection = Connection(api, Login(api, store, user, secret, device), store, lineage, user)
+        login = Login(api, store, user, secret, device)
+        self._connection = connection = Connection(api, login, store, lineage, user, ProxyPolicy(proxy_fallback))
         listed, outbox = RoomList(connection), Outbox(connection, store)
         self._parts = Parts(connection, listed, outbox, Timelines(connection, listed, store if saves_messages else None))
         self._running: asyncio.Task[None] | None = None
@@ -153,9 +158,13 @@ class Chat(MqttCalls):
 
     async def log_out(self) -> None:
         """Delete the user's data, and end the login. After an UnavailableError, call it again later."""
-        await self._stop(AuthenticationError("unauthenticated", "The user has logged out."))
+        reason = AuthenticationError("unauthenticated", "The user has logged out.")
+        await self._stop(reason)
         await self._connection.find_data()
-        await self._connection.login.log_out()
+        try:
+            await self._connection.login.log_out()
+        finally:
+            self._connection.login.cancel_issuer(reason)
 
     async def _call(self, name: str, params: dict[str, Any]) -> Any:
         self._need_start()

@@ -17,6 +17,7 @@ from ._link import Link
 from ._login import Login
 from ._mqtt import USE_ANOTHER_SERVER
 from ._nodes import Referral, http_url
+from ._proxy import ProxyPolicy
 from ._store import Store
 from .types import ListedRoom
 
@@ -29,10 +30,10 @@ _LEARNING_DELAY = (60, 300)  # GET /connect costs a handshake, so it waits until
 
 
 class Connection:
-    def __init__(self, api: Api, login: Login, store: Store, lineage: Lineage, name: str) -> None:
+    def __init__(self, api: Api, login: Login, store: Store, lineage: Lineage, name: str, proxy: ProxyPolicy) -> None:
         namespace, _, self.user = name.rpartition("/")
         self.api, self.login, self._namespace = api, login, namespace or "chat"
-        self._store, self._lineage, self._nodes = store, lineage, api.nodes
+        self._store, self._lineage, self._nodes, self._proxy = store, lineage, api.nodes, proxy
         self.status: Status = "offline"
         self.failover = Failover(api.nodes, self._can_connect)
         self.has_been_online = False
@@ -119,6 +120,7 @@ class Connection:
 
     def end(self, reason: Exception) -> None:
         self._ending = self._ending or reason
+        self.login.cancel_issuer(self._ending)
         self._set_status("logged-out" if isinstance(self._ending, AuthenticationError) else "closed")
 
     def _set_status(self, status: Status) -> None:
@@ -202,7 +204,7 @@ class Connection:
         self._issued = token if self.login.has_issuer else ""
         url, link = self._nodes.url, Link(self.api, self._namespace, self._received, self._read_over_http)
         try:
-            connack = await link.open(url, token)
+            connack = await link.open(url, token, self._proxy)
             if connack.reason == 0:
                 self._end_opening()
                 return await self._use(link, url, token, connack.lineage)
@@ -230,7 +232,7 @@ class Connection:
     async def _can_connect(self, url: str) -> bool:
         trial = Link(self.api, self._namespace, lambda _path, _event: None, self._read_over_http)
         try:
-            return (await trial.open(url, await self.login.token())).reason == 0
+            return (await trial.open(url, await self.login.token(), self._proxy)).reason == 0
         except MadangError:
             return False
         finally:

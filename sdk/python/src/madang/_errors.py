@@ -11,6 +11,7 @@ class MadangError(Exception):
     """A refusal or a failure. docs/reference/errors.md lists the codes; the SDK adds offline, closed and too_old."""
 
     is_temporary = False
+    _http_status = 0  # of the response, which may be a proxy's; 0 means no HTTP response
 
     def __init__(self, code: str, message: str, retry_after: float | None = None) -> None:
         super().__init__(code, message)

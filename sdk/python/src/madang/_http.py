@@ -21,7 +21,7 @@ from ._pulse import SLOWEST_LINK
 Request = Callable[[Mapping[str, str]], Awaitable[Any]]  # It takes the headers that name the caller.
 
 _CONNECT_TIME = 20
-STALL_TIME = 30
+_STALL_TIME = 30
 RESPONSE_TIME = 45  # seconds; a node waits 30 s for its quorum
 
 
@@ -36,6 +36,7 @@ class Api:
         self._part_client = self._client_class(verify=self.tls)  # The parts of an upload always share a connection.
         self.nodes = self._nodes_class(urls, self._client)
         self.uploads = 0  # that are running
+        self.uploaded_at = 0.0  # uptime at the last progress of any upload
 
     async def close(self) -> None:
         await self._client.aclose()
@@ -55,7 +56,7 @@ class Api:
         await self.nodes.reach()
         url = self.nodes.url
         # The kernel takes megabytes at once, so the wait for the response includes their way up.
-        timeout = httpx.Timeout(STALL_TIME if is_part else RESPONSE_TIME + size / SLOWEST_LINK, connect=_CONNECT_TIME)
+        timeout = httpx.Timeout(_STALL_TIME if is_part else RESPONSE_TIME + size / SLOWEST_LINK, connect=_CONNECT_TIME)
         client = self._part_client if is_part else self._client
         try:
             answer = await client.request(method, f"{url}/api/v1{path}", headers=headers, timeout=timeout, **parts)
@@ -71,8 +72,9 @@ class Api:
         except ValueError:
             result = None
         if not isinstance(result, dict) or not (answer.is_success or "code" in result):
-            self.nodes.failed(url)
-            raise _with_retry_after(offline(f"{url} has sent another page, with status {answer.status_code}"), answer)
+            if answer.status_code != 413:  # A proxy's size limit says nothing about the node.
+                self.nodes.failed(url)
+            raise _with_details(offline(f"{url} has sent another page, with status {answer.status_code}"), answer)
         self.nodes.clock.read(answer)
         if answer.is_success:
             return result
@@ -80,7 +82,7 @@ class Api:
             return await self.request(method, path, headers, hops - 1, size, is_part, **parts)
         if result["code"] in ("no_quorum", "outcome_unknown"):  # The node may be cut off from the others.
             self.nodes.failed(url)
-        raise _with_retry_after(error_of(result), answer)
+        raise _with_details(error_of(result), answer)
 
     async def call(self, name: str, params: dict[str, Any], headers: Mapping[str, str]) -> Any:
         if name not in ROUTES:
@@ -120,7 +122,8 @@ class BlockingApi(Api):
         return _open_file(path)
 
 
-def _with_retry_after(error: MadangError, response: httpx.Response) -> MadangError:
+def _with_details(error: MadangError, response: httpx.Response) -> MadangError:
+    error._http_status = response.status_code
     seconds = response.headers.get("Retry-After", "")
     if error.retry_after is None and seconds.isdecimal():
         error.retry_after = int(seconds)

@@ -13,6 +13,7 @@ from ._errors import BadRequestError, MadangError, error_of, log, offline
 from ._http import RESPONSE_TIME, Api
 from ._incoming import pages_of, read_entries, read_result, read_rows
 from ._mqtt import Connack, Puback, Socket
+from ._proxy import ProxyPolicy
 from ._pulse import SLOWEST_LINK, Pulse
 
 T = TypeVar("T")
@@ -49,9 +50,9 @@ class Link:
         reason = self.closed.result()
         return reason if isinstance(reason, MadangError) and reason.code == "offline" and reason.retry_after else None
 
-    async def open(self, url: str, token: str) -> Connack:
+    async def open(self, url: str, token: str, proxy: ProxyPolicy) -> Connack:
         answer = asyncio.Future[Connack]()
-        self._socket.connect(url, self._api.tls, token, lambda connack: resolve(answer, connack))
+        self._socket.connect(url, self._api.tls, proxy, token, lambda connack: resolve(answer, connack))
         self.spawn(self._close_when_dead(answer))
         connack = await self._wait(answer)
         self._max_packet = connack.max_packet

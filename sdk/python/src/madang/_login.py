@@ -4,21 +4,20 @@ import asyncio
 import base64
 import json
 import secrets
-from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from typing import Any
 
-from ._errors import AuthenticationError, BadRequestError, ForbiddenError, offline
-from ._http import STALL_TIME, Api, Request, bearer
+from ._errors import AuthenticationError, BadRequestError, ForbiddenError
+from ._http import Api, Request, bearer
+from ._issuer import Issuer, IssuerCalls
 from ._store import Store
 from .types import Token
-
-Issuer = Callable[[], Awaitable[str]]
 
 
 class Login:
     def __init__(self, api: Api, store: Store, user: str, secret: str | Issuer | None, device: str | None) -> None:
-        self._api, self._store, self._user, self._secret = api, store, user, secret
+        self._api, self._store, self._user = api, store, user
+        self._secret = IssuerCalls(secret) if callable(secret) else secret
         self._given_device = device
         self._renewing = asyncio.Lock()
         self.load()
@@ -32,7 +31,7 @@ class Login:
 
     @property
     def has_issuer(self) -> bool:
-        return callable(self._secret)
+        return isinstance(self._secret, IssuerCalls)
 
     @property
     def needs_request(self) -> bool:
@@ -82,22 +81,19 @@ class Login:
             self.confirm(token, caller["user"])
         return self._confirmed
 
-    async def _issue(self, issuer: Issuer) -> str:
-        try:
-            async with asyncio.timeout(STALL_TIME) as limit:
-                token = await issuer()
-        except AuthenticationError:
-            raise
-        except Exception as error:
-            fault = f"not returned within {STALL_TIME} s" if limit.expired() else f"raised {error!r}"
-            raise offline(f"the function for tokens has {fault}") from error
+    def cancel_issuer(self, reason: Exception) -> None:
+        if isinstance(self._secret, IssuerCalls):
+            self._secret.cancel(reason)
+
+    async def _issue(self, issuer: IssuerCalls) -> str:
+        token = await issuer.token()
         if not self._store.all("subject"):
             self._store.set("subject", "first", _subject_of(token))
         return token
 
     async def token(self, must_renew: bool = False) -> str:
         """Return a token for MQTT. That of an issuer may be another user's."""
-        if callable(self._secret):
+        if isinstance(self._secret, IssuerCalls):
             return await self._issue(self._secret)
         async with self._renewing:
             if must_renew or not self._current or self.needs_request:

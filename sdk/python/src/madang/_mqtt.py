@@ -13,6 +13,7 @@ from paho.mqtt.packettypes import PacketTypes
 from . import _packets
 from ._backoff import BUSY_REASONS, busy
 from ._nodes import Referral
+from ._proxy import ProxyPolicy
 from ._websocket import WebSocket
 
 USE_ANOTHER_SERVER = 0x9C
@@ -51,11 +52,13 @@ class Socket:
         self._window = 0  # It limits the publishes in flight, and opens with the CONNACK.
         self._last_id = 0
 
-    def connect(self, url: str, tls: ssl.SSLContext, token: str, on_connack: Callable[[Connack], None]) -> None:
+    def connect(
+        self, url: str, tls: ssl.SSLContext, proxy: ProxyPolicy, token: str, on_connack: Callable[[Connack], None]
+    ) -> None:
         self._on_connack = on_connack
         on_bytes, on_lost = partial(self._post, self._on_bytes), partial(self._post, self._on_lost)
         try:
-            self._websocket = WebSocket(f"{url}/mqtt", tls, _packets.PINGREQ, on_bytes, self._read, on_lost)
+            self._websocket = WebSocket(f"{url}/mqtt", tls, proxy, _packets.PINGREQ, on_bytes, self._read, on_lost)
         except OSError as error:  # The process may open no more files.
             on_lost(error)
         self._send(_packets.connect(self._client_id, token))

@@ -5,16 +5,16 @@ import logging
 import selectors
 import ssl
 import threading
-import urllib.request
 from collections.abc import Callable
 from contextlib import suppress
-from urllib.parse import urlsplit
+from functools import partial
 
 from websockets.asyncio.client import ClientConnection, connect
 from websockets.exceptions import ConnectionClosed, InvalidStatus
 from websockets.typing import Subprotocol
 
 from ._backoff import busy
+from ._proxy import ProxyPolicy
 
 _HEARTBEAT_INTERVAL = 20  # The broker also needs packets while a large reply is on its way.
 _CLOSE_TIME = 10
@@ -49,6 +49,7 @@ class WebSocket:
         self,
         url: str,
         tls: ssl.SSLContext,
+        proxy: ProxyPolicy,
         heartbeat: bytes,
         on_bytes: Callable[[], None],
         on_message: Callable[[bytes], None],
@@ -58,7 +59,7 @@ class WebSocket:
         self._outgoing = asyncio.Queue[bytes | None]()  # None closes the connection.
         self._selector = _Selector(on_bytes)
         self._loop = asyncio.SelectorEventLoop(self._selector)
-        self._serving = self._loop.create_task(self._serve(url, tls))
+        self._serving = self._loop.create_task(self._serve(url, tls, proxy))
         threading.Thread(target=self._run, name="madang-websocket", daemon=True).start()
 
     def send(self, message: bytes) -> None:
@@ -86,18 +87,8 @@ class WebSocket:
             except Exception as error:
                 self._on_lost(str(error) or repr(error))
 
-    async def _serve(self, url: str, tls: ssl.SSLContext) -> None:
-        connection = await _Connect(
-            f"ws{url.removeprefix('http')}",
-            subprotocols=[Subprotocol("mqtt")],
-            ssl=tls if url.startswith("https:") else None,
-            proxy=proxy_of(url),
-            compression=None,
-            max_size=None,
-            open_timeout=None,  # Pulse decides when a connection is dead.
-            ping_interval=None,
-            logger=_QUIET,
-        )
+    async def _serve(self, url: str, tls: ssl.SSLContext, proxy: ProxyPolicy) -> None:
+        connection = await proxy.open(url, partial(_connect, url, tls))
         writing = asyncio.create_task(self._write(connection))
         try:
             self._selector.watched = connection.transport.get_extra_info("socket").fileno()
@@ -120,10 +111,15 @@ class WebSocket:
         return self._heartbeat
 
 
-def proxy_of(url: str) -> str | None:
-    """Choose the proxy as httpx does. websockets would ignore ALL_PROXY, and use HTTPS_PROXY without TLS too."""
-    address, proxies = urlsplit(url), urllib.request.getproxies()
-    proxy = proxies.get(address.scheme) or proxies.get("all")
-    if not proxy or any(urllib.request.proxy_bypass(host) for host in (address.netloc, address.hostname or "")):
-        return None
-    return proxy if "://" in proxy else f"http://{proxy}"
+async def _connect(url: str, tls: ssl.SSLContext, proxy: str | None) -> ClientConnection:
+    return await _Connect(
+        f"ws{url.removeprefix('http')}",
+        subprotocols=[Subprotocol("mqtt")],
+        ssl=tls if url.startswith("https:") else None,
+        proxy=proxy,
+        compression=None,
+        max_size=None,
+        open_timeout=None,  # Pulse decides when a connection is dead.
+        ping_interval=None,
+        logger=_QUIET,
+    )
