@@ -166,6 +166,32 @@ async def test_chat_follows_a_managed_room(backend):
             await bea.room("bike").post("hello")
 
 
+@pytest.mark.parametrize("user", ["auth0|64f1c2", "ann@example.com", "dXNlcg==", "urn:Shop:a_b-7"])
+@story
+async def test_every_kind_of_user_id_works(backend, user):
+    def chat_of(name):
+        return Chat(backend[0], name, lambda: asyncio.sleep(0, create_token(JWT_SECRET, name)["token"]))
+
+    peer = f"Z|{user}"
+    async with Service(*backend) as service, chat_of(user) as chat, chat_of(peer) as other:
+        room = other.direct(user)
+        await room.post("hello", mentions=[user])
+        await room.open()
+        assert chat.direct(peer).id == room.id
+        file = await chat.direct(peer).upload(bytes(300_000))
+        await chat.direct(peer).post("from the chat", files=[file["id"]], mentions=[peer])
+        await service.as_user(user).post(room.id, "from the backend")
+        await until(lambda: room.messages[-1].text == "from the backend")
+        assert [(m.user, m.text, list(m.mentions)) for m in room.messages if m.text] == [
+            (peer, "hello", [user]),
+            (user, "from the chat", [peer]),
+            (user, "from the backend", []),
+        ]
+        await service.call("user.set", user=user, attributes={"name": "Ann"})
+        assert (await service.call("user.get", user=user))["attributes"]["name"] == "Ann"
+        assert (await other.call("user.get", user=user))["user"] == user
+
+
 def test_node_accepts_a_created_token(backend):
     def whoami(login):
         return HTTP.get(f"{backend[0]}/api/v1/whoami", headers={"Authorization": f"Bearer {login['token']}"}).json()
