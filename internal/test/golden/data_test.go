@@ -124,6 +124,10 @@ func raise(t *testing.T, binary string, level int, data *Data) {
 		talkAtLevel5(t, n, data)
 	}
 	checkRecordsOfLevel5(t, n, data)
+	if level < 6 {
+		talkAtLevel6(t, n)
+	}
+	checkRecordsOfLevel6(t, n, data)
 	n.Stop()
 	run(t, binary, "verify", "--data-dir", dir)
 }
@@ -145,6 +149,7 @@ func checkRecords(t *testing.T, n *process.Node, level int, data *Data) {
 	t.Helper()
 	checks := []func(*testing.T, *process.Node, *Data){
 		2: checkRecordsOfLevel2, 3: checkRecordsOfLevel3, 4: checkRecordsOfLevel4, 5: checkRecordsOfLevel5,
+		6: checkRecordsOfLevel6,
 	}
 	for _, check := range checks[2 : level+1] {
 		check(t, n, data)

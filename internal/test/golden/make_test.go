@@ -51,6 +51,9 @@ var questions = []Answer{
 	{User: "admin", Path: "/rooms/old/messages"},
 	{User: "sam", Path: "/rooms"},
 	{User: "sam", Path: "/rooms/order"},
+	{User: "host", Path: "/rooms/stage"},
+	{User: "host", Path: "/rooms/stage/members"},
+	{User: "host", Path: "/rooms/stage/messages?after=0&view=log"},
 }
 
 // lasting are the settings that keep sessions, logins and plain messages for as long as tests open them.
@@ -74,6 +77,7 @@ func TestMake(t *testing.T) {
 	talkAtLevel3(t, n, &data)
 	talkAtLevel4(t, n, &data)
 	talkAtLevel5(t, n, &data)
+	talkAtLevel6(t, n)
 	sim.Eventually(t, "a snapshot", func() bool {
 		snapshots, err := os.ReadDir(filepath.Join(dir, "raft", "snapshots"))
 		return err == nil && len(snapshots) > 0
