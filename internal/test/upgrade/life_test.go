@@ -112,6 +112,7 @@ func (l *life) begin(t testing.TB, n *node) {
 	l.useLevel3(t, me, reply)
 	l.useLevel4(t, me, admin)
 	l.useLevel5(t, admin)
+	l.useLevel6(t, me, admin)
 
 	for device, filter := range map[string]string{"display": "meters/#", "worker": "$share/" + l.user + "/meters/#"} {
 		c := l.connect(t, n, device, nil)
@@ -181,6 +182,20 @@ func (l *life) useLevel5(t testing.TB, admin webtest.Caller) {
 		{put, `{"name":"An order","members":[` + member + `,{"user":"seller","name":"Seller"},{"user":"courier"}]}`},
 		{put, `{"attributes":{"price":120},"members":[` + member + `,{"user":"seller"}]}`},
 	})
+}
+
+// useLevel6 does the same for level 6. A mute deletes the message that the user has written as a viewer.
+func (l *life) useLevel6(t testing.TB, me, admin webtest.Caller) {
+	t.Helper()
+	stage := "/rooms/stage-" + l.user
+	const settings = `{"kind":"public","guest":"read","max_length":200,"members":[{"user":"host","role":"operator"}]}`
+	if status, _ := admin.Send(t, "PUT "+stage, settings); status >= http.StatusMultipleChoices {
+		expectAllOrNone(t, admin, [][2]string{{"PUT " + stage, settings}, {"PATCH /rooms/" + lifeRoom, `{"no_files":true}`}})
+		return
+	}
+	me.Must(t, "POST "+stage+"/messages", map[string]any{"data": "from the audience"})
+	admin.Must(t, "POST "+stage+"/mute", map[string]any{"user": l.user, "delete_messages": 3600})
+	admin.Must(t, "PUT "+stage, map[string]any{"frozen": true, "slow_mode": 5})
 }
 
 // expectAllOrNone makes calls of one level, and checks that the cluster accepts all of them or refuses all of them.

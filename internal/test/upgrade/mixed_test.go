@@ -26,6 +26,13 @@ func TestMixedClusterHasEqualData(t *testing.T) {
 	mix(t, release.Last)
 }
 
+// TestMixedClusterAtLevel5 does the same with a release that has the rules that level 6 replaces. Only its full form
+// takes the way back.
+func TestMixedClusterAtLevel5(t *testing.T) {
+	t.Parallel()
+	mix(t, release.OfLevel(5))
+}
+
 // TestMixedClusterAtLevel4 does the same with a release that has the rules that level 5 replaces. Only its full form
 // takes the way back.
 func TestMixedClusterAtLevel4(t *testing.T) {
