@@ -50,19 +50,22 @@ var jsonFormat = huma.Format{
 			return err
 		}
 		if parsed, ok := v.(*any); ok { // for validation
-			*parsed = withoutNulls(*parsed)
+			*parsed = withoutUnset(*parsed)
 		}
 		return nil
 	},
 }
 
-// withoutNulls removes members that are null. Several libraries send them for values that are not set.
-func withoutNulls(body any) any {
+// withoutUnset removes the members that libraries send for values that are not set: any null, and [] for attributes.
+func withoutUnset(body any) any {
 	if body == nil {
 		return map[string]any{}
 	}
 	if object, ok := body.(map[string]any); ok {
-		maps.DeleteFunc(object, func(_ string, v any) bool { return v == nil })
+		maps.DeleteFunc(object, func(name string, v any) bool {
+			list, isList := v.([]any)
+			return v == nil || (name == "attributes" && isList && len(list) == 0)
+		})
 	}
 	return body
 }

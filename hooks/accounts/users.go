@@ -32,12 +32,12 @@ type UserInput struct {
 
 // UserSetInput are the params of user.set. Absent fields stay unchanged; an attribute with the value null is removed.
 type UserSetInput struct {
-	User        string                     `json:"user" doc:"name of the user"`
-	Name        *string                    `json:"name,omitempty" doc:"display name"`
-	Password    *string                    `json:"password,omitempty" doc:"new password"`
-	OldPassword string                     `json:"old_password,omitempty" doc:"required to change your own password"`
-	Attributes  map[string]json.RawMessage `json:"attributes,omitempty" doc:"attributes to change; null removes an attribute"`
-	Disabled    *bool                      `json:"disabled,omitempty" doc:"true refuses all logins of the user; for admins"`
+	User        string                 `json:"user" doc:"name of the user"`
+	Name        *string                `json:"name,omitempty" doc:"display name"`
+	Password    *string                `json:"password,omitempty" doc:"new password"`
+	OldPassword string                 `json:"old_password,omitempty" doc:"required to change your own password"`
+	Attributes  calls.AttributeChanges `json:"attributes,omitempty" doc:"attributes to change; null removes an attribute"`
+	Disabled    *bool                  `json:"disabled,omitempty" doc:"true refuses all logins of the user; for admins"`
 }
 
 // UserGet returns the profile of a user, as far as the caller may see it.

@@ -2,7 +2,6 @@ package accounts
 
 import (
 	"context"
-	"encoding/json"
 	"strings"
 	"time"
 
@@ -25,11 +24,11 @@ const (
 
 // UserRegisterInput are the params of user.register.
 type UserRegisterInput struct {
-	User       string                     `json:"user" doc:"name of the new user"`
-	Password   string                     `json:"password,omitempty" doc:"their password"`
-	Name       string                     `json:"name,omitempty" doc:"display name"`
-	Attributes map[string]json.RawMessage `json:"attributes,omitempty" doc:"initial attributes"`
-	Token      string                     `json:"token,omitempty" doc:"registration token"`
+	User       string                 `json:"user" doc:"name of the new user"`
+	Password   string                 `json:"password,omitempty" doc:"their password"`
+	Name       string                 `json:"name,omitempty" doc:"display name"`
+	Attributes calls.AttributeChanges `json:"attributes,omitempty" doc:"initial attributes"`
+	Token      string                 `json:"token,omitempty" doc:"registration token"`
 }
 
 // UserRegister creates a user. Config.Register decides who may do that. Admins, and service keys with the scope users,

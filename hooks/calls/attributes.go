@@ -1,9 +1,11 @@
 package calls
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -22,6 +24,21 @@ const (
 	maxAttributeName = 64
 	maxDepth         = 8 // nesting depth of its value
 )
+
+// AttributeChanges is the param attributes of a call.
+type AttributeChanges map[string]json.RawMessage
+
+// UnmarshalJSON also accepts [], which is how PHP and Lua encode an empty map.
+func (a *AttributeChanges) UnmarshalJSON(b []byte) error {
+	if b[0] == '[' && len(bytes.TrimSpace(b[1:len(b)-1])) == 0 {
+		return nil
+	}
+	values := (*map[string]json.RawMessage)(a)
+	if err := json.Unmarshal(b, values); err != nil {
+		return err
+	}
+	return refuseDuplicates(b, reflect.TypeOf(values))
+}
 
 // ReadAttributes parses changes of attributes, sorted by name. may returns why the caller may not set one;
 // nil = all are allowed.

@@ -33,6 +33,7 @@ func TestRoomAttributes(t *testing.T) {
 	shown(`"attributes":{"topic":"chess"}`)
 	r.must("alice", "room.set", `{"room":"priv","attributes":{"topic":null}}`)
 	shown("")
+	r.must("alice", "room.set", `{"room":"priv","name":"PHP","attributes":[]}`)
 	var many []string
 	for i := range storage.MaxAttributes + 1 {
 		many = append(many, fmt.Sprintf(`"a%d":1`, i))
@@ -43,6 +44,8 @@ func TestRoomAttributes(t *testing.T) {
 	}{
 		{"bob", `{"topic":"go"}`, problem.Forbidden},
 		{"alice", `{"a b":1}`, problem.BadPayload},
+		{"alice", `{"a":1,"a":2}`, problem.BadPayload},
+		{"alice", `["a"]`, problem.BadPayload},
 		{"alice", `{` + strings.Join(many, ",") + `}`, problem.Limit},
 		{"alice", `{"long":"` + strings.Repeat("x", storage.MaxAttributeBytes) + `"}`, problem.Limit},
 	} {

@@ -35,8 +35,8 @@ type RoomCreateInput struct {
 	Name  string `json:"name,omitempty" doc:"display name"`
 	Guest string `json:"guest,omitempty" doc:"what guests may do in a public room: none, read or write; read by default"`
 
-	Members    []string                   `json:"members,omitempty" doc:"up to 100 users to invite; if one is refused, no room is created"`
-	Attributes map[string]json.RawMessage `json:"attributes,omitempty" doc:"JSON values, such as picture or topic"`
+	Members    []string         `json:"members,omitempty" doc:"up to 100 users to invite; if one is refused, no room is created"`
+	Attributes AttributeChanges `json:"attributes,omitempty" doc:"JSON values, such as picture or topic"`
 }
 
 // RoomSetInput are the params of RoomSet. nil leaves a setting unchanged.
@@ -46,7 +46,7 @@ type RoomSetInput struct {
 	Kind  *string `json:"kind,omitempty" doc:"public or private"`
 	Guest *string `json:"guest,omitempty" doc:"what guests may do in a public room: none, read or write"`
 
-	Attributes map[string]json.RawMessage `json:"attributes,omitempty" doc:"JSON values to change, such as picture or topic; null removes one"`
+	Attributes AttributeChanges `json:"attributes,omitempty" doc:"JSON values to change, such as picture or topic; null removes one"`
 
 	Notify *string `json:"notify,omitempty" enum:"all,mentions,none,default" doc:"which messages notify members without a choice of their own; default: all up to 100 members, else mentions"`
 

@@ -3,7 +3,6 @@ package calls
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -19,9 +18,9 @@ import (
 
 // RoomPutInput are the params of RoomPut. nil leaves a setting unchanged.
 type RoomPutInput struct {
-	Room       string                     `json:"room" doc:"id of the room"`
-	Name       *string                    `json:"name,omitempty" doc:"display name"`
-	Attributes map[string]json.RawMessage `json:"attributes,omitempty" doc:"JSON values to change; null removes one"`
+	Room       string           `json:"room" doc:"id of the room"`
+	Name       *string          `json:"name,omitempty" doc:"display name; cleaned and shortened to 128 characters"`
+	Attributes AttributeChanges `json:"attributes,omitempty" doc:"JSON values to change; null removes one"`
 
 	Members *[]ManagedMember `json:"members,omitempty" doc:"all members, at most 100; other members are removed"`
 
@@ -97,11 +96,9 @@ func (c *Calls) roomPutOf(id auth.Identity, in *RoomPutInput) (cmd *command.Room
 	if err := c.checkNewRoomID(id.Namespace, in.Room); err != nil {
 		return nil, err
 	}
-	cmd = &command.RoomPut{Room: storage.RoomKey{NS: id.Namespace, Room: in.Room}, By: ActorOf(id), Name: in.Name}
+	cmd = &command.RoomPut{Room: storage.RoomKey{NS: id.Namespace, Room: in.Room}, By: ActorOf(id)}
 	if in.Name != nil {
-		if err := CheckRoomName(*in.Name); err != nil {
-			return nil, err
-		}
+		cmd.Name = new(cleanRoomName(*in.Name))
 	}
 	if cmd.Attributes, err = ReadAttributes(in.Attributes, nil); err != nil {
 		return nil, err
@@ -114,6 +111,19 @@ func (c *Calls) roomPutOf(id auth.Identity, in *RoomPutInput) (cmd *command.Room
 		cmd.Members, err = c.readManagedMembers(id, *in.Members)
 	}
 	return cmd, err
+}
+
+// cleanRoomName turns an app's title into a valid name, so that an odd title cannot stop an order. It joins the lines
+// and shortens the text. A title without a visible character becomes empty.
+func cleanRoomName(title string) string {
+	if text.ValidName(title, maxRoomName) {
+		return title
+	}
+	name := text.CleanName(strings.Join(strings.Fields(title), " "), maxRoomName)
+	if !text.ValidName(name, maxRoomName) {
+		return ""
+	}
+	return name
 }
 
 // readSettings adds the params that room.set has too. Apply checks whether they suit the kind of the room.
@@ -203,7 +213,7 @@ func (r *ManagedRoom) noteCleaning(given []ManagedMember, stored []command.PutMe
 // faultOfMember returns the wrong field of a member with its rule, or "".
 func (c *Calls) faultOfMember(ns string, m ManagedMember, earlier []command.PutMember) string {
 	switch {
-	case !topic.ValidUser(m.User) || !topic.MayName(m.User):
+	case !topic.ValidUser(m.User):
 		return "user: " + strings.TrimSuffix(ProblemFrom(BadUser(m.User)).Detail, ".")
 	case c.cfg.Desks.ReservesUser(ns, m.User):
 		return "user must not be a visitor of the support desk"

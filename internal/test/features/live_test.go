@@ -341,6 +341,26 @@ func TestPutCleansProfilesAndReportsBlocks(t *testing.T) {
 	})
 }
 
+func TestPutAcceptsTheDataOfAnApp(t *testing.T) {
+	asShop(t, func(_ *testing.T, s shop) {
+		for title, name := range map[string]string{
+			`Red bike\r\n\tlike new\n`:   "Red bike like new",
+			`\u2067دراجة\u2069 26\u0000`: "دراجة 26",
+			strings.Repeat("🇰🇷", 200):    strings.Repeat("🇰🇷", 128),
+			" two  spaces ":              " two  spaces ",
+		} {
+			body := `{"name":"` + title + `"}`
+			s.expect(putOrder, body, `"name":"`+name+`"`)
+			s.expect(putOrder, body, `"changed":false`)
+		}
+		s.expect(putOrder, `{"name":" \n"}`, `"changed":true`, `!"name":" `)
+		s.expect(putOrder, `{"attributes":[ ]}`, `"changed":false`, `"price":120`)
+		s.expect(putOrder, `{"members":[{"user":"bea","name":null,"picture":null},{"user":"sam"}]}`, `"changed":false`)
+		s.expect(putOrder, `{"members":[{"user":"auth0|64f1c2"},{"user":".."}]}`, `"members":2`)
+		s.as("auth0|64f1c2").expect("GET /rooms", "", `"room":"order"`)
+	})
+}
+
 func TestLiveRoomsWaitForLevel6(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
