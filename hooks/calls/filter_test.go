@@ -11,6 +11,14 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
+func TestListsAreTrimmed(t *testing.T) {
+	r := ruledRig(t, `{"forbidden_words":[" darn\r","","two words "],"forbidden_links":[" evil.com\r\n"]}`, nil)
+	r.playRules([]ruleStep{
+		{"admin", "namespace.get", `{}`, "", `"forbidden_words":["darn","two words"]`},
+		{"admin", "namespace.get", `{}`, "", `"forbidden_links":["evil.com"]`},
+	})
+}
+
 func TestForbiddenWordsAreRefusedOrMasked(t *testing.T) {
 	r := ruledRig(t, `{"forbidden_links":["evil.com"]}`, nil)
 	const early = `{"cid":"early","data":{"text":"darn"}}`

@@ -99,11 +99,17 @@ func readList(param string, list *[]string, check func(string) error, into **com
 	if b, err := Encode(*list); err != nil || len(*list) > maxForbidden || len(b) > maxForbiddenBytes {
 		return problem.New(problem.BadPayload, "%s must have at most %d items, and at most %d bytes as JSON.", param, maxForbidden, maxForbiddenBytes)
 	}
-	items := slices.DeleteFunc(slices.Clone(*list), func(item string) bool { return strings.TrimSpace(item) == "" }) // empty lines of a file
-	for _, item := range items {
+	items := make([]string, 0, len(*list))
+	for _, item := range *list {
+		// Lists come from files and forms, so they contain empty lines, CRs and blanks after commas.
+		item = strings.TrimSpace(item)
+		if item == "" {
+			continue
+		}
 		if err := check(item); err != nil {
 			return problem.New(problem.BadPayload, "%s: %.40q: %v.", param, item, err)
 		}
+		items = append(items, item)
 	}
 	*into = &command.List{Items: items}
 	return nil
