@@ -4,8 +4,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"time"
+
+	"github.com/mochi-mqtt/server/v2/packets"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // connection is an MQTT connection whose packets are recorded.
@@ -23,7 +27,7 @@ func (s *story) dial(user, device string, keepsSession bool) *mqtttest.Client {
 
 func (s *story) connect(user, device string, filters ...string) {
 	c := &connection{s.dial(user, device, true), user, device}
-	c.Subscribe(filters...)
+	c.Subscribe(strings.Fields(s.ids.replace(strings.Join(filters, " ")))...)
 	s.connections = append(s.connections, c)
 	s.wait(stepTime)
 }
@@ -42,12 +46,17 @@ func (s *story) connectionOf(user string) *connection {
 // publish publishes a payload that the node must accept. The first one of each kind is its example.
 func (s *story) publish(user, topic, payload string, args ...any) {
 	s.t.Helper()
-	message := mqtttest.Message(topic, fmt.Sprintf(payload, args...), 1)
-	if ack := s.connectionOf(user).Publish(message); ack.ReasonCode >= 0x80 {
-		s.t.Errorf("%s %s is refused: %s", topic, message.Payload, ack.Properties.ReasonString)
+	payload = fmt.Sprintf(payload, args...)
+	if ack := s.publishAs(user, topic, payload); ack.ReasonCode >= 0x80 {
+		s.t.Errorf("%s %s is refused: %s", topic, payload, ack.Properties.ReasonString)
 	}
-	s.Published = append(s.Published, newPacket(topic, message.Payload))
+	s.Published = append(s.Published, newPacket(topic, []byte(payload)))
 	s.wait(stepTime)
+}
+
+// publishAs publishes a payload, and returns the PUBACK.
+func (s *story) publishAs(user, topic, payload string) packets.Packet {
+	return s.connectionOf(user).Publish(mqtttest.Message(s.ids.replace(topic), s.ids.replace(payload), 1))
 }
 
 func newPacket(topic string, payload []byte) packet {
@@ -60,7 +69,7 @@ func newPacket(topic string, payload []byte) packet {
 func (s *story) receive(c *connection) {
 	for c.Waiting() > 0 {
 		next := c.Next()
-		p := newPacket(next.TopicName, next.Payload)
+		p := newPacket(s.ids.restore(next.TopicName), []byte(s.ids.restore(string(next.Payload))))
 		p.IsRetained = next.FixedHeader.Retain
 		switch {
 		case c.user != reader || c.device != "phone":
@@ -80,23 +89,25 @@ func (s *story) receive(c *connection) {
 // callOverMQTT makes a call on a connection of its own.
 func (s *story) callOverMQTT(c call) call {
 	client, namespace := s.dial(c.User, "script", false), "chat"
+	defer sim.Sleep(s.t, time.Millisecond) // The node notices the cut, and the next call does not list this device.
 	defer client.Cut()
 	if before, _, ok := strings.Cut(c.User, "/"); ok {
 		namespace = before
 	}
 	client.Subscribe(namespace + "/me/reply")
 	if c.Name == "replay" {
-		client.Subscribe(namespace + "/rooms/" + textOf(c.Params, "room") + "/msg/+")
+		client.Subscribe(namespace + "/rooms/" + s.ids.replace(textOf(c.Params, "room")) + "/msg/+")
 	}
-	payload := fmt.Sprintf(`{"id":1,"params":%s}`, c.Params)
+	payload := fmt.Sprintf(`{"id":1,"params":%s}`, s.ids.replace(string(c.Params)))
 	_, err := client.Send(mqtttest.Message(namespace+"/me/rpc/"+c.Name, payload, 0))
 	must(s.t, err)
 	reply := client.Next()
 	for reply.TopicName != namespace+"/me/reply" {
 		reply = client.Next()
 	}
-	c.Result = field(reply.Payload, "result")
-	if refusal := field(reply.Payload, "error"); refusal != nil {
+	response := raw(s.ids.restore(string(reply.Payload)))
+	c.Status, c.Result = 0, field(response, "result")
+	if refusal := field(response, "error"); refusal != nil {
 		c.Result, c.Status = refusal, as[int](field(refusal, "status"))
 	}
 	return c

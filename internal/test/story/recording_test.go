@@ -44,6 +44,9 @@ type call struct {
 	Status    int    `json:"status,omitempty"`
 	MediaType string `json:"media_type,omitempty"`
 	Result    raw    `json:"result"`
+
+	bodyType string // media type of body
+	body     []byte // request body of an upload
 }
 
 type streamEvent struct {

@@ -7,8 +7,6 @@ import (
 	"image/png"
 	"strings"
 	"time"
-
-	"github.com/madang-chat/madang/internal/test/mqtttest"
 )
 
 const club = `{"room":"club"}`
@@ -153,7 +151,7 @@ func (s *story) moderate() {
 	s.call("ann", "mod.unban", `{"room":"club","user":"dan"}`)
 
 	s.call("ann", "mod.freeze", `{"room":"club","reason":"a break"}`)
-	s.connectionOf("bob").Publish(mqtttest.Message("chat/rooms/club/send", `{"data":{"text":"Why?"},"cid":"c-3"}`, 1))
+	s.publishAs("bob", "chat/rooms/club/send", `{"data":{"text":"Why?"},"cid":"c-3"}`)
 	s.call("ann", "mod.unfreeze", club)
 	s.call("ann", "mod.slow", `{"room":"club","seconds":30}`)
 	s.call("ann", "mod.slow", `{"room":"club","seconds":0}`)
@@ -239,7 +237,7 @@ func (s *story) readHistories() {
 		s.call(reader, "room.get", `{"room":%q}`, name)
 		for _, view := range []string{"chat", "timeline", "log"} {
 			params := encode(object{"room": name, "view": view, "limit": 200})
-			s.Rooms[name].History[view] = s.callOverHTTP(call{Name: "history", User: reader, Params: params}, "", nil).Result
+			s.Rooms[name].History[view] = s.callOverHTTP(call{Name: "history", User: reader, Params: params}).Result
 		}
 	}
 }

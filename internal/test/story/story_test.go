@@ -28,7 +28,7 @@ func TestMain(m *testing.M) { testcluster.VerifyTestMain(m) }
 
 func TestStory(t *testing.T) {
 	sim.Always(t, func(t *testing.T) {
-		s := play(t, false)
+		s := play(t, false, nil)
 		s.checkKinds()
 		s.checkRecording()
 	})
@@ -36,7 +36,7 @@ func TestStory(t *testing.T) {
 
 // The same story makes each call over MQTT that has an rpc, and checks it against the schemas of x-rpc.
 func TestStoryOverMQTT(t *testing.T) {
-	sim.Always(t, func(t *testing.T) { play(t, true) })
+	sim.Always(t, func(t *testing.T) { play(t, true, nil) })
 }
 
 // story is one run of the chapters.
@@ -45,6 +45,7 @@ type story struct {
 	*documents
 	t           *testing.T
 	prefersMQTT bool
+	ids         idTable // nil in the recorded story
 	dir         string
 	node        *testcluster.Node
 	outside     *outside
@@ -52,19 +53,21 @@ type story struct {
 	connections []*connection
 }
 
-func play(t *testing.T, prefersMQTT bool) *story {
-	s := &story{t: t, prefersMQTT: prefersMQTT, dir: t.TempDir(), tokens: map[string]string{}}
+func play(t *testing.T, prefersMQTT bool, ids idTable) *story {
+	s := &story{t: t, prefersMQTT: prefersMQTT, ids: ids, dir: t.TempDir(), tokens: map[string]string{}}
 	s.Reader, s.Rooms, s.outside = reader, map[string]*room{}, startOutside(t)
 	s.startNode("original")
 	s.documents = fetchDocuments(t, s.node)
 	for _, chapter := range []func(){
 		s.register, s.openRooms, s.write, s.stream, s.shareFiles, s.shareValues, s.moderate, s.visitCafe,
 		s.goLive, s.importRoom, s.invite, s.addContacts, s.useDevices, s.readRooms, s.askSupport, s.deleteUsers,
-		s.failWebhook, s.inspectNode, s.restore, s.readHistories, s.endLogins, s.changeCluster,
+		s.failWebhook, s.inspectNode, s.restore, s.readHistories, s.endLogins, s.varyIDs, s.changeCluster,
 	} {
 		chapter()
 	}
-	s.checkSchemas()
+	if ids == nil {
+		s.checkSchemas()
+	}
 	return s
 }
 
@@ -74,7 +77,9 @@ func (s *story) wait(d time.Duration) {
 	for _, c := range s.connections {
 		s.receive(c)
 	}
-	s.Webhooks = append(s.Webhooks, s.outside.takeEvents()...)
+	for _, event := range s.outside.takeEvents() {
+		s.Webhooks = append(s.Webhooks, raw(s.ids.restore(string(event))))
+	}
 }
 
 func (s *story) writeFile(name, content string) string {
