@@ -122,11 +122,11 @@ func (p Program) newConfigCommand() *cobra.Command {
 	}
 	f.registerServe(cmd)
 	cmd.Flags().BoolVar(&keys, "keys", false, "print all keys with type, default and description")
-	cmd.Flags().BoolVar(&check, "check", false, "print only errors, warnings and the name of the checked file")
+	cmd.Flags().BoolVar(&check, "check", false, "print only errors and warnings, and on a terminal the checked file")
 	return cmd
 }
 
-// checkConfig checks a configuration as the user of the service, and prints which file it has read.
+// checkConfig checks a configuration as the user of the service. On a terminal it prints which file it has read.
 func (p Program) checkConfig(cmd *cobra.Command, f configFlags) error {
 	c, err := f.load()
 	if err == nil && cmd.Flags().NFlag() == 1 && !hasKeysFromEnv(c) && p.hasInstalledConfig() {
@@ -144,6 +144,9 @@ func (p Program) checkConfig(cmd *cobra.Command, f configFlags) error {
 	}
 	if err := checkAsOwner(cmd.ErrOrStderr(), c, f.file); err != nil {
 		return err
+	}
+	if out, isFile := cmd.OutOrStdout().(*os.File); !isFile || !shell.IsTerminal(out) {
+		return nil // cron mails any output, and scripts take it for a fault
 	}
 	result := f.file + " is valid"
 	if f.file == "" {

@@ -6,13 +6,19 @@ import (
 	"github.com/madang-chat/madang/internal/cli/shell"
 )
 
-func TestCheckNamesItsFile(t *testing.T) {
+func TestCheckPrintsOnlyFaultsToAPipe(t *testing.T) {
 	o, data := newOperator(t), t.TempDir()
+	expectSilence := func(line string) {
+		t.Helper()
+		if out := o.expect(line, shell.ExitOK, ""); out != "" {
+			t.Errorf("%s prints %q", line, out)
+		}
+	}
 	rewrite(t, o.installedConfig, "node:\n  data_dir: "+data+"\n")
-	o.expect("config --check", shell.ExitOK, o.installedConfig+" is valid")
+	expectSilence("config --check")
 	rewrite(t, o.installedConfig, "limits: {message: lots}\n")
 	o.expect("config --check", shell.ExitConfig, o.installedConfig+":1")
-	o.expect("config --check --data-dir "+data, shell.ExitOK, "no file was read")
+	expectSilence("config --check --data-dir " + data)
 	t.Setenv("MADANG_NODE__DATA_DIR", data)
-	o.expect("config --check", shell.ExitOK, "no file was read")
+	expectSilence("config --check")
 }

@@ -35,7 +35,7 @@ A list is a YAML list, or text with commas.
 The address of a listener is ` + "`host:port`, `:port` for all addresses, or `off`" + `.
 
 ` + "`madang config`" + ` prints every key with its value and source.
-` + "`madang config --check`" + ` prints only errors, warnings and the name of the
+` + "`madang config --check`" + ` prints only errors and warnings. On a terminal it also names the
 [checked file](../operate/operations.md#one-node).
 With an invalid configuration ` + "`madang serve`" + ` ends with code 78.
 SIGHUP reads the file again, and an invalid file changes nothing. The section of each key says whether a change takes

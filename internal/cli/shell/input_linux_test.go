@@ -5,39 +5,19 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"testing"
 
 	"golang.org/x/sys/unix"
 	"golang.org/x/term"
 
 	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/internal/test/tool"
 )
-
-// openTerminal returns the two ends of a new pseudo-terminal.
-func openTerminal(t *testing.T) (keyboard, terminal *os.File) {
-	t.Helper()
-	keyboard, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
-	if err != nil {
-		t.Skipf("no pseudo-terminal: %v", err)
-	}
-	t.Cleanup(func() { keyboard.Close() })
-	number, err := unix.IoctlGetUint32(int(keyboard.Fd()), unix.TIOCGPTN)
-	if err = errors.Join(err, unix.IoctlSetPointerInt(int(keyboard.Fd()), unix.TIOCSPTLCK, 0)); err != nil {
-		t.Fatal(err)
-	}
-	terminal, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR|unix.O_NOCTTY, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { terminal.Close() })
-	return keyboard, terminal
-}
 
 func TestPasswordIsHiddenAndEchoReturns(t *testing.T) {
 	for _, isInterrupted := range []bool{false, true} {
 		t.Run(fmt.Sprint("interrupted=", isInterrupted), func(t *testing.T) {
-			keyboard, terminal := openTerminal(t)
+			keyboard, terminal := tool.OpenTerminal(t)
 			echoes := func() bool {
 				state, err := unix.IoctlGetTermios(int(terminal.Fd()), unix.TCGETS)
 				if err != nil {

@@ -72,7 +72,7 @@ func (o *operator) upgrade() {
 	o.awaitNodes(fmt.Sprintf("%d/%d", release.Last.Level, command.Newest))
 	o.follow(blocks[1])
 	o.awaitNodes(fmt.Sprintf("%d/%[1]d", command.Newest))
-	o.on(nodeHosts[1], "madang config --check | grep '^/etc/madang/madang.yaml is valid'")
+	o.on(nodeHosts[1], "script -qec 'madang config --check' /dev/null | grep '^/etc/madang/madang.yaml is valid'")
 	o.on(nodeHosts[1], "madang login <<<"+o.password+"; madang cluster status 2>&1 | grep https://n2.example.com:8443")
 }
 
