@@ -21,6 +21,9 @@ const inputs = new RegExp(`(Options|Props|Draft)$|^(${[
   'LinkTo', 'MessageRenderer', 'RoomNode', 'Part', 'ScreenListeners',
 ].join('|')})$`)
 
+// The library returns these types, and apps implement them too. So a new member must be optional.
+const implemented = /^(Feed|Events) \.\S+$/
+
 // entries maps each name that apps import to its source file.
 const entries = new Map(['web/client', 'mobile'].flatMap((dir) => {
   const { name, exports } = JSON.parse(readFileSync(join(root, dir, 'package.json'), 'utf8'))
@@ -97,7 +100,7 @@ function addMembers(place, kind, node, isInput) {
 /** addValue adds a member or a parameter. Apps may leave out more inputs later, and may get more results. */
 function addValue(place, node, isInput) {
   const isOptional = Boolean(node.questionToken ?? node.dotDotDotToken ?? (ts.isParameter(node) ? node.initializer : undefined))
-  add(`${place} is`, isOptional ? 'optional' : 'required', isInput && !isOptional)
+  add(`${place} is`, isOptional ? 'optional' : 'required', (isInput || implemented.test(place)) && !isOptional)
   if (ts.isPropertySignature(node) && !has(node, ts.ModifierFlags.Readonly)) add(`${place} is`, 'writable')
   if (node.parameters && !ts.isGetAccessor(node)) addSignature(place, node, isInput)
   else addTypeOf(place, node, isInput)

@@ -56,7 +56,7 @@ export class Feed extends Component<Props, State> {
   private hasFailed = false // the last page did not load; only the reader's scrolling tries again
   private folded: FeedRows & { source: readonly Message[] } | undefined
   private rowProps: RowProps[] = []
-  private kept: { seq: number; release: () => void } | undefined // It is the lowest visible message, while the reader is above the newest.
+  private kept: { seq: number; release: (() => void) | undefined } | undefined // It is the lowest visible message, while the reader is above the newest.
 
   private get thread(): Thread | undefined {
     const { view } = this.props
@@ -89,7 +89,7 @@ export class Feed extends Component<Props, State> {
 
   override componentWillUnmount(): void {
     for (const stop of this.stops) stop()
-    this.kept?.release()
+    this.kept?.release?.()
     this.screenWatcher.disconnect()
     document.removeEventListener('visibilitychange', this.markRead)
     window.removeEventListener('focus', this.markRead)
@@ -131,8 +131,8 @@ export class Feed extends Component<Props, State> {
     const rows = this.state.last === null ? [] : this.rows()
     const seq = Number(rows.findLast(row => row.dataset.seq && row.getBoundingClientRect().top < bottom)?.dataset.seq)
     if (seq === this.kept?.seq) return
-    this.kept?.release()
-    this.kept = seq ? { seq, release: this.props.view.keepPlace(seq) } : undefined
+    this.kept?.release?.()
+    this.kept = seq ? { seq, release: this.props.view.keepPlace?.(seq) } : undefined
   }
 
   // fill adds messages at an end of the rows, where the browser sends no more scroll events. Folded events may not even fill the screen.

@@ -81,7 +81,7 @@ export function usePlace(timeline: Feed, isAtEnd: boolean): (seq: number | undef
   const move = useStable((seq: number | undefined) => {
     const lowest = seq ?? place.current.seq // A fast scroll shows no row for a moment.
     place.current.release?.()
-    place.current = { seq: lowest, release: isAtEnd || lowest === undefined ? undefined : timeline.keepPlace(lowest) }
+    place.current = { seq: lowest, release: isAtEnd || lowest === undefined ? undefined : timeline.keepPlace?.(lowest) }
   })
   useEffect(() => {
     move(undefined)

@@ -1,7 +1,7 @@
 import { keepTrying, loadPart } from '../parts/load.js'
 import { asError } from '../problem.js'
 import type {
-  Announcement, Draft, EditOptions, Feed, DiskFile, FileLink, Hold, LinkListener, List, Member, Message, Moderation, Notify, Room, RoomChange, RoomFile,
+  Announcement, Draft, EditOptions, DiskFile, FileLink, Hold, LinkListener, List, Member, Message, Moderation, Notify, Room, RoomFeed, RoomChange, RoomFile,
   ReportReason, StreamSource, TextDraft, Thread, User, Value, WriterOptions,
 } from '../types/index.js'
 import type { Listed, RoomInfo } from '../wire.js'
@@ -81,7 +81,7 @@ export class ChatRoom extends RoomState implements Room {
   get messages(): readonly Message[] { return this.views.chat.messages }
   get hasOlder(): boolean { return this.views.chat.hasOlder }
   get hasNewer(): boolean { return this.views.chat.hasNewer }
-  get timeline(): Feed { return this.views.timeline }
+  get timeline(): RoomFeed { return this.views.timeline }
   get threads(): List<Message> { return this.lists.threads }
   get files(): List<RoomFile> { return this.lists.files }
   get memberList(): List<Member> { return this.lists.members }

@@ -144,12 +144,18 @@ export interface Feed extends Events<{ change: void }> {
   /**
    * keepPlace keeps the messages around a seq loaded and current, until the returned function is called. Use it while the user
    * has scrolled up. A full view then takes no new messages and sets hasNewer; open returns to the present.
+   * An app's own feed may leave it out.
    */
+  keepPlace?(seq: number): () => void
+}
+
+/** RoomFeed is a feed of the library, which always has keepPlace. */
+export interface RoomFeed extends Feed {
   keepPlace(seq: number): () => void
 }
 
 /** Thread is a view of the answers to one message. Use the room to edit, delete and react. */
-export interface Thread extends Feed {
+export interface Thread extends RoomFeed {
   readonly seq: number
   /** The first message, while the thread is open and the message can be read. */
   readonly root: Message | undefined

@@ -2,7 +2,7 @@
 
 import type { Events, List, User } from './base.js'
 import type { DiskFile, FileLink, LinkListener, RoomFile } from './files.js'
-import type { Draft, EditOptions, Feed, Hold, Message, StreamOptions, StreamSource, TextDraft, Thread, WriterOptions } from './messages.js'
+import type { Draft, EditOptions, Hold, Message, RoomFeed, StreamOptions, StreamSource, TextDraft, Thread, WriterOptions } from './messages.js'
 
 export type Notify = 'all' | 'mentions' | 'none'
 export type Role = 'owner' | 'operator' | 'member'
@@ -81,7 +81,7 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
   keepPlace(seq: number): () => void
 
   /** Messages, events and announcements, without the answers of threads. Open it instead of the room. */
-  readonly timeline: Feed
+  readonly timeline: RoomFeed
   /** thread returns the view of the answers to the message with this seq. */
   thread(seq: number): Thread
   /** The first messages of threads. The thread with the newest answer comes first. */
