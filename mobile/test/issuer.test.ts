@@ -86,8 +86,9 @@ test.each(['first', 'second'])('an issuer that never answers at the %s start is 
   const { setTimeout } = globalThis
   Object.assign(globalThis, { // the next timeout of a request ends at once
     setTimeout(run: () => void, ms: number, ...rest: []) {
-      if (ms === 20_000) Object.assign(globalThis, { setTimeout })
-      return setTimeout(run, ms === 20_000 ? 0 : ms, ...rest)
+      const isTimeout = ms === (start === 'first' ? 20_000 : 30_000) // of the phone, or of the library
+      if (isTimeout) Object.assign(globalThis, { setTimeout })
+      return setTimeout(run, isTimeout ? 0 : ms, ...rest)
     },
   })
   const app = await launch(phone)

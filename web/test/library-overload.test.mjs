@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Network } from './contract/network.mjs'
-import { connect, logIn } from '@madang/chat'
+import { ChatError, connect, logIn } from '@madang/chat'
 import { storedLogin } from '@madang/chat/login'
 import { settle, simulateTime } from './contract/clock.mjs'
 import { memory } from './until.mjs'
@@ -111,6 +111,43 @@ for (const [name, login] of [['function', hangOnce()], ['store', storedLogin(url
     assert.deepEqual(attempts, [31])
   })
 }
+
+const later = (seconds, result) => new Promise((resolve) => setTimeout(() => resolve(result()), seconds * 1000))
+const annsLogin = () => ({ user: 'ann', token: 'token', expires_at: Infinity })
+
+for (const seconds of [30.5, 35, 100]) {
+  test(`a login that always takes ${seconds} s connects with its first result`, async (t) => {
+    const { chat, attempts, wait } = await startChat(t, admit, { login: () => later(seconds, annsLogin) })
+    await wait(200)
+    assert.deepEqual(attempts, [seconds])
+    assert.equal(chat.status, 'online')
+  })
+}
+
+test('a login that is refused after 35 s logs out', async (t) => {
+  const refusal = () => Promise.reject(new ChatError('unauthenticated', 'Nobody is logged in.'))
+  const { chat, wait } = await startChat(t, admit, { login: () => later(35, refusal) })
+  await wait(40)
+  assert.equal(chat.status, 'logged-out')
+})
+
+test('the late failure of a login does not end the wait for the next one', async (t) => {
+  const results = [() => later(35, () => Promise.reject(new Error('no network'))), () => later(10, annsLogin)]
+  const { attempts, wait } = await startChat(t, admit, { login: () => results.shift()() })
+  await wait(50)
+  assert.deepEqual(attempts, [41])
+})
+
+test('a paused chat drops a late login, since its token may expire', async (t) => {
+  const login = t.mock.fn(() => later(login.mock.callCount() === 0 ? 35 : 1, annsLogin))
+  const { chat, attempts, wait } = await startChat(t, admit, { login })
+  await chat.pause()
+  await wait(100)
+  chat.resume()
+  await settle()
+  await wait(5)
+  assert.deepEqual(attempts, [101])
+})
 
 test('the return of the network ends the wait for a login', async (t) => {
   globalThis.window = new globalThis.EventTarget()

@@ -98,7 +98,7 @@ export class Keeper {
     if (!visit) throw notLoggedIn
     const proof = password !== undefined && !phone.login && await passwordLogin(phone, visit.user, password)
     try {
-      await eraseUser(phone.url, proof || await this.#nextLogin(visit))
+      await eraseUser(phone.url, proof || await inTime(issuer, this.#nextLogin(visit)))
     } catch (error) {
       if (proof) await endLogin(phone.url, proof)
       throw error
@@ -234,7 +234,7 @@ export class Keeper {
     const last = this.#visit === visit ? this.#keys.login : undefined
     if (!last) throw notLoggedIn
     if (!this.phone.login) return (last.renewal ? await this.#rotate?.(undefined, this.#url) : await renewed(this.#url, last)) ?? Promise.reject(notLoggedIn)
-    const login = await inTime(issuer, issuerLogin(this.phone, last))
+    const login = await issuerLogin(this.phone, last)
     if (login?.user === visit.user) {
       this.#whileOpen(visit, () => this.#keep({ ...this.#keys, login }))
       return login

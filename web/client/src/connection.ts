@@ -1,6 +1,5 @@
 import { Addresses, fetchLineage } from './addresses.js'
 import { Backoff } from './backoff.js'
-import { inTime } from './deadline.js'
 import { Failover } from './failover.js'
 import { browser } from './globals.js'
 import { Link } from './link.js'
@@ -8,6 +7,7 @@ import { whyRefused } from './login.js'
 import { loadPart } from './parts/load.js'
 import { asError, ChatError, endsLogin, hasCode } from './problem.js'
 import { now, Pulse } from './pulse.js'
+import { RetriedCall } from './retried-call.js'
 import { isText, maybe, shape } from './shape.js'
 import { openEarly, Race, refusedToken, Socket, type Connack, type Route } from './socket.js'
 import { Alarm, type Clock } from './time.js'
@@ -62,6 +62,7 @@ export class Connection {
   #clientID: string | undefined
   #renewed: Login | undefined // The broker has not accepted this login for the present user, so no request may use it.
   #asking: { since: number; stop: AbortController } | undefined // This is the newest call of the app's function login.
+  readonly #loginCall = new RetriedCall<Login | null | undefined>('The function login', () => { this.#endPause() })
   #isCached = false // The page is in the browser's back-forward cache.
   #isInDoubt = false // The app's user may have changed since the last login.
   #stopped = false
@@ -173,6 +174,7 @@ export class Connection {
   setCached(isCached: boolean): void {
     this.#isCached = isCached
     this.#isInDoubt = true
+    this.#loginCall.discard()
     this.#asking?.stop.abort()
     this.drop()
     this.retry()
@@ -285,7 +287,7 @@ export class Connection {
   async #ask(last?: Login): Promise<Login | null> {
     const stop = new AbortController()
     this.#asking = { since: now(), stop }
-    return checked(await inTime('The function login', this.options.login?.(last, this.#otherURL), stop.signal))
+    return checked(await this.#loginCall.run(() => this.options.login?.(last, this.#otherURL), stop.signal))
   }
 
   /**
@@ -294,8 +296,9 @@ export class Connection {
    */
   async renew(pass: (token: string) => Promise<unknown>): Promise<void> {
     const { login } = this
-    const next = !this.isPaused && login && await this.#ask(this.#renewed ?? login)
-    if (!next || this.login !== login) return
+    // This wait needs no timeout: when the token expires, the connection closes and the next attempt asks again.
+    const next = !this.isPaused && login && checked(await this.options.login?.(this.#renewed ?? login, this.#otherURL))
+    if (!next || this.login !== login || this.#isInDoubt) return
     this.#renewed = next
     if (!this.link) return
     try {
