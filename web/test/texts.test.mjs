@@ -102,6 +102,12 @@ test('conditions, plurals and lists make whole sentences', () => {
   assert.equal(fillText({ one: 'one' }, [2], rulesOf('en')), undefined)
 })
 
+test('an empty translation counts as missing', () => {
+  assert.equal(fillText('', [], rulesOf('en')), undefined)
+  assert.equal(fillText({ one: '', other: '' }, [1], rulesOf('en')), undefined)
+  assert.equal(fillText({ one: '', other: '{0} left' }, [1], rulesOf('en')), '1 left')
+})
+
 test('a phone number is one piece, and gets marks only beside right-to-left text', () => {
   for (const number of ['+966 50 123 4567', '(030) 123-4567', '+1 (555) 123-4567', '٠٥٠ ١٢٣ ٤٥٦٧']) {
     assert.deepEqual(splitAtPhoneNumbers(`رقمي (${number}) 1 2`), ['رقمي (', number, ') 1 2'])

@@ -29,7 +29,7 @@ export function withOwn<T extends object>(table: T, language: Language, prefix =
     if (english?.constructor === Object) return withOwn(english, language, `${key}.`)
     const given = own?.[key] ?? key.split('.').reduce(fieldOf, own)
     const builtIn = translation?.[key] ?? english
-    if (typeof english !== 'function') return typeof given === 'string' ? given : builtIn
+    if (typeof english !== 'function') return typeof given === 'string' && given ? given : builtIn
     return (...args: unknown[]) => (given ? fill(given, args, language) : undefined) ?? fill(builtIn, args, language)
   }
   return Object.fromEntries(Object.entries(table).map(([key, text]) => [key, replace(prefix + key, text)])) as T

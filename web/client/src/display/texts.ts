@@ -15,7 +15,7 @@ function holds(condition: string, args: readonly unknown[]): boolean {
   return wanted === String(Array.isArray(value) ? value.length : (value ?? ''))
 }
 
-/** fillText selects the form of a text for its arguments, and inserts them. It returns undefined if no form fits. */
+/** fillText selects the form of a text for its arguments, and inserts them. It returns undefined if no form fits, or if that form is empty. */
 export function fillText(text: unknown, args: readonly unknown[], rules: TextRules): string | undefined {
   let comma = ', '
   let and: string | undefined
@@ -24,7 +24,8 @@ export function fillText(text: unknown, args: readonly unknown[], rules: TextRul
     if (typeof forms.comma === 'string') comma = forms.comma
     if (typeof forms.and === 'string') and = forms.and
     const condition = Object.keys(forms).find(key => holds(key, args))
-    text = forms[condition ?? rules.pluralOf(args.find(arg => typeof arg === 'number') ?? NaN)] ?? forms.other
+    text = forms[condition ?? rules.pluralOf(args.find(arg => typeof arg === 'number') ?? NaN)]
+    if (text === '' || text === undefined || text === null) text = forms.other // Tools for translators export missing texts as "".
   }
   const insert = (_: string, index: string) => {
     const value = args[Number(index)] as string | number | string[] | undefined
@@ -32,7 +33,7 @@ export function fillText(text: unknown, args: readonly unknown[], rules: TextRul
     if (!Array.isArray(value)) return value ?? ''
     return [value.slice(0, -1).join(comma), ...value.slice(-1)].filter(Boolean).join(and ?? comma)
   }
-  return typeof text === 'string' ? text.replace(/\{(\d)\}/g, insert) : undefined
+  return typeof text === 'string' && text ? text.replace(/\{(\d)\}/g, insert) : undefined
 }
 
 // A phone number has at least seven digits, in groups with spaces, hyphens or brackets.
