@@ -3,10 +3,10 @@ import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { loginOf, openChat } from './chat.mjs'
 
-export const stream = { id: 'stream-1', moderators: ['moderator', 'referee'], began: Date.now() }
+export const stream = { id: 'stream-1', moderators: ['auth0|64f1c2', 'referee'], began: Date.now() }
 const users = [
-  { id: 'viewer', name: 'MarbleFan', level: 3 },
-  { id: 'moderator', name: 'TrackMod', level: 0 },
+  { login: 'viewer', id: 'ann@example.com', name: 'MarbleFan', level: 3 },
+  { login: 'moderator', id: 'auth0|64f1c2', name: 'TrackMod', level: 0 },
 ]
 const files = ['index.html', 'style.css', 'chat.js', 'site.js', 'race.js']
 const types = new Map([
@@ -19,7 +19,7 @@ await openChat(stream)
 
 createServer(async (request, response) => {
   const path = new URL(request.url ?? '', 'http://site').pathname
-  const user = users.find(({ id }) => request.headers.cookie?.split('; ').includes(`live-user=${id}`))
+  const user = users.find(({ login }) => request.headers.cookie?.split('; ').includes(`live-user=${login}`))
   const file = files.find(name => path === `/${name}` || path === '/')
   /** @param {unknown} value */
   const json = value =>

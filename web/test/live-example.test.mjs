@@ -120,7 +120,7 @@ test('at most 25 lines of the manual give guests, logins, badges and moderators'
       import { StreamChat } from './stream.jsx'
       function App() {
         const [user, setUser] = useState()
-        const logIn = () => fetch('/as/viewer', { method: 'POST' }).then(() => setUser({ id: 'viewer' }))
+        const logIn = () => fetch('/as/viewer', { method: 'POST' }).then(() => setUser({ id: 'ann@example.com' }))
         return <StreamChat url="${url}" user={user} logIn={logIn} />
       }
       createRoot(document.getElementById('root')).render(<StrictMode><App /></StrictMode>)`)

@@ -33,6 +33,7 @@ before(async () => {
   await run('sh', ['-ec', setUp.replaceAll(':3000', `:${port}`)], { cwd: home, env })
   await edit('.env.local', (text) => `${text.replace(':8080', `:${nodePort}`)}SMTP_URL=smtp://127.0.0.1:${mailPort}\n`)
   await edit('madang-local/madang.yaml', (text) => text.replace(/^( +)events:.*/m, '$&\n$1unread_after: 2s'))
+  await edit('lib/shop.ts', (text) => text.replace("'u4'", "'auth0|64f1c2'").replace("'u17'", "'ann@example.com'"))
   await run('npm', ['run', 'build'], { cwd: shop, env }) // before the node runs, as on a build server
 
   mailServer = createServer(receiveMail).listen(mailPort, '127.0.0.1')
@@ -175,7 +176,7 @@ test('the next user of a browser sees only their own conversations', async () =>
 })
 
 test('the server renders the shop, and refuses an event without a signature', async () => {
-  assert.match(await (await fetch(origin, { headers: { Cookie: 'user=u17' } })).text(), /<h1>Your orders<\/h1>/)
+  assert.match(await (await fetch(origin, { headers: { Cookie: 'user=ann%40example.com' } })).text(), /<h1>Your orders<\/h1>/)
   assert.equal((await fetch(`${origin}/api/chat-token`)).status, 401)
   const body = JSON.stringify({ type: 'user.unread', data: { user: 'u18', rooms: [{ name: 'Forged', unread: 1 }] } })
   assert.equal((await fetch(`${origin}/api/madang`, { method: 'POST', body })).status, 500)
