@@ -84,7 +84,8 @@
         <version>${kotlin.version}</version>
         <configuration>
           <jvmTarget>1.8</jvmTarget>
-          <args><arg>-Werror</arg></args>
+          <!-- Generated.kt ranks overloads with an internal annotation of Kotlin. CallsTest checks that it takes effect. -->
+          <args><arg>-Werror</arg><arg>-Xdont-warn-on-error-suppression</arg></args>
           <compilerPlugins><plugin>kotlinx-serialization</plugin></compilerPlugins>
         </configuration>
         <dependencies>

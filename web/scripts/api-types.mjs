@@ -34,7 +34,7 @@ export async function generate() {
   }
 }
 
-async function readDocument() {
+export async function readDocument() {
   const node = await start()
   try {
     const answer = await fetch(`${node.url}/api/openapi.json`)

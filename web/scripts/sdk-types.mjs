@@ -21,6 +21,12 @@ export const errorCodes = [
   { code: 'too_old', title: 'A message has waited so long that the broker could store it twice.' },
 ]
 
+// inOrder sorts fields by their names in a released signature. New fields come last, so that no argument of an app moves.
+export function inOrder(fields, names) {
+  const positionOf = ({ name }) => (names.includes(camel(name)) ? names.indexOf(camel(name)) : names.length)
+  return fields.toSorted((a, b) => positionOf(a) - positionOf(b))
+}
+
 // Types collects the objects that schemas refer to, each after its own parts.
 export class Types {
   objects = new Map()
@@ -122,28 +128,45 @@ const kotlinName = (name) => camel(name).replace(/^(as|for|in|is|object|package)
 const kotlinDoc = (doc) => (doc ? `    /** ${doc.replaceAll('*', '&#42;')} */\n` : '')
 
 const frozenKotlin = readFileSync(new URL('../../internal/test/frozen/testdata/kotlin.txt', import.meta.url), 'utf8')
-const releasedPositions = new Map([...frozenKotlin.matchAll(/^api\.(\w+)\.<init> (\d+) = (\w+):/gm)]
-  .map(([, type, position, field]) => [`${type}.${field}`, Number(position)]))
+const frozenOrders = [...frozenKotlin.matchAll(/^api\.(\S+) order = ([\w, ]+)$/gm)].map(([, name, params]) => ({ name, params }))
 
-// inReleasedOrder puts new fields last, since apps can construct and destructure a data class by position.
-function inReleasedOrder(type, fields) {
-  const positionOf = ({ name }) => releasedPositions.get(`${type}.${camel(name)}`) ?? Number.MAX_SAFE_INTEGER
-  return fields.toSorted((a, b) => positionOf(a) - positionOf(b))
+// Releases 0.5.0 and 0.6.0 each inserted parameters into a few signatures. Where a call fits two orders, that of 0.5.0 wins.
+const reorderedAfter050 = ['Calls.modBan', 'Calls.modMute', 'Calls.roomPut', 'Calls.roomSet']
+const lowPriority = '    @kotlin.internal.LowPriorityInOverloadResolution\n'
+
+// overloadsOf returns the parameters of each overload that a release needs. The first overload has all fields, with new ones last.
+function overloadsOf(name, fields) {
+  const released = frozenOrders.filter((row) => row.name === name).map((row) => row.params)
+  const [newest = [], ...older] = released
+    .filter((order) => !released.some((other) => other.startsWith(`${order}, `)))
+    .map((order) => order.split(', '))
+    .sort((a, b) => b.length - a.length)
+  return [inOrder(fields, newest), ...older.map((order) => inOrder(fields, order).slice(0, order.length))]
 }
 
 // Each field has a default, so that an app also reads the answers of an older node.
 function kotlinObject([name, fields]) {
-  const lines = inReleasedOrder(name, fields).map((f) => {
-    const type = f.isRequired ? `${f.type} = ${zeros[f.type.split('<')[0]] ?? `${f.type}()`}` : `${f.type}? = null`
-    return `${kotlinDoc(f.doc)}    ${camel(f.name) === f.name ? '' : `@SerialName("${f.name}") `}val ${kotlinName(f.name)}: ${type},\n`
+  const defaultOf = (f) => (f.isRequired ? zeros[f.type.split('<')[0]] ?? `${f.type}()` : 'null')
+  const declared = (f) => `${kotlinName(f.name)}: ${f.type}${f.isRequired ? '' : '?'} = ${defaultOf(f)}`
+  const [all, ...older] = overloadsOf(`${name}.<init>`, fields)
+  const lines = all.map((f) => `${kotlinDoc(f.doc)}    ${camel(f.name) === f.name ? '' : `@SerialName("${f.name}") `}val ${declared(f)},\n`)
+  const constructors = older.map((params) => {
+    const passed = all.map((f) => (params.includes(f) ? kotlinName(f.name) : defaultOf(f))).join(', ')
+    return `${lowPriority}    constructor(${params.map(declared).join(', ')}) :\n        this(${passed})\n`
   })
-  return `@Serializable\ndata class ${name}(\n${lines.join('')})\n`
+  return `@Serializable\ndata class ${name}(\n${lines.join('')})${older.length ? ` {\n${constructors.join('\n')}}` : ''}\n`
 }
 
 function kotlinCall({ name, summary, params, result }) {
-  const declared = params.map((f) => `${kotlinName(f.name)}: ${f.type}${f.isRequired ? '' : '? = null'}`).join(', ')
-  const passed = params.map((f) => `"${f.name}" to ${kotlinName(f.name)}`).join(', ')
-  return `${kotlinDoc(summary)}    fun ${camel(name)}(${declared}): Call<${result}> =\n        Call("${name}", jsonOf(${passed}), serializer())\n`
+  const key = `Calls.${camel(name)}`
+  const overloads = overloadsOf(key, params)
+  const preferred = overloads.at(reorderedAfter050.includes(key) ? -1 : 0)
+  return overloads.map((fields) => {
+    const declared = fields.map((f) => `${kotlinName(f.name)}: ${f.type}${f.isRequired ? '' : '? = null'}`).join(', ')
+    const passed = fields.map((f) => `"${f.name}" to ${kotlinName(f.name)}`).join(', ')
+    const head = kotlinDoc(summary) + (fields === preferred ? '' : lowPriority)
+    return `${head}    fun ${camel(name)}(${declared}): Call<${result}> =\n        Call("${name}", jsonOf(${passed}), serializer())\n`
+  }).join('\n')
 }
 
 export function kotlinFiles(document, methods) {
@@ -151,14 +174,14 @@ export function kotlinFiles(document, methods) {
   const calls = types.callsOf(methods).map(kotlinCall)
   return {
     'sdk/kotlin/src/main/kotlin/madang/api/Generated.kt': `// ${banner}
-@file:Suppress("ktlint")
+@file:Suppress("ktlint", "INVISIBLE_REFERENCE") // for LowPriorityInOverloadResolution
 
 package madang.api
 
 import kotlinx.serialization.*
 import kotlinx.serialization.json.*
 
-/** The calls of docs/reference/calls.md. Name their arguments, since a later version can add some. */
+/** The calls of docs/reference/calls.md. A later version appends its new parameters. */
 object Calls {\n${calls.join('\n')}}\n\n${[...types.objects].map(kotlinObject).join('\n')}`,
   }
 }

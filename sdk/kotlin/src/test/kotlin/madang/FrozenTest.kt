@@ -13,6 +13,7 @@ import kotlin.reflect.full.declaredMembers
 import kotlin.reflect.full.valueParameters
 
 private const val REASON = " ## " // follows a row that no longer holds
+private const val ORDER = " order = " // precedes the parameters of one overload; web/scripts/sdk-types.mjs reads these rows
 
 /** Checks the public classes and signatures of each release. Additions are allowed, and make golden records them. */
 class FrozenTest {
@@ -25,8 +26,10 @@ class FrozenTest {
             file.writeText((old + added).sorted().joinToString("\n", postfix = "\n"))
         }
         assertTrue(file.length() > 0)
+        val orders = rows.filter { ORDER in it }
         val gone = file.readLines().filter { REASON !in it && it !in rows }
-        assertEquals("Apps depend on these rows. Keep the old form, and make new parameters optional.", listOf<String>(), gone)
+            .filterNot { row -> orders.any { it.startsWith("$row, ") } }
+        assertEquals("Apps depend on these rows. Keep the old form, and append optional parameters.", listOf<String>(), gone)
     }
 
     private fun publicClasses(): List<KClass<*>> {
@@ -55,14 +58,16 @@ class FrozenTest {
         }
     }
 
-    /** Apps name the arguments of calls, so their positions can change. Those of a data class also fix its componentN. */
+    /** A released parameter keeps its position in its overload. The constructor of a data class also fixes its componentN. */
     private fun rowsOf(name: String, member: KCallable<*>, isNamed: Boolean): List<String> {
         if (member is KProperty) return listOf("$name = ${if (member is KMutableProperty) "var" else "val"} ${member.returnType}")
         val required = member.valueParameters.filterNot { it.isOptional }.joinToString { "${it.name}" }
         val params = member.valueParameters.mapIndexed { index, param ->
             "$name ${if (isNamed) "named" else index + 1} = ${param.name}: ${param.type}"
         }
-        return params + "$name = ${if (member.isSuspend) "suspend " else ""}fun($required): ${member.returnType}"
+        val order = member.valueParameters.takeIf { it.isNotEmpty() }?.joinToString(prefix = name + ORDER) { "${it.name}" }
+        val signature = "$name = ${if (member.isSuspend) "suspend " else ""}fun($required): ${member.returnType}"
+        return params + listOfNotNull(order, signature)
     }
 }
 

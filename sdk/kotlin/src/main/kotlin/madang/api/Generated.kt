@@ -1,12 +1,12 @@
 // Generated from the OpenAPI document of a node. After a change of the calls run: make api-types
-@file:Suppress("ktlint")
+@file:Suppress("ktlint", "INVISIBLE_REFERENCE") // for LowPriorityInOverloadResolution
 
 package madang.api
 
 import kotlinx.serialization.*
 import kotlinx.serialization.json.*
 
-/** The calls of docs/reference/calls.md. Name their arguments, since a later version can add some. */
+/** The calls of docs/reference/calls.md. A later version appends its new parameters. */
 object Calls {
     /** Continue a connection with a new token */
     fun authRenew(token: String): Call<AuthRenewResult> =
@@ -112,6 +112,11 @@ object Calls {
     fun keysUpload(device: String, expiresAt: Long? = null, lastResort: JsonElement? = null, packages: List<JsonElement>? = null, replace: Boolean? = null): Call<KeysUploaded> =
         Call("keys.upload", jsonOf("device" to device, "expires_at" to expiresAt, "last_resort" to lastResort, "packages" to packages, "replace" to replace), serializer())
 
+    /** Add one-time key packages to one of your devices, or count them */
+    @kotlin.internal.LowPriorityInOverloadResolution
+    fun keysUpload(device: String, lastResort: JsonElement? = null, packages: List<JsonElement>? = null, replace: Boolean? = null): Call<KeysUploaded> =
+        Call("keys.upload", jsonOf("device" to device, "last_resort" to lastResort, "packages" to packages, "replace" to replace), serializer())
+
     /** Pin, archive or hide a room in your list, or mark it as unread */
     fun listSet(room: String, archived: Boolean? = null, hidden: Boolean? = null, markedUnread: Boolean? = null, pinned: Boolean? = null): Call<ListedRoom> =
         Call("list.set", jsonOf("room" to room, "archived" to archived, "hidden" to hidden, "marked_unread" to markedUnread, "pinned" to pinned), serializer())
@@ -133,8 +138,13 @@ object Calls {
         Call("mod.audit", jsonOf("room" to room, "before" to before, "limit" to limit), serializer())
 
     /** Remove a user and forbid them to return */
+    @kotlin.internal.LowPriorityInOverloadResolution
     fun modBan(room: String, user: String, deleteMessages: Long? = null, reason: String? = null, seconds: Long? = null): Call<Acted> =
         Call("mod.ban", jsonOf("room" to room, "user" to user, "delete_messages" to deleteMessages, "reason" to reason, "seconds" to seconds), serializer())
+
+    /** Remove a user and forbid them to return */
+    fun modBan(room: String, user: String, reason: String? = null, seconds: Long? = null): Call<Acted> =
+        Call("mod.ban", jsonOf("room" to room, "user" to user, "reason" to reason, "seconds" to seconds), serializer())
 
     /** List the banned users of a room */
     fun modBans(room: String, after: String? = null, limit: Long? = null): Call<RoomUsersPage> =
@@ -153,8 +163,13 @@ object Calls {
         Call("mod.kick", jsonOf("room" to room, "user" to user, "reason" to reason), serializer())
 
     /** Forbid a user to write */
+    @kotlin.internal.LowPriorityInOverloadResolution
     fun modMute(room: String, user: String, deleteMessages: Long? = null, reason: String? = null, seconds: Long? = null): Call<Acted> =
         Call("mod.mute", jsonOf("room" to room, "user" to user, "delete_messages" to deleteMessages, "reason" to reason, "seconds" to seconds), serializer())
+
+    /** Forbid a user to write */
+    fun modMute(room: String, user: String, reason: String? = null, seconds: Long? = null): Call<Acted> =
+        Call("mod.mute", jsonOf("room" to room, "user" to user, "reason" to reason, "seconds" to seconds), serializer())
 
     /** List the muted users of a room */
     fun modMutes(room: String, after: String? = null, limit: Long? = null): Call<RoomUsersPage> =
@@ -199,6 +214,11 @@ object Calls {
     /** Get a link that invites a user or resets their password, as an admin */
     fun passwordLink(user: String, name: String? = null, new: Boolean? = null, rooms: List<String>? = null, slackId: String? = null, ttl: Long? = null): Call<PasswordLink> =
         Call("password.link", jsonOf("user" to user, "name" to name, "new" to new, "rooms" to rooms, "slack_id" to slackId, "ttl" to ttl), serializer())
+
+    /** Get a link that invites a user or resets their password, as an admin */
+    @kotlin.internal.LowPriorityInOverloadResolution
+    fun passwordLink(user: String, rooms: List<String>? = null, ttl: Long? = null): Call<PasswordLink> =
+        Call("password.link", jsonOf("user" to user, "rooms" to rooms, "ttl" to ttl), serializer())
 
     /** Get whether a user is online */
     fun presenceGet(room: String? = null, user: String? = null): Call<PresenceGetResult> =
@@ -289,16 +309,26 @@ object Calls {
         Call("room.leave", jsonOf("room" to room), serializer())
 
     /** Create a managed room or bring it to this state, as an admin or a service */
+    @kotlin.internal.LowPriorityInOverloadResolution
     fun roomPut(room: String, attributes: Map<String, JsonElement>? = null, frozen: Boolean? = null, guest: String? = null, history: String? = null, kind: String? = null, maxLength: Long? = null, members: List<ManagedMember>? = null, name: String? = null, noFiles: Boolean? = null, slowMode: Long? = null): Call<ManagedRoom> =
         Call("room.put", jsonOf("room" to room, "attributes" to attributes, "frozen" to frozen, "guest" to guest, "history" to history, "kind" to kind, "max_length" to maxLength, "members" to members, "name" to name, "no_files" to noFiles, "slow_mode" to slowMode), serializer())
+
+    /** Create a managed room or bring it to this state, as an admin or a service */
+    fun roomPut(room: String, attributes: Map<String, JsonElement>? = null, members: List<ManagedMember>? = null, name: String? = null): Call<ManagedRoom> =
+        Call("room.put", jsonOf("room" to room, "attributes" to attributes, "members" to members, "name" to name), serializer())
 
     /** Find public rooms */
     fun roomSearch(after: String? = null, limit: Long? = null, q: String? = null): Call<RoomsPage> =
         Call("room.search", jsonOf("after" to after, "limit" to limit, "q" to q), serializer())
 
     /** Change the settings of a room, as an owner */
+    @kotlin.internal.LowPriorityInOverloadResolution
     fun roomSet(room: String, attributes: Map<String, JsonElement>? = null, beforeSend: String? = null, guest: String? = null, history: String? = null, kind: String? = null, liveIntervalMs: Long? = null, maxLength: Long? = null, name: String? = null, noFiles: Boolean? = null, notify: String? = null, state: String? = null, stateIntervalMs: Long? = null): Call<RoomInfo> =
         Call("room.set", jsonOf("room" to room, "attributes" to attributes, "before_send" to beforeSend, "guest" to guest, "history" to history, "kind" to kind, "live_interval_ms" to liveIntervalMs, "max_length" to maxLength, "name" to name, "no_files" to noFiles, "notify" to notify, "state" to state, "state_interval_ms" to stateIntervalMs), serializer())
+
+    /** Change the settings of a room, as an owner */
+    fun roomSet(room: String, attributes: Map<String, JsonElement>? = null, beforeSend: String? = null, guest: String? = null, history: String? = null, kind: String? = null, liveIntervalMs: Long? = null, name: String? = null, notify: String? = null, state: String? = null, stateIntervalMs: Long? = null): Call<RoomInfo> =
+        Call("room.set", jsonOf("room" to room, "attributes" to attributes, "before_send" to beforeSend, "guest" to guest, "history" to history, "kind" to kind, "live_interval_ms" to liveIntervalMs, "name" to name, "notify" to notify, "state" to state, "state_interval_ms" to stateIntervalMs), serializer())
 
     /** List your rooms, the public rooms, or as an admin all rooms */
     fun roomsList(after: String? = null, all: Boolean? = null, limit: Long? = null, public: Boolean? = null, q: String? = null, sort: String? = null): Call<RoomsPage> =
@@ -1012,7 +1042,11 @@ data class ListedRoom(
     @SerialName("max_length") val maxLength: Long? = null,
     /** the room refuses uploads, and messages with files */
     @SerialName("no_files") val noFiles: Boolean? = null,
-)
+) {
+    @kotlin.internal.LowPriorityInOverloadResolution
+    constructor(head: Long = 0, kind: String = "", members: Long = 0, n: Long = 0, name: String = "", room: String = "", archived: Boolean? = null, attributes: Map<String, JsonElement>? = null, hidden: Boolean? = null, last: LastMessage? = null, markedUnread: Boolean? = null, mentions: Long? = null, muted: Boolean? = null, mutedUntil: Long? = null, notify: String? = null, notifyOwn: String? = null, notifyUntil: Long? = null, peer: Peer? = null, pinnedAt: Long? = null, read: Long? = null, recent: Long? = null, role: String? = null, unread: Long? = null, visibleFrom: Long? = null) :
+        this(head, kind, members, n, name, room, archived, attributes, hidden, last, null, markedUnread, mentions, muted, mutedUntil, notify, notifyOwn, notifyUntil, peer, pinnedAt, read, recent, role, unread, visibleFrom, null, null, null)
+}
 
 @Serializable
 data class UserRemoved(
@@ -1354,7 +1388,11 @@ data class NamespaceRules(
     @SerialName("forbidden_words") val forbiddenWords: List<String>? = null,
     /** only for admins; users who may stream in rooms with a before-send hook */
     @SerialName("stream_writers") val streamWriters: List<String>? = null,
-)
+) {
+    @kotlin.internal.LowPriorityInOverloadResolution
+    constructor(acceptInvitations: Boolean = false, createRooms: String = "", findUsers: String = "", invite: String = "", onForbidden: String = "", writeToStrangers: String = "", admin: Boolean? = null, allowedWords: List<String>? = null, forbiddenLinks: List<String>? = null, forbiddenWords: List<String>? = null, streamWriters: List<String>? = null) :
+        this(acceptInvitations, createRooms, findUsers, invite, onForbidden, writeToStrangers, admin, allowedWords, null, forbiddenLinks, forbiddenWords, streamWriters)
+}
 
 @Serializable
 data class OccupiedRoom(
@@ -1685,7 +1723,11 @@ data class RoomInfo(
     @SerialName("max_length") val maxLength: Long? = null,
     /** the room refuses uploads, and messages with files */
     @SerialName("no_files") val noFiles: Boolean? = null,
-)
+) {
+    @kotlin.internal.LowPriorityInOverloadResolution
+    constructor(createdAt: Long = 0, first: Long = 0, frozen: Boolean = false, guest: String = "", head: Long = 0, kind: String = "", liveIntervalMs: Long = 0, members: Long = 0, n: Long = 0, name: String = "", pinned: List<Long> = emptyList(), room: String = "", slowMode: Long = 0, state: String = "", stateIntervalMs: Long = 0, announcement: Announcement? = null, archived: Boolean? = null, attributes: Map<String, JsonElement>? = null, beforeSend: String? = null, hidden: Boolean? = null, history: String? = null, markedUnread: Boolean? = null, mentions: Long? = null, muted: Boolean? = null, mutedUntil: Long? = null, notify: String? = null, notifyDefault: String? = null, notifyOwn: String? = null, notifyUntil: Long? = null, peer: Peer? = null, pending: Boolean? = null, pinnedAt: Long? = null, role: String? = null, visibleFrom: Long? = null) :
+        this(createdAt, first, frozen, guest, head, kind, liveIntervalMs, members, n, name, pinned, room, slowMode, state, stateIntervalMs, announcement, archived, attributes, beforeSend, hidden, history, null, markedUnread, mentions, muted, mutedUntil, notify, notifyDefault, notifyOwn, notifyUntil, peer, pending, pinnedAt, role, visibleFrom, null, null)
+}
 
 @Serializable
 data class RoomDeleted(
