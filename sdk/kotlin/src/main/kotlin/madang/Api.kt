@@ -1,5 +1,6 @@
 package madang
 
+import kotlinx.coroutines.sync.Semaphore
 import kotlinx.serialization.json.JsonObject
 import kotlinx.serialization.json.jsonObject
 import kotlinx.serialization.json.jsonPrimitive
@@ -13,7 +14,8 @@ import java.net.URLEncoder
 
 /** Api makes requests over HTTP. It uses a node of the cluster that serves the namespace. */
 internal class Api(val nodes: Nodes, private val platform: Platform) {
-    var uploads = 0 // that are running
+    val uploadSlots = Semaphore(UPLOAD_SLOTS)
+    val uploads get() = UPLOAD_SLOTS - uploadSlots.availablePermits // that are running
 
     suspend fun get(path: String, token: String) = request(path, token, JSON_TYPE, null)
 
@@ -43,7 +45,7 @@ internal class Api(val nodes: Nodes, private val platform: Platform) {
             val (text, isSuccess) = try {
                 platform.request("$url/api/v1$path", token, type, body)
             } catch (error: MadangException) {
-                nodes.failed(url)
+                if (error.isTemporary) nodes.failed(url)
                 throw error
             }
             val answer = runCatching { json.parseToJsonElement(text).jsonObject }.getOrNull()
@@ -59,3 +61,5 @@ internal class Api(val nodes: Nodes, private val platform: Platform) {
         throw offline("the clusters refer to each other")
     }
 }
+
+private const val UPLOAD_SLOTS = 4 // the default of limits.uploads_per_user

@@ -50,6 +50,25 @@ class Chat internal constructor(
         issuer: (suspend () -> String)? = null,
     ) : this(urls, store, secrets, savesMessages, issuer, Platform())
 
+    /** @param proxyFallback false forbids a direct connection after an HTTP proxy has answered CONNECT with 403 or 405 */
+    constructor(
+        url: String,
+        store: Store,
+        secrets: Store = store,
+        savesMessages: Boolean = true,
+        proxyFallback: Boolean,
+        issuer: (suspend () -> String)? = null,
+    ) : this(url, store, secrets, savesMessages, issuer, Platform(proxyFallback))
+
+    constructor(
+        urls: List<String>,
+        store: Store,
+        secrets: Store = store,
+        savesMessages: Boolean = true,
+        proxyFallback: Boolean,
+        issuer: (suspend () -> String)? = null,
+    ) : this(urls, store, secrets, savesMessages, issuer, Platform(proxyFallback))
+
     internal constructor(
         url: String,
         store: Store,
@@ -170,6 +189,7 @@ class Chat internal constructor(
         try {
             account?.save()
         } finally {
+            login.resetIssuer()
             scope.cancel()
             connection.status.value = Status.PAUSED
         }
@@ -235,6 +255,7 @@ class Chat internal constructor(
     }
 
     private fun endAccount() {
+        login.resetIssuer()
         account?.end()
         account = null
         connection.user.value = null

@@ -141,7 +141,7 @@ internal class Connection(
         val mustSearch = mustRenew || login.needsRenewal || lineage.isOutdated // a copy would refuse the renewal
         if (mustSearch) nodes.search() else nodes.reach()
         saveNodes()
-        val token = issued.takeUnless { mustRenew } ?: login.token(mustRenew)
+        val token = issued.takeUnless { mustRenew } ?: login.token(mustRenew, tries = 1)
         issued = token.takeIf { login.usesIssuer }
         val sync = ListSync()
         val held = ArrayDeque<() -> Unit>() // until the list of rooms is there

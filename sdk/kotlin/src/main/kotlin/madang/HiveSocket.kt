@@ -5,6 +5,7 @@ import com.hivemq.client.mqtt.MqttProxyConfig
 import com.hivemq.client.mqtt.MqttProxyProtocol
 import com.hivemq.client.mqtt.datatypes.MqttQos
 import com.hivemq.client.mqtt.exceptions.MqttEncodeException
+import com.hivemq.client.mqtt.mqtt5.Mqtt5AsyncClient
 import com.hivemq.client.mqtt.mqtt5.Mqtt5Client
 import com.hivemq.client.mqtt.mqtt5.exceptions.Mqtt5ConnAckException
 import com.hivemq.client.mqtt.mqtt5.exceptions.Mqtt5DisconnectException
@@ -20,18 +21,28 @@ import java.net.URI
 import java.util.concurrent.TimeUnit.MILLISECONDS
 
 /** HiveSocket connects by WebSocket, so an app needs only the address and the port of HTTPS. */
-internal class HiveSocket(url: URI, clientId: String, private val listener: Socket.Listener) : Socket {
+internal class HiveSocket(
+    private val url: URI,
+    private val clientId: String,
+    private val listener: Socket.Listener,
+    private val fallback: ProxyFallback?, // null forbids a connection without the proxy
+) : Socket {
     @Volatile private var isClosed = false
 
     @Volatile private var wire: HiveWire? = null // from the CONNACK on
     private val connack = CompletableDeferred<Connack>()
     private val isSecure = url.scheme == "https"
-    private val client = Mqtt5Client.builder()
+
+    @Volatile private var token = ""
+
+    @Volatile private var client = newClient(proxyOf(url))
+
+    private fun newClient(proxy: MqttProxyConfig?): Mqtt5AsyncClient = Mqtt5Client.builder()
         .identifier(clientId)
         .transportConfig()
         .serverHost(url.host)
         .serverPort(url.port.takeIf { it > 0 } ?: if (isSecure) 443 else 80)
-        .proxyConfig(proxyOf(url))
+        .proxyConfig(proxy)
         .socketConnectTimeout(CONNECT_TIME, MILLISECONDS)
         .webSocketConfig().serverPath("${url.path}/mqtt").handshakeTimeout(CONNECT_TIME, MILLISECONDS).applyWebSocketConfig()
         .let { if (isSecure) it.sslConfig().handshakeTimeout(CONNECT_TIME, MILLISECONDS).applySslConfig() else it }
@@ -48,6 +59,11 @@ internal class HiveSocket(url: URI, clientId: String, private val listener: Sock
     }
 
     private fun disconnected(cause: Throwable) {
+        if (!isClosed && fallback?.allows(url, cause) == true) {
+            client = newClient(null)
+            connect(token)
+            return
+        }
         (cause as? Mqtt5ConnAckException)?.mqttMessage?.run {
             connack.complete(
                 Connack(reasonCode.code, "${reasonString.orElse(null) ?: reasonCode}", "${serverReference.orElse(null)}"),
@@ -70,6 +86,7 @@ internal class HiveSocket(url: URI, clientId: String, private val listener: Sock
     }
 
     override fun connect(token: String): Deferred<Connack> {
+        this.token = token
         client.publishes(MqttGlobalPublishFilter.ALL) { listener.received("${it.topic}", String(it.payloadAsBytes)) }
         client.connectWith().simpleAuth().username("-").password(token.toByteArray()).applySimpleAuth()
             .userProperties().add("lineage", "on").add("changes", "on").applyUserProperties().send()

@@ -1,7 +1,5 @@
 package madang
 
-import kotlinx.coroutines.currentCoroutineContext
-import kotlinx.coroutines.ensureActive
 import kotlinx.coroutines.sync.Mutex
 import kotlinx.coroutines.sync.withLock
 import madang.api.Token
@@ -17,8 +15,9 @@ internal class Login(
     private val api: Api,
     private val currentSecrets: () -> Section,
     private val platform: Platform,
-    private val issuer: (suspend () -> String)?,
+    callback: (suspend () -> String)?,
 ) {
+    private val issuer = callback?.let { Issuer(platform, it) }
     private val lock = Mutex()
     private val secrets get() = currentSecrets()
     private val ending get() = secrets.section("logout") // logins whose logout has not reached the broker, by "user device"
@@ -32,7 +31,7 @@ internal class Login(
     /** Returns a new login, which counts only after [keep]. */
     suspend fun create(user: String, password: String?, name: String?): Token = lock.withLock {
         val body = jsonOf("user" to user, "password" to password, "device" to (name ?: device))
-        val token = if (password != null) api.post("/auth/login", body).decode() else issued()
+        val token = if (password != null) api.post("/auth/login", body).decode() else firstIssued()
         ending.delete("$user ${name ?: device}") // it would end the new login of this device too
         token
     }
@@ -58,10 +57,11 @@ internal class Login(
     /**
      * Returns a valid token. A renewal always sends the refresh token of the store, which the broker accepts until
      * its successor is used. So the login survives a lost response, a failed save, and a kill before the save.
+     * An issuer gets 30 s for each of the [tries].
      */
-    suspend fun token(mustRenew: Boolean = false): String = lock.withLock {
+    suspend fun token(mustRenew: Boolean = false, tries: Int = ISSUER_TRIES): String = lock.withLock {
         val saved = secrets.load<Token>("login") ?: throw loggedOut()
-        if (usesIssuer) return@withLock issued().token
+        if (issuer != null && usesIssuer) return@withLock issuer.token(tries)
         val next = fresh(saved, mustRenew, rotates = true)
         if (secrets.load<Token>("login") != saved) throw loggedOut() // meanwhile
         if (next != saved) keep(next)
@@ -76,13 +76,17 @@ internal class Login(
         error.takeIf { it.isTemporary }
     }
 
-    private suspend fun issued(): Token {
-        val issue = requireNotNull(issuer) { "Give logIn a password, or Chat an issuer." }
-        val token = runCatching { platform.awaitApp("a token", issue) }.getOrElse {
-            currentCoroutineContext().ensureActive()
-            throw it as? MadangException ?: offline(it)
+    /** Discards the tokens that the issuer has yet to return. */
+    fun resetIssuer() = issuer?.reset()
+
+    /** Asks the issuer for the token of a new login, whose user may differ from that of earlier calls. */
+    private suspend fun firstIssued(): Token {
+        requireNotNull(issuer) { "Give logIn a password, or Chat an issuer." }.reset()
+        try {
+            return Token(token = issuer.token(ISSUER_TRIES), expiresAt = Long.MAX_VALUE)
+        } finally {
+            issuer.reset()
         }
-        return Token(token = token, expiresAt = Long.MAX_VALUE)
     }
 
     private suspend fun fresh(saved: Token, mustRenew: Boolean, rotates: Boolean = false): Token {
@@ -116,3 +120,5 @@ internal class Login(
         }
     }
 }
+
+private const val ISSUER_TRIES = 4 // for a caller that does not retry, such as logIn or an upload

@@ -8,6 +8,8 @@ import kotlinx.coroutines.async
 import kotlinx.coroutines.currentCoroutineContext
 import kotlinx.coroutines.ensureActive
 import kotlinx.coroutines.withTimeoutOrNull
+import madang.api.json
+import madang.api.string
 import java.io.IOException
 import java.io.InputStream
 import java.io.OutputStream
@@ -17,13 +19,14 @@ import java.util.concurrent.atomic.AtomicLong
 import kotlin.random.Random
 
 /** Platform has the thread, the clock and the network of a chat. Tests replace them. */
-internal open class Platform {
+internal open class Platform(proxyFallback: Boolean = true) {
     /** All state of a chat belongs to this dispatcher, so it needs no locks. */
     open val dispatcher: CoroutineDispatcher = Dispatchers.IO.limitedParallelism(1)
 
     /** Runs the functions of the app and the work on files, which may block. */
     open val blocking: CoroutineDispatcher = Dispatchers.IO
     val nodeClock = NodeClock { now() }
+    private val fallback = ProxyFallback().takeIf { proxyFallback }
 
     open fun now() = System.currentTimeMillis()
 
@@ -32,18 +35,8 @@ internal open class Platform {
 
     open fun randomUpTo(most: Long) = Random.nextLong(most + 1)
 
-    open fun socket(url: String, clientId: String, listener: Socket.Listener): Socket = HiveSocket(URI(url), clientId, listener)
-
-    /** Waits for a function of the app. The function may ignore a cancellation, so it is no child of the caller. */
-    suspend fun <T : Any> awaitApp(what: String, function: suspend () -> T): T {
-        val work = CoroutineScope(blocking).async { function() }
-        try {
-            return withTimeoutOrNull(STALL_TIME) { work.await() }
-                ?: throw failure(503, "offline", "The app has not delivered $what within 30 s. Check its source and the network.")
-        } finally {
-            work.cancel()
-        }
-    }
+    open fun socket(url: String, clientId: String, listener: Socket.Listener): Socket =
+        HiveSocket(URI(url), clientId, listener, fallback)
 
     /** Returns the body of the answer, and whether its status is a success. A request without a body is a GET. */
     open suspend fun request(url: String, token: String?, type: String, body: (() -> InputStream)?): Pair<String, Boolean> {
@@ -66,17 +59,22 @@ internal open class Platform {
         sent: AtomicLong,
     ): Pair<String, Boolean> {
         val http = URI(url).toURL().openConnection() as HttpURLConnection
+        val isAppend = type.startsWith(APPEND_TYPE)
+        val expectsMore = type == PART_TYPE || type == APPEND_TYPE
         var staysOpen = false
         try {
             http.connectTimeout = CONNECT_TIME.toInt()
             http.readTimeout = if (type == FILE_TYPE) LONGEST_UPLOAD_WAIT else RESPONSE_TIME.toInt()
             http.instanceFollowRedirects = false
+            if (isAppend) http.requestMethod = "PUT"
             http.doOutput = content != null
             http.setRequestProperty("Content-Type", type)
             // An idle connection may die with that of MQTT, so only the parts of an upload share one.
-            if (type != PART_TYPE) http.setRequestProperty("Connection", "close")
+            if (!expectsMore) http.setRequestProperty("Connection", "close")
             if (token != null) http.setRequestProperty("Authorization", "Bearer $token")
             if (type == FILE_TYPE) http.setChunkedStreamingMode(0)
+            // A buffered part would be sent again, unasked, after a break. Its body is in memory, so available is its length.
+            content?.available()?.takeIf { isAppend && it > 0 }?.let(http::setFixedLengthStreamingMode)
             if (content != null) send(content, http.outputStream, sent)
             val isSuccess = http.responseCode < 300
             val isJson = "json" in http.contentType.orEmpty()
@@ -85,13 +83,22 @@ internal open class Platform {
             val retryAfter = http.getHeaderField("Retry-After")?.toLongOrNull()
             if (isProxyPage && retryAfter != null) throw busy("the status is ${http.responseCode}", retryAfter)
             val text = (if (isSuccess) http.inputStream else http.errorStream)?.reader()?.use { it.readText() }
-            staysOpen = isSuccess && type == PART_TYPE
+            if (!isSuccess) refusalOfProxy(http.responseCode, text.orEmpty(), isAppend)?.let { throw it }
+            staysOpen = isSuccess && expectsMore
             return text.orEmpty() to isSuccess
         } catch (error: IOException) {
             throw offline(error)
         } finally {
             if (!staysOpen) http.disconnect()
         }
+    }
+
+    /** Returns the error for a proxy's refusal of a request's size or method. A node's own refusal has a code. */
+    private fun refusalOfProxy(status: Int, text: String, isAppend: Boolean): MadangException? = when {
+        runCatching { json.parseToJsonElement(text).string("code") }.getOrNull() != null -> null
+        status == 413 -> failure(413, "too_large", "A proxy has refused the request as too large. Raise its limit for bodies.")
+        isAppend && status in REFUSED_METHOD -> failure(405, "unsupported", "A proxy has refused PUT. Allow that method.")
+        else -> null
     }
 
     /** Stops at a failed write, since an early refusal may wait. A failed read throws, so that no half of a file is stored. */
@@ -118,8 +125,11 @@ internal suspend fun awaitUpload(work: Job, sent: () -> Long) {
 
 internal const val JSON_TYPE = "application/json"
 internal const val PART_TYPE = "application/json; charset=utf-8" // Another part of the upload follows on this connection.
+internal const val APPEND_TYPE = "application/offset+octet-stream" // a binary part, sent by PUT; another one follows
+internal const val LAST_APPEND_TYPE = "$APPEND_TYPE; part=last"
 internal const val FILE_TYPE = "application/octet-stream"
 internal const val STALL_TIME = 30_000L
 internal const val CONNECT_TIME = 30_000L
 internal const val RESPONSE_TIME = 45_000L // a node waits 30 s for its quorum
 private const val LONGEST_UPLOAD_WAIT = 3_600_000 // it only frees the thread
+private val REFUSED_METHOD = listOf(403, 405, 501)

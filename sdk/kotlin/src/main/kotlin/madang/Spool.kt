@@ -1,8 +1,10 @@
 package madang
 
 import kotlinx.coroutines.CoroutineScope
+import kotlinx.coroutines.async
 import kotlinx.coroutines.launch
 import kotlinx.coroutines.withContext
+import kotlinx.coroutines.withTimeoutOrNull
 import java.io.Closeable
 import java.io.File
 import java.io.IOException
@@ -16,13 +18,13 @@ internal class Spool(private val platform: Platform) : Closeable {
     val size get() = file.length()
 
     suspend fun fill(content: () -> InputStream) {
-        val stream = platform.awaitApp("the file") { content() }
-        val buffer = ByteArray(LARGEST_PART)
+        val stream = awaitApp { content() }
+        val buffer = ByteArray(128 * 1024)
         try {
             do {
-                val count = platform.awaitApp("the file") { stream.read(buffer).also { if (it > 0) file.write(buffer, 0, it) } }
+                val count = awaitApp { stream.read(buffer).also { if (it > 0) file.write(buffer, 0, it) } }
             } while (count >= 0)
-            platform.awaitApp("the file") { stream.close() }
+            awaitApp { stream.close() }
         } catch (error: Exception) {
             CoroutineScope(platform.blocking).launch { runCatching { stream.close() } } // It may wait for a blocked read.
             throw if (error is IOException) offline(error) else error
@@ -34,8 +36,21 @@ internal class Spool(private val platform: Platform) : Closeable {
         ByteArray(minOf(most.toLong(), size - offset).toInt()).also { file.readFully(it) }
     }
 
+    /** Waits for a function of the app. The function may ignore a cancellation, so it is no child of the caller. */
+    private suspend fun <T : Any> awaitApp(function: () -> T): T {
+        val work = CoroutineScope(platform.blocking).async { function() }
+        try {
+            return withTimeoutOrNull(LONGEST_READ) { work.await() }
+                ?: throw failure(503, "offline", "The file's stream has stalled for 75 s. Check its source and the network.")
+        } finally {
+            work.cancel()
+        }
+    }
+
     override fun close() {
         file.close()
         path.delete() // Windows deletes no open file.
     }
 }
+
+private const val LONGEST_READ = 75_000L // ms; more than the minute for which a node waits for the bytes of a request

@@ -1,8 +1,9 @@
 package madang
 
 import kotlinx.coroutines.delay
+import kotlinx.coroutines.launch
+import kotlinx.coroutines.sync.withPermit
 import kotlinx.coroutines.withTimeoutOrNull
-import kotlinx.serialization.json.JsonObject
 import madang.api.FileProgress
 import madang.api.UploadedFile
 import madang.api.decode
@@ -10,91 +11,148 @@ import madang.api.jsonOf
 import java.net.URLEncoder
 import kotlin.io.encoding.Base64
 
-/** Upload sends one file. A large file goes in parts of files.put, so a broken connection loses only one part. */
+/** Upload sends one file. A large file goes in parts of files.append, and continues at the node's offset after a failure. */
 internal class Upload(private val account: Account, room: String, private val name: String, private val content: Spool) {
     private val api = account.connection.api
     private val platform = account.connection.platform
     private val path = "/rooms/${URLEncoder.encode(room, "UTF-8")}"
     private var partSize = SMALLEST_PART
+    private var largestPart = LARGEST_PART // shrinks after a 413, and never grows again
+    private var isBinary = true // false after a node or a proxy has refused files.append
 
-    suspend fun run(): UploadedFile {
-        api.uploads++
+    suspend fun run(): UploadedFile = api.uploadSlots.withPermit {
+        val file = if (content.size <= LARGEST_WHOLE) sendWhole() else null
+        file ?: sendInParts()
+    }
+
+    /** Returns null if the request is too large, because a proxy may still accept parts. */
+    private suspend fun sendWhole(): UploadedFile? {
+        val target = "$path/files?name=${URLEncoder.encode(name, "UTF-8")}"
+        val data = content.read(0, LARGEST_WHOLE)
         try {
-            return sendFile()
-        } finally {
-            api.uploads--
+            return whenAdmitted { account.owner.authorized { api.upload(target, it, FILE_TYPE, data) } }.decode()
+        } catch (error: MadangException) {
+            if (!shrinksParts(error, data.size)) throw error
+            return null
         }
     }
 
-    private suspend fun sendFile(): UploadedFile {
-        if (content.size <= LARGEST_WHOLE) {
-            val target = "$path/files?name=${URLEncoder.encode(name, "UTF-8")}"
-            return send(target, FILE_TYPE, content.read(0, LARGEST_WHOLE)).decode()
-        }
-        repeat(RESTARTS) {
-            val begun = begin()
+    private suspend fun sendInParts(): UploadedFile {
+        var restarts = 0
+        while (true) {
+            val begun = whenAdmitted { put(mapOf("name" to name, "size" to content.size)) }
             try {
                 return sendParts(begun)
-            } catch (error: MadangException) {
-                if (error.code !in LOST_UPLOAD) throw error
+            } catch (error: Exception) {
+                freeSlot(begun.upload)
+                if (error !is MadangException || error.code !in LOST_UPLOAD || restarts++ == RESTARTS) throw error
             }
         }
-        return sendParts(begin())
     }
 
-    private suspend fun begin() = put(jsonOf("name" to name, "size" to content.size), PART_TYPE)
+    /** Retries while the node has no free upload slot, as when the user's other devices upload too. */
+    private suspend fun <T> whenAdmitted(request: suspend () -> T): T {
+        val retries = Retries()
+        while (true) {
+            try {
+                return request()
+            } catch (error: MadangException.RateLimited) {
+                retries.pauseOrThrow(error)
+            }
+        }
+    }
+
+    /** Cancels an abandoned upload in the background. If that fails, the node evicts the upload after a minute. */
+    private fun freeSlot(upload: String) {
+        if (isBinary) account.connection.scope.launch { runCatching { append(mapOf("upload" to upload, "cancel" to true)) } }
+    }
 
     private suspend fun sendParts(begun: FileProgress): UploadedFile {
         var progress = begun
+        var retries = Retries()
+        var hasFailed = false // The node keeps the start of a broken part, so an empty part asks for the offset.
         while (true) {
             progress.file?.let { return it }
-            progress = repeatPart(progress)
-        }
-    }
-
-    private suspend fun repeatPart(progress: FileProgress): FileProgress {
-        val end = platform.uptime() + LONGEST_OUTAGE
-        var pause = FIRST_RETRY
-        var withoutQuorum = 0
-        while (true) {
+            val position = mapOf("upload" to progress.upload, "offset" to progress.offset)
+            val data = content.read(progress.offset, if (hasFailed) 0 else minOf(partSize, largestPart))
+            val isLast = progress.offset + data.size == content.size
             try {
-                return sendPart(progress)
+                val next = if (hasFailed) put(position) else sendPart(position, data, isLast)
+                if (next.offset > progress.offset) retries = Retries()
+                progress = next
+                hasFailed = false
             } catch (error: MadangException) {
-                if (error.code == "no_quorum") withoutQuorum++
-                if (error.code !in REPEATABLE || withoutQuorum == TRIES_WITHOUT_QUORUM || platform.uptime() > end) throw error
+                if (shrinksParts(error, data.size)) continue
+                retries.pauseOrThrow(error)
                 if (error.code == "offline") partSize = SMALLEST_PART
-                delay((error.problem.retryAfter ?: 0) * 1000 + platform.randomUpTo(pause))
-                pause = minOf(2 * pause, LONGEST_RETRY)
+                hasFailed = true
             }
         }
     }
 
-    private suspend fun sendPart(progress: FileProgress): FileProgress {
+    /** Halves the size of parts if [error] is a 413 for [sent] bytes, and reports whether it did. */
+    private fun shrinksParts(error: MadangException, sent: Int): Boolean {
+        val shrinks = error.problem.status == 413L && sent > SMALLEST_LIMIT
+        if (shrinks) largestPart = minOf(sent, largestPart) / 2
+        return shrinks
+    }
+
+    private suspend fun sendPart(position: Map<String, Any>, data: ByteArray, isLast: Boolean): FileProgress {
         val began = platform.uptime()
-        val data = content.read(progress.offset, partSize)
-        val isLast = progress.offset + data.size == content.size
-        val part = jsonOf("upload" to progress.upload, "offset" to progress.offset, "data" to Base64.encode(data))
-        val next = put(part, if (isLast) JSON_TYPE else PART_TYPE)
+        val next = put(position, data, isLast)
         val took = maxOf(platform.uptime() - began, 1)
-        partSize = (partSize * PART_TIME / took).toInt().coerceIn(SMALLEST_PART, LARGEST_PART)
-        delay(PART_INTERVAL * api.uploads - took)
+        partSize = (data.size * minOf(PART_TIME.toDouble() / took, GROWTH)).toInt().coerceAtLeast(SMALLEST_PART)
+        if (next.file == null) delay(PART_INTERVAL * api.uploads - took)
         return next
     }
 
-    private suspend fun put(part: JsonObject, type: String): FileProgress {
-        val response = withTimeoutOrNull(STALL_TIME) { send("$path/uploads", type, "$part".toByteArray()) }
+    /** Sends a part, or only its start if that is all that files.put can take. */
+    private suspend fun put(params: Map<String, Any>, data: ByteArray = ByteArray(0), isLast: Boolean = false): FileProgress {
+        try {
+            if (isBinary) return append(params, data, isLast)
+        } catch (error: MadangException) {
+            if (error.code != "unsupported") throw error
+            isBinary = false
+            largestPart = minOf(largestPart, LARGEST_ENCODED_PART)
+        }
+        val encoded = Base64.encode(data, 0, minOf(data.size, largestPart)).ifEmpty { null }
+        val body = jsonOf(*params.toList().toTypedArray(), "data" to encoded)
+        return sendInTime("$path/uploads", if (isLast) JSON_TYPE else PART_TYPE, "$body".toByteArray())
+    }
+
+    private suspend fun append(params: Map<String, Any>, data: ByteArray = ByteArray(0), isLast: Boolean = true): FileProgress {
+        val query = params.entries.joinToString("&") { "${it.key}=${URLEncoder.encode("${it.value}", "UTF-8")}" }
+        return sendInTime("$path/uploads?$query", if (isLast) LAST_APPEND_TYPE else APPEND_TYPE, data)
+    }
+
+    private suspend fun sendInTime(target: String, type: String, body: ByteArray): FileProgress {
+        val response = account.owner.authorized { withTimeoutOrNull(STALL_TIME) { api.upload(target, it, type, body) } }
         if (response != null) return response.decode()
         api.nodes.failed(api.nodes.url)
         throw offline("the upload has stalled")
     }
 
-    private suspend fun send(target: String, type: String, body: ByteArray) =
-        account.owner.authorized { api.upload(target, it, type, body) }
+    /** Retries spaces the attempts since the last progress. */
+    private inner class Retries {
+        private val end = platform.uptime() + LONGEST_OUTAGE
+        private var pause = FIRST_RETRY
+        private var withoutQuorum = 0
+
+        suspend fun pauseOrThrow(error: MadangException) {
+            if (error.code == "no_quorum") withoutQuorum++
+            if (error.code !in REPEATABLE || withoutQuorum == TRIES_WITHOUT_QUORUM || platform.uptime() > end) throw error
+            delay((error.problem.retryAfter ?: 0) * 1000 + platform.randomUpTo(pause))
+            pause = minOf(2 * pause, LONGEST_RETRY)
+        }
+    }
 }
 
-internal const val LARGEST_PART = 128 * 1024
+private const val LARGEST_PART = 4 * 1024 * 1024
+private const val LARGEST_ENCODED_PART = 128 * 1024
 private const val SMALLEST_PART = 16 * 1024 // The slowest link carries it in 11 s.
-private const val LARGEST_WHOLE = 2 * LARGEST_PART
+private const val SMALLEST_LIMIT = 1024 // bytes; a 413 for a part of this size is final
+private const val LARGEST_WHOLE = 256 * 1024
+private const val GROWTH = 8.0 // max factor between two parts, so that some pass a buffering proxy between two breaks
 private const val PART_TIME = 10_000L // The size of a part aims at this time, which is well below its deadline.
 private const val PART_INTERVAL = 40L // Parts count as messages, and leave half of the default rate to the user.
 private const val FIRST_RETRY = 500L

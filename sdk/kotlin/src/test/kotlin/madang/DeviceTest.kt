@@ -1,5 +1,6 @@
 package madang
 
+import io.netty.handler.proxy.ProxyConnectException
 import madang.api.jsonOf
 import org.junit.Assert.assertEquals
 import org.junit.Rule
@@ -13,6 +14,8 @@ import java.net.Proxy
 import java.net.ProxySelector
 import java.net.SocketAddress
 import java.net.URI
+import java.util.concurrent.atomic.AtomicInteger
+import java.util.logging.Logger
 import kotlin.concurrent.thread
 import java.net.Socket as TcpSocket
 
@@ -41,23 +44,70 @@ class DeviceTest {
     }
 
     @Test fun connectsThroughTheProxyOfTheSystem() = withNode(temporary.root) { url ->
-        val former = ProxySelector.getDefault()
-        val proxy = listen()
         val silent = listen() // Without the proxy, this address leads to no node.
-        thread(isDaemon = true) { runCatching { while (true) relay(proxy.accept(), URI(url).port) } }
-        try {
+        silent.use {
+            behindProxy(url, null) {
+                val chat = Chat("http://127.0.0.1:${silent.localPort}", MemoryStore()).connect("ann")
+                chat.open("r").post(Draft("hello"))
+                chat.close()
+            }
+        }
+        assertEquals(1, tunnels)
+    }
+
+    /** Runs [work] while the system has a proxy, which refuses each CONNECT with [response] unless that is null. */
+    private suspend fun behindProxy(url: String, response: String?, work: suspend () -> Unit) {
+        val former = ProxySelector.getDefault()
+        refusal = response
+        listen().use { proxy ->
+            thread(isDaemon = true) { runCatching { while (true) relay(proxy.accept(), URI(url).port) } }
             ProxySelector.setDefault(OneProxy(proxy.localPort))
-            val chat = Chat("http://127.0.0.1:${silent.localPort}", MemoryStore()).connect("ann")
-            chat.open("r").post(Draft("hello"))
-            chat.close()
-            assertEquals(1, tunnels)
-        } finally {
-            ProxySelector.setDefault(former)
-            listOf(proxy, silent).forEach { it.close() }
+            try {
+                work()
+            } finally {
+                ProxySelector.setDefault(former)
+            }
+        }
+    }
+
+    @Test fun connectsDirectlyIfTheProxyRefusesConnect() = withNode(temporary.root) { url ->
+        val logger = Logger.getLogger("madang")
+        val warnings = AtomicInteger()
+        logger.setFilter { false.also { warnings.incrementAndGet() } }
+        for (response in listOf("403 Forbidden\r\nContent-Length: 2\r\n\r\nno", "405 Not Allowed\r\n\r\n")) {
+            tunnels = 0
+            behindProxy(url, response) {
+                val chat = Chat(url, MemoryStore()).connect("ann")
+                chat.disconnect()
+                chat.connect().open("r").post(Draft(response.take(3)))
+                chat.close()
+            }
+            assertEquals(2 to 1, tunnels to warnings.getAndSet(0))
+        }
+        logger.filter = null
+    }
+
+    @Test fun staysOfflineAfterOtherRefusalsOrWithoutFallback() = withNode(temporary.root) { url ->
+        for ((status, proxyFallback) in listOf(407 to true, 502 to true, 403 to false)) {
+            behindProxy(url, "$status Refused\r\nContent-Length: 0\r\n\r\n") {
+                val chat = Chat(url, MemoryStore(), proxyFallback = proxyFallback).apply { logIn("ann", "x") }
+                chat.resume()
+                shows(true) { "status: $status" in "${chat.problem.value}" }
+                assertEquals(Status.OFFLINE, chat.status.value)
+                chat.close()
+            }
+        }
+    }
+
+    @Test fun failureOfSocksOrATimeoutAllowsNoFallback() {
+        for (text in listOf("socks5, none, a => b, status: FORBIDDEN", "http, none, a => b, timeout", "status: 403")) {
+            assertEquals(false, ProxyFallback().allows(URI("http://a"), ProxyConnectException(text)))
         }
     }
 
     @Volatile private var tunnels = 0
+
+    @Volatile private var refusal: String? = null
 
     private fun relay(client: TcpSocket, port: Int) {
         val node = TcpSocket(client.localAddress, port)
@@ -65,6 +115,7 @@ class DeviceTest {
         val head = buildString { while (!endsWith("\r\n\r\n")) append(input.readUnsignedByte().toChar()) }
         if (head.startsWith("CONNECT")) {
             tunnels++
+            refusal?.let { text -> return node.use { client.use { it.getOutputStream().write("HTTP/1.1 $text".toByteArray()) } } }
             client.getOutputStream().write("HTTP/1.1 200 OK\r\n\r\n".toByteArray())
         } else {
             node.getOutputStream().write(head.toByteArray())

@@ -25,11 +25,11 @@ internal suspend fun <T> shows(want: T, read: suspend () -> T) {
 internal fun listen() = ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"))
 
 /** Runs the work beside a node of the binary, and then kills the node. */
-internal fun <T> withNode(dir: File, work: suspend CoroutineScope.(url: String) -> T): T {
+internal fun <T> withNode(dir: File, vararg settings: String, work: suspend CoroutineScope.(url: String) -> T): T {
     assumeTrue("it needs the binary of make build", binary.exists())
     val sockets = listOf("web", "ops", "mqtt").associateWith { listen() }
     val at = sockets.mapValues { (_, socket) -> socket.use { "127.0.0.1:${it.localPort}" } }
-    val flags = (SETTINGS + at.map { "listeners.${it.key}.bind=${it.value}" }).map { "--set=$it" }
+    val flags = (SETTINGS + settings + at.map { "listeners.${it.key}.bind=${it.value}" }).map { "--set=$it" }
     val node = ProcessBuilder(listOf("$binary", "serve", "--dev", "--data-dir=$dir") + flags)
         .redirectErrorStream(true).redirectOutput(File("target/node.log")).start()
     try {

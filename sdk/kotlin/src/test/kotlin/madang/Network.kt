@@ -16,6 +16,7 @@ import madang.api.jsonOf
 import madang.api.number
 import madang.api.string
 import java.io.InputStream
+import kotlin.io.encoding.Base64
 
 /** A FULL node refuses only MQTT. */
 internal enum class State { UP, DOWN, SILENT, FULL }
@@ -29,6 +30,7 @@ internal class Node(var lineage: String = "original", var state: State = State.U
     var queueTime = 0L // A handshake waits this long.
     var stallsStarts = false // The node reads nothing after a CONNECT.
     var awaitsRestore = false
+    var hasAppend = true // A node of 0.5.0 has only files.put.
     var surveys = 0
     val stored = LinkedHashSet<String>()
 }
@@ -111,6 +113,14 @@ internal class Network(private val test: TestScope) : Platform() {
             val part = body!!().reader().readText()
             delay(part.length * 8L / kbit)
             return onPart(json.parseToJsonElement(part)).let { "$it" to (it.string("code") == null) }
+        }
+        if ("/uploads?" in url) {
+            if (!node.hasAppend) return "${jsonOf("code" to "unsupported", "status" to 405)}" to false
+            val data = body!!().readBytes()
+            delay(data.size * 8L / kbit)
+            val query = url.substringAfter("?").split("&").map { it.substringBefore("=") to it.substringAfter("=") }
+            val part = jsonOf(*query.toTypedArray(), "data" to Base64.encode(data))
+            return onPart(part).let { "$it" to (it.string("code") == null) }
         }
         node.secrets += url.substringAfterLast("/").substringBefore("?")
         return "${jsonOf("token" to "token", "renewal" to "renewal", "expires_at" to now() + 3_600_000)}" to true

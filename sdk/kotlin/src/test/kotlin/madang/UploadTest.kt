@@ -1,16 +1,23 @@
 package madang
 
 import kotlinx.coroutines.async
+import kotlinx.coroutines.awaitAll
 import kotlinx.coroutines.coroutineScope
 import kotlinx.coroutines.delay
+import kotlinx.coroutines.launch
+import kotlinx.serialization.json.JsonElement
+import kotlinx.serialization.json.JsonObject
+import madang.api.Calls
 import madang.api.jsonOf
 import madang.api.number
 import madang.api.string
+import org.junit.Assert.assertArrayEquals
 import org.junit.Assert.assertEquals
 import org.junit.Assert.assertTrue
 import org.junit.Rule
 import org.junit.Test
 import org.junit.rules.TemporaryFolder
+import java.net.URI
 import java.security.MessageDigest
 import kotlin.io.encoding.Base64
 import kotlin.random.Random
@@ -21,7 +28,7 @@ class UploadTest {
     private var refusal: String? = null // The parts of the first upload get this code.
 
     @Test fun largeFilePassesALinkThatBreaks() = withNode(temporary.root) { url ->
-        Meter(url, breaksAfter = 3_000_000).use { meter ->
+        Meter(url, breaksAfter = 2_500_000).use { meter ->
             val store = MemoryStore()
             val chat = Chat(url, store, store, true, null, meter).apply { logIn("ann", "x") }
             val content = Random(1).nextBytes(20_000_000)
@@ -36,6 +43,92 @@ class UploadTest {
         }
     }
 
+    private suspend fun Room.uploadsWhole(size: Int) {
+        val content = Random(size).nextBytes(size)
+        val file = upload("a b&c=ü.bin") { content.inputStream() }
+        assertEquals("a b&c=ü.bin", file.name)
+        assertEquals(MessageDigest.getInstance("SHA-256").digest(content).toHexString(), file.sha256)
+    }
+
+    @Test fun overlappingUploadsWaitForASlot(): Unit = withNode(temporary.root, "limits.uploads_per_user=2") { url ->
+        val chat = Chat(url, MemoryStore()).apply { logIn("ann", "x") }
+        val room = chat.open("r")
+        List(12) { async { room.uploadsWhole(if (it % 3 == 2) 1000 + it else 3_000_000 + it) } }.awaitAll()
+        chat.close()
+    }
+
+    @Test fun partsStayBelowTheLimitOfAProxy() = withNode(temporary.root) { url ->
+        for ((limit, size) in listOf(100_000 to 3_000_000, 10_000 to 100_000)) {
+            Gateway(url) { _, body -> 413.takeIf { body > limit } }.use { gateway ->
+                val chat = Chat(gateway.url, MemoryStore()).apply { logIn("ann", "x") }
+                chat.open("r").uploadsWhole(size)
+                chat.close()
+                assertTrue(gateway.refused.isNotEmpty())
+                assertTrue("${gateway.refused}", gateway.refused.zipWithNext().all { (last, next) -> next <= last / 2 })
+            }
+        }
+    }
+
+    @Test fun passesAProxyThatRefusesPut() = withNode(temporary.root) { url ->
+        Gateway(url) { method, _ -> 405.takeIf { method == "PUT" } }.use { gateway ->
+            val chat = Chat(gateway.url, MemoryStore()).apply { logIn("ann", "x") }
+            chat.open("r").uploadsWhole(600_000)
+            chat.close()
+            assertEquals(listOf(0), gateway.refused)
+        }
+    }
+
+    @Test fun fileAboveTheLimitOfTheNodeFails(): Unit = withNode(temporary.root, "limits.file=100KiB") { url ->
+        val chat = Chat(url, MemoryStore()).apply { logIn("ann", "x") }
+        for (size in listOf(200_000, 2_000_000)) {
+            val error = runCatching { chat.open("r").uploadsWhole(size) }.exceptionOrNull()
+            assertEquals("too_large", (error as MadangException).code)
+        }
+        chat.close()
+    }
+
+    @Test fun idsOfOtherIssuersFitInPaths(): Unit = withNode(temporary.root) { url ->
+        val chat = Chat(url, MemoryStore()).connect("auth0|64f1c2")
+        val room = chat.openDirect("ann@example.com")
+        val content = Random(1).nextBytes(300_000)
+        val files = listOf(room.upload("large") { content.inputStream() }, room.upload("small") { "hi".byteInputStream() })
+        room.post(Draft("look", files = files))
+        assertArrayEquals(content, URI(room.fileUrl(files[0].id)!!).toURL().readBytes())
+        val api = Platform().let { Api(Nodes(listOf(url), it), it) }
+        val page = api.readEntries(Calls.history(room = room.id), tokenOf(url, "ann@example.com")!!)
+        assertTrue("$page", "look" in "$page")
+        chat.close()
+    }
+
+    @Test fun fastLinkNeedsFewRequests() = simulated {
+        var requests = 0
+        onPart = { part ->
+            requests++
+            progressAfter(part, 20_000_000)
+        }
+        start().loggedIn().open("r").upload("file") { ByteArray(20_000_000).inputStream() }
+        assertEquals(9, requests)
+    }
+
+    @Test fun cancelledUploadFreesItsSlot() = simulated {
+        kbit = 16
+        var cancelled: String? = null
+        onPart = { part ->
+            if (part.string("cancel") == "true") cancelled = part.string("upload")
+            progressAfter(part, 300_000)
+        }
+        val room = start().loggedIn().open("r")
+        coroutineScope { launch { room.upload("file") { ByteArray(300_000).inputStream() } }.also { delay(20_000) }.cancel() }
+        delay(5000)
+        assertEquals("u", cancelled)
+    }
+
+    private fun progressAfter(part: JsonElement, size: Long): JsonObject {
+        val offset = (part.number("offset") ?: 0) + Base64.decode(part.string("data").orEmpty()).size
+        val file = jsonOf("id" to "stored").takeIf { offset == size }
+        return jsonOf("upload" to "u", "offset" to offset, "file" to file, "code" to refusal.takeIf { starts == 1 })
+    }
+
     /** Returns "stored" or the code of the failure. The event comes in the middle of an upload on the slowest link. */
     private suspend fun Network.uploadDespite(event: suspend (Chat) -> Unit): String = coroutineScope {
         kbit = 16
@@ -43,9 +136,7 @@ class UploadTest {
         refusal = null
         onPart = { part ->
             if (part.string("upload") == null) starts++
-            val offset = (part.number("offset") ?: 0) + Base64.decode(part.string("data").orEmpty()).size
-            val file = jsonOf("id" to "stored").takeIf { offset == 300_000L }
-            jsonOf("upload" to "u", "offset" to offset, "file" to file, "code" to refusal.takeIf { starts == 1 })
+            progressAfter(part, 300_000)
         }
         val chat = start().loggedIn()
         val upload = async { runCatching { chat.open("r").upload("file") { ByteArray(300_000).inputStream() }.id } }
@@ -54,13 +145,20 @@ class UploadTest {
         upload.await().getOrElse { (it as MadangException).code }
     }
 
-    @Test fun continuesAfterATunnel() = simulated {
-        val outcome = uploadDespite {
-            a.state = State.SILENT
-            delay(300_000)
-            a.state = State.UP
+    @Test fun continuesAfterATunnel() = listOf(true, false).forEach { hasAppend ->
+        simulated {
+            a.hasAppend = hasAppend
+            val outcome = uploadDespite {
+                a.state = State.SILENT
+                delay(300_000)
+                a.state = State.UP
+            }
+            assertEquals("stored" to 1, outcome to starts)
         }
-        assertEquals("stored" to 1, outcome to starts)
+    }
+
+    @Test fun continuesOnAnOlderNode() = simulated {
+        assertEquals("stored" to 1, uploadDespite { a.hasAppend = false } to starts)
     }
 
     @Test fun startsAgainWithoutItsNode() = listOf("not_found", "no_quorum").forEach { code ->
