@@ -189,7 +189,7 @@ swift-build:
 test-swift: swift-build library build ## the Swift SDK: swift-format, strict concurrency, the recordings, released names and data, and an app against a node; installs Swift, as root
 	$(SWIFT) format lint --strict $(SWIFT_SOURCES)
 	$(SWIFT) test --skip-build --disable-swift-testing $(SWIFT_FLAGS)
-	$(call sdk-test,swift,chat frozen golden)
+	$(call sdk-test,swift,chat uploads frozen golden)
 
 DART = scripts/toolchain.sh dart dart --suppress-analytics
 DART_PACKAGES = sdk/dart/.dart_tool/package_config.json
@@ -214,7 +214,7 @@ test-dart: bin/dart/rider bin/dart/terminal_chat bin/dart/page.js library build 
 	$(DART) format --output none --set-exit-if-changed sdk/dart
 	$(DART) analyze --fatal-infos sdk/dart
 	$(DART) run sdk/dart/test/all.dart
-	$(call sdk-test,dart,chat dart-page frozen golden)
+	$(call sdk-test,dart,chat uploads dart-page frozen golden)
 
 .PHONY: format-sdks
 format-sdks: ## format the sources of the SDKs for Swift and Dart

@@ -5,7 +5,7 @@ export 'src/api/chat_exception.dart' show ChatException;
 export 'src/api/generated.dart'
     show Call, Entry, EntryAnswers, EntryFilesItem, ErrorCode, ListedRoom, OnlineUser, Sender, UploadedFile;
 export 'src/chat.dart' show Chat, ChatStatus;
-export 'src/network/login.dart' show TokenProvider;
+export 'src/network/issuer.dart' show TokenProvider;
 export 'src/platform/system.dart' show openStore;
 export 'src/room.dart' show MessageThread, Room;
 export 'src/rooms/message.dart' show Delivery, Draft, Message;

@@ -3,6 +3,7 @@ import 'dart:io';
 
 import 'codec.dart';
 import 'contract.dart';
+import 'issuer.dart';
 import 'network.dart';
 import 'simulation.dart';
 import 'store.dart';
@@ -10,7 +11,7 @@ import 'story.dart';
 
 /// An argument selects the tests whose names contain it.
 Future<void> main(List<String> arguments) async {
-  for (final declare in [codecTests, contractTests, storyTests, networkTests, storeTests]) {
+  for (final declare in [codecTests, contractTests, storyTests, networkTests, issuerTests, storeTests]) {
     declare();
   }
   var (passed, failed) = (0, 0);

@@ -39,6 +39,7 @@ class World extends FakePlatform {
   Object rooms = const [ListedRoom(room: 'r')];
   String? renewal = 'renewal';
   int clockError = 0;
+  TokenProvider? issuer;
 
   Chat get chat => _chat!;
   FakeSocket get socket => sockets.last;
@@ -49,7 +50,7 @@ class World extends FakePlatform {
     elapsed += Duration(hours: hoursLater);
     createPlatform = () => this;
     final [url, ...others] = [...at.map(Uri.parse)];
-    _chat = await Chat.open(url, otherUrls: others, store: store);
+    _chat = await Chat.open(url, otherUrls: others, store: store, issuer: issuer);
     await wait();
   }
 
@@ -81,6 +82,8 @@ class World extends FakePlatform {
     final Map<String, Object> body = switch (path) {
       'connect' => {'servers': servers.toList(), 'lineage': node.lineage},
       'health?check=leader' => node.isBehind ? {'status': 503, 'code': 'no_quorum'} : {},
+      'whoami' => {'namespace': 'chat', 'user': user, 'expires_at': now + 3600000},
+      _ when request.method == 'PUT' => {'upload': 'u', 'file': const UploadedFile(id: 'f')},
       _ => {'token': 'token ${node.secrets.length}', 'renewal': ?renewal, 'expires_at': now - clockError + 3600000},
     };
     return (status: body['status'] as int? ?? 200, body: jsonEncode(body), retryAfter: null);

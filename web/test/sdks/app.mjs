@@ -4,7 +4,7 @@
 // It answers each line {"do":ACTION,"text":TEXT} with {"done":RESULT} or {"failed":CODE}. A text also names a message.
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -21,6 +21,12 @@ if (!['swift', 'dart'].includes(sdk)) throw new Error('MADANG_SDK must be swift 
 const temporary = mkdtempSync(join(tmpdir(), 'madang-sdk-'))
 process.on('exit', () => { rmSync(temporary, { recursive: true, force: true, maxRetries: 3 }) })
 export const newDirectory = () => mkdtempSync(join(temporary, 'dir-'))
+
+export function saveFile(content) {
+  const path = join(newDirectory(), 'file')
+  writeFileSync(path, content)
+  return path
+}
 
 // run starts a program that ends with the test.
 export function run(t, [command, ...args], { env, cwd } = {}) {

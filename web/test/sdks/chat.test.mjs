@@ -2,19 +2,12 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { generateKeyPairSync, randomBytes } from 'node:crypto'
-import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { binary } from '../madang.mjs'
 import { terminals } from '../ride/riders.mjs'
 import { shows, until } from '../until.mjs'
-import { backUp, callAs, launch, newDirectory, run, sdk, serve, startFarTeam, startNode, startTeam, tokenOf } from './app.mjs'
-
-function saveFile(content) {
-  const path = join(newDirectory(), 'file')
-  writeFileSync(path, content)
-  return path
-}
+import { backUp, callAs, launch, newDirectory, run, saveFile, sdk, serve, startFarTeam, startNode, startTeam, tokenOf } from './app.mjs'
 
 test('messages, their changes, receipts, typing and presence reach the other side', async (t) => {
   const { node, bob, team, texts } = await startTeam(t)
@@ -53,6 +46,41 @@ test('messages, their changes, receipts, typing and presence reach the other sid
   await shows(async () => (await bob.call('presence.get', { room: 'team' })).online.map(({ user }) => user), ['bob'])
   await bob.close()
   await ann.shows('isOnline', false)
+})
+
+test('ids with | and @ work in a direct room, in calls and in the paths of uploads and history', async (t) => {
+  const node = await startNode(t)
+  const users = ['auth0|64f1c2', 'ann@example.com']
+  const [mia, ann] = [launch(t, node.url, { token: await tokenOf(node, users[0]) }), launch(t, node.url)]
+  await mia.do('logIn')
+  await ann.do('logIn', users[1])
+  await mia.resume()
+  await mia.do('openDirect', users[1])
+  const longest = 'x'.repeat(256 * 1024 - 70) // Only HTTP returns it in a page of history.
+  await mia.do('send', longest)
+  await mia.shows('unsent', 0)
+  assert.deepEqual(await mia.do('refusals'), [])
+  assert.equal(await (await fetch(await mia.do('sendFile', saveFile('a note')))).text(), 'a note')
+  await mia.shows('unsent', 0)
+
+  await ann.resume()
+  await ann.do('openDirect', users[0])
+  await ann.shows('rooms', ['dm~ann@example.com~auth0|64f1c2'], (rows) => rows.map(({ room }) => room))
+  await ann.shows('isCurrent', true)
+  await ann.do('loadOlder')
+  await ann.do('send', 'hello')
+  for (const app of [ann, mia]) await app.shows('texts', [longest.length, undefined, 5], (texts) => texts.map((text) => text?.length))
+  await mia.do('read', 'hello')
+  await shows(() => ann.do('receipts', 'hello'), [[users[0]], []])
+  await ann.do('watch', users[0])
+  await ann.shows('isOnline', true)
+  assert.deepEqual([await ann.do('block', users[0]), await mia.do('block', users[1])], users)
+
+  await ann.do('pause')
+  await ann.kill()
+  const again = launch(t, node.url, { dir: ann.dir })
+  await again.do('openDirect', users[0])
+  assert.equal((await again.do('texts')).at(-1), 'hello')
 })
 
 test('a thread has its replies, counts and mentions', async (t) => {

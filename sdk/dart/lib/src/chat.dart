@@ -3,6 +3,7 @@ import 'api/generated.dart';
 import 'network/calls.dart';
 import 'network/connection.dart';
 import 'network/http.dart';
+import 'network/issuer.dart';
 import 'network/known_clusters.dart';
 import 'network/login.dart';
 import 'network/nodes.dart';
@@ -51,7 +52,8 @@ final class Chat {
       throw ArgumentError.value(each, 'url', 'must be an address such as https://chat.example.com');
     });
     final (nodes, lock) = (Nodes([...addresses], createPlatform()), Lock());
-    final chat = Chat._(nodes, Storage(store, lock), Storage(secrets ?? store, lock, 'secret.'), savesMessages, issuer);
+    final tokens = Storage(secrets ?? store, lock, 'secret.');
+    final chat = Chat._(nodes, Storage(store, lock), tokens, savesMessages, Issuer(issuer));
     await chat._clusters.load();
     await chat._loadCluster();
     if (!paused) chat.resume();
@@ -61,7 +63,7 @@ final class Chat {
   final Nodes _nodes;
   final Storage _storage, _secrets;
   final bool _savesMessages;
-  final TokenProvider? _issuer;
+  final Issuer _issuer;
   final _changes = Notifier();
   final _cancel = CancelToken();
   final _lock = Lock();
@@ -181,7 +183,7 @@ final class Chat {
   /// Runs the changes of the user and of the cluster one after the other.
   Future<void> _switchUser(Future<void> Function() change) async {
     if (_cancel.isCancelled) throw StateError('The chat is closed; open a new one.');
-    await _lock.run(change).whenComplete(_changes.notify);
+    await _issuer.changeUser(() => _lock.run(change)).whenComplete(_changes.notify);
   }
 
   /// Loads the login and the data of the cluster at the address. The data of a former cluster stays in the store.

@@ -48,6 +48,8 @@ class App {
     return file.id;
   }
 
+  Future<String> upload(String path) async => (await room.uploadBytes(await readFile(path), name: 'file')).id;
+
   void show(Room next) {
     former?.close();
     former = room = next;
@@ -94,6 +96,8 @@ class App {
   Future<Object?> look(String part, String text) async => switch (part) {
     'join' => (await chat.call(Call.roomJoin(room: text))).role,
     'sendFile' => '${await room.fileUrl(await sendFile(await readFile(text)))}',
+    'upload' => await Future.wait(text.split(' ').map(upload)),
+    'block' => (await chat.call(Call.blocksAdd(user: text))).user,
     'status' => chat.status.value.name,
     'isBusy' => chat.isBusy.value,
     'rooms' => chat.rooms.value,

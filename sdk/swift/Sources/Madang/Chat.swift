@@ -30,7 +30,7 @@ public final class Chat {
     private let storage: Storage
     private let secrets: Storage
     private let savesMessages: Bool
-    private let issuer: TokenProvider?
+    private let issuer: Issuer
     /// Runs the changes of the user and of the cluster.
     private let changes = SerialQueue()
     @ObservationIgnored private var cluster: Cluster?
@@ -64,7 +64,7 @@ public final class Chat {
         nodes = Nodes(self.addresses, platform: platform)
         storage = Storage(store, queue: queue)
         self.secrets = Storage(secrets, queue: queue).section("secret")
-        (self.savesMessages, self.issuer) = (savesMessages, issuer)
+        (self.savesMessages, self.issuer) = (savesMessages, Issuer(issuer, platform: platform))
         inBackground { try await self.waitUntilStarted() }
     }
 
@@ -107,7 +107,7 @@ public final class Chat {
     /// Deletes the user's data, and ends the login with its pushes. Without a network, a later ``resume()`` ends them.
     public func logOut() async throws {
         try await withoutCancellation { [self] in
-            try await changes.run { try await forgetUser(at: loadedCluster()) }
+            try await issuer.changeUser(in: changes) { try await forgetUser(at: loadedCluster()) }
             try await cluster?.login.sendLogouts()
         }
     }
@@ -117,7 +117,7 @@ public final class Chat {
             throw ChatError.invalid("The url must be an address such as https://chat.example.com.")
         }
         try await withoutCancellation { [self] in
-            try await changes.run {
+            try await issuer.changeUser(in: changes) {
                 _ = try await loadedCluster()
                 try await nodes.search()
                 let cluster = try await currentCluster()

@@ -27,6 +27,7 @@ final class World {
     var rooms: JSON = [["room": "r"]]
     var renewal: JSON = "renewal"
     var clockError = 0
+    var issuer: TokenProvider?
     /// Returns the result of a call from its params, or `nil` for no reply.
     var results: [String: (JSON) -> JSON?] = [:]
 
@@ -41,7 +42,8 @@ final class World {
         platform.onRequest = respond
         platform.onSocket = { socket in socket.onPacket = { self.serve($0, on: socket) } }
         chat = Chat(
-            addresses: addresses, store: store, secrets: store, savesMessages: true, issuer: nil, platform: platform)
+            addresses: addresses, store: store, secrets: store, savesMessages: true, issuer: issuer,
+            platform: platform)
         chat.resume()
         await settle()
     }
@@ -71,6 +73,9 @@ final class World {
                 "servers": nodes.keys.sorted().map { ["ws": "ws\($0.dropFirst(4))/mqtt"] }, "lineage": node.lineage,
             ])
         case "health?check=leader": body = node.isBehind ? ["status": 503, "code": "no_quorum"] : [:]
+        case "whoami" where issuer != nil:
+            body = ["namespace": "chat", "user": .string(user), "expires_at": .int(platform.now + 3_600_000)]
+        case _ where request.isUpload: body = ["upload": "u", "offset": 0, "file": ["id": "f"]]
         default:
             node.secrets.append(parts[1])
             if let problem = node.problems[parts[1]]?.popLast() {

@@ -68,6 +68,15 @@ final class App {
         return file
     }
 
+    func upload(paths: [String]) async throws -> [String] {
+        let uploads = paths.map { path in
+            Task { try await room.upload(Data(contentsOf: URL(fileURLWithPath: path)), name: "file").id }
+        }
+        var ids: [String] = []
+        for upload in uploads { ids.append(try await upload.value) }
+        return ids
+    }
+
     func perform(_ order: JSON) async throws -> JSON {
         let text = order["text"].string ?? ""
         let message: Message! = room?.messages.last { $0.text == text }
@@ -91,6 +100,8 @@ final class App {
         case "watch": Task { for await next in try await chat.presence(of: text) { presence = next } }
         case "push": chat.setPushToken(text, provider: "apns")
         case "join": return json(try await chat.call(.roomJoin(room: text)).role)
+        case "block": return json(try await chat.call(.blocksAdd(user: text)).user)
+        case "upload": return json(try await upload(paths: text.components(separatedBy: " ")))
         case "sendFile":
             let file = try await sendFile(Data(contentsOf: URL(fileURLWithPath: text)), text: nil)
             return json(try await room.url(ofFile: file.id)?.absoluteString)

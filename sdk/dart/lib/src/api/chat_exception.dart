@@ -41,4 +41,9 @@ ChatException busy(String reason, [int? seconds]) {
 }
 
 final ChatException loggedOut = unauthenticated('Nobody is logged in; call logIn.');
+final ChatException partTooLarge = failure(
+  ErrorCode.tooLarge,
+  413,
+  'A proxy has refused a part of the upload as too large; raise its limit for request bodies.',
+);
 final ChatException otherCluster = offline('the address leads to another cluster');

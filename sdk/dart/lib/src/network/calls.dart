@@ -7,8 +7,7 @@ import 'link.dart';
 
 extension Calls on Connection {
   /// Makes an HTTP request as the user. Only the node knows whether a token is valid, so a refusal renews it once.
-  Future<JsonObject> request(String path, CancelToken cancel, {JsonObject? query, Object? body}) async {
-    Future<JsonObject> send(String token) => login.http.request(path, cancel, query: query, body: body, token: token);
+  Future<JsonObject> authorized(CancelToken cancel, Future<JsonObject> Function(String token) send) async {
     final first = await login.token(cancel);
     try {
       return await send(first);
@@ -17,6 +16,9 @@ extension Calls on Connection {
       return send(await login.token(cancel, refused: first));
     }
   }
+
+  Future<JsonObject> request(String path, CancelToken cancel, {JsonObject? query, Object? body}) =>
+      authorized(cancel, (token) => login.http.request(path, cancel, query: query, body: body, token: token));
 
   /// Makes a call once. If an entry was too large for the reply, it reads the same page over HTTP.
   Future<T> callOnce<T>(Link link, Call<T> call) async {

@@ -9,6 +9,7 @@ import 'link.dart';
 import 'list_sync.dart';
 import 'login.dart';
 import 'nodes.dart';
+import 'upload_slots.dart';
 
 abstract interface class ConnectionListener {
   /// Subscribes, and starts the outbox.
@@ -31,6 +32,7 @@ final class Connection {
 
   /// Ends with the login.
   final cancel = CancelToken();
+  late final uploadSlots = UploadSlots(platform, cancel);
   String user;
 
   /// Has the connection while the chat is online.

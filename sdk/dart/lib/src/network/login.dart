@@ -5,9 +5,7 @@ import '../storage/store.dart';
 import '../support/async.dart';
 import '../support/collections.dart';
 import 'http.dart';
-
-/// Returns a valid token of your own issuer, for the user who is logged in to your app.
-typedef TokenProvider = Future<String> Function();
+import 'issuer.dart';
 
 /// One login of this device.
 final class Grant {
@@ -43,7 +41,7 @@ final class Login {
 
   final Http http;
   final Storage _secrets;
-  final TokenProvider? _issuer;
+  final Issuer _issuer;
   final _lock = Lock();
   String _device = '';
   Grant? _current;
@@ -70,7 +68,7 @@ final class Login {
     final isTaken = credentials != null && former.any((old) => old.owner != _qualify(credentials.$1));
     final device = name ?? (isTaken ? _newDevice() : _device);
     final (owner, token) = switch (credentials) {
-      null => await _identify(await _askIssuer(cancel), cancel),
+      null => await _identify(await _issuer.token(cancel, isForLogin: true), cancel),
       (final user, final password) => (
         _qualify(user),
         await _request('login', {'user': user, 'password': password, 'device': device}, cancel),
@@ -95,7 +93,7 @@ final class Login {
     cancel.throwIfCancelled();
     final grant = current ?? (throw loggedOut);
     final isIssued = grant.token.renewal == null;
-    final mustAskIssuer = isIssued && _issuer != null && !_hasAskedIssuer;
+    final mustAskIssuer = isIssued && _issuer.exists && !_hasAskedIssuer;
     if (_isFresh(grant.token) && grant.token.token != refused && !mustAskIssuer) return grant.token.token;
     await http.nodes.search(cancel); // A copy of the cluster would refuse the token, and so end the login.
     final (owner, next) = isIssued
@@ -166,7 +164,7 @@ final class Login {
   }
 
   Future<(String, Token)> _reissue(Grant grant, CancelToken cancel) async {
-    final issued = await _askIssuer(cancel).onError<Object>((error, stack) async {
+    final issued = await _issuer.token(cancel).onError<Object>((error, stack) async {
       // Only the refusal of the last token shows whether the login was revoked.
       try {
         await _identify(grant.token.token, cancel);
@@ -176,11 +174,6 @@ final class Login {
       Error.throwWithStackTrace(error, stack);
     });
     return _identify(issued, cancel);
-  }
-
-  Future<String> _askIssuer(CancelToken cancel) async {
-    final issuer = _issuer ?? (throw unauthenticated('Log in with a password, or give the chat an issuer.'));
-    return cancel.race(issuer()).timeout(30.seconds, onTimeout: () => throw offline('the issuer is silent'));
   }
 
   Future<(String, Token)> _identify(String token, CancelToken cancel) async {

@@ -168,6 +168,7 @@ final class Nodes {
     if (status ~/ 100 == 2 && json is JsonObject) return json;
     final problem = tryRead(Problem.fromJson, json);
     if (problem != null && problem.code.isNotEmpty && problem.status == status) throw ChatException(problem);
+    if (status == 413 && request.method == 'PUT') throw partTooLarge;
     final reason = 'a page with the status $status came instead';
     throw retryAfter == null ? offline(reason) : busy(reason, retryAfter);
   }

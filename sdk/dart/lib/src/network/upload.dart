@@ -15,6 +15,9 @@ final class Upload {
 
   /// The slowest link carries the smallest part in 8 s.
   static const _smallestPart = 16 << 10, _largestPart = 1 << 20;
+
+  /// An upload fails when a part of this size gets a 413.
+  static const _leastRefusedPart = 1 << 10;
   static const _partTime = Duration(seconds: 5), _stallTime = Duration(seconds: 30);
   static const _longestOutage = Duration(minutes: 10);
 
@@ -28,22 +31,24 @@ final class Upload {
   final Stream<List<int>> Function(int start, int end) _openRead;
   final void Function(double)? _onProgress;
 
+  /// Max bytes of a part; each 413 lowers it.
+  int _partLimit = _largestPart;
+
   Duration get _now => _connection.platform.uptime;
 
   Future<UploadedFile> run(String name) async {
-    _connection.nodes.uploads++;
-    try {
-      for (var restarts = 0; ; restarts++) {
-        final begun = await _put({'name': name, 'size': _size}, Uint8List(0));
-        try {
-          return await _sendParts(begun);
-        } on ChatException catch (error) {
-          final isLost = error.code == ErrorCode.notFound || error.code == ErrorCode.noQuorum;
-          if (!isLost || restarts == _mostRestarts) rethrow;
-        }
+    for (var restarts = 0; ; restarts++) {
+      final begun = await _connection.uploadSlots.take(() => _put({'name': name, 'size': _size}, Uint8List(0)));
+      _connection.nodes.uploads++;
+      try {
+        return await _sendParts(begun);
+      } on ChatException catch (error) {
+        final isLost = error.code == ErrorCode.notFound || error.code == ErrorCode.noQuorum;
+        if (!isLost || restarts == _mostRestarts) rethrow;
+      } finally {
+        _connection.nodes.uploads--;
+        _connection.uploadSlots.release();
       }
-    } finally {
-      _connection.nodes.uploads--;
     }
   }
 
@@ -52,16 +57,20 @@ final class Upload {
     var (advancedAt, nodeFailures, partSize) = (_now, 0, _smallestPart);
     while (progress.file == null) {
       final (began, offset) = (_now, progress.offset);
-      final part = await _read(offset, min(offset + partSize, _size));
+      final part = await _read(offset, min(offset + min(partSize, _partLimit), _size));
       try {
         progress = await _put({'upload': progress.upload, 'offset': offset}, part);
-        final fitting = partSize * _partTime.inMilliseconds ~/ max((_now - began).inMilliseconds, 1);
+        final fitting = part.length * _partTime.inMilliseconds ~/ max((_now - began).inMilliseconds, 1);
         partSize = fitting.clamp(_smallestPart, _largestPart);
         if (progress.offset <= offset) continue;
         (advancedAt, nodeFailures) = (_now, 0);
         backoff.reset();
         _onProgress?.call(progress.offset / _size);
       } on ChatException catch (error) {
+        if (error.problem.status == 413 && part.length > _leastRefusedPart) {
+          _partLimit = part.length ~/ 2;
+          continue;
+        }
         if (error.code == ErrorCode.noQuorum) nodeFailures++;
         if (!_isRepeatable(error) || nodeFailures == _mostNodeFailures || began - advancedAt > _longestOutage) rethrow;
         partSize = 0; // An empty part asks how many bytes have arrived.
@@ -85,8 +94,12 @@ final class Upload {
   };
 
   Future<FileProgress> _put(JsonObject query, Uint8List part) => _connection.cancel.nest((cancel) async {
-    final response = _connection.request('/rooms/$_room/uploads', cancel, query: query, body: part);
-    final json = await response.timeout(_stallTime, onTimeout: () => throw offline('the upload has stalled'));
+    // The time that the token callback takes is no stall.
+    final json = await _connection.authorized(cancel, (token) {
+      final (http, path) = (_connection.login.http, '/rooms/$_room/uploads');
+      final response = http.request(path, cancel, query: query, body: part, token: token);
+      return response.timeout(_stallTime, onTimeout: () => throw offline('the upload has stalled'));
+    });
     return json['upload'] is String
         ? FileProgress.fromJson(json)
         : throw offline('a page without an upload came instead');

@@ -35,6 +35,9 @@ extension ChatError {
     }
 
     static let loggedOut = ChatError(.unauthenticated, status: 401, "Nobody is logged in; call logIn.")
+    static let partTooLarge = ChatError(
+        .tooLarge, status: 413,
+        "A proxy has refused a part of the upload as too large; raise its limit for request bodies.")
 
     static func invalid(_ title: String) -> ChatError { ChatError(.badPayload, status: 400, title) }
 

@@ -27,6 +27,7 @@ final class Connection {
     let login: Login
     let nodes: Nodes
     let platform: any Platform
+    let uploadSlots: UploadSlots
     private let namespace: String
     private let condition: Condition
     @ObservationIgnored private var connectedToken = ""
@@ -48,6 +49,7 @@ final class Connection {
         nodes = login.http.nodes
         platform = nodes.platform
         condition = Condition(platform)
+        uploadSlots = UploadSlots(platform)
     }
 
     // MARK: - Requests of the app

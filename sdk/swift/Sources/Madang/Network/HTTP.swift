@@ -24,7 +24,7 @@ struct HTTPClient {
             let node = nodes.url
             do {
                 let request = HTTPRequest(method: method, url: "\(node)/api/v1\(target)", token: token, body: body)
-                return try await nodes.platform.send(request).json().decode()
+                return try await nodes.platform.send(request).json(isUpload: request.isUpload).decode()
             } catch let error as ChatError {
                 if [.offline, .noQuorum, .outcomeUnknown].contains(error.code) { nodes.recordFailure(at: node) }
                 guard error.code == .moved, nodes.followMove(to: error.problem.location) else { throw error }
@@ -42,11 +42,12 @@ struct HTTPClient {
 
 extension HTTPResponse {
     /// Returns the body of a success. The page of a proxy or a captive portal never counts as the broker's refusal.
-    func json() throws -> JSON {
+    func json(isUpload: Bool = false) throws -> JSON {
         if status / 100 == 2, let json: JSON = try? body.decoded(), json.object != nil { return json }
         if let problem: API.Problem = try? body.decoded(), !problem.code.isEmpty, problem.status == status {
             throw ChatError(problem: problem)
         }
+        if status == 413 && isUpload { throw ChatError.partTooLarge }
         let reason = "a page with the status \(status) came instead"
         throw retryAfter.map { ChatError.busy(reason, seconds: $0) } ?? .offline(reason)
     }

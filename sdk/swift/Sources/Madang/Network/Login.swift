@@ -1,8 +1,5 @@
 import Foundation
 
-/// Returns a valid token of your own issuer, for the user who is logged in to your app.
-public typealias TokenProvider = @MainActor () async throws -> String
-
 /// The tokens of this device at one cluster (rules 1 to 4 of docs/build/clients.md).
 @MainActor
 final class Login {
@@ -27,12 +24,12 @@ final class Login {
     let http: HTTPClient
     private let secrets: Storage
     private let addresses: [String]
-    private let issuer: TokenProvider?
+    private let issuer: Issuer
     private let queue = SerialQueue()
     private var record: Record
     private var hasAskedIssuer = false
 
-    init(http: HTTPClient, secrets: Storage, addresses: [String], issuer: TokenProvider?) async throws {
+    init(http: HTTPClient, secrets: Storage, addresses: [String], issuer: Issuer) async throws {
         (self.http, self.secrets, self.addresses, self.issuer) = (http, secrets, addresses, issuer)
         record = try await secrets.load("login") ?? Record()
         if let known = current?.addresses, !addresses.allSatisfy(known.contains) {
@@ -56,7 +53,7 @@ final class Login {
                 owner = Owner(name: user)
                 token = try await http.post("/auth/login", ["user": user, "password": password, "device": device])
             } else {
-                (owner, token) = try await identify(askIssuer())
+                (owner, token) = try await identify(issuer.token(isForLogin: true))
             }
             let grant = Grant(owner: owner, device: device, token: try checked(token), addresses: addresses)
             // The logout of an earlier login would also end this one.
@@ -91,7 +88,7 @@ final class Login {
             try Task.checkCancellation()
             guard let grant = current else { throw ChatError.loggedOut }
             let isValid = isFresh(grant.token) && grant.token.token != refused
-            if isValid && (grant.token.renewal != nil || issuer == nil || hasAskedIssuer) { return grant.token.token }
+            if isValid && (grant.token.renewal != nil || !issuer.exists || hasAskedIssuer) { return grant.token.token }
             try await http.nodes.search()  // A copy of the cluster would refuse the token, and so end the login.
             let next = try await grant.token.renewal == nil ? reissue(grant) : renew(grant, rotates: true)
             try await save { $0.current?.token = next }
@@ -153,7 +150,7 @@ final class Login {
     private func reissue(_ grant: Grant) async throws -> API.Token {
         let issued: String
         do {
-            issued = try await askIssuer()
+            issued = try await issuer.token()
         } catch {
             // Only the refusal of the last token shows whether the login was revoked.
             do { _ = try await identify(grant.token.token) } catch let refusal as ChatError {
@@ -167,13 +164,6 @@ final class Login {
             throw ChatError(.unauthenticated, status: 401, title)
         }
         return token
-    }
-
-    private func askIssuer() async throws -> String {
-        guard let issuer else {
-            throw ChatError(.unauthenticated, status: 401, "Log in with a password, or give the chat an issuer.")
-        }
-        return try await http.nodes.platform.withTimeout(.seconds(30), or: .offline("the issuer is silent"), issuer)
     }
 
     private func identify(_ token: String) async throws -> (Owner, API.Token) {

@@ -5,6 +5,8 @@ import Foundation
 struct Upload {
     /// The slowest link carries the smallest part in 8 s.
     private static let partSizes = (16 << 10)...(1 << 20)
+    /// An upload fails when a part of this size gets a 413.
+    private static let leastRefusedPart = 1 << 10
     private static let partTime = Duration.seconds(5)
     private static let stallTime = Duration.seconds(30)
     private static let longestOutage = Duration.seconds(600)
@@ -21,13 +23,16 @@ struct Upload {
     private var platform: any Platform { connection.platform }
 
     func run() async throws -> API.UploadedFile {
-        connection.nodes.uploads += 1
-        defer { connection.nodes.uploads -= 1 }
-        var restarts = 0
+        var (restarts, partLimit) = (0, Self.partSizes.upperBound)
         while true {
-            let begun = try await put(["name": name, "size": content.count])
+            let begun = try await connection.uploadSlots.take { try await put(["name": name, "size": content.count]) }
+            connection.nodes.uploads += 1
+            defer {
+                connection.nodes.uploads -= 1
+                connection.uploadSlots.release()
+            }
             do {
-                return try await sendParts(after: begun)
+                return try await sendParts(after: begun, partLimit: &partLimit)
             } catch let error as ChatError where [.notFound, .noQuorum].contains(error.code) {
                 restarts += 1
                 if restarts > Self.mostRestarts { throw error }
@@ -35,22 +40,25 @@ struct Upload {
         }
     }
 
-    private func sendParts(after begun: API.FileProgress) async throws -> API.UploadedFile {
+    /// Each 413 lowers `partLimit`, the max bytes of a part.
+    private func sendParts(after begun: API.FileProgress, partLimit: inout Int) async throws -> API.UploadedFile {
         var (progress, advancedAt, nodeFailures) = (begun, platform.uptime, 0)
         var partSize = Self.partSizes.lowerBound
         var backoff = Backoff(from: .milliseconds(500), to: .seconds(8))
         while true {
             if let file = progress.file { return file }
             let (began, offset) = (platform.uptime, max(progress.offset, 0))
+            let part = Data(content.dropFirst(offset).prefix(min(partSize, partLimit)))
             do {
-                let part = Data(content.dropFirst(offset).prefix(partSize))
                 progress = try await put(["upload": begun.upload, "offset": offset], part)
-                let fitting = Double(partSize) * (Self.partTime / max(platform.uptime - began, .milliseconds(1)))
+                let fitting = Double(part.count) * (Self.partTime / max(platform.uptime - began, .milliseconds(1)))
                 partSize = min(max(Int(fitting), Self.partSizes.lowerBound), Self.partSizes.upperBound)
                 guard progress.offset > offset else { continue }
                 (advancedAt, nodeFailures) = (platform.uptime, 0)
                 backoff.reset()
                 onProgress(Double(progress.offset) / Double(content.count))
+            } catch let error as ChatError where error.problem.status == 413 && part.count > Self.leastRefusedPart {
+                partLimit = part.count / 2
             } catch let error as ChatError where isRepeatable(error) {
                 if error.code == .noQuorum { nodeFailures += 1 }
                 if nodeFailures == Self.mostNodeFailures || began - advancedAt > Self.longestOutage { throw error }
@@ -68,9 +76,11 @@ struct Upload {
 
     private func put(_ query: Fields, _ part: Data = Data()) async throws -> API.FileProgress {
         let (http, path) = (connection.login.http, "/rooms/\(room.urlEncoded)/uploads")
-        let progress: API.FileProgress = try await platform.withTimeout(Self.stallTime, or: .offline("it has stalled"))
-        {
-            try await connection.authorized { try await http.request("PUT", path, query: query, body: part, token: $0) }
+        // The time that the token callback takes is no stall.
+        let progress: API.FileProgress = try await connection.authorized { token in
+            try await platform.withTimeout(Self.stallTime, or: .offline("it has stalled")) {
+                try await http.request("PUT", path, query: query, body: part, token: token)
+            }
         }
         if progress.upload.isEmpty { throw ChatError.offline("a page without an upload came instead") }
         return progress

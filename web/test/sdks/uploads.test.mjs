@@ -1,0 +1,76 @@
+// Uploads of the Swift or the Dart SDK meet the limits of a real node, and of a proxy in front of it.
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { buffer } from 'node:stream/consumers'
+import { test } from 'node:test'
+import { until } from '../until.mjs'
+import { launch, saveFile, serve, startTeam, tokenOf } from './app.mjs'
+
+// launchBehindProxy returns Ann's paused app. Its proxy lists the uploads' requests, and refuses a body above the limit.
+async function launchBehindProxy(t, node, limit = Infinity) {
+  const puts = []
+  const url = await serve(t, async (request, response) => {
+    const { method, headers: { authorization = '', 'content-type': type = '' } } = request
+    const body = await buffer(request)
+    const answer = body.length > limit && method === 'PUT'
+      ? new globalThis.Response('<h1>413 Request Entity Too Large</h1>', { status: 413 })
+      : await fetch(node.url + request.url, { method, headers: { authorization, 'content-type': type }, body: method === 'GET' ? null : body })
+    if (method === 'PUT') puts.push({ size: body.length, status: answer.status })
+    response.writeHead(answer.status).end(await answer.text())
+  })
+  const ann = launch(t, url)
+  await ann.do('logIn', 'ann')
+  await ann.do('open', 'team')
+  return { ann, puts }
+}
+
+// checkUploads uploads all contents at once, and compares what the node has stored.
+async function checkUploads(ann, node, contents) {
+  const ids = await ann.do('upload', contents.map(saveFile).join(' '))
+  const headers = { Authorization: `Bearer ${await tokenOf(node, 'ann')}` }
+  for (const [i, content] of contents.entries()) {
+    const stored = await fetch(`${node.url}/api/v1/rooms/team/files/${ids[i]}`, { headers })
+    assert.ok(content.equals(new Uint8Array(await stored.arrayBuffer())), `file ${i} differs`)
+  }
+}
+
+test('overlapping uploads wait for a free slot', async (t) => {
+  const { node } = await startTeam(t, { set: ['limits.uploads_per_user=2'] })
+  const { ann, puts } = await launchBehindProxy(t, node)
+  await checkUploads(ann, node, Array.from({ length: 8 }, () => randomBytes(300_000)))
+  assert.ok(puts.some(({ status }) => status === 429))
+})
+
+test('an upload waits for the slot of another device', async (t) => {
+  const { node } = await startTeam(t, { set: ['limits.uploads_per_user=1'] })
+  const { ann, puts } = await launchBehindProxy(t, node)
+  const headers = { Authorization: `Bearer ${await tokenOf(node, 'ann')}` }
+  const put = async (query, body) => (await fetch(`${node.url}/api/v1/rooms/team/uploads?${query}`, { method: 'PUT', headers, body })).json()
+  const { upload } = await put('name=other&size=1')
+  const finishOther = until(() => puts.length >= 2).then(() => put(`upload=${upload}`, 'x'))
+  await Promise.all([checkUploads(ann, node, [randomBytes(1000)]), finishOther])
+  assert.deepEqual(puts.slice(0, 2).map(({ status }) => status), [429, 429])
+})
+
+for (const [limit, size] of [[100_000, 3_000_000], [5000, 60_000]]) {
+  test(`after the 413 of a proxy that takes ${limit} bytes, parts are at most half as large`, async (t) => {
+    const { node } = await startTeam(t)
+    const { ann, puts } = await launchBehindProxy(t, node, limit)
+    await checkUploads(ann, node, [randomBytes(size)])
+    assert.ok(puts.some(({ status }) => status === 413))
+    const passed = puts.filter(({ status }) => status !== 413).reduce((sum, put) => sum + put.size, 0)
+    assert.equal(passed, size, 'the app must not go around its proxy')
+    for (const [i, refused] of puts.entries()) {
+      if (refused.status === 413) assert.deepEqual(puts.slice(i + 1).filter((later) => later.size > refused.size / 2), [])
+    }
+  })
+}
+
+test('an upload fails if the proxy takes no part, or the node not the file', async (t) => {
+  const { node } = await startTeam(t, { set: ['limits.file=100000'] })
+  const { ann, puts } = await launchBehindProxy(t, node, 10)
+  for (const [size, sent] of [[100_001, [0]], [50_000, [0, 16384, 8192, 4096, 2048, 1024]]]) {
+    await assert.rejects(ann.do('upload', saveFile(randomBytes(size))), { code: 'too_large' })
+    assert.deepEqual(puts.splice(0).map((put) => put.size), sent)
+  }
+})
