@@ -858,7 +858,7 @@ export interface MqttCalls {
       max_length?: number
       /** all members, at most 100; other members are removed */
       members?: ManagedMember[]
-      /** display name */
+      /** display name; cleaned and shortened to 128 characters */
       name?: string
       /** refuse uploads, and messages with files */
       no_files?: boolean
@@ -2454,7 +2454,7 @@ export interface HttpCalls {
       max_length?: number
       /** all members, at most 100; other members are removed */
       members?: ManagedMember[]
-      /** display name */
+      /** display name; cleaned and shortened to 128 characters */
       name?: string
       /** refuse uploads, and messages with files */
       no_files?: boolean
