@@ -46,7 +46,7 @@ type RoomSetInput struct {
 	Kind  *string `json:"kind,omitempty" doc:"public or private"`
 	Guest *string `json:"guest,omitempty" doc:"what guests may do in a public room: none, read or write"`
 
-	Attributes AttributeChanges `json:"attributes,omitempty" doc:"JSON values to change, such as picture or topic; null removes one"`
+	Attributes AttributeChanges `json:"attributes,omitempty" doc:"JSON values to change, such as topic; null removes one"`
 
 	Notify *string `json:"notify,omitempty" enum:"all,mentions,none,default" doc:"which messages notify members without a choice of their own; default: all up to 100 members, else mentions"`
 

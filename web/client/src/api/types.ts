@@ -884,7 +884,7 @@ export interface MqttCalls {
   /** Change the settings of a room, as an owner */
   'room.set': {
     params: {
-      /** JSON values to change, such as picture or topic; null removes one */
+      /** JSON values to change, such as topic; null removes one */
       attributes?: {
         [k: string]: any
       }
@@ -2468,7 +2468,7 @@ export interface HttpCalls {
     params: {
       /** id of the room */
       room: string
-      /** JSON values to change, such as picture or topic; null removes one */
+      /** JSON values to change, such as topic; null removes one */
       attributes?: {
         [k: string]: any
       }
