@@ -103,7 +103,7 @@ var own = []struct {
 	{"internal/panics", nil, "whatever recovers a panic imports it"},
 	{"internal/logentry", nil, "storage and cluster share it, and nothing else"},
 	{"internal/small", nil, "delivery, presence and the store share it"},
-	{"internal/turns", nil, "whatever queues the jobs of clients imports it"},
+	{"internal/turns", []string{"internal/clock", "internal/lru"}, "whatever queues the jobs of clients imports it"},
 	{"internal/text", nil, "names, searches, reactions and mentions agree on what is the same text"},
 	{"internal/wildcard", nil, "store, rules and delivery agree on which topics a filter matches"},
 	{"internal/wire", nil, "the forms of commands and records have one codec"},
