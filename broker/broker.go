@@ -90,6 +90,9 @@ func New(cfg Config) *Broker {
 	if cfg.Peers == nil {
 		cfg.Peers = singleNode{}
 	}
+	if cfg.Writers == nil {
+		cfg.Writers = turns.NewGate[storage.UserKey](cfg.Log.Space)
+	}
 	if cfg.Elsewhere == nil {
 		cfg.Elsewhere = func(string) string { return "" }
 	}

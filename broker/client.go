@@ -59,10 +59,11 @@ type client struct {
 	sentDisconnect atomic.Bool                      // a DISCONNECT came, possibly one that asks for the will
 	calling        atomic.Int32                     // running calls
 	throttled      atomic.Uint32                    // packets that a rate limit delayed
+	lastWrite      atomic.Uint32                    // turns.Moment of its last message or state value
 	refusalNow     atomic.Pointer[temporaryRefusal] // refuses further messages for a moment (extendRefusal)
 	shutdown       atomic.Pointer[shutdown]         // the node disconnects the client after answering what it read
 	expiry         atomic.Int64                     // session expiry (s) of a v5 DISCONNECT, -1 = unchanged
-	delayed        atomic.Pointer[delayed]          // publishes that a rate limit delays; nil = none
+	delayed        atomic.Pointer[delayed]          // publishes that a rate limit or a full log delays; nil = none
 	willOwner      atomic.Pointer[command.Owner]    // of the session that has its will in the log; see lost.go
 	received       atomic.Uint64                    // PUBLISH packets
 	flood          flood

@@ -96,8 +96,9 @@ type Config struct {
 	Version string // for $SYS
 	Store   *storage.Store
 	Log     command.Log
-	Peers   Peers      // nil = a single node
-	Members func() int // counts the nodes of the cluster; nil = a single node
+	Writers *calls.Writers // gives turns while Log is full; nil = a gate of its own
+	Peers   Peers          // nil = a single node
+	Members func() int     // counts the nodes of the cluster; nil = a single node
 	Auth    Authenticator
 	Rules   *publish.Rules
 	Calls   Calls

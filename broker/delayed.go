@@ -23,6 +23,7 @@ import (
 // the message. A goroutine handles the delayed publishes of a client in order, at the permitted rate. Meanwhile the
 // reader continues, so that pings are answered. Delayed publishes are unanswered, so limits.in_flight and
 // limits.in_flight_bytes bound them. Above these limits the client is not read, and TCP slows it down.
+// Publishes that wait for space in the log (turn.go) use the same queue.
 
 const (
 	minDelay        = 10 * time.Millisecond // a limit of many clients can give all of them a much shorter time
@@ -66,6 +67,9 @@ type delayed struct {
 	progress chan struct{}      // gets a value after each publish
 	memory   atomic.Int64       // of the publishes
 
+	isThrottled atomic.Bool // a rate limit has delayed one of the publishes, not only a full log
+	hasQoS0     atomic.Bool // the client will not repeat one of them
+
 	mu    sync.Mutex
 	queue []publication
 	ended bool // the goroutine takes nothing more
@@ -81,18 +85,26 @@ func (c *client) newDelayed() *delayed {
 	return d
 }
 
+// isThrottled reports whether a rate limit delays publishes of the client.
+func (c *client) isThrottled() bool {
+	d := c.delayed.Load()
+	return d != nil && d.isThrottled.Load()
+}
+
 // countDelayed adds n bytes to the memory of the client's and the node's delayed publishes.
 func (c *client) countDelayed(d *delayed, n int64) {
 	d.memory.Add(n)
 	c.b.delayedBytes.Add(n)
 }
 
-// handle carries out a publish, or delays it while a rate limit does not permit it.
+// handle carries out a publish, or delays it while a rate limit or a full log does not permit it.
 func (c *client) handle(p *publication) {
 	if d := c.delayed.Load(); d != nil && c.enqueue(d, p) {
 		return
 	}
-	if wait := c.attempt(p); wait > 0 {
+	if c.needsTurn(p) {
+		c.delay(*p, 0)
+	} else if wait := c.attempt(p); wait > 0 {
 		c.delay(*p, wait)
 	}
 }
@@ -109,8 +121,15 @@ func (c *client) enqueue(d *delayed, p *publication) bool {
 	default: // the connection is about to end
 		c.Answers.Withhold(p.answer)
 	}
-	c.markDelayed(p)
-	c.Answers.PauseTimeout(p.answer)
+	if d.isThrottled.Load() {
+		c.markDelayed(p)
+		c.Answers.PauseTimeout(p.answer)
+	} else {
+		c.Answers.StartTimeout(p.answer, 0) // Its wait for the log still counts in madang_publish_seconds.
+	}
+	if p.qos == 0 {
+		d.hasQoS0.Store(true)
+	}
 	d.queue = append(d.queue, *p)
 	return true
 }
@@ -118,6 +137,8 @@ func (c *client) enqueue(d *delayed, p *publication) bool {
 // delay starts the goroutine for delayed publishes. p is the first of them.
 func (c *client) delay(p publication, wait time.Duration) {
 	d := c.newDelayed()
+	d.isThrottled.Store(wait > 0)
+	d.hasQoS0.Store(p.qos == 0)
 	c.countDelayed(d, p.memory())
 	c.running.Go(func() { c.handleDelayed(d, p, wait) })
 }
@@ -134,12 +155,14 @@ func (c *client) handleDelayed(d *delayed, p publication, wait time.Duration) {
 		}
 	}()
 	for {
-		if !c.pause(d.ctx, wait) {
+		if !c.pause(d.ctx, wait) || (c.needsTurn(&p) && !c.awaitTurn(d.ctx, &p)) {
 			c.abandon(d, p)
 			return
 		}
 		c.LastRead.Store(c.b.now()) // the client is not idle while the broker has publishes of it
+		c.Answers.StartTimeout(p.answer, c.b.now())
 		if wait = c.attempt(&p); wait > 0 {
+			d.isThrottled.Store(true)
 			continue
 		}
 		c.countDelayed(d, -p.memory())
@@ -157,7 +180,7 @@ func (c *client) handleDelayed(d *delayed, p publication, wait time.Duration) {
 	}
 }
 
-// pause waits, first for a time, and then until the log has space. It returns false when ctx ended meanwhile.
+// pause waits, first for a time, and then until the before-send hook has space. It returns false when ctx ended meanwhile.
 func (c *client) pause(ctx context.Context, wait time.Duration) bool {
 	if wait > 0 {
 		t := time.NewTimer(wait)
@@ -167,7 +190,7 @@ func (c *client) pause(ctx context.Context, wait time.Duration) bool {
 		case <-ctx.Done():
 		}
 	}
-	if space := c.space(); space != nil {
+	if space := c.hookSpace(); space != nil {
 		select {
 		case <-space:
 		case <-ctx.Done():
@@ -199,11 +222,17 @@ func (c *client) stopDelayed() {
 	}
 }
 
-// finishDelayed carries out what a client had sent before its DISCONNECT. It ends early when another connection of the
-// device begins, or the node stops.
+// mustFinish reports whether the delayed publishes outlast the connection. They do after a DISCONNECT. Messages at QoS 0
+// that only wait for the log also do, because a sensor may close its socket immediately after sending.
+func (c *client) mustFinish(d *delayed) bool {
+	return d != nil && (c.sentDisconnect.Load() || (d.hasQoS0.Load() && !d.isThrottled.Load()))
+}
+
+// finishDelayed carries out what a client had sent before it left. It ends early when another connection of the device
+// begins, or the node stops.
 func (c *client) finishDelayed() {
 	d := c.delayed.Load()
-	if d == nil || !c.sentDisconnect.Load() {
+	if !c.mustFinish(d) {
 		return
 	}
 	defer c.pauseReading()()
@@ -211,18 +240,20 @@ func (c *client) finishDelayed() {
 	<-d.done
 }
 
-// inherit takes over publishes that the device had sent on an earlier connection before its DISCONNECT, and that a rate
-// limit still delays. It leaves out those above QoS 0: they were not acknowledged, so the client may repeat them. The
+// inherit takes over publishes that the device had sent on an earlier connection before it left, and that are still
+// delayed. It leaves out those above QoS 0: they were not acknowledged, so the client may repeat them. The
 // earlier connection must have ended.
 func (c *client) inherit(old *client) {
 	rest := old.delayed.Load()
-	if rest == nil || !old.sentDisconnect.Load() {
+	if !old.mustFinish(rest) {
 		return
 	}
 	d := c.delayed.Load()
 	if d == nil {
 		d = c.newDelayed()
 	}
+	d.hasQoS0.Store(true)
+	d.isThrottled.Store(rest.isThrottled.Load())
 	for _, p := range rest.queue {
 		if p.qos == 0 {
 			d.queue = append(d.queue, p)
@@ -290,9 +321,6 @@ func (c *client) awaitMemory() {
 func (c *client) attempt(p *publication) (wait time.Duration) {
 	exceeded := c.takeQuota(p)
 	if exceeded == nil {
-		if p.delayed {
-			c.Answers.StartTimeout(p.answer, c.b.now())
-		}
 		if exceeded = c.decide(p); exceeded == nil {
 			if isPiece(p.Topic) {
 				c.wasPieceRefused = p.refusal != nil

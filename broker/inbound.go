@@ -86,7 +86,8 @@ func (c *client) receivedPart(n int) {
 func (c *client) handleParked(first byte, body []byte) bool {
 	l := c.b.limits()
 	if first&frame.TypeMask != frame.TypePublish || first>>1&3 > 1 || len(body) > c.maxReadPacket() || c.flood.due.Load() ||
-		!c.mayDelayMore() || c.delayed.Load() == nil && c.space() != nil || c.Answers.Full(int64(len(body)), c.announced.inFlight, l.InFlightBytes) {
+		!c.mayDelayMore() || (c.delayed.Load() == nil && c.hookSpace() != nil) ||
+		c.Answers.Full(int64(len(body)), c.announced.inFlight, l.InFlightBytes) {
 		return false
 	}
 	c.LastRead.Store(c.b.now())

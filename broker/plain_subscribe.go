@@ -76,7 +76,7 @@ func (c *client) preparePlainSubscribe(grants []plain.Grant) error {
 	}
 	c.useStoredSession()
 	defer c.pauseReading()()
-	if c.plain.hasPublished && c.delayed.Load() == nil {
+	if c.plain.hasPublished && !c.isThrottled() {
 		c.plain.hasPublished = false
 		c.Answers.Wait(c.Context)
 	}

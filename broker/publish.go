@@ -137,7 +137,7 @@ func (c *client) checkRepeat(a *delivery.Answer) (done bool, err error) {
 }
 
 // reserveAnswer reserves a place for the answer in the queue. If the queue is full, it waits, which slows the reading
-// of this client down. So do all clients while the log has too many commands in progress.
+// of this client down. So does a client with messages at the before-send hook, while too many wait for that hook.
 //
 // MQTT 5 suggests to disconnect a client above its Receive Maximum. Paho Python passes it whenever it sends a long offline
 // queue after a reconnect. It would connect, send all of it again and be disconnected again, for ever.
@@ -145,7 +145,7 @@ func (c *client) reserveAnswer(a *delivery.Answer) error {
 	l := c.b.limits()
 	var space <-chan struct{}
 	if c.delayed.Load() == nil { // delayed publishes wait for space themselves
-		space = c.space()
+		space = c.hookSpace()
 	}
 	if space != nil || c.Answers.Full(a.Size, c.announced.inFlight, l.InFlightBytes) {
 		c.countWait(space != nil)
@@ -264,6 +264,7 @@ func (c *client) propose(a *delivery.Answer, cmd command.Command) {
 		c.refusePublish(a, bad)
 		return
 	}
+	c.lastWrite.Store(c.b.cfg.Writers.Now())
 	c.b.cfg.Log.Propose(c.b.withClaim(c.claim, cmd), func(r command.Result, err error) { c.committed(a, r, err) })
 }
 
@@ -282,13 +283,9 @@ func (c *client) askHook(a *delivery.Answer, cmd command.Command) {
 	})
 }
 
-// space returns nil when the client may send. Otherwise too many messages wait for the log or for the before-send
-// hook, and it returns a channel that is closed when there is space. Only clients with messages waiting for the hook
-// wait for it.
-func (c *client) space() <-chan struct{} {
-	if s := c.b.cfg.Log.Space(); s != nil {
-		return s
-	}
+// hookSpace returns nil when the client may send. Otherwise too many messages wait for the before-send hook, and it
+// returns a channel that is closed when there is space. Only clients with messages waiting for the hook wait for it.
+func (c *client) hookSpace() <-chan struct{} {
 	if c.hookQueue.Empty() {
 		return nil
 	}

@@ -27,6 +27,9 @@ type Config struct {
 	Store *storage.Store
 	Auth  Tokens
 
+	// Writers gives messages their turns while Log is full. With nil they do not wait.
+	Writers *Writers
+
 	// Barrier waits until this node has all acknowledged writes. With nil the node always has them.
 	Barrier func(context.Context) error
 

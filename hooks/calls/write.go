@@ -54,12 +54,15 @@ func (c *Calls) Propose(ctx context.Context, cmd command.Command) (wait func() (
 }
 
 // Start passes cmd to the log in the order of line, and returns a function that waits for the result. If cmd needs it,
-// the before-send hook is asked first.
+// the before-send hook is asked first. On an overloaded node, Start blocks until a message has its turn.
 func (c *Calls) Start(ctx context.Context, line *beforesend.Queue, cmd command.Command) (wait func() (command.Result, error)) {
 	type answer struct {
 		r   command.Result
 		err error
 		bad *problem.Problem
+	}
+	if !c.awaitTurn(ctx, cmd) {
+		return func() (command.Result, error) { return command.Result{}, logProblem(ErrOverloaded) }
 	}
 	done := make(chan answer, 1)
 	line.Do(c.cfg.Before, cmd, func(bad *problem.Problem) {

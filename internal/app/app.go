@@ -145,6 +145,7 @@ type App struct {
 	httpLogin *httplogin.Client // nil without auth.http.url
 	reloads   reloads
 	calls     *calls.Calls
+	writers   *calls.Writers
 	accounts  *accounts.Service
 	transfer  *transfer.Service
 	table     *calls.Table

@@ -13,6 +13,8 @@ import (
 	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/support"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/turns"
+	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -71,12 +73,13 @@ func (a *App) openRules(o *Options) error {
 	a.roster.onEntry = func(n nodeEntry) { a.alerts.Hear(n.Name, n.Alerts) }
 	a.quotas = newQuotas(&c.Limits)
 	kind, _ := command.ParseRoomKind(c.Rooms.AutoCreate)
+	a.writers = turns.NewGate[storage.UserKey](log.Space)
 	a.calls = calls.New(calls.Config{
 		Log: a.logOfCalls(log), Store: a.store, Auth: chain, Before: a.before, AutoCreate: kind, Level: a.store.Level,
 		Limits: callLimits(&c.Limits), RoomMembers: c.Rooms.Members, Rooms: a.quotas.rooms, Refusals: a.refusals,
 		Events: a.events, NoSearch: !c.Search.Enabled, Logger: a.log, Online: online{a}, Relations: a.store,
 		OwnAttributes: c.Auth.OwnAttributes, Desks: deskNames(c), Visitors: a.quotas.visitors,
-		BackendOnly: c.Auth.BackendOnly, Barrier: a.awaitLog,
+		BackendOnly: c.Auth.BackendOnly, Barrier: a.awaitLog, Writers: a.writers,
 		Files: func() bool { return c.Files.Enabled }, CheckDeskSettings: support.CheckSettings,
 		InACL: func(ns, user string) bool { return a.policy.Load().Names(ns, user) },
 	})
@@ -97,7 +100,7 @@ func (a *App) openRules(o *Options) error {
 		Rules: a.rules, Visibility: hooks.Visibility{Rooms: a.store, Relations: a.store, BackendOnly: c.Auth.BackendOnly},
 		Quotas: a.quotas.users, PlainQuotas: a.quotas.plain, Addresses: a.quotas.addresses, Logins: a.quotas.logins, Refusals: a.refusals,
 		Limits: a.brokerLimits(c), Logger: a.log.With("component", "broker"), Alone: !c.Node.IOUring, Version: a.version,
-		Events: a.events, CopyPerID: c.Plain.Overlap == "each",
+		Events: a.events, CopyPerID: c.Plain.Overlap == "each", Writers: a.writers,
 	})
 	return errors.Join(a.loadTokenSecrets(), a.loadPolicy(), a.loadDesks(), a.loadMail(c))
 }
