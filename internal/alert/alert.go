@@ -29,6 +29,7 @@ const (
 	CertificateExpiring = "certificate_expiring"
 	ClockSuspect        = "clock_suspect"
 	ClientsRefused      = "clients_refused"
+	Overloaded          = "overloaded"
 	JWKSOld             = "jwks_old"
 	OtherCluster        = "other_cluster"
 	ReloadFailed        = "reload_failed"
@@ -95,6 +96,7 @@ var rules = map[string]rule{
 	CertificateExpiring: {remedy: readLog},
 	ClockSuspect:        {remedy: "timedatectl"},
 	ClientsRefused:      {remedy: "madang cluster status"},
+	Overloaded:          {remedy: "madang cluster status"},
 	JWKSOld:             {remedy: readLog},
 	OtherCluster:        {remedy: readLog},
 	ReloadFailed:        {remedy: "madang config --check --config /etc/madang/madang.yaml"},

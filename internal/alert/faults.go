@@ -33,7 +33,8 @@ type Facts struct {
 	IsBackupRefused bool          // BackupError says what the operator must do
 	BackupError     error         // its cause
 	Refused         Refusals
-	Panics          uint64 // recovered since the process started
+	WritersWaited   time.Duration // total time during which messages have waited for space in the log
+	Panics          uint64        // recovered since the process started
 }
 
 // takesWrites reports whether the node knows a leader and makes progress.
@@ -186,6 +187,10 @@ func (m *Monitor) ownFaultsLocked(facts *Facts, now time.Time) (faults []*fault)
 	}
 	if text := m.refusals.update(facts.Refused, now); text != "" {
 		add(ClientsRefused, "%s", text).isMuted = !facts.takesWrites() // Another alert names that cause.
+	}
+	if m.overload.update(facts.WritersWaited, facts.takesWrites() && !facts.IsDiskStalled, now) {
+		add(Overloaded, "The node is overloaded: messages arrive faster than the cluster commits them. The users who "+
+			"send most wait, and no message is lost. Add processors, check the disks, or lower limits.messages_per_second.")
 	}
 	if facts.HasKeySet && now.Sub(facts.KeysFetched) > jwksAge {
 		add(JWKSOld, "The node cannot fetch auth.jwt.jwks_url. Tokens of new keys fail, and those of withdrawn keys work.").grace = faultGrace

@@ -44,6 +44,7 @@ type Monitor struct {
 	dueSince   map[change]time.Time
 	positions  []uint64 // the highest applied index of the other nodes at the last evaluations
 	refusals   recentRefusals
+	overload   overload
 	summary    *summary // the newest; nil = none yet
 	summaryAt  time.Time
 	panics     uint64 // that summaries have counted

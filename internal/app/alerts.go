@@ -87,6 +87,7 @@ func (a *App) alertFacts() alert.Facts {
 	f.BackupLag, f.BackupError = a.backup.Lag()
 	f.IsBackupRefused = backup.IsRefusal(f.BackupError)
 	f.Refused = alert.Refusals{Busy: a.TurnedAway(), Full: a.refusals.Count(limit.Connections)}
+	f.WritersWaited = a.writers.Busy()
 	f.ForeignSeeds = a.node.ForeignSeeds()
 	f.OthersApplied = a.roster.newestApplied()
 	f.KeysFetched, f.HasKeySet = a.auth.KeysFetched()

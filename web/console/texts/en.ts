@@ -148,6 +148,7 @@ export const en = {
     clients_refused: 'Clients are turned away',
     clock_suspect: 'Clock may be wrong',
     other_cluster: 'Another cluster among the seeds',
+    overloaded: 'Node is overloaded',
     node_lags: 'Node lags behind',
     push_failing: 'Push is failing',
     webhook_failing: 'Webhook is failing',

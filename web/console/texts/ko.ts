@@ -142,6 +142,7 @@ export const ko: Texts = {
     clients_refused: '클라이언트 접속 거부',
     clock_suspect: '시계 오류 의심',
     other_cluster: '시드에 다른 클러스터 있음',
+    overloaded: '노드 과부하',
     node_lags: '노드 복제 지연',
     push_failing: '푸시 전송 실패',
     webhook_failing: '웹훅 전송 실패',
