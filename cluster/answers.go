@@ -76,7 +76,7 @@ func (p *proposer) advance() {
 		return
 	}
 	p.sent = max(p.sent, p.head)
-	p.window.record(clock.Now(), p.head-from)
+	p.window.recordAnswers(clock.Now(), p.head-from, p.tail-p.head)
 	if full := p.full.Load(); full != nil && !p.isFullLocked() {
 		p.full.Store(nil)
 		close(*full)

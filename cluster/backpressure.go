@@ -1,27 +1,68 @@
 package cluster
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // The limit of bytes alone admits a million small commands, and their clients would time out.
 const (
-	minPending   = 1 << 12 // keeps the entries in flight full
-	maxPending   = 1 << 15 // from here on, callers that cannot wait are refused
-	windowMemory = time.Second
+	minPending  = 8       // so few commands are no queue, even for a starved node
+	idlePending = 128     // the window of a node that has not been full, so that an ordinary burst does not wait
+	maxPending  = 1 << 15 // from here on, callers that cannot wait are refused
+
+	queueTime = 250 * time.Millisecond // the work that may wait in the log, beyond the unloaded commit time
+	// Without any queue, a command can still wait for a free flight, for the leader's sync of the entry before it, and
+	// then for its own forwarding and commit.
+	commitsWithoutQueue = 4
+	maxUnloadedCommit   = 2 * time.Second
 )
 
-// window is the number of waiting commands from which callers wait: about as many as the log has answered in the last second.
-// A fixed number would slow a fast node down, or exceed limits.ack_wait on a follower that gets some hundred answers a second.
+// window is the number of waiting commands from which callers wait. It is about as many as the log has answered in the
+// last span, so that an admitted command waits for one span. A fixed number would slow a fast or distant node down, or
+// let every command of a slow node wait for seconds.
 type window struct {
-	answered float64
+	answered float64 // in the last span
 	at       time.Time
+	size     uint64
+	limit    uint64           // the size, or more while commands that bypass the window keep it full
+	unloaded [4]time.Duration // the newest commit times that contain no queue, newest first
 }
 
-func (w *window) record(now time.Time, answers uint64) {
-	kept := max(1-now.Sub(w.at).Seconds()/windowMemory.Seconds(), 0)
-	w.answered, w.at = w.answered*kept+float64(answers), now
+func newWindow() *window { return &window{size: idlePending, limit: idlePending} }
+
+// span returns the time within which a command should have its result.
+func (w *window) span() time.Duration {
+	return queueTime + commitsWithoutQueue*min(slices.Min(w.unloaded[:]), maxUnloadedCommit)
 }
 
-func (w *window) size() uint64 { return min(max(uint64(w.answered), minPending), maxPending) }
+// recordCommit takes the time of a flight that began while pending commands waited. Flights behind a long queue are
+// slow because of that queue, and would widen the window without end. If the disk becomes slow under load, the window
+// shrinks until its flights count again.
+func (w *window) recordCommit(took time.Duration, pending uint64) {
+	if pending > minPending && took >= slices.Min(w.unloaded[:]) {
+		return
+	}
+	before := w.span()
+	copy(w.unloaded[1:], w.unloaded[:])
+	w.unloaded[0] = took
+	if w.span() > 2*before { // The window has shrunk for nothing, and would need many slow commits to grow again.
+		w.answered = max(w.answered, idlePending)
+	}
+}
+
+// recordAnswers resizes the window after the log has answered commands, and pending ones still wait.
+func (w *window) recordAnswers(now time.Time, answers, pending uint64) {
+	spans := now.Sub(w.at).Seconds() / w.span().Seconds() // that these answers have taken
+	w.answered, w.at = w.answered*max(1-spans, 0)+float64(answers)/max(spans, 1), now
+	least := uint64(minPending)
+	if pending+answers < w.size { // Few answers say nothing about the capacity unless the window was full.
+		least = max(least, min(w.size, idlePending))
+	}
+	w.size = min(max(uint64(w.answered), least), maxPending)
+	// Sessions and calls do not wait for the window, so they could keep it closed for ever.
+	w.limit = min(max(w.size, pending+(answers+3)/4), maxPending)
+}
 
 func (p *proposer) isOverloaded() bool {
 	p.mu.Lock()
@@ -30,7 +71,7 @@ func (p *proposer) isOverloaded() bool {
 }
 
 func (p *proposer) isFullLocked() bool {
-	return p.bytes >= p.limits.pendingBytes || p.tail-p.head >= p.window.size()
+	return p.bytes >= p.limits.pendingBytes || p.tail-p.head >= p.window.limit
 }
 
 // space returns nil while there is space for commands. Otherwise it returns a channel that is closed when there is

@@ -276,7 +276,7 @@ func (n *Node) Ready() <-chan struct{} { return n.ready }
 func (n *Node) Pending() (commands int, bytes int64) { return n.prop.pending() }
 
 // Space returns nil while less than Config.PendingBytes and a window of commands wait. Otherwise it returns a channel that is closed when
-// there is space again. Callers should not read from their clients until then. It costs one atomic load.
+// there is space again. Callers should hold back the messages of their clients until then. It costs one atomic load.
 func (n *Node) Space() <-chan struct{} { return n.prop.space() }
 
 // IsOverloaded reports whether callers that cannot wait for Space should refuse their requests. On a slow node it allows more

@@ -41,7 +41,8 @@ type flight struct {
 	forwarded []forwardedGroup
 	began     time.Time
 	cargo     cargo
-	isBatch   bool // sent to the leader
+	pending   uint64 // commands without a result when it began, with the forwarded ones in it
+	isBatch   bool   // sent to the leader
 }
 
 // proposer turns commands into log entries and results into calls of done.
@@ -96,7 +97,7 @@ type proposer struct {
 	via        carrier          // set while another node leads and can be reached
 	forwarded  []forwardedGroup // groups of other nodes that wait for an entry
 	pace       pace
-	window     window
+	window     *window
 	closing    bool   // Propose refuses
 	ended      bool   // no more results will come
 	bytes      int64  // of commands whose done was not called
@@ -137,6 +138,7 @@ func newProposer(node string, boot uint64, r applier, stamp func() int64, limits
 		alone:      func([]byte) bool { return false },
 		farthest:   func() time.Duration { return 0 },
 		batchTimes: new(roundTrips),
+		window:     newWindow(),
 		kick:       make(chan struct{}, 1),
 		answers:    make(chan struct{}, 1),
 		flights:    make(chan flight, max(limits.inFlight, mostFlights)),
@@ -331,6 +333,7 @@ func (p *proposer) run() {
 		var f flight
 		if send {
 			f = flight{forwarded: forwarded, began: clock.Now(), cargo: cargoOf(p.scratch, forwarded), isBatch: via != nil}
+			f.pending = max(p.tail-p.head, uint64(p.flying.commands+f.cargo.commands))
 			p.inFlight++
 			p.flying = cargo{p.flying.commands + f.cargo.commands, p.flying.bytes + f.cargo.bytes}
 			p.lastFlight = f.began
@@ -377,6 +380,9 @@ func (p *proposer) wait() {
 			p.inFlight--
 			p.flying = cargo{p.flying.commands - f.cargo.commands, p.flying.bytes - f.cargo.bytes}
 			p.pace.took = clock.Since(f.began)
+			if err == nil {
+				p.window.recordCommit(p.pace.took, f.pending)
+			}
 			if f.isBatch && err == nil {
 				p.batchTimes.add(p.pace.took)
 			}

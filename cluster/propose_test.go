@@ -282,7 +282,7 @@ func TestWhatArrivesGathersWhileEntriesAreInFlight(t *testing.T) {
 
 func TestManySmallCommandsMakeCallersWait(t *testing.T) {
 	p := newProposer("node", 7, nil, nil, proposeLimits{entryBytes: 1000, entryCommands: 100, inFlight: 1, pendingBytes: 1 << 30})
-	for i := range minPending {
+	for i := range idlePending {
 		if p.space() != nil {
 			t.Fatalf("callers wait after %d commands", i)
 		}
@@ -294,7 +294,7 @@ func TestManySmallCommandsMakeCallersWait(t *testing.T) {
 	if p.resolve(1, make([][]byte, 1), [][]byte{{1}}); p.space() != nil {
 		t.Error("callers still wait after an answer")
 	}
-	for i := minPending - 1; i < maxPending; i++ {
+	for i := idlePending - 1; i < maxPending; i++ {
 		if p.isOverloaded() {
 			t.Fatalf("callers are refused after %d commands", i)
 		}
@@ -306,18 +306,46 @@ func TestManySmallCommandsMakeCallersWait(t *testing.T) {
 }
 
 func TestWindowFollowsTheRateOfAnswers(t *testing.T) {
-	var w window
-	now := time.Unix(1e9, 0)
-	for _, c := range []struct{ rate, want uint64 }{{100_000, maxPending}, {10_000, 10_000}, {600, minPending}, {20_000, 20_000}} {
-		for range 80 {
-			now = now.Add(time.Second / 10)
-			w.record(now, c.rate/10)
+	w, now := newWindow(), time.Unix(1e9, 0)
+	for _, c := range []struct {
+		commit     time.Duration
+		rate, want uint64
+	}{
+		{0, 200_000, maxPending}, {0, 10_000, 2500}, {0, 600, 150}, {0, 20, minPending},
+		{250 * time.Millisecond, 1000, 1250}, {0, 20_000, 5000},
+	} {
+		for range 300 {
+			now = now.Add(time.Second / 20)
+			w.recordCommit(c.commit, 1)
+			w.recordAnswers(now, c.rate/20, w.size)
 		}
-		if got := w.size(); got < c.want*99/100 || got > c.want*101/100 {
-			t.Errorf("at %d answers a second the window is %d, want %d", c.rate, got, c.want)
+		if w.size < c.want*99/100 || w.size > c.want*101/100 {
+			t.Errorf("%+v: the window is %d", c, w.size)
 		}
 	}
-	if w.record(now.Add(time.Minute), 1); w.size() != minPending {
-		t.Errorf("after a pause the window is %d", w.size())
+	for range 10 {
+		w.recordCommit(time.Second, w.size)
+	}
+	if w.span() != queueTime {
+		t.Errorf("flights behind a queue have widened the span to %v", w.span())
+	}
+	if w.recordAnswers(now.Add(time.Minute), 1, 0); w.size != idlePending {
+		t.Errorf("after a pause the window is %d", w.size)
+	}
+}
+
+func TestWindowShrinksAfterASlowEntry(t *testing.T) {
+	w, now := newWindow(), time.Unix(1e9, 0)
+	w.recordAnswers(now, 1, 0)
+	if w.recordAnswers(now.Add(4*queueTime), idlePending, 0); w.size != idlePending/4 {
+		t.Errorf("the window is %d, want %d", w.size, idlePending/4)
+	}
+}
+
+func TestCommandsThatBypassTheWindowLeaveSpace(t *testing.T) {
+	const pending = 10 * idlePending
+	w := newWindow()
+	if w.recordAnswers(time.Unix(1e9, 0), 100, pending); w.limit != pending+25 {
+		t.Errorf("after 100 answers, %d commands may follow; want 25", w.limit-pending)
 	}
 }
