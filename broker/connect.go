@@ -406,6 +406,9 @@ func (b *Broker) connack(c *client, pk *packets.Packet, present bool, expiry uin
 		}
 		if b.cfg.LineageID != nil && userProperty(pk.Properties.User, "lineage") == "on" {
 			p.User = append(p.User, packets.UserProperty{Key: "lineage", Val: b.cfg.LineageID()})
+			if ms := b.reconnectJitter().Milliseconds(); ms > 0 {
+				p.User = append(p.User, packets.UserProperty{Key: "reconnect_jitter", Val: strconv.FormatInt(ms, 10)})
+			}
 		}
 		if userProperty(pk.Properties.User, "time") == "on" { // The clock of a device can be wrong by hours.
 			p.User = append(p.User, packets.UserProperty{Key: "time", Val: strconv.FormatInt(b.cfg.Store.Now(), 10)})

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/mochi-mqtt/server/v2/packets"
+
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/memory"
 	"github.com/madang-chat/madang/internal/test/certtest"
@@ -294,5 +296,26 @@ func TestSmallNodeSpreadsTheHandshakesOfACrowd(t *testing.T) {
 		}
 		crowd.Wait()
 		sim.ExpectTime(t, "50 handshakes that have waited for a second", began, 1750*time.Millisecond, 2*time.Second)
+	})
+}
+
+func TestLargeNodeAsksIdleClientsToSpreadTheirReconnects(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		asksForLineage := func(p *packets.Properties) { p.User = []packets.UserProperty{{Key: "lineage", Val: "on"}} }
+		var advice []string
+		for i := range 200 {
+			o := mqtttest.Options{Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: fmt.Sprint("u", i)}
+			o.Properties = asksForLineage
+			for _, p := range mqtttest.Dial(t, n.At(), o).Connack.Properties.User {
+				if p.Key == "reconnect_jitter" {
+					advice = append(advice, p.Val)
+				}
+			}
+		}
+		if got := fmt.Sprint(len(advice), advice[:1], advice[len(advice)-1:]); got != "34 [501] [600]" {
+			t.Errorf("count, first and last of the advised milliseconds: %s", got)
+		}
 	})
 }
