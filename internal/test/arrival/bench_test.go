@@ -87,7 +87,7 @@ func bench(t *testing.T, town int, args string) {
 	f.BoolVar(&o.keepsProfiles, "profiles", true, "take a CPU profile of every 10 s")
 	f.StringVar(&o.goMemory, "gomemlimit", "2GiB", "GOMEMLIMIT of each node, except in cap")
 	f.DurationVar(&o.limit, "limit", 5*time.Minute, "longest wait for one state")
-	f.IntVar(&o.chatters, "chatters", 200, "storm, starts, cap, live: further users who are already chatting")
+	f.IntVar(&o.chatters, "chatters", 200, "further users who are already chatting; messages takes up to 100")
 	f.DurationVar(&o.phase, "phase", 20*time.Second,
 		"messages, starts: time of overload; cap: time without progress; live: time before the ban")
 	f.IntVar(&o.pages, "pages", 20, "reading: pages for each user")

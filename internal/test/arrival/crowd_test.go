@@ -58,7 +58,7 @@ func (r *run) newCrowd(label, mode string, nodes ...*node) *crowd {
 
 // newPhone returns a phone without a sync token or TLS ticket. Users spread evenly over the nodes, also when one fails.
 func (c *crowd) newPhone(id int) *phone {
-	p := &phone{id: id, crowd: c, outbox: map[int]message{}, lanes: map[string][]int{}}
+	p := &phone{id: id, crowd: c, outbox: map[int]message{}, lanes: map[string][]int{}, endJitter: func() {}}
 	p.ctx, p.leave = context.WithCancel(c.run.ctx)
 	own := id % len(c.routes)
 	p.routes = slices.Concat(c.routes[own:], c.routes[:own])

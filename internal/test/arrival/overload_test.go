@@ -3,17 +3,20 @@
 package arrival
 
 import (
+	"fmt"
 	"sync/atomic"
 	"time"
 )
 
 func overloadByMessages(r *run) {
-	n := r.startNode(r.copyStore(r.users), "")
+	n := r.startForCrowd("")
 	c := r.newCrowd("users", r.mode, n)
 	phones := c.arriveInOrder(0, r.users)
 	spreadProbes(phones)
+	light := r.newCrowd("light", r.mode, n)
+	bystanders := light.arriveInOrder(r.users, min(r.chatters, lightUsers))
 	defer func() { r.figures["lost_connections"] = float64(c.count("ended")) }()
-	r.overload(n, c, "acked", 4*atOnce, randomMessage(phones))
+	r.overload(n, c, "acked", 4*atOnce, randomMessage(phones), func() func() { return light.chatLightly(bystanders) })
 	r.await("the return of all users", func() bool { return c.count("online") == r.users })
 }
 
@@ -24,12 +27,45 @@ func overloadByStarts(r *run) {
 	var visits atomic.Int64
 	r.overload(n, c, "started", atOnce, func(due time.Time) <-chan struct{} {
 		return c.newPhone(int(visits.Add(1)) % r.users).visit(due)
+	}, func() func() { return func() {} })
+}
+
+// Each light user sends a message in each period, and half a period later a ping and a read.
+const (
+	lightUsers  = 100
+	lightPeriod = 10 * time.Second
+)
+
+// chatLightly starts the light users. Its result stops them, and records what they have waited for.
+func (c *crowd) chatLightly(phones []*phone) (finish func()) {
+	if len(phones) == 0 {
+		return func() {}
+	}
+	turn := 0
+	finishChat := c.run.offer(float64(len(phones))/lightPeriod.Seconds(), func(due time.Time) <-chan struct{} {
+		turn++
+		reader := phones[(turn+len(phones)/2)%len(phones)]
+		done, acked := make(chan struct{}), phones[turn%len(phones)].write(0, due)
+		go func() {
+			defer close(done)
+			reader.ping()
+			reader.ask("history", fmt.Sprintf(`{"room":%q,"limit":20}`, reader.room(0)))
+			c.recordWait("read", due)
+			c.run.wait(acked)
+		}()
+		return done
 	})
+	return func() {
+		finishChat()
+		f := c.run.figures
+		f["light_message_p99_ms"], f["light_read_p99_ms"] = c.takeP99("acked"), c.takeP99("read")
+		f["light_ping_p99_ms"], f["light_second_connections"] = c.takeP99("pong"), float64(c.count("doubts"))
+	}
 }
 
 // overload measures the capacity with a fixed number of jobs in flight. It then offers three times that rate, and then
-// a tenth. The counter named by key has the completed jobs.
-func (r *run) overload(n *node, c *crowd, key string, inFlight int, begin job) {
+// a tenth. The counter named by key has the completed jobs. meanwhile starts other work for the time of the overload.
+func (r *run) overload(n *node, c *crowd, key string, inFlight int, begin job, meanwhile func() (finish func())) {
 	f := r.figures
 	defer func() { f["peak_mb"] = n.megabytes("VmHWM") }()
 	rateDuring := func(load func()) float64 {
@@ -52,6 +88,7 @@ func (r *run) overload(n *node, c *crowd, key string, inFlight int, begin job) {
 	f["capacity_per_s"] = capacity
 
 	var offered atomic.Int64
+	finishOther := meanwhile()
 	finishOverload := r.offer(3*capacity, func(due time.Time) <-chan struct{} {
 		offered.Add(1)
 		return begin(due)
@@ -62,6 +99,7 @@ func (r *run) overload(n *node, c *crowd, key string, inFlight int, begin job) {
 	fell := time.Now()
 	finishRecovery := r.offer(capacity/10, begin)
 	finishOverload()
+	finishOther()
 	finishRecovery()
 	f["recovery_s"], f["p99_ms_in_overload"] = time.Since(fell).Seconds(), c.takeP99(key)
 

@@ -3,13 +3,16 @@
 package arrival
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
+	"encoding/binary"
 	"errors"
 	"math/rand/v2"
 	"net"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -21,7 +24,8 @@ import (
 const connectTimeout = 30 * time.Second // MQTT.js waits so long for a CONNACK.
 
 // phone keeps one user connected, as connection.ts, socket.ts and pulse.ts of release 0.5.0 do. Apps keep their
-// library, so these rules stay when web/client changes.
+// library, so these rules stay when web/client changes. It also follows a node's reconnect_jitter,
+// as today's libraries do.
 type phone struct {
 	id      int
 	crowd   *crowd
@@ -42,6 +46,7 @@ type phone struct {
 	outbox    map[int]message
 	lanes     map[string][]int // Only the first message of each room is in flight.
 	packets   int
+	endJitter func() // ends the pause of an idle phone
 }
 
 // These are the stages of a link on which nothing arrives.
@@ -62,7 +67,8 @@ type link struct {
 	owed                        int // The node owes so many PUBACKs.
 	missing                     int // The app is current after so many further responses.
 	heard, rows                 int
-	rtt                         time.Duration
+	rtt, jitter                 time.Duration
+	pingedAt                    time.Time // of the ping that is measured
 	stopSpare                   func()
 	successor                   *link
 	response                    chan []byte // It gets the response for ask, and is closed with the link.
@@ -78,6 +84,7 @@ func (p *phone) open(ctx context.Context, route string) *link {
 		if err == nil && body[1] != 0 {
 			return &refusal{reason: "CONNACK " + reasonOf(body[1], body[2:])}
 		}
+		l.jitter = reconnectJitter(body)
 		l.hasSession = err == nil && body[0] == 1
 		return err
 	})
@@ -92,6 +99,16 @@ func (p *phone) open(ctx context.Context, route string) *link {
 	}
 	l.wire, l.rtt = w, time.Since(began)/3
 	return l
+}
+
+// reconnectJitter returns that user property of a CONNACK, or 0.
+func reconnectJitter(connack []byte) time.Duration {
+	_, value, found := bytes.Cut(connack, str("reconnect_jitter"))
+	if !found {
+		return 0
+	}
+	ms, _ := strconv.Atoi(string(value[2 : 2+binary.BigEndian.Uint16(value)]))
+	return time.Duration(ms) * time.Millisecond
 }
 
 // race tries the next node when the last one has failed or is late.
@@ -138,6 +155,7 @@ func (p *phone) race(ctx context.Context) *link {
 func (p *phone) stay(ready func(*link)) {
 	for failures := 0; p.ctx.Err() == nil; {
 		failures++
+		var jitter time.Duration
 		for l := p.race(p.ctx); l != nil; l = l.successor {
 			stop := context.AfterFunc(p.ctx, l.close)
 			p.serve(l, ready)
@@ -145,9 +163,26 @@ func (p *phone) stay(ready func(*link)) {
 			if !l.isRefused {
 				failures = 0
 			}
+			jitter = 0
+			if l.isReady && l.stage < doubted {
+				jitter = l.jitter
+			}
 		}
-		clock.Sleep(p.ctx, rand.N(backoff.Pause(500*time.Millisecond, 30*time.Second, failures)))
+		p.pause(failures, jitter)
 	}
+}
+
+// pause waits before the next attempt. An idle phone spreads its first attempt over the jitter, until its user writes.
+func (p *phone) pause(failures int, jitter time.Duration) {
+	ctx, cancel := context.WithCancel(p.ctx)
+	defer cancel()
+	longest := backoff.Pause(500*time.Millisecond, 30*time.Second, failures)
+	p.mu.Lock()
+	if jitter > 0 && len(p.outbox) == 0 {
+		longest, p.endJitter = jitter, cancel
+	}
+	p.mu.Unlock()
+	clock.Sleep(ctx, rand.N(longest))
 }
 
 func (p *phone) serve(l *link, ready func(*link)) {

@@ -18,8 +18,8 @@ import (
 
 // These are the first bytes of MQTT packets.
 const (
-	connect, publish, puback, subscribe = 0x10, 0x30, 0x40, 0x82
-	suback, pingreq, disconnect         = 0x90, 0xc0, 0xe0
+	connect, publish, puback, subscribe   = 0x10, 0x30, 0x40, 0x82
+	suback, pingreq, pingresp, disconnect = 0x90, 0xc0, 0xd0, 0xe0
 )
 
 const publicRoom = "lobby"
@@ -145,6 +145,16 @@ func (p *phone) ask(method, params string) []byte {
 	}
 }
 
+// ping sends a PINGREQ whose round trip the crowd records.
+func (p *phone) ping() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if l := p.link; l != nil && l.pingedAt.IsZero() {
+		l.pingedAt = time.Now()
+		l.packet(pingreq)
+	}
+}
+
 // write adds a message for the user's k-th room to the outbox. The PUBACK closes the result.
 func (p *phone) write(k int, due time.Time) <-chan struct{} {
 	return p.writeTo(p.room(k), p.sendTopic(k), due)
@@ -160,6 +170,7 @@ func (p *phone) writeTo(room, topic string, due time.Time) <-chan struct{} {
 	if p.link != nil && len(p.lanes[m.topic]) == 1 {
 		p.post(p.link, id)
 	}
+	p.endJitter()
 	return m.done
 }
 
@@ -187,6 +198,11 @@ func (p *phone) handle(l *link, first byte, body []byte) {
 			l.packet(puback, body[end:end+2])
 		}
 		p.handlePublish(l, string(body[2:end]), body[end:])
+	case pingresp:
+		if !l.pingedAt.IsZero() {
+			p.crowd.recordWait("pong", l.pingedAt)
+			l.pingedAt = time.Time{}
+		}
 	case disconnect:
 		if len(body) > 0 {
 			p.crowd.note("disconnected", reasonOf(body[0], body[1:]))
