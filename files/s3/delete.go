@@ -33,7 +33,7 @@ func (b *Bucket) deleteVersions(ctx context.Context, key string) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, time.Minute, errStalled)
 	defer cancel()
 	client := b.client.Load()
-	for o := range client.ListObjectsIter(ctx, b.bucket, minio.ListObjectsOptions{Prefix: key, Recursive: true, WithVersions: true}) {
+	for o := range b.objects(ctx, minio.ListObjectsOptions{Prefix: key, Recursive: true, WithVersions: true}) {
 		err := o.Err
 		if err == nil && o.Key == key {
 			err = client.RemoveObject(ctx, b.bucket, key, minio.RemoveObjectOptions{VersionID: o.VersionID})

@@ -3,6 +3,7 @@ package s3
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"net/url"
 	"path"
 	"regexp"
@@ -38,10 +39,25 @@ func parseLocation(raw string) (location, error) {
 	}
 	l.bucket, l.prefix, _ = strings.Cut(names[1:]+"/", "/")
 	if l.bucket == "" {
-		return location{}, errors.New("must name a bucket after the host: https://HOST/BUCKET/PREFIX")
+		return location{}, errors.New("must name a bucket after the host: https://HOST/BUCKET/PREFIX; " +
+			"if the host contains the bucket, add a prefix and set {section}.region")
 	}
 	if err := s3utils.CheckValidBucketName(l.bucket); err != nil {
 		return location{}, fmt.Errorf("%q is not the name of a bucket: %w", l.bucket, err)
 	}
 	return l, nil
+}
+
+// splitHost returns the start of the host that could name a bucket, and the rest. Both are empty if no start could.
+// A bucket with dots may be split early, which changes no request.
+func (l *location) splitHost() (bucket, endpoint string) {
+	if _, err := netip.ParseAddr((&url.URL{Host: l.host}).Hostname()); err == nil {
+		return "", ""
+	}
+	for i, c := range l.host {
+		if c == '.' && s3utils.CheckValidBucketName(l.host[:i]) == nil {
+			return l.host[:i], l.host[i+1:]
+		}
+	}
+	return "", ""
 }

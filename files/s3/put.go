@@ -26,6 +26,10 @@ func (b *Bucket) Put(ctx context.Context, name string, r io.Reader, size int64) 
 	}
 	options := minio.PutObjectOptions{DisableMultipart: true, SendContentMd5: true}
 	_, err := b.client.Load().Client.PutObject(ctx, b.bucket, b.prefix+name, r, size, options)
+	if minio.ToErrorResponse(err).Code == minio.NoSuchKey { // the answer to the request for the region
+		text := "cannot write to " + b.host + ", which seems to contain the name of the bucket; set {section}.region"
+		return &requestError{text: b.config.withKeys(text)}
+	}
 	return b.explain("write to", err)
 }
 

@@ -64,6 +64,9 @@ type Bucket struct {
 	transport *http.Transport
 	client    atomic.Pointer[minio.Core]
 	warn      sync.Once // calls KeptVersions
+
+	hostClient atomic.Pointer[minio.Core] // for listByHost; nil if the host cannot name a bucket
+	isInHost   atomic.Bool                // hostClient has listed an object
 }
 
 // New reads the files of c, and makes no request. Each error begins with the configuration key to change.
@@ -102,14 +105,20 @@ func (b *Bucket) Reload() error {
 	if err != nil {
 		return fmt.Errorf("%s.credentials_file: %w", b.config.Section, err)
 	}
-	client, err := minio.NewCore(b.host, &minio.Options{
+	options := minio.Options{
 		Creds:  credentials.NewStaticV4(key[fieldID], key[fieldSecret], key[fieldToken]),
 		Secure: b.isSecure, Region: b.config.Region, Transport: markerTransport{b.transport}, MaxRetries: attempts,
-	})
+	}
+	client, err := minio.NewCore(b.host, &options)
 	if err != nil {
 		return fmt.Errorf("%s.url: %w", b.config.Section, err)
 	}
 	b.client.Store(client)
+	if bucket, endpoint := b.splitHost(); bucket != "" {
+		options.BucketLookup = minio.BucketLookupDNS
+		client, _ = minio.NewCore(endpoint, &options) // nil if the rest of the host is no valid endpoint
+		b.hostClient.Store(client)
+	}
 	return nil
 }
 
@@ -123,7 +132,7 @@ func (b *Bucket) List(ctx context.Context, dir string, f func(name string, size 
 	stall := time.AfterFunc(attempts*stallTimeout, func() { cancel(errStalled) })
 	defer stall.Stop()
 	prefix, isEmpty := b.prefix+dir+"/", true
-	for o := range b.client.Load().ListObjectsIter(ctx, b.bucket, minio.ListObjectsOptions{Prefix: prefix}) {
+	for o := range b.objects(ctx, minio.ListObjectsOptions{Prefix: prefix}) {
 		err := b.explain("list", o.Err)
 		if isEmpty && errors.Is(err, fs.ErrNotExist) { // some servers answer NoSuchKey for a prefix without objects
 			return nil

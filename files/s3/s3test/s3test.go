@@ -107,6 +107,9 @@ func Fail(w http.ResponseWriter, r *http.Request, status int, code string) {
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	bucket, key, _ := strings.Cut(r.URL.Path[1:], "/")
+	if strings.HasPrefix(r.Host, Bucket+".") {
+		bucket, key = Bucket, r.URL.Path[1:]
+	}
 	s.mu.Lock()
 	intercept := s.intercept
 	object, exists := s.objects[key]
@@ -117,9 +120,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		Fail(w, r, http.StatusForbidden, "InvalidAccessKeyId")
 	case bucket != Bucket:
 		Fail(w, r, http.StatusNotFound, "NoSuchBucket")
-	case r.URL.Query().Has("location"):
+	case key == "" && r.URL.Query().Has("location"):
 		fmt.Fprint(w, "<LocationConstraint/>")
-	case r.URL.Query().Has("list-type"):
+	case key == "" && r.URL.Query().Has("list-type"):
 		var page bytes.Buffer
 		s.list(&page, r.URL.Query())
 		_, _ = page.WriteTo(w)
