@@ -31,11 +31,15 @@ type baseKeeper struct {
 	pruner   pruner
 	tables   map[string]content  // of the last base. A table never changes, so it is read once.
 	unlisted map[string]objectID // files that failed attempts have uploaded, by name
+
+	repairs    backoff.Backoff // pauses between bases that replace a lost or damaged one
+	nextRepair time.Time
 }
 
 func (t *term) keepBases(ctx context.Context, l timeline) {
 	k := baseKeeper{term: t, timeline: l, unlisted: map[string]objectID{}}
 	k.pruner = pruner{own: l, owners: t.Owners()}
+	k.repairs = backoff.New(time.Second, maxBackoff)
 	retry := backoff.New(time.Second, maxBackoff)
 	for ctx.Err() == nil {
 		wait, err := k.maintain(ctx)
@@ -83,7 +87,21 @@ func (k *baseKeeper) maintain(ctx context.Context) (time.Duration, error) {
 	if left > 0 && time.Duration(k.replay.Load()) < maxReplay {
 		return min(left, pruneEvery), nil
 	}
-	return segmentEvery, k.writeBase(ctx)
+	if wait := clock.Until(k.nextRepair); wait > 0 {
+		return wait, nil
+	}
+	if err = k.writeBase(ctx); err == nil && left <= -interval {
+		k.delayNextRepair()
+	}
+	return segmentEvery, err
+}
+
+// delayNextRepair backs off while the target keeps losing or damaging its bases.
+func (k *baseKeeper) delayNextRepair() {
+	if clock.Since(k.nextRepair) > maxBackoff {
+		k.repairs.Reset()
+	}
+	k.nextRepair = clock.Now().Add(k.repairs.Next())
 }
 
 // hasGapAfter reports whether the target has lost a segment since a base.
@@ -99,6 +117,9 @@ func (k *baseKeeper) hasGapAfter(ctx context.Context, b base) (bool, error) {
 
 // writeBase uploads the files of a checkpoint that the target lacks, and then its manifest.
 func (k *baseKeeper) writeBase(ctx context.Context) error {
+	if err := k.checkListing(ctx); err != nil {
+		return err
+	}
 	stored, err := takeInventory(ctx, k.Target)
 	if err != nil {
 		return err

@@ -49,6 +49,11 @@ func (w *Writer) ownTimelines(ctx context.Context) ([]timeline, error) {
 // findTimeline returns the timeline that this node's log continues, or a new one, and the position of its end.
 func (t *term) findTimeline(ctx context.Context) (l timeline, at cluster.Position, err error) {
 	all, err := t.ownTimelines(ctx)
+	if err == nil && len(all) == 0 { // a bucket that lists nothing may still contain a backup
+		if err = t.checkListing(ctx); err == nil {
+			all, err = t.ownTimelines(ctx)
+		}
+	}
 	if err == nil {
 		err = t.recordCorrection(ctx, all)
 	}

@@ -73,3 +73,12 @@ func CheckUnused(ctx context.Context, t Target) error {
 	}
 	return owner.CheckAccess(ctx, t)
 }
+
+// checkListing returns an error unless the bucket lists what it stores, because a restore finds objects only that way.
+func (w *Writer) checkListing(ctx context.Context) error {
+	place := Unwrap(w.Target)
+	if _, isDirectory := place.(*Mount); isDirectory {
+		return nil
+	}
+	return owner.CheckListing(ctx, place)
+}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/owner"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -98,6 +99,9 @@ func (t *term) completeState(s *command.BackupState) {
 	}
 	if t.hasBase.Load() {
 		s.Place = t.place()
+	}
+	if errors.Is(cause, owner.ErrUnlisted) { // no restore would find a base
+		s.Place, s.Checked, s.Verified = "", 0, 0
 	}
 }
 

@@ -14,8 +14,10 @@ import (
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/files/archive"
+	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/leading"
+	"github.com/madang-chat/madang/internal/owner"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -81,7 +83,9 @@ func (w *Writer) Run(ctx context.Context) {
 
 // IsRefusal reports whether the cause of a lag lasts until an operator acts. Its text then says what to do.
 func IsRefusal(cause error) bool {
-	refusals := []error{errOtherCluster, ErrKey, errKeyLevel, errOriginalRuns, errVanished, errSilentLeader}
+	refusals := []error{
+		errOtherCluster, ErrKey, errKeyLevel, errOriginalRuns, errVanished, errSilentLeader, owner.ErrUnlisted,
+	}
 	return slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(cause, refusal) })
 }
 
@@ -122,6 +126,7 @@ func (w *Writer) lead(ctx context.Context) {
 	defer w.Store.WatchFor(t.noteChanges).Close()
 	w.term.Store(t)
 	defer w.term.Store(nil)
+	unlisted := backoff.New(segmentEvery, checkEvery) // each of these attempts writes an object
 	for ctx.Err() == nil {
 		l, at, err := t.findTimeline(ctx)
 		if err == nil {
@@ -129,7 +134,10 @@ func (w *Writer) lead(ctx context.Context) {
 		} else {
 			t.report(ctx, &t.logJob, err)
 		}
-		clock.Sleep(ctx, segmentEvery)
+		if !errors.Is(err, owner.ErrUnlisted) {
+			unlisted.Reset()
+		}
+		clock.Sleep(ctx, unlisted.Next())
 	}
 }
 

@@ -94,15 +94,3 @@ func (all Markers) Owner(subject string) (Marker, bool) {
 func (all Markers) Of(subject, cluster string) (Marker, bool) {
 	return all.Find(func(m Marker) bool { return m.Subject == subject && m.Cluster == cluster })
 }
-
-// CheckAccess returns an error unless this process can list, write and delete in a place.
-func CheckAccess(ctx context.Context, p Place) error {
-	if _, err := Read(ctx, p); err != nil {
-		return err
-	}
-	name := path.Join(markersDir, "check")
-	if err := p.Put(ctx, name, strings.NewReader(""), 0); err != nil {
-		return err
-	}
-	return p.Delete(ctx, name)
-}
