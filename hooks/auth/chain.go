@@ -175,9 +175,14 @@ func (c *Chain) tokenOf(ctx context.Context, cr Credentials) (Identity, error) {
 	t, byBroker, refusal := c.verify(ctx, string(cr.Password))
 	if refusal != nil {
 		switch {
-		case refusal.Code != CodeUnauthenticated:
+		case refusal.Code != CodeUnauthenticated && !refusal.isKeyUnknown:
 		case c.cfg.Trust:
 			return c.password(ctx, cr.login())
+		case refusal.isKeyUnknown: // a hook may accept the token, but its refusal is not final
+			ctx = context.WithValue(ctx, uncountedKey{}, true)
+			if id, err := c.firstDecision(ctx, c.hookChecks(), cr.login(), refusal); err == nil {
+				return id, nil
+			}
 		case c.hasHook():
 			return c.firstDecision(ctx, c.hookChecks(), cr.login(), refusal)
 		}

@@ -22,7 +22,7 @@ func CheckToken(ctx context.Context, cfg Config, s string) (Identity, error) {
 	if c.jwks != nil {
 		waiting, cancel := context.WithTimeout(ctx, jwksTimeout+time.Second)
 		defer cancel()
-		c.jwks.awaitFetch(waiting, "", "")
+		c.jwks.awaitFetch(waiting, nil)
 	}
 	id, err := c.verifyToken(ctx, s)
 	if err == nil {

@@ -2,6 +2,7 @@ package auth
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"log/slog"
 	"runtime"
@@ -79,6 +80,9 @@ type Config struct {
 
 	// MayAwaitRestore reports whether a restore may bring back logins that this cluster does not know. It may be nil.
 	MayAwaitRestore func() bool
+
+	CatchUp func(context.Context) error // waits until this node has all acknowledged writes; nil = it always has
+	Behind  func() error                // why this node does not follow the log, or nil; nil = it always does
 
 	Hook         hooks.LoginHook // asked before Trust and the stored passwords; nil = none
 	Remote       hooks.LoginHook // asked after Hook, for users without a stored password; nil = none

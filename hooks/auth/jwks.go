@@ -2,6 +2,7 @@ package auth
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -19,6 +20,7 @@ import (
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/lru"
 	"github.com/madang-chat/madang/internal/textfile"
 	"github.com/madang-chat/madang/internal/wakeup"
 )
@@ -32,6 +34,7 @@ const (
 	jwksOld      = 24 * time.Hour   // from this age on a warning says that withdrawn keys still work
 	maxJWKS      = 1 << 20
 	maxJWKSKeys  = 64
+	maxDoubts    = 10_000 // remembered tokens with an unknown key
 )
 
 // errNoKeys is returned for a key set without a key that could verify a token.
@@ -58,12 +61,16 @@ type keySet struct {
 	fetched chan struct{} // closed and replaced after every fetch, also a failed one
 	pending bool          // a fetch is requested or running
 	failed  error         // error of the last fetch
+
+	begun  atomic.Uint64                       // number of fetches that have begun
+	doubts *lru.Map[[sha256.Size]byte, uint64] // value of begun when a token with an unknown key first arrived
 }
 
 // loadedKeys is a key set. It is immutable.
 type loadedKeys struct {
-	byID map[string][]setKey
-	at   time.Time // time of the fetch
+	byID  map[string][]setKey
+	at    time.Time // time of the fetch
+	fetch uint64    // number of the fetch; 0 for the set of an earlier run
 }
 
 type setKey struct {
@@ -105,6 +112,7 @@ func newKeySet(cfg JWTConfig, log *slog.Logger) (*keySet, error) {
 		withdrawn: make(chan struct{}, 1),
 		fetched:   make(chan struct{}),
 		pending:   true, // run begins with a fetch
+		doubts:    lru.New[[sha256.Size]byte, uint64](maxDoubts),
 	}
 	if err := s.connect(); err != nil {
 		return nil, err
@@ -239,6 +247,10 @@ func (s *keySet) done(err error) {
 
 // fetch replaces the key set by the current one of the URL. It skips keys that cannot verify a token here.
 func (s *keySet) fetch(ctx context.Context) error {
+	s.mu.Lock()
+	s.pending = true
+	number := s.begun.Add(1)
+	s.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, jwksTimeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, s.url, http.NoBody)
@@ -276,7 +288,7 @@ func (s *keySet) fetch(ctx context.Context) error {
 		return fmt.Errorf("%w; %d were left out", errNoKeys, len(skipped))
 	}
 	now := clock.Now()
-	set := &loadedKeys{byID: keys, at: now}
+	set := &loadedKeys{byID: keys, at: now, fetch: number}
 	if s.keys.Swap(set).containsFunc(func(k setKey) bool { return !set.hasSigner(k.signer) }) {
 		s.log.Info("a key has left the key set; connections with its tokens are closed")
 		wakeup.Send(s.withdrawn)
@@ -298,43 +310,61 @@ func (s *keySet) logSkipped(skipped []skippedKey) {
 	s.skipped = skipped
 }
 
-// find returns the keys that may have signed a token with this algorithm and key id. Without a key id these are all
-// keys of the algorithm. loaded is false until a key set is loaded.
-func (s *keySet) find(alg, kid string) (keys []setKey, loaded bool) {
-	set := s.keys.Load()
-	if set == nil {
-		return nil, false
+// check reports whether a key of the set verifies a token, and then sets its signer. hasKey is false if the token may
+// be from a key that is missing in the set. A token without a key id is tried with all keys of its algorithm. l may be
+// nil.
+func (l *loadedKeys) check(t *token) (isVerified, hasKey bool) {
+	if l == nil {
+		return false, false
 	}
-	for id, candidates := range set.byID {
+	for id, candidates := range l.byID {
 		for _, k := range candidates {
-			if k.alg == alg && (kid == "" || kid == id) {
-				keys = append(keys, k)
+			if k.alg != t.alg || (t.kid != "" && t.kid != id) {
+				continue
 			}
+			if t.verifiedBy([]any{k.key}) {
+				t.signer = k.signer
+				return true, true
+			}
+			hasKey = t.kid != ""
 		}
 	}
-	return keys, true
+	return false, hasKey
 }
 
-// findFresh is find, but waits up to jwksWait for a newer set if no key matches.
-func (s *keySet) findFresh(ctx context.Context, alg, kid string) (keys []setKey, loaded bool) {
-	if keys, loaded = s.find(alg, kid); len(keys) > 0 {
-		return keys, loaded
-	}
+// awaitFresh waits up to jwksWait for a set with the key of a token, which the set old is missing. isFresh reports
+// whether the fetch of the returned set began after the token first arrived. Only such a set proves that the issuer
+// does not have the key.
+func (s *keySet) awaitFresh(ctx context.Context, t *token, old *loadedKeys) (set *loadedKeys, isFresh bool) {
+	// Not by key id, or a forged token could get the issuer's next key refused.
+	var arrival uint64
+	s.doubts.Update(sha256.Sum256(append([]byte(t.signed), t.signature...)), func(first uint64, had bool) uint64 {
+		arrival = first
+		if !had {
+			arrival = s.begun.Load()
+		}
+		return arrival
+	})
 	ctx, cancel := context.WithTimeout(ctx, jwksWait)
 	defer cancel()
-	if s.awaitFetch(ctx, alg, kid) {
-		s.awaitFetch(ctx, alg, kid) // the first fetch may have begun before the issuer added the key
+	set = old
+	for range 2 { // the first fetch may have begun before the issuer added the key
+		mayBeNewer := s.awaitFetch(ctx, set)
+		set = s.keys.Load()
+		if _, hasKey := set.check(t); hasKey || !mayBeNewer {
+			break
+		}
 	}
-	return s.find(alg, kid)
+	return set, set != nil && set.fetch > arrival
 }
 
 // awaitFetch waits for the running fetch, or starts one if the last is not too recent. It reports whether a fetch has
-// ended. It returns at once if the set has the key.
-func (s *keySet) awaitFetch(ctx context.Context, alg, kid string) bool {
-	s.mu.Lock() // no fetch can end between the search and the decision
-	if keys, _ := s.find(alg, kid); len(keys) > 0 || !s.pending && !s.demand.AllowN(clock.Now(), 1) {
+// ended. It returns at once if a fetch has already replaced the set old.
+func (s *keySet) awaitFetch(ctx context.Context, old *loadedKeys) bool {
+	s.mu.Lock() // no fetch can end between the comparison and the decision
+	if isReplaced := s.keys.Load() != old; isReplaced || (!s.pending && !s.demand.AllowN(clock.Now(), 1)) {
 		s.mu.Unlock()
-		return false
+		return isReplaced
 	}
 	s.wakeLocked()
 	fetched := s.fetched

@@ -113,6 +113,7 @@ func TestKeySet(t *testing.T) {
 			{"symmetric", mint(t, "HS256", hmacSecret, with(), "kid", "sym"), "no key for"},
 			{"the token's own key", mint(t, "EdDSA", strangerEd, with(), "kid", "d1", "jwk", jwkEd("x"), "jku", idp.URL), "signature"},
 		} {
+			sim.Sleep(t, jwksOnDemand)
 			id, err := c.VerifyToken(t.Context(), tt.token)
 			if tt.want != "" {
 				wantRefusal(t, fmt.Errorf("%s: %w", tt.name, err), CodeUnauthenticated, tt.want)
@@ -120,8 +121,8 @@ func TestKeySet(t *testing.T) {
 				t.Errorf("%s: %+v, %v", tt.name, id, err)
 			}
 		}
-		// One fetch at the start, and one more for all unknown key ids together.
-		if n := idp.hits.Load(); n != 2 {
+		// One fetch at the start, and one more for each unknown key id.
+		if n := idp.hits.Load(); n != 7 {
 			t.Errorf("%d requests", n)
 		}
 	})
@@ -150,6 +151,7 @@ func TestKeySetChange(t *testing.T) {
 		if n := idp.hits.Load(); n != 2 {
 			t.Errorf("%d requests", n)
 		}
+		sim.Sleep(t, jwksOnDemand)
 		_, err := c.VerifyToken(t.Context(), old)
 		wantRefusal(t, err, CodeUnauthenticated, "key id is not in the key set")
 	})
@@ -230,7 +232,7 @@ func refetch(t *testing.T, c *Chain) {
 	t.Helper()
 	c.jwks.demand.SetLimit(rate.Inf)
 	for range 2 { // the first fetch may have begun before the change
-		if !c.jwks.awaitFetch(t.Context(), "RS256", "unknown") {
+		if !c.jwks.awaitFetch(t.Context(), c.jwks.keys.Load()) {
 			t.Fatal("no fetch")
 		}
 	}
@@ -266,12 +268,13 @@ func TestUnknownKeyIDsFetchRarely(t *testing.T) {
 	sim.Always(t, func(t *testing.T) {
 		idp := newIssuer(t, jwkEd("d1"))
 		c := newChain(t, Config{JWT: JWTConfig{JWKSURL: idp.URL}})
+		forged := mint(t, "EdDSA", edKey, with(), "kid", "d2")
 		for _, step := range []struct {
 			after time.Duration
 			hits  int64
 		}{{0, 2}, {0, 2}, {10*time.Second - time.Millisecond, 2}, {time.Millisecond, 3}} {
 			sim.Sleep(t, step.after)
-			_, err := c.VerifyToken(t.Context(), mint(t, "EdDSA", edKey, with(), "kid", "d2"))
+			_, err := c.VerifyToken(t.Context(), forged)
 			wantRefusal(t, err, CodeUnauthenticated, "not in the key set")
 			if n := idp.hits.Load(); n != step.hits {
 				t.Errorf("%d fetches after %v, want %d", n, time.Since(sim.Start), step.hits)

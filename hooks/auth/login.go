@@ -160,7 +160,7 @@ func (h limitedHook) CheckLogin(ctx context.Context, l hooks.Login) (*hooks.Acco
 		return nil, err
 	}
 	if refusal, ok := errors.AsType[*hooks.Refusal](err); ok {
-		h.countFailure(key, l)
+		h.countFailure(ctx, key, l)
 		return nil, unauthenticated(cmp.Or(refusal.Reason, errWrongPassword().Title))
 	}
 	switch {
@@ -170,18 +170,24 @@ func (h limitedHook) CheckLogin(ctx context.Context, l hooks.Login) (*hooks.Acco
 	case account != nil:
 		c.back.succeeded(key)
 	case invalid != nil: // the stored passwords count only the failures of valid names
-		h.countFailure(key, l)
+		h.countFailure(ctx, key, l)
 	}
 	return account, nil
 }
 
 // countFailure counts a refused login unless it is a repeat. A hook may have a password for each client id, so the same
 // password with another id is a new guess.
-func (h limitedHook) countFailure(key backOffKey, l hooks.Login) {
+func (h limitedHook) countFailure(ctx context.Context, key backOffKey, l hooks.Login) {
+	if ctx.Value(uncountedKey{}) != nil {
+		return
+	}
 	if h.c.back.addWrong(key, []byte(l.ClientID+"\x00"+l.Password), &passwordHash{}) {
 		h.c.countFailure(key, l.Addr)
 	}
 }
+
+// uncountedKey marks the context of a login whose refusal by a hook is no failed login.
+type uncountedKey struct{}
 
 type aroundKey struct{}
 

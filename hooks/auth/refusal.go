@@ -47,6 +47,8 @@ type Refusal struct {
 
 	IsUnserved bool     // this cluster does not serve the namespace, or not now
 	URLs       []string // of the cluster that does; the first is for HTTP
+
+	isKeyUnknown bool // the issuer's next key set decides about the token
 }
 
 func (r *Refusal) withHint(format string, args ...any) *Refusal {

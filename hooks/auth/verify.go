@@ -23,8 +23,9 @@ func (c *Chain) verify(ctx context.Context, s string) (t token, byBroker bool, r
 	if name, ok := secretName(t.kid); ok {
 		refusal = c.broker.verify(&t, name)
 		if refusal != nil {
-			refusal = cmp.Or(c.refuseNamespaceOf(&t), refusal)
+			return t, true, cmp.Or(c.refuseNamespaceOf(&t), c.doubtSecret(name), refusal)
 		}
+		refusal = c.awaitSource(ctx, &t)
 		return t, true, refusal
 	}
 	loaded := c.files.Load()
@@ -49,20 +50,26 @@ func (c *Chain) verifyByKeySet(ctx context.Context, t *token) *Refusal {
 		}
 		return errBadSignature()
 	}
-	keys, loaded := c.jwks.findFresh(ctx, t.alg, t.kid)
-	for _, k := range keys {
-		if t.verifiedBy([]any{k.key}) {
-			t.signer = k.signer
-			return nil
-		}
+	set, isFresh := c.jwks.keys.Load(), false
+	isVerified, hasKey := set.check(t)
+	if !hasKey {
+		callAround(ctx, func() { set, isFresh = c.jwks.awaitFresh(ctx, t, set) })
+		isVerified, hasKey = set.check(t)
 	}
 	switch {
-	case !loaded:
+	case isVerified:
+		return nil
+	case set == nil:
 		return &Refusal{
 			Code: CodeNoQuorum, Title: "the keys for verifying tokens are not available yet, try again",
 			RetryAfter: jwksRetry,
 		}
-	case len(keys) == 0:
+	case !hasKey && !isFresh:
+		return &Refusal{
+			Code: CodeNoQuorum, RetryAfter: jwksRetry, isKeyUnknown: true,
+			Title: "the token's key may be new, and this node has not fetched the issuer's keys again yet; try again",
+		}
+	case !hasKey && t.kid != "":
 		return unauthenticated("the token's key id is not in the key set").
 			withHint("auth.jwt.jwks_url has no %s key with the id %q; check that it belongs to the token's issuer", t.alg, t.kid)
 	}

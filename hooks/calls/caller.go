@@ -24,7 +24,7 @@ type Tokens interface {
 func (c *Calls) Identify(ctx context.Context, token string) (auth.Identity, error) {
 	if token == "" {
 		id, err := c.cfg.Auth.Guest()
-		if err != nil && auth.AsRefusal(err).IsUnserved {
+		if err != nil && (auth.AsRefusal(err).IsUnserved || auth.AsRefusal(err).Code == auth.CodeNoQuorum) {
 			return auth.Identity{}, ProblemFrom(err)
 		}
 		if err != nil {

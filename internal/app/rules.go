@@ -54,6 +54,7 @@ func (a *App) openRules(o *Options) error {
 		LoginTTL: c.Auth.LoginTTL, GuestTTL: c.Auth.GuestTTL,
 		RenewalTTL: c.Auth.RenewalTTL, Hook: a.custom.Login, Remote: remote, RemoteAdmins: c.Auth.HTTP.Superuser, Log: a.logOfCalls(log),
 		JWT: jwt, AwaitCleared: a.awaitCleared, MayAwaitRestore: a.mayAwaitRestore,
+		CatchUp: a.awaitLog, Behind: a.behind,
 		Logger: a.log, WeakHashes: o.WeakHashes,
 	})
 	if err != nil {
