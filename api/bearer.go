@@ -68,7 +68,10 @@ type who struct {
 }
 
 // spend counts a message of that many bytes against the caller's quota, which MQTT connections share.
-func (a *API) spend(ctx context.Context, bytes int) error {
+func (a *API) spend(ctx context.Context, bytes int) error { return a.spendOn(ctx, bytes, false) }
+
+// spendOn is spend for a request that may be a read.
+func (a *API) spendOn(ctx context.Context, bytes int, isRead bool) error {
 	w, _ := ctx.Value(identityKey{}).(*who)
 	if w == nil {
 		return nil
@@ -77,8 +80,12 @@ func (a *API) spend(ctx context.Context, bytes int) error {
 		defer q.Done()
 		return q.Spend(bytes)
 	}
+	holder := quota.Holder(w.Identity, w.addr)
+	if isRead {
+		holder = quota.Reader(w.Identity)
+	}
 	// The user's quota comes first, so that a flooding user does not use up the quota of others at the address.
-	if bad := refused(a.cfg.Quotas.Acquire(quota.Holder(w.Identity, w.addr))); bad != nil {
+	if bad := refused(a.cfg.Quotas.Acquire(holder)); bad != nil {
 		return bad
 	}
 	if bad := refused(a.ofAddress(w.addr)); bad != nil {

@@ -22,11 +22,12 @@ import (
 
 // Limits for streams and long polls.
 const (
-	eventsBeat     = 15 * time.Second // between comments that keep proxies from closing an idle stream
-	eventsWrite    = 30 * time.Second // for the client to read what was written
-	longPoll       = 25 * time.Second // longest wait
-	maxEvents      = 1000             // streams and long polls at the same time,
-	maxEventsOfOne = 20               // and those of one user, or of the guests of one address
+	eventsBeat        = 15 * time.Second // between comments that keep proxies from closing an idle stream
+	eventsWrite       = 30 * time.Second // for the client to read what was written
+	longPoll          = 25 * time.Second // longest wait
+	maxEvents         = 1000             // streams and long polls at the same time,
+	maxEventsOfOne    = 20               // and those of one user,
+	maxEventsOfGuests = maxEvents / 4    // or of all guests of one address
 )
 
 type eventsRequest struct {
@@ -216,17 +217,21 @@ func newStreams() *streams {
 
 // enter reserves a stream for a caller, unless a limit is reached.
 func (s *streams) enter(by *who) (leave func(), bad *problem.Problem) {
-	var holder quota.Name
+	holder, most := quota.Name{}, maxEventsOfOne
 	if by != nil {
 		holder = quota.Holder(by.Identity, by.addr)
+		if by.Guest {
+			most = maxEventsOfGuests
+		}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
 	case s.all >= maxEvents:
 		return nil, overloaded()
-	case s.held[holder] >= maxEventsOfOne:
-		return nil, problem.New(problem.RateLimited, "You have %d streams and polls open, which is the limit.", maxEventsOfOne).After(retryStart)
+	case s.held[holder] >= most:
+		return nil, problem.New(problem.RateLimited, "You have %d streams and polls open, which is the limit.", most).
+			After(retryStart)
 	}
 	s.all++
 	s.held[holder]++

@@ -262,3 +262,13 @@ func TestStreamsAreLimited(t *testing.T) {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
 }
+
+func TestGuestsOfAnAddressHaveMoreStreamsThanAUser(t *testing.T) {
+	s := newStreams()
+	for i := range maxEventsOfGuests + 1 {
+		_, bad := s.enter(&who{Identity: auth.Identity{Namespace: "chat", User: fmt.Sprint("guest~", i), Guest: true}})
+		if (bad != nil) != (i == maxEventsOfGuests) {
+			t.Fatalf("stream %d: %v", i, bad)
+		}
+	}
+}

@@ -219,7 +219,7 @@ func (a *API) publish(ctx context.Context, line *beforesend.Queue, p *published,
 			return publishAnswer{}, err
 		}, nil
 	}
-	if err := a.spend(ctx, len(payload)); err != nil {
+	if err := a.spendOn(ctx, len(payload), a.cfg.Table.IsReadTopic(p.Topic)); err != nil {
 		return nil, err
 	}
 	action, bad := a.cfg.Rules.Decide(&publish.Packet{

@@ -351,6 +351,9 @@ func (c *client) takeQuota(p *publication) (exceeded *problem.Problem) {
 		q := c.quota
 		if p.plain != nil {
 			q = p.plainQuota
+		} else if id := c.Identity(); id.Guest && c.b.cfg.Table.IsReadTopic(p.Topic) {
+			q = c.b.cfg.Quotas.Acquire(quota.Reader(id))
+			defer q.Done()
 		}
 		if exceeded = spend(q, p.size); exceeded != nil {
 			return exceeded

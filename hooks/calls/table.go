@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/topic"
 )
 
 // Table has the calls of a node, from this package and from others. The rpc methods, the scopes of service keys, the
@@ -58,6 +59,12 @@ func (t *Table) Find(name string) *Call { return t.byName[name] }
 func (t *Table) isRead(name string) bool {
 	c := t.Find(name)
 	return c != nil && c.isRPC() && (c.Method == "GET" || c.Has(Strong) || c.Scope == auth.ScopeRead)
+}
+
+// IsReadTopic reports whether a publish to a topic is a call that changes nothing.
+func (t *Table) IsReadTopic(name string) bool {
+	p, _ := topic.ParsePublish(name)
+	return p.Kind == topic.RPC && t.isRead(p.Method)
 }
 
 // Call is a row of Table.

@@ -91,6 +91,10 @@ func Holder(id auth.Identity, addr netip.Addr) Name {
 	return Name{id.Namespace, id.User}
 }
 
+// Reader is Holder for a read. Each guest has a quota of its own, because thousands of viewers can share an address.
+// The caller must also count the read for the address.
+func Reader(id auth.Identity) Name { return Name{id.Namespace, id.User} }
+
 // Address returns the name of the quota for an address. An IPv6 address counts as its /64, which is what one customer
 // usually gets.
 func Address(addr netip.Addr) Name {
