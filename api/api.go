@@ -59,6 +59,7 @@ type Config struct {
 	Quotas      *quota.Quotas                                     // limits per user or guest address, shared with MQTT; default: no limits
 	Addresses   *quota.Quotas                                     // limits per address, shared with MQTT; default: no limits
 	Shared      func(netip.Addr) bool                             // whether an address is a proxy that hides its clients; default: no
+	OnAPIKey    func(netip.Addr)                                  // gets the address of each call with one; may be nil
 	Refusals    *limit.Refusals                                   // counts refusals by limit; default: not counted
 	AllowOrigin func(origin, host string) bool                    // whether pages of an origin may call; default: only the node's
 	Barrier     func(context.Context) error                       // waits until this node has all acknowledged writes; nil = no wait

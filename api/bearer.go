@@ -57,6 +57,9 @@ func (a *API) identify(ctx huma.Context, next func(huma.Context)) {
 		return
 	}
 	addr := a.cfg.Address(r)
+	if id.Method == auth.MethodService && a.cfg.OnAPIKey != nil && !a.cfg.Shared(addr) {
+		a.cfg.OnAPIKey(addr)
+	}
 	ctx = huma.WithContext(ctx, calls.WithAddr(ctx.Context(), addr))
 	next(huma.WithValue(ctx, identityKey{}, &who{id, addr}))
 }

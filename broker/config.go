@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/broker/delivery"
+	"github.com/madang-chat/madang/broker/gate"
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/beforesend"
@@ -113,6 +114,7 @@ type Config struct {
 	PlainQuotas *quota.Quotas
 	// Addresses limits what all clients of an address may send together; nil = no limits.
 	Addresses *quota.Quotas
+	Backends  *gate.Backends  // records the addresses of clients with an API key; nil = not recorded
 	Refusals  *limit.Refusals // counts refusals by limit; nil = not counted
 	Ready     <-chan struct{} // closed when the node may serve
 	// UserNews is called when the number of a user's online devices, over all nodes, changes. nil = not called.

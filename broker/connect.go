@@ -182,6 +182,9 @@ func (b *Broker) accept(a *arrival, pk *packets.Packet) (*client, error) {
 	if err != nil {
 		return nil, err
 	}
+	if id.Service {
+		b.cfg.Backends.RecordUse(conn.Client())
+	}
 	if bad := b.checkFlood(id, cp.ClientIdentifier); bad != nil {
 		return nil, bad
 	}

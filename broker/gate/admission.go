@@ -1,6 +1,7 @@
 // Package gate has the queues for thousands of clients that connect or disconnect at once.
 //
 //	Admission  clients that start, from their handshake to their first list of rooms
+//	Backends   addresses whose TLS handshakes may pass the Admission
 //	Repeats    logins that are refused again and again
 //	Releases   ended connections that wait to release their session
 package gate

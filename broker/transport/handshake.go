@@ -109,9 +109,13 @@ func (l *Listener) awaitTurn(s *socket, h *handshake) error {
 
 // newStart returns the start for a handshake. A proxy's own socket can carry health checks and the requests of many
 // users. So it waits only for other sockets of proxies, and each MQTT client on it starts with its CONNECT.
+// Likewise, the first few sockets of a backend's address wait only for those of other backends.
 func (l *Listener) newStart(s *socket) *gate.Start {
 	if contains(l.cfg.TrustedProxies, s.remote.Addr()) {
 		return l.proxies.NewStart()
+	}
+	if l.cfg.Backends.TakeTurn(s.remote.Addr()) {
+		return l.backends.NewStart()
 	}
 	start := l.cfg.Admission.NewStart()
 	s.start.Store(start)

@@ -48,6 +48,7 @@ type ListenerConfig struct {
 
 	// Admission gives TLS handshakes their turns. If it is nil, they never wait.
 	Admission *gate.Admission
+	Backends  *gate.Backends // addresses with a few turns of their own; nil = none
 
 	// Listen opens the port on another network than the operating system's, such as one in memory; nil = TCP.
 	Listen func(bind string) (net.Listener, error)
@@ -90,8 +91,8 @@ type Listener struct {
 
 	active, accepted, acceptErrors, refusedLimit, refusedProxy, handshakeFailed atomic.Int64
 
-	acceptGate logGate
-	proxies    *gate.Admission // See newStart.
+	acceptGate        logGate
+	proxies, backends *gate.Admission // See newStart.
 }
 
 // Listen opens the port. The kernel queues connections until Serve or the first Accept.
@@ -112,6 +113,7 @@ func Listen(cfg ListenerConfig, log *slog.Logger) (*Listener, error) {
 		done:      make(chan struct{}),
 		preparing: make(map[io.Closer]struct{}),
 		proxies:   gate.NewAdmission(runtime.GOMAXPROCS(0), 0),
+		backends:  gate.NewAdmission(runtime.GOMAXPROCS(0), 0),
 	}
 	l.limit.total = cfg.Total
 	if cfg.ProxyProtocol && len(cfg.TrustedProxies) == 0 {

@@ -133,6 +133,8 @@ type App struct {
 
 	cleared clearedLives
 
+	backends backends
+
 	transferFiles int // file descriptors for uploaded files and their transfers between nodes
 
 	store     *storage.Store
@@ -342,6 +344,7 @@ func (a *App) Start() {
 	a.running.Go(a.watchCertificates)
 	a.startFileWatch()
 	a.running.Go(func() { a.alerts.Run(a.ctx) })
+	a.running.Go(a.keepBackends)
 	a.isStarted.Store(true)
 	if a.cfg.Cluster.HasPeers() {
 		a.running.Go(a.sendRoster)

@@ -49,6 +49,7 @@ func (a *App) openData(o *Options) error {
 	if err := a.openAlerts(so.FS, dir); err != nil {
 		return err
 	}
+	a.openBackends(replacedFile{so.FS, so.FS.PathJoin(dir, backendsFile)})
 	if err := a.openSpace(dir, so.FS, o); err != nil {
 		return err
 	}

@@ -83,6 +83,7 @@ func (a *App) listenerConfig(name string, l *config.Listener) transport.Listener
 		TrustedProxies: prefixes(l.TrustedProxies), Total: a.places,
 		PerAddress: a.cfg.Limits.ConnectionsPerAddress, QueueLimit: queueLimit(a.cfg), SendBuffer: sendBuffer, Refusals: a.refusals,
 		Events: a.events, Traffic: a.broker.Traffic, Listen: a.listen, Admission: a.broker.Admission(),
+		Backends: a.backends.Backends,
 	}
 	if l.HasACME() {
 		c.CertFile, c.KeyFile, c.ConfigForClient = acmeFile(a.cfg), acmeFile(a.cfg), a.acme.ConfigForClient
@@ -114,6 +115,7 @@ func (a *App) openWeb(o *Options) error {
 	h, err := api.New(api.Config{
 		Calls: a.calls, Table: a.table, Ready: a, Rules: a.rules, Live: a.broker, Plain: a.broker, Version: a.version, Logger: a.log, Quotas: a.quotas.users, Addresses: a.quotas.addresses,
 		Events: a.events, Files: a.uploads, Tracer: a.inspect, Refusals: a.refusals, Discard: func() int64 { return a.limits().Packet },
+		OnAPIKey: a.backends.RecordUse,
 		Shared: func(addr netip.Addr) bool {
 			return slices.ContainsFunc(trusted, func(p netip.Prefix) bool { return p.Contains(addr.Unmap()) })
 		},

@@ -101,7 +101,7 @@ func (a *App) openRules(o *Options) error {
 		Rules: a.rules, Visibility: hooks.Visibility{Rooms: a.store, Relations: a.store, BackendOnly: c.Auth.BackendOnly},
 		Quotas: a.quotas.users, PlainQuotas: a.quotas.plain, Addresses: a.quotas.addresses, Logins: a.quotas.logins, Refusals: a.refusals,
 		Limits: a.brokerLimits(c), Logger: a.log.With("component", "broker"), Alone: !c.Node.IOUring, Version: a.version,
-		Events: a.events, CopyPerID: c.Plain.Overlap == "each", Writers: a.writers,
+		Events: a.events, CopyPerID: c.Plain.Overlap == "each", Writers: a.writers, Backends: a.backends.Backends,
 	})
 	return errors.Join(a.loadTokenSecrets(), a.loadPolicy(), a.loadDesks(), a.loadMail(c))
 }

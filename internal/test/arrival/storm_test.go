@@ -10,8 +10,8 @@ import (
 )
 
 // startForCrowd starts a node whose store has the arriving users, then the chatters, and then the slow user.
-func (r *run) startForCrowd(cgroup string) *node {
-	return r.startNode(r.copyStore(r.users+r.chatters+1), cgroup)
+func (r *run) startForCrowd(cgroup string, settings ...string) *node {
+	return r.startNode(r.copyStore(r.users+r.chatters+1), cgroup, settings...)
 }
 
 // orderly measures what users cost when they arrive a few at a time. The memory of a user is the growth from half of
@@ -88,8 +88,10 @@ func storm(r *run) {
 	for key, value := range calm {
 		f["orderly_"+key] = value
 	}
-	n := r.startForCrowd("")
+	key, keySetting := r.backendKey()
+	n := r.startForCrowd("", keySetting)
 	defer r.startChatters(n)()
+	defer r.startBackend(n, key)()
 	c := r.newCrowd("users", r.mode, n)
 	n.throttle()
 	r.restartClock()
