@@ -2,6 +2,7 @@ package broker
 
 import (
 	"maps"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -22,8 +23,9 @@ type troubles struct {
 }
 
 type throttling struct {
-	began, last int64 // ms of Broker.now
-	limit       limit.Key
+	began, last int64     // ms of Broker.now
+	limit       limit.Key // that delayed the first packet
+	lastLimit   limit.Key
 	before      uint64 // delayed packets of the client before it began
 }
 
@@ -42,7 +44,7 @@ func (c *client) noteThrottled(by limit.Key) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if known := t.throttled[c]; known != nil {
-		known.last = now
+		known.last, known.lastLimit = now, by
 		return
 	}
 	if t.throttled == nil {
@@ -88,6 +90,8 @@ func (b *Broker) inspectTroubles() {
 	for c, known := range t.throttled {
 		if now-known.last >= troubleTime.Milliseconds() {
 			c.endThrottlingLocked()
+		} else if known.last-known.began >= troubleTime.Milliseconds() {
+			b.cfg.Refusals.AddVictim(known.lastLimit, c.Conn.Client(), c.Identity().Login())
 		}
 	}
 }
@@ -124,4 +128,16 @@ func (c *client) recordLag(name string, l *lagging) {
 	e := c.Event(name)
 	e.Seconds, e.Lag, e.Queued = (c.b.now()-l.began)/1000, l.mostLag, c.counts().Queued
 	c.b.cfg.Events.Record(e)
+}
+
+// AddConnectedUsers adds the users and guests who are connected from each origin to its set.
+func (b *Broker) AddConnectedUsers(byOrigin map[netip.Addr]limit.Users) {
+	b.mu.Lock()
+	clients := slices.Collect(maps.Keys(b.clients))
+	b.mu.Unlock()
+	for _, c := range clients {
+		if users := byOrigin[limit.OriginOf(c.Conn.Client())]; users != nil {
+			users.Add(c.Identity().Login())
+		}
+	}
 }

@@ -134,7 +134,8 @@ func Named(key string) Key { return byName[key] }
 // Refusals counts for each limit how often it refused, delayed, cut or ended something. It is safe for concurrent use.
 // A nil Refusals counts nothing.
 type Refusals struct {
-	n [end]atomic.Uint64
+	n       [end]atomic.Uint64
+	victims victims
 }
 
 // Add increments the counter of a limit. It ignores None.

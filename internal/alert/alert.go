@@ -30,6 +30,7 @@ const (
 	ClockSuspect        = "clock_suspect"
 	ClientsRefused      = "clients_refused"
 	Overloaded          = "overloaded"
+	LimitReached        = "limit_reached"
 	JWKSOld             = "jwks_old"
 	OtherCluster        = "other_cluster"
 	ReloadFailed        = "reload_failed"
@@ -97,6 +98,7 @@ var rules = map[string]rule{
 	ClockSuspect:        {remedy: "timedatectl"},
 	ClientsRefused:      {remedy: "madang cluster status"},
 	Overloaded:          {remedy: "madang cluster status"},
+	LimitReached:        {remedy: readLog},
 	JWKSOld:             {remedy: readLog},
 	OtherCluster:        {remedy: readLog},
 	ReloadFailed:        {remedy: "madang config --check --config /etc/madang/madang.yaml"},

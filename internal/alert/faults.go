@@ -34,6 +34,7 @@ type Facts struct {
 	BackupError     error         // its cause
 	Refused         Refusals
 	WritersWaited   time.Duration // total time during which messages have waited for space in the log
+	LimitsReached   []string      // keys of the limits that have held back ordinary users within RefusalMemory
 	Panics          uint64        // recovered since the process started
 }
 
@@ -191,6 +192,11 @@ func (m *Monitor) ownFaultsLocked(facts *Facts, now time.Time) (faults []*fault)
 	if m.overload.update(facts.WritersWaited, facts.takesWrites() && !facts.IsDiskStalled, now) {
 		add(Overloaded, "The node is overloaded: messages arrive faster than the cluster commits them. The users who "+
 			"send most wait, and no message is lost. Add processors, check the disks, or lower limits.messages_per_second.")
+	}
+	if len(facts.LimitsReached) > 0 {
+		add(LimitReached, "These limits reject or delay users: %s. Raise them and reload. "+
+			"If the log shows the address of your proxy, add it to trusted_proxies instead.",
+			strings.Join(facts.LimitsReached, ", "))
 	}
 	if facts.HasKeySet && now.Sub(facts.KeysFetched) > jwksAge {
 		add(JWKSOld, "The node cannot fetch auth.jwt.jwks_url. Tokens of new keys fail, and those of withdrawn keys work.").grace = faultGrace

@@ -2,8 +2,8 @@ package alert
 
 import "time"
 
-// refusalMemory is how long an alert outlasts the last refusal. Libraries wait up to 30 s before their next attempt.
-const refusalMemory = time.Minute
+// RefusalMemory is how long an alert outlasts the last refusal. Libraries wait up to 30 s before their next attempt.
+const RefusalMemory = time.Minute
 
 // Refusals counts the clients that a node has turned away since its start.
 type Refusals struct {
@@ -27,10 +27,10 @@ func (r *recentRefusals) update(counts Refusals, now time.Time) string {
 	}
 	r.counts = counts
 	switch {
-	case now.Sub(r.fullAt) < refusalMemory:
+	case now.Sub(r.fullAt) < RefusalMemory:
 		return "The node turns clients away, because it has reached limits.connections or its limit of open files. " +
 			"Raise that limit, or add a node."
-	case now.Sub(r.busyAt) < refusalMemory:
+	case now.Sub(r.busyAt) < RefusalMemory:
 		return "The node turns clients away, because they arrive faster than it can admit them. They try again. " +
 			"If this lasts, add processors or a node."
 	}

@@ -24,6 +24,7 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/alert"
 	"github.com/madang-chat/madang/internal/backup"
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/disk/vfsdisk"
@@ -88,6 +89,9 @@ func (a *App) alertFacts() alert.Facts {
 	f.IsBackupRefused = backup.IsRefusal(f.BackupError)
 	f.Refused = alert.Refusals{Busy: a.TurnedAway(), Full: a.refusals.Count(limit.Connections)}
 	f.WritersWaited = a.writers.Busy()
+	for _, k := range a.refusals.Reached(clock.Now(), alert.RefusalMemory, a.broker.AddConnectedUsers) {
+		f.LimitsReached = append(f.LimitsReached, k.String())
+	}
 	f.ForeignSeeds = a.node.ForeignSeeds()
 	f.OthersApplied = a.roster.newestApplied()
 	f.KeysFetched, f.HasKeySet = a.auth.KeysFetched()

@@ -17,6 +17,7 @@ func NodeName(c *config.Config) string { return nodeName(c) }
 // openEvents begins to record events. backlog is the queue of the log, or nil.
 func (a *App) openEvents(log *slog.Logger, backlog logs.Backlog) {
 	a.events = logs.NewEvents(log, backlog)
+	a.events.Limits = a.refusals
 	a.onStop("events", func(context.Context) error { a.events.Close(); return nil })
 	a.metrics.MustRegister(eventCounters{a})
 	if backlog != nil {

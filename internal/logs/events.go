@@ -5,16 +5,21 @@ import (
 	"context"
 	"log/slog"
 	"maps"
+	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/internal/clock"
 )
 
 // Events counts the events of a node, keeps the recent ones of its users, and logs them within limits. It is safe for
 // concurrent use. A nil *Events records nothing.
 type Events struct {
+	// Limits learns whom each limit has rejected. It may be nil. Set it before the first Record.
+	Limits *limit.Refusals
+
 	handler  slog.Handler
 	backlog  Backlog // nil = unknown
 	refusals atomic.Uint64
@@ -53,9 +58,24 @@ func (e *Events) Record(event Event) {
 		return
 	}
 	event.At = clock.Now()
+	e.addVictim(&event)
 	if l, ok := e.add(&event); ok {
 		e.write(event.At, &l)
 	}
+}
+
+// addVictim reports a rejection by a limit. One client can choose many names for a login, and a guest gets a new name
+// with each request, so these count as unknown clients.
+func (e *Events) addVictim(event *Event) {
+	if event.Limit == "" || event.Name == ClientThrottled || event.Name == ClientThrottledEnd {
+		return
+	}
+	login := ""
+	if event.Name == RequestRefused && !event.isOfGuest() {
+		login = event.NS + "/" + event.User
+	}
+	addr, _ := netip.ParseAddr(event.Addr) // invalid if the address is unknown
+	e.Limits.AddVictim(limit.Named(event.Limit), addr, login)
 }
 
 // add stores an event. It returns its line, and whether that must be logged now.

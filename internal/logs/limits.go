@@ -50,11 +50,14 @@ func keyOf(e *Event) foldKey {
 	case Audit:
 		return foldKey{name: e.Name, who: e.By, what: e.Target}
 	}
-	if e.User == "" || strings.HasPrefix(e.User, "guest~") { // a guest gets a new name with each connection
+	if e.isOfGuest() { // a guest gets a new name with each connection
 		return foldKey{name: e.Name, who: e.Addr, what: e.Op, cause: e.Code}
 	}
 	return foldKey{e.Name, e.NS, e.User, e.Op, e.Code}
 }
+
+// isOfGuest reports whether an event names a guest or no user.
+func (e *Event) isOfGuest() bool { return e.User == "" || strings.HasPrefix(e.User, "guest~") }
 
 // fold counts the repeats of an event in one minute.
 type fold struct {
