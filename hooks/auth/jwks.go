@@ -62,6 +62,7 @@ type keySet struct {
 	pending bool          // a fetch is requested or running
 	failed  error         // error of the last fetch
 
+	former atomic.Pointer[loadedKeys]          // the set before the last withdrawal of a key; nil = none
 	begun  atomic.Uint64                       // number of fetches that have begun
 	doubts *lru.Map[[sha256.Size]byte, uint64] // value of begun when a token with an unknown key first arrived
 }
@@ -289,7 +290,13 @@ func (s *keySet) fetch(ctx context.Context) error {
 	}
 	now := clock.Now()
 	set := &loadedKeys{byID: keys, at: now, fetch: number}
-	if s.keys.Swap(set).containsFunc(func(k setKey) bool { return !set.hasSigner(k.signer) }) {
+	old := s.keys.Load()
+	hasWithdrawn := old.containsFunc(func(k setKey) bool { return !set.hasSigner(k.signer) })
+	if hasWithdrawn {
+		s.former.Store(old)
+	}
+	s.keys.Store(set)
+	if hasWithdrawn {
 		s.log.Info("a key has left the key set; connections with its tokens are closed")
 		wakeup.Send(s.withdrawn)
 	}
@@ -333,8 +340,8 @@ func (l *loadedKeys) check(t *token) (isVerified, hasKey bool) {
 }
 
 // awaitFresh waits up to jwksWait for a set with the key of a token, which the set old is missing. isFresh reports
-// whether the fetch of the returned set began after the token first arrived. Only such a set proves that the issuer
-// does not have the key.
+// whether the fetch of the returned set began after the token first arrived, or after the issuer withdrew its key.
+// Only such a set proves that the issuer does not have the key.
 func (s *keySet) awaitFresh(ctx context.Context, t *token, old *loadedKeys) (set *loadedKeys, isFresh bool) {
 	// Not by key id, or a forged token could get the issuer's next key refused.
 	var arrival uint64
@@ -355,7 +362,8 @@ func (s *keySet) awaitFresh(ctx context.Context, t *token, old *loadedKeys) (set
 			break
 		}
 	}
-	return set, set != nil && set.fetch > arrival
+	isWithdrawn, _ := s.former.Load().check(t)
+	return set, set != nil && (set.fetch > arrival || isWithdrawn)
 }
 
 // awaitFetch waits for the running fetch, or starts one if the last is not too recent. It reports whether a fetch has

@@ -151,7 +151,6 @@ func TestKeySetChange(t *testing.T) {
 		if n := idp.hits.Load(); n != 2 {
 			t.Errorf("%d requests", n)
 		}
-		sim.Sleep(t, jwksOnDemand)
 		_, err := c.VerifyToken(t.Context(), old)
 		wantRefusal(t, err, CodeUnauthenticated, "key id is not in the key set")
 	})
