@@ -123,3 +123,45 @@ test('the next start of the app continues an upload', async (t) => {
   await until(async () => (await next.fileLimits()).used === 5e6)
   assert.deepEqual(gate.uploads, ['film'])
 })
+
+// startSizeLimit returns a proxy that refuses larger bodies. sizes has the length of each body, negative if it was refused.
+async function startSizeLimit(t, limit, refuse) {
+  const gate = Object.assign(await startGate(t, nodes[0]), { sizes: [] })
+  gate.before = async ({ incoming, answer }) => {
+    const size = Number(incoming.headers['content-length'])
+    if (!size || !/\/(files|uploads)\?/.test(incoming.url)) return
+    gate.sizes.push(size > limit ? -size : size)
+    if (size > limit) await refuse(incoming, answer)
+  }
+  return gate
+}
+
+async function refuseWithPage(incoming, answer) {
+  await buffer(incoming)
+  answer.writeHead(413).end('<h1>Request Entity Too Large</h1>')
+}
+
+test('after a 413, an upload halves its parts and stops growing them', async (t) => {
+  const gate = await startSizeLimit(t, 1 << 20, refuseWithPage)
+  await postAndCheck(await openChat(t, gate, 'gus'), 3e6)
+  assert.deepEqual(gate.sizes, [-3e6, -1.5e6, 750e3, 750e3, 750e3, 750e3])
+})
+
+test('after a 413, a small file goes up in parts', async (t) => {
+  const gate = await startSizeLimit(t, 200e3, refuseWithPage)
+  await postAndCheck(await openChat(t, gate, 'hal'), 500e3)
+  assert.deepEqual(gate.sizes, [-500e3, -250e3, 125e3, 125e3, 125e3, 125e3])
+})
+
+test('a proxy that refuses the smallest part fails the upload with too_large', async (t) => {
+  const gate = await startSizeLimit(t, 1000, refuseWithPage)
+  const chat = await openChat(t, gate, 'ida')
+  await assert.rejects(chat.room('lobby').post(draftOf(100e3)), { code: 'too_large', title: /proxy/ })
+  assert.deepEqual(gate.sizes, [-100e3, -50e3, -(32 << 10)])
+})
+
+test('a file passes a proxy that resets the connection of a large body', async (t) => {
+  const gate = await startSizeLimit(t, 200e3, (_, answer) => answer.destroy())
+  await postAndCheck(await openChat(t, gate, 'jon'), 400e3)
+  assert.deepEqual(gate.sizes.slice(0, 2), [-400e3, 100e3])
+})

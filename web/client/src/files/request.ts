@@ -78,7 +78,7 @@ function resultOf({ status, text }: Answer): unknown {
   const result = fromJSON(text)
   if (status >= 200 && status < 300) return result
   const error = errorOfAnswer(status, result)
-  if (status === 413 && error.code === 'offline') throw new ChatError('too_large', 'A proxy in front of the server has refused the size of this file.')
+  if (status === 413 && error.code === 'offline') throw new ChatError('too_large', 'A proxy in front of the server has refused the size of this upload. Raise its limit for request bodies.')
   throw error
 }
 

@@ -48,6 +48,7 @@ export class Resumable {
   /** offset is the number of bytes that the node has confirmed. */
   offset = 0
   #partSize = firstPart
+  #partLimit = largestPart // A 413 lowers it for the rest of the upload.
   #nodeFailures = 0
   #hasMetOldNode = false // A node of 0.5.0 has only files.put.
 
@@ -56,6 +57,22 @@ export class Resumable {
     readonly node: Node,
     readonly bookmark: Bookmark,
   ) {}
+
+  /** partSize is the number of bytes in the next request. */
+  get partSize(): number {
+    return this.#partSize
+  }
+
+  /**
+   * shrinkAfter makes later parts smaller than a body that has failed. It reports whether a 413 has refused the body, and a
+   * smaller one may pass. A 413 without CORS headers, or with a reset connection, looks like any other network error.
+   */
+  shrinkAfter(error: unknown, bytes: number): boolean {
+    if (hasCode(error, 'offline')) this.#partSize = Math.max(Math.ceil(bytes / shrinkage), smallestPart)
+    if (!hasCode(error, 'too_large') || bytes <= smallestPart) return false
+    this.#partSize = this.#partLimit = Math.max(Math.ceil(bytes / 2), smallestPart)
+    return true
+  }
 
   /** send returns the stored file. It fails with "unsupported" if an older node cannot take the poster. */
   async send(attempt: Attempt): Promise<unknown> {
@@ -106,11 +123,11 @@ export class Resumable {
     const part = await readPart(attempt.data, offset, this.#partSize)
     try {
       const progress = await this.#put(attempt, { upload, offset }, part)
-      this.#partSize = Math.min(Math.ceil(this.#partSize * growth), largestPart)
+      this.#partSize = Math.min(Math.ceil(this.#partSize * growth), this.#partLimit)
       return progress
     } catch (error) {
       if (hasCode(error, 'not_found')) throw new ChatError('no_quorum', 'The server has lost the upload. Try again.')
-      if (hasCode(error, 'offline')) this.#partSize = Math.max(Math.ceil(this.#partSize / shrinkage), smallestPart)
+      if (this.shrinkAfter(error, part instanceof Uint8Array ? part.length : part.size)) return { upload, offset }
       throw error
     }
   }

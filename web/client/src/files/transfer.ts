@@ -32,14 +32,15 @@ function factsOf({ name, attachment: { width, height, duration, blurhash, origin
   return Object.fromEntries(facts.filter(([, value]) => value)) as Params
 }
 
-async function send({ resources }: Host, node: Node, wanted: Transfer): Promise<unknown> {
+async function send(host: Host, node: Node, wanted: Transfer): Promise<unknown> {
+  const { resources } = host
   const { room, attachment, signal, progress, resumable } = wanted
   const { data } = attachment
   const poster = node.login ? attachment.poster : undefined
   const { losses } = resources
   const watching = { signal, progress, isInDoubt: () => resources.losses > losses }
   const facts = factsOf(wanted)
-  const wantsParts = !node.login || data.size > largestWhole
+  const wantsParts = !node.login || data.size > Math.min(largestWhole, resumable.partSize)
   if (wantsParts && isSource(data)) {
     try {
       return await resumable.send({ data, poster, facts, ...watching })
@@ -49,7 +50,12 @@ async function send({ resources }: Host, node: Node, wanted: Transfer): Promise<
   }
   if (!node.login) throw new ChatError('unsupported', 'A file with a uri needs a token. Connect with the options url and login.')
   const url = addressOf(node, roomPath(room, `files?${queryOf(facts)}`))
-  return request({ method: 'POST', url, token: node.login.token, body: bodyOf(attachment), ...watching })
+  try {
+    return await request({ method: 'POST', url, token: node.login.token, body: bodyOf(attachment), ...watching })
+  } catch (error) {
+    if (wantsParts || !isSource(data) || !resumable.shrinkAfter(error, data.size)) throw error
+    return send(host, node, wanted) // If the 413 is the node's limit for a file, the first request of the parts gets it again.
+  }
 }
 
 function bodyOf({ data, poster }: Attachment): Request['body'] {
