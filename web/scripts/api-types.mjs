@@ -17,6 +17,11 @@ const options = {
   style: { semi: false, singleQuote: true, printWidth: 140 },
 }
 
+// These POST calls set a state or only read, so a second one succeeds and leaves the same state.
+export const idempotentPosts = [
+  'files.links', 'mod.ban', 'mod.freeze', 'mod.mute', 'mod.pin', 'mod.role', 'mod.slow', 'mod.unban', 'mod.unfreeze', 'mod.unmute',
+]
+
 export const directory = new URL('../../', import.meta.url)
 
 // generate returns the content of the files by their paths in the repository.
@@ -54,12 +59,16 @@ function jsonRoutes(document) {
       if (Object.keys(content).join() !== json || operation.requestBody && !reference) continue
       const body = reference && document.components.schemas[nameOf(reference)]
       const inAddress = (operation.parameters ?? []).filter((param) => param.in !== 'header' && !body?.properties?.[param.name])
+      const query = inAddress.filter((param) => param.in === 'query').map((param) => param.name)
+      // Only reads take consistency. A DELETE is left out, because its retry can fail with not_found.
+      const isRead = method === 'get' || query.includes('consistency')
       routes.push({
         name: operation.operationId,
         summary: operation.summary,
         method: method.toUpperCase(),
         path,
-        query: inAddress.filter((param) => param.in === 'query').map((param) => param.name),
+        query,
+        isIdempotent: isRead || ['put', 'patch'].includes(method) || idempotentPosts.includes(operation.operationId),
         params: joinParams(inAddress, body),
         result: content[json].schema,
       })
@@ -117,6 +126,10 @@ import type { HttpCalls } from './types.js'
 /** The route of each call. A param that is neither in the path nor in the query belongs in the body. */
 export const routes: Record<keyof HttpCalls, [method: string, path: string, ...query: string[]]> = {
 ${rows.join('')}}
+
+/** The calls that a service may retry after a lost response, unless they have a condition such as if_ver. */
+export const idempotentCalls: readonly string[] = [
+${routes.filter(({ isIdempotent }) => isIdempotent).map(({ name }) => `  '${name}',\n`).join('')}]
 `
 }
 

@@ -99,6 +99,7 @@ export function pythonFiles(document, methods, routes) {
   const types = new Types(document, python)
   const classes = [pythonCalls('MqttCalls', types.callsOf(methods)), pythonCalls('HttpCalls', types.callsOf(routes))]
   const rows = routes.map(({ name, method, path, query }) => `    "${name}": ${JSON.stringify([method, path, ...query])},\n`)
+  const idempotent = routes.filter(({ isIdempotent }) => isIdempotent).map(({ name }) => `    "${name}",\n`)
   return {
     'sdk/python/src/madang/types.py': `"""${banner}"""\n\nfrom typing import Any, NotRequired, TypedDict\n\n${[...types.objects].map(pythonObject).join('\n')}`,
     'sdk/python/src/madang/_calls.py': `"""${banner}"""
@@ -109,7 +110,10 @@ from ._caller import Caller, given
 from .types import *
 
 # The method, the path, and the params of the query.
-ROUTES = {\n${rows.join('')}}\n\n\n${classes.join('\n\n')}`,
+ROUTES = {\n${rows.join('')}}
+
+# The calls that a service may retry after a lost response, unless they have a condition such as if_ver.
+IDEMPOTENT_CALLS = {\n${idempotent.join('')}}\n\n\n${classes.join('\n\n')}`,
     'sdk/python/src/madang/_sync_calls.py': `"""${banner}"""
 
 from typing import Any, Literal, overload

@@ -9,6 +9,7 @@ import { buffer } from 'node:stream/consumers'
 import { after, before, test } from 'node:test'
 import { parseEnv } from 'node:util'
 import { Webhook } from 'standardwebhooks'
+import { idempotentPosts } from '../scripts/api-types.mjs'
 import { binary, freePort, start } from './madang.mjs'
 import { blocks, newProject, run, web } from './package.mjs'
 import { until } from './until.mjs'
@@ -127,13 +128,42 @@ test('a proxy that fails, redirects or stays silent gives the code offline', asy
     if (request.url.endsWith('/me/home')) response.writeHead(429).end('{"code":"rate_limited","title":"Wait.","retry_after":3}')
   })
   t.after(proxy.close)
-  const behind = createService({ url: proxy.url, key })
+  const behind = createService({ url: proxy.url, key, timeout: 2900 }) // too short for the wait of 3 s
   await assert.rejects(behind.call('whoami'), failure('offline', /502/))
   await assert.rejects(behind.call('room.create', { room: 'club' }), failure('offline', /301/))
   await assert.rejects(behind.call('home'), { code: 'rate_limited', retryAfter: 3 })
   await assert.rejects(createService({ url: proxy.url, key, timeout: 1 }).call('health'), (error) => (
     failure('offline', /did not answer/)(error) && error.mayHaveEffect
   ))
+})
+
+test('a second call of each idempotent POST succeeds, and only bans and mutes are logged again', async () => {
+  const [room, user, owner] = ['twice', 'bob', service.as('ann')]
+  await owner.call('room.create', { room, kind: 'public' })
+  await service.as(user).call('room.join', { room })
+  const { seq } = await owner.send(room, 'hello')
+  const calls = {
+    'files.links': { ids: ['0'.repeat(32)] },
+    'mod.pin': { seq },
+    'mod.slow': { seconds: 5 },
+    'mod.freeze': {},
+    'mod.unfreeze': {},
+    'mod.mute': { user },
+    'mod.unmute': { user },
+    'mod.role': { user, role: 'operator' },
+    'mod.ban': { user },
+    'mod.unban': { user },
+  }
+  assert.deepEqual(Object.keys(calls).sort(), idempotentPosts)
+  const loggedAgain = []
+  for (const [name, params] of Object.entries(calls)) {
+    const headAfterCall = async () => {
+      await owner.call(name, { room, ...params })
+      return (await owner.call('history', { room })).head
+    }
+    if (await headAfterCall() !== await headAfterCall()) loggedAgain.push(name)
+  }
+  assert.deepEqual(loggedAgain, ['mod.mute', 'mod.ban'])
 })
 
 test('a webhook of the node is accepted only as it was sent', async () => {

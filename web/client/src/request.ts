@@ -99,7 +99,9 @@ export function mayFollow(from: string, to: string | undefined): to is string {
 export function errorOfAnswer(status: number, body: unknown): ChatError {
   return typeof (body as Partial<Failure> | null | undefined)?.code === 'string'
     ? problemFrom(body as Failure)
-    : new ChatError('offline', `The server answered ${status}. Check the address, or try again later.`)
+    : Object.assign(new ChatError('offline', `The server answered ${status}. Check the address, or try again later.`), {
+        status,
+      })
 }
 
 /** unreachable explains a failed request or connection. In a browser, a refused origin looks like a dead server. */

@@ -11,13 +11,14 @@ from ._calls import HttpCalls
 from ._clients import complete
 from ._http import Api, BlockingApi, bearer
 from ._message import Envelope, envelope_of
+from ._retry import call_with_retries
 from ._sync_calls import SyncHttpCalls
 from ._upload import File, Upload
 from .types import Posted, UploadedFile
 
 
 class Service(HttpCalls):
-    """Makes calls over HTTP with a key of `madang token service`. It never repeats one that has reached a node.
+    """Makes calls over HTTP with a key of `madang token service`. It retries a call that is idempotent or has not run.
 
     urls are further addresses of the same cluster. One service works in any number of event loops.
     """
@@ -55,7 +56,7 @@ class Service(HttpCalls):
         return await Upload(self._api, lambda request: request(self._headers), room, file, name).run(tries_whole=True)
 
     async def _call(self, name: str, params: dict[str, Any]) -> Any:
-        return await self._api.call(name, params, self._headers)
+        return await call_with_retries(self._api, name, params, self._headers)
 
 
 class _BlockingService(Service):

@@ -2,13 +2,14 @@ import type { Arguments, Input } from '../api/call.js'
 import type { HttpCalls } from '../api/types.js'
 import { ChatError } from '../problem.js'
 import { requestOf, send, type CallRequest } from './request.js'
+import { isIdempotent, withRetries } from './retry.js'
 
 export interface ServiceOptions {
   /** The http(s) address of the broker. */
   url: string | undefined
   /** A service key, as `madang token service` prints it. */
   key: string | undefined
-  /** The longest time for a call, in ms. Default: 30 s. */
+  /** The longest time for a call with its retries, in ms. Default: 30 s. */
   timeout?: number
 }
 
@@ -21,7 +22,7 @@ export type Outgoing = Omit<ServiceParams<'message.post'>, 'room'>
 
 /** Service makes calls over HTTP. It keeps no connection, and needs no closing. */
 export interface Service {
-  /** call makes a call of docs/reference/calls.md. It throws a ChatError if the call fails, and never repeats it. */
+  /** call makes a call of docs/reference/calls.md. It retries where that is safe, and throws a ChatError if the call fails. */
   call<Name extends ServiceCallName>(name: Name, ...params: Arguments<HttpCalls[Name]['params']>): Promise<ServiceResult<Name>>
   /** send returns when the message is stored. */
   send(room: string, message: string | Outgoing): Promise<ServiceResult<'message.post'>>
@@ -43,18 +44,20 @@ export function createService({ url, key, timeout = defaultTimeout }: ServiceOpt
   if (key && (typeof key !== 'string' || !headerValue.test(key.trim()))) {
     throw new ChatError('unauthenticated', 'key must be a service key. Create one with: madang token service')
   }
-  return serviceWith(async (request, headers) => {
+  return serviceWith(async (request, headers, mayRunTwice) => {
     if (!url) throw new ChatError('bad_payload', 'url of createService is missing. madang init --app prints it as MADANG_URL.')
     if (!key) throw new ChatError('unauthenticated', 'key of createService is missing. madang init --app prints it as MADANG_KEY.')
-    return send(`${url.trim().replace(/\/$/, '')}/api/v1`, request, { ...headers, Authorization: `Bearer ${key.trim()}` }, timeout)
+    const base = `${url.trim().replace(/\/$/, '')}/api/v1`
+    const authorized = { ...headers, Authorization: `Bearer ${key.trim()}` }
+    return withRetries(timeLeft => send(base, request, authorized, timeLeft), mayRunTwice, timeout)
   }, {})
 }
 
-type Sender = (request: CallRequest, headers: Record<string, string>) => Promise<unknown>
+type Sender = (request: CallRequest, headers: Record<string, string>, mayRunTwice: boolean) => Promise<unknown>
 
 function serviceWith(sender: Sender, headers: Record<string, string>): Service {
   async function call<Result>(name: string, params: object = {}): Promise<Result> {
-    return await sender(requestOf(name, params), headers) as Result
+    return await sender(requestOf(name, params), headers, isIdempotent(name, params)) as Result
   }
 
   return {
