@@ -22,7 +22,7 @@ export function badLevel(path: Path): ChatError | undefined {
   if (at < 0) return undefined
   const level: unknown = path[at]
   const shown = typeof level === 'string' ? JSON.stringify(level.slice(0, 80)) : `A value of type ${typeof level}`
-  return new ChatError('bad_payload', `${shown} is not a name. Use letters, digits and . _ : - for rooms, types and keys; user ids may also have @ and =.`)
+  return new ChatError('bad_payload', `${shown} is not a name. Use letters, digits and . _ : - for rooms, types and keys; user ids may also have @, | and =.`)
 }
 
 /**

@@ -137,5 +137,6 @@ class Room:
 
 def _topic_level(what: str, name: str) -> str:
     if not re.fullmatch(r"[\w.:@=|~-]{1,300}", name, re.ASCII):
-        raise BadRequestError("bad_payload", f"{name!r} is not a valid {what}; use letters, digits and . _ : -")
+        remedy = "use letters, digits and . _ : - (in user ids also @ | =)"
+        raise BadRequestError("bad_payload", f"{name!r} is not a valid {what}; {remedy}")
     return name

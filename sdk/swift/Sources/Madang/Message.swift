@@ -79,6 +79,7 @@ public struct Draft: Sendable {
 func checkName(_ name: String) throws {
     let isPlain = name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "_.:@=|~-".contains($0)) }
     guard isPlain, (1...300).contains(name.count) else {
-        throw ChatError.invalid("\"\(name)\" is no id of a room, user or type; use letters, digits and . _ : -")
+        throw ChatError.invalid(
+            "\"\(name)\" is not a valid id or type; use letters, digits and . _ : - (in user ids also @ | =)")
     }
 }

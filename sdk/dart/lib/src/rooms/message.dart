@@ -80,5 +80,5 @@ String checkName(String name) => RegExp(r'^[\w.:@=|~-]{1,300}$').hasMatch(name)
     : throw failure(
         ErrorCode.badPayload,
         400,
-        '"$name" is no id of a room, user or type; use letters, digits and . _ : -',
+        '"$name" is not a valid id or type; use letters, digits and . _ : - (in user ids also @ | =)',
       );

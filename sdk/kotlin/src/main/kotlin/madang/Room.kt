@@ -160,5 +160,7 @@ internal suspend fun <T : Closeable> opening(platform: Platform, open: suspend (
 }
 
 internal fun topicLevel(name: String) = name.also {
-    require(it.matches(Regex("[A-Za-z0-9_.:@=|~-]{1,300}"))) { "\"$it\" is no room or type; use letters, digits and . _ : -" }
+    require(it.matches(Regex("[A-Za-z0-9_.:@=|~-]{1,300}"))) {
+        "\"$it\" is not a valid id or type; use letters, digits and . _ : - (in user ids also @ | =)"
+    }
 }
