@@ -233,3 +233,48 @@ for (const [name, first, saved, wanted] of [
     assert.deepEqual(world.requests, wanted)
   })
 }
+
+const admitToLargeNode = (_, network) => {
+  network.receive({ connack: 0, properties: { reconnect_jitter: '8000' } })
+  setTimeout(() => network.receive({ reply: 'home', result: home }))
+}
+
+for (const [name, prepare, seconds] of [
+  ['an idle chat', () => {}, 8],
+  ['a chat that was woken during its start', () => {}, 8],
+  ['a bot', async ({ chat, network }) => {
+    chat.handle(async () => {})
+    while (!network.sent.some(({ subscribe }) => subscribe === 'chat/rooms/+/msg/#')) await settle() // its code loads first
+  }, 0.5],
+  ['a chat whose ping has no answer', ({ chat, network }) => {
+    network.client.isSilent = true
+    chat.resume()
+  }, 0.5],
+]) {
+  test(`${name} reconnects within ${seconds} s after a large node has closed its connection`, async (t) => {
+    const world = await startChat(t, admitToLargeNode)
+    if (name.includes('woken')) world.chat.reconnect()
+    await world.wait(1)
+    await prepare(world)
+    await settle()
+    world.network.client.close()
+    await settle()
+    await world.wait(10)
+    assert.deepEqual(world.attempts, [0, 1 + seconds])
+  })
+}
+
+test('a screen that reads a loaded list does not end the pause of an idle chat, but a call does', async (t) => {
+  const world = await startChat(t, admitToLargeNode)
+  await world.wait(1)
+  const { contacts } = world.chat
+  await contacts.load().catch(() => {}) // the mock refuses the call, which is a result too
+  world.network.client.close()
+  await settle()
+  await world.wait(3)
+  assert.equal(contacts.status, 'failed')
+  await world.wait(3)
+  world.chat.call('whoami').catch(() => {})
+  await settle()
+  assert.deepEqual(world.attempts, [0, 7])
+})

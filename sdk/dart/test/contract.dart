@@ -147,7 +147,8 @@ class Player extends FakePlatform {
       case {'status': final int status}:
         response.complete((status: status, body: jsonEncode(packet['body']), retryAfter: null));
       case {'connack': final int reason}:
-        socket.deliver(Connack(Outcome(reason)));
+        final shown = packet['properties'].value as Map<String, Object?>? ?? {};
+        socket.deliver(Connack(Outcome(reason)..user.addAll(shown.cast())));
         if (reason != 0) socket.drop();
       case {'reply': final String call}:
         socket.publish('chat/me/reply', {...packet.fields, 'id': open[call]!.removeAt(0)});

@@ -20,6 +20,20 @@ void networkTests() {
     });
   }
 
+  for (final (resumes, pause) in [(false, 8000), (true, 500)]) {
+    test('an unanswered ping skips the jitter of a large node: $resumes', () async {
+      final world = World();
+      world.node.refusal = Outcome()..user.addAll({'lineage': world.node.lineage, 'reconnect_jitter': '8000'});
+      await world.logIn();
+      world.socket.isDead = true;
+      if (resumes) world.chat.resume();
+      await wait();
+      world.socket.drop();
+      await wait(10);
+      expect(world.socket.openedAt, pause);
+    });
+  }
+
   test('arriving bytes keep a connection', () async {
     final world = World();
     await world.logIn();

@@ -39,6 +39,7 @@ class Node:
     health_checks: int = 0
     reference: str = ""  # A full node sends this server reference.
     refusal: Connack | None = None
+    reconnect_jitter: str = ""
     queue_time: float = 0  # A handshake waits this long.
     stalls_starts: bool = False  # The node reads nothing after a CONNECT.
     surveys: int = 0
@@ -142,6 +143,7 @@ class Socket:
             await asyncio.sleep(self.network.round_trip + self.node.queue_time)  # for WebSocket
             self.node.secrets.append(token)
             connack = Connack(0x9C if self.node.state == "full" else 0, server=self.node.reference, lineage=self.node.lineage)
+            connack = connack._replace(reconnect_jitter=self.node.reconnect_jitter)
             self.carry("up", 1, lambda: self.carry("down", 1, lambda: respond(self.node.refusal or connack)))
 
         def respond(connack):

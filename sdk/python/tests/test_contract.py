@@ -127,9 +127,9 @@ class Player:
         match json.loads(re.sub(r"<id(\d+)>", lambda n: self.ids[int(n[1]) - 1], json.dumps(packet))):
             case {"status": status, "body": body}:
                 self.answer.set_result(httpx.Response(status, json=body))
-            case {"connack": reason}:
+            case {"connack": reason, **rest}:
                 self.socket.is_lost = reason != 0
-                self.socket.on_connack(Connack(reason))
+                self.socket.on_connack(Connack(reason, **rest.get("properties", {})))
             case {"reply": call, **rest}:
                 self.socket.on_packet("chat/me/reply", json.dumps({"id": take(self.socket.calls, call), **rest}).encode())
             case {"puback": topic, **rest}:

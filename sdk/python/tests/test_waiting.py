@@ -163,3 +163,22 @@ async def test_loop_of_messages_spares_a_dead_or_busy_node(network, node, gap):
             chat.room("r").send("hello")
             await asyncio.sleep(0.5)
         assert round(network.sockets[-1].opened_at - network.sockets[-2].opened_at, 1) == gap
+
+
+@pytest.mark.parametrize(("state", "seconds"), [("idle", 8), ("bot", 0.5), ("pinging", 0.5)])
+@simulated
+async def test_only_an_idle_chat_takes_the_jitter_of_a_large_node(network, state, seconds):
+    network.nodes["http://a"].reconnect_jitter = "8000"
+    async with network.chat() as chat:
+        handling = asyncio.create_task(chat.handle(lambda *_: asyncio.sleep(0)) if state == "bot" else asyncio.sleep(0))
+        await status_of(chat, "online")
+        await asyncio.sleep(1)
+        network.cut()
+        if state == "pinging":
+            chat.resume()
+        await asyncio.sleep(0.1)
+        lost_at = network.now()
+        network.sockets[0].on_lost("reset")
+        await asyncio.sleep(10)
+        assert network.sockets[1].opened_at - lost_at == pytest.approx(seconds)
+        handling.cancel()

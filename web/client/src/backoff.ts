@@ -4,9 +4,15 @@ import { now } from './pulse.js'
 const firstPause = 500
 const longestPause = 30_000
 const longestNamedWait = 300_000
+const longestIdleJitter = 15_000
 
 /** defaultRetryAfter is the wait in seconds after a busy node has named none. */
 export const defaultRetryAfter = 2
+
+/** idleJitterOf reads the CONNACK's property reconnect_jitter. It returns 0 for a missing or malformed one. */
+export function idleJitterOf(value: unknown): number {
+  return typeof value === 'string' && /^\d+$/.test(value) ? Math.min(Number(value), longestIdleJitter) : 0
+}
 
 /** Backoff spaces the attempts to connect (rule 6 of docs/build/clients.md). Only a complete start resets it. */
 export class Backoff {

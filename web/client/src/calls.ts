@@ -26,6 +26,15 @@ export class Calls {
   /** silent is called when an answer is lost, so that the connection must end. node has the address for HTTP. */
   constructor(readonly silent: () => void, readonly node: () => Node, readonly needsConnection?: () => void) {}
 
+  get isOpen(): boolean {
+    return !!this.#link
+  }
+
+  /** isWaiting is true while a call waits for its reply or for a connection. */
+  get isWaiting(): boolean {
+    return this.#pending.size > 0 || this.#waiting.length > 0
+  }
+
   opened(link: Link): void {
     this.#link = link
     for (const go of this.#waiting.splice(0)) go()

@@ -1,16 +1,16 @@
 import { Addresses, fetchLineage } from './addresses.js'
-import { Backoff } from './backoff.js'
+import { Backoff, defaultRetryAfter, idleJitterOf } from './backoff.js'
 import { Failover } from './failover.js'
 import { browser } from './globals.js'
 import { Link } from './link.js'
 import { whyRefused } from './login.js'
 import { loadPart } from './parts/load.js'
-import { asError, ChatError, endsLogin, hasCode } from './problem.js'
+import { asError, ChatError, endsLogin, hasCode, isTemporary } from './problem.js'
 import { now, Pulse } from './pulse.js'
 import { RetriedCall } from './retried-call.js'
 import { isText, maybe, shape } from './shape.js'
 import { openEarly, Race, refusedToken, Socket, type Connack, type Route } from './socket.js'
-import { Alarm, type Clock } from './time.js'
+import { Alarm, pause, type Clock } from './time.js'
 import { ownerOf } from './token.js'
 import type { Client, Login, Options } from './types/index.js'
 
@@ -20,6 +20,7 @@ export interface Handlers {
   loggedIn(login: Login | null): void
   namespace(): string
   isUploading(): boolean
+  hasWork(): boolean // a message or call waits, or the chat is a bot
   entered(lineage: string): void // before opened, unless the node is too old to name one
   opened(link: Link): Promise<void> // subscribes and loads; if that fails, the connection is opened again
   closed(problem?: ChatError): void // with the reason if no connection was opened
@@ -72,6 +73,7 @@ export class Connection {
   #hurried = false // retry was called since the last attempt began
   #isNeeded = false // The user has acted since the last attempt began.
   #hasRested = false // The present pause has lasted for hurriedPause.
+  #idleJitter = 0 // range of the pause in ms after an idle chat has lost its connection; otherwise 0
   #roundTrip = 0 // ms, of the last connection
   #endPause = () => {}
   drop = () => {}  // closes a connection that no longer answers, and opens a new one
@@ -151,7 +153,7 @@ export class Connection {
   hurry(): void {
     if (this.link) return
     this.#isNeeded = true
-    if (this.#hasRested) this.#endPause()
+    if (this.#hasRested || this.#idleJitter > 0) this.#endPause()
   }
 
   /** disconnect closes the connection or ends the attempt to open one, and returns when that is done. */
@@ -200,6 +202,7 @@ export class Connection {
     let refused = false
     while (!this.isStopped()) {
       this.#hurried = this.#isNeeded = this.#hasRested = false
+      this.#idleJitter = 0
       if (this.isPaused || this.#isCached) {
         await new Promise<void>(resolve => { this.#endPause = resolve })
         continue
@@ -231,7 +234,7 @@ export class Connection {
           this.handlers.closed(error)
         }
       }
-      if (!this.isStopped() && !refused) await this.#pause(this.backoff.heldFor || this.backoff.drawPause())
+      if (!this.isStopped() && !refused) await this.#pause(this.backoff.heldFor || this.backoff.drawPause(this.#idleJitter))
     }
   }
 
@@ -300,12 +303,17 @@ export class Connection {
     const next = !this.isPaused && login && checked(await this.options.login?.(this.#renewed ?? login, this.#otherURL))
     if (!next || this.login !== login || this.#isInDoubt) return
     this.#renewed = next
-    if (!this.link) return
-    try {
-      await pass(next.token)
-      if (this.#renewed === next) this.#use(next)
-    } catch (error) {
-      if (hasCode(error, 'forbidden')) this.drop()
+    const { link } = this
+    while (link && link === this.link && this.#renewed === next) {
+      try {
+        await pass(next.token)
+        if (this.#renewed === next) this.#use(next)
+      } catch (thrown) {
+        const error = asError(thrown)
+        if (hasCode(thrown, 'forbidden')) this.drop()
+        if (!isTemporary(error)) return
+        await pause((error.retryAfter ?? defaultRetryAfter) * 1000)
+      }
     }
   }
 
@@ -402,7 +410,12 @@ export class Connection {
         own.setStartWait(startWait)
         client.stream.on('data', ({ length }: Uint8Array) => { own.heard(length) })
         client.on('message', (topic, payload) => { this.handlers.received(topic, text(payload)) })
-        void socket.closed.then(end)
+        let idleJitter = 0 // until the start is complete
+        void socket.closed.then(() => {
+          const wasIdle = this.#link?.client === client && !own.isPinging && !this.handlers.hasWork()
+          if (wasIdle) this.#idleJitter = idleJitter
+          end()
+        })
         const { url, isHTTP = false } = socket.route
         if (isHTTP) upgrades = setInterval(() => { if (own.isIdle) replace([{ url }], () => own.isQuiet) }, webSocketPause)
         this.#clientID = socket.clientID
@@ -419,6 +432,8 @@ export class Connection {
           else learning.set(shortestLearningDelay + Math.random() * learningJitter)
           own.setStartWait(0)
           this.backoff.completeStart()
+          this.#hurried = this.#isNeeded = false
+          idleJitter = idleJitterOf(socket.connack.properties?.userProperties?.['reconnect_jitter'])
         }, reject)
       })
     } finally {

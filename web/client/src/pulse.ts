@@ -57,6 +57,11 @@ export class Pulse {
     return this.isQuiet && this.#stage !== 'doubted'
   }
 
+  /** isPinging is true while a ping has no answer. */
+  get isPinging(): boolean {
+    return this.#stage === 'pinged' || this.#stage === 'doubted'
+  }
+
   /** isQuiet is true while nothing waits for an answer. */
   get isQuiet(): boolean {
     return this.#owedBytes === 0

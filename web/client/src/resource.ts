@@ -11,12 +11,14 @@ const retryTime = 2000 // ms
 /** Resources is what the resources of a chat share. */
 export class Resources {
   readonly watched = new Set<Loader>() // those with a listener
+  readonly deferred = new Set<Loader>() // those that were read without a connection, and reload on the next one
   losses = 0 // of connections; a resource that was loaded before the last one may have missed changes
 
   constructor(readonly calls: Calls, readonly people: People) {}
 
   opened(): void {
-    for (const resource of this.watched) resource.use()
+    for (const resource of [...this.watched, ...this.deferred]) resource.use()
+    this.deferred.clear()
   }
 
   /** renamed is called when names or avatars have changed. */
@@ -86,6 +88,10 @@ export abstract class Loader extends Emitter implements Resource {
   use(): void {
     this.#followUser()
     if (this.#running || !this.#isStale) return
+    if (!this.#isInvalid && !this.shared.calls.isOpen) { // A call would count as an action of the user, and shorten the back-off.
+      this.shared.deferred.add(this)
+      return
+    }
     const wait = this.#notBefore - Date.now()
     if (wait > 0 && wait <= retryTime) this.#alarm.set(wait)
     else this.#running = this.#run()

@@ -118,6 +118,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
       loggedOut: problem => { this.end('logged-out', problem) },
       namespace: () => this.namespace,
       isUploading: () => this.outbox.isUploading,
+      hasWork: () => !!this.handler || this.calls.isWaiting || this.outbox.items.some(({ refused }) => !refused),
       entered: lineage => { this.#enter(lineage) },
       opened: link => this.#opened(link),
       closed: problem => { this.#closed(problem) },

@@ -129,7 +129,7 @@ export class Network {
       this.#answer({ ok: packet.status < 300, status: packet.status, text: async () => JSON.stringify(packet.body) })
     } else if ('connack' in packet) {
       client.connected = packet.connack === 0
-      if (client.connected) client.emit('connect', { properties: { userProperties: { lineage: 'recorded' } } })
+      if (client.connected) client.emit('connect', { properties: { userProperties: { lineage: 'recorded', ...packet.properties } } })
       else client.emit('error', { code: packet.connack })
     } else if ('reply' in packet) {
       const { reply, ...answer } = packet

@@ -58,6 +58,19 @@ class Recorder {
     }
   }
 
+  // accept receives a CONNACK, and adds user properties that only a node with many connections sends.
+  async accept(properties) {
+    const isConnack = (packet) => packet.connack === 0
+    await this.arrive(isConnack)
+    await this.#play({ received: { ...await this.#relay.take(isConnack), properties } })
+  }
+
+  // refuse answers the client's oldest packet that the node has not got yet, in place of the node.
+  async refuse(...packets) {
+    this.#unpassed.shift()
+    for (const received of packets) await this.#play({ received })
+  }
+
   // api makes an HTTP call on another device. It is not a step.
   async api(user, method, path, body) {
     const login = await this.#relay.request('POST', '/api/v1/auth/login', { user, password: 'x' })

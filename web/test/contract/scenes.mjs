@@ -14,6 +14,9 @@ const ann = (seq, text) => ({ seq, from: 'ann', text })
 const waiting = (text, more) => ({ from: 'ann', text, status: 'waiting', ...more })
 const refused = (text, problem) => waiting(text, { status: 'refused', problem })
 
+// A node sends this while it cannot check a token, as when the issuer's key set is unreachable.
+const unavailable = { status: 503, code: 'no_quorum', title: 'The token cannot be checked now; try again in a few seconds.' }
+
 const post = (r, body, user = 'bob') => r.api(user, 'POST', '/rooms/team/messages', body)
 const say = (r, text, more) => post(r, { data: { text }, ...more })
 
@@ -57,7 +60,11 @@ scene('login', async (r) => {
 
 scene('renewal', async (r) => {
   await logIn(r)
-  await r.receive(on('me/error'), answer, reply('auth.renew'))
+  await r.receive(on('me/error'), answer)
+  await r.refuse({ reply: 'auth.renew', error: unavailable })
+  await r.shows({ status: 'online' })
+  await r.wait(2000)
+  await r.receive(reply('auth.renew'))
   await r.shows({ status: 'online' })
   await r.drop()
   await reconnect(r)
@@ -67,7 +74,16 @@ scene('refused-login', async (r) => {
   await logIn(r)
   await r.api('ann', 'POST', '/auth/logout', { device: 'phone' })
   await r.drop()
-  await r.wait(500)
+  for (const pause of [500, 1000]) {
+    await r.wait(pause)
+    await r.refuse({ connack: 0x88 })
+    await r.shows({ status: 'offline' })
+  }
+  await r.wait(2000)
+  await r.receive(connack)
+  await r.refuse({ status: 503, body: unavailable })
+  await r.shows({ status: 'offline' })
+  await r.wait(4000)
   await r.receive(connack, answer)
   await r.shows({ status: 'logged-out' })
   await r.wait(60_000)
@@ -95,15 +111,71 @@ scene('connect', async (r) => {
 })
 
 scene('back-off', async (r) => {
+  const wait = async (ms) => {
+    await r.wait(ms - 1)
+    await r.wait(1)
+  }
+  const enterLargeNode = async (jitter, ...calls) => {
+    await r.accept({ reconnect_jitter: jitter })
+    await r.receive(...['home', ...calls].map(reply))
+  }
+
   await logIn(r)
   for (const longest of [500, 1000, 2000, 4000, 8000, 16_000, 30_000, 30_000]) {
     await r.drop()
-    await r.wait(longest - 1)
-    await r.wait(1)
+    await wait(longest)
   }
   await r.receive(connack, reply('home'))
   await r.drop()
-  await reconnect(r)
+  await wait(500)
+
+  // The jitter replaces only the first pause, and belongs to one connection.
+  await enterLargeNode('8000')
+  await r.drop()
+  await wait(8000)
+  await r.drop()
+  await wait(1000)
+  for (const [jitter, longest] of [['60000', 15_000], ['8s', 500], ['-8000', 500]]) {
+    await enterLargeNode(jitter)
+    await r.drop()
+    await wait(longest)
+  }
+
+  // An action of the user ends the pause.
+  await enterLargeNode('8000')
+  await r.drop()
+  await r.wait(1000)
+  await r.do('foreground')
+  await enterLargeNode('8000')
+  await createRoom(r)
+  await r.do('open', { room: 'team' })
+  await r.receive(reply('history'))
+  await r.drop()
+  await r.wait(1000)
+  await r.do('send', { text: 'hello' })
+
+  // The message waits in the outbox after a temporary refusal.
+  await r.accept({ reconnect_jitter: '8000' })
+  const topic = 'chat/rooms/team/send/text'
+  const payload = { op: 'publish', topic, ...unavailable, title: 'The cluster has no leader; try again in a few seconds.' }
+  await r.refuse({ publish: 'chat/me/error', payload }, { puback: topic, reason: 0x83 })
+  await r.receive(reply('home'), reply('sync'))
+  await r.drop()
+  await wait(500)
+  await r.accept({ reconnect_jitter: '8000' })
+  await r.receive(on('me/ack'), puback, reply('home'), reply('sync'))
+
+  // The call history waits for its reply.
+  await r.do('open', { room: 'lobby' })
+  await r.drop()
+  await wait(500)
+
+  // Opening a room ends the pause too.
+  await r.do('restart')
+  await enterLargeNode('8000')
+  await r.drop()
+  await r.wait(1000)
+  await r.do('open', { room: 'team' })
 })
 
 scene('dead-connection', async (r) => {

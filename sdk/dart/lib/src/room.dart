@@ -97,10 +97,11 @@ sealed class _Conversation {
   ];
 
   Future<T> _write<T>(Future<T> Function(Outbox) change) async {
-    _account.connection
-      ..cancel.throwIfCancelled()
-      ..hurry();
-    return change(_account.outbox).whenComplete(_account.show);
+    _account.connection.cancel.throwIfCancelled();
+    return change(_account.outbox).whenComplete(() {
+      _account.connection.hurry(); // The connection can break while the store saves the change.
+      _account.show();
+    });
   }
 }
 

@@ -57,6 +57,7 @@ class Chat(MqttCalls):
         self._parts = Parts(connection, listed, outbox, Timelines(connection, listed, store if saves_messages else None))
         self._running: asyncio.Task[None] | None = None
         self._is_handling = False
+        connection.has_work = lambda: self._is_handling or self.unsent > 0  # People wait for the answers of a bot.
 
     async def __aenter__(self) -> Self:
         """Begin to connect. All operations wait for the connection by themselves."""

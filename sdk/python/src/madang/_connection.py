@@ -8,14 +8,14 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any, Literal
 
-from ._backoff import BUSY_REASONS, HURRIED_PAUSE, RESUMED_PATIENCE, START_WAIT, Backoff, busy
+from ._backoff import BUSY_REASONS, HURRIED_PAUSE, RESUMED_PATIENCE, START_WAIT, Backoff, busy, idle_jitter_of
 from ._errors import AuthenticationError, MadangError, log, offline
 from ._failover import Failover
 from ._http import Api, Request
 from ._lineage import Lineage
 from ._link import Link
 from ._login import Login
-from ._mqtt import USE_ANOTHER_SERVER
+from ._mqtt import USE_ANOTHER_SERVER, Connack
 from ._nodes import Referral, http_url
 from ._proxy import ProxyPolicy
 from ._store import Store
@@ -37,6 +37,7 @@ class Connection:
         self.status: Status = "offline"
         self.failover = Failover(api.nodes, self._can_connect)
         self.has_been_online = False
+        self.has_work: Callable[[], bool] = lambda: False  # A chat with work reconnects before idle ones.
         self.identified_link: Link | None = None  # the open connection, once its user is certain
         self.on_identified: list[Callable[[], None]] = []
         self.on_answer: list[Callable[[list[str], Any], None]] = []  # gets me/ack and me/error, also before on_online
@@ -49,6 +50,7 @@ class Connection:
         self._changed, self._wake = asyncio.Event(), asyncio.Event()
         self._is_paused = False
         self._longest_pause = math.inf  # A resume or an action of the user lowers it for one back-off.
+        self._idle_jitter = 0.0  # range of the pause after an idle chat has lost its connection; otherwise 0
         self._opening: tuple[asyncio.Timeout, float] | None = None  # An attempt has this limit and start until its CONNACK.
         self._patience = RESUMED_PATIENCE
         self.backoff = Backoff()
@@ -130,7 +132,7 @@ class Connection:
     async def run(self) -> None:
         """Connect again and again. Raise the refusal that no repeat can overcome."""
         while True:
-            retry_after, self._longest_pause = 0.0, math.inf
+            retry_after, self._idle_jitter, self._longest_pause = 0.0, 0.0, math.inf
             try:
                 if not self._is_paused:
                     self._set_status("offline")
@@ -141,7 +143,7 @@ class Connection:
                     raise
                 log.warning("%s", error)
                 retry_after = error.retry_after or 0
-            await self._back_off(self.backoff.draw_pause(retry_after))
+            await self._back_off(self.backoff.draw_pause(retry_after, self._idle_jitter))
 
     async def _back_off(self, seconds: float) -> None:
         """Wait before the next attempt. Nothing shortens the wait that a busy node has asked for."""
@@ -150,7 +152,8 @@ class Connection:
             while True:
                 self._set_status("paused" if self._is_paused else "offline")
                 self._wake.clear()
-                pause = seconds if self.backoff.is_busy else min(seconds, self._longest_pause)
+                longest = 0 if self._idle_jitter and self._longest_pause < math.inf else self._longest_pause
+                pause = seconds if self.backoff.is_busy else min(seconds, longest)
                 async with asyncio.timeout_at(None if self._is_paused else began + pause):
                     await self._wake.wait()
 
@@ -207,7 +210,7 @@ class Connection:
             connack = await link.open(url, token, self._proxy)
             if connack.reason == 0:
                 self._end_opening()
-                return await self._use(link, url, token, connack.lineage)
+                return await self._use(link, url, token, connack)
         except MadangError:
             self._nodes.failed(url)
             raise
@@ -238,8 +241,8 @@ class Connection:
         finally:
             trial.close()
 
-    async def _use(self, link: Link, url: str, token: str, lineage: str) -> bool:
-        if not self._nodes.accepts(url, lineage):
+    async def _use(self, link: Link, url: str, token: str, connack: Connack) -> bool:
+        if not self._nodes.accepts(url, connack.lineage):
             raise offline(f"{url} has other data")
         self._nodes.worked(url)
         if self._update_lineage():
@@ -249,12 +252,14 @@ class Connection:
         await self._go_online(link, token)
         link.pulse.set_start_wait(0)
         self.backoff.complete_start()
-        self._issued = ""
+        self._issued, self._longest_pause = "", math.inf
         link.spawn(self._learn())
         reason = await asyncio.shield(link.closed)
         if link.refusal:
             raise link.refusal
         log.info("offline: %s", reason)
+        if link.was_lost_while_idle and not self.has_work():
+            self._idle_jitter = idle_jitter_of(connack.reconnect_jitter)
         if not isinstance(reason, Exception):  # own work that has failed, as on a full disk, will fail again
             self.backoff.reset_pause()
         self._nodes.is_doubtful = not link.pulse.has_witness and not (self._is_paused and url in self._nodes.given)
@@ -326,5 +331,12 @@ class Connection:
 
     async def _renew(self, link: Link) -> None:
         token = await self.login.token(must_renew=True)
-        await link.call("auth.renew", {"token": token})  # The node refuses the token of another user.
+        while True:
+            try:
+                await link.call("auth.renew", {"token": token})  # The node refuses the token of another user.
+                break
+            except MadangError as error:
+                if not error.is_temporary:
+                    raise
+                await asyncio.sleep(error.retry_after or 2)
         self.login.confirm(token, self.user)

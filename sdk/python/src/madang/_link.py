@@ -36,13 +36,14 @@ class Link:
         self.closed = asyncio.Future[object]()  # has the reason
         self._prefix, self._on_packet = f"{namespace}/", on_packet
         self.pulse = Pulse(lambda: self._socket.ping(), api.nodes.search, lambda: api.uploads > 0)
-        self._socket: Socket = Socket(secrets.token_hex(11), self._received, self.close, self.pulse.heard)
+        self._socket: Socket = Socket(secrets.token_hex(11), self._received, self._lost, self.pulse.heard)
         self._replies: dict[int, asyncio.Future[Any]] = {}
         self._refusal = {"code": "outcome_unknown"}  # the newest of a call, which comes before its PUBACK
         self._ids = itertools.count(1)
         self._tasks: set[asyncio.Task[object]] = set()
         self._max_packet = self._busy = 0
         self._closes_when_idle = False
+        self.was_lost_while_idle = False  # The node or the network has closed it, and no answer was due.
 
     @property
     def refusal(self) -> MadangError | None:
@@ -61,6 +62,11 @@ class Link:
     async def _close_when_dead(self, connack: asyncio.Future[Connack]) -> None:
         await self.pulse.watch(connack)
         self.close("the connection is silent")
+
+    def _lost(self, reason: object) -> None:
+        if not self.closed.done():
+            self.was_lost_while_idle = self.pulse.is_idle
+            self.close(reason)
 
     def close(self, reason: object = None) -> None:
         """End the connection. Without a reason it sends a DISCONNECT."""

@@ -28,6 +28,7 @@ class Connack(NamedTuple):
     max_packet: int = 1 << 28
     server: str = ""  # It names other nodes, or the cluster to which the namespace has moved.
     lineage: str = ""
+    reconnect_jitter: str = ""
 
 
 class Puback(NamedTuple):
@@ -123,8 +124,9 @@ class Socket:
 
     def _connected(self, reason: int, properties: dict[str, Any]) -> None:
         self._window = min(properties.get("ReceiveMaximum", _MAX_IN_FLIGHT), _MAX_IN_FLIGHT)
-        max_packet, lineage = properties.get("MaximumPacketSize", 1 << 28), dict(properties["UserProperty"]).get("lineage", "")
-        self._on_connack(Connack(reason, properties["ReasonString"], max_packet, properties["ServerReference"], lineage))
+        max_packet, shown = properties.get("MaximumPacketSize", 1 << 28), dict(properties["UserProperty"])
+        lineage, jitter = shown.get("lineage", ""), shown.get("reconnect_jitter", "")
+        self._on_connack(Connack(reason, properties["ReasonString"], max_packet, properties["ServerReference"], lineage, jitter))
 
     def _disconnected(self, reason: int, properties: dict[str, Any]) -> None:
         if reason == USE_ANOTHER_SERVER:

@@ -40,6 +40,11 @@ class Pulse:
         return self._request_bytes / SLOWEST_LINK
 
     @property
+    def is_idle(self) -> bool:
+        """Whether no request and no ping waits for an answer."""
+        return not self._requests and self._asked_at is None
+
+    @property
     def _patience(self) -> float:
         return max(_LEAST_PATIENCE, 4 * self._round_trip)
 

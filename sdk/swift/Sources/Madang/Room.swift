@@ -112,8 +112,10 @@ public final class Room: Observable, Identifiable {
         -> Value
     {
         try account.checkActive()
-        account.connection.hurry()
-        defer { account.show() }
+        defer {
+            account.connection.hurry()  // The connection can break while the store saves the change.
+            account.show()
+        }
         return try await change(account.outbox)
     }
 }

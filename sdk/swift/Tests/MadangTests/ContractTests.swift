@@ -157,7 +157,8 @@ private final class Player {
         if let status = packet["status"].int {
             response.resolve(HTTPResponse(status: status, body: try packet["body"].encoded()))
         } else if let reason = packet["connack"].int {
-            socket.deliver(.connack(reason: reason, Properties()))
+            let shown = packet["properties"].object?.compactMapValues(\.string) ?? [:]
+            socket.deliver(.connack(reason: reason, Properties(user: shown)))
             if reason != 0 { socket.drop() }
         } else if let call = packet["reply"].string {
             let id = JSON.int(open[call]!.removeFirst())

@@ -17,6 +17,21 @@ final class NetworkTests: XCTestCase, @unchecked Sendable {
         }
     }
 
+    @MainActor func testUnansweredPingSkipsTheJitterOfALargeNode() async throws {
+        for (resumes, milliseconds) in [(false, 8000), (true, 500)] {
+            let world = World()
+            let shown = ["lineage": world.node.lineage, "reconnect_jitter": "8000"]
+            world.node.refusal = .connack(reason: 0, Properties(user: shown))
+            try await world.logIn()
+            world.socket.isDead = true
+            if resumes { world.chat.resume() }
+            await settle()
+            world.socket.drop()
+            await world.wait(10)
+            XCTAssertEqual(world.socket.openedAt, .milliseconds(milliseconds))
+        }
+    }
+
     @MainActor func testArrivingBytesKeepAConnection() async throws {
         let world = World()
         try await world.logIn()

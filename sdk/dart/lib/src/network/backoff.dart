@@ -13,9 +13,9 @@ final class Backoff {
   void reset() => _range = _first;
 
   /// Returns the time that a busy node has named, plus a random time whose range doubles with each call.
-  Duration nextPause([Object? error]) {
+  Duration nextPause([Object? error, Duration idleJitter = Duration.zero]) {
     final named = ((error is ChatException ? error.problem.retryAfter : null) ?? 0).clamp(0, 300).seconds;
-    final pause = named + _platform.random(_range.atLeast(named));
+    final pause = named + _platform.random(_range.atLeast(named > Duration.zero ? named : idleJitter));
     _range = (_range * 2).atMost(_longest);
     return pause;
   }

@@ -5,6 +5,7 @@ import '../platform/platform.dart';
 import '../support/async.dart';
 import '../support/value_stream.dart';
 import 'backoff.dart';
+import 'calls.dart';
 import 'link.dart';
 import 'list_sync.dart';
 import 'login.dart';
@@ -12,6 +13,8 @@ import 'nodes.dart';
 import 'upload_slots.dart';
 
 abstract interface class ConnectionListener {
+  bool get hasUnsent;
+
   /// Subscribes, and starts the outbox.
   ListSync onOpen(Link link);
   void onOnline(Link link, ListUpdate first);
@@ -49,12 +52,15 @@ final class Connection {
   Duration _searchedAt = Duration.zero, _openingTime = _firstOpeningTime;
   bool _isHurried = false, _skipsPause = false, _isAttempting = false;
 
+  /// The range of the pause after an idle chat has lost its connection; otherwise 0.
+  Duration _idleJitter = Duration.zero;
+
   Nodes get nodes => login.http.nodes;
   Platform get platform => nodes.platform;
 
   void setPaused(bool pauses) {
     isPaused = pauses;
-    _skipsPause = !pauses && link == null;
+    _skipsPause = !pauses && link?.isClosed != false;
     link?.closesWhenIdle = pauses;
     if (!pauses) link?.pulse.check();
     changes.notify();
@@ -62,7 +68,7 @@ final class Connection {
 
   /// Shortens the back-off after an action of the user.
   void hurry() {
-    _isHurried = link == null;
+    _isHurried = link?.isClosed != false;
     changes.notify();
   }
 
@@ -90,6 +96,7 @@ final class Connection {
     while (true) {
       await cancel.until(changes, () => !isPaused);
       _isHurried = _skipsPause = false;
+      _idleJitter = Duration.zero;
       try {
         await login.checkCluster(cancel);
         await _connect(listener);
@@ -101,14 +108,13 @@ final class Connection {
   }
 
   Future<void> _backOff(Object error) async {
-    final pause = _backoff.nextPause(error);
+    final pause = _backoff.nextPause(error, _idleJitter);
     isBusy = error is ChatException && error.retryAfter != null;
     report(error);
     if (isBusy) return cancel.sleep(pause);
-    await cancel.until(changes, () => _skipsPause, timeout: pause.atMost(_hurriedPause));
-    if (pause > _hurriedPause) {
-      await cancel.until(changes, () => _skipsPause || _isHurried, timeout: pause - _hurriedPause);
-    }
+    final shortest = _idleJitter > Duration.zero ? Duration.zero : pause.atMost(_hurriedPause);
+    await cancel.until(changes, () => _skipsPause, timeout: shortest);
+    if (pause > shortest) await cancel.until(changes, () => _skipsPause || _isHurried, timeout: pause - shortest);
   }
 
   /// Serves one connection, and completes after its planned end.
@@ -123,7 +129,9 @@ final class Connection {
       next
         ..run(() => _start(next, listener))
         ..run(() => _leaveIfBehind(next));
-      _recordEnd(next, await next.closed);
+      final reason = await next.closed;
+      if (link != null && !listener.hasUnsent) _idleJitter = next.idleJitter;
+      _recordEnd(next, reason);
     } finally {
       _newest?.close(offline('the attempt has ended'));
       nodes.prefer(_newest?.referral ?? []);
@@ -140,7 +148,7 @@ final class Connection {
     user = id;
     link = next;
     lastError = null;
-    isBusy = _skipsPause = next.pulse.isStarting = false;
+    isBusy = _skipsPause = _isHurried = next.pulse.isStarting = false;
     _referrers.clear();
     listener.onOnline(next, first);
     next.closesWhenIdle = isPaused;
@@ -216,7 +224,7 @@ final class Connection {
       case (['me', 'error'], {'code': 'token_expiring'}):
         open.run(() async {
           _token = await login.token(open.cancel, refused: _token);
-          await open.call(Call.authRenew(token: _token));
+          await callWithRetries(open, Call.authRenew(token: _token), onRefusal: open.close);
         });
     }
   }

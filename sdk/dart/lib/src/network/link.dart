@@ -32,6 +32,7 @@ final class Link {
 
   static const _mostInFlight = 1000;
   static const _longestHeader = 10;
+  static const _longestIdleJitterMs = 15000;
 
   final String url;
   final cancel = CancelToken();
@@ -41,6 +42,9 @@ final class Link {
   /// Has the addresses at which the chat should continue.
   List<String> referral = [];
   Outcome connack = Outcome();
+
+  /// The node's `reconnect_jitter` if the node or the network closed the link while no answer was due; otherwise 0.
+  Duration idleJitter = Duration.zero;
 
   final String _namespace;
   final Nodes _nodes;
@@ -74,7 +78,7 @@ final class Link {
     run(() async {
       final socket = _socket = await _nodes.platform.connect(url, cancel);
       if (isClosed) return socket.close(flush: false);
-      socket.packets.listen(_receive, onError: (Object error) => close(offline(error)), onDone: () => close(_ended));
+      socket.packets.listen(_receive, onError: (Object error) => _lose(offline(error)), onDone: () => _lose(_ended));
       _send(Connect(randomId(), token));
     });
     return _opened.future;
@@ -89,6 +93,12 @@ final class Link {
     _opened.reject(error);
     cancel.cancel(error);
     _closed.complete(_socket?.close(flush: isPlanned).then((_) => reason) ?? reason);
+  }
+
+  void _lose(ChatException reason) {
+    final ms = int.tryParse(connack.user['reconnect_jitter'] ?? '', radix: 10) ?? 0;
+    if (!isClosed && pulse.isIdle) idleJitter = ms.clamp(0, _longestIdleJitterMs).milliseconds;
+    close(reason);
   }
 
   /// Starts work whose failure closes the connection, so that the next one starts afresh.
@@ -206,7 +216,7 @@ final class Link {
         _sendQueued();
       case Disconnect(:final outcome):
         if (outcome.isReferral) referral = Nodes.addressesIn(outcome.serverReference);
-        close(outcome.toException());
+        _lose(outcome.toException());
     }
   }
 

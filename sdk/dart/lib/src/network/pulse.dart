@@ -32,6 +32,9 @@ final class Pulse {
   /// The time that the unanswered requests need on the slowest link.
   Duration get sendingTime => _timePerByte * _pendingBytes;
 
+  /// Whether no request and no ping waits for an answer.
+  bool get isIdle => _pendingBytes == 0 && _askedAt == null;
+
   Duration get _now => _nodes.platform.uptime;
   Duration get _patience => (_roundTrip * 4).atLeast(2.seconds);
 

@@ -212,6 +212,9 @@ final class Account implements ConnectionListener {
   }
 
   @override
+  bool get hasUnsent => outbox.waiting > 0;
+
+  @override
   ListSync onOpen(Link link) {
     ['me/#', for (final state in _opened.values) state.filter].forEach(link.subscribe);
     final listSync = _listSync = ListSync(link, list.token);

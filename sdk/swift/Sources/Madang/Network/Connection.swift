@@ -2,6 +2,8 @@ import Observation
 
 @MainActor
 protocol ConnectionDelegate: AnyObject, Sendable {
+    var hasUnsent: Bool { get }
+
     /// Subscribes, and starts the outbox.
     func didOpen(_ link: Link, hasChanges: Bool) -> ListSync
     func didGoOnline(_ link: Link, with first: ListUpdate) throws
@@ -36,6 +38,8 @@ final class Connection {
     @ObservationIgnored private var searchedAt = Duration.zero
     @ObservationIgnored private var openingTime = firstOpeningTime
     @ObservationIgnored private var referrers: Set<String> = []
+    /// The range of the pause after an idle chat has lost its connection; otherwise 0.
+    @ObservationIgnored private var idleJitter = Duration.zero
     @ObservationIgnored private var isHurried = false
     @ObservationIgnored private var skipsPause = false
     @ObservationIgnored private var isAttempting = false
@@ -56,7 +60,7 @@ final class Connection {
 
     func setPaused(_ pauses: Bool) {
         isPaused = pauses
-        skipsPause = !pauses && link == nil
+        skipsPause = !pauses && link?.isClosed != false
         link?.closesWhenIdle = pauses
         if !pauses { link?.pulse.check() }
         condition.notify()
@@ -64,7 +68,7 @@ final class Connection {
 
     /// Shortens the back-off after an action of the user.
     func hurry() {
-        isHurried = link == nil
+        isHurried = link?.isClosed != false
         condition.notify()
     }
 
@@ -110,7 +114,7 @@ final class Connection {
     func run(_ delegate: any ConnectionDelegate) async throws {
         while true {
             try await condition.wait { !self.isPaused }
-            (isHurried, skipsPause) = (false, false)
+            (isHurried, skipsPause, idleJitter) = (false, false, .zero)
             do {
                 try await login.checkCluster()
                 try await connect(delegate)
@@ -124,12 +128,13 @@ final class Connection {
     }
 
     private func backOff(after error: any Error) async throws {
-        let pause = backoff.nextPause(after: error, on: platform)
+        let pause = backoff.nextPause(after: error, idleJitter: idleJitter, on: platform)
         isBusy = (error as? ChatError)?.retryAfter != nil
         if isBusy { return try await platform.sleep(for: pause) }
-        try await condition.wait(atMost: min(pause, Self.hurriedPause)) { self.skipsPause }
-        guard pause > Self.hurriedPause else { return }
-        try await condition.wait(atMost: pause - Self.hurriedPause) { self.skipsPause || self.isHurried }
+        let shortest = idleJitter > .zero ? .zero : min(pause, Self.hurriedPause)
+        if shortest > .zero { try await condition.wait(atMost: shortest) { self.skipsPause } }
+        guard pause > shortest else { return }
+        try await condition.wait(atMost: pause - shortest) { self.skipsPause || self.isHurried }
     }
 
     /// Serves one connection, and returns after its planned end.
@@ -152,7 +157,7 @@ final class Connection {
         next.run { [self] in
             let (id, first) = try await listSync.load()
             user = id
-            (link, lastError, isBusy, skipsPause, referrers) = (next, nil, false, false, [])
+            (link, lastError, isBusy, skipsPause, isHurried, referrers) = (next, nil, false, false, false, [])
             next.pulse.isStarting = false
             try delegate.didGoOnline(next, with: first)
             next.closesWhenIdle = isPaused
@@ -160,6 +165,7 @@ final class Connection {
             try await refreshAddresses()
         }
         try await next.waitUntilClosed()
+        if link != nil && !delegate.hasUnsent { idleJitter = next.idleJitter }
         try recordEnd(of: next)
     }
 
@@ -245,7 +251,7 @@ final class Connection {
         } else if event.kind == "me/error" && event.json["code"] == "token_expiring" {
             link.run { [self] in
                 connectedToken = try await token(replacing: connectedToken)
-                _ = try await link.call(.authRenew(token: connectedToken))
+                _ = try await callWithRetries(.authRenew(token: connectedToken), on: link).get()
             }
         }
     }

@@ -5,6 +5,7 @@ import Foundation
 final class Link {
     /// A node waits 30 s for its quorum.
     private static let replyTime = Duration.seconds(45)
+    private static let longestIdleJitterMs = 15_000
 
     private struct Request {
         let topic: String
@@ -30,6 +31,8 @@ final class Link {
     var referral: [String] = []
     /// Has the reason for the end, or `nil` after a planned one.
     private(set) var failure: (any Error)?
+    /// The node's `reconnect_jitter` if the node or the network closed the link while no answer was due; otherwise 0.
+    private(set) var idleJitter = Duration.zero
 
     private let namespace: String
     private let platform: any Platform
@@ -216,9 +219,15 @@ final class Link {
             }
         case .closed(let reason):
             socket = nil
+            recordLoss()
             close(because: reason)
         }
         condition.notify()
+    }
+
+    private func recordLoss() {
+        guard !isClosed, pulse.isIdle, let ms = limits.user["reconnect_jitter"].flatMap({ Int($0) }) else { return }
+        idleJitter = .milliseconds(min(max(ms, 0), Self.longestIdleJitterMs))
     }
 
     private func handle(_ packet: ServerPacket) throws {
@@ -234,6 +243,7 @@ final class Link {
             sendQueued()
         case .disconnect(let reason, let properties):
             if reason == ReasonCode.useAnotherServer { referral = Nodes.addresses(in: properties.serverReference) }
+            recordLoss()
             throw ChatError(reason, properties)
         case .other: break
         }

@@ -31,6 +31,9 @@ final class Pulse {
     /// The time that the unanswered requests need on the slowest link.
     var sendingTime: Duration { Self.timePerByte * pendingBytes }
 
+    /// Whether no request and no ping waits for an answer.
+    var isIdle: Bool { pendingBytes == 0 && askedAt == nil }
+
     private var now: Duration { nodes.platform.uptime }
     private var patience: Duration { max(.seconds(2), roundTrip * 4) }
 

@@ -231,6 +231,8 @@ final class Account {
 }
 
 extension Account: ConnectionDelegate {
+    var hasUnsent: Bool { outbox.items.contains { !$0.isRefused } }
+
     func didOpen(_ link: Link, hasChanges: Bool) -> ListSync {
         link.subscribe(to: "me/#")
         for state in opened.values { link.subscribe(to: state.filter) }

@@ -26,9 +26,9 @@ internal class Backoff(private val platform: Platform) {
     fun refersAgain(url: String) = !referrers.add(url)
 
     /** Records the end of an attempt, and returns the ms until the next one. */
-    fun drawPause(error: Throwable?): Long {
+    fun drawPause(error: Throwable?, idleJitter: Long): Long {
         val named = ((error as? MadangException)?.problem?.retryAfter ?: 0).coerceIn(0, LONGEST_RETRY_AFTER) * 1000
-        val pause = named + platform.randomUpTo(maxOf(named, range))
+        val pause = named + platform.randomUpTo(maxOf(if (named > 0) named else idleJitter, range))
         range = minOf(2 * range, LONGEST_PAUSE)
         isBusy.value = named > 0
         if (named > 0) heldUntil = platform.uptime() + pause
@@ -43,11 +43,15 @@ internal fun busy(reason: String, seconds: Long? = null): MadangException {
     return Problem(code = "offline", status = 503, title = title, retryAfter = named ?: DEFAULT_RETRY_AFTER).toException()
 }
 
+/** Reads the CONNACK's property reconnect_jitter. It returns 0 for a missing or malformed one. */
+internal fun idleJitterOf(ms: String?) = ms?.toLongOrNull()?.coerceIn(0, LONGEST_IDLE_JITTER) ?: 0
+
 internal val BUSY_REASONS = listOf(0x89, 0x97, 0x9F) // They mean server busy, quota exceeded and connection rate exceeded.
 private const val DEFAULT_RETRY_AFTER = 2L
 private const val LONGEST_RETRY_AFTER = 300L
 private const val FIRST_PAUSE = 500L
 private const val LONGEST_PAUSE = 30_000L
+private const val LONGEST_IDLE_JITTER = 15_000L
 internal const val HURRIED_PAUSE = 5000L // An app that sends in a loop causes no more attempts than this allows.
 internal const val RESUMED_PATIENCE = 7000L // A busy node refuses only after 6 s.
 internal const val START_WAIT = 4000L // With the wait for a ping, it outlasts the 5 s of a node's queue.

@@ -61,6 +61,7 @@ internal class Connection(
     private val hurried = Channel<Unit>(Channel.CONFLATED)
     private var opening: Job? = null // It watches an attempt until its CONNACK.
     private var patience = RESUMED_PATIENCE
+    private var idleJitter = 0L // range of the pause in ms after an idle chat has lost its connection; otherwise 0
     var endedAccounts = 0
     private var issued: String? = null // The attempts share an issuer's token until a start is complete.
     var isPaused = true
@@ -100,13 +101,14 @@ internal class Connection(
         issued = null
         while (true) {
             listOf(wake, resumed, hurried).forEach { it.tryReceive() }
+            idleJitter = 0
             var error = if (isPaused) null else runCatching { attempt(namespace, listener) }.exceptionOrNull()
             currentCoroutineContext().ensureActive()
             if (lineage.isOutdated) error = login.temporaryRefusal() ?: return null
             problem.value = error
             if (error is MadangException.Unauthenticated) return error
             if (error is MadangException.Forbidden) return error
-            var ms = if (isPaused && error == null) 0 else backoff.drawPause(error)
+            var ms = if (isPaused && error == null) 0 else backoff.drawPause(error, idleJitter)
             do {
                 showOffline()
                 if (isPaused) wake.receive() else backOff(ms)
@@ -117,7 +119,7 @@ internal class Connection(
 
     private suspend fun backOff(ms: Long) = withTimeoutOrNull(ms) {
         val shortcut = launch {
-            delay(HURRIED_PAUSE)
+            if (idleJitter == 0L) delay(HURRIED_PAUSE)
             hurried.receive()
             wake.trySend(Unit)
         }
@@ -162,7 +164,7 @@ internal class Connection(
                 next.scope.launch { failover.watch(next) }
                 goOnline(next, token, connack, sync, listener)
                 while (held.isNotEmpty()) held.removeAt(0).invoke()
-                return stayOnline(next)
+                return stayOnline(next, connack, listener)
             }
         } catch (error: MadangException) {
             if (link == null) nodes.failed(next.url)
@@ -191,10 +193,11 @@ internal class Connection(
         lineage.update()
     }
 
-    private suspend fun stayOnline(open: Link) {
+    private suspend fun stayOnline(open: Link, connack: Connack, listener: Listener) {
         open.closesWhenIdle = isPaused
         open.scope.launch { learnNodes() }
         val reason = open.closed.await()
+        if (open.wasLostWhileIdle && !listener.hasUnsent) idleJitter = idleJitterOf(connack.reconnectJitter)
         if (open.pulse.hasWitness) wake.trySend(Unit) // The network works, so there is no back-off.
         nodes.isDoubtful = if (reason == null) open.url !in nodes.given else !open.pulse.hasWitness
         // Own work that has failed, as on a full disk, will fail again.
@@ -236,6 +239,7 @@ internal class Connection(
         backoff.completeStart()
         issued = null
         link = next
+        listOf(wake, hurried).forEach { it.tryReceive() }
         presences.wentOnline(next)
         listener.wentOnline(next, update)
         problem.value = null
@@ -244,7 +248,7 @@ internal class Connection(
 
     private suspend fun renew(open: Link, owner: Owner) {
         val token = login.token(mustRenew = true)
-        open.call(Calls.authRenew(token = token)) // The node refuses the token of another user.
+        open.callWithRetries(Calls.authRenew(token = token)).getOrThrow() // The node refuses the token of another user.
         owner.confirm(token, me)
     }
 

@@ -11,7 +11,7 @@ internal class Failover(private val platform: Platform, private val api: Api, pr
     private var searchedAt = 0L
 
     /** Runs as long as the connection. */
-    suspend fun watch(link: Link): Unit = isBehind.collectLatest { if (it) link.lost(search(link)) }
+    suspend fun watch(link: Link): Unit = isBehind.collectLatest { if (it) link.closeBecause(search(link)) }
 
     private suspend fun search(link: Link): Referral {
         if (platform.uptime() - searchedAt > CALM_TIME) jitter = FIRST_JITTER

@@ -93,7 +93,12 @@ internal class HiveSocket(
             .thenAccept { accepted ->
                 wire = HiveWire.of(client, listener::heard)
                 val shown = accepted.userProperties.asList().associate { "${it.name}" to "${it.value}" }
-                val answer = Connack(0, lineage = shown["lineage"].orEmpty(), hasChanges = shown["changes"] == "on")
+                val answer = Connack(
+                    0,
+                    lineage = shown["lineage"].orEmpty(),
+                    hasChanges = shown["changes"] == "on",
+                    reconnectJitter = shown["reconnect_jitter"],
+                )
                 if (isClosed) client.disconnect() else connack.complete(answer)
             }
         return connack

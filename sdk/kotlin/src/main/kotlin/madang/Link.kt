@@ -59,6 +59,8 @@ internal class Link(
     private var waiting = 0
     var referral: Referral? = null
         private set
+    var wasLostWhileIdle = false // The node or the network has closed it, and no answer was due.
+        private set
     var closesWhenIdle = false
         set(closes) {
             field = closes
@@ -161,12 +163,15 @@ internal class Link(
     }
 
     /** Makes a call for which no user waits. It repeats after a temporary refusal, and returns null after another. */
-    suspend fun <T> callOrNull(call: Call<T>): T? {
+    suspend fun <T> callOrNull(call: Call<T>): T? = callWithRetries(call).getOrNull()
+
+    /** Retries a call after a temporary refusal, and returns any other as a failure. */
+    suspend fun <T> callWithRetries(call: Call<T>): Result<T> {
         while (true) {
             try {
-                return call(call)
+                return Result.success(call(call))
             } catch (error: MadangException) {
-                if (!error.isTemporary || error.code in listOf("internal", "unsupported")) return null
+                if (!error.isTemporary || error.code in listOf("internal", "unsupported")) return Result.failure(error)
                 delay((error.problem.retryAfter ?: 2) * 1000)
             }
         }
@@ -188,9 +193,14 @@ internal class Link(
 
     override fun lost(reason: Any?) {
         scope.launch {
-            referral = reason as? Referral
-            close(reason as? MadangException ?: offline(reason))
+            wasLostWhileIdle = pulse.isIdle
+            closeBecause(reason)
         }
+    }
+
+    fun closeBecause(reason: Any?) {
+        referral = reason as? Referral
+        close(reason as? MadangException ?: offline(reason))
     }
 }
 

@@ -36,6 +36,9 @@ internal class Pulse(private val platform: Platform, private val api: Api, priva
     /** The time that the unanswered requests need on the slowest link. */
     val sendingTime get() = requestBytes / SLOWEST_LINK
 
+    /** Whether no request and no ping waits for an answer. */
+    val isIdle get() = requests == 0 && life.isCompleted
+
     /** Records that bytes have arrived. */
     fun heard() {
         heardAt = platform.uptime()

@@ -10,6 +10,7 @@ internal class Connack(
     val server: String = "",
     val lineage: String = "",
     val hasChanges: Boolean = false, // the node has the topic me/changes
+    val reconnectJitter: String? = null,
 )
 
 internal class Puback(val reason: Int, val seq: Long? = null)

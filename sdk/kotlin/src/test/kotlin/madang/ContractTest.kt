@@ -214,10 +214,11 @@ private class Player {
         val packet = json.parseToJsonElement(text).jsonObject
         val reason = (packet.number("connack") ?: packet.number("reason") ?: 0).toInt()
         val reply = { JsonObject(packet + jsonOf("id" to socket.calls.takeOldest(packet.string("reply")))) }
+        val connack = Connack(reason, reconnectJitter = packet["properties"]?.string("reconnect_jitter"))
         if ("status" !in packet) socket.listener.heard()
         when {
             "status" in packet -> answer.complete("${packet["body"]}" to (packet.number("status")!! < 300))
-            "connack" in packet -> socket.connack.complete(Connack(reason)).also { if (reason != 0) socket.lose() }
+            "connack" in packet -> socket.connack.complete(connack).also { if (reason != 0) socket.lose() }
             "reply" in packet -> socket.listener.received("chat/me/reply", "${reply()}")
             "puback" in packet -> socket.acks.takeOldest(packet.string("puback")).complete(Puback(reason, packet.number("seq")))
             else -> socket.listener.received(packet.string("publish")!!, "${packet["payload"]}")

@@ -37,6 +37,21 @@ class WaitingTest {
         assertFalse(room.cancel(room.messages.value.single()))
     }
 
+    @Test fun unansweredPingSkipsTheJitterOfALargeNode() = simulated {
+        a.refusal = Connack(0, lineage = a.lineage, reconnectJitter = "8000")
+        val chat = start().loggedIn()
+        for ((resumes, pause) in listOf(false to 8000L, true to 500L)) {
+            delay(1000)
+            cut()
+            if (resumes) chat.resume()
+            delay(100)
+            val lostAt = uptime()
+            sockets.last().listener.lost("reset")
+            delay(10_000)
+            assertEquals(pause, sockets.last().openedAt - lostAt)
+        }
+    }
+
     @Test fun hangingIssuerIsAskedAgain() = simulated {
         startWithHangingIssuer().online()
         assertEquals(30_500L, uptime())
