@@ -21,10 +21,6 @@ import (
 	"github.com/madang-chat/madang/internal/trace"
 )
 
-// logCacheEntries is how many of the newest entries stay in memory for followers. An entry has up to
-// Config.MaxEntryBytes, usually a few kilobytes.
-const logCacheEntries = 128
-
 // logStore is raft's log and its stable store. It is raft-wal, with one rule added: after the first error it writes
 // nothing any more. A failed append may be on disk or not, and what follows it would be wrong either way. The error
 // goes to Failed once. If raft cannot save its term or read its log, its goroutine ends instead of panicking.
@@ -37,6 +33,7 @@ const logCacheEntries = 128
 // Config.keptSegments. Raft does not depend on the deletion.
 type logStore struct {
 	wal     *wal.WAL
+	cache   *logCache // raft reads and writes through it
 	fail    *failure
 	fs      *walFS
 	dir     string
@@ -77,11 +74,13 @@ func openLog(c *Config, dir string, fail *failure) (*logStore, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &logStore{
+	s := &logStore{
 		wal: w, fail: fail, fs: fs, dir: dir, clock: c.Clock, grown: func() {},
 		keep:          c.keptSegments,
 		snapshotBytes: c.SnapshotBytes,
-	}, nil
+	}
+	s.cache = newLogCache(s)
+	return s, nil
 }
 
 // failed records a write that failed. If raft would panic on the error, failed ends raft's goroutine instead.

@@ -127,11 +127,7 @@ func startRaft(rc *raft.Config, f *fsm, logs *logStore, snaps *snapshotStore, tr
 			}
 		}
 	}()
-	cache, err := raft.NewLogCache(logCacheEntries, logs)
-	if err != nil {
-		return nil, err
-	}
-	return raft.NewRaft(rc, f, cache, logs, snaps, trans)
+	return raft.NewRaft(rc, f, logs.cache, logs, snaps, trans)
 }
 
 // Open starts a node on cfg.Dir, which no other node may use, and applies its log to sm. With an empty directory and no
