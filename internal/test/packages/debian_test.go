@@ -54,6 +54,7 @@ func TestDebian(t *testing.T) {
 
 	const mainPID = "systemctl show --value -p MainPID madang"
 	running := server(mainPID)
+	server("systemctl reload madang")
 	server("dpkg -i /opt/madang.deb")
 	expect(mainPID, running)
 
