@@ -39,6 +39,7 @@ type Node interface {
 	Live(ctx context.Context) []Check  // if a check fails, the node should be restarted
 	Ready(ctx context.Context) []Check // if a check fails, the node should get no clients
 	Leader() Check                     // fails after some time without a leader
+	Capacity() Check                   // fails while the node has no space for more clients
 	Cluster() api.ClusterStatus
 	Series(ctx context.Context, since int64) api.ClusterSeries // waits up to a second for the other nodes
 }

@@ -37,6 +37,8 @@ func (n *node) Cluster() api.ClusterStatus    { return n.cluster }
 
 func (n *node) Leader() Check { return Check{Name: "leader"} }
 
+func (n *node) Capacity() Check { return Check{Name: "capacity"} }
+
 func (n *node) Series(context.Context, int64) api.ClusterSeries { return api.ClusterSeries{} }
 
 type noDigest struct{}

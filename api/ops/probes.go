@@ -21,6 +21,9 @@ func (o *handler) checks(r *http.Request) []Check {
 	if r.URL.Query().Has("leader") {
 		checks = append(checks, o.cfg.Node.Leader())
 	}
+	if r.URL.Query().Has("capacity") {
+		checks = append(checks, o.cfg.Node.Capacity())
+	}
 	return checks
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/api/ops"
+	"github.com/madang-chat/madang/internal/memory"
 )
 
 // Version returns the version from Options.
@@ -109,6 +110,32 @@ func (h health) Ready(context.Context) []ops.Check {
 
 // Leader returns the check that /readyz?leader adds.
 func (h health) Leader() ops.Check { return ops.Check{Name: "leader", Err: h.behind()} }
+
+// Capacity returns the check that /readyz?capacity adds. It fails when GET /connect and server references leave this
+// node out for its load.
+func (h health) Capacity() ops.Check {
+	check := ops.Check{Name: "capacity"}
+	switch {
+	case h.load() < fullLoad:
+	case h.broker.Pressure() >= memory.Low:
+		check.Err = errors.New("the node is short of memory; add memory or a node")
+	default:
+		check.Err = fmt.Errorf("the node has %d of %d connections; raise limits.connections or add a node",
+			h.broker.Connections(), h.maxConnections())
+	}
+	return check
+}
+
+// load returns the node's connections as a share of its limit, or 1 while it is short of memory.
+func (a *App) load() float64 {
+	if a.broker.Pressure() >= memory.Low {
+		return 1
+	}
+	if most := a.maxConnections(); most > 0 {
+		return float64(a.broker.Connections()) / float64(most)
+	}
+	return 0
+}
 
 // unreadyForProxy is Unready, and with needsLeader also fails as /readyz?leader does.
 func (a *App) unreadyForProxy(ctx context.Context, needsLeader bool) error {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/cluster/peer"
-	"github.com/madang-chat/madang/internal/memory"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -85,12 +84,7 @@ func (a *App) rosterEntry() nodeEntry {
 	n.Alerts, n.Transfers = a.alerts.Report(), a.node.Transfers()
 	copies := a.blobs.Stats()
 	n.FilesMissing, n.FilesLost = copies.Missing, copies.Lost
-	if a.maxConnections() > 0 {
-		n.Load = float64(n.Connections) / float64(a.maxConnections())
-		if a.broker.Pressure() >= memory.Low {
-			n.Load = 1 // Other nodes then refer no client to this one.
-		}
-	}
+	n.Load = a.load()
 	mqtt := "mqtt"
 	if c.MQTT.TLS() {
 		mqtt = "mqtts"

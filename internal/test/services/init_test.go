@@ -28,6 +28,12 @@ const onOwnMachine = `
 	shift 2
 	exec "$@"`
 
+// proxies has the command of each proxy that madang init configures.
+var proxies = map[string][]string{
+	"haproxy": {"/usr/sbin/haproxy", "-db", "-f", "/etc/haproxy/haproxy.cfg"},
+	"nginx":   {"/usr/sbin/nginx", "-g", "daemon off; master_process off;"},
+}
+
 func needOwnNetwork(t *testing.T) {
 	t.Helper()
 	links, err := net.Interfaces()
@@ -45,10 +51,7 @@ func needOwnNetwork(t *testing.T) {
 func TestInitBehindProxy(t *testing.T) {
 	needOwnNetwork(t)
 	madang := process.Build(t)
-	for proxy, command := range map[string][]string{
-		"haproxy": {"/usr/sbin/haproxy", "-db", "-f", "/etc/haproxy/haproxy.cfg"},
-		"nginx":   {"/usr/sbin/nginx", "-g", "daemon off; master_process off;"},
-	} {
+	for proxy, command := range proxies {
 		t.Run(proxy, func(t *testing.T) {
 			out := t.TempDir()
 			start := func(dir, target string, command ...string) (kill func()) {
