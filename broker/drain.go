@@ -27,7 +27,8 @@ func (b *Broker) checkCapacity(conn *transport.Conn) *refusal {
 	b.mu.Unlock()
 	most := b.limits().Connections
 	isFull := most > 0 && n >= most
-	if !draining && !isFull && b.Pressure() < memory.Low {
+	isShort := n > 0 && b.Pressure() >= memory.Low // Without clients, no departure could end the refusals.
+	if !draining && !isFull && !isShort {
 		return nil
 	}
 	r := &refusal{v5: frame.ReasonServerBusy, v3: frame.V3Unavailable, delayed: true, why: "the node is shutting down for maintenance"}

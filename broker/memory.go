@@ -31,6 +31,15 @@ func (b *Broker) SetPressure(p memory.Pressure) { b.memory.pressure.Store(int32(
 // Pressure returns the value of SetPressure.
 func (b *Broker) Pressure() memory.Pressure { return memory.Pressure(b.memory.pressure.Load()) }
 
+// EmptyCaches frees the memory that delivery keeps for reuse.
+func (b *Broker) EmptyCaches() { b.pool.EmptyCaches() }
+
+// SetFrameBytes limits the encoded frames of all delivery workers together; 0 leaves only the limit of each worker.
+func (b *Broker) SetFrameBytes(bytes int64) { b.pool.SetFrameBytes(bytes) }
+
+// FrameBytes returns the size of the encoded frames that EmptyCaches frees.
+func (b *Broker) FrameBytes() int64 { return b.pool.FrameBytes() }
+
 // RefusedForMemory returns how many CONNECTs the broker has refused because memory was low.
 func (b *Broker) RefusedForMemory() uint64 { return b.memory.refused.Load() }
 

@@ -33,6 +33,7 @@ func (s *Store) Apply(entries []logentry.Entry) ([]logentry.Results, error) {
 		if err := s.applyBatch(entries[from:to], results[from:to]); err != nil {
 			return nil, err
 		}
+		s.emptyIfDue()
 		from = to
 	}
 	return results, nil
@@ -397,7 +398,7 @@ func (t *tx) publish() {
 		d.publish(&s.tail, t.meta.Applied, t.meta.Time)
 		t.changed.addDraft(d)
 	}
-	s.tail.trim(t.meta.Time)
+	s.tail.trim(t.meta.Time, tailAge, agedPerBatch)
 	s.activity.add(t.order, t.meta.Time)
 	s.rules.Store(t.rules)
 	if t.dropped != "" {

@@ -20,6 +20,7 @@ type roomCache struct {
 	mu    sync.RWMutex
 	rooms map[RoomKey]*cachedRoom
 	limit int
+	bytes roomBytes
 
 	unpacked unpackedRooms
 }
@@ -32,7 +33,9 @@ type cachedRoom struct {
 	pins atomic.Int32         // see Store.Pin
 	used atomic.Bool          // since the last look of evict or packQuiet
 
-	isListed atomic.Bool // in roomCache.unpacked
+	isListed atomic.Bool  // in roomCache.unpacked
+	size     atomic.Int32 // its share of total in bytes, or notCounted
+	total    *roomBytes   // nil for a temporary room
 
 	mu        sync.Mutex
 	loaded    bool
@@ -58,10 +61,13 @@ func (r *roomCache) reset(limit int) {
 	defer r.mu.Unlock()
 	old := r.rooms
 	r.rooms, r.limit = map[RoomKey]*cachedRoom{}, limit
+	r.bytes.limit.Store(max(int64(limit)*roomBytesEach, minRoomBytes))
 	for k, c := range old {
 		c.clear()
 		if c.pins.Load() > 0 {
 			r.rooms[k] = c
+		} else {
+			c.stopCounting()
 		}
 	}
 }
@@ -81,6 +87,7 @@ func (c *cachedRoom) setLocked(r *Room) {
 		r = nil
 	}
 	c.room.Store(r)
+	c.countLocked()
 }
 
 // cached returns the room of k, or nil if it is not cached.
@@ -103,8 +110,8 @@ func (r *roomCache) find(k RoomKey, keep bool) *cachedRoom {
 		defer r.mu.Unlock()
 		if c = r.rooms[k]; c == nil {
 			c = newCachedRoom(k)
-			if c.used.Store(keep); keep || len(r.rooms) < r.limit { // its new entries must stay until they are delivered
-				r.rooms[c.key] = c
+			if c.used.Store(keep); keep || !r.isFullLocked(100) { // its new entries must stay until they are delivered
+				r.addLocked(c)
 				r.unpacked.add(c)
 			}
 			return c
@@ -125,19 +132,22 @@ const evictLook = 256
 func (r *roomCache) evict(inHand map[RoomKey]*draft) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(r.rooms) < r.limit {
+	if !r.isFullLocked(100) {
 		return
 	}
-	pressed := len(r.rooms) > r.limit+r.limit/4
+	pressed := len(r.rooms) > r.limit+r.limit/4 || r.bytes.exceeds(125)
 	looks := evictLook + 2*len(inHand)
 	for k, c := range r.rooms {
-		if looks--; looks < 0 || len(r.rooms) < r.limit*9/10 {
+		if looks--; looks < 0 || !r.isFullLocked(90) {
 			return
+		}
+		if c.pins.Load() > 0 && r.bytes.exceeds(100) {
+			c.forgetMembers()
 		}
 		if _, busy := inHand[k]; busy || c.pins.Load() > 0 || c.used.Swap(false) && !pressed {
 			continue
 		}
-		delete(r.rooms, k)
+		r.removeLocked(c)
 	}
 }
 
@@ -263,7 +273,7 @@ func (s *Store) Pin(k RoomKey) Pinned {
 	defer s.rooms.mu.Unlock()
 	if c = s.rooms.rooms[k]; c == nil {
 		c = newCachedRoom(k)
-		s.rooms.rooms[c.key] = c
+		s.rooms.addLocked(c)
 	}
 	c.pins.Add(1)
 	return Pinned{s, c}

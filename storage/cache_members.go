@@ -20,7 +20,8 @@ type cachedMember struct {
 	hasMark                bool // only members have a mark
 }
 
-// membersPerRoom limits the members cached per room. The list is cleared when it is full.
+// membersPerRoom limits the members cached per room. The list is cleared when it is full, or when it would grow while
+// the cache is far above its limit in bytes.
 const membersPerRoom = 4096
 
 // findMember returns the index of a user in c.members, or the index at which to insert the user. Callers hold c.mu.
@@ -45,13 +46,14 @@ func (c *cachedRoom) findMember(user string) (at int, found bool) {
 func (c *cachedRoom) cacheMember(user string) *cachedMember {
 	at, found := c.findMember(user)
 	if !found {
-		if len(c.members) >= membersPerRoom {
+		if len(c.members) >= membersPerRoom || c.total.exceeds(125) {
 			c.members, at = nil, 0
 		}
 		if n := len(c.members); n == cap(c.members) { // append would leave up to half of a short list unused
 			c.members = append(slices.Grow([]cachedMember(nil), n+1+n/4), c.members...)
 		}
 		c.members = slices.Insert(c.members, at, cachedMember{user: c.ownName(user)})
+		c.countLocked()
 	}
 	return &c.members[at]
 }

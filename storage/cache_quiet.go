@@ -72,7 +72,7 @@ func (r *roomCache) evictUnpinned(c *cachedRoom) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if c.pins.Load() == 0 && r.rooms[c.key] == c {
-		delete(r.rooms, c.key)
+		r.removeLocked(c)
 	}
 }
 

@@ -76,12 +76,6 @@ func scaleDown(size int, memory int64) int {
 	return size / steps * int(min((memory+stepBytes-1)/stepBytes, steps))
 }
 
-// ShrinkCaches empties the caches of users, and halves the block cache until grow is called.
-func (s *Store) ShrinkCaches() (grow func()) {
-	s.resetUserCaches()
-	return s.cache.Reserve(int(s.opts.CacheSize / 2))
-}
-
 func (s *Store) resetUserCaches() {
 	s.users.reset(scaleDown(usersKept, s.opts.Memory))
 	s.pushes.reset(scaleDown(pushUsersKept, s.opts.Memory))
@@ -99,6 +93,10 @@ type Store struct {
 	db    *pebble.DB
 	wal   *pebblefs.WALReader // the file system of db
 	cache *pebble.Cache
+
+	reservedBlocks int          // bytes of the block cache that SetBlockCacheShare withholds
+	releaseBlocks  func()       // undoes the last SetBlockCacheShare
+	emptyAt        atomic.Int64 // log time of a call of EmptyCaches that waits for Apply; 0 = none
 
 	awaitedCompactions atomic.Int32 // calls of compact
 

@@ -105,11 +105,11 @@ func (c *cachedRoom) removeBelow(seq uint64) {
 	}
 }
 
-// trim removes the oldest entries while the budget is exceeded, and those older than tailAge. Apply calls it without
-// holding the lock of a room.
-func (b *tailBudget) trim(now int64) {
+// trim removes the oldest entries while the budget is exceeded, and up to mostAged entries of maxAge or older.
+// Callers hold applyMu, but not the lock of a room.
+func (b *tailBudget) trim(now, maxAge int64, mostAged int) {
 	for n := 0; ; n++ {
-		it, ok := b.takeSurplus(now, n < agedPerBatch)
+		it, ok := b.takeSurplus(now, maxAge, n < mostAged)
 		if !ok {
 			return
 		}
@@ -120,7 +120,7 @@ func (b *tailBudget) trim(now int64) {
 }
 
 // takeSurplus removes the next entry that exceeds a limit from the budget.
-func (b *tailBudget) takeSurplus(now int64, checksAge bool) (it tailItem, ok bool) {
+func (b *tailBudget) takeSurplus(now, maxAge int64, checksAge bool) (it tailItem, ok bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	q, isUnreadFull := &b.unread, b.unread.bytes > unreadBytes
@@ -131,14 +131,17 @@ func (b *tailBudget) takeSurplus(now int64, checksAge bool) (it tailItem, ok boo
 		return it, false
 	}
 	it = q.at(0)
-	isOld := now-it.at >= tailAge || now < it.at // A correction takes log time back.
-	ok = isUnreadFull || b.read.bytes+b.unread.bytes > b.limit || (checksAge && isOld)
+	ok = isUnreadFull || b.read.bytes+b.unread.bytes > b.limit || (checksAge && isOlder(it.at, now, maxAge))
 	if ok {
 		q.pop()
 		q.bytes -= it.size
 	}
 	return it, ok
 }
+
+// isOlder reports whether a log time is at least age before now. A time well after now counts too, because a
+// correction takes log time back.
+func isOlder(at, now, age int64) bool { return now-at >= age || at-now >= deliveryTime }
 
 // recent appends the entries from..to in the tail to dst, and reports whether the tail has from. limit and maxBytes
 // apply to the appended entries, but the first one is always appended.

@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"cmp"
 	"encoding/binary"
 
 	"github.com/madang-chat/madang/broker/frame"
@@ -27,7 +28,7 @@ type frameCache struct {
 // frame returns the encoding of e for a protocol version and QoS, without subscription ids.
 func (w *worker) frame(k storage.RoomKey, e *storage.Entry, version, qos byte) *frame.Frame {
 	c := &w.frames
-	if c.bytes > frameBytes {
+	if c.bytes > cmp.Or(w.frameLimit, frameBytes) {
 		*c = frameCache{}
 	}
 	s := &c.slots[e.Pos%frameSlots]
@@ -44,6 +45,33 @@ func (w *worker) frame(k storage.RoomKey, e *storage.Entry, version, qos byte) *
 		c.bytes += len(f.Bytes)
 	}
 	return f
+}
+
+// EmptyCaches frees the encoded frames and the large buffers of all workers. It does not wait for them.
+func (p *Pool) EmptyCaches() {
+	for _, w := range p.workers {
+		w.post(func() {
+			w.frames, w.scratch, w.payload = frameCache{}, nil, nil
+			w.plain.FreeBuffer()
+		})
+	}
+}
+
+// SetFrameBytes limits the encoded frames of all workers together; 0 leaves only the limit of each worker.
+func (p *Pool) SetFrameBytes(bytes int64) {
+	for _, w := range p.workers {
+		w.post(func() { w.frameLimit = int(min(bytes/int64(len(p.workers)), frameBytes)) })
+	}
+}
+
+// FrameBytes returns the size of the encoded frames of all workers. It waits for each worker.
+func (p *Pool) FrameBytes() (bytes int64) {
+	sizes := make(chan int, 1)
+	for _, w := range p.workers {
+		w.post(func() { sizes <- w.frames.bytes })
+		bytes += int64(<-sizes)
+	}
+	return bytes
 }
 
 // kindOf returns the index of a variant in frameCache.

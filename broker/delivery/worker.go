@@ -70,6 +70,7 @@ type worker struct {
 	encoded     []byte // see encodeOnce
 	gathered    gathered
 	frames      frameCache
+	frameLimit  int // bytes; 0 means frameBytes
 	shared      sharedKinds
 	batch       sendBatch
 

@@ -48,6 +48,9 @@ func NewRouter(cfg Config) *Router {
 	return &Router{cfg: cfg, sessions: map[*Session]struct{}{}, stored: map[storage.SessionID]*Session{}}
 }
 
+// FreeBuffer frees the buffer that the sessions share for their frames, which a large message enlarges.
+func (r *Router) FreeBuffer() { r.frames = append([]byte(nil), r.frames...) }
+
 // Step serves some sessions, and reports whether there may be more to do. It routes new messages only when all sessions
 // have had their turn. So under load many messages share one send.
 func (r *Router) Step() (more bool) {

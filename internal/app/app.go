@@ -247,7 +247,8 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 	a.openEvents(o.Logger, backlog)
 	a.newestLevel = cmp.Or(o.Level, command.Newest)
 	a.limited.Store(cfg)
-	a.memory.Budget = o.Memory
+	a.memory.budget.Store(&o.Memory)
+	a.memory.firstBytes = o.Memory.Bytes
 	a.startedAt, a.usage.scans = clock.UnixMilli(), make(chan chan struct{})
 	a.ctx, a.cancel = context.WithCancel(context.Background())
 	defer func() {

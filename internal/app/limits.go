@@ -80,7 +80,7 @@ func (a *App) brokerLimits(c *config.Config) broker.Limits {
 		PlainMessage: int(l.PlainMessage), PlainFilters: l.PlainFilters, PlainSessions: l.PlainSessions,
 		Retained: uint64(l.Retained), RetainedBytes: uint64(l.RetainedBytes),
 		SharedGroups: uint64(l.SharedGroups), GuestSessions: l.GuestSessions,
-		CrowdHandshakes:         int(a.memory.Bytes / budgetPerHandshake),
+		CrowdHandshakes:         int(a.memory.budget.Load().Bytes / budgetPerHandshake),
 		ConnectionsPerNamespace: l.ConnectionsPerNamespace,
 		PresenceGrace:           c.Rooms.Grace, LiveTTL: c.Rooms.LiveTTL, TypingTTL: c.Rooms.TypingTTL,
 	}

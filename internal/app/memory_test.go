@@ -2,6 +2,7 @@ package app_test
 
 import (
 	"bufio"
+	"cmp"
 	"fmt"
 	"io"
 	"net/http"
@@ -14,8 +15,10 @@ import (
 	"github.com/madang-chat/madang/internal/memory"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/process"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 var mqtt5 = mqtttest.Flavour{Version: mqtttest.V5}
@@ -24,10 +27,12 @@ var mqtt5 = mqtttest.Flavour{Version: mqtttest.V5}
 type heap struct {
 	used, measured atomic.Int64
 	collections    atomic.Uint64
+	resized        atomic.Int64 // the budget in bytes after a change; 0 = unchanged
 }
 
 func (h *heap) budget() memory.Budget {
-	return memory.Budget{Bytes: 400 << 20, Collect: h.collect, Measure: func() (int64, uint64) {
+	read := func() (int64, string) { return cmp.Or(h.resized.Load(), 400<<20), "memory.high" }
+	return memory.Budget{Bytes: 400 << 20, Read: read, Collect: h.collect, Measure: func() (int64, uint64) {
 		return h.measured.Load() * (4 << 20), h.collections.Load()
 	}}
 }
@@ -101,9 +106,93 @@ func TestNodesWithLowMemoryDoNotReferToEachOther(t *testing.T) {
 		var h heap
 		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{Budget: h.budget()})
 		c.Meet()
+		chat.Caller(t, c.Leader(), mqtt5, "ann")
 		h.set(t, 70)
 		sim.Sleep(t, 2*time.Second)
 		expectMemoryRefusal(t, c.Leader(), mqtt5)
+	})
+}
+
+func TestNodeWithoutClientsAdmitsOne(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		var h heap
+		n := testcluster.Start(t, testcluster.Options{Budget: h.budget()})
+		for _, percent := range []int64{70, 95} {
+			h.set(t, percent)
+			ann := chat.Caller(t, n, mqtt5, "ann")
+			expectMemoryRefusal(t, n, mqtt5)
+			ann.Disconnect()
+			sim.Sleep(t, time.Second)
+		}
+	})
+}
+
+// A quiet node allocates nothing, so Go would not collect garbage for two minutes.
+func TestEachPressureEndsWithoutTraffic(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		var h heap
+		n := testcluster.Start(t, testcluster.Options{Budget: h.budget()})
+		for pressure, percent := range map[memory.Pressure]int64{memory.Tight: 60, memory.Low: 65, memory.Critical: 78} {
+			h.set(t, percent)
+			expectEqual(t, "pressure", n.Broker().Pressure(), pressure)
+			h.used.Store(40)
+			sim.Sleep(t, 21*time.Second)
+			expectEqual(t, fmt.Sprint("pressure after ", percent, " %"), n.Broker().Pressure(), memory.Normal)
+		}
+	})
+}
+
+func TestNodeFollowsAResizedBudget(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		var h heap
+		log := new(process.Output)
+		n := testcluster.Start(t, testcluster.Options{Budget: h.budget(), Log: log})
+		chat.Caller(t, n, mqtt5, "ann")
+		h.set(t, 40)
+		resize := func(mib int64) {
+			h.resized.Store(mib << 20)
+			sim.Sleep(t, 61*time.Second)
+			expectEqual(t, "budget", n.Metric("madang_memory_budget_bytes"), float64(mib<<20))
+			expectEqual(t, "pending bytes", n.Metric(`madang_limit{limit="limits.pending_bytes"}`), float64(mib<<20/8))
+			line := fmt.Sprintf("budget_mib=%d source=memory.high", mib)
+			expectEqual(t, "log lines with "+line, strings.Count(log.String(), line), 1)
+		}
+		resize(240)
+		expectMemoryRefusal(t, n, mqtt5)
+		resize(800)
+		chat.ExpectService(t, n, mqtt5)
+	})
+}
+
+func TestFullNodeFailsOnlyTheCapacityProbe(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		var h heap
+		n := testcluster.Start(t, testcluster.Options{Budget: h.budget(), Set: []string{"limits.connections=3"}})
+		expect := func(want string, listed int) {
+			t.Helper()
+			sim.Sleep(t, time.Second)
+			_, got := webtest.Get(t, "http://"+n.Addr("ops")+"/readyz?capacity")
+			if !strings.HasPrefix(got, want) {
+				t.Errorf("got %q, want %q", got, want)
+			}
+			status, _ := webtest.Get(t, "http://"+n.Addr("ops")+"/readyz?leader")
+			expectEqual(t, "released probe", status, http.StatusOK)
+			expectEqual(t, "nodes in GET /connect", len(n.Servers("")), listed)
+		}
+		h.set(t, 65)
+		expect("[-]capacity: the node is short of memory", 0)
+		h.set(t, 61)
+		expect("ok", 1)
+		chat.Caller(t, n, mqtt5, "ann")
+		chat.Caller(t, n, mqtt5, "bob")
+		cho := chat.Caller(t, n, mqtt5, "cho")
+		expect("[-]capacity: the node has 3 of 3 connections", 0)
+		cho.Disconnect()
+		expect("ok", 1)
 	})
 }
 

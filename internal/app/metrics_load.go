@@ -75,7 +75,7 @@ func (m loadMetrics) Collect(ch chan<- prometheus.Metric) {
 	out.gauge(usersOnline, float64(a.broker.UsersConnected()))
 	out.gauge(clusterUsersOnline, float64(a.broker.UsersOnline()))
 	out.gauge(storeBytes, float64(a.usage.storeBytes.Load()))
-	out.gauge(memoryBudget, float64(a.memory.Bytes))
+	out.gauge(memoryBudget, float64(a.memory.budget.Load().Bytes))
 	out.gauge(memoryLive, float64(a.memory.live.Load()))
 	out.counter(memoryRefused, a.broker.RefusedForMemory())
 	out.counter(messagesTotal, a.messages.Load())

@@ -3,7 +3,6 @@ package memory
 import (
 	"context"
 	"runtime"
-	"runtime/debug"
 	"runtime/metrics"
 	"time"
 
@@ -27,13 +26,18 @@ var percents = [...]struct{ begin, end int64 }{Tight: {60, 50}, Low: {65, 62}, C
 
 const (
 	measureEvery = 100 * time.Millisecond
+	readEvery    = time.Minute     // A container can be resized while it runs.
+	tightPauses  = 4               // The pause is this many times as long while the node still admits clients.
 	minPause     = 5 * time.Second // Watch starts a collection only after this time without one.
 	pauseFactor  = 20              // The pause is at least this many times as long as the collection before it.
 )
 
 // Budget is the memory of a node. The zero value means that the node has no budget.
 type Budget struct {
-	Bytes int64
+	Bytes  int64
+	Source string // the limit that Bytes comes from, for the log
+	// Read returns the current Bytes and Source; nil means that they never change.
+	Read func() (bytes int64, source string)
 	// Measure returns the bytes that the last garbage collection has left, and the number of collections so far.
 	Measure func() (live int64, collections uint64)
 	// Collect runs a garbage collection.
@@ -42,11 +46,11 @@ type Budget struct {
 
 // OfProcess returns Go's memory limit as a budget, or no budget if Go has no limit.
 func OfProcess() Budget {
-	limit := debug.SetMemoryLimit(-1)
-	if limit == unlimited {
+	bytes, source := readBudget()
+	if bytes == unlimited {
 		return Budget{}
 	}
-	return Budget{Bytes: limit, Measure: measure, Collect: runtime.GC}
+	return Budget{Bytes: bytes, Source: source, Read: readBudget, Measure: measure, Collect: runtime.GC}
 }
 
 // measure adds the stacks and the runtime's own memory to the live heap. Gaps in the heap do not count, since new
@@ -76,24 +80,31 @@ func (b Budget) Fit(size, parts int64) int64 {
 	return b.Bytes / parts
 }
 
-// Watch calls report ten times a second, until ctx ends. Without a budget it returns at once.
+// Watch calls report ten times a second, until ctx ends. It reads the budget again each minute, and passes the
+// current one. Without a budget it returns at once.
 //
-// A growing node collects garbage often, so its figure is recent. A node that refuses clients may allocate nothing.
-// Watch then starts collections, to notice that clients have left.
-func (b Budget) Watch(ctx context.Context, report func(p Pressure, live int64)) {
+// A growing node collects garbage often, so its figure is recent. A node under pressure may allocate nothing, so Watch
+// starts collections at every step above Normal, to notice that memory is free again.
+func (b Budget) Watch(ctx context.Context, report func(current Budget, p Pressure, live int64)) {
 	if b.Bytes == 0 {
 		return
 	}
 	var seen uint64
 	pressure, collected, pause := Normal, clock.Now(), minPause
+	read := clock.Now()
 	clock.Every(ctx, measureEvery, func(context.Context) {
+		if b.Read != nil && clock.Since(read) >= readEvery {
+			read = clock.Now()
+			b.Bytes, b.Source = b.Read()
+		}
 		live, collections := b.Measure()
 		if collections != seen {
 			seen, collected = collections, clock.Now()
 		}
 		pressure = pressure.next(100 * live / b.Bytes)
-		report(pressure, live)
-		if pressure >= Low && clock.Since(collected) >= pause {
+		report(b, pressure, live)
+		since := clock.Since(collected)
+		if (pressure >= Low && since >= pause) || (pressure == Tight && since >= tightPauses*pause) {
 			collected = clock.Now()
 			b.Collect()
 			pause = max(minPause, pauseFactor*clock.Since(collected))

@@ -8,16 +8,18 @@ import (
 	"math"
 	"os"
 	"runtime/debug"
+	"sync"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
 
 const unlimited = math.MaxInt64
 
-// Total returns the lowest of the machine's memory, the limit of the cgroup and GOMEMLIMIT, or 0 if none is known.
+// Total returns the lowest of the machine's memory, the limits of the cgroups and GOMEMLIMIT, or 0 if none is known.
 // The limit of SetDefaultLimit does not lower the result.
 func Total() int64 {
-	total := systemLimit()
+	system, _ := systemLimit()
+	total := system.bytes
 	if own := debug.SetMemoryLimit(-1); own != limitWithin(total, unlimited) {
 		total = min(total, own)
 	}
@@ -27,14 +29,55 @@ func Total() int64 {
 	return total
 }
 
-// SetDefaultLimit gives Go a memory limit, unless it has one that fits or GOMEMLIMIT is "off". Only the owner of the
-// process may call it.
+// managed is the state of SetDefaultLimit.
+var managed struct {
+	sync.Mutex
+
+	isOn   bool
+	own    int64 // Go's limit as GOMEMLIMIT or the program has set it
+	chosen limit // Go's limit as this package has set it
+}
+
+// readSystem is systemLimit, except in tests.
+var readSystem = systemLimit
+
+// SetDefaultLimit gives Go a memory limit, unless it has one that fits or GOMEMLIMIT is "off". Until restore, that limit
+// follows the system's limits each time a Budget is read. Only the owner of the process may call it.
 func SetDefaultLimit() (restore func()) {
 	old := debug.SetMemoryLimit(-1)
-	if os.Getenv("GOMEMLIMIT") != "off" {
-		debug.SetMemoryLimit(limitWithin(systemLimit(), old))
+	manage := func(isOn bool) {
+		managed.Lock()
+		defer managed.Unlock()
+		managed.isOn, managed.chosen = isOn, limit{}
+		debug.SetMemoryLimit(old)
 	}
-	return func() { debug.SetMemoryLimit(old) }
+	manage(os.Getenv("GOMEMLIMIT") != "off")
+	readBudget()
+	return func() { manage(false) }
+}
+
+// readBudget returns Go's memory limit and its source. After SetDefaultLimit it first fits that limit to the system.
+func readBudget() (bytes int64, source string) {
+	const ownSource = "GOMEMLIMIT"
+	m := &managed
+	m.Lock()
+	defer m.Unlock()
+	current := debug.SetMemoryLimit(-1)
+	if !m.isOn {
+		return current, ownSource
+	}
+	system, err := readSystem()
+	if current != m.chosen.bytes {
+		m.own = current
+	} else if err != nil { // A node without free descriptors must not take the whole machine for its budget.
+		return m.chosen.bytes, m.chosen.source
+	}
+	m.chosen = limit{limitWithin(system.bytes, m.own), "three quarters of " + system.source}
+	if m.chosen.bytes == m.own {
+		m.chosen.source = ownSource
+	}
+	debug.SetMemoryLimit(m.chosen.bytes)
+	return m.chosen.bytes, m.chosen.source
 }
 
 // limitWithin returns own if the system has that much memory, and else three quarters of the system's. A cgroup also
@@ -46,12 +89,16 @@ func limitWithin(system, own int64) int64 {
 	return system / 4 * 3
 }
 
-func systemLimit() int64 {
-	lowest := uint64(unlimited)
-	for _, read := range []memlimit.Provider{memlimit.FromSystem, memlimit.FromCgroup} {
-		if limit, err := read(); err == nil && limit > 0 {
-			lowest = min(lowest, limit)
+// systemLimit returns the lowest limit of the machine and the cgroups. After an error a lower one may exist.
+func systemLimit() (limit, error) {
+	lowest := limit{bytes: unlimited}
+	ask := func(read memlimit.Provider, source string) {
+		if bytes, err := read(); err == nil {
+			lowest.lower(int64(min(bytes, unlimited)), source)
 		}
 	}
-	return int64(lowest)
+	ask(memlimit.FromSystem, "the machine's memory")
+	err := lowest.lowerByCgroups(os.DirFS("/"))
+	ask(memlimit.FromCgroup, "the cgroup's limit") // It finds other mount points, and hidden parents in cgroup v1.
+	return lowest, err
 }

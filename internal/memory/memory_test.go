@@ -1,9 +1,11 @@
 package memory
 
 import (
+	"errors"
 	"runtime"
 	"runtime/debug"
 	"testing"
+	"testing/fstest"
 )
 
 func TestMemoryLimitLowersTheTotal(t *testing.T) {
@@ -16,7 +18,8 @@ func TestMemoryLimitLowersTheTotal(t *testing.T) {
 
 func TestDefaultLimit(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
-	system := systemLimit()
+	lowest, _ := systemLimit()
+	system := lowest.bytes
 	for _, c := range []struct {
 		env                string
 		own, budget, total int64
@@ -33,6 +36,60 @@ func TestDefaultLimit(t *testing.T) {
 		restore()
 		if got := [3]int64{debug.SetMemoryLimit(-1), budget, total}; got != [3]int64{c.own, c.budget, c.total} {
 			t.Errorf("got %v, want %+v", got, c)
+		}
+	}
+}
+
+func TestLowestLimitOfAllCgroups(t *testing.T) {
+	const v1, v2 = "4:memory:/a/b\n3:cpu:/c\n0::/\n", "0::/a/b\n"
+	for _, c := range []struct{ groups, lowest string }{
+		{v2, "a/b/memory.max"},
+		{v2, "a/b/memory.high"},
+		{v2, "a/memory.max"},
+		{v2, "a/memory.high"},
+		{"0::/\n", "memory.high"},
+		{"0::/path/on/the/host\n", "memory.high"},
+		{v1, "memory/a/b/memory.limit_in_bytes"},
+		{v1, "memory/a/memory.limit_in_bytes"},
+	} {
+		root := fstest.MapFS{}
+		for name, text := range map[string]string{
+			"a/b/memory.max": "max", "a/b/memory.high": "300", "a/memory.max": "200", "c/memory.max": "1",
+			"memory/a/b/memory.limit_in_bytes": "9223372036854771712", "memory/c/memory.limit_in_bytes": "1",
+		} {
+			root["sys/fs/cgroup/"+name] = &fstest.MapFile{Data: []byte(text + "\n")}
+		}
+		root["proc/self/cgroup"] = &fstest.MapFile{Data: []byte(c.groups)}
+		root["sys/fs/cgroup/"+c.lowest] = &fstest.MapFile{Data: []byte("100\n")}
+		got := limit{1000, "machine"}
+		if err := got.lowerByCgroups(root); err != nil || got != (limit{100, "/sys/fs/cgroup/" + c.lowest}) {
+			t.Errorf("got %v (%v), want 100 from %s", got, err, c.lowest)
+		}
+	}
+}
+
+func TestGoLimitFollowsTheSystem(t *testing.T) {
+	const gib = 1 << 30
+	t.Setenv("GOMEMLIMIT", "")
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(10 * gib))
+	defer func() { readSystem = systemLimit }()
+	defer SetDefaultLimit()()
+	budget := OfProcess()
+	for _, step := range []struct {
+		system int64
+		err    error
+		want   limit
+	}{
+		{8 * gib, nil, limit{6 * gib, "three quarters of memory.high"}},
+		{4 * gib, nil, limit{3 * gib, "three quarters of memory.high"}},
+		{64 * gib, errors.New("too many open files"), limit{3 * gib, "three quarters of memory.high"}},
+		{64 * gib, nil, limit{10 * gib, "GOMEMLIMIT"}},
+		{8 * gib, nil, limit{6 * gib, "three quarters of memory.high"}},
+	} {
+		readSystem = func() (limit, error) { return limit{step.system, "memory.high"}, step.err }
+		bytes, source := budget.Read()
+		if got := (limit{bytes, source}); got != step.want || debug.SetMemoryLimit(-1) != bytes {
+			t.Errorf("got %v and Go's limit %d, want %+v", got, debug.SetMemoryLimit(-1), step)
 		}
 	}
 }
