@@ -42,6 +42,7 @@ var scenarios = map[string]struct {
 	"stallers": {stallers, 2000, 0},
 	"failover": {failover, 12_000, 0},
 	"cap":      {memoryCap, 10_000, 0},
+	"reopen":   {reopen, 5000, 0},
 	"live":     {live, 10_000, 0},
 }
 
@@ -94,7 +95,7 @@ func bench(t *testing.T, town int, args string) {
 	f.DurationVar(&o.rest, "rest", 30*time.Second, "reading: longest wait for the node to drop the pages")
 	f.IntVar(&o.stallers, "stallers", 2000, "stallers: clients that stall")
 	f.BoolVar(&o.killsFollower, "follower", false, "failover: kill a follower instead of the leader")
-	f.IntVar(&o.capMB, "cap", 512, "cap: memory of the cgroup in MiB")
+	f.IntVar(&o.capMB, "cap", 512, "cap, reopen: memory of the cgroup in MiB")
 	f.StringVar(&o.cgroup, "cgroup", "", "cap: directory of the parent cgroup; by default that of this process")
 	if err := f.Parse(strings.Fields(args)); errors.Is(err, flag.ErrHelp) {
 		return

@@ -58,6 +58,52 @@ func memoryCap(r *run) {
 	}
 }
 
+// reopen fills the caches of a node in a cgroup, lets a crowd overfill it, and measures how soon it admits users again.
+func reopen(r *run) {
+	const senders, newcomers = 40, 200 // A node without clients would admit one newcomer in any case.
+	acl := "auth.acl_file=" + r.writeFile("pattern readwrite door/%u\n", 0o600)
+	n := r.startNode(r.copyStore(r.users), r.makeCgroup(), acl)
+	phones := r.newCrowd("senders", "clean", n).newPhones(0, senders)
+	r.during("large messages and a long history", func() { each(senders, 4, func(i int) { phones[i].fillCaches() }) })
+	r.figures["live_mb_before_crowd"] = numberIn(n.fetch("/metrics"), "madang_memory_live_bytes ") / 1e6
+	refusals := func() float64 { return numberIn(n.fetch("/metrics"), "madang_connections_refused_memory_total ") }
+	c := r.newCrowd("users", r.mode, n)
+	r.figures["refusals_before_crowd"] = refusals()
+	phones = c.arriveTogether()
+	r.await("a full node", func() bool { return refusals() > r.figures["refusals_before_crowd"] })
+	r.hold("the crowd", r.phase)
+	r.figures["users_in"], r.figures["peak_mb"] = float64(c.count("online")), n.megabytes("VmHWM")
+	for _, p := range phones {
+		p.leave()
+	}
+	ended := time.Now()
+	r.newCrowd("newcomers", r.mode, n).arriveInOrder(0, newcomers)
+	r.figures["reopened_s"] = time.Since(ended).Seconds()
+	if time.Since(ended) > time.Minute {
+		r.t.Error("the node has not admitted all newcomers within a minute of the load's end")
+	}
+}
+
+// fillCaches sends and receives 3.6 MB on a plain topic and 3 MB in a room, and reads pages of that room.
+func (p *phone) fillCaches() {
+	defer p.leave()
+	l, door := p.logIn(), "door/"+name(p.id)
+	if l == nil {
+		return
+	}
+	l.subscribe(door, "chat/rooms/"+p.room(0)+"/msg/#")
+	for i := range 100 {
+		if i%25 == 0 {
+			l.publish(p.packetID(), door, strings.Repeat("x", 900_000))
+		}
+		l.publish(p.packetID(), p.sendTopic(0), strings.Repeat("y", 30_000))
+		if i%10 == 0 {
+			p.call(l, "history", fmt.Sprintf(`{"room":%q}`, p.room(0)))
+		}
+		p.awaitResponses(l)
+	}
+}
+
 // makeCgroup returns a new cgroup with a limit of memory. It lies below that of this process, whose limits still apply.
 func (r *run) makeCgroup() string {
 	const remedy = "cannot limit the memory: %v; set -cgroup to a writable cgroup whose children have that controller"

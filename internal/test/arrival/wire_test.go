@@ -185,7 +185,14 @@ func (w *webSocket) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func (w *webSocket) Write(p []byte) (int, error) { return len(p), w.frame(opBinary, p) }
+func (w *webSocket) Write(p []byte) (int, error) {
+	for part := range slices.Chunk(p, 1<<16-1) { // frame writes the length in 16 bits.
+		if err := w.frame(opBinary, part); err != nil {
+			return 0, err
+		}
+	}
+	return len(p), nil
+}
 
 func (w *webSocket) frame(op byte, payload []byte) error {
 	const mask = 7
