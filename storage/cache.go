@@ -110,7 +110,8 @@ func (r *roomCache) find(k RoomKey, keep bool) *cachedRoom {
 		defer r.mu.Unlock()
 		if c = r.rooms[k]; c == nil {
 			c = newCachedRoom(k)
-			if c.used.Store(keep); keep || !r.isFullLocked(100) { // its new entries must stay until they are delivered
+			c.used.Store(keep)
+			if keep || !r.isFullLocked(100) { // its new entries must stay until they are delivered
 				r.addLocked(c)
 				r.unpacked.add(c)
 			}
@@ -138,7 +139,8 @@ func (r *roomCache) evict(inHand map[RoomKey]*draft) {
 	pressed := len(r.rooms) > r.limit+r.limit/4 || r.bytes.exceeds(125)
 	looks := evictLook + 2*len(inHand)
 	for k, c := range r.rooms {
-		if looks--; looks < 0 || !r.isFullLocked(90) {
+		looks--
+		if looks < 0 || !r.isFullLocked(90) {
 			return
 		}
 		if c.pins.Load() > 0 && r.bytes.exceeds(100) {

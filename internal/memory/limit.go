@@ -41,8 +41,8 @@ var managed struct {
 // readSystem is systemLimit, except in tests.
 var readSystem = systemLimit
 
-// SetDefaultLimit gives Go a memory limit, unless it has one that fits or GOMEMLIMIT is "off". Until restore, that limit
-// follows the system's limits each time a Budget is read. Only the owner of the process may call it.
+// SetDefaultLimit gives Go a memory limit, unless it has one that fits or GOMEMLIMIT is "off". Until restore, that
+// limit follows the system's limits each time a Budget is read. Only the owner of the process may call it.
 func SetDefaultLimit() (restore func()) {
 	old := debug.SetMemoryLimit(-1)
 	manage := func(isOn bool) {
