@@ -4,18 +4,27 @@ import "time"
 
 // Rules of log time.
 const (
-	stepAtOnce   = 10 * time.Second // log time follows at once if the wall clock is ahead by no more than this
-	stepPatience = 10 * time.Minute // a larger step is accepted after it has lasted this long
-	slewPercent  = 10               // log time runs this much slower while the wall clock is behind
-	holdAfter    = time.Minute      // a jump larger than this blocks expiry and retention
-	holdFor      = time.Hour        // for this long
+	stepAtOnce  = 10 * time.Second // log time follows at once if the wall clock is ahead by no more than this
+	slewPercent = 10               // log time runs this much slower while the wall clock is behind
+	holdAfter   = time.Minute      // a jump larger than this blocks expiry and retention
+	holdFor     = time.Hour        // for this long
 )
+
+// stepPatience returns how long a step of the wall clock above stepAtOnce must last before log time follows it. A
+// step of up to a week is usually a machine that has slept. A larger one is more likely wrong, and does more harm,
+// because a room keeps the time of its newest entry.
+func stepPatience(step time.Duration) time.Duration {
+	if step <= 7*24*time.Hour {
+		return 10 * time.Second
+	}
+	return 10 * time.Minute
+}
 
 // logTime computes log time. It is a pure function of its readings: wall is the wall clock, and mono a clock that never
 // jumps (the time since some moment). It is not safe for concurrent use.
 //
 // Log time advances with mono and is corrected towards the wall clock. If the wall clock is up to 10 s ahead, log time
-// follows at once; if it is further ahead, only after 10 minutes. If it is behind, log time runs 10 % slower. After a
+// follows at once; if it is further ahead, only after stepPatience. If it is behind, log time runs 10 % slower. After a
 // full stop of the cluster, mono lacks the time of the stop, so log time follows at once. Changes of over a minute need
 // the clocks of other voters; see timejump.go.
 type logTime struct {
@@ -83,7 +92,7 @@ func (l *logTime) now(wall, mono time.Duration) (time.Duration, timeEvent) {
 			l.ahead, l.aheadBy, l.aheadSince, l.isJumpDue = true, diff, mono, false
 			return l.at, timeAhead
 		}
-		if mono-l.aheadSince >= stepPatience {
+		if mono-l.aheadSince >= stepPatience(diff) {
 			event := l.requestJump(wall)
 			return l.at, event
 		}
@@ -178,7 +187,7 @@ func (n *Node) logTimeEvent(e timeEvent) {
 	case timeQuiet:
 		return
 	case timeAhead:
-		n.log.Warn("wall clock stepped forward, log time follows if the change persists", "after", stepPatience)
+		n.log.Warn("wall clock stepped forward, log time follows if the change persists")
 	case timeBehind:
 		n.log.Warn("wall clock stepped back, log time runs slower until it is caught up")
 	case timeJumped:

@@ -12,6 +12,8 @@ func TestLogTime(t *testing.T) {
 		s    = time.Second
 		mins = time.Minute
 		h    = time.Hour
+		week = 7 * 24 * h
+		far  = 2 * week
 		t0   = 1000 * h // some log time
 	)
 	// Each step advances mono by pass and the wall clock by pass plus step, and then reads log time.
@@ -44,38 +46,46 @@ func TestLogTime(t *testing.T) {
 			},
 		},
 		{
+			name: "a step of up to a week is believed after 10 s and holds what destroys",
+			steps: []step{
+				{pass: s, step: week, want: s, event: timeAhead},
+				{pass: 9 * s, want: 10 * s},
+				{pass: s, want: week + 11*s, event: timeJumped, held: true},
+			},
+		},
+		{
 			name: "a larger step is believed after 10 minutes and holds what destroys",
 			steps: []step{
-				{pass: s, step: h, want: s, event: timeAhead},
+				{pass: s, step: far, want: s, event: timeAhead},
 				{pass: 9 * mins, want: 9*mins + s},
 				{pass: 59 * s, want: 10 * mins},
-				{pass: s, want: h + 10*mins + s, event: timeJumped, held: true},
-				{pass: 59 * mins, want: h + 69*mins + s, held: true},
-				{pass: mins, want: h + 70*mins + s},
+				{pass: s, want: far + 10*mins + s, event: timeJumped, held: true},
+				{pass: 59 * mins, want: far + 69*mins + s, held: true},
+				{pass: mins, want: far + 70*mins + s},
 			},
 		},
 		{
 			name: "a large step of less than a minute holds nothing",
 			steps: []step{
 				{pass: s, step: 30 * s, want: s, event: timeAhead},
-				{pass: 10 * mins, want: 10*mins + 31*s, event: timeJumped},
+				{pass: 10 * s, want: 41 * s, event: timeJumped},
 			},
 		},
 		{
 			name: "a step that is taken back is never seen",
 			steps: []step{
-				{pass: s, step: h, want: s, event: timeAhead},
-				{pass: 5 * mins, step: -h, want: 5*mins + s},
+				{pass: s, step: far, want: s, event: timeAhead},
+				{pass: 5 * mins, step: -far, want: 5*mins + s},
 				{pass: 10 * mins, want: 15*mins + s},
 			},
 		},
 		{
 			name: "another step starts the patience again",
 			steps: []step{
-				{pass: s, step: h, want: s, event: timeAhead},
+				{pass: s, step: far, want: s, event: timeAhead},
 				{pass: 9 * mins, step: h, want: 9*mins + s, event: timeAhead},
 				{pass: 2 * mins, want: 11*mins + s},
-				{pass: 8 * mins, want: 2*h + 19*mins + s, event: timeJumped, held: true},
+				{pass: 8 * mins, want: far + h + 19*mins + s, event: timeJumped, held: true},
 			},
 		},
 		{

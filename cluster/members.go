@@ -95,6 +95,7 @@ const (
 	askInvite   = "invite"
 	askUpgrade  = "upgrade"
 	askDiffers  = "differs"
+	askAlign    = "align"
 )
 
 // question is a request of one node to another.
@@ -265,6 +266,8 @@ func (n *Node) do(ctx context.Context, from string, q question) error {
 		return n.admit(q)
 	case askInvite:
 		return n.accept(q)
+	case askAlign:
+		return n.answerAlign()
 	case askDiffers:
 		if !n.IsMember(from) {
 			return fmt.Errorf("%w: %q", ErrNotMember, from)

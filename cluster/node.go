@@ -81,6 +81,9 @@ type Node struct {
 	applied  int64 // log time of the last applied entry, ms
 	timeLead bool  // this node stamps entries; applied entries do not change its log time
 
+	alignMu slowMutex // guards aligned
+	aligned alignment
+
 	changeMu sync.Mutex
 	change   chan struct{} // closed at the next change of the leader
 
@@ -100,6 +103,7 @@ func newNode(cfg Config, boot uint64, sm StateMachine, fail *failure, logs *logS
 		cfg: cfg, log: cfg.Logger.With("component", "cluster"), boot: boot, sm: sm, fail: fail, logs: logs, snaps: snaps,
 		trans: trans, admitted: map[string]uint64{}, permits: map[string]time.Duration{},
 		admitMu: newSlowMutex(),
+		alignMu: newSlowMutex(),
 		ready:   make(chan struct{}),
 		grown:   make(chan struct{}, 1),
 		seen:    make(chan raft.Observation, 1),

@@ -98,17 +98,18 @@ func (n *Node) adjustTime() {
 	case isAhead:
 		n.correctTime(offset)
 	default:
-		n.jumpTime(offset)
+		n.jumpTime(offset, alignPrecision) // a leader that is ahead on its own keeps waiting
 	}
 }
 
-// jumpTime moves log time forward to the monotonic clock plus offset. The voters store the jump before an entry has it.
-func (n *Node) jumpTime(offset time.Duration) {
+// jumpTime moves log time forward to the monotonic clock plus offset, if it lags by more than tolerance. The voters
+// store the jump before an entry has it.
+func (n *Node) jumpTime(offset, tolerance time.Duration) {
 	l := &n.time
 	n.timeMu.Lock()
 	jump := l.lastJump.followedBy(l.at, l.mono+offset)
 	n.timeMu.Unlock()
-	if jump.By > holdAfter && !n.shareJump(jump) {
+	if jump.By <= tolerance || (jump.By > holdAfter && !n.shareJump(jump)) {
 		return
 	}
 	n.timeMu.Lock()
@@ -180,8 +181,9 @@ func (n *Node) loadJump() {
 
 // clockReport is what a node says about its clock. Release 0.5.0 sends none.
 type clockReport struct {
-	Wall time.Duration `json:"wall"`
-	Jump timeJump      `json:"jump,omitzero"`
+	Wall    time.Duration `json:"wall"`
+	Jump    timeJump      `json:"jump,omitzero"`
+	LogTime time.Duration `json:"log_time,omitempty"`
 }
 
 // reportClock describes this node's clock. It first stores the jump that a question of the leader has.
@@ -192,11 +194,11 @@ func (n *Node) reportClock(from string, q question) *clockReport {
 	n.timeMu.Lock()
 	defer n.timeMu.Unlock()
 	wall, _ := n.read()
-	return &clockReport{Wall: wall, Jump: n.time.lastJump}
+	return &clockReport{Wall: wall, Jump: n.time.lastJump, LogTime: n.time.at}
 }
 
 // askClocks returns the time on which most voters agree, as an offset from the monotonic clock. The voters store jump.
-// If that is zero, this node takes their newest jump instead. Voters that cannot report a clock do not count.
+// If that is zero, a leader takes their newest jump instead. Voters that cannot report a clock do not count.
 func (n *Node) askClocks(jump timeJump) (offset time.Duration, ok bool) {
 	others := slices.DeleteFunc(n.Members(), func(m Member) bool { return !m.Voter || m.ID == n.cfg.NodeID })
 	answers := make(chan answered, len(others))
@@ -208,11 +210,18 @@ func (n *Node) askClocks(jump timeJump) (offset time.Duration, ok bool) {
 			answers <- answered{r, err}
 		}()
 	}
-	wall, mono := n.read()
-	offsets, voters := []time.Duration{wall - mono}, len(others)+1
+	var offsets []time.Duration
+	if own, _ := n.member(n.cfg.NodeID); own.Voter {
+		wall, mono := n.read()
+		offsets = append(offsets, wall-mono)
+	}
+	voters := len(others) + len(offsets)
 	for waiting := len(others); ; waiting-- {
-		if offset, ok = majorityClock(offsets, voters); ok || waiting == 0 {
-			return offset, ok
+		if waiting == 0 {
+			return majorityClock(offsets, voters, holdAfter)
+		}
+		if offset, ok = majorityClock(offsets, voters, alignPrecision); ok { // the other answers would hardly change it
+			return offset, true
 		}
 		switch a := <-answers; {
 		case a.err != nil:
@@ -221,7 +230,7 @@ func (n *Node) askClocks(jump timeJump) (offset time.Duration, ok bool) {
 		default:
 			offsets = append(offsets, a.Clock.Wall-n.cfg.Monotonic())
 			n.timeMu.Lock()
-			if jump.To == 0 && a.Clock.Jump.To > n.time.lastJump.To {
+			if n.timeLead && jump.To == 0 && a.Clock.Jump.To > n.time.lastJump.To {
 				n.time.lastJump = a.Clock.Jump
 			}
 			n.timeMu.Unlock()
@@ -229,12 +238,13 @@ func (n *Node) askClocks(jump timeJump) (offset time.Duration, ok bool) {
 	}
 }
 
-// majorityClock returns the first clock from which most voters differ by a minute at most.
-func majorityClock(clocks []time.Duration, voters int) (time.Duration, bool) {
-	for _, c := range clocks {
-		near := slices.DeleteFunc(slices.Clone(clocks), func(o time.Duration) bool { return (o - c).Abs() > holdAfter })
-		if len(near) > voters/2 {
-			return c, true
+// majorityClock returns the latest time that a majority of the voters has reached, if their clocks are at most spread
+// apart. A minority can therefore move it neither forward nor back.
+func majorityClock(clocks []time.Duration, voters int, spread time.Duration) (time.Duration, bool) {
+	clocks = slices.Sorted(slices.Values(clocks))
+	for last := len(clocks) - 1; last >= voters/2; last-- {
+		if first := clocks[last-voters/2]; clocks[last]-first <= spread {
+			return first, true
 		}
 	}
 	return 0, false
@@ -258,7 +268,7 @@ func (n *Node) ClockFault() string {
 			"nodes. If they are right, a cluster at level 6 corrects its time within a day.", -difference)
 	case difference > holdAfter:
 		return fmt.Sprintf("The leader's clock is %v ahead of the cluster's time. Check the clocks of all nodes. "+
-			"If most of them agree for 10 minutes, the cluster follows them.", difference)
+			"If most of them agree for %v, the cluster follows them.", difference, stepPatience(difference))
 	case jump.By > alertAbove && jump.holds(at):
 		return fmt.Sprintf("The cluster's time has jumped from %s to %s. If that is wrong, correct the clocks or stop the "+
 			"nodes: retention continues an hour after the jump.", format(jump.To-jump.By), format(jump.To))

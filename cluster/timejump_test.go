@@ -31,3 +31,25 @@ func TestWhenLogTimeMayGoBack(t *testing.T) {
 		}
 	}
 }
+
+func TestTimeOfMostVoters(t *testing.T) {
+	const s, year = time.Second, 365 * 24 * time.Hour
+	for name, tc := range map[string]struct {
+		clocks []time.Duration
+		voters int
+		want   time.Duration
+		agrees bool
+	}{
+		"alone":                 {[]time.Duration{year}, 1, year, true},
+		"one far ahead":         {[]time.Duration{year, 0, 0}, 3, 0, true},
+		"one a little ahead":    {[]time.Duration{50 * s, 0}, 3, 0, true},
+		"one a little behind":   {[]time.Duration{0, 50 * s, 51 * s}, 3, 50 * s, true},
+		"two of five ahead":     {[]time.Duration{year, year, 0, s, 2 * s}, 5, 0, true},
+		"one ahead, one silent": {[]time.Duration{year, 0}, 3, 0, false},
+		"all different":         {[]time.Duration{0, year, 2 * year}, 3, 0, false},
+	} {
+		if got, ok := majorityClock(tc.clocks, tc.voters, holdAfter); got != tc.want || ok != tc.agrees {
+			t.Errorf("%s: %v, %v; want %v, %v", name, got, ok, tc.want, tc.agrees)
+		}
+	}
+}

@@ -33,6 +33,10 @@ type Config struct {
 	// Barrier waits until this node has all acknowledged writes. With nil the node always has them.
 	Barrier func(context.Context) error
 
+	// AlignTime lets log time catch up with the clocks, and returns the least log time (ms) that shows its success.
+	// With nil, log time never lags.
+	AlignTime func() int64
+
 	Level             func() int                 // of the cluster; nil = 2
 	Files             func() bool                // reports whether files are enabled; nil = never
 	InACL             func(ns, user string) bool // reports whether auth.acl_file has a section for a user; nil = never

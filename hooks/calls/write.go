@@ -17,6 +17,9 @@ func (c *Calls) Write(ctx context.Context, cmd command.Command) (command.Result,
 		return command.Result{}, problem.New(problem.NoQuorum, "The call was cancelled before it changed anything; try again.")
 	}
 	addCondition(ctx, cmd)
+	if c.cfg.AlignTime != nil && c.revokesByTime(cmd) {
+		return c.revoke(ctx, cmd)
+	}
 	return c.Propose(ctx, cmd)()
 }
 
