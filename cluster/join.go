@@ -330,6 +330,18 @@ func (n *Node) updateAddress(ctx context.Context) error {
 
 // querySeeds asks every seed for its state. unreachable names the seeds that did not answer.
 func (n *Node) querySeeds(ctx context.Context) (seen []*reply, unreachable string) {
+	all, unreachable := n.askSeeds(ctx)
+	for _, r := range all {
+		isThisNode := r.ID == n.cfg.NodeID && (n.fresh.Load() || !n.isForeign(r))
+		if !isThisNode && !slices.ContainsFunc(seen, func(o *reply) bool { return o.ID == r.ID && !o.isOtherCluster(r) }) {
+			seen = append(seen, r)
+		}
+	}
+	return seen, unreachable
+}
+
+// askSeeds is querySeeds with a reply for each address, so that it can list this node, or another one twice.
+func (n *Node) askSeeds(ctx context.Context) (seen []*reply, unreachable string) {
 	addresses, missing := n.resolve(ctx)
 	type answer struct {
 		address string
@@ -347,12 +359,9 @@ func (n *Node) querySeeds(ctx context.Context) (seen []*reply, unreachable strin
 	}
 	for range addresses {
 		a := <-answers
-		isSame := func(r *reply) bool { return r.ID == a.r.ID && !r.isOtherCluster(a.r) }
-		switch {
-		case a.err != nil:
+		if a.err != nil {
 			missing = append(missing, fmt.Sprintf("%s (%v)", a.address, a.err))
-		case a.r.ID == n.cfg.NodeID && (n.fresh.Load() || !n.isForeign(a.r)):
-		case !slices.ContainsFunc(seen, isSame):
+		} else {
 			seen = append(seen, a.r)
 		}
 	}

@@ -322,6 +322,11 @@ func (n *Node) admit(q question) error {
 	case !found && !q.Fresh:
 		return fmt.Errorf("node %q was removed from this cluster: empty its data directory to let it join again", q.ID)
 	}
+	if found {
+		if err := n.vacate(Member{ID: q.ID, Address: q.Address}); err != nil {
+			return err
+		}
+	}
 	if q.Fresh {
 		n.admitted[q.ID] = q.Boot // recorded first: a change that fails here may still be made, and the node then asks again
 	}

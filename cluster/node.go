@@ -62,6 +62,7 @@ type Node struct {
 	hasLostSeat  bool                     // A clone has run in place of this process. Only watchSeat uses it.
 	hasNewDisk   atomic.Bool              // This node or a caller has an id that the other may not know.
 	foreignSeeds atomic.Pointer[[]string] // See ForeignSeeds.
+	moves        moves
 
 	transfers sync.Map // of *progress, by receiver
 	stalls    *stalls

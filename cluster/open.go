@@ -245,7 +245,7 @@ func open(cfg Config, sm StateMachine) (_ *Node, err error) {
 		over.onHeartbeat = func(id string, hasAnswered bool) { n.contact.record(id, hasAnswered, cfg.Monotonic()) }
 		n.recallApplied()
 		n.fsm.committed, over.checkHistory = logs.synced.recordApplied, n.checkHistory
-		over.skipCompacted = n.skipCompacted
+		over.skipCompacted, over.moves = n.skipCompacted, &n.moves
 		if err := n.recallDisks(); err != nil {
 			return nil, err
 		}

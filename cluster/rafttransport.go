@@ -59,6 +59,7 @@ type raftTransport struct {
 	leads atomic.Pointer[func(term uint64, id raft.ServerID, at raft.ServerAddress) bool]
 
 	port         *link.Port
+	moves        *moves             // set before raft starts
 	address      raft.ServerAddress // at which other nodes reach this one
 	log          *slog.Logger
 	rpcs         chan raft.RPC
@@ -83,7 +84,7 @@ func newRaftTransport(port *link.Port, address string, urgentTime time.Duration,
 	t := &raftTransport{
 		port: port, address: raft.ServerAddress(address), log: log, rpcs: make(chan raft.RPC), done: make(chan struct{}),
 		in: map[string]*inbound{}, out: map[*watched]struct{}{}, onHeartbeat: func(string, bool) {},
-		skipCompacted: func(*raft.AppendEntriesRequest) {},
+		skipCompacted: func(*raft.AppendEntriesRequest) {}, moves: &moves{},
 	}
 	t.NetworkTransport = t.network(&dialer{t: t, done: t.done}, raftIOTime)
 	t.urgent = t.network(&dialer{t: t, done: t.done}, urgentTime)
@@ -276,7 +277,7 @@ func (d *dialer) Dial(at raft.ServerAddress, timeout time.Duration) (net.Conn, e
 		case <-ctx.Done():
 		}
 	}()
-	c, err := d.t.port.Dial(ctx, address, protoRaft, id)
+	c, err := d.t.port.Dial(ctx, d.t.moves.addressOf(id, address), protoRaft, id)
 	if err != nil {
 		return nil, err
 	}

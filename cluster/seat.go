@@ -70,6 +70,7 @@ func (n *Node) checkSeat(isReady bool) error {
 	if isLeaderless || len(n.Members()) == 1 || len(n.ForeignSeeds()) > 0 {
 		n.findForeignSeeds()
 	}
+	n.findMovedVoters()
 	return nil
 }
 

@@ -155,6 +155,8 @@ func (a *App) notStarted() error {
 	switch why := a.node.Waiting(); {
 	case why != "":
 		return fmt.Errorf("waiting for a cluster: %s", why)
+	case a.node.Leader() == "" && a.node.MoveFault() != "":
+		return fmt.Errorf("no leader is known: %s", a.node.MoveFault())
 	case a.node.Leader() == "":
 		return errors.New("no leader is known: an election needs a majority of the nodes")
 	}
