@@ -16,6 +16,7 @@ func (n *Node) HandOver(ctx context.Context) {
 	if n.raft.State() != raft.Leader || ctx.Err() != nil || !n.hasOtherVoter() {
 		return
 	}
+	n.noteGivingWay()
 	if err := n.handOverTo(ctx, nil); err != nil && ctx.Err() == nil {
 		n.log.Warn("leadership was not handed over", "err", err)
 	}

@@ -41,8 +41,9 @@ type logStore struct {
 	clock   func() time.Time
 	started atomic.Bool // raft runs: its goroutines may be ended
 	stalls  *stalls     // records writes in progress
-	synced  *syncedLog  // nil while the node does not run
-	grown   func()      // called when more than snapshotBytes were appended since the last call
+	speed   diskSpeed
+	synced  *syncedLog // nil while the node does not run
+	grown   func()     // called when more than snapshotBytes were appended since the last call
 
 	snapshotBytes int64
 	sinceGrown    int64         // used by raft's main goroutine only
@@ -123,6 +124,7 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 	for _, l := range logs {
 		size += int64(len(l.Data))
 	}
+	s.speed.record(took, size)
 	s.appends.Add(1)
 	s.entries.Add(uint64(len(logs)))
 	s.bytes.Add(uint64(size))

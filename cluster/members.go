@@ -136,6 +136,9 @@ type reply struct {
 	Boot  uint64       `json:"boot,omitempty"`
 	Proof link.Proof   `json:"proof,omitzero"`
 	Clock *clockReport `json:"clock,omitempty"`
+
+	IsFast   bool `json:"fast,omitempty"`      // its recent appends were clearly fast; release 0.6.0 never says so
+	GivesWay bool `json:"gives_way,omitempty"` // it has recently handed leadership over without being asked
 }
 
 // coded are the errors that other nodes can recognize by their code.
@@ -234,6 +237,7 @@ func (n *Node) answerMember(c *link.Conn) {
 	r := n.describeSelf()
 	r.Boot, r.Proof = n.boot, n.proofFor(c.Peer)
 	r.Clock = n.reportClock(c.Peer, q)
+	r.IsFast, r.GivesWay = n.logs.speed.isFast(), n.hasGivenWay()
 	if q.Ask == askKept {
 		r.Kept = n.snaps.kept(q.After)
 	}

@@ -39,6 +39,7 @@ type Node struct {
 	suspendTransport func(on bool)            // suspends and resumes raft's transport; nil for a node without a cluster
 	committed        func() uint64            // see raftTransport.committed; nil without a cluster
 	handOverTerm     atomic.Uint64            // the last term in which this node tried to hand leadership over
+	gaveWayAt        atomic.Int64             // its last such attempt, by Config.Monotonic; 0 = none
 	admitMu          slowMutex                // one change of the members or promise at a time; guards admitted and permits
 	admitted         map[string]uint64        // boots of fresh nodes that this leader has admitted
 	permits          map[string]time.Duration // nodes that were named with Add, and until when they may join
@@ -155,6 +156,7 @@ func (n *Node) run(r *raft.Raft) {
 		n.wg.Go(n.expireLog)
 	}
 	n.wg.Go(n.watchStalls)
+	n.wg.Go(n.watchDiskSpeed)
 	n.wg.Go(n.keepLevel)
 	n.wg.Go(n.keepTime)
 	n.wg.Go(n.releaseLog)
@@ -223,7 +225,7 @@ func (n *Node) broadcast() {
 func (n *Node) Propose(cmd []byte, done func(result []byte, err error)) { n.prop.propose(cmd, done) }
 
 // SetNoEffect sets the encoding of a command that changes nothing. The node proposes it in place of a command that a
-// leader of the first release refuses as too large.
+// leader of the first release refuses as too large, and to measure an idle disk that seems slow.
 func (n *Node) SetNoEffect(cmd []byte) {
 	n.prop.mu.Lock()
 	defer n.prop.mu.Unlock()

@@ -97,6 +97,17 @@ tests:
               summary: The disk does not answer. Check the kernel log.
   - interval: 1m
     input_series:
+      - {series: 'madang_alert{job="good", instance="n1", name="disk_slow"}', values: '0+0x20'}
+      - {series: 'madang_alert{job="bad", instance="n1", name="disk_slow"}', values: '1+0x20'}
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: MadangDiskSlow
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bad, instance: n1, name: disk_slow}
+            exp_annotations:
+              summary: Syncs take over 250 ms. Check whether the volume is throttled.
+  - interval: 1m
+    input_series:
       - {series: 'madang_webhook_failed_total{job="good", instance="n1"}', values: '0+1x20'}
       - {series: 'madang_webhook_failed_total{job="bad", instance="n1"}', values: '0+1x20'}
       - {series: 'madang_webhook_sent_total{job="good", instance="n1"}', values: '0+9x20'}

@@ -42,6 +42,11 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The disk does not answer. Check the kernel log.
+      - alert: MadangDiskSlow
+        expr: madang_alert{name="disk_slow"} == 1
+        labels: {severity: warning}
+        annotations:
+          summary: Syncs take over 250 ms. Check whether the volume is throttled.
       - alert: MadangMemoryLow
         expr: madang_alert{name="memory_low"} == 1
         labels: {severity: critical}

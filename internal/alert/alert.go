@@ -21,6 +21,7 @@ const (
 	BackupOld           = "backup_old"
 	BackupLags          = "backup_lags"
 	DiskLow             = "disk_low"
+	DiskSlow            = "disk_slow"
 	DiskStalled         = "disk_stalled"
 	MemoryLow           = "memory_low"
 	NodeLags            = "node_lags"
@@ -91,6 +92,7 @@ var rules = map[string]rule{
 	PushFailing:         {isShared: true, remedy: readLog},
 	BackupLags:          {remedy: readLog},
 	DiskLow:             {remedy: "df -h"},
+	DiskSlow:            {remedy: "madang cluster drain NODE"},
 	DiskStalled:         {remedy: "journalctl -k -n 200"},
 	MemoryLow:           {remedy: readLog},
 	NodeLags:            {remedy: "madang cluster drain NODE"},

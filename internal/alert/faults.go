@@ -20,6 +20,7 @@ type Facts struct {
 	Behind          error     // It says why the node makes no progress.
 	DataDir         string
 	IsDiskLow       bool
+	IsDiskSlow      bool
 	IsDiskStalled   bool
 	IsMemoryLow     bool
 	FailingWebhooks map[string]string // last error by name; only the leader has any
@@ -164,6 +165,10 @@ func (m *Monitor) ownFaultsLocked(facts *Facts, now time.Time) (faults []*fault)
 	}
 	if facts.IsDiskStalled {
 		add(DiskStalled, "A write to the disk of %s does not end. The node takes no part in the cluster until it does.", facts.DataDir)
+	}
+	if facts.IsDiskSlow {
+		add(DiskSlow, "Most syncs on the disk of %s take over 250 ms, which delays the writes of this node's clients. "+
+			"Check whether the volume is throttled, shared or failing.", facts.DataDir).isMuted = facts.IsDiskStalled
 	}
 	lags, hasOtherAlert := m.trackLagLocked(facts), facts.IsDiskStalled || !facts.LeaderLost.IsZero()
 	switch {

@@ -14,6 +14,7 @@ func TestFaultsOfOneNode(t *testing.T) {
 	}{
 		DiskLow:             {Facts{IsDiskLow: true}, 0},
 		MemoryLow:           {Facts{IsMemoryLow: true}, 0},
+		DiskSlow:            {Facts{IsDiskSlow: true}, 0},
 		DiskStalled:         {Facts{IsDiskStalled: true}, 0},
 		CertificateExpiring: {Facts{Certificates: []string{"Renew it."}}, 0},
 		JWKSOld:             {Facts{HasKeySet: true}, 30},

@@ -83,6 +83,7 @@ func (a *App) alertFacts() alert.Facts {
 	}
 	f.FailingPushes = a.pushSender.Failing()
 	f.IsMemoryLow = a.memory.isAlerting.Load()
+	f.IsDiskSlow = a.node.IsDiskSlow()
 	f.ClockFault = a.node.ClockFault()
 	f.Applied, _ = a.store.Applied()
 	f.BackupLag, f.BackupError = a.backup.Lag()

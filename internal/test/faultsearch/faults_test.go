@@ -24,7 +24,7 @@ var (
 	nodeFaults = []fault{
 		scene.holdConnections, scene.deliverLate, scene.pause, scene.pauseAnywhere, scene.starve, scene.slowDisks,
 		scene.cutPower, scene.cutPower, scene.flicker, scene.flicker, scene.restart, scene.stepClocks, scene.transfer,
-		scene.removeMember, scene.loseDisk,
+		scene.removeMember, scene.loseDisk, scene.throttleDisk,
 	}
 )
 
@@ -187,6 +187,19 @@ func (s scene) slowDisks() {
 	longest := s.between(20*time.Millisecond, 5*time.Second)
 	s.notef("the logs of %v take up to %v", s.group, longest)
 	s.slow(longest, func(e event) bool { return (e.kind == syncsLog || e.kind == readsLog) && s.inGroup(e.host) })
+}
+
+// throttleDisk slows each sync of the target, for long enough that a leader hands over.
+func (s scene) throttleDisk() {
+	s.lasts = 19 * time.Second
+	each := s.between(300*time.Millisecond, time.Second)
+	s.notef("each sync of %s takes %v", s.target, each)
+	s.w.addRule(s.lasts, func(e event, _ time.Duration) time.Duration {
+		if e.kind != syncsLog || e.host != s.target {
+			return 0
+		}
+		return each
+	})
 }
 
 // keepDown prevents starts of the group.

@@ -144,6 +144,7 @@ export const en = {
     backup_old: 'Backup is overdue',
     disk_low: 'Disk is nearly full',
     memory_low: 'Memory is nearly full',
+    disk_slow: 'Disk is slow',
     disk_stalled: 'Disk is stalled',
     clients_refused: 'Clients are turned away',
     clock_suspect: 'Clock may be wrong',

@@ -138,6 +138,7 @@ export const ko: Texts = {
     backup_old: '백업 기한 초과',
     disk_low: '디스크 공간 부족',
     memory_low: '메모리 부족',
+    disk_slow: '디스크 속도 저하',
     disk_stalled: '디스크 응답 없음',
     clients_refused: '클라이언트 접속 거부',
     clock_suspect: '시계 오류 의심',
