@@ -13,7 +13,7 @@ import (
 
 // Only a leader can record a new address, and after most addresses have changed no leader can be elected at the
 // recorded ones. A node without a leader therefore looks for the voters among its seeds, and raft dials them there
-// until the log has their addresses.
+// until the log contains their addresses.
 //
 // A clone proves the same disk as a node that has moved. So a node follows a move only while every voter answers. With
 // a mere majority, a clone on the small side of a partition could elect a second leader.

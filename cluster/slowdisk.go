@@ -95,7 +95,9 @@ func (n *Node) watchDiskSpeed() {
 			n.log.Warn("the disk is slow: most syncs of the log exceed the limit", "limit", slowSync, "alert", "disk_slow")
 		case wasSlow && !isSlow:
 			n.log.Info("the disk is fast again")
-		case isSlow && n.IsLeader() && n.cfg.Monotonic() >= askAt:
+		case !n.IsLeader(): // also after a transfer that has timed out, but succeeded
+			askAt = 0
+		case isSlow && n.cfg.Monotonic() >= askAt:
 			pause := n.handOverToFastDisk()
 			askAt = n.cfg.Monotonic() + pause
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/internal/test/sim"
 )
@@ -27,7 +28,7 @@ func startThrottled(t *testing.T) *throttled {
 	for i := range configs {
 		delay := func(op errorfs.Op) error {
 			if op.Kind == errorfs.OpFileSync && strings.HasSuffix(op.Path, ".wal") {
-				time.Sleep((*c.syncTime.Load())(i))
+				clock.Sleep(t.Context(), (*c.syncTime.Load())(i))
 			}
 			return nil
 		}
@@ -40,7 +41,6 @@ func startThrottled(t *testing.T) *throttled {
 	}
 	c.nodes[0].takeLead(t, c.nodes)
 	c.term = c.nodes[0].Term()
-	t.Cleanup(func() { c.slow(0) })
 	return c
 }
 
@@ -87,6 +87,7 @@ func TestLeaderWithASlowDiskHandsOver(t *testing.T) {
 		}
 
 		c.slow(0)
+		sim.Sleep(t, 3*time.Second)     // a catches up, but still counts as slow
 		c.nodes[0].takeLead(t, c.nodes) // as after a failover
 		c.slow(time.Second)
 		c.write(t, 10*time.Second)

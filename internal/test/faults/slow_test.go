@@ -10,6 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
@@ -21,7 +22,7 @@ func TestAlertNamesASlowDiskUntilItRecovers(t *testing.T) {
 		throttle := func(node string, disk vfs.FS) vfs.FS {
 			return errorfs.Wrap(disk, errorfs.InjectorFunc(func(op errorfs.Op) error {
 				if slow.Load() == node && op.Kind == errorfs.OpFileSync && strings.HasSuffix(op.Path, ".wal") {
-					time.Sleep(time.Second)
+					clock.Sleep(t.Context(), time.Second)
 				}
 				return nil
 			}))
