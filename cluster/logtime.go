@@ -15,7 +15,7 @@ const (
 // because a room keeps the time of its newest entry.
 func stepPatience(step time.Duration) time.Duration {
 	if step <= 7*24*time.Hour {
-		return 10 * time.Second
+		return 30 * time.Second
 	}
 	return 10 * time.Minute
 }

@@ -46,11 +46,11 @@ func TestLogTime(t *testing.T) {
 			},
 		},
 		{
-			name: "a step of up to a week is believed after 10 s and holds what destroys",
+			name: "a step of up to a week is believed after 30 s and holds what destroys",
 			steps: []step{
 				{pass: s, step: week, want: s, event: timeAhead},
-				{pass: 9 * s, want: 10 * s},
-				{pass: s, want: week + 11*s, event: timeJumped, held: true},
+				{pass: 29 * s, want: 30 * s},
+				{pass: s, want: week + 31*s, event: timeJumped, held: true},
 			},
 		},
 		{
@@ -68,7 +68,7 @@ func TestLogTime(t *testing.T) {
 			name: "a large step of less than a minute holds nothing",
 			steps: []step{
 				{pass: s, step: 30 * s, want: s, event: timeAhead},
-				{pass: 10 * s, want: 41 * s, event: timeJumped},
+				{pass: 30 * s, want: 61 * s, event: timeJumped},
 			},
 		},
 		{

@@ -192,7 +192,7 @@ func TestMessagesGetTheRightTimeSoonAfterAWakeUp(t *testing.T) {
 		var clocks wallClocks
 		c := testcluster.StartCluster(t, 3, 0, clocks.withIssuer(t, -aNight))
 		clocks.Store(c.Leader().Name(), time.Duration(0))
-		sim.Sleep(t, 20*time.Second)
+		sim.Sleep(t, 40*time.Second)
 		expectTimeAhead(t, c.Leader(), "one-clock", -aNight)
 		clocks.Store("", time.Duration(0))
 		sim.Sleep(t, 6*time.Second)
