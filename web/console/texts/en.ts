@@ -150,6 +150,7 @@ export const en = {
     clock_suspect: 'Clock may be wrong',
     other_cluster: 'Another cluster among the seeds',
     overloaded: 'Node is overloaded',
+    limit_reached: 'A limit holds users back',
     node_lags: 'Node lags behind',
     push_failing: 'Push is failing',
     webhook_failing: 'Webhook is failing',

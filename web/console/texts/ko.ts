@@ -144,6 +144,7 @@ export const ko: Texts = {
     clock_suspect: '시계 오류 의심',
     other_cluster: '시드에 다른 클러스터 있음',
     overloaded: '노드 과부하',
+    limit_reached: '한도에 도달해 사용자 제한',
     node_lags: '노드 복제 지연',
     push_failing: '푸시 전송 실패',
     webhook_failing: '웹훅 전송 실패',
