@@ -90,6 +90,7 @@ func recordUserDeletion(c *call) {
 	})
 	for _, r := range c.space().rooms {
 		delete(r.members, c.user)
+		delete(r.lastTurn, c.user) // a mute stays with the name
 	}
 	c.forgetRoom("dm~" + c.user + "~" + c.user)
 	delete(c.space().accounts, c.user)

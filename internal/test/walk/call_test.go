@@ -3,6 +3,7 @@ package walk
 import (
 	"cmp"
 	"strings"
+	"time"
 
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -11,7 +12,7 @@ import (
 // generator says how the walk makes one call of the table. Each response is checked, so a read needs only params.
 type generator struct {
 	// params has words of the form "name" or "name=value", where value is a key of values and defaults to the name.
-	// The call has a param that ends with "?" in one of three cases.
+	// The call has a param that ends with "?" in one of three cases. A read gets further params from its schema.
 	params       string
 	weight       int                     // 0 = 1
 	by           func(*call, *item) bool // the usual callers; nil = members of the room. Anybody calls now and then
@@ -27,12 +28,14 @@ type call struct {
 	scene
 	response
 
-	name    string
-	caller  *item
-	room    string
-	user    string  // whom it concerns
-	message message // likewise
-	item    *item   // a link or token among its params
+	name     string
+	protocol string
+	began    time.Time
+	caller   *item
+	room     string
+	user     string  // whom it concerns
+	message  message // likewise
+	item     *item   // a link or token among its params
 
 	params            object
 	body, contentType string          // if the body is not the params
@@ -56,6 +59,11 @@ func moderators(c *call, it *item) bool {
 func members(c *call, it *item) bool {
 	r := c.space().rooms[c.room]
 	return topic.InDirect(c.room, it.user) || (r != nil && r.members[it.user])
+}
+
+func writers(c *call, it *item) bool {
+	r := c.space().rooms[c.room]
+	return members(c, it) || (r != nil && r.isPublic)
 }
 
 func parseParam(word string) (name, value string, isOptional bool) {
@@ -123,10 +131,13 @@ func (c *call) run(g generator) {
 	if g.prepare != nil {
 		g.prepare(c)
 	}
-	protocol := c.perform()
+	c.chooseProtocol()
+	c.drawOptions()
+	c.perform()
 	c.note("%s %s %s %.250s %.60q -> %d %.150s",
-		c.caller, protocol, c.name, encode(c.params), c.body, c.status, oneLine(c.response.body))
-	c.counts.add(c.name, c.response)
+		c.caller, c.protocol, c.name, encode(c.params), c.body, c.status, oneLine(c.response.body))
+	c.count()
+	c.checkModeration()
 	c.lastCall = c
 	if !c.isOK() && g.afterRefusal != nil {
 		g.afterRefusal(c)
@@ -149,23 +160,32 @@ func (c *call) run(g generator) {
 	}
 }
 
-// perform makes the call over one of the protocols that have it.
-func (c *call) perform() (protocol string) {
-	row := c.node().Calls().Find(c.name)
-	route := row.Method + " " + row.Path
+func (c *call) row() *calls.Call { return c.node().Calls().Find(c.name) }
+
+// chooseProtocol picks one of the protocols that have the call.
+func (c *call) chooseProtocol() {
+	row := c.row()
 	mayLoseReply := row.Topic == "auth" || row.Topic == "users" || row.Topic == "devices" // it can end the connection
 	hasBoth := row.Params != nil && !row.Has(calls.NoRPC|calls.OwnRoute) && !mayLoseReply
+	hasBoth = hasBoth || len(reads[c.name][overMQTT]) > 0
+	c.protocol = overHTTP
+	if row.Path == "" || (hasBoth && c.oneIn(2) && c.connectionOf(c.caller) != nil) {
+		c.protocol = overMQTT
+	}
+}
+
+func (c *call) perform() {
+	route := c.row().Method + " " + c.row().Path
+	c.began = time.Now()
 	switch {
-	case row.Path == "", hasBoth && c.oneIn(2) && c.connectionOf(c.caller) != nil:
+	case c.protocol == overMQTT:
 		c.response = c.rpc(c.caller, c.name, c.params)
-		return "MQTT"
 	case c.contentType != "":
-		line, _ := fillRoute(route, c.params, true)
+		line, _, _ := fillRoute(route, c.params, true)
 		c.response = c.send(c.caller.secret, line, c.contentType, c.body)
 	default:
 		c.response = c.request(c.caller.secret, route, c.params)
 	}
-	return "HTTP"
 }
 
 // write returns the mark of a new text of the caller. The model gets the text if the call succeeds.

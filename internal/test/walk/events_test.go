@@ -16,6 +16,8 @@ var events = []struct {
 	{1, scene.logInAsGuest},
 	{2, scene.renewToken},
 	{10, scene.connectSomebody},
+	{12, scene.useSession},
+	{5, scene.tryRestrictedRoom},
 	{8, scene.sendPiece},
 	{6, scene.inspect},
 	{5, scene.tryAllTokens},

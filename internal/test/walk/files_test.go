@@ -53,6 +53,13 @@ func keepFileLink(c *call) {
 	}
 }
 
+// ownFileLink returns the param link of an address that the caller gets for the file, or "".
+func (c *call) ownFileLink() string {
+	links := c.read(c.caller, "files.links", object{"room": c.room, "ids": []string{c.fileID()}}).result().child("links")
+	_, link, _ := strings.Cut(links.child(c.fileID()).text("url"), "link=")
+	return link
+}
+
 func recordAvatar(c *call) {
 	c.ownerOf(c.user)
 	c.lastAvatar = c.result().text("avatar")

@@ -60,11 +60,22 @@ func (r response) isOK() bool { return r.status/100 == 2 }
 
 func (r response) result() object { return decode(r.body) }
 
+// placed is the value of a param that belongs in the query or in a header, whatever the method.
+type placed struct {
+	In    string
+	Value any
+}
+
 // fillRoute puts params into the path of a route, and with inQuery the others into its query. It returns the rest.
-func fillRoute(route string, params object, inQuery bool) (line string, rest object) {
+func fillRoute(route string, params object, inQuery bool) (line string, rest object, headers [][2]string) {
 	query, rest := url.Values{}, object{}
 	for name, v := range params {
+		p, _ := v.(placed)
 		switch slot := "{" + name + "}"; {
+		case p.In == "header":
+			headers = append(headers, [2]string{name, fmt.Sprint(p.Value)})
+		case p.In == "query":
+			query.Set(name, fmt.Sprint(p.Value))
 		case strings.Contains(route, slot):
 			route = strings.ReplaceAll(route, slot, url.PathEscape(fmt.Sprint(v)))
 		case inQuery:
@@ -73,21 +84,21 @@ func fillRoute(route string, params object, inQuery bool) (line string, rest obj
 			rest[name] = v
 		}
 	}
-	return route + "?" + query.Encode(), rest
+	return route + "?" + query.Encode(), rest, headers
 }
 
 // request makes a call such as "POST /rooms/{room}/join".
 func (s scene) request(token, route string, params object) response {
 	hasBody := !strings.HasPrefix(route, "GET") && !strings.HasPrefix(route, "DELETE")
-	line, rest := fillRoute(route, params, !hasBody)
+	line, rest, headers := fillRoute(route, params, !hasBody)
 	if !hasBody {
-		return s.send(token, line, "", "")
+		return s.send(token, line, "", "", headers...)
 	}
-	return s.send(token, line, "application/json", encode(rest))
+	return s.send(token, line, "application/json", encode(rest), headers...)
 }
 
 // send makes a request to the node of this step. Unlike package webtest it keeps connections open, which is faster.
-func (s scene) send(token, line, contentType, body string) response {
+func (s scene) send(token, line, contentType, body string, headers ...[2]string) response {
 	method, path, _ := strings.Cut(line, " ")
 	address := s.url() + apiPrefix + strings.TrimPrefix(path, apiPrefix)
 	req, err := http.NewRequestWithContext(s.t.Context(), method, address, strings.NewReader(body))
@@ -97,6 +108,9 @@ func (s scene) send(token, line, contentType, body string) response {
 	}
 	if contentType != "" {
 		req.Header.Set("Content-Type", contentType)
+	}
+	for _, header := range headers {
+		req.Header.Set(header[0], header[1])
 	}
 	req.Close = method != http.MethodGet && contentType != "application/json" // a node may leave such a body unread
 	resp, err := s.client.Do(req)

@@ -42,7 +42,7 @@ type channel struct {
 	messages  []object
 }
 
-func slackID(user string) string { return "U" + strings.ToUpper(user) }
+func slackID(user string) string { return "U" + strings.ToUpper(user[:3]) }
 
 // spareNames returns the names that imports give a person whose own name is in use. If the default name is in use too,
 // the import reports the name that it has chosen.

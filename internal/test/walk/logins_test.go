@@ -68,7 +68,7 @@ func (s scene) logInByIssuer() {
 
 func (s scene) logInAsGuest() {
 	if r := s.request("", "POST /auth/guest", nil); r.isOK() {
-		s.in(home).keep(item{kind: guestToken, secret: r.result().text("token"), user: "guest"})
+		s.in(home).keep(item{kind: guestToken, secret: r.result().text("token"), user: r.result().text("user")})
 	}
 }
 

@@ -55,7 +55,7 @@ func recordMessage(c *call) {
 		recordStreamEnd(c)
 	case nil:
 		r := c.roomNamed(c.room)
-		c.message = message{seq: c.sentSeq, writer: c.caller.user, expiresAt: c.expiry()}
+		c.message = message{seq: c.sentSeq, ts: c.result().number("ts"), writer: c.caller.user, expiresAt: c.expiry()}
 		r.messages = append(r.messages, c.message)
 		c.bindTexts()
 	}
@@ -101,7 +101,7 @@ func chooseBulk(c *call) {
 
 func recordStream(c *call) {
 	recordMessage(c)
-	c.changeMessage(func(m *message) { m.isOpen = true })
+	c.changeMessage(func(m *message) { m.isStream, m.isOpen = true, true })
 	if !c.oneIn(4) {
 		c.followUp("publish", piece)
 	}

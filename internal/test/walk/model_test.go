@@ -4,6 +4,9 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // model is what the walk knows about the data of one cluster. Its rights are upper bounds: a node may refuse more.
@@ -18,7 +21,8 @@ type space struct {
 	id       int
 	accounts map[string]account // by user name
 	rooms    map[string]*room
-	texts    map[string]text // by mark
+	texts    map[string]text   // by mark
+	sessions map[*item]session // by token
 }
 
 // person is a human. Several people have the same user name, one after the other or in different clusters.
@@ -42,12 +46,19 @@ type room struct {
 	members     map[string]bool // with the invited users
 	bannedUntil map[string]time.Time
 	messages    []message
+
+	isFrozen   bool
+	slowMode   time.Duration     // 0 = off
+	mutedUntil map[string]bounds // by user name
+	lastTurn   map[string]bounds // time of each writer's newest message in slow mode
 }
 
 type message struct {
 	seq        uint64
 	writer     string
 	file       string // id
+	ts         uint64 // ms since the epoch; 0 = unknown
+	isStream   bool
 	isOpen     bool   // a stream
 	streamed   string // its text so far
 	isReported bool
@@ -81,7 +92,9 @@ type moment struct {
 func (m model) clone() model {
 	m.spaces, m.endings = maps.Clone(m.spaces), maps.Clone(m.endings)
 	for ns, old := range m.spaces {
-		m.spaces[ns] = &space{old.id, maps.Clone(old.accounts), map[string]*room{}, maps.Clone(old.texts)}
+		m.spaces[ns] = &space{
+			old.id, maps.Clone(old.accounts), map[string]*room{}, maps.Clone(old.texts), maps.Clone(old.sessions),
+		}
 		for name, r := range old.rooms {
 			m.spaces[ns].rooms[name] = r.clone()
 		}
@@ -91,12 +104,13 @@ func (m model) clone() model {
 
 func (r room) clone() *room {
 	r.members, r.bannedUntil, r.messages = maps.Clone(r.members), maps.Clone(r.bannedUntil), slices.Clone(r.messages)
+	r.mutedUntil, r.lastTurn = maps.Clone(r.mutedUntil), maps.Clone(r.lastTurn)
 	return &r
 }
 
 func (s scene) space() *space {
 	if s.spaces[s.ns] == nil {
-		s.spaces[s.ns] = &space{s.newID(), map[string]account{}, map[string]*room{}, map[string]text{}}
+		s.spaces[s.ns] = &space{s.newID(), map[string]account{}, map[string]*room{}, map[string]text{}, map[*item]session{}}
 	}
 	return s.spaces[s.ns]
 }
@@ -123,11 +137,24 @@ func (s scene) changeAccount(user string, change func(*account)) {
 	s.hasChangedRights = true
 }
 
+// stored returns the node's records of a room and of a user in it. The room is nil if it does not exist.
+func (s scene) stored(room, user string) (*storage.Room, command.Member) {
+	key, store := storage.RoomKey{NS: s.ns, Room: room}, s.nodes[0].Store()
+	r, err := store.Room(key)
+	s.must(err)
+	member, err := store.Member(key, user)
+	s.must(err)
+	return r, member
+}
+
 // roomNamed returns a room that the node has, and adds it to the model if it is new.
 func (s scene) roomNamed(name string) *room {
 	rooms := s.space().rooms
 	if rooms[name] == nil {
-		rooms[name] = &room{id: s.newID(), members: map[string]bool{}, bannedUntil: map[string]time.Time{}}
+		rooms[name] = &room{
+			id: s.newID(), members: map[string]bool{}, bannedUntil: map[string]time.Time{},
+			mutedUntil: map[string]bounds{}, lastTurn: map[string]bounds{},
+		}
 	}
 	return rooms[name]
 }

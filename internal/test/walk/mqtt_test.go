@@ -12,10 +12,12 @@ import (
 
 const maxConnections = 6 // to one cluster
 
-// connection is an app that subscribes to all that it can.
+// connection is an app that subscribes to all that it can, or a connection of a session.
 type connection struct {
 	*mqtttest.Client
 	token     *item
+	isSession bool
+	syncs     []object          // from me/sync
 	rooms     map[string]object // its list, from me/changes; nil = it has none
 	entries   map[string]object // by entryKey
 	reply     object            // the newest
@@ -26,7 +28,7 @@ func entryKey(room string, seq uint64) string { return fmt.Sprint(room, "/", seq
 
 func (s scene) connectionOf(token *item) *connection {
 	for _, conn := range s.connections {
-		if conn.token == token && conn.Alive() {
+		if conn.token == token && !conn.isSession && conn.Alive() {
 			return conn
 		}
 	}
@@ -46,12 +48,10 @@ func (s scene) connect(token *item) *connection {
 	if conn := s.connectionOf(token); conn != nil {
 		return conn
 	}
-	client, err := mqtttest.TryDial(s.t, s.node().At(), mqtttest.Options{
-		Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: "-", Password: token.secret,
-		ClientID: fmt.Sprint("app-", token.id), Keep: token.id%2 == 0,
+	conn := s.dial(token, mqtttest.Options{
+		Flavour: mqtttest.Flavour{Version: mqtttest.V5}, ClientID: fmt.Sprint("app-", token.id), Keep: token.id%2 == 0,
 	})
-	s.note("%s connects -> %v", token, err)
-	if err != nil || !s.checkAccepted(token) {
+	if conn == nil {
 		return nil
 	}
 	filters := []mqtttest.Filter{{Filter: token.ns + "/me/reply"}, {Filter: token.ns + "/me/changes", Qos: 1}}
@@ -59,7 +59,18 @@ func (s scene) connect(token *item) *connection {
 	for _, name := range roomNames {
 		filters = append(filters, mqtttest.Filter{Filter: "$last/20/" + token.ns + "/rooms/" + name + "/#", Qos: 1})
 	}
-	client.SubscribeAs(nil, filters...)
+	conn.SubscribeAs(nil, filters...)
+	return conn
+}
+
+// dial opens a connection, and closes the oldest if there are too many. It returns nil if the node refuses the token.
+func (s scene) dial(token *item, options mqtttest.Options) *connection {
+	options.User, options.Password = "-", token.secret
+	client, err := mqtttest.TryDial(s.t, s.node().At(), options)
+	s.note("%s connects as %s -> %v", token, options.ClientID, err)
+	if err != nil || !s.checkAccepted(token) {
+		return nil
+	}
 	if len(s.connections) == maxConnections {
 		s.connections[0].Cut()
 		s.connections = s.connections[1:]
@@ -97,6 +108,8 @@ func (conn *connection) receive() {
 			continue
 		case strings.HasSuffix(topic, "/me/changes"):
 			conn.applyChanges(decode(payload))
+		case strings.HasSuffix(topic, "/me/sync"):
+			conn.syncs = append(conn.syncs, decode(payload))
 		case strings.Contains(topic, "/msg/"):
 			entry := decode(payload)
 			conn.entries[entryKey(entry.text("room"), entry.number("seq"))] = entry
@@ -125,6 +138,7 @@ func (s scene) checkDeliveries() {
 			s.checkDelivery(conn.token, "a subscription", packet)
 		}
 		conn.unchecked = nil
+		s.in(conn.token.ns).advanceSession(conn)
 		if objection := s.objectionTo(conn.token); objection != "" && conn.Alive() {
 			s.violate("a connection "+objection, "%s", conn.token)
 			conn.Cut()

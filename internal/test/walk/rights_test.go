@@ -72,9 +72,7 @@ func (s scene) tryAllTokens() {
 			g := generators[row.Name]
 			waits := row.Name == "trace" || (row.Name == "events" && !isOutsider)
 			if row.Method == "GET" && g.prepare == nil && !waits {
-				clear(place.params)
-				place.drawParams(g.params)
-				s.read(place.caller, row.Name, place.params)
+				place.tryRead(row.Name)
 			}
 		}
 		if isOutsider {

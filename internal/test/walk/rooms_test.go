@@ -8,6 +8,8 @@ import (
 const (
 	limitParams = "max_length=most? no_files=rarely?"
 	putParams   = "room name? kind? frozen=rarely? slow_mode=slow? " + limitParams
+	setParams   = "room name kind? history? " + limitParams
+	muteParams  = "room seconds=term " + deleteParam
 	banParams   = "room user seconds=length reason? " + deleteParam
 	deleteParam = "delete_messages=week?"
 )
@@ -18,8 +20,16 @@ func (c *call) chooseFreeRoom() {
 	c.params["room"] = c.room
 }
 
+// admitGuests mostly lets guests write in a room that the call makes public.
+func admitGuests(c *call) {
+	if c.params["kind"] == "public" {
+		c.params["guest"] = pick(c, "write", "write", "write", "read", "none")
+	}
+}
+
 func chooseNewRoom(c *call) {
 	c.chooseFreeRoom()
+	admitGuests(c)
 	c.params["members"] = filter(c.someUsers(), func(user string) bool { return user != c.caller.user })
 }
 
@@ -36,7 +46,11 @@ func recordNewRoom(c *call) {
 func chooseManagedRoom(c *call) {
 	if r := c.space().rooms[c.room]; (r == nil || !r.isManaged) && !c.oneIn(4) {
 		c.chooseFreeRoom()
+		if !c.oneIn(4) {
+			c.params["kind"] = pick(c, "public", "private")
+		}
 	}
+	admitGuests(c)
 	if c.params["kind"] == "private" {
 		c.drawParams("history?")
 	}
@@ -58,6 +72,12 @@ func recordPut(c *call) {
 	r := c.roomNamed(c.room)
 	r.isManaged = true
 	recordSet(c)
+	if isFrozen, isGiven := c.params["frozen"].(bool); isGiven {
+		r.isFrozen = isFrozen
+	}
+	if seconds, isGiven := c.params["slow_mode"].(uint64); isGiven {
+		r.setSlowMode(seconds)
+	}
 	listed, isGiven := c.params["members"].([]object)
 	if !isGiven {
 		return
@@ -125,9 +145,7 @@ func recordKick(c *call) { delete(c.roomNamed(c.room).members, c.user) }
 func recordBan(c *call) {
 	recordKick(c)
 	recordBulkDeletion(c)
-	const forever = 1e6
-	length := time.Duration(cmp.Or(c.params.number("seconds"), forever)) * time.Second
-	c.roomNamed(c.room).bannedUntil[c.user] = time.Now().Add(length - clockTolerance)
+	c.roomNamed(c.room).bannedUntil[c.user] = c.restrictionEnd().earliest
 }
 
 // recordBulkDeletion ends the messages that the present owner of the name has written, if the moderator sees them.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/topic"
-	"github.com/madang-chat/madang/storage"
 )
 
 // audience says who may read a text, apart from its writer, its addressee and the admins of its namespace.
@@ -145,14 +144,10 @@ func (s scene) reportText(objection string, reader *item, view, body, mark strin
 // isHidden reports whether a message of another person is before the reader's limit, which the store knows.
 func (s scene) isHidden(reader *item, mark string) bool {
 	space := s.spaces[reader.ns]
-	t, store := space.texts[mark], s.nodes[0].Store()
+	t := space.texts[mark]
 	if t.seq == 0 || reader.isAdmin() || t.writer == space.accounts[reader.user].owner {
 		return false
 	}
-	key := storage.RoomKey{NS: reader.ns, Room: t.room}
-	r, err := store.Room(key)
-	s.must(err)
-	member, err := store.Member(key, reader.user)
-	s.must(err)
+	r, member := s.in(reader.ns).stored(t.room, reader.user)
 	return r != nil && t.seq < r.FirstVisible(member, false)
 }

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
+	"time"
 )
 
 // values draws the params that generators name.
 var values = map[string]func(*call) any{
 	"room":   func(c *call) any { return c.room },
 	"rooms":  func(c *call) any { return []string{c.room} },
-	"cursor": func(c *call) any { return object{c.room: 0} },
 	"user":   func(c *call) any { return c.user },
 	"users":  func(c *call) any { return c.someUsers() },
 	"seq":    func(c *call) any { return c.message.seq },
@@ -20,6 +20,17 @@ var values = map[string]func(*call) any{
 	"device": oneOf(deviceNames...),
 	"source": func(c *call) any { return "forum:" + c.room },
 	"cid":    func(c *call) any { return fmt.Sprint("c", c.newID()) },
+
+	// Options of reads.
+	"position":  func(c *call) any { return c.somePosition() },
+	"positions": func(c *call) any { return object{c.room: c.somePosition()} },
+	"time":      func(c *call) any { return c.someTime() },
+	"link":      func(c *call) any { return c.ownFileLink() },
+	"q":         func(c *call) any { return pick(c, markPrefix, markPrefix, "hello", c.user[:2]) },
+	"limit":     oneOf(1, 2, 20, 100),
+	"offset":    oneOf(0, 1, 4),
+	"type":      oneOf("text", "text", "note", "system", "edit"),
+	"emoji":     oneOf("👍", "🎉"),
 
 	"password": func(c *call) any { return fmt.Sprint("long password ", c.newID()) },
 
@@ -42,16 +53,15 @@ var values = map[string]func(*call) any{
 
 	"true":      oneOf(true),
 	"bool":      oneOf(true, false),
-	"0":         oneOf(0),
 	"1":         oneOf(1),
 	"20":        oneOf(20),
 	"seconds":   oneOf[uint64](2, 5, 30),
 	"length":    oneOf[uint64](0, 2, 5),
 	"rarely":    oneOf(false, false, false, true),
-	"slow":      oneOf(0, 0, 1),
+	"slow":      oneOf[uint64](0, 0, 4, 8),
+	"term":      oneOf[uint64](0, 2, 5, 30),
 	"most":      oneOf[uint64](0, 0, 1000),
 	"week":      oneOf[uint64](7 * 24 * 60 * 60),
-	"q":         oneOf(markPrefix),
 	"key":       oneOf("topic"),
 	"desk":      oneOf(desk),
 	"webhook":   oneOf(webhookName),
@@ -60,11 +70,9 @@ var values = map[string]func(*call) any{
 	"history":   oneOf("all", "joined"),
 	"role":      oneOf("owner", "operator", "member"),
 	"notify":    oneOf("all", "mentions", "none"),
-	"view":      oneOf("chat", "timeline", "log"),
 	"mode":      oneOf("erase", "anonymise"),
 	"offence":   oneOf("spam", "abuse"),
 	"action":    oneOf("dismiss", "delete"),
-	"status":    oneOf("open", "resolved"),
 	"strangers": oneOf("all", "all", "contacts"),
 	"finds":     oneOf("all", "registered", "none"),
 	"invite":    oneOf("operators", "members", "owners"),
@@ -78,6 +86,23 @@ func oneOf[T any](choices ...T) func(*call) any {
 
 func (w *world) someUsers() []string {
 	return filter(userNames, func(string) bool { return w.oneIn(2) })
+}
+
+// someMessage returns any message of the room, or the zero value.
+func (c *call) someMessage() message {
+	return pick(c, cmp.Or(c.space().rooms[c.room], &room{}).messages...)
+}
+
+// somePosition returns the start of the room, or a seq at or beside one of its messages.
+func (c *call) somePosition() uint64 {
+	seq := max(c.someMessage().seq, 1)
+	return pick(c, 0, seq-1, seq, seq+1)
+}
+
+// someTime returns the present, or a time at or just after a message of the room, in ms since the epoch.
+func (c *call) someTime() uint64 {
+	now := uint64(time.Now().UnixMilli())
+	return pick(c, now, cmp.Or(c.someMessage().ts, now)) + uint64(c.roll(2))
 }
 
 func (c *call) fileID() string { return cmp.Or(c.message.file, strings.Repeat("a", 26)) }

@@ -1,6 +1,7 @@
 package walk
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -38,7 +39,7 @@ func (c *call) checkViews() {
 	if c.sentSeq > 0 {
 		c.compareDelivery()
 	}
-	if c.node().Calls().Find(c.name).Method != "GET" {
+	if c.row().Method != "GET" {
 		c.compareRoom(c.room)
 		c.readRoom(pick(c, c.usable((*item).isBearer)...), c.room)
 		if conn := pick(c, c.connections...); conn != nil {
@@ -80,8 +81,12 @@ func (s scene) read(reader *item, name string, params object) response {
 	return r
 }
 
+// readRoom reads the whole log of a room, and then makes a read with random options.
 func (s scene) readRoom(reader *item, room string) {
 	s.read(reader, "history", object{"room": room, "view": "log", "limit": 200})
+	place := call{scene: s, caller: reader, room: room, user: pick(s, userNames...)}
+	place.message = cmp.Or(place.someMessage(), message{seq: 1})
+	place.tryRead(s.drawRoomRead())
 }
 
 // history returns the messages of a room in their present form, as the operator reads them.

@@ -155,7 +155,7 @@ func (w *world) drawActions() (all []func(scene)) {
 	return all
 }
 
-// tally counts the results of each call over all seeds.
+// tally counts the results of each call, and of each param of a read, over all seeds.
 type tally map[string]struct {
 	tries, successes int
 	lastRefusal      string

@@ -15,17 +15,17 @@ import (
 )
 
 const (
-	home     = "chat"   // the default namespace
-	tenant   = "shop"   // moves, and is deleted
-	desk     = "help"   // has only visitors
-	mirror   = "mirror" // takes exports, to compare them
-	operator = "root"   // an admin of each namespace, from the users file of a cluster
-	admin    = "ann"    // whoever has this name is an admin
-	external = "dan"    // this name also gets tokens of an issuer
+	home     = "chat"         // the default namespace
+	tenant   = "shop"         // moves, and is deleted
+	desk     = "help"         // has only visitors
+	mirror   = "mirror"       // takes exports, to compare them
+	operator = "root"         // an admin of each namespace, from the users file of a cluster
+	admin    = "ann"          // whoever has this name is an admin
+	external = "auth0|64f1c2" // this name also gets tokens of an issuer
 )
 
 var (
-	userNames   = []string{admin, "bob", "cat", external}
+	userNames   = []string{admin, "bob@example.com", "cat", external}
 	roomNames   = []string{"red", "green", "blue"} // the before-send hook checks the first
 	deviceNames = []string{"phone", "laptop"}
 )
@@ -64,9 +64,11 @@ func (w *world) begin(t *testing.T) {
 	w.t, w.client = t, &http.Client{Transport: &http.Transport{DialContext: sim.Dial, DisableCompression: true}}
 	w.startOutside()
 	first := w.startFirstCluster()
+	loadReads.Do(scene{w, first, home}.fetchReads)
 	for _, ns := range []string{home, tenant} {
 		scene{w, first, ns}.populate()
 	}
+	scene{w, first, home}.logInAsGuest()
 }
 
 // populate gives a namespace some people and rooms, so that most later calls can succeed.
@@ -79,6 +81,7 @@ func (s scene) populate() {
 		s.generate("room.create")
 		s.connectSomebody()
 	}
+	s.useSession()
 }
 
 // drawScene mostly stays in the place of the last step, so that steps build on each other.

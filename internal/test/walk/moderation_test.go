@@ -1,0 +1,173 @@
+package walk
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// writeCalls are the calls that a mute or a freeze forbids.
+var writeCalls = strings.Fields(`message.post message.stream stream.start stream.end state.set publish publish.bulk
+	files.upload files.append files.put mod.announce`)
+
+// bounds enclose a time of the cluster's clock, which the walk cannot know exactly.
+type bounds struct{ earliest, latest time.Time }
+
+// timeAfter returns the bounds of the time that is a duration after the cluster has applied the call.
+func (c *call) timeAfter(d time.Duration) bounds {
+	return bounds{c.began.Add(d - clockTolerance), time.Now().Add(d + clockTolerance)}
+}
+
+// restrictionEnd returns when the mute or ban of a call expires.
+func (c *call) restrictionEnd() bounds {
+	const forever = 1e6
+	return c.timeAfter(time.Duration(cmp.Or(c.params.number("seconds"), forever)) * time.Second)
+}
+
+// chooseWriter mostly aims a mute at somebody who can write now: a member, a viewer or a guest.
+func chooseWriter(c *call) {
+	if it := pick(c, c.usable(func(it *item) bool { return it.isBearer() && !it.isAdmin() })...); it != nil && !c.oneIn(4) {
+		c.user = it.user
+	}
+	c.drawParams("user reason?")
+}
+
+func chooseMutedUser(c *call) {
+	if r := c.space().rooms[c.room]; r != nil {
+		c.user = cmp.Or(pick(c, sortedKeys(r.mutedUntil)...), c.user)
+	}
+	c.drawParams("user reason?")
+}
+
+func recordMute(c *call) {
+	recordBulkDeletion(c)
+	c.roomNamed(c.room).mutedUntil[c.user] = c.restrictionEnd()
+	c.tryWriters()
+}
+
+func recordUnmute(c *call) {
+	if r := c.roomNamed(c.room); r.mutedUntil[c.user] != (bounds{}) {
+		delete(r.mutedUntil, c.user)
+		c.tryWriters()
+	}
+}
+
+func recordFreeze(c *call) {
+	if r, isFrozen := c.roomNamed(c.room), c.name == "mod.freeze"; r.isFrozen != isFrozen {
+		r.isFrozen = isFrozen
+		c.tryWriters()
+	}
+}
+
+func recordSlowMode(c *call) {
+	c.roomNamed(c.room).setSlowMode(c.params.number("seconds"))
+	c.tryWriters()
+}
+
+func (r *room) setSlowMode(seconds uint64) {
+	r.slowMode = time.Duration(seconds) * time.Second
+	if seconds == 0 {
+		clear(r.lastTurn)
+	}
+}
+
+// codePattern also finds the refusal of the one item of publish.bulk, whose response has the status 200.
+var codePattern = regexp.MustCompile(`"code":"(\w+)"`)
+
+// checkModeration checks a call against the mutes, the freeze and the slow mode of its room, and records its turn in
+// slow mode. Unlike for other rights, a refusal must have a reason too, so that each restriction expires and is lifted.
+func (c *call) checkModeration() {
+	refusal := ""
+	if found := codePattern.FindStringSubmatch(c.response.body); found != nil && (!c.isOK() || c.name == "publish.bulk") {
+		refusal = found[1]
+	}
+	isWrite := slices.Contains(writeCalls, c.name)
+	if !isWrite && refusal == "" {
+		return
+	}
+	r := cmp.Or(c.space().rooms[c.room], &room{})
+	_, member := c.stored(c.room, c.caller.user)
+	isModerator := c.caller.isAdmin() || member.Role == command.RoleOwner || member.Role == command.RoleOperator
+	hasSlowMode := r.slowMode > 0 && !isModerator
+	writer := c.caller.user
+	if c.caller.kind == guestToken && r.isPublic && r.isManaged {
+		writer = "all guests"
+	}
+	hasWritten := isWrite && c.isOK() && refusal == ""
+	turn, hasTakenTurn := r.lastTurn[writer], hasWritten && c.takesTurn(r)
+
+	for _, rule := range []struct {
+		name, code string
+		applies    bool
+		covers     bool // the call has succeeded, and is of a kind that the rule forbids
+		until      bounds
+	}{
+		{"a mute", "muted", !c.caller.isAdmin(), hasWritten, r.mutedUntil[c.caller.user]},
+		{"a freeze", "room_frozen", r.isFrozen && !isModerator, hasWritten, c.timeAfter(time.Hour)},
+		{
+			"slow mode", "slow_mode", hasSlowMode, hasTakenTurn,
+			bounds{turn.earliest.Add(r.slowMode), turn.latest.Add(r.slowMode)},
+		},
+	} {
+		switch mayHold := rule.applies && c.began.Before(rule.until.latest); {
+		case rule.covers && rule.applies && time.Now().Before(rule.until.earliest):
+			c.violate(c.name+" succeeds in spite of "+rule.name, "%s in %s", c.caller, c.room)
+		case refusal == rule.code && !mayHold:
+			c.violate(c.name+" is refused for "+rule.name+" that does not hold", "%s in %s", c.caller, c.room)
+		}
+	}
+	if hasSlowMode && isWrite && refusal != "slow_mode" { // even a refused stream can have begun
+		turn.latest = c.timeAfter(0).latest
+		if hasTakenTurn {
+			turn = c.timeAfter(0)
+		}
+		r.lastTurn[writer] = turn
+	}
+}
+
+// takesTurn reports whether a write certainly counts as a message in slow mode.
+func (c *call) takesTurn(r *room) bool {
+	switch c.name {
+	case "message.post":
+		return c.params["type"] == nil || (c.params["type"] == "edit" && r.isPublic && r.isManaged && !c.message.isStream)
+	case "publish", "publish.bulk":
+		return strings.Contains(c.params.text("topic")+c.body, "/send")
+	}
+	return c.name == "message.stream" || c.name == "stream.start"
+}
+
+// tryWriters lets the user of a call and one other write in its room, twice in slow mode. Nobody deletes a message,
+// because a delivery is judged by the model before and after the whole step.
+func (c *call) tryWriters() {
+	place := *c
+	tokens := c.usable(func(it *item) bool { return it.isBearer() && !it.isAdmin() && c.exclusion(it, c.room) == "" })
+	for _, place.caller = range []*item{
+		pick(c, filter(tokens, func(it *item) bool { return it.user == c.user })...), pick(c, tokens...),
+	} {
+		if place.caller == nil {
+			continue
+		}
+		name := pick(c, "message.post", "message.post", "publish", pick(c, writeCalls...))
+		g := generators[name]
+		if name == "message.post" {
+			g.params, g.prepare = "room data", nil
+		}
+		place.followUp(name, g)
+		if c.roomNamed(c.room).slowMode > 0 {
+			place.followUp(name, g)
+		}
+	}
+}
+
+// tryRestrictedRoom lets users write in a room with a restriction, which may have expired since.
+func (s scene) tryRestrictedRoom() {
+	place := s.newCall("", generator{})
+	if r := s.space().rooms[place.room]; r != nil && (len(r.mutedUntil) > 0 || r.isFrozen || r.slowMode > 0) {
+		place.user = cmp.Or(pick(s, sortedKeys(r.mutedUntil)...), place.user)
+		place.tryWriters()
+	}
+}

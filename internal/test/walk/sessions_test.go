@@ -1,0 +1,154 @@
+package walk
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// session is a stored session that subscribes only once, so that no replay hides what a resume has skipped.
+type session struct {
+	conn  *connection       // the latest
+	heads map[string]uint64 // of all rooms, when conn was last seen open; never changed in place
+}
+
+// sessionFilters says how the session of a token subscribes: to the rooms of its user, to rooms by name, or both.
+func sessionFilters(token *item) (hasWildcard bool, named []string) {
+	if token.id%3 != 0 {
+		named = roomNames
+	}
+	return token.id%3 != 1, named
+}
+
+// useSession mostly resumes a stored session, and otherwise begins one. Most of them disconnect again at once.
+func (s scene) useSession() {
+	tokens := s.usable(func(it *item) bool { return it.kind == loginToken || it.kind == issuerToken })
+	token := pick(s, filter(tokens, func(it *item) bool { return s.space().sessions[it].conn != nil })...)
+	if token == nil || s.oneIn(6) {
+		token = pick(s, filter(tokens, func(it *item) bool { return it.user != operator })...)
+	}
+	if token == nil {
+		return
+	}
+	last := s.space().sessions[token]
+	delete(s.space().sessions, token)
+	conn := s.dial(token, mqtttest.Options{
+		Flavour:  mqtttest.Flavour{Version: pick[byte](s, mqtttest.V311, mqtttest.V5)},
+		ClientID: fmt.Sprint("session-", token.id), Keep: true,
+	})
+	if conn == nil {
+		return
+	}
+	conn.isSession = true
+	if last.conn != nil && conn.Connack.SessionPresent {
+		s.checkResume(conn, last)
+	} else if !s.subscribeSession(conn) {
+		conn.Cut()
+		return
+	}
+	s.space().sessions[token] = session{conn, s.heads()}
+	sim.Settle()
+	if leave := pick(s, conn.Disconnect, conn.Cut, conn.Cut, nil); leave != nil && conn.Alive() {
+		s.note("  and disconnects")
+		leave()
+	}
+}
+
+// subscribeSession reports whether the node has accepted all filters.
+func (s scene) subscribeSession(conn *connection) bool {
+	hasWildcard, rooms := sessionFilters(conn.token)
+	if hasWildcard {
+		rooms = append(slices.Clone(rooms), "+")
+	}
+	filters := []mqtttest.Filter{{Filter: s.ns + "/me/sync", Qos: 1}}
+	for _, name := range rooms {
+		filters = append(filters, mqtttest.Filter{Filter: s.ns + "/rooms/" + name + "/msg/#", Qos: 1})
+	}
+	codes := conn.SubscribeAs(nil, filters...).ReasonCodes
+	s.note("  and subscribes to %v -> %v", rooms, codes)
+	return slices.Max(codes) <= 1
+}
+
+func (s scene) heads() map[string]uint64 {
+	heads := map[string]uint64{}
+	for name := range s.space().rooms {
+		if r, _ := s.stored(name, ""); r != nil {
+			heads[name] = r.Head.Seq
+		}
+	}
+	return heads
+}
+
+// advanceSession notes that an open connection has had its chance to get all entries so far.
+func (s scene) advanceSession(conn *connection) {
+	if own := s.spaces[s.ns]; own != nil && own.sessions[conn.token].conn == conn && conn.Alive() {
+		own.sessions[conn.token] = session{conn, s.heads()}
+	}
+}
+
+// checkResume checks that a resumed session gets, in each of its rooms, every entry that its user can read in the
+// history since the last connection, or a declared gap in its place.
+func (s scene) checkResume(conn *connection, last session) {
+	s.note("  and resumes after %v", last.heads)
+	sim.Settle()
+	last.conn.receive()
+	conn.receive()
+	for _, packet := range conn.unchecked { // unlike a live delivery, a resume must respect a hidden history
+		s.checkResponse(conn.token, "a resumed session", packet)
+	}
+	hasWildcard, named := sessionFilters(conn.token)
+	roomsWithNews := 0
+	for _, name := range sortedKeys(s.space().rooms) {
+		r, member := s.stored(name, conn.token.user)
+		after, isMember := last.heads[name], member.Role != ""
+		switch {
+		case r != nil && slices.Contains(named, name) && (isMember || r.Kind == command.Public):
+		case hasWildcard && isMember:
+			after = max(after, member.Since) // a wildcard covers a room from the latest joining on
+		default: // even an admin needs $all/ for the private rooms of others
+			continue
+		}
+		params := object{"room": name, "view": "log", "after": after, "limit": 200}
+		news := s.read(conn.token, "history", params).result().list("messages")
+		roomsWithNews += min(len(news), 1)
+		s.expectAgreement("history and a resumed session", func() (string, string) {
+			var skipped []uint64
+			for _, entry := range news {
+				if seq := entry.number("seq"); !conn.accountsFor(name, seq) && !last.conn.accountsFor(name, seq) {
+					skipped = append(skipped, seq)
+				}
+			}
+			if uint64(len(skipped)) <= conn.leftOut(name) || !conn.Alive() {
+				return "", ""
+			}
+			return fmt.Sprint(conn.token, " has skipped ", skipped, " of ", name), "me/sync: " + encode(conn.syncs)
+		})
+	}
+	outcome := response{http.StatusNoContent, ""}
+	if roomsWithNews < 2 {
+		outcome = response{http.StatusNotFound, "news in fewer than two rooms"}
+	}
+	s.counts.add("a resume of several rooms", outcome)
+}
+
+// accountsFor reports whether the connection has received an entry, or a gap that contains it.
+func (conn *connection) accountsFor(room string, seq uint64) bool {
+	return conn.entries[entryKey(room, seq)] != nil || slices.ContainsFunc(conn.syncs, func(sync object) bool {
+		return sync["room"] == room && sync["gap"] == true && sync.number("from") <= seq && seq <= sync.number("to")
+	})
+}
+
+// leftOut returns the number of entries that the node has declared as replaced by a newer one with their collapse_key.
+// Expired entries need no allowance, because the history omits them too.
+func (conn *connection) leftOut(room string) (n uint64) {
+	for _, sync := range conn.syncs {
+		if sync["room"] == room {
+			n += sync.child("skipped").number("collapsed")
+		}
+	}
+	return n
+}
