@@ -67,8 +67,12 @@ func (w *worker) resumeAt(c *Subscriber, s start) {
 	k := storage.RoomKey{NS: c.Session.NS, Room: s.room}
 	cur := w.attach(c, k, s.next)
 	if cur == nil || cur.noAccess {
-		if cur != nil && cur.accessUnknown {
+		switch {
+		case cur == nil:
+		case cur.accessUnknown:
 			cur.lagStored = s.lag
+		case cur.qos > 0: // the gap that is declared when access returns must include what the session has missed
+			cur.change().accessLostAt = min(cur.detail().accessLostAt, s.next)
 		}
 		return
 	}

@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"encoding/json"
 	"fmt"
 	"runtime"
 	"testing"
@@ -100,4 +101,39 @@ func TestJoinBetweenTwoSubscriptions(t *testing.T) {
 			t.Error("the client has no cursor on the room")
 		}
 	})
+}
+
+// TestResumeDuringABan resumes a session while its user is banned. When the ban is lifted, the gap must begin at the
+// session's position, and not at the time of the resume.
+func TestResumeDuringABan(t *testing.T) {
+	r := newRig(t)
+	r.say(t, "received")
+	sess := &storage.Session{Pos: r.store.Pos(), Filters: []command.Subscription{
+		{Filter: "chat/rooms/r/msg/#", QoS: 1}, {Filter: "chat/me/sync", QoS: 1},
+	}}
+	r.say(t, "missed")
+	moderate := func(act command.Act) {
+		r.apply(t, &command.Moderate{Room: room0, By: command.Actor{User: "olga"}, Act: act, User: "bob"})
+	}
+	moderate(command.ActBan)
+	reader, conn := r.connect(t, mqtttest.V311, "bob", sess)
+	sim.Eventually(t, "the session is resumed", func() (isResumed bool) {
+		r.w.call(func() { isResumed = reader.cursor(room0) != nil && reader.resuming == nil })
+		return isResumed
+	})
+	moderate(command.ActUnban)
+
+	pk, err := mqtttest.ReadPacket(conn, mqtttest.V311)
+	if err != nil {
+		t.Fatal(err)
+	}
+	type report struct {
+		From, To uint64
+		Gap      bool
+	}
+	var got report
+	err = json.Unmarshal(pk.Payload, &got)
+	if want := (report{From: 2, To: 3, Gap: true}); err != nil || got != want {
+		t.Errorf("the first packet is %s %s, want %+v on me/sync", pk.TopicName, pk.Payload, want)
+	}
 }
