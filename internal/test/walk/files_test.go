@@ -3,6 +3,7 @@ package walk
 import (
 	"cmp"
 	"encoding/base64"
+	"net/url"
 	"strings"
 
 	"github.com/madang-chat/madang/internal/test/chat"
@@ -62,7 +63,10 @@ func (c *call) ownFileLink() string {
 
 func recordAvatar(c *call) {
 	c.ownerOf(c.user)
-	c.lastAvatar = c.result().text("avatar")
+	address, err := url.PathUnescape(c.result().text("avatar"))
+	c.must(err)
+	c.lastAvatar = address
+	c.followUp("avatar.get", generators["avatar.get"])
 }
 
 func chooseAvatar(c *call) {

@@ -68,7 +68,7 @@ func init() {
 		"room.delete":        {params: "room", weight: 3, by: moderators, then: recordRoomDeletion},
 		"room.join":          {params: "room", weight: 4, by: anybody, then: recordJoining},
 		"room.leave":         {params: "room", weight: 2, then: recordLeaving},
-		"room.clear":         {params: "room seq?", weight: 2},
+		"room.clear":         {params: "room seq?", weight: 4},
 		"room.invite":        {params: "room user reason?", weight: 5, by: moderators, then: recordInvitation},
 		"room.invitations":   {params: "room", by: moderators},
 		"invitations.list":   {},

@@ -156,9 +156,13 @@ func (c *call) tryWriters() {
 		if name == "message.post" {
 			g.params, g.prepare = "room data", nil
 		}
-		place.followUp(name, g)
+		tries := 1
 		if c.roomNamed(c.room).slowMode > 0 {
+			tries = 2
+		}
+		for range tries {
 			place.followUp(name, g)
+			c.checkArrivals() // before a text of this step expires
 		}
 	}
 }

@@ -72,6 +72,7 @@ func (s scene) dial(token *item, options mqtttest.Options) *connection {
 		return nil
 	}
 	if len(s.connections) == maxConnections {
+		s.advanceSession(s.connections[0])
 		s.connections[0].Cut()
 		s.connections = s.connections[1:]
 	}
@@ -138,7 +139,6 @@ func (s scene) checkDeliveries() {
 			s.checkDelivery(conn.token, "a subscription", packet)
 		}
 		conn.unchecked = nil
-		s.in(conn.token.ns).advanceSession(conn)
 		if objection := s.objectionTo(conn.token); objection != "" && conn.Alive() {
 			s.violate("a connection "+objection, "%s", conn.token)
 			conn.Cut()

@@ -163,11 +163,11 @@ func (w *world) drawRoomRead() string {
 	return pick(w, names...)
 }
 
-// count adds the result of a call to the tally, and that of a read also for each of its params.
+// count adds the result of a call to the tally, and that of a read also for each of its options.
 func (c *call) count() {
 	c.counts.add(c.name, c.response)
 	for _, p := range reads[c.name][c.protocol] {
-		if c.params[p.Name] != nil {
+		if isOptional(p) && c.params[p.Name] != nil {
 			c.counts.add(c.name+" with "+p.Name, c.response)
 		}
 	}

@@ -50,8 +50,7 @@ func (s scene) useSession() {
 		conn.Cut()
 		return
 	}
-	s.space().sessions[token] = session{conn, s.heads()}
-	sim.Settle()
+	s.space().sessions[token] = session{conn, s.heads(token.user)}
 	if leave := pick(s, conn.Disconnect, conn.Cut, conn.Cut, nil); leave != nil && conn.Alive() {
 		s.note("  and disconnects")
 		leave()
@@ -73,9 +72,17 @@ func (s scene) subscribeSession(conn *connection) bool {
 	return slices.Max(codes) <= 1
 }
 
-func (s scene) heads() map[string]uint64 {
+// heads returns the newest seq of each room that a session of the user can cover. The model alone would miss a direct
+// room that a refused stream has created.
+func (s scene) heads(user string) map[string]uint64 {
+	names := slices.Concat(roomNames, sortedKeys(s.space().rooms))
+	joined, err := s.nodes[0].Store().UserRooms(s.ns, user, "", 100)
+	s.must(err)
+	for _, r := range joined {
+		names = append(names, r.Room)
+	}
 	heads := map[string]uint64{}
-	for name := range s.space().rooms {
+	for _, name := range names {
 		if r, _ := s.stored(name, ""); r != nil {
 			heads[name] = r.Head.Seq
 		}
@@ -83,10 +90,12 @@ func (s scene) heads() map[string]uint64 {
 	return heads
 }
 
-// advanceSession notes that an open connection has had its chance to get all entries so far.
+// advanceSession notes that an open connection has had its chance to get all entries so far. They can include some
+// from a time without access, for which a later connection gets no gap.
 func (s scene) advanceSession(conn *connection) {
+	s.ns = conn.token.ns
 	if own := s.spaces[s.ns]; own != nil && own.sessions[conn.token].conn == conn && conn.Alive() {
-		own.sessions[conn.token] = session{conn, s.heads()}
+		own.sessions[conn.token] = session{conn, s.heads(conn.token.user)}
 	}
 }
 
@@ -102,11 +111,11 @@ func (s scene) checkResume(conn *connection, last session) {
 	}
 	hasWildcard, named := sessionFilters(conn.token)
 	roomsWithNews := 0
-	for _, name := range sortedKeys(s.space().rooms) {
+	for _, name := range sortedKeys(s.heads(conn.token.user)) {
 		r, member := s.stored(name, conn.token.user)
 		after, isMember := last.heads[name], member.Role != ""
 		switch {
-		case r != nil && slices.Contains(named, name) && (isMember || r.Kind == command.Public):
+		case slices.Contains(named, name) && (isMember || r.Kind == command.Public):
 		case hasWildcard && isMember:
 			after = max(after, member.Since) // a wildcard covers a room from the latest joining on
 		default: // even an admin needs $all/ for the private rooms of others

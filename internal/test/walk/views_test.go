@@ -81,12 +81,14 @@ func (s scene) read(reader *item, name string, params object) response {
 	return r
 }
 
-// readRoom reads the whole log of a room, and then makes a read with random options.
+// readRoom reads the whole log of a room, and then makes two reads with random options.
 func (s scene) readRoom(reader *item, room string) {
 	s.read(reader, "history", object{"room": room, "view": "log", "limit": 200})
 	place := call{scene: s, caller: reader, room: room, user: pick(s, userNames...)}
 	place.message = cmp.Or(place.someMessage(), message{seq: 1})
-	place.tryRead(s.drawRoomRead())
+	for range 2 {
+		place.tryRead(s.drawRoomRead())
+	}
 }
 
 // history returns the messages of a room in their present form, as the operator reads them.
