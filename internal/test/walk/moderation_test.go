@@ -28,9 +28,11 @@ func (c *call) restrictionEnd() bounds {
 	return c.timeAfter(time.Duration(cmp.Or(c.params.number("seconds"), forever)) * time.Second)
 }
 
+func canBeRestricted(it *item) bool { return it.isBearer() && !it.isAdmin() }
+
 // chooseWriter mostly aims a mute at somebody who can write now: a member, a viewer or a guest.
 func chooseWriter(c *call) {
-	if it := pick(c, c.usable(func(it *item) bool { return it.isBearer() && !it.isAdmin() })...); it != nil && !c.oneIn(4) {
+	if it := pick(c, c.usable(canBeRestricted)...); it != nil && !c.oneIn(4) {
 		c.user = it.user
 	}
 	c.drawParams("user reason?")
@@ -75,7 +77,7 @@ func (r *room) setSlowMode(seconds uint64) {
 	}
 }
 
-// codePattern also finds the refusal of the one item of publish.bulk, whose response has the status 200.
+// codePattern also finds the refusal of the one item of publish.bulk, which returns the status 200 all the same.
 var codePattern = regexp.MustCompile(`"code":"(\w+)"`)
 
 // checkModeration checks a call against the mutes, the freeze and the slow mode of its room, and records its turn in
@@ -144,7 +146,7 @@ func (c *call) takesTurn(r *room) bool {
 // because a delivery is judged by the model before and after the whole step.
 func (c *call) tryWriters() {
 	place := *c
-	tokens := c.usable(func(it *item) bool { return it.isBearer() && !it.isAdmin() && c.exclusion(it, c.room) == "" })
+	tokens := c.usable(func(it *item) bool { return canBeRestricted(it) && c.exclusion(it, c.room) == "" })
 	for _, place.caller = range []*item{
 		pick(c, filter(tokens, func(it *item) bool { return it.user == c.user })...), pick(c, tokens...),
 	} {
