@@ -69,6 +69,7 @@ type delayed struct {
 
 	isThrottled atomic.Bool // a rate limit has delayed one of the publishes, not only a full log
 	hasQoS0     atomic.Bool // the client will not repeat one of them
+	turnLeft    int         // publishes that may still pass in the current turn; owned by the goroutine
 
 	mu    sync.Mutex
 	queue []publication
@@ -155,7 +156,7 @@ func (c *client) handleDelayed(d *delayed, p publication, wait time.Duration) {
 		}
 	}()
 	for {
-		if !c.pause(d.ctx, wait) || (c.needsTurn(&p) && !c.awaitTurn(d.ctx, &p)) {
+		if !c.pause(d.ctx, wait) || !c.awaitTurn(d, &p) {
 			c.abandon(d, p)
 			return
 		}

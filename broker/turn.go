@@ -2,7 +2,6 @@ package broker
 
 import (
 	"cmp"
-	"context"
 	"time"
 
 	"github.com/madang-chat/madang/hooks/limit"
@@ -14,6 +13,13 @@ import (
 // While the log is full, a publish that would enter it joins the client's delayed publishes and waits for a turn. The
 // reader continues, so pings are answered. Calls and live values pass unless an earlier publish of the same connection
 // is waiting.
+
+// turnSize is how many waiting publishes of a client pass in one turn. Their acknowledgements then share a write to the
+// socket, which a saturated node needs to keep its throughput.
+//
+// The reader does not pause at a full turn. Clients whose pings wait open second connections, and those handshakes cost
+// a third of the throughput.
+const turnSize = 16
 
 // needsTurn reports whether a publish must wait for space in the log.
 func (c *client) needsTurn(p *publication) bool {
@@ -31,17 +37,27 @@ func (c *client) needsTurn(p *publication) bool {
 	}
 }
 
-// awaitTurn waits until a delayed publish may enter the log. It returns false if ctx ends first.
+// awaitTurn waits until a delayed publish may enter the log. It returns false if the handling of d ends first.
 //
 // limits.ack_wait starts again as long as other publishes get turns, because closing the connection would lose messages
 // at QoS 0 and add a reconnect to the load. If the log is stuck, it closes the connection as usual.
-func (c *client) awaitTurn(ctx context.Context, p *publication) bool {
+func (c *client) awaitTurn(d *delayed, p *publication) bool {
+	if d.turnLeft > 0 {
+		d.turnLeft--
+		return true
+	}
+	if !c.needsTurn(p) {
+		return true
+	}
+	d.mu.Lock()
+	d.turnLeft = min(len(d.queue), turnSize-1)
+	d.mu.Unlock()
 	gate := c.b.cfg.Writers
 	interval := cmp.Or(c.b.limits().AckWait, time.Minute) / 4
 	c.b.cfg.Refusals.Add(limit.PendingBytes)
 	c.Answers.StartTimeout(p.answer, c.b.now())
-	return gate.Await(ctx, turns.Wait[storage.UserKey]{
-		Owner: c.writer(), LastTurn: c.lastWrite.Load(), Interval: interval,
+	return gate.Await(d.ctx, turns.Wait[storage.UserKey]{
+		Owner: c.writer(), Items: 1 + d.turnLeft, LastUse: c.lastWrite.Load(), Interval: interval,
 		Continue: func() bool {
 			c.LastRead.Store(c.b.now())
 			if gate.Stalled() < interval {

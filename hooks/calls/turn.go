@@ -40,7 +40,7 @@ func (c *Calls) awaitTurn(ctx context.Context, cmd command.Command) bool {
 		return !isStalled && clock.Since(began) < c.limits().AckWait
 	}
 	hasTurn := mayWait() && gate.Await(ctx, turns.Wait[storage.UserKey]{
-		Owner: writer, Continue: mayWait, Interval: time.Second,
+		Owner: writer, Items: 1, Continue: mayWait, Interval: time.Second,
 	})
 	return hasTurn || isStalled
 }

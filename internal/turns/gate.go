@@ -1,8 +1,10 @@
 package turns
 
 import (
+	"cmp"
 	"container/heap"
 	"context"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -12,24 +14,27 @@ import (
 	"github.com/madang-chat/madang/internal/lru"
 )
 
-// rememberedOwners bounds the owners whose last turn a Gate knows. A forgotten owner counts as one that never had a turn.
+// rememberedOwners bounds the owners whose usage a Gate knows. A forgotten owner counts as one that never had a turn.
 const rememberedOwners = 1 << 14
 
-// Gate lets owners pass one at a time while a queue behind it is full. The owner whose last turn is longest ago passes
-// first. So owners with a backlog take turns, and an owner who rarely comes overtakes them. It is safe for concurrent
-// use.
+// Gate lets owners pass one at a time while a queue behind it is full. Owners with a backlog get equal shares, and an
+// owner who uses less than that share overtakes them. It is safe for concurrent use.
+//
+// This is start-time fair queuing. Each owner has a tag, and the lowest tag passes next. A turn sets the owner's tag
+// to the highest tag served so far, plus the number of its items.
 //
 // The gate has no goroutine. One waiter, the front, waits for space, and then wakes the next one.
 type Gate[K comparable] struct {
 	space   func() <-chan struct{}
 	began   time.Time
 	isInUse atomic.Bool // there is a front; written under mu
-	last    *lru.Map[K, Moment]
+	tags    *lru.Map[K, uint64]
 
 	mu       sync.Mutex
 	owners   map[K]*gateOwner[K] // those with waiters behind the front
 	order    gateOrder[K]
-	arrivals uint64        // orders owners whose last turns are equally old
+	served   uint64        // the highest tag that has had a turn
+	arrivals uint64        // orders owners that are otherwise equal
 	frontAt  time.Time     // when the front began to wait for space
 	waited   time.Duration // by all earlier fronts
 }
@@ -38,17 +43,23 @@ type Gate[K comparable] struct {
 type Moment = uint32
 
 type gateOwner[K comparable] struct {
-	key      K
-	lastTurn Moment
-	arrival  uint64
-	waiters  []chan struct{} // oldest first
-	index    int             // in Gate.order
+	key     K
+	tag     uint64
+	lastUse Moment
+	arrival uint64
+	waiters []gateWaiter // oldest first
+	index   int          // in Gate.order
+}
+
+type gateWaiter struct {
+	atFront chan struct{}
+	items   int
 }
 
 // NewGate returns a gate for a queue. space returns nil while that queue has space, and otherwise a channel that is
 // closed when it has space again.
 func NewGate[K comparable](space func() <-chan struct{}) *Gate[K] {
-	return &Gate[K]{space: space, began: clock.Now(), last: lru.New[K, Moment](rememberedOwners)}
+	return &Gate[K]{space: space, began: clock.Now(), tags: lru.New[K, uint64](rememberedOwners)}
 }
 
 // Now returns the present Moment.
@@ -59,8 +70,9 @@ func (g *Gate[K]) IsOpen() bool { return !g.isInUse.Load() && g.space() == nil }
 
 // Wait describes one call of Await.
 type Wait[K comparable] struct {
-	Owner    K
-	LastTurn Moment // when the caller last passed, also through the open gate; the gate knows only earlier Awaits
+	Owner   K
+	Items   int    // how many items the caller adds to the queue in this turn
+	LastUse Moment // when the caller last added one; it orders equal tags, as when the queue has just become full
 
 	// Continue is called after each Interval. It ends the wait by returning false.
 	Continue func() bool
@@ -90,27 +102,31 @@ func (g *Gate[K]) Await(ctx context.Context, w Wait[K]) bool {
 		return false
 	}
 	defer g.advance()
-	if space := g.space(); space != nil && !await(space) {
-		return false
+	if space := g.space(); space != nil {
+		if !await(space) {
+			return false
+		}
+		// Goroutines that wake each other run before those that the network has woken. Without this yield, a saturated
+		// node would let the readers of pings wait for a second. A yield in every turn would make the batches too small.
+		runtime.Gosched()
 	}
-	now := g.Now()
-	g.last.Update(w.Owner, func(Moment, bool) Moment { return now })
 	return true
 }
 
 // enter returns a channel that is closed when the caller is the front, or nil if it is the front already.
 func (g *Gate[K]) enter(w Wait[K]) chan struct{} {
-	remembered, _ := g.last.Get(w.Owner)
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	tag, _ := g.tags.Get(w.Owner)
 	if !g.isInUse.Swap(true) {
 		g.frontAt = clock.Now()
+		g.chargeLocked(w.Owner, tag, w.Items)
 		return nil
 	}
 	o := g.owners[w.Owner]
 	if o == nil {
 		g.arrivals++
-		o = &gateOwner[K]{key: w.Owner, lastTurn: max(w.LastTurn, remembered), arrival: g.arrivals}
+		o = &gateOwner[K]{key: w.Owner, tag: tag, lastUse: w.LastUse, arrival: g.arrivals}
 		if g.owners == nil {
 			g.owners = map[K]*gateOwner[K]{}
 		}
@@ -118,7 +134,7 @@ func (g *Gate[K]) enter(w Wait[K]) chan struct{} {
 		heap.Push(&g.order, o)
 	}
 	atFront := make(chan struct{})
-	o.waiters = append(o.waiters, atFront)
+	o.waiters = append(o.waiters, gateWaiter{atFront, w.Items})
 	return atFront
 }
 
@@ -131,7 +147,7 @@ func (g *Gate[K]) leave(key K, atFront chan struct{}) {
 		g.advanceLocked()
 	default:
 		o := g.owners[key]
-		o.waiters = slices.DeleteFunc(o.waiters, func(c chan struct{}) bool { return c == atFront })
+		o.waiters = slices.DeleteFunc(o.waiters, func(w gateWaiter) bool { return w.atFront == atFront })
 		g.updateLocked(o)
 	}
 }
@@ -152,10 +168,19 @@ func (g *Gate[K]) advanceLocked() {
 		return
 	}
 	o := g.order[0]
-	close(o.waiters[0])
+	close(o.waiters[0].atFront)
 	g.arrivals++
-	o.waiters, o.lastTurn, o.arrival = o.waiters[1:], g.Now(), g.arrivals
+	o.tag = g.chargeLocked(o.key, o.tag, o.waiters[0].items)
+	o.waiters, o.lastUse, o.arrival = o.waiters[1:], g.Now(), g.arrivals
 	g.updateLocked(o)
+}
+
+// chargeLocked counts a turn of an owner, and returns its new tag.
+func (g *Gate[K]) chargeLocked(key K, tag uint64, items int) uint64 {
+	g.served = max(g.served, tag)
+	tag = g.served + uint64(items)
+	g.tags.Update(key, func(uint64, bool) uint64 { return tag })
+	return tag
 }
 
 func (g *Gate[K]) updateLocked(o *gateOwner[K]) {
@@ -194,10 +219,8 @@ type gateOrder[K comparable] []*gateOwner[K]
 func (h gateOrder[K]) Len() int { return len(h) }
 
 func (h gateOrder[K]) Less(i, j int) bool {
-	if h[i].lastTurn != h[j].lastTurn {
-		return h[i].lastTurn < h[j].lastTurn
-	}
-	return h[i].arrival < h[j].arrival
+	a, b := h[i], h[j]
+	return cmp.Or(cmp.Compare(a.tag, b.tag), cmp.Compare(a.lastUse, b.lastUse), cmp.Compare(a.arrival, b.arrival)) < 0
 }
 
 func (h gateOrder[K]) Swap(i, j int) {

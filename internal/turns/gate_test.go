@@ -32,11 +32,15 @@ func (q *fullQueue) admit() {
 	synctest.Wait()
 }
 
-// arrive starts a waiter, which reports its owner in passed. A lower-case owner has just had a turn.
+// arrive starts a waiter, which reports its owner in passed. A lower-case owner has just used the queue, and
+// the owner x adds three items in a turn.
 func arrive(ctx context.Context, g *Gate[string], owner string, passed chan<- string) {
-	w := Wait[string]{Owner: owner, Continue: func() bool { return true }, Interval: time.Second}
+	w := Wait[string]{
+		Owner: owner, Items: 1 + 2*strings.Count(owner, "x"),
+		Continue: func() bool { return true }, Interval: time.Second,
+	}
 	if owner == strings.ToLower(owner) {
-		w.LastTurn = g.Now()
+		w.LastUse = g.Now()
 	}
 	go func() {
 		if g.Await(ctx, w) {
@@ -46,8 +50,10 @@ func arrive(ctx context.Context, g *Gate[string], owner string, passed chan<- st
 	synctest.Wait()
 }
 
-func TestGateServesTheLeastRecentOwnerFirst(t *testing.T) {
-	for arrivals, want := range map[string]string{"aaaabcb": "aabcaba", "abcdQ": "aQbcd", "aQQQb": "aQbQQ"} {
+func TestGateServesTheLightestOwnerFirst(t *testing.T) {
+	for arrivals, want := range map[string]string{
+		"aaaabcb": "abcabaa", "abcdQ": "aQbcd", "aQQQb": "aQbQQ", "xxxaaaaaa": "xaaaxaaax",
+	} {
 		synctest.Test(t, func(t *testing.T) {
 			q, passed, got := new(fullQueue), make(chan string, 1), ""
 			g := NewGate[string](q.space)

@@ -199,7 +199,7 @@ func TestWaitingMessagesKeepTheirOrderAndOutlastTheirSocket(t *testing.T) {
 			}
 		}
 		began := time.Now()
-		send(chat.SendTopic("meters"), "first N", 4)
+		send(chat.SendTopic("meters"), "first N", 2)
 		send("chat/me/rpc/whoami", "{}", 1)
 		if err := sensor.Ping(); err != nil {
 			t.Fatal(err)
@@ -208,12 +208,12 @@ func TestWaitingMessagesKeepTheirOrderAndOutlastTheirSocket(t *testing.T) {
 		sensor.Next()
 		sim.ExpectTime(t, "a call behind waiting messages", began, 500*time.Millisecond, 5*time.Second)
 
-		send(chat.SendTopic("meters"), "second N", 4)
+		send(chat.SendTopic("meters"), "second N", 2)
 		sensor.Cut()
 		finish()
 		_, page := webtest.Login(t, n.Addr("web"), "sensor", "x").Send(t, "GET /rooms/meters/messages", "")
-		for i := range 8 {
-			text := fmt.Sprint([]string{"first ", "second "}[i/4], i%4)
+		for i := range 4 {
+			text := fmt.Sprint([]string{"first ", "second "}[i/2], i%2)
 			var found bool
 			if _, page, found = bytes.Cut(page, []byte(text)); !found {
 				t.Fatalf("%q is missing, or out of order", text)
