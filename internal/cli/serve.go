@@ -87,7 +87,7 @@ func (p Program) serve(ctx context.Context, f *configFlags, c *config.Config, st
 	defer pacing.Wait()
 	pacingCtx, stopPacing := context.WithCancel(ctx)
 	defer stopPacing()
-	pacing.Go(func() { gcpace.Run(pacingCtx, a.TurnedAway) })
+	pacing.Go(func() { gcpace.Run(pacingCtx, a.Strain) })
 	announce(stdout, log, c, a)
 	n := newNotifier(log)
 	err = n.run(ctx, a, func() { reload(f, a, level) }, hup)

@@ -33,21 +33,21 @@ const (
 // Run decides once a second whether to collect, until ctx ends. It does nothing if the environment or the program has
 // set GOGC.
 //
-// turnedAway counts the clients for which the node was too busy. Run starts no collection for a minute after that count
-// has risen, since the crowd needs the processor time.
-func Run(ctx context.Context, turnedAway func() uint64) {
+// strain rises while the node is too busy for its clients. Run starts no collection for a minute after it has risen,
+// since the clients need the processor time.
+func Run(ctx context.Context, strain func() uint64) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
 	before := 0.0
-	var seenTurnedAway uint64
+	var seenStrain uint64
 	var pausedUntil time.Time
 	clock.Every(ctx, time.Second, func(context.Context) {
 		allocated, live := read("/gc/heap/allocs:bytes"), read("/gc/heap/live:bytes")
 		rate := allocated - before
 		before = allocated
-		if n := turnedAway(); n != seenTurnedAway {
-			seenTurnedAway, pausedUntil = n, clock.Now().Add(crowdTime)
+		if n := strain(); n != seenStrain {
+			seenStrain, pausedUntil = n, clock.Now().Add(crowdTime)
 		}
 		if clock.Now().Before(pausedUntil) {
 			return
