@@ -17,8 +17,9 @@ const (
 	maxBackoff = time.Second
 	logEvery   = 10 * time.Second
 	// acceptBatch limits the new connections that wait in Go's run queue, ahead of the pings of connected clients. With a
-	// smaller batch, running handshakes would slow the accepts, and a crowd would wait in the kernel's queue instead.
-	acceptBatch = 32
+	// smaller batch, running handshakes would slow the accepts, and a crowd would wait in the kernel's queue instead,
+	// where a backend's connection cannot pass it.
+	acceptBatch = 128
 )
 
 // accept calls next, which accepts one connection, until the listener is closed. next must not block for long with
