@@ -89,6 +89,7 @@ func (r *run) overload(n *node, c *crowd, key string, inFlight int, begin job, m
 
 	var offered atomic.Int64
 	finishOther := meanwhile()
+	rose, completed := time.Now(), c.count(key)
 	finishOverload := r.offer(3*capacity, func(due time.Time) <-chan struct{} {
 		offered.Add(1)
 		return begin(due)
@@ -99,6 +100,7 @@ func (r *run) overload(n *node, c *crowd, key string, inFlight int, begin job, m
 	fell := time.Now()
 	finishRecovery := r.offer(capacity/10, begin)
 	finishOverload()
+	f["throughput_per_s"] = float64(c.count(key)-completed) / time.Since(rose).Seconds() // until the backlog has ended
 	finishOther()
 	finishRecovery()
 	f["recovery_s"], f["p99_ms_in_overload"] = time.Since(fell).Seconds(), c.takeP99(key)
