@@ -81,6 +81,7 @@ test('make live shows the chat beside the video, at both widths and in both sche
   await shows(() => bubble(page, spam).count(), 0)
 
   const { began } = await (await fetch(`${origin}/stream`)).json()
+  await page.getByRole('slider').hover() // A pointer that rests on the list holds its rows.
   await page.getByRole('slider').fill(String(Math.ceil(100 * (welcomedBy - began) / (Date.now() - began)) / 100))
   await page.getByText('Chat replay').waitFor()
   await until(async () => !(await textsOf(page)).includes('No spam, please') && (await textsOf(page)).length > 0)
