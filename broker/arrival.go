@@ -2,6 +2,7 @@ package broker
 
 import (
 	"errors"
+	"net/netip"
 	"time"
 
 	"github.com/madang-chat/madang/broker/frame"
@@ -133,6 +134,12 @@ func (b *Broker) Busy() time.Duration {
 
 // Admission returns the queue of starting clients, in which the listeners let TLS handshakes wait.
 func (b *Broker) Admission() *gate.Admission { return b.connects }
+
+// Backends holds the addresses that have used an API key. Their connections pass the queue of starting clients.
+type Backends = gate.Backends
+
+// NewBackends returns an empty set. It calls onUse, which must not block, about once an hour for each address in use.
+func NewBackends(onUse func(netip.Addr)) *Backends { return gate.NewBackends(onUse) }
 
 // nextPace returns how many starts may begin until the next tick.
 //

@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/madang-chat/madang/broker/gate"
+	"github.com/madang-chat/madang/broker"
 	"github.com/madang-chat/madang/cluster/peer"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/wakeup"
@@ -23,7 +23,7 @@ const (
 
 // backends has the addresses that have used an API key on any node.
 type backends struct {
-	*gate.Backends
+	*broker.Backends
 	file    replacedFile
 	changed chan struct{} // has one slot
 }
@@ -32,7 +32,7 @@ type backends struct {
 func (a *App) openBackends(file replacedFile) {
 	b := &a.backends
 	b.file, b.changed = file, make(chan struct{}, 1)
-	b.Backends = gate.NewBackends(func(addr netip.Addr) {
+	b.Backends = broker.NewBackends(func(addr netip.Addr) {
 		a.node.Peers().Send(backendsKey, addr.String(), []byte(time.Duration(0).String()))
 		wakeup.Send(b.changed)
 	})
