@@ -30,8 +30,9 @@ func acceptBurst(connections int64) (mostWaiting int64) {
 // The goroutine for a ping waits behind all new connections in Go's run queue.
 func TestBurstOfAcceptsKeepsTheRunQueueShort(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
-	const burst = 1500
-	if waiting := acceptBurst(burst); waiting > burst/8 {
+	// A yield returns after at most 61 goroutines. Only when the processor's own queue overflows do all get their turn.
+	const burst, localQueue = 5000, 256
+	if waiting := acceptBurst(burst); waiting > localQueue+acceptBatch {
 		t.Errorf("%d of %d connections waited in the run queue", waiting, burst)
 	}
 }
