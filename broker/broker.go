@@ -4,6 +4,7 @@ import (
 	"context"
 	"hash/maphash"
 	"log/slog"
+	"math"
 	"maps"
 	"slices"
 	"strconv"
@@ -91,7 +92,7 @@ func New(cfg Config) *Broker {
 		cfg.Peers = singleNode{}
 	}
 	if cfg.Writers == nil {
-		cfg.Writers = turns.NewGate[storage.UserKey](cfg.Log.Space)
+		cfg.Writers = turns.NewGate[storage.UserKey](cfg.Log.Space, func() int { return math.MaxInt })
 	}
 	if cfg.Elsewhere == nil {
 		cfg.Elsewhere = func(string) string { return "" }

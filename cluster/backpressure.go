@@ -16,6 +16,7 @@ const (
 	// then for its own forwarding and commit.
 	commitsWithoutQueue = 4
 	maxUnloadedCommit   = 2 * time.Second
+	slowFlights         = 6 // in a row; fewer can be one pause of the process
 )
 
 // window is the number of waiting commands from which callers wait. It is about as many as the log has answered in the
@@ -27,6 +28,11 @@ type window struct {
 	size     uint64
 	limit    uint64           // the size, or more while commands that bypass the window keep it full
 	unloaded [4]time.Duration // the newest commit times that contain no queue, newest first
+
+	// Since the last flight that took less than a span: the best rate in commands a second, and the flights in a row
+	// that were clearly below it.
+	bestRate  float64
+	belowBest int
 }
 
 func newWindow() *window { return &window{size: idlePending, limit: idlePending} }
@@ -36,18 +42,38 @@ func (w *window) span() time.Duration {
 	return queueTime + commitsWithoutQueue*min(slices.Min(w.unloaded[:]), maxUnloadedCommit)
 }
 
-// recordCommit takes the time of a flight that began while pending commands waited. Flights behind a long queue are
-// slow because of that queue, and would widen the window without end. If the disk becomes slow under load, the window
-// shrinks until its flights count again.
-func (w *window) recordCommit(took time.Duration, pending uint64) {
-	if pending > minPending && took >= slices.Min(w.unloaded[:]) {
+// recordCommit takes the time of a flight that carried some of the pending commands. Flights behind a long queue are
+// slow because of that queue, and would widen the window without end.
+func (w *window) recordCommit(took time.Duration, carried, pending uint64) {
+	before := w.span()
+	w.recordRate(took, carried, pending)
+	switch {
+	case w.belowBest >= slowFlights:
+		half := took / 2 // Under load, a flight also waits for the one before it.
+		w.unloaded = [...]time.Duration{half, half, half, half}
+	case pending <= minPending || took < slices.Min(w.unloaded[:]):
+		copy(w.unloaded[1:], w.unloaded[:])
+		w.unloaded[0] = took
+	}
+	if w.span() > 2*before { // The window has shrunk for nothing, and would need many slow commits to grow again.
+		w.answered = max(w.answered, idlePending, w.bestRate*w.span().Seconds())
+	}
+}
+
+// recordRate detects a disk or link that becomes slow under load. The window then shrinks, but the log may never be
+// empty enough for an unloaded commit. A shorter queue keeps the rate if the queue was the cause of the delay. If the
+// rate falls with the queue, the commit itself is slow.
+func (w *window) recordRate(took time.Duration, carried, pending uint64) {
+	if took <= w.span() {
+		w.bestRate, w.belowBest = 0, 0
 		return
 	}
-	before := w.span()
-	copy(w.unloaded[1:], w.unloaded[:])
-	w.unloaded[0] = took
-	if w.span() > 2*before { // The window has shrunk for nothing, and would need many slow commits to grow again.
-		w.answered = max(w.answered, idlePending)
+	// During the flight, the log has processed at least the carried commands, and at most the pending ones.
+	least, most := float64(carried)/took.Seconds(), float64(pending)/took.Seconds()
+	if most < 0.9*w.bestRate {
+		w.belowBest++
+	} else {
+		w.bestRate, w.belowBest = max(w.bestRate, least), 0
 	}
 }
 
@@ -81,6 +107,12 @@ func (p *proposer) space() <-chan struct{} {
 		return *full
 	}
 	return nil
+}
+
+func (p *proposer) freeCommands() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return int(p.window.limit - min(p.tail-p.head, p.window.limit))
 }
 
 func (p *proposer) pending() (commands int, bytes int64) {

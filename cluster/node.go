@@ -286,6 +286,9 @@ func (n *Node) Pending() (commands int, bytes int64) { return n.prop.pending() }
 // there is space again. Callers should hold back the messages of their clients until then. It costs one atomic load.
 func (n *Node) Space() <-chan struct{} { return n.prop.space() }
 
+// FreeCommands returns how many more commands the window admits.
+func (n *Node) FreeCommands() int { return n.prop.freeCommands() }
+
 // IsOverloaded reports whether callers that cannot wait for Space should refuse their requests. On a slow node it allows more
 // commands than Space does. Otherwise the waiting callers would take all the space.
 func (n *Node) IsOverloaded() bool { return n.prop.isOverloaded() }

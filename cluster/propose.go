@@ -381,7 +381,7 @@ func (p *proposer) wait() {
 			p.flying = cargo{p.flying.commands - f.cargo.commands, p.flying.bytes - f.cargo.bytes}
 			p.pace.took = clock.Since(f.began)
 			if err == nil {
-				p.window.recordCommit(p.pace.took, f.pending)
+				p.window.recordCommit(p.pace.took, uint64(f.cargo.commands), f.pending)
 			}
 			if f.isBatch && err == nil {
 				p.batchTimes.add(p.pace.took)

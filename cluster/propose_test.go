@@ -311,12 +311,16 @@ func TestWindowFollowsTheRateOfAnswers(t *testing.T) {
 		commit     time.Duration
 		rate, want uint64
 	}{
-		{0, 200_000, maxPending}, {0, 10_000, 2500}, {0, 600, 150}, {0, 20, minPending},
-		{250 * time.Millisecond, 1000, 1250}, {0, 20_000, 5000},
+		{0, 200_000, maxPending},
+		{0, 10_000, 2500},
+		{0, 600, 150},
+		{0, 20, minPending},
+		{250 * time.Millisecond, 1000, 1250},
+		{0, 20_000, 5000},
 	} {
 		for range 300 {
 			now = now.Add(time.Second / 20)
-			w.recordCommit(c.commit, 1)
+			w.recordCommit(c.commit, 1, 1)
 			w.recordAnswers(now, c.rate/20, w.size)
 		}
 		if w.size < c.want*99/100 || w.size > c.want*101/100 {
@@ -324,20 +328,43 @@ func TestWindowFollowsTheRateOfAnswers(t *testing.T) {
 		}
 	}
 	for range 10 {
-		w.recordCommit(time.Second, w.size)
+		w.recordCommit(time.Second, w.size, w.size)
 	}
 	if w.span() != queueTime {
 		t.Errorf("flights behind a queue have widened the span to %v", w.span())
 	}
-	if w.recordAnswers(now.Add(time.Minute), 1, 0); w.size != idlePending {
+	w.recordAnswers(now.Add(time.Minute), 1, 0)
+	if w.size != idlePending {
 		t.Errorf("after a pause the window is %d", w.size)
+	}
+}
+
+// Turns of several messages and commands that bypass the window keep the log from ever being empty.
+func TestWindowTellsASlowDiskFromAQueue(t *testing.T) {
+	const sync = 600 * time.Millisecond
+	for name, c := range map[string]struct {
+		took func(pending uint64) time.Duration
+		want time.Duration
+	}{
+		"slow disk": {func(uint64) time.Duration { return sync }, queueTime + commitsWithoutQueue*sync/2},
+		"queue":     {func(pending uint64) time.Duration { return time.Duration(pending) * sync / 32 }, queueTime},
+	} {
+		w := newWindow()
+		w.recordCommit(c.took(16), 16, 1000) // Unsent commands say nothing about the rate.
+		for _, pending := range []uint64{128, 70, 48, 48, 32, 48, 48, 32, 48} {
+			w.recordCommit(c.took(pending), pending, pending)
+		}
+		if w.span() != c.want {
+			t.Errorf("%s: the span is %v, want %v", name, w.span(), c.want)
+		}
 	}
 }
 
 func TestWindowShrinksAfterASlowEntry(t *testing.T) {
 	w, now := newWindow(), time.Unix(1e9, 0)
 	w.recordAnswers(now, 1, 0)
-	if w.recordAnswers(now.Add(4*queueTime), idlePending, 0); w.size != idlePending/4 {
+	w.recordAnswers(now.Add(4*queueTime), idlePending, 0)
+	if w.size != idlePending/4 {
 		t.Errorf("the window is %d, want %d", w.size, idlePending/4)
 	}
 }
@@ -345,7 +372,8 @@ func TestWindowShrinksAfterASlowEntry(t *testing.T) {
 func TestCommandsThatBypassTheWindowLeaveSpace(t *testing.T) {
 	const pending = 10 * idlePending
 	w := newWindow()
-	if w.recordAnswers(time.Unix(1e9, 0), 100, pending); w.limit != pending+25 {
+	w.recordAnswers(time.Unix(1e9, 0), 100, pending)
+	if w.limit != pending+25 {
 		t.Errorf("after 100 answers, %d commands may follow; want 25", w.limit-pending)
 	}
 }

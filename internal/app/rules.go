@@ -74,7 +74,7 @@ func (a *App) openRules(o *Options) error {
 	a.roster.onEntry = func(n nodeEntry) { a.alerts.Hear(n.Name, n.Alerts) }
 	a.quotas = newQuotas(&c.Limits)
 	kind, _ := command.ParseRoomKind(c.Rooms.AutoCreate)
-	a.writers = turns.NewGate[storage.UserKey](log.Space)
+	a.writers = turns.NewGate[storage.UserKey](log.Space, a.node.FreeCommands)
 	a.calls = calls.New(calls.Config{
 		Log: a.logOfCalls(log), Store: a.store, Auth: chain, Before: a.before, AutoCreate: kind, Level: a.store.Level,
 		Limits: callLimits(&c.Limits), RoomMembers: c.Rooms.Members, Rooms: a.quotas.rooms, Refusals: a.refusals,

@@ -26,6 +26,8 @@ const rememberedOwners = 1 << 14
 // The gate has no goroutine. One waiter, the front, waits for space, and then wakes the next one.
 type Gate[K comparable] struct {
 	space   func() <-chan struct{}
+	free    func() int
+	credit  int // items that may still pass, of those for which free had room; only the front uses it
 	began   time.Time
 	isInUse atomic.Bool // there is a front; written under mu
 	tags    *lru.Map[K, uint64]
@@ -57,9 +59,9 @@ type gateWaiter struct {
 }
 
 // NewGate returns a gate for a queue. space returns nil while that queue has space, and otherwise a channel that is
-// closed when it has space again.
-func NewGate[K comparable](space func() <-chan struct{}) *Gate[K] {
-	return &Gate[K]{space: space, began: clock.Now(), tags: lru.New[K, uint64](rememberedOwners)}
+// closed when it has space again. free returns how many items the queue can take now.
+func NewGate[K comparable](space func() <-chan struct{}, free func() int) *Gate[K] {
+	return &Gate[K]{space: space, free: free, began: clock.Now(), tags: lru.New[K, uint64](rememberedOwners)}
 }
 
 // Now returns the present Moment.
@@ -102,6 +104,12 @@ func (g *Gate[K]) Await(ctx context.Context, w Wait[K]) bool {
 		return false
 	}
 	defer g.advance()
+	if g.credit <= 0 && g.space() == nil {
+		// The queue seems to have space because those who passed have not added their items yet. Without this pause,
+		// all waiters could follow them.
+		<-time.After(time.Millisecond)
+		g.credit = g.free()
+	}
 	if space := g.space(); space != nil {
 		if !await(space) {
 			return false
@@ -109,7 +117,9 @@ func (g *Gate[K]) Await(ctx context.Context, w Wait[K]) bool {
 		// Goroutines that wake each other run before those that the network has woken. Without this yield, a saturated
 		// node would let the readers of pings wait for a second. A yield in every turn would make the batches too small.
 		runtime.Gosched()
+		g.credit = g.free()
 	}
+	g.credit -= w.Items
 	return true
 }
 

@@ -56,7 +56,7 @@ func TestGateServesTheLightestOwnerFirst(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			q, passed, got := new(fullQueue), make(chan string, 1), ""
-			g := NewGate[string](q.space)
+			g := NewGate[string](q.space, func() int { return 1 })
 			for _, owner := range arrivals {
 				arrive(t.Context(), g, string(owner), passed)
 			}
@@ -77,7 +77,7 @@ func TestGateServesTheLightestOwnerFirst(t *testing.T) {
 func TestGateSkipsWaitersThatGiveUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q, passed := new(fullQueue), make(chan string, 1)
-		g := NewGate[string](q.space)
+		g := NewGate[string](q.space, func() int { return 1 })
 		impatient, giveUp := context.WithCancel(t.Context())
 		for _, owner := range []string{"a", "b", "c"} {
 			arrive(impatient, g, owner, passed)
@@ -95,6 +95,24 @@ func TestGateSkipsWaitersThatGiveUp(t *testing.T) {
 		<-time.After(time.Minute)
 		if g.Busy() != 3*time.Second {
 			t.Errorf("the gate was busy for %v, want 3s", g.Busy())
+		}
+	})
+}
+
+// Callers add their items after they have passed, so the queue does not know of them at first.
+func TestGatePassesNoMoreThanTheQueueHasRoomFor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		passed := make(chan string, 10)
+		g := NewGate[string](func() <-chan struct{} { return nil }, func() int { return 4 })
+		for _, owner := range "abcdefghij" {
+			arrive(t.Context(), g, string(owner), passed)
+		}
+		for _, want := range []int{4, 8, 10} {
+			<-time.After(time.Millisecond)
+			synctest.Wait()
+			if len(passed) != want {
+				t.Errorf("%d callers have passed, want %d", len(passed), want)
+			}
 		}
 	})
 }

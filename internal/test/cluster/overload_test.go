@@ -75,17 +75,17 @@ func (c *logCosts) clear() {
 	c.perMessage.Store(0)
 }
 
-// startSlowNode starts a node that commits 100 messages of the load a second.
+// startSlowNode starts a node that commits 200 messages of the load a second, so that one turn takes 80 ms.
 func startSlowNode(t *testing.T, set ...string) *testcluster.Node {
 	costs := new(logCosts)
 	n := testcluster.Start(t, costs.options(set...))
 	t.Cleanup(costs.clear)
-	costs.perMessage.Store(int64(10 * time.Millisecond))
+	costs.perMessage.Store(int64(5 * time.Millisecond))
 	return n
 }
 
 // offerLoad lets users share a rate of messages for a time, whatever the nodes acknowledge. Its result waits for all
-// acknowledgements, and returns the time from the start to the last one.
+// acknowledgements, and returns how long the whole load took.
 func offerLoad(t *testing.T, n *testcluster.Node, users, perSecond int, d time.Duration) func() time.Duration {
 	var clients []*mqtttest.Client
 	for i := range users {
@@ -117,7 +117,7 @@ func hasAlert(n *testcluster.Node, name string) bool {
 func TestOverloadDelaysOnlyItsCause(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
-		const capacity, duration = 100, 12 * time.Second
+		const capacity, duration = 200, 12 * time.Second
 		n := startSlowNode(t, "limits.ack_wait=4s") // A heavy user waits far longer than that.
 		finish := offerLoad(t, n, 150, 3*capacity, duration)
 		sim.Sleep(t, 3*time.Second)
@@ -164,7 +164,7 @@ func TestFloodOverHTTPTakesTurnsToo(t *testing.T) {
 		light := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "ann"})
 		var flood sync.WaitGroup
 		defer flood.Wait()
-		for range 800 {
+		for range 1600 {
 			flood.Go(func() {
 				if status, body := backend.Send(t, "POST /rooms/lobby/messages", `{"data":"`+loadText+`"}`); status != 201 {
 					t.Errorf("a message of the flood: %d %s", status, body)
@@ -200,24 +200,26 @@ func TestWaitingMessagesKeepTheirOrderAndOutlastTheirSocket(t *testing.T) {
 		}
 		began := time.Now()
 		send(chat.SendTopic("meters"), "first N", 2)
-		send("chat/me/rpc/whoami", "{}", 1)
+		send("chat/me/rpc/mod.announce", `{"params": {"room": "meters", "text": "the call"}}`, 1)
 		if err := sensor.Ping(); err != nil {
 			t.Fatal(err)
 		}
 		sim.ExpectTime(t, "a ping behind waiting messages", began, 0, 50*time.Millisecond)
-		sensor.Next()
-		sim.ExpectTime(t, "a call behind waiting messages", began, 500*time.Millisecond, 5*time.Second)
+		if reply := sensor.Next().Payload; !bytes.Contains(reply, []byte(`"seq":4,`)) {
+			t.Errorf("the announcement does not follow the three messages: %s", reply)
+		}
+		sim.ExpectTime(t, "a call behind waiting messages", began, 0, 5*time.Second)
 
 		send(chat.SendTopic("meters"), "second N", 2)
 		sensor.Cut()
 		finish()
 		_, page := webtest.Login(t, n.Addr("web"), "sensor", "x").Send(t, "GET /rooms/meters/messages", "")
-		for i := range 4 {
-			text := fmt.Sprint([]string{"first ", "second "}[i/2], i%2)
-			var found bool
-			if _, page, found = bytes.Cut(page, []byte(text)); !found {
+		for _, text := range []string{"first 0", "first 1", "second 0", "second 1"} {
+			_, rest, found := bytes.Cut(page, []byte(text))
+			if !found {
 				t.Fatalf("%q is missing, or out of order", text)
 			}
+			page = rest
 		}
 	})
 }
