@@ -181,7 +181,7 @@ func (c *client) handleDelayed(d *delayed, p publication, wait time.Duration) {
 	}
 }
 
-// pause waits, first for a time, and then until the before-send hook has space. It returns false when ctx ended meanwhile.
+// pause waits for a time, and then until the before-send hook has space. It returns false if ctx ends first.
 func (c *client) pause(ctx context.Context, wait time.Duration) bool {
 	if wait > 0 {
 		t := time.NewTimer(wait)
@@ -223,8 +223,8 @@ func (c *client) stopDelayed() {
 	}
 }
 
-// mustFinish reports whether the delayed publishes outlast the connection. They do after a DISCONNECT. Messages at QoS 0
-// that only wait for the log also do, because a sensor may close its socket immediately after sending.
+// mustFinish reports whether the delayed publishes outlast the connection. They do after a DISCONNECT. Messages at
+// QoS 0 that only wait for the log also do, because a sensor may close its socket immediately after sending.
 func (c *client) mustFinish(d *delayed) bool {
 	return d != nil && (c.sentDisconnect.Load() || (d.hasQoS0.Load() && !d.isThrottled.Load()))
 }

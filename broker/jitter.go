@@ -3,7 +3,7 @@ package broker
 import "time"
 
 const (
-	jitterPerConnection = 3 * time.Millisecond   // about the CPU time of a start over TLS, on a slow core
+	jitterPerConnection = 3 * time.Millisecond   // about the CPU time of a login over TLS, on a slow core
 	minReconnectJitter  = 500 * time.Millisecond // the first back-off of a client without advice
 	maxReconnectJitter  = 15 * time.Second
 )

@@ -121,7 +121,7 @@ func TestKeySet(t *testing.T) {
 				t.Errorf("%s: %+v, %v", tt.name, id, err)
 			}
 		}
-		// One fetch at the start, and one more for each unknown key id.
+		// One fetch at startup, and one more for each unknown key id.
 		if n := idp.hits.Load(); n != 7 {
 			t.Errorf("%d requests", n)
 		}

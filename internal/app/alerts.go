@@ -226,6 +226,6 @@ func (f replacedFile) Write(content []byte) error {
 // TurnedAway returns how many clients the node has refused because too many were connecting.
 func (a *App) TurnedAway() uint64 { return a.refusals.Count(limit.ConnectQueue) }
 
-// Strain returns a count that rises while the node is short of processor time: with each client that it turns away,
+// Strain returns a count that rises while the node is short of processor time: with each client that it refuses,
 // and with each second in which messages wait for the log.
 func (a *App) Strain() uint64 { return a.TurnedAway() + uint64(a.writers.Busy()/time.Second) }
