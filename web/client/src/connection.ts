@@ -410,7 +410,7 @@ export class Connection {
         own.setStartWait(startWait)
         client.stream.on('data', ({ length }: Uint8Array) => { own.heard(length) })
         client.on('message', (topic, payload) => { this.handlers.received(topic, text(payload)) })
-        let idleJitter = 0 // until the start is complete
+        let idleJitter = 0 // until the connection is ready
         void socket.closed.then(() => {
           const wasIdle = this.#link?.client === client && !own.isPinging && !this.handlers.hasWork()
           if (wasIdle) this.#idleJitter = idleJitter
