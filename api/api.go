@@ -142,7 +142,11 @@ func New(cfg Config) (*API, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	a := &API{cfg: cfg, log: cfg.Logger.With("component", "api"), mux: http.NewServeMux(), budgets: newBudgets(), streams: newStreams()}
+	a := &API{
+		cfg: cfg, log: cfg.Logger.With("component", "api"), mux: http.NewServeMux(),
+		budgets: newBudgets(), streams: newStreams(cfg.Refusals),
+	}
+	a.budgets.refusals = cfg.Refusals
 	if n := cfg.BufferBytes; n > 0 {
 		a.budgets.bodies.limit, a.budgets.answers.limit = min(n, maxBodies), min(n, maxAnswers)
 	}

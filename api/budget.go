@@ -14,6 +14,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/internal/clock"
@@ -35,6 +36,7 @@ type budgets struct {
 	bodies, answers transfers
 	downloads       transfers // each counts as one
 	readers         readers
+	refusals        *limit.Refusals // nil = not recorded
 	reads           *turns.Fair[quota.Name]
 	exports         *turns.Fair[quota.Name]
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"net/netip"
 	"reflect"
 	"strconv"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/internal/clock"
@@ -201,6 +203,8 @@ func (s *stream) flush() error {
 
 // streams limits the number of streams and long polls, and ends them when the node stops.
 type streams struct {
+	refusals *limit.Refusals
+
 	mu   sync.Mutex
 	all  int
 	held map[quota.Name]int // number per user or guest address
@@ -209,8 +213,8 @@ type streams struct {
 	end context.CancelFunc
 }
 
-func newStreams() *streams {
-	s := &streams{held: map[quota.Name]int{}}
+func newStreams(refusals *limit.Refusals) *streams {
+	s := &streams{refusals: refusals, held: map[quota.Name]int{}}
 	s.ctx, s.end = context.WithCancel(context.Background())
 	return s
 }
@@ -228,8 +232,12 @@ func (s *streams) enter(by *who) (leave func(), bad *problem.Problem) {
 	defer s.mu.Unlock()
 	switch {
 	case s.all >= maxEvents:
+		s.refusals.AddCapVictim(limit.EventStreams, netip.Addr{})
 		return nil, overloaded()
 	case s.held[holder] >= most:
+		if by != nil && by.Guest {
+			s.refusals.AddCapVictim(limit.GuestEventStreams, by.addr)
+		}
 		return nil, problem.New(problem.RateLimited, "You have %d streams and polls open, which is the limit.", most).
 			After(retryStart)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
 	"github.com/madang-chat/madang/storage"
@@ -237,6 +238,7 @@ func TestIdleStream(t *testing.T) {
 // The number of streams is limited, in total and per user. Closed streams make room for new ones.
 func TestStreamsAreLimited(t *testing.T) {
 	r := newRig(t).rooms()
+	r.streams.refusals = new(limit.Refusals)
 	var leave []func()
 	fill := func(n int, by string) {
 		for range n {
@@ -256,6 +258,7 @@ func TestStreamsAreLimited(t *testing.T) {
 		fill(maxEventsOfOne, fmt.Sprint("u", i))
 	}
 	r.refused(r.do("alice", "GET /rooms/pub/events?wait=0", ""), 503, "rate_limited", "")
+	expectReached(t, r.streams.refusals, limit.EventStreams)
 	leave[0]()
 	leave[0]()
 	if w := r.do("bob", "GET /rooms/pub/events?wait=0", ""); w.Code != 200 {
@@ -264,11 +267,19 @@ func TestStreamsAreLimited(t *testing.T) {
 }
 
 func TestGuestsOfAnAddressHaveMoreStreamsThanAUser(t *testing.T) {
-	s := newStreams()
+	s := newStreams(new(limit.Refusals))
 	for i := range maxEventsOfGuests + 1 {
 		_, bad := s.enter(&who{Identity: auth.Identity{Namespace: "chat", User: fmt.Sprint("guest~", i), Guest: true}})
 		if (bad != nil) != (i == maxEventsOfGuests) {
 			t.Fatalf("stream %d: %v", i, bad)
 		}
+	}
+	expectReached(t, s.refusals, limit.GuestEventStreams)
+}
+
+func expectReached(t *testing.T, r *limit.Refusals, want limit.Cap) {
+	t.Helper()
+	if got := r.Reached(time.Now(), time.Minute, nil); len(got) != 1 || got[0] != string(want) {
+		t.Errorf("the alert would name %q, want %q", got, want)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/quota"
 )
@@ -31,7 +32,8 @@ type reader struct {
 // and proxies stand for many readers, and never wait.
 func (a *API) admitDownload(r fileRequest) (done func(), err error) {
 	name := quota.Name{}
-	switch addr := a.cfg.Address(r.Request); {
+	addr := a.cfg.Address(r.Request)
+	switch {
 	case r.id.Service:
 	case r.id.User != "" && !r.id.Guest:
 		name = quota.Holder(r.id, addr)
@@ -41,7 +43,11 @@ func (a *API) admitDownload(r fileRequest) (done func(), err error) {
 	if name == (quota.Name{}) {
 		return func() {}, nil
 	}
-	return a.budgets.readers.admit(r.Context(), name)
+	done, err = a.budgets.readers.admit(r.Context(), name)
+	if err != nil && name == quota.Address(addr) && r.Context().Err() == nil {
+		a.cfg.Refusals.AddCapVictim(limit.GuestDownloads, addr)
+	}
+	return done, err
 }
 
 func (s *readers) admit(ctx context.Context, name quota.Name) (done func(), err error) {

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/internal/clock"
 )
 
@@ -107,6 +108,7 @@ func (b *budgets) beginDownload(w *response, check func() error) *download {
 	w.wrote = true
 	d := &download{ResponseWriter: w.ResponseWriter, control: http.NewResponseController(w), check: check}
 	d.slot = b.downloads.begin(w.origin, func() {
+		b.refusals.AddCapVictim(limit.Downloads, w.origin)
 		d.cut.Store(true)
 		_ = d.control.SetWriteDeadline(long)
 	})

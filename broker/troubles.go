@@ -91,7 +91,11 @@ func (b *Broker) inspectTroubles() {
 		if now-known.last >= troubleTime.Milliseconds() {
 			c.endThrottlingLocked()
 		} else if known.last-known.began >= troubleTime.Milliseconds() {
-			b.cfg.Refusals.AddVictim(known.lastLimit, c.Conn.Client(), c.Identity().Login())
+			addVictim := b.cfg.Refusals.AddVictim
+			if c.Identity().Guest {
+				addVictim = b.cfg.Refusals.AddGuestVictim
+			}
+			addVictim(known.lastLimit, c.Conn.Client(), c.Identity().Login())
 		}
 	}
 }

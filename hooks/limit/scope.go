@@ -1,9 +1,13 @@
 package limit
 
 import (
+	"maps"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
+
+	"github.com/madang-chat/madang/internal/clock"
 )
 
 // Scope says who shares a limit, and so whom its refusals affect.
@@ -59,9 +63,20 @@ func (u Users) Add(login string) {
 	}
 }
 
-// group names the clients that share a limit. origin is only valid for OfAddress.
+// Cap names a shared limit that has no configuration key, as an alert shows it.
+type Cap string
+
+// The caps.
+const (
+	EventStreams      Cap = "event streams of a node"
+	GuestEventStreams Cap = "event streams of the guests at an address"
+	Downloads         Cap = "downloads of a node"
+	GuestDownloads    Cap = "downloads of the guests at an address"
+)
+
+// group names the clients that share a limit. origin is only valid if the limit is that of an address.
 type group struct {
-	key    Key
+	limit  string
 	origin netip.Addr
 }
 
@@ -70,17 +85,52 @@ type victims struct {
 	mu        sync.Mutex
 	byGroup   map[group]Users // since the last call of Reached
 	counted   [end]uint64     // the counts at that call
-	reachedAt [end]time.Time
+	reachedAt map[string]time.Time
 }
 
 // AddVictim records whom a limit has rejected, or delayed for long. login is "" if the client is unknown.
 func (r *Refusals) AddVictim(k Key, addr netip.Addr, login string) {
-	g := group{key: k}
-	switch scope := k.Scope(); {
-	case r == nil, scope != OfAddress && scope != OfRoom:
+	switch k.Scope() {
+	case OfAddress:
+		r.addVictim(group{k.String(), OriginOf(addr)}, login)
+	case OfRoom:
+		r.addVictim(group{limit: k.String()}, login)
+	default:
+	}
+}
+
+// AddGuestVictim is AddVictim for a guest. The guests of an address share the write rate of one user.
+func (r *Refusals) AddGuestVictim(k Key, addr netip.Addr, login string) {
+	switch k {
+	case MessagesPerSecond, BytesPerSecond:
+		r.addVictim(group{k.String(), OriginOf(addr)}, login)
+	default:
+		r.AddVictim(k, addr, login)
+	}
+}
+
+// AddCapVictim records a rejection by a cap. One client can fill GuestDownloads with the pictures of a page, so that cap
+// counts only if several users share the address.
+func (r *Refusals) AddCapVictim(c Cap, addr netip.Addr) {
+	if c == GuestDownloads {
+		r.addVictim(group{string(c), OriginOf(addr)}, "")
+	} else if r != nil {
+		r.victims.mu.Lock()
+		defer r.victims.mu.Unlock()
+		r.victims.reachLocked(string(c), clock.Now())
+	}
+}
+
+func (v *victims) reachLocked(limit string, now time.Time) {
+	if v.reachedAt == nil {
+		v.reachedAt = map[string]time.Time{}
+	}
+	v.reachedAt[limit] = now
+}
+
+func (r *Refusals) addVictim(g group, login string) {
+	if r == nil {
 		return
-	case scope == OfAddress:
-		g.origin = OriginOf(addr)
 	}
 	v := &r.victims
 	v.mu.Lock()
@@ -96,10 +146,10 @@ func (r *Refusals) AddVictim(k Key, addr netip.Addr, login string) {
 	}
 }
 
-// Reached returns the limits that have held back ordinary users within the time before now, apart from those of
-// OfResource. Call it every few seconds. A rejected socket has no login, so addConnected must add the connected users
-// of each origin to its set.
-func (r *Refusals) Reached(now time.Time, within time.Duration, addConnected func(map[netip.Addr]Users)) (keys []Key) {
+// Reached returns the sorted keys and caps that have held back ordinary users within the time before now, apart from
+// those of OfResource. Call it every few seconds. A rejected socket has no login, so addConnected must add the connected
+// users of each origin to its set.
+func (r *Refusals) Reached(now time.Time, within time.Duration, addConnected func(map[netip.Addr]Users)) []string {
 	v := &r.victims
 	v.mu.Lock()
 	groups := v.byGroup
@@ -118,16 +168,15 @@ func (r *Refusals) Reached(now time.Time, within time.Duration, addConnected fun
 	defer v.mu.Unlock()
 	for g, users := range groups {
 		if max(len(users), len(connected[g.origin])) >= SeveralUsers {
-			v.reachedAt[g.key] = now
+			v.reachLocked(g.limit, now)
 		}
 	}
 	for _, k := range Keys() {
 		if n := r.Count(k); n > v.counted[k] && k.Scope() == OfAll {
-			v.counted[k], v.reachedAt[k] = n, now
-		}
-		if now.Sub(v.reachedAt[k]) < within {
-			keys = append(keys, k)
+			v.counted[k] = n
+			v.reachLocked(k.String(), now)
 		}
 	}
-	return keys
+	maps.DeleteFunc(v.reachedAt, func(_ string, at time.Time) bool { return now.Sub(at) >= within })
+	return slices.Sorted(maps.Keys(v.reachedAt))
 }

@@ -25,7 +25,7 @@ func TestEachSharedLimitIsReportedForSeveralUsersOnly(t *testing.T) {
 					byOrigin[campus].Add(fmt.Sprint("chat/", i))
 				}
 			})
-			if slices.Equal(got, []Key{k}) != want {
+			if slices.Equal(got, []string{k.String()}) != want {
 				t.Errorf("%v, %s: got %v, want %t", k, what, got, want)
 			}
 		}
@@ -42,5 +42,27 @@ func TestEachSharedLimitIsReportedForSeveralUsersOnly(t *testing.T) {
 		reject(func(int) string { return "" })
 		expect("unknown clients beside connected users", SeveralUsers, scope == OfAll || scope == OfAddress)
 		expect("a minute later", SeveralUsers, false)
+	}
+}
+
+func TestCapsAreReported(t *testing.T) {
+	campus := netip.MustParseAddr("192.0.2.1")
+	for _, c := range []Cap{EventStreams, GuestEventStreams, Downloads, GuestDownloads} {
+		for _, connected := range []int{1, SeveralUsers} {
+			var r Refusals
+			addConnected := func(byOrigin map[netip.Addr]Users) {
+				for i := range connected {
+					byOrigin[campus].Add(fmt.Sprint("chat/", i))
+				}
+			}
+			r.AddCapVictim(c, campus)
+			got := r.Reached(time.Now(), time.Minute, addConnected)
+			if want := c != GuestDownloads || connected > 1; slices.Contains(got, string(c)) != want {
+				t.Errorf("%s with %d users: got %v", c, connected, got)
+			}
+			if got = r.Reached(time.Now().Add(time.Minute), time.Minute, addConnected); len(got) > 0 {
+				t.Errorf("%s, a minute later: got %v", c, got)
+			}
+		}
 	}
 }

@@ -199,7 +199,8 @@ func (m *Monitor) ownFaultsLocked(facts *Facts, now time.Time) (faults []*fault)
 			"send most wait, and no message is lost. Add processors, check the disks, or lower limits.messages_per_second.")
 	}
 	if len(facts.LimitsReached) > 0 {
-		add(LimitReached, "These limits reject or delay users: %s. Raise them and reload. "+
+		add(LimitReached, "These limits reject or delay users: %s. Raise them and reload, or add a node "+
+			"for a limit without a configuration key. "+
 			"If the log shows the address of your proxy, add it to trusted_proxies instead.",
 			strings.Join(facts.LimitsReached, ", "))
 	}

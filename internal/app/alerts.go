@@ -90,9 +90,7 @@ func (a *App) alertFacts() alert.Facts {
 	f.IsBackupRefused = backup.IsRefusal(f.BackupError)
 	f.Refused = alert.Refusals{Busy: a.TurnedAway(), Full: a.refusals.Count(limit.Connections)}
 	f.WritersWaited = a.writers.Busy()
-	for _, k := range a.refusals.Reached(clock.Now(), alert.RefusalMemory, a.broker.AddConnectedUsers) {
-		f.LimitsReached = append(f.LimitsReached, k.String())
-	}
+	f.LimitsReached = a.refusals.Reached(clock.Now(), alert.RefusalMemory, a.broker.AddConnectedUsers)
 	f.ForeignSeeds = a.node.ForeignSeeds()
 	f.OthersApplied = a.roster.newestApplied()
 	f.KeysFetched, f.HasKeySet = a.auth.KeysFetched()

@@ -70,12 +70,15 @@ func (e *Events) addVictim(event *Event) {
 	if event.Limit == "" || event.Name == ClientThrottled || event.Name == ClientThrottledEnd {
 		return
 	}
-	login := ""
-	if event.Name == RequestRefused && !event.isOfGuest() {
-		login = event.NS + "/" + event.User
-	}
 	addr, _ := netip.ParseAddr(event.Addr) // invalid if the address is unknown
-	e.Limits.AddVictim(limit.Named(event.Limit), addr, login)
+	switch k := limit.Named(event.Limit); {
+	case event.Name != RequestRefused:
+		e.Limits.AddVictim(k, addr, "")
+	case event.isOfGuest():
+		e.Limits.AddGuestVictim(k, addr, "")
+	default:
+		e.Limits.AddVictim(k, addr, event.NS+"/"+event.User)
+	}
 }
 
 // add stores an event. It returns its line, and whether that must be logged now.

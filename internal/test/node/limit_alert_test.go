@@ -97,3 +97,28 @@ func TestSharedLimitsAlertOnlyForSeveralUsers(t *testing.T) {
 		}
 	}
 }
+
+func TestWriteRateOfGuestsAlertsOnlyForSeveralGuests(t *testing.T) {
+	t.Parallel()
+	for _, guests := range []int{1, 6} {
+		sim.Run(t, fmt.Sprint(guests), func(t *testing.T) {
+			sim.Only(t)
+			n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.messages_per_second=2", "auth.guest=read"}})
+			for range guests {
+				c := mqtttest.Dial(t, n.At(), mqtttest.Options{})
+				for range 60 {
+					if _, err := c.Send(mqtttest.Message("chat/rooms/lobby/cheer/heart", "", 1)); err != nil {
+						t.Fatal(err)
+					}
+				}
+			}
+			sim.Sleep(t, 15*time.Second)
+			if n.Metric(`madang_limit_refusals_total{limit="limits.messages_per_second"}`) == 0 {
+				t.Fatal("the limit had no effect")
+			}
+			if alerts := fmt.Sprint(n.Alerts()); strings.Contains(alerts, "limits.messages_per_second") != (guests > 1) {
+				t.Errorf("the alerts are %s", alerts)
+			}
+		})
+	}
+}
