@@ -169,6 +169,9 @@ func (b *Broker) tick() {
 		b.clock.Update()
 		b.pool.Tick()
 		b.connects.SetPace(b.nextPace())
+		if waiting, _ := b.connects.Waiting(); waiting > 0 {
+			b.pool.RecordCrowd()
+		}
 		if n%int(time.Second/clock.CoarseTick) == 0 {
 			b.pool.Inspect()
 			b.inspectTroubles()

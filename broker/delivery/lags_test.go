@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"testing"
+	"time"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -57,9 +58,14 @@ func (w *worker) report(pos uint64) (reported []Lag, missed []string) {
 // TestReportsMissNoLag lets stored sessions read, acknowledge, replay, subscribe and lose access at random. Rooms fall
 // asleep and reports come at any moment, also before and during sweeps. No report may lack a lag that a look at every cursor finds.
 func TestReportsMissNoLag(t *testing.T) {
+	t.Run("small rooms", func(t *testing.T) { testReportsMissNoLag(t, 3, sendCost) })
+	t.Run("rooms that rest", func(t *testing.T) { testReportsMissNoLag(t, 8, longSweep) })
+}
+
+func testReportsMissNoLag(t *testing.T, window int, cost time.Duration) {
 	r := newRig(t)
-	r.pool.SetLimits(Limits{Window: 3})
-	r.w.call(func() { r.w.perSlice = 1 })
+	r.pool.SetLimits(Limits{Window: window})
+	r.w.call(func() { r.w.perSlice, r.w.sendCost = 1, cost })
 	users := []string{"ann", "bob", "cat", "dan"}
 	rooms := r.joinRooms(t, 3, users...)
 	var clients []*Subscriber

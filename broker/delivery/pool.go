@@ -111,6 +111,7 @@ type Pool struct {
 	presenceWatchers atomic.Int64  // subscribers that follow the presence of users
 	isBehind         atomic.Bool   // See SetBehind.
 	overloadedUntil  atomic.Int64  // See CheckOverload.
+	crowdUntil       atomic.Int64  // time of Elapsed; see RecordCrowd
 	sysFilters       atomic.Int64  // filters on $SYS
 }
 

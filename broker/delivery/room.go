@@ -26,6 +26,7 @@ type room struct {
 	nextCursor int           // index in cursors
 	grownAt    time.Duration // grownRoom.at of the oldest entries that no sweep has; 0 = none
 	sweepSince time.Duration // the same for the entries of this sweep
+	rest       *rest         // nil unless the last sweep was long
 	sweeping   bool
 
 	awake  bool
@@ -63,6 +64,7 @@ func (w *worker) roomOf(k storage.RoomKey) *room {
 // forgetRoom removes a room whose last cursor has ended.
 func (w *worker) forgetRoom(r *room) {
 	delete(w.rooms, r.key)
+	w.endRest(r)
 	r.release()
 	if r.key.IsRoom() {
 		w.p.cfg.Peers.Unwatch(live.PeerKey(r.key))
@@ -127,7 +129,10 @@ func (w *worker) sleepIfQuiet(r *room) {
 
 // isBusy reports whether the worker still has something to send in the room.
 func (r *room) isBusy() bool {
-	return r.sweeping || r.lastHead != nil || r.values != nil && (r.values.paced || r.values.tallied) ||
+	if r.sweeping || r.isResting() {
+		return true
+	}
+	return r.lastHead != nil || (r.values != nil && (r.values.paced || r.values.tallied)) ||
 		slices.ContainsFunc(r.cursors, func(cur *cursor) bool { return cur.behind && !cur.noAccess || cur.listed })
 }
 

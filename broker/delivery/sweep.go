@@ -22,13 +22,17 @@ func (w *worker) beginSweep(r *room) {
 	}
 }
 
-// extendSweep sets the sweep of a room to its new entries. It returns false without new entries.
+// extendSweep sets the sweep of a room to its new entries. It returns false without new entries, and during a rest.
 func (w *worker) extendSweep(r *room) bool {
+	if w.keepResting(r) {
+		return false
+	}
 	head := w.checkedHead(r)
 	r.sweeping = head > r.swept
 	r.sweepSince, r.grownAt = r.grownAt, 0
 	if r.sweeping {
 		r.first, r.swept, r.nextCursor = r.swept+1, head, 0
+		w.prepareRest(r)
 		if due := w.mayRepeatHead(r); r.lastHead != nil {
 			r.lastHead.inSweep = due
 		}
@@ -44,8 +48,11 @@ func (w *worker) sweep() {
 			w.submit() // the first of them have waited long enough
 		}
 		w.deliverSlice(r)
-		if r.nextCursor >= len(r.cursors) && r.sweepSince != 0 {
-			w.sweptSince = append(w.sweptSince, r.sweepSince)
+		if r.nextCursor >= len(r.cursors) {
+			w.beginRest(r)
+			if r.sweepSince != 0 {
+				w.sweptSince = append(w.sweptSince, r.sweepSince)
+			}
 		}
 		if r.nextCursor < len(r.cursors) || len(r.cursors) > 0 && w.extendSweep(r) {
 			left = append(left, r)
@@ -90,6 +97,7 @@ func (w *worker) deliverSlice(r *room) {
 		if withHead {
 			w.sendSweptHead(cur)
 		}
+		r.rest.countWindow(cur)
 	}
 	clear(w.entries)
 }
