@@ -55,8 +55,16 @@ type UserNews struct {
 	Active  int64 // ms since the epoch, as far as this node knows
 }
 
-// occupancyEvery is the shortest time between two messages about a room's occupancy, in ms.
-const occupancyEvery = 1000
+// Bounds of the time between two messages about a room's occupancy, in ms.
+const (
+	occupancyEvery      = 1000
+	largeOccupancyEvery = 4000
+)
+
+// occupancyInterval grows by a millisecond for each connection, because each message is a send to all of them.
+func (v *watchedRoom) occupancyInterval() int64 {
+	return int64(min(max(v.sentConnections, occupancyEvery), largeOccupancyEvery)) //nolint:gosec // it is bounded
+}
 
 // watchedRoom is the state of a room that its readers on this node have received.
 type watchedRoom struct {
@@ -192,7 +200,7 @@ func (t *Table) Advance(now int64) (rooms []RoomNews, users []UserNews) {
 	small.Clear(&t.changedRooms)
 	for k := range t.lateOccupancy {
 		v := t.watched[k]
-		if now-v.sentAt < occupancyEvery {
+		if now-v.sentAt < v.occupancyInterval() {
 			continue
 		}
 		delete(t.lateOccupancy, k)
@@ -245,7 +253,7 @@ func (t *Table) update(k storage.RoomKey, v *watchedRoom, renamed map[User]struc
 		is.V += uint64(len(n.Events))
 	}
 	if v.sentUsers != is.Users || v.sentConnections != is.Connections {
-		if n.Occupancy = t.now-v.sentAt >= occupancyEvery; n.Occupancy {
+		if n.Occupancy = t.now-v.sentAt >= v.occupancyInterval(); n.Occupancy {
 			t.takeOccupancy(v)
 		} else {
 			t.lateOccupancy[k] = struct{}{}
