@@ -8,7 +8,8 @@ import (
 )
 
 // A room with thousands of readers rests after each sweep. Otherwise the next sweep would follow immediately at any
-// rate of messages, take a whole processor, and leave none for clients that connect. The entries of a rest share one send.
+// rate of messages, take a whole processor, and leave none for clients that connect. The entries of a rest share one
+// send.
 
 const (
 	// sendCost estimates the processor time for one reader over TLS. The rest follows from the number of readers and not

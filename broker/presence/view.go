@@ -253,7 +253,8 @@ func (t *Table) update(k storage.RoomKey, v *watchedRoom, renamed map[User]struc
 		is.V += uint64(len(n.Events))
 	}
 	if v.sentUsers != is.Users || v.sentConnections != is.Connections {
-		if n.Occupancy = t.now-v.sentAt >= v.occupancyInterval(); n.Occupancy {
+		n.Occupancy = t.now-v.sentAt >= v.occupancyInterval()
+		if n.Occupancy {
 			t.takeOccupancy(v)
 		} else {
 			t.lateOccupancy[k] = struct{}{}

@@ -109,8 +109,8 @@ func (r *Refusals) AddGuestVictim(k Key, addr netip.Addr, login string) {
 	}
 }
 
-// AddCapVictim records a rejection by a cap. One client can fill GuestDownloads with the pictures of a page, so that cap
-// counts only if several users share the address.
+// AddCapVictim records a rejection by a cap. One client can fill GuestDownloads with the pictures of a page, so that
+// cap counts only if several users share the address.
 func (r *Refusals) AddCapVictim(c Cap, addr netip.Addr) {
 	if c == GuestDownloads {
 		r.addVictim(group{string(c), OriginOf(addr)}, "")
@@ -147,8 +147,8 @@ func (r *Refusals) addVictim(g group, login string) {
 }
 
 // Reached returns the sorted keys and caps that have held back ordinary users within the time before now, apart from
-// those of OfResource. Call it every few seconds. A rejected socket has no login, so addConnected must add the connected
-// users of each origin to its set.
+// those of OfResource. Call it every few seconds. A rejected socket has no login, so addConnected must add the
+// connected users of each origin to its set.
 func (r *Refusals) Reached(now time.Time, within time.Duration, addConnected func(map[netip.Addr]Users)) []string {
 	v := &r.victims
 	v.mu.Lock()

@@ -60,7 +60,8 @@ func TestCapsAreReported(t *testing.T) {
 			if want := c != GuestDownloads || connected > 1; slices.Contains(got, string(c)) != want {
 				t.Errorf("%s with %d users: got %v", c, connected, got)
 			}
-			if got = r.Reached(time.Now().Add(time.Minute), time.Minute, addConnected); len(got) > 0 {
+			got = r.Reached(time.Now().Add(time.Minute), time.Minute, addConnected)
+			if len(got) > 0 {
 				t.Errorf("%s, a minute later: got %v", c, got)
 			}
 		}
