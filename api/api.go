@@ -18,6 +18,7 @@ import (
 	"github.com/madang-chat/madang/files"
 	"github.com/madang-chat/madang/hooks/accounts"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/cdn"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/publish"
@@ -69,6 +70,7 @@ type Config struct {
 	LineageID   func() string                                     // for GET /connect; nil = none
 	Files       *files.Service                                    // uploads and downloads, whose rows must be in Table; nil = not served
 	Streams     *growing.Service                                  // messages that grow, whose rows must be in Table; nil = not served
+	CDN         *cdn.Service                                      // its rows must be in Table; nil = nothing is cacheable
 	Tracer      Tracer                                            // traces of users, whose row must be in Table; nil = not served
 	Members     Members                                           // the cluster, for admins; nil = not served
 	Alerts      Alerts                                            // nil = not served

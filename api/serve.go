@@ -24,6 +24,11 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	out := &response{ResponseWriter: w, answers: &a.budgets.answers, origin: limit.OriginOf(remoteAddr(r))}
+	if room, isFirst := recentRoom(r); room != "" && a.cfg.CDN != nil {
+		defer a.recover(out, r)
+		a.serveRecent(out, r, room, isFirst)
+		return
+	}
 	badMethod := overrideMethod(&r)
 	a.trimSlash(&r)
 	_, pattern := a.mux.Handler(r)

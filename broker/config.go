@@ -114,9 +114,12 @@ type Config struct {
 	PlainQuotas *quota.Quotas
 	// Addresses limits what all clients of an address may send together; nil = no limits.
 	Addresses *quota.Quotas
-	Backends  *gate.Backends  // records the addresses of clients with an API key; nil = not recorded
-	Refusals  *limit.Refusals // counts refusals by limit; nil = not counted
-	Ready     <-chan struct{} // closed when the node may serve
+	// OnCheers gets the new cheers of all rooms once a second, and must not block or change them. It may be nil.
+	OnCheers func(map[storage.RoomKey]map[string]uint64)
+
+	Backends *gate.Backends  // records the addresses of clients with an API key; nil = not recorded
+	Refusals *limit.Refusals // counts refusals by limit; nil = not counted
+	Ready    <-chan struct{} // closed when the node may serve
 	// UserNews is called when the number of a user's online devices, over all nodes, changes. nil = not called.
 	UserNews func(ns, user string, devices int)
 	// Elsewhere returns a server reference (MQTT 5, 4.13) for clients of a transport, "" = none.

@@ -201,4 +201,7 @@ func (b *Broker) RoomPresence(k storage.RoomKey) calls.RoomPresence {
 	return out
 }
 
+// UsersIn returns the number of users and guests who are present in a room, on all nodes.
+func (b *Broker) UsersIn(k storage.RoomKey) uint64 { return b.presence.RoomNow(k).Users }
+
 var _ calls.Online = (*Broker)(nil)

@@ -191,7 +191,18 @@ func (b *Broker) endLeft() {
 
 // Cheer counts a cheer.
 func (b *Broker) Cheer(room storage.RoomKey, name string) *problem.Problem {
-	if !b.cheers.Add(room, name) {
+	return b.CheerMany(room, name, 1)
+}
+
+// WatchCheers lets Config.OnCheers also get the cheers of other nodes in a room without readers here, until stop.
+func (b *Broker) WatchCheers(room storage.RoomKey) (stop func()) {
+	b.cfg.Peers.Watch(live.PeerKey(room))
+	return func() { b.cfg.Peers.Unwatch(live.PeerKey(room)) }
+}
+
+// CheerMany counts a cheer so many times.
+func (b *Broker) CheerMany(room storage.RoomKey, name string, count uint64) *problem.Problem {
+	if !b.cheers.Add(room, name, count) {
 		return problem.New(problem.RateLimited, "Too many rooms are receiving cheers; try again later.").After(time.Second)
 	}
 	return nil
@@ -210,6 +221,9 @@ func (b *Broker) sendTallies() {
 		}
 	}
 	b.pool.SendTally(cheers)
+	if b.cfg.OnCheers != nil {
+		b.cfg.OnCheers(cheers)
+	}
 }
 
 // toJSON encodes a value whose encoding cannot fail.

@@ -10,7 +10,7 @@
 // hooks.go has the three interfaces by which a program extends a node: LoginHook, MessageHook and EventHook. The
 // built-in passwords (package auth), the before-send hook and webhooks implement them too. No hook runs in Apply.
 //
-// The packages below this folder form two layers. The features are accounts, calls, markdown, publish, push, reports,
-// stream, support, transfer and unread. All other packages, this one included, are rules. A feature may import rules
-// and other features, but no rule imports a feature. The tests of internal/arch check that.
+// The packages below this folder form two layers. The features are accounts, calls, cdn, markdown, publish, push,
+// reports, stream, support, transfer and unread. All other packages, this one included, are rules. A feature may
+// import rules and other features, but no rule imports a feature. The tests of internal/arch check that.
 package hooks

@@ -68,8 +68,8 @@ func (c *Cheers) roomLocked(k storage.RoomKey) *roomCheers {
 	return r
 }
 
-// Add counts a cheer of a client of this node. It returns false when too many rooms are counted.
-func (c *Cheers) Add(k storage.RoomKey, name string) bool {
+// Add counts cheers of clients of this node. It returns false when too many rooms are counted.
+func (c *Cheers) Add(k storage.RoomKey, name string, count uint64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	r := c.roomLocked(k)
@@ -82,9 +82,9 @@ func (c *Cheers) Add(k storage.RoomKey, name string) bool {
 	if _, known := r.own.names[name]; !known && len(r.own.names) >= maxNames {
 		r.deleteOldest()
 	}
-	r.own.names[name]++
+	r.own.names[name] += count
 	r.last[name] = r.own.age
-	r.news[name]++
+	r.news[name] += count
 	r.quiet, r.sent = 0, false
 	return true
 }

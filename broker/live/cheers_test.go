@@ -36,7 +36,7 @@ func TestCheersAreCountedOnce(t *testing.T) {
 			}
 		}
 		for _, c := range nodes { // both nodes have readers and know each other's count
-			if !c.Add(room, "hello") {
+			if !c.Add(room, "hello", 1) {
 				t.Fatal("the cheer is not counted")
 			}
 			sent["hello"]++
@@ -47,7 +47,7 @@ func TestCheersAreCountedOnce(t *testing.T) {
 			i := rapid.IntRange(0, 1).Draw(t, "node")
 			for range rapid.IntRange(0, 3).Draw(t, "cheers") {
 				name := rapid.SampledFrom([]string{"heart", "star"}).Draw(t, "name")
-				if !nodes[i].Add(room, name) {
+				if !nodes[i].Add(room, name, 1) {
 					t.Fatal("the cheer is not counted")
 				}
 				sent[name]++
@@ -72,20 +72,20 @@ func TestCheersAreCountedOnce(t *testing.T) {
 func TestCheersAreBounded(t *testing.T) {
 	var c Cheers
 	for i := range maxNames {
-		if !c.Add(room, string(rune('a'+i/26))+string(rune('a'+i%26))) {
+		if !c.Add(room, string(rune('a'+i/26))+string(rune('a'+i%26)), 1) {
 			t.Fatal("the cheer is not counted")
 		}
 	}
-	if ok := c.Add(room, "one.more"); !ok || len(c.rooms[room].own.names) != maxNames {
+	if ok := c.Add(room, "one.more", 1); !ok || len(c.rooms[room].own.names) != maxNames {
 		t.Errorf("one more name: %v, %d are counted", ok, len(c.rooms[room].own.names))
 	}
 	for i := range maxRooms {
 		c.roomLocked(storage.RoomKey{NS: "chat", Room: string(rune(i + 256))})
 	}
-	if c.Add(storage.RoomKey{NS: "chat", Room: "another"}, "heart") {
+	if c.Add(storage.RoomKey{NS: "chat", Room: "another"}, "heart", 1) {
 		t.Error("any number of rooms is counted")
 	}
-	if !c.Add(storage.RoomKey{NS: "shop", Room: "r"}, "heart") {
+	if !c.Add(storage.RoomKey{NS: "shop", Room: "r"}, "heart", 1) {
 		t.Error("one namespace has taken all rooms")
 	}
 	for range quietTicks + 2 {
@@ -94,7 +94,7 @@ func TestCheersAreBounded(t *testing.T) {
 	if len(c.rooms) != 0 {
 		t.Errorf("%d quiet rooms are still known", len(c.rooms))
 	}
-	if !c.Add(room, "heart") {
+	if !c.Add(room, "heart", 1) {
 		t.Error("quiet rooms still count against the share")
 	}
 }

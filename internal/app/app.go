@@ -46,6 +46,7 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/cdn"
 	"github.com/madang-chat/madang/hooks/custom"
 	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/hooks/httplogin"
@@ -153,6 +154,7 @@ type App struct {
 	table     *calls.Table
 	uploads   *files.Service
 	streams   *stream.Service
+	cdn       *cdn.Service
 	inspect   *inspect.Service
 	rules     *publish.Rules
 	custom    custom.Hooks
@@ -346,6 +348,7 @@ func (a *App) Start() {
 	a.startFileWatch()
 	a.running.Go(func() { a.alerts.Run(a.ctx) })
 	a.running.Go(a.keepBackends)
+	a.running.Go(func() { a.cdn.Run(a.ctx) })
 	a.isStarted.Store(true)
 	if a.cfg.Cluster.HasPeers() {
 		a.running.Go(a.sendRoster)

@@ -30,6 +30,7 @@ func (a *App) joinCalls(o *Options) (err error) {
 	reportsPerDay := func() int { return a.limits().ReportsPerDay }
 	rows = append(rows, reports.Rows(a.calls, a.store, a.streams, reportsPerDay)...)
 	rows = append(rows, a.streams.Rows()...)
+	rows = append(rows, a.cdn.Rows()...)
 	rows = append(rows, a.inspect.Rows()...)
 	rows = append(rows, (&shard.Calls{Calls: a.calls, Store: a.store, Keepers: a.ownerKeepers()}).Rows()...)
 	if o.Calls != nil {

@@ -31,6 +31,8 @@ func (a *App) register() {
 	}
 	gauge("disk_stalled", "1 while a write to the disk takes longer than limits.disk_patience.", func() float64 { return truth(a.node.Stalled() != nil) })
 	counter("disk_stalls_total", "Writes to the disk that took longer than limits.disk_patience.", func() float64 { return float64(a.node.Stats().DiskStalls) })
+	counter("cdn_reads_total", "Requests for the cacheable responses of rooms that have reached this node.",
+		func() float64 { return float64(a.cdn.Reads()) })
 	counter("store_slow_writes_total", "Writes of the store that took more than 5 s.", func() float64 { return float64(a.store.Stats().SlowWrites) })
 	gauge("raft_leader", "1 if this node is the leader.", func() float64 { return truth(a.node.IsLeader()) })
 	gauge("raft_has_leader", "1 if this node knows a leader. Without a leader, writes wait.", func() float64 { return truth(a.node.Leader() != "") })

@@ -35,6 +35,10 @@ func (a *App) handlePeers(*Options) error {
 			Receive: func(_, _ string, data []byte) { a.streams.Receive(data) },
 			Current: func(string) []peer.Value { return nil },
 		}),
+		peers.HandleValues(viewersKey, peer.ValueHandler{
+			Receive: func(_, slot string, data []byte) { a.cdn.Receive(slot, data) },
+			Current: func(string) []peer.Value { return nil },
+		}),
 		peers.HandleValues(backendsKey, peer.ValueHandler{Receive: a.backends.receive, Current: a.backends.current}),
 		peers.HandleValues("", peer.ValueHandler{
 			Receive: a.broker.ReceiveLive,

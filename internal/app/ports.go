@@ -115,7 +115,7 @@ func (a *App) openWeb(o *Options) error {
 	h, err := api.New(api.Config{
 		Calls: a.calls, Table: a.table, Ready: a, Rules: a.rules, Live: a.broker, Plain: a.broker, Version: a.version, Logger: a.log, Quotas: a.quotas.users, Addresses: a.quotas.addresses,
 		Events: a.events, Files: a.uploads, Tracer: a.inspect, Refusals: a.refusals, Discard: func() int64 { return a.limits().Packet },
-		OnAPIKey: a.backends.RecordUse,
+		OnAPIKey: a.backends.RecordUse, CDN: a.cdn,
 		Shared: func(addr netip.Addr) bool {
 			return slices.ContainsFunc(trusted, func(p netip.Prefix) bool { return p.Contains(addr.Unmap()) })
 		},

@@ -21,12 +21,15 @@ type one struct {
 	may       func(r role, h hall) bool
 	undo      func(s *stage, r role, h hall) // restores the room after an allowed call
 	once      bool                           // not a call for one room
-	own       bool                           // users of the other namespace call it for a room of their own namespace
+	own       bool                           // users of the other namespace may call it too, as for their own rooms
 }
 
 func anybody(role, hall) bool { return true }
 
 func user(r role, _ hall) bool { return !r.isGuest() }
+
+// asGuest gives everybody the rights of a guest without a token.
+func asGuest(_ role, h hall) bool { return guest.sees(h) }
 
 // governs allows the admin of the stage's namespace.
 func governs(r role, _ hall) bool { return r == admin }
@@ -143,6 +146,12 @@ var table = []one{
 	}, may: func(r role, h hall) bool { return r.sees(h) && !r.isGuest() }},
 	{rpc: "presence.get", http: "GET /rooms/{room}/presence", may: role.sees},
 	{rpc: "presence.list", http: "GET /rooms/{room}/online", may: role.sees},
+	{http: "GET /rooms/{room}/recent", may: asGuest, own: true},
+	{http: "GET /rooms/{room}/recent/first", may: asGuest, own: true},
+	{http: "POST /rooms/{room}/viewers/{id}", params: with("id", 7), may: asGuest, own: true},
+	{http: "POST /rooms/{room}/cheers/{name}", params: with("name", "heart"), may: func(r role, h hall) bool {
+		return asGuest(r, h) && r.writes(h) && !r.isGuest()
+	}},
 	{http: "GET /clients", may: administers, once: true},
 	{http: "GET /users/{user}/events", params: with("user", registered), may: administers, once: true},
 	{http: "GET /trace", params: with("user", registered, "seconds", 1), may: administers, once: true},

@@ -152,7 +152,7 @@ var endsOtherRights = map[string]string{
 var endsNoRight = strings.Fields(`
 	register_token auth.renew session.set user.register profiles contacts.add blocks.remove settings.set inbox.read signal
 	room.search room.create room.join room.invite message.post sync replay read mod.delete publish publish.bulk state.set
-	files.append
+	files.append viewers.report viewers.cheer
 	files.upload files.put files.get files.links user.avatar.set user.avatar.remove room.avatar.set room.avatar.remove
 	report reports.resolve threads.read list.set push.room push.send support.visitor support.unsubscribe password.link password.check
 	mod.unfreeze mod.unmute mod.unban mod.pin mod.announce broadcast.post room.import webhooks.retry

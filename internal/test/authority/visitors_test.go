@@ -32,7 +32,10 @@ var ofVisitors = struct{ inRoom, other, withoutToken []string }{
 		"GET /whoami", "POST /auth/logout", "GET /me/home", "GET /rooms", "POST /sync", "GET /me/files",
 		"GET /support/{desk}", "POST /support/{desk}/visitor",
 	},
-	withoutToken: []string{"GET /health", "GET /connect", "POST /auth/login", "POST /auth/renew", "POST /auth/guest"},
+	withoutToken: []string{
+		"GET /health", "GET /connect", "POST /auth/login", "POST /auth/renew", "POST /auth/guest",
+		"GET /rooms/{room}/recent", "GET /rooms/{room}/recent/first",
+	},
 }
 
 // TestVisitorCalls makes every call of a node with a visitor's token.

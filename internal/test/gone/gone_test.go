@@ -31,6 +31,8 @@ type world struct {
 	tokens map[string]string
 	files  []sentFile
 	avatar string // address of zelda's
+
+	isAboutOneMember bool // the test hides texts only from bob
 }
 
 func newWorld(t *testing.T) *world {
@@ -176,6 +178,9 @@ type answer struct {
 // readAll makes all reads and subscribes to all filters. isWhole says that no read may be refused.
 func (w *world) readAll(isWhole bool, more ...read) (all []answer) {
 	for _, r := range slices.Concat(reads, more) {
+		if r.isForGuests && w.isAboutOneMember {
+			continue
+		}
 		for _, room := range rooms {
 			p := params{}
 			isOfEach := r.params["room"] == nil && strings.Contains(w.node().Calls().Find(r.call).Path, "{room}")

@@ -105,6 +105,7 @@ func TestHiddenHistoryCannotBeRead(t *testing.T) {
 		sim.Only(t)
 		n := testcluster.Start(t, testcluster.Options{Memory: true, Set: []string{"auth.admins=admin," + crier}})
 		w := &world{t: t, c: &testcluster.Cluster{Nodes: []*testcluster.Node{n}}, tokens: map[string]string{}}
+		w.isAboutOneMember = true
 		w.write()
 		w.hideHistory("MARKcleared", rooms[1:], func(room string) chat.Reply { return w.call("room.clear", "bob", params{"room": room}) })
 		w.hideHistory("MARKearlier", []string{"r", "large"}, func(room string) chat.Reply {

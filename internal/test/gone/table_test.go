@@ -140,6 +140,8 @@ type read struct {
 	call, by string
 	params   params
 	names    string // why it may still name the user
+
+	isForGuests bool // it ignores the caller, and so what a member has cleared
 }
 
 const (
@@ -182,6 +184,8 @@ var reads = []read{
 	{call: "history", by: "bob", params: params{"limit": 200}},
 	{call: "history", by: "bob", params: params{"limit": 200, "view": "log"}},
 	{call: "history", by: "bob", params: params{"limit": 200, "view": "timeline"}},
+	{call: "recent", by: "bob", params: params{"room": "r"}, isForGuests: true},
+	{call: "recent.first", by: "bob", params: params{"room": "r"}, isForGuests: true},
 	{call: "threads.list", by: "bob"},
 	{call: "files.list", by: "bob"},
 	{call: "search", by: "bob", params: params{"q": "mark"}},
@@ -230,5 +234,5 @@ var others = []string{
 	"user.delete",
 	"namespace.get", "invitations.remove", "cluster.namespaces", "cluster.namespace.set",
 	"cluster.owners", "cluster.owners.take",
-	"files.quota", "user.avatar.remove", "room.avatar.remove",
+	"files.quota", "user.avatar.remove", "room.avatar.remove", "viewers.report", "viewers.cheer",
 }

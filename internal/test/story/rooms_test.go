@@ -34,6 +34,8 @@ func (s *story) write() {
 	s.publish("bob", "chat/rooms/club/send", `{"data":{"text":"안녕"},"cid":"c-7f3"}`) // The node stores it once.
 	s.post("bob", "club", `"type":"reaction","target":%d,"data":{"emoji":"👍"}`, hello)
 	s.call("bob", "history", `{"room":"club","limit":2}`)
+	s.call(nobody, "recent.first", club)
+	s.call(nobody, "recent", club)
 	s.call("bob", "reactions", `{"room":"club","seq":%d}`, hello)
 	s.call("bob", "sync", `{"rooms":{"club":%d}}`, hello)
 	s.call("bob", "events", `{"room":"club","after":%d,"wait":1}`, hello)
@@ -126,6 +128,8 @@ func (s *story) shareValues() {
 	s.call("bob", "presence.room", club)
 	s.call("bob", "presence.list", club)
 	s.call("admin", "occupancy", `{}`)
+	s.call(nobody, "viewers.report", `{"room":"club","id":1234567}`)
+	s.call("bob", "viewers.cheer", `{"room":"club","name":"heart"}`)
 	s.connectionOf("cat").Disconnect()
 	s.wait(stepTime)
 	s.connectionOf("cat").Disconnect()

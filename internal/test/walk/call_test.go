@@ -176,6 +176,7 @@ func (c *call) chooseProtocol() {
 
 func (c *call) perform() {
 	route := c.row().Method + " " + c.row().Path
+	c.awaitRebuild(c.name)
 	c.began = time.Now()
 	switch {
 	case c.protocol == overMQTT:

@@ -55,6 +55,12 @@ func init() {
 		"presence.list":   {params: "room"},
 		"occupancy":       {by: admins},
 
+		// Viewers behind a CDN
+		"recent":         {params: "room", weight: 3, by: anybody},
+		"recent.first":   {params: "room", weight: 3, by: anybody, then: compareFirstPage},
+		"viewers.report": {params: "room id=20", by: anybody},
+		"viewers.cheer":  {params: "room name=key", by: writers},
+
 		// Rooms
 		"home":               {},
 		"rooms.list":         {},

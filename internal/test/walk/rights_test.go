@@ -34,6 +34,7 @@ func (s scene) exclusion(caller *item, room string) string {
 
 // checkSuccess judges a call that has succeeded, before the model learns from it.
 func (s scene) checkSuccess(caller *item, name string, params object) {
+	s, caller = s.readerOf(caller, name)
 	if slices.Contains(adminCalls, name) && !caller.isAdmin() {
 		s.violate(name+" succeeds without an admin", "%s", caller)
 	}

@@ -114,6 +114,7 @@ func (m moment) objection(reader *item, view, mark string) string {
 
 // checkResponse checks each text of a response.
 func (s scene) checkResponse(reader *item, view, body string) {
+	s, reader = s.readerOf(reader, view)
 	for _, mark := range marksIn(body) {
 		objection := s.now().objection(reader, view, mark)
 		if objection == "" && s.isHidden(reader, mark) {

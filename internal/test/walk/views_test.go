@@ -73,6 +73,7 @@ func (s scene) inspect() {
 // read makes a call that changes nothing, and checks its success and its texts.
 func (s scene) read(reader *item, name string, params object) response {
 	row := s.node().Calls().Find(name)
+	s.awaitRebuild(name)
 	r := s.request(reader.secret, row.Method+" "+row.Path, params)
 	if r.isOK() {
 		s.checkSuccess(reader, name, params)

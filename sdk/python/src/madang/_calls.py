@@ -95,6 +95,8 @@ ROUTES = {
     "push.send": ["POST","/users/{user}/push"],
     "reactions": ["GET","/rooms/{room}/messages/{seq}/reactions","emoji","limit","after","consistency"],
     "read": ["POST","/rooms/{room}/read"],
+    "recent": ["GET","/rooms/{room}/recent"],
+    "recent.first": ["GET","/rooms/{room}/recent/first"],
     "register_token": ["POST","/auth/register_token"],
     "renew": ["POST","/auth/renew"],
     "report": ["POST","/rooms/{room}/messages/{seq}/report"],
@@ -136,6 +138,8 @@ ROUTES = {
     "user.register": ["POST","/users"],
     "user.search": ["GET","/users","q","limit","after","consistency"],
     "user.set": ["PATCH","/users/{user}"],
+    "viewers.cheer": ["POST","/rooms/{room}/cheers/{name}"],
+    "viewers.report": ["POST","/rooms/{room}/viewers/{id}"],
     "webhooks": ["GET","/webhooks"],
     "webhooks.dead": ["GET","/webhooks/{name}/dead","after","limit"],
     "webhooks.retry": ["POST","/webhooks/{name}/dead/retry"],
@@ -197,6 +201,8 @@ IDEMPOTENT_CALLS = {
     "push.get",
     "push.room",
     "reactions",
+    "recent",
+    "recent.first",
     "reports.list",
     "room.access",
     "room.get",
@@ -603,6 +609,10 @@ class HttpCalls(Caller):
     @overload
     async def call(self, call: Literal["read"], /, *, room: str, delivered: int | None = None, seq: int | None = None) -> ReadMark: ...
     @overload
+    async def call(self, call: Literal["recent"], /, *, room: str) -> Recent: ...
+    @overload
+    async def call(self, call: Literal["recent.first"], /, *, room: str) -> Recent: ...
+    @overload
     async def call(self, call: Literal["register_token"], /, *, ttl: int | None = None, user: str | None = None) -> Token: ...
     @overload
     async def call(self, call: Literal["renew"], /, *, renewal: str, rotate: bool | None = None) -> Token: ...
@@ -684,6 +694,10 @@ class HttpCalls(Caller):
     async def call(self, call: Literal["user.search"], /, *, q: str | None = None, limit: int | None = None, after: str | None = None, consistency: str | None = None) -> UsersPage: ...
     @overload
     async def call(self, call: Literal["user.set"], /, *, user: str, attributes: dict[str, Any] | None = None, disabled: bool | None = None, name: str | None = None, old_password: str | None = None, password: str | None = None) -> Profile: ...
+    @overload
+    async def call(self, call: Literal["viewers.cheer"], /, *, room: str, name: str) -> Counted: ...
+    @overload
+    async def call(self, call: Literal["viewers.report"], /, *, room: str, id: int) -> Counted: ...
     @overload
     async def call(self, call: Literal["webhooks"], /) -> WebhookList: ...
     @overload

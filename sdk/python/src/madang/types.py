@@ -1183,6 +1183,35 @@ PublishAnswer = TypedDict("PublishAnswer", {
     "ts": NotRequired[int],  # ms since the epoch
 })
 
+Cheers = TypedDict("Cheers", {
+    "counts": dict[str, int],  # by the name of the cheer
+    "time": int,  # the end of that second, in ms since the epoch
+})
+
+Recent = TypedDict("Recent", {
+    "after": int,  # the response covers all deletions and edits after this seq
+    "erased": int,  # a first page with a lower position may show text that has been erased
+    "extras": str,  # changes with pin and staff, which only the first page contains
+    "first": int,  # retention has removed the messages before this seq
+    "generation": str,  # changes after a restore, and when the room is created again
+    "head": int,  # seq of the newest entry
+    "messages": list[Entry],  # new and edited messages in their current form, oldest first
+    "poll_ms": int,  # ms until the next poll
+    "position": int,  # rises with each write of the cluster; ignore a response with a lower one
+    "room": str,  # id of the room
+    "share": float,  # the share of the viewers who report and cheer, from 0 to 1
+    "time": int,  # when the node built the response, in ms since the epoch
+    "viewers": int,  # connected users, plus an estimate of the viewers who poll
+    "cheers": NotRequired[list[Cheers]],  # the cheers of the last seconds
+    "deleted": NotRequired[list[int]],  # seqs of the messages to remove from the screen
+    "frozen": NotRequired[bool],  # only owners, operators and admins write
+    "max_length": NotRequired[int],  # the most characters of a message's text; absent = no limit
+    "pin": NotRequired[Any],  # the newest pinned message, unless it is larger than 8 KiB
+    "skipped": NotRequired[int],  # seq of the newest message that did not fit in the response
+    "slow_mode": NotRequired[int],  # minimal seconds between two messages of a viewer
+    "staff": NotRequired[list[int]],  # the low 16 bits of the FNV-1a hash of each moderator's id
+})
+
 AccessVerdict = TypedDict("AccessVerdict", {
     "allowed": bool,  # no rule refuses it
     "code": NotRequired[str],  # stable name of the error, for programs
@@ -1252,4 +1281,8 @@ UserEvent = TypedDict("UserEvent", {
 UserEventList = TypedDict("UserEventList", {
     "events": list[UserEvent],  # the events, newest first
     "silent": list[str],  # nodes that did not answer
+})
+
+Counted = TypedDict("Counted", {
+    "counted": bool,  # false for an early repeat, and above the limit of an address
 })

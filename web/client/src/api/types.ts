@@ -2259,6 +2259,22 @@ export interface HttpCalls {
     }
     result: ReadMark
   }
+  /** Get the last 10 s of a public room, as a CDN may cache it */
+  recent: {
+    params: {
+      /** id of the room */
+      room: string
+    }
+    result: Recent
+  }
+  /** Get the newest 50 messages and the pin of a public room, as a CDN may cache them */
+  'recent.first': {
+    params: {
+      /** id of the room */
+      room: string
+    }
+    result: Recent
+  }
   /** Get a token with which a user can register, as an admin */
   register_token: {
     params: {
@@ -2810,6 +2826,26 @@ export interface HttpCalls {
       password?: string
     }
     result: Profile
+  }
+  /** Cheer for all viewers whom you stand for in the sample */
+  'viewers.cheer': {
+    params: {
+      /** id of the room */
+      room: string
+      /** name of the cheer, such as heart */
+      name: string
+    }
+    result: Counted
+  }
+  /** Count as a viewer of a public room */
+  'viewers.report': {
+    params: {
+      /** id of the room */
+      room: string
+      /** a random number of 32 bits, which the viewer keeps while it watches */
+      id: number
+    }
+    result: Counted
   }
   /** List the webhooks and their progress, as an admin */
   webhooks: {
@@ -3966,6 +4002,51 @@ export interface PublishAnswer {
   ts?: number
 }
 
+export interface Recent {
+  /** the response covers all deletions and edits after this seq */
+  after: number
+  /** the cheers of the last seconds */
+  cheers?: Cheers[]
+  /** seqs of the messages to remove from the screen */
+  deleted?: number[]
+  /** a first page with a lower position may show text that has been erased */
+  erased: number
+  /** changes with pin and staff, which only the first page contains */
+  extras: string
+  /** retention has removed the messages before this seq */
+  first: number
+  /** only owners, operators and admins write */
+  frozen?: boolean
+  /** changes after a restore, and when the room is created again */
+  generation: string
+  /** seq of the newest entry */
+  head: number
+  /** the most characters of a message's text; absent = no limit */
+  max_length?: number
+  /** new and edited messages in their current form, oldest first */
+  messages: Message[]
+  /** the newest pinned message, unless it is larger than 8 KiB */
+  pin?: any
+  /** ms until the next poll */
+  poll_ms: number
+  /** rises with each write of the cluster; ignore a response with a lower one */
+  position: number
+  /** id of the room */
+  room: string
+  /** the share of the viewers who report and cheer, from 0 to 1 */
+  share: number
+  /** seq of the newest message that did not fit in the response */
+  skipped?: number
+  /** minimal seconds between two messages of a viewer */
+  slow_mode?: number
+  /** the low 16 bits of the FNV-1a hash of each moderator's id */
+  staff?: number[]
+  /** when the node built the response, in ms since the epoch */
+  time: number
+  /** connected users, plus an estimate of the viewers who poll */
+  viewers: number
+}
+
 export interface RoomAccess {
   /** whether the user may read the room */
   read: AccessVerdict
@@ -4027,6 +4108,11 @@ export interface UserEventList {
   events: UserEvent[]
   /** nodes that did not answer */
   silent: string[]
+}
+
+export interface Counted {
+  /** false for an early repeat, and above the limit of an address */
+  counted: boolean
 }
 
 export interface BlockedUser {
@@ -4802,6 +4888,15 @@ export interface ImportedSource {
   room: string
   /** name of the room in the other system */
   source: string
+}
+
+export interface Cheers {
+  /** by the name of the cheer */
+  counts: {
+    [k: string]: number
+  }
+  /** the end of that second, in ms since the epoch */
+  time: number
 }
 
 export interface AccessVerdict {

@@ -1,0 +1,46 @@
+package walk
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/madang-chat/madang/internal/test/sim"
+)
+
+// cachedReads ignore the caller's token, because a cache passes their responses on to anybody.
+var cachedReads = []string{"recent", "recent.first"}
+
+// awaitRebuild lets the node's own copy of a cached response expire.
+func (s scene) awaitRebuild(name string) {
+	if slices.Contains(cachedReads, name) {
+		sim.Sleep(s.t, 300*time.Millisecond)
+	}
+}
+
+// readerOf returns who gets the response of a call, and the scene of that reader's namespace.
+func (s scene) readerOf(caller *item, name string) (scene, *item) {
+	if slices.Contains(cachedReads, name) || name == "viewers.report" {
+		anybody := &item{kind: guestToken, ns: home, user: "nobody"}
+		anybody.login = anybody
+		return s.in(home), anybody
+	}
+	return s, caller
+}
+
+// compareFirstPage checks that the first page has the newest messages of the history.
+func compareFirstPage(c *call) {
+	s := c.in(home)
+	s.expectAgreement("history and the first page", func() (string, string) {
+		page := s.read(c.caller, c.name, c.params)
+		if !page.isOK() {
+			return "", ""
+		}
+		shown := filter(s.history(c.room), func(m object) bool {
+			isKept := m.number("seq") >= page.result().number("first")
+			return isKept && m["deleted"] == nil && m["silent"] == nil && m["open"] == nil
+		})
+		want, got := contentMarks(shown[max(0, len(shown)-50):]...), contentMarks(page.result().list("messages")...)
+		return fmt.Sprint(c.room, want), fmt.Sprint(c.room, got)
+	})
+}
