@@ -117,7 +117,7 @@ function loader(): UserConfig {
 // The live layout is a build of its own. A file that it shared with the messenger could not load again in Firefox.
 function screens(isLive: boolean): UserConfig {
   const entries: Record<string, string> = isLive
-    ? { live: 'live/mount.tsx', 'live-element': 'element-live.ts' }
+    ? { live: 'live/screens.ts', 'live-element': 'element-live.ts' }
     : { embed: 'embed.tsx', element: 'element-lazy.ts' }
   const paths = Object.fromEntries(['', '/cache', '/display', '/live', '/parts'].map(entry => [`@madang/chat${entry}`, `..${entry}/index.js`]))
   return {

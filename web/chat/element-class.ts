@@ -34,6 +34,7 @@ export class MadangChatElement extends HTMLElement {
     'picture-origins',
     'theme',
     'layout',
+    'cdn',
   ]
 
   // addLayouts lets a second script of the page add the layouts that the first one lacks.

@@ -19,20 +19,21 @@ const en = {
   sent: 'Thanks. Your report was sent.',
 }
 
-interface Props { chat: Chat; room: Room; seq: number; writer: User; close: () => void; offersBlock?: boolean }
+// Without a chat, the dialog offers no block.
+interface Props { chat?: Chat; room: Pick<Room, 'report'>; seq: number; writer: User; close: () => void }
 
-export function Report({ chat, room, seq, writer, close, offersBlock = true }: Props) {
+export function Report({ chat, room, seq, writer, close }: Props) {
   const texts = useTexts()
   const t = withOwn(en, texts, 'reportForm.')
   const { toast } = useOverlay()
   const reason = useSignal<ReportReason | undefined>(undefined)
-  useChanges(offersBlock ? chat.blocks : null)
+  useChanges(chat?.blocks ?? null)
   const isUser = !writer.id.includes('~') // guests, services and deleted users cannot be blocked
-  const canBlock = offersBlock && isUser && !chat.blocks.items.some(({ id }) => id === writer.id)
+  const canBlock = !!chat && isUser && !chat.blocks.items.some(({ id }) => id === writer.id)
   const send = async (form: HTMLFormElement) => {
     const blocks = new FormData(form).has('block')
     await room.report(seq, reason.value ?? 'other', read(form, 'text'))
-    if (blocks) await chat.blocks.add(writer.id)
+    if (blocks) await chat?.blocks.add(writer.id)
     toast(() => t.sent)
   }
   return (

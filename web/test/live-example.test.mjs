@@ -13,6 +13,7 @@ import { shows, until } from './until.mjs'
 
 const example = join(web, '../examples/live')
 const manual = await readFile(join(web, '../docs/build/live.md'), 'utf8')
+const cdnManual = await readFile(join(web, '../docs/build/cdn.md'), 'utf8')
 const spam = 'Cheap followers at followers.example'
 const faults = []
 let browser
@@ -115,10 +116,13 @@ test('at most 25 lines of the manual give guests, logins, badges and moderators'
 
   await t.test('the React component and the element of the package load no messenger', async (t) => {
     await writeFile(join(project, 'stream.jsx'), blocks(manual, 'jsx')[0])
+    await writeFile(join(project, 'cdn.jsx'), blocks(cdnManual, 'jsx')[0].replace('https://chat.example.com', url))
     await writeFile(join(project, 'element.js'), `import '@madang/chat/live-element'`)
     await writeFile(join(project, 'react.jsx'), `import { StrictMode, useState } from 'react'
       import { createRoot } from 'react-dom/client'
-      import { StreamChat } from './stream.jsx'
+      import { StreamChat as Connected } from './stream.jsx'
+      import { StreamChat as Polling } from './cdn.jsx'
+      const StreamChat = window.polls ? Polling : Connected
       function App() {
         const [user, setUser] = useState()
         const logIn = () => fetch('/as/viewer', { method: 'POST' }).then(() => setUser({ id: 'ann@example.com' }))
@@ -144,6 +148,12 @@ test('at most 25 lines of the manual give guests, logins, badges and moderators'
     await say(page, 'from React')
     for (const view of [page, element]) await bubble(view, 'from React').waitFor()
     assert.ok(await row.evaluate(({ isConnected }) => isConnected), 'the login keeps the rows')
+
+    const polling = await open('<div id="root"></div><script>polls = true; WebSocket = undefined</script><script type="module" src="react.js"></script>')
+    await bubble(polling, 'from React').waitFor()
+    await button(polling, 'Log in to chat').click()
+    await say(polling, 'over HTTP')
+    for (const view of [polling, element]) await bubble(view, 'over HTTP').waitFor()
     assert.deepEqual(['live-list', 'row-continues'].map((name) => loaded.join().includes(name)), [true, false])
   })
 })

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, afterEach, before, test } from 'node:test'
 import { connect } from '@madang/chat'
+import mqttPacket from 'mqtt-packet'
 import { startCrowd } from './crowd.mjs'
 import { startSite } from './live.mjs'
 import { bubble, button, checkAccess, textsOf } from './people.mjs'
@@ -267,4 +268,34 @@ test('the attribute layout changes the screens of one element', async (t) => {
   await page.getByText('This message was deleted.').waitFor()
   await setLayout('live')
   await page.getByText('No messages yet.').waitFor()
+})
+
+test('a viewer starts with one flight of packets, and acknowledges nothing', async (t) => {
+  const id = await site.openRoom()
+  const fan = roomOf(t, id, 'fan')
+  await fan.post('first')
+  const packets = [] // The type of each, with > for sent and < for received.
+  const prepare = (page) => page.on('websocket', (socket) => {
+    const record = (way) => {
+      const parser = mqttPacket.parser({ protocolVersion: 5 }).on('packet', ({ cmd, topic }) => packets.push(`${way}${topic?.replace(/^chat\/(me\/rpc\/)?/, '') ?? cmd}`))
+      return ({ payload }) => parser.parse(payload)
+    }
+    socket.on('framesent', record('>')).on('framereceived', record('<'))
+  })
+  const page = await site.watch(id, { prepare })
+  await bubble(page, 'first').waitFor()
+  await fan.post('second')
+  await bubble(page, 'second').waitFor()
+  const sent = packets.filter((packet) => packet.startsWith('>') && packet !== '>pingreq')
+  assert.deepEqual(sent, ['>connect', '>subscribe', '>subscribe', '>whoami', '>history'])
+})
+
+test('a viewer gets and loses the tools of a moderator without a reload', async () => {
+  const id = await site.openRoom()
+  const page = await site.watch(id, { user: 'ann' })
+  await field(page).waitFor()
+  for (const members of [[{ user: 'ann', role: 'operator' }], []]) {
+    await site.service.call('room.put', { room: id, kind: 'public', members })
+    await shows(() => button(page, 'Moderator tools').count(), members.length)
+  }
 })

@@ -75,12 +75,12 @@ export async function start({ set = [], env = {}, config, dev = true, clusterPor
 
 // startCluster returns the running nodes of a new cluster. settingsOf returns more settings for the node with an index.
 // relay takes the index and the cluster port of a node, and returns the port at which the others reach it.
-export async function startCluster(size, settingsOf = () => [], relay = (_, port) => port) {
+export async function startCluster(size, settingsOf = () => [], relay = (_, port) => port, options = {}) {
   const ports = await Promise.all(Array.from({ length: size }, freePort))
   const addresses = await Promise.all(ports.map(async (port, i) => `127.0.0.1:${await relay(i, port)}`))
   const shared = [`cluster.bootstrap_expect=${size}`, `cluster.join=${addresses}`]
   const ownOf = (i) => [`node.name=n${i + 1}`, `cluster.advertise=${addresses[i]}`, ...settingsOf(i)]
-  const nodes = await Promise.all(ports.map((clusterPort, i) => start({ clusterPort, set: [...shared, ...ownOf(i)] })))
+  const nodes = await Promise.all(ports.map((clusterPort, i) => start({ ...options, clusterPort, set: [...shared, ...ownOf(i)] })))
   try {
     for (const node of nodes) await until(() => hasRaisedLevel(node))
   } catch (error) {

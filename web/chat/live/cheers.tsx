@@ -1,6 +1,6 @@
 // Hearts that rise beside the rows when viewers cheer. They are animated outside of Preact.
-import type { Room } from '@madang/chat'
 import { useEffect, useRef } from 'preact/hooks'
+import type { ViewerRoom } from './scene'
 
 export const cheerName = 'heart'
 
@@ -20,7 +20,7 @@ function release(box: HTMLElement, delay: number): void {
   }
 }
 
-export function Cheers({ room }: { room: Room }) {
+export function Cheers({ room }: { room: ViewerRoom }) {
   const box = useRef<HTMLDivElement>(null)
   useEffect(
     () =>

@@ -39,14 +39,15 @@ function useCountdown(end: number | undefined): string {
 }
 
 export function Foot({ scene, isReplay, onLogin }: Props) {
-  const { chat, room, feed } = scene
+  const { chat, room, feed, connected, cdnRoom } = scene
   const t = useTexts()
   const own = useLiveTexts()
   const rights = useRights(scene)
-  const isOffline = useValue(chat, () => chat.behind || ['connecting', 'offline'].includes(chat.status))
+  const isOffline = useValue(chat, () => !!connected?.chat.behind || ['connecting', 'offline'].includes(chat.status))
   const asksForLogin = useValue(chat, () => isGuest(chat))
   const isSkipping = useValue(feed, () => feed.isSkipping)
-  const isBanned = useValue(feed, () => feed.problem?.code === 'banned')
+  const cannotRead = useValue(feed, () => feed.problem?.code === 'banned')
+  const isBanned = useValue(cdnRoom ?? null, () => !!cdnRoom?.banned) || cannotRead
   const isFrozen = useValue(room, () => room.frozen)
   const slowMode = useValue(room, () => room.slowMode)
   const maxLength = useValue(room, () => room.maxLength)

@@ -17,20 +17,20 @@ export function showMenu({ overlay, texts }: Ui, scene: Scene, message: Message,
 }
 
 function Menu({ scene, message }: { scene: Scene; message: Message }) {
-  const { chat, room } = scene
+  const { chat, room, connected, cdnRoom } = scene
   const { overlay } = useUi()
   const t = useTexts()
   const rights = useRights(scene)
+  const staff = rights?.canModerate ? connected : undefined
   const { seq = 0, from } = message
   const isOwn = from.id === chat.me.id
   const isPinned = room.pinned.includes(seq)
   const report = () =>
-    overlay.showDialog(t.report, close => (
-      <Report chat={chat} room={room} seq={seq} writer={from} close={close} offersBlock={false} />
-    ))
+    overlay.showDialog(t.report, close => <Report room={room} seq={seq} writer={from} close={close} />)
   const remove = async () => {
-    if (isOwn) room.delete(message)
-    else await room.moderation.deleteMessage(seq)
+    if (!connected) await cdnRoom?.delete(message)
+    else if (isOwn) connected.room.delete(message)
+    else await connected.room.moderation.deleteMessage(seq)
   }
   const askAndRemove = () =>
     overlay.showDialog(t.deleteAsk, close => (
@@ -47,14 +47,14 @@ function Menu({ scene, message }: { scene: Scene; message: Message }) {
           {summaryOf(message, t)}
         </p>
       </div>
-      {rights?.canModerate && (
-        <MenuItem icon="pin" label={isPinned ? t.unpin : t.pin} run={() => room.moderation.pin(seq, !isPinned)} />
+      {staff && (
+        <MenuItem icon="pin" label={isPinned ? t.unpin : t.pin} run={() => staff.room.moderation.pin(seq, !isPinned)} />
       )}
       {rights && !rights.canModerate && !isOwn && <MenuItem icon="alert" label={t.report} run={report} />}
       {rights && (rights.canModerate || isOwn) && (
         <MenuItem icon="trash" label={t.delete} run={askAndRemove} isDanger />
       )}
-      {rights?.canModerate && <RestrictItems chat={chat} room={room} message={message} banDeletes={recentSeconds} />}
+      {staff && <RestrictItems {...staff} message={message} banDeletes={recentSeconds} />}
     </div>
   )
 }

@@ -32,12 +32,12 @@ class MountedLive {
   }
 
   update(options: LiveOptions): void {
-    const { chat, room, at, lang, texts } = options
+    const { chat, cdnRoom, room, at, lang, texts } = options
     const last = this.#options
     this.#options = options
     if (lang !== last?.lang) this.#ui.language.value = lang || preferredLanguage()
     if (texts !== last?.texts) this.#ui.extensions.value = { texts }
-    if (chat !== last?.chat || room !== last.room) this.#open(options)
+    if (chat !== last?.chat || room !== last.room || cdnRoom !== last.cdnRoom) this.#open(options)
     this.#scene?.feed.seek(Number.isFinite(at) ? Math.max(0, Math.floor(at ?? 0)) : undefined)
     this.#render()
   }
@@ -48,14 +48,15 @@ class MountedLive {
     this.#listeners.abort()
   }
 
-  #open({ chat, room: id }: LiveOptions): void {
-    const kept = this.#isGuests && this.#scene?.room.id === id ? this.#scene : undefined
+  #open(options: LiveOptions): void {
+    const kept = this.#isGuests && this.#scene?.room.id === options.room ? this.#scene : undefined
     this.#close()
     if (!kept) this.#generation++
     this.#scene = kept
-    if (!chat) return
-    const room = chat.room(id)
-    this.#scene = { chat, room, feed: openLive(room, kept?.feed) }
+    const scene = sceneOf(options, kept)
+    if (!scene) return
+    const { chat } = scene
+    this.#scene = scene
     this.#ui.clock = chat
     let { userChanges, verifying } = chat
     this.#isGuests = isGuest(chat)
@@ -71,7 +72,7 @@ class MountedLive {
 
   #close(): void {
     this.#unfollow?.()
-    this.#scene?.feed.close()
+    if (this.#scene?.connected) this.#scene.feed.close() // The feed of a CDN belongs to its room.
     this.#ui.overlay.clear()
   }
 
@@ -101,6 +102,12 @@ class MountedLive {
     render(null, this.#root)
     this.#root.replaceChildren(document.createElement('slot'))
   }
+}
+
+function sceneOf({ chat, cdnRoom, room: id }: LiveOptions, last: Scene | undefined): Scene | undefined {
+  if (!chat) return cdnRoom && { chat: cdnRoom, room: cdnRoom, feed: cdnRoom.feed, connected: undefined, cdnRoom }
+  const room = chat.room(id)
+  return { chat, room, feed: openLive(room, last?.feed), connected: { chat, room }, cdnRoom }
 }
 
 export const mountLive: MountLive = host => new MountedLive(host)

@@ -8,12 +8,12 @@ import { useTexts, useUi } from '../../ui/context'
 import { explain } from '../../ui/texts'
 import { moderationTexts, Quote, showRestrict } from '../restrict'
 import { recentSeconds } from './menu'
-import type { Scene } from './scene'
+import type { Connected } from './scene'
 import { useLiveTexts } from './texts'
 
 type Decision = 'dismiss' | 'delete' | 'mute' | 'ban'
 
-export function Reports({ scene, close }: { scene: Scene; close: () => void }) {
+export function Reports({ scene, close }: { scene: Connected; close: () => void }) {
   const t = useTexts()
   const own = useLiveTexts()
   const [reports, setReports] = useState<readonly Report[]>()
@@ -46,7 +46,7 @@ export function Reports({ scene, close }: { scene: Scene; close: () => void }) {
   )
 }
 
-function Reported({ scene, report, resolved }: { scene: Scene; report: Report; resolved: () => void }) {
+function Reported({ scene, report, resolved }: { scene: Connected; report: Report; resolved: () => void }) {
   const { room } = scene
   const chat: TypedChat = scene.chat
   const ui = useUi()

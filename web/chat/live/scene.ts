@@ -1,25 +1,46 @@
 // What the parts of one live chat share.
-import type { Chat, Room } from '@madang/chat'
+import type { Chat, Events, Room } from '@madang/chat'
 import { rightsOf, type Rights } from '@madang/chat/display'
-import type { LiveFeed } from '@madang/chat/live'
+import type { CdnRoom, LiveFeed } from '@madang/chat/live'
 import { useChanges, useValue } from '../../ui/live'
 import { isGuestId } from '../../ui/names'
 
-export interface Scene {
+// A connection and a CDN both provide these.
+type ChatField = 'me' | 'status' | 'now' | 'userChanges' | 'verifying'
+type RoomField = 'id' | 'on' | 'viewers' | 'pinned' | 'frozen' | 'slowMode' | 'maxLength' | 'muted' | 'mutedUntil'
+export type ViewerChat = Pick<Chat, ChatField> & Events<{ change: void }>
+export type ViewerRoom = Pick<CdnRoom, RoomField | 'cheer' | 'report'>
+
+export interface Connected {
   chat: Chat
   room: Room
-  feed: LiveFeed
 }
 
-export const isGuest = ({ me, status }: Chat): boolean => isGuestId(me.id) || status === 'logged-out'
+export interface Scene {
+  chat: ViewerChat
+  room: ViewerRoom
+  feed: LiveFeed
+  // Only a connected user can moderate.
+  connected: Connected | undefined
+  // Connected staff have it too, because only it counts the viewers behind the CDN.
+  cdnRoom: CdnRoom | undefined
+}
+
+export const isGuest = ({ me, status }: ViewerChat): boolean => isGuestId(me.id) || status === 'logged-out'
 
 // isUser is false for a guest, and until the chat knows who has connected.
-export const isUser = (chat: Chat): boolean => chat.me.id !== '' && !isGuest(chat)
+export const isUser = (chat: ViewerChat): boolean => chat.me.id !== '' && !isGuest(chat)
+
+type ViewerRights = Pick<Rights, 'canModerate' | 'isMuted' | 'isFrozen'>
 
 // useRights returns nothing for a guest, who so makes no calls for them.
-export function useRights({ chat, room }: Scene): Rights | undefined {
-  const rules = useValue(chat, () => isUser(chat)) ? chat.rules : null
-  useChanges(rules)
-  useValue(room, () => JSON.stringify([room.role, room.frozen, isUser(chat) && [room.muted, room.mutedUntil]]))
-  return rules ? rightsOf(room, rules) : undefined
+export function useRights({ chat, room, connected }: Scene): ViewerRights | undefined {
+  const hasUser = useValue(chat, () => isUser(chat))
+  const rules = hasUser ? connected?.chat.rules : undefined
+  useChanges(rules ?? null)
+  useValue(room, () =>
+    JSON.stringify([room.frozen, isUser(chat) && [connected?.room.role, room.muted, room.mutedUntil]]),
+  )
+  if (connected && rules) return rightsOf(connected.room, rules)
+  return hasUser ? { canModerate: false, isMuted: room.muted, isFrozen: room.frozen } : undefined
 }

@@ -36,7 +36,8 @@ export function LiveScreen({ scene, isReplay, onLogin }: Props) {
   )
 }
 
-function Viewers({ scene: { room } }: { scene: Scene }) {
+function Viewers({ scene }: { scene: Scene }) {
+  const room = scene.cdnRoom ?? scene.room
   const own = useLiveTexts()
   const count = useValue(room, () => room.viewers).toLocaleString(useTexts().locale)
   if (room.viewers === 0) return null

@@ -6,7 +6,7 @@ import { MenuItem } from '../../ui/menu-item'
 import { durationOf } from '../../ui/time'
 import { moderationTexts } from '../restrict'
 import { Reports } from './reports'
-import { useRights, type Scene } from './scene'
+import { useRights, type Connected, type Scene } from './scene'
 import { useLiveTexts } from './texts'
 
 const slowSeconds = [0, 3, 5, 10, 30, 60, 120]
@@ -14,14 +14,15 @@ const slowSeconds = [0, 3, 5, 10, 30, 60, 120]
 export function ModeratorTools({ scene }: { scene: Scene }) {
   const { overlay } = useUi()
   const own = useLiveTexts()
-  if (!useRights(scene)?.canModerate) return null
+  const { connected } = scene
+  if (!useRights(scene)?.canModerate || !connected) return null
   const open = (event: MouseEvent) => {
-    overlay.showPopup(event.currentTarget as Element, own.tools, () => <Tools scene={scene} />)
+    overlay.showPopup(event.currentTarget as Element, own.tools, () => <Tools scene={connected} />)
   }
   return <IconButton icon="shield" label={own.tools} onClick={open} />
 }
 
-function Tools({ scene }: { scene: Scene }) {
+function Tools({ scene }: { scene: Connected }) {
   const { room } = scene
   const { overlay } = useUi()
   const t = useTexts()

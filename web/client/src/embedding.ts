@@ -1,4 +1,5 @@
 // The contract between the React components and the screens in web/chat, which build.mjs bundles into dist/screens.
+import type { CdnRoom } from './live/types.js'
 import type { Chat, Login, Message } from './types/index.js'
 
 /** Part is a part of the screens that an app can hide. account is the user's whole menu. */
@@ -52,6 +53,8 @@ export type MountScreens = (host: HTMLElement, chat: Chat, listeners: ScreenList
 export interface LiveOptions {
   /** It is null before the first chat, and between those of two users. */
   chat: Chat | null
+  /** The screen shows it while there is no chat, and otherwise only its count of viewers. */
+  cdnRoom?: CdnRoom | undefined
   room: string
   at: number | undefined
   lang: string | undefined
@@ -62,6 +65,22 @@ export interface LiveOptions {
 
 /** MountLive fills an element with a live chat. The element shows its children until it has a chat. */
 export type MountLive = (host: HTMLElement) => { update(options: LiveOptions): void; unmount(): void }
+
+/** OwnedLiveOptions are the settings of a live chat that connects or polls by itself. */
+export interface OwnedLiveOptions extends Omit<LiveOptions, 'chat' | 'cdnRoom'> {
+  url: string
+  cdn: string | undefined
+  login: ((last?: Login, url?: string) => Promise<Login | null>) | undefined
+  /** The token callback is asked again when this value changes. */
+  identity: unknown
+}
+
+/** MountOwnedLive is MountLive without a chat of the caller. isAskedAgain lets a guest try the same login again. */
+export type MountOwnedLive = (host: HTMLElement) => {
+  update(options: OwnedLiveOptions, isAskedAgain?: boolean): void
+  logOut(): Promise<void>
+  unmount(): void
+}
 
 /** ChatElement has the main properties of <madang-chat>. docs/build/element.md describes them. */
 export interface ChatElement extends HTMLElement {

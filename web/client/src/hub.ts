@@ -25,6 +25,8 @@ export interface Transfers {
 /** Hub is what the rooms and the account of a chat share. */
 export interface Hub {
   readonly me: User
+  /** The chat has no list of rooms; see Options.viewer. */
+  readonly isViewer: boolean
   /** The open connection, if there is one. */
   readonly link: Link | undefined
   readonly keeper: Keeper | undefined

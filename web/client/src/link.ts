@@ -5,6 +5,8 @@ import type { Client } from './types/index.js'
 /** Path is a topic below the namespace, by its levels. */
 export type Path = readonly string[]
 
+export type QoS = 0 | 1
+
 const defaultPacket = 16 << 20 // bytes; limits.packet, for a client that was connected before it was handed in
 const headerBytes = 2048       // more than any topic needs
 const longestSilence = 15_000  // ms; the broker answers within ten seconds
@@ -73,7 +75,13 @@ export class Link {
 
   /** subscribe takes filters that the library has written. What is refused, such as a guest's list of rooms, also fails as a call. */
   subscribe(...filters: string[]): void {
-    if (isLevel(this.namespace())) this.client.subscribe(filters.map(filter => this.topic([filter])), { qos: 1 }, () => {})
+    this.subscribeAt(1, filters)
+  }
+
+  /** subscribeAt keeps QoS 1 on a client that was handed in, since its owner may share the subscription. */
+  subscribeAt(qos: QoS, filters: string[]): void {
+    const options = { qos: this.pulse ? qos : 1 } as { qos: 1 }
+    if (isLevel(this.namespace())) this.client.subscribe(filters.map(filter => this.topic([filter])), options, () => {})
   }
 
   /** subscribeChanges also subscribes to the other topics below me, so that me/error reports its refusal. */

@@ -133,6 +133,10 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     this.connection.start()
   }
 
+  get isViewer(): boolean {
+    return !!this.options.viewer
+  }
+
   get paused(): boolean {
     return this.connection.isPaused
   }
@@ -362,6 +366,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     this.#wasOpened = true
     const { login } = this.connection
     if (this.#mayBeOther(login)) await this.#askForUser(link)
+    if (this.isViewer) return this.#startViewer(link)
     if (link.hasChanges) this.#sync = new ListSync(link, this.list, { listed: change => { this.#listed(change) }, silent: this.calls.silent })
     else link.subscribe('me/#')
     this.topics.opened(link)
@@ -376,6 +381,24 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     this.startHandler()
     await this.list.catchUp()
     this.keeper?.opened()
+  }
+
+  /** startViewer needs one round trip, which it shares with the first pages of the rooms. */
+  async #startViewer(link: Link): Promise<void> {
+    const { login } = this.connection
+    link.subscribeAt(0, ['me/#'])
+    this.topics.opened(link)
+    this.calls.opened(link)
+    this.resources.opened()
+    const me = await this.calls.call<From>('whoami')
+    if (!me.user.startsWith('guest~')) this.#confirm(me.user)
+    this.me = this.people.learn(me)
+    this.#knownToken = login?.token
+    this.list.nameDirectRooms()
+    this.#goOnline()
+    this.outbox.opened(link)
+    this.#updateTransfers()
+    await this.list.catchUp()
   }
 
   async #loadHome(): Promise<void> {
@@ -458,7 +481,8 @@ export class Session extends Emitter<ChatEvents> implements Hub {
         for (const room of list.known(packet.value.room)) room.threadMarked(packet.value)
         break
       case 'me/rooms':
-        this.#listed(packet.value)
+        if (!this.isViewer) this.#listed(packet.value)
+        else for (const room of list.known(packet.value.room)) room.ownRoleChanged()
         break
       case 'me/changes':
         this.#sync?.received(packet.value)

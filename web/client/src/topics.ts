@@ -1,10 +1,10 @@
-import { badLevel, type Link, type Path } from './link.js'
+import { badLevel, type Link, type Path, type QoS } from './link.js'
 
 const filtersPerPacket = 100
 
 /** Topics has the subscriptions of rooms and users. Each lasts while it has a follower, also on the next connection. */
 export class Topics {
-  readonly #followers = new Map<string, Set<object>>() // by filter
+  readonly #followers = new Map<string, Map<object, QoS>>() // by filter
   #link: Link | undefined
 
   /** follow subscribes to a topic below the path. A path with a wrong name is ignored: the calls about it say why. */
@@ -13,11 +13,11 @@ export class Topics {
   }
 
   /** followAll subscribes to several topics with one packet. */
-  followAll(path: Path, lasts: readonly string[], follower: object): void {
+  followAll(path: Path, lasts: readonly string[], follower: object, qos: QoS = 1): void {
     if (badLevel(path)) return
     const filters = lasts.map(last => [...path, last].join('/')).filter(filter => !this.#followers.get(filter)?.has(follower))
-    for (const filter of filters) this.#followers.set(filter, (this.#followers.get(filter) ?? new Set()).add(follower))
-    if (filters.length > 0) this.#link?.subscribe(...filters) // also for a second follower, which needs the retained values
+    for (const filter of filters) this.#followers.set(filter, (this.#followers.get(filter) ?? new Map<object, QoS>()).set(follower, qos))
+    this.#subscribe(filters) // also for a second follower, which needs the retained values
   }
 
   /** unfollow ends all subscriptions of a follower. */
@@ -31,8 +31,17 @@ export class Topics {
 
   opened(link: Link): void {
     this.#link = link
-    const filters = [...this.#followers.keys()]
-    while (filters.length > 0) link.subscribe(...filters.splice(0, filtersPerPacket))
+    this.#subscribe([...this.#followers.keys()])
+  }
+
+  /** subscribe gives each filter the highest QoS that one of its followers wants. */
+  #subscribe(all: string[]): void {
+    const link = this.#link
+    if (!link) return
+    for (const qos of [1, 0] as const) {
+      const filters = all.filter(filter => Math.max(...this.#followers.get(filter)?.values() ?? []) === qos)
+      while (filters.length > 0) link.subscribeAt(qos, filters.splice(0, filtersPerPacket))
+    }
   }
 
   closed(): void {

@@ -2,10 +2,11 @@
 import { ChatError } from '../problem.js'
 import { ChatRoom } from '../room/room.js'
 import type { Room } from '../types/index.js'
-import type { LiveFeed } from './types.js'
+import { PolledRoom } from './cdn/room.js'
+import type { CdnOptions, CdnRoom, LiveFeed } from './types.js'
 import { LiveView } from './view.js'
 
-export type { LiveFeed } from './types.js'
+export type { CdnOptions, CdnRoom, LiveFeed } from './types.js'
 
 /**
  * openLive follows a room until close. After a guest's login, pass the guest's feed of that room as `last`. The new
@@ -14,4 +15,9 @@ export type { LiveFeed } from './types.js'
 export function openLive(room: Room, last?: LiveFeed): LiveFeed {
   if (!(room instanceof ChatRoom)) throw new ChatError('bad_payload', 'openLive needs the result of chat.room(id).')
   return new LiveView(room, last instanceof LiveView ? last : undefined)
+}
+
+/** openCdn polls a public room through a CDN until close. It holds no connection, and reads nothing from a node. */
+export function openCdn(options: CdnOptions): CdnRoom {
+  return new PolledRoom(options)
 }

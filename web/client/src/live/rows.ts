@@ -33,7 +33,7 @@ export class Rows {
   arrive(entry: Entry, isPresent: boolean): void {
     this.seen = Math.max(this.seen, entry.seq)
     if (!isMessage(entry)) this.change(entry)
-    else if (isPresent) this.#add(rowOf(entry))
+    else if (isPresent) this.add(rowOf(entry))
   }
 
   change(entry: Entry): void {
@@ -51,7 +51,7 @@ export class Rows {
     for (const entry of page.messages) {
       const row = rowOf(entry, page.head)
       for (const change of changes) applyChange(row, change)
-      this.#add(row)
+      this.add(row)
     }
     return page
   }
@@ -71,7 +71,29 @@ export class Rows {
     this.#all = []
   }
 
-  #add(row: Row): void {
+  /** keepWhere drops all other rows. */
+  keepWhere(isKept: (entry: Entry) => boolean): void {
+    this.#all = this.#all.filter(({ entry }) => isKept(entry))
+  }
+
+  /** removeWhere turns messages into stubs. */
+  removeWhere(isGone: (entry: Entry) => boolean): void {
+    for (const row of [...this.#all, ...(this.held ?? [])]) {
+      if (!row.deleted && isGone(row.entry)) remove(row)
+    }
+  }
+
+  /** put adds a message in its current form, or replaces its earlier form. A deleted message stays deleted. */
+  put(row: Row): void {
+    const known = [...this.#all, ...(this.held ?? [])].filter(({ entry }) => entry.seq === row.entry.seq)
+    for (const old of known) {
+      if (!old.deleted && JSON.stringify(old.entry) !== JSON.stringify(row.entry)) Object.assign(old, row)
+    }
+    if (known.length === 0) this.add(row)
+  }
+
+  /** add ignores a message that it has already. */
+  add(row: Row): void {
     const { seq, collapse_key: key, from } = row.entry
     const at = this.#all.findLastIndex(({ entry }) => entry.seq <= seq)
     if (this.#all[at]?.entry.seq === seq) return

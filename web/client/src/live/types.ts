@@ -1,4 +1,4 @@
-import type { Events, Message, Problem } from '../types/index.js'
+import type { Chat, Events, Message, Options, Problem, ReportReason, Room } from '../types/index.js'
 
 /** LiveFeed has the newest 100 messages of a room. It changes at most five times a second, and sends no read marks. */
 export interface LiveFeed extends Events<{ change: void }> {
@@ -20,5 +20,42 @@ export interface LiveFeed extends Events<{ change: void }> {
   post(text: string): Promise<void>
   /** message returns one message that may not be shown, such as a pinned one. */
   message(seq: number): Promise<Message | undefined>
+  close(): void
+}
+
+export interface CdnOptions {
+  /** The address of the CDN or proxy in front of the nodes. */
+  cdn: string
+  /** The id of a room that guests may read. */
+  room: string
+  /** As in connect. Without it, the viewer is a guest. */
+  login?: Options['login'] | undefined
+}
+
+export interface CdnEvents {
+  change: void
+  /** The cheers of one second, by their name. */
+  cheer: Readonly<Record<string, number>>
+  /** The pinned message with this seq may have changed. */
+  revised: number
+}
+
+/** CdnRoom is a public room that is read through a CDN. Its fields have the meaning of those of Chat and Room. */
+export interface CdnRoom
+  extends
+    Events<CdnEvents>,
+    Pick<Chat, 'me' | 'status' | 'now' | 'userChanges' | 'verifying'>,
+    Pick<Room, 'id' | 'viewers' | 'pinned' | 'frozen' | 'slowMode' | 'maxLength' | 'muted' | 'mutedUntil' | 'cheer'> {
+  /** Its seek has no effect, and its post never retries. */
+  readonly feed: LiveFeed
+  /** True for a moderator, who needs a connection to act. */
+  readonly isStaff: boolean
+  /** The viewer learns of a ban, and of a mute, only when the node refuses a message or a cheer. */
+  readonly banned: boolean
+  /** setLogin changes the user, and keeps the rows. */
+  setLogin(login: Options['login'] | undefined): void
+  report(seq: number, reason: ReportReason, text?: string): Promise<void>
+  /** delete deletes one of the viewer's own messages. */
+  delete(message: Message): Promise<void>
   close(): void
 }

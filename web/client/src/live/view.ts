@@ -1,17 +1,16 @@
-import { Emitter } from '../events.js'
 import { randomID } from '../globals.js'
 import type { Hub } from '../hub.js'
 import { asError, hasCode, isTemporary, type ChatError } from '../problem.js'
 import { History } from '../room/history.js'
-import { messageOf, type Scene } from '../room/messages.js'
 import type { ChatRoom } from '../room/room.js'
-import { isMessage, rowOf, type Row } from '../room/row.js'
+import { isMessage, rowOf } from '../room/row.js'
 import { Alarm } from '../time.js'
 import type { Message } from '../types/index.js'
-import type { Entry, From, Page } from '../wire.js'
+import type { Entry, Page } from '../wire.js'
 import { Pace, samplePage } from './pace.js'
 import { Replay } from './replay.js'
 import { Rows } from './rows.js'
+import { ShownRows } from './shown.js'
 import type { LiveFeed } from './types.js'
 
 const changePauses = { usual: 200, flood: 500 } // ms
@@ -19,56 +18,44 @@ const flood = { messages: 50, ms: 500 } // Nobody can read that fast, so fewer c
 const samplePause = 700 // ms
 const retryPauses = { temporary: 2000, lasting: 10_000 } // ms
 
-/** These topics are enough for a view that skips or replays. Typing, presence and receipts would be most of a crowd's packets. */
-const lightTopics = ['meta', 'occupancy', 'tally', 'msg/delete', 'msg/edit', 'msg/system']
-
-/** A crowd would ask for the profile of each writer, so a message has the name and picture of its time. */
-const people = { of: ({ user, name = user, avatar }: From) => ({ id: user, name, ...(avatar && { avatar }) }) }
-
-const isShown = ({ deleted, entry }: Row) => !deleted && !entry.silent && !entry.open
+// Typing, presence and receipts would be most of a crowd's packets, so a view takes only these topics.
+const valueTopics = ['meta', 'occupancy', 'tally']
+const allMessages = ['msg/#']
+const changeTopics = ['msg/delete', 'msg/edit', 'msg/system'] // They are enough while it skips or replays.
 
 /** LiveView loads and follows the messages of a LiveFeed. */
-export class LiveView extends Emitter implements LiveFeed {
-  messages: readonly Message[] = []
+export class LiveView extends ShownRows implements LiveFeed {
   status: LiveFeed['status'] = 'loading'
   problem: ChatError | undefined
-  waiting = 0
   readonly #hub: Hub
   readonly #history: History
   readonly #unwatch: () => void
   readonly #pace = new Pace()
-  readonly #built = new WeakMap<Entry, Message>()
-  readonly #allMessages = {} // It is the follower of the topic with all messages.
-  #rows = new Rows()
-  #shown: readonly Row[] = []
+  #follower = { topics: [] as string[] } // It follows the topics of the messages.
   #replay: Replay | undefined
   #isStale = true // The next page replaces all rows.
   #missedAfter: number | undefined // Held rows may lack the deletions after this seq.
   #restarts = 0
   #isLoading = false
   #isPaused = false // The next load waits for the alarm.
-  #isClosed = false
   #changedAt = 0
   #isChangeDue = false
   readonly #nextLoad = new Alarm(() => {
     this.#isPaused = false
     void this.#load()
   })
-  readonly #nextChange = new Alarm(() => {
-    this.#publish()
-  })
 
   constructor(
     readonly room: ChatRoom,
     last: LiveView | undefined,
   ) {
-    super()
+    super(room.channel.hub)
     this.#hub = room.channel.hub
     this.#history = new History(room.channel)
     if (last?.room.id === room.id) {
-      this.#rows = last.#rows
-      this.#missedAfter = last.#rows.seen
-      this.#shown = last.#shown
+      this.rows = last.rows
+      this.#missedAfter = last.rows.seen
+      this.shown = last.shown
       this.messages = last.messages
     }
     this.#unwatch = room.watch({
@@ -76,13 +63,13 @@ export class LiveView extends Emitter implements LiveFeed {
         this.#arrived(entry)
       },
       lost: () => {
-        this.#missedAfter ??= this.#rows.seen
+        this.#missedAfter ??= this.rows.seen
         this.#restart()
       },
       reset: () => {
-        this.#rows = new Rows()
+        this.rows = new Rows()
         this.#restart()
-        this.#publish()
+        this.publish()
       },
     })
     void Promise.resolve().then(() => {
@@ -92,16 +79,6 @@ export class LiveView extends Emitter implements LiveFeed {
 
   get isSkipping(): boolean {
     return this.#pace.isSkipping && !this.#replay
-  }
-
-  get isHeld(): boolean {
-    return this.#rows.held !== undefined
-  }
-
-  hold(on: boolean): void {
-    if (on === this.isHeld) return
-    this.#rows.held = on ? this.#shown : undefined
-    this.#publish()
   }
 
   seek(at: number | undefined): void {
@@ -126,36 +103,36 @@ export class LiveView extends Emitter implements LiveFeed {
     })
     if (!seq || !this.isSkipping) return
     // The samples would probably skip the user's own message.
-    await this.#rows.load(() => this.#history.one(seq), this.#whileCurrent()).catch(() => {})
+    await this.rows.load(() => this.#history.one(seq), this.#whileCurrent()).catch(() => {})
     this.#planChange()
   }
 
   async message(seq: number): Promise<Message | undefined> {
-    const shown = this.#shown.find(({ entry }) => entry.seq === seq)
-    if (shown && !this.#isStale) return this.#build(shown)
+    const shown = this.shown.find(({ entry }) => entry.seq === seq)
+    if (shown && !this.#isStale) return this.build(shown)
     const [entry] = (await this.#history.one(seq)).messages
-    return entry && this.#build(rowOf(entry))
+    return entry && this.build(rowOf(entry))
   }
 
   close(): void {
-    this.#isClosed = true
+    this.isClosed = true
     this.#restarts++
     this.#unwatch()
     this.#hub.topics.unfollow(this)
-    this.#hub.topics.unfollow(this.#allMessages)
+    this.#hub.topics.unfollow(this.#follower)
     this.#nextLoad.set(Infinity)
-    this.#nextChange.set(Infinity)
+    this.nextChange.set(Infinity)
   }
 
   /** start runs after the caller has had the chance to seek. */
   #start(): void {
-    if (this.#isClosed) return
-    this.#hub.topics.followAll(['rooms', this.room.id], lightTopics, this)
+    if (this.isClosed) return
+    this.#hub.topics.followAll(['rooms', this.room.id], valueTopics, this, 0)
     this.#restart()
   }
 
   #restart(): void {
-    if (this.#isClosed) return
+    if (this.isClosed) return
     this.#restarts++
     this.#isStale = true
     this.#isPaused = false
@@ -164,16 +141,24 @@ export class LiveView extends Emitter implements LiveFeed {
     void Promise.resolve().then(() => this.#load())
   }
 
+  /**
+   * subscribe uses QoS 0, since acknowledgements would double a crowd's packets. The node reports on me/sync if it skips
+   * entries. The old topics end after the new ones have begun, so no deletion falls between them.
+   */
   #subscribe(): void {
-    if (this.#replay || this.#pace.isSkipping) this.#hub.topics.unfollow(this.#allMessages)
-    else this.#hub.topics.follow(['rooms', this.room.id], 'msg/#', this.#allMessages)
+    const old = this.#follower
+    const topics = this.#replay || this.#pace.isSkipping ? changeTopics : allMessages
+    if (topics === old.topics) return
+    this.#follower = { topics }
+    this.#hub.topics.followAll(['rooms', this.room.id], topics, this.#follower, 0)
+    this.#hub.topics.unfollow(old)
   }
 
   #arrived(entry: Entry): void {
-    this.#rows.arrive(entry, !this.#replay)
+    this.rows.arrive(entry, !this.#replay)
     this.#planChange()
     if (!isMessage(entry) || this.#replay || this.#pace.isSkipping) return
-    this.#pace.arrived(entry, this.#rows.before(samplePage))
+    this.#pace.arrived(entry, this.rows.before(samplePage))
     if (!this.isSkipping) return
     this.#subscribe()
     void this.#load()
@@ -190,7 +175,7 @@ export class LiveView extends Emitter implements LiveFeed {
     if (this.#isLoading) return
     this.#isLoading = true
     try {
-      while (!this.#isClosed && !this.#isPaused && (await this.#loadNext())) this.#planChange()
+      while (!this.isClosed && !this.#isPaused && (await this.#loadNext())) this.#planChange()
     } catch (error) {
       this.#fail(asError(error))
     }
@@ -200,17 +185,17 @@ export class LiveView extends Emitter implements LiveFeed {
   /** loadNext reports whether there was a page to load. */
   async #loadNext(): Promise<boolean> {
     const isCurrent = this.#whileCurrent()
-    const newest = this.#rows.newest?.seq ?? 0
+    const newest = this.rows.newest?.seq ?? 0
     const step = this.#replay?.next(newest)
     if (!step && !this.#isStale && !this.isSkipping) return false
     const began = Date.now()
     const params = step?.params ?? (this.isSkipping ? { limit: samplePage } : {})
     const ask = async () => {
       const page = await this.#history.find(params)
-      if (step?.isJump && isCurrent()) this.#rows.clear()
+      if (step?.isJump && isCurrent()) this.rows.clear()
       return page
     }
-    const page = await this.#rows.load(ask, isCurrent, this.#isStale)
+    const page = await this.rows.load(ask, isCurrent, this.#isStale)
     if (!isCurrent()) return true
     if (this.#isStale) await this.#catchUp(page, isCurrent)
     if (step) step.loaded(page)
@@ -224,10 +209,10 @@ export class LiveView extends Emitter implements LiveFeed {
     if (after !== undefined && this.isHeld) {
       const missed = await this.room.channel.read<Page>('history', { view: 'log', type: 'delete', after, limit: 200 })
       if (!isCurrent()) return
-      for (const deletion of missed.messages) this.#rows.change(deletion)
-      if (missed.more) this.#rows.held = undefined
+      for (const deletion of missed.messages) this.rows.change(deletion)
+      if (missed.more) this.rows.held = undefined
     }
-    this.#rows.seen = Math.max(this.#rows.seen, head)
+    this.rows.seen = Math.max(this.rows.seen, head)
     this.#missedAfter = this.problem = undefined
     this.#isStale = false
     this.status = 'ready'
@@ -249,38 +234,23 @@ export class LiveView extends Emitter implements LiveFeed {
     this.status = 'failed'
     this.problem = problem
     const isPassing = isTemporary(problem)
-    if (!isPassing) this.#rows = new Rows() // A reader without access would not learn of deletions.
+    if (!isPassing) this.rows = new Rows() // A reader without access would not learn of deletions.
     // The random part spreads the viewers who have come before the room was made.
     this.#pause(retryPauses[isPassing ? 'temporary' : 'lasting'] * (0.5 + Math.random()))
     this.#planChange()
   }
 
   #planChange(): void {
-    if (this.#isChangeDue || this.#isClosed) return
+    if (this.#isChangeDue || this.isClosed) return
     this.#isChangeDue = true
-    const span = (this.#rows.newest?.ts ?? 0) - (this.#rows.before(flood.messages)?.ts ?? -Infinity)
+    const span = (this.rows.newest?.ts ?? 0) - (this.rows.before(flood.messages)?.ts ?? -Infinity)
     const pause = changePauses[span < flood.ms ? 'flood' : 'usual']
-    this.#nextChange.set(Math.min(pause, this.#changedAt + pause - Date.now()))
+    this.nextChange.set(Math.min(pause, this.#changedAt + pause - Date.now()))
   }
 
-  /** publish emits the change at once. So a hold always has the rows that are on the screen. */
-  #publish(): void {
-    if (this.#isClosed) return
-    const now = this.#hub.clock.now()
-    this.#nextChange.set(this.#rows.expire(now) - now)
+  protected override publish(): void {
     this.#isChangeDue = false
     this.#changedAt = Date.now()
-    const newest = this.#rows.upTo(this.#replay?.at ?? Infinity).filter(isShown)
-    this.#shown = this.#rows.held ?? newest
-    this.waiting = Math.max(0, (newest.at(-1)?.entry.n ?? 0) - (this.#shown.at(-1)?.entry.n ?? 0))
-    this.messages = this.#shown.map(row => this.#build(row))
-    this.emit('change')
-  }
-
-  #build(row: Row): Message {
-    const scene: Scene = { me: this.#hub.me, people }
-    const message = this.#built.get(row.entry) ?? messageOf(row, [], scene)
-    this.#built.set(row.entry, message)
-    return message
+    super.publish(this.#replay?.at)
   }
 }

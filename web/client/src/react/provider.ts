@@ -37,8 +37,8 @@ export function ChatProvider(props: ChatProviderProps): ReactNode {
 }
 
 /** identityOf returns a text that changes when the props need another chat. */
-function identityOf({ url, urls, namespace, user, login }: ConnectingProps): string {
-  return JSON.stringify([url, urls, namespace, user, user === null, login !== undefined])
+function identityOf({ url, urls, namespace, user, login, viewer }: ConnectingProps): string {
+  return JSON.stringify([url, urls, namespace, user, user === null, login !== undefined, !!viewer])
 }
 
 interface Opened {
@@ -88,12 +88,13 @@ function Connector({ props, setOpened }: { props: ConnectingProps; setOpened: (o
 
 /** connectWith opens a chat that calls the functions of the newest props. A new function therefore needs no new connection. */
 function connectWith(latest: { readonly current: ConnectingProps }): Chat {
-  const { url, urls, namespace, storage, cache, user } = latest.current
+  const { url, urls, namespace, storage, cache, user, viewer } = latest.current
   const chat = connect({
     ...url !== undefined && { url },
     ...urls && { urls },
     ...namespace !== undefined && { namespace },
     ...storage && { storage },
+    ...viewer && { viewer },
     ...cache && user && { cache, user },
     login: async (last, nodeURL) => {
       const { login } = latest.current

@@ -31,7 +31,7 @@ export class ChatRoom extends RoomState implements Room {
     return user === undefined ? me : people.of(this.listed?.peer ?? { user })
   }
 
-  get role(): string | undefined { return this.listed?.role }
+  get role(): string | undefined { return (this.hub.isViewer ? this.#details : this.listed)?.role }
   get unread(): number { return this.listed?.unread ?? 0 }
   get mentions(): number { return this.listed?.mentions ?? 0 }
   get readUntil(): number { return this.listing.readUntil }

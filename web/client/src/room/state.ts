@@ -164,6 +164,11 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     if (old && row && row.head > old.head) this.#outdateLists(old, row.head, row.n)
   }
 
+  /** ownRoleChanged stands in for a row of the list, which a viewer does not have. */
+  ownRoleChanged(): void {
+    this.lists.settingsChanged()
+  }
+
   threadMarked(mark: ThreadMark): void {
     this.views.threadMarked(mark)
     this.lists.threadsChanged()

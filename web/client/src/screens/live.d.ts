@@ -1,4 +1,5 @@
-// The bundle of web/chat/live/mount.tsx.
-import type { MountLive } from '../embedding.js'
+// The bundle of web/chat/live/screens.ts.
+import type { MountLive, MountOwnedLive } from '../embedding.js'
 
 export declare const mountLive: MountLive
+export declare const mountOwnedLive: MountOwnedLive

@@ -37,6 +37,8 @@ export interface Options {
   login?: (last?: Login, url?: string) => Promise<Login | null>
   /** Names the user before the first login, as Login.user does. A start without a network then has their unsent messages and cache. */
   user?: string
+  /** For a page that only shows live rooms: the chat starts faster, and has no list of rooms, inbox or broadcasts. */
+  viewer?: boolean
   /** Keeps the list of rooms and their messages on the device. */
   cache?: Cache
   /** A connected MQTT.js client, instead of url and login. */

@@ -1,0 +1,3 @@
+// The live layout for the React component.
+export { mountLive } from './mount'
+export { mountOwnedLive } from './owned'
