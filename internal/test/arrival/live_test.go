@@ -15,7 +15,6 @@ import (
 const (
 	viewersPerUser  = 5 // The other viewers are guests.
 	viewersPerCheer = 100
-	liveMessageRate = 5
 	spamEvery       = 10 // The spammer writes one of so many messages.
 )
 
@@ -49,7 +48,7 @@ func live(r *run) {
 	r.restartClock()
 	cpu := n.cpu()
 	audience := slices.Concat(c.arriveTogether(), s.writers, []*phone{s.operator})
-	finishChat, finishCheers := r.offer(liveMessageRate, s.write), s.startCheers(audience)
+	finishChat, finishCheers := r.offer(r.rate, s.write), s.startCheers(audience)
 
 	r.await("all viewers", func() bool { return c.count("online") == r.users })
 	allIn, cpuAllIn := time.Now(), n.cpu()

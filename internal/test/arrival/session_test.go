@@ -97,11 +97,13 @@ func (p *phone) begin(l *link) {
 	}
 }
 
-func (l *link) subscribe(filters ...string) {
+func (l *link) subscribe(filters ...string) { l.subscribeAt(1, filters...) }
+
+func (l *link) subscribeAt(qos byte, filters ...string) {
 	l.missing++
 	body := append(u16(65000+rand.N(500)), 0)
 	for _, f := range filters {
-		body = append(append(body, str(f)...), 1)
+		body = append(append(body, str(f)...), qos)
 	}
 	l.packet(subscribe, body)
 }
@@ -183,18 +185,14 @@ func (p *phone) handle(l *link, first byte, body []byte) {
 	switch first & 0xf0 {
 	case suback:
 		l.missing--
-		const notAuthorized = 0x87 // The live layout asks for a user's topics also for a guest.
-		code, isGuest := body[len(body)-1], p.viewer != nil && p.viewer.isGuest
-		if code >= 0x80 && (code != notAuthorized || !isGuest) { // The library does not subscribe again.
+		if code := body[len(body)-1]; code >= 0x80 { // The library does not subscribe again.
 			p.crowd.note("wrong", "SUBACK "+reasonOf(code, body[2:]))
 		}
 	case puback:
 		p.handleAck(l, body)
 	case publish:
 		end := 2 + int(binary.BigEndian.Uint16(body))
-		if hasID := first&6 != 0; hasID && p.viewer != nil { // A write for each would delay a burst of deletions.
-			l.acks = append(l.acks, puback, 2, body[end], body[end+1])
-		} else if hasID {
+		if hasID := first&6 != 0; hasID {
 			l.packet(puback, body[end:end+2])
 		}
 		p.handlePublish(l, string(body[2:end]), body[end:])

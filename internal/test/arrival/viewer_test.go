@@ -48,24 +48,14 @@ var epoch = time.Now()
 func (v *viewer) begin(l *link) {
 	v.calls, v.pinned, v.isOnline = map[int]string{}, 0, false
 	v.shown, v.isBack = nil, len(v.paged) > 0
-	own, others, home := []string{"chat/me/#"}, []string{"chat/users/+/inbox", "chat/broadcast/#"}, "{}"
-	switch {
-	case v.isGuest:
-		others = append([]string{"chat/rooms/+/head"}, others...)
-	case v.syncToken == "":
-		own, home = []string{"$since/0/chat/me/changes", own[0]}, `{"limit":1}`
-	default:
-		own, home = []string{"$since/" + v.syncToken + "/chat/me/changes", own[0]}, `{"no_rooms":true}`
-	}
 	var room []string
-	for last := range strings.FieldsSeq("meta occupancy tally msg/delete msg/edit msg/system msg/#") {
+	for last := range strings.FieldsSeq("meta occupancy tally msg/#") {
 		room = append(room, liveTopics+last)
 	}
 	l.missing++ // The viewer is not in before it has asked for the pinned message.
-	l.subscribe(own...)
-	l.subscribe(room...)
-	l.subscribe(others...)
-	v.load(l, "home", home)
+	l.subscribeAt(0, "chat/me/#")
+	l.subscribeAt(0, room...)
+	v.load(l, "whoami", "{}")
 	v.load(l, "history", fmt.Sprintf(`%s,"limit":%d}`, inLiveRoom, livePage))
 }
 
@@ -82,10 +72,9 @@ func (v *viewer) receive(l *link, topic string, body []byte) (isTaken bool) {
 		v.count = number(body, `"users":`)
 	case "meta":
 		v.advance(l, number(body, `"pinned":[`), v.isOnline)
-	case "chat/me/changes":
-		if next := field(body, "next"); next != "" {
-			v.syncToken = next
-			v.advance(l, v.pinned, true)
+	case "chat/me/sync":
+		if bytes.Contains(body, []byte(`"gap":true`)) {
+			v.crowd.note("wrong", "the node has skipped entries")
 		}
 	case "chat/me/error":
 		v.crowd.note("error", field(body, "code")+" "+field(body, "topic"))
@@ -125,16 +114,14 @@ func (v *viewer) handleResponse(l *link, body []byte) (isTaken bool) {
 	method := v.calls[id]
 	delete(v.calls, id)
 	switch isOK := bytes.Contains(body, []byte(`"ok":true`)); {
-	case method == "home" && v.isGuest && field(body, "code") == "guest_read_only":
-		v.load(l, "whoami", "{}")
 	case method == "" || !isOK:
 		return false
-	case method == "home":
-		l.subscribe("chat/users/" + name(v.id) + "/presence")
-		v.load(l, "namespace.get", "{}")
-		v.load(l, "room.get", inLiveRoom+"}")
 	case method == "whoami":
 		v.advance(l, v.pinned, true)
+		if !v.isGuest {
+			v.load(l, "namespace.get", "{}")
+			v.load(l, "room.get", inLiveRoom+"}")
+		}
 	case method == "history":
 		entries := bytes.Split(body, []byte(inLiveRoom))[1:]
 		if v.id < v.crowd.run.users && len(entries) != livePage { // The regulars find the room almost empty.

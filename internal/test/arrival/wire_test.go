@@ -24,7 +24,6 @@ type wire struct {
 	socket io.Closer // Closing it sends no alert of TLS.
 	out    io.Writer
 	in     *bufio.Reader
-	acks   []byte // These PUBACKs leave together when all received packets are read.
 }
 
 func (w *wire) close() { _ = w.socket.Close() }
@@ -90,10 +89,6 @@ func (w *wire) packet(first byte, parts ...[]byte) {
 
 // next reads an MQTT packet. Its body is valid until the next read.
 func (w *wire) next() (first byte, body []byte, err error) {
-	if len(w.acks) > 0 && w.in.Buffered() == 0 {
-		_, _ = w.out.Write(w.acks)
-		w.acks = w.acks[:0]
-	}
 	if first, err = w.in.ReadByte(); err != nil {
 		return 0, nil, err
 	}
