@@ -200,7 +200,7 @@ func (b *Broker) WatchCheers(room storage.RoomKey) (stop func()) {
 	return func() { b.cfg.Peers.Unwatch(live.PeerKey(room)) }
 }
 
-// CheerMany counts a cheer so many times.
+// CheerMany counts several cheers with one name.
 func (b *Broker) CheerMany(room storage.RoomKey, name string, count uint64) *problem.Problem {
 	if !b.cheers.Add(room, name, count) {
 		return problem.New(problem.RateLimited, "Too many rooms are receiving cheers; try again later.").After(time.Second)

@@ -65,7 +65,7 @@ func (w *worker) beginReport() (r LagReport, cursors int) {
 			r.Complete = min(r.Complete, c.Owner().Epoch-1)
 		}
 	}
-	for _, room := range slices.Concat(w.sweeping, w.resting, w.roundGrown) { // their cursors lack the new entries
+	for _, room := range slices.Concat(w.sweeping, w.resting, w.roundGrown) { // their cursors do not have the new entries
 		for _, cur := range room.cursors {
 			w.mayLag(cur)
 		}

@@ -26,7 +26,7 @@ const (
 
 	// maxRestBytes ends a rest while its entries still fit in the buffer of a socket.
 	maxRestBytes = 24 << 10
-	// A rest ends before it fills the window of more than one in so many readers. A few small windows must not end it,
+	// A rest ends before it fills the windows of 1/smallWindowShare of the readers. A few small windows must not end it,
 	// or one client could take the rest away from all. Such clients catch up on their own.
 	smallWindowShare = 16
 )
@@ -44,7 +44,7 @@ type rest struct {
 // RecordCrowd lengthens the rests of the next second. Call it with each Tick while clients wait for admission.
 func (p *Pool) RecordCrowd() { p.crowdUntil.Store(int64(p.Elapsed() + crowdMemory)) }
 
-// restAfter returns how long a room rests after a sweep over so many readers.
+// restAfter returns how long a room rests after a sweep over the given number of readers.
 func (w *worker) restAfter(readers int) time.Duration {
 	work := time.Duration(readers) * w.sendCost
 	switch {

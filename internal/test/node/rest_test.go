@@ -12,7 +12,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
-// A room with so many readers on one worker rests for 43 ms after each sweep.
+// A room with this number of readers on one worker rests for 43 ms after each sweep.
 const (
 	restingReaders = 900
 	shortestRest   = 43 * time.Millisecond

@@ -28,7 +28,7 @@ func (s scene) readerOf(caller *item, name string) (scene, *item) {
 	return s, caller
 }
 
-// compareFirstPage checks that the first page has the newest messages of the history.
+// compareFirstPage checks that the first page contains the newest messages of the history.
 func compareFirstPage(c *call) {
 	s := c.in(home)
 	s.expectAgreement("history and the first page", func() (string, string) {
