@@ -39,8 +39,7 @@ func (f *Filter) WithoutLinks() *Filter {
 func (f *Filter) Mask(s string) (masked string, found bool) {
 	var short [256]char // most texts need no allocation
 	chars := fold(short[:0], s)
-	f.links.mark(chars) // first, since it takes a marked character for a part of a link
-	f.markWords(chars, s)
+	f.mark(chars, s)
 	if !slices.ContainsFunc(chars, func(c char) bool { return c.isForbidden }) {
 		return s, false
 	}
@@ -55,6 +54,18 @@ func (f *Filter) Mask(s string) (masked string, found bool) {
 	}
 	out.WriteString(s[done:])
 	return out.String(), true
+}
+
+// mark marks the forbidden words and links of s, whose folded form is chars.
+func (f *Filter) mark(chars []char, s string) {
+	shown := asShown(chars, s)
+	for _, form := range [...][]char{chars, shown} {
+		f.links.mark(form) // first, since it takes a marked character for a part of a link
+		f.markWords(form, s)
+	}
+	if shown != nil {
+		copyMarks(chars, shown)
+	}
 }
 
 // markWords marks the forbidden words of s, whose folded form is chars. A match in a part of a word marks the whole word.

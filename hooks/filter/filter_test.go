@@ -44,6 +44,27 @@ func TestMask(t *testing.T) {
 	}
 }
 
+func TestTextIsReadAsScreensShowIt(t *testing.T) {
+	f := New([]string{"ass", "a$$", "don't", "won’t", "bad egg", "cop", "hat", "дурак"}, []string{"evil.com"}, "cop car")
+	for text, want := range map[string]string{
+		`see evil\.com, a\$\$`:  `see ****\****, *\*\*`,
+		"a**s**s a`ss` ~~a~~ss": "******* *`**` ~~*~~**",
+		"don’t donʼt won't":     "***** ***** *****",
+		"ᴀꜱꜱ ʙᴀᴅ ᴇɢɢ":           "*** *******",
+		"a\x01ss bad \x7f egg":  "*\x01** ****\x7f ***",
+		"аss сoр ΗAT еvil.com":  "*** *** *** ********",
+		"дурак":                 "*****",
+
+		// These pass. The first two are Russian words that look like listed ones.
+		"сор НАТ class сop car": "",
+		`C:\a\ss 2*3*4 isn’t`:   "",
+	} {
+		if got, found := f.Mask(text); found != (want != "") || (found && got != want) {
+			t.Errorf("%q: %q, %v, want %q", text, got, found, want)
+		}
+	}
+}
+
 func TestInvalidItemsAreRefused(t *testing.T) {
 	for _, word := range []string{"", " ", "*", "* *", "\u200b", strings.Repeat("a", maxWord+1)} {
 		if CheckWord(word) == nil {
@@ -67,13 +88,15 @@ func FuzzMask(f *testing.F) {
 			t.Fatalf("%q becomes %q", s, masked)
 		}
 		var symbols []rune
-		for _, chars := range [][]char{fold(nil, s), withAccents(fold(nil, s), s)} {
+		written := fold(nil, s)
+		shown := asShown(written, s)
+		for _, chars := range [][]char{written, withAccents(written, s), shown, withAccents(shown, s)} {
 			eachSymbol(chars, func(symbol rune, _ int) { symbols = append(symbols, symbol) })
 			symbols = append(symbols, wordEnd-1) // no pattern spans both forms
 		}
 		spelled := func(all []rune) string { return " " + strings.Trim(fmt.Sprint(all), "[]") + " " }
 		want := false
-		for _, word := range words {
+		for _, word := range withStraightApostrophes(words) {
 			pattern, _ := patternOf(word)
 			want = want || CheckWord(word) == nil && strings.Contains(spelled(symbols), spelled(pattern))
 		}

@@ -6,8 +6,7 @@ import "github.com/madang-chat/madang/internal/text"
 // forbidden word. The next call starts after them.
 func (f *Filter) MaskGrowing(s string) (masked string, used int, found bool) {
 	chars := fold(nil, s)
-	f.links.mark(chars)
-	f.markWords(chars, s)
+	f.mark(chars, s)
 	for i := len(chars) - f.reach - 1; i > 0; i-- {
 		last := chars[i-1]
 		if (last.r == ' ' || text.IsCJK(last.r)) && !last.isForbidden && !last.isAllowed && last.at != chars[i].at {

@@ -70,7 +70,7 @@ type wordList struct{ plain, accented *automaton }
 
 func newWordList(words []string) wordList {
 	var plain, accented []string
-	for _, word := range words {
+	for _, word := range withStraightApostrophes(words) {
 		if _, hasAccents := lettersOf(word); hasAccents {
 			accented = append(accented, word)
 		} else {
