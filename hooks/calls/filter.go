@@ -43,7 +43,7 @@ func (c *Calls) filterMessage(cmd *command.Append) error {
 	if len(rules.ForbiddenWords)+len(rules.ForbiddenLinks) == 0 || cmd.Type == envelope.TypeDelete || cmd.Type == envelope.TypeReaction {
 		return nil
 	}
-	f := c.filters.of(cmd.Room.NS, rules)
+	f := c.filterFor(cmd.Room, cmd.From, rules)
 	mask := f.Mask
 	if cmd.Type == hooks.TypeContact && c.cfg.Desks.ReservesUser(cmd.Room.NS, cmd.From.User) {
 		mask = exceptMailAddresses(f)
@@ -68,13 +68,30 @@ func (c *Calls) filterMessage(cmd *command.Append) error {
 	return problem.New(problem.Filtered, "")
 }
 
+// filterFor returns the filter for a writer. In a public managed room, the staff and the backend may post any link.
+func (c *Calls) filterFor(k storage.RoomKey, writer command.Actor, rules *storage.Rules) *filter.Filter {
+	f := c.filters.of(k.NS, rules)
+	if len(rules.ForbiddenLinks) == 0 || writer.Guest {
+		return f
+	}
+	room, err := c.cfg.Store.Room(k)
+	if err != nil || room == nil || !room.IsManaged || room.Kind != command.Public {
+		return f
+	}
+	member, err := c.cfg.Store.Member(k, writer.User)
+	if writer.Admin || writer.IsService() || (err == nil && member.Role == command.RoleOperator) {
+		return f.WithoutLinks()
+	}
+	return f
+}
+
 // FilterGrowing refuses or masks the first used bytes of a text that will continue; see filter.Filter.MaskGrowing.
-func (c *Calls) FilterGrowing(ns, text string) (masked string, used int, err error) {
-	rules := c.cfg.Store.Rules(ns)
+func (c *Calls) FilterGrowing(id auth.Identity, k storage.RoomKey, text string) (masked string, used int, err error) {
+	rules := c.cfg.Store.Rules(k.NS)
 	if len(rules.ForbiddenWords)+len(rules.ForbiddenLinks) == 0 {
 		return text, len(text), nil
 	}
-	masked, used, found := c.filters.of(ns, rules).MaskGrowing(text)
+	masked, used, found := c.filterFor(k, ActorOf(id), rules).MaskGrowing(text)
 	if found && rules.OnForbidden != command.Mask {
 		return "", 0, problem.New(problem.Filtered, "")
 	}

@@ -149,7 +149,7 @@ func (s *Service) check(st *stream) {
 	if src == nil || s.mayContinue(src.writer, st.room, st.seq) != nil {
 		return
 	}
-	masked, used, refusal := s.cfg.Calls.FilterGrowing(st.room.NS, text)
+	masked, used, refusal := s.cfg.Calls.FilterGrowing(src.writer, st.room, text)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if src.refusal = refusal; refusal != nil || st.source != src {
