@@ -288,6 +288,9 @@ func (c *Calls) commitAction(ctx context.Context, id auth.Identity, room string,
 		case ended != nil:
 			c.cfg.Log.Propose(ended, command.Ignore) // no need to wait: it is applied before cmd
 		}
+		if err := c.keepLongerRestriction(id, cmd); err != nil {
+			return Acted{}, c.StoreError(err)
+		}
 	}
 	res, err := c.Write(ctx, cmd)
 	if err != nil {

@@ -86,6 +86,28 @@ func (c *Calls) roomUsersPage(ns string, users []RoomUser, next string, bytes in
 	return RoomUsersPage{Users: users, More: next != "", Next: next}, nil
 }
 
+// keepLongerRestriction lengthens a moderator's mute or ban to the one that the user has already. Otherwise a second
+// moderator who answers the same message would lift it unknowingly. An API key may shorten it.
+func (c *Calls) keepLongerRestriction(id auth.Identity, cmd *command.Moderate) error {
+	if id.Service || cmd.Seconds == 0 {
+		return nil
+	}
+	m, err := c.cfg.Store.Member(cmd.Room, cmd.User)
+	if err != nil {
+		return err
+	}
+	until := m.Banned
+	if cmd.Act == command.ActMute {
+		until = m.Muted
+	}
+	if until == command.Forever {
+		cmd.Seconds = 0
+	} else {
+		cmd.Seconds = max(cmd.Seconds, (until-c.cfg.Store.Now()+999)/1000)
+	}
+	return nil
+}
+
 // endOf returns the end of a mute or ban as the API shows it: 0 = no end.
 func endOf(until int64) int64 {
 	if until == command.Forever {

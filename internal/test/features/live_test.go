@@ -411,3 +411,37 @@ func TestViewersAreCountedButNotNamed(t *testing.T) {
 		}
 	})
 }
+
+func TestModeratorDoesNotShortenARestriction(t *testing.T) {
+	asShow(t, func(t *testing.T, s show) {
+		for act, refusal := range map[string]string{"ban": "banned", "mute": "muted"} {
+			line := "POST /rooms/live/" + act
+			for _, long := range []string{`{"user":"viewer"}`, `{"user":"viewer","seconds":600}`} {
+				s.mod.expect(line, long, `"changed":true`)
+				s.mod.expect(line, `{"user":"viewer","seconds":2}`, `"changed":true`)
+				sim.Sleep(t, time.Minute)
+				s.viewer.expect(postLive, `{"data":"back"}`, code(refusal))
+
+				s.expect(line, `{"user":"viewer","seconds":2}`, `"changed":true`)
+				sim.Sleep(t, 3*time.Second)
+				s.viewer.expect(postLive, `{"data":"back"}`, `"seq"`)
+			}
+		}
+	})
+}
+
+func TestStaffMayPostForbiddenLinks(t *testing.T) {
+	asShow(t, func(_ *testing.T, s show) {
+		const link = `{"data":"https://shop.example/sale"}`
+		s.expect("PATCH /namespace", `{"forbidden_links":["*"],"forbidden_words":["darn"]}`, "darn")
+		for _, staff := range []caller{s.caller, s.mod} {
+			staff.expect(postLive, link, `"seq"`)
+			staff.expect(postLive, `{"data":"darn"}`, code("filtered"))
+		}
+		for _, user := range []string{"viewer", "vip"} {
+			s.byIssuer(user).expect(postLive, link, code("filtered"))
+		}
+		s.expect("PUT /rooms/order", `{"members":[{"user":"mod","role":"operator"}]}`, `"created":true`)
+		s.mod.expect("POST /rooms/order/messages", link, code("filtered"))
+	})
+}

@@ -47,9 +47,16 @@ func chooseMutedUser(c *call) {
 
 func recordMute(c *call) {
 	recordBulkDeletion(c)
-	c.roomNamed(c.room).mutedUntil[c.user] = c.restrictionEnd()
+	r, end := c.roomNamed(c.room), c.restrictionEnd()
+	if old := r.mutedUntil[c.user]; c.caller.login.kind != serviceKey && old.latest.After(end.earliest) {
+		// The longer one stays, rounded up to a second from the time of the commit.
+		end = bounds{later(end.earliest, old.earliest), later(end.latest, old.latest.Add(time.Since(c.began)+time.Second))}
+	}
+	r.mutedUntil[c.user] = end
 	c.tryWriters()
 }
+
+func later(a, b time.Time) time.Time { return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare) }
 
 func recordUnmute(c *call) {
 	if r := c.roomNamed(c.room); r.mutedUntil[c.user] != (bounds{}) {
