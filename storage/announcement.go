@@ -7,8 +7,8 @@ import (
 	"github.com/madang-chat/madang/internal/text"
 )
 
-// isAnnouncement reports whether the entry is the system entry of an announcement.
-func (e *Entry) isAnnouncement() bool {
+// IsAnnouncement reports whether the entry is the system entry of an announcement.
+func (e *Entry) IsAnnouncement() bool {
 	var data struct {
 		Event string `json:"event"`
 	}
@@ -18,7 +18,7 @@ func (e *Entry) isAnnouncement() bool {
 
 // recordAnnouncement stores the seq of a new entry with its room, if the entry is an announcement.
 func (t *tx) recordAnnouncement(d *draft, e *Entry) {
-	if t.level >= 3 && e.isAnnouncement() {
+	if t.level >= 3 && e.IsAnnouncement() {
 		d.changeSettings().Announced = e.Seq
 	}
 }

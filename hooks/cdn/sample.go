@@ -19,7 +19,7 @@ import (
 const (
 	ofStaff  = iota // also the backend's
 	ofEdits         // the newest few, so that edits cannot crowd out new messages
-	ofPeriod        // new enough that a viewer may lack them; in a random order, so that the sample covers the period
+	ofPeriod        // new enough for a viewer to miss them; in a random order, so that the sample covers the period
 	ofOlder
 	ofLarge // a viewer's message that would take the space of many
 )
@@ -64,7 +64,7 @@ func (w *window) rank() []candidate {
 
 func isStaff(e *storage.Entry) bool {
 	role := string(text.Member(text.Member(e.JSON, "from"), "role"))
-	return (role != "" && role != `"member"`) || topic.IsService(e.User)
+	return (role != "" && role != `"member"`) || topic.IsService(e.User) || e.Type == storage.TypeSystem
 }
 
 // fill adds as many messages to a response as fit in limit compressed bytes, and returns those bytes.
