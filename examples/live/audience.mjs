@@ -7,6 +7,7 @@ const colours = ['red', 'yellow', 'green', 'blue', 'purple']
 const nicknames = ['Rocket', 'Pebble', '구슬', 'Comet', 'ビー玉', 'Turbo', 'Glass', 'Orbit']
 const remarks = [
   'go %!',
+  'here comes :%:',
   '% takes the lead',
   'what a turn',
   'come on %, you can do it',

@@ -2,11 +2,13 @@ import { createService, createToken } from '@madang/chat/server'
 
 const chat = createService({ url: process.env.MADANG_URL, key: process.env.MADANG_KEY })
 
+const rules = { kind: 'public', guest: 'read', frozen: false, slow_mode: 2, max_length: 300, no_files: true }
+/** @param {string[]} moderators */
+const staff = moderators => moderators.map(user => ({ user, role: /** @type {const} */ ('operator') }))
+
 /** @param {{ id: string, moderators: string[] }} stream */
-export function openChat({ id, moderators }) {
-  const members = moderators.map(user => ({ user, role: /** @type {const} */ ('operator') }))
-  return chat.call('room.put', { room: id, kind: 'public', guest: 'read', members, max_length: 300, no_files: true })
-}
+export const openChat = ({ id, moderators }) =>
+  chat.call('room.put', { room: id, ...rules, members: staff(moderators) })
 
 /** @param {{ id: string, name: string, level: number } | undefined} user */
 export const loginOf = user =>

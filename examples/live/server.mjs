@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { loginOf, openChat } from './chat.mjs'
+import { sendGift } from './gifts.mjs'
 
 export const stream = { id: 'stream-1', moderators: ['auth0|64f1c2', 'referee'], began: Date.now() }
 const users = [
@@ -29,6 +30,7 @@ createServer(async (request, response) => {
 
   if (path === '/chat-token') json(loginOf(user))
   else if (path === '/stream') json({ began: stream.began, user: user?.id })
+  else if (request.method === 'POST' && path === '/gift') json(await sendGift(stream.id, user?.name ?? 'A guest', 5))
   else if (request.method === 'POST' && /^\/as\/\w+$/.test(path)) {
     response.writeHead(204, { 'Set-Cookie': `live-user=${path.slice(4)}; Path=/; SameSite=Strict` }).end()
   } else if (file) {

@@ -1,4 +1,4 @@
-// The site's own parts: a login without a password, and a video that can be rewound.
+// The site's own parts: a login without a password, gifts, emotes, and a video that can be rewound.
 import { drawRace } from './race.js'
 
 /** @type {(selector: string) => any} */
@@ -28,6 +28,21 @@ find('#log-out').addEventListener('click', async () => {
   await chat.logOut()
   find('#log-out').hidden = true
 })
+
+/** @param {string} colour */
+function marble(colour) {
+  const circle = `<circle cx="1" cy="1" r="0.9" fill="${colour}"/>`
+  return `data:image/svg+xml,<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 2 2">${circle}</svg>`
+}
+
+chat.emotes = Object.fromEntries(['red', 'yellow', 'green', 'blue', 'purple'].map(name => [name, marble(name)]))
+chat.renderers = {
+  gift({ data }) {
+    const { name, dollars } = /** @type {{ name: string, dollars: number }} */ (data)
+    return { title: `🎁 $${dollars}`, text: `Thank you, ${name}!` }
+  },
+}
+find('#gift').addEventListener('click', () => fetch('/gift', { method: 'POST' }))
 
 let delay = 0 // The video is so many ms behind the present.
 slider.addEventListener('input', () => (delay = (1 - slider.valueAsNumber) * (Date.now() - began)))

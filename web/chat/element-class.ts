@@ -21,6 +21,7 @@ type Layouts = Partial<Record<Layout, () => LoadedLayout>>
 
 const layouts: Layouts = {}
 const connected = new Set<MadangChatElement>()
+const properties = ['login', 'linkTo', 'texts', 'renderers', 'actions', 'emotes', 'at']
 const lacksMessenger = '<madang-chat> has only the live layout. Set layout="live", or load the whole element.'
 
 export class MadangChatElement extends HTMLElement {
@@ -35,6 +36,8 @@ export class MadangChatElement extends HTMLElement {
     'theme',
     'layout',
     'cdn',
+    'host',
+    'overlay',
   ]
 
   // addLayouts lets a second script of the page add the layouts that the first one lacks.
@@ -55,12 +58,12 @@ export class MadangChatElement extends HTMLElement {
     super()
     new MutationObserver(() => void this.#update()).observe(this, { childList: true })
     // A value that was set before this script loaded hides its accessor.
-    const { login, linkTo, texts, renderers, actions, at } = this
-    for (const name of ['login', 'linkTo', 'texts', 'renderers', 'actions', 'at']) Reflect.deleteProperty(this, name)
+    const { login, linkTo, texts, renderers, actions, emotes, at } = this
+    for (const name of properties) Reflect.deleteProperty(this, name)
     this.#at = at
     this.#login = login
     this.#linkTo = linkTo
-    this.#extensions = { texts, renderers, actions }
+    this.#extensions = { texts, renderers, actions, emotes }
   }
 
   get texts(): Extensions['texts'] {
@@ -80,6 +83,12 @@ export class MadangChatElement extends HTMLElement {
   }
   set actions(actions: Extensions['actions']) {
     this.#extend({ actions })
+  }
+  get emotes(): Extensions['emotes'] {
+    return this.#extensions.emotes
+  }
+  set emotes(emotes: Extensions['emotes']) {
+    this.#extend({ emotes })
   }
 
   #extend(change: Extensions): void {

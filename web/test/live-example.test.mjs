@@ -70,7 +70,11 @@ test('make live shows the chat beside the video, at both widths and in both sche
     }
   }
 
+  await button(page, 'Send a gift').click()
+  await page.locator('.own-card').getByText('Thank you, A guest!').waitFor()
   await logIn(page, 'moderator')
+  await say(page, 'I am for :red:')
+  await page.locator('article', { hasText: 'I am for' }).getByAltText(':red:').waitFor()
   await (await say(page, 'No spam, please')).getByRole('img', { name: 'Moderator' }).waitFor()
   await bubble(page, spam).last().waitFor()
   await page.locator('.live-list').hover()
@@ -82,7 +86,6 @@ test('make live shows the chat beside the video, at both widths and in both sche
   await shows(() => bubble(page, spam).count(), 0)
 
   const { began } = await (await fetch(`${origin}/stream`)).json()
-  await page.getByRole('slider').hover() // A pointer that rests on the list holds its rows.
   await page.getByRole('slider').fill(String(Math.ceil(100 * (welcomedBy - began) / (Date.now() - began)) / 100))
   await page.getByText('Chat replay').waitFor()
   await until(async () => !(await textsOf(page)).includes('No spam, please') && (await textsOf(page)).length > 0)
@@ -112,7 +115,10 @@ test('at most 25 lines of the manual give guests, logins, badges and moderators'
   await logIn(viewer, 'viewer')
   await (await say(viewer, 'hello')).getByRole('img', { name: 'Level 3' }).waitFor()
   await logIn(moderator, 'moderator')
-  await button(moderator, 'Moderator tools').waitFor()
+  await viewer.getByText(/^Slow mode: 2 seconds$/).waitFor()
+  await button(moderator, 'Moderator tools').click()
+  await moderator.getByLabel('Slow mode').selectOption('0')
+  await viewer.getByText(/^Slow mode/).waitFor({ state: 'detached' })
 
   await t.test('the React component and the element of the package load no messenger', async (t) => {
     await writeFile(join(project, 'stream.jsx'), blocks(manual, 'jsx')[0])

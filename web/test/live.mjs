@@ -37,20 +37,20 @@ export async function startSite(set = [], size = 1) {
   let rooms = 0
 
   return {
-    node, nodes, service, tokenOf, faults,
+    node, nodes, service, variables, tokenOf, faults,
     // openRoom returns the id of a new public room, whose operator is mod.
     async openRoom(more) {
       const members = [{ user: 'mod', role: 'operator' }]
       return (await service.call('room.put', { room: `stream-${++rooms}`, kind: 'public', guest: 'read', members, ...more })).room
     },
     // watch opens a page with the element. Without a user it is a guest.
-    async watch(room, { user, script = 'live', layout = 'live', cdn, url = cdn ?? node.url, from = cdn ?? node.url, prepare, ...options } = {}) {
+    async watch(room, { user, script = 'live', layout = 'live', cdn, url = cdn ?? node.url, from = cdn ?? node.url, prepare, attributes = '', ...options } = {}) {
       const page = await (await browser.newContext({ viewport: { width: 400, height: 720 }, locale: 'en', ...options })).newPage()
       page.setDefaultTimeout(60_000)
       page.on('pageerror', (error) => faults.push(String(error)))
       await prepare?.(page)
       const token = user ? `token="${tokenOf(user)}"` : ''
-      const body = `<script type="module" src="${from}/lib/${script}.js"></script><madang-chat layout="${layout}" url="${url}" room="${room}" ${token} ${cdn ? `cdn="${cdn}"` : ''}></madang-chat>`
+      const body = `<script type="module" src="${from}/lib/${script}.js"></script><madang-chat layout="${layout}" url="${url}" room="${room}" ${attributes} ${token} ${cdn ? `cdn="${cdn}"` : ''}></madang-chat>`
       await page.goto(`${origin}/?${new URLSearchParams({ body })}`)
       return page
     },

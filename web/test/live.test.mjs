@@ -145,7 +145,10 @@ for (const [name, aim] of Object.entries(aims)) {
     const more = await crowdOf(t, id, { rate: 50, prefix: 'late' })
     await until(async () => await waitingOf(page) > 0)
     const places = await placesOf(page)
-    await until(async () => await waitingOf(page) > 110)
+    await until(async () => {
+      if (name === 'the pointer') await aim(page) // A pointer that rests lets go.
+      return await waitingOf(page) > 110
+    })
     await more.stop()
 
     const { moderation } = roomOf(t, id, 'mod')

@@ -27,7 +27,7 @@ test('the loader has at most 3 kB, and the panel 90 kB beside MQTT.js', async ()
   assert.ok(loader <= 3000, `the loader has ${loader} bytes`)
 })
 
-test('the live layout has at most 80 kB beside MQTT.js', async () => {
+test('the live layout has at most 90 kB beside MQTT.js', async () => {
   const size = gzipSync(await readFile(new URL('../dist/lib/live.js', import.meta.url)), { level: 9 }).length
-  assert.ok(size <= 80_000, `${size} bytes`)
+  assert.ok(size <= 90_000, `${size} bytes`)
 })

@@ -3,10 +3,12 @@ import type { LiveFeed } from '@madang/chat/live'
 import type { Overlay } from '../../ui/overlay'
 
 const afterTouch = 1500 // A finger may aim again for so many ms.
+const afterPointer = 10_000 // ms until a resting pointer no longer aims
 const nearBottom = 4 // pixels
 
 export class Aiming {
   #isPointing = false
+  #pointerTimer: ReturnType<typeof setTimeout> | undefined
   #touchTimer: ReturnType<typeof setTimeout> | undefined
   #isTouching = false
   #usesKeys = false // A dialog gives the focus back to its row. That holds the feed only for a user of the keyboard.
@@ -33,7 +35,9 @@ export class Aiming {
     for (const type of ['keydown', 'pointerdown']) {
       window.addEventListener(type, () => (this.#usesKeys = type === 'keydown'), options)
     }
-    on(['pointermove', 'pointerdown'], ({ pointerType }) => (this.#isPointing = pointerType !== 'touch'))
+    on(['pointermove', 'pointerdown'], ({ pointerType }) => {
+      this.#pointed(pointerType !== 'touch')
+    })
     on(['pointerleave'], ({ target }) => (this.#isPointing &&= target !== this.area))
     on(['touchstart', 'touchend', 'touchcancel'], ({ touches }) => {
       this.#touched(touches.length > 0)
@@ -50,6 +54,7 @@ export class Aiming {
     const stops = [popup.subscribe(updateSoon), dialogs.subscribe(updateSoon), this.feed.on('change', updateSoon)]
     return () => {
       listeners.abort()
+      clearTimeout(this.#pointerTimer)
       clearTimeout(this.#touchTimer)
       for (const stop of stops) stop()
     }
@@ -58,9 +63,17 @@ export class Aiming {
   // release returns to the present, until the user aims again.
   release(): void {
     this.#isPointing = this.#isTouching = false
-    this.overlay.frame.current?.focus({ preventScroll: true })
     this.list.scrollTop = 0
     this.feed.hold(false)
+  }
+
+  #pointed(isPointing: boolean): void {
+    this.#isPointing = isPointing
+    clearTimeout(this.#pointerTimer)
+    this.#pointerTimer = setTimeout(() => {
+      this.#isPointing = false
+      this.#update()
+    }, afterPointer)
   }
 
   #touched(isDown: boolean): void {

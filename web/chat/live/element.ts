@@ -26,6 +26,7 @@ export class LiveApp {
     const isAskedAgain = isNewLogin || token !== this.#token
     this.#token = token
     const cdn = host.getAttribute('cdn')
+    const { texts, renderers, actions, emotes } = this.extensions()
     this.#screen ??= mountOwnedLive(host)
     const options = {
       url: nodeOf(host),
@@ -35,7 +36,12 @@ export class LiveApp {
       room,
       at: host.at ?? undefined,
       lang: host.lang,
-      texts: this.extensions().texts,
+      host: host.getAttribute('host') ?? undefined,
+      overlay: host.hasAttribute('overlay'),
+      texts,
+      renderers,
+      actions,
+      emotes,
       onLogin: this.#askForLogin,
     }
     this.#screen.update(options, isAskedAgain)

@@ -1,5 +1,7 @@
 // The rows of a live chat, and the button that returns to the present.
 import type { Message } from '@madang/chat'
+import type { LiveFeed } from '@madang/chat/live'
+import type { RefObject } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { Announcer } from '../../ui/announcer'
 import { useTexts, useUi } from '../../ui/context'
@@ -12,7 +14,9 @@ import { Row } from './row'
 import type { Scene } from './scene'
 import { useLiveTexts } from './texts'
 
-export function Feed({ scene }: { scene: Scene }) {
+const controls = 'a, button:not(.name), input, label, select, textarea' // A renderer can draw them.
+
+export function Feed({ scene, aiming }: { scene: Scene; aiming: RefObject<Aiming | null> }) {
   const { chat, feed } = scene
   useChanges(feed)
   const ui = useUi()
@@ -20,7 +24,6 @@ export function Feed({ scene }: { scene: Scene }) {
   const own = useLiveTexts()
   const area = useRef<HTMLDivElement>(null)
   const list = useRef<HTMLDivElement>(null)
-  const aiming = useRef<Aiming>(null)
   useLayoutEffect(() => {
     if (!area.current || !list.current) return undefined
     aiming.current = new Aiming(feed, area.current, list.current, ui.overlay)
@@ -31,8 +34,13 @@ export function Feed({ scene }: { scene: Scene }) {
     const row = (target as Element).closest<HTMLElement>('article')
     const message = feed.messages.find(({ seq }) => String(seq) === row?.dataset['seq'])
     const isSelecting = getSelection()?.type === 'Range'
-    if (!row || !message || message.deleted || isSelecting || (target as Element).closest('a')) return
+    if (!row || !message || message.deleted || message.event) return
+    if (isSelecting || (target as Element).closest(controls)) return
     showMenu(ui, scene, message, row.querySelector('.name') ?? row)
+  }
+  const toPresent = () => {
+    ui.overlay.frame.current?.focus({ preventScroll: true })
+    aiming.current?.release()
   }
   const { messages, status, problem, waiting } = feed
   const note = { loading: t.loadingPart, ready: own.empty, failed: explain(problem, t) }[status]
@@ -42,17 +50,34 @@ export function Feed({ scene }: { scene: Scene }) {
         {messages.length === 0 && <p class="hint live-note">{note}</p>}
         <div onClick={openMenu}>
           {messages.map((message: Message) => (
-            <Row key={message.seq} message={message} isHeld={feed.isHeld} t={t} own={own} />
+            <Row key={message.seq} message={message} isHeld={feed.isHeld} me={chat.me} t={t} own={own} />
           ))}
         </div>
       </div>
       {waiting > 0 && (
-        <button type="button" class="button button-main to-present" onClick={() => aiming.current?.release()}>
+        <button type="button" class="button button-main to-present" onClick={toPresent}>
           <Icon name="down" />
           {t.moreBelow(waiting)}
         </button>
       )}
       {status === 'ready' && <Announcer view={feed} me={chat.me.id} />}
+    </div>
+  )
+}
+
+// OverlayFeed has only the rows. Nothing holds them, and a failure shows no text on the video.
+export function OverlayFeed({ feed }: { feed: LiveFeed }) {
+  useChanges(feed)
+  const t = useTexts()
+  const own = useLiveTexts()
+  useLayoutEffect(() => {
+    feed.hold(false)
+  }, [feed])
+  return (
+    <div>
+      {feed.messages.map(message => (
+        <Row key={message.seq} message={message} isHeld={false} isPlain t={t} own={own} />
+      ))}
     </div>
   )
 }

@@ -8,6 +8,7 @@ import { useValue } from '../../ui/live'
 import { explain } from '../../ui/texts'
 import { durationOf } from '../../ui/time'
 import { cheerName } from './cheers'
+import { useSuggestions } from './emotes'
 import { isGuest, useRights, type Scene } from './scene'
 import { useLiveTexts } from './texts'
 
@@ -17,6 +18,7 @@ interface Props {
   scene: Scene
   isReplay: boolean
   onLogin: (() => void) | undefined
+  onSend: () => void
 }
 
 // useCountdown returns the time that is left, such as 0:07. It is empty afterwards.
@@ -38,7 +40,7 @@ function useCountdown(end: number | undefined): string {
   return seconds > 0 ? parts.join(':').replace(/^(00:)?0?/, '') : ''
 }
 
-export function Foot({ scene, isReplay, onLogin }: Props) {
+export function Foot({ scene, isReplay, onLogin, onSend }: Props) {
   const { chat, room, feed, connected, cdnRoom } = scene
   const t = useTexts()
   const own = useLiveTexts()
@@ -85,6 +87,7 @@ export function Foot({ scene, isReplay, onLogin }: Props) {
             mustWait={wait !== '' || excess > 0}
             changed={setDraft}
             sent={setSentAt}
+            onSend={onSend}
           />
         )}
       </div>
@@ -99,20 +102,24 @@ interface FieldProps {
   mustWait: boolean
   changed: (text: string) => void
   sent: (at: number) => void
+  onSend: () => void
 }
 
-function Field({ scene: { chat, room, feed }, isHidden, mustWait, changed, sent }: FieldProps) {
+function Field({ scene: { chat, room, feed }, isHidden, mustWait, changed, sent, onSend }: FieldProps) {
   const { overlay } = useUi()
   const t = useTexts()
   const own = useLiveTexts()
   const field = useRef<HTMLInputElement>(null)
+  const suggestions = useSuggestions(field, changed)
   const send = async () => {
     const input = field.current
     const text = input?.value.trim()
     if (!input || !text || mustWait || excessOf(text, room) > 0) return
     input.value = ''
     changed('')
+    suggestions.update()
     sent(chat.now())
+    onSend()
     const late = setTimeout(overlay.toast, usualDelivery, () => t.waiting)
     try {
       await feed.post(text)
@@ -125,8 +132,9 @@ function Field({ scene: { chat, room, feed }, isHidden, mustWait, changed, sent 
     }
     clearTimeout(late)
   }
-  const latest = useRef(send)
-  latest.current = send
+  const pressEnter = () => suggestions.accept() || send()
+  const latest = useRef(pressEnter)
+  latest.current = pressEnter
   useLayoutEffect(() => {
     const enter = new EnterKey(
       () => void latest.current(),
@@ -142,10 +150,13 @@ function Field({ scene: { chat, room, feed }, isHidden, mustWait, changed, sent 
   ) // The text ends with its field.
   return (
     <div class="live-field" hidden={isHidden}>
+      {suggestions.list}
       <input
+        {...suggestions.attributes}
         ref={field}
         onInput={event => {
           changed(event.currentTarget.value)
+          suggestions.update()
         }}
         aria-label={t.write}
         placeholder={t.write}

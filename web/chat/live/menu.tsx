@@ -2,6 +2,7 @@
 import type { Message } from '@madang/chat'
 import { nameOf, previewOf, summaryOf } from '../../ui/content'
 import { useTexts, useUi, type Ui } from '../../ui/context'
+import { actionsFor, plainOf } from '../../ui/extensions'
 import { MenuItem } from '../../ui/menu-item'
 import { exactTime } from '../../ui/time'
 import { DialogForm } from '../dialog-form'
@@ -18,7 +19,7 @@ export function showMenu({ overlay, texts }: Ui, scene: Scene, message: Message,
 
 function Menu({ scene, message }: { scene: Scene; message: Message }) {
   const { chat, room, connected, cdnRoom } = scene
-  const { overlay } = useUi()
+  const { overlay, extensions } = useUi()
   const t = useTexts()
   const rights = useRights(scene)
   const staff = rights?.canModerate ? connected : undefined
@@ -47,6 +48,9 @@ function Menu({ scene, message }: { scene: Scene; message: Message }) {
           {summaryOf(message, t)}
         </p>
       </div>
+      {actionsFor(extensions.value, message).map(action => (
+        <MenuItem key={action} icon="chevron" label={action.label} run={() => action.run(plainOf(message))} />
+      ))}
       {staff && (
         <MenuItem icon="pin" label={isPinned ? t.unpin : t.pin} run={() => staff.room.moderation.pin(seq, !isPinned)} />
       )}

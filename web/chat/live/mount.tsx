@@ -13,6 +13,8 @@ import { isGuest, type Scene } from './scene'
 import { LiveScreen } from './screen'
 import styles from './styles.css?inline'
 
+const extensionNames = ['texts', 'host', 'renderers', 'actions', 'emotes'] as const
+
 class MountedLive {
   readonly #root: ShadowRoot
   readonly #listeners = new AbortController()
@@ -32,11 +34,13 @@ class MountedLive {
   }
 
   update(options: LiveOptions): void {
-    const { chat, cdnRoom, room, at, lang, texts } = options
+    const { chat, cdnRoom, room, at, lang, texts, host, renderers, actions, emotes } = options
     const last = this.#options
     this.#options = options
     if (lang !== last?.lang) this.#ui.language.value = lang || preferredLanguage()
-    if (texts !== last?.texts) this.#ui.extensions.value = { texts }
+    if (extensionNames.some(name => options[name] !== last?.[name])) {
+      this.#ui.extensions.value = { texts, host, renderers, actions, emotes }
+    }
     if (chat !== last?.chat || room !== last.room || cdnRoom !== last.cdnRoom) this.#open(options)
     this.#scene?.feed.seek(Number.isFinite(at) ? Math.max(0, Math.floor(at ?? 0)) : undefined)
     this.#render()
@@ -55,7 +59,8 @@ class MountedLive {
     this.#scene = kept
     const scene = sceneOf(options, kept)
     if (!scene) return
-    const { chat } = scene
+    const { chat, feed } = scene
+    feed.showsAnnouncements = true
     this.#scene = scene
     this.#ui.clock = chat
     let { userChanges, verifying } = chat
@@ -82,13 +87,13 @@ class MountedLive {
       this.#clear()
       return
     }
-    const { at, onLogin } = this.#options ?? {}
+    const { at, onLogin, overlay = false } = this.#options ?? {}
     this.#root.querySelector('slot')?.remove()
     render(
       <>
         <Frame ui={this.#ui} chat={null}>
           {!scene.chat.verifying && (
-            <LiveScreen key={this.#generation} scene={scene} isReplay={Number.isFinite(at)} onLogin={onLogin} />
+            <LiveScreen key={this.#generation} scene={scene} at={at} isOverlay={overlay} onLogin={onLogin} />
           )}
         </Frame>
         <Palette />

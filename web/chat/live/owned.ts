@@ -80,11 +80,10 @@ class OwnedLive {
 
   #show(): void {
     if (!this.#options) return
-    const { url, room, at, lang, texts, onLogin } = this.#options
     const cdnRoom = this.#cdnRoom
     if (cdnRoom && !cdnRoom.isStaff) this.#disconnect()
-    else this.#chat ??= this.#connect(url)
-    this.#screen.update({ chat: this.#chat ?? null, cdnRoom, room, at, lang, texts, onLogin })
+    else this.#chat ??= this.#connect(this.#options.url)
+    this.#screen.update({ ...this.#options, chat: this.#chat ?? null, cdnRoom })
   }
 }
 

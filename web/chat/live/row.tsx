@@ -1,12 +1,15 @@
 // One message of a live chat: badges, a coloured name and plain text.
-import type { Message } from '@madang/chat'
-import { cut } from '@madang/chat/display'
+import type { Message, User } from '@madang/chat'
+import { cut, isService } from '@madang/chat/display'
 import { Component, createRef, type ComponentChildren } from 'preact'
 import { colourOf } from '../../ui/avatar'
 import { nameOf, summaryOf } from '../../ui/content'
+import { useUi } from '../../ui/context'
 import { Icon } from '../../ui/icons'
 import { safeAddress } from '../../ui/links'
+import { Rendered } from '../../ui/rendered'
 import type { Texts } from '../../ui/texts'
+import { withEmotes } from './emotes'
 import type { LiveTexts } from './texts'
 
 const longestText = 500 // The menu of a message has the rest.
@@ -16,39 +19,70 @@ interface Props {
   message: Message
   t: Texts
   own: LiveTexts
+  isPlain?: boolean | undefined // The name is no button.
 }
 
-const staffRole = ({ role }: Message) => (role && Object.hasOwn(icons, role) ? (role as keyof typeof icons) : undefined)
+// staffRole follows from the writer's id and role, which the node has checked.
+function staffRole({ from, role, deleted }: Message, host: string | undefined): keyof typeof icons | undefined {
+  if (deleted) return undefined
+  if (from.id === host) return 'owner'
+  if (isService(from)) return 'service'
+  return role && Object.hasOwn(icons, role) ? (role as keyof typeof icons) : undefined
+}
+
+// mentions also finds a name that was typed by hand.
+function mentions(message: Message, me: User, t: Texts): boolean {
+  if (message.deleted || message.from.id === me.id) return false
+  const [, ...rests] = summaryOf(message, t).toLowerCase().split(`@${me.name.toLowerCase()}`)
+  return message.mentions.includes(me.id) || (me.name !== '' && rests.some(rest => !/^\w/.test(rest)))
+}
+
+interface RowProps extends Props {
+  isHeld: boolean
+  me?: User
+}
 
 // Row keeps its height through an edit or a deletion while the feed is held, so that the rows above it stay in place.
-export class Row extends Component<Props & { isHeld: boolean }> {
+export class Row extends Component<RowProps> {
   private readonly element = createRef<HTMLElement>()
 
-  override shouldComponentUpdate({ message, isHeld, t }: Props & { isHeld: boolean }): boolean {
+  override shouldComponentUpdate({ message, isHeld, t, me }: RowProps): boolean {
     const row = this.element.current
     const hasChanged = message !== this.props.message
     if (row && isHeld && hasChanged) row.style.height = `${row.getBoundingClientRect().height}px`
     if (row && !isHeld && this.props.isHeld) row.style.height = ''
-    return hasChanged || t !== this.props.t
+    return hasChanged || t !== this.props.t || me?.name !== this.props.me?.name
   }
 
   override render(): ComponentChildren {
-    const { message, t, own } = this.props
+    const { message, t, own, isPlain, me } = this.props
+    const isMention = me && mentions(message, me, t)
+    const kinds = [
+      'said',
+      message.deleted && 'is-deleted',
+      message.event && 'is-announcement',
+      isMention && 'is-mention',
+    ]
     return (
-      <article ref={this.element} class={message.deleted ? 'said is-deleted' : 'said'} data-seq={message.seq}>
-        <Line message={message} t={t} own={own} />
+      <article ref={this.element} class={kinds.filter(Boolean).join(' ')} data-seq={message.seq}>
+        {message.event && <b class="announcement-label">{t.roomEvent.announcement}</b>}
+        <Line message={message} t={t} own={own} isPlain={isPlain ?? !!message.event} />
       </article>
     )
   }
 }
 
 // Line has the writer and the text. A badge and a staff name have a background, which no name or text can draw.
-export function Line({ message, t, own, isPlain }: Props & { isPlain?: boolean }) {
-  const role = staffRole(message)
+export function Line({ message, t, own, isPlain }: Props) {
+  const { host, renderers = {}, emotes } = useUi().extensions.value
+  const role = staffRole(message, host)
+  // No viewer's message reaches a renderer, or anybody could fake a payment.
+  const renderer = role && !message.event && Object.hasOwn(renderers, message.type) && renderers[message.type]
   const { level } = message
   const kind = role ? `name name-${role}` : `name tone-${colourOf(message.from.id)}`
   const name = nameOf(message.from, t)
   const text = cut(summaryOf(message, t), longestText, '…')
+  const plain = <bdi class="text">{role ? withLinks(text, emotes) : withEmotes(text, emotes)}</bdi>
   return (
     <>
       {role && (
@@ -67,15 +101,21 @@ export function Line({ message, t, own, isPlain }: Props & { isPlain?: boolean }
         </span>
       )}
       {isPlain ? (
-        <b class={kind} dir="auto">
-          {name}
+        <b class={kind}>
+          <bdi>{name}</bdi>
         </b>
       ) : (
-        <button type="button" class={kind} dir="auto" tabIndex={-1}>
-          {name}
+        <button type="button" class={kind} tabIndex={-1}>
+          <bdi>{name}</bdi>
         </button>
       )}
-      <bdi class="text">{role ? withLinks(text) : text}</bdi>
+      {renderer ? (
+        <Rendered message={message} renderer={renderer}>
+          {plain}
+        </Rendered>
+      ) : (
+        plain
+      )}
     </>
   )
 }
@@ -84,10 +124,10 @@ export function Line({ message, t, own, isPlain }: Props & { isPlain?: boolean }
 const address = /(https?:\/\/\S*[^\s.,:;!?)])/
 
 // withLinks is for the staff alone, since links are most of the spam in a public chat.
-function withLinks(text: string): ComponentChildren[] {
+function withLinks(text: string, emotes: Record<string, string> | undefined): ComponentChildren[] {
   return text.split(address).map((part, i) => {
     const href = i % 2 === 1 && safeAddress(part)
-    if (!href) return part
+    if (!href) return withEmotes(part, emotes)
     return (
       <a href={href} title={href} dir="ltr" target="_blank" rel="noopener noreferrer">
         {part}

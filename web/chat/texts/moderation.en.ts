@@ -15,6 +15,12 @@ export const moderationEn = {
   untilLifted: 'Until lifted',
   deleteRecent: 'Delete their recent messages',
   keepMessages: 'Keep all',
+  until: (end: string) => `Until ${end}`,
+  lists: {
+    bans: { title: 'Banned users', empty: 'No one is banned.', lift: 'Unban' },
+    mutes: { title: 'Muted users', empty: 'No one is muted.', lift: 'Unmute' },
+    invited: { title: 'Pending invitations', empty: 'No pending invitations.', lift: 'Revoke' },
+  },
   slowMode: 'Slow mode',
   off: 'Off',
   freeze: 'Freeze room',

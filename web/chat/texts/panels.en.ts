@@ -20,12 +20,6 @@ export const panelsEn = {
   ownerAsk: (who: string) => `Make ${who} an owner? Owners can change all settings and delete the room. You won’t be able to undo this.`,
   remove: 'Remove from room',
   removeAsk: (who: string) => `Remove ${who} from this room?`,
-  until: (end: string) => `Until ${end}`,
-  lists: {
-    bans: { title: 'Banned users', empty: 'No one is banned.', lift: 'Unban' },
-    mutes: { title: 'Muted users', empty: 'No one is muted.', lift: 'Unmute' },
-    invited: { title: 'Pending invitations', empty: 'No pending invitations.', lift: 'Revoke' },
-  },
 
   invitePeople: 'Invite people',
   whomToInvite: 'People to invite',

@@ -2,14 +2,19 @@
 import './screens/element.js'
 
 export type {
+  Card,
   ChatElement,
+  Drawing,
   LinkTo,
+  LiveLook,
   LiveOptions,
+  MessageAction,
   MountLive,
   MountOwnedLive,
   MountScreens,
   OwnedLiveOptions,
   Part,
+  PlainMessage,
   ScreenListeners,
   ScreenOptions,
   Slot,

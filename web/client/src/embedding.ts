@@ -49,8 +49,44 @@ export interface Screens {
 /** MountScreens uses a chat that stays open after the screens have gone. */
 export type MountScreens = (host: HTMLElement, chat: Chat, listeners: ScreenListeners) => Screens
 
+/** PlainMessage is the part of a message that an app gets. It can pass from a frame to its page. */
+export type PlainMessage = Pick<Message, 'room' | 'seq' | 'type' | 'data' | 'at'> & {
+  from: { id: string; name: string }
+}
+
+/** All parts of a Card are shown as text. */
+export interface Card {
+  title?: string
+  text?: string
+  fields?: Record<string, string | number>
+  /** Addresses by their labels. */
+  links?: Record<string, string>
+}
+
+export type Drawing = Card | Node | null | undefined
+
+export interface MessageAction {
+  label: string
+  /** Without it, all types of messages have the action. */
+  types?: string[] | undefined
+  run: (message: PlainMessage) => unknown
+}
+
+/** LiveLook has what a site can add to a live chat. docs/build/live-site.md describes it. */
+export interface LiveLook {
+  /** The id of the user who gets the host's badge. */
+  host?: string | undefined
+  /** Shows only the rows, on a transparent background. */
+  overlay?: boolean | undefined
+  /** By message type. They get only the messages of the staff, the host and the backend. */
+  renderers?: Record<string, (message: PlainMessage) => Drawing | Promise<Drawing>> | undefined
+  actions?: MessageAction[] | undefined
+  /** The addresses of pictures by their names. A text shows one as :name:. */
+  emotes?: Record<string, string> | undefined
+}
+
 /** LiveOptions are the settings of a mounted live chat. */
-export interface LiveOptions {
+export interface LiveOptions extends LiveLook {
   /** It is null before the first chat, and between those of two users. */
   chat: Chat | null
   /** The screen shows it while there is no chat, and otherwise only its count of viewers. */
@@ -89,5 +125,8 @@ export interface ChatElement extends HTMLElement {
   texts: Record<string, unknown> | undefined
   /** The live layout shows the chat as of this time, in ms since the epoch. */
   at?: number | null | undefined
+  renderers?: LiveLook['renderers']
+  actions?: LiveLook['actions']
+  emotes?: LiveLook['emotes']
   logOut(): Promise<void>
 }

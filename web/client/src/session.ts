@@ -103,8 +103,9 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   /** followPage asks for the user again after Back has restored the page, since they may have logged out on another one. */
   readonly #followPage = ({ type, persisted }: PageTransitionEvent) => {
     if (persisted) this.outbox.storeChanged()
-    if (!persisted || !this.options.login || this.options.mqtt) return
-    this.verifying = true
+    const { login, viewer, mqtt } = this.options
+    if (!persisted || !(login || viewer) || mqtt) return // A guest in the cache must not count as a viewer.
+    this.verifying = !!login
     this.connection.setCached(type === 'pagehide')
     this.emit('change') // A timer would fire only after the browser has shown the page again.
   }

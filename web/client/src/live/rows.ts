@@ -1,7 +1,13 @@
-import { expiryOf, isMessage, rowOf, withEdit, withoutContent, type Row } from '../room/row.js'
+import { expiryOf, isMessage, rowOf, textOf, withEdit, withoutContent, type Row } from '../room/row.js'
+import { isObject } from '../shape.js'
 import type { Entry, Page } from '../wire.js'
 
 const mostRows = 100
+
+/** isAnnouncement is true for a moderator's announcement that has a text. */
+export function isAnnouncement({ type, data }: Entry): boolean {
+  return type === 'system' && isObject(data) && textOf(data['announcement']) !== undefined
+}
 
 /** Rows has the messages of a live view in their order. Unlike a Log, it may have gaps. */
 export class Rows {
@@ -32,7 +38,7 @@ export class Rows {
   /** arrive applies an entry of the subscription. A message is added only if the view is at the present. */
   arrive(entry: Entry, isPresent: boolean): void {
     this.seen = Math.max(this.seen, entry.seq)
-    if (!isMessage(entry)) this.change(entry)
+    if (!isMessage(entry) && !isAnnouncement(entry)) this.change(entry)
     else if (isPresent) this.add(rowOf(entry))
   }
 

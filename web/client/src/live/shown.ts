@@ -4,17 +4,16 @@ import type { Row } from '../room/row.js'
 import { Alarm } from '../time.js'
 import type { Message, User } from '../types/index.js'
 import type { Entry, From } from '../wire.js'
-import { Rows } from './rows.js'
+import { isAnnouncement, Rows } from './rows.js'
 
 /** A crowd would ask for the profile of each writer, so a message has the name and picture of its time. */
 const people = { of: ({ user, name = user, avatar }: From) => ({ id: user, name, ...(avatar && { avatar }) }) }
-
-const isShown = ({ deleted, entry }: Row) => !deleted && !entry.silent && !entry.open
 
 /** ShownRows turns the rows of a live feed into the messages on its screen. */
 export abstract class ShownRows extends Emitter {
   messages: readonly Message[] = []
   waiting = 0
+  showsAnnouncements = false
   protected rows = new Rows()
   protected shown: readonly Row[] = []
   protected isClosed = false
@@ -42,11 +41,16 @@ export abstract class ShownRows extends Emitter {
     if (this.isClosed) return
     const now = this.viewer.clock.now()
     this.nextChange.set(this.rows.expire(now) - now)
-    const newest = this.rows.upTo(until).filter(isShown)
+    const newest = this.rows.upTo(until).filter(row => this.#isShown(row))
     this.shown = this.rows.held ?? newest
     this.waiting = Math.max(0, (newest.at(-1)?.entry.n ?? 0) - (this.shown.at(-1)?.entry.n ?? 0))
     this.messages = this.shown.map(row => this.build(row))
     this.emit('change')
+  }
+
+  #isShown({ deleted, entry }: Row): boolean {
+    if (entry.type === 'system') return this.showsAnnouncements && isAnnouncement(entry)
+    return !deleted && !entry.silent && !entry.open
   }
 
   protected build(row: Row): Message {

@@ -4,6 +4,8 @@ import type { Chat, Events, Message, Options, Problem, ReportReason, Room } from
 export interface LiveFeed extends Events<{ change: void }> {
   /** Deleted and expired messages leave this list. A held feed keeps their stubs. */
   readonly messages: readonly Message[]
+  /** Set it to true, and messages also has the announcements that arrive, each with its event. */
+  showsAnnouncements?: boolean
   /** After a failure the feed tries again by itself. */
   readonly status: 'loading' | 'ready' | 'failed'
   readonly problem: Problem | undefined

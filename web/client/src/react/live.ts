@@ -1,5 +1,6 @@
 // LiveChat. It loads the live layout of the element after its first render, and gives it the provider's chat or a CDN.
 import { createElement, useEffect, useRef, useState, type CSSProperties, type ReactNode } from 'react'
+import type { LiveLook } from '../embedding.js'
 import { keepTrying, loadPart } from '../parts/load.js'
 import type { Options } from '../types/index.js'
 import { useChatIfAny } from './provider.js'
@@ -7,7 +8,7 @@ import { fetchLogin } from './route-login.js'
 
 type LoginSource = NonNullable<Options['login']>
 
-export interface LiveChatProps {
+export interface LiveChatProps extends LiveLook {
   room: string
   /** Reads the room through this CDN. The component then needs no provider, and uses the next three props instead. */
   cdn?: string | undefined
@@ -61,7 +62,9 @@ function CdnChat(props: LiveChatProps & { cdn: string }): ReactNode {
   })
 }
 
-const commonOptions = ({ room, at, lang, texts, onLogin }: LiveChatProps) => ({ room, at, lang, texts, onLogin })
+function commonOptions({ room, at, lang, texts, onLogin, host, overlay, renderers, actions, emotes }: LiveChatProps) {
+  return { room, at, lang, texts, onLogin, host, overlay, renderers, actions, emotes }
+}
 
 type Screens = typeof import('../screens/live.js')
 
