@@ -58,12 +58,11 @@ func (f *Filter) Mask(s string) (masked string, found bool) {
 
 // mark marks the forbidden words and links of s, whose folded form is chars.
 func (f *Filter) mark(chars []char, s string) {
-	shown := asShown(chars, s)
-	for _, form := range [...][]char{chars, shown} {
-		f.links.mark(form) // first, since it takes a marked character for a part of a link
-		f.markWords(form, s)
-	}
-	if shown != nil {
+	f.links.mark(chars) // first, since it takes a marked character for a part of a link
+	f.markWords(chars, s)
+	if shown := asShown(chars, s); shown != nil {
+		f.links.mark(shown)
+		f.markWords(shown, s)
 		copyMarks(chars, shown)
 	}
 }
@@ -134,6 +133,9 @@ func fold(chars []char, s string) []char {
 // they have none.
 func withAccents(chars []char, s string) (accented []char) {
 	for i, c := range chars {
+		if i > 0 && chars[i-1].at == c.at { // A long cluster must be read only once.
+			continue
+		}
 		cluster := s[c.at:]
 		cluster = cluster[:clusterLength(cluster)]
 		if len(cluster) == 1 || c.r < 'a' || c.r > 'z' {

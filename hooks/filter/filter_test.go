@@ -45,19 +45,22 @@ func TestMask(t *testing.T) {
 }
 
 func TestTextIsReadAsScreensShowIt(t *testing.T) {
-	f := New([]string{"ass", "a$$", "don't", "won’t", "bad egg", "cop", "hat", "дурак"}, []string{"evil.com"}, "cop car")
+	words := []string{"ass", "a$$", "don't", "won’t", "bad egg", "cop", "hat", "дурак", "바보"}
+	f := New(words, []string{"evil.com"}, "cop car")
 	for text, want := range map[string]string{
-		`see evil\.com, a\$\$`:  `see ****\****, *\*\*`,
-		"a**s**s a`ss` ~~a~~ss": "******* *`**` ~~*~~**",
-		"don’t donʼt won't":     "***** ***** *****",
-		"ᴀꜱꜱ ʙᴀᴅ ᴇɢɢ":           "*** *******",
-		"a\x01ss bad \x7f egg":  "*\x01** ****\x7f ***",
-		"аss сoр ΗAT еvil.com":  "*** *** *** ********",
-		"дурак":                 "*****",
+		`see evil\.com, a\$\$`:       `see ****\****, *\*\*`,
+		"**a**ss a`ss` ~~a~~ss 바*보*": "******* *`**` ~~*~~** ****",
+		"don’t donʼt won't":          "***** ***** *****",
+		"ᴀꜱꜱ ʙᴀᴅ ᴇɢɢ":                "*** *******",
+		"a\x01ss bad \x7f egg":       "*\x01** ****\x7f ***",
+		"аss сoр ΗAT еvil.com":       "*** *** *** ********",
+		"дурак":                      "*****",
 
-		// These pass. The first two are Russian words that look like listed ones.
-		"сор НАТ class сop car": "",
-		`C:\a\ss 2*3*4 isn’t`:   "",
+		// These pass. The first two words are Russian, and screens show marks that have no partner.
+		"a`ss a~s~s a*s*s a~~s~~s": "",
+		"～～a～～ss 바~보":              "",
+		"сор НАТ class сop car":    "",
+		`C:\a\ss 2*3*4 isn’t`:      "",
 	} {
 		if got, found := f.Mask(text); found != (want != "") || (found && got != want) {
 			t.Errorf("%q: %q, %v, want %q", text, got, found, want)
@@ -104,6 +107,13 @@ func FuzzMask(f *testing.F) {
 			t.Fatalf("%q in %q: found %v, want %v", words, s, found, want)
 		}
 	})
+}
+
+func BenchmarkMaskLongCluster(b *testing.B) {
+	f, s := New([]string{"chó"}, nil), "a"+strings.Repeat("\u0345", 16_000)
+	for b.Loop() {
+		f.Mask(s)
+	}
 }
 
 func BenchmarkMask(b *testing.B) {

@@ -10,10 +10,7 @@ import (
 // A screen can show a forbidden word although the text does not contain it. So the filter reads such a text twice: as
 // it is written, and as it is shown.
 
-const (
-	markdownMarks   = "*`~" // They can format a part of a word.
-	curlyApostrophe = "’‘ʼ"
-)
+const curlyApostrophe = "’‘ʼ"
 
 var (
 	smallCapitals = pairs("ᴀaʙbᴄcᴅdᴇeꜰfɢgʜhɪiᴊjᴋkʟlᴍmɴnᴏoᴘpꞯqʀrꜱsᴛtᴜuᴠvᴡwʏyᴢz")
@@ -35,11 +32,12 @@ func asShown(chars []char, s string) []char {
 	if !slices.ContainsFunc(chars, mayLookDifferent) {
 		return nil
 	}
-	shown := make([]char, 0, len(chars))
+	shown, isMark := make([]char, 0, len(chars)), findMarkdownMarks(chars, s)
 	for i, c := range chars {
+		c.isForbidden = false
 		isSecondSpace := c.r == ' ' && len(shown) > 0 && shown[len(shown)-1].r == ' '
 		switch {
-		case isSecondSpace, isInvisible(chars[i:]):
+		case isSecondSpace, isMark[i], isInvisible(chars[i:]):
 			continue
 		case strings.ContainsRune(curlyApostrophe, c.r):
 			c.r, c.inWord = '\'', false
@@ -75,7 +73,36 @@ func isInvisible(rest []char) bool {
 	if rest[0].r == '\\' { // Markdown's escape of a punctuation mark
 		return len(rest) > 1 && rest[1].r < utf8.RuneSelf && unicode.In(rest[1].r, unicode.P, unicode.S)
 	}
-	return unicode.IsControl(rest[0].r) || strings.ContainsRune(markdownMarks, rest[0].r)
+	return unicode.IsControl(rest[0].r)
+}
+
+// findMarkdownMarks returns which characters are marks with a partner, as in **a**b. Screens show the others.
+func findMarkdownMarks(chars []char, s string) []bool {
+	isMark := make([]bool, len(chars))
+	opened := map[string]int{} // by the text of a mark: its position
+	for i := 0; i < len(chars); i++ {
+		rest := s[chars[i].at:]
+		if r := chars[i].r; rune(rest[0]) != r || !strings.ContainsRune("*`~", r) {
+			continue
+		}
+		end := i + 1
+		for end < len(chars) && chars[end].r == chars[i].r && int(chars[end].at-chars[i].at) == end-i {
+			end++
+		}
+		mark := rest[:end-i]
+		followsWord := i > 0 && chars[i-1].r < utf8.RuneSelf && chars[i-1].inWord
+		switch from, isOpen := opened[mark]; {
+		case isOpen:
+			for j := range len(mark) {
+				isMark[from+j], isMark[i+j] = true, true
+			}
+			delete(opened, mark)
+		case mark[0] == '`', !followsWord && (mark == "~~" || mark[0] == '*'):
+			opened[mark] = i
+		}
+		i = end - 1
+	}
+	return isMark
 }
 
 // replaceLookAlikes changes only a word with a Latin letter, so that innocent words of other scripts pass.
