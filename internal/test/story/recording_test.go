@@ -61,8 +61,9 @@ var (
 	// randomText matches ids of files, guests, visitors and their devices, and times.
 	randomText = regexp.MustCompile(`\b([a-z2-7]{26}|[a-z2-7]{16})\b|auto-[\w-]+|\d{13}`)
 
-	// randomField matches the fields whose values depend on chance or on the machine.
-	randomField = regexp.MustCompile(`"(token|renewal|url|upload|lineage|mqtt|load)":("[^"]*"|[\d.e-]+)`)
+	// randomField matches the fields whose values depend on chance or on the machine, or are hashes of ids.
+	randomField = regexp.MustCompile(
+		`"(token|renewal|url|upload|lineage|mqtt|load|generation|position|extras|staff)":("[^"]*"|[\d.e-]+|\[\d+])`)
 
 	// measuringCall matches the calls whose values depend on the machine and on elections. Only their fields count.
 	measuringCall = regexp.MustCompile(`^(cluster|clients|webhooks)`)
