@@ -62,6 +62,16 @@ for (const way of ['connected', 'behind a CDN']) {
   })
 }
 
+test('a link that a gift quotes cannot be clicked, and a first page loses no announcement', async () => {
+  const room = await site.openRoom()
+  await sendGift(site.service, room, 'https://evil.example', 1)
+  await site.service.call('message.post', { room, data: { text: 'https://shop.example' } })
+  await site.service.call('mod.announce', { room, text: 'The giveaway begins' })
+  const page = await site.watch(room, { cdn: site.node.url })
+  await bubble(page, 'The giveaway begins').waitFor()
+  assert.deepEqual(await page.locator('article a').allTextContents(), ['https://shop.example'])
+})
+
 test('the field suggests emotes and emoji', async () => {
   const page = await watchWithScript(await site.openRoom(), { user: 'ann' })
   await field(page).pressSequentially('at 12:30 go :mar')

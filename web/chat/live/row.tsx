@@ -82,7 +82,9 @@ export function Line({ message, t, own, isPlain }: Props) {
   const kind = role ? `name name-${role}` : `name tone-${colourOf(message.from.id)}`
   const name = nameOf(message.from, t)
   const text = cut(summaryOf(message, t), longestText, '…')
-  const plain = <bdi class="text">{role ? withLinks(text, emotes) : withEmotes(text, emotes)}</bdi>
+  // A backend's gift can quote a viewer, whose links must not become the site's.
+  const hasLinks = role === 'service' ? ['text', 'system'].includes(message.type) : !!role
+  const plain = <bdi class="text">{hasLinks ? withLinks(text, emotes) : withEmotes(text, emotes)}</bdi>
   return (
     <>
       {role && (

@@ -2,7 +2,7 @@ import { isTemporary, type ChatError } from '../../problem.js'
 import { rowOf } from '../../room/row.js'
 import type { Message, User } from '../../types/index.js'
 import type { Entry } from '../../wire.js'
-import { Rows } from '../rows.js'
+import { isAnnouncement, Rows } from '../rows.js'
 import { ShownRows } from '../shown.js'
 import type { LiveFeed } from '../types.js'
 import { follows, isOlder, type Recent } from './recent.js'
@@ -92,7 +92,8 @@ export class CdnFeed extends ShownRows implements LiveFeed {
     if (!follows(next, last, this.#firstPage)) return false
     for (const entry of next.messages) {
       // A sample can contain earlier messages that the last one lacked. They would move the rows on the screen.
-      if (entry.seq > last.head || entry.edited || entry.end) this.rows.put(rowOf(entry))
+      // An announcement can be earlier too, because a first page has none.
+      if (entry.seq > last.head || entry.edited || entry.end || isAnnouncement(entry)) this.rows.put(rowOf(entry))
     }
     const deleted = new Set(next.deleted)
     const isGone = ({ seq }: Entry) => seq < next.first || deleted.has(seq)
