@@ -1,15 +1,11 @@
 package storage
 
 import (
-	"encoding/binary"
 	"fmt"
 	"slices"
 	"strconv"
 
-	"github.com/cockroachdb/pebble/v2"
-
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/kv"
 )
 
 // MaxPinned is the maximum number of pinned messages of a room.
@@ -170,71 +166,6 @@ func setFrozen(on bool) func(*tx, *draft, *command.Moderate, command.Member) (*a
 		d.changeSettings().Frozen, d.described = on, true // Lists of rooms show it.
 		return &actResult{}, command.Result{}
 	}
-}
-
-const lastMessageVersion = 1
-
-// lastMessageTime returns the log time of a user's last message in a room with slow mode, 0 = none.
-func (t *tx) lastMessageTime(k RoomKey, user string) int64 {
-	b := t.get(lastMessageKey(k, user))
-	if b == nil {
-		return 0
-	}
-	r := readRecord(b, lastMessageVersion)
-	v := r.Fixed(kv.NumberBytes)
-	if !r.End() {
-		t.fail(fmt.Errorf("%w: last message of %q in room %q", r.Fault(ErrEntry), user, k.Room))
-		return 0
-	}
-	return int64(binary.BigEndian.Uint64(v))
-}
-
-// takesTurn reports whether an entry counts for slow mode. In a public managed room an edit does, since it shows a
-// crowd new text. The edit that ends a stream belongs to its message.
-func (t *tx) takesTurn(d *draft, c *command.Append) bool {
-	if c.Type == TypeEdit && d.settings.isPublicManaged() {
-		return t.get(streamKey(d.key, c.Target)) == nil
-	}
-	return countsAsMessage(c.Type)
-}
-
-// checkSlowMode refuses a message that comes too early in slow mode. Operators, owners and admins are exempt.
-func (t *tx) checkSlowMode(d *draft, c *command.Append, role Role) command.Result {
-	if d.settings.Slow == 0 || c.From.Admin || rankOf(role) >= rankOperator || !t.takesTurn(d, c) {
-		return command.Result{}
-	}
-	writer, each := c.From.User, ""
-	if c.From.Guest && d.settings.isPublicManaged() { // Each new token gives a guest a new name.
-		writer, each = "guest~", " for all guests together; log in"
-	}
-	last := t.lastMessageTime(d.key, writer) // It can be in the future after a correction of log time.
-	if last != 0 && last <= t.now && t.now < last+d.settings.Slow*1000 {
-		return command.Result{
-			Outcome: command.SlowMode, TS: last + d.settings.Slow*1000 - t.now,
-			Detail: fmt.Sprintf("the room is in slow mode: one message every %d seconds%s", d.settings.Slow, each),
-		}
-	}
-	t.set(lastMessageKey(d.key, writer), kv.AppendNumber([]byte{lastMessageVersion}, uint64(max(t.now, 1))))
-	return command.Result{}
-}
-
-func (t *tx) deleteLastMessageTimes(k RoomKey) {
-	p := key(prefixLastMessage, k.NS, k.Room)
-	t.delRange(p, kv.End(p))
-}
-
-func (t *tx) setSlowMode(d *draft, c *command.Moderate, _ command.Member) (*actResult, command.Result) {
-	if c.Seconds < 0 || c.Seconds > maxSeconds {
-		return nil, command.Result{Outcome: command.Conflict, Detail: "seconds must not be negative or too large"}
-	}
-	if d.settings.Slow == c.Seconds {
-		return nil, command.Result{}
-	}
-	d.changeSettings().Slow = c.Seconds
-	if c.Seconds == 0 {
-		t.deleteLastMessageTimes(d.key)
-	}
-	return &actResult{extra: strconv.AppendInt([]byte(`,"seconds":`), c.Seconds, 10), seconds: c.Seconds}, command.Result{}
 }
 
 // maxRestricted limits the number of muted or banned users of a room.
@@ -444,63 +375,4 @@ func (t *tx) announce(d *draft, c *command.Moderate, _ command.Member) (*actResu
 		return nil, r
 	}
 	return &actResult{extra: append([]byte(`,"announcement":`), c.Data...)}, command.Result{}
-}
-
-// AuditRecord is one moderation action in a room. Records are kept when entries of the room, or the room itself, are
-// deleted.
-type AuditRecord struct {
-	At      int64  `cbor:"1,keyasint"` // log time, ms
-	Seq     uint64 `cbor:"2,keyasint"` // of the entry of the action; for AuditResolve the head, or 0 if the room was deleted
-	By      string `cbor:"3,keyasint"`
-	Act     string `cbor:"4,keyasint"` // an Act, "delete", "import" or AuditResolve
-	User    string `cbor:"5,keyasint,omitempty"`
-	Reason  string `cbor:"6,keyasint,omitempty"`
-	Until   int64  `cbor:"7,keyasint,omitempty"` // log time (ms); Forever = no end
-	Seconds int64  `cbor:"8,keyasint,omitempty"`
-	Role    Role   `cbor:"9,keyasint,omitempty"`
-	Target  uint64 `cbor:"10,keyasint,omitempty"` // seq of the message affected
-	Action  string `cbor:"11,keyasint,omitempty"` // of AuditResolve
-
-	DeleteSeconds int64 `cbor:"12,keyasint,omitempty"` // A mute or ban has deleted the messages of this many seconds.
-
-	Pos uint64 `cbor:"-"` // position over all rooms; identifies the record for the next page
-}
-
-func (t *tx) audit(d *draft, e *Entry, r AuditRecord) {
-	r.At, r.Seq = e.TS, e.Seq
-	t.setUncached(auditKey(d.key, e.Pos), encodeRecord(r))
-}
-
-// Audit returns at most limit audit records of the room, newest first. It starts before the record with the given Pos,
-// or at the newest if before is 0.
-func (s *Store) Audit(k RoomKey, before uint64, limit int) (out []AuditRecord, err error) {
-	prefix := key(prefixAudit, k.NS, k.Room)
-	upper := kv.End(prefix)
-	if before != 0 {
-		upper = auditKey(k, before)
-	}
-	err = s.snapshot(func(r pebble.Reader) (err error) {
-		it, err := r.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: upper})
-		if err != nil {
-			return fmt.Errorf("read the store: %w", err)
-		}
-		defer func() {
-			if closing := it.Close(); err == nil && closing != nil {
-				err = fmt.Errorf("read the store: %w", closing)
-			}
-		}()
-		for ok := it.Last(); ok && len(out) < limit; ok = it.Prev() {
-			v, err := it.ValueAndErr()
-			if err != nil {
-				return fmt.Errorf("read the store: %w", err)
-			}
-			a := AuditRecord{Pos: kv.LastNumber(it.Key())}
-			if err := decodeRecord(v, &a); err != nil {
-				return fmt.Errorf("audit log of room %q: %w", k.Room, err)
-			}
-			out = append(out, a)
-		}
-		return nil
-	})
-	return out, err
 }

@@ -197,7 +197,7 @@ func roomRecords() []recordKind {
 			deleteUser: duty{find: &sweep{isInvitationWith, (*tx).forgetInvitation}, within: allKeys}, migrate: (*tx).migrateInvitation,
 			exportUser: duty{reason: "the user's list has the received invitations, and the given ones are the room's"}, endMessage: noMessage,
 		},
-		{ // L ns 00 room 00 user: log time of the user's last message, while the room is in slow mode (moderate.go)
+		{ // L ns 00 room 00 user: log time of the user's last message, while the room is in slow mode (slow_mode.go)
 			prefix: string(prefixLastMessage), owner: ofRoom, check: (*verifier).lastMessage, migrate: (*tx).migrateLastMessage,
 			deleteRoom: wholeRoom, exportRoom: isDerived,
 			deleteUser: duty{find: &sweep{isLastMessageOf, (*tx).forgetLastMessage}, within: userKeys}, exportUser: isDerived, endMessage: noMessage,

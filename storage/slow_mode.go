@@ -1,0 +1,75 @@
+package storage
+
+import (
+	"encoding/binary"
+	"fmt"
+	"strconv"
+
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/kv"
+)
+
+const lastMessageVersion = 1
+
+// lastMessageTime returns the log time of a user's last message in a room with slow mode, 0 = none.
+func (t *tx) lastMessageTime(k RoomKey, user string) int64 {
+	b := t.get(lastMessageKey(k, user))
+	if b == nil {
+		return 0
+	}
+	r := readRecord(b, lastMessageVersion)
+	v := r.Fixed(kv.NumberBytes)
+	if !r.End() {
+		t.fail(fmt.Errorf("%w: last message of %q in room %q", r.Fault(ErrEntry), user, k.Room))
+		return 0
+	}
+	return int64(binary.BigEndian.Uint64(v))
+}
+
+// takesTurn reports whether an entry counts for slow mode. In a public managed room an edit does, since it shows a
+// crowd new text. The edit that ends a stream belongs to its message.
+func (t *tx) takesTurn(d *draft, c *command.Append) bool {
+	if c.Type == TypeEdit && d.settings.isPublicManaged() {
+		return t.get(streamKey(d.key, c.Target)) == nil
+	}
+	return countsAsMessage(c.Type)
+}
+
+// checkSlowMode refuses a message that comes too early in slow mode. Operators, owners and admins are exempt.
+func (t *tx) checkSlowMode(d *draft, c *command.Append, role Role) command.Result {
+	if d.settings.Slow == 0 || c.From.Admin || rankOf(role) >= rankOperator || !t.takesTurn(d, c) {
+		return command.Result{}
+	}
+	writer, each := c.From.User, ""
+	if c.From.Guest && d.settings.isPublicManaged() { // Each new token gives a guest a new name.
+		writer, each = "guest~", " for all guests together; log in"
+	}
+	last := t.lastMessageTime(d.key, writer) // It can be in the future after a correction of log time.
+	if last != 0 && last <= t.now && t.now < last+d.settings.Slow*1000 {
+		return command.Result{
+			Outcome: command.SlowMode, TS: last + d.settings.Slow*1000 - t.now,
+			Detail: fmt.Sprintf("the room is in slow mode: one message every %d seconds%s", d.settings.Slow, each),
+		}
+	}
+	t.set(lastMessageKey(d.key, writer), kv.AppendNumber([]byte{lastMessageVersion}, uint64(max(t.now, 1))))
+	return command.Result{}
+}
+
+func (t *tx) deleteLastMessageTimes(k RoomKey) {
+	p := key(prefixLastMessage, k.NS, k.Room)
+	t.delRange(p, kv.End(p))
+}
+
+func (t *tx) setSlowMode(d *draft, c *command.Moderate, _ command.Member) (*actResult, command.Result) {
+	if c.Seconds < 0 || c.Seconds > maxSeconds {
+		return nil, command.Result{Outcome: command.Conflict, Detail: "seconds must not be negative or too large"}
+	}
+	if d.settings.Slow == c.Seconds {
+		return nil, command.Result{}
+	}
+	d.changeSettings().Slow = c.Seconds
+	if c.Seconds == 0 {
+		t.deleteLastMessageTimes(d.key)
+	}
+	return &actResult{extra: strconv.AppendInt([]byte(`,"seconds":`), c.Seconds, 10), seconds: c.Seconds}, command.Result{}
+}
