@@ -575,6 +575,15 @@ components:
         managed: {type: boolean}
         max_length: {$ref: "#/components/schemas/number"}
         no_files: {type: boolean}
+        min_level: {$ref: "#/components/schemas/number"}
+        no_repeats: {type: boolean}
+        cleared:
+          description: "The newest mod.clear. It deletes the viewers' messages from the time since up to the entry seq."
+          type: object
+          required: [seq, since]
+          properties:
+            seq: {$ref: "#/components/schemas/number"}
+            since: {type: integer}
         limits: {type: object}
         pinned: {type: array, items: {$ref: "#/components/schemas/number"}}
         attributes: {type: object}

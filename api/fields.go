@@ -239,6 +239,7 @@ var fieldDocs = map[string]fieldDoc{
 		values: []any{
 			"freeze", "unfreeze", "slow", "mute", "unmute", "ban", "unban", "kick",
 			"pin", "unpin", "announce", "role", "invite", "delete", "resolve",
+			"min_level", "no_repeats", "allow_repeats", "clear",
 		},
 	},
 	"kind": {

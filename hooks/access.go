@@ -14,6 +14,7 @@ import (
 type Rooms interface {
 	Room(k storage.RoomKey) (*storage.Room, error)
 	Member(k storage.RoomKey, user string) (command.Member, error)
+	User(ns, user string) (*storage.User, error)
 	Now() int64 // log time, ms; it advances also while nothing is written
 	Blocks
 }
@@ -203,7 +204,8 @@ func (a Access) MayWriteLive(id identity.Identity, k storage.RoomKey) *problem.P
 	if bad := a.checkBlock(id, r); bad != nil {
 		return bad
 	}
-	if id.Admin || (r.IsManaged && id.Service) || (r.Kind == command.Public && !r.Frozen && r.Restricted == 0) {
+	isOpen := r.Kind == command.Public && !r.Frozen && r.Restricted == 0 && r.MinLevel == 0
+	if id.Admin || (r.IsManaged && id.Service) || isOpen {
 		return nil
 	}
 	m, err := a.Rooms.Member(k, id.User)
@@ -218,6 +220,24 @@ func (a Access) MayWriteLive(id identity.Identity, k storage.RoomKey) *problem.P
 	}
 	if r.Frozen && m.Role != command.RoleOwner && m.Role != command.RoleOperator {
 		return problem.New(problem.RoomFrozen, "")
+	}
+	if r.MinLevel > 0 && !storage.IsStaff(command.Actor{User: id.User}, m.Role) {
+		return a.checkLevel(id, r)
+	}
+	return nil
+}
+
+// checkLevel refuses a user below the room's min_level. As in the log, a stored level overrides that of the token.
+func (a Access) checkLevel(id identity.Identity, r *storage.Room) *problem.Problem {
+	u, err := a.Rooms.User(id.Namespace, id.User)
+	if err != nil {
+		return problem.From(err)
+	}
+	if u != nil && u.Level != nil {
+		id.Level = u.Level
+	}
+	if r.CheckLevel(id.Level).Outcome != command.Done {
+		return problem.New(problem.LevelTooLow, "")
 	}
 	return nil
 }

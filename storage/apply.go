@@ -140,6 +140,8 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.moderate(c)
 	case *command.DeleteMessages:
 		return t.deleteMessages(c)
+	case *command.PublishDeletions:
+		return t.publishDeletions(c)
 	case *command.Marks:
 		return t.marks(c)
 	case *command.SetChoices:

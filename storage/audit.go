@@ -23,7 +23,8 @@ type AuditRecord struct {
 	Target  uint64 `cbor:"10,keyasint,omitempty"` // seq of the message affected
 	Action  string `cbor:"11,keyasint,omitempty"` // of AuditResolve
 
-	DeleteSeconds int64 `cbor:"12,keyasint,omitempty"` // A mute or ban has deleted the messages of this many seconds.
+	DeleteSeconds int64 `cbor:"12,keyasint,omitempty"` // The action has deleted the messages of this many seconds.
+	Level         int64 `cbor:"13,keyasint,omitempty"` // user level of ActMinLevel
 
 	Pos uint64 `cbor:"-"` // position over all rooms; identifies the record for the next page
 }

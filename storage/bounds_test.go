@@ -22,7 +22,7 @@ var bounds = map[string]string{
 	"MaxPutMembers and maxRestricted":            "RoomPut",
 	"MaxPageUsers":                               "RemoveMembers EndRestrictions",
 	"inboxStep and maxInvitationsOfUser":         "FollowUp Block",
-	"maxPageMessages and maxEdits":               "DeleteMessages",
+	"maxPageMessages and maxEdits":               "DeleteMessages PublishDeletions",
 	"MaxRemindedRooms":                           "Remind",
 	"maxTombstones":                              "SetState",
 	"MaxPageRooms and MaxPageEntries":            "DeletePage ForgetUser",

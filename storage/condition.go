@@ -96,6 +96,9 @@ func (r *Room) Version() string {
 	if r.HistoryFrom > 0 {
 		sum = digest("%s history %d", sum, r.HistoryFrom)
 	}
+	if r.MinLevel > 0 || r.NoRepeats {
+		sum = digest("%s raids %d %t", sum, r.MinLevel, r.NoRepeats)
+	}
 	return sum + "." + strconv.FormatUint(r.Head.Seq, 10)
 }
 

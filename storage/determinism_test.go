@@ -40,7 +40,7 @@ func drawCommand(t *rapid.T) command.Command {
 	appendOf := func() *command.Append {
 		text := fmt.Sprint(small("text", 2))
 		a := say(r.Room, user.User, text)
-		a.From = user
+		a.From, a.Fingerprint = user, small("fingerprint", 2)
 		a.AutoCreate = command.RoomKind(small("kind", 3))
 		a.RoomsPerDay = int(small("per day", 3))
 		a.Mentions = rapid.SliceOfN(rapid.SampledFrom(testUsers), 0, 3).Draw(t, "mentions")
@@ -59,7 +59,14 @@ func drawCommand(t *rapid.T) command.Command {
 		}
 		return a
 	}
-	switch rapid.IntRange(0, 66).Draw(t, "command") {
+	switch rapid.IntRange(0, 69).Draw(t, "command") {
+	case 69:
+		return &command.PublishDeletions{Room: r, Page: small("page", 3)}
+	case 68:
+		return &command.Moderate{Room: r, By: byAdmin, Act: command.ActClear, DeleteSeconds: 60}
+	case 67:
+		act := rapid.SampledFrom([]command.Act{command.ActMinLevel, command.ActNoRepeats, command.ActAllowRepeats})
+		return &command.Moderate{Room: r, By: byAdmin, Act: act.Draw(t, "act"), Level: int64(small("level", 1))}
 	case 66:
 		return &command.DeleteMessages{Room: r, Action: small("action", 6), Seqs: []uint64{3, 2, 1}, Before: small("next", 2)}
 	case 65:

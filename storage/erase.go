@@ -14,8 +14,7 @@ const TypeDelete = command.TypeDelete
 // referencedMessage returns the message that an entry refers to, with the changes of this batch. If the entry
 // does not exist or is no message, it returns nil and the refusal.
 func (t *tx) referencedMessage(d *draft, seq uint64) (*Entry, command.Result) {
-	h := &d.head
-	if seq < h.First || seq > h.Seq || h.Index(seq) == h.Index(seq+1) {
+	if !d.head.has(seq) {
 		return nil, noSuchMessage(d.key, seq)
 	}
 	e := t.entry(d, seq)
@@ -26,6 +25,19 @@ func (t *tx) referencedMessage(d *draft, seq uint64) (*Entry, command.Result) {
 		return nil, command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf("entry %d is not a message", seq)}
 	}
 	return e, command.Result{}
+}
+
+// has reports whether the room stores an entry with this seq.
+func (h *Head) has(seq uint64) bool {
+	return seq >= h.First && seq <= h.Seq && h.Index(seq) != h.Index(seq+1)
+}
+
+// existingEntry returns an entry of any type with the changes of this batch, or nil if the room does not store it.
+func (t *tx) existingEntry(d *draft, seq uint64) *Entry {
+	if !d.head.has(seq) {
+		return nil
+	}
+	return t.entry(d, seq)
 }
 
 func noSuchMessage(k RoomKey, seq uint64) command.Result {
@@ -61,6 +73,11 @@ func (t *tx) messageToDelete(d *draft, c *command.Append, role Role) (*Entry, co
 func (t *tx) eraseMessage(d *draft, e, by *Entry, c *command.Append) {
 	t.endMessage(d, e)
 	t.replaceByStub(d, e, stubTail(e.Collapse))
+	t.auditDeletion(d, e, by, c)
+}
+
+// auditDeletion records the deletion of a message, unless its sender has deleted it.
+func (t *tx) auditDeletion(d *draft, e, by *Entry, c *command.Append) {
 	if c.From.User != e.User {
 		t.audit(d, by, AuditRecord{By: c.From.User, Act: TypeDelete, User: e.User, Target: e.Seq, Reason: c.Reason})
 	}

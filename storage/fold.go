@@ -86,7 +86,7 @@ func (t *tx) checkReference(d *draft, c *command.Append, role Role) (do func(e *
 	case TypeEdit:
 		return t.edit(d, c)
 	case TypeReaction:
-		return t.react(d, c)
+		return t.react(d, c, role)
 	}
 	if c.ReplyTo == 0 {
 		return nil, false, command.Result{}
@@ -129,7 +129,7 @@ func (t *tx) edit(d *draft, c *command.Append) (do func(e *Entry), repeated bool
 }
 
 // react adds or removes a user's reaction to a message.
-func (t *tx) react(d *draft, c *command.Append) (do func(e *Entry), repeated bool, r command.Result) {
+func (t *tx) react(d *draft, c *command.Append, role Role) (do func(e *Entry), repeated bool, r command.Result) {
 	target, r := t.unexpiredMessage(d, c.Target)
 	if target == nil {
 		return nil, false, r
@@ -150,6 +150,13 @@ func (t *tx) react(d *draft, c *command.Append) (do func(e *Entry), repeated boo
 	if i < 0 && len(f.Reactions) >= maxEmojis {
 		return nil, false, command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("a message has at most %d different reactions", maxEmojis)}
 	}
+	record := []byte{recordVersion}
+	if t.isViewer(d, c.From, role) && !c.Off {
+		if r := t.takeTurn(d, c.From); r.Outcome != command.Done {
+			return nil, false, r
+		}
+		record = kv.AppendNumber(record, uint64(t.now)) // for delete_messages
+	}
 	apply := func(*Entry) {
 		switch {
 		case c.Off:
@@ -158,10 +165,10 @@ func (t *tx) react(d *draft, c *command.Append) (do func(e *Entry), repeated boo
 				f.Reactions = slices.Delete(f.Reactions, i, i+1)
 			}
 		case i < 0:
-			t.set(k, []byte{recordVersion})
+			t.set(k, record)
 			f.Reactions = append(f.Reactions, Reaction{Emoji: strings.Clone(emoji), N: 1})
 		default:
-			t.set(k, []byte{recordVersion})
+			t.set(k, record)
 			f.Reactions[i].N++
 		}
 		t.indexName(d.key, c.From.User, c.Target)
@@ -225,13 +232,21 @@ func (s *Store) Reactions(k RoomKey, after UserReaction, limit int) (out []UserR
 		start = append(reactionKey(k, after.Seq, after.User, after.Emoji), separator)
 	}
 	err = s.scan(prefix, start, func(key, _ []byte) (bool, error) {
-		rest := key[len(prefix):]
-		if len(rest) < kv.NumberBytes {
+		r, ok := cutReactionKey(key[len(prefix):])
+		if !ok {
 			return false, fmt.Errorf("%w: reaction in room %q", ErrEntry, k.Room)
 		}
-		user, emoji, _ := bytes.Cut(rest[kv.NumberBytes:], []byte{separator})
-		out = append(out, UserReaction{Seq: binary.BigEndian.Uint64(rest), User: string(user), Emoji: string(emoji)})
+		out = append(out, r)
 		return len(out) < limit, nil
 	})
 	return out, err
+}
+
+// cutReactionKey decodes the part of a reaction's key that follows the room.
+func cutReactionKey(rest []byte) (r UserReaction, ok bool) {
+	if len(rest) < kv.NumberBytes {
+		return r, false
+	}
+	user, emoji, _ := bytes.Cut(rest[kv.NumberBytes:], []byte{separator})
+	return UserReaction{Seq: binary.BigEndian.Uint64(rest), User: string(user), Emoji: string(emoji)}, true
 }

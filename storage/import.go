@@ -148,6 +148,7 @@ func (t *tx) openImported(d *draft, p *Imported, exportedAt int64) {
 	t.addDirectUsers(d, exportedAt)
 	st.Kind, st.Guest, st.Frozen, st.Slow = r.Kind, r.Guest, r.Frozen, max(r.Slow, 0)
 	st.HistoryFrom, st.MaxLength, st.NoFiles = min(r.HistoryFrom, d.head.Seq+1), r.MaxLength, r.NoFiles
+	st.MinLevel, st.NoRepeats = max(r.MinLevel, 0), r.NoRepeats
 	d.setPair(st.Pair) // The room was private during its import.
 	st.Pinned = slices.DeleteFunc(slices.Clone(r.Pinned), func(seq uint64) bool {
 		e, _ := t.referencedMessage(d, seq)

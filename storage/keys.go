@@ -66,6 +66,8 @@ const (
 	prefixDeletedSource = '8'
 	prefixBackupState   = '9'
 	prefixBulkDeletion  = '!'
+	prefixErasedPage    = '#'
+	prefixRecentTexts   = '$'
 	prefixClaim         = 'n'
 	prefixPlain         = 't'
 	prefixSearch        = search.Prefix

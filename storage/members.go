@@ -24,7 +24,7 @@ func (t *tx) join(c *command.Join) command.Result {
 	if was.Banned > t.now && !c.By.Admin {
 		return t.checkSilenced(was)
 	}
-	if d.settings.isPublicManaged() && !c.By.Admin {
+	if d.settings.IsPublicManaged() && !c.By.Admin {
 		return governedByBackend("you can read and write here without joining")
 	}
 	invitation := t.invitation(d, c.By.User)
@@ -39,7 +39,7 @@ func (t *tx) join(c *command.Join) command.Result {
 	}
 	d.changeSettings().Members++
 	e := t.system(d, c.By, command.RoleMember, "joined")
-	m := command.Member{Role: command.RoleMember, Since: e.Seq, At: t.now, Muted: was.Muted}
+	m := command.Member{Role: command.RoleMember, Since: e.Seq, At: t.now, Muted: was.Muted, MuteSeq: was.MuteSeq}
 	t.setMember(d, c.By.User, m)
 	if invitation != nil {
 		t.audit(d, e, AuditRecord{By: invitation.By, Act: string(command.ActInvite), User: c.By.User})
@@ -64,7 +64,7 @@ func (t *tx) leave(c *command.Leave) command.Result {
 	}
 	d.changeSettings().Members--
 	e := t.system(d, c.By, was.Role, "left")
-	t.setMember(d, c.By.User, command.Member{Since: e.Seq, At: t.now, Muted: was.Muted})
+	t.setMember(d, c.By.User, command.Member{Since: e.Seq, At: t.now, Muted: was.Muted, MuteSeq: was.MuteSeq})
 	return command.Result{Present: true, Seq: e.Seq, TS: e.TS, Outbox: t.queueMembership(d.key, c.By.User, command.Member{Since: e.Seq}, nil)}
 }
 

@@ -57,8 +57,16 @@ func (t *tx) appendMessage(c *command.Append) command.Result {
 	if refusal.Outcome != command.Done {
 		return refusal
 	}
-	if r := d.settings.checkContent(c, role); r.Outcome != command.Done {
+	isViewer := t.isViewer(d, c.From, role)
+	if isViewer && c.Type == TypeDelete { // It passes slow mode and the filter, and no ban would remove it.
+		c = withoutContent(c)
+	}
+	if r := d.settings.checkContent(c, role, isViewer); r.Outcome != command.Done {
 		return r
+	}
+	texts, refusal := t.checkRepeat(d, c, role)
+	if refusal.Outcome != command.Done {
+		return refusal
 	}
 	do, repeated, refusal := t.checkReference(d, c, role)
 	if refusal.Outcome != command.Done || repeated {
@@ -74,6 +82,7 @@ func (t *tx) appendMessage(c *command.Append) command.Result {
 	e := &Entry{Type: c.Type, User: c.From.User, Device: c.Device, Collapse: c.Collapse, Expiry: t.inheritedExpiry(d, c.Type, c.Target)}
 	t.pushEntry(d, e, c.From, role, tailWithFiles(tail, files), c.TTL)
 	t.attachFiles(d.key, e, files)
+	t.rememberText(c, e, texts)
 	t.endMailedLogins(d, e)
 	if c.CID != "" {
 		t.storeCID(d, c, e)
@@ -112,7 +121,7 @@ func (t *tx) checkWriter(d *draft, from command.Actor) (Role, command.Result) {
 		if r := t.checkSilenced(t.member(d, from.User)); r.Outcome != command.Done {
 			return "", r
 		}
-		return command.RoleGuest, command.Result{}
+		return command.RoleGuest, d.settings.CheckLevel(nil)
 	}
 	if d.governsAsService(from) {
 		return "", command.Result{}
@@ -129,6 +138,9 @@ func (t *tx) checkWriter(d *draft, from command.Actor) (Role, command.Result) {
 	}
 	if r := t.checkSilenced(m); r.Outcome != command.Done && !from.Admin {
 		return "", r
+	}
+	if d.settings.MinLevel > 0 && !IsStaff(from, m.Role) {
+		return m.Role, d.settings.CheckLevel(t.currentSender(d.key.NS, from).Level)
 	}
 	if m.Role == "" && t.level < 2 {
 		return command.RoleMember, command.Result{}

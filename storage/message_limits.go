@@ -33,7 +33,7 @@ func (st *settings) CheckLength(characters int) command.Result {
 }
 
 // checkContent refuses an entry that breaks a limit of the room. A moderator's deletion is exempt, for its reason.
-func (st *settings) checkContent(c *command.Append, role Role) command.Result {
+func (st *settings) checkContent(c *command.Append, role Role, isViewer bool) command.Result {
 	if len(c.Files) > 0 && st.NoFiles {
 		return st.CheckFiles()
 	}
@@ -41,8 +41,13 @@ func (st *settings) checkContent(c *command.Append, role Role) command.Result {
 	if st.MaxLength == 0 || (c.Type == TypeDelete && isModerator) {
 		return command.Result{}
 	}
-	inText, inOther := countCharacters(c.Tail)
-	if most := max(st.MaxLength, minOtherData); int64(inOther) > int64(most) {
+	envelope, most := slices.Concat([]byte(`{"":0`), c.Tail, []byte("}")), max(st.MaxLength, minOtherData)
+	if inMeta := utf8.RuneCount(text.Member(envelope, "meta")); isViewer && int64(inMeta) > int64(most) {
+		const detail = "meta has %d characters, and this room allows %d (max_length); shorten it"
+		return command.Result{Outcome: command.TooLarge, Detail: fmt.Sprintf(detail, inMeta, most)}
+	}
+	inText, inOther := countCharacters(text.Member(envelope, "data"))
+	if int64(inOther) > int64(most) {
 		const detail = "data has %d characters beside its text, and this room allows %d (max_length); shorten it"
 		return command.Result{Outcome: command.TooLarge, Detail: fmt.Sprintf(detail, inOther, most)}
 	}
@@ -51,8 +56,7 @@ func (st *settings) checkContent(c *command.Append, role Role) command.Result {
 
 // countCharacters returns the code points of the text in a message's data, and those of the remaining JSON of the data.
 // The text is data.text, or data itself if that is a string.
-func countCharacters(tail []byte) (inText, inOther int) {
-	data := text.Member(slices.Concat([]byte(`{"":0`), tail, []byte("}")), "data")
+func countCharacters(data []byte) (inText, inOther int) {
 	quoted := data
 	var members map[string]json.RawMessage // Clients write data in any form, which text.Member cannot read.
 	if json.Unmarshal(data, &members) == nil {

@@ -83,6 +83,11 @@ var acts = map[command.Act]rule{
 	command.ActAnnounce: {event: "announced", least: rankOperator, do: (*tx).announce},
 	command.ActRole:     {event: "role", least: rankOwner, user: true, do: (*tx).setRole},
 	command.ActInvite:   {event: "invited", least: rankOperator, user: true, do: (*tx).invite},
+
+	command.ActMinLevel:     {event: "min_level", least: rankOperator, do: (*tx).setMinLevel},
+	command.ActNoRepeats:    {event: "no_repeats", least: rankOperator, do: (*tx).setNoRepeats},
+	command.ActAllowRepeats: {event: "no_repeats", least: rankOperator, do: (*tx).setNoRepeats},
+	command.ActClear:        {event: "cleared", least: rankOperator, do: (*tx).clearMessages},
 }
 
 func (t *tx) moderate(c *command.Moderate) command.Result {
@@ -91,7 +96,7 @@ func (t *tx) moderate(c *command.Moderate) command.Result {
 		return noRoom(c.Room)
 	}
 	a, ok := acts[c.Act]
-	if !ok {
+	if !ok || (t.level < 7 && c.Act.IsAgainstRaids()) {
 		return command.Result{Outcome: command.Conflict, Detail: "unknown action"}
 	}
 	by := t.rank(d, c.By)
@@ -138,7 +143,7 @@ func (t *tx) moderate(c *command.Moderate) command.Result {
 	}
 	t.audit(d, e, AuditRecord{
 		By: c.By.User, Act: string(c.Act), User: c.User, Reason: c.Reason, Until: did.until, Seconds: did.seconds,
-		Role: c.Role, Target: c.Target, DeleteSeconds: t.beginBulkDeletion(d, c, e),
+		Role: c.Role, Target: c.Target, Level: c.Level, DeleteSeconds: t.beginBulkDeletion(d, c, e),
 	})
 	return r
 }
@@ -149,6 +154,15 @@ func (t *tx) endTime(seconds int64) int64 {
 		return command.Forever
 	}
 	return t.now + min(seconds, maxSeconds)*1000
+}
+
+// restrictionEnd returns the end of a mute or ban that follows one with the end was. A moderator cannot shorten it,
+// because a second moderator who reacts to the same message would do so unknowingly. An API key can.
+func (t *tx) restrictionEnd(c *command.Moderate, was int64) int64 {
+	if t.level >= 7 && !c.By.IsService() {
+		return max(t.endTime(c.Seconds), was)
+	}
+	return t.endTime(c.Seconds)
 }
 
 func untilJSON(until int64) []byte {
@@ -201,7 +215,10 @@ func (t *tx) mute(d *draft, c *command.Moderate, m command.Member) (*actResult, 
 	if r := t.checkRestricted(d, m); r.Outcome != command.Done {
 		return nil, r
 	}
-	m.Muted = t.endTime(c.Seconds)
+	m.Muted, m.MuteSeq = t.restrictionEnd(c, m.Muted), 0
+	if t.level >= 7 && c.Reason != "" {
+		m.MuteSeq = max(d.head.Seq, t.meta.Floor) + 1 // the entry of this action
+	}
 	t.setRestriction(d, c.User, m)
 	return &actResult{extra: untilJSON(m.Muted), until: m.Muted}, command.Result{}
 }
@@ -210,7 +227,7 @@ func (t *tx) unmute(d *draft, c *command.Moderate, m command.Member) (*actResult
 	if m.Muted <= t.now {
 		return nil, command.Result{}
 	}
-	m.Muted = 0
+	m.Muted, m.MuteSeq = 0, 0
 	t.setRestriction(d, c.User, m)
 	return &actResult{}, command.Result{}
 }
@@ -219,7 +236,7 @@ func (t *tx) ban(d *draft, c *command.Moderate, m command.Member) (*actResult, c
 	if r := t.checkRestricted(d, m); r.Outcome != command.Done {
 		return nil, r
 	}
-	until := t.endTime(c.Seconds)
+	until := t.restrictionEnd(c, m.Banned)
 	if d.settings.Kind == command.Direct { // its two users stay members
 		m.Banned = until
 		t.setRestriction(d, c.User, m)
@@ -231,7 +248,8 @@ func (t *tx) ban(d *draft, c *command.Moderate, m command.Member) (*actResult, c
 		if m.Role == "" && t.isStrangerTo(d.key.NS, c.By, c.User) {
 			n = nil
 		}
-		return t.endMembership(d, c.User, m, command.Member{Since: e.Seq, At: t.now, Muted: m.Muted, Banned: until}, n)
+		left := command.Member{Since: e.Seq, At: t.now, Muted: m.Muted, MuteSeq: m.MuteSeq, Banned: until}
+		return t.endMembership(d, c.User, m, left, n)
 	}}, command.Result{}
 }
 
@@ -256,7 +274,7 @@ func (t *tx) kick(d *draft, c *command.Moderate, m command.Member) (*actResult, 
 	}
 	return &actResult{after: func(e *Entry) uint64 {
 		n := newNotification(InboxRemoved, d.key, c.By, c.User, e.Seq, []byte(`,"event":"removed"`)).withReason(c.Reason)
-		return t.endMembership(d, c.User, m, command.Member{Since: e.Seq, At: t.now, Muted: m.Muted}, n)
+		return t.endMembership(d, c.User, m, command.Member{Since: e.Seq, At: t.now, Muted: m.Muted, MuteSeq: m.MuteSeq}, n)
 	}}, command.Result{}
 }
 
@@ -317,7 +335,7 @@ func (t *tx) invite(d *draft, c *command.Moderate, m command.Member) (*actResult
 	}
 	return &actResult{after: func(e *Entry) uint64 {
 		d.changeSettings().Members++
-		m = command.Member{Role: command.RoleMember, Since: e.Seq, At: t.now, Muted: m.Muted}
+		m = command.Member{Role: command.RoleMember, Since: e.Seq, At: t.now, Muted: m.Muted, MuteSeq: m.MuteSeq}
 		t.setMember(d, c.User, m)
 		return t.queueMembership(d.key, c.User, m, newNotification(InboxInvited, d.key, c.By, c.User, e.Seq, nil).withReason(c.Reason))
 	}}, command.Result{}

@@ -11,8 +11,9 @@ import (
 	"github.com/madang-chat/madang/storage/kv"
 )
 
-// A mute or ban can delete the recent messages of its user. Its command only stores a record. The leader then finds the
-// messages, newest first, and proposes them in pages. Each page moves the record, so a new leader continues there.
+// A mute or ban can delete the recent messages of its user, and a clear those of all viewers. The command only stores a
+// record. The leader then finds the messages, newest first, and proposes them in pages. Each page moves the record, so
+// a new leader continues there.
 
 // MaxDeleteSeconds limits the age of the messages that a mute or ban deletes to seven days.
 const MaxDeleteSeconds = 7 * 24 * 60 * 60
@@ -29,6 +30,10 @@ type bulkDeletion struct {
 	Since  int64  `cbor:"1,keyasint"`           // Messages before this log time stay.
 	First  uint64 `cbor:"2,keyasint,omitempty"` // Messages before this seq are hidden from the moderator, and stay.
 	Before uint64 `cbor:"3,keyasint"`           // The next page looks below this seq.
+
+	// Since level 7.
+	IsThorough bool `cbor:"4,keyasint,omitempty"` // also covers edits and reactions, and leaves no text in stubs
+	IsClear    bool `cbor:"5,keyasint,omitempty"` // covers all viewers instead of one user
 }
 
 func bulkDeletionKey(k RoomKey, action uint64) []byte {
@@ -37,12 +42,14 @@ func bulkDeletionKey(k RoomKey, action uint64) []byte {
 
 // beginBulkDeletion stores the record if the action asks for it, and returns the seconds that it covers.
 func (t *tx) beginBulkDeletion(d *draft, c *command.Moderate, action *Entry) (seconds int64) {
-	if c.DeleteSeconds <= 0 || (c.Act != command.ActMute && c.Act != command.ActBan) {
+	isClear := c.Act == command.ActClear
+	if c.DeleteSeconds <= 0 || (c.Act != command.ActMute && c.Act != command.ActBan && !isClear) {
 		return 0
 	}
 	seconds = min(c.DeleteSeconds, MaxDeleteSeconds)
-	job := bulkDeletion{Since: action.TS - seconds*1000, Before: action.Seq}
-	if !c.By.Admin {
+	job := bulkDeletion{Since: action.TS - seconds*1000, Before: action.Seq, IsClear: isClear}
+	job.IsThorough = isClear || (t.level >= 7 && d.settings.IsPublicManaged())
+	if !c.By.Admin && !isClear {
 		job.First = d.settings.FirstVisible(t.member(d, c.By.User), false)
 	}
 	t.set(bulkDeletionKey(d.key, action.Seq), encodeRecord(job))
@@ -58,13 +65,29 @@ func restrictedBy(action *Entry) string {
 	return ""
 }
 
+// covers reports whether the deletion applies to an entry. user is the muted or banned user.
 func (b *bulkDeletion) covers(e *Entry, user string) bool {
 	isInRange := e.TS >= b.Since && e.Seq >= b.First && e.Seq < b.Before
-	return isInRange && user != "" && e.User == user && e.Message() && e.Erased == 0
+	hasText := e.Message() && e.Erased == 0
+	if b.IsThorough {
+		hasText = (e.Erased == 0 && (e.Message() || changesMessage(e.Type))) || isStubWithText(e)
+	}
+	if !isInRange || !hasText {
+		return false
+	}
+	if b.IsClear {
+		return !e.IsOfStaff()
+	}
+	return user != "" && e.User == user
+}
+
+// isStubWithText reports whether an earlier deletion has left the type or collapse_key that the sender chose.
+func isStubWithText(e *Entry) bool {
+	return e.Erased > 0 && e.Message() && (e.Type != TypeText || text.Member(e.JSON, "collapse_key") != nil)
 }
 
 func (t *tx) deleteMessages(c *command.DeleteMessages) command.Result {
-	if len(c.Seqs) > maxPageMessages {
+	if len(c.Seqs) > maxPageMessages || len(c.Reactions) > maxPageMessages {
 		detail := fmt.Sprintf("a command deletes at most %d messages", maxPageMessages)
 		return command.Result{Outcome: command.Limit, Detail: detail}
 	}
@@ -76,6 +99,7 @@ func (t *tx) deleteMessages(c *command.DeleteMessages) command.Result {
 	if c.Action >= d.head.First { // Otherwise retention has removed the action, and all messages before it.
 		if action := t.entry(d, c.Action); action != nil {
 			t.deleteCovered(d, job, action, c.Seqs)
+			t.deleteReactions(d, job, action, c.Reactions)
 		}
 	}
 	if c.Before == 0 {
@@ -87,24 +111,95 @@ func (t *tx) deleteMessages(c *command.DeleteMessages) command.Result {
 	return command.Result{Seq: d.head.Seq}
 }
 
-// deleteCovered deletes each message as the moderator's mod.delete does.
+// deleteCovered deletes each message as the moderator's mod.delete does. A clear appends its entries later.
 func (t *tx) deleteCovered(d *draft, job *bulkDeletion, action *Entry, seqs []uint64) {
-	user, by := restrictedBy(action), command.Actor{User: action.User}
-	if t.deleted(d.key.NS, by.User) {
-		by.User = DeletedUser
-	}
+	user, by := restrictedBy(action), t.moderatorOf(d, action)
+	page := erasedPage{Action: action.Seq}
 	for _, seq := range seqs {
-		message, _ := t.referencedMessage(d, seq)
-		if message == nil || !job.covers(message, user) {
+		e := t.existingEntry(d, seq)
+		if e == nil || !job.covers(e, user) {
 			continue
 		}
-		e := &Entry{Type: TypeDelete, User: by.User, Expiry: t.inheritedExpiry(d, TypeDelete, seq)}
-		t.pushEntry(d, e, by, t.member(d, by.User).Role, append(targetJSON(seq), `,"data":{}`...), 0)
-		t.eraseMessage(d, message, e, &command.Append{From: by})
+		if e = t.messageOrErase(d, job, e, user); e == nil {
+			continue
+		}
+		if job.IsClear {
+			page.Seqs = append(page.Seqs, e.Seq)
+		} else {
+			t.auditDeletion(d, e, t.pushDeletion(d, by, e.Seq), &command.Append{From: by})
+		}
+		t.endMessage(d, e)
+		t.replaceEntry(d, job.stubOf(d.key, *e))
+	}
+	if len(page.Seqs) > 0 {
+		t.set(erasedPageKey(d.key, slices.Max(page.Seqs)), encodeRecord(page))
+		t.changed.Deletions = true
 	}
 }
 
-// IsDeletingMessages reports whether the mute or ban with this seq has further messages to delete.
+// messageOrErase returns the message to delete for a covered entry. If there is none, it removes the entry's own text.
+func (t *tx) messageOrErase(d *draft, job *bulkDeletion, e *Entry, user string) *Entry {
+	switch {
+	case e.Erased > 0:
+		t.replaceEntry(d, job.stubOf(d.key, *e))
+	case e.Type == TypeReaction:
+		t.removeReactionOf(d, e, e.User)
+		t.changed.addReacted(Reacted{Room: d.key, Seq: e.target()})
+		t.replaceByStub(d, e, changeStubTail(TypeReaction, e.target()))
+	case e.Type == TypeEdit:
+		message, _ := t.referencedMessage(d, e.target())
+		if message == nil || message.Erased > 0 { // Retention can remove a message before its edits.
+			t.replaceByStub(d, e, changeStubTail(TypeEdit, e.target()))
+		} else if !job.covers(message, user) { // A covered one has its own turn, which keeps the order.
+			return message
+		}
+	default:
+		return e
+	}
+	return nil
+}
+
+// stubOf returns the stub of a message. A thorough deletion also drops the type and the collapse_key, which the sender
+// has chosen too. The stored entry keeps the key, so that older messages stay replaced.
+func (b *bulkDeletion) stubOf(k RoomKey, e Entry) *Entry {
+	if !b.IsThorough {
+		return e.stub(k, stubTail(e.Collapse))
+	}
+	e.Type = TypeText
+	return e.stub(k, stubTail(""))
+}
+
+// moderatorOf returns the sender of the deletions that an action causes.
+func (t *tx) moderatorOf(d *draft, action *Entry) command.Actor {
+	if t.deleted(d.key.NS, action.User) {
+		return command.Actor{User: DeletedUser}
+	}
+	return command.Actor{User: action.User}
+}
+
+func (t *tx) pushDeletion(d *draft, by command.Actor, target uint64) *Entry {
+	e := &Entry{Type: TypeDelete, User: by.User, Expiry: t.inheritedExpiry(d, TypeDelete, target)}
+	return t.pushEntry(d, e, by, t.member(d, by.User).Role, append(targetJSON(target), `,"data":{}`...), 0)
+}
+
+// coversReaction reports whether the deletion applies to a user's stored reaction. Only those of viewers have a time.
+func (b *bulkDeletion) coversReaction(action *Entry, user string, record []byte) bool {
+	if !b.IsThorough || len(record) <= kv.NumberBytes {
+		return false
+	}
+	at := int64(kv.LastNumber(record))
+	return at >= b.Since && at <= action.TS && (b.IsClear || user == restrictedBy(action))
+}
+
+func (t *tx) deleteReactions(d *draft, job *bulkDeletion, action *Entry, reactions []command.ReactionOf) {
+	for _, r := range reactions {
+		if k := reactionKey(d.key, r.Seq, r.User, r.Emoji); job.coversReaction(action, r.User, t.get(k)) {
+			t.forgetReaction(&deleteTarget{user: UserKey{NS: d.key.NS, User: r.User}}, k)
+		}
+	}
+}
+
+// IsDeletingMessages reports whether the action with this seq has further messages to delete.
 func (s *Store) IsDeletingMessages(k RoomKey, action uint64) (bool, error) {
 	b, err := s.read(bulkDeletionKey(k, action))
 	return b != nil, err
@@ -134,7 +229,7 @@ func (s *Store) FillPage(page *command.DeleteMessages) error {
 		return err
 	}
 	action, err := s.storedEntry(k, page.Action)
-	if action == nil || restrictedBy(action) == "" {
+	if action == nil || (restrictedBy(action) == "" && !job.IsClear) {
 		return err
 	}
 	first, err := s.SeqSince(k, &r.Head, job.Since)
@@ -166,10 +261,33 @@ func (s *Store) FillPage(page *command.DeleteMessages) error {
 		}
 		reads += len(entries)
 	}
+	if page.Before == 0 && job.IsThorough {
+		return s.addReactions(page, &job, action)
+	}
 	return nil
 }
 
+// addReactions adds the covered reactions to the last pages. In a large room they have no entries.
+func (s *Store) addReactions(page *command.DeleteMessages, job *bulkDeletion, action *Entry) error {
+	sections, err := s.SectionsNaming(page.Room, restrictedBy(action)) // the whole log for a clear
+	prefix := key(prefixReaction, page.Room.NS, page.Room.Room)
+	for i := 0; i < len(sections) && err == nil && page.Before == 0; i++ {
+		err = s.scan(prefix, kv.AppendNumber(slices.Clip(prefix), sections[i].From), func(k, v []byte) (bool, error) {
+			r, ok := cutReactionKey(k[len(prefix):])
+			if ok && r.Seq <= sections[i].To && job.coversReaction(action, r.User, v) {
+				page.Reactions = append(page.Reactions, command.ReactionOf(r))
+			}
+			if len(page.Reactions) == maxPageMessages {
+				page.Before = max(job.Before, 1)
+			}
+			return r.Seq <= sections[i].To && page.Before == 0, nil
+		})
+	}
+	return err
+}
+
 // sectionBefore returns the newest entries of a section below a seq, or none if the section does not name the user.
+// A clear has no user.
 func (s *Store) sectionBefore(k RoomKey, section, before uint64, user string) ([]*Entry, error) {
 	if section > 0 && s.hasIndexOf(user) {
 		if listed, err := s.read(namingSectionKey(k, section, user)); listed == nil {

@@ -45,6 +45,9 @@ func TestModerationAccess(t *testing.T) {
 		for by, rank := range ranks {
 			for _, whom := range []string{"olga", "otto", "max", "zoe"} {
 				l := moderated(t, command.Private)
+				if a.IsAgainstRaids() {
+					l.raise(7)
+				}
 				before := l.head("r").Seq
 				r := l.do(act(by, a, whom))
 				least := 2

@@ -182,9 +182,18 @@ func roomRecords() []recordKind {
 			deleteRoom: duty{by: "removeMembers"}, exportRoom: isDelivery,
 			deleteUser: duty{by: "removeMembers"}, exportUser: isDelivery, endMessage: noMessage,
 		},
-		{ // ! ns 00 room 00 seq: progress of deleting the messages that a mute or ban covers (moderate_delete.go)
+		{ // ! ns 00 room 00 seq: progress of deleting the messages that an action covers (moderate_delete.go)
 			prefix: string(prefixBulkDeletion), owner: ofRoom, cbor: []any{bulkDeletion{}}, isNumbered: true,
 			check: isRecord[bulkDeletion], deleteRoom: wholeRoom, exportRoom: isDelivery, endMessage: noMessage,
+		},
+		{ // # ns 00 room 00 ^seq: messages that a clear has erased, until they get their entries (moderate_clear.go)
+			prefix: string(prefixErasedPage), owner: ofRoom, cbor: []any{erasedPage{}}, isNumbered: true,
+			check: isRecord[erasedPage], deleteRoom: wholeRoom, exportRoom: isDelivery, endMessage: noMessage,
+		},
+		{ // $ ns 00 room 00 user: hashes of the user's last texts, while the room has no_repeats (viewers.go)
+			prefix: string(prefixRecentTexts), owner: ofRoom, cbor: []any{recentTexts{}}, check: isRecord[recentTexts],
+			deleteRoom: wholeRoom, exportRoom: isDerived, exportUser: isDerived, endMessage: findsRepeats,
+			deleteUser: duty{find: &sweep{isLastMessageOf, (*tx).forgetLastMessage}, within: userKeys},
 		},
 		{ // u ns 00 room 00 user: a member who chose all notifications (choices.go)
 			prefix: string(prefixNotifyAll), owner: ofRoom, check: (*verifier).notifyAll,
@@ -276,7 +285,7 @@ func roomRecords() []recordKind {
 			deleteUser: duty{by: "deleteInbox", reason: "the inbox of a new user of that name continues the numbers"}, exportUser: isDerived,
 			endMessage: noMessage,
 		},
-		{ // A ns 00 room 00 pos: audit record (moderate.go)
+		{ // A ns 00 room 00 pos: audit record (audit.go)
 			prefix: string(prefixAudit), owner: ofRoom, cbor: []any{AuditRecord{}}, check: isRecord[AuditRecord], isNumbered: true,
 			deleteRoom: isAudit, exportRoom: isAudit, deleteUser: isAudit, exportUser: isAudit, endMessage: isAudit,
 		},

@@ -139,6 +139,15 @@ func sampleAt(t *testing.T, fs vfs.FS, level int) *testLog {
 	if level >= 4 {
 		l.done(&command.AddKeyPackages{Device: device, Packages: []string{"1"}})
 	}
+	if level >= 7 {
+		l.now += 2000
+		l.done(&command.Moderate{Room: r, By: admin, Act: command.ActUnmute, User: SampleUser})
+		l.done(&command.Moderate{Room: r, By: admin, Act: command.ActNoRepeats})
+		l.done(withFingerprint(say(SampleRoom, SampleUser, "once"), 1))
+		l.done(&command.Moderate{Room: r, By: admin, Act: command.ActMute, User: SampleUser})
+		l.done(&command.Moderate{Room: r, By: admin, Act: command.ActClear, DeleteSeconds: 1})
+		l.deleteInPages()
+	}
 	if level >= 6 {
 		l.done(&command.Moderate{Room: r, By: admin, Act: command.ActMute, User: "cat", DeleteSeconds: 1})
 	}

@@ -228,6 +228,12 @@ type settings struct {
 	// Since level 6.
 	MaxLength uint32 `cbor:"110,keyasint,omitempty"` // A text has at most this many characters; 0 is no limit.
 	NoFiles   bool   `cbor:"111,keyasint,omitempty"`
+
+	// Since level 7.
+	MinLevel   int64  `cbor:"115,keyasint,omitempty"` // lowest user level that may write; 0 = no limit
+	NoRepeats  bool   `cbor:"116,keyasint,omitempty"`
+	ClearSeq   uint64 `cbor:"117,keyasint,omitempty"` // entry of the newest clear by a moderator; 0 = none
+	ClearSince int64  `cbor:"118,keyasint,omitempty"` // log time from which that clear deletes, in ms
 }
 
 // Room is an immutable snapshot of a room: its settings and its head. Its slices must not be changed.

@@ -100,6 +100,8 @@ func (t *tx) checkPutSettings(d *draft, c *command.RoomPut) command.Result {
 		return refused("history: only a private room can hide its history from new members")
 	case c.Slow != nil && (*c.Slow < 0 || *c.Slow > maxSeconds):
 		return refused("slow_mode: it must not be negative or too large")
+	case c.MinLevel != nil && *c.MinLevel < 0:
+		return refused("min_level: it must not be negative")
 	}
 	return command.Result{}
 }
@@ -162,6 +164,8 @@ func (t *tx) makeManagedRoom(d *draft, c *command.RoomPut, attributes []command.
 	setIfGiven(&st.Slow, c.Slow)
 	setIfGiven(&st.MaxLength, c.MaxLength)
 	setIfGiven(&st.NoFiles, c.NoFiles)
+	setIfGiven(&st.MinLevel, c.MinLevel)
+	setIfGiven(&st.NoRepeats, c.NoRepeats)
 	if c.HideHistory != nil && *c.HideHistory {
 		st.HistoryFrom = d.head.Seq + 1
 	}
@@ -206,8 +210,14 @@ func (t *tx) putRoomSettings(d *draft, c *command.RoomPut, attributes []command.
 
 func differs[T comparable](given *T, stored T) bool { return given != nil && *given != stored }
 
-// putModeration sets the freeze and the slow mode as a moderator does. Each change appends an entry.
+// putModeration changes the settings of moderators as a moderator does. Each change appends an entry.
 func (t *tx) putModeration(c *command.RoomPut) {
+	if c.MinLevel != nil {
+		t.moderate(&command.Moderate{Room: c.Room, By: c.By, Act: command.ActMinLevel, Level: *c.MinLevel})
+	}
+	if c.NoRepeats != nil {
+		t.moderate(&command.Moderate{Room: c.Room, By: c.By, Act: command.RepeatsAct(*c.NoRepeats)})
+	}
 	if c.Slow != nil {
 		t.moderate(&command.Moderate{Room: c.Room, By: c.By, Act: command.ActSlow, Seconds: *c.Slow})
 	}
@@ -285,7 +295,8 @@ func (d *draft) governsAsService(by command.Actor) bool {
 	return d.settings.IsManaged && by.IsService()
 }
 
-func (st *settings) isPublicManaged() bool { return st.IsManaged && st.Kind == command.Public }
+// IsPublicManaged reports whether the room is one for an audience: its members are the staff, and all others viewers.
+func (st *settings) IsPublicManaged() bool { return st.IsManaged && st.Kind == command.Public }
 
 func governedByBackend(remedy string) command.Result {
 	return command.Result{Outcome: command.Forbidden, Detail: "the app's backend manages this room; " + remedy}

@@ -76,6 +76,13 @@ var rulesOfLevels = map[string]string{
 	"importSettings": "TestPublicManagedRoomIsImportedFromLevel6",
 	"besideJoining":  "TestMarkStopsBeforeTheJoiningFromLevel6",
 
+	"moderate":          "TestRaidsAreStoppedFromLevel7",
+	"restrictionEnd":    "TestModeratorKeepsALongerRestrictionFromLevel7",
+	"mute":              "TestModeratorKeepsALongerRestrictionFromLevel7",
+	"removeReactionOf":  "TestOtherKeysOfAReactionAreIgnoredFromLevel7",
+	"isViewer":          "TestViewersHaveMoreRulesFromLevel7",
+	"beginBulkDeletion": "TestViewersHaveMoreRulesFromLevel7",
+
 	"advanceTime": "TestJumpRemovesNoLoginFromLevel6",
 
 	"newCreation": "TestNamesHaveCreationsFromLevel5",

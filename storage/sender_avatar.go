@@ -16,7 +16,7 @@ const MaxAvatarBytes = 1024
 
 // avatarOf returns the picture for a new entry: the attribute avatar of its writer, or else the claim picture.
 func (t *tx) avatarOf(d *draft, e *Entry) string {
-	if d.settings == nil || !d.settings.isPublicManaged() || !e.Message() || !isIndexedUser(e.User) {
+	if d.settings == nil || !d.settings.IsPublicManaged() || !e.Message() || !isIndexedUser(e.User) {
 		return ""
 	}
 	rec := t.user(UserKey{NS: d.key.NS, User: e.User})

@@ -29,7 +29,7 @@ func (t *tx) lastMessageTime(k RoomKey, user string) int64 {
 // takesTurn reports whether an entry counts for slow mode. In a public managed room an edit does, since it shows a
 // crowd new text. The edit that ends a stream belongs to its message.
 func (t *tx) takesTurn(d *draft, c *command.Append) bool {
-	if c.Type == TypeEdit && d.settings.isPublicManaged() {
+	if c.Type == TypeEdit && d.settings.IsPublicManaged() {
 		return t.get(streamKey(d.key, c.Target)) == nil
 	}
 	return countsAsMessage(c.Type)
@@ -40,9 +40,20 @@ func (t *tx) checkSlowMode(d *draft, c *command.Append, role Role) command.Resul
 	if d.settings.Slow == 0 || c.From.Admin || rankOf(role) >= rankOperator || !t.takesTurn(d, c) {
 		return command.Result{}
 	}
-	writer, each := c.From.User, ""
-	if c.From.Guest && d.settings.isPublicManaged() { // Each new token gives a guest a new name.
-		writer, each = "guest~", " for all guests together; log in"
+	return t.takeTurn(d, c.From)
+}
+
+// allGuests stands for all guests of a room together, because each new token gives a guest a new name.
+const allGuests = "guest~"
+
+// takeTurn records that a writer has written in slow mode, or refuses a writer who must still wait.
+func (t *tx) takeTurn(d *draft, from command.Actor) command.Result {
+	if d.settings.Slow == 0 {
+		return command.Result{}
+	}
+	writer, each := from.User, ""
+	if from.Guest && d.settings.IsPublicManaged() {
+		writer, each = allGuests, " for all guests together; log in"
 	}
 	last := t.lastMessageTime(d.key, writer) // It can be in the future after a correction of log time.
 	if last != 0 && last <= t.now && t.now < last+d.settings.Slow*1000 {

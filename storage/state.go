@@ -73,7 +73,7 @@ func (t *tx) setState(c *command.SetState) command.Result {
 		return refused
 	}
 	switch standing := t.rank(d, c.From); {
-	case standing < rankMember && d.settings.isPublicManaged():
+	case standing < rankMember && d.settings.IsPublicManaged():
 		return governedByBackend("only its staff can set state keys")
 	case standing < rankMember:
 		return command.Result{Outcome: command.NotMember, Detail: "only members can set state keys; join the room first"}

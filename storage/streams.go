@@ -71,6 +71,9 @@ func (t *tx) endStream(c *command.EndStream) command.Result {
 	if writer == DeletedUser || t.deleted(c.Room.NS, writer) {
 		writer, said = DeletedUser, ""
 	}
+	if d.settings.NoRepeats && !message.IsOfStaff() { // Nothing has compared the text of its pieces.
+		said = ""
+	}
 	tail := slices.Concat([]byte(`,"end":"`+c.End+`"`), targetJSON(c.Seq), []byte(`,"data":{"text":`))
 	edit := &Entry{Type: TypeEdit, User: writer, Expiry: message.Expiry}
 	t.pushEntry(d, edit, command.Actor{User: writer}, t.member(d, writer).Role, append(command.AppendString(tail, said), '}'), 0)

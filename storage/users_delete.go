@@ -433,15 +433,13 @@ const eventWithdrawn = "withdrawn"
 // removeReactionOf removes the reaction that an entry of a deleted user made. The key of a reaction has the user's
 // name, and the counts must match the keys.
 func (t *tx) removeReactionOf(d *draft, e *Entry, user string) {
-	var j struct {
-		Target uint64
-		Data   struct{ Emoji string }
+	var j struct{ Data struct{ Emoji string } }
+	if t.level >= 7 || json.Unmarshal(e.JSON, &j) != nil { // A struct also matches a client's other keys, such as EMOJI.
+		var data map[string]json.RawMessage
+		_ = json.Unmarshal(text.Member(e.JSON, "data"), &data) // Without an emoji there is nothing to remove.
+		_ = json.Unmarshal(data["emoji"], &j.Data.Emoji)
 	}
-	if err := json.Unmarshal(e.JSON, &j); err != nil {
-		t.fail(fmt.Errorf("%w: seq %d of room %q: %w", ErrEntry, e.Seq, d.key.Room, err))
-		return
-	}
-	t.removeReaction(d, j.Target, user, j.Data.Emoji)
+	t.removeReaction(d, e.target(), user, j.Data.Emoji)
 }
 
 // removeNameFromNotification removes a name from a notification: that of the acting user, or of the contact it is

@@ -93,13 +93,14 @@ type AuditedRead struct {
 
 // Calls implements the calls of HTTP and MQTT. It is safe for concurrent use.
 type Calls struct {
-	cfg        Config
-	log        *slog.Logger
-	now        atomic.Pointer[Limits]
-	follows    follows
-	allowances allowances
-	filters    filters
-	created    rate.Sometimes // limits the log lines about new rooms
+	cfg         Config
+	log         *slog.Logger
+	now         atomic.Pointer[Limits]
+	follows     follows
+	allowances  allowances
+	filters     filters
+	deletedRuns deletedRuns
+	created     rate.Sometimes // limits the log lines about new rooms
 
 	// readEntries is Store.Entries for pages of history. Tests replace it, to count the reads or to write between them.
 	readEntries entryReader
@@ -130,6 +131,7 @@ func New(cfg Config) *Calls {
 	}
 	c := &Calls{cfg: cfg, log: cfg.Logger.With("component", "calls"), readEntries: cfg.Store.Entries}
 	c.created = rate.Sometimes{First: 10, Interval: time.Second}
+	c.deletedRuns = newDeletedRuns()
 	c.SetLimits(cfg.Limits)
 	c.follows.watch = cfg.Store.Watch
 	if c.cfg.Online == nil {

@@ -40,10 +40,16 @@ func (f *filters) of(ns string, rules *storage.Rules) *filter.Filter {
 // the text as sent, so a repeat is a duplicate under any rules.
 func (c *Calls) filterMessage(cmd *command.Append) error {
 	rules := c.cfg.Store.Rules(cmd.Room.NS)
-	if len(rules.ForbiddenWords)+len(rules.ForbiddenLinks) == 0 || cmd.Type == envelope.TypeDelete || cmd.Type == envelope.TypeReaction {
+	if len(rules.ForbiddenWords)+len(rules.ForbiddenLinks) == 0 || cmd.Type == envelope.TypeDelete {
 		return nil
 	}
 	f := c.filterFor(cmd.Room, cmd.From, rules)
+	if cmd.Type == envelope.TypeReaction { // Its emoji can be any short text, and a masked one would mean nothing.
+		if _, found := f.Mask(cmd.Emoji); found && !cmd.Off {
+			return problem.New(problem.Filtered, "")
+		}
+		return nil
+	}
 	mask := f.Mask
 	if cmd.Type == hooks.TypeContact && c.cfg.Desks.ReservesUser(cmd.Room.NS, cmd.From.User) {
 		mask = exceptMailAddresses(f)
@@ -75,11 +81,10 @@ func (c *Calls) filterFor(k storage.RoomKey, writer command.Actor, rules *storag
 		return f
 	}
 	room, err := c.cfg.Store.Room(k)
-	if err != nil || room == nil || !room.IsManaged || room.Kind != command.Public {
+	if err != nil || room == nil || !room.IsPublicManaged() {
 		return f
 	}
-	member, err := c.cfg.Store.Member(k, writer.User)
-	if writer.Admin || writer.IsService() || (err == nil && member.Role == command.RoleOperator) {
+	if member, err := c.cfg.Store.Member(k, writer.User); err == nil && storage.IsStaff(writer, member.Role) {
 		return f.WithoutLinks()
 	}
 	return f

@@ -141,7 +141,11 @@ func (c *Calls) History(_ context.Context, id auth.Identity, in HistoryInput) (P
 		if in.Before != nil {
 			to = min(to, max(*in.Before, 1)-1)
 		}
+		if in.SkipDeleted && w.chat && !w.timeline && in.Thread == 0 {
+			w.deleted, w.work = c.deletedRuns.of(room), examinedForDeleted
+		}
 		got, page.Next, page.More, err = w.backward(to, limit)
+		w.deleted.endRun()
 	}
 	if err != nil {
 		return Page{}, c.StoreError(err)
@@ -176,6 +180,8 @@ type window struct {
 	timeline    bool         // with chat: system entries too, and no answers of threads
 	threads     *pageThreads // nil = the page shows nothing of threads
 	indexedFrom uint64       // with the filter thread: the index applies from this seq on; 0 = all entries are read
+
+	deleted *runFinder // nil = no run of deleted messages is skipped
 
 	filter *HistoryFilter                 // nil = all entries
 	low    uint64                         // with a filter: the first entry,
@@ -320,7 +326,8 @@ func (w *window) backward(to uint64, limit int) (got []*storage.Entry, next uint
 	}
 	defer func() { reverse(got) }()
 	for below := to + 1; below > first; {
-		last, n, err := w.skipBackward(below-1, uint64(min(max(limit+1-len(got), backwardLeast), backwardChunk)))
+		chunk := uint64(min(max(limit+1-len(got), backwardLeast), backwardChunk))
+		last, n, err := w.skipBackward(w.deleted.skip(below-1), chunk)
 		if err != nil {
 			return nil, 0, false, err
 		}
@@ -342,6 +349,7 @@ func (w *window) backward(to uint64, limit int) (got []*storage.Entry, next uint
 			if w.work--; w.work < 0 {
 				return got, e.Seq + 1, true, nil
 			}
+			w.deleted.add(e)
 			if !w.wants(e) {
 				continue
 			}

@@ -18,6 +18,8 @@ type HistoryFilter struct {
 	Mention string `json:"mention,omitempty" doc:"only messages that mention this user"`
 	FromTS  int64  `json:"from_ts,omitempty" minimum:"0" doc:"only messages since this time, in ms since the epoch"`
 	UntilTS int64  `json:"until_ts,omitempty" minimum:"0" doc:"only messages before this time, in ms since the epoch"`
+
+	SkipDeleted bool `json:"skip_deleted,omitempty" doc:"leave out the stubs of deleted messages"`
 }
 
 func (f *HistoryFilter) check() error {
@@ -35,7 +37,7 @@ func (f *HistoryFilter) check() error {
 
 // matches reports whether an entry matches the filter, except for the times and the mention.
 func (f *HistoryFilter) matches(e *storage.Entry) bool {
-	if f.Type != "" && e.Type != f.Type {
+	if (f.Type != "" && e.Type != f.Type) || (f.SkipDeleted && e.Erased > 0) {
 		return false
 	}
 	return f.Thread == 0 || e.Seq == f.Thread || string(text.Member(e.JSON, "thread")) == strconv.FormatUint(f.Thread, 10)

@@ -143,7 +143,8 @@ type Audited struct {
 	Target  uint64       `json:"target,omitempty"`
 	Action  string       `json:"action,omitempty" enum:"dismiss,delete,mute,ban" doc:"with the act resolve: the decision about the reported message"`
 
-	DeleteMessages int64 `json:"delete_messages,omitempty" doc:"the mute or ban has deleted messages of this many seconds"`
+	DeleteMessages int64 `json:"delete_messages,omitempty" doc:"the action has deleted messages of this many seconds"`
+	Level          int64 `json:"level,omitempty" doc:"with the act min_level: the lowest user level that may write"`
 }
 
 // AuditPage is a page of a room's audit log, newest first.
@@ -195,7 +196,7 @@ func (c *Calls) Audit(_ context.Context, id auth.Identity, in AuditInput) (Audit
 		}
 		a := Audited{
 			TS: r.At, Seq: r.Seq, By: r.By, Act: r.Act, User: r.User, Reason: r.Reason, Until: endOf(r.Until), Seconds: r.Seconds,
-			Role: r.Role, Target: r.Target, Action: r.Action, DeleteMessages: r.DeleteSeconds,
+			Role: r.Role, Target: r.Target, Action: r.Action, DeleteMessages: r.DeleteSeconds, Level: r.Level,
 		}
 		page.Acts = append(page.Acts, a)
 	}

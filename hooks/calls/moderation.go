@@ -246,8 +246,15 @@ func (c *Calls) actForTime(ctx context.Context, id auth.Identity, a command.Act,
 	cmd := &command.Moderate{
 		Act: a, User: in.User, Seconds: in.Seconds, Reason: in.Reason, DeleteSeconds: in.DeleteMessages,
 	}
-	acted, err := c.commitAction(ctx, id, in.Room, cmd)
-	if err != nil || in.DeleteMessages == 0 {
+	return c.commitAndDelete(ctx, id, in.Room, cmd)
+}
+
+// commitAndDelete is commitAction, and also waits a short time for the deletions of the action.
+func (c *Calls) commitAndDelete(
+	ctx context.Context, id auth.Identity, room string, cmd *command.Moderate,
+) (Acted, error) {
+	acted, err := c.commitAction(ctx, id, room, cmd)
+	if err != nil || cmd.DeleteSeconds == 0 {
 		return acted, err
 	}
 	err = c.Settle(ctx, func() (bool, error) { // The leader finishes a long deletion after the response.
@@ -287,9 +294,6 @@ func (c *Calls) commitAction(ctx context.Context, id auth.Identity, room string,
 			return Acted{}, c.StoreError(err)
 		case ended != nil:
 			c.cfg.Log.Propose(ended, command.Ignore) // no need to wait: it is applied before cmd
-		}
-		if err := c.keepLongerRestriction(id, cmd); err != nil {
-			return Acted{}, c.StoreError(err)
 		}
 	}
 	res, err := c.Write(ctx, cmd)

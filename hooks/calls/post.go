@@ -92,7 +92,11 @@ func (c *Calls) Draft(
 		return nil, p
 	}
 	if opt.Will {
-		return c.commandOf(id, k, &m)
+		cmd, err := c.commandOf(id, k, &m)
+		if err == nil && c.cfg.Level() >= 7 { // The room may have no_repeats by the time that the will is published.
+			cmd.Fingerprint = fingerprintOf(cmd)
+		}
+		return cmd, err
 	}
 	return c.appendOf(id, k, &m)
 }
@@ -134,6 +138,9 @@ func (c *Calls) appendOf(id auth.Identity, k storage.RoomKey, m *envelope.Messag
 	if p := c.spendRoom(k, len(m.Data)); p != nil {
 		return nil, p
 	}
+	if room, _ := c.cfg.Store.Room(k); room != nil && room.NoRepeats { // Apply reports a store that cannot be read.
+		cmd.Fingerprint = fingerprintOf(cmd)
+	}
 	return cmd, nil
 }
 
@@ -153,12 +160,12 @@ func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Messa
 			return nil, err
 		}
 	}
-	if err := c.filterMessage(cmd); err != nil {
-		return nil, err
-	}
 	if m.Type == envelope.TypeReaction {
 		cmd.Emoji, cmd.Off = m.Reaction()
 		cmd.Many = c.cfg.Online.RoomPresence(k).Mode == ModeCount
+	}
+	if err := c.filterMessage(cmd); err != nil {
+		return nil, err
 	}
 	switch {
 	case m.Type == envelope.TypeEdit, m.Type == envelope.TypeDelete, m.Type == envelope.TypeReaction: // of another

@@ -44,6 +44,13 @@ func TestUsualPreviewEqualsDecoder(t *testing.T) {
 	}
 }
 
+func TestBinaryMessageHasNoPreview(t *testing.T) {
+	last := &storage.Entry{JSON: []byte(`{"seq":1,"from":{"user":"eve"},"encoding":"base64","data":{"text":"scam"}}`)}
+	if got := HeadOf(storage.Head{Seq: 1}, last, nil); got.Text != "" || got.From.User != "eve" {
+		t.Errorf("the head is %+v, want the sender without a text", got)
+	}
+}
+
 func BenchmarkHeadOf(b *testing.B) {
 	last := &storage.Entry{JSON: []byte(previewStart + `"from":{"user":"ann","role":"member"},"data":{"text":"` + strings.Repeat("x", 100) + `"}}`)}
 	b.ReportAllocs()

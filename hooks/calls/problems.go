@@ -68,7 +68,7 @@ func ProblemOf(r command.Result) *problem.Problem {
 	p := problem.New(code, "%s", sentence(r.Text()))
 	p.Limit = limit.Named(r.Limit)
 	switch r.Outcome {
-	case command.Muted, command.Banned, command.SlowMode:
+	case command.Muted, command.Banned, command.SlowMode, command.Repeated:
 		return p.After(time.Duration(r.TS) * time.Millisecond)
 	case command.Paused:
 		return p.After(retrySoon)

@@ -2,6 +2,7 @@ package calls
 
 import (
 	"context"
+	"encoding/json"
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
@@ -86,28 +87,6 @@ func (c *Calls) roomUsersPage(ns string, users []RoomUser, next string, bytes in
 	return RoomUsersPage{Users: users, More: next != "", Next: next}, nil
 }
 
-// keepLongerRestriction lengthens a moderator's mute or ban to the one that the user has already. Otherwise a second
-// moderator who answers the same message would lift it unknowingly. An API key may shorten it.
-func (c *Calls) keepLongerRestriction(id auth.Identity, cmd *command.Moderate) error {
-	if id.Service || cmd.Seconds == 0 {
-		return nil
-	}
-	m, err := c.cfg.Store.Member(cmd.Room, cmd.User)
-	if err != nil {
-		return err
-	}
-	until := m.Banned
-	if cmd.Act == command.ActMute {
-		until = m.Muted
-	}
-	if until == command.Forever {
-		cmd.Seconds = 0
-	} else {
-		cmd.Seconds = max(cmd.Seconds, (until-c.cfg.Store.Now()+999)/1000)
-	}
-	return nil
-}
-
 // endOf returns the end of a mute or ban as the API shows it: 0 = no end.
 func endOf(until int64) int64 {
 	if until == command.Forever {
@@ -128,4 +107,18 @@ func (c *Calls) ownMute(x *reader) OwnMute {
 		return OwnMute{Muted: true, MutedUntil: endOf(until)}
 	}
 	return OwnMute{}
+}
+
+// muteReason reads the reason from the entry of the mute, so that retention and erasure remove it there alone.
+// Lists lack it, because those removals change no row.
+func (c *Calls) muteReason(x *reader) string {
+	seq := x.member.MuteSeq
+	if seq == 0 {
+		return ""
+	}
+	var entry struct{ Data struct{ Reason string } }
+	if found, _ := c.cfg.Store.Entries(x.room.Key, seq, seq, 1, 1); len(found) == 1 { // The mute holds without it.
+		_ = json.Unmarshal(found[0].JSON, &entry) // the node has written it
+	}
+	return entry.Data.Reason
 }

@@ -80,6 +80,8 @@ type RoomInfo struct {
 	MaxLength uint32 `json:"max_length,omitempty" doc:"the most characters of a message's text; absent = no limit"`
 	NoFiles   bool   `json:"no_files,omitempty" doc:"the room refuses uploads, and messages with files"`
 
+	RaidSettings
+
 	BeforeSend string                     `json:"before_send,omitempty"` // off, open or closed; absent = as configured on the nodes
 	Attributes map[string]json.RawMessage `json:"attributes,omitempty"`
 
@@ -98,6 +100,7 @@ type RoomInfo struct {
 	Announcement *Announcement `json:"announcement,omitempty" doc:"the newest announcement, while it is stored"`
 
 	OwnFields
+	MuteReason string `json:"mute_reason,omitempty" doc:"the reason for your mute, while its entry is stored"`
 }
 
 // RoomDeleted is the result of RoomDelete.
@@ -120,7 +123,7 @@ func (c *Calls) infoOf(r *storage.Room, role storage.Role) RoomInfo {
 		Room: r.Key.Room, Kind: r.Kind.String(), Name: r.Name, Guest: r.GuestMay().String(), Frozen: r.Frozen,
 		SlowMode: r.Slow, State: r.StateBy.String(), StateInterval: r.StateMS, LiveInterval: r.LiveMS,
 		NotifyDefault: NotifyName(r.Notify), Managed: r.IsManaged, MaxLength: r.MaxLength, NoFiles: r.NoFiles,
-		Pinned: c.ReadablePins(r), Members: r.Members,
+		Pinned: c.ReadablePins(r), Members: r.Members, RaidSettings: RaidSettingsOf(r),
 		Head: r.Head.Seq, N: r.Head.N, First: r.Head.First, CreatedAt: r.Made, Role: role,
 	}
 }

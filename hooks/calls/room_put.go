@@ -31,6 +31,9 @@ type RoomPutInput struct {
 	Frozen   *bool  `json:"frozen,omitempty" doc:"only operators can write; needs the scope moderate"`
 	SlowMode *int64 `json:"slow_mode,omitempty" doc:"seconds between two messages of a user; needs the scope moderate"`
 
+	MinLevel  *int64 `json:"min_level,omitempty" doc:"lowest user level that may write; needs the scope moderate"`
+	NoRepeats *bool  `json:"no_repeats,omitempty" doc:"refuse a repeated text for 30 s; needs the scope moderate"`
+
 	MaxLength *int64 `json:"max_length,omitempty" doc:"the most characters of a message's text; 0 = no limit"`
 	NoFiles   *bool  `json:"no_files,omitempty" doc:"refuse uploads, and messages with files"`
 }
@@ -148,7 +151,7 @@ func (in *RoomPutInput) readSettings(cmd *command.RoomPut) (err error) {
 	return err
 }
 
-// readModeration adds the params of mod.freeze and mod.slow, which need the scope of those calls.
+// readModeration adds the settings that have calls for moderators, and need the scope of those calls.
 func (in *RoomPutInput) readModeration(id auth.Identity, cmd *command.RoomPut) error {
 	const needsScope = "%s: a service key needs the scope %s; this one has %s."
 	switch mayModerate := !LacksScope(id, auth.ScopeModerate); {
@@ -156,10 +159,17 @@ func (in *RoomPutInput) readModeration(id auth.Identity, cmd *command.RoomPut) e
 		return problem.New(problem.Forbidden, needsScope, "frozen", auth.ScopeModerate, id.Scopes)
 	case in.SlowMode != nil && !mayModerate:
 		return problem.New(problem.Forbidden, needsScope, "slow_mode", auth.ScopeModerate, id.Scopes)
+	case in.MinLevel != nil && !mayModerate:
+		return problem.New(problem.Forbidden, needsScope, "min_level", auth.ScopeModerate, id.Scopes)
+	case in.NoRepeats != nil && !mayModerate:
+		return problem.New(problem.Forbidden, needsScope, "no_repeats", auth.ScopeModerate, id.Scopes)
 	case in.SlowMode != nil && checkSeconds(*in.SlowMode) != nil:
 		return problem.New(problem.BadPayload, "slow_mode must be between 0 and %d seconds.", MaxSeconds)
 	}
-	cmd.Frozen, cmd.Slow = in.Frozen, in.SlowMode
+	cmd.Frozen, cmd.Slow, cmd.MinLevel, cmd.NoRepeats = in.Frozen, in.SlowMode, in.MinLevel, in.NoRepeats
+	if in.MinLevel != nil {
+		return CheckMinLevel("min_level", *in.MinLevel)
+	}
 	return nil
 }
 

@@ -107,7 +107,8 @@ func TestUnknownParams(t *testing.T) {
 	for method, want := range map[string]string{
 		"whoami":      `params: unknown field "x"; there are none.`,
 		"room.invite": `params: unknown field "x"; there are room user reason.`,
-		"history":     `params: unknown field "x"; there are room before after around limit view type thread mention from_ts until_ts.`,
+		"history": `params: unknown field "x"; there are room before after around limit view type thread mention ` +
+			`from_ts until_ts skip_deleted.`,
 	} {
 		if _, p := r.call("bob", method, `{"x":1}`); p == nil || p.Code != problem.BadPayload || p.Detail != want {
 			t.Errorf("%s: %+v", method, p)

@@ -31,6 +31,9 @@ type Meta struct {
 
 	MaxLength uint32 `json:"max_length,omitempty" doc:"the most characters of a message's text; absent = no limit"`
 	NoFiles   bool   `json:"no_files,omitempty" doc:"the room refuses uploads, and messages with files"`
+
+	RaidSettings
+	Cleared *ClearedRange `json:"cleared,omitempty" doc:"the range of the newest mod.clear"`
 }
 
 // MetaLimits are the limits of a room; 0 = no limit.
@@ -46,7 +49,7 @@ func (c *Calls) Meta(r *storage.Room) []byte {
 		State:  r.StateBy.String(),
 		Limits: MetaLimits{Message: c.limits().Message, Members: c.cfg.RoomMembers}, Pinned: c.ReadablePins(r),
 		History: historyOf(r), Managed: r.IsManaged, Attributes: AttributesOf(r.Attributes),
-		MaxLength: r.MaxLength, NoFiles: r.NoFiles,
+		MaxLength: r.MaxLength, NoFiles: r.NoFiles, RaidSettings: RaidSettingsOf(r), Cleared: ClearedRangeOf(r),
 	})
 	if err != nil {
 		c.log.Error("encode meta", "room", r.Key.Room, "err", err)
@@ -95,6 +98,9 @@ func HeadOf(h storage.Head, last, edit *storage.Entry) Head {
 	}
 	if ok {
 		out.From, out.Text = &from, text.FirstCodePoints(said, headText)
+	}
+	if bytes.Contains(message, []byte(`,"encoding":"base64","data":`)) { // No filter has read it, and it can spell words.
+		out.Text = ""
 	}
 	return out
 }

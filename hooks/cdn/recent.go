@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -48,6 +49,9 @@ type Recent struct {
 	SlowMode  int64  `json:"slow_mode,omitempty" doc:"minimal seconds between two messages of a viewer"`
 	MaxLength uint32 `json:"max_length,omitempty" doc:"the most characters of a message's text; absent = no limit"`
 
+	calls.RaidSettings
+	Cleared *calls.ClearedRange `json:"cleared,omitempty" doc:"the range of the newest mod.clear"`
+
 	Extras string          `json:"extras" doc:"changes with pin and staff, which only the first page contains"`
 	Pin    json.RawMessage `json:"pin,omitempty" doc:"the newest pinned message, unless it is larger than 8 KiB"`
 	Staff  []uint16        `json:"staff,omitempty" doc:"the low 16 bits of the FNV-1a hash of each moderator's id"`
@@ -70,6 +74,7 @@ func (s *Service) build(ctx context.Context, r *room, isFirst bool) (*Response, 
 		Position:   revision.Index, Erased: min(s.lastErasure(r.key.Room), revision.Index),
 		Head: state.Head.Seq, First: state.Head.First,
 		Frozen: state.Frozen, SlowMode: state.Slow, MaxLength: state.MaxLength,
+		RaidSettings: calls.RaidSettingsOf(state), Cleared: calls.ClearedRangeOf(state),
 		Viewers: s.cfg.Connected(r.key),
 	}
 	s.mu.Lock()

@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/topic"
-	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -44,7 +42,7 @@ func (w *window) rank() []candidate {
 	for i, e := range w.messages {
 		c := candidate{Entry: e, class: ofOlder, order: ^e.Seq}
 		switch {
-		case isStaff(e):
+		case e.IsOfStaff(), e.Type == storage.TypeSystem:
 			c.class = ofStaff
 		case w.sizeOf(e) > largeMessage:
 			c.class = ofLarge
@@ -60,11 +58,6 @@ func (w *window) rank() []candidate {
 		return cmp.Or(cmp.Compare(a.class, b.class), cmp.Compare(a.order, b.order))
 	})
 	return ranked
-}
-
-func isStaff(e *storage.Entry) bool {
-	role := string(text.Member(text.Member(e.JSON, "from"), "role"))
-	return (role != "" && role != `"member"`) || topic.IsService(e.User) || e.Type == storage.TypeSystem
 }
 
 // fill adds as many messages to a response as fit in limit compressed bytes, and returns those bytes.

@@ -15,8 +15,8 @@ import (
 const (
 	updatesSpan   = 10 * time.Second
 	firstMessages = 50
-	maxChanges    = 256 // deletions and edits
-	maxScanned    = 10_000
+	maxChanges    = 256    // deletions and edits
+	maxScanned    = 30_000 // A cleared message takes two entries.
 	maxScanBytes  = 8 << 20
 
 	chunkEntries = 256

@@ -28,6 +28,8 @@ const (
 	StorageFull     Code = "storage_full"
 	OutcomeUnknown  Code = "outcome_unknown"
 	Moved           Code = "moved"
+	LevelTooLow     Code = "level_too_low"
+	Repeated        Code = "repeated"
 )
 
 // Internal is the code for a fault of the broker. It is not in the public list, because a client cannot react to it.
@@ -167,6 +169,14 @@ var table = [...]meaning{
 	{
 		Moved, 421, reasonImplementation, reasonImplementation, reasonServerMoved, v3Unavailable, false,
 		"Another cluster serves this namespace; use its address.",
+	},
+	{
+		LevelTooLow, 403, reasonNotAuthorized, reasonNotAuthorized, reasonNotAuthorized, v3NotAuthorized, false,
+		"Your user level is too low to write in this room; wait until a moderator lowers its min_level.",
+	},
+	{
+		Repeated, 403, reasonNotAuthorized, reasonNotAuthorized, reasonNotAuthorized, v3NotAuthorized, false,
+		"You have just sent this text, and the room refuses repeats; write something else.",
 	},
 }
 

@@ -70,6 +70,8 @@ type ExportRoom struct {
 	MaxLength     uint32   `json:"max_length,omitempty"`
 	NoFiles       bool     `json:"no_files,omitempty"`
 
+	calls.RaidSettings
+
 	HistoryFrom uint64 `json:"history_from,omitempty"` // members since this seq read nothing from before their joining
 
 	Attributes map[string]json.RawMessage `json:"attributes,omitempty"`
@@ -196,7 +198,7 @@ func (s *Service) ExportRoom(id auth.Identity, name string) (*Export, error) {
 			BeforeSend: calls.BeforeSendOf(room), Owner: owner, CreatedAt: room.Made,
 			HistoryFrom: room.HistoryFrom, Attributes: calls.AttributesOf(room.Attributes),
 			Notify: calls.NotifyName(room.Notify), Managed: room.IsManaged,
-			MaxLength: room.MaxLength, NoFiles: room.NoFiles,
+			MaxLength: room.MaxLength, NoFiles: room.NoFiles, RaidSettings: calls.RaidSettingsOf(room),
 		},
 	}}
 	e.reader = id

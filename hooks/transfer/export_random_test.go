@@ -177,6 +177,8 @@ func (r *randomRoom) moderate(by string) {
 		{"mod.freeze", `"reason":"night"`},
 		{"mod.unfreeze", `"reason":""`},
 		{"mod.slow", `"seconds":1`},
+		{"mod.min_level", `"level":0`},
+		{"mod.no_repeats", `"on":true`},
 		{"mod.announce", `"text":"news"`},
 		{"state.set", `"key":"a","data":{"score":1}`},
 		{"state.set", `"key":"b","data":[2]`},

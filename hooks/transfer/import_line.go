@@ -49,7 +49,10 @@ func parseImportRoom(r *ExportRoom) (*command.ImportRoom, error) {
 	out := &command.ImportRoom{
 		Kind: command.Private, Name: r.Name, Frozen: r.Frozen, Slow: r.SlowMode, Pinned: r.Pinned, StateMS: r.StateInterval,
 		LiveMS: r.LiveInterval, Made: r.CreatedAt, Owner: r.Owner, HistoryFrom: r.HistoryFrom, IsManaged: r.Managed,
-		MaxLength: r.MaxLength, NoFiles: r.NoFiles,
+		MaxLength: r.MaxLength, NoFiles: r.NoFiles, MinLevel: r.MinLevel, NoRepeats: r.NoRepeats,
+	}
+	if calls.CheckMinLevel("min_level", r.MinLevel) != nil {
+		return nil, errors.New("room: min_level is out of range")
 	}
 	ok := true
 	if r.Kind != "" {

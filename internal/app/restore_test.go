@@ -13,7 +13,7 @@ import (
 func TestManagedRoomSurvivesARestore(t *testing.T) {
 	const order = `{"name":"Red bike","members":[{"user":"bea","name":"Bea"},{"user":"sam"}]}`
 	const live = `{"kind":"public","guest":"write","frozen":true,"slow_mode":5,"max_length":200,"no_files":true,
-		"members":[{"user":"mod","role":"operator"}]}`
+		"min_level":2,"no_repeats":true,"members":[{"user":"mod","role":"operator"}]}`
 	expect := func(a *app.App, user, line, body, want string) {
 		t.Helper()
 		_, answer := webtest.Login(t, a.Addr("web"), user, "x").Send(t, line, body)

@@ -43,13 +43,19 @@ type Append struct {
 	Mentions []string `cbor:"30,keyasint,omitempty"` // users; members among them get a notification in their inbox
 
 	Files []string `cbor:"140,keyasint,omitempty"` // ids of the sender's uploads to the room; from level 3 on
+
+	// Fingerprint is a hash of the text as screens show it, for the setting no_repeats; 0 = no text. From level 7 on.
+	Fingerprint uint64 `cbor:"150,keyasint,omitempty"`
 }
 
 // SilentTail begins the tail of a silent message.
 const SilentTail = `,"silent":true`
 
 func (c *Append) fieldsSince() int {
-	if len(c.Files) > 0 {
+	switch {
+	case c.Fingerprint != 0:
+		return 7
+	case len(c.Files) > 0:
 		return 3
 	}
 	return 1
@@ -81,9 +87,10 @@ func (c *Append) hasValidNames() bool {
 //	uvarints       epoch, packet id, kind of room to make
 //	hash           16 bytes (if present)
 //	target, reply to (uvarints), reason, emoji, collapse key (sized; all if one is present)
-//	more flags     uvarint: 1 mentions, 2 many are online, 16 by a service, 32 files (if present)
+//	more flags     uvarint: 1 mentions, 2 many are online, 16 by a service, 32 files, 64 fingerprint (if present)
 //	mentions       uvarint count, names with length (if present)
 //	files          uvarint count, ids with length (if present)
+//	fingerprint    uvarint (if present)
 //	the rest       tail
 //
 // A Will contains the same struct as CBOR.
@@ -102,9 +109,10 @@ const (
 const (
 	moreMentions = 1 << iota
 	moreMany
-	moreFlagsKnown = 1<<iota - 1 | moreByService | moreFiles
-	moreByService  = 16
-	moreFiles      = 32
+	moreFlagsKnown  = 1<<iota - 1 | moreByService | moreFiles | moreFingerprint
+	moreByService   = 16
+	moreFiles       = 32
+	moreFingerprint = 64
 )
 
 func (c *Append) appendTo(b []byte) []byte {
@@ -120,7 +128,7 @@ func (c *Append) appendTo(b []byte) []byte {
 		{c.Hash != [16]byte{}, appendHash},
 		{c.Target != 0 || c.ReplyTo != 0 || c.Reason != "" || c.Emoji != "" || c.Collapse != "", appendRefers},
 		{c.Off, appendOff},
-		{len(c.Mentions) > 0 || c.Many || c.ByService || len(c.Files) > 0, appendMore},
+		{len(c.Mentions) > 0 || c.Many || c.ByService || len(c.Files) > 0 || c.Fingerprint != 0, appendMore},
 	} {
 		if f.on {
 			flags |= f.bit
@@ -220,7 +228,14 @@ func (c *Append) appendMore(b []byte) []byte {
 	if len(c.Files) > 0 {
 		more |= moreFiles
 	}
-	return appendNames(appendNames(binary.AppendUvarint(b, more), c.Mentions), c.Files)
+	if c.Fingerprint != 0 {
+		more |= moreFingerprint
+	}
+	b = appendNames(appendNames(binary.AppendUvarint(b, more), c.Mentions), c.Files)
+	if c.Fingerprint != 0 {
+		b = binary.AppendUvarint(b, c.Fingerprint)
+	}
+	return b
 }
 
 // appendNames writes a list with its length, or nothing if it is empty.
@@ -248,6 +263,9 @@ func (c *Append) decodeMore(r *wire.Reader) {
 	}
 	if more&moreFiles != 0 {
 		c.Files = readNames(r)
+	}
+	if more&moreFingerprint != 0 {
+		c.Fingerprint = r.Uvarint()
 	}
 }
 

@@ -27,6 +27,9 @@ type Import struct {
 func (c *Import) valid() bool { return validRoom(c.Room) && ValidName(c.By.User) }
 
 func (c *Import) fieldsSince() int {
+	if slices.ContainsFunc(c.Lines, func(l ImportLine) bool { return l.Room.needsLevel7() }) {
+		return 7
+	}
 	if slices.ContainsFunc(c.Lines, func(l ImportLine) bool {
 		return l.Room.needsLevel6() || (l.Entry != nil && l.Entry.Avatar != "")
 	}) {
@@ -102,7 +105,13 @@ type ImportRoom struct {
 	// These fields exist from level 6 on.
 	MaxLength uint32 `cbor:"110,keyasint,omitempty"`
 	NoFiles   bool   `cbor:"111,keyasint,omitempty"`
+
+	// These fields exist from level 7 on.
+	MinLevel  int64 `cbor:"115,keyasint,omitempty"`
+	NoRepeats bool  `cbor:"116,keyasint,omitempty"`
 }
+
+func (r *ImportRoom) needsLevel7() bool { return r != nil && (r.MinLevel != 0 || r.NoRepeats) }
 
 func (r *ImportRoom) needsLevel6() bool {
 	return r != nil && (r.MaxLength > 0 || r.NoFiles || (r.IsManaged && r.Kind == Public))

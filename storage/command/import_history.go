@@ -42,6 +42,9 @@ func (c *ImportHistory) valid() bool {
 }
 
 func (c *ImportHistory) fieldsSince() int {
+	if c.Begin.needsLevel7() {
+		return 7
+	}
 	hasAvatar := func(m HistoryMessage) bool { return m.Entry.Avatar != "" }
 	if c.Begin.needsLevel6() || slices.ContainsFunc(c.Messages, hasAvatar) {
 		return 6

@@ -124,6 +124,8 @@ type Member struct {
 	Cleared uint64 `cbor:"95,keyasint,omitempty"` // seq up to which the member has cleared the history; from level 3 on
 
 	IsManaged bool `cbor:"105,keyasint,omitempty"` // only in a user's list: the room is managed; from level 5 on
+
+	MuteSeq uint64 `cbor:"115,keyasint,omitempty"` // seq of the entry with the reason of the mute; from level 7 on
 }
 
 // Forever is a time that never comes. It is below 2^53, so that JSON clients can represent it exactly.

@@ -24,6 +24,10 @@ type RoomPut struct {
 	Slow        *int64       `cbor:"11,keyasint,omitempty"`
 	MaxLength   *uint32      `cbor:"12,keyasint,omitempty"`
 	NoFiles     *bool        `cbor:"13,keyasint,omitempty"`
+
+	// These fields exist from level 7 on.
+	MinLevel  *int64 `cbor:"14,keyasint,omitempty"`
+	NoRepeats *bool  `cbor:"15,keyasint,omitempty"`
 }
 
 // PutMember is a member of a managed room. An empty name or picture leaves that of the user unchanged.
@@ -39,6 +43,9 @@ type PutMember struct {
 }
 
 func (c *RoomPut) fieldsSince() int {
+	if c.MinLevel != nil || c.NoRepeats != nil {
+		return 7
+	}
 	hasSettings := c.Kind != nil || c.Guest != nil || c.HideHistory != nil || c.MaxLength != nil || c.NoFiles != nil
 	hasNewField := func(m PutMember) bool { return m.Role != "" || m.IsUnread }
 	if hasSettings || c.Frozen != nil || c.Slow != nil || slices.ContainsFunc(c.Members, hasNewField) {

@@ -28,15 +28,17 @@ const (
 	Muted
 	Banned
 	SlowMode
-	Outdated // the Condition of the command does not hold
-	Paused   // the namespace takes no writes for a moment
-	Moved    // another cluster serves the namespace
-	TooLarge // The message is longer than its room allows.
+	Outdated    // the Condition of the command does not hold
+	Paused      // the namespace takes no writes for a moment
+	Moved       // another cluster serves the namespace
+	TooLarge    // The message is longer than its room allows.
+	LevelTooLow // The user level of the sender is below the room's min_level.
+	Repeated    // The sender has recently sent the same text to a room with no_repeats.
 )
 
 var outcomeNames = [...]string{
 	"done", "fenced", "not_found", "not_member", "forbidden", "guest_read_only", "room_frozen", "cid_conflict", "conflict", "limit",
-	"muted", "banned", "slow_mode", "conflict", "no_quorum", "moved", "too_large",
+	"muted", "banned", "slow_mode", "conflict", "no_quorum", "moved", "too_large", "level_too_low", "repeated",
 }
 
 // String returns the code that clients get.
@@ -55,7 +57,8 @@ type Result struct {
 	Created   bool   // Append, RoomCreate, RoomPut: the room was created
 	Pending   bool   // Moderate, RoomCreate: invited users must accept first
 	Seq       uint64 // Append, Join, Leave, Moderate: seq of the entry
-	// TS is the time of the entry in ms. With Muted, Banned and SlowMode it is the remaining time in ms, 0 = no end.
+	// TS is the time of the entry in ms. With Muted, Banned, SlowMode and Repeated it is the remaining time in ms,
+	// 0 = no end.
 	TS int64
 	// number has another meaning for each command; result_values.go has its constructors and accessors.
 	number uint64

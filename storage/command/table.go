@@ -7,7 +7,7 @@ import "reflect"
 //
 // The levels of a release are closed. Newest rises with the first command, field or rule after a release, and not
 // before: a cluster that enters a level cannot return to the previous release.
-const Newest = 6
+const Newest = 7
 
 // row describes one kind of command.
 type row struct {
@@ -112,6 +112,7 @@ var table = []row{
 	kind[NoteBackup](190, 5),
 	fillsDisk(kind[RoomPut](200, 5)),
 	kind[DeleteMessages](230, 6),
+	kind[PublishDeletions](231, 7),
 	alone(kind[CorrectTime](225, 6)),
 	// RaiseLevel belongs to level 1, because it leads from level 1 to 2. Package cluster proposes it once all members
 	// know the new level.

@@ -44,7 +44,7 @@ func (d *Deletions) Run(ctx context.Context) {
 		every = defaultEvery
 	}
 	var running sync.WaitGroup
-	for _, work := range []func(context.Context){d.work, d.workOnRooms, d.workOnMessages} {
+	for _, work := range []func(context.Context){d.work, d.workOnRooms, d.workOnMessages, d.publishDeletions} {
 		running.Go(func() {
 			runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.Deletions }, func(ctx context.Context) time.Duration {
 				work(ctx)

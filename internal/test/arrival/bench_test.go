@@ -44,12 +44,13 @@ var scenarios = map[string]struct {
 	"cap":      {memoryCap, 10_000, 0},
 	"reopen":   {reopen, 5000, 0},
 	"live":     {live, 10_000, 0},
+	"raid":     {raid, 10_000, 0},
 	"cdn":      {behindNginx, 10_000, 0},
 	"million":  {million, 1_000_000, 0},
 }
 
 // messageRates has the default of -rate for the scenarios with a live room.
-var messageRates = map[string]float64{"live": 5, "cdn": 5, "million": 500}
+var messageRates = map[string]float64{"live": 5, "raid": 5, "cdn": 5, "million": 500}
 
 // TestBench prints the figures of the scenarios. MADANG_CROWD has the flags; make bench-crowd sets it.
 func TestBench(t *testing.T) {
@@ -74,6 +75,7 @@ func TestSmallCrowd(t *testing.T) {
 		"-via ws -mode guest starts",
 		"-via http -mode password -users 2 orderly",
 		"live",
+		"raid",
 		"-rate 20 million",
 	} {
 		bench(t, largeGroup, small+args)
@@ -88,8 +90,8 @@ func bench(t *testing.T, town int, args string) {
 	modes := f.String("mode", "clean", "kinds of users, with commas: clean, stored, guest, password")
 	users := f.Int("users", 0, "users; each scenario has its own default")
 	cores := f.Float64("cores", -1, "share of cores for each node; 0 is no limit, and -1 the default of the scenario")
-	within := f.Duration("within", 0, "time in which all users arrive; by default 2s, and 10s in live and cdn")
-	rate := f.Float64("rate", 0, "messages a second; by default 5 in live and cdn, and 500 in million")
+	within := f.Duration("within", 0, "time in which all users arrive; by default 2s, and 10s with a live room")
+	rate := f.Float64("rate", 0, "messages a second; by default 5 with a live room, but 500 in million")
 	f.StringVar(&o.binary, "binary", "", "madang binary; by default this tree is built")
 	f.StringVar(&o.dir, "dir", "bin/crowd", "directory that keeps the filled stores, the profiles and the logs")
 	f.BoolVar(&o.keepsProfiles, "profiles", true, "take a CPU profile of every 10 s")
@@ -97,7 +99,7 @@ func bench(t *testing.T, town int, args string) {
 	f.DurationVar(&o.limit, "limit", 5*time.Minute, "longest wait for one state")
 	f.IntVar(&o.chatters, "chatters", 200, "further users who are already chatting; messages takes up to 100")
 	f.DurationVar(&o.phase, "phase", 20*time.Second,
-		"messages, starts: time of overload; cap: time without progress; live, cdn, million: steady time")
+		"messages, starts: time of overload; cap: time without progress; with a live room: steady time")
 	f.IntVar(&o.pages, "pages", 20, "reading: pages for each user")
 	f.DurationVar(&o.rest, "rest", 30*time.Second, "reading: longest wait for the node to drop the pages")
 	f.IntVar(&o.stallers, "stallers", 2000, "stallers: clients that stall")

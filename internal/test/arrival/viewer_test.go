@@ -35,6 +35,8 @@ type viewer struct {
 	lastSeq    int
 	count      int
 	hasCheers  bool
+	clearedAt  time.Duration // when the entry of a clear has come, from epoch; 0 = none has
+	sinceClear int           // messages that have come after it
 }
 
 type delivery struct {
@@ -56,8 +58,10 @@ func (v *viewer) begin(l *link) {
 	l.subscribeAt(0, "chat/me/#")
 	l.subscribeAt(0, room...)
 	v.load(l, "whoami", "{}")
-	v.load(l, "history", fmt.Sprintf(`%s,"limit":%d}`, inLiveRoom, livePage))
+	v.load(l, "history", firstPage)
 }
+
+var firstPage = fmt.Sprintf(`%s,"limit":%d,"skip_deleted":true}`, inLiveRoom, livePage)
 
 func (v *viewer) load(l *link, method, params string) { v.calls[v.call(l, method, params)] = method }
 
@@ -94,6 +98,11 @@ func (v *viewer) recordEntry(kind string, body []byte) {
 	case "msg/text":
 		v.deliveries = append(v.deliveries, delivery{seq, now})
 		v.shown = append(v.shown, seq)
+		v.sinceClear++
+	case "msg/system":
+		if bytes.Contains(body, []byte(`"event":"cleared"`)) {
+			v.clearedAt, v.sinceClear = now, 0
+		}
 	case "msg/delete":
 		v.deletions = append(v.deletions, delivery{number(body, `"target":`), now})
 	}

@@ -222,6 +222,12 @@ var table = []one{
 		undo: by("POST /rooms/{room}/kick", "user", outcast),
 	},
 	{rpc: "mod.slow", http: "POST /rooms/{room}/slow", params: with("seconds", 0), may: role.runs},
+	{rpc: "mod.min_level", http: "POST /rooms/{room}/min-level", params: with("level", 0), may: role.runs},
+	{rpc: "mod.no_repeats", http: "POST /rooms/{room}/no-repeats", params: with("on", false), may: role.runs},
+	{
+		rpc: "mod.clear", http: "POST /rooms/{room}/clear-messages", params: with("seconds", 1),
+		may: func(r role, h hall) bool { return r.runs(h) && h != private && h != direct },
+	},
 	{rpc: "mod.mute", http: "POST /rooms/{room}/mute", params: with("user", outcast, "seconds", 60), may: role.runs},
 	{rpc: "mod.unmute", http: "POST /rooms/{room}/unmute", params: with("user", outcast), may: role.runs},
 	{rpc: "mod.ban", http: "POST /rooms/{room}/ban", params: with("user", outcast), may: role.runs},

@@ -77,8 +77,12 @@ func expectRefused(t *testing.T, c *mqtttest.Client, topic, payload, why string)
 func TestPutStatesTheWholeRoom(t *testing.T) {
 	asShow(t, func(_ *testing.T, s show) {
 		const whole = `{"kind":"public","guest":"none","history":"all","frozen":true,"slow_mode":5,"max_length":200,
-			"no_files":true,"members":[{"user":"mod"},{"user":"vip","role":"operator"},{"user":"new","role":"operator"}]}`
-		settings := []string{`"guest":"none"`, `"frozen":true`, `"slow_mode":5`, `"max_length":200`, `"no_files":true`}
+			"no_files":true,"min_level":3,"no_repeats":true,
+			"members":[{"user":"mod"},{"user":"vip","role":"operator"},{"user":"new","role":"operator"}]}`
+		settings := []string{
+			`"guest":"none"`, `"frozen":true`, `"slow_mode":5`, `"max_length":200`, `"no_files":true`, `"min_level":3`,
+			`"no_repeats":true`,
+		}
 		s.expect(putLive, live, `"changed":false`)
 		s.expect(putLive, whole, append(settings, `"changed":true`)...)
 		s.expect(putLive, whole, `"changed":false`)
@@ -90,20 +94,23 @@ func TestPutStatesTheWholeRoom(t *testing.T) {
 		s.expect("PUT /rooms/copy", whole, append(settings, `"changed":false`)...)
 		s.expect(putLive, `{"frozen":false,"slow_mode":0,"max_length":0,"no_files":false}`,
 			`"frozen":false`, `"slow_mode":0`, "!max_length", "!no_files")
+		s.expect(putLive, `{"min_level":0,"no_repeats":false}`, `"changed":true`, "!min_level", "!no_repeats")
 	})
 }
 
 func TestWrongSettingOfAPutChangesNothing(t *testing.T) {
 	asShop(t, func(_ *testing.T, s shop) {
 		for field, texts := range map[string][]string{
-			`"kind":"public"`:  {code("conflict"), "Kind: "},
-			`"kind":"direct"`:  {code("bad_payload"), "kind must"},
-			`"guest":"read"`:   {code("conflict"), "Guest: "},
-			`"guest":"all"`:    {code("bad_payload"), "guest must"},
-			`"history":"none"`: {code("bad_payload"), "history"},
-			`"max_length":-1`:  {code("bad_payload"), "max_length"},
-			`"frozen":false`:   {code("forbidden"), "frozen: ", "scope moderate"},
-			`"slow_mode":1`:    {code("forbidden"), "slow_mode: ", "scope moderate"},
+			`"kind":"public"`:   {code("conflict"), "Kind: "},
+			`"kind":"direct"`:   {code("bad_payload"), "kind must"},
+			`"guest":"read"`:    {code("conflict"), "Guest: "},
+			`"guest":"all"`:     {code("bad_payload"), "guest must"},
+			`"history":"none"`:  {code("bad_payload"), "history"},
+			`"max_length":-1`:   {code("bad_payload"), "max_length"},
+			`"frozen":false`:    {code("forbidden"), "frozen: ", "scope moderate"},
+			`"slow_mode":1`:     {code("forbidden"), "slow_mode: ", "scope moderate"},
+			`"min_level":1`:     {code("forbidden"), "min_level: ", "scope moderate"},
+			`"no_repeats":true`: {code("forbidden"), "no_repeats: ", "scope moderate"},
 			`"members":[{"user":"bea","role":"owner"}]`: {code("bad_payload"), "members[0].role"},
 		} {
 			s.expect(putOrder, `{"name":"New",`+field+`}`, texts...)

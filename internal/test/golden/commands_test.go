@@ -15,6 +15,11 @@ import (
 
 // newFields are fields that a release does not know, as "Command.Field", with the level that writes them first.
 var newFields = map[string]int{
+	"RoomPut.MinLevel": 7, "RoomPut.NoRepeats": 7, "Moderate.Level": 7, "DeleteMessages.Reactions": 7,
+	"Append.Fingerprint": 7, "Take.Will.Fingerprint": 7, "Import.Lines.Member.Member.MuteSeq": 7,
+	"Import.Lines.Room.MinLevel": 7, "Import.Lines.Room.NoRepeats": 7,
+	"ImportHistory.Begin.MinLevel": 7, "ImportHistory.Begin.NoRepeats": 7,
+
 	"RoomPut.Kind": 6, "RoomPut.Guest": 6, "RoomPut.HideHistory": 6, "RoomPut.Frozen": 6, "RoomPut.Slow": 6,
 	"RoomPut.MaxLength": 6, "RoomPut.NoFiles": 6, "RoomPut.Members.Role": 6, "RoomPut.Members.IsUnread": 6,
 	"RoomSet.MaxLength": 6, "RoomSet.NoFiles": 6, "Import.Lines.Room.MaxLength": 6, "Import.Lines.Room.NoFiles": 6,

@@ -168,6 +168,19 @@ func (s *story) moderate() {
 	s.call("ann", "mod.audit", club)
 }
 
+// stopRaid has a room of its own, because a clear would delete the other examples.
+func (s *story) stopRaid() {
+	const stage, spam = `{"room":"stage"}`, `{"room":"stage","data":{"text":"Cheap rings"}}`
+	s.call("ann", "room.create", `{"room":"stage","kind":"public"}`)
+	s.call(reader, "room.join", stage)
+	s.call("ann", "mod.no_repeats", stage)
+	s.call("dan", "message.post", spam)
+	s.refuse("repeated", "dan", "message.post", spam)
+	s.call("ann", "mod.min_level", `{"room":"stage","level":1}`)
+	s.refuse("level_too_low", "dan", "message.post", spam)
+	s.call("ann", "mod.clear", `{"room":"stage","seconds":300}`)
+}
+
 // visitCafe lets a guest write, and a user who is no member.
 func (s *story) visitCafe() {
 	s.call("ann", "room.create", `{"room":"cafe","kind":"public","name":"Cafe","guest":"write"}`)

@@ -113,6 +113,7 @@ func (l *life) begin(t testing.TB, n *node) {
 	l.useLevel4(t, me, admin)
 	l.useLevel5(t, admin)
 	l.useLevel6(t, me, admin)
+	l.useLevel7(t, me, admin)
 
 	for device, filter := range map[string]string{"display": "meters/#", "worker": "$share/" + l.user + "/meters/#"} {
 		c := l.connect(t, n, device, nil)
@@ -196,6 +197,24 @@ func (l *life) useLevel6(t testing.TB, me, admin webtest.Caller) {
 	me.Must(t, "POST "+stage+"/messages", map[string]any{"data": "from the audience"})
 	admin.Must(t, "POST "+stage+"/mute", map[string]any{"user": l.user, "delete_messages": 3600})
 	admin.Must(t, "PUT "+stage, map[string]any{"frozen": true, "slow_mode": 5})
+}
+
+// useLevel7 does the same for level 7. Below it, the mutes and the viewer's reaction must follow the old rules on all
+// nodes.
+func (l *life) useLevel7(t testing.TB, me, admin webtest.Caller) {
+	t.Helper()
+	raided := "/rooms/raided-" + l.user
+	if status, _ := admin.Send(t, "PUT "+raided, `{"kind":"public"}`); status >= http.StatusMultipleChoices {
+		return
+	}
+	me.Must(t, "POST "+raided+"/messages", map[string]any{"type": "note", "data": "first"})
+	me.Must(t, "POST "+raided+"/messages", `{"type":"reaction","target":1,"data":{"emoji":"x"}}`)
+	expectAllOrNone(t, admin, [][2]string{
+		{"PUT " + raided, `{"no_repeats":true}`}, {"POST " + raided + "/no-repeats", "{}"},
+		{"POST " + raided + "/min-level", `{"level":1}`}, {"POST " + raided + "/clear-messages", `{"seconds":1}`},
+	})
+	admin.Must(t, "POST "+raided+"/mute", map[string]any{"user": l.user, "reason": "raid", "delete_messages": 3600})
+	admin.Must(t, "POST "+raided+"/mute", map[string]any{"user": l.user, "seconds": 5})
 }
 
 // expectAllOrNone makes calls of one level, and checks that the cluster accepts all of them or refuses all of them.

@@ -2,6 +2,7 @@ package walk
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/madang-chat/madang/internal/test/sim"
 )
@@ -76,8 +77,13 @@ func (c *call) checkNumber() {
 
 // bindTexts lets the texts of the call end with its message.
 func (c *call) bindTexts() {
+	_, member := c.stored(c.room, c.caller.user)
+	isViewer := c.caller.login.kind != serviceKey && !isModerator(member) && c.message.writer == c.caller.user
 	for mark := range c.written {
 		t := c.space().texts[mark]
+		if isViewer && c.name == "message.post" {
+			t.clearableUntil = c.timeAfter(time.Hour).earliest
+		}
 		t.seq, t.expiresAt, t.isOld = c.message.seq, c.message.expiresAt, c.message.isOld
 		c.space().texts[mark] = t
 	}

@@ -47,10 +47,12 @@ type room struct {
 	bannedUntil map[string]time.Time
 	messages    []message
 
-	isFrozen   bool
-	slowMode   time.Duration     // 0 = off
-	mutedUntil map[string]bounds // by user name
-	lastTurn   map[string]bounds // time of each writer's newest message in slow mode
+	isFrozen     bool
+	hasMinLevel  bool // No user of the walk has a level.
+	hasNoRepeats bool
+	slowMode     time.Duration     // 0 = off
+	mutedUntil   map[string]bounds // by user name
+	lastTurn     map[string]bounds // time of each writer's newest message in slow mode
 }
 
 type message struct {

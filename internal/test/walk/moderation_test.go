@@ -2,11 +2,13 @@ package walk
 
 import (
 	"cmp"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -49,8 +51,7 @@ func recordMute(c *call) {
 	recordBulkDeletion(c)
 	r, end := c.roomNamed(c.room), c.restrictionEnd()
 	if old := r.mutedUntil[c.user]; c.caller.login.kind != serviceKey && old.latest.After(end.earliest) {
-		// The longer one stays, rounded up to a second from the time of the commit.
-		end = bounds{later(end.earliest, old.earliest), later(end.latest, old.latest.Add(time.Since(c.began)+time.Second))}
+		end = bounds{later(end.earliest, old.earliest), later(end.latest, old.latest)}
 	}
 	r.mutedUntil[c.user] = end
 	c.tryWriters()
@@ -77,6 +78,45 @@ func recordSlowMode(c *call) {
 	c.tryWriters()
 }
 
+func recordMinLevel(c *call) {
+	c.roomNamed(c.room).hasMinLevel = c.params.number("level") > 0
+	c.tryWriters()
+}
+
+// recordNoRepeats also lets somebody send a text twice, since all other texts of the walk differ.
+func recordNoRepeats(c *call) {
+	c.roomNamed(c.room).hasNoRepeats = c.params["on"] != false
+	place := *c
+	if place.caller = pick(c, c.usable(canBeRestricted)...); place.caller == nil {
+		return
+	}
+	g := generators["message.post"]
+	g.params, g.prepare = "room", func(c *call) { c.params["data"] = object{"text": fmt.Sprint(repeatedText, c.step)} }
+	stored := 0
+	g.then = func(c *call) {
+		recordMessage(c)
+		stored++
+	}
+	place.followUp("message.post", g)
+	place.followUp("message.post", g)
+	if _, member := c.stored(c.room, place.caller.user); stored == 2 && c.params["on"] != false && !isModerator(member) {
+		c.violate("message.post succeeds in spite of no_repeats", "%s in %s", place.caller, c.room)
+	}
+}
+
+const repeatedText = "again "
+
+// recordClear also waits for the single deletions, so that subscribers agree with the history.
+func recordClear(c *call) {
+	id := c.roomNamed(c.room).id
+	c.endTexts(messageDeleted, func(t text) bool { return t.roomID == id && time.Now().Before(t.clearableUntil) })
+	sim.Sleep(c.t, 3*time.Second)
+}
+
+func isModerator(m command.Member) bool {
+	return m.Role == command.RoleOwner || m.Role == command.RoleOperator
+}
+
 func (r *room) setSlowMode(seconds uint64) {
 	r.slowMode = time.Duration(seconds) * time.Second
 	if seconds == 0 {
@@ -87,7 +127,7 @@ func (r *room) setSlowMode(seconds uint64) {
 // codePattern also finds the refusal of the one item of publish.bulk, which returns the status 200 all the same.
 var codePattern = regexp.MustCompile(`"code":"(\w+)"`)
 
-// checkModeration checks a call against the mutes, the freeze and the slow mode of its room, and records its turn in
+// checkModeration checks a call against the mutes and the moderators' settings of its room, and records its turn in
 // slow mode. Unlike for other rights, a refusal must have a reason too, so that each restriction expires and is lifted.
 func (c *call) checkModeration() {
 	refusal := ""
@@ -100,8 +140,8 @@ func (c *call) checkModeration() {
 	}
 	r := cmp.Or(c.space().rooms[c.room], &room{})
 	_, member := c.stored(c.room, c.caller.user)
-	isModerator := c.caller.isAdmin() || member.Role == command.RoleOwner || member.Role == command.RoleOperator
-	hasSlowMode := r.slowMode > 0 && !isModerator
+	isStaff := c.caller.isAdmin() || isModerator(member)
+	hasSlowMode := r.slowMode > 0 && !isStaff
 	writer := c.caller.user
 	if c.caller.kind == guestToken && r.isPublic && r.isManaged {
 		writer = "all guests"
@@ -116,7 +156,9 @@ func (c *call) checkModeration() {
 		until      bounds
 	}{
 		{"a mute", "muted", !c.caller.isAdmin(), hasWritten, r.mutedUntil[c.caller.user]},
-		{"a freeze", "room_frozen", r.isFrozen && !isModerator, hasWritten, c.timeAfter(time.Hour)},
+		{"a freeze", "room_frozen", r.isFrozen && !isStaff, hasWritten, c.timeAfter(time.Hour)},
+		{"min_level", "level_too_low", r.hasMinLevel && !isStaff, hasWritten, c.timeAfter(time.Hour)},
+		{"no_repeats", "repeated", r.hasNoRepeats && !isStaff, false, c.timeAfter(time.Hour)},
 		{
 			"slow mode", "slow_mode", hasSlowMode, hasTakenTurn,
 			bounds{turn.earliest.Add(r.slowMode), turn.latest.Add(r.slowMode)},
@@ -179,8 +221,12 @@ func (c *call) tryWriters() {
 // tryRestrictedRoom lets users write in a room with a restriction, which may have expired since.
 func (s scene) tryRestrictedRoom() {
 	place := s.newCall("", generator{})
-	if r := s.space().rooms[place.room]; r != nil && (len(r.mutedUntil) > 0 || r.isFrozen || r.slowMode > 0) {
+	if r := s.space().rooms[place.room]; r != nil && r.isRestricted() {
 		place.user = cmp.Or(pick(s, sortedKeys(r.mutedUntil)...), place.user)
 		place.tryWriters()
 	}
+}
+
+func (r *room) isRestricted() bool {
+	return len(r.mutedUntil) > 0 || r.isFrozen || r.slowMode > 0 || r.hasMinLevel
 }

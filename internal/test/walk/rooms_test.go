@@ -7,7 +7,7 @@ import (
 
 const (
 	limitParams = "max_length=most? no_files=rarely?"
-	putParams   = "room name? kind? frozen=rarely? slow_mode=slow? " + limitParams
+	putParams   = "room name? kind? frozen=rarely? slow_mode=slow? min_level=level? no_repeats=bool? " + limitParams
 	setParams   = "room name kind? history? " + limitParams
 	muteParams  = "room seconds=term " + deleteParam
 	banParams   = "room user seconds=length reason? " + deleteParam
@@ -77,6 +77,12 @@ func recordPut(c *call) {
 	}
 	if seconds, isGiven := c.params["slow_mode"].(uint64); isGiven {
 		r.setSlowMode(seconds)
+	}
+	if level, isGiven := c.params["min_level"].(uint64); isGiven {
+		r.hasMinLevel = level > 0
+	}
+	if isOn, isGiven := c.params["no_repeats"].(bool); isGiven {
+		r.hasNoRepeats = isOn
 	}
 	listed, isGiven := c.params["members"].([]object)
 	if !isGiven {

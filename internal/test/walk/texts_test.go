@@ -32,9 +32,10 @@ type text struct {
 	isOneTime    bool   // a key package
 
 	isImported      bool
-	isOld           bool     // Its message was sent years ago, so no ban deletes it.
-	isPrivateSource bool     // only members could read it before its import
-	formerOwners    []string // names in its direct room whose owners were deleted since
+	clearableUntil  time.Time // A viewer has sent its message within an hour before this time.
+	isOld           bool      // Its message was sent years ago, so no ban deletes it.
+	isPrivateSource bool      // only members could read it before its import
+	formerOwners    []string  // names in its direct room whose owners were deleted since
 
 	expiresAt time.Time
 	endedBy   cause

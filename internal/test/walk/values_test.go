@@ -59,6 +59,8 @@ var values = map[string]func(*call) any{
 	"length":    oneOf[uint64](0, 2, 5),
 	"rarely":    oneOf(false, false, false, true),
 	"slow":      oneOf[uint64](0, 0, 4, 8),
+	"level":     oneOf[uint64](0, 0, 0, 1),
+	"hour":      oneOf[uint64](60 * 60),
 	"term":      oneOf[uint64](0, 2, 5, 30),
 	"most":      oneOf[uint64](0, 0, 1000),
 	"week":      oneOf[uint64](7 * 24 * 60 * 60),

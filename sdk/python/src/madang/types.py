@@ -502,7 +502,8 @@ Audited = TypedDict("Audited", {
     "seq": int,  # number of the entry in the room
     "ts": int,  # time in ms since the epoch
     "action": NotRequired[str],  # with the act resolve: the decision about the reported message
-    "delete_messages": NotRequired[int],  # the mute or ban has deleted messages of this many seconds
+    "delete_messages": NotRequired[int],  # the action has deleted messages of this many seconds
+    "level": NotRequired[int],  # with the act min_level: the lowest user level that may write
     "reason": NotRequired[str],  # the reason that was given
     "role": NotRequired[str],  # the role that was given
     "seconds": NotRequired[int],  # duration that was given
@@ -718,9 +719,12 @@ RoomInfo = TypedDict("RoomInfo", {
     "marked_unread": NotRequired[bool],  # you have marked the room as unread, and your read mark has not moved since
     "max_length": NotRequired[int],  # the most characters of a message's text; absent = no limit
     "mentions": NotRequired[int],  # unread messages that mention you, at most 100
+    "min_level": NotRequired[int],  # lowest user level that may write; absent = no limit
+    "mute_reason": NotRequired[str],  # the reason for your mute, while its entry is stored
     "muted": NotRequired[bool],  # a moderator has forbidden you to write
     "muted_until": NotRequired[int],  # end of your mute, in ms since the epoch; absent = no end
     "no_files": NotRequired[bool],  # the room refuses uploads, and messages with files
+    "no_repeats": NotRequired[bool],  # a viewer cannot repeat a text within 30 s
     "notify": NotRequired[str],  # which messages notify you now; absent = all
     "notify_default": NotRequired[str],  # which messages notify members without a choice of their own; absent = all up to 100 members, else mentions
     "notify_own": NotRequired[str],  # your own choice of notify; absent = the default of the room
@@ -787,9 +791,12 @@ ManagedRoom = TypedDict("ManagedRoom", {
     "marked_unread": NotRequired[bool],  # you have marked the room as unread, and your read mark has not moved since
     "max_length": NotRequired[int],  # the most characters of a message's text; absent = no limit
     "mentions": NotRequired[int],  # unread messages that mention you, at most 100
+    "min_level": NotRequired[int],  # lowest user level that may write; absent = no limit
+    "mute_reason": NotRequired[str],  # the reason for your mute, while its entry is stored
     "muted": NotRequired[bool],  # a moderator has forbidden you to write
     "muted_until": NotRequired[int],  # end of your mute, in ms since the epoch; absent = no end
     "no_files": NotRequired[bool],  # the room refuses uploads, and messages with files
+    "no_repeats": NotRequired[bool],  # a viewer cannot repeat a text within 30 s
     "notify": NotRequired[str],  # which messages notify you now; absent = all
     "notify_default": NotRequired[str],  # which messages notify members without a choice of their own; absent = all up to 100 members, else mentions
     "notify_own": NotRequired[str],  # your own choice of notify; absent = the default of the room
@@ -1188,6 +1195,11 @@ Cheers = TypedDict("Cheers", {
     "time": int,  # the end of that second, in ms since the epoch
 })
 
+ClearedRange = TypedDict("ClearedRange", {
+    "seq": int,  # seq of the entry of the clear; the viewers' messages before it are deleted
+    "since": int,  # messages before this time stay, in ms since the epoch
+})
+
 Recent = TypedDict("Recent", {
     "after": int,  # the response covers all deletions and edits after this seq
     "erased": int,  # a first page with a lower position may show text that has been erased
@@ -1203,9 +1215,12 @@ Recent = TypedDict("Recent", {
     "time": int,  # when the node built the response, in ms since the epoch
     "viewers": int,  # connected users, plus an estimate of the viewers who poll
     "cheers": NotRequired[list[Cheers]],  # the cheers of the last seconds
+    "cleared": NotRequired[ClearedRange],  # the range of the newest mod.clear
     "deleted": NotRequired[list[int]],  # seqs of the messages to remove from the screen
     "frozen": NotRequired[bool],  # only owners, operators and admins write
     "max_length": NotRequired[int],  # the most characters of a message's text; absent = no limit
+    "min_level": NotRequired[int],  # lowest user level that may write; absent = no limit
+    "no_repeats": NotRequired[bool],  # a viewer cannot repeat a text within 30 s
     "pin": NotRequired[Any],  # the newest pinned message, unless it is larger than 8 KiB
     "skipped": NotRequired[int],  # seq of the newest message that did not fit in the response
     "slow_mode": NotRequired[int],  # minimal seconds between two messages of a viewer

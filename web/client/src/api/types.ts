@@ -204,6 +204,8 @@ export interface MqttCalls {
       mention?: string
       /** id of the room */
       room: string
+      /** leave out the stubs of deleted messages */
+      skip_deleted?: boolean
       /** only the message with this seq, and its thread */
       thread?: number
       /** only messages of this type */
@@ -395,6 +397,18 @@ export interface MqttCalls {
     }
     result: RoomUsersPage
   }
+  /** Delete the recent messages of all viewers */
+  'mod.clear': {
+    params: {
+      /** shown in the room and stored in its audit log */
+      reason?: string
+      /** id of the room */
+      room: string
+      /** age of the oldest message to delete; 300 by default, at most 3600 */
+      seconds?: number
+    }
+    result: Acted
+  }
   /** Replace a message by a stub */
   'mod.delete': {
     params: {
@@ -429,6 +443,18 @@ export interface MqttCalls {
     }
     result: Acted
   }
+  /** Set the lowest user level that may write */
+  'mod.min_level': {
+    params: {
+      /** lowest user level that may write; 0 lets everybody write */
+      level: number
+      /** shown in the room and stored in its audit log */
+      reason?: string
+      /** id of the room */
+      room: string
+    }
+    result: Acted
+  }
   /** Forbid a user to write */
   'mod.mute': {
     params: {
@@ -456,6 +482,18 @@ export interface MqttCalls {
       room: string
     }
     result: RoomUsersPage
+  }
+  /** Refuse or allow a text that its writer has just sent */
+  'mod.no_repeats': {
+    params: {
+      /** true by default; false allows repeats again */
+      on?: boolean
+      /** shown in the room and stored in its audit log */
+      reason?: string
+      /** id of the room */
+      room: string
+    }
+    result: Acted
   }
   /** Pin or unpin a message */
   'mod.pin': {
@@ -858,10 +896,14 @@ export interface MqttCalls {
       max_length?: number
       /** all members, at most 100; other members are removed */
       members?: ManagedMember[]
+      /** lowest user level that may write; needs the scope moderate */
+      min_level?: number
       /** display name; cleaned and shortened to 128 characters */
       name?: string
       /** refuse uploads, and messages with files */
       no_files?: boolean
+      /** refuse a repeated text for 30 s; needs the scope moderate */
+      no_repeats?: boolean
       /** id of the room */
       room: string
       /** seconds between two messages of a user; needs the scope moderate */
@@ -1646,6 +1688,8 @@ export interface HttpCalls {
       from_ts?: number
       /** only messages before this time, in ms since the epoch */
       until_ts?: number
+      /** leave out the stubs of deleted messages */
+      skip_deleted?: boolean
       /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
       consistency?: 'strong'
     }
@@ -1921,6 +1965,18 @@ export interface HttpCalls {
     }
     result: RoomUsersPage
   }
+  /** Delete the recent messages of all viewers */
+  'mod.clear': {
+    params: {
+      /** id of the room */
+      room: string
+      /** shown in the room and stored in its audit log */
+      reason?: string
+      /** age of the oldest message to delete; 300 by default, at most 3600 */
+      seconds?: number
+    }
+    result: Acted
+  }
   /** Replace a message by a stub */
   'mod.delete': {
     params: {
@@ -1955,6 +2011,18 @@ export interface HttpCalls {
     }
     result: Acted
   }
+  /** Set the lowest user level that may write */
+  'mod.min_level': {
+    params: {
+      /** id of the room */
+      room: string
+      /** lowest user level that may write; 0 lets everybody write */
+      level: number
+      /** shown in the room and stored in its audit log */
+      reason?: string
+    }
+    result: Acted
+  }
   /** Forbid a user to write */
   'mod.mute': {
     params: {
@@ -1984,6 +2052,18 @@ export interface HttpCalls {
       consistency?: 'strong'
     }
     result: RoomUsersPage
+  }
+  /** Refuse or allow a text that its writer has just sent */
+  'mod.no_repeats': {
+    params: {
+      /** id of the room */
+      room: string
+      /** true by default; false allows repeats again */
+      on?: boolean
+      /** shown in the room and stored in its audit log */
+      reason?: string
+    }
+    result: Acted
   }
   /** Pin or unpin a message */
   'mod.pin': {
@@ -2470,10 +2550,14 @@ export interface HttpCalls {
       max_length?: number
       /** all members, at most 100; other members are removed */
       members?: ManagedMember[]
+      /** lowest user level that may write; needs the scope moderate */
+      min_level?: number
       /** display name; cleaned and shortened to 128 characters */
       name?: string
       /** refuse uploads, and messages with files */
       no_files?: boolean
+      /** refuse a repeated text for 30 s; needs the scope moderate */
+      no_repeats?: boolean
       /** seconds between two messages of a user; needs the scope moderate */
       slow_mode?: number
     }
@@ -3470,6 +3554,10 @@ export interface RoomInfo {
   members: number
   /** unread messages that mention you, at most 100 */
   mentions?: number
+  /** lowest user level that may write; absent = no limit */
+  min_level?: number
+  /** the reason for your mute, while its entry is stored */
+  mute_reason?: string
   /** a moderator has forbidden you to write */
   muted?: boolean
   /** end of your mute, in ms since the epoch; absent = no end */
@@ -3480,6 +3568,8 @@ export interface RoomInfo {
   name: string
   /** the room refuses uploads, and messages with files */
   no_files?: boolean
+  /** a viewer cannot repeat a text within 30 s */
+  no_repeats?: boolean
   /** which messages notify you now; absent = all */
   notify?: 'mentions' | 'none'
   /** which messages notify members without a choice of their own; absent = all up to 100 members, else mentions */
@@ -3590,6 +3680,10 @@ export interface ManagedRoom {
   members: number
   /** unread messages that mention you, at most 100 */
   mentions?: number
+  /** lowest user level that may write; absent = no limit */
+  min_level?: number
+  /** the reason for your mute, while its entry is stored */
+  mute_reason?: string
   /** a moderator has forbidden you to write */
   muted?: boolean
   /** end of your mute, in ms since the epoch; absent = no end */
@@ -3600,6 +3694,8 @@ export interface ManagedRoom {
   name: string
   /** the room refuses uploads, and messages with files */
   no_files?: boolean
+  /** a viewer cannot repeat a text within 30 s */
+  no_repeats?: boolean
   /** which messages notify you now; absent = all */
   notify?: 'mentions' | 'none'
   /** which messages notify members without a choice of their own; absent = all up to 100 members, else mentions */
@@ -4007,6 +4103,8 @@ export interface Recent {
   after: number
   /** the cheers of the last seconds */
   cheers?: Cheers[]
+  /** the range of the newest mod.clear */
+  cleared?: ClearedRange
   /** seqs of the messages to remove from the screen */
   deleted?: number[]
   /** a first page with a lower position may show text that has been erased */
@@ -4025,6 +4123,10 @@ export interface Recent {
   max_length?: number
   /** new and edited messages in their current form, oldest first */
   messages: Message[]
+  /** lowest user level that may write; absent = no limit */
+  min_level?: number
+  /** a viewer cannot repeat a text within 30 s */
+  no_repeats?: boolean
   /** the newest pinned message, unless it is larger than 8 KiB */
   pin?: any
   /** ms until the next poll */
@@ -4512,12 +4614,18 @@ export interface Audited {
     | 'invite'
     | 'delete'
     | 'resolve'
+    | 'min_level'
+    | 'no_repeats'
+    | 'allow_repeats'
+    | 'clear'
   /** with the act resolve: the decision about the reported message */
   action?: 'dismiss' | 'delete' | 'mute' | 'ban'
   /** the user who did it */
   by: string
-  /** the mute or ban has deleted messages of this many seconds */
+  /** the action has deleted messages of this many seconds */
   delete_messages?: number
+  /** with the act min_level: the lowest user level that may write */
+  level?: number
   /** the reason that was given */
   reason?: string
   /** the role that was given */
@@ -4899,6 +5007,13 @@ export interface Cheers {
   time: number
 }
 
+export interface ClearedRange {
+  /** seq of the entry of the clear; the viewers' messages before it are deleted */
+  seq: number
+  /** messages before this time stay, in ms since the epoch */
+  since: number
+}
+
 export interface AccessVerdict {
   /** no rule refuses it */
   allowed: boolean
@@ -5024,6 +5139,8 @@ export interface Problem {
     | 'storage_full'
     | 'outcome_unknown'
     | 'moved'
+    | 'level_too_low'
+    | 'repeated'
   /** explanation of this occurrence */
   detail?: string
   /** with moved: the URL of the cluster that serves the namespace */

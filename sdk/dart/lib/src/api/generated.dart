@@ -50,6 +50,10 @@ extension type const ErrorCode(String name) {
   static const outcomeUnknown = ErrorCode('outcome_unknown');
   /// Another cluster serves this namespace; use its address.
   static const moved = ErrorCode('moved');
+  /// Your user level is too low to write in this room; wait until a moderator lowers its min_level.
+  static const levelTooLow = ErrorCode('level_too_low');
+  /// You have just sent this text, and the room refuses repeats; write something else.
+  static const repeated = ErrorCode('repeated');
   /// The broker has a fault.
   static const internal = ErrorCode('internal');
   /// The broker has not responded. The request may have had its effect.
@@ -135,8 +139,8 @@ final class Call<T> {
       Call._('files.quota', {}, FileQuota.fromJson);
 
   /// Get a page of the log of a room
-  static Call<Page> history({required String room, int? after, int? around, int? before, int? fromTs, int? limit, String? mention, int? thread, String? type, int? untilTs, String? view}) =>
-      Call._('history', {'room': room, 'after': ?after, 'around': ?around, 'before': ?before, 'from_ts': ?fromTs, 'limit': ?limit, 'mention': ?mention, 'thread': ?thread, 'type': ?type, 'until_ts': ?untilTs, 'view': ?view}, Page.fromJson);
+  static Call<Page> history({required String room, int? after, int? around, int? before, int? fromTs, int? limit, String? mention, bool? skipDeleted, int? thread, String? type, int? untilTs, String? view}) =>
+      Call._('history', {'room': room, 'after': ?after, 'around': ?around, 'before': ?before, 'from_ts': ?fromTs, 'limit': ?limit, 'mention': ?mention, 'skip_deleted': ?skipDeleted, 'thread': ?thread, 'type': ?type, 'until_ts': ?untilTs, 'view': ?view}, Page.fromJson);
 
   /// Get all that the first screen of an app shows
   static Call<Home> home({int? limit, bool? noRooms}) =>
@@ -198,6 +202,10 @@ final class Call<T> {
   static Call<RoomUsersPage> modBans({required String room, String? after, int? limit}) =>
       Call._('mod.bans', {'room': room, 'after': ?after, 'limit': ?limit}, RoomUsersPage.fromJson);
 
+  /// Delete the recent messages of all viewers
+  static Call<Acted> modClear({required String room, String? reason, int? seconds}) =>
+      Call._('mod.clear', {'room': room, 'reason': ?reason, 'seconds': ?seconds}, Acted.fromJson);
+
   /// Replace a message by a stub
   static Call<Acted> modDelete({required String room, required int seq, String? reason}) =>
       Call._('mod.delete', {'room': room, 'seq': seq, 'reason': ?reason}, Acted.fromJson);
@@ -210,6 +218,10 @@ final class Call<T> {
   static Call<Acted> modKick({required String room, required String user, String? reason}) =>
       Call._('mod.kick', {'room': room, 'user': user, 'reason': ?reason}, Acted.fromJson);
 
+  /// Set the lowest user level that may write
+  static Call<Acted> modMinLevel({required int level, required String room, String? reason}) =>
+      Call._('mod.min_level', {'level': level, 'room': room, 'reason': ?reason}, Acted.fromJson);
+
   /// Forbid a user to write
   static Call<Acted> modMute({required String room, required String user, int? deleteMessages, String? reason, int? seconds}) =>
       Call._('mod.mute', {'room': room, 'user': user, 'delete_messages': ?deleteMessages, 'reason': ?reason, 'seconds': ?seconds}, Acted.fromJson);
@@ -217,6 +229,10 @@ final class Call<T> {
   /// List the muted users of a room
   static Call<RoomUsersPage> modMutes({required String room, String? after, int? limit}) =>
       Call._('mod.mutes', {'room': room, 'after': ?after, 'limit': ?limit}, RoomUsersPage.fromJson);
+
+  /// Refuse or allow a text that its writer has just sent
+  static Call<Acted> modNoRepeats({required String room, bool? on, String? reason}) =>
+      Call._('mod.no_repeats', {'room': room, 'on': ?on, 'reason': ?reason}, Acted.fromJson);
 
   /// Pin or unpin a message
   static Call<Acted> modPin({required String room, required int seq, bool? on}) =>
@@ -347,8 +363,8 @@ final class Call<T> {
       Call._('room.leave', {'room': room}, Membership.fromJson);
 
   /// Create a managed room or bring it to this state, as an admin or a service
-  static Call<ManagedRoom> roomPut({required String room, Map<String, Object?>? attributes, bool? frozen, String? guest, String? history, String? kind, int? maxLength, List<ManagedMember>? members, String? name, bool? noFiles, int? slowMode}) =>
-      Call._('room.put', {'room': room, 'attributes': ?attributes, 'frozen': ?frozen, 'guest': ?guest, 'history': ?history, 'kind': ?kind, 'max_length': ?maxLength, 'members': ?members, 'name': ?name, 'no_files': ?noFiles, 'slow_mode': ?slowMode}, ManagedRoom.fromJson);
+  static Call<ManagedRoom> roomPut({required String room, Map<String, Object?>? attributes, bool? frozen, String? guest, String? history, String? kind, int? maxLength, List<ManagedMember>? members, int? minLevel, String? name, bool? noFiles, bool? noRepeats, int? slowMode}) =>
+      Call._('room.put', {'room': room, 'attributes': ?attributes, 'frozen': ?frozen, 'guest': ?guest, 'history': ?history, 'kind': ?kind, 'max_length': ?maxLength, 'members': ?members, 'min_level': ?minLevel, 'name': ?name, 'no_files': ?noFiles, 'no_repeats': ?noRepeats, 'slow_mode': ?slowMode}, ManagedRoom.fromJson);
 
   /// Find public rooms
   static Call<RoomsPage> roomSearch({String? after, int? limit, String? q}) =>
@@ -2229,7 +2245,7 @@ final class Acted {
 }
 
 final class Audited {
-  const Audited({this.act = '', this.by = '', this.seq = 0, this.ts = 0, this.action, this.deleteMessages, this.reason, this.role, this.seconds, this.target, this.until, this.user});
+  const Audited({this.act = '', this.by = '', this.seq = 0, this.ts = 0, this.action, this.deleteMessages, this.level, this.reason, this.role, this.seconds, this.target, this.until, this.user});
 
   factory Audited.fromJson(Object? json) {
     final fields = j.read<j.JsonObject>(json);
@@ -2240,6 +2256,7 @@ final class Audited {
       ts: j.optional(j.read<int>, fields['ts']) ?? 0,
       action: j.optional(j.read<String>, fields['action']),
       deleteMessages: j.optional(j.read<int>, fields['delete_messages']),
+      level: j.optional(j.read<int>, fields['level']),
       reason: j.optional(j.read<String>, fields['reason']),
       role: j.optional(j.read<String>, fields['role']),
       seconds: j.optional(j.read<int>, fields['seconds']),
@@ -2259,8 +2276,10 @@ final class Audited {
   final int ts;
   /// with the act resolve: the decision about the reported message
   final String? action;
-  /// the mute or ban has deleted messages of this many seconds
+  /// the action has deleted messages of this many seconds
   final int? deleteMessages;
+  /// with the act min_level: the lowest user level that may write
+  final int? level;
   /// the reason that was given
   final String? reason;
   /// the role that was given
@@ -2274,7 +2293,7 @@ final class Audited {
   /// the affected user
   final String? user;
 
-  Map<String, Object?> toJson() => {'act': act, 'by': by, 'seq': seq, 'ts': ts, 'action': ?action, 'delete_messages': ?deleteMessages, 'reason': ?reason, 'role': ?role, 'seconds': ?seconds, 'target': ?target, 'until': ?until, 'user': ?user};
+  Map<String, Object?> toJson() => {'act': act, 'by': by, 'seq': seq, 'ts': ts, 'action': ?action, 'delete_messages': ?deleteMessages, 'level': ?level, 'reason': ?reason, 'role': ?role, 'seconds': ?seconds, 'target': ?target, 'until': ?until, 'user': ?user};
 }
 
 final class AuditPage {
@@ -2912,7 +2931,7 @@ final class Announcement {
 }
 
 final class RoomInfo {
-  const RoomInfo({this.createdAt = 0, this.first = 0, this.frozen = false, this.guest = '', this.head = 0, this.kind = '', this.liveIntervalMs = 0, this.members = 0, this.n = 0, this.name = '', this.pinned = const [], this.room = '', this.slowMode = 0, this.state = '', this.stateIntervalMs = 0, this.announcement, this.archived, this.attributes, this.beforeSend, this.hidden, this.history, this.managed, this.markedUnread, this.maxLength, this.mentions, this.muted, this.mutedUntil, this.noFiles, this.notify, this.notifyDefault, this.notifyOwn, this.notifyUntil, this.peer, this.pending, this.pinnedAt, this.role, this.visibleFrom});
+  const RoomInfo({this.createdAt = 0, this.first = 0, this.frozen = false, this.guest = '', this.head = 0, this.kind = '', this.liveIntervalMs = 0, this.members = 0, this.n = 0, this.name = '', this.pinned = const [], this.room = '', this.slowMode = 0, this.state = '', this.stateIntervalMs = 0, this.announcement, this.archived, this.attributes, this.beforeSend, this.hidden, this.history, this.managed, this.markedUnread, this.maxLength, this.mentions, this.minLevel, this.muteReason, this.muted, this.mutedUntil, this.noFiles, this.noRepeats, this.notify, this.notifyDefault, this.notifyOwn, this.notifyUntil, this.peer, this.pending, this.pinnedAt, this.role, this.visibleFrom});
 
   factory RoomInfo.fromJson(Object? json) {
     final fields = j.read<j.JsonObject>(json);
@@ -2942,9 +2961,12 @@ final class RoomInfo {
       markedUnread: j.optional(j.read<bool>, fields['marked_unread']),
       maxLength: j.optional(j.read<int>, fields['max_length']),
       mentions: j.optional(j.read<int>, fields['mentions']),
+      minLevel: j.optional(j.read<int>, fields['min_level']),
+      muteReason: j.optional(j.read<String>, fields['mute_reason']),
       muted: j.optional(j.read<bool>, fields['muted']),
       mutedUntil: j.optional(j.read<int>, fields['muted_until']),
       noFiles: j.optional(j.read<bool>, fields['no_files']),
+      noRepeats: j.optional(j.read<bool>, fields['no_repeats']),
       notify: j.optional(j.read<String>, fields['notify']),
       notifyDefault: j.optional(j.read<String>, fields['notify_default']),
       notifyOwn: j.optional(j.read<String>, fields['notify_own']),
@@ -3007,12 +3029,18 @@ final class RoomInfo {
   final int? maxLength;
   /// unread messages that mention you, at most 100
   final int? mentions;
+  /// lowest user level that may write; absent = no limit
+  final int? minLevel;
+  /// the reason for your mute, while its entry is stored
+  final String? muteReason;
   /// a moderator has forbidden you to write
   final bool? muted;
   /// end of your mute, in ms since the epoch; absent = no end
   final int? mutedUntil;
   /// the room refuses uploads, and messages with files
   final bool? noFiles;
+  /// a viewer cannot repeat a text within 30 s
+  final bool? noRepeats;
   /// which messages notify you now; absent = all
   final String? notify;
   /// which messages notify members without a choice of their own; absent = all up to 100 members, else mentions
@@ -3032,7 +3060,7 @@ final class RoomInfo {
   /// the first seq that you can read, if the room hides its history or you have cleared it
   final int? visibleFrom;
 
-  Map<String, Object?> toJson() => {'created_at': createdAt, 'first': first, 'frozen': frozen, 'guest': guest, 'head': head, 'kind': kind, 'live_interval_ms': liveIntervalMs, 'members': members, 'n': n, 'name': name, 'pinned': pinned, 'room': room, 'slow_mode': slowMode, 'state': state, 'state_interval_ms': stateIntervalMs, 'announcement': ?announcement, 'archived': ?archived, 'attributes': ?attributes, 'before_send': ?beforeSend, 'hidden': ?hidden, 'history': ?history, 'managed': ?managed, 'marked_unread': ?markedUnread, 'max_length': ?maxLength, 'mentions': ?mentions, 'muted': ?muted, 'muted_until': ?mutedUntil, 'no_files': ?noFiles, 'notify': ?notify, 'notify_default': ?notifyDefault, 'notify_own': ?notifyOwn, 'notify_until': ?notifyUntil, 'peer': ?peer, 'pending': ?pending, 'pinned_at': ?pinnedAt, 'role': ?role, 'visible_from': ?visibleFrom};
+  Map<String, Object?> toJson() => {'created_at': createdAt, 'first': first, 'frozen': frozen, 'guest': guest, 'head': head, 'kind': kind, 'live_interval_ms': liveIntervalMs, 'members': members, 'n': n, 'name': name, 'pinned': pinned, 'room': room, 'slow_mode': slowMode, 'state': state, 'state_interval_ms': stateIntervalMs, 'announcement': ?announcement, 'archived': ?archived, 'attributes': ?attributes, 'before_send': ?beforeSend, 'hidden': ?hidden, 'history': ?history, 'managed': ?managed, 'marked_unread': ?markedUnread, 'max_length': ?maxLength, 'mentions': ?mentions, 'min_level': ?minLevel, 'mute_reason': ?muteReason, 'muted': ?muted, 'muted_until': ?mutedUntil, 'no_files': ?noFiles, 'no_repeats': ?noRepeats, 'notify': ?notify, 'notify_default': ?notifyDefault, 'notify_own': ?notifyOwn, 'notify_until': ?notifyUntil, 'peer': ?peer, 'pending': ?pending, 'pinned_at': ?pinnedAt, 'role': ?role, 'visible_from': ?visibleFrom};
 }
 
 final class RoomDeleted {
@@ -3121,7 +3149,7 @@ final class MemberBlock {
 }
 
 final class ManagedRoom {
-  const ManagedRoom({this.changed = false, this.created = false, this.createdAt = 0, this.first = 0, this.frozen = false, this.guest = '', this.head = 0, this.kind = '', this.liveIntervalMs = 0, this.members = 0, this.n = 0, this.name = '', this.pinned = const [], this.room = '', this.slowMode = 0, this.state = '', this.stateIntervalMs = 0, this.announcement, this.archived, this.attributes, this.banned, this.beforeSend, this.blocks, this.cleanedNames, this.droppedPictures, this.hidden, this.history, this.managed, this.markedUnread, this.maxLength, this.mentions, this.muted, this.mutedUntil, this.noFiles, this.notify, this.notifyDefault, this.notifyOwn, this.notifyUntil, this.peer, this.pending, this.pinnedAt, this.role, this.visibleFrom});
+  const ManagedRoom({this.changed = false, this.created = false, this.createdAt = 0, this.first = 0, this.frozen = false, this.guest = '', this.head = 0, this.kind = '', this.liveIntervalMs = 0, this.members = 0, this.n = 0, this.name = '', this.pinned = const [], this.room = '', this.slowMode = 0, this.state = '', this.stateIntervalMs = 0, this.announcement, this.archived, this.attributes, this.banned, this.beforeSend, this.blocks, this.cleanedNames, this.droppedPictures, this.hidden, this.history, this.managed, this.markedUnread, this.maxLength, this.mentions, this.minLevel, this.muteReason, this.muted, this.mutedUntil, this.noFiles, this.noRepeats, this.notify, this.notifyDefault, this.notifyOwn, this.notifyUntil, this.peer, this.pending, this.pinnedAt, this.role, this.visibleFrom});
 
   factory ManagedRoom.fromJson(Object? json) {
     final fields = j.read<j.JsonObject>(json);
@@ -3157,9 +3185,12 @@ final class ManagedRoom {
       markedUnread: j.optional(j.read<bool>, fields['marked_unread']),
       maxLength: j.optional(j.read<int>, fields['max_length']),
       mentions: j.optional(j.read<int>, fields['mentions']),
+      minLevel: j.optional(j.read<int>, fields['min_level']),
+      muteReason: j.optional(j.read<String>, fields['mute_reason']),
       muted: j.optional(j.read<bool>, fields['muted']),
       mutedUntil: j.optional(j.read<int>, fields['muted_until']),
       noFiles: j.optional(j.read<bool>, fields['no_files']),
+      noRepeats: j.optional(j.read<bool>, fields['no_repeats']),
       notify: j.optional(j.read<String>, fields['notify']),
       notifyDefault: j.optional(j.read<String>, fields['notify_default']),
       notifyOwn: j.optional(j.read<String>, fields['notify_own']),
@@ -3234,12 +3265,18 @@ final class ManagedRoom {
   final int? maxLength;
   /// unread messages that mention you, at most 100
   final int? mentions;
+  /// lowest user level that may write; absent = no limit
+  final int? minLevel;
+  /// the reason for your mute, while its entry is stored
+  final String? muteReason;
   /// a moderator has forbidden you to write
   final bool? muted;
   /// end of your mute, in ms since the epoch; absent = no end
   final int? mutedUntil;
   /// the room refuses uploads, and messages with files
   final bool? noFiles;
+  /// a viewer cannot repeat a text within 30 s
+  final bool? noRepeats;
   /// which messages notify you now; absent = all
   final String? notify;
   /// which messages notify members without a choice of their own; absent = all up to 100 members, else mentions
@@ -3259,7 +3296,7 @@ final class ManagedRoom {
   /// the first seq that you can read, if the room hides its history or you have cleared it
   final int? visibleFrom;
 
-  Map<String, Object?> toJson() => {'changed': changed, 'created': created, 'created_at': createdAt, 'first': first, 'frozen': frozen, 'guest': guest, 'head': head, 'kind': kind, 'live_interval_ms': liveIntervalMs, 'members': members, 'n': n, 'name': name, 'pinned': pinned, 'room': room, 'slow_mode': slowMode, 'state': state, 'state_interval_ms': stateIntervalMs, 'announcement': ?announcement, 'archived': ?archived, 'attributes': ?attributes, 'banned': ?banned, 'before_send': ?beforeSend, 'blocks': ?blocks, 'cleaned_names': ?cleanedNames, 'dropped_pictures': ?droppedPictures, 'hidden': ?hidden, 'history': ?history, 'managed': ?managed, 'marked_unread': ?markedUnread, 'max_length': ?maxLength, 'mentions': ?mentions, 'muted': ?muted, 'muted_until': ?mutedUntil, 'no_files': ?noFiles, 'notify': ?notify, 'notify_default': ?notifyDefault, 'notify_own': ?notifyOwn, 'notify_until': ?notifyUntil, 'peer': ?peer, 'pending': ?pending, 'pinned_at': ?pinnedAt, 'role': ?role, 'visible_from': ?visibleFrom};
+  Map<String, Object?> toJson() => {'changed': changed, 'created': created, 'created_at': createdAt, 'first': first, 'frozen': frozen, 'guest': guest, 'head': head, 'kind': kind, 'live_interval_ms': liveIntervalMs, 'members': members, 'n': n, 'name': name, 'pinned': pinned, 'room': room, 'slow_mode': slowMode, 'state': state, 'state_interval_ms': stateIntervalMs, 'announcement': ?announcement, 'archived': ?archived, 'attributes': ?attributes, 'banned': ?banned, 'before_send': ?beforeSend, 'blocks': ?blocks, 'cleaned_names': ?cleanedNames, 'dropped_pictures': ?droppedPictures, 'hidden': ?hidden, 'history': ?history, 'managed': ?managed, 'marked_unread': ?markedUnread, 'max_length': ?maxLength, 'mentions': ?mentions, 'min_level': ?minLevel, 'mute_reason': ?muteReason, 'muted': ?muted, 'muted_until': ?mutedUntil, 'no_files': ?noFiles, 'no_repeats': ?noRepeats, 'notify': ?notify, 'notify_default': ?notifyDefault, 'notify_own': ?notifyOwn, 'notify_until': ?notifyUntil, 'peer': ?peer, 'pending': ?pending, 'pinned_at': ?pinnedAt, 'role': ?role, 'visible_from': ?visibleFrom};
 }
 
 final class RoomsPage {

@@ -48,6 +48,10 @@ extension ChatError.Code {
     public static let outcomeUnknown = Self(rawValue: "outcome_unknown")
     /// Another cluster serves this namespace; use its address.
     public static let moved = Self(rawValue: "moved")
+    /// Your user level is too low to write in this room; wait until a moderator lowers its min_level.
+    public static let levelTooLow = Self(rawValue: "level_too_low")
+    /// You have just sent this text, and the room refuses repeats; write something else.
+    public static let repeated = Self(rawValue: "repeated")
     /// The broker has a fault.
     public static let `internal` = Self(rawValue: "internal")
     /// The broker has not responded. The request may have had its effect.
@@ -143,8 +147,8 @@ extension Call {
     }
 
     /// Get a page of the log of a room
-    public static func history(room: String, after: Int? = nil, around: Int? = nil, before: Int? = nil, fromTs: Int? = nil, limit: Int? = nil, mention: String? = nil, thread: Int? = nil, type: String? = nil, untilTs: Int? = nil, view: String? = nil) -> Self where Result == API.Page {
-        Self(name: "history", params: ["room": room, "after": after, "around": around, "before": before, "from_ts": fromTs, "limit": limit, "mention": mention, "thread": thread, "type": type, "until_ts": untilTs, "view": view])
+    public static func history(room: String, after: Int? = nil, around: Int? = nil, before: Int? = nil, fromTs: Int? = nil, limit: Int? = nil, mention: String? = nil, thread: Int? = nil, type: String? = nil, untilTs: Int? = nil, view: String? = nil, skipDeleted: Bool? = nil) -> Self where Result == API.Page {
+        Self(name: "history", params: ["room": room, "after": after, "around": around, "before": before, "from_ts": fromTs, "limit": limit, "mention": mention, "skip_deleted": skipDeleted, "thread": thread, "type": type, "until_ts": untilTs, "view": view])
     }
 
     /// Get all that the first screen of an app shows
@@ -222,6 +226,11 @@ extension Call {
         Self(name: "mod.bans", params: ["room": room, "after": after, "limit": limit])
     }
 
+    /// Delete the recent messages of all viewers
+    public static func modClear(room: String, reason: String? = nil, seconds: Int? = nil) -> Self where Result == API.Acted {
+        Self(name: "mod.clear", params: ["room": room, "reason": reason, "seconds": seconds])
+    }
+
     /// Replace a message by a stub
     public static func modDelete(room: String, seq: Int, reason: String? = nil) -> Self where Result == API.Acted {
         Self(name: "mod.delete", params: ["room": room, "seq": seq, "reason": reason])
@@ -237,6 +246,11 @@ extension Call {
         Self(name: "mod.kick", params: ["room": room, "user": user, "reason": reason])
     }
 
+    /// Set the lowest user level that may write
+    public static func modMinLevel(level: Int, room: String, reason: String? = nil) -> Self where Result == API.Acted {
+        Self(name: "mod.min_level", params: ["level": level, "room": room, "reason": reason])
+    }
+
     /// Forbid a user to write
     public static func modMute(room: String, user: String, deleteMessages: Int? = nil, reason: String? = nil, seconds: Int? = nil) -> Self where Result == API.Acted {
         Self(name: "mod.mute", params: ["room": room, "user": user, "delete_messages": deleteMessages, "reason": reason, "seconds": seconds])
@@ -245,6 +259,11 @@ extension Call {
     /// List the muted users of a room
     public static func modMutes(room: String, after: String? = nil, limit: Int? = nil) -> Self where Result == API.RoomUsersPage {
         Self(name: "mod.mutes", params: ["room": room, "after": after, "limit": limit])
+    }
+
+    /// Refuse or allow a text that its writer has just sent
+    public static func modNoRepeats(room: String, on: Bool? = nil, reason: String? = nil) -> Self where Result == API.Acted {
+        Self(name: "mod.no_repeats", params: ["room": room, "on": on, "reason": reason])
     }
 
     /// Pin or unpin a message
@@ -408,8 +427,8 @@ extension Call {
     }
 
     /// Create a managed room or bring it to this state, as an admin or a service
-    public static func roomPut(room: String, attributes: [String: JSON]? = nil, frozen: Bool? = nil, guest: String? = nil, history: String? = nil, kind: String? = nil, maxLength: Int? = nil, members: [API.ManagedMember]? = nil, name: String? = nil, noFiles: Bool? = nil, slowMode: Int? = nil) -> Self where Result == API.ManagedRoom {
-        Self(name: "room.put", params: ["room": room, "attributes": attributes, "frozen": frozen, "guest": guest, "history": history, "kind": kind, "max_length": maxLength, "members": members, "name": name, "no_files": noFiles, "slow_mode": slowMode])
+    public static func roomPut(room: String, attributes: [String: JSON]? = nil, frozen: Bool? = nil, guest: String? = nil, history: String? = nil, kind: String? = nil, maxLength: Int? = nil, members: [API.ManagedMember]? = nil, name: String? = nil, noFiles: Bool? = nil, slowMode: Int? = nil, minLevel: Int? = nil, noRepeats: Bool? = nil) -> Self where Result == API.ManagedRoom {
+        Self(name: "room.put", params: ["room": room, "attributes": attributes, "frozen": frozen, "guest": guest, "history": history, "kind": kind, "max_length": maxLength, "members": members, "min_level": minLevel, "name": name, "no_files": noFiles, "no_repeats": noRepeats, "slow_mode": slowMode])
     }
 
     /// Find public rooms
@@ -2637,8 +2656,10 @@ extension API {
         public var ts: Int
         /// with the act resolve: the decision about the reported message
         public var action: String?
-        /// the mute or ban has deleted messages of this many seconds
+        /// the action has deleted messages of this many seconds
         public var deleteMessages: Int?
+        /// with the act min_level: the lowest user level that may write
+        public var level: Int?
         /// the reason that was given
         public var reason: String?
         /// the role that was given
@@ -2652,13 +2673,14 @@ extension API {
         /// the affected user
         public var user: String?
 
-        public init(act: String = "", by: String = "", seq: Int = 0, ts: Int = 0, action: String? = nil, deleteMessages: Int? = nil, reason: String? = nil, role: String? = nil, seconds: Int? = nil, target: Int? = nil, until: Int? = nil, user: String? = nil) {
+        public init(act: String = "", by: String = "", seq: Int = 0, ts: Int = 0, action: String? = nil, deleteMessages: Int? = nil, reason: String? = nil, role: String? = nil, seconds: Int? = nil, target: Int? = nil, until: Int? = nil, user: String? = nil, level: Int? = nil) {
             self.act = act
             self.by = by
             self.seq = seq
             self.ts = ts
             self.action = action
             self.deleteMessages = deleteMessages
+            self.level = level
             self.reason = reason
             self.role = role
             self.seconds = seconds
@@ -2675,6 +2697,7 @@ extension API {
             self.ts = try fields.value("ts", Int.self) ?? 0
             self.action = try fields.value("action", String.self)
             self.deleteMessages = try fields.value("delete_messages", Int.self)
+            self.level = try fields.value("level", Int.self)
             self.reason = try fields.value("reason", String.self)
             self.role = try fields.value("role", String.self)
             self.seconds = try fields.value("seconds", Int.self)
@@ -2684,7 +2707,7 @@ extension API {
         }
 
         public func encode(to encoder: any Encoder) throws {
-            try (["act": act, "by": by, "seq": seq, "ts": ts, "action": action, "delete_messages": deleteMessages, "reason": reason, "role": role, "seconds": seconds, "target": target, "until": until, "user": user] as Fields).encode(to: encoder)
+            try (["act": act, "by": by, "seq": seq, "ts": ts, "action": action, "delete_messages": deleteMessages, "level": level, "reason": reason, "role": role, "seconds": seconds, "target": target, "until": until, "user": user] as Fields).encode(to: encoder)
         }
     }
 
@@ -3508,12 +3531,18 @@ extension API {
         public var maxLength: Int?
         /// unread messages that mention you, at most 100
         public var mentions: Int?
+        /// lowest user level that may write; absent = no limit
+        public var minLevel: Int?
+        /// the reason for your mute, while its entry is stored
+        public var muteReason: String?
         /// a moderator has forbidden you to write
         public var muted: Bool?
         /// end of your mute, in ms since the epoch; absent = no end
         public var mutedUntil: Int?
         /// the room refuses uploads, and messages with files
         public var noFiles: Bool?
+        /// a viewer cannot repeat a text within 30 s
+        public var noRepeats: Bool?
         /// which messages notify you now; absent = all
         public var notify: String?
         /// which messages notify members without a choice of their own; absent = all up to 100 members, else mentions
@@ -3533,7 +3562,7 @@ extension API {
         /// the first seq that you can read, if the room hides its history or you have cleared it
         public var visibleFrom: Int?
 
-        public init(createdAt: Int = 0, first: Int = 0, frozen: Bool = false, guest: String = "", head: Int = 0, kind: String = "", liveIntervalMs: Int = 0, members: Int = 0, n: Int = 0, name: String = "", pinned: [Int] = [Int](), room: String = "", slowMode: Int = 0, state: String = "", stateIntervalMs: Int = 0, announcement: Announcement? = nil, archived: Bool? = nil, attributes: [String: JSON]? = nil, beforeSend: String? = nil, hidden: Bool? = nil, history: String? = nil, managed: Bool? = nil, markedUnread: Bool? = nil, maxLength: Int? = nil, mentions: Int? = nil, muted: Bool? = nil, mutedUntil: Int? = nil, noFiles: Bool? = nil, notify: String? = nil, notifyDefault: String? = nil, notifyOwn: String? = nil, notifyUntil: Int? = nil, peer: Peer? = nil, pending: Bool? = nil, pinnedAt: Int? = nil, role: String? = nil, visibleFrom: Int? = nil) {
+        public init(createdAt: Int = 0, first: Int = 0, frozen: Bool = false, guest: String = "", head: Int = 0, kind: String = "", liveIntervalMs: Int = 0, members: Int = 0, n: Int = 0, name: String = "", pinned: [Int] = [Int](), room: String = "", slowMode: Int = 0, state: String = "", stateIntervalMs: Int = 0, announcement: Announcement? = nil, archived: Bool? = nil, attributes: [String: JSON]? = nil, beforeSend: String? = nil, hidden: Bool? = nil, history: String? = nil, managed: Bool? = nil, markedUnread: Bool? = nil, maxLength: Int? = nil, mentions: Int? = nil, muted: Bool? = nil, mutedUntil: Int? = nil, noFiles: Bool? = nil, notify: String? = nil, notifyDefault: String? = nil, notifyOwn: String? = nil, notifyUntil: Int? = nil, peer: Peer? = nil, pending: Bool? = nil, pinnedAt: Int? = nil, role: String? = nil, visibleFrom: Int? = nil, minLevel: Int? = nil, muteReason: String? = nil, noRepeats: Bool? = nil) {
             self.createdAt = createdAt
             self.first = first
             self.frozen = frozen
@@ -3559,9 +3588,12 @@ extension API {
             self.markedUnread = markedUnread
             self.maxLength = maxLength
             self.mentions = mentions
+            self.minLevel = minLevel
+            self.muteReason = muteReason
             self.muted = muted
             self.mutedUntil = mutedUntil
             self.noFiles = noFiles
+            self.noRepeats = noRepeats
             self.notify = notify
             self.notifyDefault = notifyDefault
             self.notifyOwn = notifyOwn
@@ -3600,9 +3632,12 @@ extension API {
             self.markedUnread = try fields.value("marked_unread", Bool.self)
             self.maxLength = try fields.value("max_length", Int.self)
             self.mentions = try fields.value("mentions", Int.self)
+            self.minLevel = try fields.value("min_level", Int.self)
+            self.muteReason = try fields.value("mute_reason", String.self)
             self.muted = try fields.value("muted", Bool.self)
             self.mutedUntil = try fields.value("muted_until", Int.self)
             self.noFiles = try fields.value("no_files", Bool.self)
+            self.noRepeats = try fields.value("no_repeats", Bool.self)
             self.notify = try fields.value("notify", String.self)
             self.notifyDefault = try fields.value("notify_default", String.self)
             self.notifyOwn = try fields.value("notify_own", String.self)
@@ -3615,7 +3650,7 @@ extension API {
         }
 
         public func encode(to encoder: any Encoder) throws {
-            try (["created_at": createdAt, "first": first, "frozen": frozen, "guest": guest, "head": head, "kind": kind, "live_interval_ms": liveIntervalMs, "members": members, "n": n, "name": name, "pinned": pinned, "room": room, "slow_mode": slowMode, "state": state, "state_interval_ms": stateIntervalMs, "announcement": announcement, "archived": archived, "attributes": attributes, "before_send": beforeSend, "hidden": hidden, "history": history, "managed": managed, "marked_unread": markedUnread, "max_length": maxLength, "mentions": mentions, "muted": muted, "muted_until": mutedUntil, "no_files": noFiles, "notify": notify, "notify_default": notifyDefault, "notify_own": notifyOwn, "notify_until": notifyUntil, "peer": peer, "pending": pending, "pinned_at": pinnedAt, "role": role, "visible_from": visibleFrom] as Fields).encode(to: encoder)
+            try (["created_at": createdAt, "first": first, "frozen": frozen, "guest": guest, "head": head, "kind": kind, "live_interval_ms": liveIntervalMs, "members": members, "n": n, "name": name, "pinned": pinned, "room": room, "slow_mode": slowMode, "state": state, "state_interval_ms": stateIntervalMs, "announcement": announcement, "archived": archived, "attributes": attributes, "before_send": beforeSend, "hidden": hidden, "history": history, "managed": managed, "marked_unread": markedUnread, "max_length": maxLength, "mentions": mentions, "min_level": minLevel, "mute_reason": muteReason, "muted": muted, "muted_until": mutedUntil, "no_files": noFiles, "no_repeats": noRepeats, "notify": notify, "notify_default": notifyDefault, "notify_own": notifyOwn, "notify_until": notifyUntil, "peer": peer, "pending": pending, "pinned_at": pinnedAt, "role": role, "visible_from": visibleFrom] as Fields).encode(to: encoder)
         }
     }
 
@@ -3782,12 +3817,18 @@ extension API {
         public var maxLength: Int?
         /// unread messages that mention you, at most 100
         public var mentions: Int?
+        /// lowest user level that may write; absent = no limit
+        public var minLevel: Int?
+        /// the reason for your mute, while its entry is stored
+        public var muteReason: String?
         /// a moderator has forbidden you to write
         public var muted: Bool?
         /// end of your mute, in ms since the epoch; absent = no end
         public var mutedUntil: Int?
         /// the room refuses uploads, and messages with files
         public var noFiles: Bool?
+        /// a viewer cannot repeat a text within 30 s
+        public var noRepeats: Bool?
         /// which messages notify you now; absent = all
         public var notify: String?
         /// which messages notify members without a choice of their own; absent = all up to 100 members, else mentions
@@ -3807,7 +3848,7 @@ extension API {
         /// the first seq that you can read, if the room hides its history or you have cleared it
         public var visibleFrom: Int?
 
-        public init(changed: Bool = false, created: Bool = false, createdAt: Int = 0, first: Int = 0, frozen: Bool = false, guest: String = "", head: Int = 0, kind: String = "", liveIntervalMs: Int = 0, members: Int = 0, n: Int = 0, name: String = "", pinned: [Int] = [Int](), room: String = "", slowMode: Int = 0, state: String = "", stateIntervalMs: Int = 0, announcement: Announcement? = nil, archived: Bool? = nil, attributes: [String: JSON]? = nil, banned: [String]? = nil, beforeSend: String? = nil, blocks: [MemberBlock]? = nil, cleanedNames: [String]? = nil, droppedPictures: [String]? = nil, hidden: Bool? = nil, history: String? = nil, managed: Bool? = nil, markedUnread: Bool? = nil, maxLength: Int? = nil, mentions: Int? = nil, muted: Bool? = nil, mutedUntil: Int? = nil, noFiles: Bool? = nil, notify: String? = nil, notifyDefault: String? = nil, notifyOwn: String? = nil, notifyUntil: Int? = nil, peer: Peer? = nil, pending: Bool? = nil, pinnedAt: Int? = nil, role: String? = nil, visibleFrom: Int? = nil) {
+        public init(changed: Bool = false, created: Bool = false, createdAt: Int = 0, first: Int = 0, frozen: Bool = false, guest: String = "", head: Int = 0, kind: String = "", liveIntervalMs: Int = 0, members: Int = 0, n: Int = 0, name: String = "", pinned: [Int] = [Int](), room: String = "", slowMode: Int = 0, state: String = "", stateIntervalMs: Int = 0, announcement: Announcement? = nil, archived: Bool? = nil, attributes: [String: JSON]? = nil, banned: [String]? = nil, beforeSend: String? = nil, blocks: [MemberBlock]? = nil, cleanedNames: [String]? = nil, droppedPictures: [String]? = nil, hidden: Bool? = nil, history: String? = nil, managed: Bool? = nil, markedUnread: Bool? = nil, maxLength: Int? = nil, mentions: Int? = nil, muted: Bool? = nil, mutedUntil: Int? = nil, noFiles: Bool? = nil, notify: String? = nil, notifyDefault: String? = nil, notifyOwn: String? = nil, notifyUntil: Int? = nil, peer: Peer? = nil, pending: Bool? = nil, pinnedAt: Int? = nil, role: String? = nil, visibleFrom: Int? = nil, minLevel: Int? = nil, muteReason: String? = nil, noRepeats: Bool? = nil) {
             self.changed = changed
             self.created = created
             self.createdAt = createdAt
@@ -3839,9 +3880,12 @@ extension API {
             self.markedUnread = markedUnread
             self.maxLength = maxLength
             self.mentions = mentions
+            self.minLevel = minLevel
+            self.muteReason = muteReason
             self.muted = muted
             self.mutedUntil = mutedUntil
             self.noFiles = noFiles
+            self.noRepeats = noRepeats
             self.notify = notify
             self.notifyDefault = notifyDefault
             self.notifyOwn = notifyOwn
@@ -3886,9 +3930,12 @@ extension API {
             self.markedUnread = try fields.value("marked_unread", Bool.self)
             self.maxLength = try fields.value("max_length", Int.self)
             self.mentions = try fields.value("mentions", Int.self)
+            self.minLevel = try fields.value("min_level", Int.self)
+            self.muteReason = try fields.value("mute_reason", String.self)
             self.muted = try fields.value("muted", Bool.self)
             self.mutedUntil = try fields.value("muted_until", Int.self)
             self.noFiles = try fields.value("no_files", Bool.self)
+            self.noRepeats = try fields.value("no_repeats", Bool.self)
             self.notify = try fields.value("notify", String.self)
             self.notifyDefault = try fields.value("notify_default", String.self)
             self.notifyOwn = try fields.value("notify_own", String.self)
@@ -3901,7 +3948,7 @@ extension API {
         }
 
         public func encode(to encoder: any Encoder) throws {
-            try (["changed": changed, "created": created, "created_at": createdAt, "first": first, "frozen": frozen, "guest": guest, "head": head, "kind": kind, "live_interval_ms": liveIntervalMs, "members": members, "n": n, "name": name, "pinned": pinned, "room": room, "slow_mode": slowMode, "state": state, "state_interval_ms": stateIntervalMs, "announcement": announcement, "archived": archived, "attributes": attributes, "banned": banned, "before_send": beforeSend, "blocks": blocks, "cleaned_names": cleanedNames, "dropped_pictures": droppedPictures, "hidden": hidden, "history": history, "managed": managed, "marked_unread": markedUnread, "max_length": maxLength, "mentions": mentions, "muted": muted, "muted_until": mutedUntil, "no_files": noFiles, "notify": notify, "notify_default": notifyDefault, "notify_own": notifyOwn, "notify_until": notifyUntil, "peer": peer, "pending": pending, "pinned_at": pinnedAt, "role": role, "visible_from": visibleFrom] as Fields).encode(to: encoder)
+            try (["changed": changed, "created": created, "created_at": createdAt, "first": first, "frozen": frozen, "guest": guest, "head": head, "kind": kind, "live_interval_ms": liveIntervalMs, "members": members, "n": n, "name": name, "pinned": pinned, "room": room, "slow_mode": slowMode, "state": state, "state_interval_ms": stateIntervalMs, "announcement": announcement, "archived": archived, "attributes": attributes, "banned": banned, "before_send": beforeSend, "blocks": blocks, "cleaned_names": cleanedNames, "dropped_pictures": droppedPictures, "hidden": hidden, "history": history, "managed": managed, "marked_unread": markedUnread, "max_length": maxLength, "mentions": mentions, "min_level": minLevel, "mute_reason": muteReason, "muted": muted, "muted_until": mutedUntil, "no_files": noFiles, "no_repeats": noRepeats, "notify": notify, "notify_default": notifyDefault, "notify_own": notifyOwn, "notify_until": notifyUntil, "peer": peer, "pending": pending, "pinned_at": pinnedAt, "role": role, "visible_from": visibleFrom] as Fields).encode(to: encoder)
         }
     }
 

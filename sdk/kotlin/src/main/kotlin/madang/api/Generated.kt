@@ -77,8 +77,8 @@ object Calls {
         Call("files.quota", jsonOf(), serializer())
 
     /** Get a page of the log of a room */
-    fun history(room: String, after: Long? = null, around: Long? = null, before: Long? = null, fromTs: Long? = null, limit: Long? = null, mention: String? = null, thread: Long? = null, type: String? = null, untilTs: Long? = null, view: String? = null): Call<Page> =
-        Call("history", jsonOf("room" to room, "after" to after, "around" to around, "before" to before, "from_ts" to fromTs, "limit" to limit, "mention" to mention, "thread" to thread, "type" to type, "until_ts" to untilTs, "view" to view), serializer())
+    fun history(room: String, after: Long? = null, around: Long? = null, before: Long? = null, fromTs: Long? = null, limit: Long? = null, mention: String? = null, thread: Long? = null, type: String? = null, untilTs: Long? = null, view: String? = null, skipDeleted: Boolean? = null): Call<Page> =
+        Call("history", jsonOf("room" to room, "after" to after, "around" to around, "before" to before, "from_ts" to fromTs, "limit" to limit, "mention" to mention, "thread" to thread, "type" to type, "until_ts" to untilTs, "view" to view, "skip_deleted" to skipDeleted), serializer())
 
     /** Get all that the first screen of an app shows */
     fun home(limit: Long? = null, noRooms: Boolean? = null): Call<Home> =
@@ -150,6 +150,10 @@ object Calls {
     fun modBans(room: String, after: String? = null, limit: Long? = null): Call<RoomUsersPage> =
         Call("mod.bans", jsonOf("room" to room, "after" to after, "limit" to limit), serializer())
 
+    /** Delete the recent messages of all viewers */
+    fun modClear(room: String, reason: String? = null, seconds: Long? = null): Call<Acted> =
+        Call("mod.clear", jsonOf("room" to room, "reason" to reason, "seconds" to seconds), serializer())
+
     /** Replace a message by a stub */
     fun modDelete(room: String, seq: Long, reason: String? = null): Call<Acted> =
         Call("mod.delete", jsonOf("room" to room, "seq" to seq, "reason" to reason), serializer())
@@ -161,6 +165,10 @@ object Calls {
     /** Remove a member, or withdraw an invitation */
     fun modKick(room: String, user: String, reason: String? = null): Call<Acted> =
         Call("mod.kick", jsonOf("room" to room, "user" to user, "reason" to reason), serializer())
+
+    /** Set the lowest user level that may write */
+    fun modMinLevel(level: Long, room: String, reason: String? = null): Call<Acted> =
+        Call("mod.min_level", jsonOf("level" to level, "room" to room, "reason" to reason), serializer())
 
     /** Forbid a user to write */
     @kotlin.internal.LowPriorityInOverloadResolution
@@ -174,6 +182,10 @@ object Calls {
     /** List the muted users of a room */
     fun modMutes(room: String, after: String? = null, limit: Long? = null): Call<RoomUsersPage> =
         Call("mod.mutes", jsonOf("room" to room, "after" to after, "limit" to limit), serializer())
+
+    /** Refuse or allow a text that its writer has just sent */
+    fun modNoRepeats(room: String, on: Boolean? = null, reason: String? = null): Call<Acted> =
+        Call("mod.no_repeats", jsonOf("room" to room, "on" to on, "reason" to reason), serializer())
 
     /** Pin or unpin a message */
     fun modPin(room: String, seq: Long, on: Boolean? = null): Call<Acted> =
@@ -310,8 +322,8 @@ object Calls {
 
     /** Create a managed room or bring it to this state, as an admin or a service */
     @kotlin.internal.LowPriorityInOverloadResolution
-    fun roomPut(room: String, attributes: Map<String, JsonElement>? = null, frozen: Boolean? = null, guest: String? = null, history: String? = null, kind: String? = null, maxLength: Long? = null, members: List<ManagedMember>? = null, name: String? = null, noFiles: Boolean? = null, slowMode: Long? = null): Call<ManagedRoom> =
-        Call("room.put", jsonOf("room" to room, "attributes" to attributes, "frozen" to frozen, "guest" to guest, "history" to history, "kind" to kind, "max_length" to maxLength, "members" to members, "name" to name, "no_files" to noFiles, "slow_mode" to slowMode), serializer())
+    fun roomPut(room: String, attributes: Map<String, JsonElement>? = null, frozen: Boolean? = null, guest: String? = null, history: String? = null, kind: String? = null, maxLength: Long? = null, members: List<ManagedMember>? = null, name: String? = null, noFiles: Boolean? = null, slowMode: Long? = null, minLevel: Long? = null, noRepeats: Boolean? = null): Call<ManagedRoom> =
+        Call("room.put", jsonOf("room" to room, "attributes" to attributes, "frozen" to frozen, "guest" to guest, "history" to history, "kind" to kind, "max_length" to maxLength, "members" to members, "name" to name, "no_files" to noFiles, "slow_mode" to slowMode, "min_level" to minLevel, "no_repeats" to noRepeats), serializer())
 
     /** Create a managed room or bring it to this state, as an admin or a service */
     fun roomPut(room: String, attributes: Map<String, JsonElement>? = null, members: List<ManagedMember>? = null, name: String? = null): Call<ManagedRoom> =
@@ -1324,8 +1336,10 @@ data class Audited(
     val until: Long? = null,
     /** the affected user */
     val user: String? = null,
-    /** the mute or ban has deleted messages of this many seconds */
+    /** the action has deleted messages of this many seconds */
     @SerialName("delete_messages") val deleteMessages: Long? = null,
+    /** with the act min_level: the lowest user level that may write */
+    val level: Long? = null,
 )
 
 @Serializable
@@ -1723,10 +1737,16 @@ data class RoomInfo(
     @SerialName("max_length") val maxLength: Long? = null,
     /** the room refuses uploads, and messages with files */
     @SerialName("no_files") val noFiles: Boolean? = null,
+    /** lowest user level that may write; absent = no limit */
+    @SerialName("min_level") val minLevel: Long? = null,
+    /** the reason for your mute, while its entry is stored */
+    @SerialName("mute_reason") val muteReason: String? = null,
+    /** a viewer cannot repeat a text within 30 s */
+    @SerialName("no_repeats") val noRepeats: Boolean? = null,
 ) {
     @kotlin.internal.LowPriorityInOverloadResolution
     constructor(createdAt: Long = 0, first: Long = 0, frozen: Boolean = false, guest: String = "", head: Long = 0, kind: String = "", liveIntervalMs: Long = 0, members: Long = 0, n: Long = 0, name: String = "", pinned: List<Long> = emptyList(), room: String = "", slowMode: Long = 0, state: String = "", stateIntervalMs: Long = 0, announcement: Announcement? = null, archived: Boolean? = null, attributes: Map<String, JsonElement>? = null, beforeSend: String? = null, hidden: Boolean? = null, history: String? = null, markedUnread: Boolean? = null, mentions: Long? = null, muted: Boolean? = null, mutedUntil: Long? = null, notify: String? = null, notifyDefault: String? = null, notifyOwn: String? = null, notifyUntil: Long? = null, peer: Peer? = null, pending: Boolean? = null, pinnedAt: Long? = null, role: String? = null, visibleFrom: Long? = null) :
-        this(createdAt, first, frozen, guest, head, kind, liveIntervalMs, members, n, name, pinned, room, slowMode, state, stateIntervalMs, announcement, archived, attributes, beforeSend, hidden, history, null, markedUnread, mentions, muted, mutedUntil, notify, notifyDefault, notifyOwn, notifyUntil, peer, pending, pinnedAt, role, visibleFrom, null, null)
+        this(createdAt, first, frozen, guest, head, kind, liveIntervalMs, members, n, name, pinned, room, slowMode, state, stateIntervalMs, announcement, archived, attributes, beforeSend, hidden, history, null, markedUnread, mentions, muted, mutedUntil, notify, notifyDefault, notifyOwn, notifyUntil, peer, pending, pinnedAt, role, visibleFrom, null, null, null, null, null)
 }
 
 @Serializable
@@ -1855,6 +1875,12 @@ data class ManagedRoom(
     @SerialName("max_length") val maxLength: Long? = null,
     /** the room refuses uploads, and messages with files */
     @SerialName("no_files") val noFiles: Boolean? = null,
+    /** lowest user level that may write; absent = no limit */
+    @SerialName("min_level") val minLevel: Long? = null,
+    /** the reason for your mute, while its entry is stored */
+    @SerialName("mute_reason") val muteReason: String? = null,
+    /** a viewer cannot repeat a text within 30 s */
+    @SerialName("no_repeats") val noRepeats: Boolean? = null,
 )
 
 @Serializable
