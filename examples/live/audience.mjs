@@ -1,5 +1,6 @@
-// A simulated audience: fans who write and cheer, a referee who pins the rules, and one spammer to ban.
-import { connect } from '@madang/chat'
+// A simulated audience: fans who write and cheer, a referee who pins the rules, one spammer to ban, and a raid.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { connect, request } from '@madang/chat'
 import { openLive } from '@madang/chat/live'
 import { loginOf } from './chat.mjs'
 
@@ -43,11 +44,25 @@ function join(id, user, pause, say) {
 /** @param {string} id the room */
 export async function startAudience(id) {
   for (let i = 1; i <= 24; i++) {
-    const fan = { id: `fan-${i}`, name: `${nicknames[i % nicknames.length]}${i * 7}`, level: i % 3 === 0 ? i : 0 }
+    const fan = { id: `fan-${i}`, name: `${nicknames[i % nicknames.length]}${i * 7}`, level: 1 + (i % 3) * i }
     join(id, fan, 10_000, () => anyOf(remarks).replace('%', anyOf(colours)))
   }
   join(id, { id: 'spammer', name: 'free_followers', level: 0 }, 8000, () => 'Cheap followers at followers.example')
   const room = join(id, { id: 'referee', name: 'Referee', level: 0 }, 12_000, () => `Point for ${anyOf(colours)}.`)
   const { seq = 0 } = await room.post('Welcome! Cheer for your marble, and be kind.')
   await room.moderation.pin(seq, true)
+}
+
+/**
+ * startRaid lets 200 new accounts, which have level 0, take turns with one text for a minute.
+ * @param {string} id the room
+ */
+export async function startRaid(id) {
+  for (let i = 0; i < 600; i++) {
+    const token = loginOf({ id: `raider-${i % 200}`, name: `raider${i % 200}`, level: 0 })?.token ?? ''
+    const body = { data: { text: 'THIS CHAT IS OURS NOW' } }
+    // A moderator's setting makes the node refuse it.
+    request(process.env.MADANG_URL ?? '', `/api/v1/rooms/${id}/messages`, { token, body }).catch(() => {})
+    await sleep(100)
+  }
 }

@@ -1,6 +1,7 @@
 // The site. Its users are in memory, and its login has no password.
 import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
+import { startRaid } from './audience.mjs'
 import { loginOf, openChat } from './chat.mjs'
 import { sendGift } from './gifts.mjs'
 
@@ -31,6 +32,7 @@ createServer(async (request, response) => {
   if (path === '/chat-token') json(loginOf(user))
   else if (path === '/stream') json({ began: stream.began, user: user?.id })
   else if (request.method === 'POST' && path === '/gift') json(await sendGift(stream.id, user?.name ?? 'A guest', 5))
+  else if (request.method === 'POST' && path === '/raid') json(void startRaid(stream.id))
   else if (request.method === 'POST' && /^\/as\/\w+$/.test(path)) {
     response.writeHead(204, { 'Set-Cookie': `live-user=${path.slice(4)}; Path=/; SameSite=Strict` }).end()
   } else if (file) {

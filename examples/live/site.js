@@ -43,6 +43,7 @@ chat.renderers = {
   },
 }
 find('#gift').addEventListener('click', () => fetch('/gift', { method: 'POST' }))
+find('#raid').addEventListener('click', () => fetch('/raid', { method: 'POST' }))
 
 let delay = 0 // The video is so many ms behind the present.
 slider.addEventListener('input', () => (delay = (1 - slider.valueAsNumber) * (Date.now() - began)))

@@ -21,7 +21,7 @@ type Layouts = Partial<Record<Layout, () => LoadedLayout>>
 
 const layouts: Layouts = {}
 const connected = new Set<MadangChatElement>()
-const properties = ['login', 'linkTo', 'texts', 'renderers', 'actions', 'emotes', 'at']
+const properties = ['login', 'linkTo', 'texts', 'renderers', 'actions', 'emotes', 'viewerTypes', 'at']
 const lacksMessenger = '<madang-chat> has only the live layout. Set layout="live", or load the whole element.'
 
 export class MadangChatElement extends HTMLElement {
@@ -58,12 +58,12 @@ export class MadangChatElement extends HTMLElement {
     super()
     new MutationObserver(() => void this.#update()).observe(this, { childList: true })
     // A value that was set before this script loaded hides its accessor.
-    const { login, linkTo, texts, renderers, actions, emotes, at } = this
+    const { login, linkTo, texts, renderers, actions, emotes, viewerTypes, at } = this
     for (const name of properties) Reflect.deleteProperty(this, name)
     this.#at = at
     this.#login = login
     this.#linkTo = linkTo
-    this.#extensions = { texts, renderers, actions, emotes }
+    this.#extensions = { texts, renderers, actions, emotes, viewerTypes }
   }
 
   get texts(): Extensions['texts'] {
@@ -89,6 +89,12 @@ export class MadangChatElement extends HTMLElement {
   }
   set emotes(emotes: Extensions['emotes']) {
     this.#extend({ emotes })
+  }
+  get viewerTypes(): Extensions['viewerTypes'] {
+    return this.#extensions.viewerTypes
+  }
+  set viewerTypes(viewerTypes: Extensions['viewerTypes']) {
+    this.#extend({ viewerTypes })
   }
 
   #extend(change: Extensions): void {

@@ -69,7 +69,15 @@ function Restrict(props: Question & { title: string; acted: () => void; close: (
   )
 }
 
-function TimeChoice(props: { name: string; label: string; times: number[]; zero: string; first?: number }) {
+interface TimeChoiceProps {
+  name: string
+  label: string
+  times: number[]
+  zero?: string
+  first?: number
+}
+
+export function TimeChoice(props: TimeChoiceProps) {
   const t = useTexts()
   return (
     <label class="field">

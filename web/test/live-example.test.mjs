@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
+import { request } from '@madang/chat'
 import { launch } from './browser.mjs'
 import { binary, freePort } from './madang.mjs'
 import { blocks, newProject, run, web } from './package.mjs'
@@ -85,6 +86,17 @@ test('make live shows the chat beside the video, at both widths and in both sche
   await button(page.getByRole('dialog', { name: 'Ban free_followers?' }), 'Ban').click()
   await shows(() => bubble(page, spam).count(), 0)
 
+  const raid = bubble(page, 'THIS CHAT IS OURS NOW')
+  await say(page, 'That was spam') // It returns the rows to the present.
+  await button(page, 'Start a raid').click()
+  await until(async () => await raid.count() > 20)
+  await button(page, 'Moderator tools').click()
+  await page.getByLabel('Who can write').selectOption('1')
+  await button(page, 'Clear chat').click()
+  await button(page.getByRole('dialog'), 'Clear chat').click()
+  await shows(() => raid.count(), 0)
+  await page.locator('article .badge-level').first().waitFor()
+
   const { began } = await (await fetch(`${origin}/stream`)).json()
   await page.getByRole('slider').fill(String(Math.ceil(100 * (welcomedBy - began) / (Date.now() - began)) / 100))
   await page.getByText('Chat replay').waitFor()
@@ -128,7 +140,10 @@ test('at most 25 lines of the manual give guests, logins, badges and moderators'
       import { createRoot } from 'react-dom/client'
       import { StreamChat as Connected } from './stream.jsx'
       import { StreamChat as Polling } from './cdn.jsx'
-      const StreamChat = window.polls ? Polling : Connected
+      import { LiveChat } from '@madang/chat/react'
+      const look = { host: 'ann@example.com', emotes: { dot: 'data:,' }, renderers: { vote: () => ({ text: 'a vote' }) }, viewerTypes: ['vote'] }
+      const Overlay = ({ url }) => <LiveChat cdn={url} room="stream-1" overlay {...look} />
+      const StreamChat = window.overlays ? Overlay : window.polls ? Polling : Connected
       function App() {
         const [user, setUser] = useState()
         const logIn = () => fetch('/as/viewer', { method: 'POST' }).then(() => setUser({ id: 'ann@example.com' }))
@@ -160,6 +175,15 @@ test('at most 25 lines of the manual give guests, logins, badges and moderators'
     await button(polling, 'Log in to chat').click()
     await say(polling, 'over HTTP')
     for (const view of [polling, element]) await bubble(view, 'over HTTP').waitFor()
+
+    const overlay = await open('<div id="root"></div><script>overlays = true</script><script type="module" src="react.js"></script>')
+    await say(page, 'hi :dot:')
+    const byHost = overlay.locator('article', { has: overlay.getByAltText(':dot:') })
+    await byHost.getByRole('img', { name: 'Host' }).waitFor()
+    const { token } = await moderator.evaluate(() => fetch('/chat-token').then((response) => response.json()))
+    await request(url, '/api/v1/rooms/stream-1/messages', { token, body: { type: 'vote', data: {} } })
+    await overlay.getByText('a vote').waitFor()
+    assert.equal(await overlay.locator('button, input').count(), 0)
     assert.deepEqual(['live-list', 'row-continues'].map((name) => loaded.join().includes(name)), [true, false])
   })
 })

@@ -170,6 +170,21 @@ test('sending releases the rows under the pointer, and so does a long rest', asy
   await bubble(page, 'later').waitFor()
 })
 
+test('seeking releases the rows under the pointer', async () => {
+  const room = await site.openRoom()
+  const { ts } = await post('fan', room, 'first')
+  await until(() => Date.now() > ts + 1)
+  await post('fan', room, 'second')
+  const page = await site.watch(room)
+  await bubble(page, 'second').waitFor()
+  await page.mouse.move(150, 400)
+  await post('fan', room, 'held')
+  await page.locator('.to-present').waitFor()
+  await page.locator('madang-chat').evaluate((chat, at) => { chat.at = at }, ts)
+  await page.getByText('Chat replay').waitFor()
+  await shows(() => textsOf(page), ['first'], undefined, 8000) // before a resting pointer releases them
+})
+
 test('a guest in the back-forward cache is no viewer, and returns', async () => {
   const room = await site.openRoom()
   const [cached, other] = [await site.watch(room), await site.watch(room)]

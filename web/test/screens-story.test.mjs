@@ -65,7 +65,7 @@ async function checkBehindNotice(page, frame = page) {
 
 function isProper(text, entry) {
   if (entry.deleted) return text.includes('deleted')
-  if (typesOfApps.includes(entry.type)) return text.includes(`Unsupported message (${entry.type})`)
+  if (typesOfApps.includes(entry.type)) return text.includes('Unsupported message')
   // A mention shows the name of its user.
   return !standIn.test(text) && wordsOf(entry).every((words) => text.toLowerCase().includes(words.toLowerCase()))
 }

@@ -51,7 +51,7 @@ function describe(event: RoomEvent, by: string, user: string, t: Texts): string 
     case 'pinned': return words.pinned(by)
     case 'unpinned': return words.unpinned(by)
     case 'restored': return words.restored
-    default: return words.other
+    default: return describeOutcome(event, user, t)
   }
 }
 
@@ -68,6 +68,9 @@ function describeOutcome({ type, until }: RoomEvent, user: string, t: Texts): st
     case 'frozen': return words.frozen
     case 'unfrozen': return words.unfrozen
     case 'slow': return words.slow
+    case 'min_level': return words.min_level
+    case 'no_repeats': return words.no_repeats
+    case 'cleared': return words.cleared
     case 'pinned': return words.pinned
     case 'unpinned': return words.unpinned
     case 'restored': return t.roomEvent.restored

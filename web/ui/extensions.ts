@@ -15,7 +15,11 @@ export interface Extensions {
   // Only the live layout uses these.
   host?: LiveLook['host']
   emotes?: LiveLook['emotes']
+  viewerTypes?: LiveLook['viewerTypes']
 }
+
+export const rendererFor = ({ renderers = {} }: Extensions, { type, deleted }: Message) =>
+  !deleted && Object.hasOwn(renderers, type) ? renderers[type] : undefined
 
 export const actionsFor = ({ actions }: Extensions, { type }: Message): MessageAction[] =>
   actions?.filter(({ types }) => !types || types.includes(type)) ?? []

@@ -8,6 +8,7 @@ import { isOnlyEmoji, nameOf, textOf } from './content'
 import { useTexts } from './context'
 import { useEarlier } from './earlier'
 import { Announcement, EventLine } from './events'
+import { rendererFor } from './extensions'
 import { widthOf } from './files/album'
 import { Attached } from './files/attached'
 import { isVisual } from './files/kinds'
@@ -111,8 +112,7 @@ function Bubble(props: RowProps) {
   const text = textOf(message, t)
   const { replyTo, thread, deleted, files } = message
   const isPlain = replyTo === undefined && (inThread || thread === undefined)
-  const { renderers } = actions.ui.extensions.value
-  const renderer = !deleted && renderers && Object.hasOwn(renderers, message.type) && renderers[message.type]
+  const renderer = rendererFor(actions.ui.extensions.value, message)
   const formatted = <Formatted text={text} room={actions.room} mentions={message.mentions} isGrowing={message.stream === 'open'} />
   const own = renderer ? <Rendered message={message} renderer={renderer}>{formatted}</Rendered> : !deleted && actions.drawOwn?.(message, formatted)
   const isBig = !deleted && !own && isPlain && files.length === 0 && isOnlyEmoji(text)

@@ -66,7 +66,8 @@ export function sentenceOf({ event, from }: Message, others: number, t: Texts, i
     if (type === 'removed') return t.events.left(user)
     return entryOf<(user: string) => string>(t.backendEvents, type)?.(user) ?? t.otherEvent
   }
-  const describe = entryOf<(by: string, user: string, others: number) => string>(t.events, type)
+  type Describe = (by: string, user: string, others: number) => string
+  const describe = entryOf<Describe>(t.events, type) ?? entryOf<Describe>(t.backendEvents, type)
   return describe?.(nameOf(from, t), user, others) ?? t.otherEvent
 }
 

@@ -26,7 +26,7 @@ export class LiveApp {
     const isAskedAgain = isNewLogin || token !== this.#token
     this.#token = token
     const cdn = host.getAttribute('cdn')
-    const { texts, renderers, actions, emotes } = this.extensions()
+    const { texts, renderers, actions, emotes, viewerTypes } = this.extensions()
     this.#screen ??= mountOwnedLive(host)
     const options = {
       url: nodeOf(host),
@@ -42,6 +42,7 @@ export class LiveApp {
       renderers,
       actions,
       emotes,
+      viewerTypes,
       onLogin: this.#askForLogin,
     }
     this.#screen.update(options, isAskedAgain)

@@ -52,13 +52,21 @@ export function Foot({ scene, isReplay, onLogin, onSend }: Props) {
   const isBanned = useValue(cdnRoom ?? null, () => !!cdnRoom?.banned) || cannotRead
   const isFrozen = useValue(room, () => room.frozen)
   const slowMode = useValue(room, () => room.slowMode)
+  const minLevel = useValue(room, () => room.minLevel)
+  const noRepeats = useValue(room, () => room.noRepeats)
   const maxLength = useValue(room, () => room.maxLength)
   const [draft, setDraft] = useState('')
   const [sentAt, setSentAt] = useState(0)
   const isSlowed = slowMode > 0 && !rights?.canModerate
   const wait = useCountdown(rights?.isMuted ? room.mutedUntil : isSlowed ? sentAt + slowMode * 1000 : undefined)
   const isClosed = rights?.isFrozen ?? isFrozen
-  const obstacle = [isBanned && t.problem.banned, isClosed && own.closed, rights?.isMuted && own.muted].find(Boolean)
+  const muted = rights?.isMuted && (room.muteReason ? own.mutedFor(room.muteReason) : own.muted)
+  const obstacle = [isBanned && t.problem.banned, isClosed && own.closed, muted].find(Boolean)
+  const rules = [
+    minLevel > 0 && own.minLevelOn(String(minLevel)),
+    noRepeats && own.noRepeatsOn,
+    slowMode > 0 && own.slowMode(durationOf(slowMode, t)),
+  ]
   const excess = obstacle ? 0 : excessOf(draft.trim(), { maxLength })
   const notes = [
     excess > 0 && <span role="status">{t.tooLong(excess)}</span>,
@@ -66,7 +74,7 @@ export function Foot({ scene, isReplay, onLogin, onSend }: Props) {
     !isReplay && wait && own.wait(wait),
     isSkipping && own.skipping,
     !isReplay && isFrozen && !isClosed && own.closed,
-    !isReplay && slowMode > 0 && own.slowMode(durationOf(slowMode, t)),
+    !isReplay && rules.filter(Boolean).join(' · '),
   ]
   const note = <p class="hint live-state">{notes.find(Boolean)}</p>
   if (isReplay) return <div class="live-foot">{note}</div>
@@ -74,7 +82,11 @@ export function Foot({ scene, isReplay, onLogin, onSend }: Props) {
   return (
     <div class="live-foot">
       <div class="live-entry">
-        {obstacle && <p role="status">{obstacle}</p>}
+        {obstacle && (
+          <p role="status" title={obstacle}>
+            {obstacle}
+          </p>
+        )}
         {!obstacle && asksForLogin && onLogin && (
           <button type="button" class="button button-main" onClick={onLogin}>
             {own.logIn}

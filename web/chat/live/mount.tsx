@@ -9,11 +9,12 @@ import { allTranslations } from '../../ui/texts/translations'
 import { divideInput } from '../input'
 import { Palette } from '../palette'
 import { shadowOf, watchUse } from '../shadow'
+import { hasRow } from './row'
 import { isGuest, type Scene } from './scene'
 import { LiveScreen } from './screen'
 import styles from './styles.css?inline'
 
-const extensionNames = ['texts', 'host', 'renderers', 'actions', 'emotes'] as const
+const extensionNames = ['texts', 'host', 'renderers', 'actions', 'emotes', 'viewerTypes'] as const
 
 class MountedLive {
   readonly #root: ShadowRoot
@@ -34,12 +35,12 @@ class MountedLive {
   }
 
   update(options: LiveOptions): void {
-    const { chat, cdnRoom, room, at, lang, texts, host, renderers, actions, emotes } = options
+    const { chat, cdnRoom, room, at, lang, texts, host, renderers, actions, emotes, viewerTypes } = options
     const last = this.#options
     this.#options = options
     if (lang !== last?.lang) this.#ui.language.value = lang || preferredLanguage()
     if (extensionNames.some(name => options[name] !== last?.[name])) {
-      this.#ui.extensions.value = { texts, host, renderers, actions, emotes }
+      this.#ui.extensions.value = { texts, host, renderers, actions, emotes, viewerTypes }
     }
     if (chat !== last?.chat || room !== last.room || cdnRoom !== last.cdnRoom) this.#open(options)
     this.#scene?.feed.seek(Number.isFinite(at) ? Math.max(0, Math.floor(at ?? 0)) : undefined)
@@ -61,6 +62,7 @@ class MountedLive {
     if (!scene) return
     const { chat, feed } = scene
     feed.showsAnnouncements = true
+    feed.shows = message => hasRow(message, this.#ui.extensions.peek())
     this.#scene = scene
     this.#ui.clock = chat
     let { userChanges, verifying } = chat

@@ -1,12 +1,14 @@
 // One message of a live chat: badges, a coloured name and plain text.
 import type { Message, User } from '@madang/chat'
-import { cut, isService } from '@madang/chat/display'
+import { cut, isService, textOfData } from '@madang/chat/display'
 import { Component, createRef, type ComponentChildren } from 'preact'
 import { colourOf } from '../../ui/avatar'
 import { nameOf, summaryOf } from '../../ui/content'
 import { useUi } from '../../ui/context'
+import { rendererFor, type Extensions } from '../../ui/extensions'
 import { Icon } from '../../ui/icons'
 import { safeAddress } from '../../ui/links'
+import { isGuestId } from '../../ui/names'
 import { Rendered } from '../../ui/rendered'
 import type { Texts } from '../../ui/texts'
 import { withEmotes } from './emotes'
@@ -30,9 +32,21 @@ function staffRole({ from, role, deleted }: Message, host: string | undefined): 
   return role && Object.hasOwn(icons, role) ? (role as keyof typeof icons) : undefined
 }
 
+// rendererOf gives a viewer's message a renderer only if the site allows its type, or anybody could fake a payment.
+function rendererOf(message: Message, extensions: Extensions) {
+  const isAllowed = !!staffRole(message, extensions.host) || extensions.viewerTypes?.includes(message.type)
+  return isAllowed && !message.event ? rendererFor(extensions, message) : undefined
+}
+
+// hasRow hides a viewer's message that has nothing to show, such as a vote. no_repeats could not stop a flood of them.
+export function hasRow(message: Message, extensions: Extensions): boolean {
+  const hasContent = (!message.encoding && !!textOfData(message.data)) || message.files.length > 0
+  return hasContent || !!staffRole(message, extensions.host) || !!rendererOf(message, extensions)
+}
+
 // mentions also finds a name that was typed by hand.
 function mentions(message: Message, me: User, t: Texts): boolean {
-  if (message.deleted || message.from.id === me.id) return false
+  if (message.deleted || message.from.id === me.id || isGuestId(me.id)) return false
   const [, ...rests] = summaryOf(message, t).toLowerCase().split(`@${me.name.toLowerCase()}`)
   return message.mentions.includes(me.id) || (me.name !== '' && rests.some(rest => !/^\w/.test(rest)))
 }
@@ -74,10 +88,10 @@ export class Row extends Component<RowProps> {
 
 // Line has the writer and the text. A badge and a staff name have a background, which no name or text can draw.
 export function Line({ message, t, own, isPlain }: Props) {
-  const { host, renderers = {}, emotes } = useUi().extensions.value
+  const extensions = useUi().extensions.value
+  const { host, emotes } = extensions
   const role = staffRole(message, host)
-  // No viewer's message reaches a renderer, or anybody could fake a payment.
-  const renderer = role && !message.event && Object.hasOwn(renderers, message.type) && renderers[message.type]
+  const renderer = rendererOf(message, extensions)
   const { level } = message
   const kind = role ? `name name-${role}` : `name tone-${colourOf(message.from.id)}`
   const name = nameOf(message.from, t)

@@ -7,7 +7,8 @@ import { isGuestId } from '../../ui/names'
 
 // A connection and a CDN both provide these.
 type ChatField = 'me' | 'status' | 'now' | 'userChanges' | 'verifying'
-type RoomField = 'id' | 'on' | 'viewers' | 'pinned' | 'frozen' | 'slowMode' | 'maxLength' | 'muted' | 'mutedUntil'
+type RoomSetting = 'frozen' | 'slowMode' | 'minLevel' | 'noRepeats' | 'maxLength'
+type RoomField = 'id' | 'on' | 'viewers' | 'pinned' | 'muted' | 'mutedUntil' | 'muteReason' | RoomSetting
 export type ViewerChat = Pick<Chat, ChatField> & Events<{ change: void }>
 export type ViewerRoom = Pick<CdnRoom, RoomField | 'cheer' | 'report'>
 
@@ -39,7 +40,7 @@ export function useRights({ chat, room, connected }: Scene): ViewerRights | unde
   const rules = hasUser ? connected?.chat.rules : undefined
   useChanges(rules ?? null)
   useValue(room, () =>
-    JSON.stringify([room.frozen, isUser(chat) && [connected?.room.role, room.muted, room.mutedUntil]]),
+    JSON.stringify([room.frozen, isUser(chat) && [connected?.room.role, room.muted, room.mutedUntil, room.muteReason]]),
   )
   if (connected && rules) return rightsOf(connected.room, rules)
   return hasUser ? { canModerate: false, isMuted: room.muted, isFrozen: room.frozen } : undefined

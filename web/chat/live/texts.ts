@@ -15,6 +15,9 @@ const en = {
   slowMode: (time: string) => `Slow mode: ${time}`,
   wait: (time: string) => `You can send again in ${time}`,
   muted: 'You’re muted.',
+  mutedFor: (reason: string) => `You’re muted: ${reason}`,
+  minLevelOn: (level: string) => `Level ${level} and up`,
+  noRepeatsOn: 'No repeats',
   cheer: 'Send a heart',
   pinned: 'Pinned message',
   badge: { owner: 'Host', operator: 'Moderator', admin: 'Admin', service: 'Official' },
@@ -24,6 +27,12 @@ const en = {
   noReports: 'No open reports.',
   reportCount: (count: string) => `Reports: ${count}`,
   dismiss: 'Dismiss',
+  minLevel: 'Who can write',
+  everyone: 'Everyone',
+  refuseRepeats: 'Block repeated messages',
+  allowRepeats: 'Allow repeated messages',
+  clear: 'Clear chat',
+  clearEffect: 'This deletes the recent messages of all viewers. Messages from moderators stay.',
 }
 
 export type LiveTexts = typeof en

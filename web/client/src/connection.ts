@@ -424,7 +424,7 @@ export class Connection {
         this.failover.search = () => raceForSuccessor(this.addresses.all.map(to => ({ url: to, isHTTP, mustBeHealthy: true })))
         this.addresses.use(url)
         const time = Number(socket.connack.properties?.userProperties?.['time']) // A node of 0.5.0 sends none.
-        if (time) this.handlers.clock.set(time)
+        if (time) this.handlers.clock.connected(time)
         if (lineage) this.handlers.entered(lineage)
         this.#open(client, socket.connack, own).then(() => {
           if (this.#link?.client !== client) return

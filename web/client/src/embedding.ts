@@ -78,8 +78,10 @@ export interface LiveLook {
   host?: string | undefined
   /** Shows only the rows, on a transparent background. */
   overlay?: boolean | undefined
-  /** By message type. They get only the messages of the staff, the host and the backend. */
+  /** By message type. They get only the messages of the staff, the host and the backend, except for viewerTypes. */
   renderers?: Record<string, (message: PlainMessage) => Drawing | Promise<Drawing>> | undefined
+  /** The types whose renderers also get the messages of viewers, such as a sticker. Never list a payment. */
+  viewerTypes?: readonly string[] | undefined
   actions?: MessageAction[] | undefined
   /** The addresses of pictures by their names. A text shows one as :name:. */
   emotes?: Record<string, string> | undefined
@@ -128,5 +130,6 @@ export interface ChatElement extends HTMLElement {
   renderers?: LiveLook['renderers']
   actions?: LiveLook['actions']
   emotes?: LiveLook['emotes']
+  viewerTypes?: LiveLook['viewerTypes']
   logOut(): Promise<void>
 }

@@ -89,6 +89,9 @@ const meta = shape({
   history: text,
   max_length: count,
   no_files: flag,
+  min_level: count,
+  no_repeats: flag,
+  cleared: maybe(shape({ seq: isCount, since: isNumber })),
 })
 
 const row = shape({

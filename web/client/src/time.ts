@@ -9,6 +9,8 @@ export function pause(ms: number): Promise<void> {
 
 /** Clock estimates the broker's time, by which messages and mutes end. The clock of a device may be wrong by hours. */
 export class Clock {
+  /** The device's time minus the broker's when the connection opened, in ms. Unlike now, no backlog can distort it. */
+  delayAtConnect = Infinity
   #offset = 0
 
   now(): number {
@@ -28,6 +30,12 @@ export class Clock {
   /** set takes the time of a packet that the broker has just made. */
   set(time: number): void {
     if (Math.abs(time - this.now()) > tolerance) this.#offset = time - Date.now()
+  }
+
+  /** connected takes the time of a CONNACK. */
+  connected(time: number): void {
+    this.delayAtConnect = Date.now() - time
+    this.set(time)
   }
 
   /** confirm takes the times of a message that the broker has just returned, so its expiry cannot have passed. */

@@ -136,6 +136,7 @@ export interface ListChanges {
 
 export interface RoomInfo extends Listed {
   notify_default?: Notify
+  mute_reason?: string
   announcement?: { seq: number; ts: number; from: From; data: { announcement?: unknown } }
 }
 
@@ -147,6 +148,15 @@ export interface Meta extends Described {
   history?: 'all' | 'joined'
   max_length?: number
   no_files?: boolean
+  min_level?: number
+  no_repeats?: boolean
+  cleared?: ClearedRange
+}
+
+/** ClearedRange describes a moderator's clear. It deletes the viewers' messages from a time up to a seq. */
+export interface ClearedRange {
+  seq: number
+  since: number
 }
 
 export interface Head {

@@ -1,6 +1,6 @@
 import { expiryOf, isMessage, rowOf, textOf, withEdit, withoutContent, type Row } from '../room/row.js'
 import { isObject } from '../shape.js'
-import type { Entry, Page } from '../wire.js'
+import type { ClearedRange, Entry, Page } from '../wire.js'
 
 const mostRows = 100
 
@@ -9,12 +9,24 @@ export function isAnnouncement({ type, data }: Entry): boolean {
   return type === 'system' && isObject(data) && textOf(data['announcement']) !== undefined
 }
 
+/** clearedBy returns the range of an entry that a moderator's clear has appended. */
+export function clearedBy({ type, seq, data }: Entry): ClearedRange | undefined {
+  const since = type === 'system' && isObject(data) && data['event'] === 'cleared' && data['since']
+  return typeof since === 'number' ? { seq, since } : undefined
+}
+
+function isOfStaff({ from }: Entry): boolean {
+  return from.role === 'owner' || from.role === 'operator' || from.user.startsWith('svc~')
+}
+
 /** Rows has the messages of a live view in their order. Unlike a Log, it may have gaps. */
 export class Rows {
   /** Every deletion up to this seq is applied. */
   seen = 0
   /** A reader has stopped the view at these rows. */
   held: readonly Row[] | undefined
+  /** The number of rows that were deleted since a page has last replaced them all. */
+  deletions = 0
   #all: Row[] = []
   readonly #loads = new Set<Entry[]>() // Each has the changes that have arrived since it asked for a page.
 
@@ -27,12 +39,17 @@ export class Rows {
     return this.#all.at(-1 - count)?.entry
   }
 
-  /** upTo returns the newest rows that are not later than a time, and drops the older ones. */
-  upTo(time: number): Row[] {
-    const end = this.#all.findLastIndex(({ entry }) => entry.ts <= time) + 1
-    const rows = this.#all.slice(Math.max(0, end - mostRows), end)
-    this.#all.splice(0, end - rows.length)
-    return rows
+  get #withHeld(): Row[] {
+    return [...this.#all, ...(this.held ?? [])]
+  }
+
+  /** upTo returns the newest shown rows that are not later than a time, and drops the older rows. */
+  upTo(time: number, isShown: (row: Row) => boolean): Row[] {
+    const past = this.#all.slice(0, this.#all.findLastIndex(({ entry }) => entry.ts <= time) + 1)
+    const shown = past.filter(isShown).slice(-mostRows)
+    const kept = new Set([...shown, ...past.slice(-mostRows)]) // Hidden rows must not push out the shown ones.
+    this.#all.splice(0, past.length, ...past.filter(row => kept.has(row)))
+    return shown
   }
 
   /** arrive applies an entry of the subscription. A message is added only if the view is at the present. */
@@ -44,7 +61,8 @@ export class Rows {
 
   change(entry: Entry): void {
     for (const changes of this.#loads) changes.push(entry)
-    for (const row of [...this.#all, ...(this.held ?? [])]) applyChange(row, entry)
+    if (entry.type === 'delete') this.removeWhere(({ seq }) => seq === entry.target)
+    else for (const row of this.#withHeld) applyChange(row, entry)
   }
 
   /** load asks for a page and adds its rows. They include the changes that have overtaken the page. */
@@ -53,7 +71,7 @@ export class Rows {
     this.#loads.add(changes)
     const page = await ask().finally(() => this.#loads.delete(changes))
     if (!isWanted()) return page
-    if (replaces) this.#all = this.#all.filter(({ entry }) => entry.seq > page.head)
+    if (replaces) this.keepWhere(({ seq }) => seq > page.head)
     for (const entry of page.messages) {
       const row = rowOf(entry, page.head)
       for (const change of changes) applyChange(row, change)
@@ -65,7 +83,7 @@ export class Rows {
   /** expire turns expired messages into stubs, and returns the time of the next expiry. */
   expire(now: number): number {
     let next = Infinity
-    for (const row of [...this.#all, ...(this.held ?? [])].filter(({ deleted }) => !deleted)) {
+    for (const row of this.#withHeld.filter(({ deleted }) => !deleted)) {
       const expiry = expiryOf(row.entry)
       if (expiry <= now) remove(row)
       else next = Math.min(next, expiry)
@@ -80,18 +98,26 @@ export class Rows {
   /** keepWhere drops all other rows. */
   keepWhere(isKept: (entry: Entry) => boolean): void {
     this.#all = this.#all.filter(({ entry }) => isKept(entry))
+    this.deletions = 0
   }
 
   /** removeWhere turns messages into stubs. */
   removeWhere(isGone: (entry: Entry) => boolean): void {
-    for (const row of [...this.#all, ...(this.held ?? [])]) {
-      if (!row.deleted && isGone(row.entry)) remove(row)
+    for (const row of this.#withHeld) {
+      if (row.deleted || !isGone(row.entry)) continue
+      remove(row)
+      this.deletions++
     }
+  }
+
+  /** removeCleared applies a clear, without waiting for its single deletions. */
+  removeCleared({ seq, since }: ClearedRange): void {
+    this.removeWhere(entry => entry.seq < seq && entry.ts >= since && isMessage(entry) && !isOfStaff(entry))
   }
 
   /** put adds a message in its current form, or replaces its earlier form. A deleted message stays deleted. */
   put(row: Row): void {
-    const known = [...this.#all, ...(this.held ?? [])].filter(({ entry }) => entry.seq === row.entry.seq)
+    const known = this.#withHeld.filter(({ entry }) => entry.seq === row.entry.seq)
     for (const old of known) {
       if (!old.deleted && JSON.stringify(old.entry) !== JSON.stringify(row.entry)) Object.assign(old, row)
     }

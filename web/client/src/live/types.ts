@@ -6,6 +6,8 @@ export interface LiveFeed extends Events<{ change: void }> {
   readonly messages: readonly Message[]
   /** Set it to true, and messages also has the announcements that arrive, each with its event. */
   showsAnnouncements?: boolean
+  /** Set it to leave out the messages for which it returns false. They then take none of the 100 places. */
+  shows?: ((message: Message) => boolean) | undefined
   /** After a failure the feed tries again by itself. */
   readonly status: 'loading' | 'ready' | 'failed'
   readonly problem: Problem | undefined
@@ -47,7 +49,8 @@ export interface CdnRoom
   extends
     Events<CdnEvents>,
     Pick<Chat, 'me' | 'status' | 'now' | 'userChanges' | 'verifying'>,
-    Pick<Room, 'id' | 'viewers' | 'pinned' | 'frozen' | 'slowMode' | 'maxLength' | 'muted' | 'mutedUntil' | 'cheer'> {
+    Pick<Room, 'id' | 'viewers' | 'pinned' | 'frozen' | 'slowMode' | 'minLevel' | 'noRepeats' | 'maxLength'>,
+    Pick<Room, 'muted' | 'mutedUntil' | 'muteReason' | 'cheer'> {
   /** Its seek has no effect, and its post never retries. */
   readonly feed: LiveFeed
   /** True for a moderator, who needs a connection to act. */

@@ -1,21 +1,22 @@
 import { randomID } from '../globals.js'
 import type { Hub } from '../hub.js'
 import { asError, hasCode, isTemporary, type ChatError } from '../problem.js'
-import { History } from '../room/history.js'
 import type { ChatRoom } from '../room/room.js'
 import { isMessage, rowOf } from '../room/row.js'
 import { Alarm } from '../time.js'
 import type { Message } from '../types/index.js'
 import type { Entry, Page } from '../wire.js'
+import { LiveHistory } from './history.js'
 import { Pace, samplePage } from './pace.js'
 import { Replay } from './replay.js'
-import { Rows } from './rows.js'
+import { clearedBy, Rows } from './rows.js'
 import { ShownRows } from './shown.js'
 import type { LiveFeed } from './types.js'
 
 const changePauses = { usual: 200, flood: 500 } // ms
 const flood = { messages: 50, ms: 500 } // Nobody can read that fast, so fewer changes only save the battery.
 const samplePause = 700 // ms
+const refillPause = { least: 1000, perViewer: 1, most: 20_000 } // ms; all viewers lose their rows at the same time
 const retryPauses = { temporary: 2000, lasting: 10_000 } // ms
 
 // Typing, presence and receipts would be most of a crowd's packets, so a view takes only these topics.
@@ -28,9 +29,9 @@ export class LiveView extends ShownRows implements LiveFeed {
   status: LiveFeed['status'] = 'loading'
   problem: ChatError | undefined
   readonly #hub: Hub
-  readonly #history: History
+  readonly #history: LiveHistory
   readonly #unwatch: () => void
-  readonly #pace = new Pace()
+  readonly #pace: Pace
   #follower = { topics: [] as string[] } // It follows the topics of the messages.
   #replay: Replay | undefined
   #isStale = true // The next page replaces all rows.
@@ -45,13 +46,20 @@ export class LiveView extends ShownRows implements LiveFeed {
     void this.#load()
   })
 
+  #isRefillDue = false
+  readonly #nextRefill = new Alarm(() => {
+    this.#isRefillDue = false
+    if (this.isDepleted && !this.#isStale) this.#restart() // In a busy room, new messages have filled the screen meanwhile.
+  })
+
   constructor(
     readonly room: ChatRoom,
     last: LiveView | undefined,
   ) {
     super(room.channel.hub)
     this.#hub = room.channel.hub
-    this.#history = new History(room.channel)
+    this.#pace = new Pace(this.#hub.clock)
+    this.#history = new LiveHistory(room.channel)
     if (last?.room.id === room.id) {
       this.rows = last.rows
       this.#missedAfter = last.rows.seen
@@ -68,6 +76,7 @@ export class LiveView extends ShownRows implements LiveFeed {
       },
       reset: () => {
         this.rows = new Rows()
+        this.cleared = undefined
         this.#restart()
         this.publish()
       },
@@ -121,6 +130,7 @@ export class LiveView extends ShownRows implements LiveFeed {
     this.#hub.topics.unfollow(this)
     this.#hub.topics.unfollow(this.#follower)
     this.#nextLoad.set(Infinity)
+    this.#nextRefill.set(Infinity)
     this.nextChange.set(Infinity)
   }
 
@@ -156,6 +166,8 @@ export class LiveView extends ShownRows implements LiveFeed {
 
   #arrived(entry: Entry): void {
     this.rows.arrive(entry, !this.#replay)
+    const cleared = clearedBy(entry)
+    if (cleared) this.rows.removeCleared((this.cleared = cleared))
     this.#planChange()
     if (!isMessage(entry) || this.#replay || this.#pace.isSkipping) return
     this.#pace.arrived(entry, this.rows.before(samplePage))
@@ -197,6 +209,10 @@ export class LiveView extends ShownRows implements LiveFeed {
     }
     const page = await this.rows.load(ask, isCurrent, this.#isStale)
     if (!isCurrent()) return true
+    if (this.#isStale && !step) {
+      this.#pace.began(page, Date.now() - began)
+      this.#subscribe()
+    }
     if (this.#isStale) await this.#catchUp(page, isCurrent)
     if (step) step.loaded(page)
     else if (this.isSkipping) this.#sampled(page, newest, Date.now() - began)
@@ -251,6 +267,12 @@ export class LiveView extends ShownRows implements LiveFeed {
   protected override publish(): void {
     this.#isChangeDue = false
     this.#changedAt = Date.now()
+    const known = this.room.meta?.cleared
+    if (known && known.seq > (this.cleared?.seq ?? 0)) this.cleared = known
     super.publish(this.#replay?.at)
+    if (!this.isDepleted || this.#isStale || this.#isRefillDue || this.#replay || this.isClosed) return
+    this.#isRefillDue = true
+    const spread = Math.min(this.room.viewers * refillPause.perViewer, refillPause.most)
+    this.#nextRefill.set(refillPause.least + Math.random() * spread)
   }
 }

@@ -62,8 +62,9 @@ function CdnChat(props: LiveChatProps & { cdn: string }): ReactNode {
   })
 }
 
-function commonOptions({ room, at, lang, texts, onLogin, host, overlay, renderers, actions, emotes }: LiveChatProps) {
-  return { room, at, lang, texts, onLogin, host, overlay, renderers, actions, emotes }
+function commonOptions(props: LiveChatProps) {
+  const { room, at, lang, texts, onLogin, host, overlay, renderers, viewerTypes, actions, emotes } = props
+  return { room, at, lang, texts, onLogin, host, overlay, renderers, viewerTypes, actions, emotes }
 }
 
 type Screens = typeof import('../screens/live.js')

@@ -80,6 +80,18 @@ export class RoomModeration implements Moderation {
     return this.#act('mod.slow', { seconds })
   }
 
+  setMinLevel(level: number): Promise<void> {
+    return this.#act('mod.min_level', { level })
+  }
+
+  setNoRepeats(on: boolean): Promise<void> {
+    return this.#act('mod.no_repeats', { on })
+  }
+
+  clear(seconds?: number): Promise<void> {
+    return this.#act('mod.clear', { seconds })
+  }
+
   pin(seq: number, on: boolean): Promise<void> {
     return this.#act('mod.pin', { seq, on })
   }

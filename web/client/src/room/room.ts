@@ -45,6 +45,7 @@ export class ChatRoom extends RoomState implements Room {
   get hidden(): boolean { return this.listed?.hidden ?? false }
   get muted(): boolean { return (this.listed ?? this.#details)?.muted ?? false }
   get mutedUntil(): number | undefined { return (this.listed ?? this.#details)?.muted_until }
+  get muteReason(): string | undefined { return this.muted ? this.#details?.mute_reason : undefined }
   get visibleFrom(): number | undefined { return this.listed?.visible_from }
 
   get last(): Room['last'] {
@@ -54,6 +55,8 @@ export class ChatRoom extends RoomState implements Room {
 
   get frozen(): boolean { return this.meta?.frozen ?? this.listed?.frozen ?? false }
   get slowMode(): number { return this.meta?.slow_mode ?? 0 }
+  get minLevel(): number { return this.meta?.min_level ?? 0 }
+  get noRepeats(): boolean { return this.meta?.no_repeats ?? false }
   get pinned(): readonly number[] { return this.meta?.pinned ?? noPins }
   get guests(): Room['guests'] { return this.meta?.guest }
   get history(): Room['history'] { return this.meta?.history ?? 'all' }

@@ -40,6 +40,9 @@ export interface WebhookData {
   'room.frozen': SystemEntry
   'room.unfrozen': SystemEntry
   'room.slow': SystemEntry
+  'room.min_level': SystemEntry
+  'room.no_repeats': SystemEntry
+  'room.cleared': SystemEntry
   'room.pinned': SystemEntry
   'room.unpinned': SystemEntry
   'room.announced': SystemEntry

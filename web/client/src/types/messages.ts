@@ -64,7 +64,8 @@ export interface Answers {
 export interface RoomEvent {
   readonly type:
     | 'joined' | 'left' | 'invited' | 'removed' | 'banned' | 'unbanned' | 'muted' | 'unmuted' | 'role'
-    | 'frozen' | 'unfrozen' | 'slow' | 'pinned' | 'unpinned' | 'announced' | (string & {})
+    | 'frozen' | 'unfrozen' | 'slow' | 'pinned' | 'unpinned' | 'announced' | 'min_level' | 'no_repeats' | 'cleared'
+    | (string & {})
   /** The user whom it concerns. */
   readonly user: User | undefined
   /** The text of an announcement. */

@@ -44,6 +44,7 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
   /** Whether a moderator has forbidden the user to write, and until when. Viewers know it while a view is open. */
   readonly muted: boolean
   readonly mutedUntil: number | undefined
+  readonly muteReason: string | undefined
   /** The first seq that the user can read, if earlier ones are hidden or cleared. */
   readonly visibleFrom: number | undefined
   /** Only moderators can write in a frozen room. Viewers know it while a view is open. */
@@ -51,6 +52,10 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
 
   // These are current while a view of the room is open.
   readonly slowMode: number
+  /** The lowest user level that may write. 0 means no limit. */
+  readonly minLevel: number
+  /** True if a viewer cannot repeat a text within 30 s. */
+  readonly noRepeats: boolean
   readonly pinned: readonly number[]
   readonly guests: 'none' | 'read' | 'write' | undefined
   readonly history: 'all' | 'joined'
@@ -226,6 +231,11 @@ export interface Moderation {
   freeze(on: boolean): Promise<void>
   /** 0 ends the slow mode. */
   setSlowMode(seconds: number): Promise<void>
+  /** 0 lets everybody write. */
+  setMinLevel(level: number): Promise<void>
+  setNoRepeats(on: boolean): Promise<void>
+  /** clear deletes the viewers' messages of the last seconds in a public room. Default: 300. */
+  clear(seconds?: number): Promise<void>
   pin(seq: number, on: boolean): Promise<void>
   announce(text: string): Promise<void>
   deleteMessage(seq: number, reason?: string): Promise<void>

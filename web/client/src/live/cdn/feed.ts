@@ -64,6 +64,7 @@ export class CdnFeed extends ShownRows implements LiveFeed {
       this.#firstPage = undefined
       if (isHidden) this.#drop(next)
     }
+    if (this.isDepleted && !this.isHeld && !isHidden) this.#firstPage = undefined
     if (!this.#firstPage && !(isHidden && next)) await this.#restart(next)
     if (this.#firstPage && this.last?.extras !== this.extras?.extras && !isHidden) {
       this.publish()
@@ -82,6 +83,11 @@ export class CdnFeed extends ShownRows implements LiveFeed {
     this.status = 'failed'
     this.problem = problem
     this.publish()
+  }
+
+  protected override publish(): void {
+    this.cleared = this.last?.cleared
+    super.publish()
   }
 
   /** take applies or ignores a response. It returns false if the rows must be replaced instead. */

@@ -3,7 +3,7 @@ import { readEntry } from '../../incoming.js'
 import { ChatError } from '../../problem.js'
 import { errorOfAnswer } from '../../request.js'
 import { fromJSON, isCount, isNumber, isObject, isText, listOf, mapOf, maybe, shape } from '../../shape.js'
-import type { Entry } from '../../wire.js'
+import type { ClearedRange, Entry } from '../../wire.js'
 
 const longestRead = 10_000 // ms
 const probeTime = 900 // ms; a cache fetches at most once within it
@@ -23,6 +23,9 @@ export interface Recent {
   frozen?: boolean
   slow_mode?: number
   max_length?: number
+  min_level?: number
+  no_repeats?: boolean
+  cleared?: ClearedRange
   extras: string
   pin?: Entry | undefined
   staff?: number[]

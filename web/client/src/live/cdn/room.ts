@@ -37,6 +37,7 @@ export class PolledRoom extends Emitter<CdnEvents> implements CdnRoom {
   banned = false
   muted = false
   mutedUntil: number | undefined
+  muteReason: string | undefined
   readonly #url: string
   readonly #path: string
   readonly #login: CdnLogin
@@ -86,6 +87,14 @@ export class PolledRoom extends Emitter<CdnEvents> implements CdnRoom {
 
   get slowMode(): number {
     return this.feed.last?.slow_mode ?? 0
+  }
+
+  get minLevel(): number {
+    return this.feed.last?.min_level ?? 0
+  }
+
+  get noRepeats(): boolean {
+    return this.feed.last?.no_repeats ?? false
   }
 
   get maxLength(): number | undefined {
@@ -172,6 +181,7 @@ export class PolledRoom extends Emitter<CdnEvents> implements CdnRoom {
       this.banned = false
       this.muted = info.muted ?? false
       this.mutedUntil = info.muted_until
+      this.muteReason = info.mute_reason
       this.isStaff = info.role === 'owner' || info.role === 'operator'
     }
     this.changed()
@@ -190,7 +200,7 @@ export class PolledRoom extends Emitter<CdnEvents> implements CdnRoom {
       if (this.#user && !this.#user.startsWith('guest~')) this.userChanges++
       this.#user = this.me.id
       this.isStaff = this.banned = this.muted = false
-      this.mutedUntil = this.#unconfirmed = this.#checkedExtras = undefined
+      this.mutedUntil = this.muteReason = this.#unconfirmed = this.#checkedExtras = undefined
     }
     this.verifying = false
     this.#nextCheck = 0
