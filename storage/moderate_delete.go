@@ -120,7 +120,8 @@ func (t *tx) deleteCovered(d *draft, job *bulkDeletion, action *Entry, seqs []ui
 		if e == nil || !job.covers(e, user) {
 			continue
 		}
-		if e = t.messageOrErase(d, job, e, user); e == nil {
+		e = t.messageOrErase(d, job, e, user)
+		if e == nil {
 			continue
 		}
 		if job.IsClear {

@@ -66,7 +66,8 @@ func TestModeratorKeepsALongerRestrictionFromLevel7(t *testing.T) {
 			want = command.Member{Muted: results[1].TS + 1000, Banned: results[3].TS + 1000}
 		}
 		got := noError(l.s.Member(room("r"), "troll"))
-		if got.Since, got.At = 0, 0; got != want {
+		got.Since, got.At = 0, 0
+		if got != want {
 			t.Errorf("level %d: the user has %+v, want %+v", level, got, want)
 		}
 	}
@@ -184,7 +185,8 @@ func TestRepeatsAreRefusedForAWhile(t *testing.T) {
 		}
 	}
 	var stored recentTexts
-	if noError(l.s.getRecord(recentTextsKey(room("r"), "fan"), &stored)); len(stored.Texts) != maxRecentTexts {
+	noError(l.s.getRecord(recentTextsKey(room("r"), "fan"), &stored))
+	if len(stored.Texts) != maxRecentTexts {
 		t.Errorf("the record has %d texts, want %d", len(stored.Texts), maxRecentTexts)
 	}
 	l.done(byMod(command.Moderate{Act: command.ActAllowRepeats}))

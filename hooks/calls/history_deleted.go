@@ -7,7 +7,7 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// After a raid, a page with skip_deleted lies behind thousands of stubs and deletions, and a whole audience asks for it.
+// After a raid, a whole audience asks for a page with skip_deleted that lies behind thousands of stubs and deletions.
 // So a node remembers the long runs of entries without a message. They stay valid, because no stub becomes a message.
 const (
 	examinedForDeleted = 3 * examined

@@ -46,7 +46,8 @@ func (c *Calls) infoFor(r *storage.Room, id auth.Identity, role storage.Role) (i
 		}
 	}
 	info = c.infoOf(r, role)
-	if info.OwnFields, err = c.ownFields(&x); info.Muted {
+	info.OwnFields, err = c.ownFields(&x)
+	if info.Muted {
 		info.MuteReason = c.muteReason(&x)
 	}
 	return info, err

@@ -87,7 +87,8 @@ func recordMinLevel(c *call) {
 func recordNoRepeats(c *call) {
 	c.roomNamed(c.room).hasNoRepeats = c.params["on"] != false
 	place := *c
-	if place.caller = pick(c, c.usable(canBeRestricted)...); place.caller == nil {
+	place.caller = pick(c, c.usable(canBeRestricted)...)
+	if place.caller == nil {
 		return
 	}
 	g := generators["message.post"]

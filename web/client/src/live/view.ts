@@ -267,7 +267,7 @@ export class LiveView extends ShownRows implements LiveFeed {
   protected override publish(): void {
     this.#isChangeDue = false
     this.#changedAt = Date.now()
-    const known = this.room.meta?.cleared
+    const known = this.room.cleared
     if (known && known.seq > (this.cleared?.seq ?? 0)) this.cleared = known
     super.publish(this.#replay?.at)
     if (!this.isDepleted || this.#isStale || this.#isRefillDue || this.#replay || this.isClosed) return

@@ -4,7 +4,7 @@ import type {
   Announcement, Draft, EditOptions, DiskFile, FileLink, Hold, LinkListener, List, Member, Message, Moderation, Notify, Room, RoomFeed, RoomChange, RoomFile,
   ReportReason, StreamSource, TextDraft, Thread, User, Value, WriterOptions,
 } from '../types/index.js'
-import type { Listed, RoomInfo } from '../wire.js'
+import type { ClearedRange, Listed, RoomInfo } from '../wire.js'
 import { History } from './history.js'
 import { memberListOf } from './members.js'
 import { foundMessage } from './messages.js'
@@ -57,6 +57,7 @@ export class ChatRoom extends RoomState implements Room {
   get slowMode(): number { return this.meta?.slow_mode ?? 0 }
   get minLevel(): number { return this.meta?.min_level ?? 0 }
   get noRepeats(): boolean { return this.meta?.no_repeats ?? false }
+  get cleared(): ClearedRange | undefined { return this.meta?.cleared }
   get pinned(): readonly number[] { return this.meta?.pinned ?? noPins }
   get guests(): Room['guests'] { return this.meta?.guest }
   get history(): Room['history'] { return this.meta?.history ?? 'all' }
