@@ -1,22 +1,34 @@
-// Drives the rider of the Swift or the Dart SDK as an app. MADANG_SDK names the SDK.
+// Drives the rider of a client library as an app. MADANG_SDK names the library.
 //
 // Without RIDE_USER, a rider starts with the data in RIDE_DIR, and its issuer returns RIDE_TOKEN.
 // It answers each line {"do":ACTION,"text":TEXT} with {"done":RESULT} or {"failed":CODE}. A text also names a message.
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { test } from 'node:test'
 import { connect, logIn, request } from '@madang/chat'
 import { binary, start } from '../madang.mjs'
 import { startProxy } from '../proxy.mjs'
 import { riders } from '../ride/riders.mjs'
 import { shows } from '../until.mjs'
+import { clients, features } from './features.mjs'
 
 export const sdk = process.env.MADANG_SDK
-if (!['swift', 'dart'].includes(sdk)) throw new Error('MADANG_SDK must be swift or dart; make test-swift sets it.')
+if (!(sdk in clients)) throw new Error(`MADANG_SDK must be one of ${Object.keys(clients).join(', ')}.`)
+
+// has reports whether the library has a feature of features.mjs.
+export const has = (feature) => !features[feature].except?.[sdk]
+
+// scenario is a test of a feature. A library with an exception does not run it.
+export function scenario(feature, name, body) {
+  if (has(feature)) test(name, body)
+}
+
+const longestWait = Number(process.env.MADANG_WAIT ?? 120_000) // ms
 
 const temporary = mkdtempSync(join(tmpdir(), 'madang-sdk-'))
 process.on('exit', () => { rmSync(temporary, { recursive: true, force: true, maxRetries: 3 }) })
@@ -49,12 +61,16 @@ export function run(t, [command, ...args], { env, cwd } = {}) {
 }
 
 export function launch(t, url, { dir = newDirectory(), token = '', prefix = [] } = {}) {
-  const rider = run(t, [...prefix, ...riders[sdk].rider], { env: { RIDE_URL: url, RIDE_DIR: dir, RIDE_TOKEN: token } })
+  const rider = run(t, [...prefix, ...riders[sdk].rider], { env: { ...riders[sdk].env, RIDE_URL: url, RIDE_DIR: dir, RIDE_TOKEN: token } })
   const app = drive((action, text) => {
     rider.stdin.write(`${JSON.stringify({ do: action, text })}\n`)
     return rider.nextLine()
   })
-  return Object.assign(app, rider, { dir, countSaved: (text) => countFiles(dir, text) })
+  return Object.assign(app, rider, { dir, countSaved: (text) => countFiles(dir, text), savedBytes: () => sizeOf(dir) })
+}
+
+function sizeOf(dir) {
+  return readdirSync(dir).reduce((sum, name) => sum + (statSync(join(dir, name), { throwIfNoEntry: false })?.size ?? 0), 0)
 }
 
 // countFiles returns the number of files that have the text. The app may replace a file meanwhile.
@@ -74,7 +90,7 @@ export function drive(ask) {
       if (failed) throw Object.assign(new Error(`${action} has failed: ${failed}`), { code: failed })
       return done
     },
-    shows: (part, wanted, pick = (value) => value) => shows(async () => pick(await app.do(part)), wanted, undefined, 120_000),
+    shows: (part, wanted, pick = (value) => value) => shows(async () => pick(await app.do(part)), wanted, undefined, longestWait),
     async resume() {
       await app.do('resume')
       await app.shows('status', 'online')
