@@ -6,9 +6,13 @@ const classPath = ['classes', 'test-classes', 'lib/*'].map((name) => pathOf(`sdk
 const inSwift = (name) => [pathOf('scripts/toolchain.sh'), 'swift', pathOf(`bin/swift/debug/${name}`)]
 
 export const riders = {
-  javascript: { rider: [process.execPath, pathOf('web/test/ride/rider.mjs')] },
+  javascript: {
+    rider: [process.execPath, pathOf('web/test/ride/rider.mjs')],
+    app: [process.execPath, pathOf('web/test/sdks/javascript-app.mjs')],
+  },
   python: {
     rider: [pathOf('bin/sdk/python/bin/python'), '-B', pathOf('sdk/python/tests/rider.py')],
+    app: [pathOf('bin/sdk/python/bin/python'), '-B', pathOf('sdk/python/tests/app.py')],
     env: { PYTHONPATH: pathOf('sdk/python/src') },
   },
   kotlin: { rider: ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', classPath, 'madang.RiderKt'] },

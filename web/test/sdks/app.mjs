@@ -23,6 +23,9 @@ if (!(sdk in clients)) throw new Error(`MADANG_SDK must be one of ${Object.keys(
 // has reports whether the library has a feature of features.mjs.
 export const has = (feature) => !features[feature].except?.[sdk]
 
+// make nightly sets it, for the scenarios that take long.
+export const isLong = !!process.env.MADANG_LONG
+
 // scenario is a test of a feature. A library with an exception does not run it.
 export function scenario(feature, name, body) {
   if (has(feature)) test(name, body)
@@ -60,8 +63,9 @@ export function run(t, [command, ...args], { env, cwd } = {}) {
   return { pid: child.pid, stdin: child.stdin, exited, kill, nextLine }
 }
 
-export function launch(t, url, { dir = newDirectory(), token = '', prefix = [] } = {}) {
-  const rider = run(t, [...prefix, ...riders[sdk].rider], { env: { ...riders[sdk].env, RIDE_URL: url, RIDE_DIR: dir, RIDE_TOKEN: token } })
+export function launch(t, url, { dir = newDirectory(), token = '', prefix = [], env } = {}) {
+  const { rider: ownRider, app: command = ownRider, env: ownEnv } = riders[sdk]
+  const rider = run(t, [...prefix, ...command], { env: { ...ownEnv, ...env, RIDE_URL: url, RIDE_DIR: dir, RIDE_TOKEN: token } })
   const app = drive((action, text) => {
     rider.stdin.write(`${JSON.stringify({ do: action, text })}\n`)
     return rider.nextLine()

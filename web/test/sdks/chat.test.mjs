@@ -1,4 +1,4 @@
-// An app on the Swift or the Dart SDK chats with a user of the JavaScript library, on a real node.
+// An app on one of the client libraries chats with a user of the JavaScript library, on a real node.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { generateKeyPairSync, randomBytes } from 'node:crypto'
@@ -7,24 +7,19 @@ import { test } from 'node:test'
 import { binary } from '../madang.mjs'
 import { terminals } from '../ride/riders.mjs'
 import { shows, until } from '../until.mjs'
-import { backUp, callAs, launch, newDirectory, run, saveFile, sdk, serve, startFarTeam, startNode, startTeam, tokenOf } from './app.mjs'
+import { backUp, callAs, has, launch, newDirectory, run, saveFile, scenario, sdk, serve, startFarTeam, startNode, startTeam, tokenOf } from './app.mjs'
 
-test('messages, their changes, receipts, typing and presence reach the other side', async (t) => {
+const lengthsOf = (texts) => texts.map((text) => text?.length ?? 0)
+
+scenario('messages', 'messages, their changes, read marks and typing reach the other side', async (t) => {
   const { node, bob, team, texts } = await startTeam(t)
   const ann = await launch(t, node.url).enter('ann', 'team')
-  await ann.do('watch', 'bob')
-  await ann.shows('isOnline', true)
-  await ann.shows('present', ['ann', 'bob'])
-  team.startTyping()
-  await ann.shows('typing', ['bob'])
-
   await ann.do('send', '안녕 👨‍👩‍👧')
   await shows(texts, ['안녕 👨‍👩‍👧'])
-  await shows(() => ann.do('receipts', '안녕 👨‍👩‍👧'), [[], ['bob']])
-  team.markRead(team.messages[0].seq)
-  await shows(() => ann.do('receipts', '안녕 👨‍👩‍👧'), [['bob'], []])
+  await ann.shows('texts', ['안녕 👨‍👩‍👧'])
   await ann.do('edit', '안녕 👨‍👩‍👧')
   await shows(texts, ['edited 안녕 👨‍👩‍👧'])
+  await ann.shows('texts', ['edited 안녕 👨‍👩‍👧'])
   await ann.do('delete', 'edited 안녕 👨‍👩‍👧')
   await shows(() => team.messages[0].deleted, true)
 
@@ -42,13 +37,29 @@ test('messages, their changes, receipts, typing and presence reach the other sid
   await ann.do('openDirect', 'bob')
   await ann.do('send', 'only for you')
   await ann.shows('rooms', ['dm~ann~bob', 'team'], (rows) => rows.map(({ room }) => room))
-  await ann.shows('newest', 1, (entry) => entry?.n)
+  await ann.shows('newest', 1, (entry) => entry?.seq)
   await shows(async () => (await bob.call('presence.get', { room: 'team' })).online.map(({ user }) => user), ['bob'])
+})
+
+scenario('presence', 'the receipts, the typing and the presence of others show', async (t) => {
+  const { node, bob, team, texts } = await startTeam(t)
+  const ann = await launch(t, node.url).enter('ann', 'team')
+  await ann.do('watch', 'bob')
+  await ann.shows('isOnline', true)
+  await ann.shows('present', ['ann', 'bob'])
+  team.startTyping()
+  await ann.shows('typing', ['bob'])
+
+  await ann.do('send', 'hello')
+  await shows(texts, ['hello'])
+  await shows(() => ann.do('receipts', 'hello'), [[], ['bob']])
+  team.markRead(team.messages[0].seq)
+  await shows(() => ann.do('receipts', 'hello'), [['bob'], []])
   await bob.close()
   await ann.shows('isOnline', false)
 })
 
-test('ids with | and @ work in a direct room, in calls and in the paths of uploads and history', async (t) => {
+scenario('messages', 'ids with | and @ work in a direct room, in calls and in the paths of uploads and history', async (t) => {
   const node = await startNode(t)
   const users = ['auth0|64f1c2', 'ann@example.com']
   const [mia, ann] = [launch(t, node.url, { token: await tokenOf(node, users[0]) }), launch(t, node.url)]
@@ -67,13 +78,15 @@ test('ids with | and @ work in a direct room, in calls and in the paths of uploa
   await ann.do('openDirect', users[0])
   await ann.shows('rooms', ['dm~ann@example.com~auth0|64f1c2'], (rows) => rows.map(({ room }) => room))
   await ann.shows('isCurrent', true)
-  await ann.do('loadOlder')
+  if (has('feeds')) await ann.do('loadOlder')
   await ann.do('send', 'hello')
-  for (const app of [ann, mia]) await app.shows('texts', [longest.length, undefined, 5], (texts) => texts.map((text) => text?.length))
+  for (const app of [ann, mia]) await app.shows('texts', [longest.length, 0, 5], lengthsOf)
   await mia.do('read', 'hello')
-  await shows(() => ann.do('receipts', 'hello'), [[users[0]], []])
-  await ann.do('watch', users[0])
-  await ann.shows('isOnline', true)
+  if (has('presence')) {
+    await shows(() => ann.do('receipts', 'hello'), [[users[0]], []])
+    await ann.do('watch', users[0])
+    await ann.shows('isOnline', true)
+  }
   assert.deepEqual([await ann.do('block', users[0]), await mia.do('block', users[1])], users)
 
   await ann.do('pause')
@@ -83,7 +96,7 @@ test('ids with | and @ work in a direct room, in calls and in the paths of uploa
   assert.equal((await again.do('texts')).at(-1), 'hello')
 })
 
-test('a thread has its replies, counts and mentions', async (t) => {
+scenario('threads', 'a thread has its replies, counts and mentions', async (t) => {
   const { node, bob, team } = await startTeam(t)
   const { seq: thread } = await team.post('where?')
   const mention = (text) => callAs(node, 'bob', '/rooms/team/messages', { data: { text }, thread, mentions: ['ann'] })
@@ -110,7 +123,7 @@ test('a thread has its replies, counts and mentions', async (t) => {
   await shows(mentions, undefined)
 })
 
-test('a stream grows, also for a reader who comes late', async (t) => {
+scenario('streams', 'a stream grows, also for a reader who comes late', async (t) => {
   const { node, team, texts } = await startTeam(t)
   const pieces = new globalThis.TransformStream()
   const writer = pieces.writable.getWriter()
@@ -126,7 +139,7 @@ test('a stream grows, also for a reader who comes late', async (t) => {
   await ann.shows('newest', ['바다로 가자!', undefined], ({ data, open }) => [data.text, open])
 })
 
-test('odd data and the largest message hide nothing, live, in a page and in the store', async (t) => {
+scenario('savedMessages', 'odd data and the largest message hide nothing, live, in a page and in the store', async (t) => {
   const { node } = await startTeam(t)
   const ann = await launch(t, node.url).enter('ann', 'team')
   const odd = [
@@ -154,7 +167,7 @@ test('odd data and the largest message hide nothing, live, in a page and in the 
   assert.equal(second.countSaved(odd.at(-1)), 1)
 })
 
-test('refusals have the code of the broker, and a ban empties the screen and the store', async (t) => {
+scenario('refusals', 'refusals have the code of the broker, and a ban empties the screen and the store', async (t) => {
   const { node, bob, team } = await startTeam(t)
   await team.post('for members')
   const ann = await launch(t, node.url).enter('ann', 'team')
@@ -171,7 +184,7 @@ test('refusals have the code of the broker, and a ban empties the screen and the
   await shows(() => ann.countSaved('for members'), 0)
 })
 
-test('an app that is killed with a full outbox loses, doubles and reorders nothing', async (t) => {
+scenario('outbox', 'an app that is killed with a full outbox loses, doubles and reorders nothing', async (t) => {
   const { proxy, team, texts } = await startFarTeam(t, { rtt: 10 })
   let ann = await launch(t, proxy.url).enter('ann', 'team')
   const written = Array.from({ length: 200 }, (_, i) => `m${i}`)
@@ -190,7 +203,7 @@ test('an app that is killed with a full outbox loses, doubles and reorders nothi
   await shows(texts, [...written, 'end'])
 })
 
-test('a logout ends the pushes, and a revoked login deletes the data', async (t) => {
+scenario('logins', 'a logout ends the pushes, and a revoked login deletes the data', async (t) => {
   const key = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'pkcs8', format: 'pem' })
   const apple = await serve(t, (_, response) => response.end())
   const provider = { name: 'apns', key_file: saveFile(key), key_id: 'ABC123DEFG', team_id: 'DEF123GHIJ', topic: 'a.b', url: apple, allow_private: true }
@@ -212,7 +225,7 @@ test('a logout ends the pushes, and a revoked login deletes the data', async (t)
   }
 })
 
-test("an issuer's token of another user sends nothing", async (t) => {
+scenario('ownToken', "an issuer's token of another user sends nothing", async (t) => {
   const { node, texts } = await startTeam(t)
   const dir = newDirectory()
   const launchAs = async (user) => launch(t, node.url, { dir, token: await tokenOf(node, user) })
@@ -226,8 +239,8 @@ test("an issuer's token of another user sends nothing", async (t) => {
     const token = await tokenOf(node, user)
     const other = launch(t, node.url, { dir, token })
     await other.do('resume')
-    await other.shows('status', 'loggedOut')
-    await shows(() => ann.countSaved('"ended":[{'), 1)
+    await other.shows('status', has('boundChat') ? 'loggedOut' : 'online')
+    if (['swift', 'dart'].includes(sdk)) await shows(() => ann.countSaved('"ended":[{'), 1) // They save the logout first.
     await other.kill()
     assert.equal(ann.countSaved(token), 0)
   }
@@ -236,7 +249,7 @@ test("an issuer's token of another user sends nothing", async (t) => {
   await shows(texts, ['not of bob', 'not of shop/ann'])
 })
 
-test('a login outlasts an empty node that waits for its restore', async (t) => {
+scenario('restores', 'a login outlasts an empty node that waits for its restore', async (t) => {
   const key = join(newDirectory(), 'key')
   execFileSync(binary, ['backup', '--new-key', key], { stdio: 'pipe' })
   const backups = newDirectory()
@@ -256,7 +269,7 @@ test('a login outlasts an empty node that waits for its restore', async (t) => {
   await shows(texts, ['waited'])
 })
 
-test('a restored cluster replaces the saved messages, and takes the outbox', async (t) => {
+scenario('restores', 'a restored cluster replaces the saved messages, and takes the outbox', async (t) => {
   const { node, bob, team, proxy, target } = await startFarTeam(t)
   const ann = await launch(t, proxy.url).enter('ann', 'team')
   await team.post('kept')
@@ -273,7 +286,7 @@ test('a restored cluster replaces the saved messages, and takes the outbox', asy
   await shows(() => ann.countSaved('"lost"'), 0)
 })
 
-test('a file of 20 MB passes a link that breaks after each 3 MB', async (t) => {
+scenario('uploads', 'a file of 20 MB passes a link that breaks after each 3 MB', async (t) => {
   const { node, proxy, team } = await startFarTeam(t, { kbit: 80_000 })
   const ann = await launch(t, proxy.url).enter('ann', 'team')
   const content = randomBytes(20_000_000)
@@ -290,26 +303,35 @@ test('a file of 20 MB passes a link that breaks after each 3 MB', async (t) => {
   await shows(() => team.messages[0]?.files[0].name, '사진 a+b&c.bin')
 })
 
-test('it chats over TLS, and refuses an unknown certificate', async (t) => {
+// trusting returns the options with which only one app takes a certificate for an authority.
+function trusting(cert) {
+  if (sdk === 'javascript' || sdk === 'python') return { env: { NODE_EXTRA_CA_CERTS: cert, SSL_CERT_FILE: cert } }
+  if (sdk === 'kotlin') {
+    const store = join(newDirectory(), 'store')
+    execFileSync('keytool', ['-importcert', '-noprompt', '-file', cert, '-keystore', store, '-storepass', 'secret'], { stdio: 'pipe' })
+    return { env: { JDK_JAVA_OPTIONS: `-Djavax.net.ssl.trustStore=${store} -Djavax.net.ssl.trustStorePassword=secret` } }
+  }
+  const replaceAuthorities = 'mount --bind "$0" /etc/ssl/certs/ca-certificates.crt && exec "$@"'
+  return { prefix: ['unshare', process.getuid() === 0 ? '-m' : '-rm', 'sh', '-c', replaceAuthorities, cert] }
+}
+
+scenario('tls', 'it chats over TLS, and refuses an unknown certificate', async (t) => {
   const [cert, key] = [saveFile(''), saveFile('')]
   const names = ['-subj', '/CN=127.0.0.1', '-addext', 'subjectAltName=IP:127.0.0.1']
   execFileSync('openssl', ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', ...names, '-out', cert, '-keyout', key], { stdio: 'pipe' })
   const node = await startNode(t, { set: [`listeners.web.cert_file=${cert}`, `listeners.web.key_file=${key}`] })
   const url = node.url.replace('http', 'https')
-  await assert.rejects(launch(t, url).do('logIn', 'ann'), { code: 'offline' })
-  // Only these apps see the certificate as the system's list of authorities.
-  const trust = 'mount --bind "$0" /etc/ssl/certs/ca-certificates.crt && exec "$@"'
-  const prefix = ['unshare', process.getuid() === 0 ? '-m' : '-rm', 'sh', '-c', trust, cert]
-  const ann = await launch(t, url, { prefix }).enter('ann', 'lobby')
+  if (has('loginCall')) await assert.rejects(launch(t, url).do('logIn', 'ann'), { code: 'offline' })
+  const ann = await launch(t, url, trusting(cert)).enter('ann', 'lobby')
   await ann.do('send', 'first')
   await ann.shows('unsent', 0)
-  const bob = await launch(t, url, { prefix }).enter('bob', 'lobby')
+  const bob = await launch(t, url, trusting(cert)).enter('bob', 'lobby')
   await bob.do('send', 'x'.repeat(200_000))
   await bob.do('sendFile', saveFile(randomBytes(300_000)))
-  await ann.shows('texts', [5, 200_000, undefined], (texts) => texts.map((text) => text?.length))
+  await ann.shows('texts', [5, 200_000, 0], lengthsOf)
 })
 
-test('a redirect gets no password, and a refused WebSocket means a busy node', async (t) => {
+scenario('loginCall', 'a redirect gets no password, and a refused WebSocket means a busy node', async (t) => {
   const paths = []
   let logIn = (response) => response.writeHead(307, { Location: '/elsewhere' }).end()
   const url = await serve(t, ({ url: path }, response) => {
@@ -327,7 +349,7 @@ test('a redirect gets no password, and a refused WebSocket means a busy node', a
   await ann.shows('isBusy', true)
 })
 
-test('the terminal chat prints, sends and ends with its input', async (t) => {
+if (terminals[sdk]) test('the terminal chat prints, sends and ends with its input', async (t) => {
   const { node, team, texts } = await startTeam(t)
   await team.post('hello\u001b[2J')
   const ann = run(t, [...terminals[sdk], node.url, 'ann', 'team', newDirectory()], { env: { MADANG_PASSWORD: 'x' } })

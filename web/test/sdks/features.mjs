@@ -5,10 +5,45 @@ const forBots = 'Python is for bots, which have no screen.'
 export const clients = { javascript: 'JavaScript', python: 'Python', kotlin: 'Kotlin', swift: 'Swift', dart: 'Dart' }
 
 export const features = {
+  messages: { title: 'Messages, edits, deletions, reactions, read marks and typing' },
+  outbox: { title: 'An outbox that survives a kill' },
+  refusals: { title: 'Waits after a temporary refusal, and keeps a refused message' },
+  savedMessages: { title: 'Saved messages at an offline launch' },
+  uploads: { title: 'Uploads that resume' },
+  uploadLimits: { title: 'Uploads wait for a slot, and shrink their parts after a 413' },
+  tls: { title: 'TLS' },
+  busyNodes: { title: 'Waits for a busy node' },
+  failover: { title: 'Leaves a dead node, and one that is behind' },
+  restores: { title: 'Outlasts an empty node and a restore' },
+  newAddress: { title: 'The outbox follows its cluster to a new address' },
+  keyRotation: { title: 'A key rotation at the issuer logs nobody out' },
+  logins: { title: 'A logout or a revocation deletes the data' },
+  ownToken: { title: "Another user's token sends nothing" },
+  boundChat: {
+    title: "Another user's token logs the chat out",
+    except: { javascript: 'The chat changes to that user, as a page does when its site changes the account.' },
+  },
+  loginCall: {
+    title: 'A login call that reports its failure',
+    except: { python: 'A Python chat logs in when it connects, and retries.' },
+  },
+  tokenStaysHome: {
+    title: 'A stored refresh token never goes to a new address',
+    except: { python: 'A released bot without a password continues at an address that its operator has changed.' },
+  },
+  presence: { title: 'Receipts, typing and presence of others', except: { python: forBots } },
+  threads: { title: 'Thread views', except: { python: forBots } },
+  streams: { title: 'Shows a stream while it grows', except: { python: forBots } },
   waitingFiles: { title: 'Files wait in the outbox', except: { python: forBots } },
-  savedViews: { title: 'Receipts and previews at an offline launch', except: { python: forBots } },
+  savedViews: {
+    title: 'Receipts and previews at an offline launch',
+    except: { javascript: 'Pictures are links, which the browser or the image loader caches.', python: forBots },
+  },
   feeds: { title: 'Open a room at the first unread message or a search hit', except: { python: forBots } },
-  roomList: { title: 'Room list with unsent messages, pinned rooms and the badge', except: { python: forBots } },
+  roomList: {
+    title: 'Room list that counts waiting and refused messages',
+    except: { javascript: 'The list has pinned rooms and the badge, but only an open room shows its outbox.', python: forBots },
+  },
   details: { title: 'Members, pins, settings and events of a room', except: { python: forBots } },
   profiles: { title: 'Sign-up and profile pictures', except: { python: forBots } },
   guests: { title: 'Guests, with the viewer count and cheers', except: { python: forBots } },

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { png } from '../files.mjs'
 import { shows, until } from '../until.mjs'
-import { callAs, launch, saveFile, scenario, startFarTeam, startNode, startTeam, tokenOf } from './app.mjs'
+import { callAs, isLong, launch, saveFile, scenario, startFarTeam, startNode, startTeam, tokenOf } from './app.mjs'
 
-const longRoom = Number(process.env.MADANG_LONG_ROOM ?? 3000) // messages; make nightly has 100,000
+const longRoom = isLong ? 100_000 : 3000 // messages
 
 async function relaunch(t, app, url) {
   await app.kill()

@@ -1,10 +1,9 @@
-// Uploads of the Swift or the Dart SDK meet the limits of a real node, and of a proxy in front of it.
+// Uploads of a client library meet the limits of a real node, and of a proxy in front of it.
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
-import { test } from 'node:test'
 import { until } from '../until.mjs'
-import { launch, saveFile, serve, startTeam, tokenOf } from './app.mjs'
+import { launch, saveFile, scenario, serve, startTeam, tokenOf } from './app.mjs'
 
 // launchBehindProxy returns Ann's paused app. Its proxy lists the uploads' requests, and refuses a body above the limit.
 async function launchBehindProxy(t, node, limit = Infinity) {
@@ -34,14 +33,14 @@ async function checkUploads(ann, node, contents) {
   }
 }
 
-test('overlapping uploads wait for a free slot', async (t) => {
+scenario('uploadLimits', 'overlapping uploads wait for a free slot', async (t) => {
   const { node } = await startTeam(t, { set: ['limits.uploads_per_user=2'] })
   const { ann, puts } = await launchBehindProxy(t, node)
   await checkUploads(ann, node, Array.from({ length: 8 }, () => randomBytes(300_000)))
   assert.ok(puts.some(({ status }) => status === 429))
 })
 
-test('an upload waits for the slot of another device', async (t) => {
+scenario('uploadLimits', 'an upload waits for the slot of another device', async (t) => {
   const { node } = await startTeam(t, { set: ['limits.uploads_per_user=1'] })
   const { ann, puts } = await launchBehindProxy(t, node)
   const headers = { Authorization: `Bearer ${await tokenOf(node, 'ann')}` }
@@ -53,7 +52,7 @@ test('an upload waits for the slot of another device', async (t) => {
 })
 
 for (const [limit, size] of [[100_000, 3_000_000], [5000, 60_000]]) {
-  test(`after the 413 of a proxy that takes ${limit} bytes, parts are at most half as large`, async (t) => {
+  scenario('uploadLimits', `after the 413 of a proxy that takes ${limit} bytes, parts are at most half as large`, async (t) => {
     const { node } = await startTeam(t)
     const { ann, puts } = await launchBehindProxy(t, node, limit)
     await checkUploads(ann, node, [randomBytes(size)])
@@ -66,7 +65,7 @@ for (const [limit, size] of [[100_000, 3_000_000], [5000, 60_000]]) {
   })
 }
 
-test('an upload fails if the proxy takes no part, or the node not the file', async (t) => {
+scenario('uploadLimits', 'an upload fails if the proxy takes no part, or the node not the file', async (t) => {
   const { node } = await startTeam(t, { set: ['limits.file=100000'] })
   const { ann, puts } = await launchBehindProxy(t, node, 10)
   for (const [size, sent] of [[100_001, [0]], [50_000, [0, 16384, 8192, 4096, 2048, 1024]]]) {

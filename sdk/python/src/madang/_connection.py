@@ -202,6 +202,10 @@ class Connection:
             await self._nodes.search()
         else:
             await self._nodes.reach()
+        if self._lineage.has_lost_cluster:
+            await self.login.raise_if_restore_is_due()
+            if not await self._nodes.search():  # The restore may have brought the cluster back.
+                raise offline("no node was found")
         self._update_lineage()
         token = self._issued if self._issued and not must_renew else await self.login.token(must_renew)
         self._issued = token if self.login.has_issuer else ""

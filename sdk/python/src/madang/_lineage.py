@@ -24,6 +24,11 @@ class Lineage:
         self.is_new = not (self._id or store.all("user") or "token" in store.all("login"))  # the data may lie under another name
         self._is_pinned = False
 
+    @property
+    def has_lost_cluster(self) -> bool:
+        """Whether the address of a running chat now shows another lineage id, at which update would end the chat."""
+        return self._is_pinned and bool(self._id) and self._nodes.lineage != self._id
+
     def pin(self) -> None:
         """Record that the chat has connected, so its work in memory belongs to this lineage."""
         self._is_pinned, self.is_new = True, False

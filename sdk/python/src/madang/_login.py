@@ -103,6 +103,12 @@ class Login:
                 self._current = renewed
             return self._current["token"]
 
+    async def raise_if_restore_is_due(self) -> None:
+        """Offer the refresh token to a node with other data. Its refusal is temporary while it waits for a restore."""
+        if self._current and "renewal" in self._current:
+            with suppress(AuthenticationError, ForbiddenError):
+                await self._post("renew", renewal=self._current["renewal"])
+
     async def _next(self) -> Token:
         if self._current and "renewal" in self._current:
             try:
