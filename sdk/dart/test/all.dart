@@ -3,7 +3,10 @@ import 'dart:io';
 
 import 'codec.dart';
 import 'contract.dart';
+import 'feeds.dart';
+import 'files.dart';
 import 'issuer.dart';
+import 'messenger_model.dart';
 import 'network.dart';
 import 'simulation.dart';
 import 'store.dart';
@@ -11,7 +14,17 @@ import 'story.dart';
 
 /// An argument selects the tests whose names contain it.
 Future<void> main(List<String> arguments) async {
-  for (final declare in [codecTests, contractTests, storyTests, networkTests, issuerTests, storeTests]) {
+  for (final declare in [
+    codecTests,
+    contractTests,
+    storyTests,
+    networkTests,
+    issuerTests,
+    storeTests,
+    fileTests,
+    feedTests,
+    messengerModelTests,
+  ]) {
     declare();
   }
   var (passed, failed) = (0, 0);

@@ -1,5 +1,8 @@
+import 'dart:typed_data';
+
 import 'api/chat_exception.dart';
 import 'api/generated.dart';
+import 'interfaces.dart';
 import 'network/calls.dart';
 import 'network/connection.dart';
 import 'network/http.dart';
@@ -13,6 +16,7 @@ import 'room.dart';
 import 'rooms/account.dart';
 import 'rooms/message.dart';
 import 'rooms/presence.dart';
+import 'rooms/room_row.dart';
 import 'storage/store.dart';
 import 'support/async.dart';
 import 'support/value_stream.dart';
@@ -30,7 +34,7 @@ enum ChatStatus {
 Platform Function() createPlatform = SystemPlatform.new;
 
 /// The chat of an app. Open one for the whole app, in its main isolate.
-final class Chat {
+final class Chat implements ChatApi {
   Chat._(this._nodes, this._storage, this._secrets, this._savesMessages, this._issuer);
 
   /// Reads the stored login and rooms, and begins to connect. It needs no network.
@@ -75,6 +79,7 @@ final class Chat {
   Object? _failure;
   bool _isPaused = true;
 
+  @override
   late final ValueStream<ChatStatus> status = _changes.watch(() {
     if (_connection == null) return ChatStatus.loggedOut;
     if (_connection?.link != null) return ChatStatus.online;
@@ -82,12 +87,26 @@ final class Chat {
   });
 
   /// Has the id of the user who is logged in.
+  @override
   late final ValueStream<String?> user = _changes.watch(() => _connection?.user);
+
+  /// Whether the login is that of [logInAsGuest].
+  @override
+  late final ValueStream<bool> isGuest = _changes.watch(() => _connection?.isGuest ?? false);
 
   /// Has the user's rooms, with the newest messages first.
   late final ValueStream<List<ListedRoom>> rooms = _changes.watch(() => _account?.rooms ?? const []);
 
+  /// The rooms with their unsent messages: pinned rooms first, and then by the newest sent or unsent message.
+  @override
+  late final ValueStream<List<RoomRow>> roomList = _changes.watch(() => _account?.roomRows ?? const []);
+
+  /// The number for the app's icon. It follows the user's notification setting of each room.
+  @override
+  late final ValueStream<int> badge = _changes.watch(() => _account?.badge ?? 0);
+
   /// Counts the waiting items of the outbox. [logOut] drops them, so ask the user first.
+  @override
   late final ValueStream<int> unsentCount = _changes.watch(() => _account?.outbox.waiting ?? 0);
 
   /// Whether the chat waits because a busy node has turned it away. It tries again by itself.
@@ -104,12 +123,25 @@ final class Chat {
   Storage get _data => _storage.section(_section);
 
   /// Logs in as `name` or `namespace/name`. The login survives restarts, and deletes the data of another user.
-  Future<void> logIn(String user, String password, {String? device}) => _logIn((user, password), device);
+  @override
+  Future<void> logIn(String user, String password, {String? device}) =>
+      _logIn(() => _login.create((user, password), device, _cancel));
 
   /// Logs in as the user whose token the issuer returns.
-  Future<void> logInWithIssuer({String? device}) => _logIn(null, device);
+  Future<void> logInWithIssuer({String? device}) => _logIn(() => _login.create(null, device, _cancel));
+
+  /// Registers a user and logs in. The node's `auth.register` decides whether that needs a [registrationToken].
+  Future<void> signUp(String user, String password, {String? name, String? registrationToken}) => _logIn(() async {
+    final body = {'user': user, 'password': password, 'name': ?name, 'token': ?registrationToken};
+    await _login.http.request('/users', _cancel, body: body);
+    return _login.create((user, password), null, _cancel);
+  });
+
+  /// Reads public rooms without an account, until the next login. Like any login, it deletes the data of another user.
+  Future<void> logInAsGuest() => _logIn(() => _login.createGuest(_cancel));
 
   /// Deletes the user's data, and ends the login with its pushes. Without a network, a later [resume] ends them.
+  @override
   Future<void> logOut() async {
     await _switchUser(_forgetUser);
     await _login.sendLogouts(_cancel);
@@ -147,28 +179,47 @@ final class Chat {
   }
 
   /// Opens a room with its saved messages. It needs no network.
+  @override
   Future<Room> openRoom(String id) async => openRoomOf(_current, id);
 
   /// Opens the room with another user. Its first message creates it.
+  @override
   Future<Room> openDirectRoom(String other) async =>
       openRoom('dm~${([_current.connection.user, other]..sort()).join('~')}');
 
   /// Follows a user while you listen. The value is null without a connection, or if you may not see the user.
   Stream<Presence?> presenceOf(String user) => _current.presence.watch(checkName(user));
 
+  /// Sets the user's profile picture from a JPEG, PNG, GIF or WebP file. Null removes the picture.
+  Future<void> setAvatar(Uint8List? picture) async {
+    final connection = _current.connection;
+    await connection.online(); // Only the node knows the user's id.
+    final (path, method) = ('/users/${connection.user}/avatar', picture == null ? 'DELETE' : 'PUT');
+    await connection.request(path, connection.cancel, body: picture, method: method);
+  }
+
+  /// Turns the `avatar` of a member, peer or sender into an absolute URL. It returns null unless that is a web address.
+  @override
+  Uri? avatarUrl(String? avatar) {
+    if (avatar == null) return null;
+    final url = Uri.tryParse(avatar.startsWith('/') ? _nodes.url + avatar : avatar);
+    return url != null && (url.isScheme('http') || url.isScheme('https')) ? url : null;
+  }
+
   /// Makes a call once, such as `Call.roomJoin(room: 'club')`. It waits up to 15 s for a connection.
+  @override
   Future<T> call<T>(Call<T> call) async {
     final connection = _current.connection;
     return connection.callOnce(await connection.online(), call);
   }
 
-  Future<void> _logIn((String, String)? credentials, String? device) => _switchUser(() async {
+  Future<void> _logIn(Future<Grant> Function() createGrant) => _switchUser(() async {
     await _nodes.search(_cancel);
     if (_login.http.isOutdated) {
       await _leaveAccount();
       await _loadCluster();
     }
-    final grant = await _login.create(credentials, device, _cancel);
+    final grant = await createGrant();
     await _account?.save();
     _endAccount();
     if (!await _owns(grant)) {

@@ -34,7 +34,10 @@ class App {
   late CountingStore store;
   late Room room;
   late MessageThread thread;
+  Feed? feed;
   Room? former;
+  Map<String, int> cheers = {};
+  Map<String, Message> compared = {};
   Presence? presence;
 
   Future<void> start(String url, String path, [String token = '']) async {
@@ -51,8 +54,46 @@ class App {
   Future<String> upload(String path) async => (await room.uploadBytes(await readFile(path), name: 'file')).id;
 
   void show(Room next) {
+    feed?.close();
+    feed = null;
     former?.close();
     former = room = next;
+    final sums = cheers = {};
+    next.cheers.listen((counts) => counts.forEach((name, count) => sums[name] = (sums[name] ?? 0) + count));
+  }
+
+  Future<void> attach(String order) async {
+    final [path, ...caption] = order.split(' ');
+    await room.sendFiles([Attachment.bytes(await readFile(path), name: 'photo.bin')], Draft(text: caption.join(' ')));
+  }
+
+  Future<void> openFeed(String order) async {
+    final [id, ...place] = order.split(' ');
+    if (former?.id != id) show(await chat.openRoom(id));
+    feed?.close();
+    feed = room.openFeed(switch (place) {
+      [] => FeedStart.newest,
+      ['unread'] => FeedStart.firstUnread,
+      _ => FeedStart.message(int.parse(place.single)),
+    });
+  }
+
+  String? feedText(Message message) => switch (message.event) {
+    null => message.text,
+    RoomEvent(type: 'announced', :final text) => '*announced $text',
+    RoomEvent(:final type) => '*$type',
+  };
+
+  Map<String, Object> details() {
+    final RoomDetails(:pinned, :slowMode, :isFrozen, :isMuted) = room.details.value;
+    final members = [for (final member in room.members.value) member.user]..sort();
+    return {'members': members, 'pinned': pinned, 'slowMode': slowMode, 'isFrozen': isFrozen, 'isMuted': isMuted};
+  }
+
+  List<String?> changedTexts() {
+    final before = compared;
+    compared = {for (final message in room.messages.value) message.key: message};
+    return [...compared.values.where((message) => message != before[message.key]).map((message) => message.text)];
   }
 
   Future<String> answer(String action, String text) async {
@@ -89,6 +130,18 @@ class App {
     'readThread': () => thread.markRead(find(text)),
     'watch': () => chat.presenceOf(text).listen((next) => presence = next),
     'push': () => chat.setPushToken('apns', text),
+    'attach': () => attach(text),
+    'retry': () => room.retry(find(text)),
+    'openFeed': () => openFeed(text),
+    'older': () => feed!.loadOlder(),
+    'newer': () => feed!.loadNewer(),
+    'toNewest': () => feed!.jumpToNewest(),
+    'pinRoom': () => chat.call(Call.listSet(room: text, pinned: true)),
+    'silenceRoom': () => chat.call(Call.pushRoom(room: text, notify: 'none')),
+    'signUp': () => chat.signUp(text, 'a long password 1'),
+    'setAvatar': () async => chat.setAvatar(text.isEmpty ? null : await readFile(text)),
+    'logInAsGuest': () => chat.logInAsGuest(),
+    'cheer': () => room.cheer(text),
   };
 
   Iterable<Message> having(Delivery delivery) => room.messages.value.where((message) => message.delivery == delivery);
@@ -114,6 +167,31 @@ class App {
     'receipts' => [room.receipts.value.readBy(find(text)), room.receipts.value.unreadBy(find(text))],
     'replies' => [for (final message in thread.replies.value) message.text],
     'counts' => [thread.root.value?.replies?.count, thread.root.value?.replies?.unread],
+    'pending' => [
+      for (final message in room.messages.value)
+        if (message.delivery != Delivery.sent) [message.text, message.delivery.name],
+    ],
+    'progress' => find(text).uploads.firstOrNull?.progress ?? 1,
+    'cancel' => await room.discard(find(text)),
+    'preview' => (await room.preview(find(text).files.first.id))?.length,
+    'feedTexts' => [...feed!.messages.value.where((message) => message.delivery == Delivery.sent).map(feedText)],
+    'feedEnds' => {'hasOlder': feed!.hasOlder.value, 'hasNewer': feed!.hasNewer.value},
+    'firstUnread' => feed!.messages.value.where((each) => each.entry.seq == feed!.firstUnread.value).firstOrNull?.text,
+    'roomList' => [
+      for (final row in chat.roomList.value) [row.room.room, row.waiting, row.refused],
+    ],
+    'badge' => chat.badge.value,
+    'details' => details(),
+    'peerAvatar' => chat.avatarUrl(chat.rooms.value.firstWhere((row) => row.room == text).peer?.avatar)?.toString(),
+    'viewers' => room.viewers.value,
+    'cheers' => cheers,
+    'changedTexts' => changedTexts(),
+    'isBehind' => chat.isBehind.value,
+    'user' => chat.user.value,
+    'lastError' => switch (chat.lastError.value) {
+      ChatException(:final code) => code.name,
+      final other => other?.toString(),
+    },
     _ => throw ArgumentError('$part is no order'),
   };
 }

@@ -30,6 +30,8 @@ T? tryRead<T>(Reader<T> reader, Object? json) {
 
 Object? tryDecode(String? text) => tryRead<Object?>((_) => jsonDecode(text!), text);
 
+bool jsonEquals(Object? a, Object? b) => identical(a, b) || jsonEncode(a) == jsonEncode(b);
+
 /// Returns a field of any JSON value, or null unless it has the type [T].
 T? field<T extends Object>(Object? json, String name) => switch (json is JsonObject ? json[name] : null) {
   final T value => value,

@@ -7,7 +7,8 @@ import 'link.dart';
 
 extension Calls on Connection {
   /// Makes an HTTP request as the user. Only the node knows whether a token is valid, so a refusal renews it once.
-  Future<JsonObject> authorized(CancelToken cancel, Future<JsonObject> Function(String token) send) async {
+  Future<JsonObject> authorized(CancelToken cancel, Future<JsonObject> Function(String? token) send) async {
+    if (isGuest) return send(null);
     final first = await login.token(cancel);
     try {
       return await send(first);
@@ -17,8 +18,11 @@ extension Calls on Connection {
     }
   }
 
-  Future<JsonObject> request(String path, CancelToken cancel, {JsonObject? query, Object? body}) =>
-      authorized(cancel, (token) => login.http.request(path, cancel, query: query, body: body, token: token));
+  Future<JsonObject> request(String path, CancelToken cancel, {JsonObject? query, Object? body, String? method}) =>
+      authorized(
+        cancel,
+        (token) => login.http.request(path, cancel, query: query, body: body, token: token, method: method),
+      );
 
   /// Makes a call once. If an entry was too large for the reply, it reads the same page over HTTP.
   Future<T> callOnce<T>(Link link, Call<T> call) async {

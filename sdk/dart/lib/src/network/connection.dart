@@ -24,7 +24,7 @@ abstract interface class ConnectionListener {
 
 /// Keeps one user connected (rules 2, 3 and 5 to 8 of docs/build/clients.md).
 final class Connection {
-  Connection(this.login, this._namespace, this.user, this.changes);
+  Connection(this.login, this._namespace, this.user, this.changes) : isGuest = login.current?.isGuest ?? false;
 
   /// An app that sends in a loop causes at most one attempt in this time.
   static const _hurriedPause = Duration(seconds: 5);
@@ -32,6 +32,7 @@ final class Connection {
 
   final Login login;
   final Notifier changes;
+  final bool isGuest;
 
   /// Ends with the login.
   final cancel = CancelToken();

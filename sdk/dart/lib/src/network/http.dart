@@ -22,10 +22,17 @@ final class Http {
     if (isOutdated) throw otherCluster;
   }
 
-  /// Makes a PUT for a [body] of bytes, a POST for one in JSON, and else a GET.
-  Future<JsonObject> request(String path, CancelToken cancel, {JsonObject? query, Object? body, String? token}) async {
+  /// Without a [method], it makes a PUT for a [body] of bytes, a POST for one in JSON, and else a GET.
+  Future<JsonObject> request(
+    String path,
+    CancelToken cancel, {
+    JsonObject? query,
+    Object? body,
+    String? token,
+    String? method,
+  }) async {
     final target = Uri(path: '/api/v1$path', queryParameters: query?.map((name, value) => MapEntry(name, '$value')));
-    final (method, type, bytes) = switch (body) {
+    final (usual, type, bytes) = switch (body) {
       null => ('GET', null, null),
       Uint8List() => ('PUT', 'application/octet-stream', body),
       _ => ('POST', 'application/json', utf8.encode(jsonEncode(body))),
@@ -36,7 +43,7 @@ final class Http {
       checkLineage();
       final node = nodes.url;
       try {
-        return await nodes.fetch((method: method, url: '$node$target', headers: headers, body: bytes), cancel);
+        return await nodes.fetch((method: method ?? usual, url: '$node$target', headers: headers, body: bytes), cancel);
       } on ChatException catch (error) {
         if (error.code case ErrorCode.offline || ErrorCode.noQuorum || ErrorCode.outcomeUnknown) {
           nodes.recordFailure(node);

@@ -11,11 +11,15 @@ typedef ListUpdate = ({Map<String, ListedRoom?> rows, bool isWhole, String? toke
 
 /// Gets the list of rooms for one connection: from `me/changes`, or else with calls (docs/features/rooms.md).
 final class ListSync {
-  ListSync(this._link, String? token) {
+  ListSync(this._link, String? token, {required bool isGuest}) : _isGuest = isGuest {
+    if (isGuest) return;
     _hasChanges ? _link.subscribe('me/changes', since: token ?? '0') : _link.subscribe('rooms/+/head');
   }
 
   final Link _link;
+
+  /// A guest has no rooms, and may not call `home`.
+  final bool _isGuest;
 
   /// Completes with null if the node refuses the subscription.
   final _first = Completer<ListUpdate?>();
@@ -26,6 +30,10 @@ final class ListSync {
 
   /// Returns the id of the user, and the first update.
   Future<(String, ListUpdate)> load() async {
+    if (_isGuest) {
+      final guest = await _link.call(Call.whoami());
+      return (guest.user, (rows: _rows, isWhole: true, token: null, total: null));
+    }
     if (_hasChanges) {
       final home = await _link.call(Call.home(noRooms: true));
       if (await _link.cancel.race(_first.future) case final update?) return (home.user.user, update);

@@ -7,6 +7,8 @@ import '../support/collections.dart';
 import 'http.dart';
 import 'issuer.dart';
 
+const _guest = 'guest~';
+
 /// One login of this device.
 final class Grant {
   Grant(this.owner, this.device, this.token, this.addresses);
@@ -25,6 +27,9 @@ final class Grant {
 
   /// Only these addresses get the tokens. Any server can show the lineage id, because that is public.
   final List<String> addresses;
+
+  /// A guest has no token, and gets another id on each connection.
+  bool get isGuest => owner.endsWith('/$_guest');
 
   bool replaces(Grant? other) => owner == other?.owner && device == other?.device;
 
@@ -80,9 +85,17 @@ final class Login {
     return grant;
   });
 
+  /// Like [create], for a guest. It throws if the node admits no guests.
+  Future<Grant> createGuest(CancelToken cancel) async {
+    final caller = Whoami.fromJson(await http.request('/whoami', cancel));
+    if (caller.user.isEmpty) throw offline('a page without a user came instead');
+    return Grant('${caller.namespace}/$_guest', _device, const Token(expiresAt: _never), _addresses);
+  }
+
   /// Makes a login the current one, and queues the logout of the former one.
   Future<void> keep(Grant? grant) => _lock.run(() async {
-    if (grant != _current) await _save(grant, [..._ended, if (grant?.replaces(_current) != true) ?_current]);
+    final needsLogout = grant?.replaces(_current) != true && _current?.isGuest == false;
+    if (grant != _current) await _save(grant, [..._ended, if (needsLogout) ?_current]);
   });
 
   /// Returns a valid token of the current login, other than one that the broker has [refused].
@@ -92,6 +105,7 @@ final class Login {
   Future<String> token(CancelToken cancel, {String? refused}) => _lock.run(() async {
     cancel.throwIfCancelled();
     final grant = current ?? (throw loggedOut);
+    if (grant.isGuest) return '';
     final isIssued = grant.token.renewal == null;
     final mustAskIssuer = isIssued && _issuer.exists && !_hasAskedIssuer;
     if (_isFresh(grant.token) && grant.token.token != refused && !mustAskIssuer) return grant.token.token;

@@ -15,7 +15,7 @@ final class PushTokens {
   void send([Map<String, String> tokens = const {}]) {
     _wanted.addAll(tokens);
     final (link, device) = (_connection.link, _connection.login.current?.device);
-    if (link == null || device == null) return;
+    if (link == null || device == null || _connection.isGuest) return;
     Future<void> sendAll() async {
       for (final MapEntry(key: provider, value: token) in _wanted.entries.toList()) {
         if (_sent[provider] == token) continue;

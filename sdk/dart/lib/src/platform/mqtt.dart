@@ -7,6 +7,7 @@ sealed class ClientPacket {}
 /// The packets of MQTT 5 that the SDK receives. A SUBACK, UNSUBACK or PINGRESP only counts as bytes.
 sealed class ServerPacket {}
 
+/// An empty [token] connects a guest.
 final class Connect implements ClientPacket {
   Connect(this.clientId, this.token);
   final String clientId, token;
@@ -88,10 +89,11 @@ extension Encoding on ClientPacket {
 }
 
 List<int> _connectBody(Connect packet) {
-  const version = 5, cleanWithPassword = 0xC2;
+  const version = 5, clean = 0x02, withPassword = 0xC0;
+  final isGuest = packet.token.isEmpty;
   final features = ['lineage', 'changes', 'time'].expand((name) => [_userProperty, ..._string(name), ..._string('on')]);
-  final header = [..._string('MQTT'), version, cleanWithPassword, ..._uint16(_keepAliveSeconds)];
-  final login = [packet.clientId, '-', packet.token].expand(_string);
+  final header = [..._string('MQTT'), version, isGuest ? clean : clean | withPassword, ..._uint16(_keepAliveSeconds)];
+  final login = [packet.clientId, if (!isGuest) '-', if (!isGuest) packet.token].expand(_string);
   return [...header, ..._varint(features.length), ...features, ...login];
 }
 

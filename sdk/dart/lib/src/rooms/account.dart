@@ -13,10 +13,14 @@ import '../support/async.dart';
 import '../support/collections.dart';
 import '../support/value_stream.dart';
 import 'entry.dart';
+import 'feed_timeline.dart';
 import 'message_list.dart';
 import 'outbox.dart';
 import 'presence.dart';
+import 'preview_cache.dart';
+import 'previews.dart';
 import 'room_list.dart';
+import 'room_row.dart';
 import 'room_state.dart';
 import 'saved_messages.dart';
 import 'thread_marks.dart';
@@ -36,11 +40,13 @@ final class Account implements ConnectionListener {
   late final outbox = Outbox(connection, _storage, _onOutboxChange);
   late final presence = PresenceWatcher(connection);
   late final pushTokens = PushTokens(connection);
+  late final previews = Previews(connection, savesMessages ? _previewCache : null, onChange);
   List<ListedRoom> rooms = const [];
 
   final Storage _storage;
   final KnownClusters _clusters;
   late final _saved = SavedMessages(_storage);
+  late final _previewCache = PreviewCache(_storage);
   final _saving = Lock();
 
   /// Has the timelines of open rooms, and those of other rooms until they are saved.
@@ -52,9 +58,29 @@ final class Account implements ConnectionListener {
   final _held = <(Event, ListUpdate?)>[];
   ListSync? _listSync;
   Timer? _saveTimer, _expiryTimer;
+  List<RoomRow> _roomRows = const [];
+  bool _areRowsOutdated = true;
+
+  /// The nodes' time at the last [show].
+  int _shownAt = 0;
+
+  int get badge => badgeOf(rooms, _now);
+
+  /// Is sorted only for an app that reads it.
+  List<RoomRow> get roomRows {
+    if (_areRowsOutdated) {
+      final unsent = outbox.items.map((item) => item.message);
+      final rows = roomRowsOf(rooms, unsent, me: connection.user, skew: connection.nodes.skew);
+      if (!listEquals(rows, _roomRows)) _roomRows = rows;
+      _areRowsOutdated = false;
+    }
+    return _roomRows;
+  }
 
   bool get _hasEnded => connection.cancel.isCancelled;
   int get _now => connection.nodes.now;
+  Iterable<Entry> get _openEntries =>
+      _opened.values.expand((state) => state.timelines).expand((timeline) => timeline.list.entries);
 
   Future<void> load() async {
     final keys = await _storage.keys();
@@ -62,6 +88,7 @@ final class Account implements ConnectionListener {
     await threadMarks.load();
     await outbox.load(keys);
     await _saved.open(keys);
+    await _previewCache.load(keys);
     removeExpired();
   }
 
@@ -78,7 +105,7 @@ final class Account implements ConnectionListener {
   }
 
   Future<RoomState> open(String id, Notifier screen) async {
-    final state = _opened[id] ??= RoomState(_timelineOf(id), connection, _showSoon);
+    final state = _opened[id] ??= RoomState(_timelineOf(id), connection, list, _showSoon);
     if (state.screens.isEmpty) _update(id, withPage: true);
     state.screens.add(screen);
     connection.hurry();
@@ -96,9 +123,15 @@ final class Account implements ConnectionListener {
     final known = state.timelines.first.list.rows.values.where(
       (row) => row.entry.seq == root || row.entry.thread == root,
     );
-    final timeline = Timeline(state.id, MessageList(root)..insert(known), connection, onChange)..update();
+    return _addTimeline(state, Timeline(state.id, MessageList(root)..insert(known), connection, onChange), screen);
+  }
+
+  FeedTimeline openFeed(RoomState state, FeedStart start, Notifier screen) =>
+      _addTimeline(state, FeedTimeline(start, state.timelines.first, list, connection, onChange), screen);
+
+  T _addTimeline<T extends Timeline>(RoomState state, T timeline, Notifier screen) {
     state
-      ..timelines.add(timeline)
+      ..timelines.add(timeline..update())
       ..screens.add(screen);
     show(state.id);
     return timeline;
@@ -116,7 +149,7 @@ final class Account implements ConnectionListener {
       _timelines[room] ??= Timeline(room, MessageList(null), connection, onChange, _saved);
 
   void _update(String room, {bool withPage = false}) =>
-      _opened[room]?.update(withPage: withPage, members: list.rows[room]?.members ?? 0);
+      _opened[room]?.update(withPage: withPage, memberCount: list.rows[room]?.members ?? 0);
 
   void _onOutboxChange(String room, Entry? stored) {
     if (stored != null) _opened[room]?.timelines.forEach((each) => each.list.acknowledge(stored, connection.user));
@@ -137,6 +170,7 @@ final class Account implements ConnectionListener {
 
   void show([String? room]) {
     if (_hasEnded) return;
+    _shownAt = _now;
     for (final state in {..._unshown, ?room}.map((id) => _opened[id]).nonNulls) {
       state.timelines.forEach(_prune);
       state.show(outbox.of(state.id).map((item) => item.message));
@@ -145,6 +179,7 @@ final class Account implements ConnectionListener {
     list.removeExpiredPreviews(_now);
     final shown = List<ListedRoom>.unmodifiable(list.shown.map(threadMarks.withoutReadMentions));
     if (!listEquals(shown, rooms)) rooms = shown;
+    _areRowsOutdated = true;
     connection.changes.notify();
     _scheduleExpiry();
   }
@@ -161,9 +196,12 @@ final class Account implements ConnectionListener {
 
   void _scheduleExpiry() {
     const longestTimer = Duration(days: 1); // A browser fires a timer of more than 24 days at once.
-    final entries = _opened.values.expand((state) => state.timelines).expand((timeline) => timeline.list.entries);
+    final mutes = _opened.values
+        .map((state) => state.details.muteExpiry)
+        .followedBy(rooms.map((row) => row.notifyUntil));
     final next = [
-      entries.map((entry) => entry.expiresAt).least,
+      mutes.where((time) => !hasPassed(time, _shownAt)).least,
+      _openEntries.map((entry) => entry.expiresAt).least,
       rooms.map((row) => row.last?.expiresAt).least,
       if (_saved.firstExpiry case final time? when time > _now) time,
     ].least;
@@ -202,14 +240,20 @@ final class Account implements ConnectionListener {
     if (!connection.login.http.isOutdated) await _clusters.save();
     await list.save(withRows: savesMessages);
     await threadMarks.save();
+    final savedFiles = <FileRef>{};
     for (final timeline in changed.intersection(kept).map(_timelineOf)) {
       await timeline.restore();
       _prune(timeline);
       final rows = timeline.list.newest(count: _savedMessages, bytes: _savedBytes);
-      await _saved.save(timeline.room, rows, timeline.needsPage ? 0 : timeline.list.seen);
+      await _saved.save(timeline.room, rows, timeline.needsPage ? 0 : timeline.list.seen, timeline.receipts);
+      savedFiles.addAll(rows.expand((row) => _filesOf(row.entry)));
     }
+    final shownFiles = _openEntries.expand(_filesOf).toSet();
+    await _previewCache.save(saved: savedFiles, unchanged: kept.difference(changed), shown: shownFiles);
     _scheduleExpiry();
   }
+
+  Iterable<FileRef> _filesOf(Entry entry) => (entry.files ?? const []).map((file) => (entry.room, file.id));
 
   @override
   bool get hasUnsent => outbox.waiting > 0;
@@ -217,7 +261,7 @@ final class Account implements ConnectionListener {
   @override
   ListSync onOpen(Link link) {
     ['me/#', for (final state in _opened.values) state.filter].forEach(link.subscribe);
-    final listSync = _listSync = ListSync(link, list.token);
+    final listSync = _listSync = ListSync(link, list.token, isGuest: connection.isGuest);
     outbox.start(link);
     return listSync;
   }

@@ -1,6 +1,9 @@
 import '../api/chat_exception.dart';
 import '../api/generated.dart';
 import '../api/json.dart';
+import '../support/collections.dart';
+import 'attachment.dart';
+import 'room_event.dart';
 
 enum Delivery {
   /// The outbox sends it by itself.
@@ -11,9 +14,9 @@ enum Delivery {
   sent,
 }
 
-/// A message with its edits and reactions.
+/// A message with its edits and reactions. It equals its former value as long as nothing in it changes.
 final class Message {
-  const Message(this.key, this.entry, {this.delivery = Delivery.sent, this.error});
+  const Message(this.key, this.entry, {this.delivery = Delivery.sent, this.error, this.uploads = const []});
 
   /// Stays the same when the broker stores the user's message, so it suits a `ValueKey`.
   final String key;
@@ -26,6 +29,9 @@ final class Message {
 
   /// Says why the message was refused, or why it waits.
   final ChatException? error;
+
+  /// The files of `sendFiles`, until the broker has stored the message.
+  final List<PendingFile> uploads;
 
   /// It is null until the broker has stored the message.
   int? get seq => entry.seq > 0 ? entry.seq : null;
@@ -42,6 +48,21 @@ final class Message {
   bool get isEdited => entry.edited != null;
   bool get isDeleted => entry.deleted == true;
   bool get isStreaming => entry.open == true;
+
+  /// Set for a system entry, which only a feed shows.
+  RoomEvent? get event => entry.type == 'system' ? RoomEvent.fromJson(entry.data) : null;
+
+  @override
+  bool operator ==(Object other) =>
+      other is Message &&
+      key == other.key &&
+      delivery == other.delivery &&
+      listEquals(uploads, other.uploads) &&
+      jsonEquals(error?.problem, other.error?.problem) &&
+      jsonEquals(entry, other.entry);
+
+  @override
+  int get hashCode => Object.hash(key, entry.seq, delivery);
 
   @override
   String toString() => '${sender.user}: ${isDeleted ? '(deleted)' : text ?? '(${entry.type})'}';

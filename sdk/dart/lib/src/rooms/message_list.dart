@@ -6,7 +6,7 @@ import 'entry.dart';
 import 'message.dart';
 
 /// A run of the newest messages of a room or a thread, with none missing. It applies entries, and does no I/O.
-final class MessageList {
+base class MessageList {
   MessageList(this.thread);
 
   static const mostRows = 1000;
@@ -30,9 +30,15 @@ final class MessageList {
   final _acknowledged = <Entry>[];
   int _rowLimit = mostRows, _byteLimit = _mostBytes;
 
+  /// The view of the history from which the pages come; null for the default.
+  String? get view => null;
+  int get rowLimit => _rowLimit;
   Iterable<Entry> get entries => rows.values.map((row) => row.entry);
   bool get isFull => _bytes >= _byteLimit;
   int get _bytes => rows.values.fold(0, (sum, row) => sum + row.size);
+
+  /// Whether a new message or event belongs at the end of the list.
+  bool admits(Entry entry) => entry.type != 'system' && (thread == null || entry.thread == thread);
 
   Iterable<Entry> mentionsOf(String user) => entries.where((entry) => entry.mentions?.contains(user) ?? false);
 
@@ -64,7 +70,7 @@ final class MessageList {
         final Message(:delivery, :error) = target.delivery == Delivery.refused ? target : own;
         shown[index] = Message(target.key, target.entry.changedBy(own.entry, me), delivery: delivery, error: error);
       } else if (own.entry.isMessage || own.delivery == Delivery.refused) {
-        if (cids.add(own.entry.cid)) shown.add(own);
+        if (admits(own.entry) && cids.add(own.entry.cid)) shown.add(own);
       }
     }
     return shown;
@@ -75,11 +81,16 @@ final class MessageList {
       if (row.entry.isWellFormed) row.entry.seq: row,
   });
 
-  /// The limits grow with the pages that the user asks for.
+  /// Adds a page at the old end.
   void addPage(Page page) {
-    insert(page.messages.map((entry) => Row(entry, page.head)));
+    insertPage(page);
     older = page.next;
     hasOlder = page.more;
+  }
+
+  /// The limits grow with the pages that the user asks for.
+  void insertPage(Page page) {
+    insert(page.messages.map((entry) => Row(entry, page.head)));
     _rowLimit = rows.length + mostRows;
     _byteLimit = _bytes + _mostBytes;
   }
@@ -87,7 +98,7 @@ final class MessageList {
   void prune({required int now, required int visibleFrom}) {
     _remove((entry) => entry.seq < visibleFrom || hasPassed(entry.expiresAt, now));
     _acknowledged.removeWhere((entry) => entry.seq <= seen);
-    final kept = newest(count: _rowLimit, bytes: _byteLimit);
+    final kept = newest(count: rowLimit, bytes: _byteLimit);
     if (kept.length == rows.length) return;
     final first = older = kept.first.entry.seq;
     rows.keys.takeWhile((seq) => seq < first).where((seq) => seq != thread).toList().forEach(rows.remove);
@@ -98,9 +109,10 @@ final class MessageList {
     if (entry.seq <= seen || !entry.isWellFormed) return;
     seen = entry.seq;
     _countInThread(entry, me);
-    if (!entry.isMessage) return change(entry.target, (target) => target.changedBy(entry, me), cause: seen);
+    final isChange = !entry.isMessage && entry.type != 'system';
+    if (isChange) return change(entry.target, (target) => target.changedBy(entry, me), cause: seen);
     if (entry.collapseKey case final key?) _remove((old) => old.collapseKey == key && old.from.user == entry.from.user);
-    if (thread == null || entry.thread == thread) rows[seen] ??= Row(entry, seen);
+    if (admits(entry)) rows[seen] ??= Row(entry, seen);
   }
 
   /// Applies an own reaction at once, since a large room sends only totals.

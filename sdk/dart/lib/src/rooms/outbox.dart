@@ -1,73 +1,65 @@
 import 'dart:collection';
 import 'dart:convert';
 import 'dart:math';
+import 'dart:typed_data';
 
 import '../api/chat_exception.dart';
 import '../api/generated.dart';
 import '../api/json.dart';
 import '../network/connection.dart';
 import '../network/link.dart';
+import '../network/upload.dart';
 import '../storage/store.dart';
+import '../support/async.dart';
 import '../support/collections.dart';
+import 'attachment.dart';
 import 'message.dart';
-
-/// A message, or a change of one, that the broker has not acknowledged.
-final class Unsent {
-  Unsent(this._number, this._payload, this.entry);
-
-  factory Unsent.fromJson(Object? json) =>
-      Unsent(read(field(json, 'number')), read(field(json, 'payload')), Entry.fromJson(field(json, 'entry')))
-        ..error = optional((problem) => ChatException(Problem.fromJson(problem)), field(json, 'problem'));
-
-  final int _number;
-  final String _payload;
-  Entry entry;
-  ChatException? error;
-  bool _isInFlight = false;
-
-  bool get isRefused => error?.isTemporary == false;
-  Message get message =>
-      Message('cid ${entry.cid}', entry, delivery: isRefused ? Delivery.refused : Delivery.waiting, error: error);
-  String get _key => 'outbox.$_number';
-
-  JsonObject toJson() => {'number': _number, 'payload': _payload, 'entry': entry, 'problem': ?error?.problem};
-}
+import 'outbox_uploads.dart';
+import 'unsent.dart';
+import 'waiting_file.dart';
 
 /// Stores each item before it sends it, and always sends the same bytes (rules 16 to 20 of docs/build/clients.md).
 final class Outbox {
-  Outbox(this._connection, this._storage, this._onChange);
+  Outbox(this._connection, this._storage, this.onChange);
 
   /// The broker remembers a cid for this time.
   static const _dedupeWindow = Duration(hours: 72);
+  static const _mostFiles = 10;
+
+  /// Gets the room of a changed item, and its entry if the broker has stored that.
+  final void Function(String room, Entry? stored) onChange;
 
   final Connection _connection;
   final Storage _storage;
-
-  /// Gets the room of a changed item, and its entry if the broker has stored that.
-  final void Function(String room, Entry? stored) _onChange;
   final _items = SplayTreeMap<int, Unsent>();
   final _sendingRooms = <String>{};
+  final _copying = Lock();
+  late final _uploads = OutboxUploads(this, _connection, _storage);
   Link? _link;
   int _lastNumber = 0;
 
-  int get waiting => _items.values.where((item) => !item.isRefused).length;
+  Iterable<Unsent> get items => _items.values;
+  int get waiting => items.where((item) => !item.isRefused).length;
 
-  Iterable<Unsent> of(String room) => _items.values.where((item) => item.entry.room == room);
+  Iterable<Unsent> of(String room) => items.where((item) => item.entry.room == room);
 
+  /// Also deletes the pieces of files that a kill has left without an item.
   Future<void> load(List<String> keys) async {
     for (final key in keys.where((key) => key.startsWith('outbox.'))) {
-      if (tryRead(Unsent.fromJson, await _storage.load(key)) case final item?) _items[item._number] = item;
+      if (tryRead(Unsent.fromJson, await _storage.load(key)) case final item?) _items[item.number] = item;
     }
     _lastNumber = _items.lastKey() ?? 0;
+    final used = {for (final file in items.expand((item) => item.files)) ...file.keys};
+    await _storage.deleteAll(keys.where((key) => key.startsWith(WaitingFile.keyPrefix) && !used.contains(key)));
   }
 
   void start(Link link) {
     _link = link;
     _sendingRooms.clear();
-    _items.values.map((item) => item.entry.room).toSet().forEach(_startSending);
+    items.map((item) => item.entry.room).toSet().forEach(startSending);
   }
 
-  Future<void> add(String room, Draft draft, {int? thread, int? target}) async {
+  Future<void> add(String room, Draft draft, {int? thread, int? target, List<WaitingFile> files = const []}) async {
     final payload = jsonEncode({
       'cid': randomId(),
       'data': draft.data ?? {'text': ?draft.text},
@@ -87,47 +79,89 @@ final class Outbox {
       ts: _connection.platform.now,
       files: () => [for (final file in draft.files) EntryFilesItem.fromJson(file.toJson())],
     );
-    final item = Unsent(++_lastNumber, payload, entry);
-    final saving = _storage.save(item._key, item);
+    final item = Unsent(++_lastNumber, payload, entry, files);
+    final saving = _storage.save(item.key, item);
     await (_link?.hold(saving) ?? saving);
-    _items[item._number] = item;
-    _startSending(room);
-    _onChange(room, null);
+    _items[item.number] = item;
+    startSending(room);
+    onChange(room, null);
   }
+
+  /// Copies one message at a time, so that a small file does not overtake a large one.
+  Future<void> addWithFiles(String room, Draft draft, List<Attachment> sources, {int? thread}) =>
+      _copying.run(() async {
+        if (draft.files.length + sources.length > _mostFiles) {
+          throw failure(
+            ErrorCode.badPayload,
+            400,
+            'A message can have $_mostFiles files; send the others in another one.',
+          );
+        }
+        final files = [for (final source in sources) WaitingFile(source.name, source.size)];
+        try {
+          for (final (index, file) in files.indexed) {
+            await file.copy(sources[index], _storage);
+          }
+          await add(room, draft, thread: thread, files: files);
+        } catch (_) {
+          await _deletePieces(files).catchError(_connection.report);
+          rethrow;
+        }
+      });
+
+  Future<Uint8List> read(WaitingFile file) =>
+      readRange((start, end) => file.openRead(_storage, start, end), 0, file.size);
 
   Future<void> retry(List<Unsent> chosen) async {
     for (final item in chosen.where((item) => item.isRefused)) {
+      // The node deletes a file that has had no message for 24 hours.
+      if (item.error?.code case ErrorCode.notFound || ErrorCode.tooOld) {
+        for (final file in item.files) {
+          file.forgetUpload();
+          item.needsUpload = true;
+        }
+      }
       item.entry = item.entry.copyWith(ts: _connection.platform.now);
-      await _setError(item, null);
-      _startSending(item.entry.room);
+      await setError(item, null);
+      startSending(item.entry.room);
     }
   }
 
   /// Removes the items, unless one of them is on its way to the broker.
   Future<bool> discard(List<Unsent> chosen) async {
-    if (chosen.isEmpty || chosen.any((item) => item._isInFlight)) return false;
+    if (chosen.isEmpty || chosen.any((item) => item.isInFlight)) return false;
+    chosen.forEach(_uploads.abort);
     await Future.wait(chosen.map(_remove));
+    startSending(chosen.first.entry.room);
     return true;
   }
 
-  Future<void> _setError(Unsent item, ChatException? error) async {
+  bool contains(Unsent item) => _items.containsKey(item.number);
+
+  Future<void> save(Unsent item) async {
+    if (contains(item)) await _storage.save(item.key, item);
+  }
+
+  Future<void> setError(Unsent item, ChatException? error) {
     item.error = error;
-    _onChange(item.entry.room, null);
-    if (_items.containsKey(item._number)) await _storage.save(item._key, item);
+    onChange(item.entry.room, null);
+    return save(item);
   }
 
-  Future<void> _remove(Unsent item, [Entry? stored]) {
-    _items.remove(item._number);
-    _onChange(item.entry.room, stored);
-    return _storage.delete(item._key);
+  /// Throws if the broker may have forgotten the item's cid.
+  void checkAge(Unsent item) {
+    if (_connection.platform.now - item.entry.ts > _dedupeWindow.inMilliseconds) {
+      throw failure(ErrorCode.tooOld, 400, 'The message has waited for 72 hours; check whether it has arrived.');
+    }
   }
 
-  void _startSending(String room) {
+  void startSending(String room) {
     final link = _link;
-    if (link == null || !_sendingRooms.add(room)) return;
-    Unsent? next() => of(room).where((item) => !item.isRefused).firstOrNull;
+    if (link == null) return;
+    _uploads.start(room, link);
+    if (!_sendingRooms.add(room)) return;
     link.run(() async {
-      for (var item = next(); item != null; item = next()) {
+      for (var item = _next(room); item != null; item = _next(room)) {
         if (await link.hold(_send(item, link)) case final pause?) await link.cancel.sleep(pause);
         link.cancel.throwIfCancelled();
       }
@@ -135,26 +169,40 @@ final class Outbox {
     });
   }
 
+  /// Text overtakes a running upload, but a message with files does not.
+  Unsent? _next(String room) {
+    final waiting = of(room).where((item) => !item.isRefused);
+    return waiting.takeWhile((item) => !item.needsUpload).firstOrNull ??
+        waiting.where((item) => item.files.isEmpty).firstOrNull;
+  }
+
+  Future<void> _remove(Unsent item, [Entry? stored]) async {
+    _items.remove(item.number);
+    onChange(item.entry.room, stored);
+    await _storage.delete(item.key);
+    await _deletePieces(item.files);
+  }
+
+  Future<void> _deletePieces(List<WaitingFile> files) => _storage.deleteAll(files.expand((file) => file.keys));
+
   /// Returns the time for which the room must wait after a temporary refusal.
   Future<Duration?> _send(Unsent item, Link link) async {
     try {
       final seq = await _publish(item, link);
-      await _remove(item, item.entry.copyWith(seq: seq, ts: _connection.nodes.now));
+      await _remove(item, item.entry.copyWith(seq: seq, ts: _connection.nodes.now, files: () => item.allFiles));
       return null;
     } on ChatException catch (error) {
       final needsNewConnection = link.isClosed || error.problem.status == 401 || error.code == ErrorCode.moved;
       if (needsNewConnection) rethrow;
-      await _setError(item, error);
+      await setError(item, error);
       return error.isTemporary ? error.retryDelay : null;
     }
   }
 
   Future<int> _publish(Unsent item, Link link) {
-    final Entry(:room, :type, :ts, :cid) = item.entry;
-    if (_connection.platform.now - ts > _dedupeWindow.inMilliseconds) {
-      throw failure(ErrorCode.tooOld, 400, 'The message has waited for 72 hours; check whether it has arrived.');
-    }
-    item._isInFlight = true;
-    return link.publish('rooms/$room/send/$type', item._payload, cid!).whenComplete(() => item._isInFlight = false);
+    final Entry(:room, :type, :cid) = item.entry;
+    checkAge(item);
+    item.isInFlight = true;
+    return link.publish('rooms/$room/send/$type', item.payload, cid!).whenComplete(() => item.isInFlight = false);
   }
 }

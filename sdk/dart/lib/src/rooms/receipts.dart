@@ -1,6 +1,7 @@
 import 'dart:math';
 
 import '../api/generated.dart';
+import '../api/json.dart';
 import 'message.dart';
 
 const mostMembersWithReceipts = 100;
@@ -13,6 +14,14 @@ const _Marks _noMarks = (read: 0, delivered: 0, since: 0, isActive: false);
 /// Says which members have received and read a message. Each list has ids of users, without you and the writer.
 final class Receipts {
   const Receipts.empty() : this._(const {}, false);
+
+  /// For a test: each map has the seq up to which a user has read or received the room.
+  Receipts.of({Map<String, int> read = const {}, Map<String, int> delivered = const {}})
+    : this._({
+        for (final user in {...read.keys, ...delivered.keys})
+          user: (read: read[user] ?? 0, delivered: delivered[user] ?? 0, since: 0, isActive: true),
+      }, false);
+
   const Receipts._(this._members, this._hidesHistory);
 
   final Map<String, _Marks> _members;
@@ -38,7 +47,22 @@ final class Receipts {
   ]..sort();
 }
 
+Receipts decodeReceipts(Object? json) => Receipts._({
+  for (final MapEntry(key: user, :value) in (field<JsonObject>(json, 'members') ?? {}).entries)
+    if (value case [final int read, final int delivered, final int since, final bool isActive])
+      user: (read: read, delivered: delivered, since: since, isActive: isActive),
+}, field(json, 'hides_history') ?? false);
+
 extension ReceiptChanges on Receipts {
+  bool get isEmpty => _members.isEmpty;
+
+  JsonObject encode() => {
+    'members': _members.map(
+      (user, marks) => MapEntry(user, [marks.read, marks.delivered, marks.since, marks.isActive]),
+    ),
+    'hides_history': _hidesHistory,
+  };
+
   Receipts withHistory({required bool isHidden}) => Receipts._(_members, isHidden);
 
   Receipts withReceipt(String user, {int? read, int? delivered}) => _with(user, _advanced(user, read, delivered));

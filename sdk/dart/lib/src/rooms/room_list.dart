@@ -60,6 +60,9 @@ final class RoomList {
       .map((row) => row.copyWith(last: () => null))
       .forEach(_put);
 
+  /// Includes a mark that the broker does not have yet. It is null for a room that is not listed.
+  int? readMarkOf(String room) => rows.containsKey(room) ? max(rows[room]?.read ?? 0, _read[room] ?? 0) : null;
+
   /// Returns whether the mark has moved.
   bool markRead(String room, int seq) {
     if (seq <= (_read[room] ?? 0)) return false;

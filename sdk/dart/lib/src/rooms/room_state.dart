@@ -1,34 +1,44 @@
+import 'dart:async';
 import 'dart:convert';
 
 import '../api/chat_exception.dart';
 import '../api/generated.dart';
 import '../api/json.dart';
-import '../network/calls.dart';
 import '../network/connection.dart';
 import '../network/link.dart';
 import '../support/async.dart';
+import '../support/collections.dart';
 import '../support/value_stream.dart';
 import 'entry.dart';
 import 'message.dart';
 import 'presence.dart';
 import 'receipts.dart';
+import 'room_details.dart';
+import 'room_event.dart';
+import 'room_list.dart';
+import 'room_members.dart';
 import 'timeline.dart';
 
 /// What all screens of one open room share, with the values that nobody stores.
 final class RoomState {
-  RoomState(Timeline timeline, this._connection, this._onChange) : timelines = [timeline], id = timeline.room;
+  RoomState(Timeline timeline, this._connection, RoomList rooms, this._onChange)
+    : timelines = [timeline],
+      id = timeline.room,
+      members = RoomMembers(timeline, _connection),
+      details = DetailsTracker(timeline.room, _connection, rooms, _onChange);
 
   static const _typingInterval = Duration(seconds: 3);
-  static const _memberEvents = {'joined', 'invited', 'left', 'removed', 'banned'};
 
   final String id;
 
-  /// Has the room's own timeline first, and then those of its open threads.
+  /// Has the room's own timeline first, and then those of its open threads and feeds.
   final List<Timeline> timelines;
   final screens = <Notifier>{};
+  final RoomMembers members;
+  final DetailsTracker details;
+  final cheers = StreamController<Map<String, int>>.broadcast();
   Set<String> typing = const {};
   RoomPresence presence = RoomPresence();
-  Receipts receipts = const Receipts.empty();
 
   final Connection _connection;
   final void Function(String room) _onChange;
@@ -37,25 +47,25 @@ final class RoomState {
   final _streams = <int, List<int>>{};
   final _loadingStreams = <int>{};
   Duration _typedAt = -_typingInterval;
-  bool _isLarge = false, _areMembersOutdated = false, _isLoadingMembers = false;
 
   String get filter => 'rooms/$id/#';
+  Receipts get receipts => timelines.first.receipts;
+  set receipts(Receipts next) => timelines.first.receipts = next;
 
-  void update({required bool withPage, required int members}) {
+  void update({required bool withPage, required int memberCount}) {
     _connection.link?.subscribe(filter);
     for (final timeline in timelines) {
       timeline.update(withPage: withPage);
     }
-    _isLarge = members > mostMembersWithReceipts;
-    if (_isLarge) receipts = receipts.withMembers([]);
-    _loadMembers();
+    members.update(memberCount);
+    details.update();
   }
 
   void show(Iterable<Message> unsent) {
     for (final timeline in timelines) {
-      final messages = timeline.list.messages(unsent, _connection.user).map(_withStreamedText);
+      final messages = List<Message>.unmodifiable(timeline.messages(unsent).map(_withStreamedText));
       timeline.shown = (
-        messages: List.unmodifiable(messages),
+        messages: listEquals(messages, timeline.shown.messages) ? timeline.shown.messages : messages,
         isCurrent: timeline.isCurrent,
         refusal: timeline.refusal,
       );
@@ -67,7 +77,7 @@ final class RoomState {
   void disconnect() {
     typing = const {};
     presence = RoomPresence();
-    _isLoadingMembers = false;
+    members.disconnect();
     for (final timeline in timelines) {
       timeline.disconnect();
     }
@@ -76,6 +86,7 @@ final class RoomState {
 
   void end() {
     receipts = const Receipts.empty();
+    members.value = const [];
     for (final timeline in timelines) {
       timeline.shown = (messages: [], isCurrent: false, refusal: loggedOut);
     }
@@ -88,10 +99,12 @@ final class RoomState {
   /// Never waits for a connection, since a late value is wrong (rule 22 of docs/build/clients.md).
   void sendTyping() {
     final (link, now) = (_connection.link, _connection.platform.uptime);
-    if (link == null || now - _typedAt < _typingInterval) return;
+    if (link == null || _connection.isGuest || now - _typedAt < _typingInterval) return;
     _typedAt = now;
     link.notify('rooms/$id/live/typing/${_connection.user}', 1);
   }
+
+  void cheer(String name) => _connection.link?.notify('rooms/$id/cheer/$name', 1);
 
   void markThread(int root, int read) {
     for (final timeline in timelines) {
@@ -104,10 +117,8 @@ final class RoomState {
     switch ((event.path, json)) {
       case ([_, _, 'msg', ...], _):
         if (tryRead(Entry.fromJson, json) case final entry? when entry.isWellFormed) _receiveEntry(entry);
-      case ([_, _, 'tally'], {'reactions': final JsonObject reactions}):
-        for (final timeline in timelines) {
-          timeline.setReactions(tryRead(mapOf(mapOf(read<int>)), reactions) ?? {});
-        }
+      case ([_, _, 'tally'], _):
+        _receiveTally(json);
       case ([_, _, 'presence'], final JsonObject change):
         presence.apply(change);
       case ([_, _, 'occupancy'], _):
@@ -115,6 +126,7 @@ final class RoomState {
       case ([_, _, 'receipts'], {'user': final String user}) when user != _connection.user:
         receipts = receipts.withReceipt(user, read: field(json, 'seq'), delivered: field(json, 'delivered'));
       case ([_, _, 'meta'], _):
+        details.meta = tryRead(read<JsonObject>, json);
         receipts = receipts.withHistory(isHidden: field(json, 'history') == 'joined');
       case ([_, _, 'stream'], {'seq': final int seq, 'text': final String text}):
         _addPiece(seq, field(json, 'offset') ?? 0, text);
@@ -136,7 +148,11 @@ final class RoomState {
     for (final timeline in timelines) {
       timeline.receive(entry);
     }
-    if (entry.type == 'system' && _memberEvents.contains(field(entry.data, 'event'))) _loadMembers();
+    if (entry.type == 'system') {
+      final event = RoomEvent.fromJson(entry.data);
+      if (RoomMembers.events.contains(event.type)) members.load();
+      details.receive(event, entry.seq);
+    }
     if (entry.isMessage && entry.silent != true) receipts = receipts.withMessageOf(entry.from.user);
     if (entry.type != 'reaction') _streams.remove(entry.target);
     _setTyping(entry.from.user, isTyping: false);
@@ -147,22 +163,13 @@ final class RoomState {
     typing = isTyping ? {...typing, user} : typing.difference({user});
   }
 
-  void _loadMembers() {
-    _areMembersOutdated = true;
-    final link = _connection.link;
-    if (link == null || _isLoadingMembers) return;
-    _isLoadingMembers = true;
-    link.run(() async {
-      while (_areMembersOutdated && !_isLarge) {
-        _areMembersOutdated = false;
-        final call = Call.members(room: id, limit: mostMembersWithReceipts);
-        final page = await _connection.callWithRetries(link, call) ?? const MembersPage();
-        _isLarge = page.total > mostMembersWithReceipts;
-        receipts = receipts.withMembers(page.members.where((member) => member.user != _connection.user));
-        _notify();
+  void _receiveTally(Object? tally) {
+    if (tryRead(mapOf(read<int>), field(tally, 'cheer')) case final counts?) cheers.add(counts);
+    if (tryRead(mapOf(mapOf(read<int>)), field(tally, 'reactions')) case final totals?) {
+      for (final timeline in timelines) {
+        timeline.setReactions(totals);
       }
-      _isLoadingMembers = false;
-    });
+    }
   }
 
   Message _withStreamedText(Message message) {

@@ -3,8 +3,9 @@ import '../storage/saved_list.dart';
 import '../storage/store.dart';
 import '../support/collections.dart';
 import 'entry.dart';
+import 'receipts.dart';
 
-/// Has the newest messages of each saved room (rule 23 of docs/build/clients.md).
+/// Has the newest messages and the receipts of each saved room (rule 23 of docs/build/clients.md).
 final class SavedMessages {
   SavedMessages(this._storage);
 
@@ -23,7 +24,7 @@ final class SavedMessages {
       if (list.header case {'room': final String room}) {
         _lists[room] = list;
       } else {
-        await list.delete();
+        await _delete(list);
       }
     }
   }
@@ -38,20 +39,35 @@ final class SavedMessages {
     return rows == null ? (<Row>[], 0) : (rows, seen);
   }
 
+  Future<Receipts?> loadReceipts(String room) async {
+    final list = _lists[room];
+    return list == null ? null : optional(decodeReceipts, await _storage.load(_receiptsKey(list)));
+  }
+
   void unload(String room) => _lists[room]?.unload();
 
-  Future<void> save(String room, List<Row> rows, int seen) {
+  Future<void> save(String room, List<Row> rows, int seen, Receipts receipts) async {
     final list = _lists[room] ??= SavedList(_storage, 'room-${randomId(12)}', Row.fromJson);
     final header = {'room': room, 'seen': seen, 'expiry': ?rows.map((row) => row.entry.expiresAt).least};
-    return list.save(rows.groupBy((row) => '${row.entry.n ~/ _messagesPerPart}'), header);
+    await list.save(rows.groupBy((row) => '${row.entry.n ~/ _messagesPerPart}'), header);
+    await (receipts.isEmpty
+        ? _storage.delete(_receiptsKey(list))
+        : _storage.update(_receiptsKey(list), receipts.encode()));
   }
 
   Future<void> retain(Set<String> rooms) async {
     for (final room in {..._lists.keys}.difference(rooms)) {
-      await _lists[room]?.delete();
+      await _delete(_lists[room]!);
       _lists.remove(room);
     }
   }
+
+  Future<void> _delete(SavedList<Row> list) async {
+    await _storage.delete(_receiptsKey(list));
+    await list.delete();
+  }
+
+  String _receiptsKey(SavedList<Row> list) => 'receipts.${list.key}';
 
   int? _expiryOf(String room) => field(_lists[room]?.header, 'expiry');
 }

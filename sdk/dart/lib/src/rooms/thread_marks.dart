@@ -83,6 +83,7 @@ final class ThreadMarks {
 
   Future<void> _send(Link link, _Key key, int seq) async {
     final (room, thread) = key;
+    if (_connection.isGuest) return;
     if (thread != null) {
       await _connection.callWithRetries(link, Call.threadsRead(room: room, thread: thread, seq: seq));
     } else if ((_list.rows[room]?.mentions ?? 0) > 0) {

@@ -9,16 +9,18 @@ import '../support/async.dart';
 import 'entry.dart';
 import 'message.dart';
 import 'message_list.dart';
+import 'receipts.dart';
 import 'saved_messages.dart';
 
 /// Keeps a list of messages current, from pages and live entries (rules 10 to 13 of docs/build/clients.md).
-final class Timeline {
-  Timeline(this.room, this.list, this._connection, this._onChange, [this._saved]);
+base class Timeline {
+  Timeline(this.room, this.list, this.connection, this._onChange, [this._saved]);
 
   static const pageSize = 50;
 
   final String room;
   final MessageList list;
+  final Connection connection;
 
   /// Has what the screens show. Its parts change together.
   ({List<Message> messages, bool isCurrent, ChatException? refusal}) shown = (
@@ -35,13 +37,24 @@ final class Timeline {
   bool isCurrent = false;
   bool isUpdating = false;
 
-  final Connection _connection;
   final void Function(String room) _onChange;
   final _loading = Lock(), _restoring = Lock();
   final _held = <Entry>[];
   SavedMessages? _saved;
   int _generation = 0;
   bool _isCounting = false;
+  Receipts _receipts = const Receipts.empty();
+
+  /// Only a room's own timeline has receipts, which are saved with its messages.
+  Receipts get receipts => _receipts;
+
+  set receipts(Receipts next) {
+    if (identical(next, _receipts)) return;
+    _receipts = next;
+    _onChange(room);
+  }
+
+  List<Message> messages(Iterable<Message> unsent) => list.messages(unsent, connection.user);
 
   /// Reads the saved messages at the first call.
   Future<void> restore() => _restoring.run(() async {
@@ -50,6 +63,7 @@ final class Timeline {
         ..insert(rows)
         ..seen = seen;
     }
+    if (await _saved?.loadReceipts(room) case final saved?) _receipts = saved;
     _saved = null;
   });
 
@@ -63,7 +77,7 @@ final class Timeline {
   void update({bool withPage = false, int newMessages = pageSize}) {
     isCurrent = false;
     needsPage |= withPage;
-    final (link, started) = (_connection.link, ++_generation);
+    final (link, started) = (connection.link, ++_generation);
     if (link == null) return;
     isUpdating = true;
     Future<void> catchUp() async {
@@ -72,26 +86,27 @@ final class Timeline {
       _held.clear(); // The response has them.
       list.doubtCounts((root) => root.answers?.unread != null); // Another device may have read them.
       final hasSynced = !needsPage && list.seen > 0 && await _sync(link);
-      if (!hasSynced) await _loadPage(link, min(list.rows.length + newMessages, pageSize));
+      if (!hasSynced) await loadPage(link, min(list.rows.length + newMessages, pageSize));
       if (started != _generation) return;
       isCurrent = true;
       isUpdating = false;
       if (!hasSynced) needsPage = refusal != null;
     }
 
-    link.run(() => _holdingEntries(catchUp));
+    link.run(() => holdingEntries(catchUp));
   }
 
   Future<void> loadOlder() async {
-    final link = await _connection.online();
-    await _holdingEntries(() async {
+    final link = await connection.online();
+    await holdingEntries(() async {
       final call = Call.history(
         room: room,
         before: list.older ?? list.rows.firstKey(),
         limit: pageSize,
         thread: list.thread,
+        view: list.view,
       );
-      if (list.hasOlder) list.addPage(await _connection.callOnce(link, call));
+      if (list.hasOlder) list.addPage(await connection.callOnce(link, call));
     });
   }
 
@@ -112,20 +127,20 @@ final class Timeline {
 
   /// Loads the first messages of the threads whose counts are doubtful.
   void recount() {
-    final link = _connection.link;
+    final link = connection.link;
     if (link == null || !isCurrent || _isCounting) return;
     _isCounting = true;
     link.run(() async {
       while (list.uncounted.isNotEmpty) {
         final seq = list.uncounted.first;
-        await _holdingEntries(() => _loadRoot(link, seq));
+        await holdingEntries(() => _loadRoot(link, seq));
       }
       _isCounting = false;
     });
   }
 
   /// Holds back live entries during a call, since its response may lack them.
-  Future<void> _holdingEntries(Future<void> Function() load) => _loading.run(load).whenComplete(() {
+  Future<void> holdingEntries(Future<void> Function() load) => _loading.run(load).whenComplete(() {
     _applyHeldEntries();
     _onChange(room);
   });
@@ -137,13 +152,13 @@ final class Timeline {
       ..clear();
   }
 
-  void _apply(Entry entry) => list.apply(entry, _connection.user);
+  void _apply(Entry entry) => list.apply(entry, connection.user);
 
   /// Returns false after a gap or a refusal, or if a new page is cheaper.
   Future<bool> _sync(Link link) async {
     for (final start = list.seen; list.seen - start < MessageList.mostRows && !list.isFull;) {
       final call = Call.sync(rooms: {room: list.seen}, limit: MessageList.mostRows);
-      final part = (await _connection.callWithRetries(link, call))?.rooms.firstOrNull;
+      final part = (await connection.callWithRetries(link, call))?.rooms.firstOrNull;
       if (part == null || part.gap != false) break;
       part.messages?.forEach(_apply);
       list.seen = max(list.seen, part.to ?? 0);
@@ -152,11 +167,12 @@ final class Timeline {
     return false;
   }
 
-  Future<void> _loadPage(Link link, int size) async {
+  /// Replaces the list with the newest page.
+  Future<void> loadPage(Link link, int size) async {
     needsPage = true;
     list.uncounted.clear();
     final call = Call.history(room: room, limit: size, thread: list.thread);
-    final page = await _connection.callWithRetries(link, call, onRefusal: (error) => refusal = error);
+    final page = await connection.callWithRetries(link, call, onRefusal: (error) => refusal = error);
     if (page != null) refusal = null;
     list
       ..rows.clear()
@@ -170,7 +186,7 @@ final class Timeline {
     list.uncounted.remove(seq);
     if (!isWanted()) return;
     try {
-      final page = await _connection.callWithRetries(link, Call.history(room: room, after: seq - 1, limit: 1));
+      final page = await connection.callWithRetries(link, Call.history(room: room, after: seq - 1, limit: 1));
       final root = page?.messages.where((entry) => entry.seq == seq).firstOrNull;
       if (root != null && isWanted()) list.insert([Row(root, page!.head)]);
     } on ChatException {

@@ -7,12 +7,12 @@ import 'store.dart';
 /// A store has no transactions. So a changed part gets a new key, and the write of the index commits it.
 /// After a kill at any moment, the store has either the old list or the new one, each with its own [header].
 final class SavedList<T> {
-  SavedList(this._storage, this._key, this._readItem);
+  SavedList(this._storage, this.key, this._readItem);
 
+  final String key;
   Object? header;
 
   final Storage _storage;
-  final String _key;
   final Reader<T> _readItem;
   final _storedKeys = <String>{};
   Map<String, int> _versions = {};
@@ -20,10 +20,10 @@ final class SavedList<T> {
 
   /// Reads the index. The [keys] of the storage show the parts that a kill has left outside of it.
   Future<void> open(Iterable<String> keys) async {
-    final index = await _storage.load(_key);
+    final index = await _storage.load(key);
     header = field(index, 'header');
     _versions = tryRead(mapOf(read<int>), field(index, 'versions')) ?? {};
-    _storedKeys.addAll(keys.where((key) => key.startsWith('$_key.')));
+    _storedKeys.addAll(keys.where((each) => each.startsWith('$key.')));
     await _deleteUnusedParts();
   }
 
@@ -55,7 +55,7 @@ final class SavedList<T> {
       _storedKeys.add(_partKey(name, versions));
       await _storage.save(_partKey(name, versions), items);
     }
-    await _storage.update(_key, {'header': nextHeader, 'versions': versions});
+    await _storage.update(key, {'header': nextHeader, 'versions': versions});
     header = nextHeader;
     _versions = versions;
     _parts = parts;
@@ -64,10 +64,10 @@ final class SavedList<T> {
 
   Future<void> delete() {
     unload();
-    return Future.forEach([..._storedKeys, _key], _storage.delete);
+    return Future.forEach([..._storedKeys, key], _storage.delete);
   }
 
-  String _partKey(String name, Map<String, int> versions) => '$_key.$name-${versions[name]}';
+  String _partKey(String name, Map<String, int> versions) => '$key.$name-${versions[name]}';
 
   Future<void> _deleteUnusedParts() async {
     for (final unused in _storedKeys.difference({for (final name in _versions.keys) _partKey(name, _versions)})) {

@@ -71,7 +71,9 @@ final class Storage {
     return _store.delete(_prefix + key);
   });
 
-  Future<void> clear() async => Future.forEach(await keys(), delete);
+  Future<void> deleteAll(Iterable<String> keys) => Future.forEach(keys, delete);
+
+  Future<void> clear() async => deleteAll(await keys());
 
   Future<T> _run<T>(Future<T> Function() operation) async {
     _cancel?.throwIfCancelled();

@@ -39,6 +39,21 @@ final class ValueStream<T> extends Stream<T> {
   }
 }
 
+/// A [ValueStream] whose value you set, for the fake of a chat, a room or a feed in a test.
+final class MutableValueStream<T> extends ValueStream<T> {
+  MutableValueStream(T initial) : _value = initial, super._(Notifier(), () => initial);
+
+  T _value;
+
+  @override
+  T get value => _value;
+
+  set value(T next) {
+    _value = next;
+    _notifier.notify();
+  }
+}
+
 /// Announces that some state may have changed.
 final class Notifier {
   final listeners = <void Function()>{};
@@ -46,6 +61,18 @@ final class Notifier {
 
   /// Returns a stream of the results of [read]. It leaves out a result that equals the one before.
   ValueStream<T> watch<T>(T Function() read) => ValueStream._(this, read);
+
+  /// Returns a stream of the [events] that closes with this notifier.
+  Stream<T> untilClosed<T>(Stream<T> events) => Stream.multi(isBroadcast: true, (controller) {
+    final subscription = events.listen((event) => isClosed ? null : controller.add(event));
+    void check() => isClosed ? controller.close().ignore() : null;
+    listeners.add(check);
+    controller.onCancel = () {
+      listeners.remove(check);
+      return subscription.cancel();
+    };
+    check();
+  });
 
   void notify() {
     for (final listener in [...listeners]) {
