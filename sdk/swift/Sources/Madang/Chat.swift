@@ -3,7 +3,7 @@ import Observation
 
 /// The chat of an app. Create one for the process. It starts paused, with the stored login and rooms.
 @MainActor @Observable
-public final class Chat {
+public final class Chat: ChatApi {
     public enum Status: Sendable {
         /// The chat has not read its store yet, so it does not know whether somebody is logged in.
         case starting
@@ -80,6 +80,12 @@ public final class Chat {
     public var user: String? { account?.connection.user }
     /// Has the user's rooms, with the newest messages first.
     public var rooms: [API.ListedRoom] { account?.rooms ?? [] }
+    /// The rooms with their unsent messages: pinned rooms first, and then the one with the newest activity.
+    public var roomList: [RoomRow] { account.map { RoomRow.list(of: $0.rooms, unsent: $0.unsent) } ?? [] }
+    /// The number for the app's icon, by the user's notification setting of each room.
+    public var badge: Int { account?.badge ?? 0 }
+    /// Whether the login comes from ``logInAsGuest()``.
+    public var isGuest: Bool { account?.connection.isGuest ?? false }
     /// Counts the waiting items of the outbox. ``logOut()`` drops them, so ask the user first.
     public var unsentCount: Int { account?.unsentCount ?? 0 }
     /// Whether the chat waits because a busy node has turned it away. It tries again by itself.
@@ -98,11 +104,30 @@ public final class Chat {
 
     /// Logs in as `name` or `namespace/name`. The login survives restarts, and deletes the data of another user.
     public func logIn(user: String, password: String, device: String? = nil) async throws {
-        try await logIn((user, password), device: device)
+        try await logIn { try await $0.create((user, password), device: device) }
     }
 
     /// Logs in as the user whose token the issuer returns.
-    public func logIn(device: String? = nil) async throws { try await logIn(nil, device: device) }
+    public func logIn(device: String? = nil) async throws {
+        try await logIn { try await $0.create(nil, device: device) }
+    }
+
+    /// Registers a user and logs in. The node's `auth.register` decides whether it needs a registration token.
+    public func signUp(user: String, password: String, name: String? = nil, registrationToken: String? = nil)
+        async throws
+    {
+        let fields: Fields = ["user": user, "password": password, "name": name, "token": registrationToken]
+        try await logIn { login in
+            let _: API.Profile = try await login.http.post("/users", fields)
+            return try await login.create((user, password), device: nil)
+        }
+    }
+
+    /// Logs in as a guest, who can read public rooms. Like any login, it deletes the data of another user.
+    public func logInAsGuest() async throws {
+        try await waitUntilStarted()
+        if !isGuest { try await logIn { try await $0.createGuest() } }
+    }
 
     /// Deletes the user's data, and ends the login with its pushes. Without a network, a later ``resume()`` ends them.
     public func logOut() async throws {
@@ -112,7 +137,7 @@ public final class Chat {
         }
     }
 
-    private func logIn(_ credentials: (String, String)?, device: String?) async throws {
+    private func logIn(with create: @escaping @MainActor (Login) async throws -> Login.Grant) async throws {
         guard addresses.allSatisfy({ $0.hasPrefix("http://") || $0.hasPrefix("https://") }) else {
             throw ChatError.invalid("The url must be an address such as https://chat.example.com.")
         }
@@ -121,7 +146,7 @@ public final class Chat {
                 _ = try await loadedCluster()
                 try await nodes.search()
                 let cluster = try await currentCluster()
-                let grant = try await cluster.login.create(credentials, device: device)
+                let grant = try await create(cluster.login)
                 await account?.save()
                 endAccount()
                 let data = storage.section(cluster.section)
@@ -201,6 +226,28 @@ public final class Chat {
     public func call<Result>(_ call: Call<Result>) async throws -> Result {
         let connection = try await currentAccount().connection
         return try await connection.call(call, on: connection.online())
+    }
+
+    // MARK: - Avatars
+
+    /// Sets the user's picture to a JPEG, PNG, GIF or WebP file, or removes it with `nil`. It needs a network.
+    public func setAvatar(_ picture: Data?) async throws {
+        let connection = try await currentAccount().connection
+        let link = try await connection.online()
+        guard let picture else {
+            _ = try await link.call(.userAvatarRemove(user: connection.user))
+            return
+        }
+        let path = "/users/\(connection.user.urlEncoded)/avatar"
+        let _: JSON = try await connection.authorized { token in
+            try await connection.login.http.request("PUT", path, body: picture, token: token)
+        }
+    }
+
+    /// Returns the absolute URL for the `avatar` of a user, peer or sender, or `nil` unless that is a web address.
+    public func avatarUrl(_ avatar: String?) -> URL? {
+        guard let avatar, let url = URL(string: avatar.hasPrefix("/") ? nodes.url + avatar : avatar) else { return nil }
+        return ["http", "https"].contains(url.scheme?.lowercased()) ? url : nil
     }
 
     // MARK: - Accounts

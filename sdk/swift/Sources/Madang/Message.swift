@@ -20,6 +20,8 @@ public struct Message: Identifiable, Equatable, Sendable {
     var row: Row
     /// Also covers the user's edits, deletions and reactions to this message.
     public internal(set) var delivery = Delivery.sent
+    /// The attachments of a message that waits in the outbox.
+    public internal(set) var uploads: [PendingFile] = []
 
     /// Has all fields that the broker has sent.
     public var entry: API.Entry { row.entry }
@@ -37,6 +39,14 @@ public struct Message: Identifiable, Equatable, Sendable {
     public var isDeleted: Bool { entry.deleted == true }
     public var isStreaming: Bool { entry.open == true }
 
+    /// The event of a system entry, which only a ``Feed`` contains.
+    public var event: RoomEvent? { entry.type == "system" ? RoomEvent(entry.data) : nil }
+
+    /// Compares the content, so that a message stays equal when its page is loaded again.
+    public static func == (a: Message, b: Message) -> Bool {
+        a.id == b.id && a.delivery == b.delivery && a.uploads == b.uploads && (a.row === b.row || a.entry == b.entry)
+    }
+
     var isRefused: Bool { if case .refused = delivery { true } else { false } }
 
     func storedSeq() throws -> Int {
@@ -49,6 +59,11 @@ extension Message {
     /// Makes a message for a preview or a test of your screens.
     public init(_ entry: API.Entry, delivery: Delivery = .sent) {
         self.init(id: .seq(entry.seq), row: Row(entry), delivery: delivery)
+    }
+
+    /// Makes a message of the outbox with its attachments, for a preview or a test.
+    public init(_ entry: API.Entry, uploads: [PendingFile], delivery: Delivery = .waiting(nil)) {
+        self.init(id: .cid(entry.cid ?? ""), row: Row(entry), delivery: delivery, uploads: uploads)
     }
 }
 

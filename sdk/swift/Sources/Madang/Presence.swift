@@ -12,6 +12,9 @@ public struct Occupancy: Equatable, Sendable {
     public private(set) var users: [API.OnlineUser]?
     public var count: Int { users?.count ?? counted }
 
+    /// The list of users leaves out the guests.
+    var viewers: Int { max(counted, count) }
+
     private var counted = 0
     private var version = 0
 

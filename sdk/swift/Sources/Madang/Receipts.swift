@@ -3,7 +3,7 @@ public struct Receipts: Equatable, Sendable {
     /// A larger room has no receipts.
     static let mostMembers = 100
 
-    private struct Marks: Equatable {
+    fileprivate struct Marks: Codable, Equatable {
         var read = 0
         var delivered = 0
         /// The membership began with this seq.
@@ -12,9 +12,24 @@ public struct Receipts: Equatable, Sendable {
         var isActive = false
     }
 
+    /// The stored form of the receipts.
+    struct Record: Codable, Equatable {
+        fileprivate let hidesHistory: Bool
+        fileprivate let members: [String: Marks]
+    }
+
     /// Whether new members cannot read earlier messages.
     var hidesHistory = false
     private var members: [String: Marks] = [:]
+
+    /// Makes receipts for a preview or a test, from the seq up to which each user has read or received the room.
+    public init(read: [String: Int] = [:], delivered: [String: Int] = [:]) {
+        for user in Set(read.keys).union(delivered.keys) { advance(user, read: read[user], delivered: delivered[user]) }
+    }
+
+    init(_ record: Record) { (hidesHistory, members) = (record.hidesHistory, record.members) }
+
+    var record: Record { Record(hidesHistory: hidesHistory, members: members) }
 
     public func readers(of message: Message) -> [String] { select(message) { covers($0.read, of: $0, seq: $1) } }
 

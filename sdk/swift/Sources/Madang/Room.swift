@@ -3,7 +3,7 @@ import Observation
 
 /// An open room. It stays current as long as you keep a reference to it, for example in the `@State` of its screen.
 @MainActor
-public final class Room: Observable, Identifiable {
+public final class Room: Observable, Identifiable, RoomApi {
     public let id: String
 
     let state: RoomState
@@ -14,26 +14,48 @@ public final class Room: Observable, Identifiable {
     deinit { Task { @MainActor [account, state] in account.close(state) } }
 
     /// Has the oldest message first, and those of the outbox last. It includes the replies in threads.
-    public var messages: [Message] { state.feed.messages }
+    public var messages: [Message] { state.main.messages }
     /// Whether `messages` has caught up with the node. Before that, it has the saved messages.
-    public var isCurrent: Bool { state.feed.isCurrent }
-    public var hasOlderMessages: Bool { state.feed.hasOlder }
+    public var isCurrent: Bool { state.main.isCurrent }
+    public var hasOlderMessages: Bool { state.main.hasOlder }
     /// Has the ids of the other users who are typing.
     public var typing: [String] { state.typing }
     public var occupancy: Occupancy { state.occupancy }
-    public var receipts: Receipts { state.receipts }
+    public var receipts: Receipts { state.members.receipts }
+    /// The members, or the first 100 of a larger room. The list is empty for a guest and until it has loaded.
+    public var members: [API.ListedMember] { state.members.follow() }
+    /// The name, pins and rules of the room, and the user's own mute.
+    public var details: RoomDetails { state.settings.follow() }
+    /// The number of users and guests who have the room open.
+    public var viewers: Int { state.occupancy.viewers }
+    /// A new stream of the room's cheers. At most once a second, it yields the number of new ones by name.
+    public var cheers: AsyncStream<[String: Int]> { state.cheers.stream() }
 
     /// Says why the user cannot read the room.
     public var error: ChatError? {
-        let isNewDirectRoom = state.feed.refusal?.code == .notFound && id.hasPrefix("dm~")
-        return isNewDirectRoom ? nil : state.feed.refusal
+        let isNewDirectRoom = state.main.refusal?.code == .notFound && id.hasPrefix("dm~")
+        return isNewDirectRoom ? nil : state.main.refusal
     }
 
     public func send(_ text: String) async throws { try await send(Draft(text)) }
 
     /// Returns when the outbox has the message on disk. Keep the user's text until then, since the store can fail.
     public func send(_ draft: Draft) async throws {
-        try await changeOutbox { try await $0.add(draft, to: id, from: account.connection.user) }
+        try await sendFiles([], draft: draft)
+    }
+
+    /// Returns when the store has a copy of the files. The outbox uploads them, also after an outage or a restart.
+    ///
+    /// Messages with attachments keep their order within a room, but other messages may overtake them.
+    public func sendFiles(_ attachments: [Attachment], draft: Draft = Draft()) async throws {
+        try await changeOutbox { try await $0.add(draft, with: attachments, to: id, from: account.connection.user) }
+    }
+
+    /// Returns the content of one of a message's `uploads`, for a local thumbnail. It is `nil` once the message is sent.
+    public func readPending(_ message: Message, index: Int) async throws -> Data? {
+        try account.checkActive()
+        guard let files = unsent(message).first?.files, files.indices.contains(index) else { return nil }
+        return try await account.outbox.vault.read(0..<files[index].size, of: files[index])
     }
 
     public func edit(_ message: Message, text: String) async throws {
@@ -54,6 +76,7 @@ public final class Room: Observable, Identifiable {
 
     /// Takes a message out of the outbox, or the unsent changes of a stored one. It returns false if that is too late.
     ///
+    /// It also aborts the upload of the message's attachments, and deletes their copies.
     /// A message that was on its way when the connection broke may be stored all the same, and then appears again.
     @discardableResult
     public func discard(_ message: Message) async throws -> Bool {
@@ -62,7 +85,7 @@ public final class Room: Observable, Identifiable {
 
     /// Takes the newest message that the user has seen. If your screen hides the replies in threads, pass false.
     public func markRead(upTo message: Message, includingThreads: Bool = true) {
-        let (list, me) = (state.feed.timeline.list, account.connection.user)
+        let (list, me) = (state.main.timeline.list, account.connection.user)
         let seq = list.readMark(for: message, me: me)
         if includingThreads { account.threadMarks.markMentions(in: id, upTo: seq, loaded: list.mentions(of: me)) }
         account.list.markRead(id, upTo: seq)
@@ -72,9 +95,18 @@ public final class Room: Observable, Identifiable {
     /// Shows the typing indicator to the others. Call it at each key press.
     public func sendTyping() { state.sendTyping() }
 
+    /// Sends a cheer, such as `heart`. Without a connection it is dropped, because a late cheer is wrong.
+    public func cheer(_ name: String) throws {
+        try checkName(name)
+        account.connection.link?.notify("rooms/\(id)/cheer/\(name)", "")
+    }
+
+    /// Opens the room's timeline at a position. Without a network, the feed shows the saved messages.
+    public func openFeed(_ start: FeedStart = .newest) -> Feed { Feed(at: start, in: self) }
+
     /// Adds a page of history to `messages`.
     public func loadOlderMessages() async throws {
-        try await state.feed.timeline.loadOlder()
+        try await state.main.timeline.loadOlder()
         account.show()
     }
 
@@ -85,8 +117,27 @@ public final class Room: Observable, Identifiable {
     public func upload(
         _ content: Data, name: String, onProgress: @escaping @MainActor (Double) -> Void = { _ in }
     ) async throws -> API.UploadedFile {
-        try await Upload(connection: account.connection, room: id, name: name, content: content, onProgress: onProgress)
-            .run()
+        let upload = Upload(
+            connection: account.connection, room: id, name: name, size: content.count,
+            read: { Data(content.dropFirst($0.lowerBound).prefix($0.count)) }, onProgress: onProgress)
+        return try await upload.run()
+    }
+
+    /// Returns the preview of a picture, the file itself if it is a small picture without one, or else `nil`.
+    ///
+    /// The preview of a loaded message is cached in the store, so that an offline launch can show it.
+    public func preview(_ fileId: String) async throws -> Data? {
+        try account.checkActive()
+        if let cached = try await account.previews.read(fileId, in: id) { return cached }
+        let file = state.message(withFile: fileId)?.files?.first { $0.id == fileId }
+        guard let content = try await account.connection.downloadPreview(fileId, described: file, in: id) else {
+            return nil
+        }
+        try account.checkActive()
+        if let message = state.message(withFile: fileId) {
+            await account.keep(preview: content, of: fileId, in: message)
+        }
+        return content
     }
 
     /// Returns a link that works without a login for some hours, or `nil` if the file or its preview does not exist.

@@ -30,6 +30,9 @@ final class App {
     var room: Room!
     var thread: MessageThread!
     var presence: Presence?
+    var feed: Feed!
+    var cheers: [String: Int] = [:]
+    var formerMessages: [Message] = []
 
     func board() async throws {
         guard let user = settings["RIDE_USER"] else { return try await chat.waitUntilStarted() }
@@ -85,7 +88,7 @@ final class App {
         case "logOut": try await chat.logOut()
         case "resume": chat.resume()
         case "pause": await chat.pause().value
-        case "open": room = try await chat.room(text)
+        case "open": try await open(text)
         case "openDirect": room = try await chat.directRoom(with: text)
         case "send": try await room.send(text)
         case "edit": try await room.edit(message, text: "edited \(text)")
@@ -105,7 +108,7 @@ final class App {
         case "sendFile":
             let file = try await sendFile(Data(contentsOf: URL(fileURLWithPath: text)), text: nil)
             return json(try await room.url(ofFile: file.id)?.absoluteString)
-        default: return look(at: order["do"], message)
+        default: return try await performInMessenger(order["do"], text, message)
         }
         return .null
     }
@@ -114,6 +117,9 @@ final class App {
         switch part {
         case "status": "\(chat.status)"
         case "isBusy": json(chat.isBusy)
+        case "isBehind": json(chat.isBehind)
+        case "user": json(chat.user)
+        case "lastError": json(chat.lastError.map { ($0 as? ChatError)?.code.rawValue ?? "other" })
         case "rooms": json(chat.rooms)
         case "unsent": json(chat.unsentCount)
         case "written": json(store.written)
@@ -132,7 +138,7 @@ final class App {
         case "receipts": json([room.receipts.readers(of: message), room.receipts.pendingReaders(of: message)])
         case "replies": json(thread.replies.map(\.text))
         case "counts": json([thread.root?.replies?.count, thread.root?.replies?.unread])
-        default: fatalError("\(part) is no order")
+        default: lookAtMessenger(part, message)
         }
     }
 }

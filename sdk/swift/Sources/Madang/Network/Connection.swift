@@ -27,6 +27,7 @@ final class Connection {
     var lastError: (any Error)?
 
     let login: Login
+    let isGuest: Bool
     let nodes: Nodes
     let platform: any Platform
     let uploadSlots: UploadSlots
@@ -50,6 +51,7 @@ final class Connection {
         self.login = login
         namespace = owner.namespace
         user = owner.user
+        isGuest = owner.isGuest
         nodes = login.http.nodes
         platform = nodes.platform
         condition = Condition(platform)

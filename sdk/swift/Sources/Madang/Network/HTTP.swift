@@ -18,13 +18,31 @@ struct HTTPClient {
     ) async throws -> Result {
         let pairs = try JSON(encoding: query).object?.map { "\($0)=\($1.string?.urlEncoded ?? "\($1.int ?? 0)")" } ?? []
         let target = pairs.isEmpty ? path : "\(path)?\(pairs.joined(separator: "&"))"
+        return try await exchange(method, target, body: body, token: token) {
+            try $0.json(isUpload: method == "PUT").decode()
+        }
+    }
+
+    /// Returns the bytes of a picture.
+    func download(_ path: String, token: String) async throws -> Data {
+        try await exchange("GET", path, body: nil, token: token) { response in
+            let isPage = response.body.first { $0 > UInt8(ascii: " ") }.map { $0 == UInt8(ascii: "<") } ?? true
+            if response.status == 200 && !isPage { return response.body }
+            _ = try response.json()
+            throw ChatError.offline("a page came instead of a picture")
+        }
+    }
+
+    private func exchange<Result: Sendable>(
+        _ method: String, _ target: String, body: Data?, token: String?, read: (HTTPResponse) throws -> Result
+    ) async throws -> Result {
         for _ in 0...Self.mostMoves {
             try await nodes.searchIfDoubtful()
             try checkLineage()
             let node = nodes.url
             do {
                 let request = HTTPRequest(method: method, url: "\(node)/api/v1\(target)", token: token, body: body)
-                return try await nodes.platform.send(request).json(isUpload: request.isUpload).decode()
+                return try read(await nodes.platform.send(request))
             } catch let error as ChatError {
                 if [.offline, .noQuorum, .outcomeUnknown].contains(error.code) { nodes.recordFailure(at: node) }
                 guard error.code == .moved, nodes.followMove(to: error.problem.location) else { throw error }

@@ -105,6 +105,21 @@ final class Link {
     /// Makes a pause wait until the matching `release`.
     func hold() { holds += 1 }
 
+    /// Makes a pause wait for an operation, but only during the first `limit` of that operation.
+    func holding(atMost limit: Duration, _ operation: @MainActor () async throws -> Void) async rethrows {
+        var isHeld = true
+        hold()
+        let timer = platform.schedule(after: limit) {
+            isHeld = false
+            self.release()
+        }
+        defer {
+            timer.cancel()
+            if isHeld { release() }
+        }
+        try await operation()
+    }
+
     func release() {
         holds -= 1
         closeIfIdle()

@@ -12,13 +12,16 @@ struct ListUpdate {
 final class ListSync {
     private let link: Link
     private let hasChanges: Bool
+    /// A guest has no list of rooms.
+    private let isGuest: Bool
     /// Gets `nil` if the node refuses the subscription.
     private let first = Promise<ListUpdate?>()
     private var hasFirst = false
     private var arriving = ListUpdate()
 
-    init(link: Link, hasChanges: Bool, token: String?) {
-        (self.link, self.hasChanges) = (link, hasChanges)
+    init(link: Link, hasChanges: Bool, isGuest: Bool, token: String?) {
+        (self.link, self.hasChanges, self.isGuest) = (link, hasChanges, isGuest)
+        if isGuest { return }
         if hasChanges {
             link.subscribe(to: "me/changes", since: token ?? "0")
         } else {
@@ -28,6 +31,7 @@ final class ListSync {
 
     /// Returns the id of the user, and the first update.
     func load() async throws -> (user: String, ListUpdate) {
+        if isGuest { return (try await link.call(.whoami()).user, ListUpdate(isWhole: true)) }
         if hasChanges {
             let user = try await link.call(.home(noRooms: true)).user.user
             if let update = try await first.value { return (user, update) }

@@ -66,12 +66,18 @@ final class Login {
         }
     }
 
+    /// Returns the login of a new guest, which counts only after `keep`.
+    func createGuest() async throws -> Grant {
+        let (owner, token) = try await identify(newGuestToken().token)
+        return Grant(owner: owner, device: record.device, token: token, addresses: addresses)
+    }
+
     /// Makes a login the current one, and queues the logout of the former one.
     func keep(_ grant: Grant?) async throws {
         try await queue.run {
             guard grant != nil || record.current != nil else { return }
             try await save {
-                if let old = $0.current, grant?.owner != old.owner || grant?.device != old.device {
+                if let old = $0.current, !old.owner.isGuest, grant?.owner != old.owner || grant?.device != old.device {
                     $0.ended.append(old)
                 }
                 ($0.current, $0.device) = (grant, grant?.device ?? $0.device)
@@ -88,9 +94,10 @@ final class Login {
             try Task.checkCancellation()
             guard let grant = current else { throw ChatError.loggedOut }
             let isValid = isFresh(grant.token) && grant.token.token != refused
-            if isValid && (grant.token.renewal != nil || !issuer.exists || hasAskedIssuer) { return grant.token.token }
+            let isIssued = grant.token.renewal == nil && !grant.owner.isGuest
+            if isValid && (!isIssued || !issuer.exists || hasAskedIssuer) { return grant.token.token }
             try await http.nodes.search()  // A copy of the cluster would refuse the token, and so end the login.
-            let next = try await grant.token.renewal == nil ? reissue(grant) : renew(grant, rotates: true)
+            let next = try await successor(of: grant)
             try await save { $0.current?.token = next }
             hasAskedIssuer = true
             return next.token
@@ -141,6 +148,14 @@ final class Login {
         if token.token.isEmpty { throw ChatError.offline("a page without a token came instead") }
         return token
     }
+
+    /// A guest's token cannot be renewed, so the guest continues under a new id.
+    private func successor(of grant: Grant) async throws -> API.Token {
+        if grant.owner.isGuest { return try await newGuestToken() }
+        return try await grant.token.renewal == nil ? reissue(grant) : renew(grant, rotates: true)
+    }
+
+    private func newGuestToken() async throws -> API.Token { try await checked(http.post("/auth/guest", [:])) }
 
     private func renew(_ grant: Grant, rotates: Bool? = nil) async throws -> API.Token {
         try await checked(http.post("/auth/renew", ["renewal": grant.token.renewal, "rotate": rotates]))
@@ -193,6 +208,8 @@ struct Owner: Codable, Equatable {
         (namespace, name) = parts.count == 2 ? (parts[0], parts[1]) : ("chat", qualified)
         user = name
     }
+
+    var isGuest: Bool { name.hasPrefix("guest~") }
 
     func matches(_ other: Owner) -> Bool { namespace == other.namespace && [name, user].contains(other.name) }
 }

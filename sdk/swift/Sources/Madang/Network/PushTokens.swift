@@ -11,7 +11,9 @@ final class PushTokens {
     init(connection: Connection) { self.connection = connection }
 
     func send() {
-        guard let link = connection.link, let device = connection.login.current?.device else { return }
+        guard !connection.isGuest, let link = connection.link, let device = connection.login.current?.device else {
+            return
+        }
         link.run { [self] in
             try await queue.run {
                 for (provider, token) in wanted where sent[provider] != token {

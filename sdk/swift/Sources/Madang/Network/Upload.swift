@@ -17,20 +17,28 @@ struct Upload {
     let connection: Connection
     let room: String
     let name: String
-    let content: Data
+    let size: Int
+    let read: @MainActor (Range<Int>) async throws -> Data
     let onProgress: @MainActor (Double) -> Void
+    /// The id of an interrupted upload of the same content.
+    var resumed: String?
+    /// Receives the id of each new upload.
+    var onBegin: @MainActor (String) async throws -> Void = { _ in }
 
     private var platform: any Platform { connection.platform }
 
     func run() async throws -> API.UploadedFile {
         var (restarts, partLimit) = (0, Self.partSizes.upperBound)
         while true {
-            let begun = try await connection.uploadSlots.take { try await put(["name": name, "size": content.count]) }
+            // The node answers a repeated first part with its offset.
+            let interrupted = restarts == 0 ? resumed.map { API.FileProgress(upload: $0) } : nil
+            let begun = if let interrupted { interrupted } else { try await begin() }
             connection.nodes.uploads += 1
             defer {
                 connection.nodes.uploads -= 1
                 connection.uploadSlots.release()
             }
+            if interrupted == nil { try await onBegin(begun.upload) }
             do {
                 return try await sendParts(after: begun, partLimit: &partLimit)
             } catch let error as ChatError where [.notFound, .noQuorum].contains(error.code) {
@@ -40,6 +48,20 @@ struct Upload {
         }
     }
 
+    /// Frees the node's slot and bytes of an unfinished upload.
+    static func abort(_ upload: String, in room: String, on connection: Connection) async throws {
+        let query: Fields = ["upload": upload, "cancel": "true"]
+        let _: JSON = try await connection.authorized { token in
+            try await connection.login.http.request("PUT", path(in: room), query: query, body: Data(), token: token)
+        }
+    }
+
+    private static func path(in room: String) -> String { "/rooms/\(room.urlEncoded)/uploads" }
+
+    private func begin() async throws -> API.FileProgress {
+        try await connection.uploadSlots.take { try await put(["name": name, "size": size]) }
+    }
+
     /// Each 413 lowers `partLimit`, the max bytes of a part.
     private func sendParts(after begun: API.FileProgress, partLimit: inout Int) async throws -> API.UploadedFile {
         var (progress, advancedAt, nodeFailures) = (begun, platform.uptime, 0)
@@ -47,8 +69,8 @@ struct Upload {
         var backoff = Backoff(from: .milliseconds(500), to: .seconds(8))
         while true {
             if let file = progress.file { return file }
-            let (began, offset) = (platform.uptime, max(progress.offset, 0))
-            let part = Data(content.dropFirst(offset).prefix(min(partSize, partLimit)))
+            let (began, offset) = (platform.uptime, min(max(progress.offset, 0), size))
+            let part = try await read(offset..<offset + min(partSize, partLimit, size - offset))
             do {
                 progress = try await put(["upload": begun.upload, "offset": offset], part)
                 let fitting = Double(part.count) * (Self.partTime / max(platform.uptime - began, .milliseconds(1)))
@@ -56,7 +78,7 @@ struct Upload {
                 guard progress.offset > offset else { continue }
                 (advancedAt, nodeFailures) = (platform.uptime, 0)
                 backoff.reset()
-                onProgress(Double(progress.offset) / Double(content.count))
+                onProgress(Double(progress.offset) / Double(size))
             } catch let error as ChatError where error.problem.status == 413 && part.count > Self.leastRefusedPart {
                 partLimit = part.count / 2
             } catch let error as ChatError where isRepeatable(error) {
@@ -75,7 +97,7 @@ struct Upload {
     }
 
     private func put(_ query: Fields, _ part: Data = Data()) async throws -> API.FileProgress {
-        let (http, path) = (connection.login.http, "/rooms/\(room.urlEncoded)/uploads")
+        let (http, path) = (connection.login.http, Self.path(in: room))
         // The time that the token callback takes is no stall.
         let progress: API.FileProgress = try await connection.authorized { token in
             try await platform.withTimeout(Self.stallTime, or: .offline("it has stalled")) {

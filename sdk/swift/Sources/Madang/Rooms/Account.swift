@@ -1,3 +1,4 @@
+import Foundation
 import Observation
 
 /// The rooms, the outbox and the saved messages of the user who is logged in.
@@ -10,11 +11,15 @@ final class Account {
 
     private(set) var rooms: [API.ListedRoom] = []
     private(set) var unsentCount = 0
+    /// The outbox by room.
+    private(set) var unsent: [String: RoomRow.Unsent] = [:]
+    private(set) var badge = 0
 
     let connection: Connection
     let list: RoomList
     let threadMarks: ThreadMarks
     let outbox: Outbox
+    let previews: PreviewCache
     let presence: PresenceWatcher
     let pushTokens: PushTokens
     let tasks = TaskSet()
@@ -46,7 +51,8 @@ final class Account {
         self.owner = try await Saved("owner", in: storage, default: owner)
         list = try await RoomList(storage: storage, keys: keys, connection: connection)
         threadMarks = try await ThreadMarks(storage: storage, list: list, connection: connection)
-        outbox = try await Outbox(storage: storage, keys: keys, nodes: connection.nodes)
+        outbox = try await Outbox(storage: storage, keys: keys, connection: connection)
+        previews = try await PreviewCache(storage: storage, keys: keys)
         saved = try await SavedMessages(storage: storage, keys: keys)
         presence = PresenceWatcher(connection: connection)
         pushTokens = PushTokens(connection: connection)
@@ -79,13 +85,13 @@ final class Account {
 
     func open(_ id: String) async throws -> RoomState {
         let state =
-            opened[id] ?? RoomState(timeline(of: id), connection: connection) { [weak self] in self?.showSoon(id) }
+            opened[id] ?? RoomState(timeline(of: id), connection: connection) { [weak self] in self?.didChange(id) }
         opened[id] = state
         state.screens += 1
         if state.screens == 1 { update(id, withPage: true) }
         connection.hurry()
         do {
-            try await state.feed.timeline.restore()
+            try await state.main.timeline.restore()
             try checkActive()
         } catch {
             close(state)
@@ -95,19 +101,26 @@ final class Account {
         return state
     }
 
-    func openThread(_ root: Int, in state: RoomState) -> Feed {
-        let known = state.feed.timeline.list.rows.filter { $0.entry.seq == root || $0.entry.thread == root }
-        let feed = Feed(makeTimeline(of: state.id, MessageList(thread: root, rows: known), saved: nil))
-        state.threads.append(feed)
-        feed.timeline.update()
+    func openThread(_ root: Int, in state: RoomState) -> ShownTimeline {
+        let known = state.timelines.flatMap { $0.list.rows }.filter { $0.entry.seq == root || $0.entry.thread == root }
+        let rows = Dictionary(known.map { ($0.entry.seq, $0) }) { first, _ in first }.sorted { $0.key < $1.key }
+        return open(MessageList(thread: root, rows: rows.map(\.value)), at: nil, in: state)
+    }
+
+    func open(_ messages: MessageList, at start: FeedStart?, in state: RoomState) -> ShownTimeline {
+        let view = ShownTimeline(makeTimeline(of: state.id, messages, saved: nil), start: start)
+        state.views.append(view)
+        view.findUnread(in: list)
+        view.timeline.update()
         show(state.id)
-        return feed
+        return view
     }
 
     func close(_ state: RoomState) {
         state.screens -= 1
         guard state.screens == 0 else { return }
         opened[state.id] = nil
+        state.cheers.finish()
         connection.link?.unsubscribe(from: state.filter)
         didChange(state.id)
     }
@@ -123,7 +136,7 @@ final class Account {
     }
 
     private func update(_ room: String, withPage: Bool) {
-        opened[room]?.update(withPage: withPage, members: list.rows[room]?.members ?? 0)
+        opened[room]?.update(withPage: withPage, list: list)
     }
 
     // MARK: - Showing and saving
@@ -150,14 +163,27 @@ final class Account {
         guard !tasks.isCancelled else { return }
         for (id, state) in opened where id == room || unshown.contains(id) {
             for timeline in state.timelines { prune(timeline) }
-            state.show(unsent: outbox.items.filter { $0.entry.room == id })
+            state.show(unsent: outbox.items.filter { $0.entry.room == id }, row: list.rows[id])
         }
         unshown = []
         list.removePreviews(expiredAt: connection.nodes.now)
         let shown = list.shown.map(threadMarks.withoutReadMentions)
         if shown != rooms { rooms = shown }
         unsentCount = outbox.items.filter { !$0.isRefused }.count
+        let byRoom = Dictionary(grouping: outbox.items, by: \.entry.room).mapValues {
+            RoomRow.Unsent($0, skew: connection.nodes.skew)
+        }
+        if byRoom != unsent { unsent = byRoom }
+        let sum = shown.reduce(0) { $0 + $1.badge(at: connection.nodes.now) }
+        if sum != badge { badge = sum }
         scheduleExpiry()
+    }
+
+    /// Caches a preview. A full disk must not hide the picture, so the failure only becomes `lastError`.
+    func keep(preview: Data, of file: String, in message: API.Entry) async {
+        guard savesMessages else { return }
+        do { try await previews.add(preview, of: file, in: message) } catch { connection.lastError = error }
+        didChange(message.room)  // The message may have been deleted meanwhile.
     }
 
     /// A timer stands still while the device sleeps, so a resume calls this too.
@@ -177,7 +203,9 @@ final class Account {
         for timeline in opened.values.flatMap({ $0.timelines }) {
             times += timeline.list.rows.compactMap { $0.entry.expiresAt }
         }
-        if let first = saved.firstExpiry, first > now { times.append(first) }
+        // No packet reports the end of a timed mute or notification setting.
+        let ends = opened.values.map { $0.settings.details.mutedUntil } + rooms.map(\.notifyUntil)
+        times += (ends + [saved.firstExpiry, previews.firstExpiry]).compactMap { $0 }.filter { $0 > now }
         expiryTimer?.cancel()
         expiryTimer = times.min().map { time in
             connection.platform.schedule(after: .milliseconds(max(time, now) - now)) { self.removeExpired() }
@@ -225,8 +253,25 @@ final class Account {
             prune(timeline)
             let rows = timeline.list.newest(count: Self.savedMessages.count, bytes: Self.savedMessages.bytes)
             try await saved.save(rows, seen: timeline.needsPage ? 0 : timeline.list.seen, in: room)
+            try await saved.save(timeline.receipts, in: room)
         }
+        try await deleteUnusedPreviews(in: changed, savedRooms: kept)
         if !tasks.isCancelled { scheduleExpiry() }
+    }
+
+    /// Keeps a preview only while its message is saved or loaded, since the deletion of any other can go unnoticed.
+    private func deleteUnusedPreviews(in changed: Set<String>, savedRooms: Set<String>) async throws {
+        var used: [String: Set<String>] = [:]
+        for room in previews.rooms {
+            if !savesMessages || (opened[room] == nil && !savedRooms.contains(room)) {
+                used[room] = []
+            } else if changed.contains(room), let timeline = timelines[room] {
+                try await timeline.restore()
+                let rows = (opened[room]?.timelines ?? [timeline]).flatMap { $0.list.rows }
+                used[room] = Set(rows.flatMap { $0.entry.files ?? [] }.map(\.id))
+            }
+        }
+        try await previews.keepOnly(used, unexpiredAt: connection.nodes.now)
     }
 }
 
@@ -236,7 +281,7 @@ extension Account: ConnectionDelegate {
     func didOpen(_ link: Link, hasChanges: Bool) -> ListSync {
         link.subscribe(to: "me/#")
         for state in opened.values { link.subscribe(to: state.filter) }
-        let sync = ListSync(link: link, hasChanges: hasChanges, token: list.token)
+        let sync = ListSync(link: link, hasChanges: hasChanges, isGuest: connection.isGuest, token: list.token)
         listSync = sync
         outbox.start(on: link)
         return sync

@@ -1,16 +1,21 @@
-/// A run of the newest messages of a room or a thread, with none missing. It applies entries, and does no I/O.
+/// A run of the messages of a room, a thread or a feed, with none missing. It applies entries, and does no I/O.
 struct MessageList {
     static let mostRows = 1000
+    private static let mostFeedRows = 500
     private static let mostBytes = 8_000_000
 
     /// Has the seq of the thread's first message, or `nil` for the whole room.
     var thread: Int?
+    /// Whether the list follows the history view `timeline`, with events and without replies.
+    private(set) var isFeed = false
     var rows: [Row] = []
     /// The rows include all entries up to this seq.
     var seen = 0
     /// Has the cursor of the next older page.
     var older: Int?
     var hasOlder = true
+    /// The cursor of the next newer page; `nil` means that the list ends at the present. Only a feed has one.
+    private(set) var newer: Int?
     /// Has the first messages of the threads whose counts only the broker knows.
     var uncounted: Set<Int> = []
     /// Has the user's acknowledged items until their entries arrive.
@@ -19,6 +24,20 @@ struct MessageList {
     private var byteLimit = mostBytes
 
     init(thread: Int? = nil, rows: [Row] = []) { (self.thread, self.rows) = (thread, rows) }
+
+    static var feed: MessageList {
+        var list = MessageList()
+        (list.isFeed, list.rowLimit) = (true, mostFeedRows)
+        return list
+    }
+
+    /// The same messages as a feed shows them.
+    var asFeed: MessageList {
+        var list = self
+        list.isFeed = true
+        list.rows = rows.filter { !isHiddenReply($0.entry) }
+        return list
+    }
 
     var isFull: Bool { bytes >= byteLimit }
     private var bytes: Int { rows.reduce(0) { $0 + $1.size } }
@@ -52,12 +71,14 @@ struct MessageList {
             }
             return Message(id: .seq(row.entry.seq), row: row)
         }
-        for (entry, delivery) in acknowledged.map({ ($0, .sent) }) + unsent.map({ ($0.entry, $0.delivery) }) {
-            let own = Message(id: .cid(entry.cid ?? ""), row: Row(entry), delivery: delivery)
+        for own in acknowledged.map({ Message($0, uploads: [], delivery: .sent) }) + unsent.map(\.message) {
+            let (entry, delivery) = (own.entry, own.delivery)
             if let target = entry.target, let index = shown.lastIndex(where: { $0.seq == target }) {
                 shown[index].row = shown[index].row.changed { $0.apply(entry, me: me) }
                 if !shown[index].isRefused { shown[index].delivery = delivery }
-            } else if entry.isMessage || own.isRefused, cids.insert(entry.cid ?? "").inserted {
+            } else if entry.isMessage || own.isRefused, !isFeed || belongsAtEnd(entry),
+                cids.insert(entry.cid ?? "").inserted
+            {
                 shown.append(own)
             }
         }
@@ -69,11 +90,36 @@ struct MessageList {
         rows = Dictionary(all.map { ($0.entry.seq, $0) }) { $1 }.values.sorted { $0.entry.seq < $1.entry.seq }
     }
 
-    /// The limits grow with the pages that the user asks for.
+    /// Returns the first unread message among these seqs, if the list reaches back to their start.
+    func firstUnread(in range: ClosedRange<Int>, me: String) -> Int? {
+        guard !hasOlder || older ?? rows.first?.entry.seq ?? .max <= range.lowerBound else { return nil }
+        return rows.lazy.map(\.entry).first {
+            range.contains($0.seq) && $0.isMessage && $0.from.user != me && $0.silent != true && $0.deleted != true
+        }?.seq
+    }
+
+    /// Replaces the rows by the newest page, or by the page that follows the seq `after`.
+    mutating func replace(with page: API.Page, after: Int? = nil) {
+        (rows, seen, newer) = ([], page.head, nil)
+        guard let after else { return add(page) }
+        (older, hasOlder) = (after + 1, after >= max(page.first, 1))
+        addNewer(page)
+    }
+
+    /// Adds an older page. A feed then drops its newest rows, while the limits of other lists grow.
     mutating func add(_ page: API.Page) {
         insert(page.messages, asOf: page.head)
         (older, hasOlder) = (page.next, page.more)
-        (rowLimit, byteLimit) = (rows.count + Self.mostRows, bytes + Self.mostBytes)
+        byteLimit = bytes + Self.mostBytes
+        if !isFeed { rowLimit = rows.count + Self.mostRows }
+        guard rows.count > rowLimit else { return }
+        rows.removeLast(rows.count - rowLimit)
+        newer = rows.last?.entry.seq
+    }
+
+    mutating func addNewer(_ page: API.Page) {
+        insert(page.messages, asOf: page.head)
+        newer = page.more ? page.next : nil
     }
 
     mutating func prune(now: Int, visibleFrom: Int) {
@@ -89,12 +135,13 @@ struct MessageList {
         guard entry.seq > seen, entry.isWellFormed else { return }
         seen = entry.seq
         countInThread(entry, me: me)
-        guard entry.isMessage else { return change(entry.target, by: entry.seq) { $0.apply(entry, me: me) } }
+        let isShown = entry.isMessage || (isFeed && entry.type == "system")
+        guard isShown else { return change(entry.target, by: entry.seq) { $0.apply(entry, me: me) } }
         if let key = entry.collapseKey {
-            remove { $0.entry.collapseKey == key && $0.entry.from.user == entry.from.user }
+            remove { $0.entry.collapseKey == key && $0.entry.from.user == entry.from.user && $0.entry.seq < entry.seq }
         }
         let isNew = entry.seq > rows.last?.entry.seq ?? 0
-        if isNew && (thread == nil || entry.thread == thread) { rows.append(Row(entry, asOf: seen)) }
+        if isNew && belongsAtEnd(entry) { rows.append(Row(entry, asOf: seen)) }
     }
 
     /// Applies an own reaction at once, since a large room sends only totals.
@@ -121,6 +168,17 @@ struct MessageList {
     /// Changes a loaded message, unless its page already included the entry `cause`.
     mutating func change(_ seq: Int?, by cause: Int = .max, _ change: (inout API.Entry) -> Void) {
         if let index = index(of: seq), rows[index].asOf < cause { rows[index] = rows[index].changed(change) }
+    }
+
+    private func belongsAtEnd(_ entry: API.Entry) -> Bool {
+        isFeed ? newer == nil && !isHiddenReply(entry) : thread == nil || entry.thread == thread
+    }
+
+    /// Follows docs/features/threads.md. A first message before the loaded ones is assumed to exist.
+    private func isHiddenReply(_ entry: API.Entry) -> Bool {
+        guard let thread = entry.thread, entry.meta?["in_room"] != true else { return false }
+        guard let root = self[thread]?.entry else { return hasOlder && thread < rows.first?.entry.seq ?? .max }
+        return root.isMessage && root.thread == nil
     }
 
     private func index(of seq: Int?) -> Int? { seq.flatMap { seq in rows.lastIndex { $0.entry.seq == seq } } }

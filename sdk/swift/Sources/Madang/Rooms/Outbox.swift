@@ -9,42 +9,77 @@ final class Outbox {
     /// A message, or a change of one, that the broker has not acknowledged.
     struct Item: Codable {
         let number: Int
-        let payload: String
+        var payload: String
         var entry: API.Entry
         var error: ChatError?
+        var files: [WaitingFile]?
 
+        var needsUpload: Bool { files?.contains { $0.uploaded == nil } == true }
+        var message: Message { Message(entry, uploads: files?.map(\.shown) ?? [], delivery: delivery) }
         var isRefused: Bool { error?.isTemporary == false }
         var delivery: Message.Delivery { if let error, isRefused { .refused(error) } else { .waiting(error) } }
         fileprivate var key: String { "outbox.\(number)" }
+
+        /// Writes the ids of the uploaded files into the payload, after those of the draft.
+        mutating func nameFiles() throws {
+            var envelope: [String: JSON] = try Data(payload.utf8).decoded()
+            let ids = (entry.files ?? []).map(\.id) + (files ?? []).compactMap(\.uploaded?.id)
+            envelope["files"] = .array(ids.map(JSON.string))
+            payload = String(decoding: try envelope.encoded(), as: UTF8.self)
+        }
     }
 
     private(set) var items: [Item] = []
     /// Gets the room of a changed item, and its entry if the broker has stored that.
     var onChange: (String, API.Entry?) -> Void = { _, _ in }
 
+    let vault: FileVault
+
     private let storage: Storage
     private let nodes: Nodes
+    private let uploader: Uploader
+    /// Keeps messages with attachments in the order of the calls while their files are copied.
+    private let copying = SerialQueue()
     private var link: Link?
     private var sendingRooms: Set<String> = []
     private var inFlight: Set<Int> = []
     private var lastNumber = 0
 
-    init(storage: Storage, keys: [String], nodes: Nodes) async throws {
-        (self.storage, self.nodes) = (storage, nodes)
+    init(storage: Storage, keys: [String], connection: Connection) async throws {
+        (self.storage, nodes) = (storage, connection.nodes)
+        vault = FileVault(storage: storage)
+        uploader = Uploader(vault: vault, connection: connection)
         for key in keys where key.hasPrefix("outbox.") {
             if let item: Item = try await storage.load(key) { items.append(item) }
         }
         items.sort { $0.number < $1.number }
         lastNumber = items.last?.number ?? 0
+        try await vault.deleteAll(among: keys, except: items.flatMap { $0.files ?? [] })
     }
 
     func start(on link: Link) {
         (self.link, sendingRooms) = (link, [])
-        for item in items { startSending(in: item.entry.room) }
+        for item in items { resume(item) }
     }
 
-    func add(_ draft: Draft, to room: String, from user: String) async throws {
+    subscript(number: Int) -> Item? { index(of: number).map { items[$0] } }
+
+    func add(_ draft: Draft, with attachments: [Attachment], to room: String, from user: String) async throws {
         try checkName(draft.type)
+        if attachments.isEmpty { return try await add(draft, files: nil, to: room, from: user) }
+        try await copying.run {
+            let files = attachments.map(WaitingFile.init)
+            do {
+                for (attachment, file) in zip(attachments, files) { try await vault.copy(attachment, to: file) }
+                try await add(draft, files: files, to: room, from: user)
+            } catch {
+                try? await vault.delete(files)  // The next launch deletes what remains.
+                throw error
+            }
+        }
+    }
+
+    private func add(_ draft: Draft, files: [WaitingFile]?, to room: String, from user: String) async throws {
         var envelope: Fields = [
             "cid": UUID().uuidString, "data": draft.data, "target": draft.target, "reply_to": draft.replyTo,
             "thread": draft.thread, "mentions": draft.mentions.isEmpty ? nil : draft.mentions, "meta": draft.meta,
@@ -57,22 +92,24 @@ final class Outbox {
             envelope.values["files"] = draft.files.map(\.id)
         }
         lastNumber += 1
-        let item = Item(
-            number: lastNumber, payload: String(decoding: try envelope.encoded(), as: UTF8.self), entry: entry)
+        let payload = String(decoding: try envelope.encoded(), as: UTF8.self)
+        let item = Item(number: lastNumber, payload: payload, entry: entry, files: files)
         let held = link
         held?.hold()
         defer { held?.release() }
         try await storage.save(item, as: item.key)
         items.append(item)
-        startSending(in: room)
+        resume(item)
         onChange(room, nil)
     }
 
     func retry(_ chosen: [Item]) async throws {
         for var item in chosen where item.isRefused {
+            // The node deletes a file that has had no message for a day.
+            if item.error?.code == .notFound { item.files = item.files?.map(\.withoutUpload) }
             (item.error, item.entry.ts) = (nil, nodes.platform.now)
             try await update(item)
-            startSending(in: item.entry.room)
+            resume(item)
         }
     }
 
@@ -81,12 +118,38 @@ final class Outbox {
         let numbers = Set(chosen.map(\.number))
         guard !numbers.isEmpty, numbers.isDisjoint(with: inFlight) else { return false }
         items.removeAll { numbers.contains($0.number) }
+        for item in chosen { uploader.abort(item) }
         for item in chosen { try await remove(item) }
         return true
     }
 
+    /// Saves a change before it takes effect, so that a kill cannot undo what has been published.
+    func commit(_ number: Int, _ change: (inout Item) throws -> Void) async throws {
+        guard var item = self[number] else { return }
+        try change(&item)
+        try await storage.save(item, as: item.key)
+        guard let index = index(of: number) else { return }
+        items[index] = item
+        if !item.needsUpload { startSending(in: item.entry.room) }
+        onChange(item.entry.room, nil)
+    }
+
+    func setProgress(_ progress: Double, ofFile file: Int, in number: Int) {
+        guard let index = index(of: number) else { return }
+        items[index].files?[file].progress = progress
+        items[index].error = nil
+        onChange(items[index].entry.room, nil)
+    }
+
+    private func index(of number: Int) -> Int? { items.firstIndex { $0.number == number } }
+
+    private func resume(_ item: Item) {
+        guard item.needsUpload else { return startSending(in: item.entry.room) }
+        if let link { uploader.start(in: item.entry.room, of: self, on: link) }
+    }
+
     private func update(_ item: Item) async throws {
-        guard let index = items.firstIndex(where: { $0.number == item.number }) else { return }
+        guard let index = index(of: item.number) else { return }
         items[index] = item
         onChange(item.entry.room, nil)
         try await storage.save(item, as: item.key)
@@ -96,12 +159,13 @@ final class Outbox {
         items.removeAll { $0.number == item.number }
         onChange(item.entry.room, stored)
         try await storage.delete(item.key)
+        try await vault.delete(item.files ?? [])
     }
 
     private func startSending(in room: String) {
         guard let link, sendingRooms.insert(room).inserted else { return }
         link.run { [self] in
-            while let item = items.first(where: { $0.entry.room == room && !$0.isRefused }) {
+            while let item = items.first(where: { $0.entry.room == room && !$0.isRefused && !$0.needsUpload }) {
                 if let pause = try await send(item, on: link) { try await nodes.platform.sleep(for: pause) }
                 try Task.checkCancellation()
             }
@@ -123,6 +187,9 @@ final class Outbox {
             return error.isTemporary ? error.retryDelay : nil
         }
         item.entry.ts = nodes.now
+        if let uploaded = item.files?.compactMap(\.uploaded) {
+            item.entry.files = try (item.entry.files ?? []) + uploaded.encoded().decoded(as: [API.EntryFilesItem].self)
+        }
         try await remove(item, stored: item.entry)
         return nil
     }

@@ -42,6 +42,13 @@ final class RoomList {
         }
     }
 
+    /// Returns the seqs after the user's read mark, or `nil` if the room has no unread message.
+    func unreadRange(in room: String) -> ClosedRange<Int>? {
+        guard let row = shown.first(where: { $0.room == room }), row.unread ?? 0 > 0 else { return nil }
+        let first = max(row.read ?? 0, read[room] ?? 0) + 1
+        return first...max(first, row.head, row.last?.seq ?? 0)
+    }
+
     func removePreviews(expiredAt now: Int) {
         for (room, row) in rows where row.last?.expiresAt ?? .max <= now { rows[room]?.last = nil }
     }

@@ -1,28 +1,18 @@
 import Observation
 
-/// What a screen shows of a timeline.
-@MainActor @Observable
-final class Feed {
-    let timeline: Timeline
-    fileprivate(set) var messages: [Message] = []
-    fileprivate(set) var hasOlder = false
-    fileprivate(set) var isCurrent = false
-    fileprivate(set) var refusal: ChatError?
-
-    init(_ timeline: Timeline) { self.timeline = timeline }
-}
-
 /// What all screens of one open room share, with the values that nobody stores.
 @MainActor @Observable
 final class RoomState {
     private static let typingInterval = Duration.seconds(3)
-    private static let memberEvents: [JSON] = ["joined", "invited", "left", "removed", "banned"]
 
-    let feed: Feed
+    let main: ShownTimeline
+    let members: RoomMembers
+    let settings: RoomSettings
+    let cheers = Broadcast<[String: Int]>()
     private(set) var typing: [String] = []
     private(set) var occupancy = Occupancy()
-    private(set) var receipts = Receipts()
-    @ObservationIgnored var threads: [Feed] = []
+    /// The open threads and feeds.
+    @ObservationIgnored var views: [ShownTimeline] = []
     @ObservationIgnored var screens = 0
 
     private let connection: Connection
@@ -31,47 +21,62 @@ final class RoomState {
     /// Has the text of each growing message in UTF-8. A piece can come before its message.
     @ObservationIgnored private var streams: [Int: [UInt8]] = [:]
     @ObservationIgnored private var loadingStreams: Set<Int> = []
-    @ObservationIgnored private var isLarge = false
-    @ObservationIgnored private var areMembersOutdated = false
-    @ObservationIgnored private var isLoadingMembers = false
 
     init(_ timeline: Timeline, connection: Connection, onChange: @escaping () -> Void) {
-        (feed, self.connection, self.onChange) = (Feed(timeline), connection, onChange)
+        (main, self.connection, self.onChange) = (ShownTimeline(timeline), connection, onChange)
+        members = RoomMembers(timeline: timeline, connection: connection, onChange: onChange)
+        settings = RoomSettings(room: timeline.room, connection: connection, onChange: onChange)
     }
 
-    var id: String { feed.timeline.room }
+    var id: String { main.timeline.room }
     var filter: String { "rooms/\(id)/#" }
-    var timelines: [Timeline] { ([feed] + threads).map { $0.timeline } }
+    var timelines: [Timeline] { ([main] + views).map { $0.timeline } }
 
-    func update(withPage: Bool, members: Int) {
-        connection.link?.subscribe(to: filter)
-        for timeline in timelines { timeline.update(withPage: withPage) }
-        isLarge = members > Receipts.mostMembers
-        if isLarge { receipts.replace(with: []) }
-        loadMembers()
+    func message(withFile file: String) -> API.Entry? {
+        timelines.flatMap { $0.list.rows }.first { $0.entry.files?.contains { $0.id == file } == true }?.entry
     }
 
-    func show(unsent: [Outbox.Item]) {
-        for feed in [feed] + threads {
-            let timeline = feed.timeline
-            let messages = timeline.list.messages(unsent: unsent, me: connection.user)
-            feed.messages = streams.isEmpty ? messages : messages.map(withStreamedText)
-            (feed.hasOlder, feed.isCurrent, feed.refusal) = (
-                timeline.list.hasOlder, timeline.isCurrent, timeline.refusal
-            )
+    func update(withPage: Bool, list: RoomList) {
+        connection.link?.subscribe(to: filter)
+        for view in views { view.findUnread(in: list) }
+        for timeline in timelines { timeline.update(withPage: withPage) }
+        members.update(count: list.rows[id]?.members ?? 0)
+        settings.update(isMember: list.rows[id] != nil)
+    }
+
+    func show(unsent: [Outbox.Item], row: API.ListedRoom?) {
+        for view in [main] + views {
+            let timeline = view.timeline
+            // Until its first page, a feed shows the room's messages, unless it is about to show another position.
+            let isWaiting = timeline.list.isFeed && timeline.list.seen == 0 && timeline.refusal == nil
+            let borrows = isWaiting && (connection.link == nil || timeline.target == nil)
+            let list = borrows ? main.timeline.list.asFeed : timeline.list
+            let messages = list.messages(unsent: unsent, me: connection.user)
+            view.show(streams.isEmpty ? messages : messages.map(withStreamedText), of: list, me: connection.user)
             timeline.recount()
         }
+        members.showReceipts()
+        settings.show(row: row)
+    }
+
+    func close(_ view: ShownTimeline) {
+        views.removeAll { $0 === view }
+        onChange()
     }
 
     func disconnect() {
-        (typing, occupancy, loadingStreams, isLoadingMembers) = ([], Occupancy(), [], false)
+        (typing, occupancy, loadingStreams) = ([], Occupancy(), [])
+        members.disconnect()
         for timeline in timelines { timeline.disconnect() }
         onChange()
     }
 
     func end() {
-        (typing, occupancy, receipts) = ([], Occupancy(), Receipts())
-        for feed in [feed] + threads { (feed.messages, feed.isCurrent, feed.refusal) = ([], false, .loggedOut) }
+        (typing, occupancy) = ([], Occupancy())
+        members.end()
+        settings.end()
+        cheers.finish()
+        for view in [main] + views { view.end() }
     }
 
     /// Never waits for a connection, since a late value is wrong (rule 22 of docs/build/clients.md).
@@ -90,14 +95,15 @@ final class RoomState {
         switch event.kind {
         case "rooms/msg": event.entry.map(receive)
         case "rooms/tally":
+            if let counts: [String: Int] = try? event.json["cheer"].decode() { cheers.yield(counts) }
             guard let totals: [Int: [String: Int]] = try? event.json["reactions"].decode() else { return }
             for timeline in timelines { timeline.setReactions(totals) }
         case "rooms/presence": occupancy.applyPresence(event.json)
         case "rooms/occupancy": occupancy.setCount(event.json)
-        case "rooms/receipts":
-            guard let user = event.json["user"].string, user != connection.user else { return }
-            receipts.advance(user, read: event.json["seq"].int, delivered: event.json["delivered"].int)
-        case "rooms/meta": receipts.hidesHistory = event.json["history"] == "joined"
+        case "rooms/receipts": members.receive(receipt: event.json)
+        case "rooms/meta":
+            members.setHidesHistory(event.json["history"] == "joined")
+            settings.receive(meta: event.json)
         case "rooms/stream": addPiece(event.json)
         case "rooms/live" where event.path.count == 5 && event.path[3] == "typing":
             setTyping(!event.payload.isEmpty, for: event.path[4])
@@ -108,8 +114,8 @@ final class RoomState {
 
     private func receive(_ entry: API.Entry) {
         for timeline in timelines { timeline.receive(entry) }
-        if entry.type == "system" && Self.memberEvents.contains(entry.data["event"]) { loadMembers() }
-        if entry.isMessage && entry.silent != true { receipts.recordMessage(from: entry.from.user) }
+        members.receive(entry)
+        settings.receive(entry)
         if let target = entry.target, entry.type != "reaction" { streams[target] = nil }
         setTyping(false, for: entry.from.user)
     }
@@ -117,22 +123,6 @@ final class RoomState {
     private func setTyping(_ isTyping: Bool, for user: String) {
         guard user != connection.user, typing.contains(user) != isTyping else { return }
         typing = isTyping ? typing + [user] : typing.filter { $0 != user }
-    }
-
-    private func loadMembers() {
-        areMembersOutdated = true
-        guard let link = connection.link, !isLoadingMembers else { return }
-        isLoadingMembers = true
-        link.run { [self] in
-            while areMembersOutdated && !isLarge {
-                areMembersOutdated = false
-                let call = Call.members(room: id, limit: Receipts.mostMembers)
-                let page = try await connection.callWithRetries(call, on: link).success ?? API.MembersPage()
-                isLarge = page.total > Receipts.mostMembers
-                receipts.replace(with: page.members.filter { $0.user != connection.user })
-            }
-            isLoadingMembers = false
-        }
     }
 
     private func withStreamedText(_ stored: Message) -> Message {

@@ -29,7 +29,7 @@ final class ThreadMarks {
     @discardableResult
     func mark(thread: Int?, in room: String, upTo seq: Int) -> Bool {
         let key = Key(room: room, thread: thread)
-        guard seq > highest[key] ?? 0 else { return false }
+        guard !connection.isGuest, seq > highest[key] ?? 0 else { return false }
         (highest[key], unsent[key]) = (seq, seq)
         send()
         return true

@@ -7,6 +7,10 @@ final class Timeline {
     var list: MessageList
     /// Whether `sync` cannot continue the list.
     var needsPage = false
+    /// The seq around which a feed loads its first page; `nil` means the newest page.
+    var target: Int?
+    /// The receipts that are saved with the messages.
+    var receipts: Receipts?
     private(set) var refusal: ChatError?
     /// Whether live entries continue the list without a gap.
     private(set) var isCurrent = false
@@ -33,6 +37,7 @@ final class Timeline {
         try await restoring.run {
             guard let saved = try await source?.load(room) else { return }
             (list.rows, list.seen, source) = (saved.rows, saved.seen, nil)
+            receipts = receipts ?? saved.receipts
         }
     }
 
@@ -63,10 +68,37 @@ final class Timeline {
     func loadOlder() async throws {
         let link = try await connection.online()
         try await holdingEntries {
-            guard list.hasOlder else { return }
-            let before = list.older ?? list.rows.first?.entry.seq
-            let call = Call.history(room: room, before: before, limit: Self.pageSize, thread: list.thread)
-            list.add(try await connection.call(call, on: link))
+            while list.hasOlder {
+                let page = try await connection.call(
+                    history(before: list.older ?? list.rows.first?.entry.seq), on: link)
+                list.add(page)
+                if !list.isFeed || !page.messages.isEmpty { return }  // A run of replies leaves a feed's page empty.
+            }
+        }
+    }
+
+    func loadNewer() async throws {
+        guard list.newer != nil else { return }
+        let link = try await connection.online()
+        try await holdingEntries {
+            while let after = list.newer {
+                let page = try await connection.call(history(after: after), on: link)
+                list.addNewer(page)
+                if !page.messages.isEmpty { return }
+            }
+        }
+    }
+
+    /// Without a connection it empties the feed, which then shows the saved messages.
+    func jumpToNewest() async throws {
+        try await holdingEntries {
+            target = nil
+            guard list.newer != nil else { return }
+            guard let link = connection.link else {
+                list = .feed
+                return
+            }
+            list.replace(with: try await connection.call(history(), on: link))
         }
     }
 
@@ -124,15 +156,37 @@ final class Timeline {
         return false
     }
 
+    private func history(before: Int? = nil, after: Int? = nil, limit: Int = pageSize) -> Call<API.Page> {
+        let view = list.isFeed ? "timeline" : nil
+        return .history(room: room, after: after, before: before, limit: limit, thread: list.thread, view: view)
+    }
+
+    /// A feed keeps its position. It pages forward, because the response to `around` does not say which side has more.
+    private func nextPage(size: Int) -> (after: Int?, limit: Int) {
+        if let target { return (max(target, size / 2 + 1) - size / 2 - 1, size) }
+        guard let newer = list.newer else { return (nil, size) }
+        return (list.rows.first.map { $0.entry.seq - 1 } ?? newer, max(list.rows.count, size))
+    }
+
     private func loadPage(_ size: Int, on link: Link) async throws {
         (needsPage, list.uncounted) = (true, [])
-        var page = API.Page()
-        switch try await connection.callWithRetries(.history(room: room, limit: size, thread: list.thread), on: link) {
-        case .success(let loaded): (page, refusal) = (loaded, nil)
-        case .failure(let error): refusal = error
+        let (after, limit) = nextPage(size: size)
+        switch try await connection.callWithRetries(history(after: after, limit: limit), on: link) {
+        case .success(let page):
+            list.replace(with: page, after: after)
+            refusal = nil
+        case .failure(let error):
+            list.replace(with: API.Page())
+            refusal = error
         }
-        (list.rows, list.seen) = ([], page.head)
-        list.add(page)
+        // Large messages can end a page before the target.
+        while let target, let after = list.newer, after < target {
+            guard let page = try await connection.callWithRetries(history(after: after), on: link).success else {
+                break
+            }
+            list.addNewer(page)
+        }
+        target = nil
         if let root = list.thread, list[root] == nil { try await loadRoot(root, on: link) }
     }
 

@@ -10,8 +10,9 @@ final class SavedList<Header: Codable & Equatable & Sendable, Item: Codable & Eq
         var versions: [Int: Int] = [:]
     }
 
+    let key: String
+
     private let storage: Storage
-    private let key: String
     private let index: Saved<Index>
     private var parts: [Int: [Item]] = [:]
     private var storedKeys: Set<String>
