@@ -72,8 +72,9 @@ void feedTests() {
     final feed = (await world.chat.openRoom('r')).openFeed(FeedStart.firstUnread);
     expect([..._ends(feed), feed.firstUnread.value], [1951, 2000, null]);
     world.node.isDown = false;
+    world.rooms = const [ListedRoom(room: 'r', read: 300, last: LastMessage(seq: 2000))]; // Another device has read on.
     await wait(5);
-    expect([..._ends(feed), feed.firstUnread.value], [81, 130, 101]);
+    expect([..._ends(feed), feed.firstUnread.value], [281, 330, 301]);
   });
 
   test('the mute of a user who is no member expires by a timer', () async {

@@ -31,6 +31,7 @@ final class FeedStart {
 final class FeedTimeline extends Timeline {
   FeedTimeline(this._start, this._room, this._rooms, Connection connection, void Function(String room) onChange)
     : _read = _rooms.readMarkOf(_room.room),
+      _ownMark = _rooms.ownMarkOf(_room.room),
       super(_room.room, FeedList(), connection, onChange);
 
   /// Number of entries before the start that the first page includes.
@@ -45,6 +46,9 @@ final class FeedTimeline extends Timeline {
 
   /// The read mark at opening; null if the user is no member.
   int? _read;
+
+  /// This device's part of [_read].
+  final int _ownMark;
 
   /// The room's head at the first page; null before that.
   int? _openedAt;
@@ -92,7 +96,7 @@ final class FeedTimeline extends Timeline {
   @override
   Future<void> loadPage(Link link, int size) async {
     needsPage = true;
-    _read ??= _rooms.readMarkOf(room);
+    if (_openedAt == null) _refreshReadMark();
     final target = _openedAt == null ? _target : null;
     final from = target != null ? target - _context : (list.newer == null ? null : list.older ?? 1);
     final after = from == null ? null : max(from - 1, 0);
@@ -103,6 +107,14 @@ final class FeedTimeline extends Timeline {
     refusal = null;
     if (target != null) await _reach(link, target);
     _openedAt ??= page.head;
+  }
+
+  /// A saved list lacks what the user has read on other devices. Marks that the open feed has set do not count.
+  void _refreshReadMark() {
+    final read = _rooms.readMarkOf(room);
+    if (read == _read || (_read != null && _rooms.ownMarkOf(room) != _ownMark)) return;
+    _read = read;
+    firstUnread = null;
   }
 
   /// Continues a first page that large messages or events have filled before the start.

@@ -60,8 +60,11 @@ final class RoomList {
       .map((row) => row.copyWith(last: () => null))
       .forEach(_put);
 
+  /// The mark that this device has set; 0 if there is none.
+  int ownMarkOf(String room) => _read[room] ?? 0;
+
   /// Includes a mark that the broker does not have yet. It is null for a room that is not listed.
-  int? readMarkOf(String room) => rows.containsKey(room) ? max(rows[room]?.read ?? 0, _read[room] ?? 0) : null;
+  int? readMarkOf(String room) => rows.containsKey(room) ? max(rows[room]?.read ?? 0, ownMarkOf(room)) : null;
 
   /// Returns whether the mark has moved.
   bool markRead(String room, int seq) {
