@@ -15,10 +15,12 @@ internal class Account(
     val connection: Connection,
     private val saved: Section,
     private val savesMessages: Boolean,
-    private val onChange: (rooms: List<ListedRoom>, unsent: Int) -> Unit,
+    private val overview: Overview,
 ) : Connection.Listener {
     private val scope = connection.scope.coroutineContext.let { CoroutineScope(it + SupervisorJob(it.job)) }
     private val ranges = SavedMessages(saved.section("room"))
+    private val receipts = SavedReceipts(saved.section("receipts"))
+    private val previews = Previews(saved)
     private val timelines = HashMap<String, Timeline>() // of open rooms, and of others until they are saved
     private val opened = LinkedHashMap<String, OpenRoom>()
     private val unsaved = HashSet<String>()
@@ -32,7 +34,7 @@ internal class Account(
     override val owner = Owner(connection, saved) { isActive }
     val list = RoomList(connection, saved)
     val threadMarks = ThreadMarks(connection, saved, list)
-    val outbox = Outbox(connection, saved.section("outbox")) { room, stored ->
+    val outbox = Outbox(scope, connection, owner, saved) { room, stored ->
         if (stored != null) opened[room]?.timelines?.forEach { it.stored(stored) }
         changed(room)
     }
@@ -49,16 +51,23 @@ internal class Account(
         scope.cancel()
         connection.endedAccounts++
         opened.values.forEach { it.end() }
-        onChange(emptyList(), 0)
+        overview.show(emptyList(), emptyList(), connection.me)
     }
 
     private fun timelineOf(room: String) = timelines.getOrPut(room) {
-        Timeline(room, ranges.load(room), connection)
+        Timeline(room, ranges.load(room), connection).apply {
+            onDeletion = { seq -> previews.remove { it.room == room && it.seq == seq } }
+        }
+    }
+
+    private fun readersOf(room: String) = Readers(room, if (savesMessages) receipts.load(room) else RoomMarks(), connection) {
+        receipts.put(room, it)
+        saveSoon()
     }
 
     fun open(id: String): OpenRoom {
         connection.hurry()
-        val room = opened.getOrPut(id) { OpenRoom(id, timelineOf(id), connection) }
+        val room = opened.getOrPut(id) { OpenRoom(id, timelineOf(id), readersOf(id), connection) }
         if (room.screens++ == 0) update(id, needsPage = true)
         unshown += id
         show()
@@ -73,6 +82,36 @@ internal class Account(
         unshown += id
         show()
         return thread
+    }
+
+    fun openFeed(id: String, start: FeedStart): Feed {
+        val room = open(id)
+        val window = Window(id, start, connection, list)
+        room.windows += window
+        reload(window)
+        return Feed(window, Room(room, this))
+    }
+
+    fun reload(window: Window) {
+        update(window, needsPage = true)
+        show()
+    }
+
+    fun loadDetails(room: OpenRoom) {
+        if (room.id !in list.rows) room.details.loadMute { showSoon(room.id) }
+    }
+
+    /** Returns a preview from the cache or the node. It caches only that of a loaded message, whose deletion it can follow. */
+    suspend fun preview(room: OpenRoom, fileId: String): ByteArray? {
+        previews.get(room.id, fileId, now)?.let { return it.also { saveSoon() } }
+        val file = room.messageWith(fileId)?.files?.find { it.id == fileId }
+        if (file?.hasPreview == false) return null
+        val bytes = connection.online().download(room.id, fileId, isThumb = file == null || file.thumb == true) ?: return null
+        if (!isActive) throw loggedOut()
+        val message = room.messageWith(fileId)
+        if (message != null && savesMessages && room.id in list.rows) previews.put(message, room.id, fileId, bytes)
+        saveSoon()
+        return bytes
     }
 
     fun close(room: OpenRoom) {
@@ -91,11 +130,15 @@ internal class Account(
         timeline.isCurrent = false
         if (needsPage) timeline.needsPage = true
         timeline.updating?.cancel()
+        showSoon(room)
         val link = connection.link ?: return
         timeline.updating = link.scope.launch {
             link.subscribe(listOfNotNull(opened[room]?.filter))
             timeline.update(link, pageSize)
-            opened[room]?.takeIf { it.timeline == timeline }?.readers?.load(list.rows[room]?.members ?: 0)
+            opened[room]?.takeIf { it.timeline == timeline }?.let {
+                it.readers.load(list.rows[room]?.members ?: 0)
+                loadDetails(it)
+            }
             changed(room)
         }
     }
@@ -105,7 +148,10 @@ internal class Account(
     override fun answered(packet: Packet) = outbox.received(packet)
 
     override fun wentOnline(link: Link, update: ListUpdate) {
-        link.closed.invokeOnCompletion { opened.values.forEach { it.disconnected() } }
+        link.closed.invokeOnCompletion {
+            opened.values.forEach { it.disconnected() }
+            opened.keys.forEach(::showSoon)
+        }
         val before = list.rows.toMap()
         list.wentOnline(update)
         threadMarks.send()
@@ -146,7 +192,7 @@ internal class Account(
             if (hasOtherRights || (packet.kind == "me/sync" && packet.event.isTrue("gap"))) update(id, needsPage = true)
         }
         when (packet.kind) {
-            "rooms/stream" -> showSoon(id)
+            "rooms/stream", "rooms/meta" -> showSoon(id)
             "rooms/msg", "rooms/head", "rooms/tally", "me/rooms", "me/read", "me/threads" -> changed(id)
         }
     }
@@ -164,16 +210,21 @@ internal class Account(
     }
 
     fun show() {
+        val shownAt = now
         for (room in unshown.mapNotNull { opened[it] }) {
             room.timelines.forEach { prune(it).recount { changed(room.id) } }
+            room.details.show(list.rows[room.id], shownAt)
             room.show(outbox.of(room.id))
         }
         unshown.clear()
         val rooms = list.shown(now).map(threadMarks::withoutReadMentions)
-        onChange(rooms, outbox.size)
+        overview.show(rooms, outbox.all, connection.me)
         expiring?.cancel()
         val ofMessages = opened.values.flatMap { it.timelines }.flatMap { it.rows.values }.map { it.entry.expiresAt }
-        val next = (ofMessages + rooms.mapNotNull { it.last?.expiresAt }).minOrNull()?.takeIf { it < Long.MAX_VALUE } ?: return
+        val ofMutes = opened.values.mapNotNull { it.details.shown.value.mutedUntil }
+        val ofOthers = (previews.items.map { it.expiresAt } + rooms.mapNotNull { it.notifyUntil }).filter { it > shownAt }
+        val deadlines = ofMessages + ofMutes + ofOthers + rooms.mapNotNull { it.last?.expiresAt }
+        val next = deadlines.minOrNull()?.takeIf { it < Long.MAX_VALUE } ?: return
         expiring = scope.launch {
             delay(next - now)
             opened.keys.forEach(::changed)
@@ -204,8 +255,18 @@ internal class Account(
                 timelines[room]?.let { ranges.save(room, prune(it).newestRange()) }
             }
         }
+        receipts.save(if (savesMessages) ranges.rooms else emptySet())
+        previews.remove { !savesMessages || hasGone(it) }
+        previews.save()
         unsaved.clear()
         timelines.values.retainAll { it.room in opened || it.updating?.isActive == true }
+    }
+
+    private fun hasGone(preview: Previews.Item): Boolean {
+        val row = list.rows[preview.room] ?: return true
+        val loaded = opened[preview.room]?.timelines ?: listOfNotNull(timelines[preview.room])
+        if (preview.expiresAt <= now || preview.seq < (row.visibleFrom ?: 0)) return true
+        return timelines[preview.room]?.omits(preview.seq) == true || loaded.any { it.rows[preview.seq]?.entry?.deleted == true }
     }
 }
 

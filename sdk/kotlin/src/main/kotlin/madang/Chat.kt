@@ -8,7 +8,6 @@ import kotlinx.coroutines.SupervisorJob
 import kotlinx.coroutines.cancel
 import kotlinx.coroutines.cancelAndJoin
 import kotlinx.coroutines.flow.Flow
-import kotlinx.coroutines.flow.MutableStateFlow
 import kotlinx.coroutines.flow.StateFlow
 import kotlinx.coroutines.flow.asStateFlow
 import kotlinx.coroutines.flow.first
@@ -18,7 +17,10 @@ import kotlinx.coroutines.sync.Mutex
 import kotlinx.coroutines.sync.withLock
 import kotlinx.coroutines.withContext
 import madang.api.Call
+import madang.api.Calls
 import madang.api.ListedRoom
+import madang.api.jsonOf
+import java.net.URLEncoder
 
 /** The chat of an app. Create one for the process; any thread can call it. It starts paused, with the stored login. */
 class Chat internal constructor(
@@ -28,7 +30,7 @@ class Chat internal constructor(
     private val savesMessages: Boolean,
     issuer: (suspend () -> String)?,
     private val platform: Platform,
-) {
+) : ChatApi {
     /**
      * @param secrets keeps the refresh token, if you want it in a store that encrypts
      * @param issuer returns a valid token of your own issuer, for a login without a password
@@ -88,29 +90,35 @@ class Chat internal constructor(
     private val scope: CoroutineScope = CoroutineScope(platform.dispatcher + SupervisorJob() + onFailure)
     private val connection: Connection = Connection(scope, platform, api, login, lineage)
     private val pushTokens = PushTokens(connection) { ofPushes }
-    private val shownRooms = MutableStateFlow(emptyList<ListedRoom>())
-    private val shownUnsent = MutableStateFlow(0)
+    private val overview = Overview(platform.nodeClock)
     private val switching = Mutex() // between users
     private var account: Account? = null
     private var running: Job? = null
 
-    val status: StateFlow<Status> = connection.status.asStateFlow()
-    val user: StateFlow<String?> = connection.user.asStateFlow()
+    override val status: StateFlow<Status> = connection.status.asStateFlow()
+    override val user: StateFlow<String?> = connection.user.asStateFlow()
+    override val isGuest: StateFlow<Boolean> = connection.isGuest.asStateFlow()
 
     /** Whether the connected node is behind its cluster: new messages may be missing, and sent ones wait. */
-    val isBehind: StateFlow<Boolean> = connection.failover.isBehind.asStateFlow()
+    override val isBehind: StateFlow<Boolean> = connection.failover.isBehind.asStateFlow()
 
     /** True while the chat waits because a busy node has turned it away. It tries again by itself. */
-    val isBusy: StateFlow<Boolean> = connection.backoff.isBusy.asStateFlow()
+    override val isBusy: StateFlow<Boolean> = connection.backoff.isBusy.asStateFlow()
 
     /** The user's rooms, with the newest messages first. */
-    val rooms: StateFlow<List<ListedRoom>> = shownRooms.asStateFlow()
+    override val rooms: StateFlow<List<ListedRoom>> = overview.rooms.asStateFlow()
+
+    /** The rooms with their outbox: pinned ones first, then by their newest sent or unsent message. */
+    override val roomList: StateFlow<List<RoomRow>> = overview.rows.asStateFlow()
+
+    /** The number for the app's icon, which follows the notification settings of each room. */
+    override val badge: StateFlow<Long> = overview.badge.asStateFlow()
 
     /** The number of waiting items in the outbox. [logOut] drops them, so ask the user first. */
-    val unsent: StateFlow<Int> = shownUnsent.asStateFlow()
+    override val unsent: StateFlow<Int> = overview.unsent.asStateFlow()
 
     /** The newest failure that no caller gets: of the connection, the store or a push token. A new connection clears it. */
-    val problem: StateFlow<Throwable?> = connection.problem.asStateFlow()
+    override val problem: StateFlow<Throwable?> = connection.problem.asStateFlow()
 
     init {
         scope.launch {
@@ -127,8 +135,7 @@ class Chat internal constructor(
     /** Logs in as `name` or `namespace/name`, once. It deletes the data of another user. */
     suspend fun logIn(user: String, password: String? = null, device: String? = null): Unit = switchUser {
         val name = user.removePrefix("chat/")
-        nodes.search()
-        if (lineage.isOutdated) changeData() else lineage.update()
+        findCluster()
         val token = login.create(name, password, device)
         stop()
         if (ofUser.load<String>("name") != name) forget()
@@ -140,8 +147,46 @@ class Chat internal constructor(
         scope.launch { sendLogouts() }
     }
 
+    override suspend fun logIn(user: String, password: String) = logIn(user, password, device = null)
+
+    /** Registers a user and logs in. The node's `auth.register` decides whether that needs a [registrationToken]. */
+    override suspend fun signUp(user: String, password: String, name: String?, registrationToken: String?) {
+        val body = jsonOf("user" to user, "password" to password, "name" to name, "token" to registrationToken)
+        withContext(platform.dispatcher) { api.post("/users", body) }
+        logIn(user, password)
+    }
+
+    /** Reads public rooms without an account, until a [logIn]. It deletes the data of a user who is logged in. */
+    override suspend fun logInAsGuest(): Unit = switchUser {
+        if (isGuest.value && status.value != Status.LOGGED_OUT) return@switchUser
+        findCluster()
+        val (token, id) = login.createGuest()
+        stop()
+        forget()
+        ofUser.save("name", GUEST_NAME)
+        ofUser.save("id", id)
+        login.keepGuest(token)
+        start(GUEST_NAME)
+        scope.launch { sendLogouts() }
+    }
+
+    /** Sets the user's profile picture from a JPEG, PNG, GIF or WebP file. null removes it. It needs a network. */
+    override suspend fun setAvatar(picture: ByteArray?): Unit = withContext(platform.dispatcher) {
+        status.first { it != Status.STARTING }
+        val owner = account?.owner ?: throw loggedOut()
+        val me = connection.me
+        if (picture == null) {
+            call(Calls.userAvatarRemove(user = me))
+        } else {
+            owner.authorized { api.upload("/users/${URLEncoder.encode(me, "UTF-8")}/avatar", it, AVATAR_TYPE, picture) }
+        }
+    }
+
+    /** Returns the absolute URL for the `avatar` of a user, a peer or a sender. It needs no login. */
+    override fun avatarUrl(avatar: String) = if (avatar.startsWith("/")) nodes.url + avatar else avatar
+
     /** Deletes the user's data and ends the login, with its pushes. Without a network, a later [resume] notifies the broker. */
-    suspend fun logOut() = switchUser {
+    override suspend fun logOut() = switchUser {
         stop()
         forget()
         connection.status.value = Status.LOGGED_OUT
@@ -149,14 +194,14 @@ class Chat internal constructor(
     }
 
     /** Connects at once, or checks the open connection. Call it in the foreground, and when the network changes there. */
-    fun resume() = later {
+    override fun resume() = later {
         connection.isPaused = false
         if (status.value == Status.LOGGED_OUT && lineage.isUnknown) findData()
         sendLogouts()
     }
 
     /** Disconnects when the broker has answered all that is in flight, so that pushes begin. Call it in the background. */
-    fun pause() = later {
+    override fun pause() = later {
         connection.isPaused = true
         account?.save()
     }
@@ -165,23 +210,23 @@ class Chat internal constructor(
     fun setPushToken(provider: String, token: String) = later { pushTokens.set(provider, token) }
 
     /** Returns a room with its saved messages. It needs no network. */
-    suspend fun open(room: String): Room = opening(platform) {
+    override suspend fun open(room: String): Room = opening(platform) {
         status.first { it != Status.STARTING }
         val current = account ?: throw loggedOut()
         Room(current.open(topicLevel(room)), current)
     }
 
     /** Opens the room with another user. Its first message creates it. */
-    suspend fun openDirect(other: String): Room {
+    override suspend fun openDirect(other: String): Room {
         status.first { it != Status.STARTING }
         return open(withContext(platform.dispatcher) { listOf(connection.me, other).sorted().joinToString("~", "dm~") })
     }
 
     /** Follows a user while you collect the flow. It has null without a connection, or if you may not see the user. */
-    fun presence(user: String): Flow<Presence?> = connection.presences.of(topicLevel(user))
+    override fun presence(user: String): Flow<Presence?> = connection.presences.of(topicLevel(user))
 
     /** Makes a call of `Calls` once. It waits up to 15 s for a connection. */
-    suspend fun <T> call(call: Call<T>): T = withContext(platform.dispatcher) { connection.online().call(call) }
+    override suspend fun <T> call(call: Call<T>): T = withContext(platform.dispatcher) { connection.online().call(call) }
 
     /** Saves the messages and disconnects. The login stays. */
     suspend fun close() = switchUser {
@@ -193,6 +238,12 @@ class Chat internal constructor(
             scope.cancel()
             connection.status.value = Status.PAUSED
         }
+    }
+
+    /** Selects the stored data of the cluster that is about to get a login. */
+    private suspend fun findCluster() {
+        nodes.search()
+        if (lineage.isOutdated) changeData() else lineage.update()
     }
 
     /** Asks the node at a new address whether the store has its data under another name. */
@@ -227,10 +278,8 @@ class Chat internal constructor(
 
     private fun start(name: String) {
         connection.user.value = ofUser.load<String>("id") ?: name.substringAfter("/")
-        val current = account ?: Account(connection, ofUser, savesMessages) { list, count ->
-            shownRooms.value = list
-            shownUnsent.value = count
-        }
+        connection.isGuest.value = login.isGuest
+        val current = account ?: Account(connection, ofUser, savesMessages, overview)
         account = current
         pushTokens.forgetSent()
         connection.showOffline()
@@ -259,6 +308,7 @@ class Chat internal constructor(
         account?.end()
         account = null
         connection.user.value = null
+        connection.isGuest.value = false
     }
 
     /** The change of the status usually closes the caller's screen, which must not cancel the rest. */

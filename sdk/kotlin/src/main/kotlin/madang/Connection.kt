@@ -47,6 +47,7 @@ internal class Connection(
     val status = MutableStateFlow(Status.STARTING)
     val problem = MutableStateFlow<Throwable?>(null)
     val user = MutableStateFlow<String?>(null)
+    val isGuest = MutableStateFlow(false)
     val me get() = user.value.orEmpty()
     var link: Link? = null // while the chat is online
         private set
@@ -167,6 +168,8 @@ internal class Connection(
                 return stayOnline(next, connack, listener)
             }
         } catch (error: MadangException) {
+            // The token of another namespace connects, but may use no topic of this one.
+            if (link == null && next.wasDenied && login.usesIssuer) listener.owner.verify(token)
             if (link == null) nodes.failed(next.url)
             throw error
         } finally {
@@ -228,13 +231,14 @@ internal class Connection(
         nodes.worked(next.url)
         saveNodes()
         next.pulse.startWait = START_WAIT
-        val filters = listOf("me/#") + listener.filters + sync.start(connack, listener.syncToken)
+        val ofList = if (isGuest.value) null else sync.start(connack, listener.syncToken)
+        val filters = listOf("me/#") + listener.filters + listOfNotNull(ofList)
         next.startSubscriptions(filters)
         if (!login.usesIssuer) identify(next, listener, token)
         next.subscribe(filters)
         if (login.usesIssuer && listener.hasUnsent) identify(next, listener, token, next.call(Calls.whoami()).user)
         yield() // the outbox goes first
-        val update = sync.load(next) { identify(next, listener, token, it) }
+        val update = sync.load(next, isGuest.value) { identify(next, listener, token, it) }
         next.pulse.startWait = 0
         backoff.completeStart()
         issued = null
@@ -253,7 +257,7 @@ internal class Connection(
     }
 
     private fun received(packet: Packet, listener: Listener) {
-        if (packet.kind == "me/error" && packet.event.string("code") == "token_expiring") {
+        if (packet.kind == "me/error" && packet.event.string("code") == "token_expiring" && !isGuest.value) {
             link?.apply { scope.launch { renew(this@apply, listener.owner) } }
         }
         if (packet.kind == "users/presence") presences.received(packet) else listener.received(packet)

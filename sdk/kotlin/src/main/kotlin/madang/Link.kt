@@ -61,6 +61,8 @@ internal class Link(
         private set
     var wasLostWhileIdle = false // The node or the network has closed it, and no answer was due.
         private set
+    var wasDenied = false // The node has refused a PUBLISH as not authorized.
+        private set
     var closesWhenIdle = false
         set(closes) {
             field = closes
@@ -131,7 +133,8 @@ internal class Link(
             try {
                 val ack = puback.await()
                 if (ack.reason < 0x80) return@launch onAck(ack)
-                delay(500) // me/error has the code, and the HiveMQ client can report it after the PUBACK
+                if (ack.reason == NOT_AUTHORIZED) wasDenied = true
+                delay(ERROR_WAIT) // me/error has the code, and the HiveMQ client can report it after the PUBACK
                 throw refusal.takeIf { topic.startsWith("me/rpc/") } ?: offline("a PUBACK has the reason ${ack.reason}")
             } catch (error: MadangException) {
                 answer.completeExceptionally(error)
@@ -172,7 +175,7 @@ internal class Link(
                 return Result.success(call(call))
             } catch (error: MadangException) {
                 if (!error.isTemporary || error.code in listOf("internal", "unsupported")) return Result.failure(error)
-                delay((error.problem.retryAfter ?: 2) * 1000)
+                delay(error.retryDelay)
             }
         }
     }
@@ -209,3 +212,6 @@ private fun omitsEntry(part: JsonObject): Boolean {
     val items = (part["rooms"] ?: part["messages"]) as? JsonArray
     return "omitted" in part || items.orEmpty().any { it is JsonObject && omitsEntry(it) }
 }
+
+private const val NOT_AUTHORIZED = 0x87
+private const val ERROR_WAIT = 500L

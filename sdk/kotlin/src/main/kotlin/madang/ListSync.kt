@@ -31,7 +31,11 @@ internal class ListSync {
     }
 
     /** Returns the first update. Before that it reports whose list it is. */
-    suspend fun load(link: Link, identify: (user: String) -> Unit): ListUpdate {
+    suspend fun load(link: Link, isGuest: Boolean, identify: (user: String) -> Unit): ListUpdate {
+        if (isGuest) {
+            identify(link.call(Calls.whoami()).user)
+            return ListUpdate(emptyMap(), isWhole = true)
+        }
         val home = link.call(Calls.home(noRooms = hasChanges.takeIf { it }))
         identify(home.user.user)
         if (!hasChanges) return loadPages(link, home)

@@ -23,7 +23,8 @@ internal class Login(
     private val ending get() = secrets.section("logout") // logins whose logout has not reached the broker, by "user device"
     val exists get() = secrets.load<Token>("login") != null
     val hasLogouts get() = ending.keys().isNotEmpty()
-    val usesIssuer get() = issuer != null && secrets.load<Token>("login")?.renewal == null
+    val isGuest get() = secrets.load<Boolean>(GUEST) == true
+    val usesIssuer get() = issuer != null && !isGuest && secrets.load<Token>("login")?.renewal == null
     val needsRenewal get() = !usesIssuer && secrets.load<Token>("login")?.isFresh == false
     private val Token.isFresh get() = expiresAt > platform.nodeClock.now() + 60_000
     val device get() = secrets.load<String>("device") ?: "Android ${UUID.randomUUID()}".also { secrets.save("device", it) }
@@ -34,6 +35,15 @@ internal class Login(
         val token = if (password != null) api.post("/auth/login", body).decode() else firstIssued()
         ending.delete("$user ${name ?: device}") // it would end the new login of this device too
         token
+    }
+
+    /** Returns the token and the id of a new guest, who counts only after [keepGuest]. */
+    suspend fun createGuest(): Pair<Token, String> =
+        api.post("/auth/guest", jsonOf()).let { it.decode<Token>() to it.string("user").orEmpty() }
+
+    fun keepGuest(token: Token) {
+        secrets.save(GUEST, true)
+        keep(token)
     }
 
     fun keep(token: Token, name: String? = null) {
@@ -62,7 +72,8 @@ internal class Login(
     suspend fun token(mustRenew: Boolean = false, tries: Int = ISSUER_TRIES): String = lock.withLock {
         val saved = secrets.load<Token>("login") ?: throw loggedOut()
         if (issuer != null && usesIssuer) return@withLock issuer.token(tries)
-        val next = fresh(saved, mustRenew, rotates = true)
+        val needsNewGuest = isGuest && (mustRenew || !saved.isFresh) // A guest has no refresh token.
+        val next = if (needsNewGuest) createGuest().first else fresh(saved, mustRenew, rotates = true)
         if (secrets.load<Token>("login") != saved) throw loggedOut() // meanwhile
         if (next != saved) keep(next)
         next.token
@@ -101,8 +112,10 @@ internal class Login(
     }
 
     fun end(user: String) {
-        secrets.load<Token>("login")?.let { ending.save("$user $device", it) }
+        val wasGuest = isGuest
+        if (!wasGuest) secrets.load<Token>("login")?.let { ending.save("$user $device", it) }
         secrets.delete("login")
+        if (wasGuest) secrets.delete(GUEST)
     }
 
     /** Sends the logouts of [end]. Without a network they wait for the next call. */
@@ -121,4 +134,5 @@ internal class Login(
     }
 }
 
+private const val GUEST = "guest"
 private const val ISSUER_TRIES = 4 // for a caller that does not retry, such as logIn or an upload

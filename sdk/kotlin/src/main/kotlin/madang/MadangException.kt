@@ -25,6 +25,11 @@ sealed class MadangException(val problem: Problem) : Exception("${problem.code}:
     class Unavailable(problem: Problem) : MadangException(problem)
 }
 
+/** The ms to wait before a retry. */
+internal val MadangException.retryDelay get() = problem.retryAfter?.times(1000) ?: RETRY_DELAY
+
+private const val RETRY_DELAY = 2000L
+
 internal fun Problem.toException() = when (status.toInt()) {
     401 -> MadangException.Unauthenticated(this)
     403 -> MadangException.Forbidden(this)

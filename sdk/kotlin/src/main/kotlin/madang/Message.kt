@@ -18,7 +18,25 @@ enum class Delivery { WAITING, REFUSED, SENT }
  * A message with its edits and reactions. [entry] has all fields; its `seq` is 0 until the broker has stored it.
  * [key] stays the same meanwhile, for a list on the screen. [delivery] and [problem] also cover your changes of the message.
  */
-data class Message(val key: String, val entry: Entry, val delivery: Delivery = Delivery.SENT, val problem: Problem? = null) {
+data class Message(
+    val key: String,
+    val entry: Entry,
+    val delivery: Delivery = Delivery.SENT,
+    val problem: Problem? = null,
+    /** The files of `sendFiles`, until the broker has stored the message. */
+    val uploads: List<PendingFile> = emptyList(),
+) {
+    // Apps that were compiled before uploads was added call this constructor and this copy.
+    constructor(key: String, entry: Entry, delivery: Delivery = Delivery.SENT, problem: Problem? = null) :
+        this(key, entry, delivery, problem, emptyList())
+
+    fun copy(
+        key: String = this.key,
+        entry: Entry = this.entry,
+        delivery: Delivery = this.delivery,
+        problem: Problem? = this.problem,
+    ) = Message(key, entry, delivery, problem, uploads)
+
     val seq get() = entry.seq
     val from get() = entry.from
 
@@ -30,6 +48,9 @@ data class Message(val key: String, val entry: Entry, val delivery: Delivery = D
 
     /** The counts of the thread that this message begins, or null without answers. */
     val answers get() = entry.answers
+
+    /** What has happened in the room, if this row of a [Feed] is a system entry. */
+    val event get() = if (entry.type == "system") eventOf(entry.data) else null
 }
 
 /** A message to send, with the fields of the envelope in docs/reference/mqtt.md. [data] replaces [text]. */

@@ -25,6 +25,9 @@ class MessageThread internal constructor(
 
     suspend fun send(draft: Draft) = room.send(draft.copy(thread = seq))
 
+    suspend fun sendFiles(attachments: List<Attachment>, draft: Draft = Draft()) =
+        room.sendFiles(attachments, draft.copy(thread = seq))
+
     /** Takes the newest answer that the user has seen. The mentions up to that answer end. */
     fun markRead(message: Message) = room.markRead(this, message)
 

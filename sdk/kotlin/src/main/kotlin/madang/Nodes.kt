@@ -35,7 +35,7 @@ internal class Nodes(urls: List<String>, private val platform: Platform) {
         }
     }
 
-    var url = given[0]
+    @Volatile var url = given[0]
         private set
 
     fun worked(at: String) {

@@ -1,6 +1,8 @@
 package madang
 
 import kotlinx.coroutines.Job
+import kotlinx.coroutines.channels.BufferOverflow
+import kotlinx.coroutines.flow.MutableSharedFlow
 import kotlinx.coroutines.flow.MutableStateFlow
 import kotlinx.coroutines.launch
 import kotlinx.serialization.json.JsonObject
@@ -12,15 +14,18 @@ import madang.api.number
 import madang.api.string
 
 /** OpenRoom has what the screens of one room show, with the values that nobody stores. */
-internal class OpenRoom(val id: String, val timeline: Timeline, private val connection: Connection) {
+internal class OpenRoom(val id: String, val timeline: Timeline, val readers: Readers, private val connection: Connection) {
     val filter = "rooms/$id/#"
     val messages = MutableStateFlow(emptyList<Message>())
     val typing = MutableStateFlow(emptySet<String>())
     val problem = MutableStateFlow<MadangException?>(null)
     val presence = RoomPresence()
-    val readers = Readers(id, connection)
+    val isCurrent = MutableStateFlow(false)
+    val cheers = MutableSharedFlow<Map<String, Long>>(0, BUFFERED_CHEERS, BufferOverflow.DROP_OLDEST)
+    val details = DetailsSync(id, connection)
+    val windows = ArrayList<Window>()
     val threads = ArrayList<MessageThread>()
-    val timelines get() = listOf(timeline) + threads.map { it.timeline }
+    val timelines get() = listOf(timeline) + threads.map { it.timeline } + windows
     var screens = 0
     private var typedAt = Long.MIN_VALUE
     private val streams = HashMap<Long, String>() // the texts so far; a piece can come before its message
@@ -29,7 +34,17 @@ internal class OpenRoom(val id: String, val timeline: Timeline, private val conn
     fun show(unsent: List<Unsent>) {
         messages.value = timeline.messages(unsent).map(::withStream)
         for (thread in threads) thread.show(thread.timeline.messages(unsent).map(::withStream))
+        for (window in windows) {
+            window.borrow(timeline)
+            window.show(window.messages(unsent).map(::withStream))
+        }
         problem.value = timeline.refusal.takeUnless { it is MadangException.NotFound && id.startsWith("dm~") }
+        isCurrent.value = timeline.isCurrent
+    }
+
+    /** Returns the loaded message that has this file. */
+    fun messageWith(fileId: String) = timelines.firstNotNullOfOrNull { loaded ->
+        (loaded.rows.values.map { it.entry } + loaded.acked).find { entry -> entry.files.orEmpty().any { it.id == fileId } }
     }
 
     private fun withStream(message: Message): Message {
@@ -40,7 +55,11 @@ internal class OpenRoom(val id: String, val timeline: Timeline, private val conn
     fun end() {
         messages.value = emptyList()
         threads.forEach { it.show(emptyList()) }
-        readers.shown.value = Receipts(emptyMap())
+        windows.forEach { it.shown.clear() }
+        readers.shown.value = Receipts()
+        readers.members.value = emptyList()
+        details.shown.value = RoomDetails()
+        isCurrent.value = false
     }
 
     fun threadMarked(root: Long, read: Long) = timelines.forEach { it.threadMarked(root, read) }
@@ -54,7 +73,7 @@ internal class OpenRoom(val id: String, val timeline: Timeline, private val conn
     /** Never waits for a connection, since a late value is wrong (rule 22 of docs/build/clients.md). */
     fun type() {
         val now = connection.platform.now()
-        val link = connection.link?.takeIf { now >= typedAt + 3000 } ?: return
+        val link = connection.link?.takeIf { now >= typedAt + TYPING_INTERVAL && !connection.isGuest.value } ?: return
         typedAt = now
         link.notify("rooms/$id/live/typing/${connection.me}", "1")
     }
@@ -62,19 +81,29 @@ internal class OpenRoom(val id: String, val timeline: Timeline, private val conn
     fun received(packet: Packet, onChange: () -> Unit) {
         when (packet.kind) {
             "rooms/msg" -> arrived(packet.entry)
-            "rooms/tally" -> packet.event["reactions"]?.let { all -> timelines.forEach { it.tallied(all.decode()) } }
+            "rooms/tally" -> tallied(packet.event)
             "rooms/presence", "rooms/occupancy" -> presence.received(packet)
             "rooms/receipts" -> readers.received(packet.event)
-            "rooms/meta" -> readers.hidesHistory = packet.event.string("history") == "joined"
+            "rooms/meta" -> described(packet.event)
             "me/threads" -> threadMarked(packet.event.number("thread") ?: 0, packet.event.number("read") ?: 0)
             "rooms/stream" -> addPiece(packet.event, onChange)
             "rooms/live" -> if (packet.path[3] == "typing") setTyping(packet.path[4], packet.payload != "")
         }
     }
 
+    private fun tallied(tally: JsonObject) {
+        tally["reactions"]?.let { all -> timelines.forEach { it.tallied(all.decode()) } }
+        tally["cheer"]?.let { cheers.tryEmit(it.decode()) }
+    }
+
+    private fun described(meta: JsonObject) {
+        readers.hidesHistory = meta.string("history") == "joined"
+        details.received(meta)
+    }
+
     private fun arrived(entry: Entry) {
         timelines.forEach { it.arrived(entry) }
-        if (entry.type == "system" && entry.data.string("event") in MEMBER_EVENTS) readers.membersChanged()
+        if (entry.type == "system") eventOf(entry.data).also(readers::happened).also(details::happened)
         if (entry.isMessage && entry.silent != true) readers.wrote(entry.from.user)
         setTyping(entry.from.user, false)
         if (entry.type == "edit" || entry.type == "delete") streams.remove(entry.target)
@@ -101,4 +130,5 @@ internal class OpenRoom(val id: String, val timeline: Timeline, private val conn
     }
 }
 
-private val MEMBER_EVENTS = listOf("joined", "invited", "left", "removed", "banned")
+private const val TYPING_INTERVAL = 3000L
+private const val BUFFERED_CHEERS = 16 // seconds that a slow collector may lag

@@ -1,59 +1,91 @@
 package madang
 
 import kotlinx.coroutines.CompletableDeferred
+import kotlinx.coroutines.CoroutineScope
 import kotlinx.coroutines.Job
 import kotlinx.coroutines.delay
+import kotlinx.coroutines.isActive
 import kotlinx.coroutines.launch
-import kotlinx.serialization.Serializable
+import kotlinx.coroutines.sync.Mutex
+import kotlinx.coroutines.sync.withLock
 import kotlinx.serialization.json.JsonObject
 import madang.api.Entry
-import madang.api.EntryFilesItem
 import madang.api.Problem
 import madang.api.Sender
+import madang.api.UploadedFile
 import madang.api.decode
 import madang.api.jsonOf
 import madang.api.number
 import madang.api.string
 import java.util.UUID
 
-/** Unsent is a message, or a change of one, that the broker has not stored. */
-@Serializable
-internal data class Unsent(val place: Long, val payload: String, val entry: Entry, val problem: Problem? = null) {
-    val isRefused get() = problem?.toException()?.isTemporary == false || problem?.code == "internal"
-    val topic get() = "rooms/${entry.room}/send/${entry.type}"
-}
-
 /** Outbox stores each item before it sends it, and always sends the same bytes (rules 16 to 20 of docs/build/clients.md). */
 internal class Outbox(
+    scope: CoroutineScope,
     private val connection: Connection,
-    private val saved: Section,
+    owner: Owner,
+    ofUser: Section,
     private val onChange: (room: String, stored: Entry?) -> Unit,
 ) {
+    private val saved = ofUser.section("outbox")
+    private val pieces = FilePieces(ofUser.section("file"), connection.platform) { scope.isActive }
+    private val uploader = Uploader(scope, connection, owner, pieces, this)
+    private val copying = Mutex() // keeps messages with files in the order of the calls
     private val items = saved.keys().mapNotNull { saved.load<Unsent>(it) }.associateByTo(sortedMapOf()) { it.place }
     private var lastPlace = items.keys.lastOrNull() ?: 0
     private val senders = HashMap<String, Job>() // by room
     private val inFlight = HashMap<CompletableDeferred<Long>, Unsent>()
     val size get() = items.values.count { !it.isRefused }
+    val all: Collection<Unsent> get() = items.values
+
+    init {
+        pieces.retain(all.flatMap { it.files })
+    }
 
     fun of(room: String) = items.values.filter { it.entry.room == room }
 
-    fun add(room: String, type: String, envelope: JsonObject, files: List<EntryFilesItem>? = null) {
+    suspend fun add(room: String, draft: Draft, attachments: List<Attachment>) = copying.withLock {
+        pieces.copy(attachments) { add(room, topicLevel(draft.type), draft.envelope(), draft.files, it) }
+    }
+
+    fun add(
+        room: String,
+        type: String,
+        envelope: JsonObject,
+        uploaded: List<UploadedFile> = emptyList(),
+        files: List<StoredFile> = emptyList(),
+    ) {
         val sent = JsonObject(jsonOf("cid" to "${UUID.randomUUID()}") + envelope)
-        val shown = JsonObject(sent - "files").decode<Entry>()
-            .copy(room = room, type = type, from = Sender(user = connection.me), ts = connection.platform.now(), files = files)
-        put(Unsent(++lastPlace, "$sent", shown))
+        val shown = JsonObject(sent - "files").decode<Entry>().copy(
+            room = room,
+            type = type,
+            from = Sender(user = connection.me),
+            ts = connection.platform.now(),
+            files = uploaded.asItems().ifEmpty { null },
+        )
+        put(Unsent(++lastPlace, "$sent", shown, files = files))
         connection.hurry()
     }
 
+    suspend fun read(file: StoredFile) = pieces.contentOf(file).read(0, Int.MAX_VALUE)
+
     fun retry(item: Unsent) {
-        put(item.copy(problem = null, entry = item.entry.copy(ts = connection.platform.now())))
+        put(item.retried(connection.platform.now()))
         connection.hurry()
+    }
+
+    /** Changes an item, unless it has left the outbox. */
+    fun update(place: Long, saves: Boolean = true, change: (Unsent) -> Unsent) {
+        items[place]?.let { put(change(it), saves) }
     }
 
     fun remove(item: Unsent, seq: Long? = null) {
         saved.delete("${item.place}")
         items.remove(item.place)
-        onChange(item.entry.room, seq?.let { item.entry.copy(seq = it, ts = connection.platform.nodeClock.now()) })
+        uploader.abort(item)
+        onChange(item.entry.room, seq?.let { item.fullEntry.copy(seq = it, ts = connection.platform.nodeClock.now()) })
+        if (item.files.isNotEmpty()) start(item.entry.room) // It may have held back later files.
+        item.files.forEach(pieces::delete)
     }
 
     /** Removes the items, unless one of them is on its way to the broker. */
@@ -63,8 +95,8 @@ internal class Outbox(
         return true
     }
 
-    private fun put(item: Unsent) {
-        saved.save("${item.place}", item)
+    private fun put(item: Unsent, saves: Boolean = true) {
+        if (saves) saved.save("${item.place}", item)
         items[item.place] = item
         start(item.entry.room)
         onChange(item.entry.room, null)
@@ -72,29 +104,36 @@ internal class Outbox(
 
     fun startAll() = items.values.forEach { start(it.entry.room) }
 
+    /** Returns the next item to publish. Messages with files keep their order, and others overtake them. */
+    private fun next(room: String): Unsent? {
+        val waiting = of(room).filter { !it.isRefused }
+        val firstWithFiles = waiting.find { it.files.isNotEmpty() }
+        return waiting.find { it.files.isEmpty() || (it === firstWithFiles && !it.needsUpload) }
+    }
+
     private fun start(room: String) {
+        uploader.start(room)
         val link = connection.identifiedLink?.takeIf { senders[room]?.isActive != true } ?: return
         senders[room] = link.scope.launch {
             while (true) {
-                val item = of(room).find { !it.isRefused } ?: break
+                val item = next(room) ?: break
                 try {
                     remove(item, send(link, item))
                 } catch (error: MadangException) {
                     put(item.copy(problem = error.problem))
-                    if (error.isTemporary) delay((error.problem.retryAfter ?: 2) * 1000)
+                    if (error.isTemporary) delay(error.retryDelay)
                 }
             }
         }
     }
 
     private suspend fun send(link: Link, item: Unsent): Long {
-        if (connection.platform.now() - item.entry.ts > DEDUPE_WINDOW) {
-            throw failure(400, "too_old", "The message has waited for 72 hours; check whether it has arrived.")
-        }
+        item.checkAge(connection.platform.now())
+        val payload = item.fullPayload
         val answer = CompletableDeferred<Long>().also { inFlight[it] = item }
         try {
-            link.request(item.topic, item.payload, answer) { answer.complete(it.seq ?: 0) }
-            return link.await(answer, item.payload)
+            link.request(item.topic, payload, answer) { answer.complete(it.seq ?: 0) }
+            return link.await(answer, payload)
         } finally {
             inFlight.remove(answer)
         }
@@ -112,5 +151,3 @@ internal class Outbox(
         }
     }
 }
-
-private const val DEDUPE_WINDOW = 72 * 3_600_000

@@ -14,8 +14,9 @@ internal class Owner(private val connection: Connection, private val saved: Sect
         val id = saved.load<String>("id")
         // The name that logIn got need not be the id, as for a visitor. The token of logIn then stands for the owner.
         val isOwner = if (id != null) id == user else user == name.substringAfter("/") || login.hasSubjectOf(token)
-        if (!isOwner) throw otherUser(user)
-        if (id == null) saved.save("id", user)
+        val isNextGuest = login.isGuest && user.startsWith(GUEST_NAME) // Each token of a guest has a new id.
+        if (!isOwner && !isNextGuest) throw otherUser(user)
+        if (id != user) saved.save("id", user)
         connection.user.value = user
         if (!login.usesIssuer) return
         login.keepIssued(token)
@@ -36,12 +37,17 @@ internal class Owner(private val connection: Connection, private val saved: Sect
         checkActive()
         confirmed?.let { if (login.usesIssuer && !mustRenew) return it }
         val token = login.token(mustRenew)
-        val caller = if (login.usesIssuer) connection.api.get("/whoami", token).decode<Whoami>() else null
         checkActive()
-        if (caller == null) return token
+        if (login.usesIssuer) verify(token)
+        return token
+    }
+
+    /** Asks a node over HTTP whose token this is, and throws unless it is the owner's. */
+    suspend fun verify(token: String) {
+        val caller = connection.api.get("/whoami", token).decode<Whoami>()
+        checkActive()
         if (caller.namespace != name.substringBefore("/", "chat")) throw otherUser("${caller.namespace}/${caller.user}")
         confirm(token, caller.user)
-        return token
     }
 
     private fun checkActive() {
@@ -56,3 +62,6 @@ internal class Owner(private val connection: Connection, private val saved: Sect
 
 /** This key is set after a refused token of the issuer. The app's user may have changed, so the saved data stays closed. */
 internal const val NEEDS_LOGIN = "needs_login"
+
+/** The start of each guest's id, and the saved name of a guest. */
+internal const val GUEST_NAME = "guest~"

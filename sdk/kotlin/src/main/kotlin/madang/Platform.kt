@@ -66,7 +66,7 @@ internal open class Platform(proxyFallback: Boolean = true) {
             http.connectTimeout = CONNECT_TIME.toInt()
             http.readTimeout = if (type == FILE_TYPE) LONGEST_UPLOAD_WAIT else RESPONSE_TIME.toInt()
             http.instanceFollowRedirects = false
-            if (isAppend) http.requestMethod = "PUT"
+            if (isAppend || type == AVATAR_TYPE) http.requestMethod = "PUT"
             http.doOutput = content != null
             http.setRequestProperty("Content-Type", type)
             // An idle connection may die with that of MQTT, so only the parts of an upload share one.
@@ -128,6 +128,7 @@ internal const val PART_TYPE = "application/json; charset=utf-8" // Another part
 internal const val APPEND_TYPE = "application/offset+octet-stream" // a binary part, sent by PUT; another one follows
 internal const val LAST_APPEND_TYPE = "$APPEND_TYPE; part=last"
 internal const val FILE_TYPE = "application/octet-stream"
+internal const val AVATAR_TYPE = "$FILE_TYPE; use=avatar" // a whole picture, sent by PUT
 internal const val STALL_TIME = 30_000L
 internal const val CONNECT_TIME = 30_000L
 internal const val RESPONSE_TIME = 45_000L // a node waits 30 s for its quorum

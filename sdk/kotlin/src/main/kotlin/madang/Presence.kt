@@ -48,12 +48,14 @@ internal class UserPresences(private val connection: Connection) {
 /** RoomPresence applies the topics presence and occupancy of one room. */
 internal class RoomPresence {
     val shown = MutableStateFlow(Online())
-    private var count = 0L
+    val viewers = MutableStateFlow(0L)
+    private var count = 0L // It includes guests, whom the list omits.
     private var version = 0L // the list includes all changes up to it
 
     fun disconnected() {
         count = 0
         shown.value = Online()
+        viewers.value = 0
     }
 
     fun received(packet: Packet) {
@@ -71,5 +73,6 @@ internal class RoomPresence {
             version = next
         }
         shown.value = Online(users?.size?.toLong() ?: count, users)
+        viewers.value = maxOf(count, shown.value.count)
     }
 }

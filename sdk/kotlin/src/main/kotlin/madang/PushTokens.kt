@@ -22,7 +22,7 @@ internal class PushTokens(private val connection: Connection, private val curren
     fun forgetSent() = sent.clear()
 
     fun send() {
-        val link = connection.link ?: return
+        val link = connection.link?.takeUnless { connection.isGuest.value } ?: return
         link.scope.launch { sending.withLock { saved.keys().forEach { send(link, it) } } }
     }
 

@@ -3,8 +3,10 @@ package madang
 import kotlinx.coroutines.Job
 import kotlinx.coroutines.flow.MutableStateFlow
 import kotlinx.coroutines.launch
+import kotlinx.serialization.Serializable
 import kotlinx.serialization.json.JsonObject
 import madang.api.Calls
+import madang.api.ListedMember
 import madang.api.number
 import madang.api.string
 
@@ -12,7 +14,11 @@ import madang.api.string
  * The marks of a room's members. Each list has ids of users, without you and the writer of the message.
  * A member who joined after a message has got or read it only after reading on or writing.
  */
-class Receipts internal constructor(private val marks: Map<String, Marks>, private val hidesHistory: Boolean = false) {
+class Receipts internal constructor(private val marks: Map<String, Marks>, private val hidesHistory: Boolean) {
+    /** For fakes. Each map has the newest seq that a user has read or received. */
+    constructor(read: Map<String, Long> = emptyMap(), delivered: Map<String, Long> = emptyMap()) :
+        this((read.keys + delivered.keys).associateWith { Marks(read[it] ?: 0, delivered[it] ?: 0) }, false)
+
     fun readBy(message: Message): List<String> = select(message) { hasReached(read, it) }
 
     fun deliveredTo(message: Message): List<String> = select(message) { hasReached(maxOf(read, delivered), it) }
@@ -36,26 +42,42 @@ class Receipts internal constructor(private val marks: Map<String, Marks>, priva
  * Marks has the marks of one member, and the seq with which the membership began.
  * [isActive] says that the member has written, or has got the history as unread.
  */
+@Serializable
 internal data class Marks(val read: Long = 0, val delivered: Long = 0, val since: Long = 0, val isActive: Boolean = false)
 
-/** Readers keeps the receipts of an open room current. */
-internal class Readers(private val room: String, private val connection: Connection) {
-    val shown = MutableStateFlow(Receipts(emptyMap()))
-    private var marks = emptyMap<String, Marks>()
+/** Readers keeps the members and the receipts of an open room current. */
+internal class Readers(
+    private val room: String,
+    saved: RoomMarks,
+    private val connection: Connection,
+    private val onChange: (RoomMarks) -> Unit,
+) {
+    val shown = MutableStateFlow(Receipts(saved.marks, saved.hidesHistory))
+    val members = MutableStateFlow(emptyList<ListedMember>())
+    private var marks = saved.marks
         set(next) {
-            if (next != field) shown.value = Receipts(next - connection.me, hidesHistory)
+            if (next == field) return
             field = next
+            show()
         }
 
     /** Whether new members cannot read earlier messages. */
-    var hidesHistory = false
+    var hidesHistory = saved.hidesHistory
         set(next) {
-            if (next != field) shown.value = Receipts(marks - connection.me, next)
+            if (next == field) return
             field = next
+            show()
         }
+    private var wantsMembers = false // Only an app that reads the members of a large room pays for the call.
     private var loading: Job? = null
     private var isOutdated = false
     private var isLarge = false
+
+    private fun show() {
+        val others = marks - connection.me
+        shown.value = Receipts(others, hidesHistory)
+        onChange(RoomMarks(others, hidesHistory))
+    }
 
     fun received(receipt: JsonObject) {
         val user = receipt.string("user") ?: return
@@ -68,28 +90,44 @@ internal class Readers(private val room: String, private val connection: Connect
     }
 
     /** Loads the marks of a room with so many members. */
-    fun load(members: Long) {
-        isLarge = members > SMALL_ROOM
+    fun load(count: Long) {
+        isLarge = count > SMALL_ROOM
         if (isLarge) marks = emptyMap()
-        membersChanged()
+        if (!isLarge || wantsMembers) reload()
     }
 
-    /** Loads the members again. Large rooms have too many such changes, and no receipts. */
-    fun membersChanged() {
+    fun wantMembers() {
+        if (isLarge && !wantsMembers && members.value.isEmpty()) reload()
+        wantsMembers = true
+    }
+
+    /** Loads the members of a small room again. A large room has too many events for that, so it applies them to its page. */
+    fun happened(event: RoomEvent) {
+        val isAddition = event.type in ADDITIONS
+        if (!isAddition && event.type !in REMOVALS && event.type != "role") return
+        if (!isLarge) return reload()
+        val user = event.user ?: return
+        val page = members.value
+        if (event.type in REMOVALS) members.value = page.filter { it.user != user }
+        val fits = isAddition && page.size in 1 until SMALL_ROOM && page.none { it.user == user }
+        if (fits) members.value = page + ListedMember(user = user, role = "member")
+    }
+
+    private fun reload() {
         isOutdated = true
-        val link = connection.link?.takeIf { loading?.isActive != true } ?: return
+        val link = connection.link?.takeIf { loading?.isActive != true && !connection.isGuest.value } ?: return
         loading = link.scope.launch {
-            while (isOutdated && !isLarge) {
+            do {
                 isOutdated = false
                 val page = link.callOrNull(Calls.members(room = room, limit = SMALL_ROOM))
                 isLarge = (page?.total ?: 0) > SMALL_ROOM
-                val members = page?.members.orEmpty().filter { it.read != null }
-                marks = members.associate { member ->
+                members.value = page?.members.orEmpty()
+                marks = members.value.filter { it.read != null }.associate { member ->
                     val next = advanced(member.user, member.read, member.delivered)
                     val isActive = (member.read ?: 0) < member.since || (next.since == member.since && next.isActive)
                     member.user to next.copy(since = member.since, isActive = isActive)
                 }
-            }
+            } while (isOutdated && !isLarge)
         }
     }
 
@@ -99,3 +137,6 @@ internal class Readers(private val room: String, private val connection: Connect
         return old.copy(read = maxOf(old.read, read ?: 0), delivered = maxOf(old.delivered, delivered ?: 0))
     }
 }
+
+private val ADDITIONS = listOf("joined", "invited")
+private val REMOVALS = listOf("left", "removed", "banned")

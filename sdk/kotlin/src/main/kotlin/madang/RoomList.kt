@@ -52,6 +52,9 @@ internal class RoomList(private val connection: Connection, private val saved: S
         row.withoutExpired(now).copy(unread = unread)
     }
 
+    /** Returns the newest mark of any device, or null for a room without a row. */
+    fun readMark(room: String) = rows[room]?.let { maxOf(it.read ?: 0, read[room] ?: 0) }
+
     fun markRead(room: String, seq: Long) {
         if (seq <= (read[room] ?: 0)) return
         read[room] = seq

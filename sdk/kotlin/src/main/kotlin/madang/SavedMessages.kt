@@ -13,6 +13,8 @@ internal class SavedMessages(private val saved: Section) {
         }
     }
 
+    val rooms: Set<String> get() = expiries.keys
+
     fun expiredRooms(now: Long) = expiries.filterValues { it <= now }.keys
 
     fun load(room: String): SavedRange {

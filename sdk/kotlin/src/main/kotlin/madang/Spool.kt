@@ -11,11 +11,20 @@ import java.io.IOException
 import java.io.InputStream
 import java.io.RandomAccessFile
 
+/** Content is the source of an upload. */
+internal interface Content {
+    val size: Long
+
+    suspend fun read(offset: Long, most: Int): ByteArray
+}
+
 /** Spool copies a stream of the app to a temporary file. An upload in parts needs the size first, and may read bytes twice. */
-internal class Spool(private val platform: Platform) : Closeable {
+internal class Spool(private val platform: Platform) :
+    Content,
+    Closeable {
     private val path = File.createTempFile("madang", null)
     private val file = RandomAccessFile(path, "rw").also { path.delete() } // A killed app then leaves nothing behind.
-    val size get() = file.length()
+    override val size get() = file.length()
 
     suspend fun fill(content: () -> InputStream) {
         val stream = awaitApp { content() }
@@ -31,7 +40,7 @@ internal class Spool(private val platform: Platform) : Closeable {
         }
     }
 
-    suspend fun read(offset: Long, most: Int) = withContext(platform.blocking) {
+    override suspend fun read(offset: Long, most: Int) = withContext(platform.blocking) {
         file.seek(offset)
         ByteArray(minOf(most.toLong(), size - offset).toInt()).also { file.readFully(it) }
     }

@@ -1,6 +1,7 @@
 package madang
 
 import madang.api.json
+import kotlin.io.encoding.Base64
 
 /** Keeps texts across restarts. A chat calls it off the main thread, one call at a time. Android has `SqliteStore`. */
 interface Store {
@@ -21,6 +22,10 @@ internal class Section(val store: Store, val prefix: String) {
     inline fun <reified T> load(key: String): T? = store[prefix + key]?.let { json.decodeFromString<T>(it) }
 
     inline fun <reified T> save(key: String, value: T) = store.set(prefix + key, json.encodeToString(value))
+
+    fun loadBytes(key: String) = store[prefix + key]?.let { Base64.decode(it) }
+
+    fun saveBytes(key: String, bytes: ByteArray) = store.set(prefix + key, Base64.encode(bytes))
 
     fun delete(key: String) = store.set(prefix + key, null)
 

@@ -20,7 +20,7 @@ internal class ThreadMarks(private val connection: Connection, private val saved
 
     /** Returns whether the mark has moved. */
     fun mark(room: String, thread: Long?, seq: Long): Boolean {
-        if (seq <= (highest[room to thread] ?: 0)) return false
+        if (connection.isGuest.value || seq <= (highest[room to thread] ?: 0)) return false
         highest[room to thread] = seq
         unsent = unsent.filterNot { it.room == room && it.thread == thread } + Mark(room, thread, seq)
         send()

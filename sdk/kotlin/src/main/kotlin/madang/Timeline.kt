@@ -20,7 +20,7 @@ internal data class Row(val entry: Entry, val asOf: Long) {
 internal class SavedRange(val seen: Long = 0, val rows: List<Row> = emptyList())
 
 /** Timeline has the newest messages of one room, or of one [thread] in it (rules 10 to 14 of docs/build/clients.md). */
-internal class Timeline(
+internal open class Timeline(
     val room: String,
     saved: SavedRange,
     private val connection: Connection,
@@ -42,14 +42,34 @@ internal class Timeline(
     private val loading = Mutex()
     private var maxRows = MAX_ENTRIES
     private var maxCharacters = MAX_CHARACTERS // both limits grow with the pages that the user asks for
-    private var older: Long? = null // the cursor of the next older page
+    protected var older: Long? = null // the cursor of the next older page
+    var hasOlder = true
+        protected set
+    var onDeletion: (seq: Long) -> Unit = {} // also for messages that are not loaded
     private val characters get() = rows.values.sumOf { it.size }
 
     fun prune(now: Long, visibleFrom: Long) {
         remove { it.expiresAt <= now || it.seq < visibleFrom }
-        val kept = newest(maxRows, maxCharacters)
-        if (kept.size < rows.size) older = kept[0].entry.seq.also { rows.headMap(it).keys.retainAll(setOf(thread)) }
+        trim()
         acked.removeAll { it.seq <= seen }
+    }
+
+    protected open fun trim() = keepNewest(maxRows, maxCharacters)
+
+    protected fun keepNewest(count: Int, budget: Int) {
+        val kept = newest(count, budget)
+        if (kept.size == rows.size) return
+        older = kept[0].entry.seq.also { rows.headMap(it).keys.retainAll(setOf(thread)) }
+        hasOlder = true
+    }
+
+    /** Reports whether a new entry gets a row. */
+    protected open fun shows(entry: Entry) = entry.isMessage && (thread == null || entry.thread == thread)
+
+    /** Reports whether the loaded range of a whole room shows that a message no longer exists, as after a restore. */
+    fun omits(seq: Long): Boolean {
+        val isInRange = seq <= seen && (!hasOlder || seq > (rows.keys.firstOrNull() ?: seen))
+        return refusal != null || (isCurrent && isInRange && seq !in rows)
     }
 
     private fun remove(hasGone: (Entry) -> Boolean) {
@@ -115,7 +135,7 @@ internal class Timeline(
     }
 
     /** Holds back live entries during a call, since its answer may lack them. */
-    private suspend fun <T> holding(load: suspend () -> T) = try {
+    protected suspend fun <T> holding(load: suspend () -> T) = try {
         loading.withLock { load() }
     } finally {
         release()
@@ -129,7 +149,7 @@ internal class Timeline(
     }
 
     /** Returns whether the room has even older messages. */
-    suspend fun loadOlder(link: Link) = holding {
+    open suspend fun loadOlder(link: Link): Boolean = holding {
         val before = older ?: rows.keys.firstOrNull()
         val page = link.call(Calls.history(room = room, thread = thread, before = before, limit = PAGE_SIZE))
         add(page)
@@ -150,11 +170,14 @@ internal class Timeline(
         return false
     }
 
-    private suspend fun loadPage(link: Link, size: Long) {
+    protected open suspend fun firstPage(link: Link, size: Long) =
+        link.call(Calls.history(room = room, thread = thread, limit = size))
+
+    protected open suspend fun loadPage(link: Link, size: Long) {
         needsPage = true
         uncounted.clear()
         val page = try {
-            link.call(Calls.history(room = room, thread = thread, limit = size)).also { refusal = null }
+            firstPage(link, size).also { refusal = null }
         } catch (error: MadangException) {
             if (error.isTemporary) throw error
             Page().also { refusal = error }
@@ -166,23 +189,28 @@ internal class Timeline(
         needsPage = refusal != null
     }
 
-    private fun add(page: Page) {
-        page.messages.filter { it.isWellFormed }.associateTo(rows) { it.seq to Row(it, page.head) }
+    /** Adds the oldest page so far. */
+    protected fun add(page: Page) {
+        put(page)
         older = page.next
+        hasOlder = page.more
+    }
+
+    protected fun put(page: Page) {
+        page.messages.filter { it.isWellFormed }.associateTo(rows) { it.seq to Row(it, page.head) }
     }
 
     private fun fold(entry: Entry) {
         if (entry.seq <= seen || !entry.isWellFormed) return
         seen = entry.seq
         count(entry)
+        if (entry.type == "delete") entry.target?.let(onDeletion)
         if (!entry.isMessage) {
             change(entry.target) { if (it.asOf < entry.seq) it.entry.changedBy(entry, connection.me) else it.entry }
-            return
+        } else if (entry.collapseKey != null) {
+            remove { it.collapseKey == entry.collapseKey && it.from.user == entry.from.user && it.seq < entry.seq }
         }
-        if (entry.collapseKey != null) {
-            remove { it.collapseKey == entry.collapseKey && it.from.user == entry.from.user }
-        }
-        if (thread == null || entry.thread == thread) rows[seen] = Row(entry, seen)
+        if (shows(entry) && seen !in rows) rows[seen] = Row(entry, seen)
     }
 
     /** Applies an entry to the counts of its thread, by the rules of docs/features/threads.md. */
@@ -212,9 +240,12 @@ internal class Timeline(
         rows[seq ?: 0]?.let { rows[it.entry.seq] = it.copy(entry = to(it)) }
     }
 
-    private fun newest(count: Int, budget: Int): List<Row> {
+    private fun newest(count: Int, budget: Int) = fitting(rows.values.toList().asReversed(), count, budget).asReversed()
+
+    /** Returns the first rows that fit into a count and a budget of characters. */
+    protected fun fitting(candidates: List<Row>, count: Int, budget: Int): List<Row> {
         var left = budget
-        return rows.values.toList().takeLast(count).takeLastWhile { row -> (left > 0).also { left -= row.size } }
+        return candidates.take(count).takeWhile { row -> (left > 0).also { left -= row.size } }
     }
 
     fun newestRange() = SavedRange(if (needsPage) 0 else seen, newest(SAVED_MESSAGES, SAVED_CHARACTERS))
@@ -225,12 +256,11 @@ internal class Timeline(
         val cids = HashSet<String>() // after the window of dedupe, one can repeat
         val keyOf = { entry: Entry -> entry.cid?.takeIf { entry.from.user == me && cids.add(it) }?.let { "cid $it" } }
         val shown = rows.values.mapTo(ArrayList()) { Message(keyOf(it.entry) ?: "${it.entry.seq}", it.entry) }
-        val own = acked.map { Message("", it) } +
-            unsent.map { Message("", it.entry, if (it.isRefused) Delivery.REFUSED else Delivery.WAITING, it.problem) }
+        val own = acked.map { Message("", it) } + unsent.map { it.asMessage() }
         for (item in own) {
             val at = shown.indexOfLast { it.seq == item.entry.target }
             if (at >= 0) shown[at] = item.copy(key = shown[at].key, entry = shown[at].entry.changedBy(item.entry, me))
-            val standsAlone = item.entry.isMessage || (at < 0 && item.delivery == Delivery.REFUSED)
+            val standsAlone = if (item.entry.isMessage) shows(item.entry) else at < 0 && item.delivery == Delivery.REFUSED
             if (standsAlone) keyOf(item.entry)?.let { shown += item.copy(key = it) }
         }
         return shown
@@ -239,6 +269,6 @@ internal class Timeline(
 
 internal const val PAGE_SIZE = 50L
 private const val MAX_ENTRIES = 1000
-private const val MAX_CHARACTERS = 8_000_000
+internal const val MAX_CHARACTERS = 8_000_000
 private const val SAVED_MESSAGES = 200
 private const val SAVED_CHARACTERS = 500_000

@@ -12,17 +12,25 @@ import java.net.URLEncoder
 import kotlin.io.encoding.Base64
 
 /** Upload sends one file. A large file goes in parts of files.append, and continues at the node's offset after a failure. */
-internal class Upload(private val account: Account, room: String, private val name: String, private val content: Spool) {
-    private val api = account.connection.api
-    private val platform = account.connection.platform
+internal class Upload(
+    private val connection: Connection,
+    private val owner: Owner,
+    room: String,
+    private val name: String,
+    private val content: Content,
+    private val onProgress: (FileProgress) -> Unit = {},
+) {
+    private val api = connection.api
+    private val platform = connection.platform
     private val path = "/rooms/${URLEncoder.encode(room, "UTF-8")}"
     private var partSize = SMALLEST_PART
     private var largestPart = LARGEST_PART // shrinks after a 413, and never grows again
     private var isBinary = true // false after a node or a proxy has refused files.append
 
-    suspend fun run(): UploadedFile = api.uploadSlots.withPermit {
+    /** [unfinished] is the id of an upload that an earlier process began. */
+    suspend fun run(unfinished: String? = null): UploadedFile = api.uploadSlots.withPermit {
         val file = if (content.size <= LARGEST_WHOLE) sendWhole() else null
-        file ?: sendInParts()
+        file ?: sendInParts(unfinished)
     }
 
     /** Returns null if the request is too large, because a proxy may still accept parts. */
@@ -30,19 +38,20 @@ internal class Upload(private val account: Account, room: String, private val na
         val target = "$path/files?name=${URLEncoder.encode(name, "UTF-8")}"
         val data = content.read(0, LARGEST_WHOLE)
         try {
-            return whenAdmitted { account.owner.authorized { api.upload(target, it, FILE_TYPE, data) } }.decode()
+            return whenAdmitted { owner.authorized { api.upload(target, it, FILE_TYPE, data) } }.decode()
         } catch (error: MadangException) {
             if (!shrinksParts(error, data.size)) throw error
             return null
         }
     }
 
-    private suspend fun sendInParts(): UploadedFile {
+    private suspend fun sendInParts(unfinished: String?): UploadedFile {
         var restarts = 0
         while (true) {
-            val begun = whenAdmitted { put(mapOf("name" to name, "size" to content.size)) }
+            val resumed = unfinished?.takeIf { restarts == 0 }?.let { FileProgress(upload = it) }
+            val begun = resumed ?: whenAdmitted { put(mapOf("name" to name, "size" to content.size)) }
             try {
-                return sendParts(begun)
+                return sendParts(begun, isResumed = resumed != null)
             } catch (error: Exception) {
                 freeSlot(begun.upload)
                 if (error !is MadangException || error.code !in LOST_UPLOAD || restarts++ == RESTARTS) throw error
@@ -64,15 +73,16 @@ internal class Upload(private val account: Account, room: String, private val na
 
     /** Cancels an abandoned upload in the background. If that fails, the node evicts the upload after a minute. */
     private fun freeSlot(upload: String) {
-        if (isBinary) account.connection.scope.launch { runCatching { append(mapOf("upload" to upload, "cancel" to true)) } }
+        if (isBinary) connection.scope.launch { runCatching { append(mapOf("upload" to upload, "cancel" to true)) } }
     }
 
-    private suspend fun sendParts(begun: FileProgress): UploadedFile {
+    private suspend fun sendParts(begun: FileProgress, isResumed: Boolean): UploadedFile {
         var progress = begun
         var retries = Retries()
-        var hasFailed = false // The node keeps the start of a broken part, so an empty part asks for the offset.
+        var hasFailed = isResumed // The node keeps the start of a broken part, so an empty part asks for the offset.
         while (true) {
             progress.file?.let { return it }
+            onProgress(progress)
             val position = mapOf("upload" to progress.upload, "offset" to progress.offset)
             val data = content.read(progress.offset, if (hasFailed) 0 else minOf(partSize, largestPart))
             val isLast = progress.offset + data.size == content.size
@@ -126,7 +136,7 @@ internal class Upload(private val account: Account, room: String, private val na
     }
 
     private suspend fun sendInTime(target: String, type: String, body: ByteArray): FileProgress {
-        val response = account.owner.authorized { withTimeoutOrNull(STALL_TIME) { api.upload(target, it, type, body) } }
+        val response = owner.authorized { withTimeoutOrNull(STALL_TIME) { api.upload(target, it, type, body) } }
         if (response != null) return response.decode()
         api.nodes.failed(api.nodes.url)
         throw offline("the upload has stalled")

@@ -1,5 +1,6 @@
 package madang
 
+import kotlinx.coroutines.CoroutineScope
 import kotlinx.coroutines.Dispatchers
 import kotlinx.coroutines.cancelChildren
 import kotlinx.coroutines.delay
@@ -10,11 +11,31 @@ import madang.api.json
 import madang.api.jsonOf
 import madang.api.number
 import madang.api.string
+import java.io.File
+import java.io.PrintStream
 import kotlin.random.Random
 import kotlin.system.exitProcess
 
-/** The rider of the Kotlin SDK; web/test/ride/ride.mjs has its protocol. */
+/** The rider of the Kotlin SDK. web/test/ride/ride.mjs and web/test/sdks/app.mjs have its two protocols. */
 fun main(): Unit = runBlocking {
+    System.setOut(PrintStream(System.out, true, "UTF-8"))
+    if (System.getenv("RIDE_USER").isNullOrEmpty()) serveApp() else ride()
+    exitProcess(0)
+}
+
+private val input = System.`in`.bufferedReader()
+
+private suspend fun nextOrder() = withContext(Dispatchers.IO) { input.readLine() }?.let(json::parseToJsonElement)
+
+private suspend fun CoroutineScope.serveApp() {
+    val app = RiderApp(this, System.getenv("RIDE_URL"), File(System.getenv("RIDE_DIR")), System.getenv("RIDE_TOKEN").orEmpty())
+    while (true) {
+        val order = nextOrder() ?: break
+        println(app.answer(order.string("do")!!, order.string("text").orEmpty()))
+    }
+}
+
+private suspend fun CoroutineScope.ride() {
     val chat = Chat(System.getenv("RIDE_URL"), MemoryStore())
     chat.logIn(System.getenv("RIDE_USER"), System.getenv("RIDE_PASSWORD"))
     chat.resume()
@@ -26,13 +47,12 @@ fun main(): Unit = runBlocking {
         room.messages.collect { all -> println(jsonOf("shown" to all.filter { it.seq > 0 }.map { it.text })) }
     }
     while (true) {
-        val order = json.parseToJsonElement(withContext(Dispatchers.IO) { readlnOrNull() } ?: break)
+        val order = nextOrder() ?: break
         val size = order.number("upload")?.toInt()
         if (size == null) room.send(order.string("send")!!) else launch { sendFile(room, size, order.string("text")!!) }
     }
     coroutineContext.cancelChildren()
     chat.close()
-    exitProcess(0)
 }
 
 private suspend fun sendFile(room: Room, size: Int, text: String) {
