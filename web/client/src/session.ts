@@ -6,6 +6,7 @@ import { Emitter } from './events.js'
 import { browser } from './globals.js'
 import type { Handler } from './handler.js'
 import type { Hub, Transfers } from './hub.js'
+import { Identity } from './identity.js'
 import { readPacket, type Incoming } from './incoming.js'
 import { keyOf } from './item.js'
 import type { Keeper } from './keeper.js'
@@ -21,7 +22,6 @@ import { isMessage, type Row } from './room/row.js'
 import { Rooms } from './rooms.js'
 import { Store } from './store.js'
 import { Clock } from './time.js'
-import { ownerOf } from './token.js'
 import { Topics } from './topics.js'
 import type { Broadcast, Chat, Login, Notice, Options, Problem, Signal, User } from './types/index.js'
 import type { From, Home, Listed, Refused, Removed, Signalled } from './wire.js'
@@ -42,7 +42,6 @@ interface ChatEvents {
 export class Session extends Emitter<ChatEvents> implements Hub {
   status: Chat['status'] = 'connecting'
   me: User = { id: '', name: '' }
-  verifying = false
   keeper: Keeper | undefined
   readonly calls: Calls = new Calls(() => { this.connection.drop() }, () => this.connection, () => { this.connection.hurry() })
   readonly clock = new Clock()
@@ -79,11 +78,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   #stopUpdate: (() => void) | undefined
   #loadingHome: Promise<void> | undefined // ends when a new connection has sent the read marks
   #sync: ListSync | undefined // missing if the connection uses me/rooms and head
-  #knownToken: string | undefined // the broker has confirmed that it belongs to me
-  #appUser: string | undefined // The app has given this name last. The broker may have another id for it.
-  readonly #owners = new Set<string>() // The tokens have named these users since me was set.
-  #isConfirmed = false // The broker has named me.
-  #unnamedLink: Link | undefined // Nothing may use this connection until the broker has named its user.
+  readonly #identity: Identity
   #wasOpened = false // since the last loss
 
   /** networkReturned also ends an attempt that has begun without the network. */
@@ -105,7 +100,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     if (persisted) this.outbox.storeChanged()
     const { login, viewer, mqtt } = this.options
     if (!persisted || !(login || viewer) || mqtt) return // A guest in the cache must not count as a viewer.
-    this.verifying = !!login
+    this.#identity.isVerifying = !!login
     this.connection.setCached(type === 'pagehide')
     this.emit('change') // A timer would fire only after the browser has shown the page again.
   }
@@ -113,6 +108,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   constructor(readonly options: Options) {
     super()
     this.namespace = options.namespace ?? 'chat'
+    this.#identity = new Identity({ exists: () => this.me.id !== '', is: user => this.#isMe(user) }, options.user)
     this.connection = new Connection(options, {
       clock: this.clock,
       loggedIn: login => { this.#loggedIn(login) },
@@ -129,13 +125,16 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     browser.window?.addEventListener?.('storage', this.#followTabs)
     browser.document?.addEventListener('visibilitychange', this.#wake)
     for (const type of pageEvents) browser.window?.addEventListener?.(type, this.#followPage)
-    this.#appUser = options.user
     if (options.user) this.#identify(options.user)
     this.connection.start()
   }
 
   get isViewer(): boolean {
     return !!this.options.viewer
+  }
+
+  get verifying(): boolean {
+    return this.#identity.isVerifying
   }
 
   get paused(): boolean {
@@ -161,7 +160,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
 
   get link(): Link | undefined {
     const { link } = this.connection
-    return link === this.#unnamedLink ? undefined : link
+    return this.#identity.mayUse(link) ? link : undefined
   }
 
   get userChanges(): number {
@@ -252,17 +251,15 @@ export class Session extends Emitter<ChatEvents> implements Hub {
 
   #loggedIn(login: Login | null): void {
     if (this.connection.isStopped() && this.me.id) return // forget must not delete the data of the next user.
-    const hasLeft = !login && this.options.login && (this.#appUser || this.#knownToken)
-    if (hasLeft) this.#identify('')
-    else if (login?.user && login.user !== this.#appUser) this.#identify(login.user)
-    this.#appUser = login?.user
-    if (login) this.#owners.add(ownerOf(login))
-    if (!this.#mayBeOther(login)) this.#endVerifying()
+    const next = this.#identity.changeFor(login, !!this.options.login)
+    if (next !== undefined) this.#identify(next)
+    this.#identity.loggedIn(login)
+    if (!this.#identity.mayBeOther(login)) this.#endVerifying()
   }
 
   #endVerifying(): void {
     if (this.verifying) this.changed()
-    this.verifying = false
+    this.#identity.isVerifying = false
   }
 
   #isMe(user: string): boolean {
@@ -270,15 +267,10 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     return this.me.id === id && this.namespace === namespace
   }
 
-  /** mayBeOther reports whether only the broker can say that a login belongs to me. */
-  #mayBeOther(login: Login | null | undefined): boolean {
-    return !!login && !!this.me.id && login.token !== this.#knownToken && !this.#isMe(ownerOf(login))
-  }
-
   /** confirm takes the user whom the broker names. At first that may only be its id for the name that the app has given. */
   #confirm(user: string): void {
-    this.#identify(user, !this.#isConfirmed && this.#owners.size === 1)
-    this.#isConfirmed = true
+    this.#identify(user, this.#identity.mayCorrect)
+    this.#identity.confirmed()
   }
 
   /** changeUser ends what the last user has begun. Screens learn of it before they can take another key press. */
@@ -293,9 +285,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     if (this.#isMe(user)) return
     const [id = '', namespace = this.namespace] = user.split('/').reverse()
     const hadUser = this.me.id !== ''
-    this.#isConfirmed = false
-    this.#owners.clear()
-    this.#knownToken = undefined
+    this.#identity.changedUser()
     if (hadUser && !isCorrection) this.#changeUser()
     this.namespace = namespace
     this.me = { id, name: id }
@@ -354,29 +344,29 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   }
 
   async #askForUser(link: Link): Promise<void> {
-    this.#unnamedLink = link
+    this.#identity.asking(link)
     link.subscribe('me/reply')
     const { user } = await this.calls.callOn<From>(link, 'whoami')
     link.unsubscribe('me/reply')
     this.#confirm(user)
-    this.#unnamedLink = undefined
+    this.#identity.answered()
     this.#endVerifying()
   }
 
   async #opened(link: Link): Promise<void> {
     this.#wasOpened = true
     const { login } = this.connection
-    if (this.#mayBeOther(login)) await this.#askForUser(link)
+    if (this.#identity.mayBeOther(login)) await this.#askForUser(link)
     if (this.isViewer) return this.#startViewer(link)
     if (link.hasChanges) this.#sync = new ListSync(link, this.list, { listed: change => { this.#listed(change) }, silent: this.calls.silent })
     else link.subscribe('me/#')
     this.topics.opened(link)
     link.subscribe(...this.#sync ? [] : [allHeads], 'users/+/inbox', 'broadcast/#')
-    if (login && (login.user || login.token === this.#knownToken)) this.outbox.opened(link) // else home names the sender first
+    if (login && (login.user || this.#identity.isKnown(login))) this.outbox.opened(link) // else home names the sender first
     this.calls.opened(link)
     this.resources.opened()
     await (this.#loadingHome = this.#loadHome())
-    this.#knownToken = login?.token
+    this.#identity.started(login?.token)
     this.outbox.opened(link)
     this.#updateTransfers()
     this.startHandler()
@@ -394,7 +384,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     const me = await this.calls.call<From>('whoami')
     if (!me.user.startsWith('guest~')) this.#confirm(me.user)
     this.me = this.people.learn(me)
-    this.#knownToken = login?.token
+    this.#identity.started(login?.token)
     this.list.nameDirectRooms()
     this.#goOnline()
     this.outbox.opened(link)
