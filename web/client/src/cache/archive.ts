@@ -10,6 +10,8 @@ export interface SavedRoom {
   listed: Listed
   /** The read mark of this device, which the broker may not have yet. */
   read: number
+  /** The mentions in threads up to this seq are read too. */
+  threadsRead?: number | undefined
   range?: Range | undefined
 }
 
@@ -19,7 +21,7 @@ export interface SavedPerson extends From {
   probedAt?: number
 }
 
-const isRoom = shape({ listed: shape({ room: isText, head: isCount }), read: isCount, bounds: maybe(shape({ from: isObject, writers: Array.isArray })) })
+const isRoom = shape({ listed: shape({ room: isText, head: isCount }), read: isCount, threadsRead: maybe(isCount), bounds: maybe(shape({ from: isObject, writers: Array.isArray })) })
 const isRow = shape({ entry: entry => readEntry(entry) !== undefined, reactions: Array.isArray })
 const isPerson = shape({ user: isText })
 
@@ -42,11 +44,11 @@ export class Archive {
       this.#roomsWritten.set(id, json)
       const value = fromJSON(json)
       if (!isRoom(value)) continue
-      const { listed, read, bounds, token, lineage } = value as SavedRoom & { bounds?: Bounds; token?: unknown; lineage?: unknown }
+      const { listed, read, threadsRead, bounds, token, lineage } = value as SavedRoom & { bounds?: Bounds; token?: unknown; lineage?: unknown }
       if (typeof lineage === 'string') this.lineage = lineage
       if (typeof token === 'string' && /^[\w-]+$/.test(token)) this.token = token
       const range = bounds && new Range(bounds, me, () => this.#readRows(id))
-      this.rooms.set(id, { listed, read, range })
+      this.rooms.set(id, { listed, read, threadsRead, range })
       this.#rangesWritten.set(id, range)
     }
     for (const { id, json } of shelf.people()) {
@@ -91,8 +93,8 @@ export class Archive {
     const rooms = new Map<string, string>()
     const ranges = new Map<string, Range | undefined>()
     const changedRows = new Map<Range, readonly SavedRow[]>()
-    for (const [id, { listed, read, range }] of this.rooms) {
-      const json = JSON.stringify({ listed, read, bounds: range?.bounds, ...rooms.size === 0 && { token: this.token, lineage: this.lineage } })
+    for (const [id, { listed, read, threadsRead, range }] of this.rooms) {
+      const json = JSON.stringify({ listed, read, threadsRead, bounds: range?.bounds, ...rooms.size === 0 && { token: this.token, lineage: this.lineage } })
       rooms.set(id, json)
       ranges.set(id, range)
       if (json !== this.#roomsWritten.get(id)) change.rooms.push({ id, json, seen: range?.seen ?? 0 })

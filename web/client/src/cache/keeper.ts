@@ -31,9 +31,10 @@ export class ChatKeeper implements Keeper {
     this.#people = new SavedPeople(session, archive, this.#ranges)
     this.#prune()
     session.list.token = archive.token
-    for (const { listed, read } of archive.rooms.values()) {
+    for (const { listed, read, threadsRead } of archive.rooms.values()) {
       session.list.put(listed)
       if (read > (listed.read ?? 0)) session.list.get(listed.room).listing.markRead(read, false)
+      if (threadsRead) session.list.get(listed.room).listing.threadsRead = threadsRead
     }
     session.list.expectList() // the list may already be on its way, and must remove saved rooms too
     this.#people.restore() // after the rows, whose names may be older
@@ -127,7 +128,7 @@ export class ChatKeeper implements Keeper {
     const { listed, readUntil: read } = known
     const room = rooms.get(id) ?? { listed, read }
     const showsMore = (listed.visible_from ?? 0) < (room.listed.visible_from ?? 0)
-    rooms.set(id, Object.assign(room, { listed, read }))
+    rooms.set(id, Object.assign(room, { listed, read, threadsRead: known.listing.threadsRead || undefined }))
     if (showsMore) this.#ranges.drop(room)
     return room
   }

@@ -15,12 +15,12 @@ const ownFields = [
 /** Listing is the row of a room in the user's list: its newest message, counts and marks. */
 export class Listing {
   row: Listed | undefined // missing unless the user is a member
+  threadsRead = 0 // mentions in threads up to this seq are to be read, once the broker has the mark of the room
   #since = 0 // when the room came into the list
   #read = 0 // the marks that this device has set
   #delivered = 0
   #readCount: number | undefined // The room had this many messages when the device last read all of them.
   #rowsTaken = 0
-  #threadsRead = 0 // mentions in threads up to this seq are to be read, once the broker has the mark of the room
   #hasHead = false // without one, the row may come from a cache, and from before a restore of the broker
   #due: number[] = [] // times at which the row changes without a packet, earliest first
   readonly #alarm = new Alarm(() => { void this.#expire() })
@@ -61,7 +61,7 @@ export class Listing {
     this.#read = 0
     this.#readCount = undefined
     this.#delivered = 0
-    this.#threadsRead = 0
+    this.threadsRead = 0
   }
 
   /** write makes a call that answers with the row. A row that has come meanwhile may be older or newer than the answer. */
@@ -126,7 +126,7 @@ export class Listing {
 
   markRead(seq: number, withThreads: boolean): void {
     if (!Number.isSafeInteger(seq)) return
-    if (withThreads && this.row?.mentions) this.#threadsRead = Math.max(this.#threadsRead, seq)
+    if (withThreads && this.row?.mentions) this.threadsRead = Math.max(this.threadsRead, seq)
     this.#readThreads()
     if (this.row?.marked_unread) {
       this.row = { ...this.row, marked_unread: false }
@@ -177,9 +177,9 @@ export class Listing {
   }
 
   #readThreads(): void {
-    const upTo = this.#threadsRead
+    const upTo = this.threadsRead
     if (upTo === 0 || upTo > (this.row?.read ?? 0)) return
-    this.#threadsRead = 0
+    this.threadsRead = 0
     if (this.row?.mentions) readMentionedThreads(this.channel, upTo).catch(() => {}) // the next markRead tries again
   }
 
