@@ -16,19 +16,19 @@ class App:
 
     def __init__(self, url, directory, token):
         self.url, self.directory, self.token = url, Path(directory), token
-        self.chat = self.room = self.opening = None
-        self.is_paused = True
+        self.chat = self.room = self.opening = self.push_token = None
+        self.is_paused, self.has_issuer = True, False
 
-    async def start(self, secret=None):
+    async def start(self, password=None):
         if not (saved := self.directory / "user").exists():
             return
 
         async def issuer():
             return self.token
 
-        user, has_issuer = json.loads(saved.read_text())
-        storage = self.directory / "chat.db"
-        self.chat = Chat(self.url, user, issuer if has_issuer else secret, storage=storage, saves_messages=True)
+        user, self.has_issuer = json.loads(saved.read_text())
+        secret, storage = issuer if self.has_issuer else password, self.directory / "chat.db"
+        self.chat = Chat(self.url, user, secret, device="bot", storage=storage, saves_messages=True)
         if self.is_paused:
             self.chat.pause()
         await self.chat.__aenter__()
@@ -43,6 +43,11 @@ class App:
         claims = user or json.loads(base64.urlsafe_b64decode(self.token.split(".")[1] + "=="))
         (self.directory / "user").write_text(json.dumps([user or claims["sub"], not user]))
         await self.start("x")
+        if not user:  # A Chat asks its issuer only when it connects.
+            self.chat.resume()
+            await self.chat.call("whoami")
+            if self.is_paused:
+                await self.pause("")
 
     async def log_out(self, _):
         (self.directory / "user").unlink()
@@ -56,10 +61,15 @@ class App:
             await self.chat.changed()
         await asyncio.sleep(0.6)  # The SDK saves the messages after half a second.
 
-    def resume(self, _):
+    async def resume(self, _):
         self.is_paused = False
         if self.chat:
             self.chat.resume()
+            if self.push_token:
+                await self.chat.call("devices.push", device="bot", provider="apns", token=self.push_token)
+
+    def set_push_token(self, token):
+        self.push_token = token
 
     async def show(self, room):
         if self.room:
@@ -77,7 +87,8 @@ class App:
         self.room.send(type=kind, target=self.find(text).seq, data=data)
 
     async def upload(self, path):
-        return (await self.room.upload(Path(path).read_bytes(), "사진 a+b&c.bin"))["id"]
+        content = await asyncio.to_thread(Path(path).read_bytes)
+        return (await self.room.upload(content, "사진 a+b&c.bin"))["id"]
 
     async def upload_all(self, paths):
         return await asyncio.gather(*map(self.upload, paths.split()))
@@ -90,8 +101,13 @@ class App:
     async def call(self, name, field, **params):
         return (await self.chat.call(name, **params)).get(field)
 
-    def status(self, _):
-        return self.chat.status.replace("logged-out", "loggedOut") if self.chat else "loggedOut"
+    async def status(self, _):
+        if self.chat and self.chat.status != "logged-out":
+            return self.chat.status
+        if self.chat and not self.has_issuer:  # The SDK leaves the data of a revoked login to the app.
+            await self.log_out("")
+        (self.directory / "user").unlink(missing_ok=True)
+        return "loggedOut"
 
     async def error(self, _):
         with suppress(TimeoutError):
@@ -118,7 +134,7 @@ class App:
             "type": lambda _: self.room.typing(),
             "join": lambda room: self.call("room.join", "role", room=room),
             "block": lambda user: self.call("blocks.add", "user", user=user),
-            "push": lambda token: self.call("push.set", "provider", provider="apns", token=token),
+            "push": self.set_push_token,
             "upload": self.upload_all,
             "sendFile": self.send_file,
             "status": self.status,

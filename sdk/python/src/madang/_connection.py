@@ -253,7 +253,12 @@ class Connection:
             return True  # the other data has its own login
         self._lineage.pin()
         link.pulse.set_start_wait(START_WAIT)
-        await self._go_online(link, token)
+        try:
+            await self._go_online(link, token)
+        except MadangError as error:
+            if error.code == "outcome_unknown" and self.login.has_issuer:  # A token of another namespace gets no replies.
+                await self.login.own_token(must_renew=True)
+            raise
         link.pulse.set_start_wait(0)
         self.backoff.complete_start()
         self._issued, self._longest_pause = "", math.inf

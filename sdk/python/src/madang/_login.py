@@ -62,15 +62,16 @@ class Login:
 
     async def authorized(self, request: Request) -> Any:
         """Make an HTTP request as the owner. Only the node knows whether a token has expired, so a refusal renews it once."""
-        token = await self._own_token(must_renew=False)
+        token = await self.own_token(must_renew=False)
         try:
             return await request(bearer(token))
         except AuthenticationError as error:
             if error.is_revoked and not self.has_issuer:
                 raise
-            return await request(bearer(await self._own_token(must_renew=True)))
+            return await request(bearer(await self.own_token(must_renew=True)))
 
-    async def _own_token(self, must_renew: bool) -> str:
+    async def own_token(self, must_renew: bool) -> str:
+        """Return a token of the owner. A node checks that of an issuer."""
         if not self.has_issuer:
             return await self.token(must_renew)
         if must_renew or not self._confirmed:

@@ -52,4 +52,8 @@ class Store:
     def clear(self) -> None:
         """Delete all but the login."""
         self._db.execute("DELETE FROM madang WHERE owner = ? AND kind != 'login'", (self.owner,))
+        self.erase_deleted()
+
+    def erase_deleted(self) -> None:
+        """Empty the write-ahead log, which still has the values that were deleted or replaced."""
         self._db.execute("PRAGMA wal_checkpoint(TRUNCATE)")

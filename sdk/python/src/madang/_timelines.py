@@ -126,4 +126,5 @@ class Timelines:
                 )
             else:
                 self._store.delete("timeline", room)
+        self._store.erase_deleted()
         self._unsaved.clear()
