@@ -149,15 +149,20 @@ bin/clients/python/.done: testdata/python/requirements.txt
 	python3 -m pip install --quiet --target $(@D) --requirement $<
 	touch $@
 
+# Runs tests of web/test/sdks for one client library. All five run the scenarios.
+sdk-test = MADANG_SDK=$(1) $(NODE_TEST) --test-concurrency=2 $(patsubst %,web/test/sdks/%.test.mjs,$(2))
+SCENARIOS = chat messenger network uploads
+
 VENV = $(CURDIR)/bin/sdk/python
 PYTEST = PYTHONPATH=$(CURDIR)/sdk/python/src $(VENV)/bin/pytest --quiet -p no:cacheprovider
 # A build is too short to gain from the optimising compiler of the JVM.
 export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms512m
 
 .PHONY: test-python
-test-python: $(VENV)/.done build ## the Python SDK: ruff, mypy, the recordings, and the manual's programs against a node
+test-python: $(VENV)/.done library build ## the Python SDK: ruff, mypy, the recordings, the scenarios, and the manual's programs against a node
 	cd sdk/python && $(VENV)/bin/ruff format --no-cache --check && $(VENV)/bin/ruff check --no-cache && $(VENV)/bin/mypy --cache-dir $(VENV)/mypy
 	$(PYTEST) $(wildcard sdk/python/tests/test_*.py)
+	$(call sdk-test,python,$(filter-out messenger,$(SCENARIOS)))
 
 $(VENV)/.done: sdk/python/requirements-dev.txt
 	scripts/deps.sh clients
@@ -166,14 +171,12 @@ $(VENV)/.done: sdk/python/requirements-dev.txt
 	touch $@
 
 .PHONY: test-kotlin
-test-kotlin: build ## the Kotlin SDK: ktlint, the API of Android 7 and the recordings; installs it into your local Maven repository
+test-kotlin: library build ## the Kotlin SDK: ktlint, the API of Android 7, the recordings and the scenarios; installs it into your local Maven repository
 	scripts/deps.sh clients
 	rm -rf sdk/kotlin/target
 	mvn --batch-mode --quiet --file sdk/kotlin install
 	for app in examples/kotlin sdk/kotlin/robolectric; do mvn --batch-mode --quiet --file $$app ktlint:check || exit; done
-
-# Runs tests of web/test/sdks for the SDK of Swift or Dart.
-sdk-test = MADANG_SDK=$(1) $(NODE_TEST) --test-concurrency=2 $(patsubst %,web/test/sdks/%.test.mjs,$(2))
+	$(call sdk-test,kotlin,$(SCENARIOS))
 
 SWIFT = scripts/toolchain.sh swift swift
 # On Linux, the Observation library of Swift 6.0 refers to a function that its runtime does not export.
@@ -186,10 +189,10 @@ swift-build:
 	$(SWIFT) build --build-tests $(SWIFT_FLAGS)
 
 .PHONY: test-swift
-test-swift: swift-build library build ## the Swift SDK: swift-format, strict concurrency, the recordings, released names and data, and an app against a node; installs Swift, as root
+test-swift: swift-build library build ## the Swift SDK: swift-format, strict concurrency, the recordings, released names and data, and the scenarios; installs Swift, as root
 	$(SWIFT) format lint --strict $(SWIFT_SOURCES)
 	$(SWIFT) test --skip-build --disable-swift-testing $(SWIFT_FLAGS)
-	$(call sdk-test,swift,chat uploads frozen golden)
+	$(call sdk-test,swift,$(SCENARIOS) frozen golden)
 
 DART = scripts/toolchain.sh dart dart --suppress-analytics
 DART_PACKAGES = sdk/dart/.dart_tool/package_config.json
@@ -209,12 +212,12 @@ bin/dart/page.js: page.dart $(DART_SOURCES)
 	$(DART) compile js -O4 --output $@ $<
 
 .PHONY: test-dart
-test-dart: bin/dart/rider bin/dart/terminal_chat bin/dart/page.js library build ## the Dart SDK: its formatter and analyzer, the recordings, released names and data, and an app against a node, also in Chromium; installs Dart, with micromamba
+test-dart: bin/dart/rider bin/dart/terminal_chat bin/dart/page.js library build ## the Dart SDK: its formatter and analyzer, the recordings, released names and data, the scenarios, and a chat in Chromium; installs Dart, with micromamba
 	scripts/deps.sh browser
 	$(DART) format --output none --set-exit-if-changed sdk/dart
 	$(DART) analyze --fatal-infos sdk/dart
 	$(DART) run sdk/dart/test/all.dart
-	$(call sdk-test,dart,chat uploads dart-page frozen golden)
+	$(call sdk-test,dart,$(SCENARIOS) dart-page frozen golden)
 
 .PHONY: format-sdks
 format-sdks: ## format the sources of the SDKs for Swift and Dart
@@ -235,8 +238,11 @@ test-sdks: test-python test-kotlin test-swift test-dart ## also the SDKs from th
 	rm -rf examples/kotlin/target sdk/kotlin/robolectric/target
 	mvn --batch-mode --quiet --file examples/kotlin process-classes
 	MADANG_TEST_CLIENTS=1 $(call real-suite,clients,-run Kotlin)
-	$(call sdk-test,swift,manual figures)
-	$(call sdk-test,dart,manual figures)
+	$(call sdk-test,kotlin,view-model)
+	$(call sdk-test,swift,manual view-model figures)
+	$(call sdk-test,dart,manual view-model figures)
+	MADANG_LONG=1 $(call sdk-test,python,network)
+	for sdk in javascript kotlin swift dart; do MADANG_LONG=1 $(call sdk-test,$$sdk,messenger network) || exit; done
 
 DEBIAN_ROOT ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/madang/debian
 .PHONY: test-packages
@@ -461,6 +467,7 @@ STORY_NAMES = a visitor asks|each entry of the story|a closed page shows one|an 
 .PHONY: test-library
 test-library: library build ## the tests of web that need no browser
 	$(NODE_TEST) --test-concurrency=$(PACKAGES) $(filter-out $(BROWSER_TESTS),$(wildcard web/test/*.test.mjs web/client/src/*/*.test.mjs))
+	$(call sdk-test,javascript,$(SCENARIOS))
 
 LAPS ?= 5
 RIDERS ?= javascript python kotlin swift dart

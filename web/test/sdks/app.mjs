@@ -4,16 +4,18 @@
 // It answers each line {"do":ACTION,"text":TEXT} with {"done":RESULT} or {"failed":CODE}. A text also names a message.
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
+import { createConnection } from 'node:net'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { pipeline } from 'node:stream'
 import { test } from 'node:test'
 import { connect, logIn, request } from '@madang/chat'
 import { binary, start } from '../madang.mjs'
 import { startProxy } from '../proxy.mjs'
-import { riders } from '../ride/riders.mjs'
+import { pathOf, riders } from '../ride/riders.mjs'
 import { shows } from '../until.mjs'
 import { clients, features } from './features.mjs'
 
@@ -70,7 +72,8 @@ export function launch(t, url, { dir = newDirectory(), token = '', prefix = [], 
     rider.stdin.write(`${JSON.stringify({ do: action, text })}\n`)
     return rider.nextLine()
   })
-  return Object.assign(app, rider, { dir, countSaved: (text) => countFiles(dir, text), savedBytes: () => sizeOf(dir) })
+  const megabytes = () => Math.round(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${rider.pid}/status`, 'utf8'))[1] / 1000)
+  return Object.assign(app, rider, { dir, megabytes, countSaved: (text) => countFiles(dir, text), savedBytes: () => sizeOf(dir) })
 }
 
 function sizeOf(dir) {
@@ -137,8 +140,14 @@ export async function startFarTeam(t, quality, set = []) {
   return { ...started, proxy, target }
 }
 
-export async function serve(t, respond) {
+// serve starts an HTTP server. With a node, it passes WebSockets on to that.
+export async function serve(t, respond, node) {
   const server = createServer(respond).listen(0, '127.0.0.1')
+  if (node) server.on('upgrade', ({ url, headers }, near) => {
+    const far = createConnection(new URL(node.url).port, '127.0.0.1')
+    far.write([`GET ${url} HTTP/1.1`, ...Object.entries(headers).map((header) => header.join(': ')), '', ''].join('\r\n'))
+    pipeline(near, far, near, () => {})
+  })
   t.after(() => { server.close().closeAllConnections() })
   await once(server, 'listening')
   return `http://127.0.0.1:${server.address().port}`
@@ -146,6 +155,21 @@ export async function serve(t, respond) {
 
 export const tokenOf = async (node, user) => (await logIn(node.url, user, 'x')).token
 export const callAs = async (node, user, path, body) => request(node.url, `/api/v1${path}`, { token: await tokenOf(node, user), body })
+
+// newProject returns a directory outside the checkout with these files. In them, /path/to/madang becomes a clone of HEAD.
+export function newProject(files) {
+  const [dir, repository] = [newDirectory(), join(newDirectory(), 'madang')]
+  execFileSync('git', ['init', '--quiet', '--bare', '--initial-branch=main', repository])
+  execFileSync('git', ['push', '--quiet', repository, 'HEAD:refs/heads/main'], { cwd: pathOf('') })
+  for (const [name, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(dir, name)), { recursive: true })
+    writeFileSync(join(dir, name), content.replace('/path/to/madang', repository))
+  }
+  return dir
+}
+
+// blocksOfPage returns the code blocks of the SDK's page in the manual.
+export const blocksOfPage = () => [...readFileSync(pathOf(`docs/build/${sdk}.md`), 'utf8').matchAll(/^```\w+\n(.*?)\n```$/gms)].map(([, block]) => block)
 
 // backUp returns a function that restores the node's present data into a directory.
 export async function backUp(node) {

@@ -1,6 +1,7 @@
 // Each scenario tests one of these features, and runs for all five clients unless the feature has an exception.
 // The matrix in docs/build/clients.md is generated from this table.
 const forBots = 'Python is for bots, which have no screen.'
+const hasSmallestPart = 'The smallest part has 16 kB. Below that, the upload fails with `too_large`.'
 
 export const clients = { javascript: 'JavaScript', python: 'Python', kotlin: 'Kotlin', swift: 'Swift', dart: 'Dart' }
 
@@ -8,9 +9,18 @@ export const features = {
   messages: { title: 'Messages, edits, deletions, reactions, read marks and typing' },
   outbox: { title: 'An outbox that survives a kill' },
   refusals: { title: 'Waits after a temporary refusal, and keeps a refused message' },
+  bans: {
+    title: 'A ban empties the open room',
+    except: { javascript: 'The saved messages go at once, but an open room keeps its rows until it closes.' },
+  },
   savedMessages: { title: 'Saved messages at an offline launch' },
   uploads: { title: 'Uploads that resume' },
   uploadLimits: { title: 'Uploads wait for a slot, and shrink their parts after a 413' },
+  parallelUploads: { title: 'Several uploads at once', except: { javascript: 'The outbox sends one file at a time.' } },
+  tinyParts: {
+    title: 'Parts below 16 kB for a strict proxy',
+    except: { javascript: hasSmallestPart, python: hasSmallestPart },
+  },
   tls: { title: 'TLS' },
   busyNodes: { title: 'Waits for a busy node' },
   failover: { title: 'Leaves a dead node, and one that is behind' },
@@ -26,6 +36,10 @@ export const features = {
   loginCall: {
     title: 'A login call that reports its failure',
     except: { python: 'A Python chat logs in when it connects, and retries.' },
+  },
+  redirects: {
+    title: 'A password follows no redirect',
+    except: { javascript: 'Released apps rely on `fetch`, which follows redirects.' },
   },
   tokenStaysHome: {
     title: 'A stored refresh token never goes to a new address',

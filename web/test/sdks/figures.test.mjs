@@ -1,6 +1,5 @@
-// The traffic, the writes and the memory of an app on the Swift or the Dart SDK. docs/build/ios-flutter.md has the figures.
+// The traffic, the writes and the memory of an app on the Swift or the Dart SDK. sdk/DESIGN.md has the figures.
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { logIn, request } from '@madang/chat'
 import { startProxy } from '../proxy.mjs'
@@ -79,7 +78,7 @@ test('memory is level over 100,000 messages', async (t) => {
   for (let sent = 100; sent <= 100_000; sent += 100) {
     await say('busy', text, 100)
     if (sent % 500 === 0) await ann.shows('newest', sent, (entry) => entry?.n)
-    if (sent % 10_000 === 0) megabytes.push(Math.round(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${ann.pid}/status`, 'utf8'))[1] / 1000))
+    if (sent % 10_000 === 0) megabytes.push(ann.megabytes())
   }
   t.diagnostic(`resident MB after each 10,000: ${megabytes.join(' ')}`)
   assert.equal((await ann.do('texts')).length, 1000)

@@ -34,7 +34,7 @@ async function forget() {
 }
 
 async function enter(login) {
-  if (chat && chat.me.id !== login.user) await forget()
+  if (chat && chat.me.id !== login.user.split('/').at(-1)) await forget()
   await chat?.close()
   await cache?.close()
   saveLogin(login)

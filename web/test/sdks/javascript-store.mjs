@@ -1,4 +1,5 @@
 // What an app gives the JavaScript library to keep its data, with one file for each value.
+import { Buffer } from 'node:buffer'
 import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,29 +1,18 @@
 // A new project outside the checkout follows the manual's page of an SDK. It gets the committed SDK by a git URL.
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { pathOf } from '../ride/riders.mjs'
 import { shows } from '../until.mjs'
-import { newDirectory, run, sdk, startTeam } from './app.mjs'
+import { blocksOfPage, newDirectory, newProject, run, sdk, startTeam } from './app.mjs'
 
 const files = { swift: ['Package.swift', 'Sources/main.swift'], dart: ['pubspec.yaml', 'bin/hello.dart'] }[sdk]
 
 test('the first program of the manual chats with a user of JavaScript', async (t) => {
   const { node, bob } = await startTeam(t)
-  const page = readFileSync(pathOf(`docs/build/${sdk}.md`), 'utf8')
-  const [manifest, program, command] = [...page.matchAll(/^```\w+\n(.*?)\n```$/gms)].map(([, block]) => block)
+  const [manifest, program, command] = blocksOfPage()
   assert.ok(program.split('\n').length <= 15, 'the program has more than 15 lines')
 
-  const [cwd, repository] = [newDirectory(), join(newDirectory(), 'madang')]
-  execFileSync('git', ['init', '--quiet', '--bare', '--initial-branch=main', repository])
-  execFileSync('git', ['push', '--quiet', repository, 'HEAD:refs/heads/main'], { cwd: pathOf('') })
-  const contents = [manifest.replace('/path/to/madang', repository), program.replace('http://127.0.0.1:8080', node.url)]
-  for (const [i, name] of files.entries()) {
-    mkdirSync(dirname(join(cwd, name)), { recursive: true })
-    writeFileSync(join(cwd, name), contents[i])
-  }
+  const cwd = newProject({ [files[0]]: manifest, [files[1]]: program.replace('http://127.0.0.1:8080', node.url) })
   const lobby = bob.room('lobby')
   await lobby.post('Who is there?')
   await lobby.open()

@@ -1,11 +1,12 @@
 // What the screens of a messenger need from a client library, on a real node.
 import assert from 'node:assert/strict'
+import { Buffer } from 'node:buffer'
 import { randomBytes } from 'node:crypto'
 import { png } from '../files.mjs'
 import { shows, until } from '../until.mjs'
 import { callAs, isLong, launch, saveFile, scenario, startFarTeam, startNode, startTeam, tokenOf } from './app.mjs'
 
-const longRoom = isLong ? 100_000 : 3000 // messages
+const [longRoom, pagedThrough] = isLong ? [100_000, 20_000] : [3000, 1000] // messages
 
 async function relaunch(t, app, url) {
   await app.kill()
@@ -156,13 +157,14 @@ scenario('feeds', 'a long room opens at a search hit with three requests, and pa
   assert.ok(await countRequests(node) - requests <= 3, `${await countRequests(node) - requests} requests`)
   assert.deepEqual(await ann.do('feedEnds'), { hasOlder: true, hasNewer: true })
 
-  for (const [action, hasPassed] of [['older', (numbers) => numbers[0] < hit - 1000], ['newer', (numbers) => numbers.at(-1) > hit + 1000]]) {
+  for (const [action, hasPassed] of [['older', (numbers) => numbers[0] < hit - pagedThrough], ['newer', (numbers) => numbers.at(-1) > hit + pagedThrough]]) {
     for (let numbers = await numbersOf(ann), pages = 0; !hasPassed(numbers); numbers = await numbersOf(ann)) {
-      assert.ok(pages++ < 100, `${action} makes no progress`)
+      assert.ok(pages++ < pagedThrough / 10, `${action} makes no progress`)
       assert.ok(numbers.length <= 1000, `${numbers.length} messages are loaded`)
       checkConsecutive(numbers)
       await ann.do(action)
     }
+    t.diagnostic(`after the ${action} pages: ${ann.megabytes()} MB`)
   }
   const post = (number) => callAs(node, 'bob', '/rooms/archive/messages', { data: { text: `${number}` } })
   await post(longRoom + 1)

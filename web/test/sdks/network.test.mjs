@@ -1,5 +1,6 @@
 // A client library meets nodes that are busy, behind or dead, temporary refusals, a new address and a new key.
 import assert from 'node:assert/strict'
+import { Buffer } from 'node:buffer'
 import { createSign, generateKeyPairSync } from 'node:crypto'
 import mqtt from 'mqtt'
 import { startFarCluster, startProxy } from '../proxy.mjs'

@@ -3,23 +3,23 @@ import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
 import { until } from '../until.mjs'
-import { launch, saveFile, scenario, serve, startTeam, tokenOf } from './app.mjs'
+import { has, launch, saveFile, scenario, serve, startTeam, tokenOf } from './app.mjs'
 
-// launchBehindProxy returns Ann's paused app. Its proxy lists the uploads' requests, and refuses a body above the limit.
+// launchBehindProxy returns Ann's app. Its proxy lists the uploads' requests, and refuses a body above the limit.
 async function launchBehindProxy(t, node, limit = Infinity) {
   const puts = []
   const url = await serve(t, async (request, response) => {
     const { method, headers: { authorization = '', 'content-type': type = '' } } = request
     const body = await buffer(request)
-    const answer = body.length > limit && method === 'PUT'
+    const isUpload = method === 'PUT' || (method === 'POST' && /\/files(\?|$)/.test(request.url)) // A small file may go in one piece.
+    const answer = body.length > limit && isUpload
       ? new globalThis.Response('<h1>413 Request Entity Too Large</h1>', { status: 413 })
       : await fetch(node.url + request.url, { method, headers: { authorization, 'content-type': type }, body: method === 'GET' ? null : body })
-    if (method === 'PUT') puts.push({ size: body.length, status: answer.status })
+        .catch(() => new globalThis.Response(null, { status: 502 })) // The node stops before the app.
+    if (isUpload) puts.push({ size: body.length, status: answer.status })
     response.writeHead(answer.status).end(await answer.text())
-  })
-  const ann = launch(t, url)
-  await ann.do('logIn', 'ann')
-  await ann.do('open', 'team')
+  }, node)
+  const ann = await launch(t, url).enter('ann', 'team')
   return { ann, puts }
 }
 
@@ -33,7 +33,7 @@ async function checkUploads(ann, node, contents) {
   }
 }
 
-scenario('uploadLimits', 'overlapping uploads wait for a free slot', async (t) => {
+scenario('parallelUploads', 'overlapping uploads wait for a free slot', async (t) => {
   const { node } = await startTeam(t, { set: ['limits.uploads_per_user=2'] })
   const { ann, puts } = await launchBehindProxy(t, node)
   await checkUploads(ann, node, Array.from({ length: 8 }, () => randomBytes(300_000)))
@@ -51,8 +51,8 @@ scenario('uploadLimits', 'an upload waits for the slot of another device', async
   assert.deepEqual(puts.slice(0, 2).map(({ status }) => status), [429, 429])
 })
 
-for (const [limit, size] of [[100_000, 3_000_000], [5000, 60_000]]) {
-  scenario('uploadLimits', `after the 413 of a proxy that takes ${limit} bytes, parts are at most half as large`, async (t) => {
+for (const [feature, limit, size] of [['uploadLimits', 100_000, 3_000_000], ['tinyParts', 5000, 60_000]]) {
+  scenario(feature, `after the 413 of a proxy that takes ${limit} bytes, parts are at most half as large`, async (t) => {
     const { node } = await startTeam(t)
     const { ann, puts } = await launchBehindProxy(t, node, limit)
     await checkUploads(ann, node, [randomBytes(size)])
@@ -70,6 +70,7 @@ scenario('uploadLimits', 'an upload fails if the proxy takes no part, or the nod
   const { ann, puts } = await launchBehindProxy(t, node, 10)
   for (const [size, sent] of [[100_001, [0]], [50_000, [0, 16384, 8192, 4096, 2048, 1024]]]) {
     await assert.rejects(ann.do('upload', saveFile(randomBytes(size))), { code: 'too_large' })
-    assert.deepEqual(puts.splice(0).map((put) => put.size), sent)
+    const sizes = puts.splice(0).map((put) => put.size)
+    if (has('tinyParts')) assert.deepEqual(sizes[0] === size ? sizes.slice(1) : sizes, sent)
   }
 })

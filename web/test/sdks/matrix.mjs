@@ -1,0 +1,33 @@
+// Run this file to write the manual's comparison of the client libraries from features.mjs.
+import { writeFileSync } from 'node:fs'
+import { pathOf } from '../ride/riders.mjs'
+import { clients, features } from './features.mjs'
+
+export const matrixPath = pathOf('docs/build/libraries.md')
+
+const rowOf = (cells) => `| ${cells.join(' | ')} |`
+
+export function matrixPage() {
+  const reasons = [...new Set(Object.values(features).flatMap(({ except = {} }) => Object.values(except)))]
+  const cellOf = (reason) => reason ? `no (${reasons.indexOf(reason) + 1})` : 'yes'
+  const rows = Object.values(features).map(({ title, except }) => rowOf([title, ...Object.keys(clients).map((id) => cellOf(except?.[id]))]))
+  return `# Compare the client libraries
+
+<!-- Generated from web/test/sdks/features.mjs. After a change run: node web/test/sdks/matrix.mjs -->
+
+This table shows what the libraries for [JavaScript](library.md), [Python](python.md), [Kotlin](kotlin.md), [Swift](swift.md) and [Dart](dart.md) can do.
+Each "yes" stands for [tests against real nodes](../../sdk/DESIGN.md#scenarios), which run on Linux. No phone has run them.
+
+${rowOf(['feature', ...Object.values(clients)])}
+|${'---|'.repeat(Object.keys(clients).length + 1)}
+${rows.join('\n')}
+
+The numbers refer to these reasons:
+
+${reasons.map((reason, i) => `${i + 1}. ${reason}`).join('\n')}
+
+After a revoked login, an app in JavaScript deletes the data with \`chat.forget()\`, and one in Python with \`log_out()\`. The other three do it by themselves.
+`
+}
+
+if (process.argv[1] === pathOf('web/test/sdks/matrix.mjs')) writeFileSync(matrixPath, matrixPage())
