@@ -84,6 +84,8 @@ class Chat internal constructor(
     private val lineage = Lineage(store, nodes)
     private val api = Api(nodes, platform)
     private val ofUser get() = Section(store, "${lineage.name} user/")
+    private val ofGuest get() = Section(store, "${lineage.name} guest/")
+    private val ofLogin get() = if (login.isGuest) ofGuest else ofUser
     private val ofPushes get() = Section(store, "${lineage.name} push/")
     private val login = Login(api, { Section(secrets, "${lineage.loginName} secret/") }, platform, issuer)
     private val onFailure = CoroutineExceptionHandler { _, error -> connection.problem.value = error }
@@ -138,6 +140,7 @@ class Chat internal constructor(
         findCluster()
         val token = login.create(name, password, device)
         stop()
+        forgetGuest()
         if (ofUser.load<String>("name") != name) forget()
         if (device != null && device != login.device) login.end(name)
         ofUser.save("name", name)
@@ -156,15 +159,17 @@ class Chat internal constructor(
         logIn(user, password)
     }
 
-    /** Reads public rooms without an account, until a [logIn]. It deletes the data of a user who is logged in. */
+    /** Reads public rooms without an account, until a [logIn]. A user's login is revoked, but the outbox stays for that user. */
     override suspend fun logInAsGuest(): Unit = switchUser {
         if (isGuest.value && status.value != Status.LOGGED_OUT) return@switchUser
         findCluster()
         val (token, id) = login.createGuest()
         stop()
-        forget()
-        ofUser.save("name", GUEST_NAME)
-        ofUser.save("id", id)
+        account?.save()
+        forgetGuest()
+        endLogin()
+        ofGuest.save("name", GUEST_NAME)
+        ofGuest.save("id", id)
         login.keepGuest(token)
         start(GUEST_NAME)
         scope.launch { sendLogouts() }
@@ -188,6 +193,7 @@ class Chat internal constructor(
     /** Deletes the user's data and ends the login, with its pushes. Without a network, a later [resume] notifies the broker. */
     override suspend fun logOut() = switchUser {
         stop()
+        forgetGuest()
         forget()
         connection.status.value = Status.LOGGED_OUT
         sendLogouts()
@@ -265,7 +271,7 @@ class Chat internal constructor(
     }
 
     private fun startSaved() {
-        val name = ofUser.load<String>("name")?.takeIf { login.exists && ofUser.load<Boolean>(NEEDS_LOGIN) != true }
+        val name = ofLogin.load<String>("name")?.takeIf { login.exists && ofLogin.load<Boolean>(NEEDS_LOGIN) != true }
         if (name != null) start(name) else connection.status.value = Status.LOGGED_OUT
     }
 
@@ -277,9 +283,9 @@ class Chat internal constructor(
     }
 
     private fun start(name: String) {
-        connection.user.value = ofUser.load<String>("id") ?: name.substringAfter("/")
+        connection.user.value = ofLogin.load<String>("id") ?: name.substringAfter("/")
         connection.isGuest.value = login.isGuest
-        val current = account ?: Account(connection, ofUser, savesMessages, overview)
+        val current = account ?: Account(connection, ofLogin, savesMessages, overview)
         account = current
         pushTokens.forgetSent()
         connection.showOffline()
@@ -289,7 +295,10 @@ class Chat internal constructor(
                 connection.showOffline()
                 return@launch later { switchUser { changeData() } }
             }
-            if (refusal.problem.revoked == true) forget() // a wrong clock or key must not delete the outbox
+            // A wrong clock or key must not delete the outbox.
+            if (refusal.problem.revoked == true) {
+                if (login.isGuest) forgetGuest() else forget()
+            }
             if (login.exists && login.usesIssuer) ofUser.save(NEEDS_LOGIN, true)
             connection.status.value = Status.LOGGED_OUT
         }
@@ -298,9 +307,22 @@ class Chat internal constructor(
     private suspend fun stop() = running?.cancelAndJoin()
 
     private fun forget() {
+        endLogin()
+        ofUser.clear()
+    }
+
+    private fun endLogin() {
         ofUser.load<String>("name")?.let(login::end)
         endAccount()
-        ofUser.clear()
+    }
+
+    /** Deletes a guest's login and data, and leaves those of the user who was logged in before. */
+    private fun forgetGuest() {
+        if (login.isGuest) {
+            login.end(GUEST_NAME)
+            endAccount()
+        }
+        ofGuest.clear()
     }
 
     private fun endAccount() {

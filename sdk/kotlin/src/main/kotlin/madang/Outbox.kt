@@ -45,7 +45,9 @@ internal class Outbox(
     fun of(room: String) = items.values.filter { it.entry.room == room }
 
     suspend fun add(room: String, draft: Draft, attachments: List<Attachment>) = copying.withLock {
-        pieces.copy(attachments) { add(room, topicLevel(draft.type), draft.envelope(), draft.files, it) }
+        val type = topicLevel(draft.type)
+        require(draft.files.size + attachments.size <= MOST_FILES) { "A message takes at most $MOST_FILES files; send several." }
+        pieces.copy(attachments) { add(room, type, draft.envelope(), draft.files, it) }
     }
 
     fun add(
@@ -151,3 +153,5 @@ internal class Outbox(
         }
     }
 }
+
+private const val MOST_FILES = 10

@@ -21,7 +21,7 @@ internal data class Unsent(
 ) {
     val isRefused: Boolean
         get() {
-            val isFinal = problem?.code == "internal" || (needsUpload && problem?.code == "storage_full")
+            val isFinal = problem?.code == if (needsUpload) "storage_full" else "internal"
             return isFinal || problem?.toException()?.isTemporary == false
         }
     val needsUpload get() = files.any { it.uploaded == null }
@@ -61,7 +61,7 @@ internal data class Unsent(
 
     /** Returns the item for a new attempt. The node deletes a file that no message has claimed within a day. */
     fun retried(now: Long): Unsent {
-        val hasLostFiles = problem?.code == "not_found"
+        val hasLostFiles = problem?.code in listOf("not_found", "too_old")
         val next = files.map { StoredFile(it.key, it.name, it.size, uploaded = it.uploaded.takeUnless { hasLostFiles }) }
         return copy(problem = null, entry = entry.copy(ts = now), files = next)
     }

@@ -2,7 +2,9 @@ package madang
 
 import kotlinx.coroutines.CoroutineScope
 import kotlinx.coroutines.Job
+import kotlinx.coroutines.currentCoroutineContext
 import kotlinx.coroutines.delay
+import kotlinx.coroutines.ensureActive
 import kotlinx.coroutines.launch
 
 /** Uploader uploads the files of the outbox, one at a time in each room. An upload outlasts the connection that began it. */
@@ -21,7 +23,7 @@ internal class Uploader(
         workers[room] = scope.launch {
             while (true) {
                 val item = next(room) ?: break
-                launch { upload(item) }.also { running[item.place] = it }.join()
+                launch { attempt(item) }.also { running[item.place] = it }.join()
                 running.remove(item.place)
             }
         }
@@ -31,6 +33,16 @@ internal class Uploader(
 
     private fun next(room: String) =
         if (connection.identifiedLink == null) null else outbox.of(room).find { it.needsUpload && !it.isRefused }
+
+    private suspend fun attempt(item: Unsent) {
+        try {
+            upload(item)
+        } catch (error: Exception) {
+            currentCoroutineContext().ensureActive()
+            connection.problem.value = error // The store has failed, as on a full disk.
+            delay(STORE_RETRY_DELAY)
+        }
+    }
 
     private suspend fun upload(item: Unsent) {
         try {
@@ -56,3 +68,5 @@ internal class Uploader(
 
     private fun Unsent.with(file: StoredFile) = copy(files = files.map { if (it.key == file.key) file else it }, problem = null)
 }
+
+private const val STORE_RETRY_DELAY = 30_000L

@@ -87,6 +87,7 @@ internal class Window(
         super.loadPage(link, size)
         hasPage = true
         if (refusal != null) newer = null
+        if (newer == null && rows.isEmpty()) addOlder(link)
         if (!isOpening) return
         isOpening = false
         try {
@@ -109,9 +110,16 @@ internal class Window(
         }?.seq
     }
 
+    private suspend fun addOlder(link: Link) {
+        while (hasOlder) {
+            val page = link.call(Calls.history(room = room, before = older, limit = PAGE_SIZE, view = VIEW))
+            add(page)
+            if (page.messages.isNotEmpty()) break // A long run of replies leaves a page empty.
+        }
+    }
+
     override suspend fun loadOlder(link: Link) = holding {
-        if (!hasOlder) return@holding false
-        add(link.call(Calls.history(room = room, before = older, limit = PAGE_SIZE, view = VIEW)))
+        addOlder(link)
         val kept = fitting(rows.values.toList(), WINDOW_SIZE, MAX_CHARACTERS)
         if (kept.size < rows.size) newer = kept.last().entry.seq.also { rows.tailMap(it + 1).clear() }
         hasOlder
@@ -123,9 +131,11 @@ internal class Window(
     }
 
     private suspend fun addNewer(link: Link) {
-        val page = link.call(Calls.history(room = room, after = newer, limit = PAGE_SIZE, view = VIEW))
-        put(page)
-        newer = page.next
+        do {
+            val page = link.call(Calls.history(room = room, after = newer, limit = PAGE_SIZE, view = VIEW))
+            put(page)
+            newer = page.next
+        } while (page.messages.isEmpty() && newer != null)
     }
 
     override fun trim() = keepNewest(WINDOW_SIZE, MAX_CHARACTERS)

@@ -65,6 +65,20 @@ class FeedTest {
         ann.close()
     }
 
+    @Test fun guestNeitherShowsNorDeletesTheOutboxOfAUser(): Unit = withNode(temporary.newFolder()) { url ->
+        val store = MemoryStore()
+        val first = Chat(url, store).apply { logIn("ann", "x") }
+        first.open("lobby").send("of Ann")
+        first.logInAsGuest()
+        first.close()
+        val chat = Chat(url, store).connect()
+        assertEquals(true to 0, chat.isGuest.value to chat.unsent.value)
+        chat.logIn("ann", "x")
+        assertEquals("ann", chat.open("lobby").stored("of Ann").from.user)
+        assertEquals(emptyList<String>(), store.keys().filter { "guest" in it })
+        chat.close()
+    }
+
     @Test fun viewerFollowsTheOwnMuteAndAGuestReconnects(): Unit = withNode(temporary.newFolder()) { url ->
         val (ann, bob) = listOf("ann", "bob").map { Chat(url, MemoryStore()).connect(it) }
         bob.call(Calls.roomCreate(room = "stage", kind = "public"))
