@@ -123,7 +123,9 @@ public final class Chat: ChatApi {
         }
     }
 
-    /// Logs in as a guest, who can read public rooms. Like any login, it deletes the data of another user.
+    /// Logs in as a guest, who can read public rooms.
+    ///
+    /// The data of the former user stays hidden in the store for that user's next login, unless you call ``logOut()``.
     public func logInAsGuest() async throws {
         try await waitUntilStarted()
         if !isGuest { try await logIn { try await $0.createGuest() } }
@@ -149,13 +151,14 @@ public final class Chat: ChatApi {
                 let grant = try await create(cluster.login)
                 await account?.save()
                 endAccount()
-                let data = storage.section(cluster.section)
+                let data = data(of: grant, at: cluster)
                 if try await (data.load("owner") as Owner?)?.matches(grant.owner) != true {
                     try await data.delete("owner")
                     try await data.clear()
                     try await data.save(grant.owner, as: "owner")
                 }
                 try await cluster.login.keep(grant)
+                if !grant.owner.isGuest { try await guestData(at: cluster).clear() }
                 try await startAccount(at: cluster)
             }
         }
@@ -281,8 +284,15 @@ public final class Chat: ChatApi {
         return next
     }
 
+    /// A guest's section lies within the user's, so a logout clears both.
+    private func guestData(at cluster: Cluster) -> Storage { storage.section(cluster.section).section("guest") }
+
+    private func data(of grant: Login.Grant?, at cluster: Cluster) -> Storage {
+        grant?.owner.isGuest == true ? guestData(at: cluster) : storage.section(cluster.section)
+    }
+
     private func startAccount(at cluster: Cluster) async throws {
-        let data = storage.section(cluster.section)
+        let data = data(of: cluster.login.current, at: cluster)
         failure = nil
         guard let owner: Owner = try await data.load("owner") else { return try await forgetUser(at: cluster) }
         guard let grant = cluster.login.current, owner.matches(grant.owner) else { return }
@@ -306,7 +316,8 @@ public final class Chat: ChatApi {
             endAccount()
             failure = error
             // Any other refusal can come from a wrong clock or key, and must not delete the outbox.
-            if (error as? ChatError)?.problem.revoked == true { try await forgetUser(at: cluster) }
+            let isRevoked = (error as? ChatError)?.problem.revoked == true
+            if isRevoked && !ended.connection.isGuest { try await forgetUser(at: cluster) }
             // Somebody else may use the device from now on, so only a new login opens the data again.
             try await cluster.login.keep(nil)
         }
@@ -315,6 +326,7 @@ public final class Chat: ChatApi {
     /// Deletes the owner first. After a kill, the next start finds none and deletes the rest.
     private func forgetUser(at cluster: Cluster) async throws {
         endAccount()
+        if cluster.login.current?.owner.isGuest == true { try await guestData(at: cluster).delete("owner") }
         let data = storage.section(cluster.section)
         try await data.delete("owner")
         try await data.clear()

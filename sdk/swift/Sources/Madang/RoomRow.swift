@@ -58,7 +58,8 @@ extension API.ListedRoom {
 
     /// Returns what the room adds to the badge (docs/features/notifications.md).
     func badge(at now: Int) -> Int {
-        let usual = members > Self.mostMembersForAll ? "mentions" : "all"
+        let isPutAway = peer == nil && (archived == true || hidden == true)
+        let usual = isPutAway || members > Self.mostMembersForAll ? "mentions" : "all"
         let setting = notifyUntil ?? .max <= now ? usual : notify
         if setting == "none" { return 0 }
         return max((setting == "mentions" ? mentions : unread) ?? 0, markedUnread == true ? 1 : 0)

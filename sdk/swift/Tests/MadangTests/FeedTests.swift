@@ -57,4 +57,10 @@ final class FeedTests: XCTestCase, @unchecked Sendable {
         XCTAssertEqual(world.chat.user, "guest~2")
         XCTAssertTrue(world.chat.isGuest)
     }
+
+    func testArchivedGroupAddsOnlyMentionsToTheBadgeAfterItsSilenceHasExpired() throws {
+        let row: JSON = ["archived": true, "unread": 5, "mentions": 1, "notify": "none", "notify_until": 9]
+        let room: API.ListedRoom = try row.decode()
+        XCTAssertEqual([room.badge(at: 8), room.badge(at: 9)], [0, 1])
+    }
 }

@@ -49,6 +49,90 @@ final class FileTests: XCTestCase, @unchecked Sendable {
         XCTAssertEqual(world.store.keys().filter { $0.contains(".file-") }, [])
     }
 
+    @MainActor func testFullDiskDelaysAWaitingFileButKeepsTheConnection() async throws {
+        let world = World()
+        let room = try await world.logIn()
+        await world.chat.pause().value
+        try await sendPhoto("photo", to: room)
+        world.store.changesLeft = 0
+        world.chat.resume()
+        await world.wait(100)
+        XCTAssertEqual(world.chat.status, .online)
+        XCTAssertEqual(world.platform.sockets.count, 2)
+        XCTAssertEqual(world.node.stored, [])
+        world.store.changesLeft = .max
+        await world.wait(40)
+        XCTAssertEqual(world.node.stored, ["photo"])
+    }
+
+    @MainActor func testFaultOfTheNodeDoesNotRefuseAFile() async throws {
+        let world = World()
+        let room = try await world.logIn()
+        failNextUpload(in: world, code: "internal", status: 500)
+        try await sendPhoto("photo", to: room)
+        await world.wait(40)
+        XCTAssertEqual(world.node.stored, ["photo"])
+    }
+
+    @MainActor func testRetriedFileKeepsItsPlaceBeforeARunningUpload() async throws {
+        let world = World()
+        let room = try await world.logIn()
+        let respond = world.platform.onRequest
+        world.platform.onRequest = { request in
+            try await world.platform.sleep(for: .seconds(5))
+            return try await respond(request)
+        }
+        failNextUpload(in: world, code: "forbidden", status: 403)
+        try await sendPhoto("first", to: room)
+        try await sendPhoto("second", to: room)
+        await world.wait(1)
+        try await room.retry(room.messages[0])
+        await world.wait(20)
+        XCTAssertEqual(world.node.stored, ["first", "second"])
+    }
+
+    @MainActor func testRetryOfATooOldMessageUploadsAgain() async throws {
+        let world = World()
+        let room = try await world.logIn()
+        world.socket.onPacket = { _ in }
+        try await sendPhoto("photo", to: room)
+        await world.wait(1)
+        await world.launch(hoursLater: 73)
+        await world.wait(1)
+        let reopened = try await world.chat.room("r")
+        XCTAssertTrue(reopened.messages[0].isRefused)
+        await world.chat.pause().value
+        try await reopened.retry(reopened.messages[0])
+        XCTAssertEqual(reopened.messages[0].uploads.map(\.progress), [0])
+        world.chat.resume()
+        await world.wait(10)
+        XCTAssertEqual(world.node.stored, ["photo"])
+    }
+
+    @MainActor func testElevenFilesAreRefusedBeforeTheyAreCopied() async throws {
+        let world = World()
+        let room = try await world.logIn()
+        let files = Array(repeating: Attachment(name: "a", content: Data([1])), count: 11)
+        do {
+            try await room.sendFiles(files)
+            XCTFail("The outbox has accepted the files.")
+        } catch ChatError.Code.badPayload {}
+        XCTAssertEqual(world.store.keys().filter { $0.contains(".file-") }, [])
+    }
+
+    @MainActor private func sendPhoto(_ text: String, to room: Room) async throws {
+        try await room.sendFiles([Attachment(name: "a", content: Data([1]))], draft: Draft(text))
+    }
+
+    @MainActor private func failNextUpload(in world: World, code: String, status: Int) {
+        let respond = world.platform.onRequest
+        world.platform.onRequest = { request in
+            guard request.isUpload else { return try await respond(request) }
+            world.platform.onRequest = respond
+            return HTTPResponse(status: status, body: try object(["code": code, "status": status]).encoded())
+        }
+    }
+
     @MainActor func testCacheEvictsTheLeastRecentlyUsedPreviewAndExpiredOnes() async throws {
         let store = FailingStore()
         let cache = try await PreviewCache(storage: Storage(store, queue: SerialQueue()), keys: [])

@@ -24,6 +24,44 @@ final class StoreTests: XCTestCase, @unchecked Sendable {
         XCTAssertEqual(outcomes, ["old", "old", "old", "new", "new", "new"])
     }
 
+    @MainActor private func guestAfterUser() async throws -> World {
+        let world = World()
+        try await world.logIn()
+        try await world.leaveUnsent("private")
+        world.user = "guest~1"
+        try await world.chat.logInAsGuest()
+        await world.launch()
+        await world.wait(1)
+        XCTAssertTrue(world.chat.isGuest)
+        XCTAssertEqual(world.chat.status, .online)
+        XCTAssertEqual(world.chat.unsentCount, 0)
+        return world
+    }
+
+    @MainActor func testGuestNeitherSendsNorDeletesTheOutboxOfAUser() async throws {
+        let world = try await guestAfterUser()
+        try await world.leaveUnsent("of the guest")
+        world.user = "ann"
+        try await world.logIn()
+        await world.launch()
+        await world.wait(1)
+        XCTAssertEqual(world.node.stored, ["private"])
+        XCTAssertFalse(world.store.contains("of the guest"))
+    }
+
+    @MainActor func testLogoutOfAGuestDeletesTheDataOfTheFormerUserAlsoAfterAKill() async throws {
+        for changes in 1...8 {
+            let world = try await guestAfterUser()
+            world.store.changesLeft = changes
+            try? await world.chat.logOut()
+            world.store.changesLeft = .max
+            await world.launch()
+            await world.wait(1)
+            XCTAssertEqual(world.chat.status, .loggedOut)
+            XCTAssertFalse(world.store.contains("private"))
+        }
+    }
+
     @MainActor func testNextStartFinishesAKilledLogout() async throws {
         for changes in 1...8 {
             let world = World()

@@ -73,7 +73,7 @@ final class World {
                 "servers": nodes.keys.sorted().map { ["ws": "ws\($0.dropFirst(4))/mqtt"] }, "lineage": node.lineage,
             ])
         case "health?check=leader": body = node.isBehind ? ["status": 503, "code": "no_quorum"] : [:]
-        case "whoami" where issuer != nil:
+        case "whoami" where issuer != nil || user.hasPrefix("guest~"):
             body = ["namespace": "chat", "user": .string(user), "expires_at": .int(platform.now + 3_600_000)]
         case _ where request.isUpload: body = ["upload": "u", "offset": 0, "file": ["id": "f"]]
         default:

@@ -3,6 +3,8 @@
 final class Uploader {
     /// A pause waits this long for the upload of a message, so that a small picture is still sent.
     private static let pauseGrace = Duration.seconds(5)
+    /// The time until the next attempt after the store has failed.
+    private static let storeRetryDelay = Duration.seconds(30)
 
     private let vault: FileVault
     private let connection: Connection
@@ -21,7 +23,13 @@ final class Uploader {
                 while let item = outbox.items.first(where: { $0.entry.room == room && $0.needsUpload && !$0.isRefused })
                 {
                     try Task.checkCancellation()
-                    try await attempt(item, of: outbox, on: link)
+                    do {
+                        try await attempt(item, of: outbox, on: link)
+                    } catch let error where !(error is ChatError) && !Task.isCancelled {
+                        // A full disk must not close the connection, because the next one would fail in the same way.
+                        connection.lastError = error
+                        try await connection.platform.sleep(for: Self.storeRetryDelay)
+                    }
                 }
             }
         }
@@ -47,8 +55,9 @@ final class Uploader {
         } catch _ where task.isCancelled {
             return
         } catch let error as ChatError where error.problem.status != 401 {
-            try await outbox.commit(item.number) { $0.error = error }
-            if error.isTemporary { try await connection.platform.sleep(for: error.retryDelay) }
+            let shown = error.isFault ? .offline("\(error)") : error
+            try await outbox.commit(item.number) { $0.error = shown }
+            if shown.isTemporary { try await connection.platform.sleep(for: error.retryDelay) }
         }
     }
 

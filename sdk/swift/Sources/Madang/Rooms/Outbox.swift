@@ -5,6 +5,7 @@ import Foundation
 final class Outbox {
     /// The broker remembers a cid for these milliseconds.
     private static let dedupeWindow = 72 * 3_600_000
+    private static let mostFiles = 10
 
     /// A message, or a change of one, that the broker has not acknowledged.
     struct Item: Codable {
@@ -67,6 +68,9 @@ final class Outbox {
     func add(_ draft: Draft, with attachments: [Attachment], to room: String, from user: String) async throws {
         try checkName(draft.type)
         if attachments.isEmpty { return try await add(draft, files: nil, to: room, from: user) }
+        guard draft.files.count + attachments.count <= Self.mostFiles else {
+            throw ChatError.invalid("A message can have \(Self.mostFiles) files; send the others in another one.")
+        }
         try await copying.run {
             let files = attachments.map(WaitingFile.init)
             do {
@@ -106,7 +110,7 @@ final class Outbox {
     func retry(_ chosen: [Item]) async throws {
         for var item in chosen where item.isRefused {
             // The node deletes a file that has had no message for a day.
-            if item.error?.code == .notFound { item.files = item.files?.map(\.withoutUpload) }
+            if [.notFound, .tooOld].contains(item.error?.code) { item.files = item.files?.map(\.withoutUpload) }
             (item.error, item.entry.ts) = (nil, nodes.platform.now)
             try await update(item)
             resume(item)
@@ -120,6 +124,7 @@ final class Outbox {
         items.removeAll { numbers.contains($0.number) }
         for item in chosen { uploader.abort(item) }
         for item in chosen { try await remove(item) }
+        startSending(in: chosen[0].entry.room)
         return true
     }
 
@@ -130,7 +135,7 @@ final class Outbox {
         try await storage.save(item, as: item.key)
         guard let index = index(of: number) else { return }
         items[index] = item
-        if !item.needsUpload { startSending(in: item.entry.room) }
+        startSending(in: item.entry.room)
         onChange(item.entry.room, nil)
     }
 
@@ -162,10 +167,16 @@ final class Outbox {
         try await vault.delete(item.files ?? [])
     }
 
+    /// Text overtakes a running upload, but a message with attachments does not.
+    private func next(in room: String) -> Item? {
+        let waiting = items.filter { $0.entry.room == room && !$0.isRefused }
+        return waiting.first?.needsUpload == true ? waiting.first { $0.files == nil } : waiting.first
+    }
+
     private func startSending(in room: String) {
         guard let link, sendingRooms.insert(room).inserted else { return }
         link.run { [self] in
-            while let item = items.first(where: { $0.entry.room == room && !$0.isRefused && !$0.needsUpload }) {
+            while let item = next(in: room) {
                 if let pause = try await send(item, on: link) { try await nodes.platform.sleep(for: pause) }
                 try Task.checkCancellation()
             }
