@@ -47,6 +47,21 @@ void feedTests() {
     expect([..._ends(feed), feed.hasNewer.value], [1501, 2000, false]);
   });
 
+  test('a feed pages across a run of replies', () async {
+    final world = _longRoom();
+    final feed = (await world.logIn()).openFeed(const FeedStart.message(1000));
+    await wait();
+    final history = world.results['history']!;
+    world.results['history'] = (params) => switch ((params['before'].number, params['after'].number)) {
+      (980, _) => const Page(head: 2000, more: true, next: 500),
+      (_, 1029) => const Page(head: 2000, more: true, next: 1500),
+      _ => history(params),
+    };
+    await feed.loadOlder();
+    await feed.loadNewer();
+    expect(_ends(feed), [450, 1550]);
+  });
+
   test('a feed keeps its place and gets missed changes after a reconnect, also after a gap', () async {
     final world = _longRoom();
     final feed = (await world.logIn()).openFeed(const FeedStart.message(1000));

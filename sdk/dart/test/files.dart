@@ -82,6 +82,20 @@ void fileTests() {
     expect([world.cancelled, world.status, await world.countKeys('piece')], [1, 'online', 0]);
   });
 
+  test('a full disk delays a waiting file, but keeps the connection', () async {
+    final world = UploadWorld();
+    final room = await world.logIn();
+    await world.chat.pause();
+    await _sendPhoto(room);
+    world.store.changesLeft = 0;
+    world.chat.resume();
+    await wait(100);
+    expect([world.status, world.sockets.length, world.node.stored.length], ['online', 2, 0]);
+    world.store.changesLeft = null;
+    await wait(40);
+    expect(world.node.stored, ['photo']);
+  });
+
   test('a retry uploads again if the node has dropped the file', () async {
     final world = UploadWorld();
     final room = await world.logIn();

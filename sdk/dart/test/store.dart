@@ -44,6 +44,36 @@ void storeTests() {
     });
   }
 
+  Future<World> guestAfterUser() async {
+    final world = World();
+    await world.leaveUnsent('private');
+    await world.chat.logInAsGuest();
+    await world.launch();
+    expect([world.chat.isGuest.value, world.status, world.chat.unsentCount.value], [true, 'online', 0]);
+    return world;
+  }
+
+  test('a guest neither sends nor deletes the outbox of a user', () async {
+    final world = await guestAfterUser();
+    await world.chat.pause();
+    await (await world.chat.openRoom('r')).send('of the guest');
+    await world.logIn();
+    await world.launch();
+    expect(world.node.stored, ['private']);
+    expect(await world.store.contains('of the guest'), false);
+  });
+
+  for (var changes = 1; changes <= 10; changes++) {
+    test('the logout of a guest deletes the data of the former user, also after a kill: $changes', () async {
+      final world = await guestAfterUser();
+      world.store.changesLeft = changes;
+      await failsOnDisk(world.chat.logOut());
+      world.store.changesLeft = null;
+      await world.launch();
+      expect([world.status, await world.store.contains('private')], ['loggedOut', false]);
+    });
+  }
+
   test('a full disk refuses a message', () async {
     final world = World();
     final room = await world.logIn();

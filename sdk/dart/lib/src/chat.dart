@@ -121,6 +121,11 @@ final class Chat implements ChatApi {
   Connection? get _connection => _account?.connection;
   Account get _current => _account ?? (throw loggedOut);
   Storage get _data => _storage.section(_section);
+  String get _guestSection => '$_section.guest';
+
+  /// A guest's section lies within the user's, so a logout clears both.
+  String _sectionOf(Grant? grant) => grant?.isGuest == true ? _guestSection : _section;
+  Storage _dataOf(Grant? grant) => _storage.section(_sectionOf(grant));
 
   /// Logs in as `name` or `namespace/name`. The login survives restarts, and deletes the data of another user.
   @override
@@ -137,7 +142,9 @@ final class Chat implements ChatApi {
     return _login.create((user, password), null, _cancel);
   });
 
-  /// Reads public rooms without an account, until the next login. Like any login, it deletes the data of another user.
+  /// Reads public rooms without an account, until the next login.
+  ///
+  /// The data of the former user stays hidden in the store for that user's next login, unless you call [logOut].
   Future<void> logInAsGuest() => _logIn(() => _login.createGuest(_cancel));
 
   /// Deletes the user's data, and ends the login with its pushes. Without a network, a later [resume] ends them.
@@ -223,10 +230,11 @@ final class Chat implements ChatApi {
     await _account?.save();
     _endAccount();
     if (!await _owns(grant)) {
-      await _deleteData();
-      await _data.save('owner', grant.owner);
+      await (grant.isGuest ? _dataOf(grant).clear() : _deleteData());
+      await _dataOf(grant).save('owner', grant.owner);
     }
     await _login.keep(grant);
+    if (!grant.isGuest) await _storage.section(_guestSection).clear();
     await _startAccount();
     _reportFailureOf(_login.sendLogouts(_cancel));
   });
@@ -245,23 +253,23 @@ final class Chat implements ChatApi {
     await login.load();
     _section = section;
     _login = login;
-    await (await _data.load('owner') == null ? _forgetUser() : _startAccount());
+    await (await _dataOf(login.current).load('owner') == null ? _forgetUser() : _startAccount());
   }
 
   /// The broker's id of a user can differ from the name that was typed, so both count.
   Future<bool> _owns(Grant grant) async {
-    final (owner, id) = (await _data.load('owner'), await _data.load('user'));
+    final (owner, id) = (await _dataOf(grant).load('owner'), await _dataOf(grant).load('user'));
     return owner is String && [owner, if (id != null) '${owner.split('/').first}/$id'].contains(grant.owner);
   }
 
   Future<void> _startAccount() async {
     final grant = _login.current;
     if (grant == null || !await _owns(grant)) return;
-    final ([namespace, ..., name], id) = (grant.owner.split('/'), await _data.load('user'));
+    final ([namespace, ..., name], id) = (grant.owner.split('/'), await _dataOf(grant).load('user'));
     final connection = Connection(_login, namespace, id is String ? id : name, _changes);
     final account = Account(
       connection,
-      _storage.section(_section, connection.cancel),
+      _storage.section(_sectionOf(grant), connection.cancel),
       _clusters,
       savesMessages: _savesMessages,
     );
@@ -278,7 +286,7 @@ final class Chat implements ChatApi {
       if (_account != account) return;
       _failure = error;
       // Any other refusal can come from a wrong clock or key, and must not delete the outbox.
-      await (error.problem.revoked == true ? _forgetUser() : _leaveAccount());
+      await (error.problem.revoked == true && !account.connection.isGuest ? _forgetUser() : _leaveAccount());
     });
   }
 
@@ -297,6 +305,7 @@ final class Chat implements ChatApi {
 
   /// Deletes the owner first. After a kill, the next start finds none and deletes the rest.
   Future<void> _deleteData() async {
+    if (_login.current?.isGuest == true) await _storage.section(_guestSection).delete('owner');
     await _data.delete('owner');
     await _data.clear();
   }

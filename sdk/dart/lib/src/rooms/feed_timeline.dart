@@ -79,7 +79,11 @@ final class FeedTimeline extends Timeline {
     if (list.newer == null) return;
     final link = await connection.online();
     await holdingEntries(() async {
-      if (list.newer case final after?) list.addNewerPage(await connection.callOnce(link, _history(after: after)));
+      while (list.newer != null) {
+        final page = await connection.callOnce(link, _history(after: list.newer));
+        list.addNewerPage(page);
+        if (page.messages.isNotEmpty) return;
+      }
     });
   }
 

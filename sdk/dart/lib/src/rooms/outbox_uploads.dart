@@ -19,6 +19,9 @@ final class OutboxUploads {
   /// Max time for which uploads delay a pause.
   static const _pauseGrace = Duration(seconds: 5);
 
+  /// Time until the next attempt after the store has failed.
+  static const _storeRetryDelay = Duration(seconds: 30);
+
   final Outbox _outbox;
   final Connection _connection;
   final Storage _storage;
@@ -31,7 +34,7 @@ final class OutboxUploads {
       link.hold(_untilGraceExpires(running)).ignore();
       try {
         for (var item = next(); item != null; item = next()) {
-          if (await _upload(item, running) case final pause?) await running.sleep(pause);
+          if (await _attempt(item, running) case final pause?) await running.sleep(pause);
           _outbox.startSending(room);
         }
       } finally {
@@ -57,6 +60,18 @@ final class OutboxUploads {
       await running.until(_connection.changes, () => _connection.isPaused);
       await running.sleep(_pauseGrace);
     } while (!_connection.isPaused);
+  }
+
+  /// A full disk must not close the connection, because the next one would fail in the same way.
+  Future<Duration?> _attempt(Unsent item, CancelToken running) async {
+    try {
+      return await _upload(item, running);
+    } on ChatException {
+      rethrow;
+    } catch (error) {
+      _connection.report(error);
+      return _storeRetryDelay;
+    }
   }
 
   /// Returns the time for which the room must wait after a temporary failure.

@@ -15,7 +15,7 @@ final class Previews {
   static const _partSize = 64 << 10;
 
   /// Max bytes of a picture that stands in for its missing preview.
-  static const _smallPicture = 512 << 10;
+  static const _smallPicture = 256 << 10;
 
   final Connection _connection;
 

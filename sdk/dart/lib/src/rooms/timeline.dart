@@ -99,14 +99,13 @@ base class Timeline {
   Future<void> loadOlder() async {
     final link = await connection.online();
     await holdingEntries(() async {
-      final call = Call.history(
-        room: room,
-        before: list.older ?? list.rows.firstKey(),
-        limit: pageSize,
-        thread: list.thread,
-        view: list.view,
-      );
-      if (list.hasOlder) list.addPage(await connection.callOnce(link, call));
+      while (list.hasOlder) {
+        final before = list.older ?? list.rows.firstKey();
+        final call = Call.history(room: room, before: before, limit: pageSize, thread: list.thread, view: list.view);
+        final page = await connection.callOnce(link, call);
+        list.addPage(page);
+        if (list.view == null || page.messages.isNotEmpty) return; // A run of replies leaves a feed's page empty.
+      }
     });
   }
 
