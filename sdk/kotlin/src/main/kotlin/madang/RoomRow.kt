@@ -38,8 +38,10 @@ internal class Overview(private val clock: NodeClock) {
 
     /** Follows "The badge" in docs/features/notifications.md. No row reports that notify_until has passed. */
     private fun badgeOf(room: ListedRoom): Long {
-        val chosen = room.notify.takeIf { (room.notifyUntil ?: Long.MAX_VALUE) > clock.now() }
-        val count = when (chosen ?: if (room.members > SMALL_ROOM) "mentions" else "all") {
+        val hasExpired = (room.notifyUntil ?: Long.MAX_VALUE) <= clock.now()
+        val isPutAway = room.kind != "direct" && (room.archived == true || room.hidden == true)
+        val default = if (room.members > SMALL_ROOM || isPutAway) "mentions" else "all"
+        val count = when (if (hasExpired) default else room.notify ?: "all") {
             "all" -> room.unread
             "mentions" -> room.mentions
             else -> return 0

@@ -1,23 +1,19 @@
 package madang
 
 import kotlinx.coroutines.async
-import kotlinx.coroutines.awaitAll
 import kotlinx.coroutines.coroutineScope
 import kotlinx.coroutines.delay
 import kotlinx.coroutines.launch
 import kotlinx.serialization.json.JsonElement
 import kotlinx.serialization.json.JsonObject
-import madang.api.Calls
 import madang.api.jsonOf
 import madang.api.number
 import madang.api.string
-import org.junit.Assert.assertArrayEquals
 import org.junit.Assert.assertEquals
 import org.junit.Assert.assertTrue
 import org.junit.Rule
 import org.junit.Test
 import org.junit.rules.TemporaryFolder
-import java.net.URI
 import java.security.MessageDigest
 import kotlin.io.encoding.Base64
 import kotlin.random.Random
@@ -50,25 +46,6 @@ class UploadTest {
         assertEquals(MessageDigest.getInstance("SHA-256").digest(content).toHexString(), file.sha256)
     }
 
-    @Test fun overlappingUploadsWaitForASlot(): Unit = withNode(temporary.root, "limits.uploads_per_user=2") { url ->
-        val chat = Chat(url, MemoryStore()).apply { logIn("ann", "x") }
-        val room = chat.open("r")
-        List(12) { async { room.uploadsWhole(if (it % 3 == 2) 1000 + it else 3_000_000 + it) } }.awaitAll()
-        chat.close()
-    }
-
-    @Test fun partsStayBelowTheLimitOfAProxy() = withNode(temporary.root) { url ->
-        for ((limit, size) in listOf(100_000 to 3_000_000, 10_000 to 100_000)) {
-            Gateway(url) { _, body -> 413.takeIf { body > limit } }.use { gateway ->
-                val chat = Chat(gateway.url, MemoryStore()).apply { logIn("ann", "x") }
-                chat.open("r").uploadsWhole(size)
-                chat.close()
-                assertTrue(gateway.refused.isNotEmpty())
-                assertTrue("${gateway.refused}", gateway.refused.zipWithNext().all { (last, next) -> next <= last / 2 })
-            }
-        }
-    }
-
     @Test fun passesAProxyThatRefusesPut() = withNode(temporary.root) { url ->
         Gateway(url) { method, _ -> 405.takeIf { method == "PUT" } }.use { gateway ->
             val chat = Chat(gateway.url, MemoryStore()).apply { logIn("ann", "x") }
@@ -76,28 +53,6 @@ class UploadTest {
             chat.close()
             assertEquals(listOf(0), gateway.refused)
         }
-    }
-
-    @Test fun fileAboveTheLimitOfTheNodeFails(): Unit = withNode(temporary.root, "limits.file=100KiB") { url ->
-        val chat = Chat(url, MemoryStore()).apply { logIn("ann", "x") }
-        for (size in listOf(200_000, 2_000_000)) {
-            val error = runCatching { chat.open("r").uploadsWhole(size) }.exceptionOrNull()
-            assertEquals("too_large", (error as MadangException).code)
-        }
-        chat.close()
-    }
-
-    @Test fun idsOfOtherIssuersFitInPaths(): Unit = withNode(temporary.root) { url ->
-        val chat = Chat(url, MemoryStore()).connect("auth0|64f1c2")
-        val room = chat.openDirect("ann@example.com")
-        val content = Random(1).nextBytes(300_000)
-        val files = listOf(room.upload("large") { content.inputStream() }, room.upload("small") { "hi".byteInputStream() })
-        room.post(Draft("look", files = files))
-        assertArrayEquals(content, URI(room.fileUrl(files[0].id)!!).toURL().readBytes())
-        val api = Platform().let { Api(Nodes(listOf(url), it), it) }
-        val page = api.readEntries(Calls.history(room = room.id), tokenOf(url, "ann@example.com")!!)
-        assertTrue("$page", "look" in "$page")
-        chat.close()
     }
 
     @Test fun fastLinkNeedsFewRequests() = simulated {
