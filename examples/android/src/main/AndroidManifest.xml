@@ -14,5 +14,6 @@
     </activity>
     <activity android:name=".LoginActivity" android:windowSoftInputMode="adjustResize"/>
     <activity android:name=".ConversationActivity" android:windowSoftInputMode="adjustResize"/>
+    <activity android:name=".SearchActivity" android:windowSoftInputMode="stateVisible|adjustResize"/>
   </application>
 </manifest>

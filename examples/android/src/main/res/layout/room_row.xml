@@ -15,6 +15,8 @@
     <LinearLayout android:layout_width="match_parent" android:layout_height="wrap_content" android:layout_marginTop="2dp">
       <TextView android:id="@+id/preview" style="@style/Faint" android:layout_width="0dp" android:layout_weight="1"
           android:maxLines="1" android:ellipsize="end" android:textSize="14sp"/>
+      <TextView android:id="@+id/waiting" style="@style/Faint" android:layout_marginStart="8dp" android:textColor="@color/accent"/>
+      <TextView android:id="@+id/refused" style="@style/Faint" android:layout_marginStart="8dp" android:textColor="@color/danger"/>
       <TextView android:id="@+id/unread" style="@style/Text" android:layout_marginStart="8dp"
           android:minWidth="20dp" android:minHeight="20dp" android:paddingStart="6dp" android:paddingEnd="6dp"
           android:background="@drawable/pill" android:gravity="center"

@@ -9,6 +9,8 @@
   <color name="text">#171B22</color>
   <color name="text_faint">#5B6472</color>
   <color name="danger">#B3261E</color>
+  <color name="highlight">#40FFC107</color>
+  <color name="placeholder">#33808080</color>
   <integer-array name="avatars">
     <item>0xFF1C5FD1</item>
     <item>0xFF0B7A69</item>

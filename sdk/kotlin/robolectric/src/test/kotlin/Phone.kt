@@ -5,9 +5,12 @@ import android.content.Intent
 import android.graphics.Bitmap
 import android.graphics.Canvas
 import android.net.ConnectivityManager
+import android.net.Uri
 import android.os.Looper
 import android.os.SystemClock
 import android.view.View
+import android.view.View.MeasureSpec.EXACTLY
+import android.view.View.MeasureSpec.makeMeasureSpec
 import android.view.ViewGroup
 import android.widget.EditText
 import android.widget.ListView
@@ -74,11 +77,29 @@ class Phone {
 
     /** Returns the visible texts with these ids, for each row on the screen. Times of day are left out. */
     fun rows(vararg ids: Int): List<String> = view<ViewGroup>(R.id.list).run { List(childCount, ::getChildAt) }.map { row ->
-        val texts = ids.map { row.findViewById<TextView>(it) }.filter { it.visibility == View.VISIBLE }
+        val texts = ids.map { row.findViewById<TextView>(it) }.filter { it.isShown }
         texts.map { it.text.replace(TIME, "") }.filter { it.isNotEmpty() }.joinToString(" | ")
     }
 
     fun tapRow(position: Int) = view<ListView>(R.id.list).run { performItemClick(null, position, getItemIdAtPosition(position)) }
+
+    /** Moves the list at once, as a finger does, so that no update can come before the layout. */
+    fun scrollTo(position: Int) = view<ListView>(R.id.list).run {
+        setSelection(position)
+        measure(makeMeasureSpec(width, EXACTLY), makeMeasureSpec(height, EXACTLY))
+        layout(left, top, right, bottom)
+    }
+
+    /** Answers the system's picker, which covers the app while the user chooses. */
+    fun pick(picture: ByteArray) {
+        val request = shadowOf(app).nextStartedActivity
+        assertEquals(Intent.ACTION_GET_CONTENT to "image/*", request.action to request.type)
+        toBackground()
+        val uri = Uri.parse("content://media/picker/${picture.contentHashCode()}")
+        shadowOf(app.contentResolver).registerInputStream(uri, picture.inputStream())
+        shadowOf(screen).receiveResult(request, Activity.RESULT_OK, Intent().setData(uri))
+        toForeground()
+    }
 
     fun launch() = start(app.packageManager.getLaunchIntentForPackage(app.packageName)!!)
 

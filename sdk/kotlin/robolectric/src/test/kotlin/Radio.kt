@@ -5,6 +5,7 @@ import java.net.InetSocketAddress
 import java.net.ServerSocket
 import java.net.Socket
 import java.net.URI
+import java.util.concurrent.Semaphore
 import java.util.concurrent.atomic.AtomicInteger
 import kotlin.concurrent.thread
 
@@ -12,10 +13,17 @@ import kotlin.concurrent.thread
 class Radio(address: URI, private val node: URI) : Closeable {
     private val server = ServerSocket().apply { bind(InetSocketAddress(address.host, address.port)) }
     private val accepting = thread(isDaemon = true) { runCatching { while (true) relay(server.accept()) } }
+    private val httpBytes = Semaphore(Int.MAX_VALUE)
     val opened = AtomicInteger()
     val closed = AtomicInteger()
 
     @Volatile var isOn = true
+
+    /** Lets HTTP requests send only so many more bytes, until the next call. */
+    fun allowHttp(bytes: Int = Int.MAX_VALUE) {
+        httpBytes.drainPermits()
+        httpBytes.release(bytes)
+    }
 
     private fun relay(phone: Socket) = thread(isDaemon = true) {
         var isMqtt = false
@@ -25,17 +33,23 @@ class Radio(address: URI, private val node: URI) : Closeable {
                     val start = phone.getInputStream().readNBytes(MQTT.length)
                     isMqtt = String(start) == MQTT
                     if (isMqtt) opened.incrementAndGet()
-                    forward(start, phone)
+                    forward(start, phone, isMqtt)
                 }
             }
         }
         if (isMqtt) closed.incrementAndGet()
     }
 
-    private fun forward(start: ByteArray, phone: Socket) = Socket(node.host, node.port).use { upstream ->
+    private fun forward(start: ByteArray, phone: Socket, isMqtt: Boolean) = Socket(node.host, node.port).use { upstream ->
         thread(isDaemon = true) { runCatching { phone.use { upstream.getInputStream().copyTo(it.getOutputStream()) } } }
         upstream.getOutputStream().write(start)
-        phone.getInputStream().copyTo(upstream.getOutputStream())
+        val buffer = ByteArray(DEFAULT_BUFFER_SIZE)
+        while (true) {
+            val count = phone.getInputStream().read(buffer)
+            if (count < 0) break
+            if (!isMqtt) httpBytes.acquire(count)
+            upstream.getOutputStream().write(buffer, 0, count)
+        }
     }
 
     override fun close() {

@@ -4,97 +4,21 @@ import android.app.AlertDialog
 import android.view.View
 import android.widget.EditText
 import android.widget.ListView
-import android.widget.Toolbar
 import kotlinx.coroutines.runBlocking
-import madang.Chat
-import madang.Delivery
-import madang.Room
 import madang.Status
-import madang.android.SqliteStore
 import madang.api.Calls
 import madang.sample.ConversationActivity
 import madang.sample.LoginActivity
 import madang.sample.R
 import madang.sample.RoomsActivity
-import org.junit.After
 import org.junit.Assert.assertEquals
 import org.junit.Assert.assertFalse
 import org.junit.Assert.assertNotSame
 import org.junit.Test
-import org.junit.runner.RunWith
-import org.robolectric.RobolectricTestRunner
-import org.robolectric.annotation.Config
-import org.robolectric.annotation.GraphicsMode
 import org.robolectric.shadows.ShadowAlertDialog
-import org.robolectric.shadows.ShadowToast
-import java.io.File
-import java.net.URI
 
-/** Uses the screens of examples/android, and saves them in target/screenshots. TestKotlinOnAndroid starts the node. */
-@RunWith(RobolectricTestRunner::class)
-@Config(sdk = [35], application = TestApp::class, qualifiers = "w360dp-h640dp-xhdpi")
-@GraphicsMode(GraphicsMode.Mode.NATIVE)
-class SampleTest {
-    private val url = System.getProperty("madang.sample")!!
-    private val phone = Phone()
-    private val radio = Radio(URI(phone.app.serverUrl), URI(url))
-    private val friends = ArrayList<Chat>()
-
-    @After fun end() {
-        val failure = ShadowToast.getTextOfLatestToast() // the sample shows each failure as a toast
-        phone.app.end()
-        runBlocking { friends.forEach { it.close() } }
-        radio.close()
-        assertEquals(null, failure)
-    }
-
-    private fun friend(user: String) = Chat(url, SqliteStore(File(phone.app.cacheDir, user))).also {
-        friends += it
-        runBlocking { it.logIn(user, "x") }
-        it.resume()
-        shows(Status.ONLINE) { it.status.value }
-    }
-
-    private fun Chat.create(room: String, name: String, vararg members: String) = runBlocking {
-        call(Calls.roomCreate(room = room, name = name, members = members.toList()))
-        open(room)
-    }
-
-    private fun Room.says(vararg texts: String) {
-        runBlocking { texts.forEach { send(it) } }
-        shows(true) { messages.value.all { it.delivery == Delivery.SENT && it.entry.n > 0 } }
-    }
-
-    private fun rooms() = phone.rows(R.id.title, R.id.preview, R.id.unread)
-
-    private fun bubbles() = phone.rows(R.id.writer, R.id.text, R.id.details)
-
-    private fun submitLogin(user: String) {
-        phone.type(R.id.user, user)
-        phone.type(R.id.password, "x")
-        phone.tap(R.id.log_in)
-    }
-
-    private fun logIn(user: String) {
-        phone.launch()
-        phone.follow(LoginActivity::class.java)
-        submitLogin(user)
-        phone.follow(RoomsActivity::class.java)
-        shows("Chats") { phone.toolbar }
-    }
-
-    private fun openFirstRoom() {
-        phone.tapRow(0)
-        phone.follow(ConversationActivity::class.java)
-    }
-
-    private fun send(text: String) {
-        phone.type(R.id.draft, text)
-        phone.tap(R.id.send)
-    }
-
-    private fun choose(item: Int) = phone.view<Toolbar>(R.id.toolbar).menu.performIdentifierAction(item, 0)
-
+/** Uses the login, the room list and text messages of the sample. */
+class SampleTest : SampleFixture() {
     @Test fun showsUnreadCountsTypingAndReceipts() {
         logIn("ann")
         val bob = friend("bob")
@@ -149,18 +73,23 @@ class SampleTest {
         logIn("cat")
         val room = friend("dan").create("long", "Long", "cat").apply { says(*Array(60) { "${it + 1}" }) }
         shows(listOf("Long | dan: 60 | 60"), ::rooms)
+        runBlocking { friend("cat").open("long") }.apply {
+            shows("60") { messages.value.lastOrNull()?.text }
+            markRead(messages.value.last()) // on another device, so that the room opens at its end
+        }
+        shows(listOf("Long | dan: 60"), ::rooms)
         openFirstRoom()
         val list = { phone.view<ListView>(R.id.list) }
         shows(50 to "60") { list().count to bubbles().lastOrNull() }
-        list().setSelection(0)
-        shows(60 to "11") { list().count to bubbles().first() } // the older page does not move the screen
+        phone.scrollTo(0)
+        shows(61 to "11") { list().count to bubbles().first() } // the older page, with one event, does not move the screen
         phone.type(R.id.draft, "Half a thought")
 
         val before = phone.screen
         phone.configure("+land")
         assertNotSame(before, phone.screen)
         assertEquals("Half a thought", phone.text(R.id.draft))
-        assertEquals(60, list().count)
+        assertEquals(61, list().count)
         shows("11") { bubbles().firstOrNull() }
         phone.screenshot("rotated")
         phone.tap(R.id.send)

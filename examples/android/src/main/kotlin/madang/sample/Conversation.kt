@@ -5,59 +5,71 @@ import kotlinx.coroutines.MainScope
 import kotlinx.coroutines.awaitCancellation
 import kotlinx.coroutines.cancel
 import kotlinx.coroutines.launch
-import madang.Chat
+import madang.ChatApi
+import madang.FeedApi
+import madang.FeedStart
 import madang.MadangException
 import madang.Message
-import madang.Room
+import madang.RoomApi
 import java.io.Closeable
 
-/** Conversation keeps a room and its loaded history across rotations. With AndroidX, make it a ViewModel. */
-class Conversation(chat: Chat, id: String) : Closeable {
+/** Conversation keeps a room and its feed open across rotations. With AndroidX, make it a ViewModel. */
+class Conversation(chat: ChatApi, id: String, start: FeedStart) : Closeable {
     private val scope = MainScope()
-    private val opened = CompletableDeferred<Room>()
+    private val opened = CompletableDeferred<Pair<RoomApi, FeedApi>>()
     private var isLoading = false
-    private var firstKey: String? = null // of the room's first message, once it is loaded
     private var readSeq = 0L
-    var isAtEnd = true // the newest message is on the screen
+    var target: FeedStart? = start // null once the list has scrolled there
+    var isAtEnd = true // the room's newest message is on the screen
 
     init {
         scope.launch {
-            val room = runCatching { chat.open(id) }.onFailure(opened::completeExceptionally).getOrNull()
-            room?.use {
-                opened.complete(it)
-                awaitCancellation()
-            }
+            runCatching {
+                chat.open(id).use { room ->
+                    room.openFeed(start).use { feed ->
+                        opened.complete(room to feed)
+                        awaitCancellation()
+                    }
+                }
+            }.onFailure(opened::completeExceptionally)
         }
     }
 
-    suspend fun room() = opened.await()
+    suspend fun room() = opened.await().first
 
-    fun type() = withRoom { it.type() }
+    suspend fun feed() = opened.await().second
+
+    fun type() = inBackground { room().type() }
 
     fun markRead(message: Message) {
         if (message.seq <= readSeq) return
         readSeq = message.seq
-        withRoom { it.markRead(message) }
+        inBackground { feed().markRead(message) }
     }
 
-    /** Loads the page before the oldest shown message. After a failure, the next scroll tries again. */
-    fun loadBefore(oldest: Message) {
-        if (isLoading || oldest.key == firstKey) return
-        isLoading = true
-        withRoom { room ->
-            try {
-                if (!room.loadOlder()) firstKey = room.messages.value.firstOrNull()?.key
-            } catch (error: MadangException) {
-                if (!error.isTemporary) firstKey = oldest.key
-            } finally {
-                isLoading = false
-            }
-        }
-    }
+    fun loadOlder() = loadPage { feed -> if (feed.hasOlder.value) feed.loadOlder() }
+
+    fun loadNewer() = loadPage { feed -> if (feed.hasNewer.value) feed.loadNewer() }
 
     override fun close() = scope.cancel()
 
-    private fun withRoom(work: suspend (Room) -> Unit) {
-        scope.launch { runCatching { room() }.onSuccess { work(it) } }
+    private fun loadPage(load: suspend (FeedApi) -> Unit) = inBackground {
+        if (isLoading) return@inBackground
+        isLoading = true
+        try {
+            load(feed())
+        } finally {
+            isLoading = false
+        }
+    }
+
+    private fun inBackground(work: suspend () -> Unit) {
+        scope.launch {
+            try {
+                work()
+            } catch (_: MadangException) {
+                // The next scroll or key press retries.
+            }
+        }
     }
 }

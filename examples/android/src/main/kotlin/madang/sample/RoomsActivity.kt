@@ -19,7 +19,7 @@ class RoomsActivity : Screen() {
         findViewById<ListView>(R.id.list).apply {
             adapter = rooms
             emptyView = this@RoomsActivity.findViewById(R.id.empty)
-            setOnItemClickListener { _, _, position, _ -> rooms.items[position].let { open(it.room, it.title) } }
+            setOnItemClickListener { _, _, position, _ -> rooms.items[position].room.let { open(it.room, it.title) } }
         }
         toolbar.inflateMenu(R.menu.rooms)
         toolbar.setOnMenuItemClickListener {
@@ -31,7 +31,7 @@ class RoomsActivity : Screen() {
     override suspend fun watch() = coroutineScope {
         launch { leaveAtLogout() }
         launch { chat.status.collect { toolbar.subtitle = describe(it) } }
-        chat.rooms.collect { all -> rooms.items = all.filter { it.hidden != true } }
+        chat.roomList.collect { all -> rooms.items = all.filter { it.room.hidden != true } }
     }
 
     private fun open(room: String, title: String) = startActivity(ConversationActivity.intent(this, room, title))

@@ -30,6 +30,10 @@ abstract class RowAdapter<T : Any>(private val layout: Int) : BaseAdapter() {
         (recycled ?: LayoutInflater.from(parent.context).inflate(layout, parent, false)).also { bind(it, items[position]) }
 }
 
+fun View.showIf(id: Int, isVisible: Boolean) {
+    findViewById<View>(id).visibility = if (isVisible) View.VISIBLE else View.GONE
+}
+
 /** Sets the text of a child, or hides that child without a text. */
 fun View.showText(id: Int, content: String?): TextView = findViewById<TextView>(id).apply {
     text = content

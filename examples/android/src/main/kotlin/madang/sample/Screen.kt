@@ -16,7 +16,7 @@ import madang.Status
 /** Screen ties coroutines to an activity, as lifecycleScope and repeatOnLifecycle of AndroidX do. */
 abstract class Screen : Activity() {
     protected val chat get() = (application as ChatApp).chat
-    private val scope = CoroutineScope(SupervisorJob() + Dispatchers.Main.immediate)
+    protected val scope = CoroutineScope(SupervisorJob() + Dispatchers.Main.immediate)
     private var watching: Job? = null
 
     /** Collects the flows that the screen shows. It runs from each start to the next stop. */
