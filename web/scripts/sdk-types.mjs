@@ -138,6 +138,16 @@ const frozenOrders = [...frozenKotlin.matchAll(/^api\.(\S+) order = ([\w, ]+)$/g
 const reorderedAfter050 = ['Calls.modBan', 'Calls.modMute', 'Calls.roomPut', 'Calls.roomSet']
 const lowPriority = '    @kotlin.internal.LowPriorityInOverloadResolution\n'
 
+const committedKotlin = readFileSync(new URL('../../sdk/kotlin/src/main/kotlin/madang/api/Generated.kt', import.meta.url), 'utf8')
+
+// committedOrderOf also has the parameters that were added since the last release.
+function committedOrderOf(name) {
+  const call = /^Calls\.(\w+)$/.exec(name)?.[1]
+  const signature = call ? new RegExp(String.raw`fun ${call}\((.*)\): Call`) : new RegExp(String.raw`class ${name.replace('.<init>', '')}\(\n(.*?)\n\)`, 's')
+  const params = signature.exec(committedKotlin)?.[1] ?? ''
+  return [...params.replaceAll(/\/\*\*.*/g, '').matchAll(/(\w+)`?: /g)].map(([, param]) => param)
+}
+
 // overloadsOf returns the parameters of each overload that a release needs. The first overload has all fields, with new ones last.
 function overloadsOf(name, fields) {
   const released = frozenOrders.filter((row) => row.name === name).map((row) => row.params)
@@ -145,7 +155,7 @@ function overloadsOf(name, fields) {
     .filter((order) => !released.some((other) => other.startsWith(`${order}, `)))
     .map((order) => order.split(', '))
     .sort((a, b) => b.length - a.length)
-  return [inOrder(fields, newest), ...older.map((order) => inOrder(fields, order).slice(0, order.length))]
+  return [inOrder(fields, [...newest, ...committedOrderOf(name)]), ...older.map((order) => inOrder(fields, order).slice(0, order.length))]
 }
 
 // Each field has a default, so that an app also reads the answers of an older node.
