@@ -28,10 +28,8 @@ export const has = (feature) => !features[feature].except?.[sdk]
 // make nightly sets it, for the scenarios that take long.
 export const isLong = !!process.env.MADANG_LONG
 
-// scenario is a test of a feature. A library with an exception does not run it.
-export function scenario(feature, name, body) {
-  if (has(feature)) test(name, body)
-}
+// scenario returns the function that declares a test of a feature. A library with an exception does not run it.
+export const scenario = (feature) => has(feature) ? test : () => {}
 
 const longestWait = Number(process.env.MADANG_WAIT ?? 120_000) // ms
 

@@ -11,7 +11,7 @@ import { backUp, callAs, has, launch, newDirectory, run, saveFile, scenario, sdk
 
 const lengthsOf = (texts) => texts.map((text) => text?.length ?? 0)
 
-scenario('messages', 'messages, their changes, read marks and typing reach the other side', async (t) => {
+scenario('messages')('messages, their changes, read marks and typing reach the other side', async (t) => {
   const { node, bob, team, texts } = await startTeam(t)
   const ann = await launch(t, node.url).enter('ann', 'team')
   await ann.do('send', '안녕 👨‍👩‍👧')
@@ -41,7 +41,7 @@ scenario('messages', 'messages, their changes, read marks and typing reach the o
   await shows(async () => (await bob.call('presence.get', { room: 'team' })).online.map(({ user }) => user), ['bob'])
 })
 
-scenario('presence', 'the receipts, the typing and the presence of others show', async (t) => {
+scenario('presence')('the receipts, the typing and the presence of others show', async (t) => {
   const { node, bob, team, texts } = await startTeam(t)
   const ann = await launch(t, node.url).enter('ann', 'team')
   await ann.do('watch', 'bob')
@@ -59,7 +59,7 @@ scenario('presence', 'the receipts, the typing and the presence of others show',
   await ann.shows('isOnline', false)
 })
 
-scenario('messages', 'ids with | and @ work in a direct room, in calls and in the paths of uploads and history', async (t) => {
+scenario('messages')('ids with | and @ work in a direct room, in calls and in the paths of uploads and history', async (t) => {
   const node = await startNode(t)
   const users = ['auth0|64f1c2', 'ann@example.com']
   const [mia, ann] = [launch(t, node.url, { token: await tokenOf(node, users[0]) }), launch(t, node.url)]
@@ -96,7 +96,7 @@ scenario('messages', 'ids with | and @ work in a direct room, in calls and in th
   assert.equal((await again.do('texts')).at(-1), 'hello')
 })
 
-scenario('threads', 'a thread has its replies, counts and mentions', async (t) => {
+scenario('threads')('a thread has its replies, counts and mentions', async (t) => {
   const { node, bob, team } = await startTeam(t)
   const { seq: thread } = await team.post('where?')
   const mention = (text) => callAs(node, 'bob', '/rooms/team/messages', { data: { text }, thread, mentions: ['ann'] })
@@ -123,7 +123,7 @@ scenario('threads', 'a thread has its replies, counts and mentions', async (t) =
   await shows(mentions, undefined)
 })
 
-scenario('streams', 'a stream grows, also for a reader who comes late', async (t) => {
+scenario('streams')('a stream grows, also for a reader who comes late', async (t) => {
   const { node, team, texts } = await startTeam(t)
   const pieces = new globalThis.TransformStream()
   const writer = pieces.writable.getWriter()
@@ -139,7 +139,7 @@ scenario('streams', 'a stream grows, also for a reader who comes late', async (t
   await ann.shows('newest', ['바다로 가자!', undefined], ({ data, open }) => [data.text, open])
 })
 
-scenario('savedMessages', 'odd data and the largest message hide nothing, live, in a page and in the store', async (t) => {
+scenario('savedMessages')('odd data and the largest message hide nothing, live, in a page and in the store', async (t) => {
   const { node } = await startTeam(t)
   const ann = await launch(t, node.url).enter('ann', 'team')
   const odd = [
@@ -166,7 +166,7 @@ scenario('savedMessages', 'odd data and the largest message hide nothing, live, 
   if (sdk !== 'python') assert.equal(second.countSaved(odd.at(-1)), 1) // SQLite splits a large value.
 })
 
-scenario('refusals', 'refusals have the code of the broker, and a ban empties the screen and the store', async (t) => {
+scenario('refusals')('refusals have the code of the broker, and a ban empties the screen and the store', async (t) => {
   const { node, bob, team } = await startTeam(t)
   await team.post('for members')
   const ann = await launch(t, node.url).enter('ann', 'team')
@@ -183,7 +183,7 @@ scenario('refusals', 'refusals have the code of the broker, and a ban empties th
   await shows(() => ann.countSaved('for members'), 0)
 })
 
-scenario('outbox', 'an app that is killed with a full outbox loses, doubles and reorders nothing', async (t) => {
+scenario('outbox')('an app that is killed with a full outbox loses, doubles and reorders nothing', async (t) => {
   const { proxy, team, texts } = await startFarTeam(t, { rtt: 10 })
   let ann = await launch(t, proxy.url).enter('ann', 'team')
   const written = Array.from({ length: 200 }, (_, i) => `m${i}`)
@@ -202,7 +202,7 @@ scenario('outbox', 'an app that is killed with a full outbox loses, doubles and 
   await shows(texts, [...written, 'end'])
 })
 
-scenario('logins', 'a logout ends the pushes, and a revoked login deletes the data', async (t) => {
+scenario('logins')('a logout ends the pushes, and a revoked login deletes the data', async (t) => {
   const key = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'pkcs8', format: 'pem' })
   const apple = await serve(t, (_, response) => response.end())
   const provider = { name: 'apns', key_file: saveFile(key), key_id: 'ABC123DEFG', team_id: 'DEF123GHIJ', topic: 'a.b', url: apple, allow_private: true }
@@ -224,7 +224,7 @@ scenario('logins', 'a logout ends the pushes, and a revoked login deletes the da
   }
 })
 
-scenario('ownToken', "an issuer's token of another user sends nothing", async (t) => {
+scenario('ownToken')("an issuer's token of another user sends nothing", async (t) => {
   const { node, team, texts } = await startTeam(t)
   const dir = newDirectory()
   const launchAs = async (user) => launch(t, node.url, { dir, token: await tokenOf(node, user) })
@@ -249,7 +249,7 @@ scenario('ownToken', "an issuer's token of another user sends nothing", async (t
   assert.deepEqual(team.messages.map(({ from }) => from.id), ['ann', 'ann'])
 })
 
-scenario('restores', 'a login outlasts an empty node that waits for its restore', async (t) => {
+scenario('restores')('a login outlasts an empty node that waits for its restore', async (t) => {
   const key = join(newDirectory(), 'key')
   execFileSync(binary, ['backup', '--new-key', key], { stdio: 'pipe' })
   const backups = newDirectory()
@@ -271,7 +271,7 @@ scenario('restores', 'a login outlasts an empty node that waits for its restore'
   await shows(texts, ['waited'])
 })
 
-scenario('restores', 'a restored cluster replaces the saved messages, and takes the outbox', async (t) => {
+scenario('restores')('a restored cluster replaces the saved messages, and takes the outbox', async (t) => {
   const { node, bob, team, proxy, target } = await startFarTeam(t)
   const ann = await launch(t, proxy.url).enter('ann', 'team')
   await team.post('kept')
@@ -288,7 +288,7 @@ scenario('restores', 'a restored cluster replaces the saved messages, and takes 
   await shows(() => ann.countSaved('"lost"'), 0)
 })
 
-scenario('uploads', 'a file of 20 MB passes a link that breaks after each 3 MB', async (t) => {
+scenario('uploads')('a file of 20 MB passes a link that breaks after each 3 MB', async (t) => {
   const { node, proxy, team } = await startFarTeam(t, { kbit: 80_000 })
   const ann = await launch(t, proxy.url).enter('ann', 'team')
   const content = randomBytes(20_000_000)
@@ -317,7 +317,7 @@ function trusting(cert) {
   return { prefix: ['unshare', process.getuid() === 0 ? '-m' : '-rm', 'sh', '-c', replaceAuthorities, cert] }
 }
 
-scenario('tls', 'it chats over TLS, and refuses an unknown certificate', async (t) => {
+scenario('tls')('it chats over TLS, and refuses an unknown certificate', async (t) => {
   const [cert, key] = [saveFile(''), saveFile('')]
   const names = ['-subj', '/CN=127.0.0.1', '-addext', 'subjectAltName=IP:127.0.0.1']
   execFileSync('openssl', ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', ...names, '-out', cert, '-keyout', key], { stdio: 'pipe' })
@@ -333,7 +333,7 @@ scenario('tls', 'it chats over TLS, and refuses an unknown certificate', async (
   await ann.shows('texts', [5, 200_000, 0], lengthsOf)
 })
 
-scenario('redirects', 'a redirect gets no password, and a refused WebSocket means a busy node', async (t) => {
+scenario('redirects')('a redirect gets no password, and a refused WebSocket means a busy node', async (t) => {
   const paths = []
   let logIn = (response) => response.writeHead(307, { Location: '/elsewhere' }).end()
   const url = await serve(t, ({ url: path }, response) => {

@@ -18,7 +18,7 @@ async function contentOf(node, { files: [file] }) {
   return Buffer.from(await (await fetch(`${node.url}/api/v1/rooms/team/files/${file.id}`, { headers })).arrayBuffer())
 }
 
-scenario('waitingFiles', 'a photo that is sent offline survives a kill, a broken link and a restart, and arrives once', async (t) => {
+scenario('waitingFiles')('a photo that is sent offline survives a kill, a broken link and a restart, and arrives once', async (t) => {
   const { node, proxy, team, texts } = await startFarTeam(t, { kbit: 16_000 })
   const contents = [randomBytes(3_000_000), randomBytes(1000)]
   let ann = await launch(t, proxy.url).enter('ann', 'team')
@@ -49,7 +49,7 @@ scenario('waitingFiles', 'a photo that is sent offline survives a kill, a broken
   await until(() => ann.savedBytes() < 100_000)
 })
 
-scenario('waitingFiles', 'a waiting file can be cancelled during its upload, and retried after a refusal', async (t) => {
+scenario('waitingFiles')('a waiting file can be cancelled during its upload, and retried after a refusal', async (t) => {
   const { bob, proxy, team, texts } = await startFarTeam(t, { kbit: 8000 })
   const ann = await launch(t, proxy.url).enter('ann', 'team')
   await ann.do('attach', `${saveFile(randomBytes(5_000_000))} mistake`)
@@ -67,7 +67,7 @@ scenario('waitingFiles', 'a waiting file can be cancelled during its upload, and
   await ann.shows('pending', [])
 })
 
-scenario('waitingFiles', 'a logout deletes a waiting file, and no other user sends it', async (t) => {
+scenario('waitingFiles')('a logout deletes a waiting file, and no other user sends it', async (t) => {
   const { bob, proxy, team, texts } = await startFarTeam(t)
   await bob.call('room.invite', { room: 'team', user: 'cy' })
   const app = await launch(t, proxy.url).enter('ann', 'team')
@@ -85,7 +85,7 @@ scenario('waitingFiles', 'a logout deletes a waiting file, and no other user sen
   assert.deepEqual(texts(), ['of ann', 'of cy'])
 })
 
-scenario('savedViews', 'an offline launch shows receipts and previews, until a deletion or a logout', async (t) => {
+scenario('savedViews')('an offline launch shows receipts and previews, until a deletion or a logout', async (t) => {
   const { bob, proxy, team } = await startFarTeam(t)
   const post = (text, colour) => team.post({ text, files: [new globalThis.File([png(1600, 1200, colour)], 'photo.png')] })
   const { seq } = await post('deleted', [200, 0, 0])
@@ -143,7 +143,7 @@ function checkConsecutive(numbers) {
   assert.deepEqual(numbers, numbers.map((_, i) => numbers[0] + i))
 }
 
-scenario('feeds', 'a long room opens at a search hit with three requests, and pages both ways in a bounded window', async (t) => {
+scenario('feeds')('a long room opens at a search hit with three requests, and pages both ways in a bounded window', async (t) => {
   const node = await startArchive(t, longRoom)
   const ann = launch(t, node.url)
   await ann.do('logIn', 'ann')
@@ -177,7 +177,7 @@ scenario('feeds', 'a long room opens at a search hit with three requests, and pa
   assert.deepEqual(await ann.do('feedEnds'), { hasOlder: true, hasNewer: false })
 })
 
-scenario('feeds', 'a room opens at the first of 320 unread messages, and its older pages follow changes', async (t) => {
+scenario('feeds')('a room opens at the first of 320 unread messages, and its older pages follow changes', async (t) => {
   const node = await startArchive(t, 100)
   const post = async (body) => (await callAs(node, 'bob', '/rooms/archive/messages', body)).seq
   const seqs = []
@@ -197,7 +197,7 @@ scenario('feeds', 'a room opens at the first of 320 unread messages, and its old
   await ann.shows('feedTexts', ['420', 'caught up'], (texts) => texts.slice(-2))
 })
 
-scenario('roomList', 'the room list shows what waits or was refused, has pinned rooms first, and sums the badge', async (t) => {
+scenario('roomList')('the room list shows what waits or was refused, has pinned rooms first, and sums the badge', async (t) => {
   const { node, bob, proxy, team } = await startFarTeam(t)
   const rooms = { team }
   for (const id of ['pinned', 'quiet']) rooms[id] = await bob.create(id, { kind: 'private', members: ['ann'] })
@@ -222,7 +222,7 @@ scenario('roomList', 'the room list shows what waits or was refused, has pinned 
   assert.equal(await ann.do('badge'), 3)
 })
 
-scenario('details', 'a room follows its members, pins, slow mode, freeze and the own mute, and its feed has events', async (t) => {
+scenario('details')('a room follows its members, pins, slow mode, freeze and the own mute, and its feed has events', async (t) => {
   const { node, bob, team } = await startTeam(t)
   const { seq } = await team.post('rules')
   const ann = await launch(t, node.url).enter('ann', 'team')
@@ -254,7 +254,7 @@ scenario('details', 'a room follows its members, pins, slow mode, freeze and the
   await tablet.shows('feedTexts', wanted)
 })
 
-scenario('profiles', 'a user signs up and sets a picture, which another user can load', async (t) => {
+scenario('profiles')('a user signs up and sets a picture, which another user can load', async (t) => {
   const node = await startNode(t, { set: ['auth.register=open'] })
   const mia = launch(t, node.url)
   await mia.do('signUp', 'mia')
@@ -270,7 +270,7 @@ scenario('profiles', 'a user signs up and sets a picture, which another user can
   assert.match(picture.headers.get('content-type'), /^image\//)
 })
 
-scenario('guests', 'a guest reads a public room with its count, cheers and deletions, and then logs in', async (t) => {
+scenario('guests')('a guest reads a public room with its count, cheers and deletions, and then logs in', async (t) => {
   const { node, bob } = await startTeam(t)
   const stage = await bob.create('stage', { kind: 'public' })
   await stage.open()
@@ -296,7 +296,7 @@ scenario('guests', 'a guest reads a public room with its count, cheers and delet
   await cheered
 })
 
-scenario('stableRows', 'a new message or an edit leaves all other messages equal', async (t) => {
+scenario('stableRows')('a new message or an edit leaves all other messages equal', async (t) => {
   const { node, team } = await startTeam(t)
   for (const text of ['one', 'two', 'three']) await team.post(text)
   const ann = await launch(t, node.url).enter('ann', 'team')

@@ -9,7 +9,7 @@ import { callAs, has, isLong, launch, scenario, serve, startFarTeam, startNode, 
 
 const storedTexts = async (node, room) => (await callAs(node, 'bob', `/rooms/${room}/messages`)).messages.map(({ data }) => data.text)
 
-scenario('busyNodes', 'a chat that a full node rejects keeps its login and its outbox', async (t) => {
+scenario('busyNodes')('a chat that a full node rejects keeps its login and its outbox', async (t) => {
   const node = await startNode(t, { set: ['limits.connections=1'] })
   const ann = await launch(t, node.url).enter('ann', 'lobby')
   await ann.do('pause')
@@ -26,7 +26,7 @@ scenario('busyNodes', 'a chat that a full node rejects keeps its login and its o
   assert.deepEqual(await storedTexts(node, 'lobby'), ['waited'])
 })
 
-scenario('refusals', 'a temporary refusal delays the room, and any other leaves the message to the user', async (t) => {
+scenario('refusals')('a temporary refusal delays the room, and any other leaves the message to the user', async (t) => {
   const { node, bob, texts } = await startTeam(t)
   const ann = await launch(t, node.url).enter('ann', 'team')
   await bob.call('mod.slow', { room: 'team', seconds: 1 })
@@ -40,7 +40,7 @@ scenario('refusals', 'a temporary refusal delays the room, and any other leaves 
   await shows(texts, ['one', 'two', 'three', 'two'])
 })
 
-scenario('newAddress', 'the outbox continues at a new address of its cluster', async (t) => {
+scenario('newAddress')('the outbox continues at a new address of its cluster', async (t) => {
   const { node, proxy, texts } = await startFarTeam(t)
   let ann = await launch(t, proxy.url).enter('ann', 'team')
   await ann.do('pause')
@@ -66,7 +66,7 @@ function newKey(kid) {
   return { token, jwk: { ...publicKey.export({ format: 'jwk' }), kid, alg: 'RS256' } }
 }
 
-scenario('keyRotation', 'a token with a key that the node cannot fetch yet logs nobody out', async (t) => {
+scenario('keyRotation')('a token with a key that the node cannot fetch yet logs nobody out', async (t) => {
   const [old, next] = [newKey('old'), newKey('next')]
   let keys = [old.jwk]
   let failures = 0
@@ -96,7 +96,7 @@ const faults = {
 }
 
 for (const [what, fail] of isLong ? Object.entries(faults) : []) {
-  scenario('failover', `a chat whose node ${what} goes on at another, and sends each message once`, async (t) => {
+  scenario('failover')(`a chat whose node ${what} goes on at another, and sends each message once`, async (t) => {
     const { proxy, urls, nodes, partition } = await startFarCluster(t)
     const ann = await launch(t, urls[0]).enter('ann', 'lobby')
     await ann.do('send', 'before')

@@ -33,14 +33,14 @@ async function checkUploads(ann, node, contents) {
   }
 }
 
-scenario('parallelUploads', 'overlapping uploads wait for a free slot', async (t) => {
+scenario('parallelUploads')('overlapping uploads wait for a free slot', async (t) => {
   const { node } = await startTeam(t, { set: ['limits.uploads_per_user=2'] })
   const { ann, puts } = await launchBehindProxy(t, node)
   await checkUploads(ann, node, Array.from({ length: 8 }, () => randomBytes(300_000)))
   assert.ok(puts.some(({ status }) => status === 429))
 })
 
-scenario('uploadLimits', 'an upload waits for the slot of another device', async (t) => {
+scenario('uploadLimits')('an upload waits for the slot of another device', async (t) => {
   const { node } = await startTeam(t, { set: ['limits.uploads_per_user=1'] })
   const { ann, puts } = await launchBehindProxy(t, node)
   const headers = { Authorization: `Bearer ${await tokenOf(node, 'ann')}` }
@@ -52,7 +52,7 @@ scenario('uploadLimits', 'an upload waits for the slot of another device', async
 })
 
 for (const [feature, limit, size] of [['uploadLimits', 100_000, 3_000_000], ['tinyParts', 5000, 60_000]]) {
-  scenario(feature, `after the 413 of a proxy that takes ${limit} bytes, parts are at most half as large`, async (t) => {
+  scenario(feature)(`after the 413 of a proxy that takes ${limit} bytes, parts are at most half as large`, async (t) => {
     const { node } = await startTeam(t)
     const { ann, puts } = await launchBehindProxy(t, node, limit)
     await checkUploads(ann, node, [randomBytes(size)])
@@ -65,7 +65,7 @@ for (const [feature, limit, size] of [['uploadLimits', 100_000, 3_000_000], ['ti
   })
 }
 
-scenario('uploadLimits', 'an upload fails if the proxy takes no part, or the node not the file', async (t) => {
+scenario('uploadLimits')('an upload fails if the proxy takes no part, or the node not the file', async (t) => {
   const { node } = await startTeam(t, { set: ['limits.file=100000'] })
   const { ann, puts } = await launchBehindProxy(t, node, 10)
   for (const [size, sent] of [[100_001, [0]], [50_000, [0, 16384, 8192, 4096, 2048, 1024]]]) {
