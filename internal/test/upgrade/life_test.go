@@ -208,7 +208,9 @@ func (l *life) useLevel7(t testing.TB, me, admin webtest.Caller) {
 		return
 	}
 	me.Must(t, "POST "+raided+"/messages", map[string]any{"type": "note", "data": "first"})
-	me.Must(t, "POST "+raided+"/messages", `{"type":"reaction","target":1,"data":{"emoji":"x"}}`)
+	me.Must(t, "POST "+raided+"/messages", map[string]any{
+		"type": "reaction", "target": 1, "data": map[string]any{"emoji": "x"},
+	})
 	expectAllOrNone(t, admin, [][2]string{
 		{"PUT " + raided, `{"no_repeats":true}`}, {"POST " + raided + "/no-repeats", "{}"},
 		{"POST " + raided + "/min-level", `{"level":1}`}, {"POST " + raided + "/clear-messages", `{"seconds":1}`},
