@@ -138,7 +138,7 @@ func (t *tx) deleteCovered(d *draft, job *bulkDeletion, action *Entry, seqs []ui
 	}
 }
 
-// messageOrErase returns the message to delete for a covered entry. If there is none, it removes the entry's own text.
+// messageOrErase returns the message to delete for a covered entry. Without one, it removes the entry's own text.
 func (t *tx) messageOrErase(d *draft, job *bulkDeletion, e *Entry, user string) *Entry {
 	switch {
 	case e.Erased > 0:

@@ -110,7 +110,7 @@ func (c *Calls) ownMute(x *reader) OwnMute {
 }
 
 // muteReason reads the reason from the entry of the mute, so that retention and erasure remove it there alone.
-// Lists lack it, because those removals change no row.
+// Lists omit it, because those removals change no row.
 func (c *Calls) muteReason(x *reader) string {
 	seq := x.member.MuteSeq
 	if seq == 0 {

@@ -26,7 +26,7 @@ The numbers refer to these reasons:
 
 ${reasons.map((reason, i) => `${i + 1}. ${reason}`).join('\n')}
 
-After a revoked login, an app in JavaScript deletes the data with \`chat.forget()\`, and one in Python with \`log_out()\`. The other three do it by themselves.
+After a revoked login, an app in JavaScript deletes the data with \`chat.forget()\`, and one in Python with \`log_out()\`. The other three delete it automatically.
 `
 }
 

@@ -220,7 +220,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     // The writer has the name of a user who joins, and the event only the id. A crowd of watchers asks for no profile.
     if (this.views.isOpen || this.listed) this.hub.people.of(entry.from)
     const { event, user } = isObject(entry.data) ? entry.data : {}
-    // A viewer has no row with the mute, and no row has its reason.
+    // A viewer has no row with the mute, and no row contains its reason.
     if (user === this.hub.me.id && (!this.listed || event === 'muted')) this.lists.settingsChanged()
     this.#happened(String(event), entry.seq)
   }
