@@ -49,6 +49,10 @@ export const features = {
   threads: { title: 'Thread views', except: { python: forBots } },
   streams: { title: 'Shows a stream while it grows', except: { python: forBots } },
   waitingFiles: { title: 'Files wait in the outbox', except: { python: forBots } },
+  uploadFaults: {
+    title: 'A waiting file is sent again after status 500',
+    except: { javascript: 'The message counts as refused, and the user can retry it.', python: forBots },
+  },
   savedViews: {
     title: 'Receipts and previews at an offline launch',
     except: { javascript: 'Pictures are links, which the browser or the image loader caches.', python: forBots },

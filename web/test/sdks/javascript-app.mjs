@@ -15,7 +15,7 @@ let chat, cache, room, thread, person, pushToken, problem, isCurrent, cheers, fo
 let isPaused = true
 
 function start(isGuest = false) {
-  const last = loadLogin()
+  const last = isGuest ? null : loadLogin()
   if (!last && !isGuest) return
   const ofIssuer = async () => ({ user: subjectOf(issued), token: issued, expires_at: Date.now() + 3_600_000 })
   const login = last?.renewal ? storedLogin(url, { load: loadLogin, save: saveLogin }) : ofIssuer
@@ -87,7 +87,11 @@ const actions = {
     await register(url, { user, password: 'a long password 1' })
     await enter(await logIn(url, user, 'a long password 1'))
   },
-  logInAsGuest: () => start(true),
+  async logInAsGuest() {
+    await chat?.close()
+    await cache?.close()
+    start(true)
+  },
   async logOut() {
     const login = loadLogin()
     await forget()

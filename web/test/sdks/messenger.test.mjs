@@ -296,6 +296,21 @@ scenario('guests')('a guest reads a public room with its count, cheers and delet
   await cheered
 })
 
+scenario('guests')("a guest neither sends nor deletes a user's outbox", async (t) => {
+  const { node, bob, team, texts } = await startTeam(t)
+  await bob.create('stage', { kind: 'public' })
+  const app = await launch(t, node.url).enter('ann', 'team')
+  await app.do('pause')
+  await app.do('send', 'waited')
+  await app.do('logInAsGuest')
+  await app.resume()
+  await app.do('open', 'stage')
+  await app.shows('isCurrent', true)
+  assert.deepEqual([await app.do('unsent'), texts()], [0, []])
+  await app.enter('ann', 'team')
+  await shows(texts, ['waited'], team)
+})
+
 scenario('stableRows')('a new message or an edit leaves all other messages equal', async (t) => {
   const { node, team } = await startTeam(t)
   for (const text of ['one', 'two', 'three']) await team.post(text)

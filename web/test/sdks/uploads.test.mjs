@@ -2,20 +2,21 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
-import { until } from '../until.mjs'
+import { shows, until } from '../until.mjs'
 import { has, launch, saveFile, scenario, serve, startTeam, tokenOf } from './app.mjs'
 
-// launchBehindProxy returns Ann's app. Its proxy lists the uploads' requests, and refuses a body above the limit.
-async function launchBehindProxy(t, node, limit = Infinity) {
+const tooLarge = () => new globalThis.Response('<h1>413 Request Entity Too Large</h1>', { status: 413 })
+
+// launchBehindProxy returns Ann's app. Its proxy lists the uploads' requests, refuses a body above the limit, and first answers with the faults.
+async function launchBehindProxy(t, node, limit = Infinity, faults = []) {
   const puts = []
   const url = await serve(t, async (request, response) => {
     const { method, headers: { authorization = '', 'content-type': type = '' } } = request
     const body = await buffer(request)
     const isUpload = method === 'PUT' || (method === 'POST' && /\/files(\?|$)/.test(request.url)) // A small file may go in one piece.
-    const answer = body.length > limit && isUpload
-      ? new globalThis.Response('<h1>413 Request Entity Too Large</h1>', { status: 413 })
-      : await fetch(node.url + request.url, { method, headers: { authorization, 'content-type': type }, body: method === 'GET' ? null : body })
-        .catch(() => new globalThis.Response(null, { status: 502 })) // The node stops before the app.
+    const refusal = isUpload && (body.length > limit ? tooLarge() : faults.shift())
+    const answer = refusal || await fetch(node.url + request.url, { method, headers: { authorization, 'content-type': type }, body: method === 'GET' ? null : body })
+      .catch(() => new globalThis.Response(null, { status: 502 })) // The node stops before the app.
     if (isUpload) puts.push({ size: body.length, status: answer.status })
     response.writeHead(answer.status).end(await answer.text())
   }, node)
@@ -73,4 +74,13 @@ scenario('uploadLimits')('an upload fails if the proxy takes no part, or the nod
     const sizes = puts.splice(0).map((put) => put.size)
     if (has('tinyParts')) assert.deepEqual(sizes[0] === size ? sizes.slice(1) : sizes, sent)
   }
+})
+
+scenario('uploadFaults')('a waiting file outlasts a fault of the node', async (t) => {
+  const { node, team, texts } = await startTeam(t)
+  const fault = globalThis.Response.json({ code: 'internal', status: 500, retry_after: 1, title: 'The broker has a fault.' }, { status: 500 })
+  const { ann, puts } = await launchBehindProxy(t, node, Infinity, [fault])
+  await ann.do('attach', `${saveFile(randomBytes(1000))} photo`)
+  await shows(texts, ['photo'], team)
+  assert.equal(puts[0].status, 500)
 })
