@@ -48,8 +48,11 @@ func TestViewerCannotEscapeMinLevel(t *testing.T) {
 		s.mod.expect(minLevel, `{"level":2}`, `"changed":false`)
 
 		for _, p := range []publication{
-			{"", hello}, {"/note", "x"}, {"", `{"silent":true,"data":{"text":"x"}}`},
-			{"", `{"data":{"text":"x"},"meta":{"level":9}}`}, {"/edit", `{"target":1,"data":{"text":"x"}}`},
+			{"", hello},
+			{"/note", "x"},
+			{"", `{"silent":true,"data":{"text":"x"}}`},
+			{"", `{"data":{"text":"x"},"meta":{"level":9}}`},
+			{"/edit", `{"target":1,"data":{"text":"x"}}`},
 			{"/reaction", `{"target":1,"data":{"emoji":"x"}}`},
 		} {
 			expectRefused(t, phone, sendLive+p.subtopic, p.payload, "level_too_low")
@@ -91,8 +94,13 @@ func TestViewerCannotEscapeNoRepeats(t *testing.T) {
 		expectAccepted(t, phone, sendLive, `{"silent":true,"data":{"text":"between"}}`)
 		expectAccepted(t, phone, sendLive+"/delete", `{"target":2,"data":{}}`)
 		for _, p := range []publication{
-			{"", spam}, {"", "SPAM"}, {"", "s p\u200ba m \U000e0000"}, {"", "sp\u0430m"},
-			{"", `{"text":"x","text":"spam"}`}, {"/note", "spam"}, {"/edit", `{"target":4,"data":{"text":"spam"}}`},
+			{"", spam},
+			{"", "SPAM"},
+			{"", "s p\u200ba m \U000e0000"},
+			{"", "sp\u0430m"},
+			{"", `{"text":"x","text":"spam"}`},
+			{"/note", "spam"},
+			{"/edit", `{"target":4,"data":{"text":"spam"}}`},
 			{"/note", `{"data":{"text":"spam","nonce":"1"},"meta":{"n":2}}`},
 		} {
 			expectRefused(t, phone, sendLive+p.subtopic, p.payload, "repeated")
@@ -128,7 +136,8 @@ func TestViewerLeavesNoTextAfterABanThatDeletes(t *testing.T) {
 			{"/spam", `{"cid":"spam","collapse_key":"spam","meta":{"a":"spam"},"data":"spam"}`},
 			{"/edit", `{"target":2,"data":{"text":"spam"}}`},
 			{"/delete", `{"target":3,"cid":"spam2","meta":{"a":"spam"},"data":{"reason":"spam"}}`},
-			{"/spam", `{"collapse_key":"spam2","data":"x"}`}, {"/delete", `{"target":7,"data":{}}`},
+			{"/spam", `{"collapse_key":"spam2","data":"x"}`},
+			{"/delete", `{"target":7,"data":{}}`},
 			{"/reaction", `{"target":1,"data":{"emoji":"spam","more":"spam","EMOJI":1}}`},
 			{"/reaction", `{"target":1,"data":{"emoji":"spam3","Emoji":"x"}}`},
 			{"/reaction", `{"target":1,"data":{"emoji":"spam2"}}`},

@@ -212,8 +212,10 @@ func (l *life) useLevel7(t testing.TB, me, admin webtest.Caller) {
 		"type": "reaction", "target": 1, "data": map[string]any{"emoji": "x"},
 	})
 	expectAllOrNone(t, admin, [][2]string{
-		{"PUT " + raided, `{"no_repeats":true}`}, {"POST " + raided + "/no-repeats", "{}"},
-		{"POST " + raided + "/min-level", `{"level":1}`}, {"POST " + raided + "/clear-messages", `{"seconds":1}`},
+		{"PUT " + raided, `{"no_repeats":true}`},
+		{"POST " + raided + "/no-repeats", "{}"},
+		{"POST " + raided + "/min-level", `{"level":1}`},
+		{"POST " + raided + "/clear-messages", `{"seconds":1}`},
 	})
 	admin.Must(t, "POST "+raided+"/mute", map[string]any{"user": l.user, "reason": "raid", "delete_messages": 3600})
 	admin.Must(t, "POST "+raided+"/mute", map[string]any{"user": l.user, "seconds": 5})
