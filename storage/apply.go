@@ -214,6 +214,12 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.logout(c)
 	case *command.Renew:
 		return t.renew(c)
+	case *command.SSOLogin:
+		return t.ssoLogin(c)
+	case *command.SSORefresh:
+		return t.ssoRefresh(c)
+	case *command.SSOEnd:
+		return t.ssoEnd(c)
 	case *command.Active:
 		return t.active(c)
 	case *command.SetPush:

@@ -68,6 +68,7 @@ const (
 	prefixBulkDeletion  = '!'
 	prefixErasedPage    = '#'
 	prefixRecentTexts   = '$'
+	prefixGrant         = '%'
 	prefixClaim         = 'n'
 	prefixPlain         = 't'
 	prefixSearch        = search.Prefix

@@ -113,7 +113,12 @@ func userRecords() []recordKind {
 		},
 		{ // P ns 00 user: name, password and its link, attributes, claims and logouts (users.go)
 			prefix: string(prefixUser), owner: ofUser, cbor: []any{userRecord{}}, check: (*verifier).user, showsNamespace: true,
-			deleteUser: duty{run: (*tx).replaceUser, reason: "a record without the profile blocks the name"}, exportUser: duty{line: "profile claims"},
+			deleteUser: duty{run: (*tx).replaceUser, reason: "a record without the profile blocks the name"},
+			exportUser: duty{line: "profile claims sso"},
+		},
+		{ // % ns 00 user: the OpenID provider's refresh token for a user of single sign-on (sso.go)
+			prefix: string(prefixGrant), owner: ofUser, cbor: []any{Grant{}}, check: isRecord[Grant],
+			deleteUser: singleKey, exportUser: duty{reason: "it is a credential for the provider"},
 		},
 		{ // c ns 00 user 00 other: contact, request and block between two users (contacts.go)
 			prefix: string(prefixRelation), owner: ofUser, cbor: []any{relation{}}, check: (*verifier).relation,

@@ -57,6 +57,8 @@ type userRecord struct {
 
 	// EndedAhead is the latest time of an ending that a correction has moved back. It exists since level 6.
 	EndedAhead int64 `cbor:"91,keyasint,omitempty"`
+
+	SSO *SSOAccount `cbor:"92,keyasint,omitempty"` // since level 7
 }
 
 func userKey(k UserKey) []byte { return appendName(key(prefixUser, k.NS), k.User) }
@@ -198,6 +200,9 @@ func (t *tx) putUser(c *command.PutUser) command.Result {
 		return r
 	}
 	if r := checkPutUser(c, rec); r.Outcome != command.Done {
+		return r
+	}
+	if r := checkPasswordOfSSO(c, rec); r.Outcome != command.Done {
 		return r
 	}
 	if r := t.checkCondition(c.If, rec.version); r.Outcome != command.Done {

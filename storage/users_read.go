@@ -18,6 +18,7 @@ type User struct {
 	Seen          *Seen         // nil = no login is recorded
 	Hash          string        // of the password, "" = none
 	Link          *PasswordLink // nil = none
+	SSO           *SSOAccount   // nil = never logged in by single sign-on
 	Attributes    []command.Attribute
 	Level         *int64
 	Created       int64    // ms
@@ -76,7 +77,7 @@ func (rec *userRecord) asUser(k UserKey) *User {
 		Created: rec.Created, Updated: rec.Updated, Disabled: rec.Disabled, Deleted: rec.Deleted, Removed: rec.Removed,
 		Logouts: rec.Logouts, EndedAll: rec.EndedAll, NotBefore: rec.NotBefore, Spared: rec.Spared, Endings: rec.Endings,
 		Seen: rec.Seen, Privacy: rec.Privacy, IsNameClaimed: rec.shownName() != rec.Name, stamp: rec.Stamp, Link: rec.Link, KeysVer: rec.KeysVer,
-		Creation: rec.Creation, former: rec.formerOwners(),
+		Creation: rec.Creation, SSO: rec.SSO, former: rec.formerOwners(),
 	}
 	if rec.Page != nil {
 		u.Deletion = &Deletion{Key: k, Mode: rec.Deleted, Run: rec.Logouts, To: *rec.Page}

@@ -54,6 +54,9 @@ func (x *userExport) account() error {
 	if err == nil && u != nil && u.Seen != nil && u.Seen.Claims != (command.Claims{}) {
 		err = x.line("claims", map[string]string{"name": u.Seen.Claims.Name, "picture": u.Picture()})
 	}
+	if err == nil && u != nil && u.SSO != nil {
+		err = x.line("sso", map[string]string{"issuer": u.SSO.Issuer, "subject": u.SSO.Subject})
+	}
 	if err != nil {
 		return err
 	}

@@ -41,6 +41,18 @@ func (r Result) Salt() string { return r.Detail }
 // Logouts returns how often the user has logged out.
 func (r Result) Logouts() uint64 { return r.number }
 
+// WithSignOn returns r with the state of an account after SSOLogin.
+func (r Result) WithSignOn(logins, logouts uint64, hasProviderToken bool) Result {
+	r.Present = hasProviderToken
+	return r.withSeq(logins).withNumber(logouts)
+}
+
+// Logins returns how often the user has logged in by single sign-on.
+func (r Result) Logins() uint64 { return r.Seq }
+
+// HasProviderToken reports whether the account has a refresh token of the provider.
+func (r Result) HasProviderToken() bool { return r.Present }
+
 // WithUpload returns r with the number of a device's newest upload, for AddKeyPackages and ClaimKeyPackage.
 func (r Result) WithUpload(upload uint64) Result { return r.withNumber(upload) }
 

@@ -113,6 +113,9 @@ var table = []row{
 	fillsDisk(kind[RoomPut](200, 5)),
 	kind[DeleteMessages](230, 6),
 	kind[PublishDeletions](231, 7),
+	kind[SSOLogin](232, 7),
+	kind[SSORefresh](233, 7),
+	kind[SSOEnd](234, 7),
 	alone(kind[CorrectTime](225, 6)),
 	// RaiseLevel belongs to level 1, because it leads from level 1 to 2. Package cluster proposes it once all members
 	// know the new level.

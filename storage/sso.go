@@ -1,0 +1,127 @@
+package storage
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// Single sign-on has two records. Each authentication reads the SSOAccount in the user's record. Only the leader reads
+// the Grant, whose token may have kilobytes.
+
+// maxNonces is the number of recent logins of an account whose repetition is refused. A provider's code expires in minutes.
+const maxNonces = 16
+
+// SSOAccount binds an account to one person at an OpenID provider.
+type SSOAccount struct {
+	Issuer   string `cbor:"1,keyasint"`
+	Subject  string `cbor:"2,keyasint"`
+	Logins   uint64 `cbor:"3,keyasint"` // number of logins; a node that knows fewer than a token names is behind
+	Admin    bool   `cbor:"4,keyasint,omitempty"`
+	HasGrant bool   `cbor:"5,keyasint,omitempty"` // false = no login by single sign-on is valid
+}
+
+// Grant lets the leader ask the provider whether a user who has logged in still has access.
+type Grant struct {
+	Token    command.ProviderToken `cbor:"1,keyasint"`
+	Version  uint64                `cbor:"2,keyasint"`
+	LoggedIn int64                 `cbor:"3,keyasint"` // log time of the last login
+	Received int64                 `cbor:"4,keyasint"` // log time at which Token was stored
+	Nonces   []string              `cbor:"5,keyasint"` // oldest first
+}
+
+func grantKey(k UserKey) []byte { return appendName(key(prefixGrant, k.NS), k.User) }
+
+func (t *tx) ssoLogin(c *command.SSOLogin) command.Result {
+	was := cmp.Or(t.user(c.Key), &userRecord{})
+	old := cmp.Or(was.SSO, &SSOAccount{Issuer: c.Issuer, Subject: c.Subject})
+	grant := cmp.Or(findRecord[Grant](t, grantKey(c.Key)), &Grant{})
+	switch {
+	case was.Hash != "" || was.Link != nil || old.Subject != c.Subject:
+		return refused("the user %s belongs to another account", c.Key.User)
+	case slices.Contains(grant.Nonces, c.Nonce):
+		return command.Result{Outcome: command.Outdated, Detail: "this login was already used"}
+	}
+	next := *was
+	next.SSO = &SSOAccount{Issuer: c.Issuer, Subject: c.Subject, Logins: old.Logins + 1, Admin: c.Admin, HasGrant: true}
+	if was.Created == 0 { // with an account, nobody else can register the name
+		next.Created, next.Updated, next.Creation = max(t.now, 1), max(t.now, 1), t.newCreation()
+		t.updateUserIndex(c.Key, was, &next)
+	}
+	t.setUser(c.Key, &next, UserChange{Ended: old.HasGrant && old.Admin != c.Admin})
+
+	if c.Token.Value != "" || old.Issuer != c.Issuer {
+		grant.Token, grant.Received = c.Token, t.now
+	}
+	grant.Version, grant.LoggedIn = t.stamp(), t.now
+	grant.Nonces = append(grant.Nonces[max(len(grant.Nonces)+1-maxNonces, 0):], c.Nonce)
+	t.set(grantKey(c.Key), encodeRecord(grant))
+	return command.Result{}.WithSignOn(next.SSO.Logins, next.Logouts, grant.Token.Value != "")
+}
+
+// unchangedGrant returns a grant and the record of its user, or nil if the grant no longer has this version.
+func (t *tx) unchangedGrant(k UserKey, version uint64) (*Grant, *userRecord) {
+	grant, rec := findRecord[Grant](t, grantKey(k)), t.user(k)
+	if grant == nil || grant.Version != version || rec == nil || rec.SSO == nil {
+		return nil, nil
+	}
+	return grant, rec
+}
+
+func (t *tx) ssoRefresh(c *command.SSORefresh) command.Result {
+	grant, rec := t.unchangedGrant(c.Key, c.Version)
+	if grant == nil {
+		return command.Result{Present: true}
+	}
+	grant.Token, grant.Received, grant.Version = c.Token, t.now, t.stamp()
+	t.set(grantKey(c.Key), encodeRecord(grant))
+	if c.Admin != nil && *c.Admin != rec.SSO.Admin {
+		rec.SSO.Admin = *c.Admin
+		t.setUser(c.Key, rec, UserChange{Ended: true}) // open connections get the new role
+	}
+	return command.Result{}
+}
+
+func (t *tx) ssoEnd(c *command.SSOEnd) command.Result {
+	grant, rec := t.unchangedGrant(c.Key, c.Version)
+	if grant == nil {
+		return command.Result{Present: true}
+	}
+	t.del(grantKey(c.Key))
+	rec.SSO.HasGrant, rec.SSO.Admin = false, false
+	if c.Revoke {
+		t.endMadeLinks(rec)
+		t.endAllLogins(c.Key, rec, t.now, nil)
+	}
+	t.deletePushesIf(c.Key, func(_ string, p *Push) bool {
+		return p.Login != nil && strings.HasPrefix(p.Login.ID, command.SSOLoginPrefix)
+	})
+	t.setUser(c.Key, rec, UserChange{Ended: true})
+	return command.Result{}
+}
+
+// checkPasswordOfSSO refuses a password for an account of single sign-on, because it would work after the provider has
+// removed the user. rec may be nil.
+func checkPasswordOfSSO(c *command.PutUser, rec *userRecord) command.Result {
+	setsPassword := (c.Hash != nil && *c.Hash != "") || c.Link != nil
+	if setsPassword && rec != nil && rec.SSO != nil {
+		return refused("%s logs in with single sign-on, and cannot have a password", c.Key.User)
+	}
+	return command.Result{}
+}
+
+// EachGrant calls f with the grants of all namespaces until it returns false. f may be slow, and may use the store.
+func (s *Store) EachGrant(f func(UserKey, *Grant) bool) error {
+	return s.pagesWithRests(prefixGrant, func(_ pebble.Reader, k, v []byte) (func() bool, error) {
+		names, grant := splitKey(k, 1), new(Grant)
+		if names == nil {
+			return nil, fmt.Errorf("%w: grant %q", ErrEntry, k)
+		}
+		return func() bool { return f(UserKey{NS: names[0], User: names[1]}, grant) }, decodeRecordAt(k, v, grant)
+	})
+}
