@@ -28,24 +28,32 @@ func (s *Service) loginRenewable(ctx context.Context, addr netip.Addr, in LoginI
 	if err != nil {
 		return Token{}, calls.ProblemFrom(err)
 	}
-	out := Token{Token: token, ExpiresAt: expires.UnixMilli(), Device: in.Device}
+	out := s.StoreRenewal(ctx, token, expires, &r)
+	out.Device = in.Device
+	return out, nil
+}
+
+// StoreRenewal returns the response to a login. It has the refresh token only if the cluster has stored that in time.
+func (s *Service) StoreRenewal(ctx context.Context, token string, expires time.Time, r *auth.Renewal) Token {
+	out := Token{Token: token, ExpiresAt: expires.UnixMilli(), Device: r.Device.Client}
 	if r.Secret == "" {
-		return out, nil
+		return out
 	}
 	ctx, cancel := context.WithTimeout(ctx, renewalWait)
 	defer cancel()
-	cmd := renewCommand(&r)
-	if cmd.New = true; r.Generation > 0 {
+	cmd := renewCommand(r)
+	cmd.New = true
+	if r.Generation > 0 {
 		cmd.Login = &r.Login
 	}
 	res, err := s.calls.Write(ctx, cmd)
 	if err != nil {
 		s.log.Debug("a login gets no renewal secret",
 			"user", r.Device.NS+"/"+r.Device.User, "device", r.Device.Client, "reason", err)
-		return out, nil
+		return out
 	}
 	out.Renewal, out.RenewalExpiresAt = r.Secret, res.TS
-	return out, nil
+	return out
 }
 
 // Renew exchanges a renewal secret for a new token of its device. The secret stays the same unless the device asks

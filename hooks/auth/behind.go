@@ -25,7 +25,7 @@ func (c *Chain) awaitSource(ctx context.Context, t *token) (refusal *Refusal) {
 	}
 	ns, user, _ := strings.Cut(t.claims().text(claimSubject), "/")
 	source := t.source()
-	isNewer := source.Namespace > uint64(c.namespaceCreation(ns))
+	isNewer := source.Namespace > uint64(c.namespaceCreation(ns)) || c.namesNewerSSOLogin(t)
 	if source.Account != 0 && !isNewer {
 		u, _ := c.account(ns, user) // the caller's own read reports a failure
 		isNewer = source.Account > accountCreation(u)

@@ -123,7 +123,8 @@ func (c *Chain) KeysWithdrawn() <-chan struct{} {
 // Enabled reports whether users must authenticate: passwords, keys or a hook are set, and Trust is off. With Trust, any
 // client can be any user, so the port must not be opened to a network.
 func (c *Chain) Enabled() bool {
-	return !c.cfg.Trust && (c.cfg.UsersFile != "" || c.cfg.ServiceKeysFile != "" || c.cfg.JWT.keys() || c.hasHook())
+	hasIssuer := c.cfg.JWT.keys() || c.cfg.SSOIssuer != ""
+	return !c.cfg.Trust && (c.cfg.UsersFile != "" || c.cfg.ServiceKeysFile != "" || hasIssuer || c.hasHook())
 }
 
 // GuestsAdmitted reports whether auth.guest allows clients without a user name.
@@ -414,6 +415,12 @@ func (c *Chain) Recheck(id Identity) (Identity, error) {
 			return Identity{}, errUserGone()
 		}
 	case MethodHook: // the hook is asked only at the login
+	case MethodOIDC:
+		current, refusal := c.checkSSO(id)
+		if refusal != nil {
+			return Identity{}, refusal
+		}
+		return current, nil
 	case MethodPassword, MethodLogin:
 		if !c.exists(id) {
 			return Identity{}, errUserGone()

@@ -66,6 +66,7 @@ type Config struct {
 	ServiceKeysFile  string      // "" = none
 	Guest            string      // GuestOff (default), GuestRead or GuestPlain
 	JWT              JWTConfig
+	SSOIssuer        string      // auth.oidc.issuer; "" = no single sign-on
 	DefaultNamespace string      // default "chat"
 	Admins           []string    // logins that are admin of their namespace, except by a JWT of another issuer
 	Auditors         []string    // logins that are auditor of their namespace, likewise

@@ -62,7 +62,7 @@ func (c *Chain) identifyExternal(p claims) (Identity, *Refusal) {
 	}
 	picture, _ := p.find(want.PictureClaim).(string)
 	id.Claims = newClaims(id.Name, picture, id.Issued, id.Expires)
-	return id, nil
+	return c.withSSOAccount(id, p)
 }
 
 // checkIssuer refuses a token that its issuer has made for another app.

@@ -16,6 +16,7 @@ const (
 	MethodPassword   = "password"           // a password of the users file or of a registered user
 	MethodHook       = "hook"               // Config.Hook accepted the password, now or when the token was issued
 	MethodJWT        = "jwt"                // a token signed by a key of auth.jwt
+	MethodOIDC       = "oidc"               // a token that the broker issued after a single sign-on
 	MethodLogin      = "login"              // a token that the broker issued for a password (POST /auth/login)
 	MethodGuest      = identity.MethodGuest // no user name; the name lasts as long as the connection
 	MethodService    = "service_key"        // a key of auth.service_keys_file

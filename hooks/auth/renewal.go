@@ -192,6 +192,10 @@ func (c *Chain) Renew(
 	if !c.fitsAccount(&signed, u) { // the log decides whether a logout has ended the secret
 		return "", time.Time{}, hasEnded()
 	}
+	if payload.text("via") == MethodOIDC {
+		signed.Source = id.Source
+		return c.renewSSO(signed, t, use)
+	}
 	var hash *passwordHash
 	if !c.cfg.Trust {
 		known := false

@@ -144,6 +144,8 @@ func (c *Chain) identifyOwn(p claims) (Identity, *Refusal) {
 		id.LoginID, id.Password = p.text("sid"), p.text("pw")
 		id.Logouts, _ = p.count("lo")
 		switch via := p.text("via"); {
+		case via == MethodOIDC:
+			return c.checkSSO(id)
 		case via == MethodHook && c.hasHook():
 			id.Method, id.AdminByHook = MethodHook, p["adm"] == true && (c.cfg.Hook != nil || c.cfg.RemoteAdmins)
 			issued, _ := p.seconds("iat")

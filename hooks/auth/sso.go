@@ -1,0 +1,234 @@
+package auth
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// Package sso talks to the OpenID provider. This file maps its users to accounts, and issues and checks their tokens.
+
+const (
+	claimSSOLogins = "sso"   // storage.SSOAccount.Logins after the login
+	claimUntil     = "until" // in a refresh token: the end of a login that the provider cannot confirm
+)
+
+// ProviderClaims are the verified claims of an OpenID provider about a user. Numbers are of type json.Number.
+type ProviderClaims map[string]any
+
+// Find returns a claim, or nil. Dots lead into objects.
+func (p ProviderClaims) Find(path string) any { return claims(p).find(path) }
+
+// Text returns a claim, or "" if it is not a string.
+func (p ProviderClaims) Text(path string) string {
+	s, _ := p.Find(path).(string)
+	return s
+}
+
+// Has reports whether a claim is the text, number or boolean want, or is a list that contains it.
+func (p ProviderClaims) Has(path, want string) bool { return claims(p).has(path, want) }
+
+// CheckIssuerURL refuses an endpoint of an issuer whose responses could be read or forged on their way.
+func CheckIssuerURL(endpoint string) error {
+	u, err := url.Parse(endpoint)
+	if err != nil {
+		return err
+	}
+	return allowedJWKS(u)
+}
+
+// IsPublicIssuer reports whether anybody can get an account at an issuer.
+func IsPublicIssuer(issuer string) bool {
+	isShared, namesCustomer := sharesKeys(issuer)
+	return isShared && !namesCustomer
+}
+
+// sharesIssuer reports whether auth.jwt accepts tokens of the provider of auth.oidc.
+func (c *Chain) sharesIssuer() bool {
+	return c.cfg.SSOIssuer != "" && c.cfg.SSOIssuer == c.cfg.JWT.Issuer
+}
+
+// derivedUser returns the user id that belongs to a subject of the provider, and to nobody else.
+func (c *Chain) derivedUser(subject string) string {
+	sum := sha256.Sum256([]byte(c.cfg.SSOIssuer + " " + subject))
+	return derivedPrefix + hex.EncodeToString(sum[:16])
+}
+
+// isBound reports whether an account belongs to a subject of the provider.
+func (c *Chain) isBound(ns, user, subject string) (bool, *Refusal) {
+	u, refusal := c.account(ns, user)
+	return u != nil && u.SSO != nil && u.SSO.Issuer == c.cfg.SSOIssuer && u.SSO.Subject == subject, refusal
+}
+
+// SSOUser returns the user id for a subject of the provider. If auth.jwt has the same issuer, that is the id of its
+// tokens. An existing account keeps its id when that setting changes. The error is a *Refusal.
+func (c *Chain) SSOUser(ns, subject string, p ProviderClaims) (string, error) {
+	if err := c.CheckNamespace(ns); err != nil {
+		return "", err
+	}
+	derived := c.derivedUser(subject)
+	tokenNS, byToken, err := c.userOf(claims(p))
+	hasTokenID := err == nil && tokenNS == c.cfg.DefaultNamespace
+	user := derived
+	if hasTokenID {
+		hasDerived, first := c.isBound(ns, derived, subject)
+		hasByToken, second := c.isBound(ns, byToken, subject)
+		if refusal := cmp.Or(first, second); refusal != nil {
+			return "", refusal
+		}
+		if !hasDerived && (hasByToken || c.sharesIssuer()) {
+			user = byToken
+		}
+	}
+	if c.Imitates(ns, user) || c.cfg.Desks.ReservesUser(ns, user) {
+		return "", refuse(CodeForbidden, "the user "+user+" belongs to another account; ask an admin")
+	}
+	return user, nil
+}
+
+// withSSOAccount moves the identity of a token of auth.jwt to the account that single sign-on created before auth.jwt
+// named the same issuer.
+func (c *Chain) withSSOAccount(id Identity, p claims) (Identity, *Refusal) {
+	if !c.sharesIssuer() {
+		return id, nil
+	}
+	subject := p.text(claimSubject)
+	derived := c.derivedUser(subject)
+	isBound, refusal := c.isBound(id.Namespace, derived, subject)
+	if isBound {
+		id.User = derived
+	}
+	return id, refusal
+}
+
+// SSOGrant is a login that the log has recorded with command.SSOLogin.
+type SSOGrant struct {
+	Key             storage.UserKey
+	Device          string // "" = no refresh token
+	Claims          ProviderClaims
+	Logins, Logouts uint64
+	Until           time.Time // zero = as long as the provider confirms the user
+}
+
+// LoginSSO issues the token of a login by single sign-on, and a refresh token for its device. The error is a *Refusal.
+func (c *Chain) LoginSSO(ctx context.Context, g SSOGrant) (token string, expires time.Time, r Renewal, err error) {
+	key, refusal := c.broker.current(g.Key.NS)
+	if refusal != nil {
+		return "", time.Time{}, Renewal{}, refusal
+	}
+	id := Identity{
+		Namespace: g.Key.NS, User: g.Key.User, Method: MethodOIDC, TokenDevice: g.Device,
+		LoginID: command.SSOLoginPrefix + newID(), Logouts: g.Logouts,
+	}
+	id.Source = c.currentSource(&id, nil)
+	c.RecordProfile(ctx, g.Key, g.Claims)
+	token, expires, err = c.issueSSO(id, g.Logins, g.Until)
+	if err != nil || g.Device == "" {
+		return token, expires, Renewal{}, err
+	}
+	payload := claims{
+		"use": useRenewal, "via": MethodOIDC, "sub": id.Login(), "dev": g.Device, "jti": newID(), "prf": newID(),
+		"sid": id.LoginID, "lo": id.Logouts, claimSSOLogins: g.Logins,
+	}
+	if !g.Until.IsZero() {
+		payload[claimUntil] = g.Until.Unix()
+	}
+	r = c.rotatingRenewal(id, key, payload, 1)
+	r.TTL = limitTTL(r.TTL, g.Until)
+	r.Secret, err = r.SecretOf(1, "")
+	return token, expires, r, err
+}
+
+// RecordProfile stores the name and the picture that the provider gives a user, if they have changed.
+func (c *Chain) RecordProfile(ctx context.Context, k storage.UserKey, p ProviderClaims) {
+	name, names, picture := "", []string{"name", "preferred_username", "nickname"}, "picture"
+	if c.sharesIssuer() { // other claims would rename the user at each change between phone and page
+		names, picture = slices.Concat(c.cfg.JWT.NameClaims, names), c.cfg.JWT.PictureClaim
+	}
+	for _, claim := range names {
+		name = cmp.Or(name, displayName(p.Text(claim)))
+	}
+	profile := newClaims(name, p.Text(picture), clock.Now(), time.Time{})
+	c.record(ctx, Identity{Namespace: k.NS, User: k.User, Claims: profile}, true)
+}
+
+func (c *Chain) issueSSO(id Identity, logins uint64, until time.Time) (string, time.Time, error) {
+	return c.broker.issueWith(claims{claimSSOLogins: logins}, id, useLogin, MethodOIDC, limitTTL(c.cfg.LoginTTL, until))
+}
+
+// limitTTL shortens a lifetime so that it ends at until; zero = no limit.
+func limitTTL(ttl time.Duration, until time.Time) time.Duration {
+	if until.IsZero() {
+		return ttl
+	}
+	return min(ttl, clock.Until(until))
+}
+
+// renewSSO is the part of Renew that follows the checks of signature and namespace. id is the login that the refresh
+// token names.
+func (c *Chain) renewSSO(id Identity, t token, use func(Renewal) (Renewed, error)) (string, time.Time, error) {
+	payload := t.claims()
+	until, _ := payload.seconds(claimUntil)
+	if _, refusal := c.checkSSO(id); refusal != nil {
+		return "", time.Time{}, refusal
+	}
+	if limitTTL(time.Second, until) < time.Second {
+		return "", time.Time{}, errSSOExpired()
+	}
+	signer, refusal := c.broker.current(id.Namespace)
+	if refusal != nil {
+		return "", time.Time{}, refusal
+	}
+	generation, _ := payload.count("gen")
+	r := c.rotatingRenewal(id, signer, payload, generation)
+	r.TTL, r.Signer, r.IsRetired = limitTTL(r.TTL, until), t.secret-1, c.broker.isRetired(t.secret)
+	got, err := use(r)
+	if err != nil {
+		return "", time.Time{}, err
+	}
+	if !got.Valid {
+		return "", time.Time{}, c.markRevoked(errSSOExpired(), id)
+	}
+	id.Logouts = got.Logouts
+	logins, _ := payload.count(claimSSOLogins)
+	return c.issueSSO(id, logins, until)
+}
+
+// checkSSO returns the identity of a login by single sign-on with its current role. Only the provider makes admins here:
+// auth.admins lists names, and a user of the provider may be able to choose theirs.
+func (c *Chain) checkSSO(id Identity) (Identity, *Refusal) {
+	id.Method, id.Admin, id.Auditor = MethodOIDC, false, false
+	u, refusal := c.account(id.Namespace, id.User)
+	if refusal != nil {
+		return Identity{}, refusal
+	}
+	if u == nil || u.SSO == nil || !u.SSO.HasGrant || u.SSO.Issuer != c.cfg.SSOIssuer {
+		return Identity{}, cmp.Or(c.refuseUnserved(id), c.markRevoked(errSSOExpired(), id))
+	}
+	id.Admin = u.SSO.Admin
+	return id, nil
+}
+
+func errSSOExpired() *Refusal {
+	return unauthenticated("the single sign-on has expired or was revoked; log in again")
+}
+
+// namesNewerSSOLogin reports whether a token of the broker comes from a login that this node has not applied yet.
+func (c *Chain) namesNewerSSOLogin(t *token) bool {
+	logins, _ := t.claims().count(claimSSOLogins)
+	if logins == 0 {
+		return false
+	}
+	ns, user, _ := strings.Cut(t.claims().text(claimSubject), "/")
+	u, _ := c.account(ns, user) // the caller's own read reports a failure
+	return u == nil || u.SSO == nil || u.SSO.Logins < logins
+}
