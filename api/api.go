@@ -23,6 +23,7 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/quota"
+	"github.com/madang-chat/madang/hooks/sso"
 	growing "github.com/madang-chat/madang/hooks/stream"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/hooks/transfer"
@@ -73,6 +74,7 @@ type Config struct {
 	CDN         *cdn.Service                                      // its rows must be in Table; nil = nothing is cacheable
 	Tracer      Tracer                                            // traces of users, whose row must be in Table; nil = not served
 	Members     Members                                           // the cluster, for admins; nil = not served
+	SSO         *sso.Service                                      // nil = no single sign-on
 	Alerts      Alerts                                            // nil = not served
 
 	DefaultNamespace string        // admins of this namespace may change the cluster; "chat"
@@ -199,6 +201,7 @@ func (a *API) register(h huma.API) (err error) {
 	}()
 	a.registerHealth(h)
 	a.registerTokens(h)
+	a.registerSSO(h)
 	a.registerCalls(h)
 	a.registerMessages(h)
 	a.registerMessageStream(h)

@@ -81,6 +81,7 @@ type Accounts struct {
 	Password string `json:"password" enum:"any,needed,none" doc:"any: a name is enough; none: users have tokens of another service"`
 	Register string `json:"register" enum:"open,token,closed" doc:"who can register"`
 	Guest    bool   `json:"guest" doc:"public rooms can be read without a login"`
+	SSO      string `json:"sso,omitempty" enum:"offered,only" doc:"single sign-on of the pages; only: no password form"`
 }
 
 type connectRequest struct {

@@ -54,6 +54,7 @@ import (
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/push"
+	"github.com/madang-chat/madang/hooks/sso"
 	"github.com/madang-chat/madang/hooks/stream"
 	"github.com/madang-chat/madang/hooks/support"
 	"github.com/madang-chat/madang/hooks/transfer"
@@ -150,6 +151,7 @@ type App struct {
 	calls     *calls.Calls
 	writers   *calls.Writers
 	accounts  *accounts.Service
+	sso       *sso.Service // nil without auth.oidc.issuer
 	transfer  *transfer.Service
 	table     *calls.Table
 	uploads   *files.Service
@@ -330,6 +332,7 @@ func (a *App) Start() {
 	a.startDeskJobs()
 	a.running.Go(a.endOldPasswords)
 	a.running.Go(a.endWithdrawnKeys)
+	a.running.Go(a.keepGrants)
 	a.running.Go(a.followTokenSecrets)
 	a.running.Go(a.forgetDeletedNamespaces)
 	a.running.Go(a.becomeReady)

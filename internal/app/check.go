@@ -11,6 +11,7 @@ import (
 	"github.com/madang-chat/madang/hooks/acl"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/outbound"
+	"github.com/madang-chat/madang/hooks/sso"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/textfile"
@@ -87,6 +88,12 @@ func (k *checker) logins() {
 	k.add("auth.jwt.jwks_ca_file", checkAuthorities(jwt.JWKSCAFile))
 	_, err := NewHTTPLogin(k.cfg, nil, nil)
 	k.addNamed(err)
+	if o := &c.OIDC; o.Issuer != "" {
+		_, err := sso.ReadSecret(o.ClientSecretFile)
+		k.add("auth.oidc.client_secret_file", err)
+		k.add("auth.oidc.ca_file", checkAuthorities(o.CAFile))
+		k.addNamed(sso.CheckRules(o.Issuer, claimValues(o.RequiredClaims), claimValues(o.AdminClaims)))
+	}
 	if c.ACLFile != "" {
 		_, err := acl.Load(c.ACLFile)
 		k.add("auth.acl_file", err)

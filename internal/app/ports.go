@@ -115,7 +115,7 @@ func (a *App) openWeb(o *Options) error {
 	h, err := api.New(api.Config{
 		Calls: a.calls, Table: a.table, Ready: a, Rules: a.rules, Live: a.broker, Plain: a.broker, Version: a.version, Logger: a.log, Quotas: a.quotas.users, Addresses: a.quotas.addresses,
 		Events: a.events, Files: a.uploads, Tracer: a.inspect, Refusals: a.refusals, Discard: func() int64 { return a.limits().Packet },
-		OnAPIKey: a.backends.RecordUse, CDN: a.cdn,
+		OnAPIKey: a.backends.RecordUse, CDN: a.cdn, SSO: a.sso,
 		Shared: func(addr netip.Addr) bool {
 			return slices.ContainsFunc(trusted, func(p netip.Prefix) bool { return p.Contains(addr.Unmap()) })
 		},
@@ -166,7 +166,15 @@ func accountsOf(c *config.Auth) api.Accounts {
 	case c.UsersFile != "" || c.Register != "closed" || c.HasHook():
 		password = "needed"
 	}
-	return api.Accounts{Password: password, Register: c.Register, Guest: c.Guest == "read"}
+	accounts := api.Accounts{Password: password, Register: c.Register, Guest: c.Guest == "read"}
+	switch {
+	case c.OIDC.Issuer == "":
+	case c.OIDC.PasswordForm:
+		accounts.SSO = "offered"
+	default:
+		accounts.SSO = "only"
+	}
+	return accounts
 }
 
 func (a *App) openOps() error {

@@ -20,12 +20,7 @@ import (
 
 // JWTConfig returns the settings of auth.jwt.
 func JWTConfig(c *config.Config) auth.JWTConfig {
-	j, required := &c.Auth.JWT, map[string][]string{}
-	for _, pair := range j.RequiredClaims {
-		name, value, _ := strings.Cut(pair, "=")
-		name = strings.TrimSpace(name)
-		required[name] = append(required[name], strings.TrimSpace(value))
-	}
+	j, required := &c.Auth.JWT, claimValues(c.Auth.JWT.RequiredClaims)
 	return auth.JWTConfig{
 		HMACSecretFile: j.HMACSecretFile, HMACPreviousSecretFile: j.HMACPreviousSecretFile, PublicKeyFile: j.PublicKeyFile,
 		JWKSURL: j.JWKSURL, JWKSCAFile: j.JWKSCAFile,
@@ -35,6 +30,17 @@ func JWTConfig(c *config.Config) auth.JWTConfig {
 }
 
 // openRules builds authentication, quotas, calls and the broker.
+// claimValues groups a list of NAME=VALUE by name.
+func claimValues(pairs []string) map[string][]string {
+	values := map[string][]string{}
+	for _, pair := range pairs {
+		name, value, _ := strings.Cut(pair, "=")
+		name = strings.TrimSpace(name)
+		values[name] = append(values[name], strings.TrimSpace(value))
+	}
+	return values
+}
+
 func (a *App) openRules(o *Options) error {
 	c := a.cfg
 	jwt := JWTConfig(c)
@@ -53,7 +59,7 @@ func (a *App) openRules(o *Options) error {
 		BackOff: c.Auth.BackOff, HashConcurrency: a.hashConcurrency(),
 		LoginTTL: c.Auth.LoginTTL, GuestTTL: c.Auth.GuestTTL,
 		RenewalTTL: c.Auth.RenewalTTL, Hook: a.custom.Login, Remote: remote, RemoteAdmins: c.Auth.HTTP.Superuser, Log: a.logOfCalls(log),
-		JWT: jwt, AwaitCleared: a.awaitCleared, MayAwaitRestore: a.mayAwaitRestore,
+		JWT: jwt, SSOIssuer: c.Auth.OIDC.Issuer, AwaitCleared: a.awaitCleared, MayAwaitRestore: a.mayAwaitRestore,
 		CatchUp: a.awaitLog, Behind: a.behind,
 		Logger: a.log, WeakHashes: o.WeakHashes,
 	})
@@ -88,6 +94,9 @@ func (a *App) openRules(o *Options) error {
 	a.openStreams()
 	a.openCDN()
 	if err := a.joinCalls(o); err != nil {
+		return err
+	}
+	if err := a.openSSO(); err != nil {
 		return err
 	}
 	a.rules = &publish.Rules{Access: hooks.Access{Rooms: a.store}, Posting: a.calls}

@@ -248,7 +248,7 @@ func TestHooksIsBelowItsUsers(t *testing.T) {
 // features lists the upper layer of the tree hooks, as hooks/doc.go does. Its other packages are rules.
 var features = []string{
 	"hooks/accounts", "hooks/calls", "hooks/cdn", "hooks/markdown", "hooks/publish", "hooks/push",
-	"hooks/reports", "hooks/stream", "hooks/support", "hooks/transfer", "hooks/unread",
+	"hooks/reports", "hooks/sso", "hooks/stream", "hooks/support", "hooks/transfer", "hooks/unread",
 }
 
 func TestNoRuleImportsAFeature(t *testing.T) {

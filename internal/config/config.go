@@ -152,6 +152,7 @@ type Auth struct {
 	OwnAttributes     []string
 	BackendOnly       []string
 	JWT               JWT
+	OIDC              OIDC
 	HTTP              AuthHTTP
 	LoginTTL          time.Duration
 	RenewalTTL        time.Duration
@@ -169,7 +170,8 @@ func (a *Auth) HasHook() bool { return a.hasHook || a.HTTP.URL != "" }
 
 // Configured reports whether the node has a login method that checks a credential.
 func (a *Auth) Configured() bool {
-	return !a.Trust && (a.UsersFile != "" || a.ServiceKeysFile != "" || a.Register == "open" || a.JWT.Configured() || a.HasHook())
+	hasIssuer := a.JWT.Configured() || a.OIDC.Issuer != ""
+	return !a.Trust && (a.UsersFile != "" || a.ServiceKeysFile != "" || a.Register == "open" || hasIssuer || a.HasHook())
 }
 
 // JWT configures how tokens are verified and, with a shared secret, signed.

@@ -7,7 +7,6 @@ import (
 	"math"
 	"net"
 	"net/netip"
-	"net/url"
 	"os"
 	"regexp"
 	"slices"
@@ -30,6 +29,7 @@ func (c *Config) Validate() error {
 	v.acme()
 	v.open()
 	v.auth()
+	v.authOIDC()
 	v.authHTTP()
 	v.limits()
 	v.webhooks()
@@ -268,12 +268,9 @@ func (v *validator) auth() {
 			v.fail("auth.plain_topics", "%q must be # or the first levels of topics outside chat/, such as sensors/#", p)
 		}
 	}
-	if u := a.JWT.JWKSURL; u != "" {
-		p, err := url.Parse(u)
-		if err != nil || p.Host == "" || p.Scheme != "https" && (p.Scheme != "http" || !loopbackHost(p.Hostname())) {
-			// the message omits the URL, which may contain a password
-			v.fail("auth.jwt.jwks_url", "this is not an https URL (http is for this machine only)")
-		}
+	if u := a.JWT.JWKSURL; u != "" && !isSecureURL(u) {
+		// the message omits the URL, which may contain a password
+		v.fail("auth.jwt.jwks_url", "this is not an https URL (http is for this machine only)")
 	}
 	if a.JWT.HMACPreviousSecretFile != "" && a.JWT.HMACSecretFile == "" {
 		v.fail("auth.jwt.hmac_previous_secret_file", "has no effect without auth.jwt.hmac_secret_file")
@@ -281,11 +278,7 @@ func (v *validator) auth() {
 	if a.JWT.JWKSCAFile != "" && a.JWT.JWKSURL == "" {
 		v.fail("auth.jwt.jwks_ca_file", "has no effect without auth.jwt.jwks_url")
 	}
-	for _, pair := range a.JWT.RequiredClaims {
-		if name, value, _ := strings.Cut(pair, "="); name == "" || value == "" || strings.HasSuffix(name, "!") {
-			v.fail("auth.jwt.required_claims", "%q must be NAME=VALUE, such as azp=my-app", pair)
-		}
-	}
+	v.claimPairs("auth.jwt.required_claims", a.JWT.RequiredClaims, "azp=my-app")
 	for _, key := range []string{"auth.jwt.user_claim", "auth.jwt.name_claims", "auth.jwt.picture_claim", "auth.jwt.roles_claim"} {
 		if byName[key].Value(v.c) == "" {
 			v.fail(key, "must name a claim; to use none, name one that the tokens do not have")
