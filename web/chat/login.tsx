@@ -5,6 +5,7 @@ import { useSignal } from '@preact/signals'
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
 import { read } from '../ui/form'
 import { Mark } from '../ui/mark'
+import { SignOn } from '../ui/sign-on'
 import { explain } from '../ui/texts'
 import { useApp, useTexts } from './context'
 
@@ -77,16 +78,20 @@ export function LogIn({ ended }: { ended: boolean }) {
   }
 
   if (!ways.value) return <div class="log-in"><Mark />{problem.value ? <p role="alert">{problem.value}</p> : <p role="status">{t.connecting}</p>}</div>
-  const { password, register, guest } = ways.value
+  const { register, guest } = ways.value
+  const sso = location.href.startsWith(`${ui.place.url}/chat/`) && ways.value.sso // the provider returns only to that page
+  const password = sso === 'only' ? 'none' : ways.value.password
   const form = password === 'any' ? 'trial' : password === 'none' ? 'none' : signingUp.value ? 'sign-up' : 'log-in'
   const title = { trial: t.welcome, none: t.welcome, 'log-in': t.logIn, 'sign-up': t.signUp }[form]
-  const hint = { trial: t.welcomeText, none: t.noPasswords, 'log-in': '', 'sign-up': t.signUpText }[form]
+  const hint = { trial: t.welcomeText, none: sso ? '' : t.noPasswords, 'log-in': '', 'sign-up': t.signUpText }[form]
   return (
     <div class="log-in">
       <div class="log-in-card">
         <Mark />
         <h1>{title}</h1>
         {hint && <p>{hint}</p>}
+        {sso && form === 'none' && problem.value && <p role="alert">{problem.value}</p>}
+        {sso && form !== 'sign-up' && <SignOn />}
         {form !== 'none' && (
           <form onSubmit={event => { void submit(event) }}>
             {form === 'trial'

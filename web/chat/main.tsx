@@ -2,6 +2,7 @@
 import { effect } from '@preact/signals'
 import { render } from 'preact'
 import { followPasswordLink } from '../ui/password/link'
+import { followSignOn } from '../ui/sign-on'
 import { workerAddress } from '../ui/worker-address'
 import { App } from './app'
 import { AppState } from './context'
@@ -37,7 +38,9 @@ effect(() => {
 effect(() => { document.documentElement.lang = app.texts.value.code })
 followPasswordLink(app.ui, (user, password) => app.session.enter(user, password), () => {
   void app.saved.load().then(() => {
-    if (!app.session.isAlive) app.session.resume() // another tab may have logged in meanwhile
-    render(<App app={app} onUnread={showUnread} />, document.body.appendChild(document.createElement('main')))
+    followSignOn(url, login => { app.session.enterWith(login) }, () => {
+      if (!app.session.isAlive) app.session.resume() // another tab may have logged in meanwhile
+      render(<App app={app} onUnread={showUnread} />, document.body.appendChild(document.createElement('main')))
+    })
   })
 })

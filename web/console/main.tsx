@@ -2,6 +2,7 @@
 import { render } from 'preact'
 import { useLayoutEffect } from 'preact/hooks'
 import { Frame } from '../ui/frame'
+import { followSignOn } from '../ui/sign-on'
 import { ConsoleContext } from './context'
 import { LogIn } from './login'
 import { newUi } from './parts/page'
@@ -25,4 +26,4 @@ function App() {
 }
 
 render(<App />, document.body)
-void session.resume()
+followSignOn(ui.place.url, ({ token }) => { session.useIssued(token) }, () => { void session.resume() })

@@ -2,6 +2,7 @@
 import { ChatError, endsLogin, hasCode } from '@madang/chat/api'
 import { signal } from '@preact/signals'
 import { keepInTab, keptInTab } from '../ui/memory'
+import { setLoggedOut } from '../ui/sign-on/logout'
 import { Api, isRefusedLogin, isToken, type Token } from './api'
 import { joinChatLogin, type ChatLogin } from './chat-login'
 import { readNodeTime } from './clock'
@@ -21,7 +22,7 @@ export class Session {
   readonly anonymous: Api
   private readonly base: string
   private readonly tokenKey: string
-  private readonly issuedKey: string // set while the token is one that the console got for a password
+  private readonly issuedKey: string // set while the token is one that the console got for a password or by single sign-on
   private chatLogin: ChatLogin | undefined // set while the console uses the login of the chat page
 
   constructor(private readonly url: string) {
@@ -59,12 +60,19 @@ export class Session {
     }, t => t.login.wrongPassword)
   }
 
+  // useIssued stores the token of a single sign-on for resume.
+  useIssued(token: string): void {
+    keepInTab(this.tokenKey, token)
+    keepInTab(this.issuedKey, 'true')
+  }
+
   enterWithToken(token: string): Promise<void> {
     return this.attempt(() => this.open(token), t => t.login.wrongToken)
   }
 
   // logOut forgets the token at once. It returns false if the node could not end it. A pasted token stays valid for its other uses.
   async logOut(): Promise<boolean> {
+    setLoggedOut(true)
     if (this.chatLogin) return this.logOutOfChat(this.chatLogin)
     const token = keptInTab(this.issuedKey) && keptInTab(this.tokenKey)
     this.forget()
@@ -110,6 +118,7 @@ export class Session {
       if (error instanceof NotAdmin) this.problem.value = t => t.login.notAdmin(error.message)
       else if (isRefusedLogin(error)) this.problem.value = refusal
       else this.problem.value = t => hasCode(error, 'offline') ? t.failures.offline : explain(error, t)
+      if (error instanceof NotAdmin) setLoggedOut(true) // single sign-on then offers another account
       if (error instanceof NotAdmin || endsLogin(error)) this.forget()
     }
   }

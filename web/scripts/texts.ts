@@ -2,7 +2,7 @@
 import type { Plugin } from 'vite'
 import { en } from '../ui/texts/en.ts'
 
-const shared = [...Object.keys(en), 'passwordForm']
+const shared = [...Object.keys(en), 'passwordForm', 'signOn']
 const groups: Record<string, string[]> = {
   inbox: [...shared, 'fileTools', 'panel'],
   console: shared.filter(group => !['roomEvent', 'threadLink', 'receipt', 'picker', 'files'].includes(group)),

@@ -7,4 +7,5 @@ export const textTables = (root) => [
   ['chat/texts/panels.en.ts', 'panelsEn', 'sidePanels.'], ['chat/texts/moderation.en.ts', 'moderationEn', 'sidePanels.'],
   ['chat/report.tsx', 'en', 'reportForm.'],
   ['chat/live/texts.ts', 'en', 'live.'], ['ui/password/texts.ts', 'en', 'passwordForm.'],
+  ['ui/sign-on/texts.ts', 'en', 'signOn.'],
 ].map(([path, name, prefix]) => ({ path: join(root, 'web', path), name, prefix }))

@@ -6,6 +6,7 @@ import { keepInTab, keptInTab } from './memory'
 import type { Route } from './route'
 import type { SavedRooms } from './saved-rooms'
 import { SharedLogin, type TabLogin } from './shared-login'
+import { setLoggedOut } from './sign-on/logout'
 
 const sharedLogin = 'shared' // in the saved rooms, the name of the login that the form has stored for all tabs
 
@@ -49,6 +50,8 @@ export class Session {
 
   async enter(user: string, password: string): Promise<void> { this.start(await logIn(this.url, user, password)) }
 
+  enterWith(login: Login): void { this.start(login) }
+
   // askAndLeave lets the user decide if the logout would delete a message.
   async askAndLeave(): Promise<void> {
     const unsent = this.chat.value?.unsent
@@ -60,6 +63,7 @@ export class Session {
   async leave(): Promise<void> {
     const ended = this.login.current
     this.login.announceLogout()
+    if (ended) setLoggedOut(true)
     await this.forgetUser()
     if (ended) await this.revoke(ended).catch(() => undefined) // without a connection the login ends by itself
   }

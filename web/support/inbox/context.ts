@@ -1,4 +1,5 @@
 // The state of the page, and the hooks through which components get it.
+import type { Login } from '@madang/chat'
 import { computed } from '@preact/signals'
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
@@ -12,6 +13,7 @@ import { translationOf, withInboxTexts, type Texts } from './texts'
 
 const scope = 'inbox:'
 const deskKey = `${scope}desk` // the namespace of the last login
+const wantedDesk = () => new URLSearchParams(location.search).get('desk') ?? kept(deskKey) ?? ''
 
 export class AppState {
   readonly ui: Ui
@@ -19,7 +21,7 @@ export class AppState {
   readonly route = new HashRoute()
   readonly worker = workerAddress()
   readonly texts = computed(() => withInboxTexts(this.ui.texts.value))
-  namespace = new URLSearchParams(location.search).get('desk') ?? kept(deskKey) ?? ''
+  namespace = wantedDesk()
 
   constructor(url: string) {
     this.ui = new Ui({ url, scope, mayFocus: () => true }, translationOf)
@@ -28,6 +30,7 @@ export class AppState {
 
   // resume continues with the stored login, unless the address names another desk.
   resume(): void {
+    this.namespace = wantedDesk() // a failed single sign-on has restored the address
     if (this.namespace !== kept(deskKey)) return
     this.shortenAddress()
     this.session.resume()
@@ -37,6 +40,15 @@ export class AppState {
   async logIn(typed: string, password: string): Promise<void> {
     const user = typed.includes('/') ? typed : `${this.namespace}/${typed}`
     await this.session.enter(user, password)
+    this.rememberDesk(user)
+  }
+
+  enterWith(login: Login): void {
+    this.session.enterWith(login)
+    this.rememberDesk(login.user)
+  }
+
+  private rememberDesk(user: string): void {
     this.namespace = user.slice(0, user.indexOf('/'))
     keep(deskKey, this.namespace)
     this.shortenAddress()

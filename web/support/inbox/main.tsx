@@ -2,6 +2,7 @@
 import { effect } from '@preact/signals'
 import { render } from 'preact'
 import { followPasswordLink } from '../../ui/password/link'
+import { followSignOn } from '../../ui/sign-on'
 import '../../ui/styles/base.css'
 import './styles/index.css'
 import { App } from './app'
@@ -12,6 +13,8 @@ const app = new AppState(new URL('../..', location.href).href.replace(/\/$/, '')
 
 effect(() => { document.documentElement.lang = app.texts.value.code })
 followPasswordLink(app.ui, (user, password) => app.logIn(user, password), () => {
-  app.resume()
-  render(<App app={app} />, document.body.appendChild(document.createElement('main')))
+  followSignOn(app.ui.place.url, login => { app.enterWith(login) }, () => {
+    if (!app.session.isAlive) app.resume()
+    render(<App app={app} />, document.body.appendChild(document.createElement('main')))
+  })
 })

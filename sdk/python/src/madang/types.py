@@ -1099,6 +1099,7 @@ Accounts = TypedDict("Accounts", {
     "guest": bool,  # public rooms can be read without a login
     "password": str,  # any: a name is enough; none: users have tokens of another service
     "register": str,  # who can register
+    "sso": NotRequired[str],  # single sign-on of the pages; only: no password form
 })
 
 Server = TypedDict("Server", {

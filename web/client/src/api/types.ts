@@ -4970,6 +4970,8 @@ export interface Accounts {
   password: 'any' | 'needed' | 'none'
   /** who can register */
   register: 'open' | 'token' | 'closed'
+  /** single sign-on of the pages; only: no password form */
+  sso?: 'offered' | 'only'
 }
 
 export interface Server {

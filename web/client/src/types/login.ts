@@ -23,6 +23,8 @@ export interface Accounts {
   password: 'any' | 'needed' | 'none'
   register: 'open' | 'token' | 'closed'
   guest: boolean
+  /** The node's own pages offer single sign-on. With "only" they hide the password form. */
+  sso?: 'offered' | 'only'
 }
 
 export interface Options {
