@@ -71,13 +71,15 @@ func (e *Ending) selectsSame(o *Ending) bool {
 // HasEnded reports whether a login of the user has ended.
 func (u *User) HasEnded(l *command.Login) bool {
 	ends := func(e Ending) bool { return e.covers(l) && e.isAfter(l) }
-	return ends(endingOfAll(u.EndedAll, u.NotBefore, u.Spared)) || slices.ContainsFunc(u.Endings, ends)
+	return ends(endingOfAll(u.EndedAll, u.NotBefore, u.Spared)) || slices.ContainsFunc(u.Endings, ends) ||
+		u.SSO.hasExpired(l)
 }
 
 // HasRevoked reports whether somebody has ended a login or its user on purpose. A change of the users file does not
 // count, since it may be a mistake. A merged ending does not either, since it also selects tokens that nobody has ended.
 func (u *User) HasRevoked(l *command.Login) bool {
 	meant := *u
+	meant.SSO = nil // see command.SSOEnd
 	meant.Endings = slices.DeleteFunc(slices.Clone(u.Endings), func(e Ending) bool { return e.Password != "" || e.Merged })
 	return u.InactiveReason() != "" || meant.HasEnded(l)
 }

@@ -76,6 +76,7 @@ func (t *tx) keepRevocationsOf(k UserKey, later *tx) {
 	case next.Logouts > rec.Logouts:
 		t.takeEndings(k, rec, next)
 	}
+	t.keepGrant(k, rec, next, later)
 	if next != nil {
 		rec.KeysVer, rec.Lapses = max(rec.KeysVer, next.KeysVer), max(rec.Lapses, next.Lapses)
 		rec.NotBefore = max(rec.NotBefore, next.NotBefore) // see endTokensOfBlockedName

@@ -1,10 +1,10 @@
 package storage
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -19,20 +19,37 @@ const maxNonces = 16
 
 // SSOAccount binds an account to one person at an OpenID provider.
 type SSOAccount struct {
-	Issuer   string `cbor:"1,keyasint"`
-	Subject  string `cbor:"2,keyasint"`
-	Logins   uint64 `cbor:"3,keyasint"` // number of logins; a node that knows fewer than a token names is behind
-	Admin    bool   `cbor:"4,keyasint,omitempty"`
-	HasGrant bool   `cbor:"5,keyasint,omitempty"` // false = no login by single sign-on is valid
+	Issuer  string `cbor:"1,keyasint"`
+	Subject string `cbor:"2,keyasint"`
+	Admin   bool   `cbor:"3,keyasint,omitempty"`
+
+	LastLogin uint64 `cbor:"4,keyasint"`           // its number; a node that gets a token with a higher one is behind
+	Expired   uint64 `cbor:"5,keyasint,omitempty"` // the logins up to this number have expired
+	RefusedAt int64  `cbor:"6,keyasint,omitempty"` // log time; 0 = the provider has not refused the user since the last login
+}
+
+// HasLogins reports whether some login by single sign-on may be valid. a may be nil.
+func (a *SSOAccount) HasLogins() bool { return a != nil && a.Expired < a.LastLogin }
+
+// hasExpired reports whether a login has expired with the account's grant. a may be nil.
+func (a *SSOAccount) hasExpired(l *command.Login) bool {
+	if a == nil {
+		return false
+	}
+	if l.External {
+		return a.RefusedAt != 0 && l.Issued <= a.RefusedAt/1000
+	}
+	number := command.SSOLoginNumber(l.ID)
+	return number != 0 && number <= a.Expired
 }
 
 // Grant lets the leader ask the provider whether a user who has logged in still has access.
 type Grant struct {
-	Token    command.ProviderToken `cbor:"1,keyasint"`
-	Version  uint64                `cbor:"2,keyasint"`
-	LoggedIn int64                 `cbor:"3,keyasint"` // log time of the last login
-	Received int64                 `cbor:"4,keyasint"` // log time at which Token was stored
-	Nonces   []string              `cbor:"5,keyasint"` // oldest first
+	Token     command.ProviderToken `cbor:"1,keyasint"`
+	Version   uint64                `cbor:"2,keyasint"`
+	LoggedIn  int64                 `cbor:"3,keyasint"` // log time of the last login
+	Confirmed int64                 `cbor:"4,keyasint"` // log time at which the provider last accepted Token and the user
+	Nonces    []string              `cbor:"5,keyasint"` // oldest first
 }
 
 func grantKey(k UserKey) []byte { return appendName(key(prefixGrant, k.NS), k.User) }
@@ -48,20 +65,24 @@ func (t *tx) ssoLogin(c *command.SSOLogin) command.Result {
 		return command.Result{Outcome: command.Outdated, Detail: "this login was already used"}
 	}
 	next := *was
-	next.SSO = &SSOAccount{Issuer: c.Issuer, Subject: c.Subject, Logins: old.Logins + 1, Admin: c.Admin, HasGrant: true}
+	next.SSO = &SSOAccount{Issuer: c.Issuer, Subject: c.Subject, Admin: c.Admin, Expired: old.Expired}
+	next.SSO.LastLogin = max(old.LastLogin, t.meta.Floor) + 1 // above those that a restore has lost
+	if !old.HasLogins() || old.Issuer != c.Issuer {
+		next.SSO.Expired = next.SSO.LastLogin - 1
+	}
 	if was.Created == 0 { // with an account, nobody else can register the name
 		next.Created, next.Updated, next.Creation = max(t.now, 1), max(t.now, 1), t.newCreation()
 		t.updateUserIndex(c.Key, was, &next)
 	}
-	t.setUser(c.Key, &next, UserChange{Ended: old.HasGrant && old.Admin != c.Admin})
+	t.setUser(c.Key, &next, UserChange{Ended: old.HasLogins() && old.Admin != c.Admin})
 
 	if c.Token.Value != "" || old.Issuer != c.Issuer {
-		grant.Token, grant.Received = c.Token, t.now
+		grant.Token, grant.Confirmed = c.Token, t.now
 	}
 	grant.Version, grant.LoggedIn = t.stamp(), t.now
 	grant.Nonces = append(grant.Nonces[max(len(grant.Nonces)+1-maxNonces, 0):], c.Nonce)
 	t.set(grantKey(c.Key), encodeRecord(grant))
-	return command.Result{}.WithSignOn(next.SSO.Logins, next.Logouts, grant.Token.Value != "")
+	return command.Result{}.WithSignOn(next.SSO.LastLogin, next.Logouts, grant.Token.Value != "")
 }
 
 // unchangedGrant returns a grant and the record of its user, or nil if the grant no longer has this version.
@@ -78,7 +99,10 @@ func (t *tx) ssoRefresh(c *command.SSORefresh) command.Result {
 	if grant == nil {
 		return command.Result{Present: true}
 	}
-	grant.Token, grant.Received, grant.Version = c.Token, t.now, t.stamp()
+	grant.Token, grant.Version = c.Token, t.stamp()
+	if c.Admin != nil {
+		grant.Confirmed = t.now
+	}
 	t.set(grantKey(c.Key), encodeRecord(grant))
 	if c.Admin != nil && *c.Admin != rec.SSO.Admin {
 		rec.SSO.Admin = *c.Admin
@@ -93,16 +117,34 @@ func (t *tx) ssoEnd(c *command.SSOEnd) command.Result {
 		return command.Result{Present: true}
 	}
 	t.del(grantKey(c.Key))
-	rec.SSO.HasGrant, rec.SSO.Admin = false, false
-	if c.Revoke {
-		t.endMadeLinks(rec)
-		t.endAllLogins(c.Key, rec, t.now, nil)
+	rec.SSO.Expired, rec.SSO.Admin = max(rec.SSO.LastLogin, t.meta.Floor), false
+	if c.IsRefused {
+		rec.SSO.RefusedAt = max(t.now, 1)
 	}
-	t.deletePushesIf(c.Key, func(_ string, p *Push) bool {
-		return p.Login != nil && strings.HasPrefix(p.Login.ID, command.SSOLoginPrefix)
-	})
 	t.setUser(c.Key, rec, UserChange{Ended: true})
+
+	hasExpired := func(l *command.Login) bool { return l != nil && rec.SSO.hasExpired(l) }
+	t.deletePushesIf(c.Key, func(_ string, p *Push) bool { return c.IsRefused || hasExpired(p.Login) })
+	secrets := t.renewals(c.Key)
+	secrets.Secrets = slices.DeleteFunc(secrets.Secrets, func(r Renewal) bool { return hasExpired(r.Login) })
+	t.setRenewals(c.Key, secrets)
 	return command.Result{}
+}
+
+// keepGrant gives a restored account its later state, because the provider may have replaced the token, or removed the
+// user or their role. next may be nil. The caller stores rec.
+func (t *tx) keepGrant(k UserKey, rec, next *userRecord, later *tx) {
+	if rec.SSO == nil || rec.isLostIn(next) || next.SSO == nil {
+		return
+	}
+	wasAdmin := rec.SSO.Admin
+	rec.SSO = new(*next.SSO)
+	rec.SSO.Admin = rec.SSO.Admin && wasAdmin
+	if grant := later.get(grantKey(k)); grant != nil {
+		t.set(grantKey(k), bytes.Clone(grant))
+	} else {
+		t.del(grantKey(k))
+	}
 }
 
 // checkPasswordOfSSO refuses a password for an account of single sign-on, because it would work after the provider has

@@ -24,12 +24,12 @@ func drawOfUser(t *rapid.T, room string, by command.Actor) command.Command {
 	switch rapid.IntRange(0, 14).Draw(t, "about a user") {
 	case 14:
 		token := command.ProviderToken{Value: rapid.SampledFrom([]string{"", "t"}).Draw(t, "provider's token")}
-		version, flag := small("version of the grant", 20), rapid.Bool().Draw(t, "admin or revoke")
+		version, flag := small("version of the grant", 20), rapid.Bool().Draw(t, "admin or refused")
 		subject, nonce := fmt.Sprint(small("subject", 1)), fmt.Sprint(small("nonce", 3))
 		return rapid.SampledFrom([]command.Command{
 			&command.SSOLogin{Key: k, Issuer: "i", Subject: subject, Nonce: nonce, Admin: flag, Token: token},
 			&command.SSORefresh{Key: k, Version: version, Token: token, Admin: &flag},
-			&command.SSOEnd{Key: k, Version: version, Revoke: flag},
+			&command.SSOEnd{Key: k, Version: version, IsRefused: flag},
 		}).Draw(t, "single sign-on")
 	case 13:
 		link, maker := []byte{1}, &command.LinkMaker{User: rapid.SampledFrom(testUsers).Draw(t, "maker")}

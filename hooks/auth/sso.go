@@ -17,10 +17,11 @@ import (
 
 // Package sso talks to the OpenID provider. This file maps its users to accounts, and issues and checks their tokens.
 
-const (
-	claimSSOLogins = "sso"   // storage.SSOAccount.Logins after the login
-	claimUntil     = "until" // in a refresh token: the end of a login that the provider cannot confirm
-)
+// claimUntil is in a refresh token: the expiry of a login that the provider cannot confirm.
+const claimUntil = "until"
+
+// entraHosts are those of Microsoft Entra's public and national clouds.
+var entraHosts = []string{"login.microsoftonline.com", "login.microsoftonline.us", "login.partner.microsoftonline.cn"}
 
 // ProviderClaims are the verified claims of an OpenID provider about a user. Numbers are of type json.Number.
 type ProviderClaims map[string]any
@@ -36,6 +37,24 @@ func (p ProviderClaims) Text(path string) string {
 
 // Has reports whether a claim is the text, number or boolean want, or is a list that contains it.
 func (p ProviderClaims) Has(path, want string) bool { return claims(p).has(path, want) }
+
+// Subject returns what identifies the user at an issuer. Entra's sub differs between app registrations, and its oid does not.
+func (p ProviderClaims) Subject(issuer string) string {
+	if EntraTenant(issuer) != "" {
+		return p.Text("tid") + "/" + cmp.Or(p.Text("oid"), p.Text(claimSubject))
+	}
+	return p.Text(claimSubject)
+}
+
+// EntraTenant returns the tenant in an issuer of Microsoft Entra, or "" for other issuers.
+func EntraTenant(issuer string) string {
+	host, path, _ := strings.Cut(strings.TrimPrefix(issuer, "https://"), "/")
+	if !slices.Contains(entraHosts, host) {
+		return ""
+	}
+	tenant, _, _ := strings.Cut(path, "/")
+	return tenant
+}
 
 // CheckIssuerURL refuses an endpoint of an issuer whose responses could be read or forged on their way.
 func CheckIssuerURL(endpoint string) error {
@@ -57,9 +76,10 @@ func (c *Chain) sharesIssuer() bool {
 	return c.cfg.SSOIssuer != "" && c.cfg.SSOIssuer == c.cfg.JWT.Issuer
 }
 
-// derivedUser returns the user id that belongs to a subject of the provider, and to nobody else.
+// derivedUser returns the user id that belongs to a subject of the provider, and to nobody else. userOf hashes
+// claims in the same way, but refuses control characters.
 func (c *Chain) derivedUser(subject string) string {
-	sum := sha256.Sum256([]byte(c.cfg.SSOIssuer + " " + subject))
+	sum := sha256.Sum256([]byte(c.cfg.SSOIssuer + "\x00" + subject))
 	return derivedPrefix + hex.EncodeToString(sum[:16])
 }
 
@@ -70,14 +90,14 @@ func (c *Chain) isBound(ns, user, subject string) (bool, *Refusal) {
 }
 
 // SSOUser returns the user id for a subject of the provider. If auth.jwt has the same issuer, that is the id of its
-// tokens. An existing account keeps its id when that setting changes. The error is a *Refusal.
+// tokens, which name no support desk. An existing account keeps its id when that setting changes. The error is a *Refusal.
 func (c *Chain) SSOUser(ns, subject string, p ProviderClaims) (string, error) {
 	if err := c.CheckNamespace(ns); err != nil {
 		return "", err
 	}
 	derived := c.derivedUser(subject)
 	tokenNS, byToken, err := c.userOf(claims(p))
-	hasTokenID := err == nil && tokenNS == c.cfg.DefaultNamespace
+	hasTokenID := err == nil && tokenNS == ns && ns == c.cfg.DefaultNamespace
 	user := derived
 	if hasTokenID {
 		hasDerived, first := c.isBound(ns, derived, subject)
@@ -101,7 +121,7 @@ func (c *Chain) withSSOAccount(id Identity, p claims) (Identity, *Refusal) {
 	if !c.sharesIssuer() {
 		return id, nil
 	}
-	subject := p.text(claimSubject)
+	subject := ProviderClaims(p).Subject(c.cfg.SSOIssuer)
 	derived := c.derivedUser(subject)
 	isBound, refusal := c.isBound(id.Namespace, derived, subject)
 	if isBound {
@@ -115,7 +135,7 @@ type SSOGrant struct {
 	Key             storage.UserKey
 	Device          string // "" = no refresh token
 	Claims          ProviderClaims
-	Logins, Logouts uint64
+	Number, Logouts uint64
 	Until           time.Time // zero = as long as the provider confirms the user
 }
 
@@ -127,17 +147,17 @@ func (c *Chain) LoginSSO(ctx context.Context, g SSOGrant) (token string, expires
 	}
 	id := Identity{
 		Namespace: g.Key.NS, User: g.Key.User, Method: MethodOIDC, TokenDevice: g.Device,
-		LoginID: command.SSOLoginPrefix + newID(), Logouts: g.Logouts,
+		LoginID: command.SSOLoginID(g.Number, newID()), Logouts: g.Logouts,
 	}
 	id.Source = c.currentSource(&id, nil)
 	c.RecordProfile(ctx, g.Key, g.Claims)
-	token, expires, err = c.issueSSO(id, g.Logins, g.Until)
+	token, expires, err = c.issueSSO(id, g.Until)
 	if err != nil || g.Device == "" {
 		return token, expires, Renewal{}, err
 	}
 	payload := claims{
 		"use": useRenewal, "via": MethodOIDC, "sub": id.Login(), "dev": g.Device, "jti": newID(), "prf": newID(),
-		"sid": id.LoginID, "lo": id.Logouts, claimSSOLogins: g.Logins,
+		"sid": id.LoginID, "lo": id.Logouts,
 	}
 	if !g.Until.IsZero() {
 		payload[claimUntil] = g.Until.Unix()
@@ -161,8 +181,8 @@ func (c *Chain) RecordProfile(ctx context.Context, k storage.UserKey, p Provider
 	c.record(ctx, Identity{Namespace: k.NS, User: k.User, Claims: profile}, true)
 }
 
-func (c *Chain) issueSSO(id Identity, logins uint64, until time.Time) (string, time.Time, error) {
-	return c.broker.issueWith(claims{claimSSOLogins: logins}, id, useLogin, MethodOIDC, limitTTL(c.cfg.LoginTTL, until))
+func (c *Chain) issueSSO(id Identity, until time.Time) (string, time.Time, error) {
+	return c.broker.issue(id, useLogin, MethodOIDC, limitTTL(c.cfg.LoginTTL, until))
 }
 
 // limitTTL shortens a lifetime so that it ends at until; zero = no limit.
@@ -199,8 +219,7 @@ func (c *Chain) renewSSO(id Identity, t token, use func(Renewal) (Renewed, error
 		return "", time.Time{}, c.markRevoked(errSSOExpired(), id)
 	}
 	id.Logouts = got.Logouts
-	logins, _ := payload.count(claimSSOLogins)
-	return c.issueSSO(id, logins, until)
+	return c.issueSSO(id, until)
 }
 
 // checkSSO returns the identity of a login by single sign-on with its current role. Only the provider makes admins here:
@@ -211,7 +230,7 @@ func (c *Chain) checkSSO(id Identity) (Identity, *Refusal) {
 	if refusal != nil {
 		return Identity{}, refusal
 	}
-	if u == nil || u.SSO == nil || !u.SSO.HasGrant || u.SSO.Issuer != c.cfg.SSOIssuer {
+	if u == nil || !u.SSO.HasLogins() || u.SSO.Issuer != c.cfg.SSOIssuer {
 		return Identity{}, cmp.Or(c.refuseUnserved(id), c.markRevoked(errSSOExpired(), id))
 	}
 	id.Admin = u.SSO.Admin
@@ -224,11 +243,11 @@ func errSSOExpired() *Refusal {
 
 // namesNewerSSOLogin reports whether a token of the broker comes from a login that this node has not applied yet.
 func (c *Chain) namesNewerSSOLogin(t *token) bool {
-	logins, _ := t.claims().count(claimSSOLogins)
-	if logins == 0 {
+	number := command.SSOLoginNumber(t.claims().text("sid"))
+	if number == 0 {
 		return false
 	}
 	ns, user, _ := strings.Cut(t.claims().text(claimSubject), "/")
 	u, _ := c.account(ns, user) // the caller's own read reports a failure
-	return u == nil || u.SSO == nil || u.SSO.Logins < logins
+	return u == nil || u.SSO == nil || u.SSO.LastLogin < number
 }

@@ -96,7 +96,7 @@ func discover(cfg *Config) (*provider, error) {
 	ctx := oidc.ClientContext(context.Background(), client) // all waiting logins share this request
 	issuer := cfg.Issuer
 	if isMultiTenant(issuer) {
-		issuer = strings.Replace(issuer, "/"+entraTenant(issuer), "/"+tenantPlaceholder, 1)
+		issuer = strings.Replace(issuer, "/"+auth.EntraTenant(issuer), "/"+tenantPlaceholder, 1)
 		ctx = oidc.InsecureIssuerURLContext(ctx, issuer) // verify compares the issuer of each token
 	}
 	remote, err := oidc.NewProvider(ctx, cfg.Issuer)
@@ -213,10 +213,11 @@ func (p *provider) refresh(ctx context.Context, refreshToken string) (*oauth2.To
 	})
 }
 
-// isInvalidGrant reports whether the provider has refused a code or a refresh token for good.
-func isInvalidGrant(err error) bool {
+// needsLogin reports whether the provider has refused a code or a refresh token for good. Entra has two more errors for
+// that, which its Conditional Access causes.
+func needsLogin(err error) bool {
 	refusal, ok := errors.AsType[*oauth2.RetrieveError](err)
-	return ok && refusal.ErrorCode == "invalid_grant"
+	return ok && slices.Contains([]string{"invalid_grant", "interaction_required", "consent_required"}, refusal.ErrorCode)
 }
 
 // refreshTokenOf returns what the log stores of a response. Keycloak says when an unused refresh token expires.
@@ -246,11 +247,11 @@ func (p *provider) verify(ctx context.Context, token *oauth2.Token) (person, err
 	if err != nil {
 		return person{}, err
 	}
-	who := person{subject: idToken.Subject, nonce: idToken.Nonce, claims: claims}
+	who := person{subject: claims.Subject(p.cfg.Issuer), nonce: idToken.Nonce, claims: claims}
 	if party := claims.Text("azp"); party != p.cfg.ClientID && (party != "" || len(idToken.Audience) > 1) {
 		return person{}, fmt.Errorf("the ID token was issued to the client %q (claim azp)", party)
 	}
-	if who.subject == "" || len(who.subject) > maxSubject {
+	if idToken.Subject == "" || len(idToken.Subject) > maxSubject {
 		return person{}, errors.New("the ID token has no valid subject (claim sub)")
 	}
 	if isMultiTenant(p.cfg.Issuer) {
@@ -258,18 +259,29 @@ func (p *provider) verify(ctx context.Context, token *oauth2.Token) (person, err
 		if tenant == "" || idToken.Issuer != strings.Replace(p.issuer, tenantPlaceholder, tenant, 1) {
 			return person{}, fmt.Errorf("the ID token's issuer %q is not that of its tenant", idToken.Issuer)
 		}
-		who.subject = tenant + "/" + who.subject
 	}
 	return who, nil
 }
 
-// addUserInfo adds the claims of the userinfo endpoint if the ID token lacks the name or a claim of a rule. Okta and
-// Authelia leave such claims out of the ID token.
-func (p *provider) addUserInfo(ctx context.Context, token *oauth2.Token, claims auth.ProviderClaims) error {
-	isLacking := claims["name"] == nil || p.cfg.Required.lacksClaim(claims) || p.cfg.Admins.lacksClaim(claims)
-	if !isLacking || p.remote.UserInfoEndpoint() == "" || entraTenant(p.cfg.Issuer) != "" { // Entra's has nothing more
-		return nil
+// complete adds the claims of the userinfo endpoint if the name or a claim of a rule is missing. Okta and Authelia leave
+// such claims out of the ID token. It fails only if a rule needs the endpoint.
+func (p *provider) complete(ctx context.Context, token *oauth2.Token, claims auth.ProviderClaims) error {
+	switch {
+	case !p.hasUserInfo():
+	case p.cfg.Required.lacksClaim(claims) || p.cfg.Admins.lacksClaim(claims):
+		return p.addUserInfo(ctx, token, claims)
+	case claims["name"] == nil:
+		_ = p.addUserInfo(ctx, token, claims)
 	}
+	return nil
+}
+
+// hasUserInfo is false for Entra, whose endpoint has fewer claims than its ID token.
+func (p *provider) hasUserInfo() bool {
+	return p.remote.UserInfoEndpoint() != "" && auth.EntraTenant(p.cfg.Issuer) == ""
+}
+
+func (p *provider) addUserInfo(ctx context.Context, token *oauth2.Token, claims auth.ProviderClaims) error {
 	info, err := p.remote.UserInfo(oidc.ClientContext(ctx, p.client), oauth2.StaticTokenSource(token))
 	if err != nil {
 		return fmt.Errorf("read the userinfo endpoint: %.200s", err.Error())

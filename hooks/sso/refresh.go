@@ -6,9 +6,11 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/oauth2"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/madang-chat/madang/hooks/accounts"
+	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/clock"
@@ -39,7 +41,7 @@ func (s *Service) scanGrants(ctx context.Context) {
 	refreshes.SetLimit(maxRefreshes)
 	var warning, alarm sync.Once
 	err := s.cfg.Store.EachGrant(func(k storage.UserKey, g *storage.Grant) bool {
-		age := s.ageOf(g.Received)
+		age := s.ageOf(g.Confirmed)
 		if !s.isDue(k, g) {
 			return ctx.Err() == nil
 		}
@@ -86,7 +88,7 @@ func (s *Service) isDue(k storage.UserKey, g *storage.Grant) bool {
 	if g.Token.Value == "" {
 		return s.ageOf(g.LoggedIn) >= unconfirmedTTL
 	}
-	age, ttl := s.ageOf(g.Received), time.Duration(g.Token.TTL)*time.Millisecond
+	age, ttl := s.ageOf(g.Confirmed), time.Duration(g.Token.TTL)*time.Millisecond
 	return age >= s.cfg.RefreshInterval || (ttl > 0 && age >= ttl/2)
 }
 
@@ -101,7 +103,8 @@ func (s *Service) keepGrant(ctx context.Context, k storage.UserKey, g *storage.G
 		return err
 	}
 	// The token of a former issuer must not go to the present one.
-	if !isUsed || g.Token.Value == "" || u.SSO.Issuer != s.cfg.Issuer {
+	// An admin's grant stays, because their invitations are valid only while the provider confirms the role.
+	if (!isUsed && !u.SSO.Admin) || g.Token.Value == "" || u.SSO.Issuer != s.cfg.Issuer {
 		return s.commit(ctx, &command.SSOEnd{Key: k, Version: g.Version})
 	}
 	p, err := s.discovery.get()
@@ -110,32 +113,50 @@ func (s *Service) keepGrant(ctx context.Context, k storage.UserKey, g *storage.G
 	}
 	// Once the request is sent, its response must reach the log, even through another leader.
 	token, err := p.refresh(context.WithoutCancel(ctx), g.Token.Value)
-	if isInvalidGrant(err) {
-		return s.revoke(ctx, k, g, err.Error())
+	if needsLogin(err) {
+		return s.refuse(ctx, k, g, err.Error())
 	}
 	if err != nil {
 		return err
 	}
 	cmd := &command.SSORefresh{Key: k, Version: g.Version, Token: refreshTokenOf(token)}
-	if token.Extra("id_token") == nil { // it is optional, and the claims then stay those of the login
-		return s.commit(ctx, cmd)
-	}
-	who, err := p.verify(ctx, token)
-	if err == nil {
-		err = p.addUserInfo(ctx, token, who.claims)
-	}
+	claims, err := p.refreshedClaims(ctx, token, u.SSO.Subject)
 	switch {
 	case err != nil:
 		return errors.Join(err, s.commit(ctx, cmd))
-	case who.subject != u.SSO.Subject || !s.cfg.Required.matchAll(who.claims):
-		return s.revoke(ctx, k, g, "the user no longer matches auth.oidc.required_claims")
+	case claims == nil:
+		cmd.Admin = &u.SSO.Admin
+		return s.commit(ctx, cmd)
+	case !s.cfg.Required.matchAll(claims):
+		return s.refuse(ctx, k, g, "the user no longer matches auth.oidc.required_claims")
 	}
-	cmd.Admin = new(s.cfg.Admins.matchAny(who.claims))
+	cmd.Admin = new(s.cfg.Admins.matchAny(claims))
 	if err := s.commit(ctx, cmd); err != nil {
 		return err
 	}
-	s.cfg.Auth.RecordProfile(ctx, k, who.claims)
+	s.cfg.Auth.RecordProfile(ctx, k, claims)
 	return nil
+}
+
+// refreshedClaims returns the user's claims after a refresh, or nil if the provider offers none. The ID token is optional there.
+func (p *provider) refreshedClaims(
+	ctx context.Context, token *oauth2.Token, subject string,
+) (auth.ProviderClaims, error) {
+	if token.Extra("id_token") == nil {
+		if !p.hasUserInfo() {
+			return nil, nil
+		}
+		claims := auth.ProviderClaims{"sub": subject}
+		return claims, p.complete(ctx, token, claims)
+	}
+	who, err := p.verify(ctx, token)
+	if err != nil {
+		return nil, err
+	}
+	if who.subject != subject {
+		return nil, errors.New("the refreshed ID token is that of another user")
+	}
+	return who.claims, p.complete(ctx, token, who.claims)
 }
 
 // isUsed reports whether the user may still have a token, a refresh token or a push token.
@@ -146,9 +167,9 @@ func (s *Service) isUsed(k storage.UserKey, g *storage.Grant) (bool, error) {
 	return isUsed, errors.Join(renewalsErr, pushesErr)
 }
 
-func (s *Service) revoke(ctx context.Context, k storage.UserKey, g *storage.Grant, reason string) error {
-	s.log.Info("the provider no longer admits a user; their logins are revoked", "user", k.NS+"/"+k.User, "reason", reason)
-	return s.commit(ctx, &command.SSOEnd{Key: k, Version: g.Version, Revoke: true})
+func (s *Service) refuse(ctx context.Context, k storage.UserKey, g *storage.Grant, reason string) error {
+	s.log.Info("the provider no longer confirms a user, so they must log in again", "user", k.NS+"/"+k.User, "reason", reason)
+	return s.commit(ctx, &command.SSOEnd{Key: k, Version: g.Version, IsRefused: true})
 }
 
 // commit writes a command, which is idempotent. It retries during an election, but not while the node stops.

@@ -2,7 +2,6 @@ package sso
 
 import (
 	"errors"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -15,7 +14,6 @@ const (
 	claimTenant        = "tid" // of Microsoft Entra
 
 	googleIssuer = "https://accounts.google.com"
-	entraHost    = "login.microsoftonline.com"
 )
 
 // Rules has the accepted values of each claim, by its name.
@@ -69,19 +67,9 @@ func (r Rules) lacksClaim(claims auth.ProviderClaims) bool {
 	return false
 }
 
-// entraTenant returns the tenant in an issuer of Microsoft Entra, or "" for other issuers.
-func entraTenant(issuer string) string {
-	u, err := url.Parse(issuer)
-	if err != nil || u.Host != entraHost {
-		return ""
-	}
-	tenant, _, _ := strings.Cut(strings.TrimPrefix(u.Path, "/"), "/")
-	return tenant
-}
-
 // isMultiTenant reports whether the users of all Entra tenants can log in at an issuer.
 func isMultiTenant(issuer string) bool {
-	return slices.Contains([]string{"common", "organizations"}, strings.ToLower(entraTenant(issuer)))
+	return slices.Contains([]string{"common", "organizations"}, strings.ToLower(auth.EntraTenant(issuer)))
 }
 
 // CheckRules refuses rules that would admit strangers, or that can never match. The error names the configuration key.
@@ -89,9 +77,9 @@ func CheckRules(issuer string, required, admins Rules) error {
 	requires := func(names ...string) bool {
 		return slices.ContainsFunc(names, func(name string) bool { return required[name] != nil })
 	}
-	isPublic := auth.IsPublicIssuer(issuer) || issuer == "https://gitlab.com" || entraTenant(issuer) == "consumers"
+	isPublic := auth.IsPublicIssuer(issuer) || issuer == "https://gitlab.com"
 	switch {
-	case entraTenant(issuer) != "" && (required[claimEmail] != nil || admins[claimEmail] != nil):
+	case auth.EntraTenant(issuer) != "" && (required[claimEmail] != nil || admins[claimEmail] != nil):
 		return errors.New("auth.oidc: Microsoft Entra sends no email_verified, so a rule on email never matches; " +
 			"use the claim oid, roles or groups")
 	case isMultiTenant(issuer) && !requires(claimTenant):

@@ -221,7 +221,7 @@ func (s *Service) Finish(ctx context.Context, addr netip.Addr, in FinishInput) (
 		return SignedOn{}, err
 	}
 	grant := auth.SSOGrant{
-		Key: cmd.Key, Device: in.Device, Claims: who.claims, Logins: res.Logins(), Logouts: res.Logouts(),
+		Key: cmd.Key, Device: in.Device, Claims: who.claims, Number: res.LoginNumber(), Logouts: res.Logouts(),
 	}
 	if !res.HasProviderToken() {
 		grant.Until = clock.Now().Add(unconfirmedTTL)
@@ -250,7 +250,7 @@ func (s *Service) identify(
 		return who, refreshToken, s.providerFailed(err)
 	}
 	token, err := p.exchange(ctx, in.Code, in.Verifier)
-	if isInvalidGrant(err) {
+	if needsLogin(err) {
 		return who, refreshToken, errStale()
 	}
 	if err != nil {
@@ -262,9 +262,8 @@ func (s *Service) identify(
 	if who.nonce != nonceOf(in.Verifier) {
 		return who, refreshToken, errStale()
 	}
-	infoErr := p.addUserInfo(ctx, token, who.claims)
-	if infoErr != nil && (s.cfg.Required.lacksClaim(who.claims) || s.cfg.Admins.lacksClaim(who.claims)) {
-		return who, refreshToken, s.providerFailed(infoErr)
+	if err := p.complete(ctx, token, who.claims); err != nil {
+		return who, refreshToken, s.providerFailed(err)
 	}
 	if !s.cfg.Required.matchAll(who.claims) {
 		s.log.Info("a single sign-on does not match auth.oidc.required_claims",

@@ -26,6 +26,12 @@ type OIDC struct {
 	CAFile           string
 }
 
+// isBypassedBy reports whether auth.jwt admits users of the provider whom the required claims refuse.
+func (o *OIDC) isBypassedBy(j *JWT) bool {
+	isMissing := func(rule string) bool { return !slices.Contains(j.RequiredClaims, rule) }
+	return o.Issuer != "" && o.Issuer == j.Issuer && slices.ContainsFunc(o.RequiredClaims, isMissing)
+}
+
 // authOIDCKeys returns the keys under auth.oidc.
 func authOIDCKeys() []*Key {
 	o := func(c *Config) *OIDC { return &c.Auth.OIDC }

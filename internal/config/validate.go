@@ -62,6 +62,10 @@ func (c *Config) Warnings() []string {
 	if c.Auth.hasHook && c.Auth.Register == "open" {
 		w = append(w, "auth.register is open beside a login hook: anybody can register the name of a user of the hook; set it to closed")
 	}
+	if c.Auth.OIDC.isBypassedBy(&c.Auth.JWT) {
+		w = append(w, "auth.oidc.required_claims does not apply to the same issuer's tokens under auth.jwt; "+
+			"add the rules to auth.jwt.required_claims")
+	}
 	if c.Auth.JWT.hasExternalIssuer() && c.Auth.JWT.Audience == "" && len(c.Auth.JWT.RequiredClaims) == 0 {
 		w = append(w, "auth.jwt.audience is empty: tokens that the same issuer made for other services log in here too; "+
 			"set it to what the claim aud of your tokens holds")

@@ -42,13 +42,13 @@ func (r Result) Salt() string { return r.Detail }
 func (r Result) Logouts() uint64 { return r.number }
 
 // WithSignOn returns r with the state of an account after SSOLogin.
-func (r Result) WithSignOn(logins, logouts uint64, hasProviderToken bool) Result {
+func (r Result) WithSignOn(loginNumber, logouts uint64, hasProviderToken bool) Result {
 	r.Present = hasProviderToken
-	return r.withSeq(logins).withNumber(logouts)
+	return r.withSeq(loginNumber).withNumber(logouts)
 }
 
-// Logins returns how often the user has logged in by single sign-on.
-func (r Result) Logins() uint64 { return r.Seq }
+// LoginNumber returns the number of a login by single sign-on in its account.
+func (r Result) LoginNumber() uint64 { return r.Seq }
 
 // HasProviderToken reports whether the account has a refresh token of the provider.
 func (r Result) HasProviderToken() bool { return r.Present }

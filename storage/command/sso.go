@@ -1,7 +1,24 @@
 package command
 
-// SSOLoginPrefix begins the Login.ID of each login by single sign-on.
-const SSOLoginPrefix = "sso."
+import (
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// SSOLoginID returns the Login.ID of a login by single sign-on. It contains the login's number in its account.
+func SSOLoginID(number uint64, random string) string { return fmt.Sprintf("sso.%d.%s", number, random) }
+
+// SSOLoginNumber returns the number in an SSOLoginID, and 0 for the id of another login.
+func SSOLoginNumber(id string) uint64 {
+	rest, isSSO := strings.CutPrefix(id, "sso.")
+	if !isSSO {
+		return 0
+	}
+	digits, _, _ := strings.Cut(rest, ".")
+	number, _ := strconv.ParseUint(digits, 10, 64)
+	return number
+}
 
 // ProviderToken is a refresh token of the OpenID provider. The zero value means that the provider gave none.
 type ProviderToken struct {
@@ -10,7 +27,7 @@ type ProviderToken struct {
 }
 
 // SSOLogin records a login by single sign-on, and creates the account at the first one. It refuses an account that has
-// a password or another subject, and a nonce that it has seen. Result.Logins counts the account's logins.
+// a password or another subject, and a nonce that it has seen. Result.LoginNumber numbers the login.
 type SSOLogin struct {
 	Key     UserKey       `cbor:"1,keyasint"`
 	Issuer  string        `cbor:"2,keyasint"`
@@ -31,17 +48,22 @@ type SSORefresh struct {
 	Key     UserKey       `cbor:"1,keyasint"`
 	Version uint64        `cbor:"2,keyasint"`
 	Token   ProviderToken `cbor:"3,keyasint"`
-	Admin   *bool         `cbor:"4,keyasint,omitempty"` // nil = unchanged
+	Admin   *bool         `cbor:"4,keyasint,omitempty"` // nil = the provider has not confirmed the user
 }
 
 func (c *SSORefresh) valid() bool { return validUser(c.Key) }
 
-// SSOEnd deletes the grant of an account, so that its logins by single sign-on and their push tokens expire. It has no
-// effect if the grant has changed since Version.
+// SSOEnd deletes the grant of an account, so that its logins by single sign-on expire, with their refresh tokens and push
+// tokens. It has no effect if the grant has changed since Version.
+//
+// It is no logout, after which clients delete their unsent messages: a provider refuses a token that has merely expired
+// with the same error as the token of a removed user.
 type SSOEnd struct {
 	Key     UserKey `cbor:"1,keyasint"`
 	Version uint64  `cbor:"2,keyasint"`
-	Revoke  bool    `cbor:"3,keyasint,omitempty"` // also revoke all other logins of the user
+
+	// IsRefused says that the provider has refused the user. The tokens of auth.jwt and all push tokens then expire too.
+	IsRefused bool `cbor:"3,keyasint,omitempty"`
 }
 
 func (c *SSOEnd) valid() bool { return validUser(c.Key) }

@@ -40,6 +40,8 @@ type Claims = map[string]any
 type Behaviour struct {
 	Failure        string // error code of the token endpoint, or "down" for the page of a proxy
 	NoRefreshToken bool
+	NoRotation     bool   // a used refresh token stays valid
+	NoNewIDToken   bool   // the response to a refresh has none
 	RefreshSeconds int    // refresh_expires_in
 	IgnoresPKCE    bool   // and accepts a code more than once
 	ThinIDToken    bool   // only the userinfo endpoint has the user's claims
@@ -193,7 +195,7 @@ func (p *Provider) grant(r *http.Request) (status int, body Claims) {
 	if used := r.PostFormValue("refresh_token"); used != "" {
 		p.refreshes++
 		subject = p.tokens[used]
-		if b.Failure == "" {
+		if b.Failure == "" && !b.NoRotation {
 			delete(p.tokens, used)
 		}
 	} else if request := p.codes[r.PostFormValue("code")]; request != nil {
@@ -216,6 +218,9 @@ func (p *Provider) grant(r *http.Request) (status int, body Claims) {
 	body = Claims{
 		"access_token": url.QueryEscape(subject), "token_type": "Bearer", "expires_in": 300,
 		"id_token": p.sign(subject, claims), "refresh_expires_in": b.RefreshSeconds,
+	}
+	if b.NoNewIDToken && claims["nonce"] == nil {
+		delete(body, "id_token")
 	}
 	if !b.NoRefreshToken {
 		next := rand.Text()

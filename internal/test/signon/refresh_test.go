@@ -19,17 +19,28 @@ const (
 
 func TestRemovedUserLosesAccess(t *testing.T) {
 	t.Parallel()
-	for name, claims := range map[string]object{"disabled": nil, "out of the group": {"groups": []string{"alumni"}}} {
+	alumni := object{"groups": []string{"alumni"}}
+	for name, c := range map[string]struct {
+		claims    object
+		behaviour oidctest.Behaviour
+	}{
+		"disabled":            {},
+		"out of the group":    {claims: alumni},
+		"without an ID token": {alumni, oidctest.Behaviour{NoNewIDToken: true}},
+		"conditional access":  {object{"groups": []string{"staff"}}, oidctest.Behaviour{Failure: "interaction_required"}},
+		"only the name fails": {alumni, oidctest.Behaviour{NoUserInfo: true}},
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			sim.Always(t, func(t *testing.T) {
 				p, o := startProvider(t, everyOnce, "auth.oidc.required_claims=groups=staff")
 				n := testcluster.Start(t, o)
-				stays, l := logIn(t, p, n, mia), logIn(t, p, n, joon)
+				l := logIn(t, p, n, joon)
 				l.addPush(t, n)
 				v5 := mqtttest.Flavour{Version: mqtttest.V5}
 				online := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: v5, User: "-", Password: l.token})
-				p.SetUser(joon, claims)
+				p.SetUser(joon, c.claims)
+				p.Behave(c.behaviour)
 				sim.Sleep(t, oneRound)
 
 				online.Ended()
@@ -37,17 +48,39 @@ func TestRemovedUserLosesAccess(t *testing.T) {
 				if l.hasPush(t, n) {
 					t.Error("the push token is still stored")
 				}
-				stays.mustRenew(t, n)
 
+				p.Behave(oidctest.Behaviour{})
 				p.SetUser(joon, object{"groups": []string{"staff"}})
 				logIn(t, p, n, joon).mustRenew(t, n)
 				expectRefusal(t, at(n, l.token), "GET /whoami", nil, http.StatusUnauthorized, "")
-				if status, response := l.renew(t, n); status != http.StatusUnauthorized || response["revoked"] != true {
-					t.Errorf("renew: %d %v", status, response)
+				if status, response := l.renew(t, n); status != http.StatusUnauthorized || response["revoked"] == true {
+					t.Errorf("renew: %d %v", status, response) // a revocation would delete the page's unsent messages
 				}
 			})
 		})
 	}
+}
+
+func TestRemovedUserLosesThePhoneToo(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		p, o := startProvider(t, everyOnce)
+		o.Set = append(o.Set, "auth.jwt.jwks_url="+p.Issuer+"/certs", "auth.jwt.issuer="+p.Issuer)
+		n := testcluster.Start(t, o)
+		stays := logIn(t, p, n, joon)
+		phone := &login{user: logIn(t, p, n, mia).user, token: p.AccessToken(mia)}
+		phone.addPush(t, n)
+		p.SetUser(mia, nil)
+		sim.Sleep(t, oneRound)
+		expectRefusal(t, at(n, phone.token), "GET /whoami", nil, http.StatusUnauthorized, "")
+		if phone.hasPush(t, n) {
+			t.Error("the push token is still stored")
+		}
+		stays.mustRenew(t, n)
+
+		p.SetUser(mia, object{}) // the refresh token had merely expired
+		at(n, p.AccessToken(mia)).Must(t, "GET /whoami", nil)
+	})
 }
 
 func TestRoleAndNameFollowTheProvider(t *testing.T) {
@@ -77,7 +110,7 @@ func TestTroubleAtTheProviderLogsNobodyOut(t *testing.T) {
 		l := logIn(t, p, n, mia)
 		for _, b := range []oidctest.Behaviour{
 			{Failure: "down"}, {Failure: "invalid_client"}, {Failure: "temporarily_unavailable"}, {WrongKey: true},
-			{ThinIDToken: true, NoUserInfo: true}, {ThinIDToken: true}, {},
+			{ThinIDToken: true, NoUserInfo: true}, {ThinIDToken: true}, {NoNewIDToken: true}, {},
 		} {
 			p.Behave(b)
 			p.RotateKey()
