@@ -4,25 +4,19 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { URLSearchParams } from 'node:url'
 import { connect } from '@madang/chat'
 import { decodeJwt } from 'jose'
-import { freePort, start } from '../madang.mjs'
+import { start } from '../madang.mjs'
 import { blocks, web } from '../package.mjs'
-import { startProgram } from '../program.mjs'
 import { shows, until } from '../until.mjs'
+import { startKeycloak, user } from './keycloak.mjs'
 
-const password = 'a password for tests'
 const lifespan = 60 // seconds of an access token
 const minute = 60_000
 
-const user = (username, more) => ({ username, enabled: true, credentials: [{ type: 'password', value: password }], ...more })
 const client = (clientId) => ({ clientId, publicClient: true, directAccessGrantsEnabled: true })
 const realm = {
-  realm: 'team',
-  enabled: true,
   accessTokenLifespan: lifespan,
-  requiredActions: [{ alias: 'VERIFY_PROFILE', providerId: 'VERIFY_PROFILE', enabled: false }], // it demands a full name
   clients: [client('chat'), client('wiki')],
   roles: { realm: [{ name: 'admin' }], client: { chat: [{ name: 'admin' }], wiki: [{ name: 'admin' }] } },
   users: [
@@ -31,35 +25,18 @@ const realm = {
   ],
 }
 
-let keycloak, stopKeycloak, home, config
-
-async function grant(realmName, fields) {
-  const answer = await fetch(`${keycloak}/realms/${realmName}/protocol/openid-connect/token`, { method: 'POST', body: new URLSearchParams(fields) })
-  assert.equal(answer.status, 200, await answer.clone().text())
-  return answer.json()
-}
-
-const logIn = (username, clientId, realmName = 'team') => grant(realmName, { grant_type: 'password', client_id: clientId, username, password })
+let keycloak, home, config
 
 before(async () => {
-  const port = await freePort()
-  keycloak = `http://127.0.0.1:${port}`
-  stopKeycloak = await startProgram([
-    join(web, '../bin/keycloak/bin/kc.sh'), 'start', '--optimized', '--cache=local', `--hostname=${keycloak}`,
-    '--http-enabled=true', '--http-host=127.0.0.1', `--http-port=${port}`,
-  ], `${keycloak}/realms/master`, { KC_BOOTSTRAP_ADMIN_USERNAME: 'root', KC_BOOTSTRAP_ADMIN_PASSWORD: password })
-  const headers = { Authorization: `Bearer ${(await logIn('root', 'admin-cli', 'master')).access_token}`, 'Content-Type': 'application/json' }
-  const created = await fetch(`${keycloak}/admin/realms`, { method: 'POST', headers, body: JSON.stringify(realm) })
-  assert.equal(created.status, 201, await created.text())
-
+  keycloak = await startKeycloak(realm)
   const [recipe] = blocks((await readFile(join(web, '../docs/build/issuer.md'), 'utf8')).split('### Keycloak')[1], 'yaml')
   home = await mkdtemp(join(tmpdir(), 'madang-keycloak-'))
   config = join(home, 'madang.yaml')
-  await writeFile(config, recipe.replaceAll('https://id.example.com', keycloak))
+  await writeFile(config, recipe.replaceAll('https://id.example.com', keycloak.url))
 })
 
 after(async () => {
-  await stopKeycloak?.()
+  await keycloak?.stop()
   if (home) await rm(home, { recursive: true })
 })
 
@@ -74,7 +51,7 @@ function enter(t, { url }, username, clientId = 'chat') {
   const tokens = []
   const login = async () => {
     const last = tokens.at(-1)?.refresh_token
-    tokens.push(await (last ? grant('team', { grant_type: 'refresh_token', client_id: clientId, refresh_token: last }) : logIn(username, clientId)))
+    tokens.push(await (last ? keycloak.grant('team', { grant_type: 'refresh_token', client_id: clientId, refresh_token: last }) : keycloak.logIn(username, clientId)))
     const token = tokens.at(-1).access_token
     const { sub, exp } = decodeJwt(token)
     return { user: sub, token, expires_at: exp * 1000 }
