@@ -79,7 +79,11 @@ func (d *discovery) get() (*provider, error) {
 }
 
 func (d *discovery) fetch() {
-	p, err := discover(d.cfg)
+	var p *provider
+	client, err := newClient(d.cfg)
+	if err == nil {
+		p, err = discover(d.cfg, client)
+	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.err, d.expires = err, clock.Now().Add(discoveryRetry)
@@ -88,11 +92,7 @@ func (d *discovery) fetch() {
 	}
 }
 
-func discover(cfg *Config) (*provider, error) {
-	client, err := newClient(cfg)
-	if err != nil {
-		return nil, err
-	}
+func discover(cfg *Config, client *http.Client) (*provider, error) {
 	ctx := oidc.ClientContext(context.Background(), client) // all waiting logins share this request
 	issuer := cfg.Issuer
 	if isMultiTenant(issuer) {

@@ -135,6 +135,7 @@ func (s scene) writeConfig() string {
 			"users_file":        s.writeFile(s.dir, "users", strings.Join(users, "")),
 			"service_keys_file": s.writeFile(s.dir, "keys", s.serviceKeyLine),
 			"jwt":               object{"hmac_secret_file": s.writeFile(s.dir, "issuer.secret", issuerSecret)},
+			"oidc":              s.providerConfig(),
 		},
 		"rooms":  object{"auto_create": "off"},
 		"limits": object{"message": messageLimit, "disk_reserve": 0},

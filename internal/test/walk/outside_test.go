@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/madang-chat/madang/files/s3/s3test"
+	"github.com/madang-chat/madang/internal/test/oidctest"
 	"github.com/madang-chat/madang/internal/test/sim"
 )
 
@@ -17,10 +18,12 @@ const (
 	issuerSecret = "the secret of the issuer in the walk"
 )
 
-// outside has the services that the clusters call: the before-send hook, a receiver of webhooks, and a bucket.
+// outside has the services that the clusters call: the before-send hook, a receiver of webhooks, a bucket,
+// and an OpenID provider.
 type outside struct {
-	url    string
-	bucket *s3test.Server // nil = files are on the disks
+	url      string
+	provider *oidctest.Provider
+	bucket   *s3test.Server // nil = files are on the disks
 
 	mu       sync.Mutex
 	received map[string][]string // the bodies of webhooks and of denied messages, by path
@@ -29,6 +32,7 @@ type outside struct {
 func (w *world) startOutside() {
 	w.outside = &outside{received: map[string][]string{}}
 	w.outside.url = sim.Server(w.t, w.outside).URL
+	w.startProvider()
 	if w.oneIn(2) {
 		w.outside.bucket = s3test.Start(w.t)
 	}
