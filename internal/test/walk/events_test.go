@@ -13,8 +13,8 @@ var events = []struct {
 }{
 	{16, scene.logInSomebody},
 	{3, scene.logInByIssuer},
-	{4, scene.logInByProvider},
-	{1, scene.removeAtProvider},
+	{6, scene.logInByProvider},
+	{4, scene.removeAtProvider},
 	{1, scene.logInAsGuest},
 	{2, scene.renewToken},
 	{10, scene.connectSomebody},

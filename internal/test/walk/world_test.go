@@ -69,6 +69,7 @@ func (w *world) begin(t *testing.T) {
 		scene{w, first, ns}.populate()
 	}
 	scene{w, first, home}.logInAsGuest()
+	scene{w, first, home}.logInByProvider()
 }
 
 // populate gives a namespace some people and rooms, so that most later calls can succeed.

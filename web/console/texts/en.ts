@@ -83,7 +83,7 @@ export const en = {
     usePassword: 'Use a user name instead',
     wrongPassword: 'Incorrect user name or password.',
     wrongToken: 'The node did not accept this token.',
-    notAdmin: (user: string) => `${user} is not an admin. The console is only for admins, such as the users in auth.admins.`,
+    notAdmin: (user: string) => `${user} is not an admin. The console is only for admins, such as the users in auth.admins or auth.oidc.admin_claims.`,
     ended: 'Your login has ended. Log in again.',
     logOut: 'Log out',
     notEnded: 'You are logged out in this tab, but the cluster could not end the token. It stays valid until it expires.',

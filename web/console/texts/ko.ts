@@ -77,7 +77,7 @@ export const ko: Texts = {
     usePassword: '아이디로 로그인',
     wrongPassword: '아이디 또는 비밀번호가 올바르지 않습니다.',
     wrongToken: '올바르지 않은 토큰입니다.',
-    notAdmin: user => `${user} 님은 관리자가 아닙니다. 콘솔은 auth.admins에 등록된 사용자 등 관리자만 사용할 수 있습니다.`,
+    notAdmin: user => `${user} 님은 관리자가 아닙니다. 콘솔은 auth.admins 또는 auth.oidc.admin_claims에 등록된 사용자 등 관리자만 사용할 수 있습니다.`,
     ended: '로그인이 만료되었습니다. 다시 로그인하세요.',
     logOut: '로그아웃',
     notEnded: '이 탭에서는 로그아웃했지만 클러스터가 토큰을 폐기하지 못했습니다. 토큰은 만료될 때까지 유효합니다.',

@@ -16,7 +16,7 @@ import { shows, until } from '../until.mjs'
 import { password, startKeycloak, user } from './keycloak.mjs'
 
 const secret = 'a secret of the client, with + and %'
-const signOn = 'Log in with single sign-on'
+const signOn = 'Log in with SSO'
 
 let keycloak, home, nodes, balancer, site, pages
 const steps = [] // the nodes that have served the steps of all logins

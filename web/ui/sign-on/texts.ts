@@ -3,7 +3,7 @@ import { useTexts } from '../context'
 import { withOwn } from '../texts/own'
 
 const en = {
-  logIn: 'Log in with single sign-on',
+  logIn: 'Log in with SSO',
   desk: 'Support desk',
   declined: (reason: string) => `Your login provider did not log you in (${reason}). Try again, or ask an admin.`,
   refused: (reason: string) => `You can’t log in with this account. ${reason}`,
