@@ -29,6 +29,12 @@ var (
 	korean  = generalTexts{"새 메시지", "사진", "파일", "방문자", "대화방 초대", "친구 요청"}
 )
 
+// voiceTexts names a voice note in each language of the pages.
+var voiceTexts = map[string]string{
+	"ar": "رسالة صوتية", "de": "Sprachnachricht", "en": "Voice message", "es": "Mensaje de voz", "fr": "Message vocal",
+	"ja": "ボイスメッセージ", "ko": "음성 메시지", "pt": "Mensagem de voz", "zh": "语音消息",
+}
+
 // nameOf returns the name to show for a user. It is "" for a service without a display name.
 func (t *generalTexts) nameOf(user, name string) string {
 	switch {
@@ -56,6 +62,7 @@ type attachment uint8
 const (
 	noFiles attachment = iota
 	onlyPictures
+	voiceNote // the message has the type voice, and its first file is audio
 	otherFiles
 )
 
@@ -144,6 +151,9 @@ func attachmentOf(entry []byte) attachment {
 	if list := text.Member(entry, "files"); list == nil || json.Unmarshal(list, &files) != nil || len(files) == 0 {
 		return noFiles
 	}
+	if string(text.Member(entry, "type")) == `"voice"` && strings.HasPrefix(files[0].Type, "audio/") {
+		return voiceNote
+	}
 	for _, f := range files {
 		if !strings.HasPrefix(f.Type, "image/") {
 			return otherFiles
@@ -185,6 +195,8 @@ func (m *message) preview(lang string) string {
 		return markdown.Preview(m.text)
 	case m.files == onlyPictures:
 		return textsIn(lang).picture
+	case m.files == voiceNote:
+		return cmp.Or(voiceTexts[lang], voiceTexts["en"])
 	case m.files == otherFiles:
 		return textsIn(lang).file
 	}

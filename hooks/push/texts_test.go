@@ -39,6 +39,9 @@ func TestBodies(t *testing.T) {
 		`"meta":{"push":null},"data":{"text":"hi"}`:               "hi",
 		`"files":[` + picture + `]`:                               "Picture",
 		`"files":[` + picture + `,{"type":"application/pdf"}]`:    "File",
+		`"type":"voice","files":[{"type":"audio/wav"}]`:           "Voice message",
+		`"type":"text","files":[{"type":"audio/wav"}]`:            "File",
+		`"type":"voice","files":[` + picture + `]`:                "Picture",
 		`"files":[` + picture + `],"data":{"text":"look"}`:        "look",
 		`"meta":{"push":false},"files":[` + picture + `]`:         "",
 		`"data":{"text":"` + strings.Repeat(flag, maxBody) + `"}`: strings.Repeat(flag, maxBody),
@@ -73,6 +76,15 @@ func TestTitles(t *testing.T) {
 		r.Kind, r.Name = c.kind, c.name
 		if title, body := m.describe(r, c.content, c.lang); title+"|"+body != c.want {
 			t.Errorf("%+v: got %s|%s", c, title, body)
+		}
+	}
+}
+
+func TestVoiceNotesAreNamedInTheUsersLanguage(t *testing.T) {
+	m := parseMessage(entryWith(`"type":"voice","files":[{"type":"audio/wav"}],"data":{"waveform":[0,100]}`))
+	for lang, want := range map[string]string{"de": "Sprachnachricht", "ko": "음성 메시지", "nl": "Voice message"} {
+		if got := m.preview(lang); got != want {
+			t.Errorf("%s: got %q, want %q", lang, got, want)
 		}
 	}
 }
