@@ -9,6 +9,7 @@ import { useTexts, useUi } from './context'
 import { showEmoji } from './emoji'
 import { EnterKey } from './enter'
 import { isComposing, takeEscape } from './escape'
+import { fitHeight, useFittedHeight } from './field-height'
 import { groupsOf, useTray } from './files/picking'
 import type { Picked } from './files/tray'
 import { hasTouch } from './focus'
@@ -76,9 +77,9 @@ function Field({ room, me, thread, label, gate, limits, intent, sent, outlet }: 
     if (!field) return
     isEmpty.value = !field.value.trim()
     excess.value = excessOf(field.value.trim(), room)
-    field.style.height = 'auto'
-    field.style.height = `${field.scrollHeight + 2}px`
+    fitHeight(field)
   }
+  useFittedHeight(ref)
   useLayoutEffect(fit, [maxLength])
   const fill = (text: string) => {
     if (!ref.current) return
