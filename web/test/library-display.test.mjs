@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
-  accountRightsOf, canJoin, canLeave, cut, findLinks, firstLines, headingOf, isSafeAddress, isService, previewOfRoom, rightsOf,
+  accountRightsOf, canJoin, canLeave, cut, findLinks, firstLines, headingOf, isForwarded, isSafeAddress, isService, isVoiceNote, previewOfRoom, rightsOf,
   rowsOf, textOfData,
 } from '@madang/chat/display'
 
@@ -50,6 +50,15 @@ test('a preview accepts any data, and does not name the peer', () => {
   const last = { text: '', file: 'image/png', from: { id: 'bob' } }
   assert.deepEqual(previewOfRoom({ last }), { text: '', type: 'text', file: 'picture', writer: last.from })
   assert.equal(previewOfRoom({ last, peer: { id: 'bob' } }).writer, undefined)
+})
+
+test('a voice note needs its type and an audio file, and a forwarded message its flag', () => {
+  for (const [type, file, wanted] of [['voice', 'audio/wav', true], ['text', 'audio/wav', false], ['voice', 'image/png', false], ['voice', undefined, false]]) {
+    assert.equal(isVoiceNote({ type, files: file ? [{ type: file }] : [] }), wanted)
+    assert.equal(previewOfRoom({ last: { text: '', type, file, from: { id: 'bob' } } }).isVoiceNote, wanted || undefined)
+  }
+  const messages = [{ meta: { forwarded: true } }, { meta: { forwarded: 'Ann' } }, { meta: { forwarded: true }, deleted: true }, {}]
+  assert.deepEqual(messages.map(isForwarded), [true, false, false, false])
 })
 
 test('a managed room names its peer and its subject, and has no way out', () => {

@@ -1,6 +1,6 @@
 // What a message says in short. Other users can put any JSON into its data.
 
-import type { Chat, MessageFile, Room, User } from '../types/index.js'
+import type { Chat, Message, MessageFile, Room, User } from '../types/index.js'
 
 export type FileKind = 'picture' | 'video' | 'audio' | 'file'
 
@@ -9,6 +9,8 @@ export interface RoomPreview {
   type: string
   /** The kind of the first file. */
   file: FileKind | undefined
+  /** Set if the message is a voice note. */
+  isVoiceNote?: true
   /** Left out if the writer is the room's peer, since the title has that name. */
   writer: User | undefined
 }
@@ -60,6 +62,18 @@ export function kindOfType(type: string): FileKind {
   return type.startsWith('audio/') ? 'audio' : 'file'
 }
 
+const isVoice = (type: string, firstFile = '') => type === 'voice' && kindOfType(firstFile) === 'audio'
+
+/** isVoiceNote reports whether a message has the type voice, and audio as its first file. */
+export function isVoiceNote({ type, files }: Pick<Message, 'type' | 'files'>): boolean {
+  return isVoice(type, files[0]?.type)
+}
+
+/** isForwarded reports whether the writer has marked a message as a copy of another one. */
+export function isForwarded({ meta, deleted }: Pick<Message, 'meta' | 'deleted'>): boolean {
+  return !deleted && meta?.['forwarded'] === true
+}
+
 /** isTooLargeToShow reports whether a picture has no thumbnail, and more than the 50 megapixels that a device should decode. */
 export function isTooLargeToShow({ width = 0, height = 0, thumb }: MessageFile): boolean {
   return !thumb && width * height > maxPixels
@@ -70,7 +84,8 @@ export function previewOfRoom({ last, peer, managed }: Room): RoomPreview | unde
   if (!last) return undefined
   const { text, type = 'text', file, from } = last
   const isPeers = peer && (from.id === peer.id || (isDeletedUser(from) && !managed))
-  return { text, type, file: file ? kindOfType(file) : undefined, writer: isPeers ? undefined : from }
+  const preview = { text, type, file: file ? kindOfType(file) : undefined, writer: isPeers ? undefined : from }
+  return isVoice(type, file) ? { ...preview, isVoiceNote: true } : preview
 }
 
 /** badgeOf returns the number for an icon. It leaves out hidden rooms, since the list has no row in which to read them. */
