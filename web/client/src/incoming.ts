@@ -104,6 +104,8 @@ const row = shape({
   read: count,
   unread: count,
   frozen: flag,
+  max_length: count,
+  no_files: flag,
   peer: maybe(from),
   last: maybe(head),
   mentions: count,

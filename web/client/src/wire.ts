@@ -117,6 +117,8 @@ export interface Listed extends Described, OwnFields {
   read?: number
   unread?: number
   frozen?: boolean
+  max_length?: number
+  no_files?: boolean
   peer?: From
   last?: Head | undefined
 }

@@ -61,8 +61,8 @@ export class ChatRoom extends RoomState implements Room {
   get pinned(): readonly number[] { return this.meta?.pinned ?? noPins }
   get guests(): Room['guests'] { return this.meta?.guest }
   get history(): Room['history'] { return this.meta?.history ?? 'all' }
-  get maxLength(): number | undefined { return this.meta?.max_length || undefined }
-  get allowsFiles(): boolean { return !this.meta?.no_files }
+  get maxLength(): number | undefined { return (this.meta ?? this.listed)?.max_length || undefined }
+  get allowsFiles(): boolean { return !(this.meta ?? this.listed)?.no_files }
   get notifyDefault(): Notify | undefined { return this.#details?.notify_default }
   get online(): number { return this.presence.online }
   get viewers(): number { return this.presence.viewers }

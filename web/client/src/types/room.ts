@@ -49,6 +49,9 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
   readonly visibleFrom: number | undefined
   /** Only moderators can write in a frozen room. Viewers know it while a view is open. */
   readonly frozen: boolean
+  /** The most characters that the text of a message can have, if the room limits them. */
+  readonly maxLength: number | undefined
+  readonly allowsFiles: boolean
 
   // These are current while a view of the room is open.
   readonly slowMode: number
@@ -59,9 +62,6 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
   readonly pinned: readonly number[]
   readonly guests: 'none' | 'read' | 'write' | undefined
   readonly history: 'all' | 'joined'
-  /** The most characters that the text of a message can have, if the room limits them. */
-  readonly maxLength: number | undefined
-  readonly allowsFiles: boolean
   readonly notifyDefault: Notify | undefined
   readonly announcement: Announcement | undefined
   readonly online: number
