@@ -1,7 +1,7 @@
 // Describes users, rooms, messages, times and problems in words. Other users can put any JSON into a message.
 
 import type { Message, MessageFile, Problem, Room, User } from '@madang/chat'
-import { cut as cutText, headingOf, isDeletedUser, isService, isTooLargeToShow, kindOfType, previewOfRoom, textOfData } from '@madang/chat/display'
+import { cut as cutText, headingOf, isDeletedUser, isService, isTooLargeToShow, isVoiceNote, kindOfType, previewOfRoom, textOfData } from '@madang/chat/display'
 import type { Texts } from './texts/en'
 
 export const longestText = 4000 // characters that a bubble shows; a copy has all
@@ -44,6 +44,7 @@ export function summaryOf(message: Message, t: Texts): string {
   const text = oneLine(textOf(message) ?? '')
   if (text) return text
   if (files.length === 0) return t.unknownMessage
+  if (isVoiceNote(message)) return t.voiceNote
   return files.every(isPicture) ? t.pictures(files.length) : t.files(files.length)
 }
 
@@ -52,7 +53,8 @@ export function lastLineOf(room: Room, me: string, isBlocked: boolean, t: Texts)
   const preview = previewOfRoom(room)
   if (!preview) return ''
   const { text, file, writer } = preview
-  const line = oneLine(text) || (file === 'picture' ? t.pictures(1) : file ? t.files(1) : t.message)
+  const standIn = file === 'picture' ? t.pictures(1) : file ? t.files(1) : t.message
+  const line = oneLine(text) || (preview.isVoiceNote ? t.voiceNote : standIn)
   if (!writer || (room.peer && !isService(writer))) return line
   return isBlocked ? t.blockedMessage : t.said(writer.id === me ? t.you : nameOf(writer, t), line)
 }

@@ -1,6 +1,7 @@
 // The content of a message: files, quote and text.
 
 import type { Message, Room } from '@madang/chat'
+import { isForwarded } from '@madang/chat/display'
 import { useChat } from '@madang/chat/react'
 import { useEffect, useState } from 'react'
 import { Linking, Pressable, StyleSheet, Text, View } from 'react-native'
@@ -43,6 +44,7 @@ export function Bubble({ message, scene, quoted, isMine, isBlocked, startsGroup 
   const face = [styles.bubble, startsGroup && (isMine ? styles.ownTail : styles.tail), { backgroundColor: isMine ? theme.ownBubble : theme.bubble }]
   return (
     <View style={[styles.parts, isMine && styles.ownParts]}>
+      {!isHidden && isForwarded(message) && <Label kind="small" style={styles.standIn}>{t.forwarded}</Label>}
       {!isHidden && files.length > 0 && <Files message={message} scene={scene} />}
       {(text !== '' || hasQuote) && (
         <Pressable

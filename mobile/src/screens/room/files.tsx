@@ -1,6 +1,7 @@
 // The pictures and other files of a message, and the viewer of pictures.
 
 import type { Message, MessageFile } from '@madang/chat'
+import { isVoiceNote } from '@madang/chat/display'
 import { useFileLink } from '@madang/chat/react'
 import { useState } from 'react'
 import { ActivityIndicator, Image, Linking, Modal, Pressable, ScrollView, StyleSheet, useWindowDimensions, View } from 'react-native'
@@ -36,7 +37,9 @@ export function Files({ message, scene }: { message: Message; scene: Scene }) {
           ))}
         </View>
       )}
-      {message.files.filter(file => !isPicture(file)).map((file, i) => <Card key={i} room={message.room} file={file} onLongPress={showMenu} />)}
+      {message.files.filter(file => !isPicture(file)).map((file, i) => (
+        <Card key={i} room={message.room} file={file} isVoice={i === 0 && isVoiceNote(message)} onLongPress={showMenu} />
+      ))}
     </>
   )
 }
@@ -76,20 +79,21 @@ function Tile({ room, file, size, onPress, onLongPress }: FileProps & { size: { 
 
 const bytesOf = (size: number) => size < 1e6 ? `${Math.ceil(size / 1e3)} KB` : `${(size / 1e6).toFixed(1)} MB`
 
-function Card({ room, file, onLongPress }: FileProps) {
+function Card({ room, file, isVoice, onLongPress }: FileProps & { isVoice: boolean }) {
   const theme = useTheme()
   const t = useTexts()
   const { attempt, toast } = useOverlay()
   const { url } = useFileLink(room, file)
+  const name = isVoice ? t.voiceNote : file.name
   const open = () => {
     if (url) attempt(() => Linking.openURL(url))
     else toast(t.fileIsGone)
   }
   return (
-    <Pressable role="button" aria-label={nativeLabel(file.name)} onPress={open} onLongPress={onLongPress} style={[styles.card, { backgroundColor: theme.bubble }]}>
+    <Pressable role="button" aria-label={nativeLabel(name)} onPress={open} onLongPress={onLongPress} style={[styles.card, { backgroundColor: theme.bubble }]}>
       <Icon name="file" size={28} color={theme.accent} />
       <View style={layout.fill}>
-        <Label kind="note" color={theme.onBubble} numberOfLines={2}>{file.name}</Label>
+        <Label kind="note" color={theme.onBubble} numberOfLines={2}>{name}</Label>
         <Label kind="small">{bytesOf(file.size)}</Label>
       </View>
     </Pressable>

@@ -161,6 +161,8 @@ export const en = {
   // a message
   said: (who: string, text: string) => `${who}: ${text}`,
   edited: 'edited',
+  forwarded: 'Forwarded',
+  voiceNote: 'Voice message',
   showMore: 'Show more',
   stop: 'Stop',
   stopped: 'stopped',
