@@ -32,6 +32,7 @@ export class MadangChatElement extends HTMLElement {
     'lang',
     'save-rooms',
     'hide',
+    'features',
     'picture-origins',
     'theme',
     'layout',

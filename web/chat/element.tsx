@@ -1,5 +1,5 @@
 // The chat app inside <madang-chat>, in a page of any framework.
-import type { ChatElement, Part } from '@madang/chat/element'
+import type { ChatElement, Feature, Part } from '@madang/chat/element'
 import { render } from 'preact'
 import { preferredLanguage } from '../ui/context'
 import type { Extensions } from '../ui/extensions'
@@ -48,7 +48,8 @@ export class ElementApp {
     app.ui.extensions.value = this.#extensions()
     app.host.pictureOrigins.value = this.#host.getAttribute('picture-origins')
     app.route.hostLinks.value = this.#host.linkTo
-    app.host.configure({ hide: (this.#host.getAttribute('hide') ?? '').split(/[\s,]+/) as Part[], slots: [...this.#host.children].map(({ slot }) => slot) })
+    const wordsOf = (name: string) => (this.#host.getAttribute(name) ?? '').split(/[\s,]+/)
+    app.host.configure({ hide: wordsOf('hide') as Part[], features: wordsOf('features') as Feature[], slots: [...this.#host.children].map(({ slot }) => slot) })
     this.#updateSession(app)
     render(<><App app={app} onUnread={this.#reportUnread} /><Palette /></>, this.#root)
   }

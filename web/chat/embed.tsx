@@ -53,9 +53,9 @@ export const mountScreens: MountScreens = (host, chat, { onRoomChange, onSlots }
   app.host.onSlots = onSlots
 
   const apply = (options: ScreenOptions) => {
-    const { lang, texts, pictureOrigins, hide, slots, serviceTypes, memberTypes } = options
+    const { lang, texts, pictureOrigins, hide, features, slots, serviceTypes, memberTypes } = options
     route.follow(options)
-    app.host.configure({ hide, slots, serviceTypes, memberTypes })
+    app.host.configure({ hide, features, slots, serviceTypes, memberTypes })
     if (lang !== applied?.lang) ui.language.value = lang || preferredLanguage()
     if (texts !== applied?.texts) ui.extensions.value = { texts }
     app.host.pictureOrigins.value = pictureOrigins.join(' ')

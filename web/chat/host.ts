@@ -1,12 +1,12 @@
 // The settings of the page that embeds the app, and the slots that show its nodes.
 import type { Message } from '@madang/chat'
 import { isService } from '@madang/chat/display'
-import type { ScreenOptions, Slot } from '@madang/chat/element'
+import type { Feature, ScreenOptions, Slot } from '@madang/chat/element'
 import { signal } from '@preact/signals'
 import { ownPicture } from '../ui/avatar'
 import { parseAddress } from '../ui/parse-address'
 
-type Settings = Pick<ScreenOptions, 'hide' | 'slots' | 'serviceTypes' | 'memberTypes'>
+type Settings = Pick<ScreenOptions, 'hide' | 'features' | 'slots' | 'serviceTypes' | 'memberTypes'>
 
 export class Host {
   readonly settings = signal<Settings>({ hide: [], slots: [], serviceTypes: [], memberTypes: [] })
@@ -23,6 +23,10 @@ export class Host {
 
   shows(part: Settings['hide'][number]): boolean {
     return !this.settings.value.hide.includes(part)
+  }
+
+  enables(feature: Feature): boolean {
+    return !!this.settings.value.features?.includes(feature)
   }
 
   fills(slot: string): boolean {

@@ -22,6 +22,7 @@ function showUnread({ badge }: Unread): void {
 
 const worker = workerAddress()
 const app = new AppState({ url, scope: '', mayFocus: () => true }, new HashRoute(), window, worker)
+app.host.configure({ features: ['voice', 'forward'] })
 
 // The worker saves the page for later starts. Its downloads wait for the first connection, which they would slow down.
 // Plain http has no workers, and a private window may refuse them.

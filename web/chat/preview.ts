@@ -21,9 +21,10 @@ export const plainLine = (text: string): string => parseMarkdown(text).map(flatt
 export function lastLine(room: Room, me: string, t: Texts): string {
   const preview = previewOfRoom(room)
   if (!preview) return ''
-  const { text, type, file, writer } = preview
+  const { text, type, file, isVoiceNote, writer } = preview
   const kinds: Record<string, string> = t.list.kinds
-  const line = inReadingOrder(plainLine(text), t) || (file && t.files.label(file, 1)) || (Object.hasOwn(kinds, type) ? kinds[type] : undefined) || t.list.otherKind
+  const fileLabel = isVoiceNote ? t.voiceNote : file && t.files.label(file, 1)
+  const line = inReadingOrder(plainLine(text), t) || fileLabel || (Object.hasOwn(kinds, type) ? kinds[type] : undefined) || t.list.otherKind
   return writer ? t.said(writer.id === me ? t.you : nameOf(writer, t), line) : line
 }
 

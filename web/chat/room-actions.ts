@@ -8,12 +8,14 @@ import { useValue } from '../ui/live'
 import type { Actions } from '../ui/row-props'
 import { markUnread } from './choices'
 import { useApp } from './context'
+import { showForward } from './forward/opening'
 import type { Panel } from './panel-frame'
 import { showProfile } from './profile-card'
 import { showReport } from './report-opening'
 import { RestrictItems } from './restrict'
 import { useRights } from './rights'
 import { MessageSlot } from './slot'
+import { VoiceNote } from './voice/loading'
 
 export function useActions(chat: Chat, room: Room, intent: Signal<Intent | null>, panel: Signal<Panel | null>): Actions {
   const app = useApp()
@@ -22,8 +24,9 @@ export function useActions(chat: Chat, room: Room, intent: Signal<Intent | null>
   const isGuest = app.session.isGuest.value
   const { canModerate, isOlderNode } = useRights(chat, room)
   const hasLinks = useComputed(() => route.hasLinks).value
+  const hasForward = host.enables('forward') && !isGuest
   return useMemo<Actions>(() => ({
-    ui, chat, room, me, isGuest, canModerate,
+    ui, chat, room, me, isGuest, canModerate, VoiceNote,
     jump: seq => { route.goToMessage(room.id, seq) },
     reply: message => { intent.value = { kind: 'reply', message } },
     edit: message => { intent.value = { kind: 'edit', message } },
@@ -34,6 +37,7 @@ export function useActions(chat: Chat, room: Room, intent: Signal<Intent | null>
     openThread: isOlderNode ? undefined : seq => { panel.value = { kind: 'thread', seq } },
     moderate: canModerate ? message => h(RestrictItems, { chat, room, message }) : undefined,
     report: isOlderNode || isGuest ? undefined : message => showReport(app, chat, room, message),
+    forward: hasForward ? message => showForward(app, chat, message) : undefined,
     markUnread: isOlderNode ? undefined : () => markUnread(app, room),
-  }), [room, me, isGuest, canModerate, isOlderNode, hasLinks])
+  }), [room, me, isGuest, canModerate, isOlderNode, hasLinks, hasForward])
 }

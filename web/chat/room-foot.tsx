@@ -9,6 +9,7 @@ import { useChanges } from '../ui/live'
 import { durationOf } from '../ui/time'
 import { useApp, useTexts } from './context'
 import { useRights } from './rights'
+import { useRecorder } from './voice/loading'
 
 interface Props { chat: Chat; room: Room; thread?: Thread; intent: Signal<Intent | null>; sent: Signal<number> }
 
@@ -16,7 +17,8 @@ export function Foot({ chat, room, thread, intent, sent }: Props) {
   const t = useTexts()
   const { session } = useApp()
   const { canModerate, isFrozen } = useRights(chat, room)
-  const limits = useFileLimits(chat)
+  const limits = useFileLimits(chat, session.isGuest.value || session.isHosted.value ? undefined : chat.local)
+  const recorder = useRecorder(chat, `${room.id}/${thread?.seq ?? ''}`, limits)
   const blocks = room.peer && !session.isGuest.value ? chat.blocks : null
   useChanges(blocks)
   const blocked = blocks?.items.find(({ id }) => id === room.peer?.id)
@@ -28,7 +30,7 @@ export function Foot({ chat, room, thread, intent, sent }: Props) {
     <>
       {room.frozen && <p class="foot-note">{frozen}</p>}
       {room.slowMode > 0 && !canModerate && <p class="foot-note">{t.slowMode(durationOf(room.slowMode, t))}</p>}
-      <Composer key={room.id} room={room} me={chat.me.id} thread={thread} limits={limits} intent={intent} sent={sent} />
+      <Composer key={room.id} room={room} me={chat.me.id} thread={thread} limits={limits} recorder={recorder} intent={intent} sent={sent} />
     </>
   )
 }

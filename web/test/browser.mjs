@@ -6,6 +6,7 @@ import { chromium } from 'playwright-core'
 const browsers = ['chromium', 'chromium-browser', 'google-chrome']
 const args = [
   '--disable-background-networking', '--disable-component-update', '--disable-sync', '--no-first-run', '--disable-quic', '--disable-gpu',
+  '--use-fake-device-for-media-stream', '--use-fake-ui-for-media-stream', // a microphone that beeps, without a prompt
 ]
 if (process.getuid?.() === 0) args.push('--no-sandbox') // the sandbox refuses to run as root
 

@@ -12,9 +12,9 @@ import { SignJWT } from 'jose'
 import { launch } from './browser.mjs'
 import { storedText, untilDeleted, untilStored } from './browser-storage.mjs'
 import { fillRoom, numbered } from './chats.mjs'
-import { png } from './files.mjs'
+import { fileOf, png } from './files.mjs'
 import { start } from './madang.mjs'
-import { bubble, elsewhere, say } from './people.mjs'
+import { bubble, button, elsewhere, say } from './people.mjs'
 import { shows, until } from './until.mjs'
 
 const guide = await readFile(new URL('../../docs/build/element.md', import.meta.url), 'utf8')
@@ -284,4 +284,29 @@ test('the element saves rooms only with save-rooms, shows them without a connect
   await page.getByText(/Connecting…|No connection/).waitFor()
   await page.locator('madang-chat').evaluate((element) => element.logOut())
   await untilDeleted(page, 'to be kept')
+})
+
+test('voice notes and forwarding need the attribute features, and work under the content policy of the guide', async (t) => {
+  const owner = await elsewhere(t, node.url, 'voice-owner')
+  const [source, target] = await Promise.all(['Source', 'Target'].map((name) => owner.create(`voice-${name.toLowerCase()}`, { kind: 'private', name, members: ['vic'] })))
+  await Promise.all([source.open(), target.open(), source.post({ text: 'look', files: [fileOf('a.png', png(300, 200))] })])
+  const page = await host(`<madang-chat lang="en" token="${await tokenOf('vic')}" room="${source.id}"></madang-chat>`)
+  await button(page, 'Attach files').waitFor()
+  await bubble(page, 'look').click({ button: 'right' })
+  await button(page, 'Copy text').waitFor()
+  assert.deepEqual([await button(page, 'Record a voice message').count(), await button(page, 'Forward').count()], [0, 0])
+  await page.keyboard.press('Escape')
+
+  await setAttribute(page.locator('madang-chat'), 'features', 'voice forward')
+  await button(page, 'Record a voice message').click()
+  await page.getByRole('timer').getByText(/0:0[1-9]/).waitFor()
+  await button(page, 'Send voice message').click()
+  await shows(() => source.messages.map(({ type }) => type), ['text', 'voice'], source)
+  await button(page, 'Play').click()
+  await until(() => page.locator('audio').evaluate(({ played }) => played.length > 0))
+  await bubble(page, 'look').click({ button: 'right' })
+  await button(page, 'Forward').click()
+  await page.getByRole('checkbox', { name: 'Target' }).check()
+  await button(page, 'Forward').click()
+  await shows(() => target.messages.map(({ files, meta }) => [files[0].name, meta]), [['a.png', { forwarded: true }]], target)
 })

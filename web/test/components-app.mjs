@@ -12,7 +12,7 @@ function Paid({ message }) {
 
 const Status = () => h('output', null, `${useChat().me.id} is ${useChat().status}`)
 
-function Page({ view, room: first = null, seq, pictures, hide }) {
+function Page({ view, room: first = null, seq, pictures, hide, features }) {
   const [room, setRoom] = useState(first)
   const [isOpen, setOpen] = useState(true)
   const shared = {
@@ -22,6 +22,7 @@ function Page({ view, room: first = null, seq, pictures, hide }) {
     linkTo: ({ room, seq }) => `/orders/${room}${seq ? `?seq=${seq}` : ''}`,
     pictureOrigins: pictures ? [pictures] : [],
     hide: hide?.split(','),
+    features: features?.split(','),
     fallback: 'Loading the chat',
     className: 'chat',
     seq: Number(seq),

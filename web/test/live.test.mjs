@@ -39,6 +39,14 @@ async function act(page, text, action) {
   return page.locator('dialog')
 }
 
+test('a forwarded message has its label', async (t) => {
+  const id = await site.openRoom()
+  await roomOf(t, id, 'fan').post({ text: 'seen elsewhere', meta: { forwarded: true } })
+  const page = await site.watch(id)
+  await page.locator('article', { hasText: 'seen elsewhere' }).getByText('Forwarded').waitFor()
+  await checkAccess(page)
+})
+
 test('a guest reads at once, and the login keeps the view', async (t) => {
   const id = await site.openRoom()
   await roomOf(t, id, 'mod').post('Rules: https://stream.example/rules.')

@@ -111,6 +111,31 @@ test('a server renders the page, and a badge loads no screens', async () => {
   assert.deepEqual([await page.locator('nav span').count(), await page.getByLabel('Note').inputValue()], [0, 'stays'])
 })
 
+test('voice notes and forwarding need the prop features', async () => {
+  await Promise.all([order('o-voice', 'Radio', [person('vi'), person('wu')]), order('o-copy', 'Piano', [person('vi'), person('xi')])])
+  await shop.send('o-voice', { data: { text: 'Shipped' } })
+  const showMenu = async (features) => {
+    const page = await visit({ user: 'vi', view: 'inbox', room: 'o-voice', ...features })
+    await button(page, 'Attach files').waitFor()
+    await bubble(page, 'Shipped').click({ button: 'right' })
+    await button(page, 'Copy text').waitFor()
+    return page
+  }
+  const plain = await showMenu()
+  assert.deepEqual([await button(plain, 'Record a voice message').count(), await button(plain, 'Forward').count()], [0, 0])
+
+  const page = await showMenu({ features: 'voice,forward' })
+  await button(page, 'Forward').click()
+  await page.getByRole('checkbox', { name: 'Piano' }).check()
+  await button(page, 'Forward').click()
+  await button(page, 'Open').click()
+  await page.locator('article[data-seq]', { hasText: 'Shipped' }).getByText('Forwarded').waitFor()
+  await button(page, 'Record a voice message').click()
+  await page.getByRole('timer').getByText(/0:0[1-9]/).waitFor()
+  await button(page, 'Send voice message').click()
+  await button(page.locator('article[data-seq]'), 'Play').waitFor()
+})
+
 test('the next user of an inbox gets neither the room nor the draft of the last one', async () => {
   await order('o-next', 'Chair', [person('last'), person('next')])
   const page = await visit({ user: 'last', view: 'own' })

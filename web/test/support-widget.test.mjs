@@ -93,6 +93,7 @@ test('a visitor leaves no trace before the first message, and then sees each ste
   await again.getByRole('link', { name: 'https://shop.example/jar' }).waitFor()
   await until(() => room.messages.at(-1).readBy.length === 1, room)
   await button(again, 'Attach files').waitFor()
+  assert.equal(await button(again, 'Record a voice message').count(), 0)
 
   await again.locator('textarea').fill('가'.repeat(2000))
   await page.keyboard.press('Enter')

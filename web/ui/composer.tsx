@@ -1,7 +1,8 @@
 // The field in which messages are written, with drafts, answers, edits and mentions.
-import type { Attachment, FileLimits, Message, Room, TextDraft, Thread, User } from '@madang/chat'
+import type { Attachment, Draft, FileLimits, Message, Room, TextDraft, Thread, User } from '@madang/chat'
 import { excessOf } from '@madang/chat/display'
 import { useSignal, type Signal } from '@preact/signals'
+import type { ComponentChildren, RefObject } from 'preact'
 import { useId, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
 import { endsInCode, endsInCodeBlock } from './code-marks'
 import { nameOf, previewOf, textOf } from './content'
@@ -24,6 +25,12 @@ import { endOf } from './time'
 // Intent is what the next message does: answer a message or change one.
 export interface Intent { kind: 'reply' | 'edit'; message: Message }
 
+// RecorderSlot is what the composer gives to a recorder of voice notes.
+export interface RecorderSlot { send: (note: Draft) => void; field: RefObject<HTMLTextAreaElement | null> }
+
+// ComposerRecorder is the button that starts a recording, and the recorder while it is open.
+export interface ComposerRecorder { button: ComponentChildren; draw: ((slot: RecorderSlot) => ComponentChildren) | undefined }
+
 interface Props {
   room: Room
   me: string
@@ -31,6 +38,7 @@ interface Props {
   label?: string                // names the field instead of the room's name
   gate?: (send: () => void) => void // It decides when the content is sent. Until then it stays in the field.
   limits?: FileLimits | undefined // With limits the composer takes files.
+  recorder?: ComposerRecorder | undefined // It is offered wherever files are.
   intent: Signal<Intent | null> // Each composer has its own signal. Set it in reply and edit of the feed's Actions.
   sent: Signal<number>          // It counts the sent messages. Give the feed the same signal.
   outlet?: { send(draft: TextDraft): { key: string } } // It takes new messages instead of the room or thread.
@@ -49,7 +57,7 @@ export function Composer(props: Props) {
   )
 }
 
-function Field({ room, me, thread, label, gate, limits, intent, sent, outlet }: Props) {
+function Field({ room, me, thread, label, gate, limits, recorder, intent, sent, outlet }: Props) {
   const ui = useUi()
   const t = useTexts()
   const view = thread ?? room.timeline
@@ -98,6 +106,14 @@ function Field({ room, me, thread, label, gate, limits, intent, sent, outlet }: 
     const groups = groupsOf(picked.value)
     picked.value = []
     for (const [i, files] of (await groups).entries()) post(i === 0 ? text : '', replyTo, inRoom, files)
+  }
+  const postNote = (note: Draft) => {
+    const replyTo = intent.peek()?.message.seq
+    const destination = thread ?? room
+    destination.send({ ...note, inRoom: alsoToRoom.value, ...replyTo && { replyTo } })
+    intent.value = null
+    alsoToRoom.value = false
+    sent.value++
   }
   const change = (message: Message, text: string) => {
     const oldText = textOf(message, t)
@@ -251,6 +267,7 @@ function Field({ room, me, thread, label, gate, limits, intent, sent, outlet }: 
           aria-activedescendant={hasSuggestions ? `${listId}-${suggestions.index.value}` : undefined}
         />
         {takesFiles && Tray && <IconButton icon="attach" label={t.files.attach} onClick={pickFiles} />}
+        {takesFiles && recorder?.button}
         <button
           type="submit" class="icon-button send" aria-label={isEdit ? t.save : t.send} title={isEdit ? t.save : t.send}
           disabled={(isEmpty.value && !hasFiles) || excess.value > 0}
@@ -258,6 +275,7 @@ function Field({ room, me, thread, label, gate, limits, intent, sent, outlet }: 
           <Icon name={isEdit ? 'check' : 'send'} />
         </button>
       </form>
+      {takesFiles && recorder?.draw?.({ send: postNote, field: ref })}
       {excess.value > 0 && <p class="refusal" role="status">{t.tooLong(excess.value)}</p>}
       {thread && !isEdit && (
         <label class="also-to-room">

@@ -1,6 +1,6 @@
 // What a message says, as plain text.
 import type { Message, User } from '@madang/chat'
-import { cut, isDeletedUser, isService, orderPhoneNumbers, textOfData } from '@madang/chat/display'
+import { cut, isDeletedUser, isService, isVoiceNote, orderPhoneNumbers, textOfData } from '@madang/chat/display'
 import { labelOf } from './files/kinds'
 import type { Texts } from './texts'
 import { directionOf } from './texts/own'
@@ -14,7 +14,16 @@ export function textOf(message: Message, t: Texts): string {
 }
 
 // summaryOf also has words for files without a caption.
-export const summaryOf = (message: Message, t: Texts): string => textOf(message, t) || (message.files.length > 0 ? labelOf(message.files, t) : '')
+export function summaryOf(message: Message, t: Texts): string {
+  const text = textOf(message, t)
+  if (text || message.files.length === 0) return text
+  return isVoiceNote(message) ? t.voiceNote : labelOf(message.files, t)
+}
+
+// canForward is false for a message that expires or still grows, and for one with neither text nor files.
+export function canForward({ data, files, deleted, encoding, expiresAt, stream }: Message): boolean {
+  return !deleted && !encoding && expiresAt === undefined && stream !== 'open' && (files.length > 0 || !!textOfData(data))
+}
 
 // inReadingOrder keeps the order of phone numbers in a name or a preview.
 export const inReadingOrder = (text: string, t: Texts): string => orderPhoneNumbers(text, directionOf(t.code) === 'rtl')

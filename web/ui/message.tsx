@@ -1,6 +1,6 @@
 // One row of the feed: a message with its reactions, receipts and tools, or an event.
 import type { Message } from '@madang/chat'
-import { isService } from '@madang/chat/display'
+import { isForwarded, isService } from '@madang/chat/display'
 import { Component, type ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { Boundary } from './boundary'
@@ -13,6 +13,7 @@ import { widthOf } from './files/album'
 import { Attached } from './files/attached'
 import { isVisual } from './files/kinds'
 import { Formatted } from './formatted'
+import { Icon } from './icons'
 import { Reactions } from './reactions'
 import { Delivery, GroupTicks, UnreadCount } from './receipts'
 import { Rendered } from './rendered'
@@ -111,7 +112,7 @@ function Bubble(props: RowProps) {
   const t = useTexts()
   const text = textOf(message, t)
   const { replyTo, thread, deleted, files } = message
-  const isPlain = replyTo === undefined && (inThread || thread === undefined)
+  const isPlain = replyTo === undefined && (inThread || thread === undefined) && !isForwarded(message)
   const renderer = rendererFor(actions.ui.extensions.value, message)
   const formatted = <Formatted text={text} room={actions.room} mentions={message.mentions} isGrowing={message.stream === 'open'} />
   const own = renderer ? <Rendered message={message} renderer={renderer}>{formatted}</Rendered> : !deleted && actions.drawOwn?.(message, formatted)
@@ -128,9 +129,10 @@ function Bubble(props: RowProps) {
   )
   return (
     <div class={kind.filter(Boolean).join(' ')} style={{ width }} {...rightClick}>
+      {isForwarded(message) && <div class="forwarded"><Icon name="forward" />{t.forwarded}</div>}
       {thread !== undefined && !inThread && !deleted && <ThreadOrigin seq={thread} root={root} actions={actions} />}
       {replyTo !== undefined && !deleted && <Quote seq={replyTo} quoted={quoted} actions={actions} />}
-      {files.length > 0 && <Attached room={actions.room} view={view} message={message} />}
+      {files.length > 0 && <Attached room={actions.room} view={view} message={message} VoiceNote={actions.VoiceNote} />}
       {files.length > 0 ? (text || own) && <div>{content}</div> : content}
       {inThread && message.meta?.['in_room'] === true && <span class="also-sent">{t.threadLink.alsoSent}</span>}
     </div>

@@ -11,7 +11,7 @@ export function useRightClick(show: ((element: Element) => void) | undefined) {
     },
     onContextMenu: (event: MouseEvent) => {
       if (!show || isForBrowser.current || event.shiftKey) return
-      if (targetIn(event).closest('a, img, video, audio, input, textarea, slot')) return
+      if (targetIn(event).closest('a, img, video, audio, input:not([type=range]), textarea, slot')) return
       event.preventDefault()
       show(event.currentTarget as Element)
     },

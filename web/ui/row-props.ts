@@ -1,8 +1,9 @@
 // What a row of the feed shares with its parts.
 import type { Chat, Feed, Message, Room, User } from '@madang/chat'
-import type { ComponentChildren } from 'preact'
+import type { ComponentChildren, ComponentType } from 'preact'
 import type { Ui } from './context'
 import { actionsFor } from './extensions'
+import type { VoiceNoteProps } from './files/attached'
 
 // Actions is what the rows of one feed can do. Keep the object the same between renders. A missing function hides its control.
 export interface Actions {
@@ -29,6 +30,10 @@ export interface Actions {
   moderate?: ((message: Message) => ComponentChildren) | undefined
   // report lets the user report a message of another user.
   report?: ((message: Message) => unknown) | undefined
+  // forward lets the user send a copy of a message to other rooms.
+  forward?: ((message: Message) => unknown) | undefined
+  // VoiceNote is the player for voice notes. Without it, they show as audio files.
+  VoiceNote?: ComponentType<VoiceNoteProps>
   // markUnread flags the room and should close it. The feed of a thread does not offer it.
   markUnread?: (() => unknown) | undefined
 }

@@ -1,5 +1,5 @@
 // What a user can do with a message: the buttons beside it, and its menu.
-import { textOf } from './content'
+import { canForward, textOf } from './content'
 import { useTexts } from './context'
 import { copy } from './copy'
 import { showEmoji } from './emoji'
@@ -48,7 +48,7 @@ export function Tools(props: Props) {
 
 function Menu({ anchor, isHeld, ...props }: Props & { anchor: Element; isHeld: boolean }) {
   const { message, actions, view, pinned, inThread, hasCounts } = props
-  const { ui, room, linkTo, markUnread, report } = actions
+  const { ui, room, linkTo, markUnread, report, forward } = actions
   const t = useTexts()
   const text = textOf(message, t)
   const isOwn = message.from.id === actions.me && !actions.isPlain
@@ -60,6 +60,7 @@ function Menu({ anchor, isHeld, ...props }: Props & { anchor: Element; isHeld: b
     <div class="menu">
       {isHeld && !actions.isGuest && <QuickActions {...props} anchor={anchor} />}
       {actionsFor(ui.extensions.value, message).map(own => <MenuItem key={own} icon="chevron" label={own.label} run={() => own.run(plainOf(message))} />)}
+      {forward && canForward(message) && <MenuItem icon="forward" label={t.forward} run={() => forward(message)} />}
       {text && <MenuItem icon="copy" label={t.copy} run={() => copy(ui, text, t.textCopied)} />}
       {linkTo && <MenuItem icon="link" label={t.copyLink} run={() => copy(ui, linkTo(message), t.linkCopied)} />}
       {hasReaders && <MenuItem icon="checks" label={t.receipt.title} run={() => { showReaders(ui, anchor, message, view) }} />}

@@ -1,6 +1,6 @@
 // One message of a live chat: badges, a coloured name and plain text.
 import type { Message, User } from '@madang/chat'
-import { cut, isService, textOfData } from '@madang/chat/display'
+import { cut, isForwarded, isService, textOfData } from '@madang/chat/display'
 import { Component, createRef, type ComponentChildren } from 'preact'
 import { colourOf } from '../../ui/avatar'
 import { nameOf, summaryOf } from '../../ui/content'
@@ -125,6 +125,7 @@ export function Line({ message, t, own, isPlain }: Props) {
           <bdi>{name}</bdi>
         </button>
       )}
+      {isForwarded(message) && <span class="hint">{t.forwarded} </span>}
       {renderer ? (
         <Rendered message={message} renderer={renderer}>
           {plain}

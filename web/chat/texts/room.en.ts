@@ -17,6 +17,7 @@ export const roomEn = {
   closed: 'This chat is closed.',
   frozen: 'This room is frozen. Only owners and operators can send messages.',
   guest: 'You’re viewing as a guest.',
+  recordVoice: 'Record a voice message',
   guestLogIn: 'Log in to chat',
   slowMode: (time: string) => `Slow mode is on. Wait ${time} between messages.`,
 

@@ -5,6 +5,7 @@ export type {
   Card,
   ChatElement,
   Drawing,
+  Feature,
   LinkTo,
   LiveLook,
   LiveOptions,

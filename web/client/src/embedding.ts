@@ -5,6 +5,9 @@ import type { Chat, Login, Message } from './types/index.js'
 /** Part is a part of the screens that an app can hide. account is the user's whole menu. */
 export type Part = 'account' | 'contacts' | 'devices' | 'profile' | 'new-rooms'
 
+/** Feature is a part of the screens that an app must enable. voice is the button that records voice notes. */
+export type Feature = 'voice' | 'forward'
+
 /** LinkTo returns the app's address of a message, or of a room if seq is missing. It may be relative. */
 export type LinkTo = (place: { room: string; seq?: number }) => string
 
@@ -24,6 +27,7 @@ export interface ScreenOptions {
   lang: string | undefined
   texts: Record<string, unknown> | undefined
   hide: readonly Part[]
+  features?: readonly Feature[] | undefined
   pictureOrigins: readonly string[]
   linkTo: LinkTo | undefined
   /** The names of the slots that the host fills. */

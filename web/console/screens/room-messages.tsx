@@ -48,6 +48,7 @@ export function MessageRow({ message, isMarked, children }: { message: Message; 
   const t = useTexts()
   const { from, files = [] } = message
   const text = message.deleted ? '' : textOf(message)
+  const isForwarded = (message.meta as { forwarded?: unknown } | null | undefined)?.forwarded === true
   return (
     <li class={isMarked ? 'marked' : undefined}>
       <div class="message">
@@ -55,7 +56,7 @@ export function MessageRow({ message, isMarked, children }: { message: Message; 
         <div>
           <p class="first-line">
             <UserLink user={from.user} name={from.name} />
-            <span class="hint">{dotted(moment(message.ts, t), `#${message.seq}`, message.type !== 'text' && message.type, message.edited && t.rooms.edited)}</span>
+            <span class="hint">{dotted(moment(message.ts, t), `#${message.seq}`, message.type !== 'text' && message.type, message.edited && t.rooms.edited, isForwarded && t.rooms.forwarded)}</span>
           </p>
           {message.deleted && <p class="soft">{t.rooms.deletedMessage}</p>}
           {text && <p class="text" dir="auto" lang={languageOf(text)} tabIndex={text.length > longText || text.includes('\n') ? 0 : undefined}>{text}</p>}

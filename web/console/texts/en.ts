@@ -331,6 +331,7 @@ export const en = {
     nobody: { muted: 'Nobody is muted', banned: 'Nobody is banned' },
     noneOnPage: 'Nobody on this page; more follow',
     edited: 'edited',
+    forwarded: 'forwarded',
     deletedMessage: 'This message was deleted.',
     role: 'Role',
     joined: 'Joined',

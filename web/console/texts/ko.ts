@@ -323,6 +323,7 @@ export const ko: Texts = {
     nobody: { muted: '채팅이 금지된 사용자가 없습니다', banned: '차단된 사용자가 없습니다' },
     noneOnPage: '이 페이지에는 없습니다. 다음 페이지를 확인하세요',
     edited: '수정됨',
+    forwarded: '전달됨',
     deletedMessage: '삭제된 메시지입니다.',
     role: '역할',
     joined: '참여일',

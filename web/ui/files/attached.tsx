@@ -1,6 +1,8 @@
 // The files in the bubble of a message: an album of its pictures and videos, and cards for the others.
 import type { Feed, Message, MessageFile, Room, Thread } from '@madang/chat'
+import { isVoiceNote } from '@madang/chat/display'
 import { loadPart } from '@madang/chat/parts'
+import type { ComponentChildren, ComponentType } from 'preact'
 import { useTexts, useUi, type Ui } from '../context'
 import { Icon } from '../icons'
 import { ratioOf, rowsOf } from './album'
@@ -9,7 +11,9 @@ import { isVisual } from './kinds'
 import { Tile } from './tile'
 import type { ViewerProps } from './viewer'
 
-interface Props { room: Room; view: Feed | Thread; message: Message }
+export interface VoiceNoteProps { room: Room; file: MessageFile; data: unknown; progress: ComponentChildren }
+
+interface Props { room: Room; view: Feed | Thread; message: Message; VoiceNote?: ComponentType<VoiceNoteProps> | undefined }
 
 // showViewer opens a picture or video at full size.
 export async function showViewer({ overlay, texts }: Ui, props: Omit<ViewerProps, 'close'>): Promise<void> {
@@ -25,7 +29,7 @@ function filesIn(view: Feed | Thread) {
   return messages.flatMap(({ files, from, at, seq }) => seq === undefined ? [] : files.map(file => ({ ...file, from, at })))
 }
 
-export function Attached({ room, view, message }: Props) {
+export function Attached({ room, view, message, VoiceNote }: Props) {
   const ui = useUi()
   const visual = message.files.filter(isVisual)
   const others = message.files.filter(file => !isVisual(file))
@@ -46,7 +50,9 @@ export function Attached({ room, view, message }: Props) {
   return (
     <>
       {visual.length > 0 && <div class="album">{rowsOf(visual).map(row)}{progress(visual)}</div>}
-      {others.map((file, i) => <Card key={i} room={room} file={file} progress={progress([file])} />)}
+      {others.map((file, i) => VoiceNote && i === 0 && isVoiceNote(message)
+        ? <VoiceNote key={i} room={room} file={file} data={message.data as unknown} progress={progress([file])} />
+        : <Card key={i} room={room} file={file} progress={progress([file])} />)}
     </>
   )
 }

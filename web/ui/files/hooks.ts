@@ -1,19 +1,22 @@
 // The addresses of files, and the limits of uploads.
-import type { Chat, FileLimits, FileLink, Room } from '@madang/chat'
+import type { Chat, FileLimits, FileLink, Local, Room } from '@madang/chat'
 import { keepTrying } from '@madang/chat/parts'
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { useValue } from '../live'
 
 const lastLimits = new WeakMap<Chat, FileLimits>() // so that a room that opens without a connection takes files too
 
-// useFileLimits returns the limits if the user can send files.
-export function useFileLimits(chat: Chat): FileLimits | undefined {
+const limitsKey = 'file-limits'
+
+// useFileLimits returns the limits if the user can send files. With a store, they are also known after an offline launch.
+export function useFileLimits(chat: Chat, store?: Local): FileLimits | undefined {
   const isOnline = useValue(chat, c => c?.status === 'online')
-  const [limits, setLimits] = useState(lastLimits.get(chat))
+  const [limits, setLimits] = useState(() => lastLimits.get(chat) ?? store?.get(limitsKey) as FileLimits | undefined)
   useEffect(() => {
     if (!isOnline) return undefined
     return keepTrying(() => chat.fileLimits(), found => {
       lastLimits.set(chat, found)
+      store?.set(limitsKey, found)
       setLimits(found)
     })
   }, [chat, isOnline])

@@ -8,7 +8,7 @@ import {
   type CSSProperties,
   type ReactNode,
 } from 'react'
-import type { LinkTo, MountScreens, Part, ScreenOptions, Screens } from '../embedding.js'
+import type { Feature, LinkTo, MountScreens, Part, ScreenOptions, Screens } from '../embedding.js'
 import { keepTrying, loadPart } from '../parts/load.js'
 import { useChatIfAny, useUserState } from './provider.js'
 import { Slots, SlotStore, type MessageRenderer, type RoomNode } from './slots.js'
@@ -23,6 +23,8 @@ interface SharedProps {
   /** Draws the messages of any writer, by type. Their data can be any JSON. */
   memberMessageTypes?: Record<string, MessageRenderer> | undefined
   hide?: readonly Part[] | undefined
+  /** Enables the buttons for voice notes and forwarding. The default is none. */
+  features?: readonly Feature[] | undefined
   /** Pictures load from the node, from the page's origin, and from these. */
   pictureOrigins?: readonly string[] | undefined
   /** Without it, messages have no "Copy link". */
@@ -125,11 +127,11 @@ function Host(props: HostProps): ReactNode {
 }
 
 function optionsOf(props: HostProps): ScreenOptions {
-  const { room, hasList, seq, lang, texts, linkTo, hide = [], pictureOrigins = [], nodes } = props
+  const { room, hasList, seq, lang, texts, linkTo, features, hide = [], pictureOrigins = [], nodes } = props
   const serviceTypes = Object.keys(props.messageTypes ?? {})
   const memberTypes = Object.keys(props.memberMessageTypes ?? {}).filter(type => !serviceTypes.includes(type))
   const slots = Object.keys(nodes).filter(name => nodes[name] !== undefined)
-  return { room, hasList, seq, lang, texts, linkTo, hide, pictureOrigins, slots, serviceTypes, memberTypes }
+  return { room, hasList, seq, lang, texts, linkTo, hide, features, pictureOrigins, slots, serviceTypes, memberTypes }
 }
 
 /** useLoadedScreens loads the screens. After a failure it tries again by itself. */
