@@ -227,6 +227,22 @@ test('another room, a mute and a logout release the microphone, and only the log
   await microphone(page.getByRole('region', { name: room.name })).waitFor()
 })
 
+test('a note is sent although the user opens another room while it is encoded', async (t) => {
+  const { page, room } = await meet(t, 'Kim')
+  await page.evaluate(() => {
+    const { prototype } = window.OfflineAudioContext
+    const { decodeAudioData } = prototype
+    const held = new Promise((resolve) => { window.release = resolve })
+    prototype.decodeAudioData = function (bytes) { return held.then(() => decodeAudioData.call(this, bytes)) }
+  })
+  await record(page)
+  await button(page, 'Send voice message').click()
+  await open(page, 'dm~host-kim~kim')
+  await page.getByRole('region', { name: room.name }).waitFor({ state: 'detached' })
+  await page.evaluate(() => { window.release() })
+  assert.equal((await received(room)).type, 'voice')
+})
+
 test('a note goes into the open thread, and a room without files has no microphone', async (t) => {
   const { page, room } = await meet(t, 'Gus', { viewport: { width: 1000, height: 700 } })
   const { seq } = await room.post('question')

@@ -25,8 +25,8 @@ import { endOf } from './time'
 // Intent is what the next message does: answer a message or change one.
 export interface Intent { kind: 'reply' | 'edit'; message: Message }
 
-// RecorderSlot is what the composer gives to a recorder of voice notes.
-export interface RecorderSlot { send: (note: Draft) => void; field: RefObject<HTMLTextAreaElement | null> }
+// RecorderSlot is what the composer gives to a recorder of voice notes. send accepts a note that is still being encoded.
+export interface RecorderSlot { send: (note: Promise<Draft | undefined>) => unknown; field: RefObject<HTMLTextAreaElement | null> }
 
 // ComposerRecorder is the button that starts a recording, and the recorder while it is open.
 export interface ComposerRecorder { button: ComponentChildren; draw: ((slot: RecorderSlot) => ComponentChildren) | undefined }
@@ -107,12 +107,15 @@ function Field({ room, me, thread, label, gate, limits, recorder, intent, sent, 
     picked.value = []
     for (const [i, files] of (await groups).entries()) post(i === 0 ? text : '', replyTo, inRoom, files)
   }
-  const postNote = (note: Draft) => {
+  const postNote = async (encoding: Promise<Draft | undefined>) => {
     const replyTo = intent.peek()?.message.seq
-    const destination = thread ?? room
-    destination.send({ ...note, inRoom: alsoToRoom.value, ...replyTo && { replyTo } })
+    const inRoom = alsoToRoom.value
     intent.value = null
     alsoToRoom.value = false
+    const note = await encoding
+    if (!note) return
+    const destination = thread ?? room
+    destination.send({ ...note, inRoom, ...replyTo && { replyTo } })
     sent.value++
   }
   const change = (message: Message, text: string) => {

@@ -47,7 +47,7 @@ export function useRecorder(chat: Chat, place: string, limits: FileLimits | unde
     })
     if (!part || !button.isConnected || button.closest('.composer')?.querySelector('.recorder')) return
     const recording = new part.Recording(maxDuration)
-    unsent.value = slot => <part.Recorder key={recording} recording={recording} close={close} {...slot} />
+    unsent.value = slot => <part.Recorder key={recording} chat={chat} recording={recording} close={close} {...slot} />
   }
   const press = (event: MouseEvent) => void start(event.currentTarget as Element)
   return {

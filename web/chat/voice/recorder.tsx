@@ -1,8 +1,9 @@
 // The bar that replaces the text field while the user records a voice note and listens to it.
+import type { Chat } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
 import type { RecorderSlot } from '../../ui/composer'
-import { useTexts } from '../../ui/context'
+import { useOverlay, useTexts } from '../../ui/context'
 import { takeEscape } from '../../ui/escape'
 import { lengthOf } from '../../ui/files/kinds'
 import { hasTouch } from '../../ui/focus'
@@ -14,18 +15,19 @@ import { useVoiceTexts } from './texts'
 export { Recording } from './recording'
 
 interface Props extends RecorderSlot {
+  chat: Chat
   recording: Recording
   close: () => void // drops the recording
 }
 
 // Recorder stops the recording when it unmounts or is hidden. The recording stays available until close is called.
-export function Recorder({ recording, send, field, close }: Props) {
+export function Recorder({ chat, recording, send, field, close }: Props) {
   useVoiceStyles()
   const t = useTexts()
   const own = useVoiceTexts()
+  const { toast } = useOverlay()
   const bar = useRef<HTMLDivElement>(null)
   const result = useSignal<Note | Problem | undefined>(undefined)
-  const isSending = useSignal(false)
   const state = recording.state.value
   const elapsed = recording.elapsed.value
   const outcome = result.value
@@ -59,12 +61,6 @@ export function Recorder({ recording, send, field, close }: Props) {
   useLayoutEffect(() => {
     if (hadFocus) focusMainButton() // Play replaces Stop
   }, [outcome])
-  useLayoutEffect(() => {
-    if (!isSending.value || typeof outcome !== 'object') return
-    const { audio, duration, waveform } = outcome
-    send({ type: 'voice', data: { waveform }, files: [{ data: audio, name: 'voice-message.wav', duration }] })
-    leave()
-  }, [isSending.value, outcome])
 
   if (typeof outcome === 'string') {
     return (
@@ -74,9 +70,21 @@ export function Recorder({ recording, send, field, close }: Props) {
       </div>
     )
   }
+  // Encoding a long note takes seconds, in which the user may open another room.
   const submit = () => {
-    isSending.value = true
+    const { userChanges } = chat
+    const draftOf = (note: Note | Problem) => {
+      if (chat.userChanges !== userChanges) return undefined
+      if (typeof note === 'string') {
+        toast(() => own[note])
+        return undefined
+      }
+      const { audio, duration, waveform } = note
+      return { type: 'voice', data: { waveform }, files: [{ data: audio, name: 'voice-message.wav', duration }] }
+    }
     stop()
+    send(recording.result.then(draftOf))
+    leave()
   }
   const press = (event: KeyboardEvent) => {
     if (state === 'waiting' && takeEscape(event)) leave()

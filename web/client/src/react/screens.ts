@@ -23,7 +23,7 @@ interface SharedProps {
   /** Draws the messages of any writer, by type. Their data can be any JSON. */
   memberMessageTypes?: Record<string, MessageRenderer> | undefined
   hide?: readonly Part[] | undefined
-  /** Enables the buttons for voice notes and forwarding. The default is none. */
+  /** Enables the buttons for voice notes and forwarding. Both are disabled by default. */
   features?: readonly Feature[] | undefined
   /** Pictures load from the node, from the page's origin, and from these. */
   pictureOrigins?: readonly string[] | undefined
