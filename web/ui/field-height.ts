@@ -3,9 +3,13 @@ import type { RefObject } from 'preact'
 import { useLayoutEffect } from 'preact/hooks'
 
 export function fitHeight(field: HTMLTextAreaElement): void {
+  // The form keeps its height meanwhile. Otherwise the feed above it would grow, and the browser would clamp its scroll position.
+  const { form } = field
+  form?.style.setProperty('min-height', `${form.offsetHeight}px`)
   field.style.height = 'auto'
   // WebKit lays out a hidden frame without a width, so every letter would take a line.
   if (field.offsetWidth && innerWidth) field.style.height = `${field.scrollHeight + 2}px`
+  form?.style.removeProperty('min-height')
 }
 
 // useFittedHeight measures the field again when it appears or its width changes.
