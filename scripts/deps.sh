@@ -38,8 +38,9 @@ for what in "${@:-test}"; do
 	engines)
 		command -v firefox >/dev/null 2>&1 || need firefox-esr firefox-esr # Ubuntu has only the first name
 		need WebKitWebDriver webkit2gtk-driver
-		need xvfb-run xvfb
-		need xauth xauth
+		need chromedriver chromium-driver
+		need Xvfb xvfb
+		need xdotool xdotool
 		;;
 	chaos)
 		[ -x /usr/sbin/ip ] || [ -x /sbin/ip ] || need ip iproute2

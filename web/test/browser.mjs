@@ -4,11 +4,11 @@ import { delimiter, join } from 'node:path'
 import { chromium } from 'playwright-core'
 
 const browsers = ['chromium', 'chromium-browser', 'google-chrome']
-const args = [
+export const chromiumArgs = [
   '--disable-background-networking', '--disable-component-update', '--disable-sync', '--no-first-run', '--disable-quic', '--disable-gpu',
   '--use-fake-device-for-media-stream', '--use-fake-ui-for-media-stream', // a microphone that beeps, without a prompt
 ]
-if (process.getuid?.() === 0) args.push('--no-sandbox') // the sandbox refuses to run as root
+if (process.getuid?.() === 0) chromiumArgs.push('--no-sandbox') // the sandbox refuses to run as root
 
 // find returns the path of the first browser on PATH.
 async function find(names) {
@@ -24,7 +24,7 @@ async function find(names) {
 // start passes the options of a browser to open. Now and then Chromium crashes while it starts; that is not what is tested.
 async function start(names, open) {
   const executablePath = await find(names)
-  const attempt = () => open({ executablePath, args })
+  const attempt = () => open({ executablePath, args: chromiumArgs })
   return attempt().catch(attempt).catch(attempt)
 }
 

@@ -82,7 +82,7 @@ test('history loads in both directions and the text stays where it is', async (t
   const place = async () => (await bubble(page, 'number 1').boundingBox())?.y
   await until(async () => { // at the top, a late wheel event moves nothing
     await page.mouse.wheel(0, -3000)
-    return feed.evaluate((box) => box.scrollHeight + box.scrollTop - box.clientHeight <= 2) // the three values are rounded
+    return feed.evaluate((box) => box.scrollTop === 0)
   })
   const before = await place()
   room.send('and one more')

@@ -7,7 +7,7 @@ import { logIn } from '@madang/chat'
 import axe from 'axe-core'
 import { fillRoom, numbered } from './chats.mjs'
 import { start } from './madang.mjs'
-import { bubble, button, elsewhere, say } from './people.mjs'
+import { bubble, button, elsewhere, fromEnd, say } from './people.mjs'
 import { openPages, openPanel } from './support.mjs'
 import { shows, until } from './until.mjs'
 
@@ -84,7 +84,7 @@ test('the wheel moves the messages under a scroll lock, and the page at their en
     <script>document.addEventListener('wheel', (event) => event.deltaY < 0 && event.preventDefault(), { passive: false })</script>`)
   await bubble(page, 'number 40').waitFor()
   await say(page, 'the end')
-  await shows(() => page.locator('.feed').evaluate((feed) => feed.scrollTop), 0)
+  await shows(() => fromEnd(page), 0)
   for (const x of [700, 600]) { // Chromium spends the first gesture on a pixel that rounding has left.
     await page.mouse.move(x, 200)
     await page.mouse.wheel(0, 100)
@@ -92,7 +92,33 @@ test('the wheel moves the messages under a scroll lock, and the page at their en
   await until(() => page.evaluate(() => window.scrollY > 0))
   await page.mouse.move(500, 250)
   await page.mouse.wheel(0, -300)
-  await until(() => page.locator('.feed').evaluate((feed) => feed.scrollTop < -100))
+  await until(() => fromEnd(page).then((pixels) => pixels > 100))
+})
+
+test('the feed keeps its place when the page moves, hides or resizes the element, and while the user types', async (t) => {
+  const page = await visit(t, await chatOf(t, 'moe', numbered(45)))
+  await bubble(page, 'number 45').waitFor()
+  await say(page, 'the end')
+  const chat = page.locator('madang-chat')
+  const change = async (work) => {
+    await chat.evaluate(work)
+    await page.evaluate(() => new Promise((done) => { window.requestAnimationFrame(() => window.requestAnimationFrame(done)) }))
+  }
+  for (const [pixels, resize] of [[0, (it) => { it.style.height = '400px' }], [300, (it) => { it.style.height = '500px' }]]) {
+    await page.locator('.feed').evaluate((feed, by) => { feed.scrollTop -= by }, pixels)
+    await change(() => {})
+    for (const work of [(it) => { document.body.append(it) }, resize]) {
+      await change(work)
+      await shows(() => fromEnd(page), pixels)
+    }
+    await change((it) => { it.style.display = 'none' })
+    await change((it) => { it.style.display = '' })
+    await shows(() => fromEnd(page), pixels)
+    await page.locator('textarea').fill('a\nb\nc\nd')
+    await page.keyboard.type('ef')
+    await change(() => {})
+    await shows(() => fromEnd(page), pixels)
+  }
 })
 
 test('a message is read only when its row shows', async (t) => {

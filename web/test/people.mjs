@@ -36,6 +36,11 @@ export async function openBrowser(url) {
   }
 }
 
+// fromEnd returns by how many pixels the feed is scrolled up, in either direction of its column.
+export const fromEnd = (page) => page.locator('.feed').evaluate((feed) => (
+  Math.abs(Math.round(feed.firstElementChild.getBoundingClientRect().bottom - feed.getBoundingClientRect().bottom))
+))
+
 // write sends a message and waits until it is in the feed.
 export async function write(page, text) {
   await page.locator('textarea').fill(text)

@@ -1,4 +1,4 @@
-// The messages of a room. The scroller is a reversed column, so rows that are added above move nothing, in any browser.
+// The messages of a room. Only a part of the loaded ones is in the page, and it moves as the reader scrolls.
 import type { Feed as View, Message, Thread } from '@madang/chat'
 import { isSameDay, rowsOf, sharesName, sharesTime, type FeedRows } from '@madang/chat/display'
 import type { Signal } from '@preact/signals'
@@ -8,6 +8,7 @@ import { IconButton } from './icons'
 import { onLongPress } from './long-press'
 import { Row } from './message'
 import { hasTools, type Actions, type RowProps } from './row-props'
+import { Scroller } from './scroller'
 import { showMenu } from './tools'
 import { isEndUncovered, isFaded } from './visibility'
 
@@ -36,11 +37,10 @@ interface State {
   marked: number | null    // seq of the message to which the reader has jumped
 }
 
-interface Place { key: string; top: number }
-
 export class Feed extends Component<Props, State> {
   override state: State = { last: null, active: null, marked: null }
   private readonly scroller = createRef<HTMLDivElement>()
+  private position: Scroller | undefined
   private loading = false
   private reading = 0 // timer of the read mark
   private newestShown = 0 // highest seq that has been in the page
@@ -51,6 +51,10 @@ export class Feed extends Component<Props, State> {
   private readonly screenWatcher = new IntersectionObserver(changes => {
     this.isOnScreen = changes.at(-1)?.isIntersecting ?? false
     this.markRead()
+  })
+  private readonly sizeWatcher = new ResizeObserver(() => {
+    this.steady()
+    this.leaveEnd() // rows that are added below cause no scroll event
   })
   private stops: (() => void)[] = []
   private hasFailed = false // the last page did not load; only the reader's scrolling tries again
@@ -77,6 +81,9 @@ export class Feed extends Component<Props, State> {
     this.stops = [view.on('change', update), actions.room.on('change', update), sent.subscribe(update)]
     if (target) this.stops.push(target.subscribe(update))
     if (this.scroller.current) {
+      this.position = new Scroller(this.scroller.current)
+      this.position.toEnd()
+      for (const box of [this.scroller.current, ...this.scroller.current.children]) this.sizeWatcher.observe(box)
       this.screenWatcher.observe(this.scroller.current)
       this.stops.push(onLongPress(this.scroller.current, '.bubble', this.held))
     }
@@ -91,36 +98,41 @@ export class Feed extends Component<Props, State> {
     for (const stop of this.stops) stop()
     this.kept?.release?.()
     this.screenWatcher.disconnect()
+    this.sizeWatcher.disconnect()
     document.removeEventListener('visibilitychange', this.markRead)
     window.removeEventListener('focus', this.markRead)
     clearTimeout(this.reading)
   }
 
-  // Before each update the place of the first visible row is noted, so that rows added or removed below do not move the text
-  // that somebody reads. At the newest message the view follows by itself.
-  override getSnapshotBeforeUpdate(_: Props, old: State): Place | null {
-    const box = this.scroller.current
-    if (!box || (old.last === null && !this.hadNewer)) return null
-    const top = box.getBoundingClientRect().top
-    for (const row of this.rows()) {
-      const place = row.getBoundingClientRect()
-      if (place.bottom > top && row.dataset.key) return { key: row.dataset.key, top: place.top }
-    }
+  override getSnapshotBeforeUpdate(_: Props, old: State): null {
+    this.steady(old)
+    this.position?.reset() // WebKit can clamp the position between the removal of rows and the addition of others
     return null
   }
 
-  override componentDidUpdate(_: Props, __: State, place: Place | null): void {
-    const box = this.scroller.current
-    const row = place && this.rows().find(r => r.dataset.key === place.key)
-    if (box && row) {
-      const moved = row.getBoundingClientRect().top - place.top
-      if (Math.abs(moved) > 1) box.scrollTop += moved
-    }
+  override componentDidUpdate(_: Props, old: State): void {
+    this.steady(old)
     this.arrive()
     this.hadNewer = this.props.view.hasNewer
         this.fill()
     this.keepPlace()
     this.markRead()
+  }
+
+  // steady keeps the text that somebody reads in place. At the newest message the feed follows its end instead.
+  private steady({ last }: State = this.state): void {
+    this.position?.steady(last === null && !this.hadNewer)
+  }
+
+  private readonly attached = (event: Event): void => {
+    if (event.target !== this.scroller.current || this.scroller.current?.scrollTop) return
+    this.position?.reset()
+    this.steady()
+  }
+
+  // leaveEnd stops following the end when the reader is above it.
+  private leaveEnd(): void {
+    if (this.state.last === null && (this.position?.fromEnd ?? 0) > nearEnd) this.setState({ last: this.messages.at(-1)?.key ?? null })
   }
 
   // keepPlace asks the view to keep the messages on the screen, however many others arrive.
@@ -138,11 +150,12 @@ export class Feed extends Component<Props, State> {
   // fill adds messages at an end of the rows, where the browser sends no more scroll events. Folded events may not even fill the screen.
   private fill(): void {
     const box = this.scroller.current
-    if (!box?.clientHeight || this.hasFailed) return
+    if (!box?.clientHeight || !this.position || this.hasFailed) return
+    const { fromStart, fromEnd } = this.position
     const { view } = this.props
     const isAbove = this.state.last !== null
-    const needsNewer = (this.hadNewer || isAbove) && box.scrollTop > -nearEnd
-    const needsOlder = isAbove && this.part().start > 0 && box.scrollHeight + box.scrollTop < 2 * box.clientHeight
+    const needsNewer = (this.hadNewer || isAbove) && fromEnd < nearEnd
+    const needsOlder = isAbove && this.part().start > 0 && fromStart < box.clientHeight
     const isShort = view.hasOlder && !view.hasNewer && box.scrollHeight <= box.clientHeight
     if (needsNewer || needsOlder || isShort) this.scrolled()
   }
@@ -167,26 +180,18 @@ export class Feed extends Component<Props, State> {
       const end = messages[index + step]
       this.setState({ last: end?.key ?? null, marked: wanted.seq }, () => {
         const row = this.rows().find(r => r.dataset.seq === String(wanted.seq))
-        if (row) this.scrollTo(row, 0.5)
+        if (row) this.position?.show(row, 0.5)
         actions.ui.offerFocus(row)
       })
     } else if (this.atStart && messages.length && !this.props.isLoading) {
       this.atStart = false
       const first = line > 0 && this.state.last === null && this.scroller.current?.querySelector('.new-line')
-      if (first && first.getBoundingClientRect().top < (this.scroller.current?.getBoundingClientRect().top ?? 0)) this.scrollTo(first, 0)
+      if (first && first.getBoundingClientRect().top < (this.scroller.current?.getBoundingClientRect().top ?? 0)) this.position?.show(first, 0)
     }
   }
 
-  // scrollTo moves an element to the top (0) or the middle (0.5) of the feed. scrollIntoView would also scroll a host page.
-  private scrollTo(element: Element, position: number): void {
-    const box = this.scroller.current
-    if (!box) return
-    const { top, height } = element.getBoundingClientRect()
-    box.scrollTop += top - box.getBoundingClientRect().top - Math.max(0, box.clientHeight - height) * position
-  }
-
   private readonly toEnd = (): void => {
-    this.setState({ last: null, marked: null }, () => { this.scroller.current?.scrollTo({ top: 0 }) })
+    this.setState({ last: null, marked: null }, () => { this.position?.toEnd() })
   }
 
   // toNewest shows the newest messages, also those that came while older ones were read.
@@ -199,16 +204,16 @@ export class Feed extends Component<Props, State> {
   private readonly scrolled = (): void => {
     const box = this.scroller.current
     const { messages, props: { view } } = this
-    if (!box) return
+    if (!box || !this.position) return
+    this.steady()
     const { start, end } = this.part()
-    const fromEnd = -box.scrollTop
-    const fromStart = box.scrollHeight - box.clientHeight - fromEnd
+    const { fromStart, fromEnd } = this.position
     if (fromStart < box.clientHeight) {
       if (start > 0) this.setState({ last: messages[Math.max(end - step, Math.min(maxRows, messages.length)) - 1]?.key ?? null })
       else if (view.hasOlder) this.load(() => view.older())
     }
     if (fromEnd > nearEnd) {
-      if (this.state.last === null) this.setState({ last: messages.at(-1)?.key ?? null })
+      this.leaveEnd()
     } else if (end < messages.length) {
       this.setState({ last: messages[end + step]?.key ?? null })
     } else if (view.hasNewer) {
@@ -363,7 +368,7 @@ this.loading = false
       <div class="feed-frame">
         <div
           class="feed" ref={this.scroller} onScroll={this.scrolled} onPointerOver={this.activate} onFocusIn={this.activate}
-          onClick={this.activate} onPointerLeave={this.deactivate} onKeyDown={this.walk}
+          onClick={this.activate} onPointerLeave={this.deactivate} onKeyDown={this.walk} onAnimationStart={this.attached}
         >
           <div class={thread ? 'rows rows-thread' : 'rows'} role="feed" aria-label={t.messages} aria-busy={this.loading}>
             {this.rowProps.map(row => <Row key={row.message.key} {...row} />)}

@@ -10,7 +10,7 @@ import { untilStored } from '../browser-storage.mjs'
 import { fillRoom, numbered, openChat } from '../chats.mjs'
 import { start } from '../madang.mjs'
 import { newProject, run, web } from '../package.mjs'
-import { bubble, button, say, write } from '../people.mjs'
+import { bubble, button, fromEnd, say, write } from '../people.mjs'
 import { openPages } from '../support.mjs'
 import { shows, until } from '../until.mjs'
 
@@ -65,7 +65,6 @@ async function order(t, id, members, texts) {
 
 const rowOf = (page, room) => page.locator('.room-row', { hasText: room.id })
 const writersOf = (room, text) => room.messages.filter(({ data }) => data.text === text).map(({ from }) => from.id)
-const scrollOf = (page) => page.locator('.feed').evaluate((feed) => feed.scrollTop)
 const colorOf = (place) => place.evaluate((element) => window.getComputedStyle(element).color)
 
 async function tabTo(page, place, key = 'Tab') {
@@ -134,12 +133,12 @@ for (const host of ['vue', 'react']) {
     await page.locator('.send').tap()
     await shows(() => writersOf(room, 'on my way'), [user])
     await shows(async () => Number(await page.locator('#badge').textContent()), 0)
-    await shows(() => scrollOf(page), 0)
+    await shows(() => fromEnd(page), 0)
     await page.mouse.move(280, 300)
     await page.mouse.wheel(0, -100)
-    await shows(() => scrollOf(page), -100)
+    await shows(() => fromEnd(page), 100)
     await swipeDown(page)
-    await until(async () => await scrollOf(page) < -250)
+    await until(async () => await fromEnd(page) > 250)
     await button(page, 'Close the chat').tap()
     await page.locator('textarea').waitFor({ state: 'hidden' })
   })
