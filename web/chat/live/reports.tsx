@@ -69,7 +69,8 @@ function Reported({ scene, report, resolved }: { scene: Connected; report: Repor
   return (
     <div role="group" aria-label={t.said(nameOf(user, t), quote)}>
       <p>
-        <b dir="auto">{nameOf(user, t)}</b> <span class="hint">{own.reportCount(String(report.count))}</span>
+        <b dir="auto">{nameOf(user, t)}</b>{' '}
+        <span class="hint">{own.reportCount(String(report.count), report.count)}</span>
       </p>
       <Quote text={quote} />
       {Object.entries(labels).map(([action, label]) => (

@@ -61,8 +61,9 @@ function Viewers({ scene }: { scene: Scene }) {
   const own = useLiveTexts()
   const count = useValue(room, () => room.viewers).toLocaleString(useTexts().locale)
   if (room.viewers === 0) return null
+  const label = own.viewers(count, room.viewers)
   return (
-    <span class="viewers" role="img" aria-label={own.viewers(count)} title={own.viewers(count)}>
+    <span class="viewers" role="img" aria-label={label} title={label}>
       <Icon name="people" />
       {count}
     </span>

@@ -3,10 +3,13 @@ import { useMemo } from 'preact/hooks'
 import { useTexts } from '../../ui/context'
 import { withOwn } from '../../ui/texts/own'
 
+// The number selects the plural form. It comes second, because the texts of apps expect the formatted count first.
+type Count = [shown: string, count: number]
+
 const en = {
   title: 'Live chat',
   replay: 'Chat replay',
-  viewers: (count: string) => `Watching: ${count}`,
+  viewers: (...[shown]: Count) => `Watching: ${shown}`,
   empty: 'No messages yet.',
   logIn: 'Log in to chat',
   connecting: 'Connecting…',
@@ -25,7 +28,7 @@ const en = {
   tools: 'Moderator tools',
   reports: 'Reports',
   noReports: 'No open reports.',
-  reportCount: (count: string) => `Reports: ${count}`,
+  reportCount: (...[shown]: Count) => `Reports: ${shown}`,
   dismiss: 'Dismiss',
   minLevel: 'Who can write',
   everyone: 'Everyone',

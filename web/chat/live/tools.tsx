@@ -34,7 +34,12 @@ function Shield({ scene }: { scene: Connected }) {
   return (
     <>
       {reports && (
-        <span class="badge open-reports" role="img" aria-label={own.reportCount(reports)} title={own.reports}>
+        <span
+          class="badge open-reports"
+          role="img"
+          aria-label={own.reportCount(reports, parseInt(reports))}
+          title={own.reports}
+        >
           {reports}
         </span>
       )}
