@@ -21,4 +21,4 @@ export function useConsole(): Console {
   return found
 }
 
-export const useTexts = (): Texts => textsFor(useUi().language.value)
+export const useTexts = (): Texts => textsFor(useUi().texts.value.code)

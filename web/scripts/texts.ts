@@ -34,7 +34,9 @@ export const earlyTranslation = (choice: string): Plugin => ({
         return code ? [[code, root + file.fileName]] : []
       })
       const script = `try {
-        const file = new Map(${JSON.stringify(files.sort())}).get((${choice} ?? navigator.language).split("-")[0]);
+        const files = new Map(${JSON.stringify(files.sort())}), choice = ${choice};
+        const codes = (choice ? [choice] : navigator.languages).map(tag => tag.split(/[-_]/)[0].toLowerCase());
+        const file = files.get(codes.find(code => code === "en" || files.has(code)));
         if (file) fetch(file).then(response => response.blob()).catch(() => {})
       } catch {}`
       return html.replace('</script>', () => `;${script.replace(/\n */g, '')}</script>`)

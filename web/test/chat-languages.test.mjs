@@ -5,9 +5,11 @@ import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { after, afterEach, before, test } from 'node:test'
+import { logIn } from '@madang/chat'
 import { untilPageSaved } from './browser-storage.mjs'
 import { start } from './madang.mjs'
 import { button, elsewhere, openBrowser, say } from './people.mjs'
+import { deskAdmin } from './support.mjs'
 import { shows } from './until.mjs'
 
 let node, browser
@@ -117,6 +119,59 @@ test('the element loads only the language of its attribute, and the texts of the
   await heading(page, 'Oi')
   await button(page, 'Começar').waitFor()
   assert.deepEqual([...codes], ['pt'])
+})
+
+const prefer = (...languages) => (page) => page.addInitScript((value) => {
+  Object.defineProperties(window.navigator, { languages: { value }, language: { value: value[0] } })
+}, languages)
+
+test('each page shows the first language of the browser that it has, and requests no other', async (t) => {
+  const codes = new Set()
+  const page = await browser.visit({ ...quiet, prepare: (it) => {
+    watchLanguages(it, codes)
+    return prefer('nl', 'de-CH', 'ko', 'en')(it)
+  } })
+  await heading(page, 'Willkommen')
+  await button(page, 'English').click()
+  await button(page, 'Deutsch').waitFor()
+  assert.deepEqual([...codes], ['de'])
+  await page.evaluate(() => { window.localStorage.clear() })
+  for (const path of ['console/', 'support/inbox/?desk=shop']) {
+    await page.goto(`${node.url}/${path}`)
+    await button(page, '로그인').waitFor()
+  }
+  await page.goto(await startSite(t, `<script src="${node.url}/support/loader.js" data-desk="shop"></script>`))
+  await button(page, 'Support-Chat').click()
+  await page.frameLocator('iframe').getByLabel(textsIn('de').write).waitFor()
+
+  await heading(await browser.visit({ ...quiet, prepare: prefer('nl', 'en-GB', 'de') }), 'Welcome')
+})
+
+test('the texts of an app or a desk keep the first language of the browser', async (t) => {
+  const origin = await startSite(t, `<script type="module" src="${node.url}/lib/element.js"></script><madang-chat></madang-chat>`)
+  const page = await browser.visit({ origin, prepare: prefer('he', 'de') })
+  await heading(page, 'Willkommen')
+  await page.locator('madang-chat').evaluate((chat) => { chat.texts = { welcome: 'שלום' } })
+  await page.locator('.frame[lang=he][dir=rtl]').getByText('שלום').waitFor()
+
+  const admin = await deskAdmin(t, node.url)
+  await admin.call('state.set', { room: 'desk', key: 'settings', data: { texts: { he: { write: 'כתבו הודעה' } } } })
+  await page.goto(await startSite(t, `<script src="${node.url}/support/loader.js" data-desk="shop"></script>`))
+  await button(page, 'Support-Chat').click()
+  await page.frameLocator('iframe').getByLabel('כתבו הודעה').waitFor()
+})
+
+test('a tag such as ru_RU selects plurals, also for the count of viewers', async (t) => {
+  const { token } = await logIn(node.url, 'ira', 'x')
+  await (await elsewhere(t, node.url, 'oleg')).room('lobby').open()
+  const origin = await startSite(t, `<script type="module" src="${node.url}/lib/live.js"></script>
+    <madang-chat layout="live" room="lobby" lang="ru_RU" token="${token}"></madang-chat>`)
+  const page = await browser.visit({ origin })
+  const setText = (text) => page.locator('madang-chat').evaluate((chat, viewers) => { chat.texts = { live: { viewers } } }, text)
+  await setText({ one: '{0} зритель', few: '{0} зрителя', other: '{0} зрителей' })
+  await page.locator('.frame[lang=ru-RU]').getByRole('img', { name: '2 зрителя' }).waitFor()
+  await page.locator('madang-chat').evaluate((chat) => { chat.texts = { 'live.viewers': (shown, n) => `${typeof shown} ${typeof n}` } })
+  await page.getByRole('img', { name: 'string number' }).waitFor()
 })
 
 test('the element takes Ctrl+K only while it has the focus, also from an Arabic keyboard', async (t) => {

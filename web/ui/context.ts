@@ -7,7 +7,7 @@ import type { Extensions } from './extensions'
 import { keep, kept } from './memory'
 import { Overlay } from './overlay'
 import { textsFor, type Texts, type Translations } from './texts'
-import { primaryLanguage } from './texts/locale'
+import { browserLanguage, primaryLanguage, standardTag } from './texts/locale'
 import type { OwnTexts } from './texts/own'
 
 export interface Place {
@@ -17,7 +17,8 @@ export interface Place {
   drafts?: Drafts         // replaces the drafts that the browser stores under the scope
 }
 
-export const preferredLanguage = (): string => kept('language') ?? navigator.language
+// preferredLanguage returns the user's choice, or '' to follow the browser.
+export const preferredLanguage = (): string => kept('language') ?? ''
 
 export class Ui {
   readonly language = signal(preferredLanguage())
@@ -25,9 +26,9 @@ export class Ui {
   private lastShown: { language: string; translation: OwnTexts | undefined } | undefined
   // The last language stays while the next one loads. Before the first one, the frame is empty.
   readonly shown = computed(() => {
-    const language = this.language.value
+    const language = standardTag(this.language.value || browserLanguage((code, tag) => this.hasTexts(code, tag)))
     const translation = this.translations(primaryLanguage(language))
-    if (translation !== 'loading') this.lastShown = { language, translation }
+    if (translation !== 'loading') this.lastShown = { language, translation: translation === 'late' ? undefined : translation }
     return this.lastShown
   })
   readonly texts = computed(() => {
@@ -44,6 +45,14 @@ export class Ui {
     this.drafts = place.drafts ?? new Drafts(place.scope)
     this.node = signal(place.url)
   }
+
+  // An app's own texts do not name their language, so they count for any.
+  private hasTexts(code: string, tag: string): boolean {
+    return !!(this.extensions.value.texts ?? this.storedTexts?.(code, tag) ?? this.translations(code))
+  }
+
+  // storedTexts returns the texts that the node has for a language.
+  protected storedTexts?(code: string, tag: string): OwnTexts | undefined
 
   // chooseLanguage sets the language and keeps it for later visits.
   chooseLanguage(code: string): void {

@@ -23,6 +23,11 @@ test.each([
   expect(textsIn(language, locale).shortDate(afternoon, false)).toBe(date)
 })
 
+test('a locale may have an underscore', () => {
+  const t = textsFrom({ members: { few: '{0} участника', other: '{0} участников' } }, 'ru_RU')
+  expect(t.members(3)).toBe('3 участника')
+})
+
 test('an app adds a language from JSON, and missing keys stay English', () => {
   const t = textsFrom({ members: { one: '{0} lid', other: '{0} leden' }, 'events.left': '{0} is weg' }, 'nl')
   expect([t.members(1), t.members(1000), t.events.left('Ann'), t.send]).toEqual([

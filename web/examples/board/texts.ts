@@ -85,4 +85,4 @@ const ko: typeof en = {
   minutes: n => `${n}분 전`,
 }
 
-export const t = navigator.language.startsWith('ko') ? ko : en
+export const t = navigator.languages.find(tag => /^(en|ko)\b/.test(tag))?.startsWith('ko') ? ko : en

@@ -9,7 +9,7 @@ const patience = 4000 // ms from the frame's load event to the panel's answer
 
 const { src, dataset } = document.currentScript as HTMLScriptElement
 const address = new URL(`panel/?desk=${dataset.desk ?? ''}`, src)
-const language = dataset.lang ?? (document.documentElement.lang || navigator.language)
+const language = dataset.lang ?? (document.documentElement.lang || undefined)
 const texts = textsOf(language)
 const { label = texts.label, failure = texts.failure } = dataset
 const deskKey = `madang:${address.href}`
@@ -73,7 +73,7 @@ function load(): void {
   const created = frame = create('iframe')
   created.title = label
   created.allow = 'clipboard-write; fullscreen'
-  created.src = `${address.href}&lang=${language}`
+  created.src = `${address.href}&lang=${language ?? ''}`
   created.onload = () => {
     post()
     setTimeout(() => {

@@ -4,7 +4,7 @@ import type { Extensions, MessageAction, PlainMessage } from '../../ui/extension
 export interface PageState {
   isOpen: boolean
   page: string
-  language: string
+  language?: string | undefined // missing if the site names none; the panel then follows the browser
   theme: string | undefined
   identity: string | undefined
   mustReset: boolean // the panel forgets its visitor before it applies the rest

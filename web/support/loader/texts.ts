@@ -1,5 +1,5 @@
 // The texts that the loader needs before the panel has loaded its language.
-import { primaryLanguage } from '../../ui/texts/locale'
+import { browserLanguage, primaryLanguage } from '../../ui/texts/locale'
 
 const texts: Partial<Record<string, [label: string, failure: string]>> = {
   ar: ['الدردشة مع الدعم', 'الدردشة غير متاحة.'],
@@ -12,8 +12,8 @@ const texts: Partial<Record<string, [label: string, failure: string]>> = {
   zh: ['在线客服', '聊天暂不可用。'],
 }
 
-export function textsOf(language: string): { label: string; failure: string } {
-  const known = texts[primaryLanguage(language)]
+export function textsOf(language: string | undefined): { label: string; failure: string } {
+  const known = texts[primaryLanguage(language || browserLanguage(code => code in texts))]
   const [label, failure] = Array.isArray(known) ? known : ['Support chat', 'The chat is not available.']
   return { label, failure }
 }

@@ -53,7 +53,7 @@ addEventListener('message', ({ source, origin, data, ports: [port] }: MessageEve
     ui.overlay.clear()
     visit.reset()
   }
-  ui.language.value = data.language ?? navigator.language
+  ui.language.value = data.language ?? ''
   document.documentElement.setAttribute('theme', data.theme ?? 'auto')
   visit.page = data.page.replace(/#.*/, '').slice(0, longestPage)
   visit.identify(data.identity)

@@ -42,6 +42,11 @@ export class PanelUi extends Ui {
     this.language.value = new URLSearchParams(location.search).get('lang') ?? this.language.value
     this.drafts = new VisitDrafts(visit)
   }
+
+  protected override storedTexts(code: string, tag: string) {
+    const all = this.info.value?.texts
+    return all?.[tag] ?? all?.[code]
+  }
 }
 
 export const usePanelTexts = (): PanelTexts => useTexts() as PanelTexts

@@ -6,7 +6,8 @@ import { withOwn, type Language, type OwnTexts } from './own'
 export type Texts = typeof en & Language
 
 // Translations returns the built-in texts of a language, if the page has them. It may read signals.
-export type Translations = (code: string) => OwnTexts | 'loading' | undefined
+// They are late if they have failed to load, or take so long that English is shown meanwhile.
+export type Translations = (code: string) => OwnTexts | 'loading' | 'late' | undefined
 
 export function textsFor(wanted: string, translation?: OwnTexts, own?: OwnTexts): Texts {
   const language = languageFor(wanted, translation, own)

@@ -3,9 +3,17 @@ import type { Language, OwnTexts } from './own'
 
 export const primaryLanguage = (tag: string): string => tag.replace(/[-_].*/, '').toLowerCase()
 
+// standardTag turns a locale of POSIX, Java or PHP, such as ru_RU.UTF-8, into a language tag.
+export const standardTag = (tag: string): string => tag.replace(/[.@].*/, '').replaceAll('_', '-')
+
+// browserLanguage returns the first of the user's languages that is English or has texts.
+export const browserLanguage = (hasTexts: (code: string, tag: string) => boolean): string =>
+  navigator.languages.find(tag => primaryLanguage(tag) === 'en' || hasTexts(primaryLanguage(tag), tag)) ??
+  navigator.language
+
 function validTag(tag: string): string | undefined {
   try {
-    return new Intl.Locale(tag).baseName
+    return new Intl.Locale(standardTag(tag)).baseName
   } catch {
     return undefined // Intl would refuse this tag in each date.
   }

@@ -24,7 +24,7 @@ const states = new Map<string, State>()
 function load(file: () => Promise<{ default: OwnTexts }>): State {
   const state: State = signal('loading')
   const stopWaiting = () => {
-    if (state.peek() === 'loading') state.value = undefined
+    if (state.peek() === 'loading') state.value = 'late'
   }
   setTimeout(stopWaiting, patience)
   keepTrying(file, loaded => (state.value = loaded.default), stopWaiting)

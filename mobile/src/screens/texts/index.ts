@@ -26,7 +26,8 @@ export function systemLanguage(): Language {
 }
 
 /** textsFrom makes texts from JSON in the form of the package's texts/en.json. Missing keys stay English. */
-export function textsFrom(json: Record<string, unknown>, locale: string): Texts {
+export function textsFrom(json: Record<string, unknown>, tag: string): Texts {
+  const locale = tag.replace(/_/g, '-') // Native modules report locales such as ru_RU.
   const numbers = new Intl.NumberFormat(locale)
   const rules: TextRules = {
     pluralOf: pluralRule(primaryLanguage(locale)),
