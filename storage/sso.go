@@ -14,7 +14,8 @@ import (
 // Single sign-on has two records. Each authentication reads the SSOAccount in the user's record. Only the leader reads
 // the Grant, whose token may have kilobytes.
 
-// maxNonces is the number of recent logins of an account whose repetition is refused. A provider's code expires in minutes.
+// maxNonces is the number of recent logins of an account whose repetition is refused. A provider's code expires in
+// minutes.
 const maxNonces = 16
 
 // SSOAccount binds an account to one person at an OpenID provider.
@@ -25,7 +26,7 @@ type SSOAccount struct {
 
 	LastLogin uint64 `cbor:"4,keyasint"`           // its number; a node that gets a token with a higher one is behind
 	Expired   uint64 `cbor:"5,keyasint,omitempty"` // the logins up to this number have expired
-	RefusedAt int64  `cbor:"6,keyasint,omitempty"` // log time; 0 = the provider has not refused the user since the last login
+	RefusedAt int64  `cbor:"6,keyasint,omitempty"` // log time; 0 = no refusal by the provider since the last login
 }
 
 // HasLogins reports whether some login by single sign-on may be valid. a may be nil.

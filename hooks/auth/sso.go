@@ -38,7 +38,8 @@ func (p ProviderClaims) Text(path string) string {
 // Has reports whether a claim is the text, number or boolean want, or is a list that contains it.
 func (p ProviderClaims) Has(path, want string) bool { return claims(p).has(path, want) }
 
-// Subject returns what identifies the user at an issuer. Entra's sub differs between app registrations, and its oid does not.
+// Subject returns what identifies the user at an issuer. Entra's sub differs between app registrations, and its oid
+// does not.
 func (p ProviderClaims) Subject(issuer string) string {
 	if EntraTenant(issuer) != "" {
 		return p.Text("tid") + "/" + cmp.Or(p.Text("oid"), p.Text(claimSubject))
@@ -90,7 +91,8 @@ func (c *Chain) isBound(ns, user, subject string) (bool, *Refusal) {
 }
 
 // SSOUser returns the user id for a subject of the provider. If auth.jwt has the same issuer, that is the id of its
-// tokens, which name no support desk. An existing account keeps its id when that setting changes. The error is a *Refusal.
+// tokens, which name no support desk. An existing account keeps its id when that setting changes. The error is a
+// *Refusal.
 func (c *Chain) SSOUser(ns, subject string, p ProviderClaims) (string, error) {
 	if err := c.CheckNamespace(ns); err != nil {
 		return "", err
@@ -222,8 +224,8 @@ func (c *Chain) renewSSO(id Identity, t token, use func(Renewal) (Renewed, error
 	return c.issueSSO(id, until)
 }
 
-// checkSSO returns the identity of a login by single sign-on with its current role. Only the provider makes admins here:
-// auth.admins lists names, and a user of the provider may be able to choose theirs.
+// checkSSO returns the identity of a login by single sign-on with its current role. Only the provider makes admins
+// here: auth.admins lists names, and a user of the provider may be able to choose theirs.
 func (c *Chain) checkSSO(id Identity) (Identity, *Refusal) {
 	id.Method, id.Admin, id.Auditor = MethodOIDC, false, false
 	u, refusal := c.account(id.Namespace, id.User)

@@ -263,8 +263,8 @@ func (p *provider) verify(ctx context.Context, token *oauth2.Token) (person, err
 	return who, nil
 }
 
-// complete adds the claims of the userinfo endpoint if the name or a claim of a rule is missing. Okta and Authelia leave
-// such claims out of the ID token. It fails only if a rule needs the endpoint.
+// complete adds the claims of the userinfo endpoint if the name or a claim of a rule is missing. Okta and Authelia
+// leave such claims out of the ID token. It fails only if a rule needs the endpoint.
 func (p *provider) complete(ctx context.Context, token *oauth2.Token, claims auth.ProviderClaims) error {
 	switch {
 	case !p.hasUserInfo():

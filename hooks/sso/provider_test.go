@@ -34,7 +34,8 @@ func discoverFrom(issuer string, document map[string]any) (*provider, ed25519.Pr
 		"jwks_uri": issuer + "/keys", "id_token_signing_alg_values_supported": []string{"EdDSA"},
 	}
 	maps.Copy(whole, document)
-	client := &http.Client{Transport: documents{"/openid-configuration": whole, "/keys": map[string]any{"keys": []any{key}}}}
+	keys := map[string]any{"keys": []any{key}}
+	client := &http.Client{Transport: documents{"/openid-configuration": whole, "/keys": keys}}
 	cfg := &Config{Issuer: issuer, ClientID: "madang", RedirectURL: func() string { return CallbackPath }}
 	p, err := discover(cfg, client)
 	return p, private, err

@@ -28,8 +28,8 @@ const (
 	commitPatience = time.Minute
 )
 
-// KeepGrants asks the provider about each logged-in user, until ctx ends. Only the leader may run it, because a provider
-// that rotates refresh tokens treats a second use as theft.
+// KeepGrants asks the provider about each logged-in user, until ctx ends. Only the leader may run it, because a
+// provider that rotates refresh tokens treats a second use as theft.
 func (s *Service) KeepGrants(ctx context.Context) {
 	for clock.Sleep(ctx, min(s.cfg.RefreshInterval/4, maxScanPause)) {
 		s.scanGrants(ctx)
@@ -138,7 +138,8 @@ func (s *Service) keepGrant(ctx context.Context, k storage.UserKey, g *storage.G
 	return nil
 }
 
-// refreshedClaims returns the user's claims after a refresh, or nil if the provider offers none. The ID token is optional there.
+// refreshedClaims returns the user's claims after a refresh, or nil if the provider offers none. The ID token is
+// optional there.
 func (p *provider) refreshedClaims(
 	ctx context.Context, token *oauth2.Token, subject string,
 ) (auth.ProviderClaims, error) {
@@ -168,7 +169,8 @@ func (s *Service) isUsed(k storage.UserKey, g *storage.Grant) (bool, error) {
 }
 
 func (s *Service) refuse(ctx context.Context, k storage.UserKey, g *storage.Grant, reason string) error {
-	s.log.Info("the provider no longer confirms a user, so they must log in again", "user", k.NS+"/"+k.User, "reason", reason)
+	s.log.Info("the provider no longer confirms a user, so they must log in again",
+		"user", k.NS+"/"+k.User, "reason", reason)
 	return s.commit(ctx, &command.SSOEnd{Key: k, Version: g.Version, IsRefused: true})
 }
 

@@ -38,7 +38,8 @@ func TestOpenIssuersNeedALimit(t *testing.T) {
 func TestMatchEmail(t *testing.T) {
 	for address, want := range map[string]bool{
 		"ann@kim.example": true, "Ann@KIM.example": true, "ann@mail.kim.example": false, "ann@notkim.example": false,
-		"ann@kim.example@evil.example": false, "ann@evil.example@kim.example": false, "ann@\u212aim.example": false, "": false,
+		"ann@kim.example@evil.example": false, "ann@evil.example@kim.example": false,
+		"ann@\u212aim.example": false, "": false,
 	} {
 		for _, pattern := range []string{"*@kim.example", "ann@kim.example"} {
 			if got := matchEmail(pattern, address); got != want {

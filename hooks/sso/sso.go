@@ -11,8 +11,8 @@
 //	 |<-- token ----------------|<-- ID and refresh token --|
 //
 // Only the browser stores the verifier. So any node can take each step, and a code is useless in another browser: the
-// provider checks the verifier, and the node checks the nonce, which is its hash. Afterwards the leader uses the refresh
-// token to ask the provider whether the user still has access (refresh.go).
+// provider checks the verifier, and the node checks the nonce, which is its hash. Afterwards the leader uses the
+// refresh token to ask the provider whether the user still has access (refresh.go).
 package sso
 
 import (

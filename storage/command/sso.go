@@ -42,8 +42,8 @@ func (c *SSOLogin) valid() bool { return validUser(c.Key) && validPerson(c.Key.U
 // Actor returns the user who logs in.
 func (c *SSOLogin) Actor() UserKey { return c.Key }
 
-// SSORefresh stores what the provider has answered about an account. It has no effect if the account's grant has changed
-// since Version.
+// SSORefresh stores what the provider has answered about an account. It has no effect if the account's grant has
+// changed since Version.
 type SSORefresh struct {
 	Key     UserKey       `cbor:"1,keyasint"`
 	Version uint64        `cbor:"2,keyasint"`
@@ -53,8 +53,8 @@ type SSORefresh struct {
 
 func (c *SSORefresh) valid() bool { return validUser(c.Key) }
 
-// SSOEnd deletes the grant of an account, so that its logins by single sign-on expire, with their refresh tokens and push
-// tokens. It has no effect if the grant has changed since Version.
+// SSOEnd deletes the grant of an account, so that its logins by single sign-on expire, with their refresh tokens and
+// push tokens. It has no effect if the grant has changed since Version.
 //
 // It is no logout, after which clients delete their unsent messages: a provider refuses a token that has merely expired
 // with the same error as the token of a removed user.

@@ -202,6 +202,7 @@ test('a restored page follows a reset on another page', async (t) => {
   const restore = await leavePage(page)
   const other = await inOtherTab(page, () => { window.Madang.reset() })
   await shows(() => storedKeys(other), [])
+  await shows(() => storedKeys(page), []) // each process of the browser has its own copy of the storage
   await restore()
   assert.equal(await page.locator('iframe').count(), 0)
   await assertNextPersonIsAlone(page)

@@ -231,7 +231,9 @@ func (p *Provider) grant(r *http.Request) (status int, body Claims) {
 
 func (p *Provider) sign(subject string, more Claims) string {
 	now := clock.Now().Unix()
-	claims := jwt.MapClaims{"iss": p.Issuer, "sub": subject, "aud": ClientID, "azp": ClientID, "iat": now, "exp": now + 300}
+	claims := jwt.MapClaims{
+		"iss": p.Issuer, "sub": subject, "aud": ClientID, "azp": ClientID, "iat": now, "exp": now + 300,
+	}
 	maps.Copy(claims, more)
 	maps.Copy(claims, p.behaviour.Forged)
 	token, key := jwt.NewWithClaims(jwt.SigningMethodEdDSA, claims), p.key

@@ -48,7 +48,8 @@ func (s scene) logInByProvider() {
 	}
 	user := r.result().text("user")
 	token := s.keep(item{
-		kind: loginToken, secret: r.result().text("token"), holder: s.ownerOf(user), user: user, device: params.text("device"),
+		kind: loginToken, secret: r.result().text("token"), holder: s.ownerOf(user), user: user,
+		device: params.text("device"),
 	})
 	s.derive(token, refreshToken, r.result().text("renewal"))
 }
