@@ -109,8 +109,14 @@ func TestTroubleAtTheProviderLogsNobodyOut(t *testing.T) {
 		n := testcluster.Start(t, o)
 		l := logIn(t, p, n, mia)
 		for _, b := range []oidctest.Behaviour{
-			{Failure: "down"}, {Failure: "invalid_client"}, {Failure: "temporarily_unavailable"}, {WrongKey: true},
-			{ThinIDToken: true, NoUserInfo: true}, {ThinIDToken: true}, {NoNewIDToken: true}, {},
+			{Failure: "down"},
+			{Failure: "invalid_client"},
+			{Failure: "temporarily_unavailable"},
+			{WrongKey: true},
+			{ThinIDToken: true, NoUserInfo: true},
+			{ThinIDToken: true},
+			{NoNewIDToken: true},
+			{},
 		} {
 			p.Behave(b)
 			p.RotateKey()
