@@ -199,6 +199,7 @@ test('a muted user sees until when, and gets the field back with its draft', asy
   await room.moderation.mute('mia')
   await has(page.locator('.compose-muted'), ['You can’t send messages because you’re muted in this room.'])
   assert.equal(await page.locator('textarea').count(), 0)
+  await room.moderation.unmute('mia') // a shorter mute does not replace a longer one
   await room.moderation.mute('mia', { seconds: 3 })
   await page.locator('.compose-muted', { hasText: /until .*\d:\d\d/ }).waitFor()
   await shows(() => page.locator('textarea').inputValue(), 'my draft')

@@ -19,13 +19,14 @@ after(() => node?.stop())
 
 // watch runs in the page. It follows a row on the screen from frame to frame, and sums how far the text has moved.
 function watch(feed) {
-  const seen = window.seen = { moves: [], stillSince: 0 }
+  const seen = window.seen = { moves: [], stillFrames: 0 }
   let row, top
   const look = () => {
     const moved = row?.isConnected ? row.getBoundingClientRect().top - top : NaN
+    seen.stillFrames++
     if (row && moved !== 0) {
       seen.moves.push(Number.isNaN(moved) ? 1e6 : moved)
-      seen.stillSince = window.performance.now()
+      seen.stillFrames = 0
     }
     const edge = feed.getBoundingClientRect().top
     row = [...feed.querySelectorAll('.text')].find((one) => one.getBoundingClientRect().top > edge + 200)
@@ -45,9 +46,10 @@ async function startReading(page, selector) {
   const feed = await page.find(selector)
   await page.point(selector)
   await page.run(watch, feed)
+  // rest counts frames, not time: a starved browser would seem to rest, and its late moves would count for the next turn.
   const rest = async () => {
-    await page.run(() => { window.seen.stillSince = window.performance.now() })
-    await until(() => page.run(() => window.performance.now() - window.seen.stillSince > 300))
+    await page.run(() => { window.seen.stillFrames = 0 })
+    await until(() => page.run(() => window.seen.stillFrames > 20))
     return page.run(() => window.seen.moves.splice(0))
   }
   const turn = async ({ button, sign }, notches, delay) => {
