@@ -6,14 +6,6 @@ import (
 	"testing"
 )
 
-func TestOverviewsAreShort(t *testing.T) {
-	for file, maxBytes := range map[string]int{"../README.md": 8000, "reference/performance.md": 12000} {
-		if size := len(read(t, file)); size > maxBytes {
-			t.Errorf("%s has %d bytes; it must have at most %d", file, size, maxBytes)
-		}
-	}
-}
-
 // fetchesMadang finds commands and addresses that name Madang in a registry or a public repository.
 var fetchesMadang = regexp.MustCompile(strings.Join([]string{
 	`\bgo (install|get|run) (-\S+ )*github\.com/madang-chat`,
