@@ -66,8 +66,8 @@ func (s *Service) settingsRows() []*calls.Call {
 }
 
 func (s *Service) deviceRows() []*calls.Call {
-	const afterKick = "\nIts tokens, connection, stored session and refresh token end, " +
-		"and its push tokens and keys are deleted. missing names the nodes that did not answer."
+	const afterKick = "\nThe node revokes the device's tokens and refresh token, closes its connection, " +
+		"and deletes its stored session, push tokens and keys. missing names the nodes that did not answer."
 	return calls.About("devices",
 		calls.Define("devices.list", "GET /me/devices", auth.ScopeUsers,
 			"List your devices", s.Devices, calls.NotFound),

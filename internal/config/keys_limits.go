@@ -21,7 +21,7 @@ func limitKeys() []*Key {
 	return []*Key{
 		l("message", "256KiB", nil, large, "user property `message-limit`", "Bytes of one chat message.",
 			func(l *Limits) any { return &l.Message }),
-		l("packet", "16MiB", nil, "0x95, the connection ends", "Maximum Packet Size",
+		l("packet", "16MiB", nil, "0x95, the connection closes", "Maximum Packet Size",
 			"Bytes of one packet. A message between limits.message and this size is refused, and the connection stays open.",
 			func(l *Limits) any { return &l.Packet }),
 		l("connect_packet", "64KiB", nil, "CONNACK 0x95", nowhere,

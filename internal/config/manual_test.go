@@ -20,7 +20,7 @@ This page has a section for each key. A value comes from the first of these that
 5. the default
 
 The file is YAML. The dots of a key are levels in it. An unknown key, a repeated key or a wrong value is an error that
-names the line. A line that YAML probably reads otherwise than you meant gets a warning at the start and from
+names the line. A line that YAML probably reads otherwise than you meant gets a warning at startup and from
 ` + "`madang config`" + `. Examples are typographic quotes and variables.
 All files that the configuration names can be saved with a byte order mark, or as UTF-16 with one.
 
@@ -37,7 +37,7 @@ The address of a listener is ` + "`host:port`, `:port` for all addresses, or `of
 ` + "`madang config`" + ` prints every key with its value and source.
 ` + "`madang config --check`" + ` prints only errors and warnings. On a terminal it also names the
 [checked file](../operate/operations.md#one-node).
-With an invalid configuration ` + "`madang serve`" + ` ends with code 78.
+With an invalid configuration ` + "`madang serve`" + ` exits with code 78.
 SIGHUP reads the file again, and an invalid file changes nothing. The section of each key says whether a change takes
 effect on SIGHUP, or only at the next start.
 
