@@ -34,13 +34,37 @@ test test-simulated test-sockets test-portable race race-short stress walk fault
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
 
+# The groups that make help prints, as "Title: targets;". A described target that is in no group appears under "Other".
+HELP_GROUPS = \
+	Everyday: run build test lint web docs; \
+	Set up and try: deps node live; \
+	Generate and format: api-types story contract format-sdks; \
+	Test the server: test-real test-faults test-simulated test-sockets test-portable test-full race race-short \
+		test-clients test-services conformance cover; \
+	Test the pages and the manual: test-library test-stories test-browser test-engines test-hosts test-marketplace test-docs; \
+	Test the SDKs: test-python test-kotlin test-swift test-dart test-sdks test-mobile ride; \
+	Search for rare bugs: nightly stress walk fault-search fuzz crash chaos upgrade soak soak-messenger; \
+	Static checks: compile systems lint-dense lint-workflows vulnerabilities; \
+	Measure: bench bench-peers bench-hostile bench-crowd bench-live bench-waits load storm idle trace distance figures growth; \
+	Package and release: install package release apk licenses golden test-packages test-release;
+
 .PHONY: help
 help:
-	@echo "usage: make TARGET"; echo
-	@sed -nE 's/^([a-z-]+):[^#]*## (.*)/  \1\t\2/p' $(MAKEFILE_LIST) | expand -t 18
+	@echo "usage: make TARGET"
+	@awk -v groups='$(HELP_GROUPS)' ' \
+		function show(name) { printf "  %-17s %s\n", name, text[name]; delete text[name] } \
+		/^[a-z-]+:[^#]*## / { text[substr($$0, 1, index($$0, ":") - 1)] = substr($$0, index($$0, "## ") + 3) } \
+		END { \
+			for (g = 1; g < split(groups, group, "; *"); g++) { \
+				split(group[g], part, ":"); \
+				print "\n" part[1] ":"; \
+				for (n = 1; n <= split(part[2], names, " "); n++) if (names[n] in text) show(names[n]); \
+			} \
+			for (name in text) { if (!others++) print "\nOther:"; show(name) } \
+		}' $(MAKEFILE_LIST)
 
 .PHONY: build
-build: ## bin/madang, one static binary
+build: ## build bin/madang, one static binary
 	$(GO) build -ldflags '-X main.version=$(VERSION)' -o bin/madang ./cmd/madang
 
 .PHONY: install
@@ -54,7 +78,7 @@ package: bin/nfpm ## .deb, .rpm and image for each of ARCHS (amd64 arm64), and t
 
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
 .PHONY: release
-release: bin/nfpm ## the files of make package, archives for Linux, macOS and Windows, and checksums; fewer with PLATFORMS=linux/amd64
+release: bin/nfpm ## make package, plus archives for Linux, macOS and Windows, and checksums: PLATFORMS=linux/amd64
 	$(if $(filter windows/%,$(PLATFORMS)),scripts/deps.sh release)
 	scripts/package.sh $(VERSION) $(PLATFORMS)
 
@@ -72,7 +96,7 @@ bin/nfpm:
 	GOBIN=$(CURDIR)/bin $(GO) install github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
 
 .PHONY: run
-run: build ## build, then start a node for development: make run ARGS='--set log.level=debug'
+run: build ## build, and start a node for development: ARGS='--set log.level=debug'
 	./bin/madang serve --dev $(ARGS)
 
 NET ?= 127.0.0.
@@ -84,7 +108,7 @@ node: build ## one of three nodes on this machine: make node N=1, N=2 and N=3, e
 		--set cluster.join=$(NET)1:7946,$(NET)2:7946,$(NET)3:7946 $(ARGS)
 
 .PHONY: test
-test: ## all tests that need only Go; ARGS are flags of go test
+test: ## run all tests that need only Go; ARGS are flags of go test
 	$(call suite,unit)
 
 .PHONY: test-real
@@ -97,7 +121,7 @@ test-simulated: ## only the tests that run in simulated time
 	$(call suite,simulated)
 
 .PHONY: test-sockets
-test-sockets: ## the same tests on real sockets and the wall clock, as far as they do not depend on time
+test-sockets: ## the simulated tests on real sockets and the wall clock, unless they depend on time
 	MADANG_TEST_SOCKETS=1 $(call suite,simulated,-count=1)
 
 .PHONY: test-faults
@@ -105,13 +129,13 @@ test-faults: ## real nodes under faults, under load and during an upgrade
 	$(call real-suite,faults)
 
 .PHONY: stress
-stress: ## new and changed tests once in each mode, then repeated beside busy processes: make stress SINCE=COMMIT SIMULATED=200 REAL=10
+stress: ## find flaky tests among the new and changed ones: SINCE=COMMIT SIMULATED=200 REAL=10
 	scripts/stress.sh -p $(PACKAGES) -parallel $(PARALLEL) $(ARGS)
 
 KEYCLOAK_VERSION = 26.7.3
 KEYCLOAK = bin/keycloak/.done-$(KEYCLOAK_VERSION)
 .PHONY: test-services
-test-services: testdata/webpush/node_modules/.done $(KEYCLOAK) library build ## tests against servers and tools that others wrote, such as SeaweedFS and Keycloak; installs them, with micromamba and Maven
+test-services: testdata/webpush/node_modules/.done $(KEYCLOAK) library build ## against third-party servers, such as SeaweedFS, and SSO with Keycloak; needs micromamba and Maven
 	scripts/deps.sh services browser
 	scripts/services.sh
 	MADANG_TEST_SERVICES=1 $(call real-suite,services,-parallel 2 -exec '$(CURDIR)/scripts/isolated.sh')
@@ -129,7 +153,7 @@ $(KEYCLOAK):
 	touch $@
 
 .PHONY: test-clients
-test-clients: bin/clients/phones/.done bin/clients/python/.done ## the HiveMQ client, Paho Java and Paho Python against real nodes; installs them, with Maven and pip
+test-clients: bin/clients/phones/.done bin/clients/python/.done ## HiveMQ, Paho Java and Paho Python against real nodes; needs Maven and pip
 	scripts/deps.sh clients
 	MADANG_TEST_CLIENTS=1 $(call real-suite,clients,-skip Kotlin)
 
@@ -159,7 +183,7 @@ PYTEST = PYTHONPATH=$(CURDIR)/sdk/python/src $(VENV)/bin/pytest --quiet -p no:ca
 export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms512m
 
 .PHONY: test-python
-test-python: $(VENV)/.done library build ## the Python SDK: ruff, mypy, the recordings, the scenarios, and the manual's programs against a node
+test-python: $(VENV)/.done library build ## the Python SDK, with its linters and the manual's examples
 	cd sdk/python && $(VENV)/bin/ruff format --no-cache --check && $(VENV)/bin/ruff check --no-cache && $(VENV)/bin/mypy --cache-dir $(VENV)/mypy
 	$(PYTEST) $(wildcard sdk/python/tests/test_*.py)
 	$(call sdk-test,python,$(filter-out messenger,$(SCENARIOS)))
@@ -171,7 +195,7 @@ $(VENV)/.done: sdk/python/requirements-dev.txt
 	touch $@
 
 .PHONY: test-kotlin
-test-kotlin: library build ## the Kotlin SDK: ktlint, the API of Android 7, the recordings and the scenarios; installs it into your local Maven repository
+test-kotlin: library build ## the Kotlin SDK, with ktlint; installs it into your local Maven repository
 	scripts/deps.sh clients
 	rm -rf sdk/kotlin/target
 	mvn --batch-mode --quiet --file sdk/kotlin install
@@ -189,7 +213,7 @@ swift-build:
 	$(SWIFT) build --build-tests $(SWIFT_FLAGS)
 
 .PHONY: test-swift
-test-swift: swift-build library build ## the Swift SDK: swift-format, strict concurrency, the recordings, released names and data, and the scenarios; installs Swift, as root
+test-swift: swift-build library build ## the Swift SDK, with swift-format; installs Swift if it is missing, which needs root
 	$(SWIFT) format lint --strict $(SWIFT_SOURCES)
 	$(SWIFT) test --skip-build --disable-swift-testing $(SWIFT_FLAGS)
 	$(call sdk-test,swift,$(SCENARIOS) frozen golden)
@@ -212,7 +236,7 @@ bin/dart/page.js: page.dart $(DART_SOURCES)
 	$(DART) compile js -O4 --output $@ $<
 
 .PHONY: test-dart
-test-dart: bin/dart/rider bin/dart/terminal_chat bin/dart/page.js library build ## the Dart SDK: its formatter and analyzer, the recordings, released names and data, the scenarios, and a chat in Chromium; installs Dart, with micromamba
+test-dart: bin/dart/rider bin/dart/terminal_chat bin/dart/page.js library build ## the Dart SDK, also in Chromium; installs Dart with micromamba if it is missing
 	scripts/deps.sh browser
 	$(DART) format --output none --set-exit-if-changed sdk/dart
 	$(DART) analyze --fatal-infos sdk/dart
@@ -231,7 +255,7 @@ apk: ## the Android sample, shrunk by R8 and signed, as examples/android/target/
 	examples/android/build.sh
 
 .PHONY: test-sdks
-test-sdks: test-python test-kotlin test-swift test-dart ## also the SDKs from their packages, with killed nodes, restarts and figures; Kotlin after R8, and the Android sample in Robolectric
+test-sdks: test-python test-kotlin test-swift test-dart ## all four SDKs, plus their packages, the long scenarios and the Android sample
 	scripts/deps.sh android
 	examples/android/build.sh
 	$(PYTEST) $(wildcard sdk/python/tests/long/test_*.py)
@@ -265,7 +289,7 @@ race: ## the tests of make test with the race detector
 	CGO_ENABLED=1 $(call suite,unit,$(RACE))
 
 .PHONY: race-short
-race-short: ## those of them that start goroutines and one story of each feature, with one MQTT version and transport
+race-short: ## the race detector for tests that start goroutines, and for one story of each feature
 	scripts/deps.sh race
 	CGO_ENABLED=1 $(call suite,race-short,$(RACE) -short)
 
@@ -291,7 +315,7 @@ test-portable: ## the tests of the broker, with the sockets that it uses on macO
 	MADANG_TEST_SOCKETS=1 $(call suite,portable,-count=1 -tags portable)
 
 .PHONY: lint
-lint: lint-dense lint-workflows ## lint-dense and lint-workflows, then golangci-lint with .golangci.yml, gofumpt included
+lint: lint-dense lint-workflows ## run golangci-lint, lint-dense and lint-workflows
 	$(GOLANGCI) run ./...
 
 # The lines of this commit may keep their dense forms until they change.
@@ -337,7 +361,7 @@ soak: ## random load and faults on three nodes for DURATION (10m, up to 24h), to
 RATE  ?= 300
 CHURN ?= 10
 .PHONY: soak-messenger
-soak-messenger: ## three nodes for DURATION (10m) with USERS (5000), RATE (300) messages and CHURN (10) leaving users a second, to find losses and leaks
+soak-messenger: ## find losses and leaks on three nodes: DURATION (10m), USERS (5000); RATE (300) and CHURN (10) a second
 	MADANG_SOAK_MESSENGER=$(DURATION) MADANG_SOAK_USERS=$(USERS) MADANG_SOAK_RATE=$(RATE) MADANG_SOAK_CHURN=$(CHURN) \
 		$(call measuring-suite,soak-messenger,-timeout 26h)
 
@@ -366,7 +390,7 @@ bench: ## Go benchmarks: make bench BENCH=Apply
 	$(GO) test -tags real -run '^$$' -bench '$(BENCH)' -benchmem ./...
 
 .PHONY: trace
-trace: ## when a single message passes each step, on one node and on three
+trace: ## the time at which a message passes each step, on one node and on three
 	$(call real-suite,trace,-tags trace -v)
 
 .PHONY: distance
@@ -383,7 +407,7 @@ figures: ## times and memory of files, push, monitoring and tickets, for docs/re
 
 USERS ?= 5000
 .PHONY: growth
-growth: ## cost of housekeeping with a year of USERS (5000) users and of ten times as many, and an overload, for docs/reference/timings.md
+growth: ## housekeeping with a year of data of USERS (5000) and ten times as many, and an overload
 	MADANG_GROWTH_USERS=$(USERS) $(call measuring-suite,growth,-timeout 4h)
 
 .PHONY: bench-peers
@@ -392,12 +416,12 @@ bench-peers: ## compare with other brokers, into docs/reference/benchmarks.md: m
 	$(GO) run ./internal/lab/peers $(ARGS)
 
 .PHONY: bench-waits
-bench-waits: library build ## what a user of the chat page waits for on a slow link, beside the last release; 10 minutes: ARGS='--rows visit --trace'
+bench-waits: library build ## chat page latency on a slow link, against the last release; 10 minutes: ARGS='--rows visit --trace'
 	scripts/deps.sh browser
 	MADANG_WAITS='$(ARGS)' MADANG_TEST_TOOLS=required $(GO) test -tags real -count=1 -timeout 30m -v ./internal/test/waits
 
 .PHONY: bench-live
-bench-live: library build ## the live layout at 200 messages a second: main thread, a slow phone and a slow link; 8 minutes: ARGS='--minutes 1'
+bench-live: library build ## the live layout at 200 messages a second, also on a slow phone or link; 8 minutes: ARGS='--minutes 1'
 	scripts/deps.sh browser
 	node web/test/live-figures.mjs $(ARGS)
 
@@ -420,7 +444,7 @@ storm: ## CLIENTS (8000) stored sessions that reconnect at once after a node fai
 	MADANG_STORM_CLIENTS=$(CLIENTS) $(call measuring-suite,storm)
 
 .PHONY: web
-web: web-check ## build the pages and the client library into web/dist, after their linter and type check
+web: web-check ## check and build the pages and the client library, into web/dist
 	cd web && npm run build
 
 .PHONY: web-check
@@ -480,7 +504,7 @@ $(RIDER_kotlin): sdk/kotlin/pom.xml $(wildcard sdk/kotlin/src/*/kotlin/madang/*.
 	mvn --batch-mode --quiet --file sdk/kotlin process-test-classes
 
 .PHONY: ride
-ride: library build $(foreach name,$(RIDERS),$(RIDER_$(name))) ## a train ride for each library of RIDERS: LAPS (5) laps of slow links, tunnels, losses, a killed and a cut-off node, with a new SEED
+ride: library build $(foreach name,$(RIDERS),$(RIDER_$(name))) ## each library of RIDERS on a bad network with failing nodes: LAPS (5), SEED
 	RIDERS='$(RIDERS)' RIDE_LAPS=$(LAPS) RIDE_SEED=$(or $(SEED),$$$$) $(NODE_TEST) web/test/ride/ride.test.mjs
 
 .PHONY: test-stories
@@ -496,13 +520,13 @@ test-browser: testdata/browser/node_modules/.done examples/live/node_modules/.do
 	$(NODE_TEST) --test-concurrency=$(BROWSERS) $(BROWSER_TESTS)
 
 .PHONY: test-engines
-test-engines: library build ## one story of the chat page and the widget in Firefox and in WebKitGTK; installs geckodriver, with micromamba
+test-engines: library build ## Firefox and WebKitGTK: a story, the mouse wheel, box sizes and voice notes; needs micromamba
 	scripts/deps.sh engines
 	scripts/services.sh engines
 	scripts/isolated.sh env $(NODE_TEST) $(wildcard web/test/engines/*.test.mjs)
 
 .PHONY: test-marketplace
-test-marketplace: library build ## docs/build/app.md in an empty Next.js project, built for production and driven in Chromium; installs it with npm
+test-marketplace: library build ## docs/build/app.md in an empty Next.js project, in Chromium; installs it with npm
 	scripts/deps.sh browser
 	$(NODE_TEST) web/test/marketplace/marketplace.test.mjs
 
@@ -575,7 +599,7 @@ testdata/browser/node_modules/.done: testdata/browser/package-lock.json
 	touch $@
 
 .PHONY: docs
-docs: docs/node_modules/.done ## the manual as a site with search, into docs/.vitepress/dist; a dead link or an unlisted page fails it
+docs: docs/node_modules/.done ## build the manual as a site and check its links, into docs/.vitepress/dist
 	cd docs && npm run build
 	@echo "To read it: npm run preview --prefix docs"
 
