@@ -1,4 +1,4 @@
-// Runs the JavaScript snippet with which each page of docs/features begins. CONTRIBUTING.md has the rules for snippets.
+// Runs the JavaScript snippet with which each page of docs/features begins. internal/test/README.md has the rules.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { readdir, readFile } from 'node:fs/promises'

@@ -65,8 +65,8 @@ fun main(args: Array<String>) {
 }
 `
 
-// TestKotlinSnippetsOfFeatures runs the snippet with which each page of docs/features begins. CONTRIBUTING.md has the
-// rules for snippets.
+// TestKotlinSnippetsOfFeatures runs the snippet with which each page of docs/features begins. The rules for snippets
+// are in internal/test/README.md.
 func TestKotlinSnippetsOfFeatures(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob(root + "/docs/features/*.md")

@@ -1,4 +1,4 @@
-"""The Python snippet with which each page of docs/features begins. CONTRIBUTING.md has the rules for snippets."""
+"""The Python snippet with which each page of docs/features begins. internal/test/README.md has the rules."""
 
 import ast
 import os
