@@ -3,6 +3,7 @@ import { slug } from 'github-slugger'
 import { defineConfig } from 'vitepress'
 import { collectPages } from './collect'
 import { breakLongNames, drawDiagrams, groupLanguages } from './markdown'
+import { miniSearch } from './search'
 import { readSidebar } from './sidebar'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -19,7 +20,7 @@ export default defineConfig({
     attrs: { disable: true }, // braces are parts of topics and routes
     config: markdown => void markdown.use(drawDiagrams).use(groupLanguages).use(breakLongNames),
   },
-  vite: { build: { chunkSizeWarningLimit: 1500 } }, // the search index is one chunk
+  vite: { build: { chunkSizeWarningLimit: 2000 } }, // the search index is one chunk
   themeConfig: {
     nav: [
       { text: 'All pages', link: '/contents' },
@@ -28,9 +29,6 @@ export default defineConfig({
     ],
     sidebar: readSidebar(root),
     outline: [2, 3],
-    search: {
-      provider: 'local',
-      options: { detailedView: true, miniSearch: { searchOptions: { combineWith: 'AND' } } },
-    },
+    search: { provider: 'local', options: { detailedView: true, miniSearch } },
   },
 })

@@ -53,7 +53,9 @@ const pageOfWord = {
   'refresh token': 'build/auth', 'API key': 'build/auth', tenant: 'features/namespace', 'read receipt': 'features/messages', 'typing indicator': 'features/presence',
   CORS: 'build/http', OIDC: 'build/issuer', GDPR: 'features/privacy', REST: 'build/http',
   pagination: 'features/messages', 'high availability': 'operate/operations', 'docker compose': 'operate/containers',
-  'room.create': 'reference/calls/rooms', 'backup.retention': 'reference/configuration',
+  'room.create': 'reference/calls/rooms', 'backup.retention': 'reference/configuration', 'webhooks.retry': 'reference/calls/operations',
+  'configure TLS': 'operate/install', 'enable push': 'features/push', retry: 'build/networks', idempotent: 'reference/guarantees',
+  'revoke token': 'build/auth', 'rate limit': 'operate/shared-limits', SSO: 'operate/sso', CDN: 'build/cdn',
 }
 for (const [word, name] of Object.entries(pageOfWord)) {
   test(`the first result for "${word}" is in ${name}.md`, async (t) => {
@@ -136,7 +138,7 @@ test('the home page has four ways in, and its pictures and links work', async (t
 for (const width of [360, 1280]) {
   test(`diagrams, pictures and source files are shown at ${width} px`, async (t) => {
     const page = await open(t, '/', width)
-    for (const name of ['start/guide', 'operate/operations']) {
+    for (const name of ['source/README', 'start/guide', 'operate/operations']) {
       await page.goto(`/${name}.html`)
       await page.locator('.diagram svg').scrollIntoViewIfNeeded()
       assert.equal(await widthOf(page), width, name)
