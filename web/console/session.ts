@@ -2,7 +2,7 @@
 import { ChatError, endsLogin, hasCode } from '@madang/chat/api'
 import { signal } from '@preact/signals'
 import { keepInTab, keptInTab } from '../ui/memory'
-import { setLoggedOut } from '../ui/sign-on/logout'
+import { noteLogout } from '../ui/sign-on/logout'
 import { Api, isRefusedLogin, isToken, type Token } from './api'
 import { joinChatLogin, type ChatLogin } from './chat-login'
 import { readNodeTime } from './clock'
@@ -72,7 +72,7 @@ export class Session {
 
   // logOut forgets the token at once. It returns false if the node could not end it. A pasted token stays valid for its other uses.
   async logOut(): Promise<boolean> {
-    setLoggedOut(true)
+    noteLogout()
     if (this.chatLogin) return this.logOutOfChat(this.chatLogin)
     const token = keptInTab(this.issuedKey) && keptInTab(this.tokenKey)
     this.forget()
@@ -118,7 +118,7 @@ export class Session {
       if (error instanceof NotAdmin) this.problem.value = t => t.login.notAdmin(error.message)
       else if (isRefusedLogin(error)) this.problem.value = refusal
       else this.problem.value = t => hasCode(error, 'offline') ? t.failures.offline : explain(error, t)
-      if (error instanceof NotAdmin) setLoggedOut(true) // single sign-on then offers another account
+      if (error instanceof NotAdmin) noteLogout() // single sign-on then offers another account
       if (error instanceof NotAdmin || endsLogin(error)) this.forget()
     }
   }

@@ -3,8 +3,10 @@ import { reducedTexts } from '../scripts/texts.ts'
 
 const source = (path: string) => new URL(path, import.meta.url).pathname
 
-// One script for both pages compresses better than a script for each beside a shared one.
-const codeSplitting = { groups: [{ name: 'shared', test: /(?<!console\/(main|status-page))\.tsx?$/ }] }
+// One script for both pages compresses better than a script for each beside a shared one. Only single sign-on loads later.
+const codeSplitting = {
+  groups: [{ name: 'shared', test: /(?<!console\/(main|status-page)|src\/(device|store))\.tsx?$/, tags: ['$initial' as const] }],
+}
 
 // The console and the status page are built apart from the other pages. So they load nothing of the chat page,
 // and the ops listener serves one directory.
@@ -21,7 +23,7 @@ export default defineConfig({
     modulePreload: false,
     rolldownOptions: {
       input: { console: source('index.html'), status: source('status.html') },
-      output: { comments: { legal: true }, entryFileNames: '[name].js', chunkFileNames: 'shared.js', assetFileNames: assetName, codeSplitting },
+      output: { comments: { legal: true }, entryFileNames: '[name].js', chunkFileNames: '[name].js', assetFileNames: assetName, codeSplitting },
     },
   },
 })

@@ -93,7 +93,7 @@ test('tabs share a login, and a logout in one of them deletes drafts and unsent 
   const storedKeys = () => second.evaluate(() => (
     Object.keys({ ...window.localStorage, ...window.sessionStorage }).filter((key) => key !== 'madang:device') // the browser's name
   ))
-  await until(async () => (await storedKeys()).length === 4) // one has the lineage id
+  await until(async () => (await storedKeys()).length === 5) // one has the lineage id, and one the limits of files
   const storedLogin = () => first.evaluate(() => JSON.parse(window.localStorage.getItem('madang-chat:login')))
   const { token, renewal } = await storedLogin()
   assert.equal(token, '')

@@ -26,11 +26,11 @@ async function scratch(t) {
   return dir
 }
 
-test('the console has at most 60 kB, and no MQTT.js', async () => {
+test('the console has at most 65 kB, and no MQTT.js', async () => {
   const dist = new URL('../dist/console/', import.meta.url)
   const files = await Promise.all((await readdir(dist)).map((name) => readFile(new URL(name, dist))))
   const size = files.reduce((sum, file) => sum + gzipSync(file, { level: 9 }).length, 0)
-  assert.ok(size > 10_000 && size <= 60_000, `${size} bytes`)
+  assert.ok(size > 10_000 && size <= 65_000, `${size} bytes`)
   assert.ok(!files.some((file) => /WebSocket|\.\.\/lib\//.test(file)))
 })
 

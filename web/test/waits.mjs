@@ -102,7 +102,7 @@ async function measure(t, binary, print) {
     return window.performance.now()
   })
   const loading = await messageAt(page, 'number 60') - loginAt
-  print('first visit: until the form, plus from the login to the messages', `${seconds(formAt)} + ${seconds(loading)} = ${seconds(formAt + loading)}`)
+  print('first visit: until the login form shows + from logging in until the messages show', `${seconds(formAt)} + ${seconds(loading)} = ${seconds(formAt + loading)}`)
   await pause(readingTime)
 
   if (rows.includes('visit')) {

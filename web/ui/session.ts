@@ -6,7 +6,7 @@ import { keepInTab, keptInTab } from './memory'
 import type { Route } from './route'
 import type { SavedRooms } from './saved-rooms'
 import { SharedLogin, type TabLogin } from './shared-login'
-import { setLoggedOut } from './sign-on/logout'
+import { noteLogout } from './sign-on/logout'
 
 const sharedLogin = 'shared' // in the saved rooms, the name of the login that the form has stored for all tabs
 
@@ -63,7 +63,7 @@ export class Session {
   async leave(): Promise<void> {
     const ended = this.login.current
     this.login.announceLogout()
-    if (ended) setLoggedOut(true)
+    if (ended) noteLogout()
     await this.forgetUser()
     if (ended) await this.revoke(ended).catch(() => undefined) // without a connection the login ends by itself
   }

@@ -2,7 +2,7 @@
 import type { Login } from '@madang/chat'
 import { defaultDevice, request } from '@madang/chat/parts'
 import { keep, keepInTab, kept, keptInTab } from '../memory'
-import { hasLoggedOut, setLoggedOut } from './logout'
+import { hasLoggedOut, noteSignOn } from './logout'
 
 // Wanted says which kind of login a page needs.
 export interface Wanted {
@@ -57,7 +57,6 @@ export async function returnFromProvider(url: string): Promise<Login> {
   if (!code) throw new ProviderError(response.get('error') ?? '')
   const { verifier, namespace, isBrief } = attempt
   const body = { code, verifier, namespace, device: isBrief ? undefined : defaultDevice(undefined) }
-  const login = await request<Login>(url, '/api/v1/auth/oidc/finish', { body })
-  setLoggedOut(false)
-  return login
+  noteSignOn()
+  return request<Login>(url, '/api/v1/auth/oidc/finish', { body })
 }

@@ -6,7 +6,7 @@ import { useTexts, useUi } from '../context'
 import { read } from '../form'
 import { explain } from '../texts'
 import { goToProvider, ProviderError, returnFromProvider, StaleAttempt, type Wanted } from './attempt'
-import { setLoggedOut } from './logout'
+import { noteLogout } from './logout'
 import { useSignOnTexts } from './texts'
 
 const failure = signal<unknown>(undefined)
@@ -16,7 +16,7 @@ export async function finishSignOn(url: string, enter: (login: Login) => void | 
     await enter(await returnFromProvider(url))
   } catch (error) {
     failure.value = error
-    if ((error as { code?: string }).code === 'forbidden') setLoggedOut(true) // the user may have another account
+    if ((error as { code?: string }).code === 'forbidden') noteLogout() // the user may have another account
   }
 }
 
