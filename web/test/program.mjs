@@ -9,6 +9,8 @@ const patience = 600_000 // a Java server on a loaded machine needs minutes
 const nowhere = 'unix:path=/dev/null/no-bus'
 const noBus = { DBUS_SYSTEM_BUS_ADDRESS: nowhere, DBUS_SESSION_BUS_ADDRESS: nowhere }
 
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1)) // so that the listeners of exit run
+
 // startProgram returns when the address answers with success. The function that it returns ends the program and its children.
 export async function startProgram([command, ...args], address, env = {}) {
   const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...noBus, ...env }, detached: true })
@@ -25,7 +27,6 @@ export async function startProgram([command, ...args], address, env = {}) {
   }
   // The program has a process group of its own, which Ctrl-C does not reach.
   process.once('exit', kill)
-  for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1))
   const isReady = () => {
     if (child.exitCode !== null || child.signalCode !== null) throw new Error('it has ended')
     return fetch(address).then((answer) => answer.ok, () => false)

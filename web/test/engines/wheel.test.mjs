@@ -156,9 +156,12 @@ for (const [name, engine] of Object.entries({ Chromium, ...engines })) {
   test(`no row of the live layout jumps while messages arrive in ${name}`, async (t) => {
     const page = await embed(t, engine, user, 'live', 'live')
     const wheel = await startReading(page, '.live-list')
+    const above = await page.run((list) => list.scrollHeight - list.clientHeight + list.scrollTop, await page.find('.live-list'))
+    const notches = Math.min(5, Math.floor(above / wheel.notch))
+    assert.ok(notches >= 3, `only ${above} px are above the reader`)
     const arrived = fillRoom(node, user, `live-${user}`, Array(300).fill('more'))
-    const { distance } = await wheel.turn(up, 5, 100)
+    const { distance } = await wheel.turn(up, notches, 100)
     await arrived
-    assert.ok(Math.abs(distance - 5 * wheel.notch) <= rounding, `5 notches of ${wheel.notch} px moved ${distance} px`)
+    assert.ok(Math.abs(distance - notches * wheel.notch) <= rounding, `${notches} notches of ${wheel.notch} px moved ${distance} px`)
   })
 }
