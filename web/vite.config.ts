@@ -105,7 +105,7 @@ function panel(): UserConfig {
 function inbox(): UserConfig {
   const files = [worker('support/inbox/worker.ts', 'support/inbox/worker.js'), copies('support/inbox', 'support/inbox', ['manifest.webmanifest'])]
   // Small parts that load later compress better together.
-  return page('inbox', 'support/inbox', files, [{ name: 'later', test: /\/ui\/(password\/|card\.|name-lists\.)|\/(ui|src)\/files\/|fast-blurhash/ }])
+  return page('inbox', 'support/inbox', files, [{ name: 'later', test: /\/ui\/(password\/|sign-on\/(form|attempt|texts)|card\.|name-lists\.)|\/(ui|src)\/files\/|fast-blurhash/ }])
 }
 
 // The loader is a classic script, which a site of any origin can load without CORS. The example shop has no build step.

@@ -213,7 +213,7 @@ func (p *provider) refresh(ctx context.Context, refreshToken string) (*oauth2.To
 	})
 }
 
-// needsLogin reports whether the provider has refused a code or a refresh token for good. Entra has two more errors for
+// needsLogin reports whether the provider has permanently refused a code or token. Entra has two more errors for
 // that, which its Conditional Access causes.
 func needsLogin(err error) bool {
 	refusal, ok := errors.AsType[*oauth2.RetrieveError](err)

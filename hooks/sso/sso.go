@@ -60,7 +60,7 @@ const (
 	maxExchanges, maxExchangesPerAddress = 32, 8
 )
 
-// pages has the paths of the pages that can log in, by the name with which a state begins.
+// pages maps the name with which a state begins to the path of a page that can log in.
 var pages = map[string]string{"chat": "/chat/", "console": "/console/", "inbox": "/support/inbox/"}
 
 // Config configures New. The fields up to RefreshInterval are the settings under auth.oidc.
