@@ -21,6 +21,7 @@ import (
 
 type options struct {
 	binary, dir, via, mode, goMemory, cgroup string
+	centrifugo                               string
 	users, chatters, stallers, pages, town   int
 	capMB                                    int
 	cores, rate                              float64
@@ -44,13 +45,14 @@ var scenarios = map[string]struct {
 	"cap":      {memoryCap, 10_000, 0},
 	"reopen":   {reopen, 5000, 0},
 	"live":     {live, 10_000, 0},
+	"audience": {audience, 10_000, 0},
 	"raid":     {raid, 10_000, 0},
 	"cdn":      {behindNginx, 10_000, 0},
 	"million":  {million, 1_000_000, 0},
 }
 
 // messageRates has the default of -rate for the scenarios with a live room.
-var messageRates = map[string]float64{"live": 5, "raid": 5, "cdn": 5, "million": 500}
+var messageRates = map[string]float64{"live": 5, "audience": 5, "raid": 5, "cdn": 5, "million": 500}
 
 // TestBench prints the figures of the scenarios. MADANG_CROWD has the flags; make bench-crowd sets it.
 func TestBench(t *testing.T) {
@@ -75,6 +77,7 @@ func TestSmallCrowd(t *testing.T) {
 		"-via ws -mode guest starts",
 		"-via http -mode password -users 2 orderly",
 		"live",
+		"audience",
 		"raid",
 		"-rate 20 million",
 	} {
@@ -93,6 +96,7 @@ func bench(t *testing.T, town int, args string) {
 	within := f.Duration("within", 0, "time in which all users arrive; by default 2s, and 10s with a live room")
 	rate := f.Float64("rate", 0, "messages a second; by default 5 with a live room, but 500 in million")
 	f.StringVar(&o.binary, "binary", "", "madang binary; by default this tree is built")
+	f.StringVar(&o.centrifugo, "centrifugo", "", "audience: measure this binary of Centrifugo 6 instead of Madang")
 	f.StringVar(&o.dir, "dir", "bin/crowd", "directory that keeps the filled stores, the profiles and the logs")
 	f.BoolVar(&o.keepsProfiles, "profiles", true, "take a CPU profile of every 10 s")
 	f.StringVar(&o.goMemory, "gomemlimit", "2GiB", "GOMEMLIMIT of each node, except in cap")

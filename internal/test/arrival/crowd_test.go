@@ -25,6 +25,7 @@ type crowd struct {
 	run         *run
 	label, mode string
 	routes      []string
+	path        string      // of the WebSocket endpoint
 	isPatient   atomic.Bool // The phones open no second connection.
 
 	mu      sync.Mutex
@@ -37,7 +38,7 @@ type crowd struct {
 
 // newCrowd returns an empty crowd. The progress lines show it if it has a label.
 func (r *run) newCrowd(label, mode string, nodes ...*node) *crowd {
-	c := &crowd{run: r, label: label, mode: mode}
+	c := &crowd{run: r, label: label, mode: mode, path: "/mqtt?part=2048"}
 	c.counts, c.reasons, c.waits = map[string]int{}, map[string]int{}, map[string][]time.Duration{}
 	for _, n := range nodes {
 		c.routes = append(c.routes, n.route)

@@ -125,9 +125,11 @@ func numberIn(text []byte, key string) float64 {
 	return number
 }
 
-// megabytes returns a size from the status of the process: VmRSS, or its peak VmHWM.
-func (n *node) megabytes(key string) float64 {
-	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.PID()))
+func (n *node) megabytes(key string) float64 { return megabytesOf(n.PID(), key) }
+
+// megabytesOf returns a size from the status of a process: VmRSS, or its peak VmHWM.
+func megabytesOf(pid int, key string) float64 {
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	return numberIn(status, key+":") * 1024 / 1e6
 }
 

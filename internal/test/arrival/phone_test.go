@@ -88,17 +88,22 @@ func (p *phone) open(ctx context.Context, route string) *link {
 		l.hasSession = err == nil && body[0] == 1
 		return err
 	})
-	if r, ok := errors.AsType[*refusal](err); ok {
-		p.crowd.note("refused", r.reason)
-		return nil
-	}
 	if err != nil {
-		text := err.Error()
-		p.crowd.note("failed", strings.TrimSpace(text[strings.LastIndex(text, ":")+1:]))
+		p.noteFailure(err)
 		return nil
 	}
 	l.wire, l.rtt = w, time.Since(began)/3
 	return l
+}
+
+// noteFailure counts a failed connection attempt by its reason.
+func (p *phone) noteFailure(err error) {
+	if r, ok := errors.AsType[*refusal](err); ok {
+		p.crowd.note("refused", r.reason)
+		return
+	}
+	text := err.Error()
+	p.crowd.note("failed", strings.TrimSpace(text[strings.LastIndex(text, ":")+1:]))
 }
 
 // reconnectJitter returns that user property of a CONNACK, or 0.

@@ -62,7 +62,7 @@ func (p *phone) dial(ctx context.Context, addr string, login func(*wire) error) 
 		stream = tls.Client(socket.(net.Conn), p.tls)
 	}
 	if strings.HasPrefix(via, "ws") {
-		stream, err = upgrade(stream, addr)
+		stream, err = upgrade(stream, addr, p.crowd.path)
 	}
 	if err == nil {
 		w.out, w.in = stream, bufio.NewReaderSize(stream, readBuffer)
@@ -136,10 +136,10 @@ type webSocket struct {
 	left int // So many bytes of the current frame are unread.
 }
 
-func upgrade(stream io.ReadWriter, addr string) (*webSocket, error) {
-	fmt.Fprintf(stream, "GET /mqtt?part=2048 HTTP/1.1\r\nHost: %s\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"+
+func upgrade(stream io.ReadWriter, addr, path string) (*webSocket, error) {
+	fmt.Fprintf(stream, "GET %s HTTP/1.1\r\nHost: %s\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"+
 		"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n"+
-		"Sec-WebSocket-Protocol: mqtt\r\n\r\n", addr)
+		"Sec-WebSocket-Protocol: mqtt\r\n\r\n", path, addr)
 	w := &webSocket{out: stream, in: bufio.NewReaderSize(stream, readBuffer)}
 	response, err := http.ReadResponse(w.in, nil)
 	if err == nil && response.StatusCode != http.StatusSwitchingProtocols {
@@ -178,6 +178,17 @@ func (w *webSocket) Read(p []byte) (int, error) {
 	n, err := w.in.Read(p[:min(len(p), w.left)])
 	w.left -= n
 	return n, err
+}
+
+// nextFrame returns the payload of the next frame. It reuses buffer.
+func (w *webSocket) nextFrame(buffer []byte) ([]byte, error) {
+	buffer = slices.Grow(buffer[:0], 1)[:1]
+	if _, err := w.Read(buffer); err != nil {
+		return nil, err
+	}
+	buffer = slices.Grow(buffer, w.left)[:1+w.left]
+	_, err := io.ReadFull(w, buffer[1:])
+	return buffer, err
 }
 
 func (w *webSocket) Write(p []byte) (int, error) {
