@@ -201,7 +201,10 @@ scenario('roomList')('the room list shows what waits or was refused, has pinned 
   const { node, bob, proxy, team } = await startFarTeam(t)
   const rooms = { team }
   for (const id of ['pinned', 'quiet']) rooms[id] = await bob.create(id, { kind: 'private', members: ['ann'] })
-  for (const id of ['pinned', 'quiet', 'team', 'team']) await rooms[id].post('hello')
+  for (const id of ['pinned', 'quiet', 'team', 'team']) {
+    const { at } = await rooms[id].post('hello')
+    await until(() => Date.now() > at) // Rooms whose last messages have the same millisecond are sorted by their ids.
+  }
   let ann = await launch(t, proxy.url).enter('ann', 'team')
   await ann.shows('badge', 4)
   await ann.do('pinRoom', 'pinned')
