@@ -97,10 +97,6 @@ linters:
       - path: (test|testcluster)/
         linters: [depguard]
         text: for tests
-      # The server is a peer to measure there.
-      - path: internal/lab/peers/mochi/
-        linters: [depguard]
-        text: only its codec is used
       # These packages restore the standard logger.
       - path: internal/stdlog/
         linters: [depguard]

@@ -20,24 +20,11 @@ const module = "github.com/madang-chat/madang"
 func build(ctx context.Context, bin, pkg, ldflags string) (string, error) {
 	program := filepath.Join(bin, filepath.Base(pkg))
 	cmd := command(ctx, "go", "build", "-trimpath", "-ldflags", ldflags, "-o", program, module+"/"+pkg)
-	return program, compile(cmd, "CGO_ENABLED=0")
-}
-
-// install compiles a command of another module into bin and returns its path. pkg contains the version.
-func install(ctx context.Context, bin, pkg, program string) (string, error) {
-	cmd := command(ctx, "go", "install", pkg)
-	return filepath.Join(bin, program), compile(cmd, "CGO_ENABLED=0", "GOBIN="+bin)
-}
-
-// compile runs the go command. The first line of an error is short enough for a document; the output of the go
-// command follows.
-func compile(cmd *exec.Cmd, env ...string) error {
-	cmd.Env = append(os.Environ(), env...)
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("%s: %w\n%s", strings.Join(cmd.Args[:2], " "), err, out)
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("go build: %w\n%s", err, out) // A document shows only the first line.
 	}
-	return nil
+	return program, nil
 }
 
 // lookUp finds an installed program.

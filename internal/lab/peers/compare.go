@@ -28,13 +28,12 @@ type comparison struct {
 
 // record is a line of the journal.
 type record struct {
-	Row     string            `json:"row"`
-	Broker  string            `json:"broker"`
-	Version string            `json:"version"`
-	Run     int               `json:"run"` // from 1
-	Error   string            `json:"error,omitempty"`
-	Report  json.RawMessage   `json:"report,omitempty"`
-	Earlier []json.RawMessage `json:"earlier,omitempty"` // in a ladder: the reports of the lower rates
+	Row     string          `json:"row"`
+	Broker  string          `json:"broker"`
+	Version string          `json:"version"`
+	Run     int             `json:"run"` // from 1
+	Error   string          `json:"error,omitempty"`
+	Report  json.RawMessage `json:"report,omitempty"`
 }
 
 // compare measures all brokers in all rows. The brokers alternate after each run, so that other load on the machine
@@ -128,11 +127,6 @@ func (c *comparison) note(w *row, b *broker, run int, r *report, err error) erro
 		line.Error = err.Error()
 	} else {
 		line.Report = r.raw
-	}
-	if err == nil && w.ladder {
-		for _, lower := range r.earlier {
-			line.Earlier = append(line.Earlier, lower.raw)
-		}
 	}
 	var said []string
 	for i, f := range w.figures {

@@ -71,7 +71,7 @@ func tiny(args ...string) []group {
 // than its default.
 func TestNATSHasNoLimitOfSubscriptions(t *testing.T) {
 	if _, err := lookUp("nats-server"); err != nil {
-		t.Skip("SKIPPED: nats-server is not installed: go install " + natsServer)
+		t.Skip("SKIPPED: nats-server is not on the PATH")
 	}
 	c, _ := built(t)
 	nats, err := findNATS(t.Context(), c.dir)
@@ -119,8 +119,8 @@ func TestCompare(t *testing.T) {
 	})
 
 	t.Run("a messenger over WebSocket with TLS, and on three nodes", func(t *testing.T) {
-		for _, w := range messengerGroup().rows {
-			if w.name != "messenger-wss" && w.name != "messenger-nodes" {
+		for _, w := range append(messengerGroup().rows, scalingGroup().rows...) {
+			if w.name != "messenger-wss" && w.name != "messenger-spread-3" {
 				continue
 			}
 			w.args, w.steady = []string{"messenger", "-c=12"}, false
@@ -157,11 +157,11 @@ func TestCompare(t *testing.T) {
 			if !slow.flawless(&rows[0]) || !fast.flawless(&rows[1]) {
 				t.Fatalf("%s: %s; %s", name, slow.describeFaults(&rows[0]), fast.describeFaults(&rows[1]))
 			}
-			if r := fast.reports[0]; r.Messenger.Rate != 600 || len(r.earlier) != 1 || r.earlier[0] != slow.reports[0] {
+			if r := fast.reports[0]; r.Messenger.Rate != 1000 || len(r.earlier) != 1 || r.earlier[0] != slow.reports[0] {
 				t.Errorf("%s: the rates have not shared a run: %s", name, r.raw)
 			}
 		}
-		if got := c.changes(); !strings.Contains(got, "| messenger-600 | p99, ms | ") {
+		if got := c.changes(); !strings.Contains(got, "| messenger-1000 | p99, ms | ") {
 			t.Error(got)
 		}
 	})

@@ -32,9 +32,6 @@ type deployment struct {
 	temporary string // directory that stop removes; "" = none
 }
 
-// voters is the number of nodes that vote. Further ones are replicas.
-const voters = 3
-
 // deploy starts a broker as a row needs it, with its files in dir, which must not exist. It returns when all nodes
 // accept clients. The caller must stop the deployment. After an error, no process is left.
 func deploy(ctx context.Context, b *broker, w *row, dir string) (d *deployment, err error) {
@@ -63,11 +60,8 @@ func deploy(ctx context.Context, b *broker, w *row, dir string) (d *deployment, 
 		node := b
 		if n > 1 {
 			node = b.with("--set", "node.name="+nodeName(i), "--set", "cluster.bind="+addresses[n+i],
-				"--set", fmt.Sprintf("cluster.bootstrap_expect=%d", min(n, voters)),
-				"--set", "cluster.join="+strings.Join(addresses[n:n+min(n, voters)], ","), "--set", "listeners.ops.bind="+d.ops[i])
-		}
-		if i >= voters {
-			node = node.with("--set", "node.role=replica", "--set", "cluster.bootstrap_expect=1")
+				"--set", fmt.Sprintf("cluster.bootstrap_expect=%d", n),
+				"--set", "cluster.join="+strings.Join(addresses[n:2*n], ","), "--set", "listeners.ops.bind="+d.ops[i])
 		}
 		p, err := launch(ctx, node, place{port: ports[i], dir: filepath.Join(dir, fmt.Sprint(i+1))})
 		if err != nil {

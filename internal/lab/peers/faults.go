@@ -35,9 +35,6 @@ func faultsOf(w *row, reports []*report) faults {
 			f.unacked, f.misdirected = r.Messenger.Unacked, r.Messenger.Misdirected
 			f.forgotten = r.Messenger.Forgotten
 		}
-		if w.kill { // the users of the killed node connect again, and may get a message twice
-			f.disordered, f.ended = r.OutOfOrder, 0
-		}
 		if !w.overload {
 			f.least = w.share(r)
 		}

@@ -11,9 +11,6 @@ import (
 	"strings"
 )
 
-// natsServer is the version to install if no nats-server is installed.
-const natsServer = "github.com/nats-io/nats-server/v2@v2.15.2"
-
 // finders find or build the brokers, in the order of the table's columns. An error contains the reason if a broker is
 // not available.
 var finders = []struct {
@@ -24,8 +21,6 @@ var finders = []struct {
 	{kernel, buildNull},
 	{"mosquitto", findMosquitto},
 	{"nats", findNATS},
-	{"nanomq", findNanoMQ},
-	{"mochi", buildMochi},
 	{ejabberd, findEjabberd},
 }
 
@@ -105,7 +100,7 @@ func buildNull(ctx context.Context, bin string) (*broker, error) {
 	program, err := build(ctx, bin, "internal/lab/peers/null", "")
 	return &broker{
 		name: kernel, version: "of this module", program: program, plain: true, args: []string{"127.0.0.1:{port}"},
-		remark: "Not a broker: [the least work](bench.md#the-null-broker) that a load needs. This shows the cost of the kernel.",
+		remark: "Not a broker: [the least work](../../internal/lab/DESIGN.md#the-null-broker) that a load needs. This shows the cost of the kernel.",
 	}, err
 }
 
@@ -134,12 +129,10 @@ log_type warning
 }
 
 // findNATS lifts the limit of 1,000 consumers for a stream, since each subscription at QoS 1 is a consumer.
-func findNATS(ctx context.Context, bin string) (*broker, error) {
+func findNATS(ctx context.Context, _ string) (*broker, error) {
 	program, err := lookUp("nats-server")
 	if err != nil {
-		if program, err = install(ctx, bin, natsServer, "nats-server"); err != nil {
-			return nil, fmt.Errorf("not on the PATH, and %s cannot be installed: %w", natsServer, err)
-		}
+		return nil, err
 	}
 	version, err := versionOf(ctx, program, "--version")
 	return &broker{
@@ -152,42 +145,5 @@ jetstream { store_dir: "{dir}/store", limits { default_max_consumers: -1 } }
 mqtt { host: 127.0.0.1, port: {port} }
 `,
 		remark: "Acknowledged messages are in the page cache; they are synced every two minutes.",
-	}, err
-}
-
-func findNanoMQ(ctx context.Context, _ string) (*broker, error) {
-	program, err := lookUp("nanomq")
-	if err != nil {
-		return nil, err
-	}
-	version, err := versionOf(ctx, program, "--version")
-	return &broker{
-		name: "nanomq", version: version, program: program, plain: true, args: []string{"start", "--conf", "{file}"},
-		config: `listeners.tcp {
-  bind = "127.0.0.1:{port}"
-}
-log {
-  to = [console]
-  level = error
-}
-auth {
-  allow_anonymous = true
-  no_match = allow
-  deny_action = ignore
-}
-`,
-		remark: "Acknowledged messages are in memory only.",
-	}, err
-}
-
-func buildMochi(ctx context.Context, bin string) (*broker, error) {
-	program, err := build(ctx, bin, "internal/lab/peers/mochi", "")
-	if err != nil {
-		return nil, err
-	}
-	version, err := versionOf(ctx, program, "--version")
-	return &broker{
-		name: "mochi", version: version, program: program, plain: true, args: []string{"127.0.0.1:{port}"},
-		remark: "Default options and the hook that allows all. Acknowledged messages are in memory only.",
 	}, err
 }

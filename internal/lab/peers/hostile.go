@@ -42,14 +42,14 @@ func hostileGroups() []group {
 	return []group{
 		{
 			"Hostile loads: a flood",
-			"50 readers and 10 publishers with 20 messages/s each, in turn alone and beside 1 or 10 clients that send as fast as " +
+			"50 readers and 10 publishers with 20 messages/s each, in turn alone and beside 10 clients that send as fast as " +
 				"their sockets accept data. Madang has its default rate limits.",
-			[]row{hostileFlood(1), hostileFlood(10)},
+			[]row{hostileFlood(10)},
 		},
 		{
 			"Hostile loads: a storm",
 			"The same readers, beside stored sessions that lose their connections at the same moment and reconnect at once.",
-			[]row{hostileStorm(1000), hostileStorm(10000)},
+			[]row{hostileStorm(10000)},
 		},
 		{
 			"Hostile loads: slow readers",

@@ -7,8 +7,6 @@
 //	     -> compare   every row, every run, every broker: measure -> *outcome
 //	            measure   deploy, madang bench or package chatload, stop
 //	     -> page      tables, between the markers of the document
-//	        merge     with -rows: replaces only these rows in the tables
-//	     -> summarise some lines of the tables, at the top of the document
 //
 // The program stops all processes that it started, also after Ctrl-C. Only ratios within one comparison are
 // meaningful, and only if the machine has no other load.
@@ -30,6 +28,8 @@ import (
 
 	"github.com/madang-chat/madang/internal/clock"
 )
+
+const tablesFile = "docs/reference/benchmarks.md"
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -60,7 +60,7 @@ func parse(args []string, stderr io.Writer) (*options, error) {
 	o := new(options)
 	fl := flag.NewFlagSet("peers", flag.ContinueOnError)
 	fl.SetOutput(stderr)
-	rows := fl.String("rows", "", "measure only rows whose name matches this `regexp`; the document keeps its other rows")
+	rows := fl.String("rows", "", "measure only rows whose name matches this `regexp`; needs -out -")
 	peers := fl.String("peers", strings.Join(peerNames(), ","), "`list` of brokers to compare with madang")
 	fl.BoolVar(&o.hostile, "hostile", false, "measure the effect of hostile clients on other clients")
 	fl.IntVar(&o.runs, "runs", 3, "`number` of runs, of which the median counts")
@@ -86,6 +86,8 @@ func parse(args []string, stderr io.Writer) (*options, error) {
 	switch {
 	case fl.NArg() > 0:
 		return nil, fmt.Errorf("%q is not a flag; see -help", fl.Arg(0))
+	case *rows != "" && o.out != "-":
+		return nil, errors.New("-rows needs -out -, because all figures of a page must come from one run")
 	case o.runs < 1:
 		return nil, errors.New("-runs must be at least 1")
 	case o.duration <= 0 || o.timeout <= o.duration:
@@ -158,25 +160,14 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		_, err := io.WriteString(stdout, document)
 		return err
 	}
-	if err := os.WriteFile(o.out, []byte(document), 0o644); err != nil || o.out != tablesFile {
-		return err
-	}
-	if document, err = summarised("."); err != nil {
-		return err
-	}
-	return os.WriteFile(summaryFile, []byte(document), 0o644)
+	return os.WriteFile(o.out, []byte(document), 0o644)
 }
 
-// document returns the text for the file that -out names. With -rows, the other rows of its tables stay.
+// document returns the text for the file that -out names.
 func (c *comparison) document(o *options) (string, error) {
 	day, m := clock.Now().UTC(), thisMachine(c.dir)
 	if o.out == "-" {
 		return c.page(day, m), nil
 	}
-	return revised(o.out, func(page string) (string, error) {
-		if o.rows.String() == "" || strings.TrimSpace(page) == "" {
-			return c.page(day, m), nil
-		}
-		return c.merge(page, day, m)
-	})
+	return revised(o.out, c.page(day, m))
 }

@@ -13,51 +13,46 @@ import (
 // markers contains the lines that enclose a generated part of a document.
 type markers struct{ begin, end string }
 
-// The generated parts of the documents.
-var (
-	tables  = markers{"<!-- bench-peers: begin -->", "<!-- bench-peers: end -->"}
-	summary = markers{"<!-- bench-peers summary: begin -->", "<!-- bench-peers summary: end -->"}
-)
+var tables = markers{"<!-- bench-peers: begin -->", "<!-- bench-peers: end -->"}
 
 // blank is the content of a new document.
 var blank = "# Performance\n\n" + tables.begin + "\n" + tables.end + "\n"
 
 // cut splits a document at the markers, which must be on their own lines. They are part of before and after.
-func (m markers) cut(document string) (before, between, after string, err error) {
+func (m markers) cut(document string) (before, after string, err error) {
 	lines := strings.SplitAfter(document, "\n")
 	from, to := -1, -1
 	for i, l := range lines {
 		switch strings.TrimSpace(l) {
 		case m.begin:
 			if from >= 0 {
-				return "", "", "", fmt.Errorf("the marker %s occurs twice", m.begin)
+				return "", "", fmt.Errorf("the marker %s occurs twice", m.begin)
 			}
 			from = i
 		case m.end:
 			if to >= 0 {
-				return "", "", "", fmt.Errorf("the marker %s occurs twice", m.end)
+				return "", "", fmt.Errorf("the marker %s occurs twice", m.end)
 			}
 			to = i
 		}
 	}
 	if from < 0 || to < from {
-		return "", "", "", fmt.Errorf("it needs a line %s and after it a line %s", m.begin, m.end)
+		return "", "", fmt.Errorf("it needs a line %s and after it a line %s", m.begin, m.end)
 	}
-	return strings.Join(lines[:from+1], ""), strings.Join(lines[from+1:to], ""), strings.Join(lines[to:], ""), nil
+	return strings.Join(lines[:from+1], ""), strings.Join(lines[to:], ""), nil
 }
 
 // replace returns the document with a new text between the markers. It does not change the rest.
 func (m markers) replace(document, text string) (string, error) {
-	before, _, after, err := m.cut(document)
+	before, after, err := m.cut(document)
 	if err != nil {
 		return "", err
 	}
 	return before + "\n" + strings.Trim(text, "\n") + "\n\n" + after, nil
 }
 
-// revised returns the content of a document with new tables. revise gets the present tables and returns the new ones.
-// A file that does not exist counts as blank.
-func revised(file string, revise func(page string) (string, error)) (string, error) {
+// revised returns the content of a document with new tables. A file that does not exist counts as blank.
+func revised(file, page string) (string, error) {
 	text, err := os.ReadFile(file)
 	document := string(text)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -65,19 +60,8 @@ func revised(file string, revise func(page string) (string, error)) (string, err
 	} else if err != nil {
 		return "", err
 	}
-	if document, err = revisedText(document, revise); err != nil {
+	if document, err = tables.replace(document, page); err != nil {
 		return "", fmt.Errorf("%s: %w", file, err)
 	}
 	return document, nil
-}
-
-func revisedText(document string, revise func(page string) (string, error)) (string, error) {
-	_, page, _, err := tables.cut(document)
-	if err != nil {
-		return "", err
-	}
-	if page, err = revise(page); err != nil {
-		return "", err
-	}
-	return tables.replace(document, page)
 }

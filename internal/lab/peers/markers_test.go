@@ -35,9 +35,8 @@ func TestReplace(t *testing.T) {
 
 func TestRevised(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "performance.md") // it does not exist at first
-	add := func(page string) (string, error) { return strings.TrimSpace(page) + "+", nil }
-	for _, want := range []string{"+", "++"} {
-		got, err := revised(file, add)
+	for _, want := range []string{"first", "second"} {
+		got, err := revised(file, want)
 		if want := "# Performance\n\n" + tables.begin + "\n\n" + want + "\n\n" + tables.end + "\n"; err != nil || got != want {
 			t.Fatalf("%v\n%s", err, got)
 		}
@@ -48,7 +47,7 @@ func TestRevised(t *testing.T) {
 	if err := os.WriteFile(file, []byte("no markers"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := revised(file, add); err == nil || !strings.Contains(err.Error(), file) {
+	if _, err := revised(file, "third"); err == nil || !strings.Contains(err.Error(), file) {
 		t.Errorf("without markers: %v", err)
 	}
 }

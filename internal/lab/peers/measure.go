@@ -61,27 +61,13 @@ func (m *meter) run(ctx context.Context, b *broker, w *row) (*report, error) {
 		return nil, err
 	}
 	defer d.stop()
-	stopBusy, err := startBusy(ctx, w.busy)
-	if err != nil {
-		return nil, err
-	}
-	defer stopBusy()
 	cmd := command(ctx, m.madang, m.bench(w, b, d)...)
-	var stdout bytes.Buffer
-	stderr := &progress{measuring: make(chan struct{})}
-	cmd.Stdout, cmd.Stderr = &stdout, stderr
-	if w.kill {
-		killed := d.killLeaderLater(ctx, stderr.measuring)
-		err = cmd.Run()
-		if err := killed(); err != nil && stdout.Len() > 0 {
-			return nil, fmt.Errorf("kill the leader: %w", err)
-		}
-	} else {
-		err = cmd.Run()
-	}
+	var stdout, stderr bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	err = cmd.Run()
 	// A run that fails because of lost messages still has a report, whose faults stand in the table.
 	if err != nil && (stdout.Len() == 0 || ctx.Err() != nil || d.exitError() != nil) {
-		return nil, cmp.Or(d.exitError(), errors.New(cmp.Or(errorLine(stderr.text.String()), err.Error())))
+		return nil, cmp.Or(d.exitError(), errors.New(cmp.Or(errorLine(stderr.String()), err.Error())))
 	}
 	return parseReport(stdout.Bytes())
 }
@@ -111,18 +97,12 @@ func (m *meter) scenario(w *row) []string {
 	if len(w.rates) > 0 {
 		args = append(args, "--rate="+strings.ReplaceAll(strings.Trim(fmt.Sprint(w.rates), "[]"), " ", ","))
 	}
-	if w.ladder {
-		args = append(args, fmt.Sprintf("--until-p99=%v", ladderP99))
-	}
 	if !w.timed {
 		return args
 	}
 	duration, warmup := m.duration, min(time.Second, m.duration/4)
 	if w.steady {
 		duration, warmup = max(duration, messengerDuration), messengerWarmup
-	}
-	if w.kill {
-		duration = killedDuration
 	}
 	return append(args, fmt.Sprintf("-d=%v", duration), fmt.Sprintf("--warmup=%v", warmup))
 }

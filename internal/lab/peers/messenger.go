@@ -18,22 +18,18 @@ const (
 // floorRuns limits the runs of the null broker in the rows of the messenger, which take long.
 const floorRuns = 3
 
-// ladderP99 is the p99 at which a rate counts as too high.
-const ladderP99 = 50 * time.Millisecond
-
 // messengerReport contains the needed fields that only the scenario messenger has.
 type messengerReport struct {
-	Rate        float64   `json:"rate"`
-	P99BySecond []float64 `json:"p99_ms_by_second"`
-	Forgotten   int       `json:"sessions_forgotten"`
-	CPU         float64   `json:"cpu_ms_per_message"`
-	KBPerUser   float64   `json:"broker_kb_per_user"`
-	OpenSeconds float64   `json:"open_seconds"`
-	OpenCPU     float64   `json:"open_cpu_ms_per_user"`
-	OpenLatency *latency  `json:"open_live_latency_ms"`
-	PageLatency *latency  `json:"page_latency_ms"`
-	Unacked     int64     `json:"unacked"`
-	Misdirected int64     `json:"misdirected"`
+	Rate        float64  `json:"rate"`
+	Forgotten   int      `json:"sessions_forgotten"`
+	CPU         float64  `json:"cpu_ms_per_message"`
+	KBPerUser   float64  `json:"broker_kb_per_user"`
+	OpenSeconds float64  `json:"open_seconds"`
+	OpenCPU     float64  `json:"open_cpu_ms_per_user"`
+	OpenLatency *latency `json:"open_live_latency_ms"`
+	PageLatency *latency `json:"page_latency_ms"`
+	Unacked     int64    `json:"unacked"`
+	Misdirected int64    `json:"misdirected"`
 
 	Nodes []nodeReport `json:"nodes"`
 }
@@ -69,11 +65,7 @@ func scalingGroup() group {
 		rows = append(rows, w)
 	}
 	add("spread-1", "one node", 1, busiestCPU, resident)
-	rows[0].only = []string{ours, "mosquitto"}
-	add("changes", "one node, with me/changes", 1, busiestCPU, resident)
-	rows[1].only, rows[1].args = rows[0].only, append(rows[1].args, "--changes")
 	add("spread-3", "users on three nodes", 3, busiestCPU)
-	add("spread-6", "users on three voters and three replicas", 6, busiestCPU)
 	add("follower", "three nodes, all users on the leader", 3, busiestCPU, idlestCPU, idlestRSS)
 	rows[len(rows)-1].leader = true
 	return group{"A messenger on more nodes", "5,000 users send 600 messages/s. All nodes share the cores and the disk.", rows}
@@ -96,81 +88,30 @@ var (
 	pageP99    = cost("p99 of a page, ms", func(m *messengerReport) float64 { v, _ := m.PageLatency.p99(); return v })
 )
 
-// Figures of a ladder of rates.
-var (
-	highestRate = figure{name: "messages/s", text: count, of: func(_ *row, r *report) (float64, bool) {
-		if passed, _ := r.ladderEnd(); passed != nil {
-			return passed.Messenger.Rate, true
-		}
-		return 0, true
-	}}
-	highestP99 = figure{name: "p99 at this rate, ms", text: precise, less: true, of: func(_ *row, r *report) (float64, bool) {
-		if passed, _ := r.ladderEnd(); passed != nil {
-			return passed.Latency.p99()
-		}
-		return 0, false
-	}}
-	missedP99 = figure{name: "p99 at the next rate, ms", text: precise, less: true, of: func(_ *row, r *report) (float64, bool) {
-		if _, missed := r.ladderEnd(); missed != nil {
-			return missed.Latency.p99()
-		}
-		return 0, false
-	}}
-)
-
-// ladderEnd returns the last step of a ladder that had no faults and a p99 below ladderP99, and the step after it.
-// passed is nil if the first step missed, and missed is nil if all steps passed.
-func (r *report) ladderEnd() (passed, missed *report) {
-	if v, ok := r.Latency.p99(); ok && v < ladderP99.Seconds()*1000 && faultsOf(new(row), []*report{r}).runs == 0 {
-		return r, nil
-	}
-	if n := len(r.earlier); n > 0 {
-		passed = r.earlier[n-1]
-	}
-	return passed, r
-}
-
 // messengerGroup returns the rows with the load of a messenger.
 func messengerGroup() group {
 	const users, rate = 5000, 300
 	sized := []figure{resident, perUser, openTime, openCPU, openP99}
 	stored := []row{
 		messengerRow("300", "300 messages/s", users, rate, sized),
-		messengerRow("600", "600 messages/s", users, 600, nil),
 		messengerRow("1000", "1,000 messages/s", users, 1000, nil),
 	}
-	clean := []row{
-		messengerRow("clean-300", "clean sessions, 300 messages/s", users, rate, sized, "--clean"),
-		messengerRow("clean-600", "clean sessions, 600 messages/s", users, 600, nil, "--clean"),
-		messengerRow("clean-1000", "clean sessions, 1,000 messages/s", users, 1000, nil, "--clean"),
-	}
 	for i := range stored {
-		stored[i], clean[i].shares = withFloor(stored[i]), "clean"
+		stored[i] = withFloor(stored[i])
 		stored[i].shares = "stored"
 	}
 	history := messengerRow("history", "beside 100 pages of history/s", users, rate, []figure{pageP99}, "--history=100")
 	web := messengerRow("wss", "WebSocket with TLS", users, rate, []figure{resident, perUser})
-	three := messengerRow("nodes", "three nodes, all together", users, rate, []figure{resident, openTime})
-	history.only, three.only = []string{ours}, []string{ours}
-	web.wss, three.nodes = true, 3
-	killed := three
-	killed.name, killed.title = "messenger-kill", "three nodes, the leader is killed"
-	killed.kill, killed.figures = true, []figure{recovery, worstSecond, lostDeliveries, repeatedDeliveries}
-	killed.args = slices.Concat(three.args, []string{"--reconnect", "--progress"})
+	history.only, web.wss = []string{ours}, true
 	return group{
 		"A messenger",
 		"[The load of a messenger](bench.md#the-load-of-a-messenger), with MQTT 5. Unless a row says otherwise, 5,000 users with stored " +
 			"sessions send 300 messages/s.",
-		slices.Concat(stored, clean, []row{
-			withFloor(messengerRow("users-1500", "1,500 users", 1500, rate, sized)),
-			withFloor(messengerRow("users-15000", "15,000 users", 15000, rate, sized)),
-			messengerRow("offline", "half of the users offline", users, rate, nil, "--offline=0.5"),
+		append(stored,
+			messengerRow("users-1500", "1,500 users", 1500, rate, []figure{resident}),
+			messengerRow("users-15000", "15,000 users", 15000, rate, sized),
 			history, web,
-			asLadder(messengerRow("", "", users, rate, nil), "highest", "", 600, 1000, 1500, 2000, 2500, 3000, 4000, 5000, 6000, 8000),
-			three,
-			asLadder(three, "nodes-highest", "three nodes, ", 50, 100, 200, rate, 450, 600, 800, 1000, 1500, 2000, 3000, 4000),
-			killed,
-		}),
+		),
 	}
 }
 
@@ -188,13 +129,6 @@ func withFloor(w row) row {
 	return w
 }
 
-// asLadder returns a row that finds the highest of the rates under the load of w.
-func asLadder(w row, name, titleStart string, rates ...int) row {
-	w.name, w.title = "messenger-"+name, fmt.Sprintf("%shighest rate with a p99 under %d ms", titleStart, ladderP99.Milliseconds())
-	w.rates, w.ladder, w.figures = rates, true, []figure{highestRate, highestP99, missedP99}
-	return w
-}
-
 // joined returns the scenario that measures rows in one run. They differ only in their rates.
 func joined(rows []row) *row {
 	all := rows[0]
@@ -207,7 +141,7 @@ func joined(rows []row) *row {
 
 // own returns the part of a run's report that belongs to a row.
 func (w *row) own(r *report) (*report, error) {
-	if w.ladder || w.rates == nil {
+	if w.rates == nil {
 		return r, nil
 	}
 	for _, step := range slices.Concat(r.earlier, []*report{r}) {

@@ -126,27 +126,6 @@ func handOver(file string, owner *syscall.Credential) error {
 	return os.Lchown(file, int(owner.Uid), int(owner.Gid))
 }
 
-// startBusy starts n processes that use the CPU until stop is called.
-func startBusy(ctx context.Context, n int) (stop func(), err error) {
-	ctx, cancel := context.WithCancel(ctx)
-	var started []*exec.Cmd
-	stop = func() {
-		cancel()
-		for _, cmd := range started {
-			_ = cmd.Wait() // a signal has ended it
-		}
-	}
-	for range n {
-		cmd := command(ctx, "sh", "-c", "while :; do :; done")
-		if err := cmd.Start(); err != nil {
-			stop()
-			return nil, fmt.Errorf("start a busy process: %w", err)
-		}
-		started = append(started, cmd)
-	}
-	return stop, nil
-}
-
 // freePorts returns different free ports on loopback.
 func freePorts(n int) (ports []int, err error) {
 	for range n {

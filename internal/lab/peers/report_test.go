@@ -62,42 +62,6 @@ func TestFaultsOfMessenger(t *testing.T) {
 	}
 }
 
-func TestFiguresOfLadder(t *testing.T) {
-	const first = `{"scenario":"messenger","latency_ms":{"p99":20},"messenger":{"rate":300}}` + "\n"
-	for _, tt := range []struct{ lines, want string }{
-		{first, "300 20.0 –"},
-		{first + `{"scenario":"messenger","latency_ms":{"p99":50},"messenger":{"rate":600}}`, "300 20.0 50.0"},
-		{first + `{"scenario":"messenger","latency_ms":{"p99":30},"lost":1,"messenger":{"rate":600}}`, "300; 1 message lost 20.0 30.0"},
-		{`{"scenario":"messenger","latency_ms":{"p99":70},"messenger":{"rate":300}}`, "0 – 70.0"},
-	} {
-		r, err := parseReport([]byte(tt.lines))
-		if err != nil {
-			t.Fatal(err)
-		}
-		w, o := asLadder(row{}, "", ""), &outcome{reports: []*report{r}}
-		if got := o.cell(&w, 0) + " " + o.cell(&w, 1) + " " + o.cell(&w, 2); got != tt.want {
-			t.Errorf("%s, want %s", got, tt.want)
-		}
-	}
-}
-
-func TestRecoveryAfterKill(t *testing.T) {
-	for _, tt := range []struct {
-		p99  []float64
-		want string
-	}{
-		{[]float64{9, 9, 9, 1500, 600, 49, 9, 9}, "2"},
-		{[]float64{9, 9, 900, 1500, 9, 70, 9, 9, 9}, "3"},
-		{[]float64{40, 40, 40, 1500, 70, 70, 70}, "1"},
-		{[]float64{9, 9, 9, 0, 0, 0, 9, 9}, "not within the run"},
-	} {
-		v, _ := recovery.of(nil, &report{Messenger: messengerReport{P99BySecond: tt.p99}})
-		if got := recovery.text(v); got != tt.want {
-			t.Errorf("%v: %s, want %s", tt.p99, got, tt.want)
-		}
-	}
-}
-
 func TestParseReportRefuses(t *testing.T) {
 	for _, text := range []string{"", "connected", `{"scenario":`, `{"scenario":"room"} {}`, `{"delivered":7}`, `[]`} {
 		if _, err := parseReport([]byte(text)); err == nil || !strings.Contains(err.Error(), "madang bench printed") {

@@ -5,7 +5,6 @@ package main
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -38,13 +37,10 @@ type row struct {
 	stuck    int      // readers that never read; a broker may close their connections
 	sessions int      // sessions that reconnect and must still exist
 
-	busy     int  // processes that use the CPU meanwhile
 	follower bool // all clients connect to a node that is not the leader
 	leader   bool // all clients connect to the leader
-	kill     bool // the leader is killed during the measured part
 
 	rates  []int  // messages a second of a messenger, in the order of their measurement
-	ladder bool   // the rates end at the first p99 that reaches ladderP99
 	shares string // consecutive rows with the same name here are measured in one run
 }
 
@@ -54,8 +50,6 @@ type group struct {
 	rows         []row
 }
 
-var readers = []int{500, 2000, 10000}
-
 // rowGroups returns all rows of the comparison.
 func rowGroups() []group {
 	return []group{
@@ -64,107 +58,82 @@ func rowGroups() []group {
 		{
 			"One room, as fast as it goes",
 			"One publisher with 16 messages in flight. It sends the next one when an earlier one has reached all readers.",
-			oneRoom("room", []figure{perCPU, p99}, func(int) float64 { return 0 }),
+			[]row{oneRoom("room", 0, 10000, 0), oneRoom("room", 1, 500, 0), plainTopic()},
 		},
 		{
-			"One room, 20,000 deliveries a second",
-			"All brokers have the same rate of deliveries. Few of them can share a system call.",
-			oneRoom("offered", []figure{perCPU, p99}, func(readers int) float64 { return 20000 / float64(readers) }),
+			"One room at a fixed rate",
+			"The first row offers 20,000 deliveries a second. The second offers a million, which not every broker can deliver.",
+			[]row{oneRoom("offered", 1, 500, 40), {
+				name: "flood", title: "QoS 0, 10,000 readers, 100 messages/s", timed: true, rate: 100, readers: 10000, overload: true,
+				args: []string{"room", "-c=10000", "--rate=100"}, figures: []figure{perSecond, perCPU, p99},
+			}},
 		},
 		{
 			"Latency in a small room",
 			"The time from publish to delivery, at a fixed rate. The null broker syncs each message here, so it shows what the disk permits.",
-			[]row{smallRoom(1, 20, 1), smallRoom(10, 200, 1), smallRoom(10, 2000, 0), besideBusy(), atFollower()},
+			[]row{smallRoom(10, 200, 1), smallRoom(10, 2000, 0), atFollower()},
 		},
 		{
 			"1,000 rooms with 10 readers each",
-			"QoS 0. One publisher sends to each room in turn. The null broker delivers by topic and syncs each message.",
-			[]row{
-				{
-					name: "rooms", title: "16 messages in flight", timed: true,
-					args: []string{"rooms", "--rooms=1000", "-c=10"}, figures: []figure{perCPU, p99},
-				},
-				{
-					name: "rooms-offered", title: "2,000 messages/s", timed: true, rate: 2000, readers: 10,
-					null: true, synced: true, routed: true,
-					args: []string{"rooms", "--rooms=1000", "-c=10", "--rate=2000"}, figures: []figure{perCPU, p99},
-				},
-			},
+			"QoS 0. One publisher sends to each room in turn.",
+			[]row{{
+				name: "rooms-offered", title: "2,000 messages/s", timed: true, rate: 2000, readers: 10,
+				args: []string{"rooms", "--rooms=1000", "-c=10", "--rate=2000"}, figures: []figure{perCPU, p99},
+			}},
 		},
 		{
 			"Acknowledgements",
-			"QoS 1, 32 messages in flight for each publisher, no subscribers.",
-			[]row{publishers(1), publishers(8)},
+			"One publisher at QoS 1, without subscribers.",
+			[]row{{
+				name: "pub-1", title: "32 messages in flight", timed: true,
+				args: []string{"pub", "-q=1", "-F=32", "-c=1"}, figures: []figure{acks, ackP99},
+			}},
 		},
-		{
-			"Offline sessions",
-			"QoS 1. The rate of a publisher with 32 messages in flight, without and with 100 stored sessions that are offline. " +
-				"Then 100 sessions that missed 1,000 messages reconnect at once.",
-			[]row{
-				{
-					name: "absent-0", title: "5,000 messages, no sessions", figures: []figure{acks},
-					args: []string{"pub", "-q=1", "-c=1", "-F=32", "-L=5000", "--warmup=0s", "-d=2m"},
-				},
-				{
-					name: "absent-100", title: "5,000 messages, 100 sessions offline", figures: []figure{acks}, sessions: 100,
-					args: []string{"offline", "-c=100", "-L=5000", "-F=32"},
-				},
-				{
-					name: "return-100", title: "100 sessions back", figures: []figure{drain, complete}, sessions: 100,
-					args: []string{"offline", "-c=100", "-L=1000", "-F=32"},
-				},
-			},
-		},
+		offlineGroup(),
 		{
 			"Connections",
-			"They connect as fast as the broker answers, and then stay idle.",
+			"Clients connect as fast as the broker answers, and then stay idle.",
 			[]row{{
-				name: "conn", title: "10,000", null: true, figures: []figure{connects, perConnection},
+				name: "conn", title: "10,000", figures: []figure{connects, perConnection},
 				args: []string{"conn", "-c=10000"},
 			}},
-		},
-		{
-			"Stalled readers",
-			"50 readers and 200 messages/s, alone and beside 5 more that never read from their sockets. The messages have 4,096 " +
-				"bytes, so that they do not fit into the buffers of the kernel.",
-			slices.Concat(besideStuck(0), besideStuck(1)),
-		},
-		{
-			"Overload",
-			"10,000 readers and 100 messages/s, which are a million deliveries a second.",
-			[]row{{
-				name: "flood", title: "QoS 0", timed: true, null: true, rate: 100, readers: 10000, overload: true,
-				args: []string{"room", "-c=10000", "--rate=100"}, figures: []figure{perSecond, p99},
-			}},
-		},
-		{
-			"Plain topics",
-			"Madang has the same topics as the other brokers here. One publisher with 16 messages in flight, or 256 for many topics.",
-			slices.Concat(plainTopics(0), plainTopics(1)),
 		},
 		scalingGroup(),
 	}
 }
 
-// oneRoom returns the rows of a room with few and many readers. rate is in messages a second; 0 = 16 unacknowledged
-// messages.
-func oneRoom(name string, figures []figure, rate func(readers int) float64) (rows []row) {
-	for qos := range 2 {
-		for _, n := range readers {
-			w := row{
-				name:  fmt.Sprintf("%s-q%d-%d", name, qos, n),
-				title: fmt.Sprintf("QoS %d, %s readers", qos, grouped(n)),
-				args:  []string{"room", fmt.Sprintf("-c=%d", n), fmt.Sprintf("-q=%d", qos)},
-				timed: true, null: qos == 0, figures: figures,
-			}
-			if r := rate(n); r > 0 {
-				w.rate, w.readers = r, n
-				w.args = append(w.args, "--rate="+strconv.FormatFloat(r, 'f', -1, 64))
-			}
-			rows = append(rows, w)
-		}
+func offlineGroup() group {
+	return group{
+		"Offline sessions",
+		"QoS 1. 100 stored sessions that missed 1,000 messages reconnect at once.",
+		[]row{{
+			name: "return-100", title: "100 sessions back", figures: []figure{drain, complete}, sessions: 100,
+			args: []string{"offline", "-c=100", "-L=1000", "-F=32"},
+		}},
 	}
-	return rows
+}
+
+// oneRoom returns the row of a room with many readers. rate is in messages a second; 0 = 16 messages in flight.
+func oneRoom(name string, qos, readers, rate int) row {
+	w := row{
+		name:  fmt.Sprintf("%s-q%d-%d", name, qos, readers),
+		title: fmt.Sprintf("QoS %d, %s readers", qos, grouped(readers)),
+		args:  []string{"room", fmt.Sprintf("-c=%d", readers), fmt.Sprintf("-q=%d", qos)},
+		timed: true, null: qos == 0, figures: []figure{perSecond, perCPU, p99},
+	}
+	if rate > 0 {
+		w.title += fmt.Sprintf(", %s messages/s", grouped(rate))
+		w.rate, w.readers, w.figures = float64(rate), readers, []figure{perCPU, p99}
+		w.args = append(w.args, fmt.Sprintf("--rate=%d", rate))
+	}
+	return w
+}
+
+// plainTopic returns a row in which Madang has the same topic as the other brokers, instead of a room.
+func plainTopic() row {
+	w := oneRoom("plain", 1, 500, 0)
+	w.title, w.args = w.title+" of a plain topic", append(w.args, "--plain")
+	return w
 }
 
 // smallRoom returns the row of a room with few readers. rate is in messages a second.
@@ -177,51 +146,11 @@ func smallRoom(readers, rate, qos int) row {
 	}
 }
 
-func besideBusy() row {
-	w := smallRoom(10, 200, 1)
-	w.name, w.title, w.busy = "latency-busy", w.title+", beside 16 busy processes", 16
-	return w
-}
-
 func atFollower() row {
 	w := smallRoom(10, 200, 1)
 	w.name, w.title = "latency-nodes", w.title+", at a follower of three nodes"
 	w.nodes, w.follower, w.only = 3, true, []string{ours}
 	return w
-}
-
-// plainTopics returns the rows of one topic with many subscribers, and of many topics with one each.
-func plainTopics(qos int) []row {
-	rows := []row{
-		{name: "500", title: "500 subscribers", args: []string{"room", "-c=500"}},
-		{name: "10000", title: "10,000 subscribers", args: []string{"room", "-c=10000"}},
-		{name: "topics", title: "10,000 topics", args: []string{"rooms", "--rooms=10000", "-c=1", "-F=256"}},
-	}
-	for i := range rows {
-		w := &rows[i]
-		w.name, w.title = fmt.Sprintf("plain-q%d-%s", qos, w.name), fmt.Sprintf("QoS %d, %s", qos, w.title)
-		w.args, w.timed, w.figures = append(w.args, fmt.Sprintf("-q=%d", qos), "--plain"), true, []figure{perCPU, p99, resident}
-	}
-	return rows
-}
-
-func publishers(n int) row {
-	return row{
-		name: fmt.Sprintf("pub-%d", n), title: fmt.Sprintf("%d × 32 in flight", n), timed: true,
-		args: []string{"pub", "-q=1", "-F=32", fmt.Sprintf("-c=%d", n)}, figures: []figure{acks, ackP99},
-	}
-}
-
-func besideStuck(qos int) []row {
-	alone := row{
-		name: fmt.Sprintf("alone-q%d", qos), title: fmt.Sprintf("QoS %d, alone", qos), timed: true, null: qos == 0,
-		args: []string{"room", "-c=50", fmt.Sprintf("-q=%d", qos), "--rate=200", "-s=4096"},
-		rate: 200, readers: 50, figures: []figure{share, p99, resident},
-	}
-	beside := alone
-	beside.name, beside.title = fmt.Sprintf("stuck-q%d", qos), fmt.Sprintf("QoS %d, beside 5 stalled readers", qos)
-	beside.args, beside.stuck = append(slices.Clone(alone.args), "--stuck=5"), 5
-	return []row{alone, beside}
 }
 
 // selected returns the groups with only the rows whose names match.

@@ -34,7 +34,7 @@ func TestMissingPackageIsNamed(t *testing.T) {
 }
 
 func TestSelected(t *testing.T) {
-	some, err := selected(rowGroups(), regexp.MustCompile(`^(room-q0-500|pub-)`))
+	some, err := selected(rowGroups(), regexp.MustCompile(`^(room-q1-500|latency-2)`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +44,7 @@ func TestSelected(t *testing.T) {
 			names = append(names, w.name)
 		}
 	}
-	if got := strings.Join(names, " "); got != "room-q0-500 pub-1 pub-8" {
+	if got := strings.Join(names, " "); got != "room-q1-500 latency-200 latency-2000" {
 		t.Error(got)
 	}
 	if _, err := selected(rowGroups(), regexp.MustCompile("nothing")); err == nil || !strings.Contains(err.Error(), "return-100") {
@@ -54,14 +54,14 @@ func TestSelected(t *testing.T) {
 
 func TestParse(t *testing.T) {
 	for _, args := range []string{
-		"-rows [", "-peers mosquito", "-runs 0", "-duration 0s", "-duration 4m", "room", "-unknown",
+		"-rows [", "-peers mosquito", "-runs 0", "-duration 0s", "-duration 4m", "room", "-unknown", "-rows room",
 	} {
 		if _, err := parse(strings.Fields(args), new(strings.Builder)); err == nil {
 			t.Errorf("%s: no error", args)
 		}
 	}
-	o, err := parse(strings.Fields("-peers nats,null -rows room"), new(strings.Builder))
-	if err != nil || strings.Join(o.peers, " ") != "nats null" || o.rows.String() != "room" || o.out != tablesFile {
+	o, err := parse(strings.Fields("-peers nats,null -rows room -out -"), new(strings.Builder))
+	if err != nil || strings.Join(o.peers, " ") != "nats null" || o.rows.String() != "room" || o.out != "-" {
 		t.Errorf("%+v, %v", o, err)
 	}
 }

@@ -28,7 +28,7 @@ var (
 func storedGroup() group {
 	return group{
 		"Beside a chat server that stores history",
-		"[The same messages](bench.md#beside-a-chat-server-that-stores-history) in the rooms of a messenger, " +
+		"[The same messages](../../internal/lab/DESIGN.md#beside-ejabberd) in the rooms of a messenger, " +
 			"without typing and marks. Both servers sync a message before they acknowledge it. " +
 			"CPU time and memory include the database.",
 		[]row{{

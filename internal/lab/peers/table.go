@@ -182,15 +182,6 @@ func joinCells(cells []string) string {
 	return b.String() + "|"
 }
 
-// splitCells returns the cells of a line of a table.
-func splitCells(line string) []string {
-	cells := strings.Split(strings.TrimSuffix(strings.TrimPrefix(line, "| "), " |"), " | ")
-	for i := range cells {
-		cells[i] = strings.ReplaceAll(cells[i], `\|`, "|")
-	}
-	return cells
-}
-
 func plural(n int, one, many string) string {
 	if n == 1 {
 		return "1 " + one
