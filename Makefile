@@ -45,7 +45,7 @@ HELP_GROUPS = \
 	Test the SDKs: test-python test-kotlin test-swift test-dart test-sdks test-mobile ride; \
 	Search for rare bugs: nightly stress walk fault-search fuzz crash chaos upgrade soak soak-messenger; \
 	Static checks: compile systems lint-dense lint-workflows vulnerabilities; \
-	Measure: bench bench-peers bench-hostile bench-crowd bench-live bench-waits load storm idle trace distance figures growth; \
+	Measure: bench bench-peers bench-hostile bench-crowd bench-live bench-waits load storm trace distance figures growth; \
 	Package and release: install package release apk licenses golden test-packages test-release;
 
 .PHONY: help
@@ -397,12 +397,8 @@ trace: ## the time at which a message passes each step, on one node and on three
 distance: ## round trips of a message and a CONNECT with 100 ms between nodes, in simulated time, for internal/lab/DESIGN.md
 	$(GO) test -count=1 -v -run '^TestDistance' -parallel 1 ./internal/test/cluster $(ARGS)
 
-.PHONY: idle
-idle: ## CPU time of a node with 10,000 idle pages that send a PINGREQ every 15 s; takes three minutes
-	MADANG_FIGURES=1 $(GO) test -tags real -count=1 -v -run '^TestFigureIdlePages$$' ./internal/test/load $(ARGS)
-
 .PHONY: figures
-figures: ## times and memory of files, push, monitoring and tickets, for docs/reference/timings.md; writes 10 GB of temporary files
+figures: ## times of an upload and of push notifications, for docs/reference/timings.md
 	MADANG_FIGURES=1 $(call measuring-suite,figures)
 
 USERS ?= 5000

@@ -1,7 +1,6 @@
-// The inbox's screen Figures on a real node. With MADANG_FIGURES=1 it also measures the screen for internal/lab/DESIGN.md.
+// The inbox's screen Figures on a real node.
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
-import { performance } from 'node:perf_hooks'
 import { after, before, test } from 'node:test'
 import axe from 'axe-core'
 import { answered, startWithPast } from './support-past.mjs'
@@ -17,8 +16,8 @@ before(async () => { pages = await openPages() })
 after(() => pages?.close())
 
 // startDesk returns a node whose desk has these rounds behind it, and the chat of the operator mina.
-async function startDesk(t, rounds, roomCount) {
-  const node = await startWithPast(t, rounds, roomCount)
+async function startDesk(t, rounds) {
+  const node = await startWithPast(t, rounds)
   const admin = await deskAdmin(t, node.url)
   await addOperator(t, node.url, admin, 'joon', '=SUM(1), "준"')
   return { node, mina: await addOperator(t, node.url, admin, 'mina', '김민아') }
@@ -126,39 +125,4 @@ test('the figures of a scripted day', async (t) => {
     const again = await enter(t, node)
     await shows(() => again.locator('.fig-table tbody th').allTextContents(), ['Deleted account', '김민아'])
   })
-})
-
-test('the times for 20,000 conversations', { skip: !process.env.MADANG_FIGURES && 'it only measures; set MADANG_FIGURES=1' }, async (t) => {
-  const count = 20_000
-  const questions = ['배송이 너무 늦어요. 주문한 상품은 언제 도착하나요?', 'I would like a refund for order 1234, the size is wrong.', '쿠폰을 적용했는데 결제가 안 됩니다', 'Can I change the address of my parcel?']
-  const begin = Date.now() - 28 * dayLength
-  const { node, mina } = await startDesk(t, Array.from({ length: count }, (_, i) => {
-    const at = begin + i * 120_000
-    const texts = [0, 1, 2].map((n) => questions[(i + n) % questions.length])
-    return { id: idOf(i), at, texts, record: answered(at, i % 3 ? 'mina' : 'joon', i * 7 % 200, i * 7 % 200 + i % 90), score: i % 2 ? 5 - i % 7 % 4 : 0 }
-  }), 1000)
-  const page = await enter(t, node, { viewport: { width: 1280, height: 1400 } })
-  const appears = (selector, text) => page.waitForFunction(([all, wanted]) => [...document.querySelectorAll(all)].some((part) => part.textContent.startsWith(wanted)), [selector, text])
-  const times = { 'all figures but the words': [], 'with the top words': [], 'a close': [] }
-  for (let run = 0; run < 5; run++) {
-    await page.getByRole('button', { name: '7 days' }).click() // each change of the period reads all records again
-    await page.locator('.fig-words').waitFor()
-    const clicked = performance.now()
-    await page.getByRole('button', { name: '30 days' }).click()
-    await appears('.fig-value', (count + run).toLocaleString('en'))
-    times['all figures but the words'].push(performance.now() - clicked)
-    await appears('.fig-words button', '배송 7')
-    times['with the top words'].push(performance.now() - clicked)
-
-    const { room, conversation, chat } = await visitor(t, node.url)
-    await room.post('hello')
-    await appears('.fig-value', (count + run + 1).toLocaleString('en'))
-    const closed = performance.now()
-    await changeTicket(mina, conversation, { status: 'closed' })
-    await appears('.fig-tile', `Without an answer${run + 1}`)
-    times['a close'].push(performance.now() - closed)
-    await chat.close()
-  }
-  await screenshot(page, 'figures-large')
-  for (const [name, all] of Object.entries(times)) t.diagnostic(`${name}: ${all.sort((a, b) => a - b).map(Math.round).join(' ')} ms`)
 })

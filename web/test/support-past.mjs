@@ -28,7 +28,7 @@ function logsOf(rounds) {
   return { desk: desk.sort((a, b) => a.ts - b.ts), talks }
 }
 
-async function importPast(url, rounds, roomCount) {
+async function importPast(url, rounds) {
   const { token } = await logIn(url, 'shop/admin', 'x')
   const put = async (room, settings, entries, others = []) => {
     const lines = [
@@ -42,7 +42,7 @@ async function importPast(url, rounds, roomCount) {
   const { desk, talks } = logsOf(rounds)
   const owner = { member: { user: job, role: 'owner' } }
   await put('desk', { notify: 'mentions' }, desk, [owner])
-  for (const [id, entries] of [...talks].slice(-roomCount)) { // a node imports one room at a time
+  for (const [id, entries] of talks) { // a node imports one room at a time
     await put(`talk.${id}`, {}, entries, [
       { state: { key: 'status', ver: 1, ts: entries.at(-1).ts, from: { user: job }, data: { status: 'closed', seq: entries.length } } },
       owner, { member: { user: `visitor.${id}`, role: 'member' } },
@@ -50,15 +50,15 @@ async function importPast(url, rounds, roomCount) {
   }
 }
 
-// startWithPast returns a node whose desk has these rounds, oldest first. Only the newest roomCount visitors get their rooms.
+// startWithPast returns a node whose desk has these rounds, oldest first.
 // The desk is configured after the import, because its job would create the room desk first.
-export async function startWithPast(t, rounds, roomCount = Infinity) {
+export async function startWithPast(t, rounds) {
   const dir = await mkdtemp(join(tmpdir(), 'madang-desk-'))
   const config = join(dir, 'madang.yaml')
   await writeFile(config, 'support: [{namespace: other}]')
   const node = await start({ config, set: ['auth.admins=shop/admin'] })
   t.after(() => Promise.all([node.stop(), rm(dir, { recursive: true })]))
-  await importPast(node.url, rounds, roomCount)
+  await importPast(node.url, rounds)
   await node.kill()
   await writeFile(config, 'support: [{namespace: shop}]')
   await node.run()

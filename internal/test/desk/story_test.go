@@ -258,10 +258,14 @@ func TestMalformedValues(t *testing.T) {
 		if !strings.Contains(r.Body, `"bad_payload"`) || !strings.Contains(r.Body, "hours.zone") {
 			t.Errorf("an unknown zone: %d %s", r.Status, r.Body)
 		}
-		commitEach(t, s.node, 1, func(int) []command.Command { // as an older release has stored them
-			admin := command.Actor{User: "admin", Admin: true}
-			return []command.Command{&command.SetState{Room: deskRoom, From: admin, Key: "settings", Data: []byte(s.encode(settings))}}
+		// An older release has stored such settings without a check.
+		log := command.NodeLog{Node: s.node.Node(), Level: s.node.Store().Level}
+		result, err := command.Wait(t.Context(), log, &command.SetState{
+			Room: deskRoom, From: command.Actor{User: "admin", Admin: true}, Key: "settings", Data: []byte(s.encode(settings)),
 		})
+		if err != nil || result.Outcome != command.Done {
+			t.Fatalf("%+v, %v", result, err)
+		}
 		s.waitingTalk()
 	})
 }
