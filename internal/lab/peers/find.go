@@ -100,7 +100,8 @@ func buildNull(ctx context.Context, bin string) (*broker, error) {
 	program, err := build(ctx, bin, "internal/lab/peers/null", "")
 	return &broker{
 		name: kernel, version: "of this module", program: program, plain: true, args: []string{"127.0.0.1:{port}"},
-		remark: "Not a broker: [the least work](../../internal/lab/DESIGN.md#the-null-broker) that a load needs. This shows the cost of the kernel.",
+		remark: "Not a broker: [the least work](../../internal/lab/DESIGN.md#the-null-broker) that a load needs. " +
+			"This shows the cost of the kernel.",
 	}, err
 }
 

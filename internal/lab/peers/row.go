@@ -64,7 +64,8 @@ func rowGroups() []group {
 			"One room at a fixed rate",
 			"The first row offers 20,000 deliveries a second. The second offers a million, which not every broker can deliver.",
 			[]row{oneRoom("offered", 1, 500, 40), {
-				name: "flood", title: "QoS 0, 10,000 readers, 100 messages/s", timed: true, rate: 100, readers: 10000, overload: true,
+				name: "flood", title: "QoS 0, 10,000 readers, 100 messages/s",
+				timed: true, rate: 100, readers: 10000, overload: true,
 				args: []string{"room", "-c=10000", "--rate=100"}, figures: []figure{perSecond, perCPU, p99},
 			}},
 		},

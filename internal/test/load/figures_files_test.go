@@ -19,7 +19,8 @@ import (
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
-// This test prints the time of an upload, and asserts no speed. MADANG_FIGURES=1 runs it, MADANG_FIGURES=small with less data.
+// This test prints the time of an upload, and asserts no speed.
+// MADANG_FIGURES=1 runs it, MADANG_FIGURES=small with less data.
 
 // uploaderOn logs a user in, and waits until the node at a web address accepts uploads.
 func uploaderOn(t *testing.T, web, user string) webtest.Caller {
