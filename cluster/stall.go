@@ -31,6 +31,7 @@ type stalls struct {
 	since     atomic.Int64 // start of the write that hangs, 0 = none hangs
 	kind      atomic.Int32 // the write that hangs
 	times     atomic.Uint64
+	ended     chan struct{} // 1-buffered: a write has ended while the disk counts as hanging
 
 	mu     sync.Mutex
 	change chan struct{} // closed when the disk has begun or ceased to hang
@@ -52,7 +53,10 @@ func (k stallKind) String() string {
 }
 
 func newStalls(cfg *Config) *stalls {
-	return &stalls{monotonic: cfg.Monotonic, patience: cfg.DiskPatience, storeWait: cfg.StoreWait, change: make(chan struct{})}
+	return &stalls{
+		monotonic: cfg.Monotonic, patience: cfg.DiskPatience, storeWait: cfg.StoreWait,
+		ended: make(chan struct{}, 1), change: make(chan struct{}),
+	}
 }
 
 // begin records the start of a write, and end its end. A nil *stalls watches nothing.
@@ -65,6 +69,9 @@ func (s *stalls) begin(k stallKind) {
 func (s *stalls) end(k stallKind) {
 	if s != nil {
 		s.under[k].Store(0)
+	}
+	if s.hangs() {
+		wakeup.Send(s.ended)
 	}
 }
 
@@ -136,13 +143,22 @@ func (n *Node) StallChanges() <-chan struct{} { return n.stalls.changes() }
 // stallChecks is the number of checks per DiskPatience.
 const stallChecks = 8
 
-// watchStalls suspends raft's transport while the disk hangs.
+// watchStalls suspends raft's transport while the disk hangs. The end of a stall does not wait for the next periodic
+// check: when shared storage resumes, the other nodes would go on first, and this node would send its clients to them.
 func (n *Node) watchStalls() {
 	if n.cfg.DiskPatience <= 0 {
 		return
 	}
 	var began time.Duration
-	for range n.ticks(max(n.cfg.DiskPatience/stallChecks, time.Millisecond)) {
+	check := time.NewTicker(max(n.cfg.DiskPatience/stallChecks, time.Millisecond))
+	defer check.Stop()
+	for {
+		select {
+		case <-check.C:
+		case <-n.stalls.ended:
+		case <-n.ctx.Done():
+			return
+		}
 		if !n.stalls.checkWrites() {
 			continue
 		}

@@ -202,6 +202,11 @@ func TestClientsLeaveOnlyForABetterNode(t *testing.T) {
 					}
 				}
 				goOn()
+				// The others can elect a leader at once. A stall that outlasted its write would drain this node.
+				sim.Sleep(t, 0)
+				if err := home.Node().Stalled(); err != nil {
+					t.Errorf("after the write has ended: %v", err)
+				}
 				isWell(t, home)
 				if which == "all" {
 					if _, err := client.Outcome(id, 1); err != nil {
