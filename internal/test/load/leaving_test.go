@@ -10,17 +10,19 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/scale"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
-// TestMassLeavingIsToldOnceASecond lets all users leave a large room at once. Readers on every node get one occupancy
-// message a second, with the right numbers in the end.
-func TestMassLeavingIsToldOnceASecond(t *testing.T) {
+// TestMassLeavingIsToldOncePerInterval lets all users leave a large room at once. Readers on every node get one
+// occupancy message per interval, with the right numbers in the end.
+func TestMassLeavingIsToldOncePerInterval(t *testing.T) {
 	t.Parallel()
 	chat.OneAndThree(t, testcluster.Options{}, func(t *testing.T, nodes []*testcluster.Node) {
 		const topic = "chat/rooms/r/occupancy"
 		many := size(10_000)
+		interval := time.Duration(scale.Of(1, 4)) * time.Second // for 1,000 connections, and for 10,000
 		chat.OpenRoom(t, nodes, "r")
 		var watchers []*mqtttest.Client
 		for i, n := range nodes {
@@ -69,9 +71,9 @@ func TestMassLeavingIsToldOnceASecond(t *testing.T) {
 			go c.Disconnect()
 		}
 		told := until(0, 0)
-		sim.ExpectTime(t, "the room is empty", began, 0, 2*time.Second)
+		sim.ExpectTime(t, "the room is empty", began, 0, interval+time.Second)
 		if told > 2 && sim.IsActive() {
-			t.Errorf("occupancy came %d times in two seconds", told)
+			t.Errorf("occupancy came %d times in %v", told, interval+time.Second)
 		}
 	})
 }
