@@ -8,7 +8,15 @@ func readJSON(_ path: String) throws -> JSON { try Data(contentsOf: testdata.app
 func json(_ value: some Encodable) -> JSON { try! JSON(encoding: value) }
 func object(_ fields: Fields) -> JSON { json(fields) }
 
-/// Lets all tasks run until they wait. They all belong to the main actor, so this needs no real time.
+/// Moves all jobs of the global executor to the main thread, through a hook of Swift's runtime. Tasks of the main actor
+/// also pass through that executor, and on a busy machine its threads would still be waiting when `settle` returns.
+private let runJobsOnMainThread: Void = {
+    typealias Hook = @convention(thin) (UnownedJob, @convention(thin) (UnownedJob) -> Void) -> Void
+    let hook = dlsym(dlopen(nil, RTLD_NOW), "swift_task_enqueueGlobal_hook")!.assumingMemoryBound(to: Hook?.self)
+    hook.pointee = { job, _ in MainActor.shared.enqueue(job) }
+}()
+
+/// Lets all tasks run until they wait. They all run on the main thread, so this needs no real time.
 @MainActor
 func settle() async {
     for _ in 0..<40 {
@@ -65,6 +73,8 @@ final class FakePlatform: Platform {
     var onSocket: (FakeSocket) -> Void = { _ in }
     private var timers: [Int: (due: Duration, action: @MainActor () -> Void)] = [:]
     private var lastID = 0
+
+    init() { _ = runJobsOnMainThread }
 
     var now: Int { startedAt + Int((uptime / .milliseconds(1)).rounded()) }
 
