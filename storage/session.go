@@ -216,7 +216,7 @@ func (t *tx) endSession(id SessionID, rec *sessionRecord) {
 	t.endPlain(id, rec)
 	t.deletePushTokens(id)
 	t.cacheEpoch(id, nil)
-	t.changed.Taken = append(t.changed.Taken, Taken{Session: id})
+	t.changed.Taken = append(t.changed.Taken, Taken{Session: id, Epoch: rec.Epoch, IsRemoved: true})
 	n := t.counts(id.NS, id.User)
 	n.Sessions = max(n.Sessions-1, 0)
 	t.setCounts(id.NS, id.User, n)

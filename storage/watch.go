@@ -123,13 +123,14 @@ type MemberChange struct {
 	Since uint64
 }
 
-// Taken reports the current owner of a session. Connections with a lower epoch must close. Epoch 0 means that the
-// session was removed. An epoch without Node means that the will of its connection was published.
+// Taken reports the current owner of a session. Connections with a lower epoch must close. An epoch without Node means
+// that the will of its connection was published, or that the session was removed.
 type Taken struct {
-	Session SessionID
-	Epoch   uint64
-	Node    string
-	Boot    uint64
+	Session   SessionID
+	Epoch     uint64
+	Node      string
+	Boot      uint64
+	IsRemoved bool // the connection with Epoch must close too; a higher epoch belongs to a new session
 }
 
 func (c *Changes) addDraft(d *draft) {

@@ -60,9 +60,13 @@ func hearsItself(t *testing.T, node *testcluster.Node, o mqtttest.Options, filte
 		return err
 	}
 	for {
-		if pk, err := c.TryNext(); err != nil || strings.Contains(string(pk.Payload), "my own") {
-			c.Unsubscribe(filter)
+		pk, err := c.TryNext()
+		if err != nil {
 			return err
+		}
+		if strings.Contains(string(pk.Payload), "my own") {
+			c.Unsubscribe(filter)
+			return nil
 		}
 	}
 }
