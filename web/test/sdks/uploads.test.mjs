@@ -13,7 +13,8 @@ async function launchBehindProxy(t, node, limit = Infinity, faults = []) {
   const url = await serve(t, async (request, response) => {
     const { method, headers: { authorization = '', 'content-type': type = '' } } = request
     const body = await buffer(request)
-    const isUpload = method === 'PUT' || (method === 'POST' && /\/files(\?|$)/.test(request.url)) // A small file may go in one piece.
+    const isCancel = /[?&]cancel=true/.test(request.url) // It is sent in the background, before or after the upload has failed.
+    const isUpload = (method === 'PUT' && !isCancel) || (method === 'POST' && /\/files(\?|$)/.test(request.url)) // A small file may go in one piece.
     const refusal = isUpload && (body.length > limit ? tooLarge() : faults.shift())
     const answer = refusal || await fetch(node.url + request.url, { method, headers: { authorization, 'content-type': type }, body: method === 'GET' ? null : body })
       .catch(() => new globalThis.Response(null, { status: 502 })) // The node stops before the app.
