@@ -85,7 +85,7 @@ func (b *Broker) releaseLocal(c *client) {
 func (b *Broker) fence(t storage.Taken) {
 	b.mu.Lock()
 	c := b.sessions[t.Session]
-	older := c != nil && c.Stored && c.Epoch != 0 && (c.Epoch < t.Epoch || t.IsRemoved && c.Epoch == t.Epoch)
+	older := c != nil && c.Stored && c.Epoch != 0 && (c.Epoch < t.Epoch || (t.IsRemoved && c.Epoch == t.Epoch))
 	b.mu.Unlock()
 	if !older {
 		if t.Node == "" { // the session has ended, or its will was published

@@ -59,9 +59,11 @@ func TestWatcherReportsChanges(t *testing.T) {
 		"follow-up": {[]command.Command{say("r", "olga", "x")}, &command.FollowUp{ID: 1}, Changes{
 			FollowedUp: true, Members: []MemberChange{{r, "olga", command.RoleOwner, 0}}, Lists: []ListChange{{r, "olga"}},
 		}},
-		"trim":      {[]command.Command{say("r", "olga", "x"), say("r", "olga", "y")}, &command.Trim{Room: r, Upto: 1, MaxCount: 1}, Changes{Rooms: map[RoomKey]RoomChange{r: {Stamped: true}}, Indexed: map[RoomKey]struct{}{r: {}}}},
-		"take":      {nil, taking(phone, 60), Changes{Taken: []Taken{{phone, 1, "a", 1, false}}}},
-		"drop":      {[]command.Command{taking(phone, 60)}, &command.Drop{Session: phone}, Changes{Taken: []Taken{{Session: phone, Epoch: 1, IsRemoved: true}}}},
+		"trim": {[]command.Command{say("r", "olga", "x"), say("r", "olga", "y")}, &command.Trim{Room: r, Upto: 1, MaxCount: 1}, Changes{Rooms: map[RoomKey]RoomChange{r: {Stamped: true}}, Indexed: map[RoomKey]struct{}{r: {}}}},
+		"take": {nil, taking(phone, 60), Changes{Taken: []Taken{{phone, 1, "a", 1, false}}}},
+		"drop": {[]command.Command{taking(phone, 60)}, &command.Drop{Session: phone}, Changes{
+			Taken: []Taken{{Session: phone, Epoch: 1, IsRemoved: true}},
+		}},
 		"subscribe": {[]command.Command{taking(phone, 60)}, &command.Subscribe{Session: phone, Epoch: 1, Add: []command.Subscription{{Filter: "f"}}}, Changes{}},
 		"node lost": {nil, &command.NodeLost{Node: "b", Boot: 1}, Changes{Nodes: []NodeChange{{"b", 1, false}}, Wills: true}},
 		"secret":    {nil, &command.Secret{Name: "k"}, Changes{Secrets: true}},
