@@ -127,7 +127,7 @@ var rulesOfLevels = map[string]string{
 
 // releasedRules counts the comparisons with each level that a release has. These levels are closed, so a count never
 // rises.
-var releasedRules = map[int]int{2: 20, 3: 37, 4: 20, 5: 12, 6: 4}
+var releasedRules = map[int]int{2: 20, 3: 37, 4: 20, 5: 12, 6: 4, 7: 6}
 
 // sourceFiles returns the parsed files of this package by name, including tests.
 func sourceFiles(t *testing.T) map[string]*ast.File {

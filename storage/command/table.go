@@ -7,7 +7,7 @@ import "reflect"
 //
 // The levels of a release are closed. Newest rises with the first command, field or rule after a release, and not
 // before: a cluster that enters a level cannot return to the previous release.
-const Newest = 7
+const Newest = 8
 
 // row describes one kind of command.
 type row struct {

@@ -19,6 +19,7 @@ var All = []Release{
 	{"0.4.0", "192c577017d8974bca73f2d9d0f07f160e7b648f", 4},
 	{"0.5.0", "fe15de5368abf29e3656a3b796cc4d504db9fef8", 5},
 	{"0.6.0", "ad243c269f217f762616dd5d18e6f2eccc43b905", 6},
+	{"0.7.0", "4c922f255c3c3f1c0c5cae28af8e5a19c115748d", 7},
 }
 
 // Last is the last release. Today's build shares a cluster with it.
