@@ -37,6 +37,8 @@ type cachedRoom struct {
 	size     atomic.Int32 // its share of total in bytes, or notCounted
 	total    *roomBytes   // nil for a temporary room
 
+	lastEdited atomic.Uint64 // no message after this seq in entries has an edit; only Apply writes it
+
 	mu        sync.Mutex
 	loaded    bool
 	wasRead   bool           // the tail, since its last new entry

@@ -15,6 +15,8 @@ type draft struct {
 	replaced map[uint64]*Entry         // other entries that this batch wrote, such as stubs, by seq
 	removed  map[uint64]*removedMessages
 
+	lastEdited uint64 // highest seq of a message that this batch has edited
+
 	settingsChanged, headChanged, accessChanged bool
 	rewritten                                   bool // earlier entries were rewritten
 	kindChanged                                 bool
@@ -136,6 +138,7 @@ func (d *draft) publish(tail *tailBudget, index uint64, now int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.publishMembers(d)
+	c.lastEdited.Store(max(c.lastEdited.Load(), d.lastEdited))
 	c.addToTail(d.entries, d.head.First, tail, now)
 	for _, e := range d.replaced {
 		c.replace(e)

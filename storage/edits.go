@@ -6,6 +6,7 @@ import "github.com/madang-chat/madang/internal/text"
 func (t *tx) addEdit(d *draft, f *Fold, edit *Entry) {
 	t.unlistStream(d.key, f.Seq)
 	f.Edits = append(f.Edits, edit.Seq)
+	d.lastEdited = max(d.lastEdited, f.Seq)
 	if t.level >= 3 && text.Member(edit.JSON, "mentions") != nil {
 		f.MentionsEdit = edit.Seq
 	}
@@ -53,9 +54,9 @@ func WithEnvelopeKey(entry []byte, name string, value []byte) []byte {
 	return text.PutMember(entry, name, value, "encoding", "data")
 }
 
-// storedEntry returns an entry of a room, or nil if it is not stored.
+// storedEntry returns an entry of a room as it was sent, or nil if it is not stored.
 func (s *Store) storedEntry(k RoomKey, seq uint64) (*Entry, error) {
-	es, err := s.Entries(k, seq, seq, 1, 1)
+	es, err := s.EntriesAsSent(k, seq, seq, 1, 1)
 	if err != nil || len(es) == 0 {
 		return nil, err
 	}

@@ -28,7 +28,7 @@ func (t *tx) inheritedExpiry(d *draft, typ string, target uint64) int64 {
 
 // EntryReader reads the entries of rooms; *Store implements it.
 type EntryReader interface {
-	Entries(k RoomKey, from, to uint64, limit, maxBytes int) ([]*Entry, error)
+	EntriesAsSent(k RoomKey, from, to uint64, limit, maxBytes int) ([]*Entry, error)
 }
 
 // ExpiryOf returns the log time at which an entry expires, 0 = never. Edits and reactions from before level 3 do not store
@@ -43,7 +43,7 @@ func ExpiryOf(r EntryReader, k RoomKey, e *Entry) int64 {
 // messageExpiry returns the expiry of the message with a seq. It is 0 for a message that retention has removed, and if the
 // store cannot be read.
 func messageExpiry(r EntryReader, k RoomKey, seq uint64) int64 {
-	if es, err := r.Entries(k, seq, seq, 1, 1); err == nil && len(es) == 1 {
+	if es, err := r.EntriesAsSent(k, seq, seq, 1, 1); err == nil && len(es) == 1 {
 		return es[0].Expiry
 	}
 	return 0
@@ -129,7 +129,7 @@ func (s *Store) ExpiredMessages(r *Room, now int64, f func(seqs []uint64) (more 
 func (s *Store) seqsOf(r *Room, ns []uint64, index *uint64) (seqs []uint64, err error) {
 	for len(ns) > 0 && *index < r.Head.Kept() {
 		seq := r.Head.At(*index)
-		es, err := s.Entries(r.Key, seq, seq, 1, 1)
+		es, err := s.EntriesAsSent(r.Key, seq, seq, 1, 1)
 		if err != nil || len(es) == 0 { // trimmed meanwhile
 			return seqs, err
 		}

@@ -36,7 +36,7 @@ func checkStore(t fataler, s *Store) {
 		if err != nil {
 			t.Fatalf("room: %v", err)
 		}
-		entries, err := s.Entries(k, 0, 1<<60, 1<<30, 1<<30)
+		entries, err := s.EntriesAsSent(k, 0, 1<<60, 1<<30, 1<<30)
 		if err != nil {
 			t.Fatalf("entries: %v", err)
 		}
@@ -89,7 +89,7 @@ func checkStore(t fataler, s *Store) {
 		if r == nil {
 			continue
 		}
-		entries, err := s.Entries(k, 0, 1<<60, 1<<30, 1<<30)
+		entries, err := s.EntriesAsSent(k, 0, 1<<60, 1<<30, 1<<30)
 		if err != nil {
 			t.Fatalf("entries: %v", err)
 		}
@@ -144,11 +144,11 @@ func checkRoom(t fataler, s *Store, r *Room, entries []*Entry) {
 		}
 	}
 	for from := h.First; from <= h.Seq; from++ {
-		got, err := s.Entries(r.Key, from, from+1, 5, 1<<20)
+		got, err := s.EntriesAsSent(r.Key, from, from+1, 5, 1<<20)
 		if want := min(2, h.Seq+1-from); err != nil || uint64(len(got)) != want || got[0].Seq != from {
 			t.Fatalf("entries from %d: %d, %v", from, len(got), err)
 		}
-		got, err = s.EntriesBefore(r.Key, from+1, 3, 1<<20)
+		got, err = s.EntriesBeforeAsSent(r.Key, from+1, 3, 1<<20)
 		if want := min(3, from+1-h.First); err != nil || uint64(len(got)) != want || got[len(got)-1].Seq != from {
 			t.Fatalf("entries before %d: %d, %v, want %d", from+1, len(got), err, want)
 		}

@@ -295,5 +295,5 @@ func (s *Store) sectionBefore(k RoomKey, section, before uint64, user string) ([
 			return nil, err
 		}
 	}
-	return s.EntriesBefore(k, before, int(min(before-section*sectionSeqs, sectionSeqs)), pageReadBytes)
+	return s.EntriesBeforeAsSent(k, before, int(min(before-section*sectionSeqs, sectionSeqs)), pageReadBytes)
 }

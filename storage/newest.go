@@ -19,7 +19,7 @@ func (s *Store) NewestAt(r *Room, pos uint64) (ts int64, err error) {
 		return 0, err
 	}
 	for looked := 0; looked < lastMessageReads; {
-		es, err := s.EntriesBefore(r.Key, before, lastChunk, int(^uint(0)>>1))
+		es, err := s.EntriesBeforeAsSent(r.Key, before, lastChunk, int(^uint(0)>>1))
 		if err != nil {
 			return 0, err
 		}

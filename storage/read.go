@@ -17,27 +17,31 @@ import (
 	"github.com/madang-chat/madang/storage/kv"
 )
 
-// Entries returns the entries from..to of a room in order, up to the next hole. It returns at most limit entries and at
-// most maxBytes of JSON, but always the first entry. Trimmed entries are left out, so the first entry may be later than
-// from. Entries reads from memory if possible.
-func (s *Store) Entries(k RoomKey, from, to uint64, limit, maxBytes int) ([]*Entry, error) {
+// EntriesAsSent is Entries with the text that edits and collapse keys have superseded. Users must not get that text,
+// except in the exports of its author and of admins.
+func (s *Store) EntriesAsSent(k RoomKey, from, to uint64, limit, maxBytes int) ([]*Entry, error) {
+	es, _, err := s.entries(k, from, to, limit, maxBytes)
+	return es, err
+}
+
+// entries is EntriesAsSent, and also returns a seq after which none of the messages has an edit.
+func (s *Store) entries(k RoomKey, from, to uint64, limit, maxBytes int) (out []*Entry, lastEdited uint64, err error) {
 	s.dbMu.RLock()
 	defer s.dbMu.RUnlock()
 	if s.db == nil {
-		return nil, ErrClosed
+		return nil, 0, ErrClosed
 	}
 	if limit <= 0 || from > to {
-		return nil, nil
+		return nil, 0, nil
 	}
 	if c := s.rooms.cached(k); c != nil {
 		if out, ok := c.recent(nil, from, to, limit, maxBytes); ok {
-			return out, nil
+			return out, c.lastEdited.Load(), nil
 		}
 	}
-	var out []*Entry
 	size := 0
 	prefix := key(prefixEntry, k.NS, k.Room)
-	err := kv.Scan(s.db, prefix, entryKey(k, from), func(key, v []byte) (bool, error) {
+	err = kv.Scan(s.db, prefix, entryKey(k, from), func(key, v []byte) (bool, error) {
 		seq := kv.LastNumber(key)
 		if seq > to {
 			return false, nil
@@ -52,12 +56,13 @@ func (s *Store) Entries(k RoomKey, from, to uint64, limit, maxBytes int) ([]*Ent
 		out = append(out, e)
 		return len(out) < limit, nil
 	})
-	return out, err
+	return out, anyEdited, err
 }
 
-// EntriesBefore returns the newest entries below before, in ascending order. It returns at most limit entries and at
-// most maxBytes of JSON, but always the newest entry. Its cost does not depend on the age of the entries.
-func (s *Store) EntriesBefore(k RoomKey, before uint64, limit, maxBytes int) ([]*Entry, error) {
+// EntriesBeforeAsSent returns the newest entries below before, in ascending order. It returns at most limit entries and
+// at most maxBytes of JSON, but always the newest entry. Its cost does not depend on the age of the entries. As with
+// EntriesAsSent, the result includes superseded text.
+func (s *Store) EntriesBeforeAsSent(k RoomKey, before uint64, limit, maxBytes int) ([]*Entry, error) {
 	r, err := s.Room(k)
 	if err != nil || r == nil || limit <= 0 {
 		return nil, err
@@ -116,7 +121,8 @@ func (s *Store) entriesDown(k RoomKey, from, to uint64, maxBytes int) (out []*En
 	return out, nil
 }
 
-// Recent is like Entries, but reads only from memory; ok is false if from is not in memory.
+// Recent is like EntriesAsSent, but reads only from memory; ok is false if from is not in memory. It is for the first
+// delivery of new entries. A client that catches up gets RecentEntries.
 func (s *Store) Recent(dst []*Entry, k RoomKey, from, to uint64, limit, maxBytes int) (out []*Entry, ok bool) {
 	c := s.rooms.cached(k)
 	if c == nil {
@@ -173,7 +179,7 @@ func (s *Store) SeqSince(k RoomKey, h *Head, ts int64) (uint64, error) {
 		}
 		seq := h.At(uint64(i))
 		var es []*Entry
-		if es, err = s.Entries(k, seq, seq, 1, 1); err != nil || len(es) == 0 {
+		if es, err = s.EntriesAsSent(k, seq, seq, 1, 1); err != nil || len(es) == 0 {
 			return false // trimmed meanwhile, so it is older
 		}
 		return es[0].TS >= ts
@@ -362,8 +368,8 @@ const (
 	lastChunk        = 16
 )
 
-// LastMessage returns the newest message of the room that is not silent, deleted or expired, and its newest edit. It
-// returns nil if the newest 256 entries contain no such message.
+// LastMessage returns the newest message of the room that is not silent, deleted, replaced or expired, and its newest
+// edit. It returns nil if the newest 256 entries contain no such message.
 func (s *Store) LastMessage(k RoomKey) (last, edit *Entry, err error) {
 	r, err := s.Room(k)
 	if err != nil || r == nil || r.Head.N == r.Head.GoneN {
@@ -371,7 +377,7 @@ func (s *Store) LastMessage(k RoomKey) (last, edit *Entry, err error) {
 	}
 	now := s.Now()
 	for before, looked, chunk := r.Head.Seq+1, 0, 1; looked < lastMessageReads; chunk = min(4*chunk, lastChunk, lastMessageReads-looked) {
-		es, err := s.EntriesBefore(k, before, chunk, int(^uint(0)>>1))
+		es, err := s.EntriesBeforeAsSent(k, before, chunk, int(^uint(0)>>1))
 		if err != nil || len(es) == 0 {
 			return nil, nil, err
 		}
@@ -379,6 +385,11 @@ func (s *Store) LastMessage(k RoomKey) (last, edit *Entry, err error) {
 			if e.HasPreview() && (e.Expiry == 0 || e.Expiry > now) {
 				if e.Seq == r.Head.Seq { // an edit would be a later entry
 					return e, nil, nil
+				}
+				if isReplaced, err := s.Collapsed(k, e); err != nil {
+					return nil, nil, err
+				} else if isReplaced { // by a message that was deleted or has expired
+					continue
 				}
 				f, err := s.Fold(k, e.Seq)
 				if err == nil {

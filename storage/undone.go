@@ -118,7 +118,7 @@ func (c *undoneSearch) room(k RoomKey) {
 		c.bans(k)
 	}
 	for from := own.Head.Seq + 1; from <= later.Head.Seq; {
-		entries, err := c.later.Entries(k, from, later.Head.Seq, undonePage, math.MaxInt)
+		entries, err := c.later.EntriesAsSent(k, from, later.Head.Seq, undonePage, math.MaxInt)
 		c.fail(err)
 		from = later.Head.Seq + 1
 		for _, e := range entries {

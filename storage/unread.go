@@ -116,7 +116,7 @@ func (s *Store) unread(r *Room, m *Mark) (uint64, error) {
 func (s *Store) unreadInbox(r *Room, read, n uint64) (uint64, error) {
 	counted := map[messageKey]bool{}
 	for from := read + 1; from <= r.Head.Seq; {
-		es, err := s.Entries(r.Key, from, r.Head.Seq, inboxKept, 1<<20)
+		es, err := s.EntriesAsSent(r.Key, from, r.Head.Seq, inboxKept, 1<<20)
 		if err != nil || len(es) == 0 {
 			return n, err
 		}

@@ -90,8 +90,9 @@ func (w *worker) catchUp(cur *cursor) {
 	}
 	d := cur.change()
 	if len(d.page) == 0 || cur.next < d.page[0].Seq || cur.next > d.page[len(d.page)-1].Seq {
-		page, ok := cur.room.wake().Recent(d.page[:0], cur.next, head, pageEntries, pageBytes)
+		page, ok := cur.room.wake().RecentEntries(d.page[:0], cur.next, head, pageEntries, pageBytes)
 		if !ok {
+			d.page = nil // RecentEntries may have overwritten it
 			w.fetch(cur, head)
 			return
 		}

@@ -102,7 +102,8 @@ type Calls struct {
 	deletedRuns deletedRuns
 	created     rate.Sometimes // limits the log lines about new rooms
 
-	// readEntries is Store.Entries for pages of history. Tests replace it, to count the reads or to write between them.
+	// readEntries is Store.EntriesAsSent for the views that apply the edits themselves. Tests replace it, to count the
+	// reads or to write between them.
 	readEntries entryReader
 }
 
@@ -129,7 +130,7 @@ func New(cfg Config) *Calls {
 	if cfg.InACL == nil {
 		cfg.InACL = func(string, string) bool { return false }
 	}
-	c := &Calls{cfg: cfg, log: cfg.Logger.With("component", "calls"), readEntries: cfg.Store.Entries}
+	c := &Calls{cfg: cfg, log: cfg.Logger.With("component", "calls"), readEntries: cfg.Store.EntriesAsSent}
 	c.created = rate.Sometimes{First: 10, Interval: time.Second}
 	c.deletedRuns = newDeletedRuns()
 	c.SetLimits(cfg.Limits)

@@ -20,7 +20,7 @@ import (
 // Views of the history.
 const (
 	ViewChat = "chat" // messages only; of those with the same collapse_key only the newest
-	ViewLog  = "log"  // every entry, as delivered
+	ViewLog  = "log"  // entries of all types, without the text that edits and collapse keys have superseded
 
 	ViewTimeline = "timeline" // as ViewChat, with system entries and without the answers of threads
 )
@@ -123,7 +123,7 @@ func (c *Calls) History(_ context.Context, id auth.Identity, in HistoryInput) (P
 	in.budget = cmp.Or(in.budget, pageBytes)
 	page := Page{Head: room.Head.Seq, First: room.Head.First}
 	w := c.windowOf(room, in.View != ViewLog, in.budget)
-	w.late, w.reader, w.timeline, w.head = w.chat, id.User, in.View == ViewTimeline, page.Head
+	w.reader, w.timeline, w.head = id.User, in.View == ViewTimeline, page.Head
 	if err := w.limitToTimes(&in.HistoryFilter); err != nil {
 		return Page{}, c.StoreError(err)
 	}
@@ -187,7 +187,6 @@ type window struct {
 	low    uint64                         // with a filter: the first entry,
 	high   uint64                         // and the last, that may match
 	err    error                          // error while a message was brought into its current form
-	late   bool                           // leave out messages replaced by a newer one with the same collapse_key
 	reader string                         // the page shows which reactions are theirs; "" = nobody's
 	head   uint64                         // the head that the page reports, at which its counts end; 0 = none
 	folds  map[uint64]*storage.ReaderFold // of the entries read so far
@@ -195,9 +194,12 @@ type window struct {
 }
 
 func (c *Calls) windowOf(room *storage.Room, chat bool, budget int) *window {
-	now := c.cfg.Store.Now()
+	now, read := c.cfg.Store.Now(), c.readEntries
+	if !chat {
+		read = c.cfg.Store.Entries
+	}
 	return &window{
-		store: c.cfg.Store, read: c.readEntries, room: room, chat: chat, now: now,
+		store: c.cfg.Store, read: read, room: room, chat: chat, now: now,
 		budget: budget, bytes: budget, work: examined,
 	}
 }
@@ -210,11 +212,9 @@ func (w *window) wants(e *storage.Entry) bool {
 	if !w.matchesMention(e) {
 		return false
 	}
-	if !w.late {
-		return true
-	}
 	collapsed, err := w.store.Collapsed(w.room.Key, e)
-	return err != nil || !collapsed // if in doubt, deliver it
+	w.err = cmp.Or(w.err, err)
+	return !collapsed
 }
 
 // fold reads the edits, reactions, replies and threads of messages, for the views chat and timeline.

@@ -242,7 +242,11 @@ func (s *searcher) within(room *storage.Room, limit int) (f storage.Find, empty 
 func (s *searcher) search(k storage.RoomKey, f storage.Find, before uint64) (found []*storage.Entry, next uint64, err error) {
 	all, next, err := s.c.cfg.Store.Search(k, f, before)
 	for _, e := range all {
-		if collapsed, err := s.c.cfg.Store.Collapsed(k, e); err != nil || !collapsed { // if in doubt, include it
+		collapsed, err := s.c.cfg.Store.Collapsed(k, e)
+		if err != nil {
+			return nil, 0, err
+		}
+		if !collapsed {
 			found = append(found, e)
 		}
 	}

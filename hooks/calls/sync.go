@@ -133,7 +133,6 @@ func (c *Calls) Sync(ctx context.Context, id auth.Identity, in SyncInput) (Synce
 		out.Rooms, readable = append(out.Rooms, r), append(readable, room)
 	}
 	w := c.windowOf(nil, false, in.budget)
-	w.late = true
 	for i, room := range readable {
 		if room == nil {
 			continue
@@ -179,7 +178,7 @@ func (w *window) syncRoom(r *SyncedRoom, have uint64, limit int) (live bool, err
 		r.To, r.Live = max(next, have), false
 	}
 	r.Messages = w.raw(got)
-	return r.Live, nil
+	return r.Live, w.err
 }
 
 // syncOrder returns the rooms with direct rooms first, since users usually read those first.

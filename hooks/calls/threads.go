@@ -56,7 +56,7 @@ func (c *Calls) Threads(_ context.Context, id auth.Identity, in ThreadsInput) (T
 		return ThreadsPage{}, err
 	}
 	w := c.windowOf(room, true, in.Bytes())
-	w.late, w.reader = true, id.User
+	w.reader = id.User
 	if err := w.showThreads(); err != nil {
 		return ThreadsPage{}, c.StoreError(err)
 	}

@@ -48,7 +48,7 @@ func (w *window) read() error {
 	w.edited = map[uint64]edit{}
 	scanned, bytes := 0, 0
 	for before := w.room.Head.Seq + 1; before > w.room.Head.First; {
-		entries, err := w.store.EntriesBefore(w.room.Key, before, chunkEntries, chunkBytes)
+		entries, err := w.store.EntriesBeforeAsSent(w.room.Key, before, chunkEntries, chunkBytes)
 		if err != nil {
 			return err
 		}

@@ -32,7 +32,7 @@ func Read(store *storage.Store, streams Streams, room storage.RoomKey, e *storag
 	if streams != nil {
 		m.grown = streams.ShownText(room, e.Seq) // before the fold, since the node forgets it after the end
 	}
-	if m.Fold, err = store.Fold(room, e.Seq); err != nil {
+	if m.Fold, err = store.Fold(room, e.Seq); err != nil || e.Erased > 0 { // The stub of a replaced message has a fold.
 		return m, err
 	}
 	m.Edit, err = store.EditOf(room, &m.Fold)

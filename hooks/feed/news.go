@@ -9,10 +9,10 @@ func IsMessage(it *storage.FeedItem) bool {
 	return it.Seq != 0 && it.Only == "" && (&storage.Entry{Type: it.Type}).Message()
 }
 
-// ReadableMessage returns a message, or nil if it was removed, deleted or replaced, or has expired. A broken store is logged
-// elsewhere.
+// ReadableMessage returns a message as it was sent, or nil if it was removed, deleted or replaced, or has expired.
+// current.Read applies its edits. A broken store is logged elsewhere.
 func ReadableMessage(s *storage.Store, k storage.RoomKey, seq uint64) *storage.Entry {
-	es, err := s.Entries(k, seq, seq, 1, 1)
+	es, err := s.EntriesAsSent(k, seq, seq, 1, 1)
 	if err != nil || len(es) == 0 || es[0].Erased > 0 || storage.HasExpired(s, k, es[0], s.Now()) {
 		return nil
 	}

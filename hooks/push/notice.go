@@ -54,7 +54,7 @@ func (s *Sender) Candidates(
 	store := s.cfg.Store
 	byUser = map[string][]Candidate{}
 	for from <= to {
-		entries, err := store.Entries(k, from, to, entriesPage, entriesBytes)
+		entries, err := store.EntriesAsSent(k, from, to, entriesPage, entriesBytes)
 		if len(entries) == 0 {
 			return all, byUser, err
 		}

@@ -74,7 +74,7 @@ func (s *Sender) openRequest(inbox storage.RoomKey, user string, seq uint64) *re
 // otherwise withdraw and repeat it without end.
 func (s *Sender) isRepeat(inbox storage.RoomKey, r *request) bool {
 	seq := r.entry.Seq
-	earlier, _ := s.cfg.Store.Entries(inbox, seq-min(seq-1, lookBack), seq-1, lookBack, entriesBytes)
+	earlier, _ := s.cfg.Store.EntriesAsSent(inbox, seq-min(seq-1, lookBack), seq-1, lookBack, entriesBytes)
 	for _, e := range earlier {
 		if old := parseRequest(e); old != nil && old.Request == r.Request && r.entry.TS-e.TS < repeatPause.Milliseconds() {
 			return true

@@ -128,7 +128,7 @@ func (r *round) readMessages() error {
 	store := r.cfg.Store
 	now := store.Now()
 	for from := r.news.from; from <= r.news.to; {
-		entries, err := store.Entries(r.room.Key, from, r.news.to, entriesPage, entriesBytes)
+		entries, err := store.EntriesAsSent(r.room.Key, from, r.news.to, entriesPage, entriesBytes)
 		if len(entries) == 0 {
 			return err
 		}

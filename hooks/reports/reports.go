@@ -98,7 +98,13 @@ func (s *service) copyOf(room *storage.Room, seq uint64) (message []byte, editSe
 	if err != nil {
 		return nil, 0, s.calls.StoreError(err)
 	}
-	if seq < room.Head.First || len(es) == 0 {
+	isGone := seq < room.Head.First || len(es) == 0
+	if !isGone {
+		if isGone, err = s.store.Collapsed(room.Key, es[0]); err != nil {
+			return nil, 0, s.calls.StoreError(err)
+		}
+	}
+	if isGone {
 		return nil, 0, problem.New(problem.NotFound, "Room %q has no message %d.", room.Key.Room, seq)
 	}
 	m, err := current.Read(s.store, s.streams, room.Key, es[0])

@@ -24,7 +24,7 @@ func (x *noteIndex) find(store *storage.Store, ns, id string) ([]uint64, error) 
 	}
 	var left []uint64
 	for _, seq := range x.seqs[id] {
-		entries, err := store.Entries(k, seq, seq, 1, noteBytes)
+		entries, err := store.EntriesAsSent(k, seq, seq, 1, noteBytes)
 		if err != nil {
 			return nil, fmt.Errorf("read note %d: %w", seq, err)
 		}
@@ -47,7 +47,7 @@ func (x *noteIndex) catchUp(store *storage.Store, k storage.RoomKey) error {
 		x.seqs = map[string][]uint64{}
 	}
 	for x.read < room.Head.Seq {
-		entries, err := store.Entries(k, max(x.read+1, room.Head.First), room.Head.Seq, entriesRead, noteBytes)
+		entries, err := store.EntriesAsSent(k, max(x.read+1, room.Head.First), room.Head.Seq, entriesRead, noteBytes)
 		if err != nil || len(entries) == 0 {
 			return err
 		}

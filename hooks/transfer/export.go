@@ -211,8 +211,12 @@ func (e *Export) room(ctx context.Context, room *storage.Room) error {
 	if err := e.avatar(ctx, k); err != nil {
 		return err
 	}
+	read := s.Entries
+	if e.isComplete() {
+		read = s.EntriesAsSent
+	}
 	for from := room.Head.First; from <= room.Head.Seq; {
-		es, err := s.Entries(k, from, room.Head.Seq, exportEntries, exportBytes)
+		es, err := read(k, from, room.Head.Seq, exportEntries, exportBytes)
 		if err != nil {
 			return err
 		}
@@ -361,10 +365,13 @@ func (s *Service) ExportUser(id auth.Identity, user string) (*Export, error) {
 	return e, nil
 }
 
-// hidesMarks reports whether the export of a room leaves out how far a user has read. Admins, auditors and service keys get
-// all marks, because a room that moves to another cluster must lose none.
+// isComplete reports whether the export of a room includes what its members cannot read: superseded text and hidden
+// marks. Admins, auditors and service keys get both, because a room that moves to another cluster must lose nothing.
+func (e *Export) isComplete() bool { return e.reader.Admin || e.reader.Auditor || e.reader.Service }
+
+// hidesMarks reports whether the export of a room leaves out how far a user has read.
 func (e *Export) hidesMarks(user string) (bool, error) {
-	if id := &e.reader; id.Admin || id.Auditor || id.Service {
+	if e.isComplete() {
 		return false, nil
 	}
 	return e.service.calls.IsHiddenFrom(e.reader, user, command.HideReceipts)

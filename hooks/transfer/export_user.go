@@ -292,7 +292,7 @@ func (x *userExport) actions(k storage.RoomKey) error {
 
 // ownEntry writes an entry as delivered, if it is still stored and the user is its sender.
 func (x *userExport) ownEntry(line string, k storage.RoomKey, seq uint64) error {
-	es, err := x.s.Entries(k, seq, seq, 1, 1)
+	es, err := x.s.EntriesAsSent(k, seq, seq, 1, 1)
 	if err != nil || len(es) == 0 || es[0].User != x.User {
 		return err
 	}

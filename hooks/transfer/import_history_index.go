@@ -58,7 +58,7 @@ func (x *historyIndex) load() error {
 	}
 	x.departed = map[string]bool{}
 	for from := room.Head.First; from <= x.unread; {
-		entries, err := x.store.Entries(x.room, from, x.unread, 1024, importBytes)
+		entries, err := x.store.EntriesAsSent(x.room, from, x.unread, 1024, importBytes)
 		if err != nil {
 			return err
 		}

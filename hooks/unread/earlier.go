@@ -27,7 +27,7 @@ func (r *Reminders) readEarlier(
 	earlier := earlierReminder{message: seq}
 	e, isKnown := messages[seq]
 	if !isKnown && seq != 0 {
-		found, err := r.Store.Entries(k, seq, seq, 1, 1)
+		found, err := r.Store.EntriesAsSent(k, seq, seq, 1, 1)
 		if err != nil {
 			return earlier, err
 		}

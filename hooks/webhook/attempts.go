@@ -163,7 +163,7 @@ func (s *sender) event(ctx context.Context, p *pending) (Event, error) {
 	if p.item.Seq == 0 {
 		return eventOf(&p.item, nil), nil
 	}
-	es, err := s.feed.Entries(p.item.Room, p.item.Seq, p.item.Seq, 1, 1)
+	es, err := s.feed.EntriesAsSent(p.item.Room, p.item.Seq, p.item.Seq, 1, 1)
 	if err != nil || len(es) == 0 || es[0].Seq != p.item.Seq {
 		return eventOf(&p.item, nil), err
 	}

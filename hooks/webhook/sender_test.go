@@ -90,7 +90,7 @@ func (f *fakeFeed) FeedItems(from uint64, limit int) (out []storage.FeedItem, er
 	return out, nil
 }
 
-func (f *fakeFeed) Entries(k storage.RoomKey, from, _ uint64, _, _ int) ([]*storage.Entry, error) {
+func (f *fakeFeed) EntriesAsSent(k storage.RoomKey, from, _ uint64, _, _ int) ([]*storage.Entry, error) {
 	if e := f.entries[k][from]; e != nil {
 		return []*storage.Entry{e}, nil
 	}

@@ -236,7 +236,7 @@ func (d *Deletions) room(ctx context.Context, del *storage.Deletion, k storage.R
 // section removes the name from the entries from..to of a room.
 func (d *Deletions) section(ctx context.Context, del *storage.Deletion, k storage.RoomKey, from, to uint64, pagesRead *int) error {
 	for from <= to && ctx.Err() == nil {
-		entries, err := d.Store.Entries(k, from, to, readEntries, readBytes)
+		entries, err := d.Store.EntriesAsSent(k, from, to, readEntries, readBytes)
 		if err != nil || len(entries) == 0 {
 			return err
 		}

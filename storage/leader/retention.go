@@ -87,7 +87,7 @@ func (d *Duties) trimRoom(ctx context.Context, r *storage.Room, now int64) (int6
 	if err != nil || d.Retention.Age == 0 {
 		return storage.Never, err
 	}
-	oldest, err := d.Store.Entries(r.Key, r.Head.First, r.Head.Seq, 1, 1)
+	oldest, err := d.Store.EntriesAsSent(r.Key, r.Head.First, r.Head.Seq, 1, 1)
 	if len(oldest) == 0 {
 		return storage.Never, err
 	}
@@ -153,7 +153,7 @@ func (d *Duties) excess(k storage.RoomKey, h storage.Head, now int64) (int, erro
 		if d.Retention.Age == 0 && d.Retention.Bytes == 0 {
 			return true
 		}
-		es, readErr := d.Store.Entries(k, seq, seq, 1, 1)
+		es, readErr := d.Store.EntriesAsSent(k, seq, seq, 1, 1)
 		if err = readErr; err != nil || len(es) == 0 {
 			return true
 		}

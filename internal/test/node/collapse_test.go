@@ -50,7 +50,7 @@ func TestCollapseKey(t *testing.T) {
 		asks := chat.Caller(t, n, as, "live")
 		for what, want := range map[string]int{
 			`history {"room":"` + room + `"}`:               3,
-			`history {"room":"` + room + `","view":"log"}`:  7,
+			`history {"room":"` + room + `","view":"log"}`:  3,
 			`history {"room":"` + room + `","around":4}`:    3,
 			`search {"room":"` + room + `","q":"at"}`:       1,
 			`search {"room":"` + room + `","from":"rider"}`: 3,
