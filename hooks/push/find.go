@@ -124,7 +124,7 @@ func (s *Sender) currentMessage(k storage.RoomKey, e *storage.Entry) *message {
 	p := &parsedMessage{room: k, seq: e.Seq, edit: newestEdit(&m.Fold), message: parseMessage(form)}
 	if len(form) > largeMessage {
 		s.large.Store(p)
-	} else {
+	} else if p.message.own == nil { // A sender who replaces the text keeps it from the push service.
 		p.message.form = form
 	}
 	return &p.message

@@ -76,7 +76,7 @@ type message struct {
 	mentions []string
 	replyTo  uint64
 	thread   uint64
-	form     []byte // the entry with its newest edit; nil = not read, or too large
+	form     []byte // the entry with its newest edit; nil = not read, too large, or hidden by own
 }
 
 // parseMessage reads the JSON of a message. The first of meta.push, data.text and files decides what the push shows.
