@@ -38,7 +38,9 @@ func (s *Service) putNewUser(ctx context.Context, cmd *command.PutUser, slackID 
 	case err != nil:
 		return nil, s.calls.StoreError(err)
 	case !isFree:
-		return nil, nameTaken(cmd.Key.User)
+		return nil, problem.New(problem.Conflict,
+			"The name %s is taken, or looks like one that is taken; choose another, or reset that user's password (reset).",
+			cmd.Key.User)
 	case s.calls.Level() >= 5:
 		cmd.IsNew = true
 	case imported == nil: // at level 4, Apply can refuse only an account or a password that has come since the check
@@ -57,7 +59,7 @@ type ImportCheckInput struct {
 
 // ImportCheck is the result of imports.check.
 type ImportCheck struct {
-	IsFree bool `json:"free" doc:"password.link with new accepts the name"`
+	IsFree bool `json:"free" doc:"password.link accepts the name for an invitation"`
 
 	Deleted command.DeleteMode `json:"deleted,omitempty" doc:"how the source, or else the user, was deleted"`
 }

@@ -29,9 +29,10 @@ type PasswordLinkInput struct {
 	TTL   int64    `json:"ttl,omitempty" doc:"seconds for which the link is valid; 0 = 7 days"`
 	Rooms []string `json:"rooms,omitempty" doc:"rooms to which the user is invited at once"`
 
-	IsNew   bool   `json:"new,omitempty" doc:"invite a new person: refuse a name that is in use, also in another case"`
+	IsReset bool   `json:"reset,omitempty" doc:"let the link open an existing account; otherwise the name must be free"`
+	IsNew   bool   `json:"new,omitempty" doc:"invite a new person, which is the default"`
 	Name    string `json:"name,omitempty" doc:"display name"`
-	SlackID string `json:"slack_id,omitempty" doc:"with new: an imported person, whose unused account counts as free"`
+	SlackID string `json:"slack_id,omitempty" doc:"an imported person, whose unused account counts as free"`
 }
 
 // PasswordLink is a new link that sets a password.
@@ -61,6 +62,7 @@ type LinkedUser struct {
 }
 
 // CreatePasswordLink returns a link that sets the password of a user once. It ends the user's last link.
+// Only a reset accepts a name that is in use.
 func (s *Service) CreatePasswordLink(
 	ctx context.Context, id auth.Identity, in PasswordLinkInput,
 ) (PasswordLink, error) {
@@ -106,7 +108,7 @@ func (s *Service) CreatePasswordLink(
 func (s *Service) commitLink(
 	ctx context.Context, id auth.Identity, cmd *command.PutUser, in *PasswordLinkInput,
 ) (*storage.User, error) {
-	if !in.IsNew {
+	if in.IsReset {
 		if err := s.inviteToRooms(ctx, id, in); err != nil {
 			return nil, err
 		}
@@ -143,8 +145,8 @@ func (s *Service) mayCreateLink(id auth.Identity, in *PasswordLinkInput) error {
 		return calls.Refused(command.ErrLevel)
 	case s.shared.Desks.ReservesUser(id.Namespace, in.User) || topic.IsDots(in.User) || in.User == auth.TokenUser:
 		return problem.New(problem.Forbidden, "The name %s cannot have a password; choose another.", in.User)
-	case in.SlackID != "" && !in.IsNew:
-		return problem.New(problem.BadPayload, "slack_id needs new.")
+	case in.IsReset && (in.IsNew || in.SlackID != ""):
+		return problem.New(problem.BadPayload, "reset cannot be combined with new or slack_id, which invite a new person.")
 	case len(in.Rooms) > maxLinkRooms:
 		return problem.New(problem.BadPayload, "rooms must have at most %d items.", maxLinkRooms)
 	case len(in.Rooms) > 0 && calls.LacksScope(id, auth.ScopeRooms):

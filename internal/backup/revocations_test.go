@@ -83,8 +83,8 @@ func TestRestoreKeepsUsedLinksKeysAndSecrets(t *testing.T) {
 		w := newWorld(t)
 		n := w.start("")
 		root, ann, nobody := adminOf(t, n), webtest.Login(t, n.At().Web, "ann", "x"), webtest.Caller{Addr: n.At().Web}
-		used := root.Must(t, "POST /users/bob/password-link", nil)["token"]
-		unused := root.Must(t, "POST /users/cid/password-link", nil)["token"]
+		used := root.Must(t, "POST /users/bob/password-link", params{"reset": true})["token"]
+		unused := root.Must(t, "POST /users/cid/password-link", params{"reset": true})["token"]
 		ann.Must(t, "PUT /me/devices/phone/keys", params{"keys": "identity"})
 		ann.Must(t, "POST /me/devices/phone/keys/packages", params{"packages": []string{"first", "second"}})
 		outdated := nobody.Must(t, "POST /auth/login", params{"user": "dan", "password": "x", "device": "d"})["renewal"]

@@ -47,7 +47,8 @@ func repeatCommand(u storage.Undone) string {
 	case storage.DisabledAccount:
 		return curl("PATCH", user, `{"disabled":true}`)
 	case storage.ChangedPassword:
-		return curl("POST", user+"/password-link", "{}") + " # the old password works again; send the user this link"
+		return curl("POST", user+"/password-link", `{"reset":true}`) +
+			" # the old password works again; send the user this link"
 	case storage.DeletedRoom:
 		return curl("DELETE", room, "")
 	case storage.ClosedRoom:

@@ -46,7 +46,8 @@ func newUserRecover() *cobra.Command {
 				return err
 			}
 			var link accounts.PasswordLink
-			if err := c.call(cmd, http.MethodPost, path+"/password-link", map[string]int{"ttl": 3600}, &link); err != nil {
+			reset := map[string]any{"reset": true, "ttl": 3600}
+			if err := c.call(cmd, http.MethodPost, path+"/password-link", reset, &link); err != nil {
 				return err
 			}
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), "Open this link within an hour:\n%s\n", link.URL)

@@ -185,7 +185,10 @@ var table = []one{
 		return !r.isGuest() && r != foreign // the admin of the other namespace has just created a user of this name there
 	}, once: true},
 	{rpc: "user.register", http: "POST /users", params: newName, may: anybody, once: true},
-	{rpc: "password.link", http: "POST /users/{user}/password-link", params: with("user", registered), may: administers, once: true},
+	{
+		rpc: "password.link", http: "POST /users/{user}/password-link", params: with("user", registered, "reset", true),
+		may: administers, once: true,
+	},
 	{http: "GET /imports/check", may: administers, once: true},
 	{http: "GET /imports", may: administers, once: true},
 	{rpc: "register_token", http: "POST /auth/register_token", params: with("user", "invited"), may: administers, once: true},

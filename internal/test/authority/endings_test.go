@@ -89,7 +89,7 @@ var endings = []ending{
 	}, nil},
 	{"a new password by a link", "password.set", byRegistration, func(v *victim) {
 		var link struct{ Token string }
-		chat.Post(v.t, v.acting, "/users/"+v.room+"/password-link", v.admin, "{}", &link)
+		chat.Post(v.t, v.acting, "/users/"+v.room+"/password-link", v.admin, `{"reset":true}`, &link)
 		v.call("", "POST /auth/password", `{"password":"new","token":"`+link.Token+`"}`)
 	}, nil},
 	{"a new password by this login", "", byRegistration, func(v *victim) {

@@ -38,7 +38,7 @@ func TestLinkEndsWithItsMaker(t *testing.T) {
 			"a": {{"DELETE /users/a?mode=erase", ""}, {"POST /users", `{"user":"a"}`}},
 			"b": {{"PATCH /users/b", `{"disabled":true}`}, {"PATCH /users/b", `{"disabled":false}`}},
 		} {
-			token := admin.byIssuer(maker, "admin").link("ann", "{}")
+			token := admin.byIssuer(maker, "admin").link("ann", reset)
 			admin.expect("POST /auth/logout", `{"all":true,"user":"`+maker+`"}`)
 			admin.expect("POST /auth/password-link", `{"token":"`+token+`"}`)
 			for _, step := range steps {
@@ -46,7 +46,7 @@ func TestLinkEndsWithItsMaker(t *testing.T) {
 				admin.useLink(token, "x", code("not_found"), "its maker")
 				sim.Sleep(t, 5*time.Second)
 			}
-			admin.useLink(admin.byIssuer(maker, "admin").link("ann", "{}"), "x")
+			admin.useLink(admin.byIssuer(maker, "admin").link("ann", reset), "x")
 		}
 	})
 }
@@ -136,7 +136,7 @@ func TestInvitationNeedsAFreeName(t *testing.T) {
 				admin.as("lee").expect("POST /rooms", `{"room":"board","kind":"private","members":["absent"]}`)
 				admin.expect("POST /rooms", `{"room":"team","kind":"private"}`)
 				admin.expect("DELETE /users/gone", "")
-				const invitation = `{"new":true,"name":"The intern","rooms":["team"]}`
+				const invitation = `{"name":"The intern","rooms":["team"]}`
 				token := admin.link("mia", invitation)
 				for _, taken := range []string{"lee", "Lee", "legal", "Legal", "absent", "gone", "mia"} {
 					admin.expect("POST /users/"+taken+"/password-link", invitation, code("conflict"))

@@ -18,6 +18,7 @@ var firstAdmin, _ = auth.FirstPasswordLine("boss", []byte("first"))
 
 // installed returns the options of madang init.
 func installed(t *testing.T, set ...string) testcluster.Options {
+	set = append([]string{"auth.min_password_length=1"}, set...)
 	return testcluster.Options{Prod: true, Set: append(set, "auth.admins=boss", "auth.users_file="+writeFile(t, firstAdmin), "limits.register_rate=0")}
 }
 
@@ -29,6 +30,9 @@ func (c caller) logIn(user, password string) caller {
 	c.t.Helper()
 	return c.with(c.with("").tokenOf("POST /auth/login", credentials(user, password)))
 }
+
+// reset is the body of a link for an existing user.
+const reset = `{"reset":true}`
 
 func (c caller) link(user, body string) string {
 	c.t.Helper()
@@ -49,7 +53,7 @@ func TestLinkInvitesAndResets(t *testing.T) {
 		boss.expect("POST /users/ann/password-link", "", `"url":"https://chat.example.com/team/chat/#password=`)
 		boss.expect("POST /users/ann/password-link", `{"rooms":["team","missing"]}`, code("not_found"))
 		boss.expect("GET /rooms/team/members", "", "boss", "!ann")
-		token := boss.link("ann", `{"rooms":["team"]}`)
+		token := boss.link("ann", `{"reset":true,"rooms":["team"]}`)
 		for range 2 {
 			nobody.expect("POST /auth/password-link", `{"token":"`+token+`"}`, `"login":"ann"`, `"reset":false`)
 		}
@@ -59,7 +63,12 @@ func TestLinkInvitesAndResets(t *testing.T) {
 		ann := nobody.logIn("ann", "one")
 		ann.expect("POST /users/ann/password-link", "{}", code("forbidden"))
 
-		token = boss.link("ann", "{}")
+		for _, invitation := range []string{"", "{}", `{"name":"The intern","rooms":["team"]}`, `{"new":false}`} {
+			boss.expect("POST /users/ann/password-link", invitation, code("conflict"))
+		}
+		boss.expect("POST /users/ann/password-link", `{"new":true,"reset":true}`, code("bad_payload"))
+		boss.expect("GET /users/ann", "", "!The intern")
+		token = boss.link("ann", reset)
 		nobody.node.Restart()
 		ann.expect("GET /rooms/team", "", `"role":"member"`)
 		nobody.useLink(token, "two", `"reset":true`)
@@ -87,15 +96,16 @@ func TestFirstPasswordCountsOnlyOnce(t *testing.T) {
 func TestWhatEndsALink(t *testing.T) {
 	asAdmin(t, func(t *testing.T, admin caller) {
 		for user, end := range map[string][2]string{
-			"a": {"POST /users/a/password-link", "{}"}, "b": {"PATCH /users/b", `{"password":"x"}`}, "c": {"PATCH /users/c", `{"disabled":true}`},
+			"a": {"POST /users/a/password-link", reset},
+			"b": {"PATCH /users/b", `{"password":"x"}`}, "c": {"PATCH /users/c", `{"disabled":true}`},
 			"d": {"DELETE /users/d?mode=erase", ""}, "e": {"POST /auth/logout", `{"user":"e","all":true}`},
 		} {
 			token := admin.link(user, "{}")
 			admin.expect(end[0], end[1])
 			admin.useLink(token, "new", code("not_found"))
 		}
-		admin.expect("POST /users/c/password-link", "{}", code("conflict"))
-		admin.expect("POST /users/d/password-link", "{}", code("not_found"))
+		admin.expect("POST /users/c/password-link", reset, code("conflict"))
+		admin.expect("POST /users/d/password-link", reset, code("not_found"))
 
 		token := admin.link("f", `{"ttl":10}`)
 		for _, wrong := range []string{"", "%", token[:20], token[:len(token)-2], "77777777" + token[8:]} {
@@ -114,7 +124,7 @@ func TestUsesOnSeveralNodesAdmitOne(t *testing.T) {
 		nodes := testcluster.StartCluster(t, 3, 0, testcluster.Options{}).Nodes
 		admin := caller{t: t, node: nodes[0]}.as("admin")
 		for range 10 {
-			token, statuses := admin.link("ann", "{}"), make([]int, len(nodes))
+			token, statuses := admin.link("ann", reset), make([]int, len(nodes))
 			var uses sync.WaitGroup
 			for i, n := range nodes {
 				uses.Go(func() {
@@ -134,7 +144,7 @@ func TestServiceKeyGainsNothingByALink(t *testing.T) {
 	sim.Always(t, func(t *testing.T) {
 		token, line, _ := auth.NewServiceKey("signup", "chat", auth.ScopeUsers)
 		key := caller{t, testcluster.Start(t, installed(t, "auth.service_keys_file="+writeFile(t, []byte(line)))), token}
-		key.expect("POST /users/boss/password-link", "{}", code("forbidden"))
+		key.expect("POST /users/boss/password-link", reset, code("forbidden"))
 		key.expect("POST /users/ann/password-link", `{"rooms":["secret"]}`, code("forbidden"))
 		key.useLink(key.link("ann", "{}"), "x")
 	})

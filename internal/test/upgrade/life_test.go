@@ -167,7 +167,7 @@ func (l *life) useLevel4(t testing.TB, me, admin webtest.Caller) {
 		{"POST /rooms/" + lifeRoom + "/streams", `{"cid":"stream"}`},
 	})
 	expectAllOrNone(t, admin, [][2]string{
-		{"POST /users/" + l.user + "/password-link", `{}`},
+		{"POST /users/invited-" + l.user + "/password-link", `{}`},
 		{"POST /rooms/old-" + l.user + "/import", `{"madang":"history","version":1,"source":"forum","room":{"kind":"public"}}
 {"message":{"id":1,"ts":1700000000000,"user":"` + l.user + `","text":"an old message"}}
 {"end":{}}

@@ -101,7 +101,7 @@ func (s scene) endPasswordLinks(user string) {
 }
 
 func keepPasswordLink(c *call) {
-	if c.params["new"] == true && (c.user == admin || c.space().accounts[c.user].owner != 0) {
+	if c.params["reset"] != true && (c.user == admin || c.space().accounts[c.user].owner != 0) {
 		c.violate("an invitation hands out the account of another person", "%s/%s", c.ns, c.user)
 	}
 	c.endPasswordLinks(c.user)

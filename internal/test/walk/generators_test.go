@@ -19,7 +19,9 @@ func init() {
 		"user.search":    {params: "q?"},
 		"user.export":    {params: "user", weight: 3, by: selfOrAdmins},
 		"profiles":       {params: "users"},
-		"password.link":  {params: "user new=true? name? rooms? ttl=seconds?", weight: 6, by: admins, then: keepPasswordLink},
+		"password.link": {
+			params: "user reset=true? name? rooms? ttl=seconds?", weight: 6, by: admins, then: keepPasswordLink,
+		},
 		"password.check": {prepare: choosePasswordLink},
 		"password.set":   {params: "password", weight: 4, prepare: choosePasswordLink, then: recordUsedLink},
 		"settings.get":   {},

@@ -47,7 +47,7 @@ export function ResetPassword({ user }: { user: string }) {
   const t = useTexts().link
   const { api } = useConsole()
   return (
-    <LinkAction title={t.reset} create={() => api.call('password.link', { user })}>
+    <LinkAction title={t.reset} create={() => api.call('password.link', { user, reset: true })}>
       <p class="soft">{t.resetText(user)}</p>
     </LinkAction>
   )

@@ -1131,7 +1131,7 @@ Health = TypedDict("Health", {
 })
 
 ImportCheck = TypedDict("ImportCheck", {
-    "free": bool,  # password.link with new accepts the name
+    "free": bool,  # password.link accepts the name for an invitation
     "deleted": NotRequired[str],  # how the source, or else the user, was deleted
 })
 

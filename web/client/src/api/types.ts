@@ -611,11 +611,13 @@ export interface MqttCalls {
     params: {
       /** display name */
       name?: string
-      /** invite a new person: refuse a name that is in use, also in another case */
+      /** invite a new person, which is the default */
       new?: boolean
+      /** let the link open an existing account; otherwise the name must be free */
+      reset?: boolean
       /** rooms to which the user is invited at once */
       rooms?: string[] | null
-      /** with new: an imported person, whose unused account counts as free */
+      /** an imported person, whose unused account counts as free */
       slack_id?: string
       /** seconds for which the link is valid; 0 = 7 days */
       ttl?: number
@@ -2194,11 +2196,13 @@ export interface HttpCalls {
       user: string
       /** display name */
       name?: string
-      /** invite a new person: refuse a name that is in use, also in another case */
+      /** invite a new person, which is the default */
       new?: boolean
+      /** let the link open an existing account; otherwise the name must be free */
+      reset?: boolean
       /** rooms to which the user is invited at once */
       rooms?: string[] | null
-      /** with new: an imported person, whose unused account counts as free */
+      /** an imported person, whose unused account counts as free */
       slack_id?: string
       /** seconds for which the link is valid; 0 = 7 days */
       ttl?: number
@@ -4046,7 +4050,7 @@ export interface Health {
 export interface ImportCheck {
   /** how the source, or else the user, was deleted */
   deleted?: 'anonymise' | 'erase'
-  /** password.link with new accepts the name */
+  /** password.link accepts the name for an invitation */
   free: boolean
 }
 

@@ -271,8 +271,8 @@ final class Call<T> {
       Call._('occupancy', {'after': ?after, 'limit': ?limit}, OccupiedRoomsPage.fromJson);
 
   /// Get a link that invites a user or resets their password, as an admin
-  static Call<PasswordLink> passwordLink({required String user, String? name, bool? new_, List<String>? rooms, String? slackId, int? ttl}) =>
-      Call._('password.link', {'user': user, 'name': ?name, 'new': ?new_, 'rooms': ?rooms, 'slack_id': ?slackId, 'ttl': ?ttl}, PasswordLink.fromJson);
+  static Call<PasswordLink> passwordLink({required String user, String? name, bool? new_, bool? reset, List<String>? rooms, String? slackId, int? ttl}) =>
+      Call._('password.link', {'user': user, 'name': ?name, 'new': ?new_, 'reset': ?reset, 'rooms': ?rooms, 'slack_id': ?slackId, 'ttl': ?ttl}, PasswordLink.fromJson);
 
   /// Get whether a user is online
   static Call<PresenceGetResult> presenceGet({String? room, String? user}) =>

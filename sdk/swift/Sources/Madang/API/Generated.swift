@@ -312,8 +312,8 @@ extension Call {
     }
 
     /// Get a link that invites a user or resets their password, as an admin
-    public static func passwordLink(user: String, name: String? = nil, new: Bool? = nil, rooms: [String]? = nil, slackId: String? = nil, ttl: Int? = nil) -> Self where Result == API.PasswordLink {
-        Self(name: "password.link", params: ["user": user, "name": name, "new": new, "rooms": rooms, "slack_id": slackId, "ttl": ttl])
+    public static func passwordLink(user: String, name: String? = nil, new: Bool? = nil, rooms: [String]? = nil, slackId: String? = nil, ttl: Int? = nil, reset: Bool? = nil) -> Self where Result == API.PasswordLink {
+        Self(name: "password.link", params: ["user": user, "name": name, "new": new, "reset": reset, "rooms": rooms, "slack_id": slackId, "ttl": ttl])
     }
 
     /// Get whether a user is online

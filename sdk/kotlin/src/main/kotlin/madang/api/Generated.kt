@@ -224,8 +224,8 @@ object Calls {
         Call("occupancy", jsonOf("after" to after, "limit" to limit), serializer())
 
     /** Get a link that invites a user or resets their password, as an admin */
-    fun passwordLink(user: String, name: String? = null, new: Boolean? = null, rooms: List<String>? = null, slackId: String? = null, ttl: Long? = null): Call<PasswordLink> =
-        Call("password.link", jsonOf("user" to user, "name" to name, "new" to new, "rooms" to rooms, "slack_id" to slackId, "ttl" to ttl), serializer())
+    fun passwordLink(user: String, name: String? = null, new: Boolean? = null, rooms: List<String>? = null, slackId: String? = null, ttl: Long? = null, reset: Boolean? = null): Call<PasswordLink> =
+        Call("password.link", jsonOf("user" to user, "name" to name, "new" to new, "rooms" to rooms, "slack_id" to slackId, "ttl" to ttl, "reset" to reset), serializer())
 
     /** Get a link that invites a user or resets their password, as an admin */
     @kotlin.internal.LowPriorityInOverloadResolution
