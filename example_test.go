@@ -44,7 +44,8 @@ func TestExample(t *testing.T) {
 	t.Setenv("PASSWORD_ANN", "first")
 	t.Setenv("PASSWORD_BOB", "second")
 	binary := buildExample(t, "example.com/hooks")
-	check := exec.CommandContext(t.Context(), binary, "config", "--check", "--set", "listeners.mqtt.bind=0.0.0.0:1883")
+	check := exec.CommandContext(t.Context(), binary, "config", "--check", "--set", "listeners.mqtt.bind=0.0.0.0:1883",
+		"--set", "node.accept_risks=clear_passwords")
 	if out, err := check.CombinedOutput(); err != nil {
 		t.Errorf("the login hook does not count as authentication: %v\n%s", err, out)
 	}

@@ -1,6 +1,6 @@
 # Example configuration for production. Copy it to /etc/madang/madang.yaml and remove the lines you do not need: every
 # missing key has its default. docs/reference/configuration.md lists all keys. `madang config --config FILE` prints all values
-# with their sources, and `madang config --check --config FILE` prints only errors.
+# with their sources, and `madang config --check --config FILE` prints only errors and warnings.
 
 node:
   # The id of this node. Do not change it after the first start. Default: the host name.

@@ -107,7 +107,7 @@ func newKeySet(cfg JWTConfig, log *slog.Logger) (*keySet, error) {
 	}
 	s := &keySet{
 		url: cfg.JWKSURL, caFile: cfg.JWKSCAFile, dial: cfg.Dial, file: keySetFile{path: cfg.JWKSCache, url: cfg.JWKSURL},
-		log:       log.With("jwks_url", u.Redacted()),
+		log:       log.With("jwks_url", u.Scheme+"://"+u.Host+u.Path), // user and query may be secret
 		demand:    rate.NewLimiter(rate.Every(jwksOnDemand), 1),
 		wake:      make(chan struct{}, 1),
 		withdrawn: make(chan struct{}, 1),

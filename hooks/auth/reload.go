@@ -61,9 +61,6 @@ func (c *Chain) load(r Reloadable) (*files, error) {
 	if loaded.signers, err = keys.fingerprints(); err != nil {
 		return nil, fmt.Errorf("auth.jwt.public_key_file: %w", err)
 	}
-	for _, f := range jwt.secretFiles() {
-		warnReadable(f.path, c.log)
-	}
 	for _, w := range jwt.Warnings() {
 		c.log.Warn("configuration warning", "warning", w)
 	}
@@ -77,7 +74,7 @@ func (c *Chain) load(r Reloadable) (*files, error) {
 		loaded.costs = loaded.users.dummyHashes()
 	}
 	if c.cfg.ServiceKeysFile != "" {
-		if loaded.services, err = loadServiceKeys(c.cfg.ServiceKeysFile, c.log); err != nil {
+		if loaded.services, err = loadServiceKeys(c.cfg.ServiceKeysFile); err != nil {
 			return nil, fmt.Errorf("auth.service_keys_file: %w", err)
 		}
 		for _, k := range loaded.services {

@@ -8,7 +8,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strings"
 
@@ -97,7 +96,7 @@ func parseServiceKey(line string) (k serviceKey, err error) {
 
 // loadServiceKeys reads a file with one service key per line. It skips blank lines and lines that begin with #. The
 // error names the file and line of every fault, and quotes no line.
-func loadServiceKeys(path string, log *slog.Logger) ([]serviceKey, error) {
+func loadServiceKeys(path string) ([]serviceKey, error) {
 	data, err := readLimited(path, maxServiceFile)
 	if err != nil {
 		return nil, err
@@ -130,7 +129,6 @@ func loadServiceKeys(path string, log *slog.Logger) ([]serviceKey, error) {
 		}
 		keys = append(keys, k)
 	}
-	warnReadable(path, log)
 	return keys, errors.Join(faults...)
 }
 

@@ -2,7 +2,6 @@ package auth
 
 import (
 	"fmt"
-	"log/slog"
 	"os"
 	"strings"
 	"testing"
@@ -77,7 +76,7 @@ func TestServiceKeyFileFaults(t *testing.T) {
 		strings.Replace(line, "chat", "a/b", 1): "a namespace must be",
 		line + "\n" + line:                      ":3: invalid key: the key is on an earlier line",
 	} {
-		_, err := loadServiceKeys(writeFile(t, "k", "# x\n"+bad), slog.New(slog.DiscardHandler))
+		_, err := loadServiceKeys(writeFile(t, "k", "# x\n"+bad))
 		if err == nil || !strings.Contains(err.Error(), says) || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%q: %v", bad, err)
 		}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"hash/maphash"
 	"log/slog"
-	"os"
 	"slices"
 	"strings"
 )
@@ -18,9 +17,6 @@ type userTable struct {
 
 	firstHashes map[string]string // see Chain.FirstPasswords
 }
-
-// weakShown is how many users with a weak hash a log line names.
-const weakShown = 20
 
 // skippedShown is how many ignored lines get a warning of their own.
 const skippedShown = 20
@@ -38,7 +34,6 @@ func loadUsers(path, namespace string, log *slog.Logger) (*userTable, error) {
 	t := &userTable{byLogin: make(map[string]*passwordHash, len(f.byName)), spellings: map[string]string{}, seed: maphash.MakeSeed()}
 	byCost := map[cost]*passwordHash{}
 	t.firstHashes = map[string]string{}
-	var weak []string
 	for i, l := range f.lines {
 		if l.firstHash != "" && f.byName[l.name] == i {
 			t.firstHashes[l.name] = l.firstHash
@@ -63,20 +58,26 @@ func loadUsers(path, namespace string, log *slog.Logger) (*userTable, error) {
 			byCost[l.hash.cost] = l.hash.dummyHash()
 		}
 		t.dummies = append(t.dummies, byCost[l.hash.cost])
-		if l.hash.isWeak() {
-			weak = append(weak, l.name)
-		}
 	}
 	if len(t.dummies) == 0 {
 		t.dummies = []*passwordHash{defaultCost.dummyHash()}
 	}
-	if len(weak) > 0 {
-		log.Warn("an attacker with the users file can guess these users' passwords quickly: mosquitto_passwd makes hashes of few "+
-			"iterations; set the passwords again with madang user passwd",
-			"file", path, "users", strings.Join(weak[:min(len(weak), weakShown)], " "), "count", len(weak))
-	}
-	warnReadable(path, log)
 	return t, nil
+}
+
+// WeakUsers returns the users of a users file whose passwords can be guessed quickly from their hashes. It returns none
+// if the file is unreadable.
+func WeakUsers(path string) (names []string) {
+	f, err := LoadUsersFile(path)
+	if err != nil {
+		return nil
+	}
+	for _, l := range f.lines {
+		if l.hash != nil && l.hash.isWeak() {
+			names = append(names, l.name)
+		}
+	}
+	return names
 }
 
 // skipLines accepts the lines that mosquitto ignores, with a warning for each. A file without any valid line is probably
@@ -128,11 +129,3 @@ func (t *userTable) dummyHashes() (all []*passwordHash) {
 
 // has reports whether the user exists. A nil table has no users.
 func (t *userTable) has(login string) bool { return t != nil && t.byLogin[login] != nil }
-
-// warnReadable logs a warning if every user of this machine may read a file with secrets.
-func warnReadable(path string, log *slog.Logger) {
-	info, err := os.Stat(path)
-	if err == nil && info.Mode().Perm()&0o007 != 0 && !strings.HasPrefix(path, "/dev/") {
-		log.Warn("every user of this machine may read a file with secrets; use chmod o= on it", "file", path)
-	}
-}

@@ -21,10 +21,7 @@ import (
 // request. So a node refuses to start before it opens anything, and a reload fails before it changes anything. Each
 // error names the place to change, and matches config.ErrInvalid.
 func Check(c *config.Config) error {
-	if err := errors.Join(c.Validate(), c.CheckFiles()); err != nil {
-		return err
-	}
-	k := checker{cfg: c}
+	k := checker{cfg: c, known: errors.Join(c.Validate(), c.CheckFiles())}
 	k.listeners()
 	k.logins()
 	k.receivers()
@@ -45,33 +42,45 @@ func Check(c *config.Config) error {
 	for _, err := range checkPush(c) {
 		k.addNamed(err)
 	}
-	return errors.Join(k.errs...)
+	return errors.Join(k.known, errors.Join(k.errs...))
 }
 
 // checker collects the faults in the contents of files.
 type checker struct {
-	cfg  *config.Config
-	errs []error
+	cfg   *config.Config
+	known error // faults of the values, and unreadable files
+	errs  []error
 }
 
-// add records the error of a key, if there is one.
+// add records the error of a key, if there is one and the key has no known fault.
 func (k *checker) add(key string, err error) {
-	if err != nil {
+	if err != nil && !config.HasFault(k.known, func(faulty string) bool { return faulty == key }) {
 		text := strings.TrimLeft(strings.TrimPrefix(err.Error(), key), ": ")
 		k.errs = append(k.errs, &config.Error{Source: k.cfg.Source(key), Key: key, Msg: text})
 	}
 }
 
-// addNamed is add for an error whose text begins with its key.
+// addNamed is addInSection for an error whose text begins with its key.
 func (k *checker) addNamed(err error) {
 	if err != nil {
 		key, _, _ := strings.Cut(err.Error(), " ")
-		k.add(strings.TrimSuffix(key, ":"), err)
+		k.addInSection(strings.TrimSuffix(key, ":"), err)
+	}
+}
+
+// addInSection is add for a check of several keys. It drops the error if the key's section has a known fault, because
+// the error would only repeat that fault.
+func (k *checker) addInSection(key string, err error) {
+	section := key[:strings.LastIndexByte(key, '.')+1]
+	if !config.HasFault(k.known, func(faulty string) bool { return strings.HasPrefix(faulty, section) }) {
+		k.add(key, err)
 	}
 }
 
 func (k *checker) listeners() {
-	eachCertificate(k.cfg, func(key string, l *config.Listener) { k.add(key, checkCertificate(l.CertFile, l.KeyFile)) })
+	eachCertificate(k.cfg, func(key string, l *config.Listener) {
+		k.addInSection(key, checkCertificate(l.CertFile, l.KeyFile))
+	})
 	k.add("acme.ca_file", checkAuthorities(k.cfg.ACME.CAFile))
 	ops := &k.cfg.Listeners.Ops
 	_, err := readOpsTokens(ops.TokenFile)
@@ -82,6 +91,11 @@ func (k *checker) listeners() {
 func (k *checker) logins() {
 	c, jwt := &k.cfg.Auth, &k.cfg.Auth.JWT
 	k.add("auth.users_file", checkAuth(auth.Config{UsersFile: c.UsersFile}))
+	if weak := auth.WeakUsers(c.UsersFile); len(weak) > 0 {
+		k.errs = append(k.errs, k.cfg.RefuseRisk(config.WeakHashes, "auth.users_file", fmt.Sprintf(
+			"%s has password hashes that are quick to guess (%d, the first is that of %s); "+
+				"set the passwords again with `madang user passwd`", c.UsersFile, len(weak), weak[0])))
+	}
 	k.add("auth.service_keys_file", checkAuth(auth.Config{ServiceKeysFile: c.ServiceKeysFile, Desks: deskNames(k.cfg)}))
 	k.addNamed(checkAuth(auth.Config{JWT: auth.JWTConfig{HMACSecretFile: jwt.HMACSecretFile, HMACPreviousSecretFile: jwt.HMACPreviousSecretFile}}))
 	k.addNamed(checkAuth(auth.Config{JWT: auth.JWTConfig{PublicKeyFile: jwt.PublicKeyFile}}))
@@ -136,10 +150,10 @@ func eachCertificate(c *config.Config, f func(key string, l *config.Listener)) {
 	}
 }
 
-// FileWarnings returns the faults of the files that do not keep a node from running. These are misread lines of YAML,
+// Warnings returns the faults that do not keep a node from running. These are the warnings of the configuration,
 // certificates that clients reject now or soon, secrets with several lines, and ACL lines without effect.
-func FileWarnings(c *config.Config) ([]string, error) {
-	warnings := c.Misread()
+func Warnings(c *config.Config) ([]string, error) {
+	warnings := c.Warnings()
 	eachCertificate(c, func(key string, l *config.Listener) {
 		if why := transport.CheckValidity(l.CertFile); why != nil {
 			warnings = append(warnings, fmt.Sprintf("%s %s: %v", key, l.CertFile, why))

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -41,7 +43,9 @@ func (f *configFlags) registerServe(cmd *cobra.Command) {
 }
 
 // load reads the configuration. A reload calls it again.
-func (f *configFlags) load() (*config.Config, error) {
+func (f *configFlags) load() (*config.Config, error) { return loadWithHooks(f.options(), f.hooks) }
+
+func (f *configFlags) options() config.Options {
 	o := config.Options{File: f.file, Env: os.Environ(), Dev: f.dev, Set: f.set}
 	if f.dataDir != "" {
 		o.Flags = append(o.Flags, config.Option{Flag: "--data-dir", Key: "node.data_dir", Value: f.dataDir})
@@ -49,19 +53,23 @@ func (f *configFlags) load() (*config.Config, error) {
 	if f.pidFile != "" {
 		o.Flags = append(o.Flags, config.Option{Flag: "--pid-file", Key: "node.pid_file", Value: f.pidFile})
 	}
-	return loadWithHooks(o, f.hooks)
+	return o
 }
 
-// loadWithHooks checks the hooks of the program, and reads the configuration for a node that has them.
+// loadWithHooks checks the hooks of the program, and reads the configuration for a node that has them. If a value is
+// malformed, the error also lists all other faults, so that one run names them all.
 func loadWithHooks(o config.Options, hooks []any) (*config.Config, error) {
 	h, err := custom.New(hooks, nil)
 	if err != nil {
 		return nil, err
 	}
 	o.HasLoginHook = h.Login != nil
-	c, err := config.Load(o)
-	if err != nil {
+	c, err := config.LoadPartly(o)
+	if c == nil {
 		return nil, err
+	}
+	if err != nil {
+		return nil, errors.Join(err, app.Check(app.EffectiveConfig(c)))
 	}
 	return app.EffectiveConfig(c), nil
 }
@@ -78,9 +86,9 @@ func (f *configFlags) loadValid() (*config.Config, error) {
 	return c, nil
 }
 
-// writeWarnings writes the faults of the files that do not keep a node from running.
+// writeWarnings writes the faults that do not keep a node from running.
 func writeWarnings(w io.Writer, c *config.Config) error {
-	warnings, err := app.FileWarnings(c)
+	warnings, err := app.Warnings(c)
 	for _, text := range warnings {
 		if _, err := fmt.Fprintln(w, "madang: warning:", text); err != nil {
 			return err
@@ -114,10 +122,7 @@ func (p Program) newConfigCommand() *cobra.Command {
 			if err := config.WriteValues(cmd.OutOrStdout(), c); err != nil {
 				return err
 			}
-			if err := app.Check(c); err != nil {
-				return err
-			}
-			return writeWarnings(cmd.ErrOrStderr(), c)
+			return cmp.Or(app.Check(c), writeWarnings(cmd.ErrOrStderr(), c))
 		},
 	}
 	f.registerServe(cmd)
@@ -136,13 +141,8 @@ func (p Program) checkConfig(cmd *cobra.Command, f configFlags) error {
 	if err != nil {
 		return err
 	}
-	if err := app.Check(c); err != nil {
-		return err
-	}
-	if err := writeWarnings(cmd.ErrOrStderr(), c); err != nil {
-		return err
-	}
-	if err := checkAsOwner(cmd.ErrOrStderr(), c, f.file); err != nil {
+	faults := cmp.Or(app.Check(c), writeWarnings(cmd.ErrOrStderr(), c))
+	if err := cmp.Or(checkAsOwner(cmd.ErrOrStderr(), c, f.file, faults), faults); err != nil {
 		return err
 	}
 	if out, isFile := cmd.OutOrStdout().(*os.File); !isFile || !shell.IsTerminal(out) {
@@ -162,7 +162,8 @@ func hasKeysFromEnv(c *config.Config) bool {
 
 // checkAsOwner repeats root's check as the owner of the data directory, since root can read files that the node cannot.
 // An unreadable configuration is only a warning, because it may be a draft in root's own directory.
-func checkAsOwner(warnings io.Writer, c *config.Config, file string) error {
+// It returns no error if the owner finds only the faults ofRoot.
+func checkAsOwner(warnings io.Writer, c *config.Config, file string, ofRoot error) error {
 	if dir, _ := os.Stat(c.Node.DataDir); dir == nil || os.Geteuid() != 0 {
 		return nil
 	}
@@ -174,7 +175,7 @@ func checkAsOwner(warnings io.Writer, c *config.Config, file string) error {
 	if _, err := os.ReadFile(file); os.IsPermission(err) {
 		fmt.Fprintf(warnings, "madang: warning: %v: %s\n", err, remedy)
 	}
-	if err := app.Check(c); err != nil {
+	if err := app.Check(c); err != nil && (ofRoot == nil || err.Error() != ofRoot.Error()) {
 		return fmt.Errorf("%w\n%s", err, remedy)
 	}
 	return nil

@@ -145,7 +145,7 @@ func TestUsersFileOfRoot(t *testing.T) {
 			}
 			for _, name := range []string{"alice", "bob"} { // the second call replaces the file
 				args[2] = name
-				command(t, "secret\n", shell.ExitOK, args...)
+				command(t, "correct horse\n", shell.ExitOK, args...)
 				info, err := os.Stat(users)
 				if err != nil {
 					t.Fatal(err)

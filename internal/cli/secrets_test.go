@@ -129,6 +129,7 @@ auth:
   register: open
   guest: read
   jwt: {hmac_secret_file: %s}
+node: {accept_risks: [open_registration]}
 rooms: {auto_create: public}
 log: {level: debug}
 limits: {register_rate: 0}
@@ -137,7 +138,7 @@ listeners:
 hooks:
   before_send: {url: "%s/%s?token=%s", secret_file: %s, allow_private: true, timeout: 5s}
 webhooks:
-  - {name: push, url: "%s/%s?token=%s", secret_file: %s, allow_private: true, retries: [1s]}
+  - {name: push, namespaces: [chat], url: "%s/%s?token=%s", secret_file: %s, allow_private: true, retries: [1s]}
 `, users, file("keys", line+"\n"), file("hmac", hmac), file("ops", s.opsToken),
 		echo.URL, s.make("hook-path"), s.make("hook-query"), file("whsec", "whsec_"+base64.StdEncoding.EncodeToString(whsec)),
 		echo.URL, s.make("hook-path"), s.make("hook-query"), filepath.Join(dir, "whsec")))

@@ -110,6 +110,9 @@ func (p Program) startNode(c *config.Config, log *slog.Logger, cancel context.Ca
 	for _, w := range c.Warnings() {
 		log.Warn("configuration warning", "warning", w)
 	}
+	if risks := c.Node.AcceptRisks; len(risks) > 0 {
+		log.Info("the node runs with accepted risks", "risks", strings.Join(risks, " "))
+	}
 	return n, nil
 }
 

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -86,7 +88,7 @@ func (f *userFile) add(cmd *cobra.Command, args []string) error {
 	if u.Has(args[0]) {
 		return fmt.Errorf("user %q is in %s already; change the password with: madang user passwd", args[0], path)
 	}
-	return setPassword(cmd, u, args[0])
+	return f.setPassword(cmd, u, args[0])
 }
 
 func (f *userFile) passwd(cmd *cobra.Command, args []string) error {
@@ -97,10 +99,10 @@ func (f *userFile) passwd(cmd *cobra.Command, args []string) error {
 	if !u.Has(args[0]) {
 		return fmt.Errorf("user %q is not in %s; add it with: madang user add", args[0], path)
 	}
-	return setPassword(cmd, u, args[0])
+	return f.setPassword(cmd, u, args[0])
 }
 
-func setPassword(cmd *cobra.Command, u *auth.UsersFile, name string) error {
+func (f *userFile) setPassword(cmd *cobra.Command, u *auth.UsersFile, name string) error {
 	password, err := readPassword(cmd.Context(), cmd.InOrStdin(), cmd.ErrOrStderr())
 	if err != nil {
 		return err
@@ -109,10 +111,31 @@ func setPassword(cmd *cobra.Command, u *auth.UsersFile, name string) error {
 		return errors.New("the password on stdin is UTF-16 or begins with a byte order mark, and so could not be typed at a login: " +
 			"save it as UTF-8 without a mark")
 	}
+	if err := f.checkLength(cmd, password); err != nil {
+		return err
+	}
 	if err := u.Set(name, password); err != nil {
 		return err
 	}
 	return u.Save()
+}
+
+// checkLength applies auth.min_password_length to a password that is typed, or that is meant for a configured node.
+// With only --file, a script copies passwords that exist elsewhere, such as those of devices, whatever their length.
+func (f *userFile) checkLength(cmd *cobra.Command, password []byte) error {
+	in, isFile := cmd.InOrStdin().(*os.File)
+	isTyped := isFile && shell.IsTerminal(in)
+	if !isTyped && f.path != "" && f.file == "" && len(f.set) == 0 {
+		return nil
+	}
+	c, err := f.load()
+	if err != nil {
+		return err
+	}
+	if least := c.Auth.MinPasswordLength; utf8.RuneCount(password) < least {
+		return fmt.Errorf("the password must have at least %d characters (auth.min_password_length)", least)
+	}
+	return nil
 }
 
 func (f *userFile) del(cmd *cobra.Command, args []string) error {

@@ -63,6 +63,7 @@ type Node struct {
 	IOUring bool // send to many clients with one system call, where the kernel supports it
 
 	EraseWithin time.Duration // 0 = twice Cluster.LogAge
+	AcceptRisks []string      // values of Risk
 }
 
 // Listener configures one port.

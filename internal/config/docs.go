@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"slices"
 	"strings"
 	"text/tabwriter"
 )
@@ -35,17 +36,14 @@ func WriteKeys(w io.Writer) error {
 func WriteValues(w io.Writer, c *Config) error {
 	var b strings.Builder
 	for _, k := range table {
-		fmt.Fprintf(&b, "%s\t%s\t%s\n", k.Name, k.Value(c), c.Source(k.Name))
+		fmt.Fprintf(&b, "%s\t%s\t%s\n", k.Name, k.shownValue(c), c.Source(k.Name))
 	}
 	writeElement := func(list string, i int, keys []*Key, element *Config, source Source) {
 		for _, k := range keys {
-			fmt.Fprintf(&b, "%s[%d].%s\t%s\t%s\n", list, i, k.Name, k.Value(element), source)
+			fmt.Fprintf(&b, "%s[%d].%s\t%s\t%s\n", list, i, k.Name, k.shownValue(element), source)
 		}
 	}
 	for i, hook := range c.Webhooks {
-		if u, err := url.Parse(hook.URL); err == nil { // its path or query may be a secret
-			hook.URL = u.Scheme + "://" + u.Host + "/..."
-		}
 		source := c.Source(webhooksKey)
 		source.Line = c.hookLines[i]
 		writeElement(webhooksKey, i, webhookTable, &Config{Webhooks: []Webhook{hook}}, source)
@@ -63,6 +61,28 @@ func WriteValues(w io.Writer, c *Config) error {
 		return err
 	}
 	return tw.Flush()
+}
+
+// publicPaths lists the keys whose URL has a path that is never a secret.
+var publicPaths = []string{
+	"acme.directory_url", "auth.jwt.jwks_url", "auth.oidc.redirect_url", "backup.url", "files.s3.url",
+}
+
+// shownValue is Value without the parts of a URL that may be secret: user, password, query and usually the path.
+func (k *Key) shownValue(c *Config) string {
+	value := k.Value(c)
+	isDirectory := k.Name == "backup.url" && !c.Backup.IsBucket()
+	if value == "" || !strings.HasSuffix(k.Name, "url") || isDirectory {
+		return value
+	}
+	u, err := url.Parse(value)
+	switch {
+	case err != nil || u.Host == "":
+		return "..."
+	case slices.Contains(publicPaths, k.Name):
+		return u.Scheme + "://" + u.Host + u.Path
+	}
+	return u.Scheme + "://" + u.Host + "/..."
 }
 
 func (k *Key) kindOrChoice() string {

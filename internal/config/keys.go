@@ -93,6 +93,10 @@ var table = func() []*Key {
 			Name: "node.io_uring", Default: "true", field: func(c *Config) any { return &c.Node.IOUring },
 			Doc: "Send to up to 32 clients with one system call (io_uring, Linux 5.17 and later).",
 		},
+		{
+			Name: acceptRisksKey, Reload: true, field: func(c *Config) any { return &c.Node.AcceptRisks },
+			Doc: "[Risks](#risks) with which the node may start, such as `clear_passwords`. --dev accepts all.",
+		},
 	}
 	keys = append(keys, listenerKeys("mqtt", "127.0.0.1:1883", "MQTT over TCP",
 		func(c *Config) *Listener { return &c.Listeners.MQTT })...)
@@ -233,11 +237,12 @@ func restKeys() []*Key {
 		},
 		{
 			Name: "auth.trust", Default: "false", Dev: new("true"), field: func(c *Config) any { return &c.Auth.Trust },
-			Doc: "Accept any user name with any password. For development only.",
+			Doc: "Accept any user name with any password. Without --dev, it needs the [risk](#risks) `any_password`.",
 		},
 		{
 			Name: "auth.trust_network", Default: "false", field: func(c *Config) any { return &c.Auth.TrustNetwork },
-			Doc: "Allow listeners beyond loopback without authentication. For containers and test hosts in a protected network.",
+			Doc: "Allow listeners beyond loopback without authentication. For test hosts in a protected network. " +
+				"Without --dev, it needs the [risk](#risks) `open_network`.",
 		},
 		{
 			Name: "auth.guest", Default: "off", Dev: new("read"), OneOf: []string{"off", "read", "plain"},
@@ -263,10 +268,10 @@ func restKeys() []*Key {
 				"always may. Keep `closed` if tokens of auth.jwt name the users, because others could take their names.",
 		},
 		{
-			Name: "auth.min_password_length", Default: "1", Min: 1,
+			Name: "auth.min_password_length", Default: "8", Dev: new("1"), Min: 1,
 			field: func(c *Config) any { return &c.Auth.MinPasswordLength },
-			Doc: "Minimum number of characters of a password that a call sets. Stored passwords and the users file are " +
-				"not checked. `madang init` sets 8.",
+			Doc: "Minimum number of characters of a new password, from a call or from `madang user`. " +
+				"Shorter passwords that are already stored keep working.",
 		},
 		{
 			Name: "auth.own_attributes", Default: "avatar,bio,lang,status,timezone",

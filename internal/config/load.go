@@ -28,6 +28,16 @@ type Option struct{ Flag, Key, Value string }
 // Load reads and merges the configuration. It reports all malformed, unknown and repeated values at once. In the
 // result every key is set. Validate checks whether a node may run with it.
 func Load(o Options) (*Config, error) {
+	c, err := LoadPartly(o)
+	if err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// LoadPartly is like Load, but beside an error it returns the values that it could read, so that the caller can report
+// their faults too. The result is nil if the file as a whole is unreadable.
+func LoadPartly(o Options) (*Config, error) {
 	c := &Config{Dev: o.Dev, Auth: Auth{hasHook: o.HasLoginHook}, sources: make(map[string]Source)}
 	for _, k := range table {
 		if err := k.set(c, k.Default); err != nil {
@@ -48,6 +58,7 @@ func Load(o Options) (*Config, error) {
 	}
 	var all []assignment
 	var errs []error
+	isParsed := true
 	if o.File != "" {
 		data, err := os.ReadFile(o.File)
 		if err != nil {
@@ -60,7 +71,7 @@ func Load(o Options) (*Config, error) {
 		all, errs, c.Webhooks, c.hookLines = r.found, r.errs, r.hooks, r.hookLines
 		c.setProviders(o.File, r.providers)
 		c.setDesks(o.File, r.support, r.deskLines)
-		c.misread = r.misread()
+		c.misread, isParsed = r.misread(), r.isParsed
 		c.sources[webhooksKey] = Source{Layer: File, Name: o.File}
 	}
 	env, envErrs := readEnv(o.Env)
@@ -73,15 +84,13 @@ func Load(o Options) (*Config, error) {
 		c.sources[a.key.Name] = a.src
 	}
 	slices.SortStableFunc(errs, byLine)
-	if err := errors.Join(slices.Concat(errs, envErrs, flagErrs)...); err != nil {
+	err := errors.Join(slices.Concat(errs, envErrs, flagErrs)...)
+	if !isParsed {
 		return nil, err
 	}
 	c.inheritLimits()
 	c.applyACME()
-	if err := c.fill(); err != nil {
-		return nil, err
-	}
-	return c, nil
+	return c, errors.Join(err, c.fill())
 }
 
 // Source returns the source of the key's value.

@@ -2,6 +2,8 @@ package config
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -27,16 +29,16 @@ All files that the configuration names can be saved with a byte order mark, or a
 ` + "```" + `yaml
 listeners:
   mqtt:
-    bind: ":1883"
+    bind: "127.0.0.1:1884"
 ` + "```" + `
 
 Durations are written as ` + "`500ms`, `30s`, `72h` or `30d`, sizes as `1024`, `256KiB`, `16MiB` or `1GB`" + `.
 A list is a YAML list, or text with commas.
 The address of a listener is ` + "`host:port`, `:port` for all addresses, or `off`" + `.
 
-` + "`madang config`" + ` prints every key with its value and source.
-` + "`madang config --check`" + ` prints only errors and warnings. On a terminal it also names the
-[checked file](../operate/operations.md#one-node).
+` + "`madang config`" + ` prints every key with its value and source, and omits the parts of URLs that may be secret.
+` + "`madang config --check`" + ` prints all errors and warnings at once, and nothing else.
+On a terminal it also names the [checked file](../operate/operations.md#one-node).
 With an invalid configuration ` + "`madang serve`" + ` exits with code 78.
 SIGHUP reads the file again, and an invalid file changes nothing. The section of each key says whether a change takes
 effect on SIGHUP, or only at the next start.
@@ -45,9 +47,23 @@ effect on SIGHUP, or only at the next start.
 
 Without ` + "`--dev`" + ` nobody can use a node without a login.
 A listener beyond loopback needs ` + "`auth.users_file` or a key in `auth.jwt`" + `,
-and the ops listener needs ` + "`token_file` or `client_ca_file`" + `.
+and either TLS or ` + "`trusted_proxies`" + `.
+The ops listener needs ` + "`token_file` or `client_ca_file`" + `.
 ` + "`--dev`" + ` accepts everybody and therefore listens only on loopback.
-` + "`auth.trust_network: true`" + ` lifts both rules.
+` + "`auth.trust_network: true`" + ` lifts these rules.
+
+## Risks
+
+A node refuses to start with an unsafe set-up, and the error says how to fix it. To run with a risk on purpose,
+list its name. ` + "`--dev`" + ` accepts all risks.
+
+` + "```" + `yaml
+node:
+  accept_risks: [clear_passwords] # the clients are in a VPN
+` + "```" + `
+
+| risk | cause |
+|---|---|
 `
 
 const manualLimits = `0 switches a limit off. Each refusal names its key, as in
@@ -74,6 +90,7 @@ var manualLists = []struct {
   - name: push
     url: https://push.example.com/madang
     secret_file: /etc/madang/push.secret
+    namespaces: [chat]
     events: ["message.*", "member.*"]`,
 	},
 	{
@@ -123,7 +140,11 @@ func TestMarkdown(t *testing.T) {
 		}
 	}
 	index := "\n## Sections\n\n" + strings.Join(links, ",\n") + "\n"
-	golden(t, "../../docs/reference/configuration.md", []byte(manualHead+index+body.String()))
+	var risks strings.Builder
+	for _, risk := range slices.Sorted(maps.Keys(riskCauses)) {
+		fmt.Fprintf(&risks, "| `%s` | %s |\n", risk, riskCauses[risk])
+	}
+	golden(t, "../../docs/reference/configuration.md", []byte(manualHead+risks.String()+index+body.String()))
 }
 
 // describeKey writes the heading and the description of a key, and begins the list of its properties.

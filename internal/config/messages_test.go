@@ -35,7 +35,14 @@ func TestMessages(t *testing.T) {
 		{name: "webhooks that are none", file: "webhooks:\n  - url: https://x.example\n    evnts: [a]\n    url: y\n    timeout: soon\n    events: {a: b}\n  - just text\n"},
 		{name: "webhooks is a list", file: "webhooks:\n  name: a\n"},
 		{name: "webhooks that cannot be used", file: "webhooks:\n  - name: a b\n    url: ftp://user:pw@x\n  - name: push\n    url: http://10.0.0.1/\n    secret_file: s\n    retries: [5s, soon]\n    rooms: ['[a']\n  - name: push\n    url: https://x.example\n    secret_file: s\n    concurrency: 1000\n"},
-		{name: "a webhook", file: "webhooks:\n  - name: push\n    url: https://x.example\n    secret_file: s\n    events: [message.*]\n"},
+		{
+			name: "a webhook without namespaces",
+			file: "webhooks:\n  - name: push\n    url: https://x.example\n    secret_file: s\n    events: [message.*]\n",
+		},
+		{
+			name: "a webhook for all namespaces",
+			file: "webhooks: [{name: w, url: 'https://x.example', secret_file: s, namespaces: ['*']}]",
+		},
 		{name: "before_send", file: "hooks:\n  before_send:\n    url: http://x.example\n    on_failure: maybe\n    rooms: ['a/b']\n"},
 		{name: "no such file", o: Options{File: "nowhere.yaml"}},
 		{name: "environment", o: Options{Env: []string{

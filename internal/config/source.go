@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -62,3 +63,12 @@ func (e *Error) Error() string {
 
 // Is reports true for ErrInvalid.
 func (e *Error) Is(target error) bool { return target == ErrInvalid }
+
+// HasFault reports whether err, which may be joined from several, contains an Error whose key matches.
+func HasFault(err error, matches func(key string) bool) bool {
+	if joined, isJoined := err.(interface{ Unwrap() []error }); isJoined {
+		return slices.ContainsFunc(joined.Unwrap(), func(err error) bool { return HasFault(err, matches) })
+	}
+	fault, isFault := errors.AsType[*Error](err)
+	return isFault && matches(fault.Key)
+}

@@ -39,28 +39,16 @@ func (c *Config) Validate() error {
 	v.mail()
 	v.alerts()
 	v.support()
+	v.risks()
 	return errors.Join(v.errs...)
 }
 
-// Misread returns a warning for each line of the file that YAML probably reads otherwise than its writer meant.
-func (c *Config) Misread() []string { return slices.Clone(c.misread) }
-
-// Warnings returns one sentence for each setting that is allowed but risky. The node logs them at the start.
+// Warnings returns one sentence for each setting that is probably a mistake but no risk, such as a line that YAML reads
+// otherwise than its writer meant. The node logs them at startup. For risks see RefuseRisk.
 func (c *Config) Warnings() []string {
-	w := c.Misread()
-	if c.Auth.TrustNetwork {
-		w = append(w, fmt.Sprintf("auth.trust_network is on (%s): every client that reaches the ports of this node is trusted",
-			c.Source("auth.trust_network")))
-	}
-	if c.Auth.Trust && !c.Dev {
-		w = append(w, fmt.Sprintf("auth.trust is on (%s): any user name with any password is that user",
-			c.Source("auth.trust")))
-	}
+	w := slices.Clone(c.misread)
 	if !c.Auth.Trust && !c.Auth.Configured() {
 		w = append(w, "nobody can log in: neither auth.users_file nor a key in auth.jwt is set")
-	}
-	if c.Auth.hasHook && c.Auth.Register == "open" {
-		w = append(w, "auth.register is open beside a login hook: anybody can register the name of a user of the hook; set it to closed")
 	}
 	if c.Auth.OIDC.isBypassedBy(&c.Auth.JWT) {
 		w = append(w, "auth.oidc.required_claims does not apply to the same issuer's tokens under auth.jwt; "+
@@ -69,9 +57,6 @@ func (c *Config) Warnings() []string {
 	if c.Auth.JWT.hasExternalIssuer() && c.Auth.JWT.Audience == "" && len(c.Auth.JWT.RequiredClaims) == 0 {
 		w = append(w, "auth.jwt.audience is empty: tokens that the same issuer made for other services log in here too; "+
 			"set it to what the claim aud of your tokens holds")
-	}
-	if c.Files.Enabled && c.Files.Dir == "" && c.Files.DiskFree < c.Limits.DiskFree {
-		w = append(w, "files.disk_free is below limits.disk_free: uploads can fill the disk until messages are refused; raise it")
 	}
 	return w
 }
@@ -254,6 +239,8 @@ func (v *validator) open() {
 			v.fail(key, "%s can be reached from other machines, and there is no authentication: "+
 				"bind %s, or set auth.users_file or a key in auth.jwt "+
 				"(or auth.trust_network: true, when only trusted machines can reach it)", n.l.Bind, local)
+		default:
+			v.clearPasswords(n)
 		}
 	}
 }
@@ -365,6 +352,7 @@ func (c *Config) CheckFiles() error {
 	}
 	v.checkWebhookFiles()
 	v.checkProviderFiles()
+	v.readableSecrets()
 	return errors.Join(v.errs...)
 }
 

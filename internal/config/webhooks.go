@@ -104,7 +104,7 @@ var webhookTable = []*Key{
 	},
 	{
 		Name: "namespaces", field: func(c *Config) any { return &c.hook().Namespaces },
-		Doc: "Namespaces whose events are sent. Empty = all.",
+		Doc: "Namespaces whose events are sent, such as `chat`; `*` = all. Required, except with --dev.",
 	},
 	{
 		Name: "rooms", field: func(c *Config) any { return &c.hook().Rooms },
@@ -222,6 +222,10 @@ func (v *validator) webhooks() {
 		}
 		if w.SecretFile == "" {
 			v.failHook(i, "secret_file", "is needed: `echo whsec_$(openssl rand -base64 32)` makes a secret")
+		}
+		if len(w.Namespaces) == 0 && !v.c.Dev {
+			v.failHook(i, "namespaces", `is required, so that no receiver gets another tenant's messages by accident: `+
+				`write [chat] for the default namespace, or ["*"] for all`)
 		}
 		if w.Concurrency > maxConcurrency {
 			v.failHook(i, "concurrency", "must not be more than %d", maxConcurrency)

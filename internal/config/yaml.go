@@ -51,11 +51,13 @@ func readYAML(name string, data []byte) *yamlReader {
 	var doc yaml.Node
 	switch err := dec.Decode(&doc); {
 	case errors.Is(err, io.EOF):
+		r.isParsed = true
 		return r
 	case err != nil:
 		r.syntax(err)
 		return r
 	}
+	r.isParsed = true
 	var more yaml.Node
 	switch err := dec.Decode(&more); {
 	case err == nil:
@@ -74,6 +76,8 @@ type yamlReader struct {
 	lines []string
 	found []assignment
 	errs  []error
+
+	isParsed bool // the file is YAML, although single keys may be wrong
 
 	hooks     []Webhook
 	hookLines []int

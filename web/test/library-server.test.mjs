@@ -32,7 +32,7 @@ before(async () => {
     response.end()
   })
   const config = join(project, 'madang-local/madang.yaml')
-  const second = `  - { name: test, url: '${receiver.url}', secret_file: '${project}/madang-local/webhook.secret', allow_private: true }\n`
+  const second = `  - { name: test, namespaces: ['*'], url: '${receiver.url}', secret_file: '${project}/madang-local/webhook.secret', allow_private: true }\n`
   await writeFile(config, (await readFile(config, 'utf8')).replace('[user.unread]', '[user.unread, message.created]') + second)
   node = await start({ config, dev: false, set: ['rooms.auto_create=public'] })
 

@@ -64,7 +64,7 @@ type polled struct {
 }
 
 func (r *run) startWebShow() *webShow {
-	n := r.startNode(r.copyStore(0), "", "auth.guest=read", "auth.backend_only=chat",
+	n := r.startNode(r.copyStore(0), "", "auth.guest=read", "auth.backend_only=*",
 		"listeners.web.trusted_proxies=127.0.0.1", "listeners.web.origins=https://stream.example.com")
 	s := &webShow{run: r, node: n, crowd: r.newCrowd("viewers", "clean", n)}
 	s.client = &http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{
@@ -178,7 +178,7 @@ func (s *webShow) startNginx() string {
 	dir, address := s.t.TempDir(), porttest.Free(s.t)
 	site = regexp.MustCompile(`(?m)^ *(ssl_certificate|server 10\.0\.0\.[23]).*$`).ReplaceAllString(site, "")
 	site = strings.NewReplacer("443 ssl http2", address+" backlog=4096", "10.0.0.1:8080", s.node.Web,
-		"/var/cache/nginx-madang", filepath.Join(dir, "cache")).Replace(site)
+		"/var/log/nginx/madang.log madang", "off", "/var/cache/nginx-madang", filepath.Join(dir, "cache")).Replace(site)
 	temporary := ""
 	for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
 		temporary += kind + "_temp_path " + kind + ";"

@@ -37,7 +37,7 @@ func live(r *run) {
 	if r.chatters == 0 {
 		r.t.Fatal("-chatters must be at least 1, because these users write the messages")
 	}
-	n, f := r.startNode(r.copyStore(0), "", "auth.guest=read", "auth.backend_only=chat"), r.figures
+	n, f := r.startNode(r.copyStore(0), "", "auth.guest=read", "auth.backend_only=*"), r.figures
 	s := r.startShow(n)
 	c := r.newCrowd("viewers", "live", n)
 	defer func() {

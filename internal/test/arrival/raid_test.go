@@ -16,7 +16,7 @@ const (
 
 // raid lets a moderator clear a flood of messages before a whole audience, while the regulars write on.
 func raid(r *run) {
-	n, f := r.startNode(r.copyStore(0), "", "auth.guest=read", "auth.backend_only=chat"), r.figures
+	n, f := r.startNode(r.copyStore(0), "", "auth.guest=read", "auth.backend_only=*"), r.figures
 	s := r.startShow(n)
 	flood := min(raidMessages, 10*r.users)
 	r.during("the flood", func() {

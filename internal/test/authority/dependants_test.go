@@ -160,7 +160,7 @@ func (f *files) options(set ...string) testcluster.Options {
 	return testcluster.Options{Prod: true, Set: append(set,
 		"auth.users_file="+f.path("users"), "auth.service_keys_file="+f.path("keys"), "auth.jwt.hmac_secret_file="+f.path("issuer"),
 		"cluster.secret_file="+f.path("cluster"), "auth.register=open", "limits.register_rate=0", "limits.connect_rate=0",
-		"files.enabled=true",
+		"files.enabled=true", "auth.min_password_length=1", "node.accept_risks=open_registration,weak_hashes",
 	)}
 }
 

@@ -10,7 +10,8 @@ import (
 func TestNewPasswordsHaveTheMinimumLength(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
-		boss := caller{t: t, node: testcluster.Start(t, installed(t, "auth.min_password_length=8"))}.logIn("boss", "first")
+		o := testcluster.Options{Prod: true, Set: []string{"auth.admins=boss", "auth.users_file=" + writeFile(t, firstAdmin)}}
+		boss := caller{t: t, node: testcluster.Start(t, o)}.logIn("boss", "first") // A stored password may be short.
 		const short = "가나다라마바사"
 		refusal := []string{code("bad_payload"), "auth.min_password_length"}
 		boss.expect("POST /users", credentials("ann", short), refusal...)

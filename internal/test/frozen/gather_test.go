@@ -155,6 +155,10 @@ func exits(t *testing.T, binary string) (rows []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	dir := t.TempDir() // Unlike the repository, it hides the webhook's secret from other users.
+	if err := os.CopyFS(dir+"/testdata", os.DirFS("testdata")); err != nil {
+		t.Fatal(err)
+	}
 	for _, line := range []string{
 		"",
 		"version",
@@ -174,6 +178,7 @@ func exits(t *testing.T, binary string) (rows []string) {
 		"restore testdata/missing --data-dir testdata/missing",
 	} {
 		cmd := exec.CommandContext(t.Context(), binary, strings.Fields(strings.ReplaceAll(line, "PORT", port))...)
+		cmd.Dir = dir
 		if err := cmd.Run(); cmd.ProcessState == nil {
 			t.Fatal(err)
 		}

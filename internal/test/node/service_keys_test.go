@@ -44,6 +44,7 @@ func withKeys(t testing.TB, set ...string) (testcluster.Options, map[string]stri
 	if err := os.WriteFile(secret, []byte("a secret of the cluster in a test"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	set = append([]string{"auth.min_password_length=1"}, set...)
 	return testcluster.Options{Prod: true, Set: append([]string{"auth.service_keys_file=" + path, "cluster.secret_file=" + secret, "limits.register_rate=0"}, set...)}, keys
 }
 

@@ -23,7 +23,9 @@ func (c client) refused(pk packets.Packet, key string) {
 func TestPlainTopicsAreClosed(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
-		n := testcluster.Start(t, testcluster.Options{Memory: true, Prod: true, Set: []string{"auth.trust=true", "auth.guest=plain"}})
+		n := testcluster.Start(t, testcluster.Options{Memory: true, Prod: true, Set: []string{
+			"auth.trust=true", "node.accept_risks=any_password", "auth.guest=plain",
+		}})
 		for _, user := range []string{"", "ann", "admin"} {
 			c := dial(t, n, options{Flavour: v5, User: user})
 			c.refused(message("test", "hello", 1), "auth.acl_file")

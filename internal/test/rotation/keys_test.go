@@ -152,7 +152,7 @@ auth:
   http: {url: "%[2]s/login", secret_file: %[1]s/hooks, allow_private: true, format: mosquitto-status}
 cluster: {secret_file: %[1]s/cluster}
 listeners: {mqtts: {bind: "127.0.0.1:0", cert_file: %[1]s/node.pem, key_file: %[1]s/node.key}}
-webhooks: [{name: w, url: "%[2]s/events", secret_file: %[1]s/hooks, allow_private: true}]
+webhooks: [{name: w, namespaces: [chat], url: "%[2]s/events", secret_file: %[1]s/hooks, allow_private: true}]
 hooks: {before_send: {url: "%[2]s/before", secret_file: %[1]s/hooks, allow_private: true, on_failure: closed}}
 alerts: {webhook: {url: "%[2]s/alerts", secret_file: %[1]s/hooks, allow_private: true}}
 `

@@ -30,7 +30,7 @@ auth:
   jwt: {jwks_url: "$HOOKS/jwks", jwks_ca_file: $DIR/authorities, issuer: issuer, audience: chat}
   http: {url: "$HOOKS/login", secret_file: $DIR/hooks, $TRUST, format: mosquitto-status}
 cluster: {ca_file: $DIR/nodes}
-webhooks: [{name: w, url: "$HOOKS/events", secret_file: $DIR/hooks, $TRUST}]
+webhooks: [{name: w, namespaces: [chat], url: "$HOOKS/events", secret_file: $DIR/hooks, $TRUST}]
 hooks: {before_send: {url: "$HOOKS/before", secret_file: $DIR/hooks, $TRUST, on_failure: closed}}
 alerts:
   webhook: {url: "$HOOKS/alerts?token=alerts-$TOKEN", secret_file: $DIR/hooks, $TRUST}

@@ -41,7 +41,7 @@ backup: {url: "$S3/backup", credentials_file: $S3_KEY, key_file: $DIR/backup.age
 push: {contact: "mailto:ops@example.com", allow_private: true, ca_file: $PUSH_CA}
 mail: {server: "$SMTP", tls: none, from: chat@example.com}
 alerts: {mail: {to: [ops@example.com]}}
-webhooks: [{name: all, url: "$HOOK", secret_file: $DIR/secret, allow_private: true}]
+webhooks: [{name: all, namespaces: [chat], url: "$HOOK", secret_file: $DIR/secret, allow_private: true}]
 `
 
 // drill has three nodes in production, and the receivers of their pushes, mails and webhooks.

@@ -154,7 +154,7 @@ func TestRequiredClaimsLimitLogins(t *testing.T) {
 func TestNobodyTakesOverALocalAccount(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
-		p, o := startProvider(t, "auth.admins=admin", "auth.register=open")
+		p, o := startProvider(t, "auth.admins=admin", "auth.register=open", "node.accept_risks=open_registration")
 		p.SetUser("admin", object{"preferred_username": "admin", "email": "admin"})
 		n := testcluster.Start(t, o)
 		at(n, "").Must(t, "POST /users", object{"user": "bob", "password": "a long password"})
@@ -190,7 +190,7 @@ func TestAccountGetsNoPassword(t *testing.T) {
 		password := object{"user": user.user, "password": "a long password"}
 		expectRefusal(t, at(n, ""), "POST /users", password, http.StatusConflict, "exists already")
 		expectRefusal(t, at(n, admin.token), "PATCH /users/{user}", password, http.StatusConflict, "single sign-on")
-		link := object{"user": user.user}
+		link := object{"user": user.user, "reset": true}
 		expectRefusal(t, at(n, admin.token), "POST /users/{user}/password-link", link, http.StatusConflict, "single sign-on")
 		if status, response := at(n, user.token).Ask(t, "PATCH /users/{user}", password); status == http.StatusOK {
 			t.Errorf("the user has set a password: %v", response)

@@ -21,7 +21,7 @@ export const isSince050 = (release) => !['bc1337a', '192c577'].includes(release)
 const lasting = ['auth.login_ttl', 'auth.renewal_ttl', 'limits.session_expiry'].map((key) => `${key}=36500d`)
 
 export function startLasting({ set = [], ...options } = {}) {
-  return start({ ...options, set: ['node.name=n1', 'files.enabled=true', 'files.disk_free=0', 'limits.disk_reserve=0', ...lasting, ...set] })
+  return start({ ...options, set: ['node.name=n1', 'files.enabled=true', 'files.disk_free=0', 'limits.disk_free=0', 'limits.disk_reserve=0', ...lasting, ...set] })
 }
 
 // writeFixture stops the node. Its log allocates megabytes of zeros, so files are stored without those at their end.

@@ -34,6 +34,7 @@ before(async () => {
   const config = /```nginx\n([^`]+)/.exec(manual)[1]
     .replace(/10\.0\.0\.(\d):8080/g, (_, i) => new URL(site.nodes[i - 1].url).host)
     .replace('443 ssl http2', address).replace(/ssl_certificate.*/g, '').replace('/var/cache/nginx-madang', join(dir, 'cache'))
+    .replace('/var/log/nginx/madang.log', 'access.log')
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((kind) => `${kind}_temp_path ${kind};`).join(' ')
   await writeFile(join(dir, 'nginx.conf'), `daemon off; user root; pid nginx.pid; error_log stderr crit; events {} http { access_log access.log; ${temporary} ${config} }`)
   await startNginx()
@@ -89,6 +90,13 @@ test('a guest reads, logs in, writes, is muted and unmuted, and sees a ban', asy
   await act('mod', room, 'unmute', { user: 'ann@example.com' })
   await field(page).press('Enter')
   await shows(() => textsOf(page), ['hello', 'again'])
+})
+
+test('the log has no link of a file', async () => {
+  await fetch(`${cdn}/api/v1/rooms/r/files/logged?link=sesame`)
+  const log = () => readFile(join(dir, 'access.log'), 'utf8')
+  await until(async () => (await log()).includes('/files/logged'))
+  assert.doesNotMatch(await log(), /sesame/)
 })
 
 test('the same after a hidden tab has missed a deletion', () => story(async (page, room) => {

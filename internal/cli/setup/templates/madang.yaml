@@ -85,14 +85,13 @@ auth:
   service_keys_file: {{quote (.Path "service.keys")}}
   admins: [{{quote .Admin}}]
   register: closed # only admins add users; open = anybody can register
-  min_password_length: 8
   {{- if .App}}
   {{- if .IsLive}}
   guest: read # anybody reads public rooms without a login
   {{- else}}
   guest: "off"
   {{- end}}
-  backend_only: [chat] # users cannot create rooms, set names or pictures, or find people outside their rooms
+  backend_only: ["*"] # in all namespaces, users cannot create rooms, set names or pictures, or find people outside their rooms
   own_attributes: [avatar] # others see only this attribute, and backend_only reserves it for the backend
   # Plain MQTT topics stay closed while there is no acl_file.
   {{- end}}
@@ -130,6 +129,7 @@ webhooks:
     url: {{quote .Webhook}}
     secret_file: {{quote (.Path "webhook.secret")}} # MADANG_WEBHOOK_SECRET
     events: [user.unread]
+    namespaces: [chat] # add the namespaces of your tenants; "*" = all
     {{- if .IsWebhookPrivate}}
     allow_private: true
     {{- end}}
