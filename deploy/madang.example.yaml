@@ -50,11 +50,6 @@ auth:
   guest: off
   min_password_length: 8
 
-hooks:
-  before_send:
-    # If you add a hook that checks messages, only admins can turn it off for a room.
-    overrides: admins
-
 rooms:
   # Kind of room that the first message to an unknown room creates: off, private or public.
   auto_create: off

@@ -288,6 +288,8 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.raiseLevel(c)
 	case *command.Migrate:
 		return t.migrate()
+	case *command.DecideGuests:
+		return t.decideGuests(c)
 	case *command.CorrectTime:
 		return t.correctTime(c)
 	case *command.Compare:

@@ -29,7 +29,7 @@ var bounds = map[string]string{
 	"MaxPageRooms and MaxPageEntries":            "DeletePage ForgetUser",
 	"removedBlock":                               "ExpireMessages",
 	"correctionPage":                             "CorrectTime",
-	"migrationPage":                              "Migrate RaiseLevel",
+	"migrationPage":                              "Migrate DecideGuests RaiseLevel",
 	"usersIndexedAtOnce":                         "SetPush",
 	"MaxDroppedFiles and maxDroppedReports":      "DropFiles PostponeDeletions DropReports",
 	"sessionsPerEnd":                             "Logout PutUser EndDevice",

@@ -42,6 +42,7 @@ func drawCommand(t *rapid.T) command.Command {
 		a := say(r.Room, user.User, text)
 		a.From, a.Fingerprint = user, small("fingerprint", 2)
 		a.AutoCreate = command.RoomKind(small("kind", 3))
+		a.GuestsRead = small("guests read", 9) == 9
 		a.RoomsPerDay = int(small("per day", 3))
 		a.Mentions = rapid.SliceOfN(rapid.SampledFrom(testUsers), 0, 3).Draw(t, "mentions")
 		if rapid.Bool().Draw(t, "with mentions") {
@@ -308,6 +309,9 @@ func drawLog(t *rapid.T) []logentry.Entry {
 			c := command.Raise(rapid.IntRange(1, command.Newest).Draw(t, "level"))
 			if rapid.Bool().Draw(t, "compare") {
 				c = command.Encode(&command.Compare{Bytes: 1000})
+			}
+			if rapid.IntRange(0, 3).Draw(t, "decide guests") == 0 {
+				c = command.Encode(&command.DecideGuests{Guest: command.GuestNone})
 			}
 			if by := rapid.Int64Range(-20_000, 10_000).Draw(t, "correction"); by > 0 && by < now {
 				now -= by

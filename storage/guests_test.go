@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/madang-chat/madang/storage/command"
@@ -64,5 +65,55 @@ func TestGuestsReachOnlyPublicRooms(t *testing.T) {
 	l.done(&command.RoomSet{Room: room("old"), By: olga, Kind: new(command.Private)})
 	if got := asGuest("old"); got != command.GuestReadOnly {
 		t.Errorf("a guest in a room that became private: %v", got)
+	}
+}
+
+func TestRoomsAdmitNoGuestsFromLevel8(t *testing.T) {
+	for _, decision := range []command.GuestAccess{command.GuestNone, command.GuestRead} {
+		l := newTestLog(t)
+		expect := func(name string, want command.GuestAccess) {
+			t.Helper()
+			if got := noError(l.s.Room(room(name))).GuestMay(); got != want {
+				t.Fatalf("guests of %s have %q, want %q", name, got, want)
+			}
+		}
+		makeRooms := func(prefix string) []string {
+			l.done(&command.RoomCreate{Room: room(prefix + "created"), By: from("olga"), Kind: command.Public})
+			l.done(&command.RoomCreate{Room: room(prefix + "opened"), By: from("olga"), Kind: command.Private})
+			l.done(&command.RoomSet{Room: room(prefix + "opened"), By: from("olga"), Kind: new(command.Public)})
+			first := say(prefix+"written", "olga", "hi")
+			first.AutoCreate = command.Public
+			l.done(first)
+			return []string{prefix + "created", prefix + "opened", prefix + "written"}
+		}
+		l.raise(7)
+		old := makeRooms("old")
+		var many []command.Command
+		for i := range migrationPage {
+			old = append(old, fmt.Sprint("many", i))
+			many = append(many, &command.RoomCreate{Room: room(old[len(old)-1]), By: from("olga"), Kind: command.Public})
+		}
+		l.as("a", many...)
+		l.done(&command.RoomCreate{Room: room("open"), By: from("olga"), Kind: command.Public, Guest: command.GuestWrite})
+		l.done(&command.RoomCreate{Room: room("shut"), By: from("olga"), Kind: command.Public, Guest: command.GuestNone})
+		l.raise(8)
+		for _, name := range old {
+			expect(name, command.GuestRead)
+		}
+		fresh, pages := makeRooms("new"), 0
+		for ; noError(l.s.HasUndecidedGuests()); pages++ {
+			l.done(&command.DecideGuests{Guest: decision})
+		}
+		if pages != 2 {
+			t.Errorf("%d pages, want 2", pages)
+		}
+		l.done(&command.DecideGuests{Guest: command.GuestNone + command.GuestRead - decision}) // of a former leader
+		for _, name := range old {
+			expect(name, decision)
+		}
+		for _, name := range append(fresh, "shut") {
+			expect(name, command.GuestNone)
+		}
+		expect("open", command.GuestWrite)
 	}
 }

@@ -147,6 +147,9 @@ func (t *tx) openImported(d *draft, p *Imported, exportedAt int64) {
 	r, st := p.Room, d.changeSettings()
 	t.addDirectUsers(d, exportedAt)
 	st.Kind, st.Guest, st.Frozen, st.Slow = r.Kind, r.Guest, r.Frozen, max(r.Slow, 0)
+	if !r.IsManaged {
+		st.Guest = t.guestOrNone(r.Kind, r.Guest)
+	}
 	st.HistoryFrom, st.MaxLength, st.NoFiles = min(r.HistoryFrom, d.head.Seq+1), r.MaxLength, r.NoFiles
 	st.MinLevel, st.NoRepeats = max(r.MinLevel, 0), r.NoRepeats
 	d.setPair(st.Pair) // The room was private during its import.
@@ -203,6 +206,7 @@ func (t *tx) importSettings(d *draft, p *Imported, r *command.ImportRoom) comman
 	st := d.changeSettings()
 	st.Name, st.Attributes, st.Notify, st.IsManaged = r.Name, attributes, r.Notify, r.IsManaged
 	st.Owner, st.StateBy, st.StateMS, st.LiveMS, st.BeforeSend = r.Owner, r.StateBy, r.StateMS, r.LiveMS, r.BeforeSend
+	st.BeforeSendByAdmin = r.BeforeSendByAdmin
 	t.indexName(d.key, r.Owner, 0)
 	if r.Made > 0 {
 		st.Made = min(r.Made, t.now)

@@ -92,6 +92,9 @@ func (t *tx) raiseLevel(c *command.RaiseLevel) command.Result {
 	if was < command.MigratedLevel && t.level >= command.MigratedLevel {
 		t.migrateFrom(nil) // a new store needs no further page
 	}
+	if was < 8 && t.level >= 8 {
+		t.beginGuestDecisions()
+	}
 	return command.Result{}
 }
 

@@ -244,7 +244,11 @@ func (t *tx) autoCreate(d *draft, c *command.Append) command.Result {
 	if c.AutoCreate == command.Direct {
 		return t.makeDirect(d, c.From.User)
 	}
-	t.makeRoom(d, c.From.User, c.AutoCreate, "", command.GuestDefault)
+	guest := command.GuestDefault
+	if c.GuestsRead && c.AutoCreate == command.Public {
+		guest = command.GuestRead
+	}
+	t.makeRoom(d, c.From.User, c.AutoCreate, "", t.guestOrNone(c.AutoCreate, guest))
 	return command.Result{}
 }
 

@@ -128,7 +128,7 @@ func (t *tx) roomSet(c *command.RoomSet) command.Result {
 			return r
 		}
 	} else if t.level >= 2 && kind != d.settings.Kind && guest != command.GuestNone {
-		guest = command.GuestDefault // the owner chose these rights for the old kind
+		guest = t.guestOrNone(kind, command.GuestDefault) // the owner chose these rights for the old kind
 	}
 	historyFrom, r := historyFromAfter(d, c, kind)
 	if r.Outcome != command.Done {
@@ -168,7 +168,7 @@ func (t *tx) roomSet(c *command.RoomSet) command.Result {
 		st.Kind, d.accessChanged = *c.Kind, true
 	}
 	if c.BeforeSend != nil {
-		st.BeforeSend = *c.BeforeSend
+		st.BeforeSend, st.BeforeSendByAdmin = *c.BeforeSend, t.level >= 8 && c.By.Admin
 	}
 	setIfGiven(&st.MaxLength, c.MaxLength)
 	setIfGiven(&st.NoFiles, c.NoFiles)
@@ -234,6 +234,9 @@ type settings struct {
 	NoRepeats  bool   `cbor:"116,keyasint,omitempty"`
 	ClearSeq   uint64 `cbor:"117,keyasint,omitempty"` // entry of the newest clear by a moderator; 0 = none
 	ClearSince int64  `cbor:"118,keyasint,omitempty"` // log time from which that clear deletes, in ms
+
+	// Since level 8.
+	BeforeSendByAdmin bool `cbor:"71,keyasint,omitempty"` // an admin has set BeforeSend
 }
 
 // Room is an immutable snapshot of a room: its settings and its head. Its slices must not be changed.

@@ -37,7 +37,8 @@ func (t *tx) roomCreate(c *command.RoomCreate) command.Result {
 	if r := t.checkFirstMembers(c); r.Outcome != command.Done {
 		return r
 	}
-	r = command.Result{Created: true, Seq: d.head.Seq, Outbox: t.makeRoom(d, c.By.User, c.Kind, c.Name, c.Guest, attributes...)}
+	r = command.Result{Created: true, Seq: d.head.Seq}
+	r.Outbox = t.makeRoom(d, c.By.User, c.Kind, c.Name, t.guestOrNone(c.Kind, c.Guest), attributes...)
 	for _, user := range c.Members {
 		invited := t.moderate(&command.Moderate{Room: c.Room, By: c.By, Act: command.ActInvite, User: user})
 		r.Outbox, r.Pending = max(r.Outbox, invited.Outbox), r.Pending || invited.Pending

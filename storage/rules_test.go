@@ -83,6 +83,8 @@ var rulesOfLevels = map[string]string{
 	"isViewer":          "TestViewersHaveMoreRulesFromLevel7",
 	"beginBulkDeletion": "TestViewersHaveMoreRulesFromLevel7",
 
+	"guestOrNone": "TestRoomsAdmitNoGuestsFromLevel8",
+
 	"advanceTime": "TestJumpRemovesNoLoginFromLevel6",
 
 	"newCreation": "TestNamesHaveCreationsFromLevel5",

@@ -46,7 +46,7 @@ type Changes struct {
 	FilesDue     bool              // a deletion has made files due
 
 	// Only the function of WatchFor sees the rest.
-	Migration   bool // the store needs another Migrate
+	Migration   bool // the store needs another Migrate or DecideGuests
 	Disconnects []Disconnect
 	BootEnded   bool // a node has restarted or is lost, which disconnects all its sessions
 	Expiring    []Expiring

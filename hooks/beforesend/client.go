@@ -18,6 +18,7 @@ import (
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/webhook"
+	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/internal/turns"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -131,6 +132,15 @@ func (a *Client) RestrictOverrides(toAdmins bool) { a.onlyAdminsOverride.Store(t
 // OnlyAdminsOverride returns what RestrictOverrides has set.
 func (a *Client) OnlyAdminsOverride() bool { return a != nil && a.onlyAdminsOverride.Load() }
 
+// OverrideOf returns the room's setting that is in force. While only admins may override the hook, a setting of
+// somebody else can add a check, but cannot remove one. A managed room has no owner, so only admins can have set it.
+func (a *Client) OverrideOf(room *storage.Room) command.BeforeSend {
+	if room.BeforeSend.Loosens() && !room.BeforeSendByAdmin && !room.IsManaged && a.OnlyAdminsOverride() {
+		return command.BeforeSendDefault
+	}
+	return room.BeforeSend
+}
+
 func (a *Client) activate(h Hook, to poster) *activeHook {
 	return &activeHook{a: a, hook: h, to: httpHook{to}, limit: func() int { return h.Message }, disconnect: to.Close}
 }
@@ -167,7 +177,7 @@ func (a *Client) AppliesTo(cmd *command.Append) bool {
 // policy reports whether the hook is asked about a message, and whether the message is refused if the hook does not
 // answer.
 func (g *activeHook) policy(cmd *command.Append) (asks, closed bool) {
-	if cmd.Type == envelope.TypeDelete || cmd.Type == envelope.TypeReaction {
+	if cmd.Type == envelope.TypeDelete || (cmd.Type == envelope.TypeReaction && (cmd.Off || text.IsEmoji(cmd.Emoji))) {
 		return false, false
 	}
 	if g == g.a.program {
@@ -175,7 +185,7 @@ func (g *activeHook) policy(cmd *command.Append) (asks, closed bool) {
 	}
 	// If the room cannot be read, the configuration decides. The log checks the room again later.
 	if room, err := g.a.rooms.Room(cmd.Room); err == nil && room != nil {
-		switch room.BeforeSend {
+		switch g.a.OverrideOf(room) {
 		case command.BeforeSendOff:
 			return false, false
 		case command.BeforeSendOpen:

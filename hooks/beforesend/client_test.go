@@ -83,6 +83,26 @@ func message(room, text string) *command.Append {
 	}
 }
 
+func TestOnlyAdminsLoosenTheCheck(t *testing.T) {
+	a := newClient(Hook{Closed: true}, &fakeRooms{rooms: map[string]command.BeforeSend{
+		"off": command.BeforeSendOff, "open": command.BeforeSendOpen,
+	}}, nil)
+	a.RestrictOverrides(true)
+	for _, room := range []string{"off", "open"} {
+		if asks, closed := a.now.Load().policy(message(room, "x")); !asks || !closed {
+			t.Errorf("an owner's %s has an effect: asks %v, closed %v", room, asks, closed)
+		}
+	}
+	ofAdmin, managed := &storage.Room{}, &storage.Room{}
+	ofAdmin.BeforeSendByAdmin, managed.IsManaged = true, true
+	for _, room := range []*storage.Room{ofAdmin, managed} {
+		room.BeforeSend = command.BeforeSendOff
+		if a.OverrideOf(room) != command.BeforeSendOff {
+			t.Errorf("an admin's override has no effect in %+v", room)
+		}
+	}
+}
+
 // The configuration applies to rooms without their own setting.
 func TestPolicy(t *testing.T) {
 	rooms := &fakeRooms{rooms: map[string]command.BeforeSend{
@@ -104,7 +124,7 @@ func TestPolicy(t *testing.T) {
 		{"pub.x", "reaction", false, false},
 	} {
 		m := message(tt.room, "x")
-		m.Type = tt.typ
+		m.Type, m.Emoji = tt.typ, "👍"
 		if asks, closed := a.now.Load().policy(m); asks != tt.asks || closed != tt.closed || a.AppliesTo(m) != tt.asks {
 			t.Errorf("%+v: asks %v, closed %v", tt, asks, closed)
 		}

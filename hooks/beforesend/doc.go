@@ -15,7 +15,7 @@
 // The receiver is a hooks.MessageHook (httpHook). A Go program can add another, which is asked first (SetProgram).
 //
 // The hook is asked about all messages and edits of users, whether they come by MQTT or HTTP. It is not asked about
-// reactions and deletions, which contain no text. It is asked about a will when the client connects, because the log
+// deletions, or about reactions that are one emoji. It is asked about a will when the client connects, because the log
 // later publishes the will without asking.
 //
 // A repeated message is detected by the hash of the data that was sent, not of the replacement. Another answer of the

@@ -3,6 +3,7 @@ package beforesend
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -21,6 +22,15 @@ func check(ctx context.Context, hook hooks.MessageHook, c *command.Append, files
 	}
 	if len(m.Data) == len(sent) && (len(sent) == 0 || &m.Data[0] == &sent[0]) {
 		return nil, nil
+	}
+	if c.Type == envelope.TypeReaction { // A rewritten reaction would mean nothing, as with the word filter.
+		var kept struct {
+			Emoji string `json:"emoji"`
+		}
+		if json.Unmarshal(m.Data, &kept) == nil && kept.Emoji == c.Emoji {
+			return nil, nil
+		}
+		return nil, hooks.Refuse("")
 	}
 	if len(m.Data) > limit {
 		return nil, fmt.Errorf("its data has %d bytes; the limit is %d", len(m.Data), limit)

@@ -40,7 +40,7 @@ type question struct {
 		Thread          uint64
 		Mentions        []string
 		Meta            struct{ Link string }
-		Data            struct{ Text string }
+		Data            struct{ Text, Emoji string }
 	}
 	answer chan string
 }
@@ -56,7 +56,7 @@ type receiver struct {
 
 // judge denies texts that begin with "bad", and rewrites those that begin with "rude".
 func judge(q *question) string {
-	text := q.Data.Data.Text
+	text := q.Data.Data.Text + q.Data.Data.Emoji
 	switch {
 	case strings.HasPrefix(text, "bad"):
 		return `{"action":"deny","reason":"No bad words"}`
@@ -302,7 +302,8 @@ func TestWithoutAnAnswer(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
 		r := newReceiver(t)
-		n := start(t, r, "hooks.before_send.rooms=mod.*")
+		n := start(t, r, "hooks.before_send.rooms=mod.*", "hooks.before_send.on_failure=open",
+			"hooks.before_send.overrides=owners", "hooks.before_send.timeout=500ms")
 		alice := login(t, n, "alice")
 		for _, room := range []string{"mod.default", "mod.closed", "mod.off", "open"} {
 			if status, out := call(t, n, alice, "POST", "/rooms", "application/json", `{"room":"`+room+`","kind":"public"}`); status != 201 {
@@ -401,5 +402,41 @@ func TestAllOfAMessageIsJudged(t *testing.T) {
 		if err != nil || len(all) != 1 || !strings.Contains(string(all[0].JSON), `{"text":"nice"}`) {
 			t.Errorf("%v, %d: %s", err, len(all), all[0].JSON)
 		}
+	})
+}
+
+// A node has only the hook's URL and secret. What the hook would refuse is never stored.
+func TestDefaultsLetNothingPassUnchecked(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		r := newReceiver(t)
+		n := start(t, r)
+		alice := webtest.Login(t, n.At().Web, "alice", "x")
+		expect := func(line, body string, want int) {
+			t.Helper()
+			if status, out := alice.Send(t, line, body); status != want {
+				t.Errorf("%s %s: %d %s, want %d", line, body, status, out, want)
+			}
+		}
+		const post, react = "POST /rooms/r/messages", "POST /rooms/r/messages?type=reaction"
+		expect(post, `{"data":{"text":"good"}}`, http.StatusCreated)
+		expect("PATCH /rooms/r", `{"before_send":"off"}`, http.StatusForbidden)
+
+		for emoji, want := range map[string]int{"bad": http.StatusForbidden, "rude": http.StatusForbidden, "+1": 201} {
+			expect(react, `{"target":1,"data":{"emoji":"`+emoji+`"}}`, want)
+		}
+
+		slow := make(chan *question)
+		r.set(slow, false)
+		go func() {
+			q := <-slow
+			sim.Sleep(t, 2900*time.Millisecond)
+			q.answer <- judge(q)
+		}()
+		expect(post, `{"data":{"text":"good, but slow"}}`, http.StatusCreated)
+		r.set(nil, true)
+		expect(post, `{"data":{"text":"bad, and late"}}`, http.StatusServiceUnavailable)
+		expect(react, `{"target":1,"data":{"emoji":"👍🏽"}}`, http.StatusCreated)
+		expect(react, `{"target":1,"data":{"emoji":"+1","on":false}}`, http.StatusCreated)
 	})
 }

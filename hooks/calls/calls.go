@@ -44,6 +44,7 @@ type Config struct {
 	DefaultNamespace  string                     // "chat"
 	Limits                                       // initial limits; see SetLimits
 	AutoCreate        command.RoomKind           // kind of rooms that are created by their first message; 0 = off
+	Guests            command.GuestAccess        // of a new public room whose creator chooses none; 0 = none
 	RoomMembers       int                        // of a room; 0 = no limit
 	Rooms             *quota.Quotas              // limits for the messages of a room; nil = no limits
 	Refusals          *limit.Refusals            // counts rpc calls that a limit refuses; nil = not counted

@@ -76,7 +76,9 @@ func as(token string) auth.Identity {
 func (r *rig) rooms() *rig {
 	r.t.Helper()
 	for _, c := range []command.Command{
-		&command.RoomCreate{Room: key("pub"), By: command.Actor{User: "alice"}, Kind: command.Public, Name: "Public"},
+		&command.RoomCreate{
+			Room: key("pub"), By: command.Actor{User: "alice"}, Kind: command.Public, Name: "Public", Guest: command.GuestRead,
+		},
 		&command.RoomCreate{Room: key("priv"), By: command.Actor{User: "alice"}, Kind: command.Private},
 		&command.Join{Room: key("priv"), By: command.Actor{User: "bob", Admin: true}},
 		&command.RoomCreate{Room: key("open"), By: command.Actor{User: "alice"}, Kind: command.Public, Guest: command.GuestWrite},

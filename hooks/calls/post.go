@@ -181,6 +181,7 @@ func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Messa
 		cmd.ByService = id.By != "" && c.cfg.Store.Rules(k.NS).WriteToStrangers == command.OnlyContacts
 	case c.cfg.AutoCreate != 0 && hooks.HasRooms(id) && topic.ValidRoom(k.Room) && !c.cfg.Desks.ReservesRoom(k):
 		cmd.AutoCreate, cmd.RoomsPerDay = c.cfg.AutoCreate, c.limits().RoomsPerDay
+		cmd.GuestsRead = cmd.AutoCreate == command.Public && c.cfg.Guests == command.GuestRead && c.cfg.Level() >= 8
 		if room, err := c.cfg.Store.Room(k); err == nil && room == nil { // the message would create it
 			if !topic.MayName(k.Room) {
 				return nil, Unreachable(problem.NotFound, "room", k.Room)

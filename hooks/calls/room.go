@@ -33,7 +33,7 @@ type RoomCreateInput struct {
 	Room  string `json:"room" doc:"id of the room"`
 	Kind  string `json:"kind,omitempty" doc:"public, or private by default"`
 	Name  string `json:"name,omitempty" doc:"display name"`
-	Guest string `json:"guest,omitempty" doc:"what guests may do in a public room: none, read or write; read by default"`
+	Guest string `json:"guest,omitempty" doc:"what guests may do in a public room: none, read or write; none by default (rooms.guest)"`
 
 	Members    []string         `json:"members,omitempty" doc:"up to 100 users to invite; if one is refused, no room is created"`
 	Attributes AttributeChanges `json:"attributes,omitempty" doc:"JSON values, such as picture or topic"`
@@ -109,17 +109,17 @@ type RoomDeleted struct {
 	Head uint64 `json:"head"` // a new room of the same name continues after this seq
 }
 
-// BeforeSendOf returns a room's setting for the before-send hook; "" = as configured.
-func BeforeSendOf(r *storage.Room) string {
-	if r.BeforeSend == command.BeforeSendDefault {
+// BeforeSendName returns the name of a room's setting for the before-send hook; "" = as configured.
+func BeforeSendName(b command.BeforeSend) string {
+	if b == command.BeforeSendDefault {
 		return ""
 	}
-	return r.BeforeSend.String()
+	return b.String()
 }
 
 func (c *Calls) infoOf(r *storage.Room, role storage.Role) RoomInfo {
 	return RoomInfo{
-		History: historyOf(r), BeforeSend: BeforeSendOf(r), Attributes: AttributesOf(r.Attributes),
+		History: historyOf(r), BeforeSend: BeforeSendName(c.cfg.Before.OverrideOf(r)), Attributes: AttributesOf(r.Attributes),
 		Room: r.Key.Room, Kind: r.Kind.String(), Name: r.Name, Guest: r.GuestMay().String(), Frozen: r.Frozen,
 		SlowMode: r.Slow, State: r.StateBy.String(), StateInterval: r.StateMS, LiveInterval: r.LiveMS,
 		NotifyDefault: NotifyName(r.Notify), Managed: r.IsManaged, MaxLength: r.MaxLength, NoFiles: r.NoFiles,
@@ -168,6 +168,8 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 		if guest, err = readGuest(in.Guest); err != nil {
 			return RoomInfo{}, err
 		}
+	} else if kind == command.Public {
+		guest = c.defaultGuests()
 	}
 	if err := hooks.CheckGuestAccess(kind, guest); err != nil {
 		return RoomInfo{}, err
@@ -299,6 +301,11 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 		if !ok {
 			return RoomInfo{}, problem.New(problem.BadPayload, "before_send must be default, off, open or closed, not %.40q.", *in.BeforeSend)
 		}
+		if b.Loosens() && c.cfg.Before.OnlyAdminsOverride() { // Older levels do not record who has set it.
+			if err := c.NeedLevel(8); err != nil {
+				return RoomInfo{}, err
+			}
+		}
 		cmd.BeforeSend = &b
 	}
 	cmd.StateMS, cmd.LiveMS = in.StateInterval, in.LiveInterval
@@ -323,6 +330,8 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 		if err := c.checkGuestOf(k, cmd); err != nil {
 			return RoomInfo{}, err
 		}
+	} else if c.opensRoom(cmd) {
+		cmd.Guest = new(c.defaultGuests())
 	}
 	if _, err := c.Write(ctx, cmd); err != nil {
 		return RoomInfo{}, err
@@ -408,6 +417,18 @@ func readGuest(s string) (command.GuestAccess, error) {
 		return 0, problem.New(problem.BadPayload, "guest must be none, read or write, not %.40q.", s)
 	}
 	return guest, nil
+}
+
+// defaultGuests returns the guest access of a room that becomes public without a choice.
+func (c *Calls) defaultGuests() command.GuestAccess { return cmp.Or(c.cfg.Guests, command.GuestNone) }
+
+// opensRoom reports whether a change makes a room public that nobody has closed to guests.
+func (c *Calls) opensRoom(cmd *command.RoomSet) bool {
+	if cmd.Kind == nil || *cmd.Kind != command.Public {
+		return false
+	}
+	r, _ := c.cfg.Store.Room(cmd.Room) // Apply reports a store that cannot be read.
+	return r != nil && r.Kind != command.Public && r.Guest != command.GuestNone
 }
 
 // largestMaxLength is the maximum of max_length.

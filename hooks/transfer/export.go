@@ -63,6 +63,7 @@ type ExportRoom struct {
 	StateInterval int64    `json:"state_interval_ms,omitempty"`
 	LiveInterval  int64    `json:"live_interval_ms,omitempty"`
 	BeforeSend    string   `json:"before_send,omitempty"` // absent = as in the configuration of the nodes
+	ByAdmin       bool     `json:"before_send_by_admin,omitempty"`
 	Notify        string   `json:"notify,omitempty"`
 	Owner         string   `json:"owner,omitempty"` // user who created it
 	CreatedAt     int64    `json:"created_at,omitempty"`
@@ -195,7 +196,8 @@ func (s *Service) ExportRoom(id auth.Identity, name string) (*Export, error) {
 			Room: name, Kind: room.Kind.String(), Name: room.Name, Guest: room.Guest.String(), Frozen: room.Frozen, SlowMode: room.Slow,
 			Pinned: s.calls.ReadablePins(room), State: room.StateBy.String(),
 			StateInterval: room.StateMS, LiveInterval: room.LiveMS,
-			BeforeSend: calls.BeforeSendOf(room), Owner: owner, CreatedAt: room.Made,
+			BeforeSend: calls.BeforeSendName(room.BeforeSend), ByAdmin: room.BeforeSendByAdmin,
+			Owner: owner, CreatedAt: room.Made,
 			HistoryFrom: room.HistoryFrom, Attributes: calls.AttributesOf(room.Attributes),
 			Notify: calls.NotifyName(room.Notify), Managed: room.IsManaged,
 			MaxLength: room.MaxLength, NoFiles: room.NoFiles, RaidSettings: calls.RaidSettingsOf(room),

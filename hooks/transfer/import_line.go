@@ -50,6 +50,7 @@ func parseImportRoom(r *ExportRoom) (*command.ImportRoom, error) {
 		Kind: command.Private, Name: r.Name, Frozen: r.Frozen, Slow: r.SlowMode, Pinned: r.Pinned, StateMS: r.StateInterval,
 		LiveMS: r.LiveInterval, Made: r.CreatedAt, Owner: r.Owner, HistoryFrom: r.HistoryFrom, IsManaged: r.Managed,
 		MaxLength: r.MaxLength, NoFiles: r.NoFiles, MinLevel: r.MinLevel, NoRepeats: r.NoRepeats,
+		BeforeSendByAdmin: r.ByAdmin,
 	}
 	if calls.CheckMinLevel("min_level", r.MinLevel) != nil {
 		return nil, errors.New("room: min_level is out of range")
@@ -60,6 +61,8 @@ func parseImportRoom(r *ExportRoom) (*command.ImportRoom, error) {
 	}
 	if ok && r.Guest != "" {
 		out.Guest, ok = command.ParseGuestAccess(r.Guest)
+	} else if out.Kind == command.Public && !r.Managed {
+		out.Guest = command.GuestNone
 	}
 	if ok && r.State != "" {
 		out.StateBy, ok = command.ParseStateBy(r.State)

@@ -322,6 +322,9 @@ func (a *App) Start() {
 		PlainRetention: leader.Retention{Age: a.cfg.Limits.PlainLogAge, Bytes: uint64(a.cfg.Limits.PlainLogBytes)},
 		Dedupe:         a.dedupe,
 	}
+	if a.auth.GuestsAdmitted() { // They read those rooms already.
+		duties.OldGuests = command.GuestRead
+	}
 	a.running.Go(func() { duties.Run(a.ctx) })
 	deletions := &leader.Deletions{Store: a.store, Log: a.commands(), Cluster: a.node, Logger: a.log.With("component", "deletions")}
 	a.running.Go(func() { deletions.Run(a.ctx) })
@@ -374,7 +377,7 @@ func (a *App) becomeReady() {
 	first = append(first, a.pushStartCommands()...)
 	first = append(first, a.firstUserCommands()...)
 	if a.cfg.Dev {
-		first = append(first, &command.RoomCreate{Room: Lobby, Kind: command.Public})
+		first = append(first, &command.RoomCreate{Room: Lobby, Kind: command.Public, Guest: newRoomGuests(a.cfg)})
 	}
 	log := a.proposer() // bypasses the check for a full disk: these commands are small and come once per start
 	wait := []<-chan struct{}{a.node.Ready()}

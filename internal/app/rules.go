@@ -84,6 +84,7 @@ func (a *App) openRules(o *Options) error {
 	a.calls = calls.New(calls.Config{
 		Log: a.logOfCalls(log), Store: a.store, Auth: chain, Before: a.before, AutoCreate: kind, Level: a.store.Level,
 		Limits: callLimits(&c.Limits), RoomMembers: c.Rooms.Members, Rooms: a.quotas.rooms, Refusals: a.refusals,
+		Guests: newRoomGuests(c),
 		Events: a.events, NoSearch: !c.Search.Enabled, Logger: a.log, Online: online{a}, Relations: a.store,
 		OwnAttributes: c.Auth.OwnAttributes, Desks: deskNames(c), Visitors: a.quotas.visitors,
 		BackendOnly: c.Auth.BackendOnly, Barrier: a.awaitLog, Writers: a.writers, AlignTime: a.node.AlignTime,
@@ -127,4 +128,10 @@ func (a *App) endWithdrawnKeys() {
 			a.broker.Recheck()
 		}
 	}
+}
+
+// newRoomGuests returns the guest access of a public room whose creator chooses none.
+func newRoomGuests(c *config.Config) command.GuestAccess {
+	guest, _ := command.ParseGuestAccess(c.Rooms.Guest)
+	return guest
 }

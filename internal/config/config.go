@@ -291,6 +291,7 @@ type Rate struct {
 // Rooms contains the defaults for rooms.
 type Rooms struct {
 	AutoCreate string // "off", "private" or "public"
+	Guest      string // "none" or "read"
 	Members    int
 	Retention  Retention
 	Grace      time.Duration

@@ -247,7 +247,8 @@ func restKeys() []*Key {
 		{
 			Name: "auth.guest", Default: "off", Dev: new("read"), OneOf: []string{"off", "read", "plain"},
 			field: func(c *Config) any { return &c.Auth.Guest },
-			Doc:   "Whether clients without a user name may read public rooms. With `plain` they also use plain topics, with stored sessions.",
+			Doc: "Whether clients without a user name may read the rooms that admit guests. " +
+				"With `plain` they also use plain topics, with stored sessions.",
 		},
 		{
 			Name: "auth.admins", Dev: new("admin"), Reload: true, field: func(c *Config) any { return &c.Auth.Admins },
@@ -378,6 +379,11 @@ func restKeys() []*Key {
 			Name: "rooms.auto_create", Default: "off", Dev: new("public"), OneOf: []string{"off", "private", "public"},
 			field: func(c *Config) any { return &c.Rooms.AutoCreate },
 			Doc:   "Kind of room that the first message to an unknown room creates.",
+		},
+		{
+			Name: "rooms.guest", Default: "none", Dev: new("read"), OneOf: []string{"none", "read"},
+			field: func(c *Config) any { return &c.Rooms.Guest },
+			Doc:   "Guest access of a new public room whose creator gives no `guest`. A public managed room starts with `read`.",
 		},
 		{
 			Name: "rooms.members", Default: "100000", field: func(c *Config) any { return &c.Rooms.Members },

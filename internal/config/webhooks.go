@@ -146,11 +146,12 @@ func hookKeys() []*Key {
 			Doc: "Certificates (PEM) to trust for url instead of those of the system.",
 		},
 		{
-			Name: "hooks.before_send.timeout", Default: "500ms", Min: 1, Reload: true, field: func(c *Config) any { return &h(c).Timeout },
-			Doc: "Maximum time for an answer.",
+			Name: "hooks.before_send.timeout", Default: "3s", Min: 1, Reload: true,
+			field: func(c *Config) any { return &h(c).Timeout },
+			Doc:   "Maximum time for an answer.",
 		},
 		{
-			Name: "hooks.before_send.on_failure", Default: "open", OneOf: []string{"open", "closed"}, Reload: true,
+			Name: "hooks.before_send.on_failure", Default: "closed", OneOf: []string{"open", "closed"}, Reload: true,
 			field: func(c *Config) any { return &h(c).OnFailure },
 			Doc:   "Without an answer, `open` accepts the message and `closed` refuses it. A room can override this.",
 		},
@@ -159,9 +160,9 @@ func hookKeys() []*Key {
 			Doc: "Rooms whose messages are checked, such as `public.*`. Empty = all. A room can override this.",
 		},
 		{
-			Name: "hooks.before_send.overrides", Default: "owners", OneOf: []string{"owners", "admins"}, Reload: true,
+			Name: "hooks.before_send.overrides", Default: "admins", OneOf: []string{"owners", "admins"}, Reload: true,
 			field: func(c *Config) any { return &h(c).Overrides },
-			Doc:   "Who may set `before_send` of a room, which can turn the check off. `madang init` sets `admins`.",
+			Doc:   "Who may set `before_send` of a room, which can turn the check off.",
 		},
 		{
 			Name: "hooks.before_send.concurrency", Default: "64", Min: 1, Reload: true, field: func(c *Config) any { return &h(c).Concurrency },

@@ -3,8 +3,10 @@ package text
 import (
 	"slices"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
+	"github.com/clipperhouse/uax29/v2/graphemes"
 	"golang.org/x/text/unicode/norm"
 )
 
@@ -40,6 +42,14 @@ func Emoji(s string) string {
 		}
 	}
 	return b.String()
+}
+
+// IsEmoji reports whether a reaction in the form of Emoji is one picture, and so cannot be read as text.
+// Apply must not use it, because the tables of Unicode change.
+func IsEmoji(s string) bool {
+	isPicture := func(r rune) bool { return r == asPicture || (r >= utf8.RuneSelf && unicode.IsSymbol(r)) }
+	first := graphemes.FromString(s)
+	return first.Next() && first.End() == len(s) && strings.ContainsFunc(s, isPicture)
 }
 
 func isSelector(r rune) bool { return r == asText || r == asPicture }

@@ -29,6 +29,8 @@ type Append struct {
 	// the sender may broadcast.
 	AutoCreate  RoomKind `cbor:"12,keyasint,omitempty"`
 	RoomsPerDay int      `cbor:"13,keyasint,omitempty"` // limit of rooms created this way per user and day, 0 = no limit
+	// GuestsRead opens a public room that the message creates to guests. From level 8 on.
+	GuestsRead bool `cbor:"160,keyasint,omitempty"`
 	// ByService means that a service key sends for the user. It is set only under the rule OnlyContacts, and so from level 3 on.
 	ByService bool `cbor:"100,keyasint,omitempty"`
 
@@ -53,6 +55,8 @@ const SilentTail = `,"silent":true`
 
 func (c *Append) fieldsSince() int {
 	switch {
+	case c.GuestsRead:
+		return 8
 	case c.Fingerprint != 0:
 		return 7
 	case len(c.Files) > 0:
@@ -87,7 +91,8 @@ func (c *Append) hasValidNames() bool {
 //	uvarints       epoch, packet id, kind of room to make
 //	hash           16 bytes (if present)
 //	target, reply to (uvarints), reason, emoji, collapse key (sized; all if one is present)
-//	more flags     uvarint: 1 mentions, 2 many are online, 16 by a service, 32 files, 64 fingerprint (if present)
+//	more flags     uvarint: 1 mentions, 2 many are online, 16 by a service, 32 files, 64 fingerprint,
+//	               128 guests read (if present)
 //	mentions       uvarint count, names with length (if present)
 //	files          uvarint count, ids with length (if present)
 //	fingerprint    uvarint (if present)
@@ -109,10 +114,11 @@ const (
 const (
 	moreMentions = 1 << iota
 	moreMany
-	moreFlagsKnown  = 1<<iota - 1 | moreByService | moreFiles | moreFingerprint
+	moreFlagsKnown  = 1<<iota - 1 | moreByService | moreFiles | moreFingerprint | moreGuestsRead
 	moreByService   = 16
 	moreFiles       = 32
 	moreFingerprint = 64
+	moreGuestsRead  = 128
 )
 
 func (c *Append) appendTo(b []byte) []byte {
@@ -128,7 +134,7 @@ func (c *Append) appendTo(b []byte) []byte {
 		{c.Hash != [16]byte{}, appendHash},
 		{c.Target != 0 || c.ReplyTo != 0 || c.Reason != "" || c.Emoji != "" || c.Collapse != "", appendRefers},
 		{c.Off, appendOff},
-		{len(c.Mentions) > 0 || c.Many || c.ByService || len(c.Files) > 0 || c.Fingerprint != 0, appendMore},
+		{len(c.Mentions) > 0 || c.Many || c.ByService || len(c.Files) > 0 || c.Fingerprint != 0 || c.GuestsRead, appendMore},
 	} {
 		if f.on {
 			flags |= f.bit
@@ -231,6 +237,9 @@ func (c *Append) appendMore(b []byte) []byte {
 	if c.Fingerprint != 0 {
 		more |= moreFingerprint
 	}
+	if c.GuestsRead {
+		more |= moreGuestsRead
+	}
 	b = appendNames(appendNames(binary.AppendUvarint(b, more), c.Mentions), c.Files)
 	if c.Fingerprint != 0 {
 		b = binary.AppendUvarint(b, c.Fingerprint)
@@ -258,6 +267,7 @@ func (c *Append) decodeMore(r *wire.Reader) {
 	}
 	c.Many = more&moreMany != 0
 	c.ByService = more&moreByService != 0
+	c.GuestsRead = more&moreGuestsRead != 0
 	if more&moreMentions != 0 {
 		c.Mentions = readNames(r)
 	}

@@ -27,6 +27,9 @@ type Import struct {
 func (c *Import) valid() bool { return validRoom(c.Room) && ValidName(c.By.User) }
 
 func (c *Import) fieldsSince() int {
+	if slices.ContainsFunc(c.Lines, func(l ImportLine) bool { return l.Room.needsLevel8() }) {
+		return 8
+	}
 	if slices.ContainsFunc(c.Lines, func(l ImportLine) bool { return l.Room.needsLevel7() }) {
 		return 7
 	}
@@ -109,7 +112,11 @@ type ImportRoom struct {
 	// These fields exist from level 7 on.
 	MinLevel  int64 `cbor:"115,keyasint,omitempty"`
 	NoRepeats bool  `cbor:"116,keyasint,omitempty"`
+
+	BeforeSendByAdmin bool `cbor:"71,keyasint,omitempty"` // from level 8 on
 }
+
+func (r *ImportRoom) needsLevel8() bool { return r != nil && r.BeforeSendByAdmin }
 
 func (r *ImportRoom) needsLevel7() bool { return r != nil && (r.MinLevel != 0 || r.NoRepeats) }
 

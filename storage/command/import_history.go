@@ -42,6 +42,9 @@ func (c *ImportHistory) valid() bool {
 }
 
 func (c *ImportHistory) fieldsSince() int {
+	if c.Begin.needsLevel8() {
+		return 8
+	}
 	if c.Begin.needsLevel7() {
 		return 7
 	}

@@ -26,7 +26,8 @@ func (k RoomKind) Known() bool { return k >= Public && k <= Direct }
 // GuestAccess says what guests may do in a room.
 type GuestAccess byte
 
-// Levels of guest access. With GuestDefault, guests read public rooms and have no access to other rooms.
+// Levels of guest access. With GuestDefault, guests read public rooms and have no access to other rooms. From cluster
+// level 8 on, the only public rooms that get it are managed ones.
 const (
 	GuestDefault GuestAccess = iota
 	GuestNone
@@ -79,6 +80,9 @@ var beforeSendNames = [...]string{"default", "off", "open", "closed"}
 
 // String returns the name used in JSON.
 func (b BeforeSend) String() string { return nameOf(beforeSendNames[:], b) }
+
+// Loosens reports whether b can let a message pass that the configuration would refuse.
+func (b BeforeSend) Loosens() bool { return b == BeforeSendOff || b == BeforeSendOpen }
 
 // ParseBeforeSend parses a name used in JSON; ok is false for any other text.
 func ParseBeforeSend(s string) (b BeforeSend, ok bool) {

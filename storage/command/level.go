@@ -43,3 +43,11 @@ func sinceAttributes(all []Attribute) int {
 	}
 	return 1
 }
+
+// DecideGuests gives a guest access to the next page of public rooms that have none from before level 8. After the
+// last page it changes nothing.
+type DecideGuests struct {
+	Guest GuestAccess `cbor:"1,keyasint"`
+}
+
+func (c *DecideGuests) valid() bool { return c.Guest == GuestNone || c.Guest == GuestRead }

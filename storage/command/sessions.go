@@ -24,8 +24,8 @@ type Take struct {
 }
 
 func (c *Take) fieldsSince() int {
-	if c.Will != nil && c.Will.Fingerprint != 0 {
-		return 7
+	if c.Will != nil && c.Will.fieldsSince() >= 7 {
+		return c.Will.fieldsSince()
 	}
 	if c.MayUsePlain || c.MaxPlainSessions != 0 || c.Login != nil {
 		return 3

@@ -103,6 +103,7 @@ var table = []row{
 	kind[RemoveMembers](170, 4),
 	kind[EndRestrictions](171, 4),
 	fillsDisk(alone(kind[Migrate](172, 4))),
+	alone(kind[DecideGuests](247, 8)),
 	kind[Place](173, 4),
 	alone(kind[DropNamespace](174, 4)),
 	fillsDisk(kind[ImportHistory](175, 4)),

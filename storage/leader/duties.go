@@ -33,8 +33,10 @@ type Duties struct {
 	PlainRetention Retention
 	// Dedupe returns how long cids are kept at least, and for how many of the newest entries of a room. nil = for ever.
 	Dedupe func() (window time.Duration, keep uint64)
-	Logger *slog.Logger
-	Every  time.Duration // between passes over rooms and sessions; 0 = one minute
+	// OldGuests is the guest access for public rooms that have none from before cluster level 8; 0 = none.
+	OldGuests command.GuestAccess
+	Logger    *slog.Logger
+	Every     time.Duration // between passes over rooms and sessions; 0 = one minute
 
 	wills, sessions schedule[storage.SessionID]
 	trims, expiries schedule[storage.RoomKey]
@@ -77,6 +79,9 @@ func (d *Duties) Run(ctx context.Context) {
 	})
 	running.Go(func() {
 		runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.Migration }, d.migrate)
+	})
+	running.Go(func() {
+		runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.Migration }, d.decideGuests)
 	})
 	running.Go(func() {
 		runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.Placed }, d.dropNamespaces)

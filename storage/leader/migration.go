@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -25,4 +26,26 @@ func (d *Duties) migrate(ctx context.Context) time.Duration {
 	}
 	d.Logger.Info("the data of earlier releases is indexed")
 	return never
+}
+
+// decideGuests gives OldGuests to the public rooms of earlier releases, at the pace of migrate.
+func (d *Duties) decideGuests(ctx context.Context) time.Duration {
+	for {
+		isNeeded, err := d.Store.HasUndecidedGuests()
+		if err != nil {
+			d.report(ctx, "decide the guest access of older rooms", err)
+			return time.Minute
+		}
+		if !isNeeded {
+			return never
+		}
+		began := clock.Now()
+		page := &command.DecideGuests{Guest: cmp.Or(d.OldGuests, command.GuestNone)}
+		if r, ok := d.propose(ctx, page); !ok || r.Outcome != command.Done {
+			return time.Minute
+		}
+		if !clock.Sleep(ctx, 2*clock.Since(began)) {
+			return never
+		}
+	}
 }

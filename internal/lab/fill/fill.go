@@ -104,7 +104,7 @@ func (f *filler) addUser(i int) {
 	f.add(&command.SeeUsers{Users: []command.SeenUser{{Key: storage.UserKey{NS: namespace, User: by.User}}}})
 	enter := func(name string, isFirst bool) {
 		if isFirst {
-			f.add(&command.RoomCreate{Room: room(name), By: by, Kind: command.Public})
+			f.add(&command.RoomCreate{Room: room(name), By: by, Kind: command.Public, Guest: command.GuestRead})
 		} else {
 			f.add(&command.Join{Room: room(name), By: by})
 		}

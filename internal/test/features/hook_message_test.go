@@ -82,7 +82,8 @@ func TestFilterSeesEveryWayIn(t *testing.T) {
 		n := testcluster.Start(t, testcluster.Options{Hooks: []any{filter}})
 		ann := webtest.Login(t, n.At().Web, "ann", "x")
 		ann.Must(t, "POST /rooms", map[string]any{"room": "r", "kind": "public"})
-		ann.Must(t, "PATCH /rooms/r", map[string]any{"before_send": "off"}) // only for the hook of the configuration
+		admin := webtest.Login(t, n.At().Web, "admin", "x")
+		admin.Must(t, "PATCH /rooms/r", map[string]any{"before_send": "off"}) // only for the hook of the configuration
 		for _, way := range [][2]string{
 			{"POST /rooms/r/messages", `{"data":{"text":"%s post"}}`},
 			{"POST /rooms/r/messages?type=edit", `{"target":1,"data":{"text":"%s edit"}}`},

@@ -87,7 +87,7 @@ auth:
   register: closed # only admins add users; open = anybody can register
   {{- if .App}}
   {{- if .IsLive}}
-  guest: read # anybody reads public rooms without a login
+  guest: read # anybody reads your backend's public rooms without a login
   {{- else}}
   guest: "off"
   {{- end}}
@@ -100,10 +100,6 @@ auth:
     hmac_secret_file: {{quote (.Path "jwt.secret")}} # MADANG_SECRET
     {{- end}}
     refuse_anonymous: true # takes effect if you add Firebase or Supabase as issuer
-
-hooks:
-  before_send:
-    overrides: admins # if you add this hook, the owners of rooms cannot turn it off
 
 files:
   enabled: true # users can upload pictures and files
