@@ -200,7 +200,7 @@ test-kotlin: library build ## the Kotlin SDK, with ktlint; installs it into your
 	rm -rf sdk/kotlin/target
 	mvn --batch-mode --quiet --file sdk/kotlin install
 	for app in examples/kotlin sdk/kotlin/robolectric; do mvn --batch-mode --quiet --file $$app ktlint:check || exit; done
-	$(call sdk-test,kotlin,$(SCENARIOS))
+	$(call sdk-test,kotlin,$(SCENARIOS) golden-messenger)
 
 SWIFT = scripts/toolchain.sh swift swift
 # On Linux, the Observation library of Swift 6.0 refers to a function that its runtime does not export.
@@ -216,7 +216,7 @@ swift-build:
 test-swift: swift-build library build ## the Swift SDK, with swift-format; installs Swift if it is missing, which needs root
 	$(SWIFT) format lint --strict $(SWIFT_SOURCES)
 	$(SWIFT) test --skip-build --disable-swift-testing $(SWIFT_FLAGS)
-	$(call sdk-test,swift,$(SCENARIOS) frozen golden)
+	$(call sdk-test,swift,$(SCENARIOS) frozen golden golden-messenger)
 
 DART = scripts/toolchain.sh dart dart --suppress-analytics
 DART_PACKAGES = sdk/dart/.dart_tool/package_config.json
@@ -241,7 +241,7 @@ test-dart: bin/dart/rider bin/dart/terminal_chat bin/dart/page.js library build 
 	$(DART) format --output none --set-exit-if-changed sdk/dart
 	$(DART) analyze --fatal-infos sdk/dart
 	$(DART) run sdk/dart/test/all.dart
-	$(call sdk-test,dart,$(SCENARIOS) dart-page frozen golden)
+	$(call sdk-test,dart,$(SCENARIOS) dart-page frozen golden golden-messenger)
 
 .PHONY: format-sdks
 format-sdks: ## format the sources of the SDKs for Swift and Dart

@@ -45,6 +45,7 @@ node --test web/test/golden/record-*.mjs
 bin/sdk/python/bin/pytest --quiet -p no:cacheprovider sdk/python/tests/test_{frozen,golden}.py
 mvn --batch-mode --quiet --file sdk/kotlin test -Dtest=FrozenTest,GoldenTest
 for sdk in swift dart; do
-	MADANG_SDK=$sdk node --test web/test/sdks/{frozen,golden}.test.mjs
+	MADANG_SDK=$sdk node --test web/test/sdks/{frozen,golden,golden-messenger}.test.mjs
 done
+MADANG_SDK=kotlin node --test web/test/sdks/golden-messenger.test.mjs
 ls -l "$data"

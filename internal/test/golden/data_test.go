@@ -128,6 +128,10 @@ func raise(t *testing.T, binary string, level int, data *Data) {
 		talkAtLevel6(t, n)
 	}
 	checkRecordsOfLevel6(t, n, data)
+	if level < 7 {
+		talkAtLevel7(t, n)
+	}
+	checkRecordsOfLevel7(t, n, data)
 	n.Stop()
 	run(t, binary, "verify", "--data-dir", dir)
 }
@@ -149,7 +153,7 @@ func checkRecords(t *testing.T, n *process.Node, level int, data *Data) {
 	t.Helper()
 	checks := []func(*testing.T, *process.Node, *Data){
 		2: checkRecordsOfLevel2, 3: checkRecordsOfLevel3, 4: checkRecordsOfLevel4, 5: checkRecordsOfLevel5,
-		6: checkRecordsOfLevel6,
+		6: checkRecordsOfLevel6, 7: checkRecordsOfLevel7,
 	}
 	for _, check := range checks[2 : level+1] {
 		check(t, n, data)

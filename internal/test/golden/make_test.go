@@ -12,6 +12,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/golden"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/oidctest"
 	"github.com/madang-chat/madang/internal/test/process"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
@@ -54,6 +55,8 @@ var questions = []Answer{
 	{User: "host", Path: "/rooms/stage"},
 	{User: "host", Path: "/rooms/stage/members"},
 	{User: "host", Path: "/rooms/stage/messages?after=0&view=log"},
+	{User: "host", Path: "/rooms/arena"},
+	{User: "host", Path: "/rooms/arena/messages?after=0&view=log"},
 }
 
 // lasting are the settings that keep sessions, logins and plain messages for as long as tests open them.
@@ -70,6 +73,10 @@ func TestMake(t *testing.T) {
 	}
 	dir := t.TempDir()
 	settings := append([]string{"--set", "cluster.snapshot_threshold=50", "--set", "cluster.trailing_logs=20"}, lasting...)
+	provider := oidctest.Start(t)
+	for _, setting := range provider.Settings() {
+		settings = append(settings, "--set", setting)
+	}
 	n := process.Start(t, binary, dir, settings...)
 	webCall(t, webtest.Login(t, n.Web, "admin", "x"), "POST /cluster/upgrade", "")
 	talk(t, n)
@@ -78,6 +85,8 @@ func TestMake(t *testing.T) {
 	talkAtLevel4(t, n, &data)
 	talkAtLevel5(t, n, &data)
 	talkAtLevel6(t, n)
+	talkAtLevel7(t, n)
+	ssoUser := signOn(t, n, provider)
 	sim.Eventually(t, "a snapshot", func() bool {
 		snapshots, err := os.ReadDir(filepath.Join(dir, "raft", "snapshots"))
 		return err == nil && len(snapshots) > 0
@@ -94,7 +103,7 @@ func TestMake(t *testing.T) {
 	data.Moment = time.Now()
 	data.SyncToken = syncRooms(t, n, "0").Next
 	post(t, ann, "cellar", `{"data":{"text":"`+lastText+`"}}`)
-	data.Answers = ask(t, n.Web, questions)
+	data.Answers = ask(t, n.Web, append(questions, Answer{User: "admin", Path: "/users/" + ssoUser}))
 	backup := filepath.Join(t.TempDir(), "backup")
 	admin := webtest.Login(t, n.Web, "admin", "x")
 	run(t, binary, "backup", backup, "--server", "http://"+n.Web, "--token", admin.Token)

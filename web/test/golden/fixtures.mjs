@@ -55,7 +55,17 @@ export async function openFixture(release, name, options) {
     }
   }
   const node = await startLasting({ ...options, fill })
-  return { node, savedAt, device: replaced(device, [[url, node.url], [ops, node.ops]]) }
+  const inFileNames = [url, node.url].map(encodeURIComponent)
+  return { node, savedAt, device: replaced(device, [[url, node.url], inFileNames, [ops, node.ops]]) }
+}
+
+// twoHoursOld moves the times in saved data, because the clock of an app's process cannot be set.
+// After two hours the token has expired, so the SDK needs its refresh token, while the outbox lasts for three days.
+export function twoHoursOld(saved, savedAt) {
+  const hour = 3_600_000
+  const shift = Date.now() - 2 * hour - savedAt
+  const move = (time) => Math.abs(time - savedAt) < 2 * hour ? Number(time) + shift : time
+  return JSON.parse(JSON.stringify(saved).replace(/(?<=:)\d{13}\b/g, move))
 }
 
 // storedMessages returns a line for each text message that the node has in a room, with the content of its files.

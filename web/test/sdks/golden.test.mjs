@@ -4,14 +4,13 @@ import assert from 'node:assert/strict'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { openFixture, releases, startLasting, storedMessages, writeFixture } from '../golden/fixtures.mjs'
+import { openFixture, releases, startLasting, storedMessages, twoHoursOld, writeFixture } from '../golden/fixtures.mjs'
 import { readStorage, writeStorage } from '../golden/storage.mjs'
 import { shows } from '../until.mjs'
 import { callAs, launch, newDirectory, sdk, tokenOf } from './app.mjs'
 import { launchIn, newContext, serveEmptyPage } from './page.mjs'
 
 const withoutSdk = ['bc1337a', '192c577', 'fe15de5']
-const hour = 3_600_000
 const optionsFor = (origin) => ({ set: ['auth.login_ttl=1h', `listeners.web.origins=${origin}`] })
 
 // Each function starts a paused app on the saved data. The app's dump stops it, and returns what it has saved.
@@ -79,14 +78,6 @@ if (process.env.MADANG_GOLDEN) {
     }
     await writeFixture(sdk, node, device)
   })
-}
-
-// twoHoursOld moves the times in saved data, because the clock of an app's process cannot be set.
-// After two hours the token has expired, so the SDK needs its refresh token, while the outbox lasts for three days.
-function twoHoursOld(saved, savedAt) {
-  const shift = Date.now() - 2 * hour - savedAt
-  const move = (time) => Math.abs(time - savedAt) < 2 * hour ? Number(time) + shift : time
-  return JSON.parse(JSON.stringify(saved).replace(/(?<=:)\d{13}\b/g, move))
 }
 
 async function open(t, release, store, addressOf = (url) => url) {
