@@ -42,7 +42,8 @@ auth:
     # public_key_file: /etc/madang/jwt.pub
     jwks_url: https://id.example.com/.well-known/jwks.json
     issuer: https://id.example.com/
-    audience: madang
+    audience: madang      # refuses the issuer's tokens for other apps
+    roles_claim: none     # or the claim whose role admin makes an admin of this chat
 
   # Administrators, each for one namespace: alice in the default namespace, or ns/alice in namespace ns.
   admins: [alice]

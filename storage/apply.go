@@ -218,6 +218,8 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.ssoLogin(c)
 	case *command.SSORefresh:
 		return t.ssoRefresh(c)
+	case *command.SSOFailure:
+		return t.ssoFailure(c)
 	case *command.SSOEnd:
 		return t.ssoEnd(c)
 	case *command.Active:

@@ -16,7 +16,7 @@ var bounds = map[string]string{
 	"a fixed number of records": `RoomSet Join Leave Clear Decline Moderate SetChoices ReadThread Contact InboxRead SetRules Report Place
 		ResolveReport Secret Renew PutSettings PutDeviceKeys AddKeyPackages ClaimKeyPackage EndStream DropPush AddFile SetAvatar AbandonFile PlainComplete PlainForgetLoss Compare`,
 	"maxMentions, maxEdits and MaxFiles":            "Append FireWill",
-	"the push tokens of a user, and sessionsPerEnd": "SSOLogin SSORefresh SSOEnd",
+	"the push tokens of a user, and sessionsPerEnd": "SSOLogin SSORefresh SSOFailure SSOEnd",
 	"one record":                                 "NoteBackup",
 	"the command inside":                         "Claimed",
 	"MaxFirstMembers":                            "RoomCreate",

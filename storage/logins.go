@@ -68,11 +68,11 @@ func (e *Ending) selectsSame(o *Ending) bool {
 		e.Spared == o.Spared && e.Password == o.Password
 }
 
-// HasEnded reports whether a login of the user has ended.
+// HasEnded reports whether a login of the user has ended, or is suspended.
 func (u *User) HasEnded(l *command.Login) bool {
 	ends := func(e Ending) bool { return e.covers(l) && e.isAfter(l) }
 	return ends(endingOfAll(u.EndedAll, u.NotBefore, u.Spared)) || slices.ContainsFunc(u.Endings, ends) ||
-		u.SSO.hasExpired(l)
+		u.SSO.hasExpired(l) || u.SSO.Suspends(l)
 }
 
 // HasRevoked reports whether somebody has ended a login or its user on purpose. A change of the users file does not

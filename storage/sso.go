@@ -27,6 +27,17 @@ type SSOAccount struct {
 	LastLogin uint64 `cbor:"4,keyasint"`           // its number; a node that gets a token with a higher one is behind
 	Expired   uint64 `cbor:"5,keyasint,omitempty"` // the logins up to this number have expired
 	RefusedAt int64  `cbor:"6,keyasint,omitempty"` // log time; 0 = no refusal by the provider since the last login
+
+	SuspendedAt int64 `cbor:"7,keyasint,omitempty"` // log time; 0 = not suspended. Since level 8.
+}
+
+// Suspends reports whether a login waits for the provider to confirm the user again. An issuer's token that is newer
+// than the suspension is such a confirmation for itself. a may be nil.
+func (a *SSOAccount) Suspends(l *command.Login) bool {
+	if a == nil || a.SuspendedAt == 0 {
+		return false
+	}
+	return command.SSOLoginNumber(l.ID) != 0 || (l.External && l.Issued <= a.SuspendedAt/1000)
 }
 
 // HasLogins reports whether some login by single sign-on may be valid. a may be nil.
@@ -51,6 +62,8 @@ type Grant struct {
 	LoggedIn  int64                 `cbor:"3,keyasint"` // log time of the last login
 	Confirmed int64                 `cbor:"4,keyasint"` // log time at which the provider last accepted Token and the user
 	Nonces    []string              `cbor:"5,keyasint"` // oldest first
+
+	FailingSince int64 `cbor:"6,keyasint,omitempty"` // log time of the first failure after Confirmed. Since level 8.
 }
 
 func grantKey(k UserKey) []byte { return appendName(key(prefixGrant, k.NS), k.User) }
@@ -80,7 +93,7 @@ func (t *tx) ssoLogin(c *command.SSOLogin) command.Result {
 	if c.Token.Value != "" || old.Issuer != c.Issuer {
 		grant.Token, grant.Confirmed = c.Token, t.now
 	}
-	grant.Version, grant.LoggedIn = t.stamp(), t.now
+	grant.Version, grant.LoggedIn, grant.FailingSince = t.stamp(), t.now, 0
 	grant.Nonces = append(grant.Nonces[max(len(grant.Nonces)+1-maxNonces, 0):], c.Nonce)
 	t.set(grantKey(c.Key), encodeRecord(grant))
 	return command.Result{}.WithSignOn(next.SSO.LastLogin, next.Logouts, grant.Token.Value != "")
@@ -102,14 +115,35 @@ func (t *tx) ssoRefresh(c *command.SSORefresh) command.Result {
 	}
 	grant.Token, grant.Version = c.Token, t.stamp()
 	if c.Admin != nil {
-		grant.Confirmed = t.now
+		grant.Confirmed, grant.FailingSince = t.now, 0
 	}
 	t.set(grantKey(c.Key), encodeRecord(grant))
-	if c.Admin != nil && *c.Admin != rec.SSO.Admin {
-		rec.SSO.Admin = *c.Admin
+	if c.Admin != nil && (*c.Admin != rec.SSO.Admin || rec.SSO.SuspendedAt != 0) {
+		rec.SSO.Admin, rec.SSO.SuspendedAt = *c.Admin, 0
 		t.setUser(c.Key, rec, UserChange{Ended: true}) // open connections get the new role
 	}
 	return command.Result{}
+}
+
+func (t *tx) ssoFailure(c *command.SSOFailure) command.Result {
+	grant, rec := t.unchangedGrant(c.Key, c.Version)
+	switch {
+	case grant == nil || !grant.RecordsFailure(rec.SSO, t.now):
+		return command.Result{Present: true}
+	case grant.FailingSince == 0 || grant.FailingSince > t.now:
+		grant.FailingSince = max(t.now, 1)
+		t.set(grantKey(c.Key), encodeRecord(grant))
+	default:
+		rec.SSO.SuspendedAt = t.now
+		t.setUser(c.Key, rec, UserChange{Ended: true})
+	}
+	return command.Result{}
+}
+
+// RecordsFailure reports whether a command.SSOFailure at a log time would change the grant or its account. A first
+// failure in the future comes from a wrong clock, and is replaced.
+func (g *Grant) RecordsFailure(a *SSOAccount, now int64) bool {
+	return a.SuspendedAt == 0 && (g.FailingSince == 0 || g.FailingSince > now || now-g.FailingSince >= command.SSOPatience)
 }
 
 func (t *tx) ssoEnd(c *command.SSOEnd) command.Result {
@@ -118,7 +152,7 @@ func (t *tx) ssoEnd(c *command.SSOEnd) command.Result {
 		return command.Result{Present: true}
 	}
 	t.del(grantKey(c.Key))
-	rec.SSO.Expired, rec.SSO.Admin = max(rec.SSO.LastLogin, t.meta.Floor), false
+	rec.SSO.Expired, rec.SSO.Admin, rec.SSO.SuspendedAt = max(rec.SSO.LastLogin, t.meta.Floor), false, 0
 	if c.IsRefused {
 		rec.SSO.RefusedAt = max(t.now, 1)
 	}
@@ -156,6 +190,15 @@ func checkPasswordOfSSO(c *command.PutUser, rec *userRecord) command.Result {
 		return refused("%s logs in with single sign-on, and cannot have a password", c.Key.User)
 	}
 	return command.Result{}
+}
+
+// Grant returns the grant of a user, or nil.
+func (s *Store) Grant(k UserKey) (*Grant, error) {
+	grant := new(Grant)
+	if found, err := s.getRecord(grantKey(k), grant); !found || err != nil {
+		return nil, err
+	}
+	return grant, nil
 }
 
 // EachGrant calls f with the grants of all namespaces until it returns false. f may be slow, and may use the store.

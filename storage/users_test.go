@@ -29,6 +29,7 @@ func drawOfUser(t *rapid.T, room string, by command.Actor) command.Command {
 		return rapid.SampledFrom([]command.Command{
 			&command.SSOLogin{Key: k, Issuer: "i", Subject: subject, Nonce: nonce, Admin: flag, Token: token},
 			&command.SSORefresh{Key: k, Version: version, Token: token, Admin: &flag},
+			&command.SSOFailure{Key: k, Version: version},
 			&command.SSOEnd{Key: k, Version: version, IsRefused: flag},
 		}).Draw(t, "single sign-on")
 	case 13:

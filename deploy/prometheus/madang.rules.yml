@@ -63,6 +63,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: A push provider accepts no pushes. The log of the leader has the reason.
+      - alert: MadangSSOFailing
+        expr: madang_alert{name="sso_failing"} == 1
+        labels: {severity: warning}
+        annotations:
+          summary: The SSO provider does not confirm users. The log of the leader has the reason.
       - alert: MadangCertificateExpiring
         expr: madang_certificate_expiry_timestamp_seconds - time() < 7 * 86400
         labels: {severity: warning}

@@ -131,6 +131,8 @@ func checkEnded(id Identity, u *storage.User) *Refusal {
 	switch why := u.InactiveReason(); {
 	case why != "":
 		r = unauthenticated(why)
+	case u.SSO.Suspends(&l):
+		r = errSSOSuspended()
 	case u.HasEnded(&l), endedByUncorrectedTime(&id, u.EndedAhead):
 		r = loggedOut(id)
 	default:
@@ -277,7 +279,7 @@ func (c *Chain) VerifyRegister(ctx context.Context, s string) (ns, user string, 
 	case p.text("use") != useRegister:
 		return "", "", unauthenticated("the token is not a registration token")
 	case byBroker && (p.text("iss") != brokerIssuer || !p.hasAudience(brokerIssuer)),
-		!byBroker && c.checkIssuer(p) != nil:
+		!byBroker && c.checkIssuer(&t) != nil:
 		return "", "", unauthenticated("the token was not issued for this broker")
 	}
 	if _, refusal := p.checkTimes(clock.Now(), byBroker); refusal != nil {

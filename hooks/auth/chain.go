@@ -35,8 +35,6 @@ type Chain struct {
 
 	hookFailures rate.Sometimes // limits their warnings
 
-	warnOfSharedKeys, warnOfAnonymous sync.Once
-
 	reload sync.Mutex            // one Reload at a time
 	files  atomic.Pointer[files] // what Reload replaces
 

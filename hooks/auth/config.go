@@ -21,6 +21,9 @@ const (
 	GuestPlain = "plain" // like GuestRead, and guests use plain topics
 )
 
+// NoRoles is the value of JWTConfig.RolesClaim with which no token makes an admin or auditor.
+const NoRoles = "none"
+
 // JWTConfig has the keys that verify tokens of other issuers, and the claims that these tokens must have.
 type JWTConfig struct {
 	HMACSecretFile         string              // HS256; at least 32 bytes; one line break at the end is ignored
@@ -32,13 +35,13 @@ type JWTConfig struct {
 	Issuer                 string              // required "iss"; "" = any
 	Audience               string              // required "aud", alone or in a list; "" = any
 	RequiredClaims         map[string][]string // by the name of a claim; one of the values must match
-	RefuseAnonymous        bool                // refuse the anonymous logins of Firebase and Supabase
+	AnonymousUsers         bool                // anonymous logins of Firebase and Supabase are users instead of guests
 
 	// Names of claims.
 	UserClaim    string   // default "sub"
 	NameClaims   []string // the first one with a value counts; default "name"
 	PictureClaim string   // default "picture"
-	RolesClaim   string   // default "roles"
+	RolesClaim   string   // default "roles"; NoRoles = tokens grant no role
 
 	Dial outbound.Dial // connects to JWKSURL; nil = the operating system's
 }
@@ -67,6 +70,7 @@ type Config struct {
 	Guest            string      // GuestOff (default), GuestRead or GuestPlain
 	JWT              JWTConfig
 	SSOIssuer        string      // auth.oidc.issuer; "" = no single sign-on
+	SSORequired      Rules       // auth.oidc.required_claims, which also apply to that issuer's tokens
 	DefaultNamespace string      // default "chat"
 	Admins           []string    // logins that are admin of their namespace, except by a JWT of another issuer
 	Auditors         []string    // logins that are auditor of their namespace, likewise

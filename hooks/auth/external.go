@@ -26,9 +26,9 @@ const (
 var appClaims = []string{"aud", "azp", "appid", "client_id"}
 
 // identifyExternal returns the identity of a token that a key of auth.jwt has signed.
-func (c *Chain) identifyExternal(p claims) (Identity, *Refusal) {
-	want := &c.cfg.JWT
-	if refusal := c.checkIssuer(p); refusal != nil {
+func (c *Chain) identifyExternal(t *token) (Identity, *Refusal) {
+	want, p := &c.cfg.JWT, t.claims()
+	if refusal := c.checkIssuer(t); refusal != nil {
 		return Identity{}, refusal
 	}
 	id := Identity{Method: MethodJWT}
@@ -52,76 +52,73 @@ func (c *Chain) identifyExternal(p claims) (Identity, *Refusal) {
 	if id.Admin, id.Auditor, ok = p.roles(want.RolesClaim); !ok {
 		return Identity{}, unauthenticated("the token's claim " + want.RolesClaim + " is not a list of strings")
 	}
-	if refusal := c.checkGuest(p); refusal != nil {
-		return Identity{}, refusal
+	if guest := p["guest"]; guest != nil && guest != false {
+		return Identity{}, unauthenticated("only the broker itself issues tokens for guests (POST /auth/guest)")
 	}
 	id.Issued, _ = p.seconds("iat") // checkTimes refuses an invalid iat
 	var refusal *Refusal
 	if id.Expires, refusal = p.checkTimes(clock.Now(), false); refusal != nil {
 		return Identity{}, refusal
 	}
+	if p.isAnonymous() && !want.AnonymousUsers {
+		return c.anonymousGuest(id)
+	}
 	picture, _ := p.find(want.PictureClaim).(string)
 	id.Claims = newClaims(id.Name, picture, id.Issued, id.Expires)
 	return c.withSSOAccount(id, p)
 }
 
-// checkIssuer refuses a token that its issuer has made for another app.
-func (c *Chain) checkIssuer(p claims) *Refusal {
-	want, issuer := &c.cfg.JWT, p.text("iss")
-	if want.Issuer != "" && issuer != want.Issuer {
+// checkIssuer refuses a token that its issuer has made for another app, or for a user whom single sign-on refuses.
+func (c *Chain) checkIssuer(t *token) *Refusal {
+	want, p, needsApp := &c.cfg.JWT, t.claims(), !c.isOfOwnBackend(t)
+	if want.Issuer != "" && p.text("iss") != want.Issuer {
 		return unauthenticated("the token's issuer (claim iss) is not the one configured here").
 			withHint("auth.jwt.issuer is %q, and the token has %s", want.Issuer, p.show("iss"))
 	}
-	if want.Audience != "" && !p.hasAudience(want.Audience) {
+	if needsApp && want.Audience != "" && !p.hasAudience(want.Audience) {
 		return unauthenticated("the token is not meant for this service (claim aud)").
 			withHint("auth.jwt.audience is %q, and the token has %s", want.Audience, p.show("aud"))
 	}
 	for name, values := range want.RequiredClaims {
-		if !slices.ContainsFunc(values, func(value string) bool { return p.has(name, value) }) {
+		applies := needsApp || !slices.Contains(appClaims, name)
+		if applies && !slices.ContainsFunc(values, func(value string) bool { return p.has(name, value) }) {
 			return unauthenticated("the token's claim "+name+" does not have a required value").
 				withHint("auth.jwt.required_claims allows %q, and the token has %s", values, p.show(name))
 		}
 	}
-	namesApp := want.Audience != "" || slices.ContainsFunc(appClaims, func(name string) bool { return want.RequiredClaims[name] != nil })
-	if isShared, namesCustomer := sharesKeys(issuer); isShared && !namesApp && (!namesCustomer || want.Issuer == "") {
-		const why = "the token's issuer signs for all its customers with the same keys; set auth.jwt.audience to the id of your app"
-		c.warnOfSharedKeys.Do(func() { c.log.Warn("a token is refused: "+why, "issuer", issuer) })
-		return unauthenticated(why)
-	}
-	return nil
-}
-
-// sharesKeys reports whether an issuer signs the tokens of all its customers with the same keys. namesCustomer is true
-// if each customer has an own value of iss.
-func sharesKeys(issuer string) (isShared, namesCustomer bool) {
-	const personalAccounts = "9188040d-6c67-4c5b-b112-36a304b66dad" // Microsoft's tenant for all private users
-	host, path, _ := strings.Cut(strings.TrimPrefix(issuer, "https://"), "/")
-	switch host {
-	case "securetoken.google.com", "session.firebase.google.com":
-		return true, true
-	case "login.microsoftonline.com", "sts.windows.net":
-		return true, !strings.HasPrefix(path, personalAccounts)
-	case "accounts.google.com", "appleid.apple.com", "www.facebook.com", "kauth.kakao.com", "access.line.me":
-		return true, false
-	}
-	return strings.HasSuffix(host, ".ciamlogin.com"), true
-}
-
-// checkGuest refuses a token that is meant for a guest, so that it does not count as a user's.
-func (c *Chain) checkGuest(p claims) *Refusal {
-	if guest := p["guest"]; guest != nil && guest != false {
-		return unauthenticated("only the broker itself issues tokens for guests (POST /auth/guest)")
-	}
-	if !p.has("is_anonymous", "true") && !p.has("firebase.sign_in_provider", "anonymous") { // Supabase and Firebase
+	if !c.isOfSSOIssuer(p) {
 		return nil
 	}
-	if c.cfg.JWT.RefuseAnonymous {
-		return unauthenticated("the token is from an anonymous login; log in with an account (auth.jwt.refuse_anonymous)")
+	if rule := c.cfg.SSORequired.Refusing(ProviderClaims(p)); rule != "" {
+		name, _, _ := strings.Cut(rule, "=")
+		return unauthenticated("the token's claim "+name+" does not have a value of auth.oidc.required_claims").
+			withHint("the rule is %s, and the token has %s", rule, p.show(name))
 	}
-	c.warnOfAnonymous.Do(func() {
-		c.log.Warn("the issuer's anonymous visitors log in as users, so anybody can write; set auth.jwt.refuse_anonymous to refuse them")
-	})
 	return nil
+}
+
+// isOfOwnBackend reports whether createToken may have made a token, on a node that also has the public keys of an
+// outside issuer. The audience is meant for that issuer, and createToken names neither an issuer nor an app.
+func (c *Chain) isOfOwnBackend(t *token) bool {
+	hasPublicKeys, p := c.cfg.JWT.JWKSURL != "" || c.cfg.JWT.PublicKeyFile != "", t.claims()
+	return hasPublicKeys && t.alg == "HS256" && p["iss"] == nil &&
+		!slices.ContainsFunc(appClaims, func(name string) bool { return p[name] != nil })
+}
+
+// isAnonymous reports whether the claims are those that Supabase or Firebase gives to anybody who opens the app.
+func (c claims) isAnonymous() bool {
+	return c.has("is_anonymous", "true") || c.has("firebase.sign_in_provider", "anonymous")
+}
+
+// anonymousGuest turns the identity of an anonymous token into a guest, whose name is the same for all its tokens.
+func (c *Chain) anonymousGuest(id Identity) (Identity, *Refusal) {
+	if !c.GuestsAdmitted() || id.Namespace != c.cfg.DefaultNamespace {
+		return Identity{}, unauthenticated("the token is from an anonymous login, and guests are not admitted here; " +
+			"log in with an account (auth.jwt.refuse_anonymous)")
+	}
+	sum := sha256.Sum256([]byte(id.User))
+	name := guestPrefix + hex.EncodeToString(sum[:10])
+	return Identity{Namespace: id.Namespace, User: name, Guest: true, Method: MethodGuestToken, Expires: id.Expires}, nil
 }
 
 // userOf returns the user whom a token names. Only sub can name a namespace, since users can often choose other claims.
@@ -164,9 +161,26 @@ func (c claims) find(path string) any {
 	return nil
 }
 
+// list returns the members of a claim that is a list. Zitadel sends roles as the keys of an object, so an object counts
+// as the list of its keys whose value is true or an object.
+func (c claims) list(path string) (members []any, isList bool) {
+	switch v := c.find(path).(type) {
+	case []any:
+		return v, true
+	case map[string]any:
+		for key, value := range v {
+			if _, isObject := value.(map[string]any); isObject || value == true {
+				members = append(members, key)
+			}
+		}
+		return members, true
+	}
+	return nil, false
+}
+
 // has reports whether a claim is the text, number or boolean want, or is a list that contains it.
 func (c claims) has(path, want string) bool {
-	values, isList := c.find(path).([]any)
+	values, isList := c.list(path)
 	if !isList {
 		values = []any{c.find(path)}
 	}

@@ -21,16 +21,12 @@ func TestClaimsOfRealIssuers(t *testing.T) {
 	const (
 		uuid      = "0a1b2c3d-0000-4000-8000-000000000001"
 		federated = "f:" + uuid + ":" + uuid
-		firebase  = "https://securetoken.google.com/mine"
-		tenant    = "https://login.microsoftonline.com/" + uuid + "/v2.0"
-		personal  = "https://login.microsoftonline.com/9188040d-6c67-4c5b-b112-36a304b66dad/v2.0"
-		google    = "https://accounts.google.com"
-		shared    = "unauthenticated: set auth.jwt.audience"
 	)
 	type object = map[string]any
 	keycloak := JWTConfig{RolesClaim: "resource_access.my.app.roles", RequiredClaims: map[string][]string{"azp": {"my.app", "phone"}}}
 	byMail := JWTConfig{UserClaim: "email", RequiredClaims: map[string][]string{"email_verified": {"true"}}}
-	strict := JWTConfig{RefuseAnonymous: true}
+	byFirebase := func(provider string) object { return with("firebase", object{"sign_in_provider": provider}) }
+	boss := []string{"admin"}
 	admin := object{"my.app": object{"roles": []string{"admin"}}}
 	key := writeFile(t, "key.pem", publicPEM(t, edPub))
 	for _, tt := range []struct {
@@ -59,24 +55,15 @@ func TestClaimsOfRealIssuers(t *testing.T) {
 		{"a URL as name", JWTConfig{RolesClaim: "https://example.com/roles"}, with("https://example.com/roles", []string{"admin"}), "chat/alice jwt admin"},
 		{"a required group", JWTConfig{RequiredClaims: map[string][]string{"groups": {"staff"}}}, with("groups", []string{"all", "staff"}), "chat/alice jwt"},
 
-		{"any Firebase project", JWTConfig{}, with("iss", firebase), shared},
-		{"a required claim that names no app", byMail, with("iss", firebase, "email", "a@example.com", "email_verified", true), shared},
-		{"the project as issuer", JWTConfig{Issuer: firebase}, with("iss", firebase), "chat/alice jwt"},
-		{"the project as audience", JWTConfig{Audience: "mine"}, with("iss", firebase, "aud", "mine"), "chat/alice jwt"},
-		{"any tenant of Microsoft", JWTConfig{}, with("iss", tenant), shared},
-		{"one tenant", JWTConfig{Issuer: tenant}, with("iss", tenant), "chat/alice jwt"},
-		{"personal accounts", JWTConfig{Issuer: personal}, with("iss", personal), shared},
-		{"any app of Google", JWTConfig{Issuer: google}, with("iss", google), shared},
-		{"Google without a scheme", JWTConfig{}, with("iss", "accounts.google.com"), shared},
-		{"one app of Google", keycloak, with("iss", google, "azp", "phone"), "chat/alice jwt"},
-		{"any app of Apple", JWTConfig{}, with("iss", "https://appleid.apple.com"), shared},
-		{"an issuer with own keys", JWTConfig{}, with("iss", "https://example.eu.auth0.com/"), "chat/alice jwt"},
+		{"no roles", JWTConfig{RolesClaim: NoRoles}, with("roles", boss, NoRoles, boss), "chat/alice jwt"},
+		{"roles of Zitadel", JWTConfig{}, with("roles", object{"admin": object{"1": "a.example"}}), "chat/alice jwt admin"},
+		{"a role that is off", JWTConfig{}, with("roles", object{"admin": false, "auditor": true}), "chat/alice jwt auditor"},
 
-		{"anonymous at Supabase", strict, with("is_anonymous", true), "unauthenticated: anonymous"},
-		{"an account at Supabase", strict, with("is_anonymous", false), "chat/alice jwt"},
-		{"anonymous at Firebase", strict, with("firebase", object{"sign_in_provider": "anonymous"}), "unauthenticated: anonymous"},
-		{"an account at Firebase", strict, with("firebase", object{"sign_in_provider": "password"}), "chat/alice jwt"},
-		{"anonymous without the setting", JWTConfig{}, with("is_anonymous", true), "chat/alice jwt"},
+		{"anonymous at Supabase", JWTConfig{}, with("is_anonymous", true), "unauthenticated: anonymous"},
+		{"an account at Supabase", JWTConfig{}, with("is_anonymous", false), "chat/alice jwt"},
+		{"anonymous at Firebase", JWTConfig{}, byFirebase("anonymous"), "unauthenticated: anonymous"},
+		{"an account at Firebase", JWTConfig{}, byFirebase("password"), "chat/alice jwt"},
+		{"anonymous on purpose", JWTConfig{AnonymousUsers: true}, with("is_anonymous", true), "chat/alice jwt"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			tt.jwt.PublicKeyFile = key
@@ -91,8 +78,71 @@ func TestClaimsOfRealIssuers(t *testing.T) {
 	}
 }
 
+func TestAnonymousTokenIsAGuestWhereGuestsAreAdmitted(t *testing.T) {
+	c := newChain(t, Config{Guest: GuestRead, JWT: JWTConfig{PublicKeyFile: writeFile(t, "key.pem", publicPEM(t, edPub))}})
+	verify := func(subject string) (Identity, error) {
+		claims := with("sub", subject, "is_anonymous", true, "roles", []string{"admin"}, "name", "Mia", "level", 9)
+		return c.VerifyToken(t.Context(), mint(t, "EdDSA", edKey, claims))
+	}
+	first, err := verify("x7Kq")
+	if err != nil || !first.Guest || !validGuest(first.User) || first.Admin || first.Name != "" || first.Level != nil {
+		t.Fatalf("%+v, %v", first, err)
+	}
+	again, _ := verify("x7Kq")
+	other, _ := verify("y8Lr")
+	if again.User != first.User || other.User == first.User {
+		t.Errorf("the guest %s returns as %s, and another one is %s", first.User, again.User, other.User)
+	}
+	_, err = verify("shop/x7Kq")
+	wantRefusal(t, err, CodeUnauthenticated, "anonymous")
+}
+
+func TestOwnBackendNeedsNoAudienceBesideAnOutsideIssuer(t *testing.T) {
+	secret, key := writeFile(t, "secret", string(hmacSecret)), writeFile(t, "key.pem", publicPEM(t, edPub))
+	c := newChain(t, Config{JWT: JWTConfig{
+		HMACSecretFile: secret, PublicKeyFile: key, Audience: "chat", RequiredClaims: map[string][]string{"azp": {"web"}},
+	}})
+	own := mint(t, "HS256", hmacSecret, with())
+	if _, err := c.VerifyToken(t.Context(), own); err != nil {
+		t.Errorf("a token of createToken: %v", err)
+	}
+	for _, token := range []string{
+		mint(t, "EdDSA", edKey, with()), mint(t, "HS256", hmacSecret, with("aud", "wiki")),
+		mint(t, "HS256", hmacSecret, with("iss", "supabase")),
+	} {
+		_, err := c.VerifyToken(t.Context(), token)
+		wantRefusal(t, err, CodeUnauthenticated, "claim aud")
+	}
+	_, err := newChain(t, Config{JWT: JWTConfig{HMACSecretFile: secret, Audience: "chat"}}).VerifyToken(t.Context(), own)
+	wantRefusal(t, err, CodeUnauthenticated, "claim aud")
+}
+
+func TestRulesOfSingleSignOnCoverEachNameOfItsIssuer(t *testing.T) {
+	const entra = "https://login.microsoftonline.com/"
+	key := writeFile(t, "key.pem", publicPEM(t, edPub))
+	for _, tt := range []struct {
+		provider  string
+		claims    map[string]any
+		isRefused bool
+	}{
+		{"https://accounts.google.com", with("iss", "accounts.google.com"), true},
+		{entra + "ours/v2.0", with("iss", "https://sts.windows.net/ours/", "tid", "ours"), true},
+		{entra + "organizations/v2.0", with("iss", entra+"theirs/v2.0", "tid", "theirs"), true},
+		{"https://id.example.com", with("iss", "https://id.example.com", "groups", "staff"), false},
+		{"https://id.example.com", with("iss", "https://customers.example.com"), false},
+		{"https://id.example.com", with(), false},
+	} {
+		rules := Rules{"groups": {"staff"}}
+		c := newChain(t, Config{JWT: JWTConfig{PublicKeyFile: key}, SSOIssuer: tt.provider, SSORequired: rules})
+		if _, err := c.VerifyToken(t.Context(), mint(t, "EdDSA", edKey, tt.claims)); (err != nil) != tt.isRefused {
+			t.Errorf("%v beside %s: %v", tt.claims, tt.provider, err)
+		}
+	}
+}
+
 func TestRegistrationTokenOfAnotherProject(t *testing.T) {
-	c := newChain(t, Config{JWT: JWTConfig{PublicKeyFile: writeFile(t, "key.pem", publicPEM(t, edPub))}})
+	key := writeFile(t, "key.pem", publicPEM(t, edPub))
+	c := newChain(t, Config{JWT: JWTConfig{PublicKeyFile: key, Audience: "mine"}})
 	_, _, err := c.VerifyRegister(t.Context(), mint(t, "EdDSA", edKey, with("use", "register", "iss", "https://securetoken.google.com/other")))
 	wantRefusal(t, err, CodeUnauthenticated, "not issued for this broker")
 }

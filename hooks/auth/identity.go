@@ -20,7 +20,7 @@ const (
 	MethodLogin      = "login"              // a token that the broker issued for a password (POST /auth/login)
 	MethodGuest      = identity.MethodGuest // no user name; the name lasts as long as the connection
 	MethodService    = "service_key"        // a key of auth.service_keys_file
-	MethodGuestToken = "guest_token"        // a token that the broker issued for a guest (POST /auth/guest)
+	MethodGuestToken = "guest_token"        // a token of POST /auth/guest, or an issuer's anonymous token
 	MethodVisitor    = "visitor"            // a token that the broker issued for an anonymous visitor of a support desk
 	MethodIdentified = "identified_visitor" // the same for a visitor whom the site has identified
 )

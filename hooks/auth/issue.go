@@ -80,6 +80,9 @@ func IssueToken(secret []byte, user string, claims TokenClaims, ttl time.Duratio
 		}
 	}
 	if len(claims.Roles) > 0 {
+		if want.RolesClaim == NoRoles {
+			return "", fmt.Errorf("%w: auth.jwt.roles_claim is none, so a token cannot have a role", ErrBadConfig)
+		}
 		payload[want.RolesClaim] = claims.Roles
 	}
 	if want.Issuer != "" {

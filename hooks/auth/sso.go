@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
@@ -38,6 +39,15 @@ func (p ProviderClaims) Text(path string) string {
 // Has reports whether a claim is the text, number or boolean want, or is a list that contains it.
 func (p ProviderClaims) Has(path, want string) bool { return claims(p).has(path, want) }
 
+// fullName joins the given and the family name. In Korean and Chinese characters the family name comes first.
+func (p ProviderClaims) fullName() string {
+	given, family := p.Text("given_name"), p.Text("family_name")
+	if strings.ContainsFunc(given+family, func(r rune) bool { return !unicode.In(r, unicode.Hangul, unicode.Han) }) {
+		return strings.TrimSpace(given + " " + family)
+	}
+	return family + given
+}
+
 // Subject returns what identifies the user at an issuer. Entra's sub differs between app registrations, and its oid
 // does not.
 func (p ProviderClaims) Subject(issuer string) string {
@@ -66,10 +76,18 @@ func CheckIssuerURL(endpoint string) error {
 	return allowedJWKS(u)
 }
 
-// IsPublicIssuer reports whether anybody can get an account at an issuer.
-func IsPublicIssuer(issuer string) bool {
-	isShared, namesCustomer := sharesKeys(issuer)
-	return isShared && !namesCustomer
+// IsMultiTenant reports whether the users of all Entra tenants can log in at an issuer.
+func IsMultiTenant(issuer string) bool {
+	return slices.Contains([]string{"common", "organizations"}, strings.ToLower(EntraTenant(issuer)))
+}
+
+// isOfSSOIssuer reports whether the provider of auth.oidc has issued a token, whatever auth.jwt.issuer says. Google
+// also names itself without a scheme, and Entra has another issuer for each tenant and version.
+func (c *Chain) isOfSSOIssuer(p claims) bool {
+	bare := func(issuer string) string { return strings.TrimSuffix(strings.TrimPrefix(issuer, "https://"), "/") }
+	issuer, tenant := c.cfg.SSOIssuer, p.text(ClaimTenant)
+	isOfTenant := tenant != "" && (IsMultiTenant(issuer) || strings.EqualFold(tenant, EntraTenant(issuer)))
+	return issuer != "" && (isOfTenant || bare(p.text("iss")) == bare(issuer))
 }
 
 // sharesIssuer reports whether auth.jwt accepts tokens of the provider of auth.oidc.
@@ -172,12 +190,15 @@ func (c *Chain) LoginSSO(ctx context.Context, g SSOGrant) (token string, expires
 
 // RecordProfile stores the name and the picture that the provider gives a user, if they have changed.
 func (c *Chain) RecordProfile(ctx context.Context, k storage.UserKey, p ProviderClaims) {
-	name, names, picture := "", []string{"name", "preferred_username", "nickname"}, "picture"
+	name, picture := "", "picture"
 	if c.sharesIssuer() { // other claims would rename the user at each change between phone and page
-		names, picture = slices.Concat(c.cfg.JWT.NameClaims, names), c.cfg.JWT.PictureClaim
+		picture = c.cfg.JWT.PictureClaim
+		for _, claim := range c.cfg.JWT.NameClaims {
+			name = cmp.Or(name, displayName(p.Text(claim)))
+		}
 	}
-	for _, claim := range names {
-		name = cmp.Or(name, displayName(p.Text(claim)))
+	for _, text := range []string{p.Text("name"), p.fullName(), p.Text("preferred_username"), p.Text("nickname")} {
+		name = cmp.Or(name, displayName(text))
 	}
 	profile := newClaims(name, p.Text(picture), clock.Now(), time.Time{})
 	c.record(ctx, Identity{Namespace: k.NS, User: k.User, Claims: profile}, true)
@@ -235,12 +256,19 @@ func (c *Chain) checkSSO(id Identity) (Identity, *Refusal) {
 	if u == nil || !u.SSO.HasLogins() || u.SSO.Issuer != c.cfg.SSOIssuer {
 		return Identity{}, cmp.Or(c.refuseUnserved(id), c.markRevoked(errSSOExpired(), id))
 	}
+	if u.SSO.SuspendedAt != 0 {
+		return Identity{}, c.markRevoked(errSSOSuspended(), id)
+	}
 	id.Admin = u.SSO.Admin
 	return id, nil
 }
 
 func errSSOExpired() *Refusal {
 	return unauthenticated("the single sign-on has expired or was revoked; log in again")
+}
+
+func errSSOSuspended() *Refusal {
+	return unauthenticated("the login is suspended, because the provider has not confirmed it for 24 hours; log in again")
 }
 
 // namesNewerSSOLogin reports whether a token of the broker comes from a login that this node has not applied yet.

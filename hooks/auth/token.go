@@ -242,11 +242,10 @@ func (c claims) count(name string) (n uint64, ok bool) {
 // roles returns the namespace roles that the token grants. It ignores unknown roles, which are meant for other
 // services. ok is false if the claim is not a list of strings.
 func (c claims) roles(claim string) (admin, auditor, ok bool) {
-	v := c.find(claim)
-	if v == nil {
+	if claim == NoRoles || c.find(claim) == nil {
 		return false, false, true
 	}
-	list, isList := v.([]any)
+	list, isList := c.list(claim)
 	if !isList {
 		return false, false, false
 	}

@@ -96,7 +96,7 @@ func (c *Chain) identify(t token, byBroker bool) (Identity, error) {
 		id, refusal = c.identifyOwn(payload)
 		id.Source = t.source()
 	} else {
-		id, refusal = c.identifyExternal(payload)
+		id, refusal = c.identifyExternal(&t)
 	}
 	if refusal != nil {
 		return Identity{}, refusal

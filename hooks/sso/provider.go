@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
@@ -48,7 +49,7 @@ type discovery struct {
 	expires time.Time
 }
 
-// provider makes the requests to one OpenID provider. It is immutable.
+// provider makes the requests to one OpenID provider. It is safe for concurrent use.
 type provider struct {
 	cfg      *Config
 	client   *http.Client
@@ -57,6 +58,10 @@ type provider struct {
 	endpoint oauth2.Endpoint
 	issuer   string // as discovered, so it may contain tenantPlaceholder
 	scopes   []string
+
+	// A provider may offer both client_secret_basic and client_secret_post, and accept only one from each client.
+	offersBoth  bool
+	postsSecret atomic.Bool
 }
 
 // get returns the provider. While the discovery fails, it returns the last known one.
@@ -95,7 +100,7 @@ func (d *discovery) fetch() {
 func discover(cfg *Config, client *http.Client) (*provider, error) {
 	ctx := oidc.ClientContext(context.Background(), client) // all waiting logins share this request
 	issuer := cfg.Issuer
-	if isMultiTenant(issuer) {
+	if auth.IsMultiTenant(issuer) {
 		issuer = strings.Replace(issuer, "/"+auth.EntraTenant(issuer), "/"+tenantPlaceholder, 1)
 		ctx = oidc.InsecureIssuerURLContext(ctx, issuer) // verify compares the issuer of each token
 	}
@@ -113,7 +118,7 @@ func discover(cfg *Config, client *http.Client) (*provider, error) {
 	}
 	p := &provider{
 		cfg: cfg, client: client, remote: remote, endpoint: remote.Endpoint(), issuer: issuer, scopes: cfg.Scopes,
-		verifier: remote.Verifier(&oidc.Config{ClientID: cfg.ClientID, SkipIssuerCheck: isMultiTenant(cfg.Issuer)}),
+		verifier: remote.Verifier(&oidc.Config{ClientID: cfg.ClientID, SkipIssuerCheck: auth.IsMultiTenant(cfg.Issuer)}),
 	}
 	userInfo := cmp.Or(remote.UserInfoEndpoint(), cfg.Issuer) // it is optional
 	for _, endpoint := range []string{p.endpoint.AuthURL, p.endpoint.TokenURL, document.Keys, userInfo} {
@@ -121,11 +126,11 @@ func discover(cfg *Config, client *http.Client) (*provider, error) {
 			return nil, fmt.Errorf("the discovery document of auth.oidc.issuer has the endpoint %q: %w", endpoint, err)
 		}
 	}
-	// Without a style, package oauth2 would send a code twice to find it.
-	p.endpoint.AuthStyle = oauth2.AuthStyleInParams
-	if len(document.Methods) == 0 || slices.Contains(document.Methods, "client_secret_basic") {
-		p.endpoint.AuthStyle = oauth2.AuthStyleInHeader
+	offers := func(method string) bool {
+		return len(document.Methods) == 0 || slices.Contains(document.Methods, method)
 	}
+	p.offersBoth = offers("client_secret_basic") && offers("client_secret_post")
+	p.postsSecret.Store(!offers("client_secret_basic"))
 	if len(p.scopes) == 0 {
 		p.scopes = []string{oidc.ScopeOpenID, "profile", "email"}
 		if slices.Contains(document.Scopes, oidc.ScopeOfflineAccess) {
@@ -164,23 +169,37 @@ func ReadSecret(path string) (string, error) {
 	return secret, nil
 }
 
-func (p *provider) oauth(secret string) *oauth2.Config {
-	return &oauth2.Config{
+func (p *provider) oauth(secret string, postsSecret bool) *oauth2.Config {
+	c := &oauth2.Config{
 		ClientID: p.cfg.ClientID, ClientSecret: secret, Endpoint: p.endpoint, RedirectURL: p.cfg.RedirectURL(),
 		Scopes: p.scopes,
 	}
+	// Without a style, package oauth2 would send a code or refresh token again after any error.
+	c.Endpoint.AuthStyle = oauth2.AuthStyleInHeader
+	if postsSecret {
+		c.Endpoint.AuthStyle = oauth2.AuthStyleInParams
+	}
+	return c
 }
 
 // loginURL returns the provider's page for a login. With asksAgain the provider ignores its own session.
 func (p *provider) loginURL(state, verifier string, asksAgain bool) string {
 	options := []oauth2.AuthCodeOption{oauth2.S256ChallengeOption(verifier), oidc.Nonce(nonceOf(verifier))}
+	var prompts []string
+	if asksAgain {
+		prompts = append(prompts, "login")
+	}
 	switch {
 	case p.cfg.Issuer == googleIssuer: // it gives a refresh token only after a consent, and has no prompt=login
-		options = append(options, oauth2.AccessTypeOffline, oauth2.SetAuthURLParam("prompt", "select_account consent"))
-	case asksAgain:
-		options = append(options, oauth2.SetAuthURLParam("prompt", "login"))
+		options, prompts = append(options, oauth2.AccessTypeOffline), []string{"select_account", "consent"}
+	case auth.EntraTenant(p.cfg.Issuer) != "": // it needs no consent, and many tenants forbid their users to give one
+	case slices.Contains(p.scopes, oidc.ScopeOfflineAccess): // OpenID Connect Core 1.0, section 11
+		prompts = append(prompts, "consent")
 	}
-	return p.oauth("").AuthCodeURL(state, options...)
+	if prompts != nil {
+		options = append(options, oauth2.SetAuthURLParam("prompt", strings.Join(prompts, " ")))
+	}
+	return p.oauth("", false).AuthCodeURL(state, options...)
 }
 
 // requestToken calls the token endpoint. It reads the secret each time, so that a new one applies at once.
@@ -191,7 +210,13 @@ func (p *provider) requestToken(
 	if err != nil {
 		return nil, fmt.Errorf("auth.oidc.client_secret_file: %w", err)
 	}
-	token, err := request(oidc.ClientContext(ctx, p.client), p.oauth(secret))
+	ctx, posts := oidc.ClientContext(ctx, p.client), p.postsSecret.Load()
+	token, err := request(ctx, p.oauth(secret, posts))
+	if p.offersBoth && blamesClient(err) { // the provider has not looked at the code or refresh token then
+		if token, err = request(ctx, p.oauth(secret, !posts)); err == nil {
+			p.postsSecret.Store(!posts)
+		}
+	}
 	if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); ok && refusal.ErrorCode == "" {
 		return nil, fmt.Errorf("the token endpoint answered %s", refusal.Response.Status) // its body may be a whole page
 	}
@@ -213,17 +238,14 @@ func (p *provider) refresh(ctx context.Context, refreshToken string) (*oauth2.To
 	})
 }
 
-// needsLogin reports whether the provider has permanently refused a code or token. Entra has two more errors for
-// that, which its Conditional Access causes.
-func needsLogin(err error) bool {
-	refusal, ok := errors.AsType[*oauth2.RetrieveError](err)
-	return ok && slices.Contains([]string{"invalid_grant", "interaction_required", "consent_required"}, refusal.ErrorCode)
-}
-
 // refreshTokenOf returns what the log stores of a response. Keycloak says when an unused refresh token expires.
-func refreshTokenOf(token *oauth2.Token) command.ProviderToken {
+func (s *Service) refreshTokenOf(token *oauth2.Token, userInfo []string) command.ProviderToken {
 	seconds, _ := token.Extra("refresh_expires_in").(float64)
-	return command.ProviderToken{Value: token.RefreshToken, TTL: int64(min(max(seconds, 0), 1e9)) * 1000}
+	stored := command.ProviderToken{Value: token.RefreshToken, TTL: int64(min(max(seconds, 0), 1e9)) * 1000}
+	if s.cfg.Calls.Level() >= suspensionLevel {
+		stored.UserInfo = userInfo
+	}
+	return stored
 }
 
 // person is what a verified ID token says.
@@ -254,8 +276,8 @@ func (p *provider) verify(ctx context.Context, token *oauth2.Token) (person, err
 	if idToken.Subject == "" || len(idToken.Subject) > maxSubject {
 		return person{}, errors.New("the ID token has no valid subject (claim sub)")
 	}
-	if isMultiTenant(p.cfg.Issuer) {
-		tenant := claims.Text(claimTenant)
+	if auth.IsMultiTenant(p.cfg.Issuer) {
+		tenant := claims.Text(auth.ClaimTenant)
 		if tenant == "" || idToken.Issuer != strings.Replace(p.issuer, tenantPlaceholder, tenant, 1) {
 			return person{}, fmt.Errorf("the ID token's issuer %q is not that of its tenant", idToken.Issuer)
 		}
@@ -263,17 +285,46 @@ func (p *provider) verify(ctx context.Context, token *oauth2.Token) (person, err
 	return who, nil
 }
 
-// complete adds the claims of the userinfo endpoint if the name or a claim of a rule is missing. Okta and Authelia
-// leave such claims out of the ID token. It fails only if a rule needs the endpoint.
-func (p *provider) complete(ctx context.Context, token *oauth2.Token, claims auth.ProviderClaims) error {
-	switch {
-	case !p.hasUserInfo():
-	case p.cfg.Required.lacksClaim(claims) || p.cfg.Admins.lacksClaim(claims):
-		return p.addUserInfo(ctx, token, claims)
-	case claims["name"] == nil:
-		_ = p.addUserInfo(ctx, token, claims)
+// complete replaces claims by those of the userinfo endpoint. Okta and Authelia leave claims out of the ID token, and
+// some providers repeat the ID token of the login at each refresh.
+//
+// sentBefore names the claims of rules that the endpoint has sent earlier, and the result adds the present ones.
+// A claim that it no longer sends is empty, because providers omit the list of a user who has left their last group.
+// complete fails only if a rule needs the endpoint.
+func (p *provider) complete(
+	ctx context.Context, token *oauth2.Token, claims auth.ProviderClaims, sentBefore []string,
+) (sent []string, err error) {
+	if !p.hasUserInfo() {
+		return nil, nil
 	}
-	return nil
+	info, err := p.userInfo(ctx, token, claims.Text("sub"))
+	if err != nil {
+		isUndecided := p.cfg.Required.LacksClaim(claims) || p.cfg.Admins.LacksClaim(claims) || len(sentBefore) > 0
+		isRefused := !p.cfg.Required.LacksClaim(claims) && p.cfg.Required.Refusing(claims) != ""
+		if isRefused || !isUndecided {
+			err = nil
+		}
+		return sentBefore, err
+	}
+	if email := info.Text(auth.ClaimEmail); email == "" { // email_verified belongs to the address beside it
+		delete(info, auth.ClaimEmailVerified)
+	} else if email != claims.Text(auth.ClaimEmail) {
+		delete(claims, auth.ClaimEmailVerified)
+	}
+	names := slices.Concat(p.cfg.Required.Claims(), p.cfg.Admins.Claims())
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		switch value := info.Find(name); {
+		case value != nil:
+			sent = append(sent, name)
+		case slices.Contains(sentBefore, name):
+			sent, info[name] = append(sent, name), []any{}
+		case claims.Find(name) != nil: // an object of the endpoint must not hide a nested claim of the ID token
+			info[name] = claims.Find(name)
+		}
+	}
+	maps.Copy(claims, info)
+	return sent, nil
 }
 
 // hasUserInfo is false for Entra, whose endpoint has fewer claims than its ID token.
@@ -281,23 +332,16 @@ func (p *provider) hasUserInfo() bool {
 	return p.remote.UserInfoEndpoint() != "" && auth.EntraTenant(p.cfg.Issuer) == ""
 }
 
-func (p *provider) addUserInfo(ctx context.Context, token *oauth2.Token, claims auth.ProviderClaims) error {
+func (p *provider) userInfo(ctx context.Context, token *oauth2.Token, subject string) (auth.ProviderClaims, error) {
 	info, err := p.remote.UserInfo(oidc.ClientContext(ctx, p.client), oauth2.StaticTokenSource(token))
 	if err != nil {
-		return fmt.Errorf("read the userinfo endpoint: %.200s", err.Error())
+		return nil, fmt.Errorf("read the userinfo endpoint: %.200s", err.Error())
 	}
-	more, err := decodeClaims(info.Claims)
-	if err != nil || info.Subject != claims.Text("sub") {
-		return errors.New("the userinfo endpoint describes another user than the ID token")
+	claims, err := decodeClaims(info.Claims)
+	if err != nil || info.Subject != subject {
+		return nil, errors.New("the userinfo endpoint describes another user than the ID token")
 	}
-	if email := claims.Text(claimEmail); email != "" && email != more.Text(claimEmail) {
-		delete(more, claimEmailVerified) // it is about another address
-	} else if email == "" {
-		delete(claims, claimEmailVerified)
-	}
-	maps.Copy(more, claims)
-	maps.Copy(claims, more)
-	return nil
+	return claims, nil
 }
 
 // decodeClaims keeps numbers as text, so that a rule can compare them exactly.

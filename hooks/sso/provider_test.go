@@ -66,18 +66,24 @@ func TestTokenOfAnEntraTenantMustHaveItsIssuer(t *testing.T) {
 
 func TestLoginAsksForARefreshToken(t *testing.T) {
 	for issuer, c := range map[string]struct {
-		offered           []string
-		scope, accessType string
+		offered                   []string
+		scope, accessType, prompt string
 	}{
-		googleIssuer:               {[]string{"openid"}, "openid profile email", "offline"},
-		"https://example.okta.com": {[]string{"offline_access"}, "openid profile email offline_access", ""},
+		googleIssuer:               {[]string{"openid"}, "openid profile email", "offline", "select_account consent"},
+		"https://example.okta.com": {[]string{"offline_access"}, "openid profile email offline_access", "", "consent"},
+		"https://id.example.com":   {[]string{"openid"}, "openid profile email", "", ""},
+
+		"https://login.microsoftonline.com/ours/v2.0": {
+			[]string{"offline_access"}, "openid profile email offline_access", "", "",
+		},
 	} {
 		p, _, err := discoverFrom(issuer, map[string]any{"scopes_supported": c.offered})
 		if err != nil {
 			t.Fatal(err)
 		}
 		u, _ := url.Parse(p.loginURL("state", "verifier", false))
-		if query := u.Query(); query.Get("scope") != c.scope || query.Get("access_type") != c.accessType {
+		query := u.Query()
+		if query.Get("scope") != c.scope || query.Get("access_type") != c.accessType || query.Get("prompt") != c.prompt {
 			t.Errorf("the login is at %s", u)
 		}
 	}

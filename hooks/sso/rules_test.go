@@ -25,26 +25,14 @@ func TestOpenIssuersNeedALimit(t *testing.T) {
 		{issuer: entra + "organizations/v2.0", required: Rules{"roles": {"chat"}}, want: "tid="},
 		{issuer: entra + "organizations/v2.0", required: Rules{"tid": {"72f988bf"}}},
 		{issuer: entra + "9188040d-6c67-4c5b-b112-36a304b66dad/v2.0", want: "anybody"},
+		{issuer: entra + "common/v2.0", required: Rules{"*": {""}}, want: "tid="},
+		{issuer: googleIssuer, required: Rules{"*": {""}}},
 		{issuer: "https://gitlab.com", want: "anybody"},
 		{issuer: "https://kauth.kakao.com", required: Rules{"email_verified": {"true"}}, want: "anybody"},
 	} {
 		err := CheckRules(c.issuer, c.required, c.admins)
 		if (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%s with %v: %v, want %q", c.issuer, c.required, err, c.want)
-		}
-	}
-}
-
-func TestMatchEmail(t *testing.T) {
-	for address, want := range map[string]bool{
-		"ann@kim.example": true, "Ann@KIM.example": true, "ann@mail.kim.example": false, "ann@notkim.example": false,
-		"ann@kim.example@evil.example": false, "ann@evil.example@kim.example": false,
-		"ann@\u212aim.example": false, "": false,
-	} {
-		for _, pattern := range []string{"*@kim.example", "ann@kim.example"} {
-			if got := matchEmail(pattern, address); got != want {
-				t.Errorf("%s matches %q: %v", pattern, address, got)
-			}
 		}
 	}
 }

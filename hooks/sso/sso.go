@@ -27,6 +27,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/oauth2"
@@ -50,8 +51,10 @@ import (
 const CallbackPath = "/api/v1/auth/oidc/callback"
 
 const (
-	firstLevel = 7
-	maxReason  = 400 // bytes of a provider's error that a page shows
+	firstLevel      = 7
+	suspensionLevel = 8 // the cluster level of command.SSOFailure and ProviderToken.UserInfo
+
+	maxReason = 400 // bytes of a provider's error that a page shows
 
 	// unconfirmedTTL is the lifetime of a login for which the provider gives no refresh token.
 	unconfirmedTTL = 24 * time.Hour
@@ -90,6 +93,9 @@ type Service struct {
 	discovery discovery
 	exchanges *turns.Fair[netip.Addr]
 	warnings  rate.Sometimes
+	noTokens  rate.Sometimes         // limits the warnings about logins without a refresh token
+	failures  rate.Sometimes         // limits the warnings about failed refreshes
+	failure   atomic.Pointer[string] // of the leader's last scan of the grants; nil = none
 }
 
 // New returns a service. It makes no request, so a node starts while the provider is down.
@@ -100,6 +106,7 @@ func New(cfg Config) (*Service, error) {
 	s := &Service{
 		cfg: cfg, log: cfg.Logger.With("component", "auth"), warnings: rate.Sometimes{Interval: 10 * time.Second},
 		exchanges: turns.NewFair[netip.Addr](maxExchanges, maxExchangesPerAddress),
+		noTokens:  rate.Sometimes{Interval: time.Hour}, failures: rate.Sometimes{Interval: maxScanPause},
 	}
 	s.discovery.cfg = &s.cfg
 	return s, nil
@@ -164,7 +171,7 @@ func (s *Service) Callback(query url.Values) (string, error) {
 	}
 	response := url.Values{"sso": {query.Get("state")}}
 	switch issuer := query.Get("iss"); {
-	case issuer != "" && issuer != s.cfg.Issuer && !isMultiTenant(s.cfg.Issuer): // RFC 9207
+	case issuer != "" && issuer != s.cfg.Issuer && !auth.IsMultiTenant(s.cfg.Issuer): // RFC 9207
 		response.Set("error", "the response is from another issuer")
 	case query.Get("code") == "":
 		reason := cmp.Or(query.Get("error_description"), query.Get("error"), "the response has no code")
@@ -205,11 +212,13 @@ func (s *Service) Finish(ctx context.Context, addr netip.Addr, in FinishInput) (
 	}
 	cmd := &command.SSOLogin{
 		Key: storage.UserKey{NS: ns}, Issuer: s.cfg.Issuer, Subject: who.subject, Nonce: who.nonce, Token: token,
-		Admin: s.cfg.Admins.matchAny(who.claims),
+		Admin: s.cfg.Admins.MatchAny(who.claims),
 	}
 	if cmd.Key.User, err = s.cfg.Auth.SSOUser(ns, who.subject, who.claims); err != nil {
 		return SignedOn{}, calls.ProblemFrom(err)
 	}
+	// Also after a refusal below, because the provider may already have dropped the person's previous token.
+	defer s.shareToken(ctx, s.otherAccounts(cmd, who.claims), cmd)
 	if err := s.checkAccess(cmd); err != nil {
 		return SignedOn{}, err
 	}
@@ -225,6 +234,10 @@ func (s *Service) Finish(ctx context.Context, addr netip.Addr, in FinishInput) (
 	}
 	if !res.HasProviderToken() {
 		grant.Until = clock.Now().Add(unconfirmedTTL)
+		s.noTokens.Do(func() {
+			s.log.Warn("the provider gave no refresh token, so logins expire after 24 hours and a removed user stays until " +
+				"then; allow refresh tokens for the client, and add offline_access to auth.oidc.scopes")
+		})
 	}
 	signed, expires, renewal, err := s.cfg.Auth.LoginSSO(ctx, grant)
 	if err != nil {
@@ -250,7 +263,7 @@ func (s *Service) identify(
 		return who, refreshToken, s.providerFailed(err)
 	}
 	token, err := p.exchange(ctx, in.Code, in.Verifier)
-	if needsLogin(err) {
+	if isStaleCode(err) {
 		return who, refreshToken, errStale()
 	}
 	if err != nil {
@@ -262,16 +275,17 @@ func (s *Service) identify(
 	if who.nonce != nonceOf(in.Verifier) {
 		return who, refreshToken, errStale()
 	}
-	if err := p.complete(ctx, token, who.claims); err != nil {
+	userInfo, err := p.complete(ctx, token, who.claims, nil)
+	if err != nil {
 		return who, refreshToken, s.providerFailed(err)
 	}
-	if !s.cfg.Required.matchAll(who.claims) {
+	if rule := s.cfg.Required.Refusing(who.claims); rule != "" {
 		s.log.Info("a single sign-on does not match auth.oidc.required_claims",
-			"subject", who.subject, "claims", slices.Sorted(maps.Keys(who.claims)))
+			"rule", rule, "subject", who.subject, "claims", slices.Sorted(maps.Keys(who.claims)))
 		return who, refreshToken, problem.New(problem.Forbidden,
 			"This account has no access (auth.oidc.required_claims); use another account, or ask an admin.")
 	}
-	return who, refreshTokenOf(token), nil
+	return who, s.refreshTokenOf(token, userInfo), nil
 }
 
 // checkAccess admits only admins and agents to a support desk.

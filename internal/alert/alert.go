@@ -27,6 +27,7 @@ const (
 	NodeLags            = "node_lags"
 	WebhookFailing      = "webhook_failing"
 	PushFailing         = "push_failing"
+	SSOFailing          = "sso_failing"
 	CertificateExpiring = "certificate_expiring"
 	ClockSuspect        = "clock_suspect"
 	ClientsRefused      = "clients_refused"
@@ -50,7 +51,7 @@ const (
 	repeatAfter   = 4 * time.Hour
 	summaryEvery  = 15 * time.Minute // of errors
 	stableAfter   = 15 * time.Minute // a node that runs for this long is in no restart loop
-	serviceGrace  = time.Minute      // of a webhook or a push provider
+	serviceGrace  = time.Minute      // of a webhook, a push provider or an OpenID provider
 	maxBackupLag  = time.Minute
 	jwksAge       = time.Hour // a node fetches the key set every 5 minutes
 )
@@ -90,6 +91,7 @@ var rules = map[string]rule{
 	BackupOld:           {isShared: true, remedy: "madang backup madang.backup"},
 	WebhookFailing:      {isShared: true, remedy: "systemctl reload madang"},
 	PushFailing:         {isShared: true, remedy: readLog},
+	SSOFailing:          {isShared: true, remedy: readLog},
 	BackupLags:          {remedy: readLog},
 	DiskLow:             {remedy: "df -h"},
 	DiskSlow:            {remedy: "madang cluster drain NODE"},

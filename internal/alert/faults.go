@@ -25,6 +25,7 @@ type Facts struct {
 	IsMemoryLow     bool
 	FailingWebhooks map[string]string // last error by name; only the leader has any
 	FailingPushes   map[string]string // the same for push providers
+	SSOFailure      string            // last error of a refresh at the OpenID provider; only the leader has one
 	Certificates    []string          // one sentence for each certificate that has expired or expires soon
 	HasKeySet       bool              // auth.jwt.jwks_url is set
 	KeysFetched     time.Time         // zero = never
@@ -119,7 +120,7 @@ func (m *Monitor) memberFaultsLocked(facts *Facts, now time.Time) (faults []*fau
 	return append(faults, f)
 }
 
-// serviceFaultsLocked returns backup_old, webhook_failing and push_failing.
+// serviceFaultsLocked returns backup_old, webhook_failing, push_failing and sso_failing.
 func (m *Monitor) serviceFaultsLocked(facts *Facts, now time.Time) (faults []*fault) {
 	age := m.channels.settings.BackupAge
 	if last := cmp.Or(m.state.LastBackup, m.state.FirstStart); age > 0 && now.Sub(time.UnixMilli(last)) > age {
@@ -139,6 +140,13 @@ func (m *Monitor) serviceFaultsLocked(facts *Facts, now time.Time) (faults []*fa
 		faults = append(faults, &fault{
 			name: PushFailing, grace: serviceGrace, detail: names[0] + ": " + facts.FailingPushes[names[0]],
 			text: fmt.Sprintf("These push providers accept no pushes: %s. Check their keys and the network, and test them with push.send.", strings.Join(names, ", ")),
+		})
+	}
+	if facts.SSOFailure != "" {
+		faults = append(faults, &fault{
+			name: SSOFailing, grace: serviceGrace, detail: facts.SSOFailure,
+			text: "The provider of single sign-on neither confirms nor refuses some users, whose logins are suspended " +
+				"after 24 hours. Check auth.oidc and the provider; if a user has left, disable them in the console.",
 		})
 	}
 	return faults

@@ -97,7 +97,7 @@ func (m *Monitor) isOverLocked(record Record, now time.Time) bool {
 // send it gets its time first.
 func (m *Monitor) delayLocked(c change, now time.Time) (delay time.Duration) {
 	switch {
-	case c.isEnd && (c.name == WebhookFailing || c.name == PushFailing):
+	case c.isEnd && (c.name == WebhookFailing || c.name == PushFailing || c.name == SSOFailing):
 		delay = serviceGrace // a new leader needs an attempt to see the fault
 	case c.isEnd:
 		delay = endAfter

@@ -82,6 +82,7 @@ func (a *App) alertFacts() alert.Facts {
 		FailingWebhooks: a.webhooks.Failing(), Certificates: a.certificateFaults(), ReloadError: a.reloadError(), Panics: panics.Total(),
 	}
 	f.FailingPushes = a.pushSender.Failing()
+	f.SSOFailure = a.sso.Failing()
 	f.IsMemoryLow = a.memory.isAlerting.Load()
 	f.IsDiskSlow = a.node.IsDiskSlow()
 	f.ClockFault = a.node.ClockFault()

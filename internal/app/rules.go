@@ -24,12 +24,19 @@ func JWTConfig(c *config.Config) auth.JWTConfig {
 	return auth.JWTConfig{
 		HMACSecretFile: j.HMACSecretFile, HMACPreviousSecretFile: j.HMACPreviousSecretFile, PublicKeyFile: j.PublicKeyFile,
 		JWKSURL: j.JWKSURL, JWKSCAFile: j.JWKSCAFile,
-		Issuer: j.Issuer, Audience: j.Audience, RequiredClaims: required, RefuseAnonymous: j.RefuseAnonymous,
+		Issuer: j.Issuer, Audience: j.Audience, RequiredClaims: required, AnonymousUsers: !j.RefuseAnonymous,
 		UserClaim: j.UserClaim, NameClaims: j.NameClaims, PictureClaim: j.PictureClaim, RolesClaim: j.RolesClaim,
 	}
 }
 
-// openRules builds authentication, quotas, calls and the broker.
+// TokenConfig returns the settings that decide about the token of an issuer.
+func TokenConfig(c *config.Config) auth.Config {
+	o := &c.Auth.OIDC
+	return auth.Config{
+		JWT: JWTConfig(c), SSOIssuer: o.Issuer, SSORequired: claimValues(o.RequiredClaims), Guest: c.Auth.Guest,
+	}
+}
+
 // claimValues groups a list of NAME=VALUE by name.
 func claimValues(pairs []string) map[string][]string {
 	values := map[string][]string{}
@@ -41,6 +48,7 @@ func claimValues(pairs []string) map[string][]string {
 	return values
 }
 
+// openRules builds authentication, quotas, calls and the broker.
 func (a *App) openRules(o *Options) error {
 	c := a.cfg
 	jwt := JWTConfig(c)
@@ -60,7 +68,7 @@ func (a *App) openRules(o *Options) error {
 		LoginTTL: c.Auth.LoginTTL, GuestTTL: c.Auth.GuestTTL,
 		RenewalTTL: c.Auth.RenewalTTL, Hook: a.custom.Login, Remote: remote, RemoteAdmins: c.Auth.HTTP.Superuser, Log: a.logOfCalls(log),
 		JWT: jwt, SSOIssuer: c.Auth.OIDC.Issuer, AwaitCleared: a.awaitCleared, MayAwaitRestore: a.mayAwaitRestore,
-		CatchUp: a.awaitLog, Behind: a.behind,
+		SSORequired: claimValues(c.Auth.OIDC.RequiredClaims), CatchUp: a.awaitLog, Behind: a.behind,
 		Logger: a.log, WeakHashes: o.WeakHashes,
 	})
 	if err != nil {

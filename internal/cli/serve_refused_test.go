@@ -107,7 +107,10 @@ func TestServeRefused(t *testing.T) {
 		},
 		{
 			name: "a public key that is none", code: shell.ExitConfig,
-			args: []string{"--set", "auth.jwt.public_key_file=" + file("public", "x")},
+			args: []string{
+				"--set", "auth.jwt.public_key_file=" + file("public", "x"), "--set", "auth.jwt.audience=chat",
+				"--set", "auth.jwt.roles_claim=none",
+			},
 			want: `^--set auth\.jwt\.public_key_file: \S+/public: `,
 		},
 		{

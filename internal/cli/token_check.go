@@ -40,8 +40,9 @@ func newTokenCheckCommand() *cobra.Command {
 				return err
 			}
 			writeClaims(cmd.OutOrStdout(), token)
-			log := slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
-			id, err := auth.CheckToken(cmd.Context(), auth.Config{JWT: app.JWTConfig(c), Logger: log}, token)
+			settings := app.TokenConfig(c)
+			settings.Logger = slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
+			id, err := auth.CheckToken(cmd.Context(), settings, token)
 			if err != nil {
 				return err
 			}

@@ -326,7 +326,8 @@ func restKeys() []*Key {
 		},
 		{
 			Name: "auth.jwt.audience", field: func(c *Config) any { return &c.Auth.JWT.Audience },
-			Doc: "Value that `aud` of a token must contain. Empty = any, so tokens for other services of the issuer are accepted too.",
+			Doc: "Value that `aud` of a token must contain. An [outside issuer](../build/issuer.md#outside-issuers) needs it, " +
+				"or a rule on `azp`.",
 		},
 		{
 			Name: "auth.jwt.required_claims", field: func(c *Config) any { return &c.Auth.JWT.RequiredClaims },
@@ -334,8 +335,10 @@ func restKeys() []*Key {
 				"that a token must have, such as `azp=my-app`. Of several values for one claim, one must match.",
 		},
 		{
-			Name: "auth.jwt.refuse_anonymous", Default: "false", field: func(c *Config) any { return &c.Auth.JWT.RefuseAnonymous },
-			Doc: "Refuse the tokens of anonymous logins at Firebase and Supabase. Otherwise anybody can become a user there.",
+			Name: "auth.jwt.refuse_anonymous", Default: "true",
+			field: func(c *Config) any { return &c.Auth.JWT.RefuseAnonymous },
+			Doc: "Anonymous logins at Firebase and Supabase are no users: they are guests if auth.guest admits guests, " +
+				"and refused otherwise. With false, anybody can become a user.",
 		},
 		{
 			Name: "auth.jwt.user_claim", Default: "sub", field: func(c *Config) any { return &c.Auth.JWT.UserClaim },
@@ -351,7 +354,9 @@ func restKeys() []*Key {
 		},
 		{
 			Name: "auth.jwt.roles_claim", Default: "roles", field: func(c *Config) any { return &c.Auth.JWT.RolesClaim },
-			Doc: "Claim with a list of roles, of which `admin` and `auditor` count. Choose one that users cannot change.",
+			Doc: "Claim with a list of roles, of which `admin` and `auditor` count. Choose one that users cannot change. " +
+				"`none` = no roles. An [outside issuer](../build/issuer.md#outside-issuers) has no default, " +
+				"and needs this setting.",
 		},
 		{
 			Name: "auth.login_ttl", Default: "12h", Min: 1, field: func(c *Config) any { return &c.Auth.LoginTTL },

@@ -26,12 +26,6 @@ type OIDC struct {
 	CAFile           string
 }
 
-// isBypassedBy reports whether auth.jwt admits users of the provider whom the required claims refuse.
-func (o *OIDC) isBypassedBy(j *JWT) bool {
-	isMissing := func(rule string) bool { return !slices.Contains(j.RequiredClaims, rule) }
-	return o.Issuer != "" && o.Issuer == j.Issuer && slices.ContainsFunc(o.RequiredClaims, isMissing)
-}
-
 // authOIDCKeys returns the keys under auth.oidc.
 func authOIDCKeys() []*Key {
 	o := func(c *Config) *OIDC { return &c.Auth.OIDC }
@@ -56,7 +50,8 @@ func authOIDCKeys() []*Key {
 		{
 			Name: "auth.oidc.required_claims", field: func(c *Config) any { return &o(c).RequiredClaims },
 			Doc: "Who may log in, as NAME=VALUE, such as `groups=chat` or `email=*@example.com`. " +
-				"Each named claim must have one of its values. Empty = every user of the provider.",
+				"Each named claim must have one of its values. Required; `'*'` admits every user of the provider. " +
+				"The rules also apply to the same issuer's tokens under auth.jwt.",
 		},
 		{
 			Name: "auth.oidc.admin_claims", field: func(c *Config) any { return &o(c).AdminClaims },
@@ -113,7 +108,14 @@ func (v *validator) authOIDC() {
 	if o.RefreshInterval < time.Second || o.RefreshInterval > maxRefreshInterval {
 		v.fail("auth.oidc.refresh_interval", "must be from 1s to 12h")
 	}
-	v.claimPairs("auth.oidc.required_claims", o.RequiredClaims, "groups=chat")
+	switch rules := o.RequiredClaims; {
+	case len(rules) == 0 && !v.c.Dev:
+		v.fail("auth.oidc.required_claims", "is required, because most providers log in everybody who has an account; "+
+			"under auth.oidc, add a line such as `required_claims: [groups=chat]`, "+
+			"or `required_claims: ['*']` to admit them all")
+	case !slices.Equal(rules, []string{"*"}):
+		v.claimPairs("auth.oidc.required_claims", rules, "groups=chat; a * must be the only rule")
+	}
 	v.claimPairs("auth.oidc.admin_claims", o.AdminClaims, "roles=admin")
 }
 
@@ -126,7 +128,9 @@ func isSecureURL(raw string) bool {
 // claimPairs checks a list of NAME=VALUE.
 func (v *validator) claimPairs(key string, pairs []string, example string) {
 	for _, pair := range pairs {
-		if name, value, _ := strings.Cut(pair, "="); name == "" || value == "" || strings.HasSuffix(name, "!") {
+		name, value, _ := strings.Cut(pair, "=")
+		name = strings.TrimSpace(name)
+		if name == "" || name == "*" || value == "" || strings.HasSuffix(name, "!") {
 			v.fail(key, "%q must be NAME=VALUE, such as %s", pair, example)
 		}
 	}

@@ -29,6 +29,7 @@ func (c *Config) Validate() error {
 	v.acme()
 	v.open()
 	v.auth()
+	v.authIssuer()
 	v.authOIDC()
 	v.authHTTP()
 	v.limits()
@@ -49,14 +50,6 @@ func (c *Config) Warnings() []string {
 	w := slices.Clone(c.misread)
 	if !c.Auth.Trust && !c.Auth.Configured() {
 		w = append(w, "nobody can log in: neither auth.users_file nor a key in auth.jwt is set")
-	}
-	if c.Auth.OIDC.isBypassedBy(&c.Auth.JWT) {
-		w = append(w, "auth.oidc.required_claims does not apply to the same issuer's tokens under auth.jwt; "+
-			"add the rules to auth.jwt.required_claims")
-	}
-	if c.Auth.JWT.hasExternalIssuer() && c.Auth.JWT.Audience == "" && len(c.Auth.JWT.RequiredClaims) == 0 {
-		w = append(w, "auth.jwt.audience is empty: tokens that the same issuer made for other services log in here too; "+
-			"set it to what the claim aud of your tokens holds")
 	}
 	return w
 }
@@ -272,7 +265,7 @@ func (v *validator) auth() {
 	v.claimPairs("auth.jwt.required_claims", a.JWT.RequiredClaims, "azp=my-app")
 	for _, key := range []string{"auth.jwt.user_claim", "auth.jwt.name_claims", "auth.jwt.picture_claim", "auth.jwt.roles_claim"} {
 		if byName[key].Value(v.c) == "" {
-			v.fail(key, "must name a claim; to use none, name one that the tokens do not have")
+			v.fail(key, "must name a claim; to use no claim, write none")
 		}
 	}
 	for _, key := range []string{"auth.jwt.issuer", "auth.jwt.audience", "auth.jwt.required_claims"} {

@@ -24,6 +24,16 @@ func SSOLoginNumber(id string) uint64 {
 type ProviderToken struct {
 	Value string `cbor:"1,keyasint,omitempty"`
 	TTL   int64  `cbor:"2,keyasint,omitempty"` // ms until it expires if it is not used; 0 = unknown
+
+	// UserInfo names the claims of rules that the userinfo endpoint has sent for the user. Since level 8.
+	UserInfo []string `cbor:"3,keyasint,omitempty"`
+}
+
+func (t *ProviderToken) since() int {
+	if t.UserInfo != nil {
+		return 8
+	}
+	return 7
 }
 
 // SSOLogin records a login by single sign-on, and creates the account at the first one. It refuses an account that has
@@ -36,6 +46,8 @@ type SSOLogin struct {
 	Admin   bool          `cbor:"5,keyasint,omitempty"`
 	Token   ProviderToken `cbor:"6,keyasint"` // an empty one keeps the stored token
 }
+
+func (c *SSOLogin) fieldsSince() int { return c.Token.since() }
 
 func (c *SSOLogin) valid() bool { return validUser(c.Key) && validPerson(c.Key.User) }
 
@@ -51,7 +63,22 @@ type SSORefresh struct {
 	Admin   *bool         `cbor:"4,keyasint,omitempty"` // nil = the provider has not confirmed the user
 }
 
+func (c *SSORefresh) fieldsSince() int { return c.Token.since() }
+
 func (c *SSORefresh) valid() bool { return validUser(c.Key) }
+
+// SSOPatience is how long the provider may fail to confirm a user before their logins are suspended, in ms.
+const SSOPatience = 24 * 60 * 60 * 1000
+
+// SSOFailure records that the provider has neither confirmed nor refused a user. The first failure since a confirmation
+// starts SSOPatience, and a failure after that time suspends the account's logins until the next confirmation.
+// It has no effect if the grant has changed since Version.
+type SSOFailure struct {
+	Key     UserKey `cbor:"1,keyasint"`
+	Version uint64  `cbor:"2,keyasint"`
+}
+
+func (c *SSOFailure) valid() bool { return validUser(c.Key) }
 
 // SSOEnd deletes the grant of an account, so that its logins by single sign-on expire, with their refresh tokens and
 // push tokens. It has no effect if the grant has changed since Version.

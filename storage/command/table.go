@@ -117,6 +117,7 @@ var table = []row{
 	kind[SSOLogin](232, 7),
 	kind[SSORefresh](233, 7),
 	kind[SSOEnd](234, 7),
+	kind[SSOFailure](235, 8),
 	alone(kind[CorrectTime](225, 6)),
 	// RaiseLevel belongs to level 1, because it leads from level 1 to 2. Package cluster proposes it once all members
 	// know the new level.

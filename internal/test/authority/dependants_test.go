@@ -175,7 +175,8 @@ type world struct {
 func newWorld(t *testing.T) *world {
 	w := &world{files: newFiles(t), issuer: newKeySetIssuer(t)}
 	w.setUser("operator", "pw")
-	c := testcluster.StartCluster(t, 3, 0, w.options("auth.jwt.jwks_url="+w.issuer.url))
+	issuer := []string{"auth.jwt.jwks_url=" + w.issuer.url, "auth.jwt.audience=chat", "auth.jwt.roles_claim=roles"}
+	c := testcluster.StartCluster(t, 3, 0, w.options(issuer...))
 	w.nodes, w.acting, w.second = c.Nodes, c.Followers()[0], c.Followers()[1]
 	return w
 }

@@ -43,7 +43,7 @@ func keyOf(id string) ed25519.PrivateKey {
 // signedBy returns a token of the key with this id.
 func signedBy(id, user string, ttl time.Duration) string {
 	signed := raw64(fmt.Appendf(nil, `{"alg":"EdDSA","kid":%q}`, id)) + "." +
-		raw64(fmt.Appendf(nil, `{"sub":%q,"exp":%d}`, user, time.Now().Add(ttl).Unix()))
+		raw64(fmt.Appendf(nil, `{"sub":%q,"aud":"chat","exp":%d}`, user, time.Now().Add(ttl).Unix()))
 	return signed + "." + raw64(ed25519.Sign(keyOf(id), []byte(signed)))
 }
 

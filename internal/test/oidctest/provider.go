@@ -1,8 +1,9 @@
 // Package oidctest is an OpenID provider for tests in simulated time. Its responses and errors have the forms of
-// Keycloak's, against which make test-services runs the same logins.
+// Keycloak's, against which make test-services runs the same logins. A Behaviour imitates other providers.
 package oidctest
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"crypto/rand"
 	"encoding/base64"
@@ -48,7 +49,17 @@ type Behaviour struct {
 	NoUserInfo     bool   // that endpoint fails
 	Forged         Claims // they replace claims of each ID token
 	WrongKey       bool   // ID tokens have a signature of an unpublished key
+
+	FailureStatus int    // of Failure; 0 = 400
+	DeadToken     string // error code for an unknown refresh token; "" = invalid_grant
+	OneToken      bool   // a login deletes the user's other refresh tokens
+	NeedsConsent  bool   // only a login with prompt=consent gets a refresh token
+	PostsSecret   bool   // the client is registered for client_secret_post
+	OldIDToken    bool   // a refresh repeats the claims of the login, and only the userinfo endpoint has the present ones
 }
+
+// Dex follows server/grants/refresh.go and server/tokens/refresh_store.go of Dex. Zitadel has the same error code.
+var Dex = Behaviour{DeadToken: "invalid_request", OneToken: true}
 
 // Provider is safe for concurrent use.
 type Provider struct {
@@ -60,6 +71,7 @@ type Provider struct {
 	key       ed25519.PrivateKey
 	keyID     string
 	users     map[string]Claims // by subject
+	atLogin   map[string]Claims // the same at their last login
 	codes     map[string]url.Values
 	tokens    map[string]string // subjects by refresh token
 	refreshes int
@@ -70,6 +82,7 @@ func Start(t testing.TB) *Provider {
 	p := &Provider{
 		secretFile: filepath.Join(t.TempDir(), "oidc.secret"),
 		users:      map[string]Claims{}, codes: map[string]url.Values{}, tokens: map[string]string{},
+		atLogin: map[string]Claims{},
 	}
 	if err := os.WriteFile(p.secretFile, []byte(clientSecret+"\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -84,6 +97,15 @@ func (p *Provider) Settings() []string {
 	return []string{
 		"auth.oidc.issuer=" + p.Issuer, "auth.oidc.client_id=" + ClientID, "auth.oidc.redirect_url=" + redirectURL,
 		"auth.oidc.client_secret_file=" + p.secretFile, "auth.oidc.admin_claims=groups=admins", "listeners.web.pages=true",
+		"auth.oidc.required_claims=*",
+	}
+}
+
+// TokenSettings returns the configuration with which a node also accepts the provider's access tokens.
+func (p *Provider) TokenSettings() []string {
+	return []string{
+		"auth.jwt.jwks_url=" + p.Issuer + "/certs", "auth.jwt.issuer=" + p.Issuer, "auth.jwt.audience=" + ClientID,
+		"auth.jwt.roles_claim=none",
 	}
 }
 
@@ -188,13 +210,17 @@ func (p *Provider) respond(r *http.Request) (status int, body Claims) {
 
 func (p *Provider) grant(r *http.Request) (status int, body Claims) {
 	b := p.behaviour
-	if id, secret, _ := r.BasicAuth(); id != ClientID || secret != url.QueryEscape(clientSecret) {
+	id, secret, _ := r.BasicAuth()
+	if b.PostsSecret {
+		id, secret = r.PostFormValue("client_id"), url.QueryEscape(r.PostFormValue("client_secret"))
+	}
+	if id != ClientID || secret != url.QueryEscape(clientSecret) {
 		return http.StatusUnauthorized, Claims{"error": "unauthorized_client"}
 	}
-	claims, subject := Claims{}, ""
+	claims, subject, refusal := Claims{}, "", "invalid_grant"
 	if used := r.PostFormValue("refresh_token"); used != "" {
 		p.refreshes++
-		subject = p.tokens[used]
+		subject, refusal = p.tokens[used], cmp.Or(b.DeadToken, refusal)
 		if b.Failure == "" && !b.NoRotation {
 			delete(p.tokens, used)
 		}
@@ -202,16 +228,23 @@ func (p *Provider) grant(r *http.Request) (status int, body Claims) {
 		challenge := oauth2.S256ChallengeFromVerifier(r.PostFormValue("code_verifier"))
 		if b.IgnoresPKCE || challenge == request.Get("code_challenge") {
 			subject, claims["nonce"] = request.Get("sub"), request.Get("nonce")
+			p.atLogin[subject] = p.users[subject]
 		}
+		if b.OneToken {
+			maps.DeleteFunc(p.tokens, func(_, owner string) bool { return owner == subject })
+		}
+		b.NoRefreshToken = b.NoRefreshToken || (b.NeedsConsent && !strings.Contains(request.Get("prompt"), "consent"))
 		if !b.IgnoresPKCE {
 			delete(p.codes, r.PostFormValue("code"))
 		}
 	}
 	switch {
 	case b.Failure != "":
-		return http.StatusBadRequest, Claims{"error": b.Failure}
+		return cmp.Or(b.FailureStatus, http.StatusBadRequest), Claims{"error": b.Failure}
 	case p.users[subject] == nil:
-		return http.StatusBadRequest, Claims{"error": "invalid_grant", "error_description": "Code not valid"}
+		return http.StatusBadRequest, Claims{"error": refusal, "error_description": "Code not valid"}
+	case b.OldIDToken:
+		maps.Copy(claims, p.atLogin[subject])
 	case !b.ThinIDToken:
 		maps.Copy(claims, p.users[subject])
 	}

@@ -85,6 +85,7 @@ func (s *site) newIssuerKey() (block, token string) {
 	der, err := x509.MarshalPKIXPublicKey(public)
 	s.must(err)
 	claims := jwt.MapClaims{"sub": "ann", "roles": []string{"admin"}, "iat": time.Now().Unix(), "exp": time.Now().Add(time.Hour).Unix()}
+	claims["aud"] = "chat"
 	token, err = jwt.NewWithClaims(jwt.SigningMethodEdDSA, claims).SignedString(private)
 	s.must(err)
 	return string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der})), token
@@ -148,7 +149,7 @@ func (s *site) rotateCertificate(listener string, authority *certtest.Authority)
 
 const keysConfiguration = `
 auth:
-  jwt: {public_key_file: %[1]s/issuer}
+  jwt: {public_key_file: %[1]s/issuer, audience: chat, roles_claim: roles}
   http: {url: "%[2]s/login", secret_file: %[1]s/hooks, allow_private: true, format: mosquitto-status}
 cluster: {secret_file: %[1]s/cluster}
 listeners: {mqtts: {bind: "127.0.0.1:0", cert_file: %[1]s/node.pem, key_file: %[1]s/node.key}}

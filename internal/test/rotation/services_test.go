@@ -27,7 +27,7 @@ import (
 // servicesConfiguration has variables for the addresses of the services, and for the secrets that are not in files.
 const servicesConfiguration = `
 auth:
-  jwt: {jwks_url: "$HOOKS/jwks", jwks_ca_file: $DIR/authorities, issuer: issuer, audience: chat}
+  jwt: {jwks_url: "$HOOKS/jwks", jwks_ca_file: $DIR/authorities, issuer: issuer, audience: chat, roles_claim: roles}
   http: {url: "$HOOKS/login", secret_file: $DIR/hooks, $TRUST, format: mosquitto-status}
 cluster: {ca_file: $DIR/nodes}
 webhooks: [{name: w, namespaces: [chat], url: "$HOOKS/events", secret_file: $DIR/hooks, $TRUST}]

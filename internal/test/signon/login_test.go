@@ -151,6 +151,48 @@ func TestRequiredClaimsLimitLogins(t *testing.T) {
 	})
 }
 
+func TestRequiredClaimsLimitTheIssuersTokens(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		p, o := startProvider(t, "auth.oidc.required_claims=groups=staff")
+		p.SetUser("eve", object{"groups": []string{"customers"}})
+		for _, issuer := range []string{p.Issuer, ""} {
+			o.Set = append(append(o.Set, p.TokenSettings()...), "auth.jwt.issuer="+issuer)
+			n := testcluster.Start(t, o)
+			at(n, p.AccessToken(mia)).Must(t, "GET /whoami", nil)
+			expectRefusal(t, at(n, p.AccessToken("eve")), "GET /whoami", nil, http.StatusUnauthorized, "oidc.required_claims")
+		}
+	})
+}
+
+func TestNamesAndRolesOfOtherProviders(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		const roles = "urn:zitadel:iam:org:project:roles"
+		p, o := startProvider(t, "auth.oidc.required_claims="+roles+"=staff", "auth.oidc.admin_claims="+roles+"=boss")
+		n := testcluster.Start(t, o)
+		organization := object{"1001": "team.example.com"}
+		for want, claims := range map[string]object{
+			"Mia Holm": {"given_name": "Mia", "family_name": "Holm", "preferred_username": "mholm"},
+			"Holm":     {"family_name": "Holm"},
+			"박미아":      {"given_name": "미아", "family_name": "박"},
+			"Dr. Holm": {"name": "Dr. Holm", "given_name": "Mia"},
+		} {
+			claims[roles] = object{"staff": organization, "boss": false}
+			p.SetUser(want, claims)
+			if self := logIn(t, p, n, want).whoami(t, n); self["name"] != want || self["admin"] == true {
+				t.Errorf("%v is %v", claims, self)
+			}
+		}
+		p.SetUser(mia, object{roles: object{"staff": organization, "boss": organization}})
+		if self := logIn(t, p, n, mia).whoami(t, n); self["admin"] != true {
+			t.Errorf("the boss is %v", self)
+		}
+		p.SetUser(joon, object{roles: object{"guest": object{"staff": "team.example.com"}}})
+		expectRefusal(t, at(n, ""), finish, authorize(t, p, n, n, joon), http.StatusForbidden, "required_claims")
+	})
+}
+
 func TestNobodyTakesOverALocalAccount(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
@@ -165,8 +207,7 @@ func TestNobodyTakesOverALocalAccount(t *testing.T) {
 		}
 
 		// With this setting, users of the provider choose their ids.
-		o.Set = append(o.Set, "auth.jwt.jwks_url="+p.Issuer+"/certs", "auth.jwt.issuer="+p.Issuer,
-			"auth.jwt.user_claim=preferred_username")
+		o.Set = append(append(o.Set, p.TokenSettings()...), "auth.jwt.user_claim=preferred_username")
 		n = testcluster.Start(t, o)
 		at(n, "").Must(t, "POST /users", object{"user": "bob", "password": "a long password"})
 		p.SetUser("1", object{"preferred_username": "ann"})
@@ -207,7 +248,7 @@ func TestPhoneAndPageShareAnAccount(t *testing.T) {
 		n := testcluster.Start(t, o)
 		early := logIn(t, p, n, joon)
 
-		jwt = []string{"auth.jwt.jwks_url=" + p.Issuer + "/certs", "auth.jwt.issuer=" + p.Issuer}
+		jwt = p.TokenSettings()
 		n.Restart()
 		sim.Sleep(t, time.Second)
 		late := logIn(t, p, n, mia)

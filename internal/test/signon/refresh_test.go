@@ -24,11 +24,15 @@ func TestRemovedUserLosesAccess(t *testing.T) {
 		claims    object
 		behaviour oidctest.Behaviour
 	}{
-		"disabled":            {},
-		"out of the group":    {claims: alumni},
-		"without an ID token": {alumni, oidctest.Behaviour{NoNewIDToken: true}},
-		"conditional access":  {object{"groups": []string{"staff"}}, oidctest.Behaviour{Failure: "interaction_required"}},
-		"only the name fails": {alumni, oidctest.Behaviour{NoUserInfo: true}},
+		"disabled":              {},
+		"removed from Dex":      {behaviour: oidctest.Dex},
+		"forbidden":             {alumni, oidctest.Behaviour{Failure: "access_denied", FailureStatus: http.StatusForbidden}},
+		"an old ID token":       {alumni, oidctest.Behaviour{OldIDToken: true}},
+		"out of the last group": {object{}, oidctest.Behaviour{OldIDToken: true}},
+		"out of the group":      {claims: alumni},
+		"without an ID token":   {alumni, oidctest.Behaviour{NoNewIDToken: true}},
+		"conditional access":    {object{"groups": []string{"staff"}}, oidctest.Behaviour{Failure: "interaction_required"}},
+		"only the name fails":   {alumni, oidctest.Behaviour{NoUserInfo: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -65,7 +69,7 @@ func TestRemovedUserLosesThePhoneToo(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
 		p, o := startProvider(t, everyOnce)
-		o.Set = append(o.Set, "auth.jwt.jwks_url="+p.Issuer+"/certs", "auth.jwt.issuer="+p.Issuer)
+		o.Set = append(o.Set, p.TokenSettings()...)
 		n := testcluster.Start(t, o)
 		stays := logIn(t, p, n, joon)
 		phone := &login{user: logIn(t, p, n, mia).user, token: p.AccessToken(mia)}
@@ -112,6 +116,10 @@ func TestTroubleAtTheProviderLogsNobodyOut(t *testing.T) {
 			{Failure: "down"},
 			{Failure: "invalid_client"},
 			{Failure: "temporarily_unavailable"},
+			{Failure: "access_denied", FailureStatus: http.StatusUnauthorized},
+			{Failure: "invalid_request", FailureStatus: http.StatusTooManyRequests},
+			{Failure: "invalid_request", FailureStatus: http.StatusInternalServerError},
+			{Failure: "Not Found", FailureStatus: http.StatusNotFound},
 			{WrongKey: true},
 			{ThinIDToken: true, NoUserInfo: true},
 			{ThinIDToken: true},
@@ -130,6 +138,56 @@ func TestTroubleAtTheProviderLogsNobodyOut(t *testing.T) {
 		p.SetUser(mia, nil)
 		sim.Sleep(t, oneRound)
 		expectRefusal(t, at(n, l.token), "GET /whoami", nil, http.StatusUnauthorized, "")
+	})
+}
+
+func TestDemandingProviderConfirmsItsUsers(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		p, o := startProvider(t, everyOnce)
+		p.Behave(oidctest.Behaviour{NeedsConsent: true, PostsSecret: true})
+		n := testcluster.Start(t, o)
+		l := logIn(t, p, n, joon)
+		sim.Sleep(t, oneRound)
+		l.mustRenew(t, n)
+		p.SetUser(joon, nil)
+		sim.Sleep(t, oneRound)
+		expectRefusal(t, at(n, l.token), "GET /whoami", nil, http.StatusUnauthorized, "")
+	})
+}
+
+func TestAccountsOfAPersonShareOneRefreshToken(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		p, _ := startProvider(t)
+		p.Behave(oidctest.Dex)
+		n := testcluster.Start(t, testcluster.Options{Desk: true, Set: append(p.Settings(), everyOnce)})
+		atDesk := func(subject string) object {
+			params := authorize(t, p, n, n, subject)
+			params["namespace"] = "shop"
+			return params
+		}
+		chat, notAgent := logIn(t, p, n, mia), logIn(t, p, n, joon)
+		inbox := loginOf(at(n, "").Must(t, finish, atDesk(mia)))
+		expectRefusal(t, at(n, ""), finish, atDesk(joon), http.StatusForbidden, "not an agent")
+		sim.Sleep(t, 2*oneRound)
+		if got := p.Refreshes(); got != 4 {
+			t.Errorf("%d refreshes for two people in two intervals", got)
+		}
+		params := authorize(t, p, n, n, mia)
+		params["device"] = "tablet"
+		second := loginOf(at(n, "").Must(t, finish, params))
+		sim.Sleep(t, oneRound)
+		for _, l := range []*login{chat, inbox, second, notAgent} {
+			l.mustRenew(t, n)
+		}
+
+		p.SetUser(mia, nil)
+		sim.Sleep(t, oneRound)
+		for _, l := range []*login{chat, inbox, second} {
+			expectRefusal(t, at(n, l.token), "GET /whoami", nil, http.StatusUnauthorized, "")
+		}
+		notAgent.mustRenew(t, n)
 	})
 }
 

@@ -74,7 +74,7 @@ scenario('keyRotation')('a token with a key that the node cannot fetch yet logs 
     if (keys) response.end(JSON.stringify({ keys }))
     else response.writeHead(503).end(String(++failures))
   })
-  const { node, texts } = await startTeam(t, { set: [`auth.jwt.jwks_url=${issuer}`, 'auth.jwt.issuer=app', 'auth.jwt.audience=chat'] })
+  const { node, texts } = await startTeam(t, { set: [`auth.jwt.jwks_url=${issuer}`, 'auth.jwt.issuer=app', 'auth.jwt.audience=chat', 'auth.jwt.roles_claim=none'] })
   let ann = await launch(t, node.url, { token: old.token }).enter('', 'team')
   await ann.do('pause')
   await ann.do('send', 'waited')

@@ -44,7 +44,7 @@ async function startBalancer(port) {
   return server
 }
 
-const person = (name, more) => user(name, { realmRoles: ['default-roles-team'], ...more })
+const person = (name, more) => user(name, { realmRoles: ['default-roles-team'], groups: ['staff'], ...more })
 
 before(async () => {
   const port = await freePort()
@@ -52,19 +52,19 @@ before(async () => {
   const groups = { name: 'groups', protocol: 'openid-connect', protocolMapper: 'oidc-group-membership-mapper' }
   keycloak = await startKeycloak({
     revokeRefreshToken: true,
-    groups: [{ name: 'chat-admins' }],
+    groups: [{ name: 'chat-admins' }, { name: 'staff' }],
     clients: [{
       clientId: 'madang', secret, redirectUris: [`${site}/api/v1/auth/oidc/callback`],
       attributes: { 'pkce.code.challenge.method': 'S256' },
       protocolMappers: [{ ...groups, config: { 'claim.name': 'groups', 'full.path': 'false', 'id.token.claim': 'true' } }],
     }],
     users: [
-      person('mia', { firstName: 'Mia', lastName: 'Park', groups: ['chat-admins'] }),
+      person('mia', { firstName: 'Mia', lastName: 'Park', groups: ['chat-admins', 'staff'] }),
       ...['admin', 'joon', 'leaver', 'stayer'].map((name) => person(name)),
     ],
   })
   const [recipe] = blocks(await readFile(join(web, '../docs/operate/sso.md'), 'utf8'), 'yaml')
-  assert.equal(recipe.match(/^ {4}\w+:/gm).length, 5)
+  assert.equal(recipe.match(/^ {4}\w+:/gm).length, 6)
   home = await mkdtemp(join(tmpdir(), 'madang-sso-'))
   const config = join(home, 'madang.yaml')
   const desk = 'support:\n  - namespace: shop\n    origins: [https://shop.example]\n'
@@ -199,7 +199,7 @@ test('a key rotation logs nobody out, and a disabled user loses access', async (
   await keycloak.administer('DELETE', `/team/components/${old.id}`)
 
   // The role arrives in an ID token with the new key.
-  const [{ id: group }] = await keycloak.administer('GET', '/team/groups')
+  const [{ id: group }] = await keycloak.administer('GET', '/team/groups?search=chat-admins')
   await keycloak.administer('PUT', `/team/users/${await idOf('stayer')}/groups/${group}`)
   await until(async () => (await whoami(stayer)).admin)
   await whoami(leaver)
