@@ -135,7 +135,7 @@ stress: ## find flaky tests among the new and changed ones: SINCE=COMMIT SIMULAT
 KEYCLOAK_VERSION = 26.7.3
 KEYCLOAK = bin/keycloak/.done-$(KEYCLOAK_VERSION)
 .PHONY: test-services
-test-services: testdata/webpush/node_modules/.done $(KEYCLOAK) library build ## against third-party servers, such as SeaweedFS, and SSO with Keycloak; needs micromamba and Maven
+test-services: testdata/webpush/node_modules/.done testdata/oidc/node_modules/.done $(KEYCLOAK) library build ## against third-party servers, such as SeaweedFS, and SSO with Keycloak and oidc-provider; needs micromamba and Maven
 	scripts/deps.sh services browser
 	scripts/services.sh
 	MADANG_TEST_SERVICES=1 $(call real-suite,services,-parallel 2 -exec '$(CURDIR)/scripts/isolated.sh')
@@ -583,6 +583,10 @@ testdata/mqttjs/node_modules/.done: testdata/mqttjs/package-lock.json
 testdata/webpush/node_modules/.done: testdata/webpush/package-lock.json
 	scripts/deps.sh services
 	cd $(@D)/.. && npm ci --no-audit --no-fund --loglevel=error
+	touch $@
+
+testdata/oidc/node_modules/.done: testdata/oidc/package-lock.json
+	cd $(@D)/.. && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error
 	touch $@
 
 testdata/hosts/node_modules/.done: testdata/hosts/package-lock.json
