@@ -43,6 +43,9 @@ func (a *API) identify(ctx huma.Context, next func(huma.Context)) {
 	} else {
 		id, err = a.caller(r, ctx.Operation().Metadata["nobody"] != nil)
 	}
+	if err != nil && ctx.Operation().OperationID == "logout" && calls.ProblemFrom(err).Code == problem.TokenExpired {
+		id, err = a.expiredCaller(r, err)
+	}
 	v := visitOf(ctx.Context())
 	v.noteSubject(err)
 	if v.isKnown = err == nil; v.isKnown {
@@ -130,6 +133,17 @@ func (a *API) caller(r *http.Request, nobody bool) (auth.Identity, error) {
 		return auth.Identity{}, nil
 	}
 	return a.bearer(r, headers)
+}
+
+// expiredCaller returns the identity of an expired token, with which an app can still stop its pushes. It returns
+// refusal if the token cannot do that.
+func (a *API) expiredCaller(r *http.Request, refusal error) (auth.Identity, error) {
+	_, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	id, err := a.cfg.Calls.Config().Auth.VerifyExpired(r.Context(), strings.TrimSpace(token))
+	if err != nil || r.Header.Get("Madang-As") != "" {
+		return auth.Identity{}, refusal
+	}
+	return id, nil
 }
 
 func (a *API) bearer(r *http.Request, headers []string) (auth.Identity, error) {

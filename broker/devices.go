@@ -7,6 +7,7 @@ import (
 
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/presence"
+	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/storage"
 )
@@ -79,7 +80,7 @@ func (b *Broker) connected(q *deviceQuestion) (out []calls.Connected) {
 	size := 0
 	for _, c := range b.clientsFor(q) {
 		x := c.describe()
-		if size += 256 + 6*(len(x.Device)+len(x.Login)); size > maxDeviceAnswer {
+		if size += 272 + 6*(len(x.Device)+len(x.Login)+len(x.LoginID)); size > maxDeviceAnswer {
 			break
 		}
 		out = append(out, x)
@@ -97,12 +98,16 @@ func (c *client) describe() calls.Connected {
 		protocol = "mqtt 3.1"
 	}
 	offset := c.b.clock.WallOffset()
-	login := c.Identity().TokenDevice
+	id := c.Identity()
+	login, loginID := id.TokenDevice, ""
+	if login == "" && id.TokenID != "" {
+		loginID = auth.LoginOf(id).ID
+	}
 	if login == c.Session.Client {
 		login = ""
 	}
 	return calls.Connected{
-		Login:  login,
+		Login: login, LoginID: loginID,
 		Device: c.Session.Client, Node: c.b.cfg.Node, Protocol: protocol, Transport: c.Conn.Transport(),
 		Address: c.Conn.RemoteAddr().Addr().String(), Since: c.since + offset, LastActive: c.LastRead.Load() + offset,
 	}

@@ -368,7 +368,7 @@ func (b *Broker) takeSession(c *client, pk *packets.Packet, expiry uint32) (pres
 		take.MayUsePlain, take.MaxPlainSessions = true, b.limits().PlainSessions
 	}
 	if b.cfg.Store.Level() >= 3 {
-		take.Login = new(auth.LoginOf(c.Identity()))
+		take.Login = auth.StoredLogin(c.Identity(), b.cfg.Store.Level())
 		take.Login.Token = "" // the connection can get another token
 	}
 	if c.will != nil && c.will.action.Live == nil {

@@ -26,6 +26,7 @@ type Push struct {
 	At       int64  `cbor:"3,keyasint"` // log time (ms) when it was set; written by Apply
 
 	Login *command.Login `cbor:"4,keyasint,omitempty"` // since level 3: the login that set it
+	Used  int64          `cbor:"5,keyasint,omitempty"` // since level 8: log time (ms) of a later login of its device
 }
 
 // PushOf has the tokens of one device.
@@ -107,6 +108,33 @@ func (t *tx) dropPush(c *command.DropPush) command.Result {
 	dead := Push{Provider: c.Provider, Token: c.Token}
 	t.deletePushesIf(c.Key, func(_ string, p *Push) bool { return p.At == c.At && p.isSame(&dead) })
 	return command.Result{}
+}
+
+// usePushes records that a device with push tokens has logged in.
+func (t *tx) usePushes(u *command.SeenUser) {
+	if u.Device == "" {
+		return
+	}
+	rec := t.readPushRecord(u.Key.NS, u.Key.User)
+	i := indexPush(rec, u.Device)
+	if i < 0 {
+		return
+	}
+	for j := range rec.Devices[i].Tokens {
+		p := &rec.Devices[i].Tokens[j]
+		p.Used = t.now
+		if p.Login != nil && p.Login.Signer != "" && u.Signer != "" {
+			p.Login.Signer = u.Signer
+		}
+	}
+	t.setPushes(u.Key.NS, u.Key.User, rec)
+}
+
+// PushUsesKnownSince returns the log time (ms) from which the store has recorded the uses of push tokens. It returns 0
+// below level 8.
+func (s *Store) PushUsesKnownSince() (at int64, err error) {
+	_, err = s.getRecord([]byte(keyLevel8Time), &at)
+	return at, err
 }
 
 func indexPush(rec pushRecord, device string) int {

@@ -23,6 +23,8 @@ const (
 	levelVersion = 1
 
 	keyLevel3Pos = keyMetaApplied + "3" // position of the newest entry from before level 3
+
+	keyLevel8Time = keyMetaApplied + "8" // log time at which the cluster reached level 8
 )
 
 // Level returns the level of the store. It never falls.
@@ -82,6 +84,9 @@ func (t *tx) raiseLevel(c *command.RaiseLevel) command.Result {
 	}
 	if t.level < 3 && c.Level >= 3 {
 		t.setUncached([]byte(keyLevel3Pos), encodeRecord(t.meta.Pos))
+	}
+	if t.level < 8 && c.Level >= 8 {
+		t.setUncached([]byte(keyLevel8Time), encodeRecord(t.now))
 	}
 	was := t.level
 	t.level = c.Level

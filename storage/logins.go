@@ -33,6 +33,8 @@ type Ending struct {
 	Spared   string   `cbor:"8,keyasint,omitempty"`
 	Password string   `cbor:"9,keyasint,omitempty"`
 	Merged   bool     `cbor:"10,keyasint,omitempty"` // replaces the oldest endings, and selects all tokens
+
+	Logins []string `cbor:"11,keyasint,omitempty"` // since level 8
 }
 
 // covers reports whether the ending selects a login, if that is older.
@@ -40,6 +42,8 @@ func (e *Ending) covers(l *command.Login) bool {
 	switch {
 	case e.Spared != "" && e.Spared == l.ID:
 		return false
+	case slices.Contains(e.Logins, l.ID):
+		return true
 	case e.Merged:
 		return l.Token != "" || l.External
 	case e.Devices:
@@ -65,7 +69,7 @@ func (e *Ending) isAfter(l *command.Login) bool {
 // selectsSame reports whether two endings select the same logins. The newer one then replaces the older one.
 func (e *Ending) selectsSame(o *Ending) bool {
 	return e.Device == o.Device && e.Token == o.Token && e.Devices == o.Devices && slices.Equal(e.Except, o.Except) &&
-		e.Spared == o.Spared && e.Password == o.Password
+		e.Spared == o.Spared && e.Password == o.Password && slices.Equal(e.Logins, o.Logins)
 }
 
 // HasEnded reports whether a login of the user has ended, or is suspended.
@@ -82,6 +86,15 @@ func (u *User) HasRevoked(l *command.Login) bool {
 	meant.SSO = nil // see command.SSOEnd
 	meant.Endings = slices.DeleteFunc(slices.Clone(u.Endings), func(e Ending) bool { return e.Password != "" || e.Merged })
 	return u.InactiveReason() != "" || meant.HasEnded(l)
+}
+
+// WithEndingsOfFile returns a copy of the user without the endings that have already removed the records of their
+// logins. The remaining ones come from a change of the users file.
+func (u *User) WithEndingsOfFile() *User {
+	out := *u
+	out.EndedAll, out.EndedAhead = 0, 0
+	out.Endings = slices.DeleteFunc(slices.Clone(u.Endings), func(e Ending) bool { return e.Password == "" })
+	return &out
 }
 
 // endingOfAll returns the ending of all logins but spared, which may be nil.
@@ -140,7 +153,7 @@ func (t *tx) nextLogouts(rec *userRecord) uint64 { return max(rec.Logouts, t.met
 func (t *tx) endLogins(c *command.Logout, rec *userRecord) command.Result {
 	e := Ending{
 		Device: c.Device, Token: c.Token, Devices: c.Devices, Except: c.Except, Spared: c.Spared, Password: c.Password,
-		Logouts: t.nextLogouts(rec), At: t.now, Until: t.now + min(max(c.Keep, 0), maxTTL),
+		Logouts: t.nextLogouts(rec), At: t.now, Until: t.now + min(max(c.Keep, 0), maxTTL), Logins: c.Logins,
 	}
 	kept := slices.DeleteFunc(slices.Clone(rec.Endings), func(old Ending) bool { return t.hasExpired(&old) || e.selectsSame(&old) })
 	switch {
@@ -164,8 +177,11 @@ func (t *tx) endLogins(c *command.Logout, rec *userRecord) command.Result {
 }
 
 // hasExpired reports whether an ending can be dropped. From level 3 on, the ending of a device stays, because a token of
-// another issuer may have any lifetime.
+// another issuer may have any lifetime. From level 8 on, that of a password stays, because it suspends push tokens.
 func (t *tx) hasExpired(e *Ending) bool {
+	if t.level >= 8 && e.Password != "" {
+		return false
+	}
 	return t.hasSurelyPassed(e.Until) && (t.level < 3 || e.Token != "" || e.Password != "")
 }
 

@@ -174,6 +174,22 @@ func TestEndingOfDeviceStays(t *testing.T) {
 	}
 }
 
+func TestEndingOfPasswordStaysFromLevel8(t *testing.T) {
+	for level, want := range map[int]bool{7: false, 8: true} {
+		l := newTestLog(t)
+		l.raise(level)
+		if since, err := l.s.PushUsesKnownSince(); err != nil || (since != 0) != want {
+			t.Errorf("level %d: uses are known since %d, %v", level, since, err)
+		}
+		l.done(&command.Logout{Key: someone("ann"), Password: "p", Keep: 1000})
+		l.now += 5000
+		l.done(&command.Logout{Key: someone("ann"), Device: "tablet", Keep: 1000})
+		if u, _ := l.s.User("chat", "ann"); u.WithEndingsOfFile().HasEnded(&command.Login{Password: "p"}) != want {
+			t.Errorf("level %d: the login has ended: %v", level, !want)
+		}
+	}
+}
+
 func TestThousandDevicesAreRemoved(t *testing.T) {
 	l, kept := newTestLog(t), deviceOf("fleet", "kept")
 	l.raise(3)

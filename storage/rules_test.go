@@ -100,7 +100,7 @@ var rulesOfLevels = map[string]string{
 	"endLogins":         "TestEndingsByLevel",
 	"endLoginsByChange": "TestEndingsByLevel",
 	"setPushes":         "TestPushTokenHasOneOwner",
-	"hasExpired":        "TestEndingOfDeviceStays",
+	"hasExpired":        "TestEndingOfPasswordStaysFromLevel8",
 	"willHasEnded":      "TestEndingsByLevel",
 
 	"roomDelete":      "TestLargeRoomIsDeletedInPagesFromLevel4",

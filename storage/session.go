@@ -427,7 +427,10 @@ func (t *tx) fireWill(c *command.FireWill) command.Result {
 	if rec.willDue(ended) > t.now {
 		return command.Result{Outcome: command.Conflict, Detail: "the will is not due"}
 	}
-	r := t.publishWill(c.Session, rec)
+	r := command.Result{Outcome: command.Forbidden, Detail: "the login is not valid"}
+	if !c.Discard {
+		r = t.publishWill(c.Session, rec)
+	}
 	rec.Will, rec.PlainWill = nil, nil
 	t.setSession(c.Session, rec)
 	if rec.EndedAt == 0 { // its node counts as lost, but may still have the connection

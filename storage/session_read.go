@@ -31,6 +31,8 @@ type Session struct {
 	WillDue   int64 // log time (ms) at which the will is published; valid with HasWill, while disconnected
 
 	LoginDevice string // device of the token with which it was last opened, "" = none
+
+	Login *command.Login // with which it was last opened, nil = unknown
 }
 
 // Session returns a stored session from a consistent snapshot, or nil for an unknown session.
@@ -102,7 +104,7 @@ func readSession(r pebble.Reader, id SessionID, b []byte) (*Session, error) {
 		Plain: rec.Plain, HasWill: rec.hasWill(),
 	}
 	if rec.Login != nil {
-		out.LoginDevice = rec.Login.Device
+		out.LoginDevice, out.Login = rec.Login.Device, rec.Login
 	}
 	if out.HasWill && ended != 0 {
 		out.WillDue = rec.willDue(ended)

@@ -73,6 +73,7 @@ func (t *tx) seeUsers(c *command.SeeUsers) command.Result {
 	for i := range c.Users {
 		if u := &c.Users[i]; t.serves(u.Key.NS) {
 			t.seeUser(u)
+			t.usePushes(u)
 		}
 	}
 	return command.Result{}

@@ -53,6 +53,9 @@ type Device struct {
 	Current bool     `json:"current,omitempty" doc:"this call came from the device"`
 
 	login string // the device for which its token was issued, if that has another name
+
+	usedBy []string // ids of the logins without a device that have connected under this name
+	setBy  []string // the same for those that have set its push tokens or keys
 }
 
 // DevicesInput are the params of devices.list.
@@ -175,7 +178,7 @@ func (s *Service) devicesOf(
 		}
 		*d = Device{
 			Device: x.Device, Connected: true, Node: x.Node, Protocol: x.Protocol, Transport: x.Transport, Address: x.Address,
-			Since: x.Since, LastActive: x.LastActive, login: x.Login,
+			Since: x.Since, LastActive: x.LastActive, login: x.Login, usedBy: append(d.usedBy, x.LoginID),
 		}
 	}
 	sessions, err := s.cfg.Store.SessionsOf(ns, user, maxDevices)
@@ -184,7 +187,7 @@ func (s *Service) devicesOf(
 	}
 	for _, session := range sessions {
 		d := of(session.ID.Client)
-		d.Stored = true
+		d.Stored, d.usedBy = true, append(d.usedBy, idWithoutDevice(session.Login))
 		if !d.Connected {
 			d.LastActive = session.EndedAt
 			if session.LoginDevice != d.Device {
@@ -206,7 +209,7 @@ func (s *Service) devicesOf(
 			if own {
 				push.Token = t.Token
 			}
-			d.Push = append(d.Push, push)
+			d.Push, d.setBy = append(d.Push, push), append(d.setBy, idWithoutDevice(t.Login))
 		}
 	}
 	keys, err := s.cfg.Store.DeviceKeys(storage.UserKey{NS: ns, User: user})
@@ -214,7 +217,8 @@ func (s *Service) devicesOf(
 		return nil, nil, err
 	}
 	for _, k := range keys {
-		of(k.Device).Keys = true
+		d := of(k.Device)
+		d.Keys, d.setBy = true, append(d.setBy, idWithoutDevice(k.Login))
 	}
 	renewals, err := ValidRenewals(s.cfg.Store, ns, user)
 	if err != nil {
@@ -263,6 +267,7 @@ func (s *Service) KickDevices(ctx context.Context, id auth.Identity, in KickInpu
 	closing := s.shared.Online.Disconnect(ctx, id.Namespace, user, device, except)
 	tokensStay := false
 	for _, cmd := range s.logoutsOf(id, &in, &out, login) {
+		cmd.Logins = s.loginsOfDevice(id, all, cmd.Device)
 		if _, err := s.calls.Write(ctx, cmd); err != nil {
 			tokensStay = calls.ProblemFrom(err).Code == problem.Limit
 			if tokensStay {
@@ -347,11 +352,13 @@ func (s *Service) SetPush(ctx context.Context, id auth.Identity, in PushInput) (
 	if err != nil {
 		return PushSet{}, err
 	}
-	_, err = s.calls.Write(ctx, &command.SetPush{
+	cmd := &command.SetPush{
 		Session: storage.SessionID{NS: id.Namespace, User: id.User, Client: in.Device}, Provider: in.Provider, Token: token,
-		Login: s.calls.LoginOf(id),
-	})
-	if err != nil {
+	}
+	if level := s.calls.Level(); level >= 3 {
+		cmd.Login = auth.StoredLogin(id, level)
+	}
+	if _, err = s.calls.Write(ctx, cmd); err != nil {
 		return PushSet{}, err
 	}
 	s.awaitPush(ctx, id.Namespace, &in)

@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // groupByLogin merges each client id into the device for which its token was issued, and returns the devices in byte order.
@@ -36,4 +39,29 @@ func (d *Device) merge(client *Device) {
 	if client.Device != d.Device && len(d.Clients) < maxClients {
 		d.Clients = append(d.Clients, client.Device)
 	}
+}
+
+// idWithoutDevice returns the id of a login that names no device, and otherwise "". l may be nil.
+func idWithoutDevice(l *command.Login) string {
+	if l == nil || l.Device != "" {
+		return ""
+	}
+	return l.ID
+}
+
+// loginsOfDevice returns the ids of the logins that a device has used without naming it, so that they are revoked with
+// it. The caller's own login is among them only if the device has connected with it, since a login can also set the
+// push token or the keys of another device.
+func (s *Service) loginsOfDevice(caller auth.Identity, all []*Device, device string) (ids []string) {
+	i := slices.IndexFunc(all, func(d *Device) bool { return d.Device == device })
+	if i < 0 || s.calls.Level() < 8 {
+		return nil
+	}
+	own := auth.LoginOf(caller).ID
+	for _, id := range slices.Concat(all[i].usedBy, all[i].setBy) {
+		if id != "" && !slices.Contains(ids, id) && (id != own || slices.Contains(all[i].usedBy, id)) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }

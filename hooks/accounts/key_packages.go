@@ -132,9 +132,12 @@ func (s *Service) ClaimKeys(ctx context.Context, id auth.Identity, in KeysClaimI
 		return KeysClaimed{}, err
 	}
 	out := KeysClaimed{User: in.User, Devices: make([]ClaimedPackage, len(devices))}
+	isLockedOut := in.User != id.User && s.cfg.Auth.IsLockedOut(id.Namespace, in.User)
 	for i, d := range devices {
 		device := storage.SessionID{NS: id.Namespace, User: in.User, Client: d.Device}
-		if out.Devices[i], err = s.claimPackage(ctx, device); err != nil {
+		if isLockedOut {
+			out.Devices[i].Device = d.Device
+		} else if out.Devices[i], err = s.claimPackage(ctx, device); err != nil {
 			return KeysClaimed{}, err
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/madang-chat/madang/hooks"
@@ -127,6 +128,8 @@ func (s *Service) Logout(ctx context.Context, id auth.Identity, in LogoutInput) 
 	switch {
 	case in.User == id.User && id.Service:
 		return LoggedOut{}, problem.New(problem.Unsupported, "A service key cannot log out; remove it from auth.service_keys_file, or name a user.")
+	case id.Expired(clock.Now()) && (in.All || in.User != id.User):
+		return LoggedOut{}, errExpiredLogout()
 	case in.User != id.User && !id.Admin:
 		return LoggedOut{}, problem.New(problem.Forbidden, "Only admins may log out other users.")
 	case in.All && hooks.IsMailedLogin(id):
@@ -147,7 +150,14 @@ func (s *Service) Logout(ctx context.Context, id auth.Identity, in LogoutInput) 
 	switch {
 	case in.All:
 	case in.Device != "":
-		cmd.Keep = s.cfg.Auth.TokenLife().Milliseconds()
+		if err := s.checkExpiredLogout(id, in.Device); err != nil {
+			return LoggedOut{}, err
+		}
+		all, _, err := s.devicesOf(ctx, id.Namespace, in.User, false)
+		if err != nil {
+			return LoggedOut{}, s.calls.StoreError(err)
+		}
+		cmd.Keep, cmd.Logins = s.cfg.Auth.TokenLife().Milliseconds(), s.loginsOfDevice(id, all, in.Device)
 	case id.Visitor:
 		cmd.Device, cmd.Keep = id.TokenDevice, auth.VisitorTTL.Milliseconds()
 	case id.TokenDevice != "":
@@ -161,6 +171,33 @@ func (s *Service) Logout(ctx context.Context, id auth.Identity, in LogoutInput) 
 		return LoggedOut{}, err
 	}
 	return LoggedOut{User: in.User, Device: cmd.Device, All: in.All}, nil
+}
+
+// checkExpiredLogout limits the devices that an expired token can log out: its own or, if it names none, one with a
+// push token that no newer token of an issuer has set. Somebody who finds an old token must not log out the others.
+func (s *Service) checkExpiredLogout(id auth.Identity, device string) error {
+	if !id.Expired(clock.Now()) || id.TokenDevice == device {
+		return nil
+	}
+	pushes, err := s.cfg.Store.PushDevices(id.Namespace, id.User)
+	if err != nil {
+		return s.calls.StoreError(err)
+	}
+	own := auth.LoginOf(id)
+	isOwn := func(p storage.Push) bool {
+		l := cmp.Or(p.Login, &own)
+		return l.ID == own.ID || (own.External && l.External && l.Issued <= own.Issued)
+	}
+	for _, d := range pushes {
+		if d.Device == device && id.TokenDevice == "" && slices.ContainsFunc(d.Tokens, isOwn) {
+			return nil
+		}
+	}
+	return errExpiredLogout()
+}
+
+func errExpiredLogout() error {
+	return problem.New(problem.TokenExpired, "The token has expired, so it can only log out its own device; get a new one.")
 }
 
 // RegisterTokenInput are the fields of RegisterToken.

@@ -77,6 +77,8 @@ type Config struct {
 	Desks            hooks.Desks // namespaces that have visitors
 	BackOff          bool        // slow down password guessing; off in --dev
 
+	Uses Uses // nil = push tokens do not expire
+
 	Placement func(ns string) storage.Placement // nil = all namespaces are served
 
 	// AwaitCleared waits until this node's memory has nothing of a namespace's former owner. It returns false if that

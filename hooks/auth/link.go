@@ -173,7 +173,9 @@ func (l *linkClaims) mayHaveEnded(u *storage.User) bool {
 		if e.Logouts <= l.Logouts {
 			continue
 		}
-		if known++; e.Token != "" && l.TokenID != "" && l.TokenDevice == "" {
+		known++
+		isOfToken := e.Token != "" || (len(e.Logins) > 0 && l.LoginID == "")
+		if isOfToken && l.TokenID != "" && l.TokenDevice == "" {
 			return true
 		}
 	}

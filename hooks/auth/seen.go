@@ -47,6 +47,7 @@ func (c *Chain) record(ctx context.Context, id Identity, wait bool) Identity {
 	if id.Claims != nil {
 		claims, id.Claims = command.Claims(*id.Claims), nil
 	}
+	c.recordPushUse(&id)
 	if c.seen == nil || id.Guest || id.Visitor || id.Service || c.cfg.Level() < 3 {
 		return id
 	}

@@ -31,6 +31,7 @@ type token struct {
 	signature []byte
 	secret    uint16 // set by Chain.verify; see Identity.TokenSecret
 	signer    string // set by Chain.verify; see Identity.Signer
+	isByFile  bool   // set by Chain.verify; see Identity.IsByKeyFile
 	decoded   claims // of payload; nil = not yet
 }
 

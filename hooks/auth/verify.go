@@ -31,7 +31,7 @@ func (c *Chain) verify(ctx context.Context, s string) (t token, byBroker bool, r
 	loaded := c.files.Load()
 	for i := range loaded.keys[t.alg] {
 		if t.verifiedBy(loaded.keys[t.alg][i : i+1]) {
-			t.signer = loaded.signers[t.alg][i]
+			t.signer, t.isByFile = loaded.signers[t.alg][i], true
 			return t, false, nil
 		}
 	}
@@ -103,7 +103,7 @@ func (c *Chain) identify(t token, byBroker bool) (Identity, error) {
 	}
 	id.TokenSecret = t.secret
 	if !id.Guest {
-		id.TokenID, id.Signer = tokenID(t.signed), t.signer
+		id.TokenID, id.Signer, id.IsByKeyFile = tokenID(t.signed), t.signer, t.isByFile
 	}
 	return c.begin(id)
 }

@@ -15,6 +15,7 @@ import (
 type Tokens interface {
 	Guest() (auth.Identity, error)
 	VerifyToken(ctx context.Context, token string) (auth.Identity, error)
+	VerifyExpired(ctx context.Context, token string) (auth.Identity, error)
 	Recheck(id auth.Identity) (auth.Identity, error)
 	As(id auth.Identity, login string) (auth.Identity, error)
 	Taken(ns, user string) bool

@@ -41,6 +41,8 @@ type Connected struct {
 	Since      int64  `json:"since"`           // ms since the epoch
 	LastActive int64  `json:"last_active"`     // ms since the epoch
 	Login      string `json:"login,omitempty"` // device of its token, if that has another name
+
+	LoginID string `json:"login_id,omitempty"` // of its token, if that names no device
 }
 
 // UserPresence is the online status of a user.

@@ -39,6 +39,7 @@ type Identity struct {
 	LoginID     string    // the same for all tokens that follow from one check of a password
 	Password    string    // fingerprint of the user's hash in the users file at the login, "" = none
 	Signer      string    // fingerprint of the key of auth.jwt that verified the token, "" = none
+	IsByKeyFile bool      // that key is in a file, and not in the issuer's key set
 	Logouts     uint64    // number of the user's logouts when the identity was established
 	Source      Source
 

@@ -165,6 +165,10 @@ func (p pushCalls) sendToAll(ctx context.Context, nodeSlots chan struct{}, token
 }
 
 func (p pushCalls) sendToOne(ctx context.Context, nodeSlots chan struct{}, t storage.Push, note *provider.Note) provider.Answer {
+	if !p.mayPush(note.Namespace, note.User, &t) {
+		const why = "the login that set the token is not valid, or the token was not used for 90 days; set it again"
+		return provider.Answer{Status: provider.Skipped, Reason: why}
+	}
 	to := p.Settings().Providers.Find(note.Namespace, t.Provider)
 	if to == nil {
 		return provider.Answer{Status: provider.Skipped, Reason: "the provider is not configured for this namespace; see push in the configuration"}

@@ -32,6 +32,8 @@ type ServiceConfig struct {
 	Store  ServiceStore
 	Log    command.Log
 	Logger *slog.Logger
+
+	MayPush func(ns, user string, token *storage.Push) bool // see auth.Chain.MayPush
 }
 
 // Settings are the part of the configuration that a reload replaces.
@@ -45,6 +47,7 @@ type Settings struct {
 type Service struct {
 	store    ServiceStore
 	commands command.Log
+	mayPush  func(ns, user string, token *storage.Push) bool
 	log      *slog.Logger
 	settings atomic.Pointer[Settings]
 	results  *prometheus.CounterVec
@@ -67,7 +70,7 @@ const warningPause = time.Minute
 // NewService returns a service with its first settings.
 func NewService(c ServiceConfig, first *Settings) *Service {
 	s := &Service{
-		store: c.Store, commands: c.Log, log: c.Logger.With("component", "push"),
+		store: c.Store, commands: c.Log, mayPush: c.MayPush, log: c.Logger.With("component", "push"),
 		results: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "madang_push_total", Help: "Attempts to send a push, by provider and result.",
 		}, []string{"provider", "result"}),

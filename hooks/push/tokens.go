@@ -24,7 +24,7 @@ func (s *Sender) appendDrafts(drafts []draft, k storage.RoomKey, user string, j 
 		for i := range d.Tokens {
 			token := &d.Tokens[i]
 			p := providers.Find(k.NS, token.Provider)
-			if p == nil || isClear && !takesClears(p) || s.suspended.has(k.NS, token) {
+			if p == nil || (isClear && !takesClears(p)) || !s.mayUse(k.NS, user, token) {
 				continue
 			}
 			j.key = target{isClear: isClear, room: k, user: user, provider: token.Provider, device: d.Device}.key()
@@ -32,6 +32,11 @@ func (s *Sender) appendDrafts(drafts []draft, k storage.RoomKey, user string, j 
 		}
 	}
 	return drafts
+}
+
+// mayUse reports whether a token's login is valid, and its service has not refused it.
+func (s *Sender) mayUse(ns, user string, token *storage.Push) bool {
+	return !s.suspended.has(ns, token) && s.cfg.Service.mayPush(ns, user, token)
 }
 
 // takesClears is false for Web Push, because browsers end a subscription whose pushes show nothing.
@@ -46,7 +51,8 @@ func (s *Sender) currentToken(to *target) *storage.Push {
 	devices, _ := s.cfg.Store.PushDevices(to.room.NS, to.user)
 	for _, d := range devices {
 		for i := range d.Tokens {
-			if token := &d.Tokens[i]; d.Device == to.device && token.Provider == to.provider && !s.suspended.has(to.room.NS, token) {
+			token := &d.Tokens[i]
+			if d.Device == to.device && token.Provider == to.provider && s.mayUse(to.room.NS, to.user, token) {
 				return token
 			}
 		}

@@ -44,7 +44,7 @@ func (v *Visitors) getsPushes(ns, user string) (bool, error) {
 	devices, err := v.Store.PushDevices(ns, user)
 	for _, d := range devices {
 		for _, token := range d.Tokens {
-			if v.Notifies(deskRoomOf(ns), token.Provider) {
+			if v.Notifies(deskRoomOf(ns), token.Provider) && v.MayPush(ns, user, &token) {
 				return true, nil
 			}
 		}

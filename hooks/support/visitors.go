@@ -36,6 +36,7 @@ type Visitors struct {
 
 	// Notifies reports whether a message in a room reaches the push tokens of a provider, by the node or by a webhook.
 	Notifies func(k storage.RoomKey, provider string) bool
+	MayPush  func(ns, user string, token *storage.Push) bool // see auth.Chain.MayPush
 
 	tickets ticketSummaries
 }

@@ -112,6 +112,9 @@ func (r *Reminders) waitingAmong(room *storage.Room, due span, users []string) (
 
 // newestNotice returns the newest of the candidates that notifies a member, or nil.
 func (r *Reminders) newestNotice(room *storage.Room, m waitingMember, candidates []push.Candidate) *push.Notice {
+	if r.IsLockedOut(room.Key.NS, m.user) {
+		return nil
+	}
 	tries := 0
 	for _, c := range slices.Backward(candidates) {
 		if c.Seq < m.from || tries == maxTries {

@@ -36,6 +36,8 @@ type Reminders struct {
 	Repeat    time.Duration // A message that is this much newer than the reminded one reminds again; 0 = never.
 	WantsRoom func(ns, room string) bool
 
+	IsLockedOut func(ns, user string) bool // see auth.Chain.IsLockedOut
+
 	Store    *storage.Store
 	Follower *feed.Follower
 	Push     *push.Sender
@@ -128,7 +130,7 @@ func (r *Reminders) Data(ctx context.Context, it *storage.FeedItem) ([]byte, err
 // lastNotice returns the newest message that notifies a user, or nil unless one that is due is still unread. The
 // entries up to planned are due.
 func (r *Reminders) lastNotice(room *storage.Room, user string, planned uint64) *push.Notice {
-	if room == nil || !r.WantsRoom(room.Key.NS, room.Key.Room) {
+	if room == nil || !r.WantsRoom(room.Key.NS, room.Key.Room) || r.IsLockedOut(room.Key.NS, user) {
 		return nil
 	}
 	due := r.Push.FindNotice(room, user, 1, planned, math.MaxInt64)

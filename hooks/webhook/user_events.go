@@ -43,6 +43,9 @@ type UserEventsConfig struct {
 
 	// IsPushed reports whether the node itself notifies the tokens of a provider. message.offline leaves them out.
 	IsPushed func(ns, provider string) bool
+	// MayPush and IsLockedOut are those of auth.Chain.
+	MayPush     func(ns, user string, token *storage.Push) bool
+	IsLockedOut func(ns, user string) bool
 	// EmailOf returns the address that a visitor has left in a conversation, or "".
 	EmailOf func(k storage.RoomKey, user string) (string, error)
 }
@@ -328,7 +331,7 @@ func (p *UserEvents) notifyOffline(k storage.RoomKey, user string, e *storage.En
 // devices. It returns nil if the event is no longer due.
 func (p *UserEvents) offlineData(k storage.RoomKey, user string, seq uint64) []byte {
 	e := feed.ReadableMessage(p.cfg.Store, k, seq)
-	if e == nil || !p.awaits(k, user, e) {
+	if e == nil || !p.awaits(k, user, e) || p.cfg.IsLockedOut(k.NS, user) {
 		return nil
 	}
 	m, err := current.Read(p.cfg.Store, nil, k, e)
@@ -347,7 +350,7 @@ func (p *UserEvents) offlineData(k storage.RoomKey, user string, seq uint64) []b
 	}
 	for i := range pushes {
 		for _, t := range pushes[i].Tokens {
-			if !p.cfg.IsPushed(k.NS, t.Provider) {
+			if !p.cfg.IsPushed(k.NS, t.Provider) && p.cfg.MayPush(k.NS, user, &t) {
 				devices = append(devices, device{pushes[i].Device, t.Provider, t.Token})
 			}
 		}

@@ -321,6 +321,7 @@ func (a *App) Start() {
 		},
 		PlainRetention: leader.Retention{Age: a.cfg.Limits.PlainLogAge, Bytes: uint64(a.cfg.Limits.PlainLogBytes)},
 		Dedupe:         a.dedupe,
+		IsLoginValid:   a.auth.IsLoginValid,
 	}
 	if a.auth.GuestsAdmitted() { // They read those rooms already.
 		duties.OldGuests = command.GuestRead

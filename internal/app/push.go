@@ -18,7 +18,9 @@ func (a *App) openPush() error {
 	if err != nil {
 		return err
 	}
-	a.push = push.NewService(push.ServiceConfig{Store: a.store, Log: a.commands(), Logger: a.log}, settings)
+	a.push = push.NewService(push.ServiceConfig{
+		Store: a.store, Log: a.commands(), Logger: a.log, MayPush: a.auth.MayPush,
+	}, settings)
 	a.metrics.MustRegister(a.push.Collector())
 	a.onStop("push", func(context.Context) error { a.push.Settings().Providers.Close(); return nil })
 	return nil

@@ -68,7 +68,7 @@ func (a *App) openRules(o *Options) error {
 		LoginTTL: c.Auth.LoginTTL, GuestTTL: c.Auth.GuestTTL,
 		RenewalTTL: c.Auth.RenewalTTL, Hook: a.custom.Login, Remote: remote, RemoteAdmins: c.Auth.HTTP.Superuser, Log: a.logOfCalls(log),
 		JWT: jwt, SSOIssuer: c.Auth.OIDC.Issuer, AwaitCleared: a.awaitCleared, MayAwaitRestore: a.mayAwaitRestore,
-		SSORequired: claimValues(c.Auth.OIDC.RequiredClaims), CatchUp: a.awaitLog, Behind: a.behind,
+		SSORequired: claimValues(c.Auth.OIDC.RequiredClaims), CatchUp: a.awaitLog, Behind: a.behind, Uses: a.store,
 		Logger: a.log, WeakHashes: o.WeakHashes,
 	})
 	if err != nil {

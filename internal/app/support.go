@@ -56,7 +56,7 @@ func (a *App) visitorRows() []*calls.Call {
 	v := &support.Visitors{
 		Accounts: a.accounts,
 		Desks:    func() []support.Desk { return *a.desks.Load() }, ClusterKey: a.hashKey,
-		Calls: a.calls, Store: a.store,
+		Calls: a.calls, Store: a.store, MayPush: a.auth.MayPush,
 		Online: online{a}, Token: a.auth.VisitorToken, Barrier: a.barrier, Arrivals: a.quotas.arrivals,
 		MaxTickets: func() int { return a.limits().Tickets }, Files: a.cfg.Files.Enabled, CheckNamespace: a.auth.CheckNamespace, HasMail: a.hasMail,
 	}

@@ -17,6 +17,7 @@ func (a *App) openWebhooks() error {
 	a.webhooks = webhook.New(webhook.Config{Store: a.store, Follower: a.follower, Logger: a.log, Program: a.custom.Event})
 	a.people = webhook.NewUserEvents(webhook.UserEventsConfig{
 		Hooks: a.webhooks, Store: a.store, Leader: a.node, Grace: a.cfg.Rooms.Grace, EmailOf: a.visitorEmail,
+		MayPush: a.auth.MayPush, IsLockedOut: a.auth.IsLockedOut,
 		IsPushed: func(ns, provider string) bool { return a.pushSender.Serves(ns, provider) },
 	})
 	a.before = beforesend.New(a.store, a.log)
@@ -59,7 +60,8 @@ func (a *App) webhooksOf(c *config.Config) (out []webhook.Hook) {
 		if w.Reminds() {
 			hook.Reminders = &unread.Reminders{
 				Hook: w.Name, After: w.UnreadAfter, Repeat: w.UnreadRepeat, WantsRoom: hook.Filter.WantsRoom,
-				Store: a.store, Follower: a.follower, Push: a.pushSender, Logger: a.log.With("component", "webhooks"),
+				IsLockedOut: a.auth.IsLockedOut,
+				Store:       a.store, Follower: a.follower, Push: a.pushSender, Logger: a.log.With("component", "webhooks"),
 			}
 		}
 		out = append(out, hook)

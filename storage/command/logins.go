@@ -12,14 +12,22 @@ type Login struct {
 	Logouts  uint64 `cbor:"6,keyasint,omitempty"` // number of the user's endings before the login
 	External bool   `cbor:"7,keyasint,omitempty"` // another issuer made the token, so Issued counts instead of Logouts
 	Issued   int64  `cbor:"8,keyasint,omitempty"` // seconds since the epoch
+
+	// Since level 8. Apply ignores them; with them a node checks the login against its configuration.
+	Method string `cbor:"9,keyasint,omitempty"`  // of the authentication
+	Signer string `cbor:"10,keyasint,omitempty"` // fingerprint of the key in a file of auth.jwt that verified the token
+	Key    string `cbor:"11,keyasint,omitempty"` // name of the service key, as "svc~name"
 }
 
 // sinceLogin returns the first level at which a command may carry l.
 func sinceLogin(l *Login) int {
-	if l != nil {
-		return 3
+	switch {
+	case l == nil:
+		return 1
+	case l.Method != "" || l.Signer != "" || l.Key != "":
+		return 8
 	}
-	return 1
+	return 3
 }
 
 // Logout ends logins of a user, with everything that depends on them. One of All, Device, Token, Devices and Password
@@ -37,9 +45,14 @@ type Logout struct {
 	Except   []string `cbor:"7,keyasint,omitempty"` // devices
 	Spared   string   `cbor:"8,keyasint,omitempty"` // id of a login
 	Password string   `cbor:"9,keyasint,omitempty"` // fingerprint of a hash that has left the users file
+
+	Logins []string `cbor:"10,keyasint,omitempty"` // since level 8, with Device: ids of its logins that name no device
 }
 
 func (c *Logout) fieldsSince() int {
+	if c.Logins != nil {
+		return 8
+	}
 	if c.Devices || c.Except != nil || c.Spared != "" || c.Password != "" {
 		return 3
 	}

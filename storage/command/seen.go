@@ -16,12 +16,23 @@ type SeenUser struct {
 	Key    UserKey `cbor:"1,keyasint"`
 	Claims Claims  `cbor:"2,keyasint"`
 	Fold   string  `cbor:"3,keyasint,omitempty"` // Claims.Name in lower case, for searches
+
+	// Since level 8.
+	Device string `cbor:"4,keyasint,omitempty"` // whose push tokens the login keeps from expiring; "" = none
+	Signer string `cbor:"5,keyasint,omitempty"` // replaces Login.Signer of these tokens, after a rotation of the key
 }
 
 // SeeUsers records first logins and changed claims. It skips deleted and disabled users, and claims that are older than the
 // stored ones.
 type SeeUsers struct {
 	Users []SeenUser `cbor:"1,keyasint"`
+}
+
+func (c *SeeUsers) fieldsSince() int {
+	if slices.ContainsFunc(c.Users, func(u SeenUser) bool { return u.Device != "" || u.Signer != "" }) {
+		return 8
+	}
+	return 1
 }
 
 func (c *SeeUsers) valid() bool {

@@ -24,6 +24,9 @@ type Take struct {
 }
 
 func (c *Take) fieldsSince() int {
+	if since := sinceLogin(c.Login); since >= 8 {
+		return since
+	}
 	if c.Will != nil && c.Will.fieldsSince() >= 7 {
 		return c.Will.fieldsSince()
 	}
@@ -156,6 +159,14 @@ func (c *Expire) valid() bool { return validSession(c.Session) }
 type FireWill struct {
 	Session SessionID `cbor:"1,keyasint"`
 	Epoch   uint64    `cbor:"2,keyasint"`
+	Discard bool      `cbor:"3,keyasint,omitempty"` // since level 8: the leader's configuration rejects the will's login
+}
+
+func (c *FireWill) fieldsSince() int {
+	if c.Discard {
+		return 8
+	}
+	return 1
 }
 
 func (c *FireWill) valid() bool { return validSession(c.Session) }

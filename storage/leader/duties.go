@@ -38,6 +38,9 @@ type Duties struct {
 	Logger    *slog.Logger
 	Every     time.Duration // between passes over rooms and sessions; 0 = one minute
 
+	// IsLoginValid reports whether the configuration still accepts the login that has stored a will. It may be nil.
+	IsLoginValid func(ns, user string, l *command.Login) bool
+
 	wills, sessions schedule[storage.SessionID]
 	trims, expiries schedule[storage.RoomKey]
 	dedupe          dedupe // for which trims was filled

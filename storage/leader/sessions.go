@@ -2,6 +2,7 @@ package leader
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"github.com/madang-chat/madang/storage"
@@ -55,7 +56,11 @@ func (d *Duties) publishWills(ctx context.Context) time.Duration {
 }
 
 func (d *Duties) publishWill(ctx context.Context, s *storage.Session) (command.Result, error) {
-	r, ok := d.propose(ctx, &command.FireWill{Session: s.ID, Epoch: s.Epoch})
+	fire := &command.FireWill{Session: s.ID, Epoch: s.Epoch}
+	if d.IsLoginValid != nil && d.Store.Level() >= 8 {
+		fire.Discard = !d.IsLoginValid(s.ID.NS, strings.TrimPrefix(s.ID.User, command.PlainUser), s.Login)
+	}
+	r, ok := d.propose(ctx, fire)
 	if !ok {
 		return r, errInterrupted
 	}

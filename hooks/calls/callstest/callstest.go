@@ -284,6 +284,14 @@ func (t *Tokens) Taken(_, user string) bool { return user == "admin" }
 // Imitates reports whether user looks like the user admin.
 func (t *Tokens) Imitates(_, user string) bool { return text.SameID(user, "admin") }
 
+// VerifyExpired refuses every token.
+func (t *Tokens) VerifyExpired(context.Context, string) (auth.Identity, error) {
+	return auth.Identity{}, &auth.Refusal{Code: auth.CodeTokenExpired}
+}
+
+// IsLockedOut reports false.
+func (t *Tokens) IsLockedOut(string, string) bool { return false }
+
 // TokenLife returns one hour.
 func (t *Tokens) TokenLife() time.Duration { return time.Hour }
 

@@ -16,7 +16,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/push/pushtest"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -40,6 +42,8 @@ const (
 	session            column = "a stored session under another client id"
 	pushToken          column = "the push token"
 	otherPushToken     column = "a push token under another device name"
+	push               column = "a push with the next message"
+	keyPackage         column = "a key package"
 	keys               column = "the published keys"
 	will               column = "the will of a connection"
 	waitingWill        column = "a will that waits for its delay"
@@ -52,13 +56,15 @@ type loginKind int
 const (
 	byRegistration loginKind = iota
 	byFile
+	byFileOfTenant // in a namespace of its own
 	byRegistrationWithoutDevice
 	byIssuer
 	byKeySet
+	byHook
 	byServiceKey
 )
 
-func (k loginKind) lacksDevice() bool { return k > byFile }
+func (k loginKind) lacksDevice() bool { return k > byFileOfTenant }
 
 func (k loginKind) isService() bool { return k == byServiceKey }
 
@@ -90,16 +96,24 @@ var columns = []struct {
 	{name: poll, goesOn: func(v *victim) bool { return v.polled.Load() }},
 	{name: links, goesOn: (*victim).hasLinks},
 	{name: session, goesOn: func(v *victim) bool {
-		has, err := v.second.Store().HasSession(chat.SessionID(v.user, "asleep"))
+		has, err := v.second.Store().HasSession(storage.SessionID{NS: v.ns, User: v.user, Client: "asleep"})
 		v.must(err)
 		return has
 	}},
 	{name: pushToken, lacks: loginKind.isService, goesOn: func(v *victim) bool { return v.hasPush("phone") }},
 	{name: otherPushToken, lacks: loginKind.isService, goesOn: func(v *victim) bool { return v.hasPush("watch") }},
 	{name: keys, lacks: loginKind.isService, goesOn: func(v *victim) bool {
-		all, err := v.second.Store().DeviceKeys(storage.UserKey{NS: "chat", User: v.user})
+		all, err := v.second.Store().DeviceKeys(storage.UserKey{NS: v.ns, User: v.user})
 		v.must(err)
 		return len(all) > 0
+	}},
+	{name: keyPackage, lacks: loginKind.isService, goesOn: func(v *victim) bool {
+		r := chat.Request(v.t, v.second, v.admin, "POST /users/"+v.user+"/keys/claim", "{}", "Madang-As: operator")
+		return strings.Contains(r.Body, "one-time key")
+	}},
+	{name: push, lacks: loginKind.isService, isLate: true, goesOn: func(v *victim) bool {
+		hasText := func(p pushtest.Push) bool { return strings.Contains(string(p.Raw), "afterwards") }
+		return slices.ContainsFunc(v.service.Pushes(v.user), hasText)
 	}},
 	{name: will, isLate: true, goesOn: func(v *victim) bool { return v.hasSaid("will of v") }},
 	{name: waitingWill, isLate: true, goesOn: func(v *victim) bool { return v.hasSaid("will of asleep") }},
@@ -170,13 +184,26 @@ type world struct {
 	nodes          []*testcluster.Node
 	acting, second *testcluster.Node
 	issuer         *keySetIssuer
+	service        *pushtest.WebPush
+}
+
+// hookUsers is a login hook that accepts the users whose names end with .hook.
+type hookUsers struct{}
+
+func (hookUsers) CheckLogin(_ context.Context, l hooks.Login) (*hooks.Account, error) {
+	if strings.HasSuffix(l.User, ".hook") {
+		return &hooks.Account{}, nil
+	}
+	return nil, nil
 }
 
 func newWorld(t *testing.T) *world {
-	w := &world{files: newFiles(t), issuer: newKeySetIssuer(t)}
+	w := &world{files: newFiles(t), issuer: newKeySetIssuer(t), service: pushtest.NewWebPush(t)}
 	w.setUser("operator", "pw")
 	issuer := []string{"auth.jwt.jwks_url=" + w.issuer.url, "auth.jwt.audience=chat", "auth.jwt.roles_claim=roles"}
-	c := testcluster.StartCluster(t, 3, 0, w.options(issuer...))
+	o := w.options(append(w.service.Set(), issuer...)...)
+	o.Hooks = []any{hookUsers{}}
+	c := testcluster.StartCluster(t, 3, 0, o)
 	w.nodes, w.acting, w.second = c.Nodes, c.Followers()[0], c.Followers()[1]
 	return w
 }
@@ -208,7 +235,8 @@ type login struct{ Token, Renewal string }
 // victim is a user with a private room of their own, and with a login that has everything in columns.
 type victim struct {
 	*world
-	user, room       string
+	ns, user, room   string
+	admin            string // a service key of ns with the scope admin
 	token, renewal   string // of the device phone
 	other            string // token of the device laptop
 	byToken          []*mqtttest.Client
@@ -219,31 +247,33 @@ type victim struct {
 }
 
 func (w *world) newVictim(name string, kind loginKind) *victim {
-	v := &victim{world: w, user: name, room: name}
+	if kind == byHook {
+		name += ".hook"
+	}
+	v := &victim{world: w, ns: "chat", user: name, room: name, admin: w.admin}
 	v.logInAs(kind)
 	v.call(v.admin, "POST /rooms", `{"room":"`+v.room+`","kind":"private"}`)
 	if !kind.isService() {
 		v.call(v.admin, "POST /rooms/{user}/invite", `{"user":"{user}"}`)
 		v.call(v.token, "PUT /me/devices/phone/keys", `{"keys":1}`)
-		for _, device := range []string{"phone", "watch"} {
-			v.call(v.token, "PUT /me/devices/"+device+"/push", `{"provider":"fcm","token":"{user}-`+device+`"}`)
-		}
+		v.call(v.token, "POST /me/devices/phone/keys/packages", `{"packages":["one-time key"]}`)
+		v.setPushTokens(v.token)
 	}
 	v.getLinks()
 	sim.Settle()
 	dial := func(as mqtttest.Flavour, client string, keep bool, delay time.Duration) *mqtttest.Client {
-		last := mqtttest.Message(chat.SendTopic(v.room), "will of "+client, 1)
+		last := mqtttest.Message(v.ns+"/rooms/"+v.room+"/send", "will of "+client, 1)
 		last.Properties.WillDelayInterval = uint32(delay / time.Second)
 		return mqtttest.Dial(v.t, v.second.At(), mqtttest.Options{Flavour: as, User: "-", Password: v.token, ClientID: client, Keep: keep, Will: &last})
 	}
 	for _, as := range mqtttest.Flavours {
 		c := dial(as, as.String(), !as.Web, 0)
-		c.Subscribe(chat.MsgFilter(v.room))
+		c.Subscribe(v.ns + "/rooms/" + v.room + "/msg/#")
 		v.byToken = append(v.byToken, c)
 	}
 	dial(mqtttest.Flavours[1], "asleep", true, willDelay).Cut()
 	if !kind.lacksDevice() {
-		v.byPassword = mqtttest.Dial(v.t, v.second.At(), mqtttest.Options{User: v.user, Password: "pw", ClientID: "phone"})
+		v.byPassword = mqtttest.Dial(v.t, v.second.At(), mqtttest.Options{User: v.loginName(), Password: "pw", ClientID: "phone"})
 	}
 	ctx, cancel := context.WithCancel(v.t.Context())
 	v.cutStreams = cancel
@@ -252,6 +282,14 @@ func (w *world) newVictim(name string, kind loginKind) *victim {
 	sim.Settle()
 	return v
 }
+
+// setPushTokens sets the tokens of the phone, to which the nodes send, and of the watch.
+func (v *victim) setPushTokens(token string) {
+	v.call(token, "PUT /me/devices/phone/push", fmt.Sprintf(`{"provider":"webpush","token":%q}`, v.service.Token(v.user)))
+	v.call(token, "PUT /me/devices/watch/push", `{"provider":"fcm","token":"{user}-watch"}`)
+}
+
+func (v *victim) loginName() string { return v.ns + "/" + v.user }
 
 func (v *victim) logInAs(kind loginKind) {
 	device := "phone"
@@ -275,6 +313,13 @@ func (v *victim) logInAs(kind loginKind) {
 		return
 	case byFile:
 		v.setInFile(v.user, "pw")
+	case byFileOfTenant:
+		v.ns = "tenant"
+		key, line, err := auth.NewServiceKey("root", v.ns, auth.ScopeAdmin)
+		v.must(err)
+		v.admin, v.adminKeyLine = key, v.adminKeyLine+line+"\n"
+		v.write("keys", v.adminKeyLine)
+		v.setInFile(v.loginName(), "pw")
 	case byRegistrationWithoutDevice:
 		device = ""
 		fallthrough
@@ -287,7 +332,7 @@ func (v *victim) logInAs(kind loginKind) {
 }
 
 func (v *victim) logIn(device string) (l login) {
-	body := fmt.Sprintf(`{"user":%q,"password":"pw","device":%q}`, v.user, device)
+	body := fmt.Sprintf(`{"user":%q,"password":"pw","device":%q}`, v.loginName(), device)
 	v.must(json.Unmarshal([]byte(chat.MustRequest(v.t, v.second, "", "POST /auth/login", body)), &l))
 	return l
 }
@@ -360,7 +405,7 @@ func (v *victim) isValid(token string) bool {
 
 // hasPush reports whether message.offline would have a token of the device.
 func (v *victim) hasPush(device string) bool {
-	all, err := v.second.Store().PushDevices("chat", v.user)
+	all, err := v.second.Store().PushDevices(v.ns, v.user)
 	v.must(err)
 	return slices.ContainsFunc(all, func(p storage.PushOf) bool { return p.Device == device })
 }

@@ -34,13 +34,16 @@ var (
 	// ofOtherLogin stays when one login ends.
 	ofOtherLogin = []column{otherLogin}
 	// ofLogin stays when a right in a room ends.
-	ofLogin = []column{token, renewal, connections, passwordConnection, session, pushToken, otherPushToken, keys, otherLogin}
+	ofLogin = []column{
+		token, renewal, connections, passwordConnection, session, pushToken, otherPushToken, keys,
+		keyPackage, otherLogin,
+	}
 	// reading stays when only the right to write ends.
-	reading = slices.Concat(ofLogin, []column{delivery, stream, poll, links})
-	// ofFile stays when a hash leaves the users file, which may be a mistake.
+	reading = slices.Concat(ofLogin, []column{delivery, stream, poll, links, push})
+	// ofFile stays when a hash leaves the users file, which may be a mistake. The push tokens get no pushes.
 	ofFile = []column{session, pushToken, otherPushToken, keys}
-	// ofIssuer stays when a key leaves its file or set: the log does not know of that, and the user gets a token by the next key.
-	ofIssuer = []column{session, pushToken, otherPushToken, keys, waitingWill}
+	// ofSecret stays when a password or a key changes in a file, and the user can log in with the next one.
+	ofSecret = slices.Concat(ofFile, []column{keyPackage})
 )
 
 var endings = []ending{
@@ -55,6 +58,16 @@ var endings = []ending{
 	{"logout of a user of another issuer", "", byIssuer, func(v *victim) {
 		v.call(v.admin, "POST /auth/logout", `{"user":"{user}","all":true}`)
 	}, nil},
+	{"logout of the device of a login that named none", "", byRegistrationWithoutDevice, func(v *victim) {
+		v.call(v.other, "POST /auth/logout", `{"device":"phone"}`)
+	}, ofOtherLogin},
+	{"logout with an expired token", "", byIssuer, func(v *victim) {
+		last, err := auth.IssueToken([]byte(issuerSecret), v.user, auth.TokenClaims{}, time.Second)
+		v.must(err)
+		sim.Sleep(v.t, 2*time.Second)
+		v.call(last, "POST /auth/logout", `{"device":"phone"}`)
+	}, ofOtherLogin},
+	{"logout of a user of a hook", "", byHook, func(v *victim) { v.call(v.token, "POST /auth/logout", `{}`) }, ofOtherLogin},
 	{"an outdated renewal secret", "POST /auth/renew", byRegistration, func(v *victim) {
 		first := v.renewal
 		v.renewal = v.rotate(v.rotate(first))
@@ -67,19 +80,32 @@ var endings = []ending{
 	{"removal of a connection of the device", "", byRegistration, func(v *victim) {
 		v.call(v.other, "DELETE /me/devices/v5-ws", "")
 	}, ofOtherLogin},
+	{"removal of a device whose login named none", "", byRegistrationWithoutDevice, func(v *victim) {
+		v.call(v.other, "DELETE /me/devices/phone", "")
+	}, ofOtherLogin},
+	{"removal of a connection whose login named no device", "", byRegistrationWithoutDevice, func(v *victim) {
+		v.call(v.other, "DELETE /me/devices/v5-ws", "")
+	}, ofOtherLogin},
+	{"removal of a stored session of an issuer's token", "", byIssuer, func(v *victim) {
+		v.call(v.other, "DELETE /me/devices/asleep", "")
+	}, ofOtherLogin},
 	{"removal of all other devices", "devices.kickAll", byRegistration, func(v *victim) {
 		v.call(v.other, "DELETE /me/devices?except=laptop", "")
 	}, ofOtherLogin},
 	{"removal of all devices but this one", "", byRegistration, func(v *victim) {
 		v.call(v.token, "DELETE /me/devices?except=phone", "")
-	}, []column{token, renewal, connections, passwordConnection, session, pushToken, keys, delivery, stream, poll, links, will, waitingWill}},
+	}, []column{
+		token, renewal, connections, passwordConnection, session, pushToken, push, keys, keyPackage, delivery, stream, poll,
+		links, will, waitingWill,
+	}},
 	{"removal by an admin", "devices.kickOf", byFile, func(v *victim) { v.call(v.admin, "DELETE /users/{user}/devices/phone", "") }, ofOtherLogin},
 	{"removal of all devices by an admin", "devices.kickAllOf", byFile, func(v *victim) { v.call(v.admin, "DELETE /users/{user}/devices", "") }, nil},
 	{"another user sets the push tokens", "devices.push", byFile, func(v *victim) {
-		for _, device := range []string{"phone", "watch"} {
-			v.call(v.admin, "PUT /me/devices/"+device+"/push", `{"provider":"fcm","token":"{user}-`+device+`"}`)
-		}
-	}, []column{token, renewal, connections, passwordConnection, session, keys, otherLogin, delivery, stream, poll, links, will, waitingWill}},
+		v.setPushTokens(v.admin)
+	}, []column{
+		token, renewal, connections, passwordConnection, session, keys, keyPackage, otherLogin, delivery, stream, poll,
+		links, will, waitingWill,
+	}},
 
 	{"a new password", "user.set", byRegistration, func(v *victim) {
 		v.call(v.other, "PATCH /users/{user}", `{"old_password":"pw","password":"new"}`)
@@ -94,7 +120,10 @@ var endings = []ending{
 	}, nil},
 	{"a new password by this login", "", byRegistration, func(v *victim) {
 		v.call(v.token, "PATCH /users/{user}", `{"old_password":"pw","password":"new"}`)
-	}, []column{token, renewal, connections, session, pushToken, otherPushToken, keys, delivery, stream, poll, links, will, waitingWill}},
+	}, []column{
+		token, renewal, connections, session, pushToken, otherPushToken, push, keys, keyPackage, delivery, stream, poll,
+		links, will, waitingWill,
+	}},
 	{"a new password by an admin", "", byRegistration, func(v *victim) { v.call(v.admin, "PATCH /users/{user}", `{"password":"new"}`) }, nil},
 	{"disabled and enabled", "", byRegistration, func(v *victim) {
 		v.call(v.admin, "PATCH /users/{user}", `{"disabled":true}`)
@@ -106,26 +135,43 @@ var endings = []ending{
 			return chat.Request(v.t, v.acting, v.admin, "POST /users", `{"user":"`+v.user+`"}`).Status < 300
 		})
 	}, nil},
+	{"the namespace is deleted and resumed", "", byFileOfTenant, func(v *victim) {
+		v.call(v.world.admin, "PUT /cluster/namespaces/tenant", `{"state":"deleted","confirm":"tenant"}`)
+		sim.Eventually(v.t, "the namespace is resumed", func() bool {
+			const resume = `{"state":"served","confirm":"tenant"}`
+			return chat.Request(v.t, v.acting, v.world.admin, "PUT /cluster/namespaces/tenant", resume).Status < 300
+		})
+		sim.Settle()
+		v.call(v.admin, "POST /rooms", `{"room":"{user}","members":["{user}"]}`)
+	}, nil},
 
 	{"leaving the room", "room.leave", byFile, func(v *victim) { v.call(v.token, "POST /rooms/{user}/leave", "") }, ofLogin},
 	{"a kick", "mod.kick", byFile, func(v *victim) { v.call(v.admin, "POST /rooms/{user}/kick", `{"user":"{user}"}`) }, ofLogin},
 	{"a ban", "mod.ban", byFile, func(v *victim) { v.call(v.admin, "POST /rooms/{user}/ban", `{"user":"{user}"}`) }, ofLogin},
 	{"a mute", "mod.mute", byFile, func(v *victim) { v.call(v.admin, "POST /rooms/{user}/mute", `{"user":"{user}"}`) }, reading},
 	{"a freeze", "mod.freeze", byFile, func(v *victim) { v.call(v.admin, "POST /rooms/{user}/freeze", `{}`) }, reading},
+	{"a public room becomes private", "", byFile, func(v *victim) {
+		v.call(v.admin, "PATCH /rooms/{user}", `{"kind":"public"}`)
+		v.call(v.token, "POST /rooms/{user}/leave", "")
+		v.call(v.admin, "PATCH /rooms/{user}", `{"kind":"private"}`)
+	}, ofLogin},
 	{"the room is replaced", "room.delete", byFile, func(v *victim) {
 		v.call(v.admin, "DELETE /rooms/{user}", "")
 		v.call(v.admin, "POST /rooms", `{"room":"{user}","kind":"private"}`)
 	}, ofLogin},
 
-	{"a new password in the users file", "", byFile, func(v *victim) { v.setInFile(v.user, "new") }, ofFile},
+	{"a new password in the users file", "", byFile, func(v *victim) { v.setInFile(v.user, "new") }, ofSecret},
+	{"removal from the users file", "", byFile, func(v *victim) { v.setInFile(v.user, "") }, ofFile},
 	{"removal from the users file, and return", "", byFile, func(v *victim) {
 		v.setInFile(v.user, "")
 		v.setInFile(v.user, "pw")
-	}, slices.Concat(ofFile, []column{renewal})},
-	{"the users file overrides a registered password", "", byRegistration, func(v *victim) { v.setInFile(v.user, "new") }, ofFile},
-	{"removal of the service key", "", byServiceKey, func(v *victim) { v.replace("keys", v.adminKeyLine) }, ofIssuer},
-	{"a new key of the issuer", "", byIssuer, func(v *victim) { v.replace("issuer", strings.Repeat("n", 32)) }, ofIssuer},
-	{"the key leaves the key set", "", byKeySet, func(v *victim) { v.publishKeys("next") }, ofIssuer},
+	}, slices.Concat(ofSecret, []column{renewal, push})},
+	{"the users file overrides a registered password", "", byRegistration, func(v *victim) { v.setInFile(v.user, "new") }, ofSecret},
+	{"removal of the service key", "", byServiceKey, func(v *victim) { v.replace("keys", v.adminKeyLine) }, ofSecret},
+	{"a new key of the issuer", "", byIssuer, func(v *victim) { v.replace("issuer", strings.Repeat("n", 32)) }, ofSecret},
+	{"the key leaves the key set", "", byKeySet, func(v *victim) {
+		v.publishKeys("next")
+	}, slices.Concat(ofSecret, []column{push, waitingWill})}, // issuers rotate these keys on their own
 	{"another key leaves the key set", "", byKeySet, func(v *victim) {
 		v.publishKeys(v.user, "later")
 	}, slices.Concat(reading, []column{will, waitingWill})},

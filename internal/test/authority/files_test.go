@@ -1,6 +1,7 @@
 package authority
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"strings"
@@ -32,8 +33,11 @@ func (v *victim) getLinks() {
 	id, _ := chat.SendFile(v.t, v.acting, v.admin, v.room, "a file")
 	c := mqtttest.Dial(v.t, v.second.At(), mqtttest.Options{User: "-", Password: v.token, ClientID: "links"})
 	defer c.Disconnect()
-	c.Subscribe("chat/me/reply")
-	answer := chat.Call(v.t, c, "files.links", fmt.Sprintf(`{"room":%q,"ids":[%q]}`, v.room, id))
+	c.Subscribe(v.ns + "/me/reply")
+	c.Publish(mqtttest.Message(v.ns+"/me/rpc/files.links", fmt.Sprintf(`{"params":{"room":%q,"ids":[%q]}}`, v.room, id), 1))
+	var reply struct{ Result json.RawMessage }
+	v.must(json.Unmarshal(c.Next().Payload, &reply))
+	answer := reply.Result
 	v.links = []string{chat.Link(v.t, v.acting, v.token, v.room, id), chat.LinkIn(v.t, string(answer), id)}
 }
 
