@@ -101,13 +101,14 @@ func (b *Broker) recordLoginRefused(conn *transport.Conn, pk *packets.Packet, er
 	b.cfg.Events.Record(e)
 }
 
-// auditReadAll records a subscription to all rooms. It refuses it while the log has no space for the line.
-func (c *client) auditReadAll(filter string) *problem.Problem {
+// auditSubscription records a subscription that can read rooms without membership. It refuses it while the log has no
+// space for the line.
+func (c *client) auditSubscription(message, filter string) *problem.Problem {
 	if !c.b.cfg.Events.CanAudit() {
 		return calls.ErrLogBlocked
 	}
 	c.b.cfg.Events.Record(logs.Event{
-		Name: logs.Audit, Message: "audit: everything is read", By: c.Identity().Login(), Device: c.Session.Client,
+		Name: logs.Audit, Message: message, By: c.Identity().Login(), Device: c.Session.Client,
 		Addr: logs.Addr(c.Conn.RemoteAddr().Addr()), Action: "subscribe", Target: "filter:" + filter, Code: "ok",
 	})
 	return nil

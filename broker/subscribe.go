@@ -190,12 +190,17 @@ func (c *client) grant(pk *packets.Packet, f *packets.Subscription) (*delivery.S
 	s := &delivery.Subscription{Filter: filter, QoS: min(f.Qos, 1), NoLocal: f.NoLocal, RetainAsPublished: f.RetainAsPublished}
 	if filter.All {
 		s.QoS = 0
-		if bad := c.auditReadAll(filter.Raw); bad != nil {
+		if bad := c.auditSubscription("audit: everything is read", filter.Raw); bad != nil {
 			return nil, 0, bad
 		}
 	}
 	start := uint64(0)
 	if room, named := filter.Room(); named {
+		if ident.Service && !filter.All { // the room may be a managed one, now or when it is created
+			if bad := c.auditSubscription("audit: an API key follows a room", filter.Raw); bad != nil {
+				return nil, 0, bad
+			}
+		}
 		k := storage.RoomKey{NS: ident.Namespace, Room: room}
 		if start, bad = c.b.pool.ReplayStart(k, filter.Replay, s); bad != nil {
 			return nil, 0, bad

@@ -2,6 +2,7 @@ package calls
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/http"
@@ -27,11 +28,16 @@ func (c *Call) isChange() bool {
 	return c.Method != http.MethodGet && !c.Has(Strong) && c.Scope != auth.ScopeSendAs && c.Scope != auth.ScopeRead
 }
 
-// IsAudited reports whether a call gets an audit line: each change by an admin or a service key, and each export. Other
-// users get none for a refused export, since audit lines have no limit.
+// isReadAsUser reports whether a service key reads with the memberships of a user.
+func (c *Call) isReadAsUser(id auth.Identity) bool {
+	return id.By != "" && c.Scope == auth.ScopeRead && !c.isExport()
+}
+
+// IsAudited reports whether a call gets an audit line: each change by an admin or a service key, also for a user, each
+// read of a key for a user, and each export. Other users get none for a refused export, since audit lines have no limit.
 func (c *Call) IsAudited(id auth.Identity, isRefused bool) bool {
-	if id.Admin || id.Service {
-		return c.isChange() || c.isExport()
+	if id.Admin || id.Service || id.By != "" {
+		return c.isChange() || c.isExport() || (c.isReadAsUser(id) && !isRefused)
 	}
 	return c.isExport() && !isRefused
 }
@@ -77,10 +83,21 @@ func (t *Table) Record(o *Outcome) {
 		code = e.Code
 	}
 	if isAudited {
-		events.Record(logs.Event{
-			Name: logs.Audit, By: o.Caller.Login(), Addr: o.Addr, Action: o.Call.Name, Target: o.Call.target(param), Code: code,
-		})
+		e := logs.Event{Name: logs.Audit, Addr: o.Addr, Action: o.Call.Name, Target: o.Call.target(param), Code: code}
+		e.By, e.As = credentialOf(o.Caller)
+		if o.Call.isReadAsUser(o.Caller) {
+			e.Action, e.Op, e.Target = logs.RoomRead, o.Call.Name, "room:"+cmp.Or(param("room"), "*")
+		}
+		events.Record(e)
 	}
+}
+
+// credentialOf returns the owner of the credential with which a call was made, and the user for whom it acts, if any.
+func credentialOf(id auth.Identity) (by, as string) {
+	if id.By == "" {
+		return id.Login(), ""
+	}
+	return id.Namespace + "/" + id.By, id.Login()
 }
 
 // params returns a function that finds a param of the call that is a text or a number. It finds none of a malformed call,

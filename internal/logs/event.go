@@ -63,6 +63,7 @@ type Event struct {
 	Queued                  uint64 // bytes that wait for its socket
 
 	By, Action, Target string // of an audit event
+	As                 string // the user for whom the key in By acts
 
 	Peer string
 	Term uint64
@@ -234,6 +235,7 @@ func (e *Event) attrs() []slog.Attr {
 		{"user", user},
 		{"sub", e.Sub},
 		{"by", e.By},
+		{"as", e.As},
 		{"device", e.Device},
 		{"addr", e.Addr},
 		{"listener", e.Listener},

@@ -48,7 +48,7 @@ func keyOf(e *Event) foldKey {
 	case ListenerRefused:
 		return foldKey{name: e.Name, what: e.Listener, cause: e.Reason}
 	case Audit:
-		return foldKey{name: e.Name, who: e.By, what: e.Target}
+		return foldKey{name: e.Name, who: e.By, what: e.Target, cause: e.As}
 	}
 	if e.isOfGuest() { // a guest gets a new name with each connection
 		return foldKey{name: e.Name, who: e.Addr, what: e.Op, cause: e.Code}
