@@ -21,7 +21,7 @@ func TestHelp(t *testing.T) {
 	for _, tt := range []struct{ cmd, flags string }{
 		{"serve", "config dev set data-dir pid-file"},
 		{"config", "config dev set data-dir pid-file keys check"},
-		{"user add", "config dev set file"},
+		{"user add", "config dev set file reuse-name"},
 		{"user passwd", "config dev set file"},
 		{"user del", "config dev set file"},
 		{"user list", "config dev set file"},

@@ -22,12 +22,15 @@ const maxPassword = 64 << 10 // bytes read from stdin; package auth checks the p
 func newUserCommand() *cobra.Command {
 	group := shell.NewGroup("user", "Edit the file with users and passwords, or restore a user's access")
 	var f userFile
-	sub := func(use, short string, args int, run func(cmd *cobra.Command, args []string) error) {
+	sub := func(use, short string, args int, run func(cmd *cobra.Command, args []string) error) *cobra.Command {
 		cmd := &cobra.Command{Use: use, Short: short, Args: shell.ExactArgs(args), RunE: run}
 		f.register(cmd)
 		group.AddCommand(cmd)
+		return cmd
 	}
-	sub("add NAME", "Add a user; the password is the first line of stdin", 1, f.add)
+	add := sub("add NAME", "Add a user; the password is the first line of stdin", 1, f.add)
+	add.Flags().BoolVar(&f.reusesName, "reuse-name", false,
+		"accept the name of a removed user; the new user gets their rooms and direct messages")
 	sub("passwd NAME", "Change a user's password; it is the first line of stdin", 1, f.passwd)
 	sub("del NAME", "Remove a user", 1, f.del)
 	sub("list", "List the users", 0, f.list)
@@ -38,7 +41,8 @@ func newUserCommand() *cobra.Command {
 // userFile are the flags that select the users file.
 type userFile struct {
 	configFlags
-	path string
+	path       string
+	reusesName bool
 }
 
 func (f *userFile) register(cmd *cobra.Command) {
@@ -87,6 +91,10 @@ func (f *userFile) add(cmd *cobra.Command, args []string) error {
 	}
 	if u.Has(args[0]) {
 		return fmt.Errorf("user %q is in %s already; change the password with: madang user passwd", args[0], path)
+	}
+	if u.WasRemoved(args[0]) && !f.reusesName {
+		return fmt.Errorf("user %q was removed from %s, and a new user with this name would get their rooms and direct "+
+			"messages; choose another name, or add --reuse-name if it is the same person", args[0], path)
 	}
 	return f.setPassword(cmd, u, args[0])
 }
@@ -146,7 +154,7 @@ func (f *userFile) del(cmd *cobra.Command, args []string) error {
 	if u.HasFirstPassword(args[0]) {
 		fmt.Fprintf(cmd.ErrOrStderr(), "A node that has run has registered %s, who can still log in. Disable the user in the console.\n", args[0])
 	}
-	if err := u.Delete(args[0]); err != nil {
+	if err := u.Remove(args[0]); err != nil {
 		return err
 	}
 	return u.Save()
