@@ -2,10 +2,11 @@ package storage
 
 import (
 	"cmp"
-	"encoding/json"
+	"maps"
 	"math"
+	"slices"
+	"strings"
 
-	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -23,6 +24,10 @@ const (
 	BannedMember
 	RemovedMember
 	DeletedMessage
+	DemotedMember
+	MutedMember
+	BlockedUser
+	ExcludedGuests // a room no longer admits guests
 )
 
 // Undone is a change that a later state of the same data has, and a restored store lacks.
@@ -31,11 +36,18 @@ type Undone struct {
 	NS, Room, User string
 
 	Seq   uint64             // of a deleted message
-	Mode  command.DeleteMode // of a deleted account
-	Until int64              // log time at which a ban ends
+	Mode  command.DeleteMode // of a deleted account; "" = the name has another account, and no deletion is known
+	Until int64              // log time at which a ban or mute ends
+	Role  Role               // of a demoted member
+	By    string             // the user who has blocked User
+
+	IsApplied bool // see Store.Reapply
 }
 
-const undonePage = 1024 // entries that are read at once
+const (
+	undonePage = 1024 // entries that are read at once
+	auditPage  = 16   // small, because most rooms have no later action
+)
 
 // UndoneSince compares a restored store with a later one. Call it before NewEra. No cluster may use either store.
 //
@@ -48,12 +60,14 @@ func (s *Store) UndoneSince(later *Store) ([]Undone, error) {
 	for _, ns := range namespaces {
 		c.namespace(ns)
 	}
-	c.fail(s.eachUser(c.user))
+	c.fail(later.scan([]byte{prefixBlockPair}, nil, decodeEach(c.blocks)))
 	var rooms []RoomKey
 	c.fail(s.headKeys(func(k RoomKey) { rooms = append(rooms, k) }))
 	for _, k := range rooms {
 		c.room(k)
 	}
+	c.fail(s.eachUser(c.user)) // last, because a disabled user cannot block anybody
+	c.fail(later.eachUser(c.unrecordedUser))
 	return c.found, c.err
 }
 
@@ -84,8 +98,10 @@ func (c *undoneSearch) user(k UserKey, own *userRecord) {
 	_, err := c.later.getRecord(userKey(k), &later)
 	c.fail(err)
 	isDeleted := later.Deleted != "" && later.Updated >= own.Created
-	if isDeleted || (own.Created != 0 && later.Created > own.Created) {
-		c.add(Undone{Kind: DeletedAccount, NS: k.NS, User: k.User, Mode: cmp.Or(later.Deleted, command.Erase)})
+	_, now := c.own.Applied()
+	mode := cmp.Or(later.Former.deletionSince(max(now, 1)), later.Deleted)
+	if isDeleted || (later.Deleted == "" && mode != "") || (own.Created != 0 && later.Created > own.Created) {
+		c.add(Undone{Kind: DeletedAccount, NS: k.NS, User: k.User, Mode: mode})
 		return
 	}
 	if later.Hash != own.Hash && later.Updated > own.Updated {
@@ -93,6 +109,18 @@ func (c *undoneSearch) user(k UserKey, own *userRecord) {
 	}
 	if later.Disabled && !own.Disabled {
 		c.add(Undone{Kind: DisabledAccount, NS: k.NS, User: k.User})
+	}
+}
+
+// unrecordedUser finds the deletion of a user who had no record before it, such as a visitor.
+func (c *undoneSearch) unrecordedUser(k UserKey, later *userRecord) {
+	if _, now := c.own.Applied(); later.Deleted == "" || later.Updated < now || c.isGone[k.NS] {
+		return
+	}
+	isRecorded, err := c.own.getRecord(userKey(k), new(userRecord))
+	c.fail(err)
+	if !isRecorded {
+		c.add(Undone{Kind: DeletedAccount, NS: k.NS, User: k.User, Mode: later.Deleted})
 	}
 }
 
@@ -107,22 +135,25 @@ func (c *undoneSearch) room(k RoomKey) {
 	if later == nil {
 		return
 	}
-	if !later.exists() || later.MadePos != own.MadePos {
+	isDeleted := !later.exists() || later.MadePos != own.MadePos
+	c.members(own, later, isDeleted)
+	if isDeleted {
 		c.add(Undone{Kind: DeletedRoom, NS: k.NS, Room: k.Room})
 		return
 	}
 	if own.Kind == command.Public && later.Kind == command.Private {
 		c.add(Undone{Kind: ClosedRoom, NS: k.NS, Room: k.Room})
-	}
-	if later.Restricted > 0 {
-		c.bans(k)
+	} else if own.Guest != command.GuestNone && later.Guest == command.GuestNone {
+		c.add(Undone{Kind: ExcludedGuests, NS: k.NS, Room: k.Room})
 	}
 	for from := own.Head.Seq + 1; from <= later.Head.Seq; {
 		entries, err := c.later.EntriesAsSent(k, from, later.Head.Seq, undonePage, math.MaxInt)
 		c.fail(err)
 		from = later.Head.Seq + 1
 		for _, e := range entries {
-			c.entry(own, e)
+			if e.Type == TypeDelete && e.target() <= own.Head.Seq {
+				c.add(Undone{Kind: DeletedMessage, NS: k.NS, Room: k.Room, Seq: e.target()})
+			}
 			from = e.Seq + 1
 		}
 	}
@@ -134,30 +165,109 @@ func (c *undoneSearch) member(s *Store, k RoomKey, user string) command.Member {
 	return m
 }
 
-func (c *undoneSearch) bans(k RoomKey) {
-	prefix, now := memberKey(k, ""), c.later.Now()
-	c.fail(c.later.scan(prefix, nil, decodeEach(func(key []byte, m *command.Member) bool {
-		if user := string(key[len(prefix):]); m.Banned > now && m.Banned > c.member(c.own, k, user).Banned {
-			c.add(Undone{Kind: BannedMember, NS: k.NS, Room: k.Room, User: user, Until: m.Banned})
+// members compares the users of a room whom moderators have acted on since the restored moment. The audit log names
+// them, also if retention has removed the entries. If the room was deleted, it also gives their last state.
+func (c *undoneSearch) members(own, later *Room, isDeleted bool) {
+	k, next, now := own.Key, map[string]command.Member{}, c.later.Now()
+	for _, r := range slices.Backward(c.actsSince(k)) {
+		m, isKnown := next[r.User]
+		if !isKnown {
+			m = c.member(c.own, k, r.User)
 		}
-		return true
-	})))
+		next[r.User] = r.after(m)
+	}
+	if !isDeleted {
+		for user := range next {
+			next[user] = c.member(c.later, k, user)
+		}
+	}
+	if !isDeleted && later.Restricted > 0 { // an earlier restore has stored its bans with the time of its moment
+		prefix := memberKey(k, "")
+		c.fail(c.later.scan(prefix, nil, decodeEach(func(key []byte, m *command.Member) bool {
+			if user := string(key[len(prefix):]); max(m.Banned, m.Muted) > now {
+				next[user] = *m
+			}
+			return true
+		})))
+	}
+	for _, user := range slices.Sorted(maps.Keys(next)) {
+		was, is := c.member(c.own, k, user), next[user]
+		add := func(kind UndoneKind, until int64) {
+			c.add(Undone{Kind: kind, NS: k.NS, Room: k.Room, User: user, Until: until, Role: is.Role})
+		}
+		switch {
+		case is.Banned > max(now, was.Banned):
+			add(BannedMember, is.Banned)
+		case own.Kind == command.Direct:
+		case was.Role != "" && is.Role == "":
+			add(RemovedMember, 0)
+		case rankOf(is.Role) < rankOf(was.Role):
+			add(DemotedMember, 0)
+		}
+		if is.Muted > max(now, was.Muted) {
+			add(MutedMember, is.Muted)
+		}
+	}
 }
 
-// entry examines an entry that follows the head of a restored room.
-func (c *undoneSearch) entry(own *Room, e *Entry) {
-	k := own.Key
-	if e.Type == TypeDelete && e.target() <= own.Head.Seq {
-		c.add(Undone{Kind: DeletedMessage, NS: k.NS, Room: k.Room, Seq: e.target()})
+// actsSince returns the later actions on users in a room, newest first.
+func (c *undoneSearch) actsSince(k RoomKey) (acts []AuditRecord) {
+	_, since := c.own.Applied()
+	for before := uint64(0); ; {
+		page, err := c.later.Audit(k, before, auditPage)
+		c.fail(err)
+		for _, r := range page {
+			if r.At < since {
+				return acts
+			}
+			if r.User != "" && r.Act != TypeDelete && r.Act != AuditResolve {
+				acts = append(acts, r)
+			}
+			before = r.Pos
+		}
+		if len(page) < auditPage {
+			return acts
+		}
 	}
-	var data struct {
-		Event string `json:"event"`
-		User  string `json:"user"`
+}
+
+// after returns the role and the restrictions that an action leaves its user.
+func (r *AuditRecord) after(m command.Member) command.Member {
+	switch command.Act(r.Act) {
+	case command.ActBan:
+		m.Role, m.Banned = "", r.Until
+	case command.ActUnban:
+		m.Banned = 0
+	case command.ActMute:
+		m.Muted = r.Until
+	case command.ActUnmute:
+		m.Muted = 0
+	case command.ActKick:
+		m.Role = ""
+	case command.ActInvite:
+		m.Role = command.RoleMember
+	case command.ActRole:
+		m.Role = r.Role
+	default:
 	}
-	if e.Type != TypeSystem || json.Unmarshal(text.Member(e.JSON, "data"), &data) != nil || data.Event != "removed" {
-		return
+	return m
+}
+
+// blocks examines the later blocks between two users.
+func (c *undoneSearch) blocks(key []byte, later *blockPair) bool {
+	names := splitKey(key, 1)
+	if names == nil || c.isGone[names[0]] {
+		return true
 	}
-	if c.member(c.own, k, data.User).Role != "" && c.member(c.later, k, data.User).Role == "" {
-		c.add(Undone{Kind: RemovedMember, NS: k.NS, Room: k.Room, User: data.User})
+	var own blockPair
+	_, err := c.own.getRecord(key, &own)
+	c.fail(err)
+	first, second, _ := strings.Cut(strings.TrimPrefix(names[1], "dm~"), "~")
+	if later.First != 0 && own.First == 0 {
+		c.add(Undone{Kind: BlockedUser, NS: names[0], User: second, By: first})
 	}
+	if later.Second != 0 && own.Second == 0 {
+		c.add(Undone{Kind: BlockedUser, NS: names[0], User: first, By: second})
+	}
+	return true
 }

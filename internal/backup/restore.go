@@ -30,7 +30,9 @@ type Plan struct {
 	isLater  bool    // RestoreLater has made the plan, and has put the store of the moment in its work directory
 	chains   []chain // each reaches the moment; oldest first
 	later    *Plan   // of the newest state; nil = none is read
-	restored *chain  // that Restore has used
+
+	Readmits bool   // the restore does not repeat the later bans, kicks and other restrictions
+	restored *chain // that Restore has used
 }
 
 // Time returns the moment.

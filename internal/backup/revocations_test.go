@@ -1,7 +1,9 @@
 package backup_test
 
 import (
+	"cmp"
 	"fmt"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -9,6 +11,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
@@ -65,7 +68,9 @@ func TestRestoreKeepsEndedLogins(t *testing.T) {
 			n = w.replace(n, at)
 			for _, name := range ended {
 				expectStatus(t, n, users[name], 401, "GET /rooms", nil)
-				expectStatus(t, n, webtest.Login(t, n.At().Web, name, "x"), 200, "GET /rooms", nil)
+				status := map[string]int{"deleted": 401, "disabled": 401}[name]
+				login := params{"user": name, "password": "x"}
+				expectStatus(t, n, webtest.Caller{}, cmp.Or(status, 200), "POST /auth/login", login)
 			}
 			expectStatus(t, n, users["moved/ann"], 421, "GET /rooms", nil)
 			expectStatus(t, n, users["stays"], 200, "GET /rooms", nil)
@@ -74,6 +79,93 @@ func TestRestoreKeepsEndedLogins(t *testing.T) {
 				adminOf(t, n).Must(t, "POST /auth/logout", params{"user": "second", "all": true})
 				ended = append(ended, "second")
 			}
+		}
+	})
+}
+
+func TestRestoreAppliesLaterRestrictions(t *testing.T) {
+	sim.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		n := w.start("")
+		root := adminOf(t, n)
+		as := func(user string) webtest.Caller { return webtest.Login(t, n.At().Web, user, "x") }
+		members := []string{"banned", "pardoned", "kicked", "back", "demoted", "muted", "auth0|erased", "stays"}
+		for _, room := range []string{"r", "gone"} {
+			root.Must(t, "POST /rooms", params{"room": room, "kind": "private", "members": members})
+			root.Must(t, "POST /rooms/"+room+"/role", params{"user": "demoted", "role": "operator"})
+		}
+		root.Must(t, "POST /rooms", params{"room": "open", "kind": "public"})
+		root.Must(t, "POST /users", params{"user": "robbed", "password": "the old password"})
+		as("auth0|erased").Must(t, "POST /rooms/r/messages", params{"data": params{"text": "to be erased"}})
+		at := w.settle()
+		for _, room := range []string{"/rooms/r", "/rooms/gone"} {
+			for _, act := range [][2]string{
+				{"ban", "banned"}, {"ban", "pardoned"}, {"unban", "pardoned"}, {"kick", "kicked"}, {"kick", "back"},
+				{"invite", "back"}, {"mute", "muted"},
+			} {
+				root.Must(t, "POST "+room+"/"+act[0], params{"user": act[1]})
+			}
+			root.Must(t, "POST "+room+"/role", params{"user": "demoted", "role": "member"})
+		}
+		root.Must(t, "DELETE /rooms/gone", nil)
+		root.Must(t, "PATCH /rooms/open", params{"kind": "private"})
+		root.Must(t, "DELETE /users/{user}", params{"user": "auth0|erased", "mode": "erase"})
+		root.Must(t, "PATCH /users/robbed", params{"password": "the new password"})
+		as("stays").Must(t, "PUT /me/blocks/back", nil)
+
+		for range 2 { // the second restore compares with the first successor
+			n = w.replace(n, at)
+			text := params{"data": "x"}
+			for _, room := range []string{"/rooms/r", "/rooms/gone"} {
+				for user, want := range map[string]int{"banned": 403, "pardoned": 403, "kicked": 403, "back": 200, "stays": 200} {
+					expectStatus(t, n, as(user), want, "GET "+room+"/messages", nil)
+				}
+				expectStatus(t, n, as("muted"), 403, "POST "+room+"/messages", text)
+				expectStatus(t, n, as("demoted"), 403, "POST "+room+"/kick", params{"user": "stays"})
+			}
+			expectStatus(t, n, as("stays"), 403, "GET /rooms/open/messages", nil)
+			expectStatus(t, n, as("back"), 403, "POST /rooms/dm~back~stays/messages", text)
+			if history := fmt.Sprint(as("stays").Must(t, "GET /rooms/r/messages", nil)); strings.Contains(history, "to be erased") {
+				t.Errorf("the history has an erased text: %s", history)
+			}
+			u, err := n.Store().User("chat", "robbed")
+			w.must(err)
+			chain, err := auth.New(t.Context(), auth.Config{Accounts: n.Store()})
+			w.must(err)
+			for _, password := range []string{"the old password", "the new password"} {
+				id := auth.Identity{Namespace: "chat", User: "robbed"}
+				if _, err := chain.CheckPassword(t.Context(), id, password, netip.Addr{}); err == nil || u.Hash == "" {
+					t.Errorf("%s: %v, hash %q", password, err, u.Hash)
+				}
+			}
+			chain.Close()
+		}
+	})
+}
+
+func TestLinksOfARestoreAreRevokedBeforeItsFirstStart(t *testing.T) {
+	sim.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		n := w.start("")
+		link := adminOf(t, n).Must(t, "POST /users/bob/password-link", nil)["token"]
+		ann := webtest.Login(t, n.At().Web, "ann", "x")
+		ann.Must(t, "PUT /me/devices/phone/keys", params{"keys": "identity"})
+		ann.Must(t, "POST /me/devices/phone/keys/packages", params{"packages": []string{"one-time key"}})
+		at := w.settle()
+		n.Stop()
+		dir, err := w.restore(at, "")
+		w.must(err)
+		if links, devices, err := app.RevokeLinks(dir, w.must); links != 1 || devices != 1 || err != nil {
+			t.Fatalf("%d links, %d devices, %v", links, devices, err)
+		}
+		n = w.start(dir)
+		expectStatus(t, n, webtest.Caller{}, 404, "POST /auth/password-link", params{"token": link})
+		if claimed := fmt.Sprint(adminOf(t, n).Must(t, "POST /users/ann/keys/claim", nil)); strings.Contains(claimed, "one-time") {
+			t.Errorf("the claim gets %s", claimed)
+		}
+		n.Stop()
+		if _, _, err := app.RevokeLinks(dir, w.must); err == nil || !strings.Contains(err.Error(), "has run") {
+			t.Errorf("after the first start: %v", err)
 		}
 	})
 }

@@ -19,6 +19,8 @@ type restoreFlags struct {
 	at, timeline string
 	list, isCopy bool
 	ignoresLater bool
+	readmits     bool
+	revokesLinks bool
 }
 
 func newRestoreCommand() *cobra.Command {
@@ -32,6 +34,9 @@ func newRestoreCommand() *cobra.Command {
 			"--at and --list read the continuous backup in URL, a directory or a bucket. The default is backup.url.",
 		Args: r.check,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if r.revokesLinks {
+				return revokeLinks(cmd)
+			}
 			c, err := f.load()
 			switch {
 			case err != nil:
@@ -55,6 +60,10 @@ func newRestoreCommand() *cobra.Command {
 		"for a drill or staging: a single node with its own secrets and files, which sends no push, mail or webhook")
 	cmd.Flags().BoolVar(&r.ignoresLater, "ignore-later", false,
 		"do not read the backup after --at; logins, links and keys that have ended since then work again")
+	cmd.Flags().BoolVar(&r.readmits, "readmit", false,
+		"do not repeat the bans, kicks, blocks, deletions of users and other restrictions after --at")
+	cmd.Flags().BoolVar(&r.revokesLinks, "revoke-links", false,
+		"revoke all password links and key packages in --data-dir, after a restore and before the first start")
 	return cmd
 }
 
@@ -77,6 +86,12 @@ func (r *restoreFlags) nextStep() string {
 
 func (r *restoreFlags) check(cmd *cobra.Command, args []string) error {
 	switch {
+	case r.revokesLinks && (len(args) > 0 || r.isContinuous() || !cmd.Flags().Changed("data-dir")):
+		return shell.Usagef("--revoke-links is a step after the restore; give only --data-dir")
+	case r.revokesLinks:
+		return nil
+	case r.readmits && r.at == "":
+		return shell.Usagef("--readmit needs --at")
 	case !r.isContinuous() && r.timeline != "":
 		return shell.Usagef("--timeline needs --at or --list")
 	case !r.isContinuous():
@@ -118,9 +133,22 @@ func (r *restoreFlags) restoreFile(cmd *cobra.Command, c *config.Config, name st
 	if err != nil {
 		return err
 	}
-	_, _ = fmt.Fprint(cmd.ErrOrStderr(), describeUnknown(time.UnixMilli(info.Made)))
+	_, _ = fmt.Fprint(cmd.ErrOrStderr(), describeUnknown(time.UnixMilli(info.Made)), revokeLinksCommand(c.Node.DataDir))
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "restored the backup of node %s from %s, up to entry %d; %s\n",
 		info.Node, time.UnixMilli(info.Made).UTC().Format(time.RFC3339), info.Applied, r.nextStep())
+	return err
+}
+
+func revokeLinks(cmd *cobra.Command) error {
+	dir := cmd.Flag("data-dir").Value.String()
+	if err := actAsOwner(dir); err != nil {
+		return err
+	}
+	links, devices, err := app.RevokeLinks(dir, exitOnDiskFault)
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "revoked %d password links, and the key packages of %d devices\n", links, devices)
 	return err
 }
 
@@ -146,6 +174,7 @@ func (r *restoreFlags) restoreMoment(cmd *cobra.Command, c *config.Config) error
 	if err != nil {
 		return err
 	}
+	plan.Readmits = r.readmits
 	if r.ignoresLater {
 		plan.IgnoreLater()
 	}

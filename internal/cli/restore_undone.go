@@ -20,11 +20,22 @@ import (
 func describeUndone(r app.Restored) string {
 	var out strings.Builder
 	slices.SortStableFunc(r.Undone, func(a, b storage.Undone) int { return cmp.Compare(a.NS, b.NS) })
-	for i, u := range r.Undone {
+	var undone []storage.Undone
+	for _, u := range r.Undone {
+		if u.IsApplied {
+			fmt.Fprintf(&out, "# Applied again in namespace %s: %s.\n", u.NS, describeChange(u))
+		} else {
+			undone = append(undone, u)
+		}
+	}
+	if len(undone) < len(r.Undone) {
+		out.WriteString("# If these changes were the accident, restore again with --readmit.\n")
+	}
+	for i, u := range undone {
 		if i == 0 {
 			out.WriteString("# The restore has undone the changes below. Repeat those that were no accident.\n")
 		}
-		if i == 0 || u.NS != r.Undone[i-1].NS {
+		if i == 0 || u.NS != undone[i-1].NS {
 			fmt.Fprintf(&out, "# Namespace %s: set MADANG_SERVER, and MADANG_TOKEN of an admin.\n", u.NS)
 		}
 		out.WriteString(repeatCommand(u) + "\n")
@@ -43,28 +54,60 @@ func repeatCommand(u storage.Undone) string {
 	case storage.DeletedNamespace:
 		return fmt.Sprintf("madang namespace delete --confirm=%s -- %[1]s", u.NS)
 	case storage.DeletedAccount:
-		return curl("DELETE", user+"?mode="+string(u.Mode), "")
+		return curl("DELETE", user+"?mode="+string(cmp.Or(u.Mode, logcommand.Erase)), "")
 	case storage.DisabledAccount:
 		return curl("PATCH", user, `{"disabled":true}`)
 	case storage.ChangedPassword:
 		return curl("POST", user+"/password-link", `{"reset":true}`) +
-			" # the old password works again; send the user this link"
+			" # no password works now; send the user this link"
 	case storage.DeletedRoom:
 		return curl("DELETE", room, "")
 	case storage.ClosedRoom:
 		return curl("PATCH", room, `{"kind":"private"}`)
+	case storage.ExcludedGuests:
+		return curl("PATCH", room, `{"guest":"none"}`)
 	case storage.BannedMember:
-		if u.Until == logcommand.Forever {
-			return curl("POST", room+"/ban", fmt.Sprintf(`{"user":%q}`, u.User))
-		}
-		seconds := max((u.Until-clock.UnixMilli())/1000, 1)
-		return curl("POST", room+"/ban", fmt.Sprintf(`{"user":%q,"seconds":%d}`, u.User, seconds))
+		return curl("POST", room+"/ban", restrictionBody(u))
+	case storage.MutedMember:
+		return curl("POST", room+"/mute", restrictionBody(u))
+	case storage.DemotedMember:
+		return curl("POST", room+"/role", fmt.Sprintf(`{"user":%q,"role":%q}`, u.User, u.Role))
+	case storage.BlockedUser:
+		return "# Only the user can repeat this: " + describeChange(u) + "."
 	case storage.RemovedMember:
 		return curl("POST", room+"/kick", fmt.Sprintf(`{"user":%q}`, u.User))
 	case storage.DeletedMessage:
 		return curl("DELETE", fmt.Sprint(room, "/messages/", u.Seq), "")
 	}
 	return ""
+}
+
+func restrictionBody(u storage.Undone) string {
+	if u.Until == logcommand.Forever {
+		return fmt.Sprintf(`{"user":%q}`, u.User)
+	}
+	return fmt.Sprintf(`{"user":%q,"seconds":%d}`, u.User, max((u.Until-clock.UnixMilli())/1000, 1))
+}
+
+// describeChange describes a change that storage.Store.Reapply repeats.
+func describeChange(u storage.Undone) string {
+	return map[storage.UndoneKind]string{
+		storage.DeletedAccount:  u.User + " is deleted",
+		storage.DisabledAccount: u.User + " is disabled",
+		storage.BlockedUser:     u.By + " blocks " + u.User,
+		storage.ClosedRoom:      u.Room + " is private",
+		storage.ExcludedGuests:  u.Room + " admits no guests",
+		storage.BannedMember:    u.User + " is banned from " + u.Room,
+		storage.MutedMember:     u.User + " is muted in " + u.Room,
+		storage.RemovedMember:   u.User + " is removed from " + u.Room,
+		storage.DemotedMember:   u.User + " has the role " + string(u.Role) + " in " + u.Room,
+	}[u.Kind]
+}
+
+// revokeLinksCommand returns the command that revokes the password links and key packages in a data directory.
+func revokeLinksCommand(dir string) string {
+	return "# To revoke all password links and key packages, run this before you start the node:\n" +
+		"madang restore --revoke-links --data-dir '" + strings.ReplaceAll(dir, "'", `'\''`) + "'\n"
 }
 
 // curl returns the command for a call. Names of users and rooms have no character that is special inside quotes.

@@ -51,7 +51,7 @@ func (s scene) restore() {
 	next := s.newSuccessor(pick(s, restored, restored, copied), to.model)
 	next.note("is %s as it was before step %d", s.label, s.step-back)
 	next.carryRevocations(s.model)
-	args := []string{"restore", "--at", to.at.UTC().Format(backup.TimeLayout), s.backupDir}
+	args := []string{"restore", "--at", to.at.UTC().Format(backup.TimeLayout), s.backupDir, "--readmit"}
 	switch {
 	case next.birth == copied:
 		next.backupDir = s.backupDir
