@@ -125,7 +125,8 @@ internal class Login(
             val saved = ending.load<Token>(key) ?: continue
             try {
                 val name = key.substringAfter(" ").takeIf { saved.device == null } // the token of an issuer names no device
-                api.post("/auth/logout", jsonOf("device" to name), fresh(saved, mustRenew = false).token)
+                val login = if (saved.renewal == null) saved else fresh(saved, mustRenew = false) // an expired token can log out
+                api.post("/auth/logout", jsonOf("device" to name), login.token)
             } catch (error: MadangException) {
                 if (error.isTemporary) continue
             }
