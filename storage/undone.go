@@ -37,7 +37,7 @@ type Undone struct {
 
 	Seq   uint64             // of a deleted message
 	Mode  command.DeleteMode // of a deleted account; "" = the name has another account, and no deletion is known
-	Until int64              // log time at which a ban or mute ends
+	Until int64              // log time at which a ban or mute expires
 	Role  Role               // of a demoted member
 	By    string             // the user who has blocked User
 

@@ -47,7 +47,8 @@ func TestCommandsOfRestoreRepeatWhatItUndid(t *testing.T) {
 	n.Stop()
 
 	printed, err := exec.CommandContext(t.Context(), bin+"/madang", "restore", "--at", moment.Format(time.RFC3339Nano),
-		backup, "--readmit", "--dev", "--data-dir", data, "--set", "node.name=n1", "--set", "log.level=error").CombinedOutput()
+		backup, "--readmit", "--dev", "--data-dir", data,
+		"--set", "node.name=n1", "--set", "log.level=error").CombinedOutput()
 	script, _, _ := strings.Cut(string(printed), "restored the cluster")
 	if err != nil || strings.Count(script, "\ncurl ") != 9 || !strings.Contains(script, "knows nothing after") {
 		t.Fatalf("%v\n%s", err, printed)

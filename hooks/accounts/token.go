@@ -197,7 +197,8 @@ func (s *Service) checkExpiredLogout(id auth.Identity, device string) error {
 }
 
 func errExpiredLogout() error {
-	return problem.New(problem.TokenExpired, "The token has expired, so it can only log out its own device; get a new one.")
+	return problem.New(problem.TokenExpired,
+		"The token has expired, so it can only log out its own device; get a new one.")
 }
 
 // RegisterTokenInput are the fields of RegisterToken.

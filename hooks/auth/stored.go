@@ -18,7 +18,7 @@ const (
 	PushIdleLimit = 90 * 24 * time.Hour
 	// pushUsePause is the least time between two records of the use of a push token.
 	pushUsePause = 24 * time.Hour
-	// lastActivityDelay is how long after the end of a login its connections can still count as activity.
+	// lastActivityDelay is how long after the revocation of a login its connections can still count as activity.
 	lastActivityDelay = 2 * time.Minute
 )
 

@@ -34,7 +34,8 @@ func (c *Call) isReadAsUser(id auth.Identity) bool {
 }
 
 // IsAudited reports whether a call gets an audit line: each change by an admin or a service key, also for a user, each
-// read of a key for a user, and each export. Other users get none for a refused export, since audit lines have no limit.
+// read of a key for a user, and each export. Other users get none for a refused export, since audit lines have no
+// limit.
 func (c *Call) IsAudited(id auth.Identity, isRefused bool) bool {
 	if id.Admin || id.Service || id.By != "" {
 		return c.isChange() || c.isExport() || (c.isReadAsUser(id) && !isRefused)

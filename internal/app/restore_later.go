@@ -85,7 +85,7 @@ func RevokeLinks(dir string, fatal func(error)) (links, devices int, err error) 
 		return 0, 0, err
 	}
 	defer lock.Close()
-	log, err := cluster.Verify(disk.OS(), filepath.Join(dir, logDir), func(error) {}) // the start reports faults
+	log, err := cluster.Verify(disk.OS(), filepath.Join(dir, logDir), func(error) {}) // the node reports faults at startup
 	if err != nil {
 		return 0, 0, err
 	}

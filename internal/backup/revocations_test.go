@@ -125,7 +125,8 @@ func TestRestoreAppliesLaterRestrictions(t *testing.T) {
 			}
 			expectStatus(t, n, as("stays"), 403, "GET /rooms/open/messages", nil)
 			expectStatus(t, n, as("back"), 403, "POST /rooms/dm~back~stays/messages", text)
-			if history := fmt.Sprint(as("stays").Must(t, "GET /rooms/r/messages", nil)); strings.Contains(history, "to be erased") {
+			history := fmt.Sprint(as("stays").Must(t, "GET /rooms/r/messages", nil))
+			if strings.Contains(history, "to be erased") {
 				t.Errorf("the history has an erased text: %s", history)
 			}
 			u, err := n.Store().User("chat", "robbed")
@@ -160,7 +161,8 @@ func TestLinksOfARestoreAreRevokedBeforeItsFirstStart(t *testing.T) {
 		}
 		n = w.start(dir)
 		expectStatus(t, n, webtest.Caller{}, 404, "POST /auth/password-link", params{"token": link})
-		if claimed := fmt.Sprint(adminOf(t, n).Must(t, "POST /users/ann/keys/claim", nil)); strings.Contains(claimed, "one-time") {
+		claimed := fmt.Sprint(adminOf(t, n).Must(t, "POST /users/ann/keys/claim", nil))
+		if strings.Contains(claimed, "one-time") {
 			t.Errorf("the claim gets %s", claimed)
 		}
 		n.Stop()

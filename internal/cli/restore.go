@@ -148,7 +148,8 @@ func revokeLinks(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(cmd.OutOrStdout(), "revoked %d password links, and the key packages of %d devices\n", links, devices)
+	_, err = fmt.Fprintf(cmd.OutOrStdout(),
+		"revoked %d password links, and the key packages of %d devices\n", links, devices)
 	return err
 }
 

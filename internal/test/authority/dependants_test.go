@@ -273,7 +273,9 @@ func (w *world) newVictim(name string, kind loginKind) *victim {
 	}
 	dial(mqtttest.Flavours[1], "asleep", true, willDelay).Cut()
 	if !kind.lacksDevice() {
-		v.byPassword = mqtttest.Dial(v.t, v.second.At(), mqtttest.Options{User: v.loginName(), Password: "pw", ClientID: "phone"})
+		v.byPassword = mqtttest.Dial(v.t, v.second.At(), mqtttest.Options{
+			User: v.loginName(), Password: "pw", ClientID: "phone",
+		})
 	}
 	ctx, cancel := context.WithCancel(v.t.Context())
 	v.cutStreams = cancel

@@ -67,7 +67,9 @@ var endings = []ending{
 		sim.Sleep(v.t, 2*time.Second)
 		v.call(last, "POST /auth/logout", `{"device":"phone"}`)
 	}, ofOtherLogin},
-	{"logout of a user of a hook", "", byHook, func(v *victim) { v.call(v.token, "POST /auth/logout", `{}`) }, ofOtherLogin},
+	{"logout of a user of a hook", "", byHook, func(v *victim) {
+		v.call(v.token, "POST /auth/logout", `{}`)
+	}, ofOtherLogin},
 	{"an outdated renewal secret", "POST /auth/renew", byRegistration, func(v *victim) {
 		first := v.renewal
 		v.renewal = v.rotate(v.rotate(first))
@@ -166,7 +168,9 @@ var endings = []ending{
 		v.setInFile(v.user, "")
 		v.setInFile(v.user, "pw")
 	}, slices.Concat(ofSecret, []column{renewal, push})},
-	{"the users file overrides a registered password", "", byRegistration, func(v *victim) { v.setInFile(v.user, "new") }, ofSecret},
+	{"the users file overrides a registered password", "", byRegistration, func(v *victim) {
+		v.setInFile(v.user, "new")
+	}, ofSecret},
 	{"removal of the service key", "", byServiceKey, func(v *victim) { v.replace("keys", v.adminKeyLine) }, ofSecret},
 	{"a new key of the issuer", "", byIssuer, func(v *victim) { v.replace("issuer", strings.Repeat("n", 32)) }, ofSecret},
 	{"the key leaves the key set", "", byKeySet, func(v *victim) {

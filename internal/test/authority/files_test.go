@@ -34,7 +34,8 @@ func (v *victim) getLinks() {
 	c := mqtttest.Dial(v.t, v.second.At(), mqtttest.Options{User: "-", Password: v.token, ClientID: "links"})
 	defer c.Disconnect()
 	c.Subscribe(v.ns + "/me/reply")
-	c.Publish(mqtttest.Message(v.ns+"/me/rpc/files.links", fmt.Sprintf(`{"params":{"room":%q,"ids":[%q]}}`, v.room, id), 1))
+	request := fmt.Sprintf(`{"params":{"room":%q,"ids":[%q]}}`, v.room, id)
+	c.Publish(mqtttest.Message(v.ns+"/me/rpc/files.links", request, 1))
 	var reply struct{ Result json.RawMessage }
 	v.must(json.Unmarshal(c.Next().Payload, &reply))
 	answer := reply.Result

@@ -23,7 +23,7 @@ const (
 // of an issuer.
 type loginWorld struct {
 	*world
-	settings []string // read at each start
+	settings []string // read at each startup
 }
 
 func newLoginWorld(t *testing.T, level int) *loginWorld {
@@ -39,7 +39,8 @@ func newLoginWorld(t *testing.T, level int) *loginWorld {
 	})
 	chat.MustRequest(t, w.node, "", "POST /users", `{"user":"reg","password":"a long password"}`)
 	w.settings = []string{
-		"auth.jwt.hmac_secret_file=" + writeFile(t, issuerSecret), "auth.http.url=" + hook.URL, "auth.http.allow_private=true",
+		"auth.jwt.hmac_secret_file=" + writeFile(t, issuerSecret),
+		"auth.http.url=" + hook.URL, "auth.http.allow_private=true",
 	}
 	w.node.Restart()
 	for _, user := range []string{"reg", "hook"} {
