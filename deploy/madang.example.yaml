@@ -49,7 +49,6 @@ auth:
   admins: [alice]
   # Access to public rooms for clients without a user name: off or read.
   guest: off
-  min_password_length: 8
 
 rooms:
   # Kind of room that the first message to an unknown room creates: off, private or public.
