@@ -81,6 +81,8 @@ func (c *Chain) standingOf(ns, user string, l *command.Login) standing {
 	switch {
 	case refusal != nil, u != nil && u.InactiveReason() != "":
 		return invalid
+	case u != nil && u.SSO != nil && u.SSO.SuspendedAt != 0 && (l == nil || !l.External):
+		return invalid // also what a backend has stored for the user; checkEnded decides about an issuer's token
 	case l == nil:
 		return unchecked
 	}
