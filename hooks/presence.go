@@ -22,6 +22,7 @@ type Relations interface {
 type Memberships interface {
 	Room(k storage.RoomKey) (*storage.Room, error)
 	Member(k storage.RoomKey, user string) (command.Member, error)
+	HasAccepted(r *storage.Room, user string) (bool, error)
 	UserRooms(ns, user, after string, limit int) ([]storage.UserRoom, error)
 }
 
@@ -50,10 +51,30 @@ func (v Visibility) HidesViewers(id identity.Identity, r *storage.Room) bool {
 	return r.IsManaged && r.Kind == command.Public && !id.Auditor && v.BackendOnly.Binds(id)
 }
 
-// SeesUser reports whether id may see the presence of a user. Users see themselves, their mutual contacts, and members
-// of direct or private rooms that they share. A block hides both users from each other. Admins and auditors see
-// everybody.
+// SeesUser reports whether id may see the presence of a user. Users see themselves, their mutual contacts, and those
+// members of their direct and private rooms who have accepted the room. A block hides both users from each other.
+// Admins and auditors see everybody.
 func (v Visibility) SeesUser(id identity.Identity, user string) (bool, error) {
+	return v.isRelated(id, user, func(r *storage.Room) (bool, error) {
+		if r.Kind == command.Public {
+			return false, nil
+		}
+		return v.Rooms.HasAccepted(r, user)
+	})
+}
+
+// Reaches is SeesUser, but also counts the rooms that the user has not accepted. It decides who gets the user's keys
+// and may send them signals, because a first message or call needs these.
+func (v Visibility) Reaches(id identity.Identity, user string) (bool, error) {
+	return v.isRelated(id, user, isClosed)
+}
+
+// roomTest selects rooms.
+type roomTest func(*storage.Room) (bool, error)
+
+func isClosed(r *storage.Room) (bool, error) { return r.Kind != command.Public, nil }
+
+func (v Visibility) isRelated(id identity.Identity, user string, counts roomTest) (bool, error) {
 	switch {
 	case !SeesPeople(id), id.Visitor:
 		return false, nil
@@ -68,7 +89,7 @@ func (v Visibility) SeesUser(id identity.Identity, user string) (bool, error) {
 			return mutual, err
 		}
 	}
-	return v.ShareRoom(id.Namespace, id.User, user)
+	return v.share(id.Namespace, counts, id.User, user)
 }
 
 // IsBlockedRoom reports whether id is one of the two users of a one-to-one room, and one of them has blocked the other.
@@ -135,12 +156,16 @@ const sharedPage = 500
 
 // ShareRoom reports whether two users are members of the same direct or private room.
 func (v Visibility) ShareRoom(ns, one, two string) (bool, error) {
-	isClosed := func(r *storage.Room) bool { return r.Kind != command.Public }
-	direct, err := v.bothIn(storage.RoomKey{NS: ns, Room: topic.DirectRoom(one, two)}, isClosed, one, two)
+	return v.share(ns, isClosed, one, two)
+}
+
+// share reports whether two users are members of a room that matches.
+func (v Visibility) share(ns string, matches roomTest, one, two string) (bool, error) {
+	direct, err := v.bothIn(storage.RoomKey{NS: ns, Room: topic.DirectRoom(one, two)}, matches, one, two)
 	if direct || err != nil {
 		return direct, err
 	}
-	return v.shareListed(ns, isClosed, one, two)
+	return v.shareListed(ns, matches, one, two)
 }
 
 // SharesGroup reports whether id and a user are members of a private room in which a block does not separate them. They
@@ -149,12 +174,14 @@ func (v Visibility) SharesGroup(id identity.Identity, user string) (bool, error)
 	if !SeesPeople(id) || id.Visitor {
 		return false, nil
 	}
-	isGroup := func(r *storage.Room) bool { return r.Kind == command.Private && r.PeerOf(id.User) != user }
+	isGroup := func(r *storage.Room) (bool, error) {
+		return r.Kind == command.Private && r.PeerOf(id.User) != user, nil
+	}
 	return v.shareListed(id.Namespace, isGroup, id.User, user)
 }
 
 // shareListed reports whether two users are members of a room that matches. It merges their sorted room lists.
-func (v Visibility) shareListed(ns string, matches func(*storage.Room) bool, one, two string) (bool, error) {
+func (v Visibility) shareListed(ns string, matches roomTest, one, two string) (bool, error) {
 	lists := [2]roomList{{user: one}, {user: two}}
 	for {
 		var names [2]string
@@ -200,9 +227,12 @@ func (v Visibility) nextRoom(ns string, l *roomList) (name string, ok bool, err 
 
 // bothIn reports whether all users are members of a room that matches. It reads the room's members, since the
 // users' lists lag behind.
-func (v Visibility) bothIn(k storage.RoomKey, matches func(*storage.Room) bool, users ...string) (bool, error) {
+func (v Visibility) bothIn(k storage.RoomKey, matches roomTest, users ...string) (bool, error) {
 	r, err := v.Rooms.Room(k)
-	if err != nil || r == nil || !matches(r) {
+	if err != nil || r == nil {
+		return false, err
+	}
+	if ok, err := matches(r); !ok || err != nil {
 		return false, err
 	}
 	for _, user := range users {

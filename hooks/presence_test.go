@@ -37,8 +37,8 @@ func (c *circle) EachContact(_, user string, f func(string) bool) error {
 	return nil
 }
 
-// A user's presence is visible to contacts and to users who share a room that is not public. A block hides it in both
-// directions.
+// A user's presence is visible to contacts and in the rooms that the user has accepted and that are not public. A block
+// hides it in both directions.
 func TestWhoSeesWhom(t *testing.T) {
 	log := callstest.NewLog(t, storage.Options{Dir: "data", FS: vfs.NewMem()})
 	people := &circle{
@@ -63,6 +63,13 @@ func TestWhoSeesWhom(t *testing.T) {
 		Room: storage.RoomKey{NS: "chat", Room: "dm~ann~hal"}, From: command.Actor{User: "hal"}, Type: "text", Tail: []byte(`,"data":{}`),
 		AutoCreate: command.Direct,
 	})
+	if got, err := c.SeesUser(auth.Identity{Namespace: "chat", User: "hal"}, "ann"); err != nil || got {
+		t.Errorf("hal sees ann before she answers: %v, %v", got, err)
+	}
+	log.Apply(&command.RaiseLevel{Level: command.Newest})
+	for name, user := range map[string]string{"dm~ann~hal": "ann", "p": "cat"} {
+		log.Apply(&command.Join{Room: storage.RoomKey{NS: "chat", Room: name}, By: command.Actor{User: user}})
+	}
 	for who, want := range map[string]bool{
 		"ann": true, "bob": true, "fay": true, "cat": true, "hal": true, // the user, contacts, private room, direct room
 		"dan": false, "eve": false, "gus": false, "ida": false, // a public room; blocked; has blocked; no relation

@@ -164,6 +164,7 @@ func (m *cachedMember) appendTo(b []byte) []byte {
 	for _, v := range [...]uint64{bits, x.Since, uint64(x.At), uint64(x.Muted), uint64(x.Banned), x.Cleared, x.MuteSeq} {
 		b = binary.AppendUvarint(b, v)
 	}
+	b = binary.AppendUvarint(b, uint64(x.Consent))
 	return wire.AppendSized(b, m.mark.appendTo(mark[:0]))
 }
 
@@ -173,7 +174,7 @@ func (m *cachedMember) read(r *wire.Reader, c *cachedRoom) (err error) {
 	role, bits := unique.Make(command.Role(r.Sized())).Value(), r.Uvarint()
 	m.member = command.Member{
 		Role: role, Since: r.Uvarint(), At: int64(r.Uvarint()), Muted: int64(r.Uvarint()), Banned: int64(r.Uvarint()),
-		Cleared: r.Uvarint(), MuteSeq: r.Uvarint(),
+		Cleared: r.Uvarint(), MuteSeq: r.Uvarint(), Consent: command.Consent(r.Uvarint()), //nolint:gosec // appendTo wrote it
 	}
 	for i, flag := range m.flags() {
 		*flag = bits&(1<<i) != 0

@@ -81,6 +81,9 @@ func (t *tx) member(d *draft, user string) command.Member {
 // A membership or a ban ends the invitation of the user.
 func (t *tx) setMember(d *draft, user string, m command.Member) {
 	was := t.member(d, user)
+	if m.Role != "" && was.Role == "" && d.settings.Clears > 0 {
+		m.Cleared = max(m.Cleared, t.takeCleared(d, user))
+	}
 	if joins := m.Role != ""; joins != (was.Role != "") {
 		t.beginMark(d, user, joins, m.Since)
 		t.stampRoom(d) // rows have the number of members

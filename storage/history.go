@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/kv"
 )
 
 // Two records limit the history of a member: settings.HistoryFrom and Member.Cleared. Package hooks decides from them what a
@@ -70,6 +71,43 @@ func (t *tx) clear(c *command.Clear) command.Result {
 	t.moveMark(&command.MarkOf{Room: d.key, User: c.By.User, Read: seq})
 	t.changeRow(d, c.By.User)
 	return command.Result{Seq: seq}
+}
+
+// formerClearing is Member.Cleared of a user who has left the room. It is a record of the user, so that former members
+// do not slow down the room.
+type formerClearing struct {
+	Seq uint64 `cbor:"1,keyasint"`
+}
+
+func clearedKey(k RoomKey, user string) []byte {
+	return appendName(key(prefixCleared, k.NS, user), k.Room)
+}
+
+// keepCleared stores how far a member who leaves or is removed has cleared the history.
+func (t *tx) keepCleared(d *draft, user string, was command.Member) {
+	if t.level >= 8 && was.Cleared > 0 && !t.deleted(d.key.NS, user) {
+		t.set(clearedKey(d.key, user), encodeRecord(formerClearing{Seq: was.Cleared}))
+	}
+}
+
+// takeCleared deletes what keepCleared has stored, and returns it. The result is 0 if those entries are gone, for
+// example with an earlier room of that name.
+func (t *tx) takeCleared(d *draft, user string) uint64 {
+	k := clearedKey(d.key, user)
+	former := findRecord[formerClearing](t, k)
+	if former == nil {
+		return 0
+	}
+	t.del(k)
+	if former.Seq < d.head.First {
+		return 0
+	}
+	return former.Seq
+}
+
+func (t *tx) deleteCleared(x *deleteTarget) {
+	from := key(prefixCleared, x.user.NS, x.user.User)
+	t.delRange(from, kv.End(from))
 }
 
 // From returns the room for a reader who sees no entry before seq; 0 = no limit. Its head looks as if retention had removed

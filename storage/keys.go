@@ -68,6 +68,7 @@ const (
 	prefixBulkDeletion  = '!'
 	prefixErasedPage    = '#'
 	prefixRecentTexts   = '$'
+	prefixCleared       = '('
 	prefixGrant         = '%'
 	prefixClaim         = 'n'
 	prefixPlain         = 't'

@@ -180,6 +180,9 @@ func (t *tx) moveMark(c *command.MarkOf) command.Result {
 	}
 	now.Delivered = max(now.Delivered, min(c.Delivered, d.head.Seq), now.Read)
 	if now != was {
+		if member.Consent == command.ConsentUnknown && now.Read != was.Read && !t.hasAccepted(d, c.User, member) {
+			t.noteAccepted(d, c.User)
+		}
 		if m.set(now); now.Read != was.Read {
 			t.stampMember(m)
 		}

@@ -19,6 +19,7 @@ func (t *tx) join(c *command.Join) command.Result {
 	}
 	was := t.member(d, c.By.User)
 	if was.Role != "" {
+		t.accept(d, c.By.User)
 		return command.Result{Present: true, Seq: was.Since}
 	}
 	if was.Banned > t.now && !c.By.Admin {
@@ -40,6 +41,7 @@ func (t *tx) join(c *command.Join) command.Result {
 	d.changeSettings().Members++
 	e := t.system(d, c.By, command.RoleMember, "joined")
 	m := command.Member{Role: command.RoleMember, Since: e.Seq, At: t.now, Muted: was.Muted, MuteSeq: was.MuteSeq}
+	m.Consent = t.consentOf(d, c.By.User, c.By.User)
 	t.setMember(d, c.By.User, m)
 	if invitation != nil {
 		t.audit(d, e, AuditRecord{By: invitation.By, Act: string(command.ActInvite), User: c.By.User})
@@ -64,6 +66,7 @@ func (t *tx) leave(c *command.Leave) command.Result {
 	}
 	d.changeSettings().Members--
 	e := t.system(d, c.By, was.Role, "left")
+	t.keepCleared(d, c.By.User, was)
 	t.setMember(d, c.By.User, command.Member{Since: e.Seq, At: t.now, Muted: was.Muted, MuteSeq: was.MuteSeq})
 	return command.Result{Present: true, Seq: e.Seq, TS: e.TS, Outbox: t.queueMembership(d.key, c.By.User, command.Member{Since: e.Seq}, nil)}
 }
@@ -102,6 +105,7 @@ func (t *tx) checkMemberLimit(d *draft, limit uint64) command.Result {
 // endMembership ends the membership of a user, if there is one, and stores the remaining state. It also notifies known
 // users who were not members, because they lose access to a public room.
 func (t *tx) endMembership(d *draft, user string, was, left command.Member, n *notification) (outbox uint64) {
+	t.keepCleared(d, user, was)
 	t.setMember(d, user, left)
 	if was.Role != "" {
 		d.changeSettings().Members--

@@ -79,6 +79,10 @@ func (t *tx) appendMessage(c *command.Append) command.Result {
 	if !ok {
 		return command.Result{Outcome: command.Outdated, Detail: "the stream has ended"}
 	}
+	// Programs send silent messages without the user's knowledge.
+	if role != "" && !c.From.Guest && !bytes.HasPrefix(tail, []byte(command.SilentTail)) {
+		t.accept(d, c.From.User)
+	}
 	e := &Entry{Type: c.Type, User: c.From.User, Device: c.Device, Collapse: c.Collapse, Expiry: t.inheritedExpiry(d, c.Type, c.Target)}
 	t.pushEntry(d, e, c.From, role, tailWithFiles(tail, files), c.TTL)
 	t.attachFiles(d.key, e, files)

@@ -336,6 +336,7 @@ func (t *tx) invite(d *draft, c *command.Moderate, m command.Member) (*actResult
 	return &actResult{after: func(e *Entry) uint64 {
 		d.changeSettings().Members++
 		m = command.Member{Role: command.RoleMember, Since: e.Seq, At: t.now, Muted: m.Muted, MuteSeq: m.MuteSeq}
+		m.Consent = t.consentOf(d, c.By.User, c.User)
 		t.setMember(d, c.User, m)
 		return t.queueMembership(d.key, c.User, m, newNotification(InboxInvited, d.key, c.By, c.User, e.Seq, nil).withReason(c.Reason))
 	}}, command.Result{}

@@ -158,6 +158,13 @@ func userRecords() []recordKind {
 			deleteUser: duty{by: "followUp"}, exportUser: duty{line: "membership"},
 			deleteRoom: duty{by: "followUp"}, exportRoom: isDerived,
 		},
+		{ // ( ns 00 user 00 room: how far a former member has cleared the history (history.go)
+			prefix: string(prefixCleared), owner: ofUser, cbor: []any{formerClearing{}}, check: isRecord[formerClearing],
+			deleteUser: duty{run: (*tx).deleteCleared},
+			exportUser: duty{reason: "it is only a seq, which the membership has again when the user returns"},
+			deleteRoom: duty{reason: "it is only a seq below those of any later room, and ends with its user"},
+			exportRoom: duty{reason: "the user is not a member"},
+		},
 		{ // 1 ns 00 user 00 room: invitation in the user's list of invitations (invitations.go)
 			prefix: string(prefixInvitation), owner: ofUser, cbor: []any{Invitation{}}, check: isRecord[Invitation],
 			deleteUser: duty{by: "followUp"}, exportUser: duty{line: "invitation"},

@@ -152,6 +152,15 @@ func sampleAt(t *testing.T, fs vfs.FS, level int) *testLog {
 	if level >= 6 {
 		l.done(&command.Moderate{Room: r, By: admin, Act: command.ActMute, User: "cat", DeleteSeconds: 1})
 	}
+	if level >= 8 {
+		l.done(say("loft", "bob", "hello"))
+		for _, former := range []command.Join{{Room: room("loft"), By: user}, {Room: r, By: from("hal")}} {
+			l.done(&former)
+			l.done(&command.Clear{Room: former.Room, By: former.By, Seq: 1})
+			l.done(&command.Leave{Room: former.Room, By: former.By})
+		}
+		l.carry()
+	}
 	l.done(&command.RoomCreate{Room: room("cellar"), By: user, Kind: command.Private})
 	return l
 }

@@ -73,7 +73,7 @@ func (t *tx) makeDirect(d *draft, by string) command.Result {
 	t.indexName(d.key, by, 0)
 	t.appendFeedChange(d, FeedCreated, by)
 	for _, u := range users {
-		m := command.Member{Role: command.RoleMember, Since: d.head.Seq, At: t.now}
+		m := command.Member{Role: command.RoleMember, Since: d.head.Seq, At: t.now, Consent: t.consentOf(d, by, u)}
 		t.setMember(d, u, m)
 		t.queueMembership(d.key, u, m, nil)
 	}

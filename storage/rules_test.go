@@ -71,6 +71,9 @@ var rulesOfLevels = map[string]string{
 	"mention":            "TestMentionsBeginAtLevel3",
 	"recountLateMention": "TestMentionsBeginAtLevel3",
 
+	"consentOf":   "TestAddedMemberMustAcceptFromLevel8",
+	"keepCleared": "TestClearedHistoryOutlastsTheMembershipFromLevel8",
+
 	"importReader": "TestImportedMemberReadsNoHiddenMessageFromLevel6",
 
 	"importSettings": "TestPublicManagedRoomIsImportedFromLevel6",

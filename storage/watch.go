@@ -13,6 +13,7 @@ import (
 type Changes struct {
 	Rooms      map[RoomKey]RoomChange
 	Members    []MemberChange   // in log order
+	Accepted   []MemberChange   // members who may have accepted their room; only Room and User are set
 	Taken      []Taken          // in log order
 	Marks      []MarkChange     // in log order
 	Lists      []ListChange     // in log order
@@ -221,6 +222,7 @@ func (c *Changes) add(n *Changes) {
 		c.addRoom(k, rc)
 	}
 	c.Members = append(c.Members, n.Members...)
+	c.Accepted = append(c.Accepted, n.Accepted...)
 	c.Taken = append(c.Taken, n.Taken...)
 	c.Marks = append(c.Marks, n.Marks...)
 	c.ThreadMarks = append(c.ThreadMarks, n.ThreadMarks...)

@@ -29,6 +29,9 @@ func (w *worker) changed(ch *storage.Changes) {
 		members := ch.Members
 		w.tasks = append(w.tasks, func() { w.memberships(members) })
 	}
+	if accepted := ch.Accepted; len(accepted) > 0 {
+		w.tasks = append(w.tasks, func() { w.roomsAccepted(accepted) })
+	}
 	for k, rc := range ch.Rooms {
 		if rc.Access {
 			w.tasks = append(w.tasks, func() { w.accessChanged(k) })

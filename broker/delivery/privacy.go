@@ -5,6 +5,7 @@ import (
 
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -18,6 +19,15 @@ func (p *Pool) hides(k presence.User, what command.Privacy) bool {
 		p.log.Error("read what a user hides", "user", k.NS+"/"+k.User, "err", err)
 	}
 	return err != nil || u.Hides(what)
+}
+
+// hasAccepted reports whether a room may show the presence of a user.
+func (p *Pool) hasAccepted(r *storage.Room, user string) bool {
+	accepted, err := p.cfg.Store.HasAccepted(r, user)
+	if err != nil {
+		p.log.Error("read whether a user has accepted a room", "user", r.Key.NS+"/"+user, "room", r.Key.Room, "err", err)
+	}
+	return accepted
 }
 
 // presenceFor returns the presence of a user as a client may see it.

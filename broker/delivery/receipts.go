@@ -35,6 +35,17 @@ type lastReceipt struct {
 // receipt sends a room how far a member has read, at most once a second for each member. A mark that comes earlier
 // waits for flushReceipts.
 func (w *worker) receipt(r *room, m *storage.MarkChange) {
+	st := r.state()
+	if st == nil {
+		return
+	}
+	delivered := m.Mark.Delivered
+	if delivered > m.Mark.Read && !w.p.hasAccepted(st, m.User) { // It would show when the member is online.
+		if !m.Read {
+			return
+		}
+		delivered = m.Mark.Read
+	}
 	if r.values.lastReceipts == nil || len(r.values.lastReceipts) > maxLastReceipts {
 		r.values.lastReceipts = map[string]lastReceipt{}
 	}
@@ -50,11 +61,8 @@ func (w *worker) receipt(r *room, m *storage.MarkChange) {
 		return
 	}
 	r.values.lastReceipts[m.User] = lastReceipt{at: now}
-	st := r.state()
-	if st == nil {
-		return
-	}
-	payload := toJSON(receipt{User: m.User, Display: w.p.displayOf(r.key.NS, m.User), Seq: m.Mark.Read, Delivered: m.Mark.Delivered})
+	display := w.p.displayOf(r.key.NS, m.User)
+	payload := toJSON(receipt{User: m.User, Display: display, Seq: m.Mark.Read, Delivered: delivered})
 	hidden := w.p.hides(presence.User{NS: r.key.NS, User: m.User}, command.HideReceipts)
 	for cur := range r.values.receipts.All() {
 		c := cur.client

@@ -7,6 +7,7 @@ import (
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // roomNews are changes of a room's presence, with the payloads of their events.
@@ -42,13 +43,51 @@ func (w *worker) setPresent(cur *cursor) {
 	present := !cur.noAccess && !cur.client.hiding.applied && slices.ContainsFunc(cur.filters, func(s *Subscription) bool {
 		return s.Filter.ReadsContent() && !s.Filter.All // a reader of $all/ is not present in the rooms
 	})
-	if present == cur.present || cur.client.Online == nil {
+	if cur.client.Online == nil {
+		return
+	}
+	present = present && w.hasChosen(cur)
+	if present == cur.present {
 		return
 	}
 	if cur.present = present; present {
 		w.p.cfg.Presence.Enter(cur.client.Online, cur.room.key)
 	} else {
 		w.p.cfg.Presence.Leave(cur.client.Online, cur.room.key)
+	}
+}
+
+// hasChosen reports whether the user of a cursor wants to be in its room. A filter on all joined rooms also covers
+// those to which a stranger has added the user. Anybody can read a public room, so subscribing to one by name is
+// enough.
+func (w *worker) hasChosen(cur *cursor) bool {
+	if !cur.room.key.IsRoom() {
+		return true
+	}
+	st, _ := w.p.cfg.Store.Room(cur.room.key) // This does not wake the room. Access reports an error.
+	if st == nil {
+		return false
+	}
+	isNamed := slices.ContainsFunc(cur.filters, func(s *Subscription) bool {
+		_, named := s.Filter.Room()
+		return named && s.Filter.ReadsContent()
+	})
+	return (st.Kind == command.Public && isNamed) || w.p.hasAccepted(st, cur.client.Session.User)
+}
+
+// roomsAccepted shows the presence of members who have accepted their room.
+func (w *worker) roomsAccepted(members []storage.MemberChange) {
+	w.sharedRoomsChanged(members)
+	for _, m := range members {
+		r := w.rooms[m.Room]
+		if r == nil {
+			continue
+		}
+		for _, cur := range r.cursors {
+			if cur.client.Session.User == m.User {
+				w.setPresent(cur)
+			}
+		}
 	}
 }
 

@@ -46,8 +46,8 @@ type KeysSet struct {
 	Set    bool   `json:"set"`
 }
 
-// Keys returns the published keys of a user's devices to callers who may see the user's presence, or share a
-// private group.
+// Keys returns the published keys of a user's devices to the user's contacts, and to the members of the user's
+// direct and private rooms.
 func (s *Service) Keys(_ context.Context, id auth.Identity, in KeysInput) (KeysOfUser, error) {
 	if err := hooks.RefuseGuest(id, "read the keys of devices"); err != nil {
 		return KeysOfUser{}, err
@@ -55,7 +55,7 @@ func (s *Service) Keys(_ context.Context, id auth.Identity, in KeysInput) (KeysO
 	if !topic.ValidUser(in.User) {
 		return KeysOfUser{}, calls.BadUser(in.User)
 	}
-	sees, err := s.calls.Visibility().SeesUser(id, in.User)
+	sees, err := s.calls.Visibility().Reaches(id, in.User)
 	if err == nil && !sees { // a block hides the presence, but both users still write to their groups
 		sees, err = s.calls.Visibility().SharesGroup(id, in.User)
 	}

@@ -174,7 +174,7 @@ func (s *Service) mayClaim(id auth.Identity, user string) error {
 	mayWrite := err == nil && !isBlocked
 	isClosed := s.calls.IsBoundByBackend(id) || s.cfg.Store.Rules(id.Namespace).WriteToStrangers == command.OnlyContacts
 	if mayWrite && isClosed {
-		mayWrite, err = s.calls.Visibility().SeesUser(id, user)
+		mayWrite, err = s.calls.Visibility().Reaches(id, user)
 	} else if isBlocked && err == nil {
 		mayWrite, err = s.calls.Visibility().SharesGroup(id, user)
 	}

@@ -129,7 +129,7 @@ func start(t *testing.T, r *receiver, set ...string) *testcluster.Node {
 // texts returns the texts in a room's log, in order.
 func texts(t *testing.T, n *testcluster.Node, room string) (out []string) {
 	t.Helper()
-	all, err := n.Store().Entries(storage.RoomKey{NS: "chat", Room: room}, 1, 1000, 1000, 1<<20)
+	all, err := n.Store().EntriesAsSent(storage.RoomKey{NS: "chat", Room: room}, 1, 1000, 1000, 1<<20)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -398,7 +398,7 @@ func TestAllOfAMessageIsJudged(t *testing.T) {
 		if q := r.seen[len(r.seen)-1].Data; q.Type != "announce" || q.From.User != "alice" {
 			t.Errorf("asked about %+v", q)
 		}
-		all, err := n.Store().Entries(storage.RoomKey{NS: "chat", Room: "r"}, 3, 9, 9, 1<<20)
+		all, err := n.Store().EntriesAsSent(storage.RoomKey{NS: "chat", Room: "r"}, 3, 9, 9, 1<<20)
 		if err != nil || len(all) != 1 || !strings.Contains(string(all[0].JSON), `{"text":"nice"}`) {
 			t.Errorf("%v, %d: %s", err, len(all), all[0].JSON)
 		}

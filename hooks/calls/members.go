@@ -85,7 +85,7 @@ func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (M
 			return MembersPage{}, err
 		}
 		if marks && !hidden {
-			mark, err := c.cfg.Store.Mark(room.Key, m.User)
+			mark, err := c.MarkFor(id, room, m.User)
 			if err != nil {
 				return MembersPage{}, c.StoreError(err)
 			}
@@ -99,6 +99,20 @@ func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (M
 	}
 	page.More, page.Next = next != "", next
 	return page, nil
+}
+
+// MarkFor returns a member's mark as the caller may see it. Delivered shows when a device was online, so it equals Read
+// until the member has accepted the room.
+func (c *Calls) MarkFor(id auth.Identity, room *storage.Room, user string) (storage.Mark, error) {
+	mark, err := c.cfg.Store.Mark(room.Key, user)
+	if err != nil || id.User == user || id.Admin || id.Auditor || id.Service {
+		return mark, err
+	}
+	accepted, err := c.cfg.Store.HasAccepted(room, user)
+	if !accepted {
+		mark.Delivered = mark.Read
+	}
+	return mark, err
 }
 
 // findMembers returns the members of one page, and where the next page begins; "" = this is the last page.

@@ -121,7 +121,8 @@ func (c *Calls) UserPresence(_ context.Context, id auth.Identity, user string) (
 	}
 	if !sees {
 		return PresenceOf{}, problem.New(problem.Forbidden,
-			"To see the presence of %q you must be their contact, or share a direct or private room.", user)
+			"To see the presence of %q you must be their contact, or share a direct or private room "+
+				"that they have written in or joined.", user)
 	}
 	p := c.cfg.Online.UserPresence(id.Namespace, user)
 	hidden, err := c.IsHiddenFrom(id, user, command.HidePresence)

@@ -65,9 +65,13 @@ func (c *Calls) Signal(ctx context.Context, id auth.Identity, in SignalInput) (S
 	if err != nil {
 		return SignalSent{}, err
 	}
+	sees, err := c.Visibility().SeesUser(id, in.User)
+	if err != nil {
+		return SignalSent{}, c.StoreError(err)
+	}
 	n, missing := c.cfg.Online.Signal(ctx, id.Namespace, in.User, in.Device, except, payload)
 	switch {
-	case hidden && !id.Service: // a backend needs the result to decide about a push
+	case (hidden || !sees) && !id.Service: // a backend needs the result to decide about a push
 		return SignalSent{}, nil
 	case n > 0:
 		return SignalSent{Devices: n}, nil
@@ -79,7 +83,7 @@ func (c *Calls) Signal(ctx context.Context, id auth.Identity, in SignalInput) (S
 	return SignalSent{}, problem.New(problem.NotFound, "No device of %s is connected with a subscription to me/signal.", in.User)
 }
 
-// maySignal checks that the caller may send signals to a user. These are the users whose presence the caller sees. The
+// maySignal checks that the caller may send signals to a user. These are the users whom the caller reaches. The
 // error does not reveal whether a user exists, or has blocked the caller.
 func (c *Calls) maySignal(id auth.Identity, user string) error {
 	if err := hooks.RefuseGuest(id, "send signals"); err != nil {
@@ -101,7 +105,7 @@ func (c *Calls) maySignal(id auth.Identity, user string) error {
 		return noSignal(user)
 	}
 	id.Auditor = false // auditors only read
-	if sees, err := c.Visibility().SeesUser(id, user); err != nil {
+	if sees, err := c.Visibility().Reaches(id, user); err != nil {
 		return c.StoreError(err)
 	} else if !sees {
 		return noSignal(user)

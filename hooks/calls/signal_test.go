@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -32,6 +33,11 @@ func TestWhoMaySignal(t *testing.T) {
 	r := newRig(t, func(c *Config) { c.Online = online }).rooms()
 	r.cfg.Relations = r.log.Store
 	r.log.Apply(&command.Block{NS: "chat", User: "dave", Other: "admin", On: true})
+	if _, p := r.call("alice", "signal", `{"user":"bob","device":"web","data":1}`); p != nil || online.sent == "" {
+		t.Errorf("before bob has accepted, a signal must be sent and not tell whether he is connected: %v", p)
+	}
+	r.log.Apply(&command.RaiseLevel{Level: command.Newest})
+	r.log.Apply(&command.Join{Room: storage.RoomKey{NS: "chat", Room: "priv"}, By: command.Actor{User: "bob"}})
 	for _, tc := range []struct {
 		as, params string
 		code       problem.Code

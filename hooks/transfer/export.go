@@ -253,7 +253,7 @@ func (e *Export) room(ctx context.Context, room *storage.Room) error {
 	if err := e.reactions(room, "", storage.SeqRange{To: room.Head.Seq}); err != nil {
 		return err
 	}
-	return e.people(k)
+	return e.people(room)
 }
 
 // eachRecord calls f for all records of a list. read returns the page after a record, and gets the zero value first.
@@ -313,8 +313,8 @@ func (e *Export) reactions(room *storage.Room, user string, seqs storage.SeqRang
 	})
 }
 
-func (e *Export) people(k storage.RoomKey) error {
-	s := e.service.cfg.Store
+func (e *Export) people(room *storage.Room) error {
+	s, k := e.service.cfg.Store, room.Key
 	if err := eachRecord(func(after storage.RoomMember) ([]storage.RoomMember, error) {
 		return s.RoomUsers(k, after.User, exportRecords)
 	}, func(m storage.RoomMember) error {
@@ -336,7 +336,7 @@ func (e *Export) people(k storage.RoomKey) error {
 	return eachRecord(func(after storage.RoomMember) ([]storage.RoomMember, error) {
 		return s.Members(k, after.User, exportRecords)
 	}, func(m storage.RoomMember) error {
-		mark, err := s.Mark(k, m.User)
+		mark, err := e.service.calls.MarkFor(e.reader, room, m.User)
 		if err != nil || e.isDeleted(k.NS, m.User) {
 			return err
 		}

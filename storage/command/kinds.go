@@ -130,7 +130,19 @@ type Member struct {
 	IsManaged bool `cbor:"105,keyasint,omitempty"` // only in a user's list: the room is managed; from level 5 on
 
 	MuteSeq uint64 `cbor:"115,keyasint,omitempty"` // seq of the entry with the reason of the mute; from level 7 on
+
+	Consent Consent `cbor:"144,keyasint,omitempty"` // from cluster level 8 on
 }
+
+// Consent says whether a member has accepted a room, which then shows their presence.
+type Consent uint8
+
+// States of a member's consent.
+const (
+	ConsentUnknown Consent = iota // not recorded
+	ConsentPending                // another user has added the member
+	ConsentGiven                  // the member has written in the room, or has joined it
+)
 
 // Forever is a time that never comes. It is below 2^53, so that JSON clients can represent it exactly.
 const Forever = 1<<53 - 1

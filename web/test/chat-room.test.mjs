@@ -104,6 +104,7 @@ test('a direct room shows presence, and its menu adds a contact and blocks', asy
   const [cy, di] = await Promise.all([elsewhere(t, node.url, 'cy'), elsewhere(t, node.url, 'di')])
   const page = await browser.enter('cy', { hash: '#dm~cy~di' })
   await say(page, 'hello')
+  await di.direct('cy').post('hi') // her answer lets the room show her presence
   await page.locator('.bar-title').getByText('online', { exact: true }).waitFor()
   await chooseInMenu(page, 'View profile')
   await popup(page).getByRole('heading', { name: 'di' }).waitFor()

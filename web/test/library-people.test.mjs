@@ -22,6 +22,7 @@ test('writers see who has received and read their messages, and readers what is 
   const [ann, bob] = await Promise.all([user(t, 'ann'), user(t, 'bob')])
   const room = await ann.create('marks', { kind: 'private', name: 'Marks' })
   await room.invite('bob')
+  await bob.call('room.join', { room: 'marks' }) // only a room that he has accepted reports deliveries
   await room.open()
   room.send('one')
   room.send('two')

@@ -203,6 +203,7 @@ const rows = [
     act: async ({ room, phone, as }) => {
       const shy = await as('shy')
       await (await as('bob')).settings.setPrivacy({ hidePresence: true })
+      await shy.call('room.join', { room: 'private' })
       await shy.settings.setPrivacy({ hidePresence: true })
       await shy.settings.setPrivacy({ hideReceipts: true })
       const { seq } = await phone.post('who reads this?')

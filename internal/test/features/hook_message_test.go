@@ -55,7 +55,7 @@ func expectLog(t *testing.T, n *testcluster.Node, room string, want ...string) {
 	t.Helper()
 	var got []string
 	sim.Eventually(t, "the room has its entries", func() bool {
-		all, err := n.Store().Entries(storage.RoomKey{NS: "chat", Room: room}, 1, 1000, 1000, 1<<20)
+		all, err := n.Store().EntriesAsSent(storage.RoomKey{NS: "chat", Room: room}, 1, 1000, 1000, 1<<20)
 		got = nil
 		for _, e := range all {
 			got = append(got, textOf(e.JSON))

@@ -15,6 +15,8 @@ import (
 
 // newFields are fields that a release does not know, as "Command.Field", with the level that writes them first.
 var newFields = map[string]int{
+	"Import.Lines.Member.Member.Consent": 8,
+
 	"RoomPut.MinLevel": 7, "RoomPut.NoRepeats": 7, "Moderate.Level": 7, "DeleteMessages.Reactions": 7,
 	"Append.Fingerprint": 7, "Take.Will.Fingerprint": 7, "Import.Lines.Member.Member.MuteSeq": 7,
 	"Import.Lines.Room.MinLevel": 7, "Import.Lines.Room.NoRepeats": 7,

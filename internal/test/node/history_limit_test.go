@@ -132,7 +132,7 @@ func TestHistoryIsClearedForOneMember(t *testing.T) {
 
 		s.expect("bob", "POST /rooms/r/leave", "", `"room":"r"`)
 		s.expect("bob", "POST /rooms/r/join", "", `"role":"member"`)
-		s.expect("bob", "GET /rooms/r/messages", "", `"one"`)
+		s.expect("bob", "GET /rooms/r/messages", "", `{"messages":[{"room":"r","seq":4,`)
 	})
 }
 

@@ -23,6 +23,7 @@ func TestReadMarks(t *testing.T) {
 		for _, u := range []string{"ann", "bob"} {
 			chat.Call(t, owner, "room.invite", `{"room":"`+room+`","user":"`+u+`"}`)
 		}
+		chat.MustRequest(t, n, chat.Login(t, n, "ann"), "POST /rooms/"+room+"/join", "")
 		for i := range 5 {
 			owner.Say(room, fmt.Sprint(i)) // entries 3 to 7
 		}

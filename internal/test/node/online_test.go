@@ -75,6 +75,7 @@ func TestNobodyHearsOfATunnel(t *testing.T) {
 		for _, user := range []string{"ann", "friend"} {
 			chat.Call(t, owner, "room.invite", `{"room":"p","user":"`+user+`"}`)
 		}
+		chat.MustRequest(t, nodes[0], chat.Login(t, nodes[0], "ann"), "POST /rooms/p/join", "")
 		const topic, person = "chat/rooms/r/presence", "chat/users/ann/presence"
 		last := len(nodes) - 1
 		var watchers []*mqtttest.Client
@@ -221,6 +222,8 @@ func TestWhoSeesAUser(t *testing.T) {
 			chat.Call(t, owner, "room.invite", `{"room":"priv","user":"`+user+`"}`)
 		}
 		last := nodes[len(nodes)-1]
+		ann := chat.Login(t, last, "ann")
+		chat.MustRequest(t, last, ann, "POST /rooms/priv/join", "")
 		sim.Eventually(t, "the friend shares the room", func() bool {
 			m, err := last.Store().Member(chat.RoomKey("priv"), "friend")
 			return err == nil && m.Role != ""
@@ -268,6 +271,8 @@ func TestWhoSeesAUser(t *testing.T) {
 		chat.Call(t, owner, "room.invite", `{"room":"priv","user":"friend"}`)
 		status(friend, "ann", "online", 1, true)
 		stranger.Publish(mqtttest.Message("chat/users/ann/send", "hello", 1)) // now they share a direct room
+		chat.ExpectNothing(t, stranger)
+		chat.MustRequest(t, last, ann, "POST /rooms/dm~ann~stranger/messages", `{"data":"who are you?"}`)
 		status(stranger, "ann", "online", 1, true)
 		self.Disconnect()
 		for _, c := range []*mqtttest.Client{friend, stranger} {

@@ -43,6 +43,7 @@ func TestPrivacy(t *testing.T) {
 		}
 		chat.MustRequest(t, there, bob, "POST /rooms", `{"room":"r","kind":"private"}`)
 		chat.MustRequest(t, there, bob, "POST /rooms/r/invite", `{"user":"ann"}`)
+		chat.MustRequest(t, here, ann, "POST /rooms/r/join", "")
 		chat.MustRequest(t, there, bob, "POST /rooms/r/messages", `{"data":{"text":"hi"}}`)
 		chat.MustRequest(t, there, bob, "PUT /me/contacts/ann", "")
 		chat.MustRequest(t, here, ann, "PUT /me/contacts/bob", "")

@@ -27,6 +27,7 @@ func playPeople(t *testing.T, n *testcluster.Node) *strings.Replacer {
 	do("pia", "POST /rooms/dm~pia~pia/messages", `{"data":{"text":"milk"}}`)
 	hello := do("pia", "POST /rooms/dm~id=7~pia/messages", `{"data":{"text":"welcome"}}`)
 	chat.MustRequest(t, n, quinn, "POST /rooms/dm~id=7~pia/read", `{"seq":`+hello+`}`)
+	chat.MustRequest(t, n, quinn, "POST /rooms/dm~id=7~pia/join", "")
 	chat.MustRequest(t, n, quinn, "PATCH /me/settings", `{"settings":{"madang.privacy":{"hide_receipts":true,"hide_presence":true}}}`)
 	mqtttest.Dial(t, n.At(), mqtttest.Options{User: "-", Password: quinn, ClientID: "phone"})
 	member, err := n.Store().Member(chat.RoomKey("dm~id=7~pia"), "id=7")

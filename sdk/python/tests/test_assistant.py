@@ -55,7 +55,7 @@ async def test_assistant_of_the_manual(tmp_path):
         assert len(program.splitlines()) <= 20
         with Program(sys.executable, "-c", program, f"{model}/v1", "m", cwd=tmp_path) as bot:
             async with Chat(node.url, "ann", "x") as ann:
-                room = await wait_for_bot(ann, "assistant")
+                room = await wait_for_bot(node.url, ann, "assistant")
                 await ann.call("stream.stop", room=room.id, seq=await ask("endless"))
                 await until(has_hung_up.is_set)
                 await ask("why")
@@ -121,7 +121,7 @@ async def test_each_question_gets_an_answer_or_a_visible_failure(tmp_path):
         program = program.replace("tries=3", "tries=3, retry_delay=0.01")
         with Program(sys.executable, "-c", program, f"{model}/v1", "m", cwd=tmp_path) as bot:
             async with Chat(node.url, "ann", "x") as ann:
-                await wait_for_bot(ann, "assistant")
+                await wait_for_bot(node.url, ann, "assistant")
                 asking = asyncio.gather(*map(ask, range(10)))
                 await until(is_halfway.is_set)
                 bot.kill_and_restart()
@@ -148,7 +148,7 @@ async def test_failure_at_a_desk_calls_an_operator(tmp_path):
         program = node.program_of_manual(0).replace('"assistant", "secret"', '"shop/assistant", "secret"')
         with Program(sys.executable, "-c", program.replace("tries=3", "tries=1"), f"{model}/v1", "m", cwd=tmp_path):
             async with Chat(node.url, "shop/admin", "x") as admin:
-                await wait_for_bot(admin, "assistant")
+                await wait_for_bot(node.url, admin, "assistant")
                 await until(has_desk)
                 await admin.call("state.set", room="desk", key="settings", data={"bot": "assistant"})
             visitor = HTTP.post(f"{node.url}/api/v1/support/shop/visitor", json={}).json()

@@ -103,7 +103,7 @@ async def test_two_assistants_stop_answering_each_other(url, caplog):
     async with Chat(url, "dan", "x") as dan, Chat(url, "one", "x") as one, Chat(url, "two", "x") as two:
         handling = asyncio.gather(one.handle(answer), two.handle(answer))
         for name in ("one", "two"):
-            await wait_for_bot(dan, name)
+            await wait_for_bot(url, dan, name)
         await dan.call("room.create", room="chain", kind="public", members=["one", "two"])
         await dan.room("chain").post("hello")
         await until(lambda: caplog.text.count("max_chain") == 2)
@@ -130,7 +130,7 @@ async def test_concurrency_and_last_try(url):
         with pytest.raises(ValueError, match="concurrency"):
             await bot.handle(work, concurrency=0)
         handling = asyncio.create_task(bot.handle(work, concurrency=1, tries=2, retry_delay=0.01, on_failure=give_up))
-        rooms = [await wait_for_bot(eve, "busy"), fay.direct("busy")]
+        rooms = [await wait_for_bot(url, eve, "busy"), fay.direct("busy")]
         await asyncio.gather(rooms[0].post("a"), rooms[1].post("b"), rooms[0].post("c"))
         await until(lambda: len(failures) == 3)
         assert (sorted(failures), events) == ([("a", "a"), ("b", "b"), ("c", "c")], ["begin", "end"] * 6)

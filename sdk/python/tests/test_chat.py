@@ -65,7 +65,7 @@ async def test_handler_waits_for_the_end_of_a_stream_and_repeats_a_failure(url):
 
     async with Chat(url, "dan", "x") as dan, Chat(url, "bot", "x") as bot:
         handling = asyncio.create_task(bot.handle(work))
-        room = await wait_for_bot(dan, "bot")
+        room = await wait_for_bot(url, dan, "bot")
         assert (await room.stream(["a\ud83d", "\udc4d"]))["text"] == "a👍"
         for text in ("refused", "last"):
             await room.post(text)
@@ -119,7 +119,7 @@ async def test_logout_from_another_device_ends_a_bot(url, tmp_path):
     async with Chat(url, "admin", "x") as admin:
         bot = Chat(url, "gil", "password", storage=storage, saves_messages=True)
         handling = asyncio.create_task(bot.handle(lambda *_: asyncio.sleep(0)))
-        await wait_for_bot(admin, "gil")
+        await wait_for_bot(url, admin, "gil")
         with pytest.raises(MadangError, match="a file of its own"):
             Chat(url, "gil", storage=storage)
         await admin.call("logout", user="gil", all=True)
@@ -142,7 +142,7 @@ async def test_bot_of_a_desk_gets_the_first_question(url):
     answered = []
     async with Chat(url, "shop/admin", "x") as admin, Chat(url, "shop/helper", "x") as bot:
         handling = asyncio.create_task(bot.handle(answer))
-        await wait_for_bot(admin, "helper")
+        await wait_for_bot(url, admin, "helper")
         await until(has_desk)
         await admin.call("state.set", room="desk", key="settings", data={"bot": "helper"})
         visitor = HTTP.post(f"{url}/api/v1/support/shop/visitor", json={}).json()
@@ -165,7 +165,7 @@ async def test_largest_message_through_a_small_socket(url, tmp_path, monkeypatch
     handled, long = asyncio.Queue(), "x" * (256 * 1024 - 100)
     async with Chat(url, "hal", "x") as hal:
         bot = start_bot()
-        room = await wait_for_bot(hal, "ivy")
+        room = await wait_for_bot(url, hal, "ivy")
         bot.cancel()
         await asyncio.wait([bot])
         await room.post(long)
@@ -205,7 +205,7 @@ async def test_deletion_frees_a_failing_handler(url, name, misses_entry):
     handled = []
     async with Chat(url, "jo", "x") as jo, Chat(url, name, "x") as bot:
         handling = asyncio.create_task(bot.handle(work))
-        room = await wait_for_bot(jo, name)
+        room = await wait_for_bot(url, jo, name)
         poison = await room.post("poison")
         await room.post("next")
         await until(lambda: handled.count("poison") > 1)

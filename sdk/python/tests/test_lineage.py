@@ -22,7 +22,7 @@ async def leave_bot_behind(node, storage):
     """Leave a message in the bot's outbox, and a question that it has not handled."""
     async with Chat(node.url, "ann", "x") as ann, Chat(node.url, "bot", "x", storage=storage) as bot:
         handling = asyncio.create_task(bot.handle(lambda *_: asyncio.sleep(0)))
-        room = await wait_for_bot(ann, "bot")
+        room = await wait_for_bot(node.url, ann, "bot")
         handling.cancel()
         bot.pause()
         await until(lambda: bot.status == "paused")

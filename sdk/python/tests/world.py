@@ -144,10 +144,13 @@ async def until(read):
         await asyncio.sleep(0.02)
 
 
-async def wait_for_bot(chat, bot):
+async def wait_for_bot(url, chat, bot):
     """Return when a bot handles new messages. It marks a message as delivered when it has its list of rooms."""
     room = chat.direct(bot)
     await room.post(type="probe")
+    if not (await chat.call("whoami"))["admin"]:  # Other users get deliveries only from a room that the bot has accepted.
+        as_bot = {"Authorization": f"Bearer {token_of(url, bot)}"}
+        HTTP.post(f"{url}/api/v1/rooms/{room.id}/join", headers=as_bot).raise_for_status()
 
     async def is_delivered():
         return any(m["user"] == bot and m.get("delivered") for m in (await chat.call("members", room=room.id))["members"])

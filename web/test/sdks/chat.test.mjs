@@ -43,6 +43,7 @@ scenario('messages')('messages, their changes, read marks and typing reach the o
 
 scenario('presence')('the receipts, the typing and the presence of others show', async (t) => {
   const { node, bob, team, texts } = await startTeam(t)
+  await callAs(node, 'ann', '/rooms/team/join', {}) // she accepts the room
   const ann = await launch(t, node.url).enter('ann', 'team')
   await ann.do('watch', 'bob')
   await ann.shows('isOnline', true)

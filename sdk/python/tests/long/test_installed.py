@@ -52,7 +52,7 @@ async def test_kills_lose_and_double_nothing(python, tmp_path):
     texts = [str(number) for number in range(300)]
     with Node(tmp_path) as node, Program(python, "echo.py", node.url, cwd=tmp_path) as bot:
         async with Chat(node.url, "ann", "x") as ann:
-            room = await wait_for_bot(ann, "echo")
+            room = await wait_for_bot(node.url, ann, "echo")
 
             def texts_of(user):
                 return [message.text for message in room.messages if message.user == user and message.text]

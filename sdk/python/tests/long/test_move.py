@@ -24,7 +24,7 @@ async def test_bot_follows_its_namespace(tmp_path):
     with Node(tmp_path / "old", f"backup.url={backup}") as old:
         async with Chat(old.url, "shop/ann", "x") as ann, Chat(old.url, "shop/echo", "x") as bot:
             handling = asyncio.create_task(bot.handle(echo))
-            room = await wait_for_bot(ann, "echo")
+            room = await wait_for_bot(old.url, ann, "echo")
             await room.post("before")
             await until(lambda: "BEFORE" in texts() and list(backup.glob("**/bases/*")))
             token = HTTP.post(f"{old.url}/api/v1/auth/login", json={"user": "admin", "password": "x"}).json()["token"]

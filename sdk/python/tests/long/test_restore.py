@@ -24,7 +24,7 @@ async def test_bot_answers_in_a_room_that_begins_again(tmp_path):
         await madang(f"backup empty --server {node.url} --token {token}")
         async with Chat(node.url, "ann", "x") as ann, Chat(node.url, "echo", "x") as bot:
             handling = asyncio.create_task(bot.handle(note))
-            room = await wait_for_bot(ann, "echo")
+            room = await wait_for_bot(node.url, ann, "echo")
             await room.post("lost")
             await until(lambda: "lost" in handled)
             node.__exit__()

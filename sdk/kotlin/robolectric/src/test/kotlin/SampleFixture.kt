@@ -52,6 +52,16 @@ abstract class SampleFixture {
         open(room)
     }
 
+    /** Lets a room show the presence and the deliveries of a user whom another has added. */
+    protected fun accept(user: String, room: String) = runBlocking {
+        Chat(url, SqliteStore(File(phone.app.cacheDir, "$user-accepts"))).run {
+            logIn(user, "x")
+            resume()
+            call(Calls.roomJoin(room = room))
+            close()
+        }
+    }
+
     protected fun Room.says(vararg texts: String) {
         runBlocking { texts.forEach { send(it) } }
         shows(true) { messages.value.all { it.delivery == Delivery.SENT && it.entry.n > 0 } }

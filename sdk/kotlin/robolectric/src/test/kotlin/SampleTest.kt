@@ -26,6 +26,7 @@ class SampleTest : SampleFixture() {
         mina.create("books", "Book club", "ann").says("Chapter nine for Thursday?")
         runBlocking { mina.openDirect("ann") }.says("I found your umbrella", "It is at the front desk")
         val trip = bob.create("trip", "Weekend trip", "ann", "mina")
+        accept("ann", "trip")
         val atMina = runBlocking { mina.open("trip") }
         trip.says("The cabin is booked!", "Two nights, right by the lake")
         atMina.says("Wonderful. Who can drive?")
@@ -173,6 +174,7 @@ class SampleTest : SampleFixture() {
         phone.follow(ConversationActivity::class.java)
         send("Hi Jo")
         shows(listOf("Hi Jo")) { jo.rooms.value.map { it.last?.text } }
+        runBlocking { jo.call(Calls.roomJoin(room = "dm~ivy~jo")) } // Only an accepted room reports deliveries.
         shows(listOf("Hi Jo | Delivered"), ::bubbles)
 
         runBlocking { jo.call(Calls.blocksAdd(user = "ivy")) }

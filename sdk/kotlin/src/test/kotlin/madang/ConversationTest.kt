@@ -30,6 +30,7 @@ class ConversationTest {
         bob = Chat(url, MemoryStore()).connect("bob")
         try {
             bob.call(Calls.roomCreate(room = "team", kind = "private", members = listOf("ann")))
+            ann.call(Calls.roomJoin(room = "team")) // The room now shows her presence.
             hers = ann.open("team")
             his = bob.open("team")
             work(url)
