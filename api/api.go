@@ -168,7 +168,7 @@ func (a *API) buildRoutes() error {
 	cfg := &a.cfg
 	a.carries = map[string]direction{}
 	hc := humaConfig(cfg.Version)
-	hc.Transformers = append(hc.Transformers, a.countRefusals)
+	hc.Transformers = append(hc.Transformers, a.countRefusals, a.maskLogins)
 	h := humago.NewWithPrefix(a.mux, Base, hc)
 	h.UseMiddleware(a.timeCall)
 	h.UseMiddleware(a.observe, a.identify, a.passCondition, a.clearCacheAtLogout)

@@ -56,6 +56,16 @@ var jsonFormat = huma.Format{
 	},
 }
 
+// maskLogins replaces the logins of a desk's staff in each result for a visitor.
+func (a *API) maskLogins(ctx huma.Context, _ string, v any) (any, error) {
+	id := identityOf(ctx.Context())
+	if _, isRefusal := v.(error); isRefusal || !id.Visitor {
+		return v, nil
+	}
+	result, err := calls.Encode(v)
+	return json.RawMessage(a.cfg.Calls.Aliases(id.Namespace).Mask(result)), err
+}
+
 // withoutUnset removes the members that libraries send for values that are not set: any null, and [] for attributes.
 func withoutUnset(body any) any {
 	if body == nil {

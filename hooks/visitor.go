@@ -114,7 +114,7 @@ func CheckVisitorPublish(id identity.Identity, t topic.Publish, isWill bool) *pr
 // TypeContact is the type of the message in which a visitor leaves a mail address.
 const TypeContact = command.TypeContact
 
-// IsMailedLogin reports whether a visitor has come by the link in a mail. Nobody verifies the address, so this can be
+// IsMailedLogin reports whether a visitor has come by the link in a mail. A mail can be forwarded, so this can be
 // a stranger. Such a login must neither outlive a corrected address nor end the visitor's own.
 func IsMailedLogin(id identity.Identity) bool {
 	return id.Visitor && id.TokenDevice == command.MailDevice

@@ -94,6 +94,9 @@ func (w *worker) encode(dst []byte, k storage.RoomKey, e *storage.Entry, version
 
 // encodeOnce encodes a packet for one send. The frame is valid until the next call.
 func (w *worker) encodeOnce(p *frame.Publish, c *Subscriber) frame.Frame {
+	if c.isVisitor() {
+		p.Payload = w.aliasesFor(c).Mask(p.Payload)
+	}
 	if c.MaxPacket > 0 || len(p.Payload) > maxCopiedBytes/2 { // its refusal is another packet; the queue shares a large one
 		return p.Encode(nil, c.Version)
 	}
@@ -171,6 +174,9 @@ func (w *worker) framesFor(k storage.RoomKey, version, qos byte) *sharedFrames {
 func (w *worker) sendShared(cur *cursor) bool {
 	c := cur.client
 	if !cur.matchesAll || cur.mayRepeat(0) || c.touched || len(w.sweeping) > 1 && c.cursors.Len() > 1 || c.Conn.Queued() > 0 {
+		return false
+	}
+	if c.isVisitor() {
 		return false
 	}
 	p := w.framesFor(cur.room.key, c.Version, cur.qos)

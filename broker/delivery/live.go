@@ -55,9 +55,13 @@ func (w *worker) sendLiveToRoom(r *room, l *publish.Live, from *Subscriber, reta
 // sendLive sends a value if one of the filters takes it. from is the client that wrote it, nil for a value of
 // another node or one that was stored.
 func (w *worker) sendLive(c *Subscriber, filters []*Subscription, l *publish.Live, from *Subscriber, retained bool) {
-	p := frame.Publish{Topic: topic.LiveTopic(l.Room.NS, l.Room.Room, l.Name, l.User), Payload: l.Payload, Retain: retained}
+	user := l.User
+	if c.isVisitor() {
+		user = w.aliasesFor(c).Of(user)
+	}
+	p := frame.Publish{Topic: topic.LiveTopic(l.Room.NS, l.Room.Room, l.Name, user), Payload: l.Payload, Retain: retained}
 	w.sendMatched(c, filters, &p, func(s *Subscription) bool {
-		return s.Filter.MatchLive(l.Room.NS, l.Room.Room, l.Name, l.User) && !(s.NoLocal && from == c)
+		return s.Filter.MatchLive(l.Room.NS, l.Room.Room, l.Name, user) && !(s.NoLocal && from == c)
 	})
 }
 

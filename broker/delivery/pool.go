@@ -30,6 +30,7 @@ type Calls interface {
 	// Head returns the payload of topic head. last is the newest message, edit its newest edit; nil = none.
 	Head(h storage.Head, last, edit *storage.Entry) []byte
 	RoomChange(k storage.RoomKey) (*calls.RoomChange, error) // payloads of me/rooms
+	Aliases(ns string) hooks.Aliases
 	DisplayOf(ns, user string) (calls.Display, error)
 	ThreadMarkPayload(of storage.ThreadMarkChange) ([]byte, error) // payload of me/threads; nil = none
 }

@@ -60,7 +60,7 @@ func (w *worker) sendStateChange(r *room, key string, by storage.StateWriter) {
 			continue
 		}
 		delete(cur.detail().states, key) // it gets the newest value now
-		if cur.identified {
+		if cur.identified || c.isVisitor() {
 			w.sendState(cur, v, false, own)
 			continue
 		}

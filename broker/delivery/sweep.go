@@ -144,7 +144,7 @@ func (w *worker) deliver(cur *cursor, e *storage.Entry) {
 		return
 	}
 	dup := qos > 0 && cur.mayRepeat(e.Seq) && (e.Pos <= c.sentPos || e.TS <= c.sentUntil)
-	if seen := e.SeenFrom(cur.room.key, cur.visibleFrom); seen != e {
+	if seen := w.entryFor(cur, e); seen != e {
 		e = seen // the shared frame has the content
 	} else if len(ids) == 0 && !dup && (e.Expiry == 0 || c.Version != frame.V5) {
 		w.sendEntry(cur, w.frame(cur.room.key, e, c.Version, qos), e, false, nil)

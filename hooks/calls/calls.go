@@ -50,6 +50,7 @@ type Config struct {
 	Refusals          *limit.Refusals            // counts rpc calls that a limit refuses; nil = not counted
 	Desks             hooks.Desks                // namespaces that have a support desk
 	CheckDeskSettings func(data []byte) error    // nil = all are accepted
+	HashKey           func(ns string) []byte     // a secret for the aliases of agents; nil = all share one alias
 	Visitors          *quota.Quotas              // limits for the messages of a visitor; nil = no limits
 	OwnAttributes     []string                   // attributes that users may set for themselves; "*" = all but the level
 	BackendOnly       hooks.BackendOnly          // namespaces that are reserved for their backend; "*" = all

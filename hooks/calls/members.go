@@ -58,6 +58,12 @@ func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (M
 	if err != nil {
 		return MembersPage{}, err
 	}
+	if id.Visitor { // A search or a page would reveal logins, and a conversation has few members.
+		if in.Query != "" || in.After != "" {
+			return MembersPage{}, hooks.RefuseVisitor(id, "search members")
+		}
+		limit = maxMembers
+	}
 	room, role, err := c.Readable(id, in.Room)
 	if err != nil {
 		return MembersPage{}, err
@@ -97,7 +103,9 @@ func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (M
 	if n := len(page.Members); n < len(list) {
 		next = list[n-1].User
 	}
-	page.More, page.Next = next != "", next
+	if !id.Visitor {
+		page.More, page.Next = next != "", next
+	}
 	return page, nil
 }
 

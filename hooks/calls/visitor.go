@@ -16,6 +16,14 @@ import (
 // answerDepth is the number of a conversation's newest entries among which an upload needs an operator's message.
 const answerDepth = 200
 
+// Aliases returns what hides the logins of a desk's staff. Everything that is sent to a visitor must pass through it.
+func (c *Calls) Aliases(ns string) hooks.Aliases {
+	if c.cfg.HashKey == nil {
+		return hooks.Aliases{}
+	}
+	return hooks.Aliases{Key: c.cfg.HashKey(ns)}
+}
+
 // checkDeskMessage applies the rules of a namespace with a desk to a message, and counts that of a visitor.
 func (c *Calls) checkDeskMessage(id auth.Identity, k storage.RoomKey, m *envelope.Message) error {
 	if !id.Visitor {

@@ -173,6 +173,7 @@ func messageOf(e *storage.Entry, visitor string, s *situation) message {
 	case e.User != visitor:
 		m.kind = kindAnswer
 	case e.Erased > 0 || e.Expiry != 0 && e.Expiry <= s.now:
+	case e.Type == typeContact && fieldOf[string](e.JSON, "data", "code") != "": // It needs no answer.
 	case e.Type == typeRating:
 		m.kind = kindRating
 		if score := fieldOf[int](e.JSON, "data", "score"); score >= 1 && score <= 5 {

@@ -34,8 +34,14 @@ var plainAddress = regexp.MustCompile(`^[\w+'-]+(\.[\w+'-]+)*@([A-Za-z0-9-]+\.)+
 
 func isAddress(s string) bool { return len(s) <= maxAddress && plainAddress.MatchString(s) }
 
-// Contact is what a visitor has left for answers by mail. Nobody has verified it.
-type Contact struct{ Email, Language string }
+// Contact is what a visitor has left for answers by mail. A typed address may be a stranger's; see mail_confirm.go.
+type Contact struct {
+	Email, Language string
+
+	code string // from the first mail, as the visitor has typed it
+	seq  uint64 // of the visitor's message; 0 = the site has signed the address
+	at   int64  // log time of that message
+}
 
 // ReadContact returns the newest contact that a visitor has typed in their conversation, or else the address that the
 // site has signed. It is zero without a usable address.
@@ -66,7 +72,8 @@ func readTypedContact(store *storage.Store, k storage.RoomKey, visitor string) (
 			if !isAddress(email) || storage.HasExpired(store, k, e, store.Now()) {
 				return Contact{}, nil
 			}
-			return Contact{email, fieldOf[string](e.JSON, "data", "lang")}, nil
+			lang, code := fieldOf[string](e.JSON, "data", "lang"), fieldOf[string](e.JSON, "data", "code")
+			return Contact{Email: email, Language: lang, code: code, seq: e.Seq, at: e.TS}, nil
 		}
 		before = entries[0].Seq
 	}

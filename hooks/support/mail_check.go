@@ -32,6 +32,7 @@ const (
 	mailLimited      = "limited" // it waits for the next day
 	mailFailed       = "failed"
 	mailUnsubscribed = "unsubscribed"
+	mailUnconfirmed  = "unconfirmed" // the visitor has not entered the code
 )
 
 // mailState is the value of the state key mail of a conversation.
@@ -40,6 +41,9 @@ type mailState struct {
 	At      int64  `json:"at,omitempty"`      // log time at which it got that status
 	Seq     uint64 `json:"seq,omitempty"`     // answers up to it need no further mail
 	Alerted int64  `json:"alerted,omitempty"` // Since of the last ticket for which the operators got a mail
+
+	Address addressState `json:"address,omitzero"`
+	Codes   int          `json:"codes,omitempty"` // number of mails with a code
 }
 
 // mailCheck sends the mails that are due in one conversation.
@@ -76,19 +80,32 @@ func (c *mailCheck) mailVisitor(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(answers) == 0 {
-		if c.state.Status == mailDelayed || c.state.Status == mailLimited {
-			c.state.Status, c.state.At = "", 0
+	isDue := false
+	if len(answers) > 0 {
+		at := answers[0].TS + mailAfter.Milliseconds()
+		isDue = at <= now
+		if !isDue {
+			c.checkAt(at)
 		}
-		return nil
+	} else if slices.Contains([]string{mailDelayed, mailLimited, mailUnconfirmed}, c.state.Status) {
+		c.state.Status, c.state.At = "", 0
 	}
-	if at := answers[0].TS + mailAfter.Milliseconds(); at > now {
-		c.checkAt(at)
+	if !isDue && c.room.Head.SaidTS < now-codeWithin.Milliseconds() {
 		return nil
 	}
 	contact, err := ReadContact(c.Store, c.room.Key, visitorOf(c.id))
 	if err != nil || contact.Email == "" {
 		return err
+	}
+	isConfirmed, err := c.confirm(ctx, contact, isDue)
+	if err != nil || !isDue {
+		return err
+	}
+	if !isConfirmed {
+		if status := c.state.Address.whyNotMailed(); status != c.state.Status {
+			c.state.Status, c.state.At = status, now
+		}
+		return nil
 	}
 	result, err := c.mailAnswers(ctx, contact, answers)
 	if err != nil {
@@ -148,12 +165,26 @@ func (c *mailCheck) finishedAnswers(answers []*storage.Entry) (finished []*stora
 }
 
 func (c *mailCheck) mailAnswers(ctx context.Context, to Contact, answers []*storage.Entry) (tried, error) {
+	return c.mailTo(ctx, to, c.mailID(to.Email, answers[len(answers)-1].Seq), func(s *Settings) (string, string, error) {
+		body, err := c.composeAnswers(s, to, answers)
+		return c.mailText(s, to.Language, "subject"), body, err
+	})
+}
+
+// mailTo sends a mail to a visitor, unless the address has unsubscribed.
+func (c *mailCheck) mailTo(
+	ctx context.Context, to Contact, id string, compose func(*Settings) (subject, body string, err error),
+) (tried, error) {
 	ns := c.Desk.Namespace
 	mailbox := mailboxOf(c.Mailer.ClusterKey(ns), ns, to.Email)
 	if _, ver, err := stateData(c.Store, mailRoomOf(ns), unsubscribedKey(mailbox)); err != nil || ver != 0 {
 		return tried{status: mailUnsubscribed}, err
 	}
-	m, err := c.composeAnswers(to, mailbox, answers)
+	s, err := ReadSettings(c.Store, ns)
+	if err != nil {
+		return tried{}, err
+	}
+	subject, body, err := compose(&s)
 	if err != nil {
 		return tried{}, err
 	}
@@ -161,7 +192,8 @@ func (c *mailCheck) mailAnswers(ctx context.Context, to Contact, answers []*stor
 	if now, err := ReadContact(c.Store, c.room.Key, visitorOf(c.id)); err != nil || now != to {
 		return tried{status: mailDelayed, retryAt: c.Leader.LogTime()}, err
 	}
-	m.ID, m.Thread = c.mailID(to.Email, answers[len(answers)-1].Seq), c.mailID(to.Email, "thread")
+	m := c.visitorMail(&s, to, mailbox, subject, body)
+	m.ID, m.Thread = id, c.mailID(to.Email, "thread")
 	return c.deliver(ctx, c.id, m, mailbox, visitorMailsPerDay)
 }
 

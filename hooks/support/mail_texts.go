@@ -27,6 +27,9 @@ var mailTexts = map[string]map[string]string{
 		"waiting":     "A visitor of {0} is waiting",
 		"card":        "(a message that only the chat can show in full)",
 		"interrupted": "(this answer was interrupted)",
+		"codeSubject": "Confirm your address for {0}",
+		"code": "To get our answers at this address, enter this code in the chat. " +
+			"If you did not ask for it, ignore this mail.",
 	},
 	"ko": {
 		"subject": "{0}에서 답변이 도착했습니다", "open": "대화를 확인하고 답장하려면:", "attachment": "(첨부 파일이 있습니다)",
@@ -34,6 +37,8 @@ var mailTexts = map[string]map[string]string{
 		"waiting":     "{0}에 상담을 기다리는 고객이 있습니다",
 		"card":        "(전체 내용은 채팅에서 확인할 수 있습니다)",
 		"interrupted": "(답변이 중단되었습니다)",
+		"codeSubject": "{0} 이메일 주소 확인",
+		"code":        "이 주소로 답변을 받으려면 채팅에 아래 코드를 입력해 주세요. 요청하지 않으셨다면 이 메일을 무시하셔도 됩니다.",
 	},
 }
 
@@ -52,17 +57,14 @@ func (c *mailCheck) panelURL() string {
 	return c.Mailer.PagesURL + "/support/panel/?desk=" + c.Desk.Namespace
 }
 
-func (c *mailCheck) composeAnswers(to Contact, mailbox string, answers []*storage.Entry) (Mail, error) {
-	s, err := ReadSettings(c.Store, c.Desk.Namespace)
-	if err != nil {
-		return Mail{}, err
-	}
-	line := func(key string) string { return c.mailText(&s, to.Language, key) }
+// composeAnswers returns the body of a mail with answers.
+func (c *mailCheck) composeAnswers(s *Settings, to Contact, answers []*storage.Entry) (string, error) {
+	line := func(key string) string { return c.mailText(s, to.Language, key) }
 	var body strings.Builder
 	for _, e := range answers {
 		m, err := current.Read(c.Store, nil, c.room.Key, e)
 		if err != nil {
-			return Mail{}, err
+			return "", err
 		}
 		said := markdown.Plain(m.Text())
 		if e.Type != "text" { // only the site can draw it
@@ -75,23 +77,32 @@ func (c *mailCheck) composeAnswers(to Contact, mailbox string, answers []*storag
 		if text.Member(e.JSON, "files") != nil {
 			said = strings.TrimSpace(said + "\n" + line("attachment"))
 		}
-		fmt.Fprintf(&body, "%s:\n%s\n\n", c.staff.operators[e.User], said)
+		name := c.staff.operators[e.User]
+		if hooks.RevealsLogin(name, e.User) {
+			name = cmp.Or(s.Name, c.Desk.Namespace)
+		}
+		fmt.Fprintf(&body, "%s:\n%s\n\n", name, said)
 	}
 	link, err := c.conversationURL()
 	if err != nil {
-		return Mail{}, err
+		return "", err
 	}
 	if link != "" {
 		fmt.Fprintf(&body, "%s\n%s\n\n", line("open"), link)
 	}
-	m := Mail{To: to.Email, Subject: text.First(line("subject"), maxSubject)}
+	return body.String(), nil
+}
+
+// visitorMail adds what each mail to a visitor has: the link to unsubscribe, and the address for replies.
+func (c *mailCheck) visitorMail(s *Settings, to Contact, mailbox, subject, body string) Mail {
+	m := Mail{To: to.Email, Subject: text.First(subject, maxSubject)}
 	ns := c.Desk.Namespace
 	m.UnsubscribeURL = c.panelURL() + "#unsubscribe=" + unsubscribeToken(c.Mailer.ClusterKey(ns), ns, mailbox)
-	m.Body = fmt.Sprintf("%s-- \n%s\n%s\n", &body, line("unsubscribe"), m.UnsubscribeURL)
+	m.Body = fmt.Sprintf("%s-- \n%s\n%s\n", body, c.mailText(s, to.Language, "unsubscribe"), m.UnsubscribeURL)
 	if isAddress(s.Email) {
 		m.ReplyTo = s.Email
 	}
-	return m, nil
+	return m
 }
 
 // conversationURL returns a link that logs an anonymous visitor in. Only the site can identify a customer, so a customer

@@ -63,7 +63,7 @@ type stored[T any] struct {
 type messageKind int
 
 const (
-	kindOther    messageKind = iota // deleted, expired, or an interrupted or empty answer
+	kindOther    messageKind = iota // deleted, expired, the code of an address, or an interrupted or empty answer
 	kindQuestion                    // of the visitor
 	kindHandover                    // of the visitor; it is also a question
 	kindRating

@@ -94,7 +94,7 @@ func (a *App) openRules(o *Options) error {
 		Limits: callLimits(&c.Limits), RoomMembers: c.Rooms.Members, Rooms: a.quotas.rooms, Refusals: a.refusals,
 		Guests: newRoomGuests(c),
 		Events: a.events, NoSearch: !c.Search.Enabled, Logger: a.log, Online: online{a}, Relations: a.store,
-		OwnAttributes: c.Auth.OwnAttributes, Desks: deskNames(c), Visitors: a.quotas.visitors,
+		OwnAttributes: c.Auth.OwnAttributes, Desks: deskNames(c), Visitors: a.quotas.visitors, HashKey: a.hashKey,
 		BackendOnly: c.Auth.BackendOnly, Barrier: a.awaitLog, Writers: a.writers, AlignTime: a.node.AlignTime,
 		Files: func() bool { return c.Files.Enabled }, CheckDeskSettings: support.CheckSettings,
 		InACL: func(ns, user string) bool { return a.policy.Load().Names(ns, user) },

@@ -109,15 +109,19 @@ export interface Status {
   status: 'bot' | 'waiting' | 'open' | 'closed'
   place?: number // 1 is next
   delayed?: boolean // the visitor has waited for 3 minutes
-  operator?: { id: string; name: string }
+  operator?: { id: string; name?: string } // A visitor gets an alias as id, and no name that reveals the login.
   seq?: number   // head of the last close
   rated?: boolean
 }
 
 // The state key mail of a conversation.
-export interface MailState { status?: 'sent' | 'delayed' | 'limited' | 'failed' | 'unsubscribed'; at?: number }
+export interface MailState {
+  status?: 'sent' | 'delayed' | 'limited' | 'failed' | 'unsubscribed' | 'unconfirmed'
+  at?: number
+  address?: { seq: number; status?: string; wrong?: boolean } // of the contact message seq; only 'confirmed' gets answers
+}
 
 // A visitor sends text, contact, rating and handover. A text can have the address of the visitor's page in meta.page.
 
-export interface Contact { email: string; name?: string; lang?: string }
+export interface Contact { email: string; name?: string; lang?: string; code?: string }
 export interface Rating { score: number; text?: string }

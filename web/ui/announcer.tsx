@@ -3,7 +3,7 @@ import type { Feed, Message } from '@madang/chat'
 import { cut } from '@madang/chat/display'
 import { useSignal } from '@preact/signals'
 import { useLayoutEffect } from 'preact/hooks'
-import { summaryOf } from './content'
+import { nameOf, summaryOf } from './content'
 import { useUi } from './context'
 
 const pause = 2000
@@ -25,7 +25,7 @@ export function Announcer({ view, me }: { view: Pick<Feed, 'messages' | 'on'> & 
       timer = first ? window.setTimeout(announce, pause) : 0
       if (!first) return
       const t = texts.value
-      announcement.value = { key: first.key, text: more.length ? t.manyNew(more.length + 1) : t.said(first.from.name, cut(summaryOf(first, t), longest)) }
+      announcement.value = { key: first.key, text: more.length ? t.manyNew(more.length + 1) : t.said(nameOf(first.from, t), cut(summaryOf(first, t), longest)) }
     }
     const stop = view.on('change', () => {
       const isNew = (m: Message) => m.stream !== 'open' && ((m.seq ?? 0) > seen || growing.includes(m.seq))

@@ -30,6 +30,7 @@ export const inReadingOrder = (text: string, t: Texts): string => orderPhoneNumb
 
 export function nameOf(user: User, t: Texts): string {
   if (isDeletedUser(user)) return t.deletedUser
+  if (user.name.startsWith('agent~')) return t.agent // the alias that visitors get
   return isService(user) ? user.name.replace(/^svc~/, '') : inReadingOrder(user.name, t)
 }
 

@@ -142,7 +142,7 @@ func TestCustomerGetsMailAtTheSignedAddress(t *testing.T) {
 		logIn("")
 		c.say("ann")
 		box.after(mailAfter+time.Second, 0)
-		c.send(c.visitor, "contact", object{"email": "typed@example.com"})
+		c.leaveAddress(box, "typed@example.com")
 		box.after(2*time.Second, 1)
 		logIn("third@example.com")
 		expectMailTo("typed@example.com")

@@ -102,9 +102,21 @@ func withMail(t *testing.T, f func(t *testing.T, s *shop, box *postbox)) {
 	})
 }
 
-// answeredTalk returns a conversation whose visitor has left an address, and has not read Ann's answer.
+// code returns the code in a mail that confirms an address.
+func (l letter) code() string { return regexp.MustCompile(`\b\d{6}\b`).FindString(l.body) }
+
+// leaveAddress lets the visitor type an address, and then the code from its first mail.
+func (c *talk) leaveAddress(box *postbox, address string) {
+	c.t.Helper()
+	c.send(c.visitor, "contact", object{"email": address})
+	c.send(c.visitor, "contact", object{"email": address, "code": box.after(2*time.Second, 1)[0].code()})
+}
+
+// answeredTalk returns a conversation whose visitor has left an address, and has not read Ann's answer. The site
+// vouches for the address, so that the first mail has the answer.
 func (s *shop) answeredTalk(address string) (*talk, sent) {
 	c := s.waitingTalk()
+	s.call("admin", "PATCH /rooms/"+c.room.Room, object{"attributes": object{"customer_email": address}})
 	c.send(c.visitor, "contact", object{"email": address, "name": "BUY PILLS", "lang": "de-AT"})
 	c.claim("ann")
 	return c, c.say("ann")
@@ -144,7 +156,7 @@ func TestCorrectedAddressLogsTheStrangerOut(t *testing.T) {
 		}
 
 		s.tokens[c.visitor] = own
-		c.send(c.visitor, "contact", object{"email": "kim@example.com"})
+		c.leaveAddress(box, "kim@example.com")
 		for _, token := range []string{link, first.Token} {
 			expectRefusal(token, "GET /rooms/"+c.room.Room+"/messages", "", "unauthenticated")
 		}
@@ -210,7 +222,7 @@ func TestAnswersThatAreNotMailed(t *testing.T) {
 
 		s.setState("settings", object{"bot": "echo"}) // a bot can be made to repeat the visitor
 		c := s.newTalk()
-		c.send(c.visitor, "contact", object{"email": "victim@example.com"})
+		c.leaveAddress(box, "victim@example.com")
 		c.await(object{"status": "bot"}, object{"status": "bot"}, "echo:member")
 		c.say("echo")
 		box.after(mailAfter+time.Minute, 0)
@@ -288,7 +300,8 @@ func TestOperatorsGetAMailAfterThreeMinutes(t *testing.T) {
 		c := s.waitingTalk()
 		c.send(c.visitor, "contact", object{"email": "kim@example.com", "name": "BUY PILLS"})
 		s.waitingTalk().claim("bob")
-		box.after(3*time.Minute-time.Second, 0)
+		box.after(time.Second, 1) // the visitor's code
+		box.after(3*time.Minute-2*time.Second, 0)
 		c.await(object{}, object{"delayed": nil})
 		m := box.after(2*time.Second, 1)[0]
 		want := "A visitor of shop is waiting.\n\nRead the conversation and reply:\nhttps://chat.shop.example/support/inbox/?desk=shop#" + c.room.Room + "\n"

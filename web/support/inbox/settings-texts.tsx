@@ -16,6 +16,8 @@ const mail = {
   attachment: '(with an attachment)',
   card: '(a message that only the chat can show in full)',
   interrupted: '(this answer was interrupted)',
+  codeSubject: 'Confirm your address for {0}',
+  code: 'To get our answers at this address, enter this code in the chat. If you did not ask for it, ignore this mail.',
   unsubscribe: 'Somebody left this address in our chat. To get no more of these mails:',
 }
 

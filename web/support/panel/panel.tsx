@@ -109,15 +109,15 @@ function Content({ ui, visit, info: { value: info }, isOpen: { value: isOpen }, 
 function Header({ info, status, link, close }: {
   info: DeskInfo | undefined; status: Status | undefined; link: Chat['status'] | 'behind'; close: Props['close']
 }) {
-  const t = usePanelTexts().panel
+  const { panel: t, agent } = usePanelTexts()
   const operator = status?.status === 'open' ? status.operator : undefined
-  const name = operator?.name || operator?.id
+  const name = operator && (operator.name || agent)
   const presence = name ? t.helping(name) : info && (info.open ? t.here : t.away)
   const troubles: Partial<Record<typeof link, string>> = { offline: t.connecting, connecting: t.opening, behind: t.behind }
   const trouble = troubles[link]
   return (
     <header class="panel-head">
-      {operator ? <Avatar id={operator.id} name={operator.name} /> : <span class="avatar panel-logo"><Icon name="bubble" /></span>}
+      {operator && name ? <Avatar id={operator.id} name={name} /> : <span class="avatar panel-logo"><Icon name="bubble" /></span>}
       <div>
         <h1 tabIndex={-1}>{info?.name || t.title}</h1>
         <p role="status" class={!trouble && (operator ?? info?.open) ? 'is-here' : undefined}>{trouble ?? presence}</p>

@@ -1,10 +1,11 @@
 // What stands between the messages and the text field: typing, the place in the queue, and the forms for an address and a rating.
 import type { Room } from '@madang/chat'
 import { useSignal } from '@preact/signals'
+import { nameOf } from '../../ui/content'
 import { Icon } from '../../ui/icons'
 import { useChanges } from '../../ui/live'
 import { addressField, isAddress } from '../address'
-import type { Contact, DeskInfo, Rating, Status } from '../wire'
+import type { Contact, DeskInfo, MailState, Rating, Status } from '../wire'
 import { usePanelTexts } from './ui'
 import type { Visit } from './visit'
 
@@ -24,12 +25,12 @@ function addressIn(room: Room): string | undefined {
 }
 
 export function Progress(props: Props) {
-  const t = usePanelTexts().panel
+  const texts = usePanelTexts()
   useChanges(props.room)
   const [typist] = props.room.typing
   return (
     <div class="progress">
-      <p class="typing">{typist && t.typing(typist.name)}</p>
+      <p class="typing">{typist && texts.panel.typing(nameOf(typist, texts))}</p>
       <div aria-live="polite"><Step {...props} /><Address {...props} /></div>
     </div>
   )
@@ -77,11 +78,11 @@ const submitted = (field: string, work: (text: string) => void) => (event: Event
   work((new FormData(event.currentTarget as HTMLFormElement).get(field) as string).trim())
 }
 
-// Address shows the visitor's address in every step, since mails to a mistyped one let a stranger in.
+// Address shows the visitor's address in every step, and asks for the code that the desk has mailed there.
 // The node refuses a change by the link in a mail.
 function Address({ visit, room, info }: Props) {
   useChanges(room)
-  const t = usePanelTexts().panel
+  const { panel: t, code: lang } = usePanelTexts()
   const isChanging = useSignal(false)
   const email = addressIn(room)
   if (!email || !info) return null
@@ -90,11 +91,21 @@ function Address({ visit, room, info }: Props) {
     isChanging.value = false
   }
   if (isChanging.value) return <div class="card" ref={focusField}><ContactForm hint={t.changeAddress} current={email} send={send} /></div>
+  const change = !visit.isMailed && <button type="button" class="link" onClick={() => { isChanging.value = true }}>{t.changeAddress}</button>
+  const { address } = room.state.get('mail')?.data as MailState | undefined ?? {}
+  const checked = address?.seq === lastOf(room, 'contact')?.seq ? address : undefined
+  if (!info.mail || visit.isMailed || checked?.status === 'confirmed') {
+    return <p class="step address">{(info.mail ? t.answerTo : t.hasContact)(email)}{change}</p>
+  }
   return (
-    <p class="step address">
-      {(info.mail ? t.answerTo : t.hasContact)(email)}
-      {!visit.isMailed && <button type="button" class="link" onClick={() => { isChanging.value = true }}>{t.changeAddress}</button>}
-    </p>
+    <form class="card" onSubmit={submitted('code', code => { visit.send({ type: 'contact', data: { email, lang, code } }) })}>
+      <p class="hint">{t.enterCode(email)} {change}</p>
+      {checked?.wrong && <p class="problem" role="alert">{t.wrongCode}</p>}
+      <div class="field card-row">
+        <input name="code" inputMode="numeric" pattern=" *[0-9]{6} *" required autocomplete="one-time-code" aria-label={t.code} placeholder={t.code} />
+        <button type="submit" class="button button-main">{t.confirm}</button>
+      </div>
+    </form>
   )
 }
 

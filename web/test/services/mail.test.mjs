@@ -37,6 +37,9 @@ test('a missed answer arrives by mail, and its link opens the conversation', asy
   await say(panel, 'Where is my parcel?')
   await panel.getByLabel('E-mail address').fill('kim@example.com')
   await shop.keyboard.press('Enter')
+  await until(async () => (await read('messages')).total === 1)
+  await panel.getByLabel('Code').fill(/\b\d{6}\b/.exec((await read('message/latest')).Text)[0])
+  await shop.keyboard.press('Enter')
   await panel.getByText('We’ll also answer to kim@example.com.').waitFor()
   await say(panel, 'Buy pills')
   await shop.close()
@@ -49,7 +52,7 @@ test('a missed answer arrives by mail, and its link opens the conversation', asy
   await inbox.getByText('An answer was mailed').waitFor({ timeout: 240_000 })
   await look(inbox, 'inbox-mailed')
   const mail = await read('message/latest')
-  assert.deepEqual([(await read('messages')).total, mail.To[0].Address, mail.ReplyTo[0].Address, mail.HTML], [1, 'kim@example.com', 'help@shop.example', ''])
+  assert.deepEqual([(await read('messages')).total, mail.To[0].Address, mail.ReplyTo[0].Address, mail.HTML], [2, 'kim@example.com', 'help@shop.example', ''])
   assert.match(mail.Text, /<b>Morgen<\/b> 도착합니다/)
   assert.doesNotMatch(mail.Text, /parcel|pills/)
 

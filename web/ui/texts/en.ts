@@ -37,6 +37,7 @@ export const en = {
   // An app's own text can show the type. This one does not, because the sender chooses it, and no filter reads it.
   unknownMessage: (() => 'Unsupported message') as (type: string) => string,
   earlierMessage: 'Earlier message',
+  agent: 'Support', // an agent of a support desk who has no display name
   deletedUser: 'Deleted account',
   today: 'Today',
   yesterday: 'Yesterday',

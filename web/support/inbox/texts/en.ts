@@ -100,6 +100,7 @@ export const en = {
     delayed: 'The mail server hasn’t accepted the answer yet. It is tried again.',
     limited: 'This address has had all its mails for today. The answer is mailed tomorrow.',
     failed: 'The mail server refused the visitor’s address.',
+    unconfirmed: 'No answer was mailed, since the visitor hasn’t confirmed the address.',
     unsubscribed: 'No mail was sent, since this address has unsubscribed.',
   },
   page: 'Page',
