@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/madang-chat/madang/files/blob"
@@ -13,7 +14,13 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
+// drawingTypes lists the formats of pictures that no camera writes. The node stores them unchanged.
+var drawingTypes = []string{
+	"image/gif", "image/svg+xml", "image/bmp", "image/x-icon", "image/x-icns", "image/vnd.dwg", "image/vnd.dxf",
+}
+
 // prepare finds the type of the file, removes its location, and replaces the poster by the preview.
+// Unless isOriginal is set, it refuses a photo or video whose location it cannot remove.
 func (u *Upload) prepare(ctx context.Context, info *command.FileInfo, isOriginal bool) (warnings []string, err error) {
 	if info.Type, err = u.sniff(u.file); err != nil {
 		return nil, err
@@ -31,6 +38,11 @@ func (u *Upload) prepare(ctx context.Context, info *command.FileInfo, isOriginal
 		return nil, err
 	}
 	if !isClean && !isOriginal {
+		if !slices.Contains(drawingTypes, info.Type) {
+			return nil, problem.New(problem.BadPayload,
+				"This file (%s) is damaged or has an unsupported format, so its location cannot be removed; "+
+					"convert it, or send it with original=true to keep it as it is.", info.Type)
+		}
 		warnings = append(warnings, metadataKept)
 	}
 	isMissing, err := u.addPreview(ctx, info)

@@ -219,15 +219,30 @@ func TestPictures(t *testing.T) {
 		c.refused(c.ask(c.ann, uploadLine, damaged), "bad_payload", "original=true")
 		huge := withChunk(plain[:8]+strings.Repeat("x", 25)+plain[33:], "IHDR\x00\x0f\x00\x00\x00\x0f\x00\x00\x08\x00\x00\x00\x00")
 		warned := map[string][2]string{damaged: {"?original=true", "no_preview"}, huge[:8] + huge[33:]: {"", "no_preview"}}
-		if sim.IsActive() { // a real node would pass it to libvips, if the machine has that
-			warned["\x00\x00\x00\x18ftypheic\x00\x00\x00\x00mif1heic"] = [2]string{"", "metadata_kept"}
-		}
+		warned[`<svg xmlns="http://www.w3.org/2000/svg"/>`] = [2]string{"", "metadata_kept"}
 		for body, want := range warned {
 			f := c.upload(want[0], body)
 			if !slices.Equal(f.Warnings, want[1:]) || f.Thumb {
 				t.Errorf("%+v, want %s", f, want[1])
 			}
 			c.refused(c.ask(c.ann, "GET /rooms/club/files/"+f.ID+"/thumb", ""), "not_found", "no preview")
+		}
+	})
+}
+
+func TestFileWithALocationThatStaysNeedsOriginal(t *testing.T) {
+	inClub(t, func(t *testing.T, c *club) {
+		const location = "+37.5665+126.9780/"
+		for kind, body := range map[string]string{
+			"video/x-msvideo": "RIFF\x00\x01\x00\x00AVI LIST" + location,
+			"video/mp4":       "\x00\x00\x00\x10ftypmp42\x00\x00\x00\x00" + location,
+			"image/heic":      "\x00\x00\x00\x18ftypheic\x00\x00\x00\x00mif1heic" + location,
+		} {
+			c.refused(c.ask(c.ann, uploadLine, body), "bad_payload", kind+") is damaged or has an unsupported format")
+			f := c.upload("?original=true", body)
+			if got := replyOf(t, c.open(c.ann, "GET /rooms/club/files/"+f.ID, nil)).Body; got != body {
+				t.Errorf("the original of %s is %q", kind, got)
+			}
 		}
 	})
 }

@@ -353,14 +353,19 @@ test('users and owners set and remove avatars', async (t) => {
   await page.locator('.room > .bar img').waitFor({ state: 'detached' })
 })
 
-test('the tray warns of a file that keeps its location', async (t) => {
+test('the page asks before it takes a file that keeps its location', async (t) => {
   const { page } = await meet(t, 'Hedy')
-  const warning = page.getByText('They may show where they were taken.')
-  for (const [name, mimeType] of [['beach.jxl', 'image/jxl'], ['waves.avi', 'video/x-msvideo']]) {
-    await choose(page, button(page, 'Attach files'), [picture(`${name}.png`), { name, mimeType, buffer: Buffer.from('bytes') }])
-    await warning.waitFor()
+  const question = page.getByRole('dialog')
+  const buffer = Buffer.from('RIFF\0\x01\0\0AVI LIST+37.5665+126.9780/')
+  for (const [name, mimeType, answer] of [['beach.jxl', 'image/jxl', 'Cancel'], ['waves.avi', 'video/x-msvideo', 'Attach files']]) {
+    await choose(page, button(page, 'Attach files'), [{ name, mimeType, buffer }])
+    await question.getByText('They may show where they were taken.').last().waitFor()
     await checkAccess(page)
-    await button(page, `Remove ${name}`).click()
-    await warning.waitFor({ state: 'detached' })
+    await button(question, answer).click()
+    await question.waitFor({ state: 'detached' })
   }
+  await button(page, 'Remove waves.avi').waitFor()
+  assert.equal(await button(page, 'Remove beach.jxl').count(), 0)
+  await page.locator('.compose textarea').press('Enter')
+  await stored(page).getByRole('button', { name: /waves.avi/ }).or(stored(page).getByRole('link', { name: /waves.avi/ })).first().waitFor()
 })

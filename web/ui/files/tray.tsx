@@ -29,28 +29,32 @@ export function Tray({ picked, limits, input, field }: Props) {
   useFileStyles()
   const t = useTexts()
   const own = useFileTexts()
-  const { toast } = useOverlay()
+  const { toast, ask } = useOverlay()
   const remove = (file: File) => { picked.value = picked.value.filter(other => other.file !== file) }
   const refusalOf = ({ name, size }: File) => {
     if (size === 0) return own.unreadable(name)
     if (limits.maxSize > 0 && size > limits.maxSize) return own.tooLarge(name, sizeOf(limits.maxSize, t))
     return picked.value.length >= mostFiles ? own.tooMany(mostFiles) : undefined
   }
-  const addOne = (file: File) => {
+  const addOne = (file: File, original: boolean) => {
     const refusal = refusalOf(file)
     if (refusal) {
       toast(() => refusal)
       return
     }
-    picked.value = [...picked.value, { file, attachment: measure(file) }]
+    picked.value = [...picked.value, { file, attachment: measure(file).then(measured => ({ ...measured, original })) }]
     file.slice(0, 1).arrayBuffer().catch(() => { // a folder
       remove(file)
       toast(() => own.unreadable(file.name))
     })
   }
   const add: Add = files => {
-    for (const file of files) addOne(file)
+    for (const file of files) if (!mayKeepLocation(file)) addOne(file, false)
     field.current?.focus({ preventScroll: true })
+    const located = files.filter(mayKeepLocation)
+    if (located.length > 0) void ask(own.keepsLocation, t.files.attach).then(isAgreed => {
+      if (isAgreed) for (const file of located) addOne(file, true)
+    })
   }
   const choose = (chooser: HTMLInputElement) => {
     add([...chooser.files ?? []])
@@ -70,15 +74,14 @@ export function Tray({ picked, limits, input, field }: Props) {
           {picked.value.map(one => <Preview key={one} {...one} remove={() => { drop(one.file) }} />)}
         </ul>
       )}
-      {picked.value.some(({ file }) => mayKeepLocation(file)) && <p class="tray-warning" role="status"><Icon name="alert" />{own.keepsLocation}</p>}
     </>
   )
 }
 
-// mayKeepLocation reports whether a file is a video or a picture from which the node cannot remove a location. GIF and SVG
-// do not come from cameras.
+// mayKeepLocation reports whether a file is a video or a picture from which the node cannot remove a location.
+// Drawings such as GIF and SVG do not come from cameras.
 function mayKeepLocation({ type }: File): boolean {
-  return /^(video\/(?!mp4|quicktime|3gpp|webm|(x-)?matroska)|image\/(?!jpeg|png|webp|hei[cf]|avif|tiff|.*dng|gif|svg))/.test(type)
+  return /^(video\/(?!mp4|quicktime|3gpp|webm|(x-)?matroska)|image\/(?!jpeg|png|webp|hei[cf]|avif|tiff|.*dng|gif|svg|.*(bmp|icon|icns|dwg|dxf)))/.test(type)
 }
 
 // useArrivals takes the files that are pasted or dropped in the room or thread around an element. It reports a drag above it.

@@ -23,7 +23,7 @@ export interface Attachment {
   blurhash?: string
   /** A picture that becomes the preview of a video. */
   poster?: Blob | DiskFile
-  /** Keeps the metadata of a picture, such as its location. */
+  /** Keeps the metadata of a picture or video, with its location. Without it, the node refuses a file that it cannot clean. */
   original?: boolean
 }
 
