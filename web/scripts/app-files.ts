@@ -79,6 +79,13 @@ export const withoutBots: Plugin = {
   load: id => /\/client\/src\/(handler|room\/stream-writer)\.ts$/.test(id) ? 'throw new Error("Pages lack this part.")' : undefined,
 }
 
+// withoutRenderers leaves out the drawing of an app's message types, for a page that no app can extend.
+export const withoutRenderers: Plugin = {
+  name: 'without-renderers',
+  enforce: 'pre',
+  load: id => id === source('ui/rendered.tsx') ? 'export const Rendered = ({ children }) => children' : undefined,
+}
+
 // recovery puts ui/recovery.ts into a page, before the tags that load files.
 export const recovery: Plugin = {
   name: 'recovery',

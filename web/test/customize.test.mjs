@@ -98,6 +98,9 @@ test('the element takes texts, renderers and actions at any time', async (t) => 
   await chat.evaluate((it, token) => { it.setAttribute('token', token) }, (await logIn(node.url, 'ann', 'x')).token)
   await page.getByRole('link', { name: /bob/ }).click()
   await page.getByText('1 Antwort', { exact: true }).waitFor()
+  await bubble(page, 'Order 7').waitFor() // Bob is a member, so the renderer does not get his message.
+  assert.equal(await page.locator('.own-card').count(), 0)
+  await chat.evaluate((it) => { it.viewerTypes = ['order'] })
   await reorder(page, page)
 
   await chat.evaluate((it) => { Object.assign(it, { lang: 'he', texts: { threadLink: { replies: (n) => `${n} תגובות` } } }) })

@@ -16,7 +16,7 @@ import { PeopleList } from './people/people-list'
 import { RoomList, type RoomListProps } from './room-list'
 import { RoomView, type RoomViewProps } from './room/room-view'
 
-export type ChatAppProps = LookProps & Pick<RoomListProps, 'renderRow'> & Pick<RoomViewProps, 'renderMessage'>
+export type ChatAppProps = LookProps & Pick<RoomListProps, 'renderRow'> & Pick<RoomViewProps, 'renderMessage' | 'memberTypes'>
 
 /** ChatApp is a whole messenger: the login, three tabs, and a stack of rooms above them. */
 export function ChatApp({ theme, texts, ...props }: ChatAppProps) {
@@ -38,7 +38,7 @@ function App(props: ChatAppProps) {
 type Tab = 'people' | 'chats' | 'account'
 type Place = { room: string } | 'new-group'
 
-function Stack({ renderRow, renderMessage }: ChatAppProps) {
+function Stack({ renderRow, renderMessage, memberTypes }: ChatAppProps) {
   const { close } = useOverlay()
   const insets = useSafeAreaInsets()
   const aboveTabs = useMemo(() => ({ ...insets, bottom: 0 }), [insets])
@@ -78,7 +78,7 @@ function Stack({ renderRow, renderMessage }: ChatAppProps) {
         <Layer>
           {top === 'new-group'
             ? <NewGroupView onOpen={open} onBack={pop} />
-            : <RoomView room={top.room} onBack={pop} onOpen={room => { setStack([...stack, { room }]) }} renderMessage={renderMessage} />}
+            : <RoomView room={top.room} onBack={pop} onOpen={room => { setStack([...stack, { room }]) }} renderMessage={renderMessage} memberTypes={memberTypes} />}
         </Layer>
       )}
     </>

@@ -32,10 +32,9 @@ function staffRole({ from, role, deleted }: Message, host: string | undefined): 
   return role && Object.hasOwn(icons, role) ? (role as keyof typeof icons) : undefined
 }
 
-// rendererOf gives a viewer's message a renderer only if the site allows its type, or anybody could fake a payment.
+// rendererOf also trusts the staff and the host, because the site has chosen the room.
 function rendererOf(message: Message, extensions: Extensions) {
-  const isAllowed = !!staffRole(message, extensions.host) || extensions.viewerTypes?.includes(message.type)
-  return isAllowed && !message.event ? rendererFor(extensions, message) : undefined
+  return message.event ? undefined : rendererFor(extensions, message, !!staffRole(message, extensions.host))
 }
 
 // hasRow hides a viewer's message that has nothing to show, such as a vote. no_repeats could not stop a flood of them.

@@ -131,6 +131,7 @@ export interface ChatElement extends HTMLElement {
   texts: Record<string, unknown> | undefined
   /** The live layout shows the chat as of this time, in ms since the epoch. */
   at?: number | null | undefined
+  /** They get only the backend's messages, except for viewerTypes. The live layout also trusts the staff and the host. */
   renderers?: LiveLook['renderers']
   actions?: LiveLook['actions']
   emotes?: LiveLook['emotes']

@@ -17,6 +17,7 @@ export function extensionsOf(json: string, site: MessagePort): Extensions {
   return {
     texts,
     renderers: Object.fromEntries(renderers.map(type => [type, render])),
+    viewerTypes: renderers, // Besides the visitor, only the desk's agents and backend write in a conversation.
     actions: actions.map((offered, action) => ({
       ...offered,
       run: message => {

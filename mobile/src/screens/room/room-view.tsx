@@ -13,6 +13,7 @@ import { PersonSheet } from '../people/person'
 import { isAccount, presenceOf, subjectOf, titleOf } from '../words'
 import { Foot } from './composer'
 import type { Intent, RenderMessage } from './context'
+import { useRenderer } from './renderer'
 import { Details } from './details'
 import { Messages, type MessagesHandle } from './messages'
 
@@ -22,7 +23,10 @@ export interface RoomViewProps extends LookProps {
   onBack?: () => void
   /** Opens the direct room with a person of this room. Without it, their sheet does not offer that. */
   onOpen?: (room: string) => void
+  /** Gets texts, voice notes and all messages of your backend, but a member's custom type only if memberTypes lists it. */
   renderMessage?: RenderMessage
+  /** The custom types that members may send to renderMessage, such as a sticker. Never list a payment. */
+  memberTypes?: readonly string[]
 }
 
 /** RoomView shows a room, and marks its messages as read. Mount it only while the user can see it. */
@@ -30,7 +34,8 @@ export function RoomView({ theme, texts, ...props }: RoomViewProps) {
   return <Screen theme={theme} texts={texts}><OpenRoom key={props.room} {...props} /></Screen>
 }
 
-function OpenRoom({ room: id, onBack, onOpen, renderMessage }: RoomViewProps) {
+function OpenRoom({ room: id, onBack, onOpen, renderMessage, memberTypes }: RoomViewProps) {
+  const render = useRenderer(renderMessage, memberTypes)
   const theme = useTheme()
   const { show } = useOverlay()
   const room = useSnapshot(useChat().room(id))
@@ -54,7 +59,7 @@ function OpenRoom({ room: id, onBack, onOpen, renderMessage }: RoomViewProps) {
           {room.peer ? <DirectHeader room={room} peer={room.peer} onBack={onBack} onDetails={showDetails} /> : <RoomHeader room={room} onBack={onBack} onDetails={showDetails} />}
           <View style={[layout.fill, { backgroundColor: theme.wallpaper }]}>
             <Messages
-              key={tries} ref={messages} room={room} renderMessage={renderMessage}
+              key={tries} ref={messages} room={room} renderMessage={render}
               onIntent={setIntent} onPerson={showPerson} onRetry={() => { setTries(tries + 1) }}
             />
           </View>
