@@ -87,6 +87,8 @@ export class ElementApp {
     this.#usedToken = token
     if (identity === this.#identity && !canRevive) return
     if (this.#identity !== undefined && identity !== this.#identity) route.go('')
+    const hadLogin = !!this.#identity && this.#identity !== identityOf('')
+    if (hadLogin && !token && !this.#host.login) session.forgetTraces() // The page has taken its user's login away.
     this.#identity = identity
     if (this.#host.login) session.host(this.#host.login)
     else if (token === null) session.resume()

@@ -1,5 +1,6 @@
 // The further ways into the chat app: by a host page, by a name alone, with a new account, or as a guest.
 import { connect, logIn, register, type Chat } from '@madang/chat'
+import { endsLogin } from '@madang/chat/login'
 import { isGuestId, userFor } from '../ui/names'
 import { parseAddress } from '../ui/parse-address'
 import { Session } from '../ui/session'
@@ -26,18 +27,36 @@ export class ChatSession extends Session {
     if (!source) return
     this.hostedUser = user
     const login: LoginSource = async (last, url) => {
-      const next = await askHost(source, last, url)
+      const next = await askHost(source, last, url).catch((error: unknown) => {
+        // After a refused renewal, the library asks again without the last login.
+        if (!last && endsLogin(error) && this.chat.value === chat) this.forgetTraces()
+        throw error
+      })
       if (this.chat.value !== chat) throw new Error('This chat is closing, and the login may be that of the next user.')
       this.isGuest.value = !next
+      if (!next) this.forgetTraces()
       if (next?.user) this.hostedUser = next.user
       return next
     }
     const owner = identity && this.saved?.owner?.login === identity ? { user: this.saved.owner.user } : {}
     const chat: Chat = connect({ url: this.url, login, ...owner, ...this.saved?.optionsFor(identity) })
     chat.on('problem', ({ isRevoked }) => {
-      if (isRevoked && this.chat.value === chat) void this.saved?.forget()
+      if (isRevoked && this.chat.value === chat) this.forgetTraces()
+    })
+    let confirmed = ''
+    chat.on('change', () => {
+      if (this.chat.value !== chat || chat.status !== 'online' || chat.me.id === confirmed) return
+      confirmed = chat.me.id
+      this.ui.drafts.keepOnly(confirmed)
     })
     this.use(chat)
+  }
+
+  // forgetTraces deletes the drafts and saved rooms when nobody is logged in to the host page any more. The page may
+  // have been loaded after the logout, and then does not know the last user.
+  forgetTraces(): void {
+    this.ui.drafts.keepOnly()
+    void this.saved?.forget()
   }
 
   // borrow uses a chat of the host page, until the returned function is called. The session never closes that chat.

@@ -310,3 +310,31 @@ test('voice notes and forwarding need the attribute features, and work under the
   await button(page, 'Forward').click()
   await shows(() => target.messages.map(({ files, meta }) => [files[0].name, meta]), [['a.png', { forwarded: true }]], target)
 })
+
+test("a draft outlasts a reload and an expired token, but not the app's logout", async () => {
+  const page = await host('<madang-chat room="lobby" token=""></madang-chat>')
+  const chat = page.locator('madang-chat')
+  const hasDraft = () => page.evaluate(() => JSON.stringify(window.localStorage).includes('a draft'))
+  const logouts = [
+    () => chat.evaluate((it) => { it.login = () => Promise.reject(Object.assign(new Error(), { name: 'ChatError', code: 'unauthenticated' })) }),
+    () => chat.evaluate((it) => { it.login = () => Promise.resolve(null) }),
+    async () => setAttribute(chat, 'token', await tokenOf('max')),
+    async () => {
+      await setAttribute(chat, 'token', 'expired')
+      await page.getByText('You’ve been logged out.').waitFor()
+      await setAttribute(chat, 'token', await tokenOf('lou'))
+      await until(async () => await chat.locator('textarea').inputValue() === 'a draft')
+      await setAttribute(chat, 'token', '')
+    },
+  ]
+  for (const logOut of logouts) {
+    await page.reload()
+    await setAttribute(chat, 'token', await tokenOf('lou'))
+    await chat.locator('textarea').fill('a draft')
+    await until(hasDraft)
+    await page.reload()
+    assert.ok(await hasDraft())
+    await logOut()
+    await until(async () => !await hasDraft())
+  }
+})

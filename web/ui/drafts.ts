@@ -33,6 +33,13 @@ export class Drafts {
     this.listen().postMessage(note)
   }
 
+  // keepOnly deletes the drafts of all other users, or of everybody.
+  keepOnly(user?: string): void {
+    const spared = user && this.prefix(user)
+    for (const key of this.own.keys()) if (!spared || !key.startsWith(spared)) this.own.delete(key)
+    if (this.scope !== undefined) forget(`${this.scope}draft:`, spared)
+  }
+
   close(): void {
     this.channel?.close()
     this.channel = undefined

@@ -10,11 +10,12 @@ export function kept(key: string): string | null { return read('localStorage', k
 export function keepInTab(key: string, value: string | null): void { write('sessionStorage', key, value) }
 export function keptInTab(key: string): string | null { return read('sessionStorage', key) }
 
-// forget deletes the values for all tabs whose keys begin with start.
-export function forget(start: string): void {
-  for (const key of fallback.keys()) if (key.startsWith(`localStorage${start}`)) fallback.delete(key)
+// forget deletes the values for all tabs whose keys begin with start, except those that begin with spared.
+export function forget(start: string, spared?: string): void {
+  const isMeant = (key: string, head: string) => key.startsWith(head + start) && !(spared && key.startsWith(head + spared))
+  for (const key of fallback.keys()) if (isMeant(key, 'localStorage')) fallback.delete(key)
   try {
-    for (const key of Object.keys(localStorage)) if (key.startsWith(prefix + start)) localStorage.removeItem(key)
+    for (const key of Object.keys(localStorage)) if (isMeant(key, prefix)) localStorage.removeItem(key)
   } catch {
     // A browser that refuses storage has stored nothing.
   }
