@@ -25,7 +25,7 @@ export class Api {
 
   // stream returns the lines of an answer as they arrive, in batches.
   async * stream<Line>(target: string, signal: AbortSignal): AsyncGenerator<Line[]> {
-    const answer = await fetch(this.base + target, { headers: await this.headers(), signal })
+    const answer = await fetch(this.base + target, { headers: await this.headers(), signal, redirect: 'manual' })
     if (!answer.ok || !answer.body) throw errorOfAnswer(answer.status, await answer.json().catch(() => null))
     const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader()
     let rest = ''

@@ -4,10 +4,10 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { after, before, test } from 'node:test'
-import { connect, logIn, logOut, renew, request } from '@madang/chat'
+import { ChatError, connect, logIn, logOut, renew, request } from '@madang/chat'
 import { endsLogin, storedLogin } from '@madang/chat/login'
 import { start } from './madang.mjs'
-import { memory, until } from './until.mjs'
+import { memory, until, userKeys } from './until.mjs'
 
 let node
 before(async () => { node = await start() })
@@ -121,4 +121,60 @@ test('logIn fails after 20 s without a whole answer, and aborts its request', as
   t.mock.timers.tick(1)
   assert.equal(signal.aborted, true)
   await failed
+})
+
+test('a password and a refresh token follow a redirect only if the app asks', async (t) => {
+  const url = await listen(t, ({ url: path }, answer) => answer.writeHead(307, { Location: node.url + path }).end())
+  const refusal = { code: 'offline', status: 307 }
+  await assert.rejects(logIn(url, 'hal', 'x'), refusal)
+  const login = await logIn(url, 'hal', 'x', { redirect: 'follow' })
+  await assert.rejects(renew(url, login), refusal)
+  await assert.rejects(logOut(url, login), refusal)
+  assert.ok((await renew(url, login, { redirect: 'follow' })).token)
+})
+
+const launches = {
+  'a stored login': (login) => storedLogin(node.url, { load: () => ({ ...login, token: '' }), save() {} }),
+  'a token': ({ token }) => async () => ({ user: '', token, expires_at: 0 }),
+}
+
+for (const [what, sourceOf] of Object.entries(launches)) {
+  test(`a launch with ${what} that was revoked deletes the data, although the app names no user`, async () => {
+    const [login, storage] = [await logIn(node.url, 'ida', 'x'), memory()]
+    const first = connect({ url: node.url, storage, login: async () => login })
+    await until(() => first.status === 'online', first)
+    await first.pause()
+    first.room('lobby').send('private')
+    await first.close()
+    assert.ok(userKeys(storage).length > 0)
+    await logOut(node.url, login)
+    const next = connect({ url: node.url, storage, login: sourceOf(login) })
+    await until(() => next.status === 'logged-out' && userKeys(storage).length === 0)
+  })
+}
+
+test('a revocation deletes the data even if the app then has no token', async () => {
+  const [{ token, expires_at, user }, storage] = [await logIn(node.url, 'joe', 'x'), memory()]
+  const logins = [{ token, expires_at, user }]
+  const login = async () => logins.pop() ?? Promise.reject(new ChatError('unauthenticated', 'Nobody is logged in.'))
+  const chat = connect({ url: node.url, storage, login })
+  await until(() => chat.status === 'online', chat)
+  chat.local.set('draft', 'private')
+  await logOut(node.url, { token })
+  await until(() => chat.status === 'logged-out' && userKeys(storage).length === 0)
+})
+
+test('an open room is empty while its user is removed, and fills again after an invitation', async (t) => {
+  const [kay, lee] = ['kay', 'lee'].map((user) => connect({ url: node.url, login: () => logIn(node.url, user, 'x') }))
+  t.after(() => Promise.all([kay.close(), lee.close()]))
+  const own = await kay.create('secret', { kind: 'private', members: ['lee'] })
+  await own.post('for members')
+  const room = lee.room('secret')
+  await room.open()
+  await until(() => room.role && room.messages.length > 0, room)
+  await kay.call('mod.kick', { room: 'secret', user: 'lee' })
+  await until(() => room.messages.length === 0, room)
+  await own.invite('lee')
+  await own.post('welcome back')
+  await until(() => room.messages.some(({ data }) => data.text === 'welcome back'), room)
 })

@@ -22,6 +22,7 @@ type Where = Parameters<Chat['search']>[1]
 /** MadangChat is what an app sees of a chat, and what it can do there. */
 export class MadangChat extends Session implements Chat {
   #isForgotten = false
+  #erased: Promise<void> | undefined
 
   readonly local: Local = {
     get: key => this.#local?.get(key),
@@ -148,12 +149,19 @@ export class MadangChat extends Session implements Chat {
   }
 
   async forget(): Promise<void> {
-    const stopped = this.#stop()
+    await Promise.all([this.#stop(), this.erase()])
+  }
+
+  protected erase(): Promise<void> {
+    return this.#erased ??= this.#erase()
+  }
+
+  async #erase(): Promise<void> {
     this.#isForgotten = true
     const emptied = this.keeper?.forget()
     this.#clearStorage()
     this.connection.addresses.forget() // also now, since a login that never answers delays the rest
-    await stopped
+    await this.connection.stop()
     await inTime('The cache', emptied).catch(() => {})
     this.#clearStorage() // a login that was under way has named the user only now
     await inTime('The vault', this.options.vault?.clear()).catch(() => {})

@@ -225,7 +225,7 @@ export class Connection {
         // With a clock that is behind, an app takes its stored token for valid. The next call of login renews it.
         const mayRenew = isFirst && error === refusedToken && this.login?.renewal
         if (wasRefused && fresh && !mayRenew) {
-          await this.#giveUp(error)
+          await this.#giveUp(error, refused)
           return
         }
         refused = wasRefused
@@ -246,10 +246,13 @@ export class Connection {
   }
 
   /** giveUp ends the attempts after a new login was refused. */
-  async #giveUp(error: ChatError): Promise<void> {
-    const why = error === refusedToken && this.login && await whyRefused(this.url, this.login.token)
+  async #giveUp(error: ChatError, wasLastRefused: boolean): Promise<void> {
+    const { login } = this
+    // If the app's issuer has no new token, only the refusal of the last one shows whether the login was revoked.
+    const mustAsk = error === refusedToken || (wasLastRefused && !login?.renewal)
+    const why = mustAsk && login && await whyRefused(this.url, login.token)
     this.#stopped = true
-    this.handlers.loggedOut(why ? Object.assign(why, { code: error.code }) : error)
+    this.handlers.loggedOut(why && (error === refusedToken || why.isRevoked) ? Object.assign(why, { code: error.code }) : error)
   }
 
   /** otherURL is missing at the first address, since the app may have an address of its own for logins. */
@@ -283,7 +286,7 @@ export class Connection {
       return await this.#ask(last)
     } catch (error) {
       if (!endsLogin(error)) throw error
-      return this.#ask()
+      return this.#ask().catch((next: unknown) => { throw endsLogin(next) && asError(error).isRevoked ? error : next })
     }
   }
 

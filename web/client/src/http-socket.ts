@@ -14,6 +14,7 @@ const shortestPatienceMs = 1000
 const patienceInRoundTrips = 4
 const retryPausesMs = [0, 100, 300, 900, 2000]
 const maxNotFound = 20 // nodes of 0.4.0 respond with 404, and the balancer may choose another node the next time
+const post = { method: 'POST', redirect: 'manual' } as const // A redirect would take the token in CONNECT elsewhere.
 const busyStatuses = [429, 503]
 const finalStatuses = [400, 403, 409, 410]
 
@@ -162,7 +163,7 @@ export class HttpSocket extends Target {
   /** sendClose also works while the page unloads. If it fails, the node drops the connection after 30 s. */
   async #sendClose(body: BufferSource): Promise<void> {
     for (let tries = 0; tries < maxNotFound; tries++) {
-      const response = await fetch(this.url, { method: 'POST', body, keepalive: true }).catch(() => undefined)
+      const response = await fetch(this.url, { ...post, body, keepalive: true }).catch(() => undefined)
       await response?.text().catch(() => '')
       if (response?.status !== 404) return
     }
@@ -224,7 +225,7 @@ export class HttpSocket extends Target {
     plan(late)
     this.#requests.add(request)
     try {
-      const response = await fetch(this.url, { method: 'POST', body, signal: request.signal })
+      const response = await fetch(this.url, { ...post, body, signal: request.signal })
       isWaiting = false
       if (!response.ok || response.headers.get('Content-Type') !== 'application/mqtt' || !response.body) {
         await response.text() // an unread response would cost its TCP connection

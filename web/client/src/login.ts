@@ -6,21 +6,21 @@ import type { Accounts, Login, LoginOptions } from './types/index.js'
 /** logIn exchanges a password for a token. The login belongs to a device, and replaces that device's renewal secret. */
 export async function logIn(url: string, user: string, password: string, options?: LoginOptions): Promise<Login> {
   const device = options?.device ?? defaultDevice(options?.storage)
-  return { device, ...await request<Login>(url, '/api/v1/auth/login', { body: { user, password, device } }), user }
+  return { device, ...await request<Login>(url, '/api/v1/auth/login', { body: { user, password, device }, redirect: options?.redirect }), user }
 }
 
 /**
  * renew returns a new token for a login that has a renewal secret, also after its token has ended. The secret stays the
  * same unless rotate is set. Then keep only the returned login: the use of an older one ends the login.
  */
-export async function renew(url: string, last: Login, { rotate }: { rotate?: boolean } = {}): Promise<Login> {
+export async function renew(url: string, last: Login, { rotate, redirect }: { rotate?: boolean; redirect?: 'follow' | 'manual' } = {}): Promise<Login> {
   if (!last.renewal) throw new ChatError('unauthenticated', 'Log in again.')
   const plain = { renewal: last.renewal }
   try {
-    return { ...last, ...await request<Login>(url, '/api/v1/auth/renew', { body: rotate ? { ...plain, rotate } : plain }) }
+    return { ...last, ...await request<Login>(url, '/api/v1/auth/renew', { body: rotate ? { ...plain, rotate } : plain, redirect }) }
   } catch (error) {
-    if (rotate && asError(error).code === 'bad_payload') return renew(url, last) // an older node refuses the option
-    throw error
+    if (rotate && asError(error).code === 'bad_payload') return renew(url, last, redirect && { redirect }) // an older node refuses the option
+    throw Object.assign(asError(error), { user: last.user })
   }
 }
 

@@ -8,6 +8,8 @@ export class ChatError extends Error implements Problem {
   readonly retryAfter?: number
   declare readonly mayHaveEffect?: boolean
   declare readonly isRevoked?: boolean
+  /** The user whose login could not be renewed. */
+  declare readonly user?: string
   /** The broker has refused a stream, and would refuse its repeat too. */
   declare readonly isFinal?: boolean
 

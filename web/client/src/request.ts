@@ -22,16 +22,18 @@ export interface RequestOptions {
   headers?: Record<string, string>
   /** The longest time until the end of the answer, in ms. Default: none, but 20 s without a byte end the request. */
   timeout?: number
-  redirect?: 'follow' | 'manual'
+  /** Default: manual, so that a redirect fails the request. With follow, its target gets the body, such as a password. */
+  redirect?: 'follow' | 'manual' | undefined
 }
 
 /** request returns the JSON of the answer, or throws a ChatError. That error has a cause if no whole answer came. */
 export async function request<T>(url: string, path: string, options: RequestOptions = {}, hops = 3): Promise<T> {
-  const { body, token, headers, timeout, ...rest } = options
+  const { body, token, headers, timeout, redirect = 'manual', ...rest } = options
   const stop = new AbortController() // React Native has no AbortSignal.timeout
   const init = {
     ...(body && { method: 'POST', body: JSON.stringify(body) }),
     ...rest,
+    redirect,
     headers: {
       ...headers,
       ...(body && { 'Content-Type': 'application/json' }),
@@ -97,11 +99,15 @@ export function mayFollow(from: string, to: string | undefined): to is string {
 
 /** errorOfAnswer reads the JSON of a failed request. A proxy or the login page of a Wi-Fi answers without a code. */
 export function errorOfAnswer(status: number, body: unknown): ChatError {
+  const answered = status || 'with a redirect' // A browser hides the status of a redirect.
   return typeof (body as Partial<Failure> | null | undefined)?.code === 'string'
     ? problemFrom(body as Failure)
-    : Object.assign(new ChatError('offline', `The server answered ${status}. Check the address, or try again later.`), {
-        status,
-      })
+    : Object.assign(
+        new ChatError('offline', `The server answered ${answered}. Check the address, or try again later.`),
+        {
+          status,
+        },
+      )
 }
 
 /** unreachable explains a failed request or connection. In a browser, a refused origin looks like a dead server. */

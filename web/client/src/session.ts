@@ -22,6 +22,7 @@ import { isMessage, type Row } from './room/row.js'
 import { Rooms } from './rooms.js'
 import { Store } from './store.js'
 import { Clock } from './time.js'
+import { ownerOf } from './token.js'
 import { Topics } from './topics.js'
 import type { Broadcast, Chat, Login, Notice, Options, Problem, Signal, User } from './types/index.js'
 import type { From, Home, Listed, Refused, Removed, Signalled } from './wire.js'
@@ -39,7 +40,7 @@ interface ChatEvents {
 }
 
 /** Session connects the parts of a chat. It starts them on each connection, and takes each packet to its part. */
-export class Session extends Emitter<ChatEvents> implements Hub {
+export abstract class Session extends Emitter<ChatEvents> implements Hub {
   status: Chat['status'] = 'connecting'
   me: User = { id: '', name: '' }
   keeper: Keeper | undefined
@@ -112,7 +113,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     this.connection = new Connection(options, {
       clock: this.clock,
       loggedIn: login => { this.#loggedIn(login) },
-      loggedOut: problem => { this.end('logged-out', problem) },
+      loggedOut: problem => { this.#loggedOut(problem) },
       namespace: () => this.namespace,
       isUploading: () => this.outbox.isUploading,
       hasWork: () => !!this.handler || this.calls.isWaiting || this.outbox.items.some(({ refused }) => !refused),
@@ -247,6 +248,21 @@ export class Session extends Emitter<ChatEvents> implements Hub {
       this.#endVerifying()
     }
     if (status === 'logged-out') this.report(reason)
+  }
+
+  /** erase deletes what the device has saved for the user of an ended chat. */
+  protected abstract erase(): Promise<void>
+
+  /** loggedOut deletes the user's data only after a revocation, because a wrong clock or key causes a refusal too. */
+  #loggedOut(problem: ChatError): void {
+    const { login } = this.connection
+    const owner = problem.user ?? (login && ownerOf(login))
+    const isOwnRevoked = problem.isRevoked && !this.#identity.mayBeOther(login)
+    if (isOwnRevoked && owner && !this.me.id) this.#identify(owner)
+    this.end('logged-out', problem)
+    if (!isOwnRevoked) return
+    void this.erase()
+    this.#reset()
   }
 
   #loggedIn(login: Login | null): void {

@@ -1,6 +1,7 @@
 import { Emitter } from '../events.js'
 import { contentOf, type Item } from '../item.js'
 import type { SavedView } from '../keeper.js'
+import { hasCode } from '../problem.js'
 import { Alarm } from '../time.js'
 import type { Feed, Hold, Message } from '../types/index.js'
 import type { Entry, Page, ThreadMark } from '../wire.js'
@@ -27,6 +28,7 @@ export interface FeedOwner {
 /** ChatFeed has the loaded messages of one view, with the user's own unsent ones at their end. */
 export class ChatFeed extends Emitter implements Feed {
   isOpen = false
+  isDenied = false // The user has lost access, so the open view is empty.
   readonly log: Log
   protected readonly shown = new Shown()
   #hasPage = false
@@ -86,6 +88,8 @@ export class ChatFeed extends Emitter implements Feed {
     if (saved) saved.loadBehind(load, fail)
     else await load().catch((error: unknown) => {
       fail()
+      const isLoss = hasCode(error, 'banned', 'not_member', 'forbidden', 'not_found')
+      if (isLoss && this.isOpen && closings === this.#closings) this.#deny()
       throw error
     })
   }
@@ -108,12 +112,8 @@ export class ChatFeed extends Emitter implements Feed {
     if (this.#hasPage && !this.log.hasNewer) this.owner.channel.hub.recent.put(this, this.log.rows)
     this.isOpen = false
     this.#closings++
-    this.#hasPage = false
     this.#held = undefined
-    this.#remembered = this.#saved = undefined
-    this.#stored = []
-    this.#expiry.set(Infinity)
-    this.log.clear()
+    this.#empty()
     this.owner.toggled()
     this.refresh()
   }
@@ -235,6 +235,7 @@ export class ChatFeed extends Emitter implements Feed {
     await this.load(ask, page => {
       this.log.reset(page, around !== undefined)
       this.#hasPage = true
+      this.isDenied = false
       this.#remembered = this.#saved = undefined
     })
     if (around !== undefined) await this.#loadAfter(around)
@@ -249,6 +250,20 @@ export class ChatFeed extends Emitter implements Feed {
     }).finally(() => { this.#marks = undefined })
     for (const mark of marks) this.threadMarked(mark)
     this.#settle()
+  }
+
+  #empty(): void {
+    this.#hasPage = this.isDenied = false
+    this.#remembered = this.#saved = undefined
+    this.#stored = []
+    this.#expiry.set(Infinity)
+    this.log.clear()
+  }
+
+  #deny(): void {
+    this.#empty()
+    this.isDenied = true
+    this.refresh()
   }
 
   get #place(): number {

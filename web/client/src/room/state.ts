@@ -88,6 +88,12 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
 
   /** list takes a row of the list, or its removal. */
   list(row: Listed | undefined, isNew = false): void {
+    const mayChangeAccess = this.listed ? !row : !!row && this.views.isDenied
+    this.#list(row, isNew)
+    if (mayChangeAccess) this.views.reload().catch(() => {}) // A refusal empties the views.
+  }
+
+  #list(row: Listed | undefined, isNew = false): void {
     const old = this.listed
     this.listing.take(row, isNew)
     this.#counted = row?.head ?? 0
@@ -110,7 +116,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
 
   /** reset drops the row, the marks and the content that the last user had here. */
   reset(): void {
-    this.list(undefined)
+    this.#list(undefined)
     this.listing.reset()
     this.described = undefined
     this.meta = undefined
@@ -176,7 +182,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     this.lists.threadsChanged()
   }
 
-  /** reload loads the open views again. It fails only without access, and then they keep their messages. */
+  /** reload loads the open views again. It fails only without access, and then they are empty. */
   reload(): void {
     this.views.reload().catch(() => {})
     for (const watcher of this.#watchers) watcher.lost()

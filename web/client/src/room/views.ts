@@ -194,6 +194,10 @@ export class Views implements ThreadOwner {
     void this.readers.load()
   }
 
+  get isDenied(): boolean {
+    return this.#open.some(feed => feed.isDenied)
+  }
+
   get hasOpen(): boolean {
     return this.#open.length > 0
   }

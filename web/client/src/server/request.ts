@@ -45,7 +45,7 @@ function segmentOf(name: string, param: string, value: unknown): string {
 /** send makes a request and returns its result. */
 export async function send(base: string, { target, ...call }: CallRequest, headers: Record<string, string>, timeout: number): Promise<unknown> {
   try {
-    return await request(base, target, { ...call, headers, timeout, redirect: 'manual' }) // a redirect would turn a POST into a GET
+    return await request(base, target, { ...call, headers, timeout })
   } catch (error) {
     if (!(error instanceof ChatError && 'cause' in error)) throw error
     throw Object.assign(answerLost(`${base} did not answer. Check the address, and whether the call had its effect.`), { cause: error.cause })

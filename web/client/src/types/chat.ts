@@ -98,7 +98,7 @@ export interface Chat extends Events<{ change: void; notice: Notice; problem: Pr
   close(): Promise<void>
 
   readonly local: Local
-  /** forget closes the chat at once, ends Web Push and removes all that the storage has for this user. Call it at a logout. */
+  /** forget closes the chat at once, ends Web Push and removes all that the storage has for this user. Call it at a logout; a revoked login needs no call. */
   forget(): Promise<void>
 }
 

@@ -16,6 +16,8 @@ export interface LoginOptions {
   device?: string
   /** Keeps the default name for this browser. Default: localStorage. Without any, each login is a new device. */
   storage?: Storage
+  /** follow sends the password on to the target of an HTTP redirect. Default: the login fails. */
+  redirect?: 'follow' | 'manual'
 }
 
 export interface Accounts {
