@@ -88,7 +88,7 @@ class App:
 
     async def upload(self, path):
         content = await asyncio.to_thread(Path(path).read_bytes)
-        return (await self.room.upload(content, "사진 a+b&c.bin"))["id"]
+        return (await self.room.upload(content, "사진 a+b&c.bin", original=path.endswith(".original")))["id"]
 
     async def upload_all(self, paths):
         return await asyncio.gather(*map(self.upload, paths.split()))
@@ -104,8 +104,6 @@ class App:
     async def status(self, _):
         if self.chat and self.chat.status != "logged-out":
             return self.chat.status
-        if self.chat and not self.has_issuer:  # The SDK leaves the data of a revoked login to the app.
-            await self.log_out("")
         (self.directory / "user").unlink(missing_ok=True)
         return "loggedOut"
 

@@ -124,6 +124,10 @@ async def test_saved_lineage_finds_the_outbox(release: str, tmp_path: Path, monk
     monkeypatch.setattr(time, "time", lambda: time.monotonic() + shift)
     with Node(tmp_path, *SETTINGS) as node:
         other_address = node.url.replace("127.0.0.1", "localhost")
+        for _ in range(2):
+            async with Chat(other_address, "ann", storage=tmp_path / "storage") as ann:
+                with pytest.raises(AuthenticationError, match="give Chat the password"):  # The refresh token stays home.
+                    await ann.call("whoami")
         async with Chat(other_address, "ann", "x", storage=tmp_path / "storage") as ann:
             await ann.room("fruit").post("new")
             stored = map(Message, (await ann.call("history", room="fruit"))["messages"])

@@ -4,9 +4,10 @@ import asyncio
 import shutil
 import subprocess
 
+import pytest
 from world import BINARY, HTTP, Node, story, until, wait_for_bot
 
-from madang import Chat
+from madang import AuthenticationError, Chat
 
 
 async def handled_until(last, bot):
@@ -36,12 +37,19 @@ async def texts_of(chat):
     ]
 
 
+@pytest.mark.parametrize("has_password", [True, False])
 @story
-async def test_login_outbox_and_position_continue_at_another_address(tmp_path):
+async def test_outbox_and_position_continue_at_another_address(tmp_path, has_password):
     with Node(tmp_path) as node:
         await leave_bot_behind(node, tmp_path / "db")
+    former = node.url
     with Node(tmp_path) as node:
-        async with Chat(node.url, "bot", storage=tmp_path / "db") as bot:
+        for _ in range(2):  # The first start must not make the address a known one.
+            async with Chat(node.url, "bot", storage=tmp_path / "db") as bot:
+                with pytest.raises(AuthenticationError, match="give Chat the password"):
+                    await bot.call("whoami")
+        password, urls = ("x", []) if has_password else (None, [former])
+        async with Chat(node.url, "bot", password, urls=urls, storage=tmp_path / "db") as bot:
             bot.direct("ann").send("early")
             assert await handled_until("question", bot) == ["question"]
             await bot.direct("ann").post("late")

@@ -4,7 +4,7 @@ import asyncio
 import time
 
 import pytest
-from world import HTTP, Node, story, token_of
+from world import HTTP, Node, story, token_of, until
 
 from madang import AuthenticationError, Chat
 
@@ -75,3 +75,21 @@ async def test_wrong_clock_ends_no_message_and_no_token(url, tmp_path, monkeypat
         assert [message.text for message in chat.direct("ivy").messages] == ["hi"]
         await chat.call("whoami")
         assert chat._store.all("login") == login
+
+
+@pytest.mark.parametrize(("owner", "is_kept"), [("jan", False), ("kim", True)])
+@story
+async def test_revoked_token_of_an_issuer_deletes_only_the_data_of_its_user(url, tmp_path, owner, is_kept):
+    revoked, storage = token_of(url, "jan"), tmp_path / "db"
+    token = revoked if owner == "jan" else token_of(url, owner)
+    async with Chat(url, owner, lambda: asyncio.sleep(0, token), storage=storage, saves_messages=True) as chat:
+        await chat.direct("ivy").post("private")
+        await until(lambda: chat.rooms)
+        await chat.direct("ivy").open()
+    assert b"private" in storage.read_bytes()
+    HTTP.post(f"{url}/api/v1/auth/logout", headers={"Authorization": f"Bearer {revoked}"}, json={}).raise_for_status()
+    async with Chat(url, owner, lambda: asyncio.sleep(0, revoked), storage=storage, saves_messages=True) as chat:
+        with pytest.raises(AuthenticationError):
+            await chat.call("whoami")
+        assert bool(chat.direct("ivy").messages) == is_kept
+    assert (b"private" in storage.read_bytes()) == is_kept

@@ -61,7 +61,7 @@ async def refusing_proxy(url, monkeypatch, status):
 @pytest.mark.parametrize("status", [403, 405])
 @story
 async def test_chat_connects_directly_only_while_the_proxy_refuses_tunnels(url, monkeypatch, caplog, status):
-    async with refusing_proxy(url, monkeypatch, status) as relay, Chat(url, "ann", "x") as chat:
+    async with refusing_proxy(url, monkeypatch, status) as relay, Chat(url, "ann", "x", proxy_fallback=True) as chat:
         for relay.tunnel_status, warnings in [(status, 1), (status, 1), (200, 1), (status, 2)]:
             before = relay.bytes
             chat.resume()
@@ -72,10 +72,10 @@ async def test_chat_connects_directly_only_while_the_proxy_refuses_tunnels(url, 
             await until(lambda: chat.status == "paused")
 
 
-@pytest.mark.parametrize(("status", "proxy_fallback"), [(403, False), (405, False), (407, True), (502, True), (504, True)])
+@pytest.mark.parametrize(("status", "options"), [(403, {}), (405, {}), *((s, {"proxy_fallback": True}) for s in (407, 502, 504))])
 @story
-async def test_chat_does_not_bypass_the_proxy(url, monkeypatch, status, proxy_fallback):
-    async with refusing_proxy(url, monkeypatch, status) as relay, Chat(url, "ann", "x", proxy_fallback=proxy_fallback) as chat:
+async def test_chat_does_not_bypass_the_proxy(url, monkeypatch, status, options):
+    async with refusing_proxy(url, monkeypatch, status) as relay, Chat(url, "ann", "x", **options) as chat:
         await until(lambda: relay.tunnels >= 2 or chat.status == "online")
         assert chat.status == "offline"
 
@@ -99,7 +99,7 @@ async def test_chat_returns_to_the_proxy_when_the_direct_way_is_blocked(url, mon
     token = token_of(url, "ann")
     async with (
         refusing_proxy(url, monkeypatch, 403) as relay,
-        Chat(f"http://{free_address()}", "ann", lambda: asyncio.sleep(0, token)) as chat,
+        Chat(f"http://{free_address()}", "ann", lambda: asyncio.sleep(0, token), proxy_fallback=True) as chat,
     ):
         await until(lambda: "with status 403, and the direct connection has failed" in caplog.text)
         relay.tunnel_status = 200

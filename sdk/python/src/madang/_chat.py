@@ -45,7 +45,7 @@ class Chat(MqttCalls):
         saves_messages: bool = False,
         device: str | None = None,
         tls: ssl.SSLContext | None = None,
-        proxy_fallback: bool = True,
+        proxy_fallback: bool = False,
     ) -> None:
         api = Api([url, *urls], tls, idle_connections=0)  # an idle connection may have died with that of MQTT
         self._store = store = Store(storage)
@@ -181,8 +181,9 @@ class Chat(MqttCalls):
         except Exception as error:
             self._connection.end(error)
             if isinstance(error, AuthenticationError) and error.is_revoked:
-                self._parts.timelines.save()  # so that no timer writes after the deletion
-                self._store.clear()
+                self._parts.timelines.clear()
+                self._parts.outbox.items.clear()
+                self._connection.login.forget()
 
     async def _stop(self, reason: MadangError) -> None:
         if self._running:

@@ -233,7 +233,7 @@ class Connection:
             are_all_full = connack.reason == USE_ANOTHER_SERVER and self.backoff.refers_again(url)
             raise busy(connack.text) if are_all_full or connack.reason in BUSY_REASONS else offline(connack.text)
         if must_renew:
-            raise AuthenticationError("unauthenticated", connack.text)
+            raise await self.login.refusal_of(token, connack.text)
         return await self._serve(must_renew=True)
 
     async def _can_connect(self, url: str) -> bool:

@@ -16,6 +16,9 @@ class Lineage:
         self._given = list(nodes.given)
         self._index = store.of(f"lineages {user}")
         known = self._index.all("address")
+        for _, name, _ in known.values():  # A login of 0.7.0 has not recorded its addresses.
+            if "addresses" not in (data := store.of(f"{name} {user}")).all("login"):
+                data.set("login", "addresses", [url for url, record in known.items() if record[1] == name])
         self._saved = next((known[url] for url in self._given if url in known), None)
         lineage, name, nodes.learned = self._saved or ("", self._given[0], [])
         self._id: str = lineage

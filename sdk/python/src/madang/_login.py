@@ -7,7 +7,7 @@ import secrets
 from contextlib import suppress
 from typing import Any
 
-from ._errors import AuthenticationError, BadRequestError, ForbiddenError
+from ._errors import AuthenticationError, BadRequestError, ForbiddenError, MadangError
 from ._http import Api, Request, bearer
 from ._issuer import Issuer, IssuerCalls
 from ._store import Store
@@ -18,14 +18,18 @@ class Login:
     def __init__(self, api: Api, store: Store, user: str, secret: str | Issuer | None, device: str | None) -> None:
         self._api, self._store, self._user = api, store, user
         self._secret = IssuerCalls(secret) if callable(secret) else secret
-        self._given_device = device
+        self._given_device, self._addresses = device, list(api.nodes.given)
         self._renewing = asyncio.Lock()
         self.load()
 
     def load(self) -> None:
         self._confirmed = ""  # A node has said that this token of the issuer is the owner's.
         saved = self._store.all("login")
-        self._current: Token | None = saved.get("token")
+        # Any server can show the public lineage id, so a token goes only to addresses that the app has given with it.
+        known = saved.get("addresses", self._addresses)
+        self._current: Token | None = saved.get("token") if set(known) & set(self._addresses) else None
+        if self._current:
+            self._store.set("login", "addresses", list(dict.fromkeys(known + self._addresses)))
         self._device = self._given_device or saved.get("device") or f"Python {secrets.token_hex(4)}"
         self._store.set("login", "device", self._device)
 
@@ -100,6 +104,9 @@ class Login:
             if must_renew or not self._current or self.needs_request:
                 # The broker accepts the stored refresh token until its successor is used, so the save comes first.
                 renewed = await self._next()
+                if not self._current:  # The store may have the token of other addresses.
+                    self._store.delete("login", "token")
+                    self._store.set("login", "addresses", self._addresses)
                 self._store.set("login", "token", renewed)
                 self._current = renewed
             return self._current["token"]
@@ -110,16 +117,32 @@ class Login:
             with suppress(AuthenticationError, ForbiddenError):
                 await self._post("renew", renewal=self._current["renewal"])
 
+    async def refusal_of(self, token: str, text: str) -> AuthenticationError:
+        """Ask the node whether a token that it has refused was revoked, which a CONNACK does not say."""
+        refusal = AuthenticationError("unauthenticated", text)
+        try:
+            await self._api.call("whoami", {}, bearer(token))
+        except MadangError as error:
+            is_own = not self.has_issuer or self._store.all("subject").get("first") == _subject_of(token)
+            refusal.is_revoked = is_own and isinstance(error, AuthenticationError) and error.is_revoked
+        return refusal
+
     async def _next(self) -> Token:
+        is_revoked = False
         if self._current and "renewal" in self._current:
             try:
                 return await self._renew(self._current["renewal"])
-            except (AuthenticationError, ForbiddenError):
+            except (AuthenticationError, ForbiddenError) as error:
                 if self._secret is None:
                     raise
+                is_revoked = isinstance(error, AuthenticationError) and error.is_revoked
         if self._secret is None:
-            raise AuthenticationError("unauthenticated", f"{self._user} is not logged in; give Chat the password.")
-        return await self._post("login", user=self._user, password=self._secret, device=self._device)
+            raise AuthenticationError("unauthenticated", f"{self._user} is not logged in here; give Chat the password.")
+        try:
+            return await self._post("login", user=self._user, password=self._secret, device=self._device)
+        except AuthenticationError as error:
+            error.is_revoked = is_revoked  # The refusal of a password does not say that.
+            raise
 
     async def _renew(self, renewal: str) -> Token:
         try:
@@ -140,6 +163,10 @@ class Login:
             self._store.set("user", "id", owner)
         with suppress(AuthenticationError):  # It has ended already, or the issuer has no token of the owner.
             await self.authorized(lambda headers: self._api.request("POST", "/auth/logout", headers, json={}))
+        self.forget()
+
+    def forget(self) -> None:
+        """Delete the token and the user's data from the store."""
         self._store.delete("login", "token")
         self._store.clear()
 

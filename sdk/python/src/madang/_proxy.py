@@ -1,4 +1,4 @@
-"""Chooses the proxy of a WebSocket, and connects directly if that proxy forbids tunnels to the node."""
+"""Chooses the proxy of a WebSocket, and connects directly if that proxy forbids tunnels and the app allows it."""
 
 import urllib.request
 from collections.abc import Awaitable, Callable
@@ -36,7 +36,7 @@ class ProxyPolicy:
         refusal = f"the proxy has refused CONNECT to {node} with status {status}"
         if node not in self._reported:
             self._reported.add(node)
-            log.warning("%s, so the chat connects directly; pass proxy_fallback=False to forbid that", refusal)
+            log.warning("%s, so the chat connects directly, as proxy_fallback allows", refusal)
         try:
             return await connect(None)
         except OSError as error:

@@ -84,9 +84,12 @@ class Room:
         earlier = map(Message, (await self._connection.repeat("history", params))["messages"])
         return [*(m for m in earlier if m.text and not m.entry.get("silent") and m.entry.get("end") != "interrupted"), message]
 
-    async def upload(self, file: File, name: str | None = None) -> UploadedFile:
-        """Upload bytes, or the file at a path. Give its id to post. A large file outlasts outages."""
-        return await Upload(self._connection.api, self._connection.authorized, self.id, file, name).run()
+    async def upload(self, file: File, name: str | None = None, *, original: bool = False) -> UploadedFile:
+        """Upload bytes, or the file at a path. Give its id to post. A large file outlasts outages.
+
+        The node refuses a photo or video whose location it cannot remove. With original it keeps all metadata.
+        """
+        return await Upload(self._connection.api, self._connection.authorized, self.id, file, name, original).run()
 
     async def open(self) -> None:
         """Load the newest page into `messages`, and keep them current until close."""

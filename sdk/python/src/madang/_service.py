@@ -51,9 +51,9 @@ class Service(HttpCalls):
         posted: Posted = await self._call("message.post", given({"room": room, **envelope_of(text, fields)}))
         return posted
 
-    async def upload(self, room: str, file: File, name: str | None = None) -> UploadedFile:
-        """Upload bytes, or the file at a path. Give its id to post."""
-        return await Upload(self._api, lambda request: request(self._headers), room, file, name).run(tries_whole=True)
+    async def upload(self, room: str, file: File, name: str | None = None, *, original: bool = False) -> UploadedFile:
+        """Upload bytes, or the file at a path. Give its id to post. original keeps its metadata, with the location."""
+        return await Upload(self._api, lambda request: request(self._headers), room, file, name, original).run(tries_whole=True)
 
     async def _call(self, name: str, params: dict[str, Any]) -> Any:
         return await call_with_retries(self._api, name, params, self._headers)
@@ -88,9 +88,9 @@ class SyncService(SyncHttpCalls):
         """Return when the message is stored. A repeat with the same cid stores nothing."""
         return complete(self._service.post(room, text, **fields))
 
-    def upload(self, room: str, file: File, name: str | None = None) -> UploadedFile:
-        """Upload bytes, or the file at a path. Give its id to post."""
-        return complete(self._service.upload(room, file, name))
+    def upload(self, room: str, file: File, name: str | None = None, *, original: bool = False) -> UploadedFile:
+        """Upload bytes, or the file at a path. Give its id to post. original keeps its metadata, with the location."""
+        return complete(self._service.upload(room, file, name, original=original))
 
     def _call(self, name: str, params: dict[str, Any]) -> Any:
         return complete(self._service._call(name, params))

@@ -106,6 +106,12 @@ class Timelines:
                 timeline.needs_page = True
                 self._update(timeline)
 
+    def clear(self) -> None:
+        """Drop all rooms and messages from memory, and cancel their next save."""
+        if self._saving:
+            self._saving.cancel()
+        self._saving, self._all, self._listed.rows = None, {}, {}
+
     def _save_soon(self, room: str) -> None:
         if self._store:
             self._unsaved.add(room)

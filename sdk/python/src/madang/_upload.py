@@ -40,11 +40,12 @@ _CANCEL_TIME = 2
 
 class Upload:
     def __init__(
-        self, api: Api, authorized: Callable[[Request], Awaitable[Any]], room: str, file: File, name: str | None
+        self, api: Api, authorized: Callable[[Request], Awaitable[Any]], room: str, file: File, name: str | None, original: bool
     ) -> None:
         self._api, self._authorized, self._file = api, authorized, file
         self._path = f"/rooms/{segment(room)}"
         self._name = name or ("file" if isinstance(file, bytes) else os.path.basename(file))
+        self._description: dict[str, str | int] = {"name": self._name, **({"original": True} if original else {})}
         self._size, self._part_size, self._largest_part = 0, _SMALLEST_PART, _LARGEST_PART
         self._has_broken = False  # After a broken request, the parts grow slowly.
         self._is_binary = True  # False means files.put instead of files.append.
@@ -113,12 +114,12 @@ class Upload:
     async def _send_whole(self, content: BinaryIO) -> UploadedFile:
         body: dict[str, Any] = {"content": self._file} if isinstance(self._file, bytes) else {"files": {"file": content}}
         with self._running():
-            file: UploadedFile = await self._request("POST", "files", size=self._size, params={"name": self._name}, **body)
+            file: UploadedFile = await self._request("POST", "files", size=self._size, params=self._description, **body)
         self._api.uploaded_at = self._api.uptime()
         return file
 
     async def _begin(self) -> FileProgress:
-        return await self._put(name=self._name, size=self._size)
+        return await self._put(b"", size=self._size, **self._description)
 
     async def _send_parts(self, content: BinaryIO, progress: FileProgress) -> UploadedFile:
         try:
