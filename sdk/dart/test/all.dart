@@ -1,6 +1,7 @@
 // Runs the tests in simulated time. The SDK has no dependencies, so it does not use package:test.
 import 'dart:io';
 
+import 'backups.dart';
 import 'codec.dart';
 import 'contract.dart';
 import 'feeds.dart';
@@ -21,6 +22,7 @@ Future<void> main(List<String> arguments) async {
     networkTests,
     issuerTests,
     storeTests,
+    backupTests,
     fileTests,
     feedTests,
     messengerModelTests,

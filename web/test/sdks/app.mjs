@@ -2,6 +2,7 @@
 //
 // Without RIDE_USER, a rider starts with the data in RIDE_DIR, and its issuer returns RIDE_TOKEN.
 // It answers each line {"do":ACTION,"text":TEXT} with {"done":RESULT} or {"failed":CODE}. A text also names a message.
+// The actions upload and attach pass the option original if the file's path ends with .original.
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
@@ -37,8 +38,10 @@ const temporary = mkdtempSync(join(tmpdir(), 'madang-sdk-'))
 process.on('exit', () => { rmSync(temporary, { recursive: true, force: true, maxRetries: 3 }) })
 export const newDirectory = () => mkdtempSync(join(temporary, 'dir-'))
 
-export function saveFile(content) {
-  const path = join(newDirectory(), 'file')
+export const saveFile = (content) => saveAs('file', content)
+
+export function saveAs(name, content) {
+  const path = join(newDirectory(), name)
   writeFileSync(path, content)
   return path
 }

@@ -167,7 +167,7 @@ scenario('savedMessages')('odd data and the largest message hide nothing, live, 
   if (sdk !== 'python') assert.equal(second.countSaved(odd.at(-1)), 1) // SQLite splits a large value.
 })
 
-scenario('refusals')('refusals have the code of the broker, and a ban empties the screen and the store', async (t) => {
+scenario('bans')('refusals have the code of the broker, and a ban empties the screen and the store', async (t) => {
   const { node, bob, team } = await startTeam(t)
   await team.post('for members')
   const ann = await launch(t, node.url).enter('ann', 'team')
@@ -176,8 +176,8 @@ scenario('refusals')('refusals have the code of the broker, and a ban empties th
   await ann.shows('texts', ['for members', 'small'])
   await until(() => ann.countSaved('for members') > 0)
   await bob.call('mod.ban', { room: 'team', user: 'ann' })
+  await ann.shows('texts', [])
   await ann.shows('error', 'banned')
-  if (has('bans')) assert.deepEqual(await ann.do('texts'), [])
   await assert.rejects(ann.do('join', 'team'), { code: 'banned' })
   await ann.do('send', 'let me in')
   await ann.shows('refusals', ['too_large', 'too_large', 'banned'])
@@ -351,7 +351,7 @@ scenario('redirects')('a redirect gets no password, and a refused WebSocket mean
     await ann.do('resume')
     await until(() => paths.length > 2)
   }
-  assert.deepEqual([...new Set(paths)], ['/api/v1/connect', '/api/v1/auth/login'])
+  assert.deepEqual([...new Set(paths)], [...sdk === 'javascript' ? [] : ['/api/v1/connect'], '/api/v1/auth/login'])
   logIn = (response) => response.end(JSON.stringify({ token: 't', renewal: 'r', expires_at: Date.now() + 3_600_000 }))
   await ann.do('logIn', 'ann')
   await ann.do('resume')

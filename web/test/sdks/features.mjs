@@ -1,4 +1,5 @@
 // Each scenario tests one of these features, and runs for all five clients unless the feature has an exception.
+// No exception may concern safety: a library that leaks or keeps what the others protect has a bug.
 // The matrix in docs/build/clients.md is generated from this table.
 const forBots = 'Python is for bots, which have no screen.'
 const hasSmallestPart = 'The smallest part has 16 kB. Below that, the upload fails with `too_large`.'
@@ -9,10 +10,7 @@ export const features = {
   messages: { title: 'Messages, edits, deletions, reactions, read marks and typing' },
   outbox: { title: 'An outbox that survives a kill' },
   refusals: { title: 'Waits after a temporary refusal, and keeps a refused message' },
-  bans: {
-    title: 'A ban empties the open room',
-    except: { javascript: 'The saved messages go at once, but an open room keeps its rows until it closes.' },
-  },
+  bans: { title: 'A ban empties the open room' },
   savedMessages: { title: 'Saved messages at an offline launch' },
   uploads: { title: 'Uploads that resume' },
   uploadLimits: { title: 'Uploads wait for a slot, and shrink their parts after a 413' },
@@ -30,21 +28,16 @@ export const features = {
   logins: { title: 'A logout or a revocation deletes the data' },
   ownToken: { title: "Another user's token sends nothing" },
   boundChat: {
-    title: "Another user's token logs the chat out",
-    except: { javascript: 'The chat changes to that user, as a page does when its site changes the account.' },
+    title: 'A change of the user needs a new login call',
+    except: { javascript: "The token callback is the login call. The chat drops the former user's rooms, and continues as the new user." },
   },
   loginCall: {
     title: 'A login call that reports its failure',
     except: { python: 'A Python chat logs in when it connects, and retries.' },
   },
-  redirects: {
-    title: 'A password follows no redirect',
-    except: { javascript: 'Released apps rely on `fetch`, which follows redirects.' },
-  },
-  tokenStaysHome: {
-    title: 'A stored refresh token never goes to a new address',
-    except: { python: 'A released bot without a password continues at an address that its operator has changed.' },
-  },
+  redirects: { title: 'A password follows no redirect' },
+  tokenStaysHome: { title: 'A stored refresh token never goes to a new address' },
+  locations: { title: 'A file whose location the node cannot remove needs `original`' },
   presence: { title: 'Receipts, typing and presence of others', except: { python: forBots } },
   threads: { title: 'Thread views', except: { python: forBots } },
   streams: { title: 'Shows a stream while it grows', except: { python: forBots } },

@@ -21,7 +21,7 @@ function start(isGuest = false) {
   const login = last?.renewal ? storedLogin(url, { load: loadLogin, save: saveLogin }) : ofIssuer
   cache = last && createCache(shelfOf(shelf), last.user)
   const own = chat = connect({ url, storage: storageOf(storage), ...last && { login, cache, user: last.user, vault: vaultOf(vault) } })
-  own.on('problem', (reason) => { if (own.status === 'logged-out' && reason.isRevoked) void forget() })
+  own.on('problem', (reason) => { if (own.status === 'logged-out' && reason.isRevoked) logins.clear() })
   if (isPaused) void own.pause()
   if (pushToken) own.push.setToken('apns', pushToken).catch(() => {})
 }
@@ -34,7 +34,7 @@ async function forget() {
 }
 
 async function enter(login) {
-  if (chat && chat.me.id !== login.user.split('/').at(-1)) await forget()
+  if (chat?.me.id && chat.me.id !== login.user.split('/').at(-1)) await forget()
   await chat?.close()
   await cache?.close()
   saveLogin(login)
@@ -65,7 +65,7 @@ const onlyText = (message) => typeof textOf(message) === 'string' ? textOf(messa
 const find = (text) => [...room.messages, ...thread?.messages ?? []].findLast((message) => textOf(message) === text)
 const having = (status, { messages = [] } = room ?? {}) => messages.filter((message) => message.status === status)
 const idsOf = (users) => users.map(({ id }) => id)
-const attachmentOf = (path, name = '사진 a+b&c.bin') => ({ name, data: blobOf(readFileSync(path)) })
+const attachmentOf = (path, name = '사진 a+b&c.bin') => ({ name, data: blobOf(readFileSync(path)), original: path.endsWith('.original') })
 const uploadOf = async (path) => (await room.post({ files: [attachmentOf(path)] })).files[0].id
 const eventText = ({ type, text }) => text ? `*${type} ${text}` : `*${type}`
 

@@ -25,8 +25,6 @@ ${rows.join('\n')}
 The numbers refer to these reasons:
 
 ${reasons.map((reason, i) => `${i + 1}. ${reason}`).join('\n')}
-
-After a revoked login, an app in JavaScript deletes the data with \`chat.forget()\`, and one in Python with \`log_out()\`. The other three delete it automatically.
 `
 }
 

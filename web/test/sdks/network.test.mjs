@@ -5,7 +5,7 @@ import { createSign, generateKeyPairSync } from 'node:crypto'
 import mqtt from 'mqtt'
 import { startFarCluster, startProxy } from '../proxy.mjs'
 import { shows, until } from '../until.mjs'
-import { callAs, has, isLong, launch, scenario, serve, startFarTeam, startNode, startTeam } from './app.mjs'
+import { callAs, isLong, launch, scenario, serve, startFarTeam, startNode, startTeam } from './app.mjs'
 
 const storedTexts = async (node, room) => (await callAs(node, 'bob', `/rooms/${room}/messages`)).messages.map(({ data }) => data.text)
 
@@ -40,7 +40,8 @@ scenario('refusals')('a temporary refusal delays the room, and any other leaves 
   await shows(texts, ['one', 'two', 'three', 'two'])
 })
 
-scenario('newAddress')('the outbox continues at a new address of its cluster', async (t) => {
+// moveAddress starts Ann's app, which has an unsent message, with a new address of the same node.
+async function moveAddress(t) {
   const { node, proxy, texts } = await startFarTeam(t)
   let ann = await launch(t, proxy.url).enter('ann', 'team')
   await ann.do('pause')
@@ -49,11 +50,17 @@ scenario('newAddress')('the outbox continues at a new address of its cluster', a
   proxy.switchOff()
   ann = launch(t, (await startProxy(t, node)).url, { dir: ann.dir })
   await ann.do('resume')
-  if (has('tokenStaysHome')) {
-    await ann.shows('status', 'loggedOut')
-    assert.deepEqual(texts(), [])
-    await ann.do('logIn', 'ann')
-  }
+  await ann.shows('status', 'loggedOut')
+  return { ann, texts }
+}
+
+scenario('tokenStaysHome')('the stored login does not work at a new address', async (t) => {
+  assert.deepEqual((await moveAddress(t)).texts(), [])
+})
+
+scenario('newAddress')('the outbox continues at a new address of its cluster', async (t) => {
+  const { ann, texts } = await moveAddress(t)
+  await ann.do('logIn', 'ann')
   await shows(texts, ['waited'])
 })
 

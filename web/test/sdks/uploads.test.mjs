@@ -1,9 +1,10 @@
 // Uploads of a client library meet the limits of a real node, and of a proxy in front of it.
 import assert from 'node:assert/strict'
+import { Buffer } from 'node:buffer'
 import { randomBytes } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
 import { shows, until } from '../until.mjs'
-import { has, launch, saveFile, scenario, serve, startTeam, tokenOf } from './app.mjs'
+import { has, launch, saveAs, saveFile, scenario, serve, startTeam, tokenOf } from './app.mjs'
 
 const tooLarge = () => new globalThis.Response('<h1>413 Request Entity Too Large</h1>', { status: 413 })
 
@@ -84,4 +85,29 @@ scenario('uploadFaults')('a waiting file outlasts a fault of the node', async (t
   await ann.do('attach', `${saveFile(randomBytes(1000))} photo`)
   await shows(texts, ['photo'], team)
   assert.equal(puts[0].status, 500)
+})
+
+scenario('locations')('a video whose location the node cannot remove is sent only as an original', async (t) => {
+  const { node, texts } = await startTeam(t)
+  const ann = await launch(t, node.url).enter('ann', 'team')
+  const headers = { Authorization: `Bearer ${await tokenOf(node, 'ann')}` }
+  const clipOf = (padding) => Buffer.concat([Buffer.from('RIFF\0\x01\0\0AVI LIST+37.5665+126.9780/'), Buffer.alloc(padding)])
+  for (const clip of [clipOf(0), clipOf(1_200_000)]) { // in one request, and in parts
+    await assert.rejects(ann.do('upload', saveFile(clip)), { code: 'bad_payload' })
+    const [id] = await ann.do('upload', saveAs('clip.original', clip))
+    const stored = await fetch(`${node.url}/api/v1/rooms/team/files/${id}`, { headers })
+    assert.ok(clip.equals(new Uint8Array(await stored.arrayBuffer())))
+  }
+  if (!has('waitingFiles')) return
+  await ann.do('pause')
+  await ann.do('attach', `${saveFile(clipOf(0))} refused`)
+  await ann.do('attach', `${saveAs('clip.original', clipOf(0))} chosen`)
+  await until(() => ann.countSaved('chosen') > 0)
+  await ann.do('pause') // It waits for the store.
+  await ann.kill()
+  const again = launch(t, node.url, { dir: ann.dir })
+  await again.resume()
+  await again.do('open', 'team')
+  await shows(() => texts().filter(Boolean), ['chosen'])
+  await again.shows('refusals', true, (codes) => codes.at(-1) === 'bad_payload')
 })

@@ -110,16 +110,28 @@ sealed class _Conversation implements ConversationApi {
 
   /// Uploads a file for a [Draft]. It needs a network to begin, and then outlasts outages of up to ten minutes.
   ///
-  /// [openRead] returns a range of the file, as that method of `File` and `XFile` does.
+  /// [openRead] returns a range of the file, as that method of `File` and `XFile` does. See [Attachment.original].
   Future<UploadedFile> upload(
     Stream<List<int>> Function(int start, int end) openRead, {
     required String name,
     required int size,
+    bool original = false,
     void Function(double fraction)? onProgress,
-  }) => Upload(_account.connection, _account.connection.cancel, _state.id, size, openRead, onProgress).run(name);
+  }) => Upload(
+    _account.connection,
+    _account.connection.cancel,
+    _state.id,
+    size,
+    openRead,
+    onProgress,
+  ).run(name, original: original);
 
-  Future<UploadedFile> uploadBytes(Uint8List bytes, {required String name}) =>
-      upload((start, end) => Stream.value(Uint8List.sublistView(bytes, start, end)), name: name, size: bytes.length);
+  Future<UploadedFile> uploadBytes(Uint8List bytes, {required String name, bool original = false}) => upload(
+    (start, end) => Stream.value(Uint8List.sublistView(bytes, start, end)),
+    name: name,
+    size: bytes.length,
+    original: original,
+  );
 
   /// Returns a link that works without a login for some hours, or null if the file or its preview does not exist.
   Future<Uri?> fileUrl(String file, {bool preview = false}) async {

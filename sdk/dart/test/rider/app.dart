@@ -51,7 +51,8 @@ class App {
     return file.id;
   }
 
-  Future<String> upload(String path) async => (await room.uploadBytes(await readFile(path), name: 'file')).id;
+  Future<String> upload(String path) async =>
+      (await room.uploadBytes(await readFile(path), name: 'file', original: path.endsWith('.original'))).id;
 
   void show(Room next) {
     feed?.close();
@@ -64,7 +65,8 @@ class App {
 
   Future<void> attach(String order) async {
     final [path, ...caption] = order.split(' ');
-    await room.sendFiles([Attachment.bytes(await readFile(path), name: 'photo.bin')], Draft(text: caption.join(' ')));
+    final file = Attachment.bytes(await readFile(path), name: 'photo.bin', original: path.endsWith('.original'));
+    await room.sendFiles([file], Draft(text: caption.join(' ')));
   }
 
   Future<void> openFeed(String order) async {

@@ -114,11 +114,14 @@ public final class Room: Observable, Identifiable, RoomApi {
     public func thread(_ seq: Int) -> MessageThread { MessageThread(seq, in: self) }
 
     /// Uploads a file for a ``Draft``. It needs a network to begin, and then outlasts outages of up to ten minutes.
+    ///
+    /// `original` has the meaning of ``Attachment/original``.
     public func upload(
-        _ content: Data, name: String, onProgress: @escaping @MainActor (Double) -> Void = { _ in }
+        _ content: Data, name: String, original: Bool = false,
+        onProgress: @escaping @MainActor (Double) -> Void = { _ in }
     ) async throws -> API.UploadedFile {
         let upload = Upload(
-            connection: account.connection, room: id, name: name, size: content.count,
+            connection: account.connection, room: id, name: name, size: content.count, original: original,
             read: { Data(content.dropFirst($0.lowerBound).prefix($0.count)) }, onProgress: onProgress)
         return try await upload.run()
     }

@@ -17,7 +17,8 @@ extension App {
         let words = text.components(separatedBy: " ")
         switch action {
         case "attach":
-            let file = try Attachment(name: "photo.bin", file: URL(fileURLWithPath: words[0]))
+            let url = URL(fileURLWithPath: words[0])
+            let file = try Attachment(name: "photo.bin", file: url, original: url.pathExtension == "original")
             try await room.sendFiles([file], draft: Draft(words.dropFirst().joined(separator: " ")))
         case "cancel": return json(try await room.discard(message))
         case "retry": try await room.retry(message)

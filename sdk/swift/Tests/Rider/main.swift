@@ -73,7 +73,10 @@ final class App {
 
     func upload(paths: [String]) async throws -> [String] {
         let uploads = paths.map { path in
-            Task { try await room.upload(Data(contentsOf: URL(fileURLWithPath: path)), name: "file").id }
+            Task {
+                let content = try Data(contentsOf: URL(fileURLWithPath: path))
+                return try await room.upload(content, name: "file", original: path.hasSuffix(".original")).id
+            }
         }
         var ids: [String] = []
         for upload in uploads { ids.append(try await upload.value) }

@@ -52,12 +52,18 @@ final class Upload {
   Duration get _now => _connection.platform.uptime;
 
   /// Continues the upload with the id [unfinished] if the node still has it. [onBegin] gets the id of a new upload.
-  Future<UploadedFile> run(String name, {String? unfinished, Future<void> Function(String upload)? onBegin}) async {
+  Future<UploadedFile> run(
+    String name, {
+    required bool original,
+    String? unfinished,
+    Future<void> Function(String upload)? onBegin,
+  }) async {
+    final description = {'name': name, 'size': _size, if (original) 'original': true};
     for (var restarts = 0; ; restarts++) {
       final isResumed = unfinished != null && restarts == 0;
       final begun = isResumed
           ? FileProgress(upload: unfinished)
-          : await _connection.uploadSlots.take(() => _put({'name': name, 'size': _size}, Uint8List(0)));
+          : await _connection.uploadSlots.take(() => _put(description, Uint8List(0)));
       _connection.nodes.uploads++;
       try {
         if (!isResumed) await onBegin?.call(begun.upload);

@@ -2,15 +2,20 @@ import 'dart:convert';
 import 'dart:io';
 
 import '../storage/store.dart';
+import 'backups.dart';
 
 /// Opens the default store: a file for each value in the directory [path], or in a browser the IndexedDB of that name.
+///
+/// The directory stays out of a phone's backups. On Android it therefore moves to the app's `no_backup` directory.
 Future<Store> openStore(String path) async {
-  final directory = Directory(path).absolute;
+  final given = Directory(path).absolute;
+  final directory = Platform.isAndroid ? moveOutOfAndroidBackups(given) : given;
   if (!await directory.exists()) {
     // Only a temporary directory is created private to the user.
     final parent = await directory.parent.create(recursive: true);
     await (await parent.createTemp()).rename(directory.path);
   }
+  if (Platform.isIOS || Platform.isMacOS) excludeFromAppleBackups(directory, coreFoundation());
   final store = _FileStore(directory);
   await store.delete(_FileStore.temporary);
   return store;

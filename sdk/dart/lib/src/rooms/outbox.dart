@@ -97,7 +97,7 @@ final class Outbox {
             'A message can have $_mostFiles files; send the others in another one.',
           );
         }
-        final files = [for (final source in sources) WaitingFile(source.name, source.size)];
+        final files = [for (final source in sources) WaitingFile(source.name, source.size, original: source.original)];
         try {
           for (final (index, file) in files.indexed) {
             await file.copy(sources[index], _storage);

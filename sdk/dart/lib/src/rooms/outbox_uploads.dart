@@ -112,7 +112,7 @@ final class OutboxUploads {
     Stream<List<int>> openRead(int start, int end) => file.openRead(_storage, start, end);
     final upload = Upload(_connection, cancel, room, file.size, openRead, showProgress);
     file
-      ..uploaded = await upload.run(file.name, unfinished: file.upload, onBegin: saveId)
+      ..uploaded = await upload.run(file.name, original: file.original, unfinished: file.upload, onBegin: saveId)
       ..upload = null;
     await _outbox.save(item);
   }

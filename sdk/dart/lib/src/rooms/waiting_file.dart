@@ -10,12 +10,13 @@ import 'attachment.dart';
 
 /// A file of an unsent message. The store keeps its content in pieces until the broker has acknowledged the message.
 final class WaitingFile {
-  WaitingFile(this.name, this.size) : _id = randomId(12);
+  WaitingFile(this.name, this.size, {required this.original}) : _id = randomId(12);
 
   WaitingFile.fromJson(Object? json)
     : _id = read(field(json, 'id')),
       name = read(field(json, 'name')),
       size = read(field(json, 'size')),
+      original = field<bool>(json, 'original') ?? false,
       upload = field(json, 'upload'),
       uploaded = optional(UploadedFile.fromJson, field(json, 'uploaded'));
 
@@ -24,6 +25,7 @@ final class WaitingFile {
 
   final String name;
   final int size;
+  final bool original;
 
   /// Id of the unfinished upload, which continues at the node's offset after an outage or a restart.
   String? upload;
@@ -57,7 +59,14 @@ final class WaitingFile {
     progress = 0;
   }
 
-  JsonObject toJson() => {'id': _id, 'name': name, 'size': size, 'upload': ?upload, 'uploaded': ?uploaded};
+  JsonObject toJson() => {
+    'id': _id,
+    'name': name,
+    'size': size,
+    if (original) 'original': true,
+    'upload': ?upload,
+    'uploaded': ?uploaded,
+  };
 
   String _keyAt(int offset) => '$keyPrefix$_id.${offset ~/ _pieceSize}';
 }

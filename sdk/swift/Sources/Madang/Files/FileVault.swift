@@ -6,19 +6,22 @@ struct WaitingFile: Codable {
     let size: Int
     /// The prefix of the keys of its pieces.
     let key: String
+    /// `nil` in the store of an earlier release.
+    let original: Bool?
     var progress = 0.0
     /// The id with which an interrupted upload continues.
     var upload: String?
     var uploaded: API.UploadedFile?
 
     var shown: PendingFile { PendingFile(name: name, size: size, progress: uploaded == nil ? progress : 1) }
-    var withoutUpload: WaitingFile { WaitingFile(name: name, size: size, key: key) }
+    var withoutUpload: WaitingFile { WaitingFile(name: name, size: size, key: key, original: original) }
 }
 
 extension WaitingFile {
     @MainActor
     init(_ attachment: Attachment) {
-        self.init(name: attachment.name, size: attachment.size, key: FileVault.prefix + Storage.randomName())
+        let key = FileVault.prefix + Storage.randomName()
+        self.init(name: attachment.name, size: attachment.size, key: key, original: attachment.original)
     }
 }
 

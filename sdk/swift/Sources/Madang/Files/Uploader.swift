@@ -65,6 +65,7 @@ final class Uploader {
         for (index, file) in (item.files ?? []).enumerated() where file.uploaded == nil {
             let upload = Upload(
                 connection: connection, room: item.entry.room, name: file.name, size: file.size,
+                original: file.original == true,
                 read: { [vault] in try await vault.read($0, of: file) },
                 onProgress: { outbox.setProgress($0, ofFile: index, in: item.number) },
                 resumed: file.upload,

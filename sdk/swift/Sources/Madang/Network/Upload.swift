@@ -18,6 +18,7 @@ struct Upload {
     let room: String
     let name: String
     let size: Int
+    let original: Bool
     let read: @MainActor (Range<Int>) async throws -> Data
     let onProgress: @MainActor (Double) -> Void
     /// The id of an interrupted upload of the same content.
@@ -59,7 +60,8 @@ struct Upload {
     private static func path(in room: String) -> String { "/rooms/\(room.urlEncoded)/uploads" }
 
     private func begin() async throws -> API.FileProgress {
-        try await connection.uploadSlots.take { try await put(["name": name, "size": size]) }
+        let query: Fields = original ? ["name": name, "size": size, "original": "true"] : ["name": name, "size": size]
+        return try await connection.uploadSlots.take { try await put(query) }
     }
 
     /// Each 413 lowers `partLimit`, the max bytes of a part.

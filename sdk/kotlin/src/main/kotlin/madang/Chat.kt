@@ -52,7 +52,7 @@ class Chat internal constructor(
         issuer: (suspend () -> String)? = null,
     ) : this(urls, store, secrets, savesMessages, issuer, Platform())
 
-    /** @param proxyFallback false forbids a direct connection after an HTTP proxy has answered CONNECT with 403 or 405 */
+    /** @param proxyFallback true allows a direct connection after an HTTP proxy has answered CONNECT with 403 or 405 */
     constructor(
         url: String,
         store: Store,

@@ -14,6 +14,7 @@ internal data class StoredFile(
     val size: Long,
     val upload: String? = null, // id of the node's unfinished upload
     val uploaded: UploadedFile? = null,
+    val original: Boolean = false,
     @Transient val sent: Long = 0, // bytes that the node has confirmed
 ) {
     val pending get() = PendingFile(name, size, if (uploaded != null) 1.0 else sent.toDouble() / maxOf(size, 1))
@@ -28,7 +29,7 @@ internal class FilePieces(private val saved: Section, private val platform: Plat
             for (attachment in attachments) {
                 Spool(platform).use { spool ->
                     spool.fill(attachment.content)
-                    files += StoredFile("${UUID.randomUUID()}", attachment.name, spool.size)
+                    files += StoredFile("${UUID.randomUUID()}", attachment.name, spool.size, original = attachment.original)
                     write(files.last(), spool)
                 }
             }

@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicLong
 import kotlin.random.Random
 
 /** Platform has the thread, the clock and the network of a chat. Tests replace them. */
-internal open class Platform(proxyFallback: Boolean = true) {
+internal open class Platform(proxyFallback: Boolean = false) {
     /** All state of a chat belongs to this dispatcher, so it needs no locks. */
     open val dispatcher: CoroutineDispatcher = Dispatchers.IO.limitedParallelism(1)
 

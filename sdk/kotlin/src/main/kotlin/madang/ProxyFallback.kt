@@ -17,8 +17,7 @@ internal class ProxyFallback {
         if (status != "403" && status != "405") return false
         if (!hasLogged.getAndSet(true)) {
             Logger.getLogger("madang").warning(
-                "The proxy answered CONNECT to ${url.host} with $status, so the chat connects directly. " +
-                    "To forbid that, pass proxyFallback = false to Chat.",
+                "The proxy answered CONNECT to ${url.host} with $status, so the chat connects directly, as proxyFallback allows.",
             )
         }
         return true

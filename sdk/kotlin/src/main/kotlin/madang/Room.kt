@@ -191,10 +191,13 @@ class Room internal constructor(private val open: OpenRoom, private val account:
     }
 
     /** Uploads a file for [Draft.files]. It needs a network to begin, and closes the stream. A large file outlasts outages. */
-    suspend fun upload(name: String, content: () -> InputStream): UploadedFile = confined {
+    suspend fun upload(name: String, content: () -> InputStream): UploadedFile = upload(name, false, content)
+
+    /** [original] keeps the metadata of a photo or video. Without it, the node refuses one whose location it cannot remove. */
+    suspend fun upload(name: String, original: Boolean, content: () -> InputStream): UploadedFile = confined {
         Spool(connection.platform).use { spool ->
             spool.fill(content)
-            Upload(connection, account.owner, id, name, spool).run()
+            Upload(connection, account.owner, id, name, original, spool).run()
         }
     }
 

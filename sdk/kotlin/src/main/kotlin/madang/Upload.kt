@@ -17,6 +17,7 @@ internal class Upload(
     private val owner: Owner,
     room: String,
     private val name: String,
+    private val original: Boolean,
     private val content: Content,
     private val onProgress: (FileProgress) -> Unit = {},
 ) {
@@ -35,7 +36,7 @@ internal class Upload(
 
     /** Returns null if the request is too large, because a proxy may still accept parts. */
     private suspend fun sendWhole(): UploadedFile? {
-        val target = "$path/files?name=${URLEncoder.encode(name, "UTF-8")}"
+        val target = "$path/files?name=${URLEncoder.encode(name, "UTF-8")}" + if (original) "&original=true" else ""
         val data = content.read(0, LARGEST_WHOLE)
         try {
             return whenAdmitted { owner.authorized { api.upload(target, it, FILE_TYPE, data) } }.decode()
@@ -46,10 +47,12 @@ internal class Upload(
     }
 
     private suspend fun sendInParts(unfinished: String?): UploadedFile {
+        val description = mapOf<String, Any>("name" to name, "size" to content.size) +
+            if (original) mapOf("original" to true) else emptyMap()
         var restarts = 0
         while (true) {
             val resumed = unfinished?.takeIf { restarts == 0 }?.let { FileProgress(upload = it) }
-            val begun = resumed ?: whenAdmitted { put(mapOf("name" to name, "size" to content.size)) }
+            val begun = resumed ?: whenAdmitted { put(description) }
             try {
                 return sendParts(begun, isResumed = resumed != null)
             } catch (error: Exception) {

@@ -58,7 +58,7 @@ internal class Uploader(
 
     private suspend fun upload(item: Unsent, file: StoredFile) {
         var upload = file.upload
-        val uploaded = Upload(connection, owner, item.entry.room, file.name, pieces.contentOf(file)) { progress ->
+        val uploaded = Upload(connection, owner, item.entry.room, file.name, file.original, pieces.contentOf(file)) { progress ->
             val isNew = progress.upload != upload
             upload = progress.upload
             outbox.update(item.place, saves = isNew) { it.with(file.copy(upload = progress.upload, sent = progress.offset)) }

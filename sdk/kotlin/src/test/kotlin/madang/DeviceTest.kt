@@ -70,14 +70,14 @@ class DeviceTest {
         }
     }
 
-    @Test fun connectsDirectlyIfTheProxyRefusesConnect() = withNode(temporary.root) { url ->
+    @Test fun fallbackConnectsDirectlyIfTheProxyRefusesConnect() = withNode(temporary.root) { url ->
         val logger = Logger.getLogger("madang")
         val warnings = AtomicInteger()
         logger.setFilter { false.also { warnings.incrementAndGet() } }
         for (response in listOf("403 Forbidden\r\nContent-Length: 2\r\n\r\nno", "405 Not Allowed\r\n\r\n")) {
             tunnels = 0
             behindProxy(url, response) {
-                val chat = Chat(url, MemoryStore()).connect("ann")
+                val chat = Chat(url, MemoryStore(), proxyFallback = true).connect("ann")
                 chat.disconnect()
                 chat.connect().open("r").post(Draft(response.take(3)))
                 chat.close()
@@ -88,9 +88,10 @@ class DeviceTest {
     }
 
     @Test fun staysOfflineAfterOtherRefusalsOrWithoutFallback() = withNode(temporary.root) { url ->
-        for ((status, proxyFallback) in listOf(407 to true, 502 to true, 403 to false)) {
+        for ((status, proxyFallback) in listOf(407 to true, 502 to true, 403 to false, 403 to null)) {
             behindProxy(url, "$status Refused\r\nContent-Length: 0\r\n\r\n") {
-                val chat = Chat(url, MemoryStore(), proxyFallback = proxyFallback).apply { logIn("ann", "x") }
+                val chat = proxyFallback?.let { Chat(url, MemoryStore(), proxyFallback = it) } ?: Chat(url, MemoryStore())
+                chat.logIn("ann", "x")
                 chat.resume()
                 shows(true) { "status: $status" in "${chat.problem.value}" }
                 assertEquals(Status.OFFLINE, chat.status.value)

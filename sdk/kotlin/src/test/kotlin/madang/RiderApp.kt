@@ -91,7 +91,7 @@ internal class RiderApp(private val scope: CoroutineScope, url: String, dir: Fil
         "join" -> chat.call(Calls.roomJoin(room = text)).role
         "block" -> chat.call(Calls.blocksAdd(user = text)).user
         "sendFile" -> sendFile(File(text))
-        "upload" -> coroutineScope { text.split(" ").map { async { room.upload("file", File(it)::inputStream).id } }.awaitAll() }
+        "upload" -> coroutineScope { text.split(" ").map { async { upload(File(it)) } }.awaitAll() }
         "cancel" -> room.cancel(find(text))
         "status" -> chat.status.value.let { if (it == Status.LOGGED_OUT) "loggedOut" else it.name.lowercase() }
         "user" -> chat.user.value
@@ -157,8 +157,10 @@ internal class RiderApp(private val scope: CoroutineScope, url: String, dir: Fil
         openFeed = room.openFeed(start)
     }
 
+    private suspend fun upload(file: File) = room.upload("file", file.extension == "original", file::inputStream).id
+
     private suspend fun attach(file: File, caption: String) =
-        room.sendFiles(listOf(Attachment("photo.bin", file::inputStream)), Draft(caption))
+        room.sendFiles(listOf(Attachment("photo.bin", file.extension == "original", file::inputStream)), Draft(caption))
 
     private suspend fun sendFile(content: File): String? {
         val file = room.upload("사진 a+b&c.bin", content::inputStream)
