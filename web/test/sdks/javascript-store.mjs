@@ -65,10 +65,10 @@ const contents = new WeakMap()
 export const vaultOf = (values) => ({
   keys: async () => [...values.keys()],
   get: async (key) => values.has(key)
-    ? JSON.parse(values.get(key)).map(({ name, content }) => ({ name, data: blobOf(Buffer.from(content, 'base64')) }))
+    ? JSON.parse(values.get(key)).map(({ content, ...facts }) => ({ ...facts, data: blobOf(Buffer.from(content, 'base64')) }))
     : undefined,
   async set(key, attachments) {
-    values.set(key, JSON.stringify(attachments.map(({ name, data }) => ({ name, content: contents.get(data).toString('base64') }))))
+    values.set(key, JSON.stringify(attachments.map(({ data, ...facts }) => ({ ...facts, content: contents.get(data).toString('base64') }))))
   },
   remove: async (key) => { values.delete(key) },
   clear: async () => { values.clear() },
