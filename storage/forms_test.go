@@ -2,6 +2,7 @@ package storage
 
 import (
 	"go/ast"
+	gotypes "go/types"
 	"reflect"
 	"strings"
 	"testing"
@@ -72,4 +73,26 @@ func taggedTypes(t *testing.T) map[string]bool {
 		t.Fatalf("only %v have fields for CBOR", tagged)
 	}
 	return tagged
+}
+
+// The records of the cluster are declared in the files of their subjects, where two could take the same key.
+func TestMetaKeysDiffer(t *testing.T) {
+	declaredIn := map[string]string{}
+	for name, file := range sourceFiles(t) {
+		ast.Inspect(file, func(n ast.Node) bool {
+			sum, isSum := n.(*ast.BinaryExpr)
+			if !isSum || gotypes.ExprString(sum.X) != "keyMetaApplied" {
+				return true
+			}
+			key := gotypes.ExprString(sum)
+			if declaredIn[key] != "" {
+				t.Errorf("%s and %s both declare %s", declaredIn[key], name, key)
+			}
+			declaredIn[key] = name
+			return true
+		})
+	}
+	if len(declaredIn) < 5 {
+		t.Fatalf("found only %v", declaredIn)
+	}
 }

@@ -10,7 +10,7 @@ import (
 // Before level 8, guests read a public room unless somebody closed it. From level 8 on, each public room that is not
 // managed stores its guest access, and DecideGuests gives one to the older rooms.
 
-const keyUndecided = keyMetaApplied + "8" // key of the room at which DecideGuests continues; no record = all are done
+const keyUndecided = keyMetaApplied + "u" // key of the room at which DecideGuests continues; no record = all are done
 
 // guestOrNone returns the guest access to store for a room that is not managed.
 func (t *tx) guestOrNone(kind command.RoomKind, chosen command.GuestAccess) command.GuestAccess {
