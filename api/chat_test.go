@@ -42,8 +42,9 @@ func TestChat(t *testing.T) {
 		t.Error(d)
 	}
 	w = r.do("carol", "GET /rooms/club/messages?view=log&after=1&limit=1", "")
-	if s := w.Body.String(); !strings.Contains(s, `"text":"helo"`) || strings.Contains(s, "edited") {
-		t.Errorf("the log is not as it was delivered: %s", s)
+	const newest = `"data":{"text":"hello, \"data\":1"}}]`
+	if s := w.Body.String(); !strings.Contains(s, newest) || strings.Contains(s, "edited") {
+		t.Errorf("the log must have the newest text, and no summary: %s", s)
 	}
 
 	type page struct {

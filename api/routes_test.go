@@ -66,7 +66,7 @@ func TestRoutesAnswer(t *testing.T) {
 		{"dave", "GET /rooms/pub/messages?around=2&limit=2&view=log", "", 200, `{"messages":[` + image + `,` + join + `],"head":3,"first":1,"more":true}`},
 		{"", "GET /rooms/pub/messages?limit=100000&view=chat&before=", "", 200, `{"messages":[` + chat + `,` + image + `],"head":3,"first":1,"more":false}`},
 
-		{"eve", "POST /rooms", `{"room":"new","kind":"public","name":"<New>"}`, 201, info},
+		{"eve", "POST /rooms", `{"room":"new","kind":"public","name":"<New>","guest":"read"}`, 201, info},
 		{"eve", "GET /rooms/new", "", 200, info},
 		{"eve", "GET /rooms/new?consistency=strong", "", 200, info},
 		{"dave", "GET /rooms/new", "", 200, strings.Replace(info, `,"role":"owner"`, "", 1)},

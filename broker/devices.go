@@ -80,7 +80,8 @@ func (b *Broker) connected(q *deviceQuestion) (out []calls.Connected) {
 	size := 0
 	for _, c := range b.clientsFor(q) {
 		x := c.describe()
-		if size += 272 + 6*(len(x.Device)+len(x.Login)+len(x.LoginID)); size > maxDeviceAnswer {
+		size += 272 + 6*(len(x.Device)+len(x.Login)+len(x.LoginID))
+		if size > maxDeviceAnswer {
 			break
 		}
 		out = append(out, x)

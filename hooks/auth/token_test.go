@@ -278,7 +278,10 @@ func TestClaimsBecomeIdentity(t *testing.T) {
 			t.Errorf("expires in %v", d)
 		}
 		id.Level, id.Expires, id.TokenID, id.Issued = nil, time.Time{}, "", time.Time{}
-		want := Identity{Namespace: "acme", User: "alice", Name: "Alice", Auditor: true, Method: MethodJWT, Signer: fingerprint(hmacSecret)}
+		want := Identity{
+			Namespace: "acme", User: "alice", Name: "Alice", Auditor: true, Method: MethodJWT,
+			Signer: fingerprint(hmacSecret), IsByKeyFile: true,
+		}
 		if id != want {
 			t.Errorf("%+v, want %+v", id, want)
 		}

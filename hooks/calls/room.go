@@ -33,7 +33,7 @@ type RoomCreateInput struct {
 	Room  string `json:"room" doc:"id of the room"`
 	Kind  string `json:"kind,omitempty" doc:"public, or private by default"`
 	Name  string `json:"name,omitempty" doc:"display name"`
-	Guest string `json:"guest,omitempty" doc:"what guests may do in a public room: none, read or write; none by default (rooms.guest)"`
+	Guest string `json:"guest,omitempty" doc:"in a public room: none, read or write; the default is rooms.guest"`
 
 	Members    []string         `json:"members,omitempty" doc:"up to 100 users to invite; if one is refused, no room is created"`
 	Attributes AttributeChanges `json:"attributes,omitempty" doc:"JSON values, such as picture or topic"`

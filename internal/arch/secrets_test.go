@@ -54,6 +54,11 @@ var harmless = map[string]string{
 
 	"storage/revocations.go: bytes.Equal(own.Sum, r.Sum)": "two states of a record",
 	"storage/undone.go: later.Hash != own.Hash":           "two states of a record",
+
+	"hooks/auth/stored.go: l.Password == c.filePassword(id.Login())":   "fingerprints of stored hashes",
+	"hooks/support/mail_confirm.go: a.Hash != id[:8]":                  "of an address, which the room's state shows",
+	"internal/app/restore_later.go: u.Kind == storage.ChangedPassword": "the kind of a change",
+	"storage/reapply.go: u.Kind != ChangedPassword":                    "the kind of a change",
 }
 
 // harmlessIn reports whether the comparison what in the file path is in harmless.

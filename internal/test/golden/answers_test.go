@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net/http"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -121,10 +123,37 @@ func compareAnswers(t *testing.T, want, got []Answer) {
 		if err := json.Unmarshal([]byte(got[i].Body), &b); err != nil {
 			t.Fatalf("GET %s: %v: %s", w.Path, err, got[i].Body)
 		}
+		if strings.Contains(w.Path, "view=log") {
+			dropSuperseded(a.(map[string]any))
+		}
 		if difference := missing("", a, b); difference != "" {
 			t.Errorf("GET %s as %s: %s", w.Path, w.User, difference)
 		}
 	}
+}
+
+// dropSuperseded removes from a page of the log what only exports may still contain: replaced messages, and the text
+// that edited messages had.
+func dropSuperseded(page map[string]any) {
+	var kept []any
+	editOf, isReplaced := map[any]any{}, map[any]bool{}
+	for _, item := range slices.Backward(page["messages"].([]any)) {
+		entry := item.(map[string]any)
+		if key := entry["collapse_key"]; key != nil {
+			if isReplaced[key] {
+				continue
+			}
+			isReplaced[key] = true
+		}
+		if entry["type"] == "edit" {
+			editOf[entry["target"]] = entry["data"]
+		} else if data := editOf[entry["seq"]]; data != nil {
+			entry["data"] = data
+		}
+		kept = append(kept, entry)
+	}
+	slices.Reverse(kept)
+	page["messages"] = kept
 }
 
 // missing describes the first value of want that is not in got.

@@ -15,7 +15,16 @@ import (
 
 // newFields are fields that a release does not know, as "Command.Field", with the level that writes them first.
 var newFields = map[string]int{
-	"Import.Lines.Member.Member.Consent": 8,
+	"Import.Lines.Member.Member.Consent": 8, "Append.GuestsRead": 8, "Take.Will.GuestsRead": 8,
+	"Import.Lines.Room.BeforeSendByAdmin": 8, "ImportHistory.Begin.BeforeSendByAdmin": 8,
+	"FireWill.Discard": 8, "Logout.Logins": 8, "SeeUsers.Users.Device": 8, "SeeUsers.Users.Signer": 8,
+	"SSOLogin.Token.UserInfo": 8, "SSORefresh.Token.UserInfo": 8,
+	"Take.Login.Method": 8, "Take.Login.Signer": 8, "Take.Login.Key": 8,
+	"PutUser.Login.Method": 8, "PutUser.Login.Signer": 8, "PutUser.Login.Key": 8,
+	"Renew.Login.Method": 8, "Renew.Login.Signer": 8, "Renew.Login.Key": 8,
+	"SetPush.Login.Method": 8, "SetPush.Login.Signer": 8, "SetPush.Login.Key": 8,
+	"PutDeviceKeys.Login.Method": 8, "PutDeviceKeys.Login.Signer": 8, "PutDeviceKeys.Login.Key": 8,
+	"AddKeyPackages.Login.Method": 8, "AddKeyPackages.Login.Signer": 8, "AddKeyPackages.Login.Key": 8,
 
 	"RoomPut.MinLevel": 7, "RoomPut.NoRepeats": 7, "Moderate.Level": 7, "DeleteMessages.Reactions": 7,
 	"Append.Fingerprint": 7, "Take.Will.Fingerprint": 7, "Import.Lines.Member.Member.MuteSeq": 7,

@@ -46,7 +46,10 @@ func (s *story) register() {
 // invite makes the notices about rooms. The reader must keep each room, so Cat loses them.
 func (s *story) invite() {
 	const team, catInTeam = `{"room":"team"}`, `{"room":"team","user":"cat"}`
+	others := s.tokens["cat"]
+	s.logIn("cat") // endLogins removes the tablet, which revokes the token that it has used
 	s.connect("cat", "tablet", "chat/users/cat/inbox", "chat/me/rooms")
+	s.tokens["cat"] = others
 	s.call("ann", "room.create", `{"room":"team","kind":"private","name":"Team","members":["cat"]}`)
 	s.call("ann", "mod.kick", catInTeam)
 	s.call("ann", "room.invite", catInTeam)

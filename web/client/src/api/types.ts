@@ -810,7 +810,7 @@ export interface MqttCalls {
       attributes?: {
         [k: string]: any
       }
-      /** what guests may do in a public room: none, read or write; read by default */
+      /** in a public room: none, read or write; the default is rooms.guest */
       guest?: string
       /** public, or private by default */
       kind?: string
@@ -2460,7 +2460,7 @@ export interface HttpCalls {
       attributes?: {
         [k: string]: any
       }
-      /** what guests may do in a public room: none, read or write; read by default */
+      /** in a public room: none, read or write; the default is rooms.guest */
       guest?: 'none' | 'read' | 'write'
       /** public, or private by default */
       kind?: 'public' | 'private'
