@@ -100,8 +100,13 @@ func TestRestoreAppliesLaterRestrictions(t *testing.T) {
 		at := w.settle()
 		for _, room := range []string{"/rooms/r", "/rooms/gone"} {
 			for _, act := range [][2]string{
-				{"ban", "banned"}, {"ban", "pardoned"}, {"unban", "pardoned"}, {"kick", "kicked"}, {"kick", "back"},
-				{"invite", "back"}, {"mute", "muted"},
+				{"ban", "banned"},
+				{"ban", "pardoned"},
+				{"unban", "pardoned"},
+				{"kick", "kicked"},
+				{"kick", "back"},
+				{"invite", "back"},
+				{"mute", "muted"},
 			} {
 				root.Must(t, "POST "+room+"/"+act[0], params{"user": act[1]})
 			}

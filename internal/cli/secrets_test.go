@@ -130,13 +130,13 @@ auth:
   guest: read
   jwt: {hmac_secret_file: %s}
 node: {accept_risks: [open_registration]}
-rooms: {auto_create: public}
+rooms: {auto_create: public, guest: read}
 log: {level: debug}
 limits: {register_rate: 0}
 listeners:
   ops: {token_file: %s}
 hooks:
-  before_send: {url: "%s/%s?token=%s", secret_file: %s, allow_private: true, timeout: 5s}
+  before_send: {url: "%s/%s?token=%s", secret_file: %s, allow_private: true, timeout: 5s, on_failure: open}
 webhooks:
   - {name: push, namespaces: [chat], url: "%s/%s?token=%s", secret_file: %s, allow_private: true, retries: [1s]}
 `, users, file("keys", line+"\n"), file("hmac", hmac), file("ops", s.opsToken),

@@ -166,7 +166,7 @@ func (p *phone) createRooms(l *link) {
 func (p *phone) createPublicRoom() {
 	defer p.leave()
 	if l := p.logIn(); l != nil {
-		p.call(l, "room.create", `{"room":"`+publicRoom+`","kind":"public"}`)
+		p.call(l, "room.create", `{"room":"`+publicRoom+`","kind":"public","guest":"read"}`)
 		p.awaitResponses(l)
 		for range 20 {
 			l.publish(p.packetID(), "chat/rooms/"+publicRoom+"/send", "the show begins at seven")

@@ -124,7 +124,8 @@ func compareAnswers(t *testing.T, want, got []Answer) {
 			t.Fatalf("GET %s: %v: %s", w.Path, err, got[i].Body)
 		}
 		if strings.Contains(w.Path, "view=log") {
-			dropSuperseded(a.(map[string]any))
+			page := a.(map[string]any)
+			page["messages"] = withoutSuperseded(page["messages"].([]any))
 		}
 		if difference := missing("", a, b); difference != "" {
 			t.Errorf("GET %s as %s: %s", w.Path, w.User, difference)
@@ -132,12 +133,11 @@ func compareAnswers(t *testing.T, want, got []Answer) {
 	}
 }
 
-// dropSuperseded removes from a page of the log what only exports may still contain: replaced messages, and the text
+// withoutSuperseded removes from a log what only exports may still contain: replaced messages, and the text
 // that edited messages had.
-func dropSuperseded(page map[string]any) {
-	var kept []any
+func withoutSuperseded(log []any) (kept []any) {
 	editOf, isReplaced := map[any]any{}, map[any]bool{}
-	for _, item := range slices.Backward(page["messages"].([]any)) {
+	for _, item := range slices.Backward(log) {
 		entry := item.(map[string]any)
 		if key := entry["collapse_key"]; key != nil {
 			if isReplaced[key] {
@@ -153,7 +153,7 @@ func dropSuperseded(page map[string]any) {
 		kept = append(kept, entry)
 	}
 	slices.Reverse(kept)
-	page["messages"] = kept
+	return kept
 }
 
 // missing describes the first value of want that is not in got.

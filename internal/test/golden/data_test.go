@@ -79,7 +79,7 @@ func TestData(t *testing.T) {
 			checkRecords(t, n, level, &data)
 
 			i := slices.IndexFunc(data.Answers, func(a Answer) bool { return strings.Contains(a.Path, "view=log") })
-			want := messages(t, data.Answers[i].Body)
+			want := withoutSuperseded(messages(t, data.Answers[i].Body))
 			for _, room := range []string{"fruit", "copy"} { // restored, imported
 				got := messages(t, string(webCall(t, admin, "GET /rooms/"+room+"/messages?after=0&limit=200&view=log", "")))
 				got = got[:min(len(got), len(want))] // the restore adds an entry
@@ -88,6 +88,10 @@ func TestData(t *testing.T) {
 				}
 				if difference := missing(room, want, got); difference != "" {
 					t.Error(difference)
+				}
+				export := string(webCall(t, admin, "GET /rooms/"+room+"/export", ""))
+				if !strings.Contains(export, `"1:0"`) || !strings.Contains(export, `"apple 10"`) {
+					t.Errorf("the admin's export of %s does not contain the superseded texts", room)
 				}
 				downloads := slices.Clone(data.Downloads)
 				for i := range downloads {
