@@ -1,7 +1,7 @@
 // Builds one part of dist for each mode. A page is a build of its own, so that it starts with one script and one style sheet.
 // Files directly in lib keep their addresses in later versions. All that they and the pages load is in lib/hashed.
 import { defineConfig, type Plugin, type Rolldown, type UserConfig } from 'vite'
-import { copies, imports, lettersInHashes, offlineDigests, offlineList, recovery, source, withoutBots, withoutRenderers, withoutSmallParts, worker } from './scripts/app-files.ts'
+import { copies, imports, lettersInHashes, offlineDigests, offlineList, onlyLexer, recovery, source, withoutBots, withoutRenderers, withoutSmallParts, worker } from './scripts/app-files.ts'
 import { cleanDist } from './scripts/clean-dist.ts'
 import { emojiData } from './scripts/emoji-data.ts'
 import { mqttLicenses } from './scripts/mqtt-licenses.ts'
@@ -16,7 +16,7 @@ function part(input: Record<string, string>, plugins: Plugin[], output: Rolldown
     base: './',
     json,
     publicDir: false,
-    plugins: [emojiData, reducedTexts, ...plugins],
+    plugins: [emojiData, onlyLexer, reducedTexts, ...plugins],
     resolve: { tsconfigPaths: true },
     build: {
       outDir: 'dist',
@@ -123,7 +123,7 @@ function screens(isLive: boolean): UserConfig {
   return {
     publicDir: false,
     json,
-    plugins: [emojiData, withoutSmallParts],
+    plugins: [emojiData, onlyLexer, withoutSmallParts],
     define: { 'import.meta.url': 'location.origin' }, // no node has served this element
     build: {
       outDir: 'client/dist/screens',

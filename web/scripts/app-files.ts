@@ -79,6 +79,18 @@ export const withoutBots: Plugin = {
   load: id => /\/client\/src\/(handler|room\/stream-writer)\.ts$/.test(id) ? 'throw new Error("Pages lack this part.")' : undefined,
 }
 
+// onlyLexer removes the default instance of marked, whose side effects would keep the HTML renderer in a build.
+export const onlyLexer: Plugin = {
+  name: 'only-lexer',
+  enforce: 'pre',
+  transform(code, id) {
+    if (!id.endsWith('/marked.esm.js')) return undefined
+    const instance = /var (\w+)=new \w+;function \w+\(\w+,\w+\)\{return \1\.parse\(/.exec(code)
+    if (!instance) this.error('This version of marked creates its default instance in another way. Adapt onlyLexer.')
+    return `${code.slice(0, instance.index)}export{${String(code.match(/\w+ as (Lexer|Tokenizer)\b/g))}}`
+  },
+}
+
 // withoutRenderers leaves out the drawing of an app's message types, for a page that no app can extend.
 export const withoutRenderers: Plugin = {
   name: 'without-renderers',

@@ -1,5 +1,5 @@
 // Reads the Markdown of a message into a tree. Only marks that a writer clearly means are applied; all else stays as typed.
-import { Hooks, Lexer, Tokenizer, type MarkedToken, type Token, type Tokens } from 'marked'
+import { Lexer, Tokenizer, type Hooks, type MarkedToken, type Token, type Tokens } from 'marked'
 import { mayHaveMarks } from './content'
 import { safeAddress } from './links'
 
@@ -23,8 +23,10 @@ const cjk = /[\p{scx=Hangul}\p{scx=Han}\p{scx=Hiragana}\p{scx=Katakana}！-｠]/
 const signBeforeCloser = /([^\p{L}\p{N}\p{Ps}\p{Pi}\s*~_\\])(?=[*~]{1,3}([\p{L}\p{N}]))/gu
 
 // emStrongMask shows the lexer a letter in place of such a last sign.
-const hooks = new Hooks()
-hooks.emStrongMask = text => text.replace(signBeforeCloser, (sign, _, letter: string) => cjk.test(sign + letter) ? 'a'.repeat(sign.length) : sign)
+// The lexer calls no other hook, and the class Hooks would bring the HTML renderer into the pages.
+const hooks = {
+  emStrongMask: text => text.replace(signBeforeCloser, (sign, _, letter: string) => cjk.test(sign + letter) ? 'a'.repeat(sign.length) : sign),
+} as Hooks
 
 // ChatTokenizer knows no underlined headings, HTML, references or indented code.
 class ChatTokenizer extends Tokenizer {

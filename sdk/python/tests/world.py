@@ -150,7 +150,8 @@ async def wait_for_bot(url, chat, bot):
     await room.post(type="probe")
     if not (await chat.call("whoami"))["admin"]:  # Other users get deliveries only from a room that the bot has accepted.
         as_bot = {"Authorization": f"Bearer {token_of(url, bot)}"}
-        HTTP.post(f"{url}/api/v1/rooms/{room.id}/join", headers=as_bot).raise_for_status()
+        joined = await asyncio.to_thread(HTTP.post, f"{url}/api/v1/rooms/{room.id}/join", headers=as_bot)
+        joined.raise_for_status()
 
     async def is_delivered():
         return any(m["user"] == bot and m.get("delivered") for m in (await chat.call("members", room=room.id))["members"])
