@@ -156,6 +156,6 @@ async def test_failure_at_a_desk_calls_an_operator(tmp_path):
                 room = chat.room(visitor["room"])
                 await room.open()
                 await room.post("Help")
-                await until(lambda: room.messages[-1].user == "assistant")
+                await until(lambda: room.messages[-1].user.startswith("agent~"))
                 assert room.messages[-1].entry["type"] == "handover"
                 await until(is_waiting)
