@@ -36,7 +36,7 @@ type Tokens interface {
 	TokenLife() time.Duration
 	RegisterToken(by auth.Identity, user string, ttl time.Duration) (token string, expires time.Time, err error)
 	VerifyRegister(ctx context.Context, token string) (ns, user string, err error)
-	SetsFirstPassword(ctx context.Context, token string, u *storage.User) (storage.PasswordLink, bool)
+	SetsFirstPassword(ctx context.Context, token string, u *storage.User) bool
 }
 
 // Config has the parts that a Service needs. Calls, Store and Auth are required.

@@ -241,17 +241,21 @@ func (s *Service) checkLinkMaker(k storage.UserKey, link *storage.PasswordLink) 
 	if link.Maker == nil {
 		return nil
 	}
-	maker, err := s.cfg.Auth.RecheckLinkMaker(k.NS, link)
-	if err != nil {
-		if r := auth.AsRefusal(err); r.Code != auth.CodeUnauthenticated || r.IsUnserved {
-			return calls.ProblemFrom(err)
-		}
-	}
-	if maker.Service {
-		maker.Admin = maker.Admin || maker.May(auth.ScopeUsers)
-	}
-	if err != nil || maker.Namespace != k.NS || s.mayCreateLink(maker, &PasswordLinkInput{User: k.User}) != nil {
+	maker, err := s.makerNow(k.NS, link)
+	if err == nil && (!maker.Admin || s.mayCreateLink(maker, &PasswordLinkInput{User: k.User}) != nil) {
 		return problem.New(problem.NotFound, "This link has ended with the rights of its maker; ask an admin for a new one.")
 	}
-	return nil
+	return err
+}
+
+// makerNow returns the maker of a link or registration token. It is an admin only if it may still create users.
+func (s *Service) makerNow(ns string, link *storage.PasswordLink) (auth.Identity, error) {
+	maker, err := s.cfg.Auth.RecheckLinkMaker(ns, link)
+	if err != nil {
+		if r := auth.AsRefusal(err); r.Code != auth.CodeUnauthenticated || r.IsUnserved {
+			return auth.Identity{}, calls.ProblemFrom(err)
+		}
+	}
+	maker.Admin = err == nil && maker.Namespace == ns && (maker.Admin || (maker.Service && maker.May(auth.ScopeUsers)))
+	return maker, nil
 }

@@ -94,8 +94,7 @@ func (s *Service) setsFirstPassword(ctx context.Context, token string, k storage
 	if err != nil {
 		return false
 	}
-	link, ok := s.cfg.Auth.SetsFirstPassword(ctx, token, u)
-	return ok && s.checkLinkMaker(k, &link) == nil
+	return s.cfg.Auth.SetsFirstPassword(ctx, token, u) && s.checkLinkMaker(k, auth.MakerOf(token)) == nil
 }
 
 // mayRegister returns the namespace and name that a caller may register.
@@ -139,6 +138,16 @@ func (s *Service) mayRegister(
 	}
 	if ns != forNS || forUser != "" && user != forUser {
 		return "", "", problem.New(problem.Forbidden, "The token is for another name.")
+	}
+	if link := auth.MakerOf(in.Token); link.Maker != nil {
+		maker, err := s.makerNow(ns, link)
+		if err != nil {
+			return "", "", err
+		}
+		if !maker.Admin {
+			return "", "", problem.New(problem.Unauthenticated,
+				"The token was revoked with the rights of its creator; ask an admin for a new one.")
+		}
 	}
 	if forUser == "" {
 		return ns, user, s.refuseNameOfACL(ns, user)

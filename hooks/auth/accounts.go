@@ -257,7 +257,7 @@ func (c *Chain) RegisterToken(by Identity, user string, ttl time.Duration) (stri
 	}
 	source := Source{Namespace: uint64(c.namespaceCreation(ns)), Account: accountCreation(u)}
 	more := claims{}
-	if u != nil && c.cfg.Level() >= storage.IdentityLevel {
+	if c.cfg.Level() >= storage.IdentityLevel {
 		more[claimMaker], refusal = c.makerClaim(by)
 		if refusal != nil {
 			return "", time.Time{}, refusal
@@ -310,22 +310,19 @@ func (c *Chain) VerifyRegister(ctx context.Context, s string) (ns, user string, 
 
 // SetsFirstPassword reports whether a registration token may give an existing user their first password. The token must
 // name the user, and must not be older than the user or their last logout from everything. u may be nil.
-//
-// The token is then as strong as the returned password link, whose maker the caller must check.
-func (c *Chain) SetsFirstPassword(ctx context.Context, token string, u *storage.User) (storage.PasswordLink, bool) {
-	var link storage.PasswordLink
+func (c *Chain) SetsFirstPassword(ctx context.Context, token string, u *storage.User) bool {
 	if u == nil || !u.There || u.Hash != "" {
-		return link, false
+		return false
 	}
 	if ns, user, err := c.VerifyRegister(ctx, token); err != nil || u.Key != (storage.UserKey{NS: ns, User: user}) {
-		return link, false
+		return false
 	}
 	t, _ := parseToken(token) // it is verified
-	if _, byBroker := secretName(t.kid); byBroker && (!namesAccount(t.source(), u) || !t.readMaker(&link)) {
-		return link, false
+	if _, byBroker := secretName(t.kid); byBroker && !namesAccount(t.source(), u) {
+		return false
 	}
 	issued, _ := t.claims().count("iat")
-	return link, int64(issued) >= max(u.Created, u.NotBefore)/1000
+	return int64(issued) >= max(u.Created, u.NotBefore)/1000
 }
 
 var _ Accounts = (*storage.Store)(nil)

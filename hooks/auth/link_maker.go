@@ -37,7 +37,7 @@ func (c *Chain) RecheckLinkMaker(ns string, link *storage.PasswordLink) (Identit
 	return c.Recheck(id)
 }
 
-// claimMaker is in a registration token for an existing account. Like a password link, that token can set a password.
+// claimMaker is in a registration token, which like a password link works only while its maker could make it.
 const claimMaker = "maker"
 
 type makerClaim struct {
@@ -54,13 +54,13 @@ func (c *Chain) makerClaim(by Identity) (makerClaim, *Refusal) {
 	return claim, refusal
 }
 
-// readMaker gives a link the maker that a verified token names, if any. It returns false for a malformed claim.
-func (t *token) readMaker(link *storage.PasswordLink) bool {
+// MakerOf returns a link with the maker that a verified registration token names. Only the broker's tokens name one.
+func MakerOf(token string) *storage.PasswordLink {
 	var claim makerClaim
-	raw, err := json.Marshal(t.claims()[claimMaker])
-	if err != nil || json.Unmarshal(raw, &claim) != nil {
-		return false
+	t, _ := parseToken(token)
+	if _, byBroker := secretName(t.kid); byBroker {
+		raw, _ := json.Marshal(t.claims()[claimMaker]) // makerClaim has written it
+		_ = json.Unmarshal(raw, &claim)
 	}
-	link.Maker, link.MakerLapses = claim.Maker, claim.Lapses
-	return true
+	return &storage.PasswordLink{Maker: claim.Maker, MakerLapses: claim.Lapses}
 }

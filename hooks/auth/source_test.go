@@ -202,7 +202,7 @@ func TestRegistrationTokenSetsOnlyThePasswordOfItsAccount(t *testing.T) {
 		w.level = 5
 		for _, want := range []bool{true, false} {
 			w.kim.Hash = ""
-			if _, got := w.SetsFirstPassword(t.Context(), token, w.kim); got != want {
+			if got := w.SetsFirstPassword(t.Context(), token, w.kim); got != want {
 				t.Errorf("a token of level %d: %t, want %t", level, got, want)
 			}
 			w.register()

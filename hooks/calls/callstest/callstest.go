@@ -302,9 +302,7 @@ func (t *Tokens) RegisterToken(by auth.Identity, user string, _ time.Duration) (
 }
 
 // SetsFirstPassword reports false: these tokens only create users.
-func (*Tokens) SetsFirstPassword(context.Context, string, *storage.User) (storage.PasswordLink, bool) {
-	return storage.PasswordLink{}, false
-}
+func (*Tokens) SetsFirstPassword(context.Context, string, *storage.User) bool { return false }
 
 // VerifyRegister parses a token of RegisterToken.
 func (t *Tokens) VerifyRegister(_ context.Context, token string) (ns, user string, err error) {

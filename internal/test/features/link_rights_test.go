@@ -63,10 +63,14 @@ func TestRegistrationTokenTakesNoAccountAfterItsMaker(t *testing.T) {
 			token := maker.Must(t, "POST /auth/register_token", map[string]any{"user": user})["token"]
 			bodies[user] = fmt.Sprintf(`{"user":%q,"password":"x","token":%q}`, user, token)
 		}
+		anyName := maker.Must(t, "POST /auth/register_token", map[string]any{})["token"]
+		newcomer := func(user string) string { return fmt.Sprintf(`{"user":%q,"password":"x","token":%q}`, user, anyName) }
 		admin.expect("POST /auth/logout", `{"all":true,"user":"boss"}`)
 		admin.with("").expect("POST /users", bodies["ann"])
+		admin.with("").expect("POST /users", newcomer("cat"))
 		admin.expect("DELETE /users/boss", "")
-		admin.with("").expect("POST /users", bodies["bob"], code("conflict"))
+		admin.with("").expect("POST /users", bodies["bob"], code("unauthenticated"))
+		admin.with("").expect("POST /users", newcomer("dan"), code("unauthenticated"))
 	})
 }
 
