@@ -186,7 +186,7 @@ test('the widget moves to a sent message', async (t) => {
   const panel = await openPanel(page)
   await send(panel, tallText)
   await changeTicket(mina, await conversationOf(panel), { status: 'open', operator: 'mina' })
-  await panel.getByText('mina is helping you').waitFor()
+  await panel.getByText('Support is helping you').waitFor()
   await scrollUp(panel)
   await send(panel, 'one more question')
   await comesIntoView(stored(panel, 'one more question'))

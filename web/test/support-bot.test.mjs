@@ -34,7 +34,7 @@ test('a bot gets the first message of a returning visitor, and none that an oper
   const { chat, room, conversation } = await visitor(t, node.url)
   await room.open()
   const hasStatus = (status) => until(() => room.state.get('status')?.data.status === status, room)
-  const hasMember = (id) => until(async () => (await chat.call('members', { room: room.id })).members.some(({ user }) => user === id))
+  const hasMember = (id) => until(async () => (await admin.call('members', { room: room.id })).members.some(({ user }) => user === id))
   const ask = async (text) => {
     await room.post(text)
     await until(() => room.messages.some(({ data }) => data?.text === `Re: ${text}`), room)
