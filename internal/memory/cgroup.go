@@ -48,6 +48,19 @@ func (l *limit) lowerByCgroups(root fs.FS) error {
 	return err
 }
 
+// lowerByMeminfo lowers l to MemTotal. In a system container such as LXC, the cgroup with the limit is out of sight,
+// and sysinfo(2) reports the memory of the host.
+func (l *limit) lowerByMeminfo(root fs.FS) error {
+	text, err := readIfExists(root, "proc/meminfo")
+	for line := range strings.Lines(text) {
+		if fields := strings.Fields(line); len(fields) > 1 && fields[0] == "MemTotal:" {
+			kib, _ := strconv.ParseInt(fields[1], 10, 64)
+			l.lower(kib<<10, "/proc/meminfo")
+		}
+	}
+	return err
+}
+
 // readIfExists returns "" for a file that is missing or that the process may never read.
 func readIfExists(root fs.FS, name string) (string, error) {
 	b, err := fs.ReadFile(root, name)

@@ -5,6 +5,7 @@
 package memory
 
 import (
+	"errors"
 	"math"
 	"os"
 	"runtime/debug"
@@ -98,7 +99,7 @@ func systemLimit() (limit, error) {
 		}
 	}
 	ask(memlimit.FromSystem, "the machine's memory")
-	err := lowest.lowerByCgroups(os.DirFS("/"))
+	err := errors.Join(lowest.lowerByCgroups(os.DirFS("/")), lowest.lowerByMeminfo(os.DirFS("/")))
 	ask(memlimit.FromCgroup, "the cgroup's limit") // It finds other mount points, and hidden parents in cgroup v1.
 	return lowest, err
 }

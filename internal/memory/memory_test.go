@@ -68,6 +68,20 @@ func TestLowestLimitOfAllCgroups(t *testing.T) {
 	}
 }
 
+func TestLimitThatOnlyMeminfoShows(t *testing.T) {
+	machine := limit{8 << 30, "machine"}
+	for text, want := range map[string]limit{
+		"MemTotal:        1048576 kB\nMemFree: 1 kB\n": {1 << 30, "/proc/meminfo"},
+		"MemTotal: 8388608 kB\n":                       machine,
+		"MemTotal:\n":                                  machine,
+	} {
+		got := machine
+		if err := got.lowerByMeminfo(fstest.MapFS{"proc/meminfo": {Data: []byte(text)}}); err != nil || got != want {
+			t.Errorf("%q: got %v (%v), want %v", text, got, err, want)
+		}
+	}
+}
+
 func TestGoLimitFollowsTheSystem(t *testing.T) {
 	const gib = 1 << 30
 	t.Setenv("GOMEMLIMIT", "")
