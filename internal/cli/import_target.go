@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"encoding/csv"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -177,14 +176,13 @@ func (t *importTarget) importRoom(id string, write func(io.Writer) error) (got t
 
 // writeLinks writes a password link for each person whom an import has created, and whose account nobody has used.
 func (t *importTarget) writeLinks(name string, users []*slack.User) error {
-	cell := func(s string) string { return strings.TrimLeft(s, "=+-@\t\r ") } // a spreadsheet would run a formula
 	rows := [][]string{{"user", "name", "email", "link"}}
 	for _, u := range users {
 		if p := t.users[u.ID]; slackIDOf(p) != u.SlackID || p.Password {
 			continue
 		}
 		if link, err := t.invite(u, "", 0); err == nil {
-			rows = append(rows, []string{cell(u.ID), cell(u.Name), cell(u.Email), link.URL})
+			rows = append(rows, []string{u.ID, u.Name, u.Email, link.URL})
 		} else if isRefusal(err, "conflict") {
 			fmt.Fprintf(t.cmd.OutOrStdout(), "user %s gets no link, because the account is in use, disabled or in the "+
 				"configuration; `madang user recover` makes one\n", u.ID)
@@ -196,5 +194,5 @@ func (t *importTarget) writeLinks(name string, users []*slack.User) error {
 	if err != nil {
 		return err
 	}
-	return cmp.Or(csv.NewWriter(file).WriteAll(rows), file.Close())
+	return cmp.Or(writeSpreadsheet(file, rows), file.Close())
 }
