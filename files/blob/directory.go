@@ -20,10 +20,12 @@ import (
 //	00/ to ff/   the copies, by the first two characters of their names
 //	incoming/    temporary files
 //	unknown/     files that were here before the node's data, and have no record
+//	unknown.age  for how many hours the node has kept those files, and the last of these hours
 //	checked      the last hour whose share of the hashes was checked
 const (
 	incomingDir = "incoming"
 	unknownDir  = "unknown"
+	unknownAge  = "unknown.age"
 	checkedFile = "checked"
 	tempSuffix  = ".part"
 
@@ -134,7 +136,7 @@ func (d *directory) removeLocked(file digest) error {
 
 // setAsideLocked moves all names of a file to unknownDir.
 func (d *directory) setAsideLocked(file digest) error {
-	errs := []error{d.disk.MkdirAll(d.unknown(""))}
+	errs := []error{d.resetUnknownAge(), d.disk.MkdirAll(d.unknown(""))}
 	for _, suffix := range suffixes {
 		name := file.name(false) + suffix
 		errs = append(errs, ignoreMissing(d.disk.Rename(d.path(name), d.unknown(name))))

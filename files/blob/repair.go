@@ -122,6 +122,7 @@ func (s *Store) repair(ctx context.Context, isVoter bool) (compareTime time.Dura
 	hasCopies, err := s.compare(ctx, isVoter)
 	if err == nil { // a barrier that timed out says nothing about the number of files
 		compareTime = clock.Since(began)
+		err = s.expireUnknown()
 	}
 	if !isVoter || ctx.Err() != nil {
 		return compareTime, err
@@ -231,7 +232,8 @@ func (s *Store) removeOrphans(ctx context.Context, orphans map[digest]nameSet) e
 		s.log.Info("deleted the copies of files that the cluster has deleted", "files", count, "dir", s.dir.root)
 	case count > 0:
 		s.log.Warn("files.dir has files that the node's data do not know, as after a restore of an older backup; they were set aside. "+
-			"Delete that directory if the data are the right ones", "files", count, "dir", s.dir.unknown(""))
+			"The node deletes them later, so restore the right data if these are the wrong ones",
+			"files", count, "dir", s.dir.unknown(""), "days", unknownDays)
 	}
 	if count > 0 && !isAdopted {
 		failed = errors.Join(failed, s.dir.syncUnknown())

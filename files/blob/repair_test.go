@@ -161,6 +161,18 @@ func TestOlderBackupDeletesNothing(t *testing.T) {
 		if a.expectLacks(0, 0); !a.has(old) || !a.has(newer) || len(a.stored()) != 4 {
 			t.Errorf("with the right data the disk has %v", a.stored())
 		}
+
+		restore(backup)
+		a.writeFile(filesDir+"/unknown.age", "700 0") // the time since 1970, in which the node was stopped, does not count
+		sim.Sleep(t, 2*time.Hour)
+		if len(a.stored()) != 4 {
+			t.Errorf("after a long pause the disk has %v", a.stored())
+		}
+		a.writeFile(filesDir+"/unknown.age", "719 0")
+		sim.Sleep(t, 3*time.Hour)
+		if !a.has(old) || len(a.stored()) != 2 {
+			t.Errorf("after 30 days the disk has %v", a.stored())
+		}
 	})
 }
 

@@ -449,7 +449,8 @@ func (n *node) stored() []string {
 	if _, err := n.fs.Stat(filesDir); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	return slices.DeleteFunc(disktest.Files(n.rig.t, n.fs, filesDir), func(name string) bool { return name == "checked" })
+	isNote := func(name string) bool { return name == "checked" || name == "unknown.age" }
+	return slices.DeleteFunc(disktest.Files(n.rig.t, n.fs, filesDir), isNote)
 }
 
 func (n *node) expectEmpty() {
