@@ -2,6 +2,7 @@ package api
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"io"
@@ -25,7 +26,8 @@ type Members interface {
 	Add(ctx context.Context, node, address string) error
 	Drain(ctx context.Context, node string, on bool) error
 	Rebalance(ctx context.Context) error
-	Backup(w io.Writer) error // writes everything that this node has applied
+	WriteBackup(ctx context.Context, w io.Writer, o BackupOptions) error // everything that this node has applied
+	RecordBackup()
 	BackupFiles(ctx context.Context, w io.Writer, files []command.FileKey) error
 	Promote(ctx context.Context, node string) error
 	Remove(ctx context.Context, node string, force bool) error
@@ -33,6 +35,18 @@ type Members interface {
 	Upgrade(ctx context.Context) error
 	RotateTokenSecret(ctx context.Context) error
 	RetireTokenSecrets(ctx context.Context) error
+}
+
+// BackupOptions names the parts of a backup that the client takes over.
+type BackupOptions struct {
+	OmitsFiles          bool
+	IsEncryptedByClient bool // the backup is plain, and follows a line with the public key of the node
+}
+
+// backupRequest uses headers, because a node of an older release rejects an unknown query parameter.
+type backupRequest struct {
+	Files      string `header:"Madang-Files" enum:"omit" doc:"omit: only the store, without uploaded files"`
+	Encryption string `header:"Madang-Encryption" enum:"client" doc:"client: a line with the public key, then plain data"`
 }
 
 type memberRequestBody struct {
@@ -125,11 +139,11 @@ func (a *API) registerCluster(h huma.API) {
 		Summary:  "Get a backup of everything that was acknowledged before, for `madang restore`",
 		Security: byToken, Errors: errorsOf(http.StatusForbidden, http.StatusConflict),
 		Responses: map[string]*huma.Response{"200": {
-			Description: "one file with checksums",
+			Description: "the store and the uploaded files, encrypted if the node has backup.key_file",
 			Content:     map[string]*huma.MediaType{backupType: {Schema: &huma.Schema{Type: "string", Format: "binary"}}},
 		}},
 	}
-	huma.Register(h, backup, func(ctx context.Context, _ *struct{}) (*huma.StreamResponse, error) {
+	huma.Register(h, backup, func(ctx context.Context, in *backupRequest) (*huma.StreamResponse, error) {
 		if err := a.operator(ctx); err != nil {
 			return nil, err
 		}
@@ -139,7 +153,8 @@ func (a *API) registerCluster(h huma.API) {
 		if !a.backing.CompareAndSwap(false, true) {
 			return nil, fail(problem.New(problem.Conflict, "Another backup is running; try again when it has ended."))
 		}
-		return &huma.StreamResponse{Body: a.backup}, nil
+		o := BackupOptions{OmitsFiles: in.Files != "", IsEncryptedByClient: in.Encryption != ""}
+		return &huma.StreamResponse{Body: func(hc huma.Context) { a.backup(hc, o) }}, nil
 	})
 	a.registerBackupFiles(h)
 	a.registerSeries(h)
@@ -195,12 +210,14 @@ const (
 
 // backup streams a backup. If it fails, the connection is cut, so that the client notices that the backup is
 // incomplete.
-func (a *API) backup(ctx huma.Context) {
+func (a *API) backup(ctx huma.Context, o BackupOptions) {
 	defer a.backing.Store(false)
 	_, w := humago.Unwrap(ctx)
 	w.Header().Set("Content-Type", backupType)
 	out := bufio.NewWriterSize(&patient{w: w, control: http.NewResponseController(w), step: backupStep}, backupPart)
-	if err := a.cfg.Members.Backup(out); err != nil || out.Flush() != nil {
+	err := a.cfg.Members.WriteBackup(context.WithoutCancel(ctx.Context()), out, o)
+	if err = cmp.Or(err, out.Flush()); err != nil {
+		_ = http.NewResponseController(w).Flush() // a backup that is only missing lost files is still of use
 		a.log.Error("a backup was not finished", "err", err)
 		panic(http.ErrAbortHandler)
 	}

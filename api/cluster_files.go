@@ -23,6 +23,8 @@ type BackupFile struct {
 type backupFilesRequest struct {
 	Body struct {
 		Files []BackupFile `json:"files" doc:"the files that the directory of the backup lacks" maxItems:"100"`
+
+		Complete bool `json:"complete,omitempty" doc:"the backup is stored and checked; it counts for alerts.backup_age"`
 	}
 }
 
@@ -42,6 +44,9 @@ func (a *API) registerBackupFiles(h huma.API) {
 		// Behind a load balancer, the backup may be from another node. A record that this node lacks must mean a deletion.
 		if err := a.await(ctx, "strong"); err != nil {
 			return nil, fail(err)
+		}
+		if in.Body.Complete {
+			a.cfg.Members.RecordBackup()
 		}
 		keys := make([]command.FileKey, len(in.Body.Files))
 		for i, f := range in.Body.Files {

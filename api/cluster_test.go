@@ -48,7 +48,9 @@ func (m *members) Drain(_ context.Context, node string, on bool) error {
 
 func (m *members) Rebalance(context.Context) error { return m.do("rebalance", "") }
 
-func (m *members) Backup(w io.Writer) error {
+func (m *members) RecordBackup() { m.done = append(m.done, "record") }
+
+func (m *members) WriteBackup(_ context.Context, w io.Writer, _ BackupOptions) error {
 	m.done = append(m.done, "backup")
 	_, err := io.WriteString(w, "a backup")
 	return err

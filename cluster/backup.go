@@ -41,9 +41,12 @@ var ErrBackup = errors.New("the file is not a backup, or is damaged")
 // Backup writes the store to w, with everything that this node had applied at the time of the call. The node continues
 // to apply entries. The disk keeps the replaced files of the store until Backup returns.
 func (n *Node) Backup(w io.Writer, version string) error {
-	return n.WithCheckpoint(version, func(dir string, info BackupInfo) error {
-		return writeBackup(w, n.cfg.Disk, dir, info, n.sm.CheckFile)
-	})
+	return n.WithCheckpoint(version, func(dir string, info BackupInfo) error { return n.WriteBackup(w, dir, info) })
+}
+
+// WriteBackup is Backup for the copy of the store that WithCheckpoint provides.
+func (n *Node) WriteBackup(w io.Writer, dir string, info BackupInfo) error {
+	return writeBackup(w, n.cfg.Disk, dir, info, n.sm.CheckFile)
 }
 
 // WithCheckpoint calls f with a copy of the store, and then removes the copy. After a crash the next start removes it.

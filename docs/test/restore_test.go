@@ -84,7 +84,8 @@ func TestCopyRunsBesideProduction(t *testing.T) {
 	dir := t.TempDir()
 	local := strings.NewReplacer("/etc/madang", "etc")
 	environment := "export PATH=" + built(t) + "/bin:$PATH MADANG_NODE__DATA_DIR=data MADANG_BACKUP__URL=$PWD/backup" +
-		" MADANG_LIMITS__DISK_RESERVE=0 MADANG_LISTENERS__WEB__BIND=" + porttest.Free(t) +
+		" MADANG_BACKUP__KEY_FILE=none MADANG_LIMITS__DISK_RESERVE=0" +
+		" MADANG_LISTENERS__WEB__BIND=" + porttest.Free(t) +
 		" MADANG_LISTENERS__MQTT__BIND=" + porttest.Free(t) + " MADANG_LISTENERS__MQTTS__BIND=" + porttest.Free(t) +
 		" MADANG_LISTENERS__OPS__BIND=" + porttest.Free(t) + "\n"
 	run := func(script string) (string, error) {

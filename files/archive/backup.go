@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 
 	"github.com/madang-chat/madang/files/blob"
+	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -23,8 +23,8 @@ type Records func(f func(storage.File) error) error
 
 // Report counts the files of a backup.
 type Report struct {
-	Files    int // without those in a bucket
-	InBucket int
+	Files    int // without InBucket
+	InBucket int // skipped by the check of a node, or by a restore without a bucket
 	Copied   int
 	Gone     int // without bytes, because they were deleted or still being uploaded during the backup
 
@@ -51,7 +51,7 @@ func (r *Report) note(d place, p Part, err error) error {
 	case errors.Is(err, errMissing):
 		r.Missing++
 		err = errMissing
-	case errors.Is(err, errDamaged):
+	case errors.Is(err, errDamaged), errors.Is(err, disk.ErrDamaged):
 		r.Damaged++
 		err = errDamaged
 	default:
@@ -88,13 +88,9 @@ func (r *Report) String() string {
 	return string(line) + "\n"
 }
 
-// eachFile counts the records, and calls f for the files that are not in a bucket.
+// eachFile counts the records, and calls f for each.
 func (r *Report) eachFile(records Records, f func(*storage.File) error) error {
 	return records(func(file storage.File) error {
-		if file.InBucket {
-			r.InBucket++
-			return nil
-		}
 		r.Files++
 		return f(&file)
 	})
@@ -116,20 +112,17 @@ func firstFailure(file *storage.File, f func(Part) error) (failed Part, firstErr
 	return failed, firstErr
 }
 
-// Check compares the hash of every file with its record.
-func (d Dir) Check(records Records) (r Report, err error) {
-	err = r.eachFile(records, func(file *storage.File) error {
-		return r.eachPart(d, file, func(p Part) error { return d.read(p, io.Discard) })
-	})
-	return r, err
-}
-
-// CheckCopies is Check for the files.dir of a node. Any node may lack a file that no message has yet. A node with other
-// voters may lack any file.
+// CheckCopies compares the hashes in the files.dir of a node with the records. Any node may lack a file that no message
+// has yet. A node with other voters may lack any file.
 func (d Dir) CheckCopies(records Records, hasOtherVoters bool) (r Report, err error) {
-	err = r.eachFile(records, func(file *storage.File) error {
-		return r.eachPart(d, file, func(p Part) error {
-			if err := d.read(p, io.Discard); !errors.Is(err, errMissing) || file.Seq > 0 && !hasOtherVoters {
+	err = records(func(file storage.File) error {
+		if file.InBucket {
+			r.InBucket++
+			return nil
+		}
+		r.Files++
+		return r.eachPart(d, &file, func(p Part) error {
+			if err := d.read(p, io.Discard); !errors.Is(err, errMissing) || (file.Seq > 0 && !hasOtherVoters) {
 				return err
 			}
 			return nil
@@ -138,30 +131,11 @@ func (d Dir) CheckCopies(records Records, hasOtherVoters bool) (r Report, err er
 	return r, err
 }
 
-// Restore copies the files of records to the files.dir of a node, unless they are there already.
-func (d Dir) Restore(records Records, to Dir) (r Report, err error) {
-	err = r.eachFile(records, func(file *storage.File) error {
-		if _, err := os.Stat(string(d)); err != nil {
-			return fmt.Errorf("the backup has files: name their directory with --files, or an empty one to restore without them: %w", err)
-		}
-		return r.eachPart(d, file, func(p Part) error {
-			if to.read(p, io.Discard) == nil {
-				return nil
-			}
-			return to.write(to.path(p), func(w io.Writer) error { return d.read(p, w) })
-		})
-	})
-	if err == nil && r.Files > 0 {
-		err = to.sync()
-	}
-	return r, err
-}
-
 // Fetch returns the output of Node.WriteFiles.
 type Fetch func(keys []command.FileKey) (io.ReadCloser, error)
 
-// Fill fetches the files of records that the directory lacks.
-func (d Dir) Fill(records Records, fetch Fetch) (r Report, err error) {
+// Fill fetches the files of records that the directory lacks, also those that the cluster keeps in a bucket.
+func (d BackupDir) Fill(records Records, fetch Fetch) (r Report, err error) {
 	var lacking []*storage.File
 	flush := func() error {
 		files := lacking
@@ -186,12 +160,12 @@ func (d Dir) Fill(records Records, fetch Fetch) (r Report, err error) {
 	return r, err
 }
 
-func (d Dir) hasAll(file *storage.File) bool {
+func (d BackupDir) hasAll(file *storage.File) bool {
 	parts := Parts(file)
 	return d.has(parts[0]) && d.has(parts[len(parts)-1])
 }
 
-func (d Dir) fetchFiles(files []*storage.File, fetch Fetch, r *Report) error {
+func (d BackupDir) fetchFiles(files []*storage.File, fetch Fetch, r *Report) error {
 	keys, wanted := make([]command.FileKey, len(files)), map[string]Part{}
 	for i, file := range files {
 		keys[i] = file.Key
@@ -217,7 +191,7 @@ func (d Dir) fetchFiles(files []*storage.File, fetch Fetch, r *Report) error {
 }
 
 // receive stores the wanted parts of a stream. It returns the names of all its entries, with errDamaged for a wrong hash.
-func (d Dir) receive(stream *tar.Reader, wanted map[string]Part) (map[string]error, error) {
+func (d BackupDir) receive(stream *tar.Reader, wanted map[string]Part) (map[string]error, error) {
 	received := map[string]error{}
 	for {
 		header, err := stream.Next()
@@ -228,7 +202,7 @@ func (d Dir) receive(stream *tar.Reader, wanted map[string]Part) (map[string]err
 			return nil, err
 		}
 		if p, ok := wanted[header.Name]; ok {
-			err = d.write(d.path(p), func(w io.Writer) error { return copyPart(w, stream, p) })
+			err = d.writePart(p, func(w io.Writer) error { return copyPart(w, stream, p) })
 		} else if _, ok := wanted[strings.TrimSuffix(header.Name, goneSuffix)]; !ok {
 			err = errors.New("the node has sent a file that was not requested")
 		}
@@ -240,7 +214,7 @@ func (d Dir) receive(stream *tar.Reader, wanted map[string]Part) (map[string]err
 }
 
 // account adds a fetched file to the report. An upload has its record before its bytes, so it may lack them too.
-func (d Dir) account(file *storage.File, received map[string]error, r *Report) error {
+func (d BackupDir) account(file *storage.File, received map[string]error, r *Report) error {
 	_, wasDropped := received[blob.Name(file.Key, false)+goneSuffix]
 	isComplete := d.hasAll(file)
 	isGone := !isComplete && (wasDropped || isUpload(file))
@@ -250,7 +224,7 @@ func (d Dir) account(file *storage.File, received map[string]error, r *Report) e
 	if isComplete {
 		r.Copied++
 	}
-	return r.eachPart(d, file, func(p Part) error {
+	return r.eachPart(d.Dir, file, func(p Part) error {
 		switch {
 		case d.has(p):
 			return nil

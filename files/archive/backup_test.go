@@ -3,7 +3,6 @@ package archive_test
 import (
 	"bytes"
 	"io"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -11,7 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/files/archive"
 	"github.com/madang-chat/madang/files/blob"
-	"github.com/madang-chat/madang/internal/app"
+	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
@@ -23,12 +22,17 @@ import (
 // backup returns the records of a new backup.
 func (c *club) backup() archive.Records {
 	c.t.Helper()
-	file := filepath.Join(c.t.TempDir(), "backup")
-	_, backup := webtest.Caller{Addr: c.Addr("web"), Token: c.admin}.Send(c.t, "GET /cluster/backup", "")
-	if err := os.WriteFile(file, backup, 0o600); err != nil {
+	_, content := webtest.Caller{Addr: c.Addr("web"), Token: c.admin}.Send(c.t, "GET /cluster/backup", "",
+		"Madang-Files: omit")
+	file, err := backup.OpenFile(io.NewSectionReader(bytes.NewReader(content), 0, int64(len(content))), "", backup.Keys{})
+	if err != nil {
 		c.t.Fatal(err)
 	}
-	return app.FilesOfBackup(file, "")
+	return file.Records
+}
+
+func newDir(t *testing.T) archive.BackupDir {
+	return archive.BackupDir{Dir: archive.Dir(t.TempDir()), Cipher: backup.Keys{}}
 }
 
 func (c *club) fetch(keys []command.FileKey) (io.ReadCloser, error) {
@@ -42,11 +46,11 @@ func TestBackupFailsOnlyForLostFiles(t *testing.T) {
 		records := c.backup()
 		c.must(c.ann, "POST /rooms/club/messages", `{"type":"delete","target":2,"data":{}}`)
 		sim.Sleep(t, 2*time.Minute)
-		dir := archive.Dir(t.TempDir())
+		dir := newDir(t)
 		if r, err := dir.Fill(records, c.fetch); err != nil || r.Copied != 2 || r.Gone != 1 || r.Err("") != nil {
 			t.Fatalf("with a deleted file: %+v, %v", r, err)
 		}
-		if r, err := dir.Check(records); err != nil || r.Gone != 1 || r.Err("") != nil {
+		if r, err := archive.CheckSource(t.Context(), dir, records); err != nil || r.Gone != 1 || r.Err("") != nil {
 			t.Errorf("its check: %+v, %v", r, err)
 		}
 
@@ -58,7 +62,7 @@ func TestBackupFailsOnlyForLostFiles(t *testing.T) {
 		if r, err := dir.Fill(records, nil); err != nil || r.Files != 2 || r.Copied != 0 || r.Err("") != nil {
 			t.Errorf("into the same directory: %+v, %v", r, err)
 		}
-		r, err := archive.Dir(t.TempDir()).Fill(records, c.fetch)
+		r, err := newDir(t).Fill(records, c.fetch)
 		if err != nil || r.Copied != 1 || r.Missing != 1 || !strings.Contains(r.Err("").Error(), c.ids[1]) {
 			t.Errorf("with a lost file: %+v, %v", r, err)
 		}
@@ -69,20 +73,20 @@ func TestBackupFailsOnlyForLostFiles(t *testing.T) {
 	})
 }
 
-func TestBackupOmitsObjectsAndUnfinishedUploads(t *testing.T) {
+func TestBackupNeedsObjectsButNoUnfinishedUploads(t *testing.T) {
 	records := func(f func(storage.File) error) error {
 		if err := f(storage.File{Key: command.FileKey{ID: "object"}, Seq: 1, InBucket: true}); err != nil {
 			return err
 		}
 		return f(storage.File{Key: command.FileKey{ID: "upload"}, Uploader: "ann"})
 	}
-	r, err := archive.Dir(t.TempDir()).Fill(records, func(keys []command.FileKey) (io.ReadCloser, error) {
-		if len(keys) != 1 || keys[0].ID != "upload" {
+	r, err := newDir(t).Fill(records, func(keys []command.FileKey) (io.ReadCloser, error) {
+		if len(keys) != 2 {
 			t.Errorf("the backup requests %v", keys)
 		}
 		return io.NopCloser(strings.NewReader("")), nil
 	})
-	if err != nil || r.InBucket != 1 || r.Gone != 1 || r.Err("") != nil {
+	if err != nil || r.Missing != 1 || r.Gone != 1 || r.Err("") == nil {
 		t.Errorf("%+v, %v", r, err)
 	}
 }
@@ -101,7 +105,8 @@ func TestBackupSucceedsAfterVoterDiedDuringUpload(t *testing.T) {
 		if r, err := command.Wait(t.Context(), command.NodeLog{Node: c.Node.Node(), Level: c.Store().Level}, unfinished); err != nil || r.Outcome != command.Done {
 			t.Fatalf("%+v, %v", r, err)
 		}
-		if r, err := archive.Dir(t.TempDir()).Fill(c.backup(), c.fetch); err != nil || r.Copied != 1 || r.Gone != 1 || r.Err("") != nil {
+		r, err := newDir(t).Fill(c.backup(), c.fetch)
+		if err != nil || r.Copied != 1 || r.Gone != 1 || r.Err("") != nil {
 			t.Errorf("%+v, %v", r, err)
 		}
 	})

@@ -33,12 +33,6 @@ func (d Dir) gonePath(p Part) string {
 	return blob.Path(string(d), blob.Name(p.file.Key, false)+goneSuffix)
 }
 
-// has reports whether the directory has a part with the right size.
-func (d Dir) has(p Part) bool {
-	info, err := os.Stat(d.path(p))
-	return err == nil && info.Size() == p.Size
-}
-
 func (d Dir) isGone(p Part) bool {
 	_, err := os.Stat(d.gonePath(p))
 	return err == nil

@@ -10,7 +10,7 @@ import (
 
 // Link gives the directory a hard link to each file of records of which an earlier directory has an intact copy. So
 // backups share the space, and each can be deleted alone. Fill fetches the other files, and makes the links durable.
-func (d Dir) Link(records Records, earlier []Dir) error {
+func (d BackupDir) Link(records Records, earlier []Dir) error {
 	if len(earlier) == 0 {
 		return nil
 	}
@@ -24,8 +24,9 @@ func (d Dir) Link(records Records, earlier []Dir) error {
 	})
 }
 
-func (d Dir) linkPart(p Part, earlier []Dir) error {
-	for _, from := range earlier {
+func (d BackupDir) linkPart(p Part, earlier []Dir) error {
+	for _, dir := range earlier {
+		from := BackupDir{Dir: dir, Cipher: d.Cipher}
 		if from.read(p, io.Discard) != nil {
 			continue
 		}
@@ -36,7 +37,7 @@ func (d Dir) linkPart(p Part, earlier []Dir) error {
 			return nil
 		}
 		// The file system has no hard links.
-		return d.write(d.path(p), func(w io.Writer) error { return from.read(p, w) })
+		return d.writePart(p, func(w io.Writer) error { return from.read(p, w) })
 	}
 	return nil
 }

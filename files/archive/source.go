@@ -16,7 +16,7 @@ import (
 
 const downloadsAtOnce = 8
 
-// Source has the files of a continuous backup, also those that the cluster keeps in a bucket.
+// Source has the files of a backup, also those that the cluster keeps in a bucket.
 type Source interface {
 	Path(Part) string // for messages
 	// Open returns fs.ErrNotExist if the backup lacks the part.
@@ -58,7 +58,13 @@ func RestoreFrom(ctx context.Context, from Source, records Records, to Dir, buck
 type source struct{ Source }
 
 func (s source) path(p Part) string { return s.Path(p) }
-func (source) isGone(p Part) bool   { return isUpload(p.file) }
+
+func (s source) isGone(p Part) bool {
+	if own, keepsMarks := s.Source.(place); keepsMarks {
+		return own.isGone(p)
+	}
+	return isUpload(p.file)
+}
 
 func (s source) read(ctx context.Context, p Part, w io.Writer) error {
 	r, err := s.Open(ctx, p)

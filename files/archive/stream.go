@@ -38,29 +38,37 @@ func Parts(f *storage.File) []Part {
 // isUpload reports whether a file is neither in a message nor an avatar in use. Its upload may be unfinished.
 func isUpload(f *storage.File) bool { return f.Seq == 0 && (!f.Avatar || f.Uploader != "") }
 
-// WriteFiles writes files and their thumbnails for Dir.Fill. It includes those that are due, since they may be part of a
+// WriteFiles writes files and their thumbnails for Fill. It includes those that are due, since they may be part of a
 // backup that has just been made.
 func (n *Node) WriteFiles(ctx context.Context, w io.Writer, keys []command.FileKey) error {
 	out := tar.NewWriter(w)
 	for _, k := range keys {
-		if err := n.writeFile(ctx, out, k); err != nil {
+		if err := n.writeFile(ctx, out, k, new(Report)); err != nil {
 			return err
 		}
 	}
 	return out.Close()
 }
 
-func (n *Node) writeFile(ctx context.Context, out *tar.Writer, k command.FileKey) error {
+// writeFile notes in r whether the cluster has a good copy of the file.
+func (n *Node) writeFile(ctx context.Context, out *tar.Writer, k command.FileKey, r *Report) error {
 	f, found, err := n.HasFile(k)
 	if found {
+		var failed Part
+		var fault error
 		for _, p := range Parts(&f) {
-			if err := n.writePart(ctx, out, p); err != nil {
+			err := n.writePart(ctx, out, p)
+			if errors.Is(err, errMissing) || errors.Is(err, errDamaged) {
+				failed, fault = p, err
+			} else if err != nil {
 				return err
 			}
 		}
-		_, found, err = n.HasFile(k) // it may have been dropped meanwhile
+		if _, found, err = n.HasFile(k); found { // it may have been dropped meanwhile
+			return r.note(appendix{}, failed, fault)
+		}
 	}
-	if found || err != nil {
+	if err != nil {
 		return err
 	}
 	return out.WriteHeader(&tar.Header{Name: blob.Name(k, false) + goneSuffix, Mode: fileMode})
@@ -80,7 +88,7 @@ func (n *Node) OpenPart(ctx context.Context, p Part) (io.ReadCloser, error) {
 func (n *Node) writePart(ctx context.Context, out *tar.Writer, p Part) error {
 	r, err := n.OpenPart(ctx, p)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil
+		return errMissing
 	}
 	if err != nil {
 		return err
@@ -90,8 +98,10 @@ func (n *Node) writePart(ctx context.Context, out *tar.Writer, p Part) error {
 		return err
 	}
 	written, _ := io.CopyN(out, r, p.Size) // an error of out comes again below
-	_, err = io.CopyN(out, zeros{}, p.Size-written)
-	return err
+	if _, err := io.CopyN(out, zeros{}, p.Size-written); err != nil || written == p.Size {
+		return err
+	}
+	return errDamaged
 }
 
 type zeros struct{}

@@ -150,7 +150,9 @@ func TestBackupOld(t *testing.T) {
 	story(t, "on any node, over restarts", 2, func(w *world) {
 		w.settings.BackupAge = 10 * time.Minute
 		w.start("n1", "n2")
-		w.expect(625, 635, "n1 firing backup_old")
+		w.expectNone(700)
+		w.change(func() { w.nodes["n1"].facts.HasData = true })
+		w.expect(25, 35, "n1 firing backup_old")
 		w.nodes["n2"].RecordBackup()
 		w.expect(10, 22, "n1 resolved backup_old")
 		w.stop("n1")

@@ -34,6 +34,7 @@ type Facts struct {
 	BackupLag       time.Duration // of the continuous backup; a follower has one only if the leader writes none
 	IsBackupRefused bool          // BackupError says what the operator must do
 	BackupError     error         // its cause
+	HasData         bool          // the cluster has something to lose; only needed before the first backup
 	Refused         Refusals
 	WritersWaited   time.Duration // total time during which messages have waited for space in the log
 	LimitsReached   []string      // keys of the limits that have held back ordinary users within RefusalMemory
@@ -123,8 +124,9 @@ func (m *Monitor) memberFaultsLocked(facts *Facts, now time.Time) (faults []*fau
 // serviceFaultsLocked returns backup_old, webhook_failing, push_failing and sso_failing.
 func (m *Monitor) serviceFaultsLocked(facts *Facts, now time.Time) (faults []*fault) {
 	age := m.channels.settings.BackupAge
-	if last := cmp.Or(m.state.LastBackup, m.state.FirstStart); age > 0 && now.Sub(time.UnixMilli(last)) > age {
-		text := "The cluster has no backup."
+	last, needsBackup := cmp.Or(m.state.LastBackup, m.state.FirstStart), m.state.LastBackup != 0 || facts.HasData
+	if needsBackup && age > 0 && now.Sub(time.UnixMilli(last)) > age {
+		text := "The cluster has data, and no backup. Set backup.url, or schedule `madang backup`."
 		if m.state.LastBackup != 0 {
 			text = fmt.Sprintf("The newest backup is from %s, which is older than alerts.backup_age.", formatTime(last))
 		}

@@ -88,6 +88,7 @@ func (a *App) alertFacts() alert.Facts {
 	f.ClockFault = a.node.ClockFault()
 	f.Applied, _ = a.store.Applied()
 	f.BackupLag, f.BackupError = a.backup.Lag()
+	f.HasData = a.usage.counts.Load().hasData()
 	f.IsBackupRefused = backup.IsRefusal(f.BackupError)
 	f.Refused = alert.Refusals{Busy: a.TurnedAway(), Full: a.refusals.Count(limit.Connections)}
 	f.WritersWaited = a.writers.Busy()

@@ -137,6 +137,8 @@ type App struct {
 
 	backends backends
 
+	backupKeys backup.Keys
+
 	transferFiles int // file descriptors for uploaded files and their transfers between nodes
 
 	store     *storage.Store

@@ -3,7 +3,6 @@ package app
 import (
 	"context"
 	"io"
-	"os"
 
 	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/files"
@@ -23,22 +22,6 @@ func (a *App) archive() *archive.Node {
 // BackupFiles writes the bytes of files to w, for the directory of a backup.
 func (a *App) BackupFiles(ctx context.Context, w io.Writer, keys []command.FileKey) error {
 	return a.archive().WriteFiles(ctx, w, keys)
-}
-
-// FilesOfBackup returns the records of the files in a backup.
-func FilesOfBackup(backup string, dir archive.Dir) archive.Records {
-	return func(f func(storage.File) error) error {
-		file, err := os.Open(backup)
-		if err != nil {
-			return err
-		}
-		defer file.Close()
-		o, err := backupStore(file, dir)
-		if err != nil {
-			return err
-		}
-		return storage.EachStoredFile(o, f)
-	}
 }
 
 func filesOfStore(o storage.Options) archive.Records {

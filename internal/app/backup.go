@@ -23,7 +23,7 @@ const backupStopTimeout = 5 * time.Second
 // BackupTarget returns the target of backup.url, or nil without one. It makes no request. dial may be nil.
 func BackupTarget(c *config.Config, dial outbound.Dial) (backup.Target, error) {
 	place, err := backupPlace(c, dial)
-	if err != nil || place == nil || c.Backup.KeyFile == "" {
+	if err != nil || place == nil || !c.Backup.HasKey() {
 		return place, err
 	}
 	text, err := textfile.Read(c.Backup.KeyFile)
@@ -55,6 +55,9 @@ func backupPlace(c *config.Config, dial outbound.Dial) (backup.Target, error) {
 func (a *App) openBackup(o *Options) error {
 	target, err := BackupTarget(a.cfg, a.dial)
 	if err != nil {
+		return err
+	}
+	if a.backupKeys, err = BackupKeys(a.cfg); err != nil {
 		return err
 	}
 	a.backup = &backup.Writer{

@@ -17,6 +17,7 @@ import (
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/cluster/clustertest"
+	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/test/disktest"
@@ -58,9 +59,16 @@ func TestBackupWhoseStoreDoesNotOpenIsRefused(t *testing.T) {
 	if _, err := cluster.CheckBackup(f); err != nil {
 		t.Fatalf("the checksums: %v", err)
 	}
-	if _, err := VerifyBackup(name, "", false); !errors.Is(err, cluster.ErrBackup) {
+	if err := verifyFile(name, false); !errors.Is(err, cluster.ErrBackup) {
 		t.Fatalf("a backup without a store: %v", err)
 	}
+}
+
+func verifyFile(name string, records bool) error {
+	return WithBackup(name, "", backup.Keys{}, func(b *backup.File) error {
+		_, err := VerifyBackup(b, records)
+		return err
+	})
 }
 
 // carelessStore sends its files without a check, as older releases do.
@@ -120,7 +128,7 @@ func TestBackupOfADamagedTable(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, records := range []bool{false, true} {
-			if _, err := VerifyBackup(name, "", records); !errors.Is(err, cluster.ErrBackup) {
+			if err := verifyFile(name, records); !errors.Is(err, cluster.ErrBackup) {
 				t.Errorf("verify: %v", err)
 			}
 		}

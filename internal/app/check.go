@@ -31,7 +31,9 @@ func Check(c *config.Config) error {
 	}
 	_, err := filesBucket(c, nil, nil)
 	k.addNamed(err)
-	_, err = BackupTarget(c, nil)
+	_, err = backupPlace(c, nil)
+	k.addNamed(err)
+	_, err = BackupKeys(c)
 	k.addNamed(err)
 	if _, err = mailClient(c, nil); err == nil { // alerts may have the same server
 		_, err = alertChannels(c, nil)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"slices"
@@ -98,15 +97,6 @@ func (a *App) Promote(ctx context.Context, node string) error {
 // join.
 func (a *App) Add(ctx context.Context, node, address string) error {
 	return changeProblem(a.node.Add(ctx, node, address))
-}
-
-// Backup writes everything that this node has applied to w, as one file.
-func (a *App) Backup(w io.Writer) error {
-	err := a.node.Backup(w, a.version)
-	if err == nil {
-		a.alerts.RecordBackup()
-	}
-	return err
 }
 
 // Remove removes a node from the cluster. Without force it refuses a running voter while another voter lacks files.

@@ -1,19 +1,15 @@
 package app
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
-	"math"
 	"os"
 	"path/filepath"
 	"time"
-
-	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/files/archive"
@@ -22,96 +18,101 @@ import (
 	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/storage"
-	"github.com/madang-chat/madang/storage/pebblefs"
 )
 
-// VerifyBackup checks every byte of a backup and every block of the store in it, without unpacking it. With records it
-// also checks every record of the store.
-func VerifyBackup(file string, files archive.Dir, records bool) (cluster.BackupInfo, error) {
-	f, err := os.Open(file)
+// BackupFile is a backup that is not continuous.
+type BackupFile struct {
+	Content io.Reader
+	Files   archive.Dir // unused if Content includes the uploaded files
+	Keys    backup.Keys
+}
+
+// with opens the backup for f. The reader needs random access, so a pipe is first copied to the file spool.
+func (b BackupFile) with(spool string, f func(*backup.File) error) error {
+	if file, ok := b.Content.(*os.File); ok {
+		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
+			return withOpenBackup(file, b.Files, b.Keys, f)
+		}
+	}
+	file, err := os.OpenFile(spool, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	if _, err = io.Copy(file, b.Content); err == nil {
+		err = withOpenBackup(file, b.Files, b.Keys, f)
+	}
+	return errors.Join(err, file.Close(), os.Remove(spool))
+}
+
+// Restore is RestoreFile with the keys of c.
+func Restore(
+	c *config.Config, r io.Reader, files archive.Dir, log *slog.Logger, fatal func(error),
+) (cluster.BackupInfo, error) {
+	keys, err := BackupKeys(c)
 	if err != nil {
 		return cluster.BackupInfo{}, err
 	}
-	defer f.Close()
-	info, err := backup.Check(f, files)
-	if err != nil {
-		return info, fmt.Errorf("%s: %w", file, err)
-	}
-	o, err := backupStore(f, files)
-	if err != nil {
-		return info, fmt.Errorf("%s: %w", file, err)
-	}
-	var faults []error
-	if records {
-		_, err = storage.Verify(o, func(err error) {
-			if len(faults) < faultsShown {
-				faults = append(faults, err)
-			}
-		})
-	} else {
-		_, err = storage.CheckBlocks(o)
-	}
-	if err = errors.Join(append(faults, err)...); err != nil {
-		return info, fmt.Errorf("%s: %w: a restore would fail; make another backup: %w", file, cluster.ErrBackup, err)
-	}
-	return info, nil
+	return RestoreFile(context.Background(), c, BackupFile{Content: r, Files: files, Keys: keys}, nil, log, fatal)
 }
 
-// backupStore returns options that open the store of a backup in place.
-func backupStore(f *os.File, dir archive.Dir) (storage.Options, error) {
-	if backup.IsSplit(bufio.NewReader(io.NewSectionReader(f, 0, math.MaxInt64))) {
-		fs, err := pebblefs.Scratch(vfs.Default, backup.StoreDir(dir))
-		return storage.Options{Dir: backup.StoreDir(dir), FS: fs}, err
-	}
-	if _, err := f.Seek(0, io.SeekStart); err != nil {
-		return storage.Options{}, err
-	}
-	files, err := cluster.BackupFiles(f)
+// RestoreFile unpacks a backup as the data of this node, which must have none. The data begin a new cluster and a new
+// era. If uploaded files are missing or damaged, the restore is complete, and the error names them. dial may be nil.
+func RestoreFile(
+	ctx context.Context, c *config.Config, from BackupFile, dial outbound.Dial, log *slog.Logger, fatal func(error),
+) (info cluster.BackupInfo, err error) {
+	bucket, closeBucket, err := bucketOfRestore(c, dial)
 	if err != nil {
-		return storage.Options{}, err
+		return info, err
 	}
-	sections := make([]pebblefs.Section, len(files))
-	for i, b := range files {
-		sections[i] = pebblefs.Section(b)
-	}
-	fs, err := pebblefs.Sections(f, sections)
-	return storage.Options{Dir: pebblefs.SectionsDir, FS: fs}, err
-}
-
-// Restore unpacks a backup as the data of this node, which must have none. The data begin a new cluster and a new era.
-// files has the bytes of the backup's files. If some are missing or damaged, the restore is complete, and the error names them.
-func Restore(c *config.Config, r io.Reader, files archive.Dir, log *slog.Logger, fatal func(error)) (info cluster.BackupInfo, err error) {
-	options := storage.Options{Logger: log, Fatal: fatal}
-	err = restoreData(c, options, func(o storage.Options) (restored archive.Report, err error) {
-		if info, err = backup.Unpack(r, files, o.Dir); err != nil {
-			return restored, fmt.Errorf("unpack the backup: %w", err)
+	defer closeBucket()
+	var restored archive.Report
+	unpack := func(b *backup.File, o storage.Options) (err error) {
+		if info, err = b.Unpack(ctx, o.Dir); err != nil {
+			return fmt.Errorf("unpack the backup: %w", err)
 		}
 		if _, err := storage.CheckBlocks(o); err != nil {
-			return restored, fmt.Errorf("cannot restore the store in this backup; use another backup: %w", err)
+			return fmt.Errorf("cannot restore the store in this backup; use another backup: %w", err)
 		}
-		restored, err = files.Restore(filesOfStore(storage.Options{Dir: o.Dir, Logger: log}), archive.Dir(c.FilesDir()))
-		if err != nil {
-			return restored, err
+		if err := b.CheckDir(filesOfStore(o)); err != nil {
+			return err
 		}
-		return restored, changeStore(o, func(s *storage.Store) error {
+		if restored, err = restoreUploadsOfFile(ctx, c, b.Uploads, o, bucket); err != nil {
+			return err
+		}
+		return changeStore(o, func(s *storage.Store) error {
 			return successor{isCopy: c.IsCopy}.beginWithEra(s, time.UnixMilli(info.Made), log)
 		})
+	}
+	options := storage.Options{Logger: cmp.Or(log, slog.Default()), Fatal: fatal}
+	err = restoreData(c, options, func(o storage.Options) (archive.Report, error) {
+		err := from.with(o.Dir+".backup", func(b *backup.File) error { return unpack(b, o) })
+		return restored, err
 	})
+	if err == nil && restored.InBucket > 0 {
+		err = fmt.Errorf("the backup does not contain %d files of a bucket; all else is restored, "+
+			"so set files.s3.url as in the original cluster before you start the node", restored.InBucket)
+	}
 	return info, err
+}
+
+// bucketOfRestore returns the bucket of files.s3, or nil without one.
+func bucketOfRestore(c *config.Config, dial outbound.Dial) (_ blob.Bucket, release func(), err error) {
+	bucket, err := filesBucket(c, dial, nil)
+	if bucket == nil {
+		return nil, func() {}, err
+	}
+	return bucket, bucket.Close, nil
 }
 
 // RestoreMoment is Restore for a moment of the continuous backup. dial may be nil.
 func RestoreMoment(
 	ctx context.Context, c *config.Config, plan *backup.Plan, dial outbound.Dial, log *slog.Logger, fatal func(error),
 ) (r Restored, err error) {
-	var bucket blob.Bucket
-	switch b, err := filesBucket(c, dial, nil); {
-	case err != nil:
+	bucket, closeBucket, err := bucketOfRestore(c, dial)
+	if err != nil {
 		return r, err
-	case b != nil:
-		defer b.Close()
-		bucket = b
 	}
+	defer closeBucket()
 	options := storage.Options{Logger: log, Fatal: fatal}
 	err = restoreData(c, options, func(o storage.Options) (restored archive.Report, err error) {
 		work := filepath.Join(c.Node.DataDir, progressDir)

@@ -21,3 +21,19 @@ func restoreUploads(
 	o.Logger.Info("copying the uploaded files", "dir", c.FilesDir(), "has_bucket", bucket != nil)
 	return archive.RestoreFrom(ctx, from, filesOfStore(o), archive.Dir(c.FilesDir()), bucket)
 }
+
+// restoreUploadsOfFile is restoreUploads for a backup that may have left out the bucket, as those of older releases do.
+// Those files keep their place, so that files.s3.url can still make them available. A copy never uses that bucket.
+func restoreUploadsOfFile(
+	ctx context.Context, c *config.Config, from archive.Source, o storage.Options, bucket blob.Bucket,
+) (archive.Report, error) {
+	if bucket == nil && !c.IsCopy {
+		switch leavesOut, err := archive.LeavesOutBucket(ctx, from, filesOfStore(o)); {
+		case err != nil:
+			return archive.Report{}, err
+		case leavesOut:
+			return archive.RestoreFrom(ctx, from, filesOfStore(o), archive.Dir(c.FilesDir()), nil)
+		}
+	}
+	return restoreUploads(ctx, c, from, o, bucket)
+}

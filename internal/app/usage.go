@@ -39,6 +39,19 @@ func (c *storeCounts) isFresh(applied uint64) bool {
 	return c.applied == applied || clock.Since(c.at) < max(countsAge, time.Duration(c.Scanned)*countsAgePerRecord)
 }
 
+// hasData reports whether a loss of the store would cost more than the first admin's login. c may be nil.
+func (c *storeCounts) hasData() bool {
+	return c != nil && (c.Rooms > 0 || c.Sessions > 0 || c.Users > 1)
+}
+
+// awaitsData reports whether the alert backup_old needs a scan to learn whether the cluster has data.
+func (a *App) awaitsData() bool {
+	c := a.usage.counts.Load()
+	applied, _ := a.store.Applied()
+	isWatched := a.limited.Load().Alerts.BackupAge > 0 && a.alerts.Report().LastBackup == 0
+	return isWatched && !c.hasData() && (c == nil || !c.isFresh(applied))
+}
+
 // watchStore measures the disk regularly, and scans the store when countStore asks for it.
 func (a *App) watchStore() {
 	u := &a.usage
@@ -48,6 +61,14 @@ func (a *App) watchStore() {
 		u.diskTotal.Store(total)
 		u.storeBytes.Store(a.store.DiskBytes())
 	}
+	scan := func() {
+		applied, _ := a.store.Applied()
+		if counts, err := a.store.Count(a.ctx); err == nil {
+			u.counts.Store(&storeCounts{counts, clock.Now(), applied})
+		} else if a.ctx.Err() == nil {
+			a.log.Warn("cannot count users, rooms and sessions", "err", err)
+		}
+	}
 	measure()
 	tick := time.NewTicker(seriesStep)
 	defer tick.Stop()
@@ -55,13 +76,11 @@ func (a *App) watchStore() {
 		select {
 		case <-tick.C:
 			measure()
-		case done := <-u.scans:
-			applied, _ := a.store.Applied()
-			if counts, err := a.store.Count(a.ctx); err == nil {
-				u.counts.Store(&storeCounts{counts, clock.Now(), applied})
-			} else if a.ctx.Err() == nil {
-				a.log.Warn("cannot count users, rooms and sessions", "err", err)
+			if a.awaitsData() {
+				scan()
 			}
+		case done := <-u.scans:
+			scan()
 			close(done)
 		case <-a.ctx.Done():
 			return

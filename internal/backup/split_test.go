@@ -27,7 +27,7 @@ func TestSplitBackupsShareIntactTables(t *testing.T) {
 		split := func(earlier ...archive.Dir) (archive.Dir, int64) {
 			manifest.Reset()
 			dir := archive.Dir(t.TempDir())
-			written, err := backup.WriteSplit(&manifest, bytes.NewReader(whole.Bytes()), dir, earlier)
+			written, err := backup.WriteSplit(&manifest, bytes.NewReader(whole.Bytes()), dir, earlier, backup.Keys{})
 			w.must(err)
 			return dir, written - int64(manifest.Len())
 		}
@@ -38,7 +38,10 @@ func TestSplitBackupsShareIntactTables(t *testing.T) {
 		tables, _ := filepath.Glob(backup.StoreDir(first) + "/*.sst")
 		table, err := os.ReadFile(tables[0])
 		w.must(errors.Join(err, os.WriteFile(tables[0], make([]byte, len(table)), 0o600)))
-		if _, err := backup.Check(&manifest, first); !errors.Is(err, backup.ErrDamaged) {
+		stored := io.NewSectionReader(bytes.NewReader(manifest.Bytes()), 0, int64(manifest.Len()))
+		file, err := backup.OpenFile(stored, first, backup.Keys{})
+		w.must(err)
+		if _, err := file.Check(); !errors.Is(err, backup.ErrDamaged) {
 			t.Errorf("a damaged table: %v", err)
 		}
 		second, written := split(first)
@@ -52,7 +55,8 @@ func TestSplitBackupsShareIntactTables(t *testing.T) {
 		adminOf(t, testcluster.Start(t, testcluster.Options{Dir: w.config.Node.DataDir})).expectTexts("GET /rooms/r/messages", "one")
 
 		whole.Truncate(whole.Len() - 1)
-		if _, err := backup.WriteSplit(io.Discard, &whole, archive.Dir(t.TempDir()), nil); !errors.Is(err, cluster.ErrBackup) {
+		_, err = backup.WriteSplit(io.Discard, &whole, archive.Dir(t.TempDir()), nil, backup.Keys{})
+		if !errors.Is(err, cluster.ErrBackup) {
 			t.Errorf("a truncated backup: %v", err)
 		}
 	})

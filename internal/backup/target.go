@@ -16,7 +16,7 @@
 //
 // writer.go starts the jobs of a leader, check.go reads their objects back, and state.go commits their progress.
 // catalog.go plans a restore, and resume.go continues an interrupted one.
-// split.go has the backups of `madang backup --keep`.
+// file.go reads the backups in files, file_keys.go encrypts them, and split.go has those of `madang backup --keep`.
 package backup
 
 import (

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"os"
@@ -33,6 +34,7 @@ type apiClient struct {
 	server, user, token, caFile string
 	passwordStdin               bool
 	refusesRedirects            bool
+	header                      http.Header // added to each request
 }
 
 func (c *apiClient) register(cmd *cobra.Command) {
@@ -137,6 +139,7 @@ func (c *apiClient) stream(ctx context.Context, method, path, token, contentType
 	if err != nil {
 		return nil, err
 	}
+	maps.Copy(req.Header, c.header)
 	req.Header.Set("Accept", "application/json, application/problem+json")
 	if content != nil {
 		req.Header.Set("Content-Type", contentType)

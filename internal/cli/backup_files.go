@@ -12,6 +12,7 @@ import (
 	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/files/archive"
 	"github.com/madang-chat/madang/internal/app"
+	"github.com/madang-chat/madang/internal/backup"
 	logcommand "github.com/madang-chat/madang/storage/command"
 )
 
@@ -25,8 +26,10 @@ func (f *filesFlag) register(cmd *cobra.Command) {
 func (f *filesFlag) of(backup string) archive.Dir { return archive.Dir(cmp.Or(f.dir, backup+".files")) }
 
 // backupFiles copies the files that a backup has records of, unless dir has them.
-func backupFiles(cmd *cobra.Command, c *apiClient, token, backup string, dir archive.Dir) (archive.Report, error) {
-	report, err := dir.Fill(app.FilesOfBackup(backup, dir), func(keys []logcommand.FileKey) (io.ReadCloser, error) {
+func backupFiles(
+	cmd *cobra.Command, c *apiClient, token string, records archive.Records, dir archive.BackupDir,
+) (archive.Report, error) {
+	report, err := dir.Fill(records, func(keys []logcommand.FileKey) (io.ReadCloser, error) {
 		files := make([]api.BackupFile, len(keys))
 		for i, k := range keys {
 			files[i] = api.BackupFile{Namespace: k.Room.NS, Room: k.Room.Room, ID: k.ID}
@@ -41,21 +44,40 @@ func backupFiles(cmd *cobra.Command, c *apiClient, token, backup string, dir arc
 		err = fmt.Errorf("%w: the node did not send all of them; read the node's log, or ask another node", err)
 	}
 	if err != nil {
-		return report, fmt.Errorf("copy the files to %s: %w; the next backup with this directory continues there", dir, err)
+		err = fmt.Errorf("copy the files to %s: %w; the next backup with this directory continues there", dir.Dir, err)
 	}
-	return report, nil
+	return report, err
 }
 
-// verifyBackup checks a backup and its files.
-func verifyBackup(out io.Writer, backup string, dir archive.Dir) error {
-	info, err := app.VerifyBackup(backup, dir, true)
+// verifyBackup checks a backup and its files. If the flags name no key, it tries that of the installed node.
+func verifyBackup(cmd *cobra.Command, f configFlags, name string, dir archive.Dir) error {
+	c, err := f.load()
 	if err != nil {
 		return err
 	}
-	report, err := dir.Check(app.FilesOfBackup(backup, dir))
+	keys, err := app.BackupKeys(c)
 	if err != nil {
 		return err
 	}
+	err = app.WithBackup(name, dir, keys, func(b *backup.File) error { return verifyOpenBackup(cmd, b) })
+	p := programOf(cmd.Context())
+	if errors.Is(err, backup.ErrKey) && !keys.Encrypts() && f.file == "" && p.hasInstalledConfig() {
+		f.file = p.installedConfig
+		return verifyBackup(cmd, f, name, dir)
+	}
+	return err
+}
+
+func verifyOpenBackup(cmd *cobra.Command, b *backup.File) error {
+	info, err := app.VerifyBackup(b, true)
+	if err != nil {
+		return err
+	}
+	report, err := archive.CheckSource(cmd.Context(), b.Uploads, b.Records)
+	if err != nil {
+		return err
+	}
+	out := cmd.OutOrStdout()
 	if _, err := fmt.Fprintf(out, "backup of node %s, up to entry %d\n%s", info.Node, info.Applied, &report); err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ const datedLayout = "madang-20060102T150405Z.backup"
 var datedName = regexp.MustCompile(`^(madang-\d{8}T\d{6}Z\.backup)(\.files|\.\d+\.part)?$`)
 
 // backupSeries adds a backup to a directory. If that succeeds, it deletes the oldest backups there until keep are left.
-func backupSeries(cmd *cobra.Command, c *apiClient, dir string, keep int) error {
+func backupSeries(cmd *cobra.Command, c *backupClient, dir string, keep int) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return fmt.Errorf("--keep needs a directory for the backups: %w", err)
@@ -47,9 +47,9 @@ func backupSeries(cmd *cobra.Command, c *apiClient, dir string, keep int) error 
 	file := filepath.Join(dir, name)
 	files := archive.Dir(file + ".files")
 	var written int64
-	split := func(w io.Writer, r io.Reader) (_ int64, err error) {
-		written, err = backup.WriteSplit(w, r, files, oldFiles)
-		return written, err
+	split := func(w io.Writer, d download) (err error) {
+		written, err = backup.WriteSplit(w, d, files, oldFiles, d.keys)
+		return err
 	}
 	if err := os.Mkdir(string(files), 0o700); err != nil {
 		return err

@@ -51,5 +51,5 @@ func TestBackupSeriesAndStdout(t *testing.T) {
 		t.Error("the backups do not share the uploaded file")
 	}
 	command(t, "", shell.ExitOK, "verify", left[2])
-	command(t, "", shell.ExitOK, "verify", dir+"/piped", "--files", older+".files")
+	command(t, "", shell.ExitOK, "verify", dir+"/piped")
 }

@@ -124,11 +124,15 @@ func (r *restoreFlags) restoreFile(cmd *cobra.Command, c *config.Config, name st
 	if info, err := file.Stat(); err == nil && info.IsDir() {
 		return fmt.Errorf("%s is a directory; name a backup in it, or add --at for a continuous backup", name)
 	}
+	from := app.BackupFile{Content: file, Files: r.files.of(name)}
+	if from.Keys, err = app.BackupKeys(c); err != nil {
+		return err
+	}
 	if err := actAsOwner(c.Node.DataDir); err != nil {
 		return err
 	}
 	log, _ := newLogger(c, cmd.ErrOrStderr())
-	info, err := app.Restore(r.configOf(c), file, r.files.of(name), log.Logger, exitOnDiskFault)
+	info, err := app.RestoreFile(cmd.Context(), r.configOf(c), from, dialOf(cmd.Context()), log.Logger, exitOnDiskFault)
 	log.Close()
 	if err != nil {
 		return err

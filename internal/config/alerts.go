@@ -47,8 +47,10 @@ func alertKeys() []*Key {
 			Doc: "URL that gets a POST each minute while the node knows a leader, so that another service notices silence. Empty = off.",
 		},
 		{
-			Name: "alerts.backup_age", Default: "0", Reload: true, field: func(c *Config) any { return &c.Alerts.BackupAge },
-			Doc: "Alert when the newest backup of the cluster is older, such as `26h` for daily backups. 0 = off.",
+			Name: "alerts.backup_age", Default: "26h", Dev: new("0"), Reload: true,
+			field: func(c *Config) any { return &c.Alerts.BackupAge },
+			Doc: "Alert when the newest backup of the cluster is older, or when a cluster with data has run " +
+				"this long without any. 0 = off.",
 		},
 	}
 }

@@ -10,8 +10,14 @@ type Backup struct {
 	S3
 	Retention time.Duration
 	Interval  time.Duration
-	KeyFile   string
+	KeyFile   string // see HasKey
 }
+
+// noKey is the value of backup.key_file with which an operator chooses an unencrypted continuous backup.
+const noKey = "none"
+
+// HasKey reports whether KeyFile names a file.
+func (b *Backup) HasKey() bool { return b.KeyFile != "" && b.KeyFile != noKey }
 
 // IsBucket reports whether URL names a server, and not a directory.
 func (b *Backup) IsBucket() bool { return strings.Contains(b.URL, "://") }
@@ -33,8 +39,8 @@ func backupKeys() []*Key {
 		},
 		{
 			Name: "backup.key_file", field: func(c *Config) any { return &c.Backup.KeyFile },
-			Doc: "Encrypt the continuous backup with the age key in this file; `madang backup --new-key FILE` makes one. " +
-				"All voters and each restore need it.",
+			Doc: "Encrypt every backup with the age key in this file; `madang backup --new-key FILE` makes one. " +
+				"All nodes and each restore need it. backup.url requires a key, or `none` for an unencrypted backup.",
 		},
 		{
 			Name: "backup.region", field: func(c *Config) any { return &c.Backup.Region },
@@ -52,6 +58,10 @@ func backupKeys() []*Key {
 }
 
 func (v *validator) backup() {
+	if v.c.Backup.URL != "" && v.c.Backup.KeyFile == "" && !v.c.Dev {
+		v.fail("backup.key_file", "is required with backup.url, because a backup contains all messages and the "+
+			"cluster's secrets; create a key with `madang backup --new-key FILE`, or set it to none")
+	}
 	if interval := v.c.Backup.Interval; interval < time.Second || interval > 30*time.Second {
 		v.fail("backup.interval", "must be between 1s and 30s")
 	}

@@ -10,13 +10,21 @@ func (k *Key) namesInput() bool {
 	return strings.HasSuffix(k.Name, "_file") && k.Name != "node.pid_file"
 }
 
+// inputFile returns the path of the file that the key names in c, or "".
+func (k *Key) inputFile(c *Config) string {
+	if !k.namesInput() || (k.Name == "backup.key_file" && !c.Backup.HasKey()) {
+		return ""
+	}
+	return k.Value(c)
+}
+
 // InputFiles returns the paths of all files that c names for reading, by key. That includes the elements of lists.
 func (c *Config) InputFiles() map[string]string {
 	paths := map[string]string{}
 	add := func(prefix string, keys []*Key, from *Config) {
 		for _, k := range keys {
-			if k.namesInput() && k.Value(from) != "" {
-				paths[prefix+k.Name] = k.Value(from)
+			if path := k.inputFile(from); path != "" {
+				paths[prefix+k.Name] = path
 			}
 		}
 	}

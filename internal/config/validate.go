@@ -324,10 +324,7 @@ func (v *validator) limits() {
 func (c *Config) CheckFiles() error {
 	v := validator{c: c}
 	for _, k := range table {
-		if !k.namesInput() {
-			continue
-		}
-		path := k.Value(c)
+		path := k.inputFile(c)
 		if path == "" {
 			continue
 		}

@@ -3,7 +3,6 @@
 package upgrade_test
 
 import (
-	"maps"
 	"net/http"
 	"os"
 	"os/exec"
@@ -23,6 +22,7 @@ import (
 
 // mustDo contains the steps of the changelog that concern the files of init: by key, the text before and after.
 var mustDo = map[string][2]string{
+	"backup.key_file":        {"  # key_file: ", "  key_file: "},
 	"auth.backend_only":      {"backend_only: [chat]", `backend_only: ["*"]`},
 	"webhooks[0].namespaces": {"    events: [user.unread]\n", "    events: [user.unread]\n    namespaces: [chat]\n"},
 }
@@ -43,11 +43,14 @@ func TestFilesOfInit(t *testing.T) {
 	}{
 		"plain": {"", nil},
 		"proxy": {"--domain localhost --proxy nginx", nil},
-		"app":   {app, []string{"auth.backend_only"}},
-		"live":  {app + " --live", []string{"auth.backend_only"}},
+		// init has always written a key. The step concerns an operator who has taken it out.
+		"backup":       {"--backup " + t.TempDir(), nil},
+		"plain backup": {"--backup " + t.TempDir(), []string{"backup.key_file"}},
+		"app":          {app, []string{"auth.backend_only"}},
+		"live":         {app + " --live", []string{"auth.backend_only"}},
 		"all": {
 			app + " --live --domain localhost --proxy haproxy --webhook http://" + porttest.Free(t),
-			slices.Sorted(maps.Keys(mustDo)),
+			[]string{"auth.backend_only", "webhooks[0].namespaces"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -57,6 +60,9 @@ func TestFilesOfInit(t *testing.T) {
 			login := firstAdmin.FindStringSubmatch(printed)
 			if code != 0 || login == nil {
 				t.Fatalf("init exits with %d:\n%s", code, printed)
+			}
+			if slices.Contains(tt.steps, "backup.key_file") {
+				replaceIn(t, file, `  key_file: "`+dir+`/backup.age"`, `  # key_file: "`+dir+`/backup.age"`)
 			}
 			// The test's node has free ports on loopback, without TLS.
 			flags := []string{
@@ -117,19 +123,22 @@ func followCheck(t *testing.T, binary, file string, steps []string) {
 	if !slices.Equal(named, steps) || (code == 0) != (len(steps) == 0) {
 		t.Fatalf("config --check exits with %d, and must name %q:\n%s", code, steps, printed)
 	}
-	content, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	text := string(content)
 	for _, key := range steps {
-		text = strings.Replace(text, mustDo[key][0], mustDo[key][1], 1)
-	}
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
+		replaceIn(t, file, mustDo[key][0], mustDo[key][1])
 	}
 	if printed, code := runMadang(t, binary, "config", "--check", "--config", file); code != 0 || printed != "" {
 		t.Fatalf("after the steps, config --check exits with %d:\n%s", code, printed)
+	}
+}
+
+func replaceIn(t *testing.T, file, before, after string) {
+	t.Helper()
+	content, err := os.ReadFile(file)
+	if err == nil {
+		err = os.WriteFile(file, []byte(strings.Replace(string(content), before, after, 1)), 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 

@@ -139,7 +139,7 @@ func (s scene) writeConfig() string {
 		},
 		"rooms":  object{"auto_create": "off"},
 		"limits": object{"message": messageLimit, "disk_reserve": 0},
-		"backup": object{"url": s.backupDir},
+		"backup": object{"url": s.backupDir, "key_file": "none"},
 		"hooks": object{"before_send": object{
 			"url": s.outside.url + "/check", "secret_file": secret, "allow_private": true, "rooms": roomNames[:1],
 		}},
