@@ -1,10 +1,7 @@
 package app
 
 import (
-	"context"
 	"fmt"
-	"log/slog"
-	"net"
 	"path/filepath"
 
 	"github.com/madang-chat/madang/internal/config"
@@ -37,37 +34,4 @@ func (a *App) checkCopy() error {
 		return fmt.Errorf("the data are a copy, but %s is missing; create that file, or restore again", copyMark(a.cfg))
 	}
 	return nil
-}
-
-// copyWebBind is the address of a copy whose web listener cannot have its configured one.
-const copyWebBind = "127.0.0.1:9080"
-
-// ProbeCopyPorts finds the listeners that a copy cannot bind, because production has their port or their address.
-// The returned function takes them out of a configuration, also at a reload. An address from --set always stays.
-func ProbeCopyPorts(ctx context.Context, c *config.Config, log *slog.Logger) func(*config.Config) *config.Config {
-	probe := func(bind string) error {
-		l, err := new(net.ListenConfig).Listen(ctx, "tcp", bind)
-		if err != nil {
-			return err
-		}
-		return l.Close()
-	}
-	binds := map[string]string{}
-	for _, name := range c.Opened() {
-		key := "listeners." + name + ".bind"
-		err := probe(config.Lookup(key).Value(c))
-		switch {
-		case err == nil, c.Source(key).Layer == config.Flag:
-		case name == "web":
-			binds[name] = copyWebBind
-			if probe(copyWebBind) != nil {
-				binds[name] = "127.0.0.1:0"
-			}
-			log.Warn("the copy cannot bind its web listener, and serves on loopback without TLS", "key", key, "err", err)
-		default:
-			binds[name] = ""
-			log.Warn("the copy cannot bind a listener, and runs without it", "key", key, "err", err)
-		}
-	}
-	return func(c *config.Config) *config.Config { return c.WithCopyListeners(binds) }
 }

@@ -102,7 +102,12 @@ func (a *App) openWeb(o *Options) error {
 		return nil
 	}
 	log := a.log.With("component", "transport")
-	l, err := transport.Listen(a.listenerConfig("web", &c.Listeners.Web.Listener), log)
+	lc := a.listenerConfig("web", &c.Listeners.Web.Listener)
+	l, err := transport.Listen(lc, log)
+	if err != nil && c.IsCopy && c.Source("listeners.web.bind").Layer != config.Flag { // as beside another drill
+		lc.Bind = config.AnyLoopbackPort
+		l, err = transport.Listen(lc, log)
+	}
 	if err != nil {
 		return err
 	}

@@ -46,10 +46,6 @@ func (p Program) newServeCommand() *cobra.Command {
 				if err := app.Check(c); err != nil {
 					return err
 				}
-				if c.IsCopy {
-					f.fitCopy = app.ProbeCopyPorts(cmd.Context(), c, log)
-					c = f.fitCopy(c)
-				}
 				return p.serve(cmd.Context(), &f, c, cmd.OutOrStdout(), log, level)
 			})
 		},
@@ -152,9 +148,6 @@ func reload(f *configFlags, a *app.App, level *slog.LevelVar) {
 		c, err := f.loadValid()
 		if err == nil {
 			setLevel(level, c)
-		}
-		if err == nil && f.fitCopy != nil {
-			c = f.fitCopy(c)
 		}
 		return c, err
 	})

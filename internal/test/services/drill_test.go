@@ -99,7 +99,7 @@ func (d *drill) startReceivers() {
 }
 
 // envArgs returns the arguments with which env runs a script.
-func (d *drill) envArgs(script string, env ...string) []string {
+func (d *drill) envArgs(script string) (env []string) {
 	for name, value := range d.vars {
 		env = append(env, name+"="+value)
 	}
@@ -114,8 +114,9 @@ func (d *drill) shell(script string) string {
 // serve starts a node with its own ports for clients, as it has them on its own machine.
 func (d *drill) serve(command string) (web, ops string) {
 	web, ops = porttest.Free(d.t), porttest.Free(d.t)
-	startServer(d.t, func() bool { return true }, "env", d.envArgs("exec "+command, "MADANG_LISTENERS__WEB__BIND="+web,
-		"MADANG_LISTENERS__OPS__BIND="+ops, "MADANG_LISTENERS__MQTT__BIND="+porttest.Free(d.t))...)
+	command += fmt.Sprintf(" --set listeners.web.bind=%s --set listeners.ops.bind=%s --set listeners.mqtt.bind=%s",
+		web, ops, porttest.Free(d.t))
+	startServer(d.t, func() bool { return true }, "env", d.envArgs("exec "+command)...)
 	return web, ops
 }
 
