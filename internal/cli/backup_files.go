@@ -61,8 +61,8 @@ func verifyBackup(cmd *cobra.Command, f configFlags, name string, dir archive.Di
 	}
 	err = app.WithBackup(name, dir, keys, func(b *backup.File) error { return verifyOpenBackup(cmd, b) })
 	p := programOf(cmd.Context())
-	if errors.Is(err, backup.ErrKey) && !keys.Encrypts() && f.file == "" && p.hasInstalledConfig() {
-		f.file = p.installedConfig
+	if errors.Is(err, backup.ErrKey) && !keys.Encrypts() && len(f.files) == 0 && p.hasInstalledConfig() {
+		f.files = []string{p.installedConfig}
 		return verifyBackup(cmd, f, name, dir)
 	}
 	return err

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -18,19 +19,17 @@ import (
 
 // configFlags are the flags of every command that reads a configuration.
 type configFlags struct {
-	file    string
+	files   []string
 	dev     bool
 	set     []string
 	dataDir string
 	pidFile string
 
 	hooks []any // of the program; a login hook counts as authentication
-
-	fitCopy func(*config.Config) *config.Config // It is set while a copy runs; see app.ProbeCopyPorts.
 }
 
 func (f *configFlags) register(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.file, "config", "", "configuration `file` (YAML)")
+	cmd.Flags().StringArrayVar(&f.files, "config", nil, "configuration `file` (YAML); a second one overrides the first")
 	cmd.Flags().BoolVar(&f.dev, "dev", false, "defaults for development: accept any login, only from this machine")
 	cmd.Flags().StringArrayVar(&f.set, "set", nil, "set one `key=value`; can be repeated")
 }
@@ -46,7 +45,7 @@ func (f *configFlags) registerServe(cmd *cobra.Command) {
 func (f *configFlags) load() (*config.Config, error) { return loadWithHooks(f.options(), f.hooks) }
 
 func (f *configFlags) options() config.Options {
-	o := config.Options{File: f.file, Env: os.Environ(), Dev: f.dev, Set: f.set}
+	o := config.Options{More: f.files, Env: os.Environ(), Dev: f.dev, Set: f.set}
 	if f.dataDir != "" {
 		o.Flags = append(o.Flags, config.Option{Flag: "--data-dir", Key: "node.data_dir", Value: f.dataDir})
 	}
@@ -135,21 +134,21 @@ func (p Program) newConfigCommand() *cobra.Command {
 func (p Program) checkConfig(cmd *cobra.Command, f configFlags) error {
 	c, err := f.load()
 	if err == nil && cmd.Flags().NFlag() == 1 && !hasKeysFromEnv(c) && p.hasInstalledConfig() {
-		f.file = p.installedConfig
+		f.files = []string{p.installedConfig}
 		c, err = f.load()
 	}
 	if err != nil {
 		return err
 	}
 	faults := cmp.Or(app.Check(c), writeWarnings(cmd.ErrOrStderr(), c))
-	if err := cmp.Or(checkAsOwner(cmd.ErrOrStderr(), c, f.file, faults), faults); err != nil {
+	if err := cmp.Or(checkAsOwner(cmd.ErrOrStderr(), c, f.files, faults), faults); err != nil {
 		return err
 	}
 	if out, isFile := cmd.OutOrStdout().(*os.File); !isFile || !shell.IsTerminal(out) {
 		return nil // cron mails any output, and scripts take it for a fault
 	}
-	result := f.file + " is valid"
-	if f.file == "" {
+	result := strings.Join(f.files, " with ") + " is valid"
+	if len(f.files) == 0 {
 		result = "the defaults, flags and variables are valid; no file was read, since --config names none"
 	}
 	_, err = fmt.Fprintln(cmd.OutOrStdout(), result)
@@ -163,7 +162,7 @@ func hasKeysFromEnv(c *config.Config) bool {
 // checkAsOwner repeats root's check as the owner of the data directory, since root can read files that the node cannot.
 // An unreadable configuration is only a warning, because it may be a draft in root's own directory.
 // It returns no error if the owner finds only the faults ofRoot.
-func checkAsOwner(warnings io.Writer, c *config.Config, file string, ofRoot error) error {
+func checkAsOwner(warnings io.Writer, c *config.Config, files []string, ofRoot error) error {
 	if dir, _ := os.Stat(c.Node.DataDir); dir == nil || os.Geteuid() != 0 {
 		return nil
 	}
@@ -172,8 +171,10 @@ func checkAsOwner(warnings io.Writer, c *config.Config, file string, ofRoot erro
 	}
 	remedy := fmt.Sprintf("the node runs as user %d, who owns %s; give its files the group %d and mode 0640",
 		os.Geteuid(), c.Node.DataDir, os.Getegid())
-	if _, err := os.ReadFile(file); os.IsPermission(err) {
-		fmt.Fprintf(warnings, "madang: warning: %v: %s\n", err, remedy)
+	for _, file := range files {
+		if _, err := os.ReadFile(file); os.IsPermission(err) {
+			fmt.Fprintf(warnings, "madang: warning: %v: %s\n", err, remedy)
+		}
 	}
 	if err := app.Check(c); err != nil && (ofRoot == nil || err.Error() != ofRoot.Error()) {
 		return fmt.Errorf("%w\n%s", err, remedy)

@@ -73,7 +73,7 @@ func (f *userFile) open(create bool) (*auth.UsersFile, string, error) {
 // root creates it.
 func (f *userFile) create(path string) *auth.UsersFile {
 	u := auth.NewUsersFile(path)
-	if f.file == "" {
+	if len(f.files) == 0 {
 		return u
 	}
 	if c, err := f.load(); err == nil {
@@ -133,7 +133,7 @@ func (f *userFile) setPassword(cmd *cobra.Command, u *auth.UsersFile, name strin
 func (f *userFile) checkLength(cmd *cobra.Command, password []byte) error {
 	in, isFile := cmd.InOrStdin().(*os.File)
 	isTyped := isFile && shell.IsTerminal(in)
-	if !isTyped && f.path != "" && f.file == "" && len(f.set) == 0 {
+	if !isTyped && f.path != "" && len(f.files) == 0 && len(f.set) == 0 {
 		return nil
 	}
 	c, err := f.load()

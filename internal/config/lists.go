@@ -25,6 +25,7 @@ func (r *yamlReader) elements(form listForm, n *yaml.Node, add func(c *Config, l
 	if isNull(n) {
 		return
 	}
+	r.lists = append(r.lists, form.key)
 	if n.Kind != yaml.SequenceNode {
 		r.fail(n.Line, form.key, "must be a list; each element begins with `- %s:`", form.table[0].Name)
 		return

@@ -14,6 +14,7 @@ import (
 // Options contains the sources of a configuration.
 type Options struct {
 	File  string   // path of the YAML file, "" = none
+	More  []string // further files, each of which overrides those before it
 	Env   []string // environment in the form of os.Environ
 	Dev   bool     // --dev
 	Flags []Option // flags for single keys, such as --data-dir
@@ -59,20 +60,21 @@ func LoadPartly(o Options) (*Config, error) {
 	var all []assignment
 	var errs []error
 	isParsed := true
-	if o.File != "" {
-		data, err := os.ReadFile(o.File)
+	for _, name := range append([]string{o.File}, o.More...) {
+		if name == "" {
+			continue
+		}
+		data, err := os.ReadFile(name)
 		if err != nil {
-			return nil, &Error{Source: Source{Layer: File, Name: o.File}, Msg: reason(err)}
+			return nil, &Error{Source: Source{Layer: File, Name: name}, Msg: reason(err)}
 		}
 		if data, err = textfile.UTF8(data); err != nil {
-			return nil, &Error{Source: Source{Layer: File, Name: o.File}, Msg: err.Error()}
+			return nil, &Error{Source: Source{Layer: File, Name: name}, Msg: err.Error()}
 		}
-		r := readYAML(o.File, data)
-		all, errs, c.Webhooks, c.hookLines = r.found, r.errs, r.hooks, r.hookLines
-		c.setProviders(o.File, r.providers)
-		c.setDesks(o.File, r.support, r.deskLines)
-		c.misread, isParsed = r.misread(), r.isParsed
-		c.sources[webhooksKey] = Source{Layer: File, Name: o.File}
+		r := readYAML(name, data)
+		all, errs = append(all, r.found...), append(errs, r.errs...)
+		c.setLists(r)
+		c.misread, isParsed = append(c.misread, r.misread()...), isParsed && r.isParsed
 	}
 	env, envErrs := readEnv(o.Env)
 	flags, flagErrs := readFlags(o)
@@ -91,6 +93,23 @@ func LoadPartly(o Options) (*Config, error) {
 	c.inheritLimits()
 	c.applyACME()
 	return c, errors.Join(err, c.fill())
+}
+
+// setLists replaces the lists of mappings that a file sets, and keeps the others.
+func (c *Config) setLists(r *yamlReader) {
+	if slices.Contains(r.lists, webhooksKey) {
+		c.Webhooks, c.hookLines = r.hooks, r.hookLines
+		c.sources[webhooksKey] = Source{Layer: File, Name: r.name}
+	}
+	if slices.Contains(r.lists, providersKey) {
+		c.setProviders(r.name, r.providers)
+	}
+	if slices.Contains(r.lists, supportKey) {
+		if c.Source(DeskKey(0, "namespace")).Layer == File { // the desk of --dev stays
+			c.Support = nil
+		}
+		c.setDesks(r.name, r.support, r.deskLines)
+	}
 }
 
 // Source returns the source of the key's value.

@@ -17,7 +17,8 @@ This page has a section for each key. A value comes from the first of these that
 1. a flag: ` + "`--set key=value`" + `, which can be repeated, or a short form such as ` + "`--data-dir`" + `
 2. the environment: ` + "`MADANG_LISTENERS__MQTT__BIND`" + ` for ` + "`listeners.mqtt.bind`" + `.
    An empty variable counts as not set
-3. the file given with ` + "`--config`" + `
+3. the file given with ` + "`--config`" + `. If you repeat the flag, a later file overrides an earlier one key by key,
+   and replaces a list as a whole
 4. the defaults of ` + "`--dev`" + `, if it is given
 5. the default
 

@@ -79,6 +79,7 @@ type yamlReader struct {
 
 	isParsed bool // the file is YAML, although single keys may be wrong
 
+	lists     []string // keys of the lists of mappings that the file sets
 	hooks     []Webhook
 	hookLines []int
 	providers []PushProvider
