@@ -112,8 +112,8 @@ func firstFailure(file *storage.File, f func(Part) error) (failed Part, firstErr
 	return failed, firstErr
 }
 
-// CheckCopies compares the hashes in the files.dir of a node with the records. Any node may lack a file that no message
-// has yet. A node with other voters may lack any file.
+// CheckCopies compares the hashes in the files.dir of a node with the records. A file that no message has yet may be
+// missing, and on a node with other voters any file.
 func (d Dir) CheckCopies(records Records, hasOtherVoters bool) (r Report, err error) {
 	err = records(func(file storage.File) error {
 		if file.InBucket {
@@ -134,7 +134,7 @@ func (d Dir) CheckCopies(records Records, hasOtherVoters bool) (r Report, err er
 // Fetch returns the output of Node.WriteFiles.
 type Fetch func(keys []command.FileKey) (io.ReadCloser, error)
 
-// Fill fetches the files of records that the directory lacks, also those that the cluster keeps in a bucket.
+// Fill fetches the files of records that are missing from the directory, also those in a bucket.
 func (d BackupDir) Fill(records Records, fetch Fetch) (r Report, err error) {
 	var lacking []*storage.File
 	flush := func() error {

@@ -64,7 +64,8 @@ func (n *Node) writeFile(ctx context.Context, out *tar.Writer, k command.FileKey
 				return err
 			}
 		}
-		if _, found, err = n.HasFile(k); found { // it may have been dropped meanwhile
+		_, found, err = n.HasFile(k) // it may have been dropped meanwhile
+		if found {
 			return r.note(appendix{}, failed, fault)
 		}
 	}

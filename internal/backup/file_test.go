@@ -199,7 +199,7 @@ func TestClientReadsBackOnlyWhatItKnows(t *testing.T) {
 	}
 }
 
-// A backup with --skip-files has the form of older releases, which left out the bucket.
+// Older releases left out the bucket, as --skip-files does.
 func TestBackupWithoutTheBucketRestoresButIsNotOK(t *testing.T) {
 	sim.Always(t, func(t *testing.T) {
 		o := newOffice(t, false)
@@ -245,5 +245,31 @@ func TestIncompleteBackupFailsAndOpensAnAlert(t *testing.T) {
 		expectAlert(false)
 		sim.Sleep(t, time.Minute)
 		expectAlert(true)
+	})
+}
+
+// FuzzOpenFile checks that no bytes crash a reader of keys or backups, and that none pass for an encrypted backup.
+func FuzzOpenFile(f *testing.F) {
+	key, err := backup.NewKey()
+	if err != nil {
+		f.Fatal(err)
+	}
+	for _, seed := range []string{
+		key, "madangk1 age1\n", "madangb1\x00\x00\x00\x01x", "madangc1", "madangc2\nage-encryption.org/v1\n",
+	} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		keys, _ := backup.ParseKeys(data)
+		_, _, _, _ = backup.ReadAnnounced(bytes.NewReader(data))
+		_, _ = backup.CheckStream(bytes.NewReader(data))
+		file, err := backup.OpenFile(io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data))), "", keys)
+		if err != nil {
+			return
+		}
+		defer file.Close()
+		if bytes.HasPrefix(data, []byte("madangc2")) {
+			t.Error("an encrypted backup opens without its key")
+		}
 	})
 }
