@@ -5,6 +5,8 @@ import (
 	"errors"
 	"io"
 	"os"
+
+	"github.com/madang-chat/madang/storage"
 )
 
 // Cipher encrypts the files of a backup. A secret is known only to somebody who has the content or its record, and lets
@@ -68,4 +70,17 @@ func (d BackupDir) writePart(p Part, fill func(io.Writer) error) error {
 		}
 		return w.Close()
 	})
+}
+
+// MissingBytes returns the size of the files that Fill would fetch.
+func (d BackupDir) MissingBytes(records Records) (n int64, err error) {
+	err = records(func(file storage.File) error {
+		for _, p := range Parts(&file) {
+			if !d.has(p) {
+				n += p.Size
+			}
+		}
+		return nil
+	})
+	return n, err
 }

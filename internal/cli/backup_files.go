@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"path/filepath"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/spf13/cobra"
 
 	"github.com/madang-chat/madang/api"
@@ -29,6 +31,9 @@ func (f *filesFlag) of(backup string) archive.Dir { return archive.Dir(cmp.Or(f.
 func backupFiles(
 	cmd *cobra.Command, c *apiClient, token string, records archive.Records, dir archive.BackupDir,
 ) (archive.Report, error) {
+	if err := checkSpace(dir, records, vfs.Default); err != nil {
+		return archive.Report{}, err
+	}
 	report, err := dir.Fill(records, func(keys []logcommand.FileKey) (io.ReadCloser, error) {
 		files := make([]api.BackupFile, len(keys))
 		for i, k := range keys {
@@ -47,6 +52,27 @@ func backupFiles(
 		err = fmt.Errorf("copy the files to %s: %w; the next backup with this directory continues there", dir.Dir, err)
 	}
 	return report, err
+}
+
+// spareBytes stays free after a backup, or as much as the backup needs if that is less.
+const spareBytes = 4 << 30
+
+// checkSpace refuses files that would fill the disk. A bucket can be far larger than the disk, and a node that shares
+// the disk would then refuse messages.
+func checkSpace(dir archive.BackupDir, records archive.Records, fs vfs.FS) error {
+	needed, err := dir.MissingBytes(records)
+	if err != nil {
+		return err
+	}
+	usage, err := fs.GetDiskUsage(string(dir.Dir))
+	if err != nil { // the directory may be new
+		usage, err = fs.GetDiskUsage(filepath.Dir(string(dir.Dir)))
+	}
+	if err == nil && uint64(needed+min(needed, spareBytes)) > usage.AvailBytes {
+		return fmt.Errorf("the uploaded files need %d MiB more, and would fill the disk of %s, which has %d MiB free; "+
+			"write the backup to a larger disk, or add --skip-files", needed>>20, dir.Dir, usage.AvailBytes>>20)
+	}
+	return nil
 }
 
 // verifyBackup checks a backup and its files. If the flags name no key, it tries that of the installed node.
