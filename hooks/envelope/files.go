@@ -25,7 +25,8 @@ func fileIDs(v []byte) (ids []string, ok bool) {
 	}
 }
 
-// listsFiles reports whether a JSON value is a list of at least one id. Payloads with any other value under "files" are content.
+// listsFiles reports whether a JSON value is a list of at least one id.
+// With any other value, "files" is no key of an envelope.
 func listsFiles(v []byte) bool {
 	ids, ok := fileIDs(v)
 	return ok && len(ids) > 0

@@ -28,7 +28,7 @@ const (
 	keyData
 	keyType   // HTTP only
 	keyFiles  // see Options.Files
-	keySilent // over MQTT only beside a cid, since an object without one can be content
+	keySilent // over MQTT only beside a cid
 	keyCount
 )
 
@@ -85,11 +85,46 @@ type object struct {
 	values  [keyCount][]byte // nil = the key is absent
 	twice   string           // a known key that is there more than once
 	unknown []byte           // first unknown key, with quotes
+	named   int              // number of members whose name is a key in any spelling, except type
+	hasData bool             // one of them is data
 }
 
 func (o *object) has(k key) bool { return o.values[k] != nil }
 
 func (o *object) isEnvelope() bool { return (o.has(keyData) || o.has(keyFiles)) && o.unknown == nil }
+
+// noteName counts a member whose name is a key of an envelope in any spelling.
+func (o *object) noteName(name []byte) {
+	i := slices.IndexFunc(keyNames[:], func(known string) bool { return sameLetters(name, known) })
+	if i >= 0 && key(i) != keyType {
+		o.named++
+		o.hasData = o.hasData || key(i) == keyData
+	}
+}
+
+// resemblesEnvelope reports whether the object has data or uploads beside another key of an envelope. As content it
+// would be acknowledged, although that key has no effect. Apps commonly use {type, data} as content.
+func (o *object) resemblesEnvelope() bool { return (o.hasData || o.has(keyFiles)) && o.named > 1 }
+
+// refusal explains why b, the JSON of the object, is no envelope of MQTT.
+func (o *object) refusal(b []byte, depth int) *problem.Problem {
+	if p := refuseSpelling(b, depth, keyNames[:]); p != nil {
+		return p
+	}
+	var fault string
+	switch unquote(o.unknown) {
+	case "files":
+		fault = `has the key "files" only with ids of uploads, and if files.enabled is set`
+	case "silent":
+		fault = `has the key "silent" only beside a cid`
+	case "type":
+		fault = `has no key "type", because the topic names the type, as in .../send/note`
+	default:
+		fault = "has no key " + shortKey(o.unknown) +
+			"; it takes cid, target, reply_to, thread, mentions, ttl, collapse_key, if_ver, meta, silent, files and data"
+	}
+	return problem.New(problem.BadPayload, "An envelope %s. To send the object as content, put it into data.", fault)
+}
 
 // optional returns the value of an optional key. null counts as absent, because many libraries write it for missing
 // values.
@@ -114,10 +149,12 @@ func readObject(b []byte, opt Options, isStrict bool) (object, verdict) {
 			}
 			return o, checkSyntax(b, v)
 		}
-		k, known := keyOf(string(name[1 : len(name)-1]))
-		if !known && bytes.IndexByte(name, '\\') >= 0 {
-			k, known = keyOf(unquote(name))
+		letters := name[1 : len(name)-1]
+		if bytes.IndexByte(name, '\\') >= 0 {
+			letters = []byte(unquote(name))
 		}
+		o.noteName(letters)
+		k, known := keyOf(string(letters))
 		switch {
 		case !known, !isStrict && (k == keyType || k == keyFiles && !(opt.Files && listsFiles(value))):
 			if o.unknown == nil {

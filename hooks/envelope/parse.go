@@ -19,7 +19,7 @@ type Options struct {
 	Will          bool   // it may be published later, so it uses no quota now
 	MaxDepth      int    // maximal nesting of objects and arrays; 0 = the constant MaxDepth
 
-	// Files makes "files" a key of the envelope if it lists ids. Without it, or with another value, the payload is content.
+	// Files makes "files" a key of the envelope if it lists ids.
 	Files bool
 }
 
@@ -34,8 +34,8 @@ func (o Options) depth() int {
 //
 //   - not_found: an invalid type
 //   - forbidden: type system
-//   - bad_payload: an envelope with an invalid value or a duplicate key; an object with data and a misspelled key of an
-//     envelope, or with data, cid and an unknown key; JSON that is nested too deep, or has a number that is too large;
+//   - bad_payload: an envelope with an invalid value or a duplicate key; an object that is no envelope but has data and
+//     another key of one, in any spelling; JSON that is nested too deep, or has a number that is too large;
 //     an invalid or contradictory cid; an edit, delete or reaction without a target or with files; a will with files
 //
 // All other payloads are accepted.
@@ -88,20 +88,8 @@ func (m *Message) read(payload []byte, opt Options) *problem.Problem {
 				return v.refusal(depth)
 			case o.isEnvelope():
 				return m.open(&o)
-			case o.has(keyData):
-				if p := refuseSpelling(body, depth, keyNames[:keyType]); p != nil {
-					return p
-				}
-				if !o.has(keyCID) {
-					m.Data = body
-					return nil
-				}
-				if string(o.unknown) == `"files"` {
-					return problem.New(problem.BadPayload, `An envelope has the key "files" only with ids of uploads, and if files.enabled is set.`)
-				}
-				return problem.New(problem.BadPayload,
-					"An envelope has no key %s; it takes cid, target, reply_to, thread, mentions, ttl, collapse_key, if_ver, "+
-						"meta, silent and data.", shortKey(o.unknown))
+			case o.resemblesEnvelope():
+				return o.refusal(body, depth)
 			default:
 				m.Data = body
 				return nil

@@ -224,6 +224,33 @@ func TestParseRefuses(t *testing.T) {
 	}
 }
 
+// An object with data and another key of an envelope is understood or refused, but never stored as content.
+func TestAlmostAnEnvelopeIsRefused(t *testing.T) {
+	for k, name := range keyNames {
+		if key(k) == keyData || key(k) == keyType {
+			continue
+		}
+		capital := strings.ToUpper(name[:1]) + name[1:]
+		for _, keys := range [][]string{
+			{"type", "data", name}, {"data", name, "other"}, {"Data", capital}, {"DATA", name}, {"data", capital},
+			{`D\u0061ta`, strings.ReplaceAll(name, "_", "")},
+		} {
+			payload := `{"` + strings.Join(keys, `":1,"`) + `":1}`
+			if _, p := Parse("note", []byte(payload), Options{Files: true}); p == nil || p.Code != problem.BadPayload {
+				t.Errorf("%s: %v, want bad_payload", payload, p)
+			}
+		}
+	}
+	if _, p := Parse("", []byte(`{"data":1,"silent":true}`), Options{}); p == nil || !strings.Contains(p.Detail, "cid") {
+		t.Errorf("silent without a cid: %v", p)
+	}
+	for _, payload := range []string{`{"type":"a","data":1}`, `{"Type":"a","Data":1,"id":2}`, `{"ttl":1,"cid":"a"}`} {
+		if m, p := Parse("note", []byte(payload), Options{}); p != nil || string(m.Data) != payload {
+			t.Errorf("%s is stored as %s, %v", payload, m.Data, p)
+		}
+	}
+}
+
 func TestMentionsLimit(t *testing.T) {
 	users := make([]string, 50)
 	for i := range users {

@@ -50,7 +50,7 @@ func TestViewerCannotEscapeMinLevel(t *testing.T) {
 		for _, p := range []publication{
 			{"", hello},
 			{"/note", "x"},
-			{"", `{"silent":true,"data":{"text":"x"}}`},
+			{"", `{"cid":"c","silent":true,"data":{"text":"x"}}`},
 			{"", `{"data":{"text":"x"},"meta":{"level":9}}`},
 			{"/edit", `{"target":1,"data":{"text":"x"}}`},
 			{"/reaction", `{"target":1,"data":{"emoji":"x"}}`},
@@ -91,7 +91,7 @@ func TestViewerCannotEscapeNoRepeats(t *testing.T) {
 		expectAccepted(t, phone, sendLive, first)
 		expectAccepted(t, phone, sendLive, first) // A retry is no repeat.
 		expectAccepted(t, phone, sendLive+"/edit", `{"target":2,"data":{"text":"Spam"}}`)
-		expectAccepted(t, phone, sendLive, `{"silent":true,"data":{"text":"between"}}`)
+		expectAccepted(t, phone, sendLive, `{"cid":"between","silent":true,"data":{"text":"between"}}`)
 		expectAccepted(t, phone, sendLive+"/delete", `{"target":2,"data":{}}`)
 		for _, p := range []publication{
 			{"", spam},
