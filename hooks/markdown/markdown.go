@@ -17,9 +17,9 @@ var (
 	// separator matches a rule, or the line below the header of a table.
 	separator = regexp.MustCompile(`(?m)^ *(?:-{3,}|_{3,}|\* \* \*|\|(?: *:?-+:? *\|)+) *(?:\n|$)`)
 	// verbatim matches a block of code, a span of code, a link with its label, an address, a Windows path or a shrug,
-	// or an escaped mark.
+	// or an escaped mark. A label has no opening bracket, because each one would start another scan to the line's end.
 	verbatim = regexp.MustCompile("(?s)```(?:[\\w+#.-]* *\\n)?(.+?)(?:```|$)|`([^`\\n]+)`|" +
-		`\[([^\]\n]+)\]\(((?:https?://|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)|(https?://\S*[^\s*~])|` +
+		`\[([^\[\]\n]+)\]\(((?:https?://|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)|(https?://\S*[^\s*~])|` +
 		`((?:\b[A-Za-z]:|\\|¯)\\(?:\S*[^\s*~])?)|\\([*_~\x60|#>])`)
 	emphases = []emphasis{newEmphasis("**"), newEmphasis("~~"), newEmphasis("*"), newEmphasis("_")}
 )
@@ -86,8 +86,13 @@ func (e emphasis) remove(s string) string {
 	done := 0
 	for _, at := range e.pattern.FindAllStringIndex(s, -1) {
 		words := s[at[0]+len(e.mark) : at[1]-len(e.mark)]
-		before, _ := utf8.DecodeLastRuneInString(" " + s[:at[0]])
-		after, _ := utf8.DecodeRuneInString(s[at[1]:] + " ")
+		before, after := ' ', ' '
+		if at[0] > 0 {
+			before, _ = utf8.DecodeLastRuneInString(s[:at[0]])
+		}
+		if at[1] < len(s) {
+			after, _ = utf8.DecodeRuneInString(s[at[1]:])
+		}
 		if e.isMeant(before, after) && strings.ContainsFunc(words, isWordLike) {
 			out.WriteString(s[done:at[0]] + words)
 			done = at[1]

@@ -6,6 +6,7 @@ func TestMarksOfLongAnswers(t *testing.T) {
 	const table = "| a | b |\n|---|:-:|\n| 1 | 2 |"
 	for _, c := range []struct{ text, preview, plain string }{
 		{"## The **plan**\nfirst", "The plan\nfirst", "The plan\nfirst"},
+		{"[1 [site](https://a.org)", "[1 site", "[1 site <https://a.org>"},
 		{"# `go test`", "go test", "go test"},
 		{"one\n---\ntwo", "one\ntwo", "one\n---\ntwo"},
 		{table, "| a | b |\n| 1 | 2 |", table},

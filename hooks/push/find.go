@@ -15,6 +15,8 @@ const (
 	lookBack = 32
 	// largeMessage is the size above which no push can contain an entry.
 	largeMessage = 4096
+	// keptPlainTexts limits the recent texts whose conversion from Markdown is cached.
+	keptPlainTexts = 128
 )
 
 // pushedMessage is a message as it is now. It is empty if the message has gone.
@@ -122,12 +124,26 @@ func (s *Sender) currentMessage(k storage.RoomKey, e *storage.Entry) *message {
 	}
 	form := m.JSON()
 	p := &parsedMessage{room: k, seq: e.Seq, edit: newestEdit(&m.Fold), message: parseMessage(form)}
+	s.sharePlainText(&p.message)
 	if len(form) > largeMessage {
 		s.large.Store(p)
 	} else if p.message.own == nil { // A sender who replaces the text keeps it from the push service.
 		p.message.form = form
 	}
 	return &p.message
+}
+
+// sharePlainText makes all recipients of a message use one conversion of its Markdown.
+func (s *Sender) sharePlainText(m *message) {
+	if m.text == "" {
+		return
+	}
+	s.plainTexts.Update(m.text, func(shared func() string, isKnown bool) func() string {
+		if isKnown {
+			m.plain = shared
+		}
+		return m.plain
+	})
 }
 
 // newestEdit returns the seq of the newest edit of a message, or 0.

@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/madang-chat/madang/hooks/feed"
+	"github.com/madang-chat/madang/internal/lru"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -35,13 +36,15 @@ type Sender struct {
 	lag       atomic.Int64                  // a time.Duration
 	large     atomic.Pointer[parsedMessage] // the last large message that an attempt has parsed
 
+	plainTexts *lru.Map[string, func() string] // message.plain by message.text
+
 	mu   sync.Mutex
 	isOn bool
 }
 
 // NewSender returns a Sender for the service's current settings. The follower runs it.
 func NewSender(cfg SenderConfig) *Sender {
-	s := &Sender{cfg: cfg}
+	s := &Sender{cfg: cfg, plainTexts: lru.New[string, func() string](keptPlainTexts)}
 	s.Reload()
 	return s
 }

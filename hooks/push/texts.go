@@ -6,6 +6,7 @@ import (
 	"hash/maphash"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/markdown"
@@ -70,6 +71,7 @@ const (
 type message struct {
 	notifies bool
 	text     string          // of data, in Markdown; at most maxSource characters
+	plain    func() string   // returns text without its marks; nil if there is no text
 	own      json.RawMessage // meta.push, if it is a text or has texts by language
 	files    attachment      // that the general text names
 	writer   struct{ User, Name string }
@@ -91,6 +93,9 @@ func parseMessage(entry []byte) (m message) {
 			m.own = own
 		} else {
 			m.text, m.files = textOf(membersOf(entry, "data")["text"]), attachmentOf(entry)
+		}
+		if source := m.text; source != "" {
+			m.plain = sync.OnceValue(func() string { return markdown.Preview(source) })
 		}
 		m.notifies = m.own != nil || m.text != "" || m.files != noFiles
 	}
@@ -192,7 +197,7 @@ func (m *message) preview(lang string) string {
 	case m.own != nil:
 		return ownText(m.own, lang)
 	case m.text != "":
-		return markdown.Preview(m.text)
+		return m.plain()
 	case m.files == onlyPictures:
 		return textsIn(lang).picture
 	case m.files == voiceNote:

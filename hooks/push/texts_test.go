@@ -2,10 +2,12 @@ package push
 
 import (
 	"strings"
+	"sync"
 	"testing"
 	"unicode/utf8"
 
 	"github.com/madang-chat/madang/hooks/markdown"
+	"github.com/madang-chat/madang/internal/lru"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -156,6 +158,22 @@ func TestPushOfAManagedRoomNamesThePeer(t *testing.T) {
 		m.writer.User = writer
 		if title, body := m.describe(r, ContentText, ""); title+"|"+body != want {
 			t.Errorf("%s: got %s|%s, want %s", writer, title, body, want)
+		}
+	}
+}
+
+func TestRecipientsShareOnePlainText(t *testing.T) {
+	s, conversions := &Sender{plainTexts: lru.New[string, func() string](keptPlainTexts)}, 0
+	for range 3 {
+		m := parseMessage(entryWith(`"data":{"text":"**hi**"}`))
+		convert := m.plain
+		m.plain = sync.OnceValue(func() string {
+			conversions++
+			return convert()
+		})
+		s.sharePlainText(&m)
+		if got := m.preview(""); got != "hi" || conversions != 1 {
+			t.Fatalf("%q after %d conversions", got, conversions)
 		}
 	}
 }
