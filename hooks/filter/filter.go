@@ -58,6 +58,14 @@ func (f *Filter) Mask(s string) (masked string, found bool) {
 
 // mark marks the forbidden words and links of s, whose folded form is chars.
 func (f *Filter) mark(chars []char, s string) {
+	f.markInOrder(chars, s)
+	if strings.ContainsFunc(s, isDirectionControl) {
+		f.markReordered(chars, s)
+	}
+}
+
+// markInOrder is mark for a text that screens show in the order of its characters.
+func (f *Filter) markInOrder(chars []char, s string) {
 	f.links.mark(chars) // first, since it takes a marked character for a part of a link
 	f.markWords(chars, s)
 	if shown := asShown(chars, s); shown != nil {
@@ -103,13 +111,17 @@ type char struct {
 // nonJoiner is invisible, but text.Fold keeps it for Persian. Inside a word it would hide that word.
 const nonJoiner = "\u200c"
 
-// fold appends the folded form of s to chars. Each run of white space becomes one space.
+// fold appends the folded form of s to chars. Each run of white space becomes one space. The form has at most
+// two code points for each byte of s.
 func fold(chars []char, s string) []char {
+	chars = slices.Grow(chars, utf8.RuneCountInString(s))
 	last := char{r: ' '}
 	for at := 0; at < len(s); {
 		length := clusterLength(s[at:])
 		cluster := s[at : at+length]
-		if length > 1 {
+		if first, size := utf8.DecodeRuneInString(cluster); text.IsPhrase(first) {
+			cluster = cluster[:size]
+		} else if length > 1 {
 			cluster = text.Fold(strings.ReplaceAll(cluster, nonJoiner, ""))
 		}
 		for _, r := range cluster {

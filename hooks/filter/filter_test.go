@@ -68,6 +68,14 @@ func TestTextIsReadAsScreensShowIt(t *testing.T) {
 	}
 }
 
+func TestFoldedTextIsBounded(t *testing.T) {
+	for r := range rune(0x20000) { // Later characters unfold to one.
+		if s := string(r); len(fold(nil, s)) > 2*len(s) {
+			t.Errorf("%U unfolds to %d code points", r, len(fold(nil, s)))
+		}
+	}
+}
+
 func TestInvalidItemsAreRefused(t *testing.T) {
 	for _, word := range []string{"", " ", "*", "* *", "\u200b", strings.Repeat("a", maxWord+1)} {
 		if CheckWord(word) == nil {
@@ -84,6 +92,7 @@ func TestInvalidItemsAreRefused(t *testing.T) {
 // FuzzMask compares the automaton with a plain search for each pattern.
 func FuzzMask(f *testing.F) {
 	f.Add("ass,*ab,bc*,바보", "evil.com", "class abc ASS 바보 http://evil.com/x")
+	f.Add("ab", "*", "\u202e\u0301ba\u2067 1\u200f\n\u2069\u202c\xff")
 	f.Add("aab,ab*,*b", "*", "aaab a\u0301b\xff www.a.b")
 	f.Fuzz(func(t *testing.T, list, host, s string) {
 		words := strings.Split(list, ",")
@@ -103,7 +112,8 @@ func FuzzMask(f *testing.F) {
 			pattern, _ := patternOf(word)
 			want = want || CheckWord(word) == nil && strings.Contains(spelled(symbols), spelled(pattern))
 		}
-		if _, found := New(words, nil).Mask(s); found != want {
+		mayBeReordered := strings.ContainsFunc(s, isDirectionControl)
+		if _, found := New(words, nil).Mask(s); found != want && (want || !mayBeReordered) {
 			t.Fatalf("%q in %q: found %v, want %v", words, s, found, want)
 		}
 	})

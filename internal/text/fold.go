@@ -18,7 +18,7 @@ func Fold(s string) string {
 	if isPlain(s) {
 		return strings.ToLower(s)
 	}
-	s = norm.NFKC.String(s)
+	s = norm.NFKC.String(withFewPhrases(s))
 	s = norm.NFKC.String(cases.Fold().String(s))
 	without := withoutMarks(s)
 	s = norm.NFKC.String(without)
@@ -26,6 +26,26 @@ func Fold(s string) string {
 		s = norm.NFKC.String(withoutMarks(s))
 	}
 	return s
+}
+
+// IsPhrase reports whether r is one of the two Arabic ligatures that unfold to a phrase, of up to 18 code points.
+// No other character unfolds to more than two code points for each of its bytes.
+func IsPhrase(r rune) bool { return r == '\ufdfa' || r == '\ufdfb' }
+
+// withFewPhrases replaces all but the first 100 such ligatures by spaces, which bounds the size of a folded text.
+// A search still finds their words.
+func withFewPhrases(s string) string {
+	left := 100
+	return strings.Map(func(r rune) rune {
+		if !IsPhrase(r) {
+			return r
+		}
+		left--
+		if left < 0 {
+			return ' '
+		}
+		return r
+	}, s)
 }
 
 // isPlain reports whether lower-casing is enough to fold s. This is true for most texts.
