@@ -204,7 +204,8 @@ func (s *searchedRoom) Entries(from, to uint64, f func(search.Entry) (more bool)
 			return false, err
 		}
 		found := search.Entry{Seq: e.Seq, Message: isSearched(e), Sender: e.User}
-		if found.Message {
+		found.IsLarge = searchedSize(e, edits[e.Seq]) > search.MaxIndexed
+		if found.Message && !found.IsLarge {
 			found.Text = searchedText(e, edits[e.Seq])
 		}
 		return f(found), nil
@@ -216,11 +217,17 @@ func isSearched(e *Entry) bool { return e.Message() && e.Erased == 0 }
 
 // searchedText returns the searchable text of a message. edit is its newest edit; nil = none.
 func searchedText(e, edit *Entry) string {
-	current := e.JSON
+	return search.WithFileNames(search.Text(searchedEntry(e, edit).JSON, e.Type == TypeText), e.JSON)
+}
+
+// searchedSize returns the bytes of the entry that has the text of a message.
+func searchedSize(e, edit *Entry) int { return len(searchedEntry(e, edit).JSON) }
+
+func searchedEntry(e, edit *Entry) *Entry {
 	if edit != nil && edit.Erased == 0 {
-		current = edit.JSON
+		return edit
 	}
-	return search.WithFileNames(search.Text(current, e.Type == TypeText), e.JSON)
+	return e
 }
 
 // readEdits returns the newest edit of each edited message in from..to.

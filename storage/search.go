@@ -26,6 +26,9 @@ type Find struct {
 // workRoom is the cost of opening a room, in entries read.
 const workRoom = 4
 
+// workBytes is the size of a message that costs as much as reading another entry.
+const workBytes = 2 << 10
+
 // Search returns the newest messages of the room before a seq that match, newest first. It uses the newest edit of a
 // message, and leaves out deleted and expired messages. next is the value of before for the next page; 0 = the whole
 // room has been searched.
@@ -146,18 +149,29 @@ func (x *finder) candidate(seq uint64) (more bool, err error) {
 	return x.check(e, edit), nil
 }
 
-// check adds an entry to the result if it matches. more is false if the result is complete.
+// check adds an entry to the result if it matches. more is false if the result is complete, or if a large message has
+// used up the budget.
 func (x *finder) check(e, edit *Entry) (more bool) {
-	if e.Expiry != 0 && e.Expiry <= x.now || x.From != "" && e.User != x.From {
-		return true
+	extraWork := searchedSize(e, edit) / workBytes
+	*x.Work -= extraWork
+	if x.matches(e, edit) {
+		x.found = append(x.found, e)
+		if len(x.found) >= x.Limit {
+			x.next = e.Seq
+			return false
+		}
 	}
-	if !isSearched(e) || x.Query != nil && !x.Query.Match(searchedText(e, edit)) {
-		return true
+	if extraWork > 0 && *x.Work <= 0 {
+		x.next = e.Seq
+		return false
 	}
-	x.found = append(x.found, e)
-	if len(x.found) < x.Limit {
-		return true
+	return true
+}
+
+func (x *finder) matches(e, edit *Entry) bool {
+	hasExpired := e.Expiry != 0 && e.Expiry <= x.now
+	if hasExpired || (x.From != "" && e.User != x.From) || !isSearched(e) {
+		return false
 	}
-	x.next = e.Seq
-	return false
+	return x.Query == nil || x.Query.Match(searchedText(e, edit))
 }

@@ -425,3 +425,48 @@ func TestVerifyFindsIndexFaults(t *testing.T) {
 		})
 	}
 }
+
+// The last word of a long message is found, with and without an index, and after an index of a release that cut texts.
+func TestLongMessagesAreSearchedToTheirEnd(t *testing.T) {
+	var varied strings.Builder // more terms than an index stores
+	for i := range 5000 {
+		fmt.Fprint(&varied, i, " ")
+	}
+	l, r := newTestLog(t), room("r")
+	var want []uint64
+	for _, start := range []string{strings.Repeat("plan ", 600), varied.String(), strings.Repeat("plan ", 9000)} {
+		want = slices.Insert(want, 0, l.done(say("r", "ann", start+"zeppelin")).Seq)
+		l.done(say("r", "ann", start+"airship"))
+	}
+	check := func(when string) {
+		t.Helper()
+		for _, q := range []string{"zeppelin ", "zepp", `"ppeli"`} {
+			for _, work := range []int{1, 1000} {
+				if got := searchAll(t, l.s, r, Find{Query: query(t, q), From: "ann"}, 10, work); !slices.Equal(got, want) {
+					t.Errorf("%s, %q finds %v, want %v", when, q, got, want)
+				}
+			}
+		}
+	}
+	index := func() {
+		x := l.s.Indexer(false)
+		defer x.Close()
+		x.size = 2
+		indexed(t, x)
+	}
+	check("without an index")
+	index()
+	check("with an index")
+
+	progressKey, terms := []byte("gP"+r.NS+"\x00r\x00"), []byte("gT")
+	progress := bytes.Clone(noError(l.s.read(progressKey)))
+	progress[1] = 4 // the version of the terms
+	err := errors.Join(l.s.db.Set(progressKey, progress, nil), l.s.db.DeleteRange(terms, kv.End(terms), nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	check("with an old index")
+	index()
+	check("with the rebuilt index")
+	l.verify()
+}

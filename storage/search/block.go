@@ -70,7 +70,11 @@ func (b *block) add(i uint64, e *Entry) {
 		set.add(i)
 	}
 	put(senderTerm + e.Sender)
-	eachTerm(e.Text, put)
+	if e.IsLarge || hasManyTerms(e.Text) {
+		put(anyTerm)
+	} else {
+		eachTerm(e.Text, put)
+	}
 }
 
 // encode returns the record: version, number of entries (uvarint), then each term in byte order. A term has the number

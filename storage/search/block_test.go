@@ -21,7 +21,7 @@ func TestRecordsAreFixed(t *testing.T) {
 	if got := hex.EncodeToString(hello().encode()); got != block {
 		t.Errorf("the block is stored as\n%s, want\n%s", got, block)
 	}
-	if got, want := hex.EncodeToString(progress{300, 2, 1}.encode()), "0104ac020201"; got != want {
+	if got, want := hex.EncodeToString(progress{300, 2, 1}.encode()), "0105ac020201"; got != want {
 		t.Errorf("the progress is stored as %s, want %s", got, want)
 	}
 }

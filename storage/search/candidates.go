@@ -198,6 +198,7 @@ func (s *scanner) sources(it *pebble.Iterator) (out []*source) {
 		default:
 			continue
 		}
+		terms = append(terms, anyTerm)
 		x := &source{s: s, it: it, terms: terms, at: make([]uint64, len(terms))}
 		for i := range x.at {
 			x.at[i] = ^uint64(0) // not read yet

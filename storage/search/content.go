@@ -7,8 +7,8 @@ import (
 )
 
 // Text returns the searchable text of a message in its delivered form, normalized. If only data.text is searched, as in
-// messages of type text, textOnly is true. Otherwise the text is data if that is a string, or the members of data that
-// are strings, in their order. The result is "" if there is no text.
+// messages of type text, textOnly is true. Otherwise the text has all strings in data, at any depth, in their order
+// and without the keys. The result is "" if there is no text.
 func Text(message []byte, textOnly bool) string {
 	if s, ok := plainText(message); ok {
 		return normalize(s)
@@ -31,7 +31,7 @@ func WithFileNames(text string, message []byte) string {
 	for _, file := range m.Files {
 		names.WriteString(file.Name + "\n")
 	}
-	return truncate(normalize(names.String()) + text)
+	return normalize(names.String()) + text
 }
 
 var filesMember = []byte(`,"files":[`)
@@ -62,42 +62,32 @@ func content(message []byte, textOnly bool) string {
 	if json.Unmarshal(message, &m) != nil || m.Encoding != "" || len(m.Data) == 0 {
 		return ""
 	}
-	switch m.Data[0] {
-	case '"':
-		var s string
-		_ = json.Unmarshal(m.Data, &s) // the first Unmarshal has validated it
-		return s
-	case '{':
-		return strings.Join(stringMembers(m.Data, textOnly), "\n")
+	if textOnly && m.Data[0] == '{' {
+		var members map[string]json.RawMessage // A struct would also match "Text", which clients do not show.
+		_ = json.Unmarshal(m.Data, &members)   // The first Unmarshal has validated it.
+		m.Data = members["text"]
 	}
-	return ""
+	return strings.Join(stringValues(m.Data), "\n")
 }
 
-// stringMembers returns the members of a JSON object that are strings, in their order, up to the length that is
-// searched. With textOnly it returns only the member text.
-func stringMembers(object []byte, textOnly bool) (out []string) {
-	d := json.NewDecoder(bytes.NewReader(object))
-	if _, err := d.Token(); err != nil {
-		return nil
+// stringValues returns the strings in valid JSON that are not keys.
+func stringValues(b []byte) (values []string) {
+	for {
+		from := bytes.IndexByte(b, '"')
+		if from < 0 {
+			return values
+		}
+		end := from + 1
+		for ; b[end] != '"'; end++ {
+			if b[end] == '\\' {
+				end++
+			}
+		}
+		quoted := b[from : end+1]
+		b = bytes.TrimLeft(b[end+1:], " \t\r\n")
+		var value string
+		if !bytes.HasPrefix(b, []byte(":")) && json.Unmarshal(quoted, &value) == nil {
+			values = append(values, value)
+		}
 	}
-	for size := 0; d.More() && size < 4*maxText; {
-		name, err := d.Token()
-		if err != nil {
-			return out
-		}
-		var value json.RawMessage
-		if d.Decode(&value) != nil {
-			return out
-		}
-		if value[0] != '"' || textOnly && name != "text" {
-			continue
-		}
-		var s string
-		_ = json.Unmarshal(value, &s)
-		if textOnly {
-			return []string{s}
-		}
-		out, size = append(out, s), size+len(s)
-	}
-	return out
 }

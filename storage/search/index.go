@@ -73,6 +73,7 @@ type Entry struct {
 	Message bool // false: a search never finds it, because it is deleted or not a message
 	Sender  string
 	Text    string // see Text
+	IsLarge bool   // the message exceeds MaxIndexed, and Text is not set
 }
 
 func keyPrefix(kind byte, k command.RoomKey) []byte {

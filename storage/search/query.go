@@ -70,6 +70,9 @@ const (
 
 // matches reports whether a term satisfies the pattern.
 func (p *pattern) matches(term []byte) bool {
+	if string(term) == anyTerm {
+		return true
+	}
 	switch p.how {
 	case equals:
 		return string(term) == p.text
@@ -136,6 +139,7 @@ func (q *Query) words(s string, closed bool) {
 			return len(q.parts) <= maxParts
 		}
 		last = len(q.parts)
+		run, _ = withoutPrefix(run, 3, arabicArticles...) // A shorter rest is often another word.
 		q.parts = append(q.parts, part{whole, run})
 		return len(q.parts) <= maxParts
 	})
@@ -220,21 +224,27 @@ func (q *Query) Match(s string) bool {
 		}
 	}
 	eachRun(s, func(c class, run string) bool {
-		for i, n := range q.parts {
-			ok := false
-			switch n.kind {
-			case whole:
-				ok = c == word && run == n.text
-			case begins:
-				ok = c == word && strings.HasPrefix(run, n.text)
-			case inGram:
-				ok = c == gram && strings.Contains(run, n.text)
+		eachForm(run, func(form string) {
+			for i, n := range q.parts {
+				if n.isIn(c, form) {
+					found |= 1 << i
+				}
 			}
-			if ok {
-				found |= 1 << i
-			}
-		}
+		})
 		return found != all
 	})
 	return found == all
+}
+
+// isIn reports whether a word or a run of a text has the part. It is false for a phrase.
+func (n part) isIn(c class, run string) bool {
+	switch n.kind {
+	case whole:
+		return c == word && run == n.text
+	case begins:
+		return c == word && strings.HasPrefix(run, n.text)
+	case inGram:
+		return c == gram && strings.Contains(run, n.text)
+	}
+	return false
 }

@@ -54,6 +54,15 @@ func TestMatch(t *testing.T) {
 		{"елка ", "ёлка", true},
 		{"viet nam ", "Việt Nam", true},
 		{"กา", "กี่", false},
+		{"كتاب ", "قرأت الكتاب", true},
+		{"كتاب ", "قلم وكتاب", true},
+		{"كتا", "القلم والكتاب", true},
+		{"الكتاب ", "بالكتاب", true},
+		{"الكتاب ", "كتاب جديد", true},
+		{"الحب ", "والحب", true},
+		{"وقت ", "الوقت", true},
+		{"الله ", "قلت له", false},
+		{"تاب ", "الكتاب", false},
 		{"\x00", "a", false},
 	} {
 		q, err := Parse(c.query)
@@ -93,11 +102,21 @@ func TestParseBounds(t *testing.T) {
 	}
 }
 
-func TestNormalizedTextIsLimited(t *testing.T) {
-	for _, s := range []string{strings.Repeat("a", 5000), strings.Repeat("가", 5000), strings.Repeat("\ufdfa", 5000), strings.Repeat("é", 1999) + "ab"} {
-		if n := len([]rune(normalize(s))); n > maxText {
-			t.Errorf("%.10q: %d characters", s, n)
+func TestNestedTextIsSearched(t *testing.T) {
+	for data, want := range map[string]string{
+		`{"card":{"title" : "A \"b\"","rows":[{"n":1,"v":"C:"},"D"]},"e\\":"F"}`: "a \"b\"\nc:\nd\nf",
+		`["A",["B"]]`: "a\nb", `"A"`: "a", `{"n":1}`: "", `null`: "",
+	} {
+		if got := Text([]byte(`{"seq":1,"meta":{"a":"no"},"data":`+data+`}`), false); got != want {
+			t.Errorf("%s: %q, want %q", data, got, want)
 		}
+	}
+}
+
+func TestUnfoldedTextIsBounded(t *testing.T) {
+	s := strings.Repeat("\ufdfa", 5000) + " end"
+	if got := normalize(s); len(got) > len(s) || !strings.Contains(got, "وسلم") || !strings.HasSuffix(got, " end") {
+		t.Errorf("%d bytes unfold to %d: %.60q", len(s), len(got), got)
 	}
 }
 
@@ -115,7 +134,10 @@ func meets(q *Query, normalized string) bool {
 
 // The index must find every text that matches; it may find more.
 func TestPatternsFindEveryMatch(t *testing.T) {
-	letters := rapid.SampledFrom([]string{"a", "b", "A", "가", "나", "日", "ー", "ก", "\u0e34", " ", "-", `"`, "\u0301", "1", "🎉", "ß", "é", "й", "\u200b", "\ufe0f", strings.Repeat("x", 40)})
+	letters := rapid.SampledFrom([]string{
+		"a", "b", "A", "가", "나", "日", "ー", "ก", "\u0e34", " ", "-", `"`, "\u0301", "1", "🎉", "ß", "é", "й", "\u200b",
+		"\ufe0f", strings.Repeat("x", 40), "و", "ال", "ب", "كتب",
+	})
 	rapid.Check(t, func(t *rapid.T) {
 		s := normalize(strings.Join(rapid.SliceOfN(letters, 0, 12).Draw(t, "text"), ""))
 		query := strings.Join(rapid.SliceOfN(letters, 1, 4).Draw(t, "query"), "")

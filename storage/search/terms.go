@@ -12,14 +12,18 @@ import (
 // searched by substring: a term is one character or two adjacent ones. All other scripts are searched by word. The
 // terms depend only on the text, so all nodes find the same messages.
 
-// Limits of the searchable part of a message.
+// Limits of an index. They change only the cost of a search, and not its result.
 const (
-	maxText = 2000 // code points; the rest of a text is not searched
-	maxTerm = 64   // bytes of a word that an index stores
+	maxTerm  = 64   // bytes of a word that an index stores
+	maxTerms = 4000 // different terms of a message that an index stores
+
+	// MaxIndexed is the size, in bytes, of the largest message whose text an index needs.
+	MaxIndexed = 32 << 10
 )
 
-// termsVersion must be raised when the output of normalize, eachTerm or WithFileNames changes. Indexes of another version are rebuilt.
-const termsVersion = 4
+// termsVersion must be raised when the output of Text, eachTerm or WithFileNames changes. Indexes of another version
+// are rebuilt.
+const termsVersion = 5
 
 // Terms that are not part of the text.
 const (
@@ -27,26 +31,51 @@ const (
 	// longWord is an extra term of texts with a word longer than maxTerm, of which an index stores only the beginning.
 	// No other term starts with this byte.
 	longWord = "\x02"
+	// anyTerm replaces the terms of a message beyond maxTerms or MaxIndexed. It satisfies every pattern, so that each
+	// search reads the message.
+	anyTerm = "\x03"
 )
 
-// normalize returns the form of s that searches compare: the first maxText code points, folded, with a straight
-// apostrophe for the curly one that phones type.
-func normalize(s string) string {
-	return strings.ReplaceAll(truncate(text.Fold(truncate(s))), "’", "'")
-}
+// normalize returns the form of s that searches compare: folded, with a straight apostrophe for the curly one that
+// phones type.
+func normalize(s string) string { return strings.ReplaceAll(text.Fold(s), "’", "'") }
 
-// truncate returns the first maxText code points of s.
-func truncate(s string) string {
-	if len(s) <= maxText {
-		return s
+// arabicArticles has "the" with the words that Arabic joins to it, such as "and" and "with".
+var arabicArticles = []string{"ال", "وال", "بال", "كال", "فال", "لل", "وبال", "ولل"}
+
+// withoutPrefix returns the rest of an Arabic word after one of the prefixes, if the rest has enough letters.
+func withoutPrefix(word string, letters int, prefixes ...string) (rest string, ok bool) {
+	const bytesPerLetter = 2
+	if word[0] < utf8.RuneSelf {
+		return word, false
 	}
-	n := 0
-	for i := range s {
-		if n++; n > maxText {
-			return s[:i]
+	for _, prefix := range prefixes {
+		if rest, ok = strings.CutPrefix(word, prefix); ok && len(rest) >= letters*bytesPerLetter {
+			return rest, true
 		}
 	}
-	return s
+	return word, false
+}
+
+// eachForm calls f for a word of a text, and for its forms without the joined Arabic "and" and "the".
+func eachForm(word string, f func(form string)) {
+	f(word)
+	if rest, ok := withoutPrefix(word, 2, "و"); ok {
+		f(rest)
+	}
+	if rest, ok := withoutPrefix(word, 2, arabicArticles...); ok {
+		f(rest)
+	}
+}
+
+// hasManyTerms reports whether a normalized text has more than maxTerms different terms.
+func hasManyTerms(s string) bool {
+	if len(s) <= maxTerms { // A text has at most one term for each byte.
+		return false
+	}
+	seen := map[string]bool{}
+	eachTerm(s, func(term string) { seen[term] = true })
+	return len(seen) > maxTerms
 }
 
 // class says how a character is searched.
@@ -130,7 +159,7 @@ func eachTerm(s string, f func(term string)) {
 		if len(run) > maxTerm {
 			f(longWord)
 		}
-		f(indexedPart(run))
+		eachForm(run, func(form string) { f(indexedPart(form)) })
 		return true
 	})
 }
