@@ -165,6 +165,12 @@ func (t *tx) restrictionEnd(c *command.Moderate, was int64) int64 {
 	return t.endTime(c.Seconds)
 }
 
+// changesNothing reports whether a mute or ban has no effect beside the one that ends at was. It then gets no entry.
+func (t *tx) changesNothing(c *command.Moderate, was int64) bool {
+	hasNewReason := c.Reason != "" && t.endTime(c.Seconds) == was
+	return t.level >= 8 && t.restrictionEnd(c, was) == was && c.DeleteSeconds <= 0 && !hasNewReason
+}
+
 func untilJSON(until int64) []byte {
 	if until == command.Forever {
 		return nil
@@ -215,6 +221,9 @@ func (t *tx) mute(d *draft, c *command.Moderate, m command.Member) (*actResult, 
 	if r := t.checkRestricted(d, m); r.Outcome != command.Done {
 		return nil, r
 	}
+	if t.changesNothing(c, m.Muted) {
+		return nil, command.Result{}
+	}
 	m.Muted, m.MuteSeq = t.restrictionEnd(c, m.Muted), 0
 	if t.level >= 7 && c.Reason != "" {
 		m.MuteSeq = max(d.head.Seq, t.meta.Floor) + 1 // the entry of this action
@@ -235,6 +244,9 @@ func (t *tx) unmute(d *draft, c *command.Moderate, m command.Member) (*actResult
 func (t *tx) ban(d *draft, c *command.Moderate, m command.Member) (*actResult, command.Result) {
 	if r := t.checkRestricted(d, m); r.Outcome != command.Done {
 		return nil, r
+	}
+	if t.changesNothing(c, m.Banned) && (m.Role == "" || d.settings.Kind == command.Direct) {
+		return nil, command.Result{}
 	}
 	until := t.restrictionEnd(c, m.Banned)
 	if d.settings.Kind == command.Direct { // its two users stay members

@@ -74,6 +74,8 @@ var rulesOfLevels = map[string]string{
 	"consentOf":   "TestAddedMemberMustAcceptFromLevel8",
 	"keepCleared": "TestClearedHistoryOutlastsTheMembershipFromLevel8",
 
+	"changesNothing": "TestShorterRestrictionIsNoChangeFromLevel8",
+
 	"importReader": "TestImportedMemberReadsNoHiddenMessageFromLevel6",
 
 	"importSettings": "TestPublicManagedRoomIsImportedFromLevel6",

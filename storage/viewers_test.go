@@ -73,6 +73,32 @@ func TestModeratorKeepsALongerRestrictionFromLevel7(t *testing.T) {
 	}
 }
 
+func TestShorterRestrictionIsNoChangeFromLevel8(t *testing.T) {
+	for _, level := range []int{7, 8} {
+		for _, act := range []command.Act{command.ActMute, command.ActBan} {
+			l := newStage(t, level)
+			for i, step := range []struct {
+				command.Moderate
+				changes bool
+			}{
+				{command.Moderate{Seconds: 600}, true},
+				{command.Moderate{Seconds: 60, Reason: "spam"}, false},
+				{command.Moderate{Seconds: 60, DeleteSeconds: 60}, true},
+				{command.Moderate{}, true},
+				{command.Moderate{}, false},
+				{command.Moderate{Reason: "spam"}, true},
+			} {
+				step.Act, step.User = act, "troll"
+				head := noError(l.s.Room(room("r"))).Head.Seq
+				r := l.done(byMod(step.Moderate))
+				if want := step.changes || level < 8; r.Present == want || (r.Seq > head) != want {
+					t.Errorf("level %d, %s %d: %+v after entry %d", level, act, i, r, head)
+				}
+			}
+		}
+	}
+}
+
 func TestViewersHaveMoreRulesFromLevel7(t *testing.T) {
 	for level, isStrict := range map[int]bool{6: false, 7: true} {
 		l, r := newStage(t, level), room("r")
