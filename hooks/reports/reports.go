@@ -36,8 +36,9 @@ func Rows(c *calls.Calls, store *storage.Store, streams current.Streams, perDay 
 			"Its writer does not learn of the report.", s.report, calls.Conflict),
 		calls.Define("reports.list", "GET /reports", auth.ScopeModerate, "List reported messages, as a moderator\n"+
 			"The newest report comes first. Your own messages are left out.", s.list, calls.Strong, calls.Heavy, calls.NotFound),
-		calls.Define("reports.resolve", "POST /reports/{room}/{seq}/resolve", auth.ScopeModerate, "Record the decision about a reported message\n"+
-			"The call does not carry out the action: delete, mute or ban first.", s.resolve, calls.Conflict),
+		calls.Define("reports.resolve", "POST /reports/{room}/{seq}/resolve", auth.ScopeModerate,
+			"Carry out and record the decision about a reported message\n"+
+				"An action that is already in effect is only recorded.", s.resolve, calls.Conflict),
 	)
 }
 
@@ -53,8 +54,10 @@ type ReportInput struct {
 type ResolveInput struct {
 	Room   string `json:"room" doc:"id of the room"`
 	Seq    uint64 `json:"seq" doc:"seq of the message"`
-	Action string `json:"action" enum:"dismiss,delete,mute,ban" doc:"what the moderator has done"`
+	Action string `json:"action" enum:"dismiss,delete,mute,ban" doc:"what to do with the message or its sender"`
 	Note   string `json:"note,omitempty" doc:"stored in the audit log of the room, at most 512 characters"`
+
+	Seconds int64 `json:"seconds,omitempty" doc:"duration of a mute or ban; by default the current one stays, or no end"`
 }
 
 // ReportChange is the result of report and reports.resolve.
@@ -128,15 +131,25 @@ func (s *service) resolve(ctx context.Context, id auth.Identity, in ResolveInput
 	if !topic.IsRoom(in.Room) {
 		return ReportChange{}, topic.BadRoom(in.Room)
 	}
-	if _, err := s.moderator(id, in.Room); err != nil {
+	if in.Seconds != 0 && in.Action != "mute" && in.Action != "ban" {
+		return ReportChange{}, problem.New(problem.BadPayload, "seconds is for the actions mute and ban; leave it out.")
+	}
+	reader, err := s.moderator(id, in.Room)
+	if err != nil {
+		return ReportChange{}, err
+	}
+	hasActed, err := s.carryOut(ctx, id, reader, in)
+	if err != nil {
 		return ReportChange{}, err
 	}
 	k := storage.RoomKey{NS: id.Namespace, Room: in.Room}
 	cmd := &command.ResolveReport{Room: k, By: calls.ActorOf(id), Seq: in.Seq, Action: in.Action, Note: in.Note}
-	return s.commit(ctx, cmd, in.Room, in.Seq, func() (bool, error) {
+	change, err := s.commit(ctx, cmd, in.Room, in.Seq, func() (bool, error) {
 		m, err := s.store.ReportedMessage(k, in.Seq)
 		return m != nil && m.Resolution != nil, err
 	})
+	change.Changed = change.Changed || hasActed
+	return change, err
 }
 
 // commit commits a command, and waits until isVisible finds the change in this node's store.

@@ -198,3 +198,41 @@ func TestPagesLimitAndBadParams(t *testing.T) {
 		s.refused(http.StatusBadRequest, "olga", report(first), `{"reason":"spam","text":"`+strings.Repeat("x", 513)+`"}`)
 	}, "limits.reports_per_day=1")
 }
+
+func TestResolvingCarriesOutTheAction(t *testing.T) {
+	onStage(t, func(s *stage) {
+		reported := func(writer string) uint64 {
+			seq := s.post(writer, "rude")
+			s.must("rita", report(seq), spam)
+			sim.Sleep(s.t, 10*time.Millisecond) // The list is sorted by time.
+			return seq
+		}
+		first, second, third, fourth := reported("rolf"), reported("rolf"), reported("rolf"), reported("rolf")
+		ofOwner := reported("olga")
+		s.refused(http.StatusForbidden, "walt", resolve(ofOwner), `{"action":"ban"}`)
+		s.refused(http.StatusNotFound, "walt", resolve(s.post("rita", "kind")), `{"action":"ban"}`)
+		s.refused(http.StatusBadRequest, "walt", resolve(first), `{"action":"delete","seconds":5}`)
+		s.list("walt", "room=r", ofOwner, fourth, third, second, first)
+
+		s.must("walt", resolve(first), `{"action":"delete"}`)
+		s.contains(s.must("rita", "GET /rooms/r/messages?view=log", ""), fmt.Sprintf(`"target":%d,`, first), true)
+
+		s.must("walt", resolve(second), `{"action":"mute","seconds":600,"note":"a secret"}`)
+		mutes := s.must("walt", "GET /rooms/r/mutes", "")
+		s.contains(mutes, `"until"`, true)
+		s.must("walt", resolve(third), `{"action":"mute"}`)
+		s.contains(s.must("walt", "GET /rooms/r/mutes", ""), mutes, true) // The time stays.
+		s.contains(s.must("rita", "GET /rooms/r/messages?view=log", ""), "a secret", false)
+
+		s.contains(s.must("walt", resolve(fourth), `{"action":"ban"}`), `"changed":true`, true)
+		s.contains(s.ask("rolf", "POST /rooms/r/messages", `{"data":"again"}`).Body, `"banned"`, true)
+		s.must("walt", "POST /rooms/r/unban", `{"user":"rolf"}`)
+		s.contains(s.must("walt", resolve(fourth), `{"action":"ban"}`), `"changed":false`, true)
+		s.contains(s.must("walt", "GET /rooms/r/bans", ""), "rolf", false)
+
+		s.must("olga", "DELETE /rooms/r", "")
+		s.must("nina", "POST /rooms", `{"room":"r","kind":"private"}`)
+		s.must("admin", resolve(ofOwner), `{"action":"ban"}`)
+		s.contains(s.must("nina", "GET /rooms/r/bans", ""), "olga", false)
+	})
+}

@@ -27,7 +27,7 @@ func (c *Report) valid() bool { return isRoom(c.Room) && validPerson(c.By.User) 
 // Actor returns the reporter.
 func (c *Report) Actor() UserKey { return c.By.in(c.Room) }
 
-// ResolveReport records a moderator's decision about the reports of a message. It does not carry out the action.
+// ResolveReport records a moderator's decision about the reports of a message. Other commands carry it out.
 type ResolveReport struct {
 	Room   RoomKey `cbor:"1,keyasint"`
 	By     Actor   `cbor:"2,keyasint"`

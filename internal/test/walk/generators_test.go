@@ -135,7 +135,7 @@ func init() {
 		"mod.audit":       {params: "room", weight: 2, by: moderators},
 		"report":          {params: "room seq reason=offence text=remark?", weight: 8, about: exists, then: checkReport},
 		"reports.list":    {params: "room?", weight: 3, by: moderators},
-		"reports.resolve": {params: "room seq action note=text?", by: moderators, about: isReported},
+		"reports.resolve": {params: "room seq action note=text?", by: moderators, about: isReported, then: recordDecision},
 
 		// Files
 		"files.upload":       {params: "room name=text", weight: 5, prepare: chooseFile, then: attachFile},

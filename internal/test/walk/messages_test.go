@@ -89,6 +89,13 @@ func (c *call) bindTexts() {
 	}
 }
 
+// recordDecision records the deletion with which a moderator has resolved a report.
+func recordDecision(c *call) {
+	if c.params["action"] == "delete" {
+		recordMessageDeletion(c)
+	}
+}
+
 func recordMessageDeletion(c *call) {
 	id := c.roomNamed(c.room).id
 	c.endTexts(messageDeleted, func(t text) bool { return t.roomID == id && t.seq == c.message.seq })
