@@ -226,6 +226,9 @@ func (a *API) publish(ctx context.Context, line *beforesend.Queue, p *published,
 		From: identityOf(ctx), Device: p.ClientID, Topic: p.Topic, Payload: payload, CID: p.cid(),
 		Expiry: p.expiry(),
 	})
+	if action.Confirm != nil {
+		bad = action.Confirm()
+	}
 	var cmd command.Command
 	var room storage.RoomKey
 	switch {

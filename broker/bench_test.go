@@ -20,6 +20,7 @@ import (
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/calls/callstest"
 	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
@@ -135,7 +136,9 @@ func newRigWith(tb testing.TB, relations hooks.Relations) *rig {
 		tb.Fatal(err)
 	}
 	log := &appliedLog{store: store}
-	posting := calls.New(calls.Config{Log: log, Store: store, AutoCreate: command.Public, Relations: relations})
+	posting := calls.New(calls.Config{
+		Log: log, Store: store, Auth: &callstest.Tokens{}, AutoCreate: command.Public, Relations: relations,
+	})
 	ready := make(chan struct{})
 	close(ready)
 	b := New(Config{

@@ -191,17 +191,17 @@ func (c *client) decide(p *publication) (exceeded *problem.Problem) {
 		c.refusePublish(a, p.refusal)
 	case action.Append != nil:
 		a.Room, a.CID, a.Hash = action.Append.Room.Room, action.Append.CID, action.Append.Hash
-		if c.hookQueue.Empty() && !c.b.cfg.Before.AppliesTo(action.Append) {
+		if action.Confirm == nil && c.hookQueue.Empty() && !c.b.cfg.Before.AppliesTo(action.Append) {
 			c.propose(a, action.Append)
 		} else {
-			c.askHook(a, action.Append)
+			c.askHook(a, action.Append, action.Confirm)
 		}
 	case action.State != nil:
 		a.Room = action.State.Room.Room
-		if c.hookQueue.Empty() {
+		if action.Confirm == nil && c.hookQueue.Empty() {
 			c.propose(a, action.State)
 		} else {
-			c.askHook(a, action.State)
+			c.askHook(a, action.State, action.Confirm)
 		}
 	case action.Live != nil:
 		c.b.publishLive(c, action.Live, true)
@@ -268,18 +268,32 @@ func (c *client) propose(a *delivery.Answer, cmd command.Command) {
 	c.b.cfg.Log.Propose(c.b.withClaim(c.claim, cmd), func(r command.Result, err error) { c.committed(a, r, err) })
 }
 
-// askHook calls the before-send hook and then propose. Commands that follow a waiting one also go through it, to keep
-// their order.
-func (c *client) askHook(a *delivery.Answer, cmd command.Command) {
+// askHook calls confirm unless it is nil, the before-send hook, and then propose. Commands that follow a waiting one
+// also go through it, to keep their order.
+func (c *client) askHook(a *delivery.Answer, cmd command.Command, confirm func() *problem.Problem) {
 	if c.hookQueue == nil {
 		c.hookQueue = &beforesend.Queue{}
 	}
-	c.hookQueue.Do(c.b.cfg.Before, cmd, func(bad *problem.Problem) {
+	release := c.hookQueue.Hold(c.b.cfg.Before, cmd, func(bad *problem.Problem) {
 		if bad != nil {
 			c.refusePublish(a, bad)
 			return
 		}
 		c.propose(a, cmd)
+	})
+	if confirm == nil {
+		release(nil)
+		return
+	}
+	c.running.Go(func() {
+		bad := problem.New(problem.Internal, "")
+		defer func() {
+			if v := recover(); v != nil {
+				c.b.panics.Record(c.b.log, "a publish caused a panic; it is refused", v)
+			}
+			release(bad)
+		}()
+		bad = confirm()
 	})
 }
 

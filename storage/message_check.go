@@ -2,9 +2,23 @@ package storage
 
 import "github.com/madang-chat/madang/storage/command"
 
-// CheckSender returns the refusal that Apply would give the sender of a message now, or Done. It changes nothing. It leaves
-// out the checks of the content, and the limit of new rooms per day. Apply waits while it runs.
+// CheckSender returns the refusal that Apply would give the sender of a message now, or Done. For a message that is
+// stored already, it returns the result of a duplicate. It changes nothing. It leaves out the checks of the content,
+// and the limit of new rooms per day. Apply waits while it runs.
 func (s *Store) CheckSender(c *command.Append) (command.Result, error) {
+	return s.check(c, func(t *tx) command.Result { return t.checkSender(c) })
+}
+
+// CheckStateSender is CheckSender for a state value.
+func (s *Store) CheckStateSender(c *command.SetState) (command.Result, error) {
+	return s.check(c, func(t *tx) command.Result {
+		_, r := t.checkStateWriter(c)
+		return r
+	})
+}
+
+// check runs checks of a command in a batch that is never committed.
+func (s *Store) check(c command.Command, run func(*tx) command.Result) (command.Result, error) {
 	now := s.Now()
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
@@ -16,7 +30,10 @@ func (s *Store) CheckSender(c *command.Append) (command.Result, error) {
 	t := s.begin()
 	defer t.close() // without a commit
 	t.now = max(now, t.meta.Time)
-	r := t.checkSender(c)
+	r := t.checkServed(c)
+	if r.Outcome == command.Done {
+		r = run(t)
+	}
 	return r, t.err
 }
 
@@ -26,7 +43,12 @@ func (t *tx) checkSender(c *command.Append) command.Result {
 		return r
 	}
 	d := t.room(c.Room)
-	if r := t.checkBlocks(d, c.From); r.Outcome != command.Done {
+	if d.exists() {
+		if r, repeated := t.findDuplicate(c); repeated {
+			return r
+		}
+	}
+	if r := t.checkBlocks(d, c.From); r.Outcome != command.Done && c.Type != TypeDelete {
 		return r
 	}
 	if !d.exists() {

@@ -32,13 +32,21 @@ func (st *settings) CheckLength(characters int) command.Result {
 	return command.Result{Outcome: command.TooLarge, Detail: fmt.Sprintf(detail, characters, st.MaxLength)}
 }
 
+// CheckContent refuses a message that is too long for the room, or has files that it forbids, whoever sends it.
+func (st *settings) CheckContent(c *command.Append) command.Result {
+	if c.Type == TypeDelete { // Its limit depends on the sender's role.
+		return command.Result{}
+	}
+	return st.checkContent(c, "", false)
+}
+
 // checkContent refuses an entry that breaks a limit of the room. A moderator's deletion is exempt, for its reason.
 func (st *settings) checkContent(c *command.Append, role Role, isViewer bool) command.Result {
 	if len(c.Files) > 0 && st.NoFiles {
 		return st.CheckFiles()
 	}
 	isModerator := c.From.Admin || rankOf(role) >= rankOperator
-	if st.MaxLength == 0 || (c.Type == TypeDelete && isModerator) {
+	if st.MaxLength == 0 || int64(len(c.Tail)) <= int64(st.MaxLength) || (c.Type == TypeDelete && isModerator) {
 		return command.Result{}
 	}
 	envelope, most := slices.Concat([]byte(`{"":0`), c.Tail, []byte("}")), max(st.MaxLength, minOtherData)

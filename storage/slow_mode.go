@@ -13,17 +13,34 @@ const lastMessageVersion = 1
 
 // lastMessageTime returns the log time of a user's last message in a room with slow mode, 0 = none.
 func (t *tx) lastMessageTime(k RoomKey, user string) int64 {
-	b := t.get(lastMessageKey(k, user))
+	at, err := decodeLastMessage(t.get(lastMessageKey(k, user)))
+	if err != nil {
+		t.fail(fmt.Errorf("%w: last message of %q in room %q", err, user, k.Room))
+	}
+	return at
+}
+
+func decodeLastMessage(b []byte) (at int64, err error) {
 	if b == nil {
-		return 0
+		return 0, nil
 	}
 	r := readRecord(b, lastMessageVersion)
 	v := r.Fixed(kv.NumberBytes)
 	if !r.End() {
-		t.fail(fmt.Errorf("%w: last message of %q in room %q", r.Fault(ErrEntry), user, k.Room))
-		return 0
+		return 0, r.Fault(ErrEntry)
 	}
-	return int64(binary.BigEndian.Uint64(v))
+	return int64(binary.BigEndian.Uint64(v)), nil
+}
+
+// MayBeTooEarly reports whether slow mode may refuse a message. Unlike CheckSender, it does not wait for Apply.
+func (s *Store) MayBeTooEarly(r *Room, c *command.Append) bool {
+	mayTakeTurn := countsAsMessage(c.Type) || (c.Type == TypeEdit && r.IsPublicManaged())
+	if r.Slow == 0 || !mayTakeTurn {
+		return false
+	}
+	b, readErr := s.read(lastMessageKey(r.Key, r.turnOf(c.From)))
+	last, err := decodeLastMessage(b)
+	return readErr == nil && err == nil && last != 0 && s.Now() < last+r.Slow*1000
 }
 
 // takesTurn reports whether an entry counts for slow mode. In a public managed room an edit does, since it shows a
@@ -46,14 +63,22 @@ func (t *tx) checkSlowMode(d *draft, c *command.Append, role Role) command.Resul
 // allGuests stands for all guests of a room together, because each new token gives a guest a new name.
 const allGuests = "guest~"
 
+// turnOf returns the name under which slow mode counts a writer.
+func (st *settings) turnOf(from command.Actor) string {
+	if from.Guest && st.IsPublicManaged() {
+		return allGuests
+	}
+	return from.User
+}
+
 // takeTurn records that a writer has written in slow mode, or refuses a writer who must still wait.
 func (t *tx) takeTurn(d *draft, from command.Actor) command.Result {
 	if d.settings.Slow == 0 {
 		return command.Result{}
 	}
-	writer, each := from.User, ""
-	if from.Guest && d.settings.IsPublicManaged() {
-		writer, each = allGuests, " for all guests together; log in"
+	writer, each := d.settings.turnOf(from), ""
+	if writer == allGuests {
+		each = " for all guests together; log in"
 	}
 	last := t.lastMessageTime(d.key, writer) // It can be in the future after a correction of log time.
 	if last != 0 && last <= t.now && t.now < last+d.settings.Slow*1000 {

@@ -58,20 +58,11 @@ func (t *tx) setState(c *command.SetState) command.Result {
 	if c.Epoch != 0 && t.fenced(SessionID{NS: c.Room.NS, User: c.From.User, Client: c.Session}, c.Epoch) {
 		return command.Result{Outcome: command.Fenced}
 	}
-	if r := t.checkAccount(c.Room.NS, c.From.User); r.Outcome != command.Done {
-		return r
-	}
-	d := t.room(c.Room)
-	if !d.exists() {
-		return noRoom(c.Room)
-	}
-	role, refused := t.checkWriter(d, c.From)
-	if refused.Outcome == command.Done {
-		refused = t.checkBlocks(d, c.From)
-	}
+	role, refused := t.checkStateWriter(c)
 	if refused.Outcome != command.Done {
 		return refused
 	}
+	d := t.room(c.Room)
 	switch standing := t.rank(d, c.From); {
 	case standing < rankMember && d.settings.IsPublicManaged():
 		return governedByBackend("only its staff can set state keys")
@@ -251,4 +242,20 @@ func (s *Store) States(k RoomKey, after string, deleted bool, f func(StateValue)
 			return v.Deleted && !deleted || f(v), nil
 		})
 	})
+}
+
+// checkStateWriter applies the rules that state values share with messages, and returns the writer's role.
+func (t *tx) checkStateWriter(c *command.SetState) (Role, command.Result) {
+	if r := t.checkAccount(c.Room.NS, c.From.User); r.Outcome != command.Done {
+		return "", r
+	}
+	d := t.room(c.Room)
+	if !d.exists() {
+		return "", noRoom(c.Room)
+	}
+	role, r := t.checkWriter(d, c.From)
+	if r.Outcome != command.Done {
+		return "", r
+	}
+	return role, t.checkBlocks(d, c.From)
 }

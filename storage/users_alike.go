@@ -9,17 +9,28 @@ import (
 	"github.com/madang-chat/madang/storage/kv"
 )
 
-// UsersInAnyCase returns the users whose id differs from id at most in case.
-func (s *Store) UsersInAnyCase(ns, id string) (ids []string, err error) {
+// UsersInAnyCase returns the users with a stored profile whose id differs from id at most in case.
+func (s *Store) UsersInAnyCase(ns, id string) ([]string, error) {
+	return s.usersInAnyCase(ns, id, isRegistered)
+}
+
+// KnownInAnyCase is like UsersInAnyCase, but includes the users who have only logged in.
+func (s *Store) KnownInAnyCase(ns, id string) ([]string, error) {
+	return s.usersInAnyCase(ns, id, func(u *User) bool { return u.Deleted == "" })
+}
+
+func isRegistered(u *User) bool { return u.There }
+
+func (s *Store) usersInAnyCase(ns, id string, counts func(*User) bool) (ids []string, err error) {
 	err = s.snapshot(func(r pebble.Reader) error {
-		ids, err = usersWithFold(r, ns, foldID(id))
+		ids, err = usersWithFold(r, ns, foldID(id), counts)
 		return err
 	})
 	return ids, err
 }
 
-// usersWithFold returns the users with a stored profile and this id in lower case.
-func usersWithFold(r pebble.Reader, ns, fold string) (ids []string, err error) {
+// usersWithFold returns the indexed users who have this id in lower case, and who count.
+func usersWithFold(r pebble.Reader, ns, fold string, counts func(*User) bool) (ids []string, err error) {
 	err = kv.Scan(r, key(prefixUserIndex, ns, fold), nil, func(k, _ []byte) (bool, error) {
 		n := splitKey(k, 2)
 		if n == nil {
@@ -29,7 +40,7 @@ func usersWithFold(r pebble.Reader, ns, fold string) (ids []string, err error) {
 			return true, nil
 		}
 		u, err := readUser(r, UserKey{NS: ns, User: n[2]})
-		if err == nil && u.There {
+		if err == nil && counts(u) {
 			ids = append(ids, n[2])
 		}
 		return true, err
@@ -61,7 +72,7 @@ func (s *Store) UserLike(ns, id string) (like string, err error) {
 			folds = longer
 		}
 		for _, fold := range append(folds, foldID(id)) {
-			ids, err := usersWithFold(r, ns, fold)
+			ids, err := usersWithFold(r, ns, fold, isRegistered)
 			if err != nil {
 				return err
 			}

@@ -8,8 +8,8 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// Queue keeps the commands of one sender in order while answers arrive in any order. Do must not be called
-// concurrently.
+// Queue keeps the commands of one sender in order while answers arrive in any order. Do and Hold must not be
+// called concurrently.
 type Queue struct {
 	waiting atomic.Int32 // steps that are not done
 
@@ -31,24 +31,31 @@ func (q *Queue) Empty() bool { return q == nil || q.waiting.Load() == 0 }
 // proposed, with the data that the hook may have replaced. Otherwise bad is the refusal. do must not block. The caller
 // must not use cmd until then.
 func (q *Queue) Do(client *Client, cmd command.Command, do func(bad *problem.Problem)) {
-	m, asks := cmd.(*command.Append)
-	asks = asks && client.AppliesTo(m)
-	if !asks && q.Empty() {
+	if m, isMessage := cmd.(*command.Append); q.Empty() && (!isMessage || !client.AppliesTo(m)) {
 		do(nil)
 		return
 	}
-	s := &step{ready: !asks, do: do}
+	q.Hold(client, cmd, do)(nil)
+}
+
+// Hold is Do for a command that another check must accept first. It keeps the command's place until release gets the
+// refusal of that check, or nil. Any goroutine may call release, once.
+func (q *Queue) Hold(
+	client *Client, cmd command.Command, do func(bad *problem.Problem),
+) (release func(bad *problem.Problem)) {
+	s := &step{do: do}
 	q.waiting.Add(1)
 	q.mu.Lock()
 	q.steps = append(q.steps, s)
 	q.mu.Unlock()
-	if !asks {
-		q.update(func() {})
-		return
+	finish := func(bad *problem.Problem) { q.update(func() { s.ready, s.bad = true, bad }) }
+	return func(bad *problem.Problem) {
+		if m, isMessage := cmd.(*command.Append); bad == nil && isMessage && client.AppliesTo(m) {
+			client.Ask(m, finish)
+		} else {
+			finish(bad)
+		}
 	}
-	client.Ask(m, func(bad *problem.Problem) {
-		q.update(func() { s.ready, s.bad = true, bad })
-	})
 }
 
 // update calls f, and then do for each step at the front that is ready.

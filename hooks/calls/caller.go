@@ -19,6 +19,7 @@ type Tokens interface {
 	Recheck(id auth.Identity) (auth.Identity, error)
 	As(id auth.Identity, login string) (auth.Identity, error)
 	Taken(ns, user string) bool
+	TakenInAnyCase(ns, user string) bool
 }
 
 // Identify returns the identity of a bearer token. An empty token is an anonymous guest, if guests are allowed.

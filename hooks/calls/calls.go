@@ -95,14 +95,15 @@ type AuditedRead struct {
 
 // Calls implements the calls of HTTP and MQTT. It is safe for concurrent use.
 type Calls struct {
-	cfg         Config
-	log         *slog.Logger
-	now         atomic.Pointer[Limits]
-	follows     follows
-	allowances  allowances
-	filters     filters
-	deletedRuns deletedRuns
-	created     rate.Sometimes // limits the log lines about new rooms
+	cfg           Config
+	log           *slog.Logger
+	now           atomic.Pointer[Limits]
+	follows       follows
+	allowances    allowances
+	filters       filters
+	emptyCommands emptyCommands
+	deletedRuns   deletedRuns
+	created       rate.Sometimes // limits the log lines about new rooms
 
 	// readEntries is Store.EntriesAsSent for the views that apply the edits themselves. Tests replace it, to count the
 	// reads or to write between them.
@@ -135,6 +136,7 @@ func New(cfg Config) *Calls {
 	c := &Calls{cfg: cfg, log: cfg.Logger.With("component", "calls"), readEntries: cfg.Store.EntriesAsSent}
 	c.created = rate.Sometimes{First: 10, Interval: time.Second}
 	c.deletedRuns = newDeletedRuns()
+	c.emptyCommands.turn = make(chan struct{}, 1)
 	c.SetLimits(cfg.Limits)
 	c.follows.watch = cfg.Store.Watch
 	if c.cfg.Online == nil {

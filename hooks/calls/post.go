@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/madang-chat/madang/hooks"
@@ -44,7 +45,7 @@ func (c *Calls) Post(ctx context.Context, id auth.Identity, in PostInput) (Poste
 	if p != nil {
 		return Posted{}, p
 	}
-	cmd, err := c.appendOf(id, k, &m)
+	cmd, err := confirmed(c.appendOf(id, k, &m))
 	if err != nil {
 		return Posted{}, err
 	}
@@ -74,41 +75,55 @@ func (c *Calls) CheckSize(size int) *problem.Problem {
 	return nil
 }
 
-// Draft returns the command of an MQTT payload. The caller adds Device, Epoch, Dup and PacketID. The command does not
-// alias the payload. Draft checks the writer first, so that a client without access gets that error, not one about its
-// payload.
+// Draft is Prepare for a caller that can wait for the confirmation of a refusal.
 func (c *Calls) Draft(
 	id auth.Identity, room, typ string, payload []byte, opt envelope.Options,
 ) (*command.Append, error) {
+	return confirmed(c.Prepare(id, room, typ, payload, opt))
+}
+
+// Prepare returns the command of an MQTT payload, and does not block. The caller adds Device, Epoch, Dup and PacketID.
+// Prepare checks the writer first, so that a client without access gets that error, not one about its payload.
+//
+// If confirm is not nil, the command is incomplete: the caller must call confirm, which blocks, and may propose the
+// command only if it returns nil. The payload must not change until then.
+func (c *Calls) Prepare(
+	id auth.Identity, room, typ string, payload []byte, opt envelope.Options,
+) (cmd *command.Append, confirm func() *problem.Problem, err error) {
 	k, err := c.mayPost(id, room)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if p := c.CheckSize(len(payload)); p != nil {
-		return nil, p
+		return nil, nil, p
 	}
 	m, p := envelope.Parse(typ, payload, c.withFiles(opt))
 	if p != nil {
-		return nil, p
+		return nil, nil, p
 	}
-	if opt.Will {
-		cmd, err := c.commandOf(id, k, &m)
-		if err == nil && c.cfg.Level() >= 7 { // The room may have no_repeats by the time that the will is published.
-			cmd.Fingerprint = fingerprintOf(cmd)
-		}
-		return cmd, err
+	if !opt.Will {
+		return c.appendOf(id, k, &m)
 	}
-	return c.appendOf(id, k, &m)
+	if cmd, err = c.commandOf(id, k, &m); err == nil { // The room's rules can change until the will is published.
+		err = c.readText(cmd, &m)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	if cmd.Fingerprint == 0 && c.cfg.Level() >= 7 {
+		cmd.Fingerprint = fingerprintOf(cmd)
+	}
+	return cmd, nil, nil
 }
 
 // AppendOf checks what this node can check and returns the command for m. The caller adds Device, Epoch, Dup and
-// PacketID. The command does not alias m.
+// PacketID. The command does not alias m. A refusal may wait for the log.
 func (c *Calls) AppendOf(id auth.Identity, room string, m *envelope.Message) (*command.Append, error) {
 	k, err := c.mayPost(id, room)
 	if err != nil {
 		return nil, err
 	}
-	return c.appendOf(id, k, m)
+	return confirmed(c.appendOf(id, k, m))
 }
 
 // MayPost returns an error if this node can already refuse messages of id to the room. The reasons are an invalid name,
@@ -126,25 +141,40 @@ func (c *Calls) mayPost(id auth.Identity, room string) (storage.RoomKey, error) 
 	return k, c.guestMayWrite(id, k)
 }
 
-func (c *Calls) appendOf(id auth.Identity, k storage.RoomKey, m *envelope.Message) (*command.Append, error) {
-	switch m.Type {
-	case envelope.TypeSystem:
-		return nil, problem.New(problem.Forbidden, "Messages of type system come from the broker only; use another type.")
+// appendOf is Prepare for a parsed message.
+func (c *Calls) appendOf(
+	id auth.Identity, k storage.RoomKey, m *envelope.Message,
+) (cmd *command.Append, confirm func() *problem.Problem, err error) {
+	if m.Type == envelope.TypeSystem {
+		return nil, nil, problem.New(problem.Forbidden,
+			"Messages of type system come from the broker only; use another type.")
 	}
-	cmd, err := c.commandOf(id, k, m)
+	if cmd, err = c.commandOf(id, k, m); err == nil {
+		confirm, err = c.admit(id, cmd, m)
+	}
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	if p := c.spendRoom(k, len(m.Data)); p != nil {
-		return nil, p
-	}
-	if room, _ := c.cfg.Store.Room(k); room != nil && room.NoRepeats { // Apply reports a store that cannot be read.
-		cmd.Fingerprint = fingerprintOf(cmd)
-	}
-	return cmd, nil
+	return cmd, confirm, nil
 }
 
-// commandOf is appendOf without the quota of the room.
+// readText does the costly work on a message: it corrects the mentions, runs the filter, and adds the fingerprint.
+func (c *Calls) readText(cmd *command.Append, m *envelope.Message) error {
+	if len(m.Mentions) > 0 {
+		if err := c.correctMentions(cmd, m); err != nil {
+			return err
+		}
+	}
+	if err := c.filterMessage(cmd); err != nil {
+		return err
+	}
+	if room, _ := c.cfg.Store.Room(cmd.Room); room != nil && room.NoRepeats { // Apply reports a failed read.
+		cmd.Fingerprint = fingerprintOf(cmd)
+	}
+	return nil
+}
+
+// commandOf returns the command of a message after the checks that do not read its text.
 func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Message) (*command.Append, error) {
 	if len(m.Files) > 0 && c.cfg.Level() < 3 || m.IsSilent && c.cfg.Level() < 4 {
 		return nil, logProblem(command.ErrLevel)
@@ -155,17 +185,9 @@ func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Messa
 		}
 	}
 	cmd := draftOf(id, k, m)
-	if len(m.Mentions) > 0 {
-		if err := c.correctMentions(cmd, m); err != nil {
-			return nil, err
-		}
-	}
 	if m.Type == envelope.TypeReaction {
 		cmd.Emoji, cmd.Off = m.Reaction()
 		cmd.Many = c.cfg.Online.RoomPresence(k).Mode == ModeCount
-	}
-	if err := c.filterMessage(cmd); err != nil {
-		return nil, err
 	}
 	switch {
 	case m.Type == envelope.TypeEdit, m.Type == envelope.TypeDelete, m.Type == envelope.TypeReaction: // of another
@@ -174,7 +196,7 @@ func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Messa
 			return nil, err
 		}
 	case topic.InDirect(k.Room, id.User) && hooks.HasRooms(id) && !id.Service:
-		if err := c.checkSelfRoom(k.Room); err != nil {
+		if err := cmp.Or(c.checkSelfRoom(k.Room), c.checkRecipient(id, k)); err != nil {
 			return nil, err
 		}
 		cmd.AutoCreate, cmd.RoomsPerDay = command.Direct, c.limits().RoomsPerDay

@@ -14,7 +14,7 @@ func TestRoomIsCreatedWithAllMembersOrNotAtAll(t *testing.T) {
 	r.playRules([]ruleStep{
 		{"ann", "room.create", `{"room":"alone","members":["ann"]}`, "", `"members":1,`},
 		{"eve", "blocks.add", `{"user":"ann"}`, "", ""},
-		{"admin", "user.delete", `{"user":"gone"}`, "", ""},
+		{"admin", "user.delete", `{"user":"gone","mode":"anonymise"}`, "", ""},
 		{"ann", "room.create", `{"room":"g","members":["bob","eve"]}`, problem.Forbidden, `"eve" cannot be invited`},
 		{"ann", "room.create", `{"room":"g","members":["bob","gone"]}`, problem.NotFound, "deleted"},
 		{"ann", "room.create", `{"room":"g","members":["bob","guest~1"]}`, problem.NotFound, "guests cannot be members"},

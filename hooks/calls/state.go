@@ -60,6 +60,11 @@ func (c *Calls) SetState(ctx context.Context, id auth.Identity, in StateInput, c
 	if err != nil {
 		return StateSet{}, err
 	}
+	if confirm := c.HoldState(id, cmd); confirm != nil {
+		if bad := confirm(); bad != nil {
+			return StateSet{}, bad
+		}
+	}
 	res, err := c.Write(ctx, cmd)
 	if err != nil {
 		return StateSet{}, err

@@ -9,6 +9,8 @@ import (
 
 	"github.com/madang-chat/madang/hooks/envelope"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // Rooms are found by their name without accents and in any case.
@@ -64,4 +66,35 @@ func TestHalvesOfPairsAreRepaired(t *testing.T) {
 	if !strings.HasPrefix(answer, `{"id":"\ufffd","ok":true`) {
 		t.Error(answer)
 	}
+}
+
+func TestDirectMessageToAnotherCaseIsRefused(t *testing.T) {
+	r := newRig(t, func(c *Config) { c.Level = func() int { return 3 } })
+	r.log.Apply(&command.RaiseLevel{Level: 3})
+	for _, user := range []string{"dana", "eve", "Eve"} {
+		r.must("admin", "user.register", `{"user":"`+user+`"}`)
+	}
+	r.log.Apply(&command.SeeUsers{Users: []command.SeenUser{{Key: command.UserKey{NS: "chat", User: "auth0|fay"}}}})
+	for to, isRefused := range map[string]bool{
+		"Dana": true, "EVE": true, "Auth0|Fay": true, "Admin": true,
+		"dana": false, "eve": false, "Eve": false, "auth0|fay": false, "admin": false, "Newcomer": false, "bob": false,
+	} {
+		room := topic.DirectRoom("bob", to)
+		_, _, uploadErr := r.Writable(as("bob"), room)
+		_, err := r.Post(context.Background(), as("bob"), PostInput{Room: room, Body: []byte("hi")})
+		for _, err := range []error{uploadErr, err} {
+			if (err != nil) != isRefused || (isRefused && !strings.Contains(err.Error(), "only in case")) {
+				t.Errorf("to %s: %v", to, err)
+			}
+		}
+	}
+}
+
+func TestDeletingAUserNeedsAMode(t *testing.T) {
+	r := newRig(t, nil)
+	r.playRules([]ruleStep{
+		{"admin", "user.register", `{"user":"ann"}`, "", ""},
+		{"ann", "user.delete", `{"user":"ann"}`, problem.BadPayload, "anonymise or erase"},
+		{"ann", "user.delete", `{"user":"ann","mode":"erase"}`, "", `"mode":"erase"`},
+	})
 }

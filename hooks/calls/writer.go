@@ -1,6 +1,9 @@
 package calls
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
@@ -23,7 +26,7 @@ func (c *Calls) Writable(id auth.Identity, name string) (k storage.RoomKey, crea
 	case c.IsBoundByBackend(id):
 		err = c.refuseNewDirectRoom(id, k)
 	case topic.InDirect(name, id.User) && !id.Service:
-		creates, err = command.Direct, c.checkDirectRoom(k)
+		creates, err = command.Direct, cmp.Or(c.checkDirectRoom(k), c.checkRecipient(id, k))
 	case topic.ValidRoom(name) && topic.MayName(name) && !c.cfg.Desks.ReservesRoom(k):
 		creates = c.cfg.AutoCreate
 	}
@@ -37,6 +40,29 @@ func (c *Calls) Writable(id auth.Identity, name string) (k storage.RoomKey, crea
 		return k, 0, ProblemOf(room.CheckFiles())
 	}
 	return k, creates, nil
+}
+
+// checkRecipient refuses a new direct room with an unknown user whose name differs from a known one only in case, as a
+// phone's keyboard writes it. Nobody would read that room. Other unknown users may still log in for the first time.
+func (c *Calls) checkRecipient(id auth.Identity, k storage.RoomKey) error {
+	if room, err := c.cfg.Store.Room(k); room != nil || err != nil { // Apply reports a store that cannot be read.
+		return nil
+	}
+	recipient, other, _ := topic.SplitDirect(k.Room)
+	if recipient == id.User {
+		recipient = other
+	}
+	known, err := c.cfg.Store.KnownInAnyCase(k.NS, recipient)
+	switch {
+	case err != nil:
+		return c.StoreError(err)
+	case recipient == id.User, slices.Contains(known, recipient), c.cfg.Auth.Taken(k.NS, recipient):
+		return nil
+	case len(known) > 0, c.cfg.Auth.TakenInAnyCase(k.NS, recipient):
+		return problem.New(problem.NotFound,
+			"There is no user %s, but one whose name differs only in case. Names are case-sensitive; correct it.", recipient)
+	}
+	return nil
 }
 
 // ChangeableRoom returns the key of a room whose settings the caller may change.

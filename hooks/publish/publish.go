@@ -51,7 +51,7 @@ type Plain struct {
 	User                                    map[string]string
 }
 
-// Action is the effect of a publish. Exactly one field is set.
+// Action is the effect of a publish. Exactly one field is set, apart from Confirm.
 type Action struct {
 	Append *command.Append
 	Live   *Live
@@ -60,6 +60,10 @@ type Action struct {
 	State  *command.SetState
 	Cheer  *Cheer
 	Piece  *Piece
+
+	// Confirm is set if the node's own state speaks against Append or State. The caller must then call it first, and
+	// may propose the command only if it returns nil. It blocks, and needs the payload. A will never has it.
+	Confirm func() *problem.Problem
 }
 
 // Piece is a part of a message that grows.
@@ -106,8 +110,12 @@ type Posting interface {
 	ParseMark(id identity.Identity, room string, payload []byte) (command.MarkOf, error)
 	// DraftBroadcast returns the command of a broadcast.
 	DraftBroadcast(id identity.Identity, typ string, payload []byte, opt envelope.Options) (*command.Append, error)
-	// Draft returns the command of a message. The command does not alias the payload.
-	Draft(id identity.Identity, room, typ string, payload []byte, opt envelope.Options) (*command.Append, error)
+	// HoldState returns Action.Confirm for a state value.
+	HoldState(id identity.Identity, cmd *command.SetState) (confirm func() *problem.Problem)
+	// Prepare returns the command of a message, and its Action.Confirm. The command does not alias the payload.
+	Prepare(
+		id identity.Identity, room, typ string, payload []byte, opt envelope.Options,
+	) (cmd *command.Append, confirm func() *problem.Problem, err error)
 }
 
 // Rules holds the rules for writing. Its fields must not change after the first use; Decide is safe for concurrent
@@ -169,7 +177,10 @@ func (r *Rules) Decide(p *Packet) (Action, *problem.Problem) {
 			return Action{}, problem.From(err)
 		}
 		s.Session, s.Epoch = p.Device, p.Epoch
-		return Action{State: s}, nil
+		if p.Will {
+			return Action{State: s}, nil
+		}
+		return Action{State: s, Confirm: r.Posting.HoldState(p.From, s)}, nil
 	case topic.Read:
 		m, err := r.Posting.ParseMark(p.From, k.Room, p.Payload)
 		if err != nil {
@@ -185,8 +196,11 @@ func (r *Rules) Decide(p *Packet) (Action, *problem.Problem) {
 }
 
 func (r *Rules) send(p *Packet, k storage.RoomKey, typ string) (Action, *problem.Problem) {
-	a, err := r.Posting.Draft(p.From, k.Room, typ, p.Payload, envelope.Options{CID: p.CID, MessageExpiry: p.Expiry, Will: p.Will})
-	return p.from(a, err)
+	opt := envelope.Options{CID: p.CID, MessageExpiry: p.Expiry, Will: p.Will}
+	a, confirm, err := r.Posting.Prepare(p.From, k.Room, typ, p.Payload, opt)
+	action, bad := p.from(a, err)
+	action.Confirm = confirm
+	return action, bad
 }
 
 // from makes the action of a drafted message. It adds the fields of the PUBLISH by which a duplicate is detected.

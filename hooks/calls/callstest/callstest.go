@@ -281,6 +281,9 @@ func (t *Tokens) CheckPassword(_ context.Context, _ auth.Identity, password stri
 // Taken reports whether user is "admin", the only name that is taken.
 func (t *Tokens) Taken(_, user string) bool { return user == "admin" }
 
+// TakenInAnyCase is Taken in any letter case.
+func (t *Tokens) TakenInAnyCase(_, user string) bool { return strings.EqualFold(user, "admin") }
+
 // Imitates reports whether user looks like the user admin.
 func (t *Tokens) Imitates(_, user string) bool { return text.SameID(user, "admin") }
 
