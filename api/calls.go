@@ -81,7 +81,8 @@ func newParam(schemas huma.Registry, f reflect.StructField, in string) param {
 	}
 	name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 	schema := huma.SchemaFromField(schemas, f, "")
-	p := param{&huma.Param{Name: name, In: in, Required: in == "path", Description: schema.Description, Schema: schema}, f.Index}
+	p := param{&huma.Param{Name: name, In: in, Description: schema.Description, Schema: schema}, f.Index}
+	p.Required = in == "path" || f.Tag.Get("required") == "true" // The call itself checks the latter.
 	if in == "query" {
 		p.Explode = new(bool)
 	}

@@ -35,7 +35,7 @@ func TestServiceKeysDoNotBecomeAdmins(t *testing.T) {
 		{"user.set", `{"user":"USER","disabled":false}`},
 		{"logout", "USER"},
 		{"register_token", "USER"},
-		{"user.delete", `{"user":"USER"}`},
+		{"user.delete", `{"user":"USER","mode":"anonymise"}`},
 	} {
 		of := func(user string) string { return strings.ReplaceAll(tc[1], "USER", user) }
 		if p := call("svc~x:users", tc[0], of("admin")); p == nil || p.Code != problem.Forbidden || !strings.Contains(p.Detail, "scope admin") {

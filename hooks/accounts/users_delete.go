@@ -13,7 +13,7 @@ import (
 // UserDeleteInput are the params of user.delete.
 type UserDeleteInput struct {
 	User string             `json:"user" doc:"name of the user"`
-	Mode command.DeleteMode `json:"mode,omitempty" enum:"anonymise,erase" doc:"what happens to their messages: anonymise, the default, keeps the text, and erase leaves stubs"`
+	Mode command.DeleteMode `json:"mode" required:"true" enum:"anonymise,erase" doc:"only erase removes their texts"`
 }
 
 // UserDeleted is the result of UserDelete. The user's messages are changed later, in the background. UserGet shows
@@ -38,9 +38,9 @@ func (s *Service) UserDelete(ctx context.Context, id auth.Identity, in UserDelet
 	if err != nil {
 		return UserDeleted{}, err
 	}
-	in.Mode = cmp.Or(in.Mode, command.Anonymise)
 	if in.Mode != command.Anonymise && in.Mode != command.Erase {
-		return UserDeleted{}, problem.New(problem.BadPayload, "mode must be anonymise or erase, not %.40q.", string(in.Mode))
+		return UserDeleted{}, problem.New(problem.BadPayload,
+			"mode must be anonymise or erase: anonymise keeps the texts of the user's messages, and erase removes them.")
 	}
 	if _, err := s.calls.Write(ctx, &command.DeleteUser{Key: k, By: calls.ActorOf(id), Mode: in.Mode}); err != nil {
 		return UserDeleted{}, err

@@ -214,7 +214,7 @@ func TestRetriedReminderShowsOnlyWhatIsStillUnread(t *testing.T) {
 
 		r.call("ann", "POST /rooms/r/kick", `{"user":"kicked"}`)
 		r.call("ann", "POST /rooms/r/ban", `{"user":"banned"}`)
-		r.call("erased", "DELETE /users/erased", "")
+		r.call("erased", "DELETE /users/erased?mode=anonymise", "")
 		r.call("writer", "DELETE /users/writer?mode=erase", "")
 		r.read("reader", "r", deleted)
 		r.call("ann", fmt.Sprint("DELETE /rooms/r/messages/", deleted), "")

@@ -160,7 +160,7 @@ func TestEventsShowWhatAReaderWouldSee(t *testing.T) {
 		post(`{"data":{"text":"replaced"},"collapse_key":"k"}`)
 		call("ann", "POST /rooms/r/kick", `{"user":"kicked"}`)
 		call("blocker", "PUT /me/blocks/ann", "")
-		call("erased", "DELETE /users/erased", "")
+		call("erased", "DELETE /users/erased?mode=anonymise", "")
 		sim.Sleep(t, 6*time.Second) // the pushes wait behind the first
 		call("ann", fmt.Sprint("DELETE /rooms/r/messages/", deleted), "")
 		post(fmt.Sprintf(`{"type":"edit","target":%d,"data":{"text":"corrected"}}`, edited))

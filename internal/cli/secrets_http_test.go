@@ -97,7 +97,7 @@ func (s *secretive) talkHTTP() {
 		{"PATCH /users/newcomer", `{"password":"` + secret() + `"}`, alice},
 		{"PATCH /users/alice", `{"password":"` + secret() + `","old_password":"` + secret() + `"}`, alice},
 		{"PATCH /users/alice", `{"attributes":{"bio":"` + secret() + `","rank":"` + secret() + `"}}`, alice},
-		{"DELETE /users/newcomer", `{"password":"` + secret() + `"}`, alice},
+		{"DELETE /users/newcomer?mode=anonymise", `{"password":"` + secret() + `"}`, alice},
 		{"PUT /me/devices/phone/push", `{"provider":"fcm","token":"` + secret() + `"}`, alice},
 		{"PUT /me/devices/phone/push", `{"provider":"a b","token":"` + secret() + strings.Repeat("x", 2000) + `"}`, alice},
 		{"POST /rooms/secrets/messages", `{"data":{"text":"` + secret() + `"}}`, alice},

@@ -108,7 +108,7 @@ func newName(s *stage, _ hall) map[string]any {
 func newUser(s *stage, h hall) map[string]any {
 	in := newName(s, h)
 	s.must(admin, "POST /users", in)
-	return map[string]any{"user": in["user"]}
+	return map[string]any{"user": in["user"], "mode": "anonymise"}
 }
 
 var table = []one{

@@ -132,7 +132,7 @@ var endings = []ending{
 		v.call(v.admin, "PATCH /users/{user}", `{"disabled":false}`)
 	}, nil},
 	{"deleted and registered again", "user.delete", byRegistration, func(v *victim) {
-		v.call(v.admin, "DELETE /users/{user}", "")
+		v.call(v.admin, "DELETE /users/{user}?mode=anonymise", "")
 		sim.Eventually(v.t, "the name is free", func() bool {
 			return chat.Request(v.t, v.acting, v.admin, "POST /users", `{"user":"`+v.user+`"}`).Status < 300
 		})

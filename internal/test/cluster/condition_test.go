@@ -86,7 +86,7 @@ func TestOneWriteWinsWithAnETag(t *testing.T) {
 		expect(201, "POST /rooms/r/messages", `{"data":1}`, "If-Match: *")
 		expect(412, "DELETE /rooms/r", "", "If-Match: "+beforeMessage)
 		expect(200, "DELETE /rooms/r", "", "If-Match: "+etagOf(t, nodes[0], ann, "/rooms/r"))
-		expect(412, "DELETE /users/ann", "", "If-Match: "+old["/users/ann"])
-		expect(200, "DELETE /users/ann", "", "If-Match: "+etagOf(t, nodes[0], ann, "/users/ann"))
+		expect(412, "DELETE /users/ann?mode=anonymise", "", "If-Match: "+old["/users/ann"])
+		expect(200, "DELETE /users/ann?mode=anonymise", "", "If-Match: "+etagOf(t, nodes[0], ann, "/users/ann"))
 	})
 }

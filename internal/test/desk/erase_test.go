@@ -174,7 +174,7 @@ func TestDeletedBotLeavesItsTickets(t *testing.T) {
 		c.await(object{"bot": "robot"}, object{"status": "bot"}, "robot:member")
 		s.setState("settings", object{})
 		c.await(object{"status": "waiting", "bot": "robot"}, object{"status": "waiting"})
-		s.call("admin", "DELETE /users/robot", nil)
+		s.call("admin", "DELETE /users/robot?mode=anonymise", nil)
 		c.await(object{"bot": "deleted~"}, object{"status": "waiting"})
 		c.change("ann", object{"status": "closed"})
 		c.expectRecords("closed", object{"bot": "deleted~"})

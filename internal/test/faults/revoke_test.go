@@ -63,7 +63,8 @@ func TestRevocationsCoverTokensJustAfterAWakeUp(t *testing.T) {
 		params params
 	}
 	ann := params{"user": "ann"}
-	create, remove := call{"POST /users", ann}, call{"DELETE /users/{user}", ann}
+	create := call{"POST /users", ann}
+	remove := call{"DELETE /users/{user}", params{"user": "ann", "mode": "anonymise"}}
 	set := func(field string, value any) call { return call{"PATCH /users/ann", params{field: value}} }
 	place := func(state string) call {
 		return call{"PUT /cluster/namespaces/shop", params{"state": state, "confirm": "shop"}}

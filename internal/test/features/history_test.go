@@ -119,7 +119,7 @@ func TestOlderExportDoesNotUndoADeletion(t *testing.T) {
 		lines := []string{message(1, "ann", `,"mentions":["dan"]`), message(2, "bob", ""), message(3, "cyd", "")}
 		admin.expect("POST /rooms/r/import", history("private", append(lines, members, end)...))
 		export := admin.expect("GET /rooms/r/export", "")
-		for _, deletion := range []string{"bob?mode=erase", "cyd", "dan"} {
+		for _, deletion := range []string{"bob?mode=erase", "cyd?mode=anonymise", "dan?mode=anonymise"} {
 			admin.expect("DELETE /users/"+deletion, "")
 		}
 		admin.expect("POST /rooms/again/import", export, `"done":true`)

@@ -68,7 +68,7 @@ func TestRegistrationTokenTakesNoAccountAfterItsMaker(t *testing.T) {
 		admin.expect("POST /auth/logout", `{"all":true,"user":"boss"}`)
 		admin.with("").expect("POST /users", bodies["ann"])
 		admin.with("").expect("POST /users", newcomer("cat"))
-		admin.expect("DELETE /users/boss", "")
+		admin.expect("DELETE /users/boss?mode=anonymise", "")
 		admin.with("").expect("POST /users", bodies["bob"], code("unauthenticated"))
 		admin.with("").expect("POST /users", newcomer("dan"), code("unauthenticated"))
 	})
@@ -139,7 +139,7 @@ func TestInvitationNeedsAFreeName(t *testing.T) {
 				admin := caller{t: t, node: testcluster.Start(t, o)}.as("admin")
 				admin.as("lee").expect("POST /rooms", `{"room":"board","kind":"private","members":["absent"]}`)
 				admin.expect("POST /rooms", `{"room":"team","kind":"private"}`)
-				admin.expect("DELETE /users/gone", "")
+				admin.expect("DELETE /users/gone?mode=anonymise", "")
 				const invitation = `{"name":"The intern","rooms":["team"]}`
 				token := admin.link("mia", invitation)
 				for _, taken := range []string{"lee", "Lee", "legal", "Legal", "absent", "gone", "mia"} {

@@ -139,7 +139,7 @@ func TestKeysActInManagedRoomsByTheirScopes(t *testing.T) {
 func TestWrongPutNamesItsFieldAndChangesNothing(t *testing.T) {
 	asShop(t, func(t *testing.T, s shop) {
 		s.bea.expect("POST /rooms", `{"room":"own"}`)
-		s.admin.expect("DELETE /users/gone", "")
+		s.admin.expect("DELETE /users/gone?mode=anonymise", "")
 		with := func(member string) string {
 			return `{"name":"New","members":[{"user":"kim","name":"Kim"},` + member + `]}`
 		}

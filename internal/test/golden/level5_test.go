@@ -30,7 +30,7 @@ func talkAtLevel5(t *testing.T, n *process.Node, data *Data) {
 	const account = `{"user":"finn","password":"correct horse"}`
 	webCall(t, admin, "POST /users", account)
 	data.FormerToken = webtest.Login(t, n.Web, "finn", "correct horse").Token
-	webCall(t, admin, "DELETE /users/finn", "")
+	webCall(t, admin, "DELETE /users/finn?mode=anonymise", "")
 	webCall(t, admin, "POST /users", account)
 	data.Token = webtest.Login(t, n.Web, "finn", "correct horse").Token
 }

@@ -167,7 +167,7 @@ func talk(t *testing.T, n *process.Node) {
 	emil := webtest.Login(t, n.Web, "emil", "correct horse")
 	emil.Must(t, "POST /rooms/{room}/join", map[string]any{"room": "fruit"})
 	post(t, emil, "fruit", `{"data":{"text":"I was never here"}}`)
-	admin.Must(t, "DELETE /users/{user}", map[string]any{"user": "emil"})
+	admin.Must(t, "DELETE /users/{user}", map[string]any{"user": "emil", "mode": "anonymise"})
 	webCall(t, admin, "POST /broadcast", `{"data":{"text":"to everybody"}}`)
 }
 

@@ -60,7 +60,7 @@ func TestClaimsNameTheUserEverywhere(t *testing.T) {
 			t.Errorf("a look-alike of a registered user: %v", r)
 		}
 
-		chat.MustRequest(t, n, admin, "DELETE /users/ann", "")
+		chat.MustRequest(t, n, admin, "DELETE /users/ann?mode=anonymise", "")
 		sim.Sleep(t, time.Second)
 		expectShown(t, n, claiming(t, "ann", "Ann Again", ""), "GET /whoami", `"code":"unauthenticated"`)
 		expectShown(t, n, admin, "GET /users?q=ann", `"users":[]`)

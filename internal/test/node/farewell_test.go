@@ -25,7 +25,7 @@ func TestCallThatEndsItsConnectionIsAnswered(t *testing.T) {
 					{"stored", "devices.kick", `{"device":"phone"}`, true},
 					{"all", "devices.kick", `{"all":true}`, true},
 					{"loggedout", "logout", `{"device":"phone"}`, true},
-					{"deleted", "user.delete", `{"user":"%u"}`, true},
+					{"deleted", "user.delete", `{"user":"%u","mode":"anonymise"}`, true},
 				} {
 					user := c.name + "-" + as.String() + string('0'+qos)
 					phone := mqtttest.Dial(t, nodes[i%len(nodes)].At(), mqtttest.Options{Flavour: as, User: user, ClientID: "phone", Keep: c.keep})

@@ -44,7 +44,7 @@ func TestRoomWithOneself(t *testing.T) {
 		chat.MustRequest(t, other, chat.Login(t, other, "admin"), "POST /rooms/"+notes+"/import", export+"\n", "Content-Type: application/x-ndjson")
 		expectShown(t, other, chat.Login(t, other, "ann"), "GET /rooms/"+notes+"/messages", `"text":"milk"`)
 
-		chat.MustRequest(t, n, ann, "DELETE /users/ann", "")
+		chat.MustRequest(t, n, ann, "DELETE /users/ann?mode=anonymise", "")
 		sim.Eventually(t, "the room is deleted with its user", func() bool { return chat.HeadSeq(t, n, notes) == 0 })
 	})
 }

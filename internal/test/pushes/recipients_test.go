@@ -131,7 +131,7 @@ func TestCheckBeforeSending(t *testing.T) {
 		w.call("ann", fmt.Sprint("DELETE /rooms/deleted/messages/", seq["deleted"]), "")
 		w.call("ann", fmt.Sprint("DELETE /rooms/second/messages/", regretted), "")
 		w.post("ann", "replaced", `{"data":{"text":"silent"},"collapse_key":"k","meta":{"push":false}}`)
-		w.call("eve", "DELETE /users/eve", "")
+		w.call("eve", "DELETE /users/eve?mode=anonymise", "")
 		w.call("thread", fmt.Sprintf("POST /rooms/thread/threads/%d/read", seq["thread"]), fmt.Sprintf(`{"seq":%d}`, answer))
 		w.call("ann", "DELETE /rooms/closed", "")
 		w.room("closed", "closed")
