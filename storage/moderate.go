@@ -166,8 +166,8 @@ func (t *tx) restrictionEnd(c *command.Moderate, was int64) int64 {
 }
 
 // changesNothing reports whether a mute or ban has no effect beside the one that ends at was. It then gets no entry.
-func (t *tx) changesNothing(c *command.Moderate, was int64) bool {
-	hasNewReason := c.Reason != "" && t.endTime(c.Seconds) == was
+func (t *tx) changesNothing(c *command.Moderate, was int64, hadReason bool) bool {
+	hasNewReason := (c.Reason != "" || hadReason) && t.endTime(c.Seconds) == was
 	return t.level >= 8 && t.restrictionEnd(c, was) == was && c.DeleteSeconds <= 0 && !hasNewReason
 }
 
@@ -221,7 +221,7 @@ func (t *tx) mute(d *draft, c *command.Moderate, m command.Member) (*actResult, 
 	if r := t.checkRestricted(d, m); r.Outcome != command.Done {
 		return nil, r
 	}
-	if t.changesNothing(c, m.Muted) {
+	if t.changesNothing(c, m.Muted, m.MuteSeq != 0) {
 		return nil, command.Result{}
 	}
 	m.Muted, m.MuteSeq = t.restrictionEnd(c, m.Muted), 0
@@ -245,7 +245,7 @@ func (t *tx) ban(d *draft, c *command.Moderate, m command.Member) (*actResult, c
 	if r := t.checkRestricted(d, m); r.Outcome != command.Done {
 		return nil, r
 	}
-	if t.changesNothing(c, m.Banned) && (m.Role == "" || d.settings.Kind == command.Direct) {
+	if t.changesNothing(c, m.Banned, false) && (m.Role == "" || d.settings.Kind == command.Direct) {
 		return nil, command.Result{}
 	}
 	until := t.restrictionEnd(c, m.Banned)
