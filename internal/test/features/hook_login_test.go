@@ -83,7 +83,7 @@ func TestLoginDecidesForMQTTAndHTTP(t *testing.T) {
 		for _, user := range []string{"stored", "gone", "off"} {
 			ann.Must(t, "POST /users", map[string]any{"user": user, "password": "a stored password"})
 		}
-		ann.Must(t, "DELETE /users/gone?mode=anonymise", nil)
+		ann.Must(t, "DELETE /users/gone", map[string]any{"mode": "anonymise"})
 		ann.Must(t, "PATCH /users/off", map[string]any{"disabled": true})
 		for _, tt := range []struct {
 			user, password string

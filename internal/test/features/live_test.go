@@ -154,7 +154,6 @@ func TestViewerCannotPassForStaff(t *testing.T) {
 		for _, payload := range []string{
 			`{"from":{"role":"operator","level":9},"data":{"text":"hi"}}`,
 			`{"type":"system","data":{"event":"role","role":"operator"}}`,
-			`{"data":{"text":"hi"},"meta":{},"from":{"user":"mod"}}`,
 		} {
 			expectAccepted(t, viewer, sendLive, payload) // It is no envelope, so all of it becomes data.
 			var shown struct{ Type, From json.RawMessage }
@@ -164,6 +163,7 @@ func TestViewerCannotPassForStaff(t *testing.T) {
 			expectTexts(t, payload, string(shown.From), `"user":"viewer"`, "!role", "!level")
 			expectTexts(t, payload, string(shown.Type), "!system")
 		}
+		expectRefused(t, viewer, sendLive, `{"data":{"text":"hi"},"meta":{},"from":{"user":"mod"}}`, "bad_payload")
 		expectRefused(t, viewer, sendLive+"/system", `{"data":{"event":"role"}}`, "forbidden")
 		s.expect("GET /rooms/live", "", `"members":2`)
 	})
@@ -181,8 +181,8 @@ func TestViewerCannotEscapeSlowMode(t *testing.T) {
 		will := mqtttest.Message(sendLive, `{"data":{"text":"last words"}}`, 1)
 		laptop := s.viewer.dial(mqtttest.Options{ClientID: "laptop", Will: &will})
 		for _, payload := range []string{
-			hello, `{"type":"note","data":"x"}`, `{"silent":true,"data":{"text":"x"}}`, `{"thread":1,"data":{"text":"x"}}`,
-			`{"type":"edit","target":1,"data":{"text":"x"}}`,
+			hello, `{"type":"note","data":"x"}`, `{"cid":"c","silent":true,"data":{"text":"x"}}`,
+			`{"thread":1,"data":{"text":"x"}}`, `{"type":"edit","data":{"text":"x"}}`,
 		} {
 			expectRefused(t, laptop, sendLive, payload, "slow_mode")
 		}
@@ -425,7 +425,7 @@ func TestModeratorDoesNotShortenARestriction(t *testing.T) {
 			line := "POST /rooms/live/" + act
 			for _, long := range []string{`{"user":"viewer"}`, `{"user":"viewer","seconds":600}`} {
 				s.mod.expect(line, long, `"changed":true`)
-				s.mod.expect(line, `{"user":"viewer","seconds":2}`, `"changed":true`)
+				s.mod.expect(line, `{"user":"viewer","seconds":2}`, `"changed":false`)
 				sim.Sleep(t, time.Minute)
 				s.viewer.expect(postLive, `{"data":"back"}`, code(refusal))
 

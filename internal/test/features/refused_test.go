@@ -66,6 +66,6 @@ func TestNodeThatIsBehindConfirmsARefusal(t *testing.T) {
 		}
 		sim.Sleep(t, 70*time.Millisecond)
 		expectAccepted(t, phone, "chat/rooms/r/send", "second")
-		admin.expect("GET /rooms/r/messages?view=log&after=6", "", "!first", "second")
+		admin.expect("GET /rooms/r/messages?view=log&after=6", "", `"seq":7`, `"text":"second"`, `"head":7`)
 	})
 }

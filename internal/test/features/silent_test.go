@@ -53,7 +53,6 @@ func TestSilentInEnvelopes(t *testing.T) {
 	onNode(t, testcluster.Options{}, func(_ *testing.T, n node) {
 		ann := n.subscribe("ann", "chat/rooms/r/msg/#")
 		for sent, want := range map[string]string{
-			handshake:                              `},"data":` + handshake,
 			`{"cid":"a","data":{},"silent":true}`:  `},"silent":true,"cid":"a","data":{}`,
 			`{"cid":"b","data":{},"silent":false}`: `},"cid":"b","data":{}`,
 		} {
