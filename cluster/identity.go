@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,16 +10,42 @@ import (
 	"github.com/madang-chat/madang/cluster/link"
 )
 
-// A restored cluster has the secret, the names and often the addresses of its original. Its id keeps the two apart.
-// Refound stores the id in the promise of the first node, and other nodes store it when they are admitted. A cluster
-// that began empty has the id "", as in releases without ids.
-// Config.Identity keeps such clusters apart too, but only where both nodes know it; see disks.go.
+// Two clusters can have the same secret, names and addresses: a restored cluster and its original, or the nodes that
+// have founded a cluster again after they lost their disks. Their ids keep them apart. The founder chooses the id, or
+// Refound does, and each node stores it in its promise before it takes part in raft.
+//
+// Clusters that older releases have founded have the id "". Config.Identity keeps those apart, but only where both
+// nodes know it; see disks.go. That cannot protect a young cluster, because the identity arrives through the log.
 //
 // The port refuses the connections of another cluster. Only protoMembers is open to all, so that a node with an empty
 // disk can learn the id. Its questions and replies name their cluster instead.
 
-var errOtherCluster = errors.New("the two nodes belong to different clusters, since a restore or a move begins " +
-	"a new one; correct cluster.join, or let the node join with an empty disk")
+var errOtherCluster = errors.New("the two nodes belong to different clusters, since empty nodes, a restore or a " +
+	"move begin a new one; correct cluster.join, or let the node join with an empty disk")
+
+// foundingIDLevel is the newest level of the first release whose nodes accept an id from their founder.
+const foundingIDLevel = 8
+
+func newClusterID() string { return rand.Text() }
+
+// foundingID returns the id of the cluster that this node founds with the fresh nodes in seen. A promise is final, so
+// the id of an earlier attempt stays, also if only the other nodes remember it.
+func (n *Node) foundingID(seen []*reply) (string, error) {
+	if w, err := n.cfg.readPromise(); err != nil || (w != nil && !w.Kept) {
+		return n.clusterID(), err
+	}
+	if i := slices.IndexFunc(seen, (*reply).hasCluster); i >= 0 {
+		return seen[i].Cluster, nil
+	}
+	isOlder := func(r *reply) bool { return !r.Replica && r.newest() < foundingIDLevel }
+	if n.cfg.NewestLevel < foundingIDLevel || slices.ContainsFunc(seen, isOlder) {
+		return "", nil
+	}
+	return newClusterID(), nil
+}
+
+// hasCluster reports whether the node belongs to a cluster, or has promised itself to one with an id.
+func (r *reply) hasCluster() bool { return len(r.Members) > 0 || r.Cluster != "" }
 
 func (n *Node) clusterID() string {
 	if n.cfg.Port == nil {
@@ -53,7 +80,7 @@ func (n *Node) checkCaller(c *link.Conn, q question) error {
 		n.hasNewDisk.Store(true)
 	}
 	switch {
-	case q.Ask == askHello || q.Ask == askInvite:
+	case q.Ask == askHello || q.Ask == askInvite || q.Ask == askPromise:
 		return nil
 	case q.Cluster != n.clusterID():
 		return errOtherCluster

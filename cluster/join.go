@@ -92,7 +92,7 @@ func (n *Node) tryJoin(ctx context.Context) (why string, err error) {
 		return "", err
 	}
 	if w != nil && !w.Kept {
-		seen = n.withoutOtherClusters(seen)
+		seen = slices.DeleteFunc(seen, func(r *reply) bool { return r.hasCluster() && n.isForeign(r) })
 	}
 	found, err := findLeader(seen)
 	if err != nil {
@@ -162,7 +162,11 @@ func (n *Node) tryFound(ctx context.Context, seen []*reply, unreachable string) 
 	if voters[0].ID != n.cfg.NodeID {
 		return fmt.Sprintf("node %s founds the cluster", voters[0].ID), nil
 	}
-	if err := n.promise(n.cfg.NodeID, question{Founder: n.cfg.NodeID, Voters: voters}); err != nil {
+	id, err := n.foundingID(seen)
+	if err != nil {
+		return "", err
+	}
+	if err := n.promise(n.cfg.NodeID, question{Founder: n.cfg.NodeID, Voters: voters, Cluster: id}); err != nil {
 		return err.Error(), nil
 	}
 	for _, v := range voters[1:] {
@@ -208,7 +212,7 @@ func (w *foundingPromise) promises(members []Member) bool {
 
 // promise makes this node promise to take part in the cluster that a node founds. It is final.
 func (n *Node) promise(from string, q question) error {
-	w := foundingPromise{Founder: q.Founder}
+	w := foundingPromise{Founder: q.Founder, Cluster: q.Cluster}
 	for _, v := range q.Voters {
 		w.Voters = append(w.Voters, v.ID)
 	}
@@ -237,7 +241,8 @@ func (n *Node) makePromise(w foundingPromise) error {
 		if w.Founder != "" {
 			n.founded()
 		}
-	case old.Taken != w.Taken || old.Founder != w.Founder || !slices.Equal(old.Voters, w.Voters):
+	case old.Taken != w.Taken || old.Founder != w.Founder || old.Cluster != w.Cluster ||
+		!slices.Equal(old.Voters, w.Voters):
 		return fmt.Errorf("it has promised to join node %s, for a cluster of %s; if that node is lost, remove %s", old.Founder,
 			strings.Join(old.Voters, ", "), n.cfg.promisePath())
 	}

@@ -218,6 +218,11 @@ func open(cfg Config, sm StateMachine) (_ *Node, err error) {
 		return nil, err
 	}
 	alone := len(cfg.Seeds) == 0 && cfg.Expect < 2 && !cfg.Replica
+	if alone && empty && cfg.Port != nil && cfg.NewestLevel >= foundingIDLevel {
+		if err := cfg.writePromise(foundingPromise{Kept: true, Cluster: newClusterID()}); err != nil {
+			return nil, fmt.Errorf("begin a cluster: %w", err)
+		}
+	}
 	if alone {
 		if err := bootstrap(rc, logs, snaps, trans); err != nil {
 			return nil, fmt.Errorf("begin a cluster: %w", err)

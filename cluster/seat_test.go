@@ -225,3 +225,41 @@ func TestRecoveredCopyDisplacesNoMember(t *testing.T) {
 		expectService(t, reopen(t, nodes[1].cfg))
 	})
 }
+
+// No node knows a Config.Identity, as in a cluster whose log has not brought one yet.
+func TestYoungClusterRefusesTheDiskOfAnother(t *testing.T) {
+	t.Parallel()
+	for name, expect := range map[string]int{"founded together": 3, "grown from one node": 1} {
+		t.Run(name, func(t *testing.T) {
+			sim.Always(t, func(t *testing.T) {
+				young := func(text string) []running {
+					configs := several(t, 3)
+					for i := range configs {
+						configs[i].NewestLevel, configs[i].Expect = 8, expect
+					}
+					if expect == 1 {
+						configs[0].Seeds = nil
+					}
+					nodes := founded(t, configs)
+					sim.Sleep(t, greetTime)
+					nodes[0].takeLead(t, nodes)
+					nodes[0].put(t, text)
+					return nodes
+				}
+				theirs := young("theirs")
+				for _, n := range theirs {
+					n.close(t)
+				}
+				ours := young("ours")
+				ours[1].close(t)
+				cfg := ours[1].cfg
+				cfg.Disk = theirs[1].cfg.Disk
+				stranger := reopen(t, cfg)
+				expectService(t, ours[0], ours[2])
+				if stranger.Leader() != "" || stranger.isReady() || len(stranger.ForeignSeeds()) != 2 {
+					t.Errorf("the foreign disk follows %q, and has %q", stranger.Leader(), stranger.sm.Commands())
+				}
+			})
+		})
+	}
+}

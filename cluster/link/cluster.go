@@ -11,8 +11,8 @@ import (
 // such a name, so it refuses the connection too.
 const clusterMark = "@"
 
-var errOtherCluster = errors.New("the node belongs to another cluster, since a restore or a move begins a new one; " +
-	"stop the nodes of the old cluster, or give the two clusters different addresses")
+var errOtherCluster = errors.New("the node belongs to another cluster, since empty nodes, a restore or a move " +
+	"begin a new one; stop the nodes of the old cluster, or give the two clusters different addresses")
 
 // SetCluster limits new connections to nodes with the same id of their cluster, except for one open protocol.
 func (p *Port) SetCluster(id, openProtocol string) {
