@@ -18,7 +18,7 @@ import (
 // results[i] is nil.
 //
 // When Apply returns, readers see all entries; they are durable after Sync. Apply keeps no reference to entries. After
-// an error the store must not be used: the node stops.
+// an error the store must not be used: the node stops. A *logentry.CommandError names the command that has failed.
 func (s *Store) Apply(entries []logentry.Entry) ([]logentry.Results, error) {
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
@@ -40,9 +40,10 @@ func (s *Store) Apply(entries []logentry.Entry) ([]logentry.Results, error) {
 }
 
 // applyBatch applies entries in one batch and sets their results.
-func (s *Store) applyBatch(entries []logentry.Entry, results []logentry.Results) error {
+func (s *Store) applyBatch(entries []logentry.Entry, results []logentry.Results) (err error) {
 	t := s.begin()
 	defer t.close()
+	defer func() { err = t.blame(err, recover()) }()
 	t.ownBatch = needsOwnBatch(&entries[0])
 	before := t.level
 	for i := range entries {
@@ -53,8 +54,10 @@ func (s *Store) applyBatch(entries []logentry.Entry, results []logentry.Results)
 		t.index = e.Index
 		t.advanceTime(e.Time)
 		results[i] = make(logentry.Results, len(e.Groups))
+		t.position = 0
 		for g := range e.Groups {
 			results[i][g] = t.applyGroup(&e.Groups[g])
+			t.position += len(e.Groups[g].Commands)
 			if t.err != nil {
 				return fmt.Errorf("apply entry %d: %w", e.Index, t.err)
 			}
@@ -93,6 +96,9 @@ func (t *tx) applyCommand(data []byte) []byte {
 	if r, unknown := t.checkLevel(data); unknown {
 		return r.Encode()
 	}
+	if t.isRetryOfSkipped(data) {
+		return skipRefusal.Encode()
+	}
 	c, err := command.DecodeShared(data, &t.scratch)
 	if err != nil {
 		t.fail(err)
@@ -104,6 +110,9 @@ func (t *tx) applyCommand(data []byte) []byte {
 	if command.Valid(c) {
 		r = t.dispatch(c)
 		t.countKeyChanges()
+	}
+	if AfterCommand != nil {
+		AfterCommand(c)
 	}
 	return r.Encode()
 }
@@ -254,6 +263,12 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.remind(c)
 	case *command.ImportHistory:
 		return t.importHistory(c)
+	case *command.RepairImports:
+		return t.repairImports()
+	case *command.Skip:
+		return t.skip(c)
+	case *command.AllowSkipped:
+		return t.allowSkipped()
 	case *command.Import:
 		return t.importLines(c)
 	case *command.AddFile:
@@ -332,6 +347,10 @@ type tx struct {
 	resultSlots   []resultSlot           // ring slots read or written by this batch
 	lags          map[SessionID][][]byte // keys written by this batch
 
+	position int           // number of commands in the earlier groups of the current entry
+	command  placedCommand // the newest one
+	skips    *skips
+
 	comparing *command.Compare // requested by this batch; nil = no comparison
 
 	order      []*draft
@@ -370,6 +389,7 @@ func (s *Store) begin() *tx {
 	t := &tx{s: s, batch: s.db.NewBatch(), meta: s.current(), feed: s.feed, level: s.level, isMigrated: s.isMigrated, rules: s.rules.Load()}
 	t.placements, t.txMemory, s.txMemory = s.placements.Load(), s.txMemory, txMemory{}
 	t.txMemory.reset()
+	t.skips = s.skips.Load()
 	t.plain.head, t.maxSpans = s.plain.head, s.removed.freeSpans()
 	return t
 }
@@ -417,6 +437,7 @@ func (t *tx) publish() {
 		s.forgetNamespace(t.dropped)
 	}
 	s.placements.Store(t.placements)
+	s.skips.Store(t.skips)
 	if len(t.changed.Users) > 0 {
 		s.users.forget(maps.Keys(t.changed.Users))
 	}

@@ -30,6 +30,8 @@ var bounds = map[string]string{
 	"removedBlock":                               "ExpireMessages",
 	"correctionPage":                             "CorrectTime",
 	"migrationPage":                              "Migrate DecideGuests RaiseLevel",
+	"migrationPage, in imported rooms":           "RepairImports",
+	"the skips of the operator":                  "Skip AllowSkipped",
 	"usersIndexedAtOnce":                         "SetPush",
 	"MaxDroppedFiles and maxDroppedReports":      "DropFiles PostponeDeletions DropReports",
 	"sessionsPerEnd":                             "Logout PutUser EndDevice",

@@ -313,6 +313,9 @@ func drawLog(t *rapid.T) []logentry.Entry {
 			if rapid.IntRange(0, 3).Draw(t, "decide guests") == 0 {
 				c = command.Encode(&command.DecideGuests{Guest: command.GuestNone})
 			}
+			if rapid.IntRange(0, 3).Draw(t, "repair imports") == 0 {
+				c = command.Encode(&command.RepairImports{})
+			}
 			if by := rapid.Int64Range(-20_000, 10_000).Draw(t, "correction"); by > 0 && by < now {
 				now -= by
 				c = command.Encode(&command.CorrectTime{By: by})

@@ -3,7 +3,9 @@ package storage
 import (
 	"encoding/json"
 	"fmt"
+	"strconv"
 
+	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -108,7 +110,9 @@ func (t *tx) countReplyRemoved(d *draft, e *Entry) {
 	var j struct {
 		ReplyTo uint64 `json:"reply_to"`
 	}
-	if err := json.Unmarshal(e.JSON, &j); err != nil {
+	if err := json.Unmarshal(e.JSON, &j); err != nil && t.level >= 8 { // The stub replaces what cannot be parsed.
+		j.ReplyTo, _ = strconv.ParseUint(string(text.Member(e.JSON, "reply_to")), 10, 64)
+	} else if err != nil {
 		t.fail(fmt.Errorf("%w: seq %d of room %q: %w", ErrEntry, e.Seq, d.key.Room, err))
 	}
 	if j.ReplyTo == 0 || j.ReplyTo < d.head.First {

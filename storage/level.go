@@ -99,6 +99,7 @@ func (t *tx) raiseLevel(c *command.RaiseLevel) command.Result {
 	}
 	if was < 8 && t.level >= 8 {
 		t.beginGuestDecisions()
+		t.beginImportRepair()
 	}
 	return command.Result{}
 }

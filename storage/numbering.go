@@ -75,7 +75,9 @@ func (t *tx) applyGroup(g *logentry.Group) [][]byte {
 	for i, c := range g.Commands {
 		switch n := g.First + uint64(i); {
 		case n == st.Last+1 && n != 0:
+			t.command = placedCommand{index: t.index, position: t.position + i + 1, node: g.Node, data: c, isRunning: true}
 			results[i] = t.applyCommand(c)
+			t.command.isRunning = t.err != nil
 			st.Last = n
 			t.group.results = append(t.group.results, results[i])
 		case n <= st.Last && n != 0:

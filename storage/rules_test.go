@@ -88,6 +88,9 @@ var rulesOfLevels = map[string]string{
 	"isViewer":          "TestViewersHaveMoreRulesFromLevel7",
 	"beginBulkDeletion": "TestViewersHaveMoreRulesFromLevel7",
 
+	"stubIfUnparsable":    "TestUnparsableContentIsErasedFromLevel8",
+	"removeNameFromState": "TestUnparsableContentIsErasedFromLevel8",
+
 	"guestOrNone": "TestRoomsAdmitNoGuestsFromLevel8",
 
 	"advanceTime": "TestJumpRemovesNoLoginFromLevel6",

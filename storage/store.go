@@ -140,6 +140,7 @@ type Store struct {
 		log   rate.Sometimes
 	}
 
+	skips      atomic.Pointer[skips]
 	placements atomic.Pointer[placements]
 	indexing   sync.Mutex // held during a change of the search index, after dbMu
 
@@ -280,6 +281,9 @@ func (s *Store) load() error {
 	s.meta, s.feed, s.level, s.isMigrated = m, f, level, level >= command.MigratedLevel && b == nil
 	s.metaMu.Unlock()
 	s.chain.opened()
+	if err := s.loadSkips(); err != nil {
+		return err
+	}
 	if err := errors.Join(s.loadPlain(), s.loadClaims(), s.loadBlocks(), s.loadPushUsers(), s.loadRules(), s.loadPlacements()); err != nil {
 		return err
 	}

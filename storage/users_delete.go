@@ -189,6 +189,7 @@ func (t *tx) removeName(d *draft, seq uint64, user string, mode command.DeleteMo
 	if e == nil || !isMentioned && !isStaff && !e.Concerns(d.key, user) {
 		return false
 	}
+	e = t.stubIfUnparsable(d, e)
 	prefix, from, tail, ok := splitJSON(d.key, e)
 	if !ok {
 		t.fail(fmt.Errorf("%w: seq %d of room %q", ErrEntry, seq, d.key.Room))
@@ -235,6 +236,28 @@ func (t *tx) removeName(d *draft, seq uint64, user string, mode command.DeleteMo
 		d.rewritten = true
 	}
 	return e.User == user && e.Message()
+}
+
+// stubIfUnparsable replaces an entry by a stub if its record is intact but its JSON cannot be parsed, because no name
+// could be removed from it. It returns the stub, or else e.
+func (t *tx) stubIfUnparsable(d *draft, e *Entry) *Entry {
+	if t.level < 8 {
+		return e
+	}
+	if _, _, _, ok := splitJSON(d.key, e); ok && json.Valid(e.JSON) {
+		return e
+	}
+	tail := stubTail(e.Collapse)
+	switch {
+	case e.Type == TypeEdit || e.Type == TypeReaction:
+		tail = changeStubTail(e.Type, e.target())
+	case e.Message() && e.Erased == 0:
+		t.endMessage(d, e)
+	}
+	stub := e.stub(d.key, tail)
+	t.replaceEntry(d, stub)
+	d.rewritten = true
+	return stub
 }
 
 // Mentions reports whether the entry has a user in its mentions.
@@ -339,12 +362,13 @@ func (t *tx) removeNameFromState(d *draft, name, user string, mode command.Delet
 	if !d.exists() || !v.ChangedBy(user) {
 		return false
 	}
-	if mode == command.Erase && v.set() && !t.isStateOfDesk(d, user) {
+	before, _, rest := v.split()
+	_, tail, ok := splitFrom(rest)
+	isUnparsable := !ok && t.level >= 8
+	if v.set() && (isUnparsable || (mode == command.Erase && !t.isStateOfDesk(d, user))) {
 		t.setState(&command.SetState{Room: d.key, From: command.Actor{User: DeletedUser, Admin: true}, Key: name})
 		return true
 	}
-	before, _, rest := v.split()
-	_, tail, ok := splitFrom(rest)
 	if !ok {
 		t.fail(fmt.Errorf("%w: state key %q of room %q", ErrEntry, name, d.key.Room))
 		return false

@@ -68,20 +68,34 @@ func Verify(o Options, fault func(what error)) (v Verified, err error) {
 // VerifyAfter is like Verify, after replay has applied entries to the store, as at the start of a node. The files in
 // o.Dir do not change; all writes stay in memory.
 func VerifyAfter(o Options, replay func(*Store) error, fault func(what error)) (v Verified, err error) {
-	if o.FS == nil {
-		o.FS = vfs.Default
-	}
-	scratch, err := pebblefs.Scratch(o.FS, o.Dir)
+	after, err := inMemory(o)
 	if err != nil {
 		return v, err
 	}
-	after := o
-	after.FS = scratch
 	if err := replayOn(after, replay); err != nil {
 		fault(err)
 		return Verify(o, fault)
 	}
 	return Verify(after, fault)
+}
+
+// Rehearse returns the error of replay, which applies entries to the store in o.Dir. All writes stay in memory.
+func Rehearse(o Options, replay func(*Store) error) error {
+	o, err := inMemory(o)
+	if err != nil {
+		return err
+	}
+	return replayOn(o, replay)
+}
+
+// inMemory returns options that read the files of a store, and write only to memory.
+func inMemory(o Options) (Options, error) {
+	if o.FS == nil {
+		o.FS = vfs.Default
+	}
+	scratch, err := pebblefs.Scratch(o.FS, o.Dir)
+	o.FS = scratch
+	return o, err
 }
 
 // replayOn opens a store and applies entries to it. If Pebble calls Fatal, only the calling goroutine ends, and the

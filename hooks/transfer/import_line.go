@@ -171,6 +171,7 @@ func parseImportLine(b []byte) (l command.ImportLine, lines uint64, err error) {
 		l.End = true
 		lines, err = parseImportEnd(in.End)
 	}
+	storage.NormalizeImport(&l)
 	return l, lines, err
 }
 
@@ -372,7 +373,7 @@ func validMentions(b json.RawMessage) bool {
 	return b == nil || json.Unmarshal(b, &users) == nil && len(users) <= envelope.MaxMentions
 }
 
-// parseImportState splits a delivered state value into its fields. The JSON after the room's name is kept as it was.
+// parseImportState splits a delivered state value into its fields.
 func parseImportState(b []byte) (*command.ImportState, error) {
 	fields, err := fieldsOf(b)
 	if err != nil {

@@ -23,8 +23,8 @@ type Command interface {
 
 const version = 1
 
-// ErrDamaged is returned for bytes that are not a command. A node that finds them in the log must stop, because the
-// command was committed and cannot be skipped.
+// ErrDamaged is returned for bytes that are not a command. A node that finds them in the log must stop, until an
+// operator skips them.
 var ErrDamaged = errors.New("command is damaged")
 
 // Valid reports whether the names in a command can be part of keys and JSON. The broker refuses invalid names earlier;

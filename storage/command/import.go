@@ -174,3 +174,9 @@ type ImportReaction struct {
 	User  string `cbor:"2,keyasint"`
 	Emoji string `cbor:"3,keyasint"`
 }
+
+// RepairImports gives the next page of records that were imported before level 8 the node's form of JSON. After the
+// last page it changes nothing.
+type RepairImports struct{}
+
+func (c *RepairImports) valid() bool { return true }

@@ -118,6 +118,9 @@ var table = []row{
 	kind[SSORefresh](233, 7),
 	kind[SSOEnd](234, 7),
 	kind[SSOFailure](235, 8),
+	kind[Skip](196, 8),
+	kind[AllowSkipped](197, 8),
+	alone(kind[RepairImports](198, 8)),
 	alone(kind[CorrectTime](225, 6)),
 	// RaiseLevel belongs to level 1, because it leads from level 1 to 2. Package cluster proposes it once all members
 	// know the new level.

@@ -87,6 +87,9 @@ func (d *Duties) Run(ctx context.Context) {
 		runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.Migration }, d.decideGuests)
 	})
 	running.Go(func() {
+		runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.Migration }, d.repairImports)
+	})
+	running.Go(func() {
 		runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.Placed }, d.dropNamespaces)
 	})
 	running.Go(func() {

@@ -28,19 +28,31 @@ func (d *Duties) migrate(ctx context.Context) time.Duration {
 	return never
 }
 
-// decideGuests gives OldGuests to the public rooms of earlier releases, at the pace of migrate.
+// decideGuests gives OldGuests to the public rooms of earlier releases.
 func (d *Duties) decideGuests(ctx context.Context) time.Duration {
+	page := &command.DecideGuests{Guest: cmp.Or(d.OldGuests, command.GuestNone)}
+	return d.proposePages(ctx, "decide the guest access of older rooms", d.Store.HasUndecidedGuests, page)
+}
+
+// repairImports repairs the rooms that earlier releases have imported.
+func (d *Duties) repairImports(ctx context.Context) time.Duration {
+	return d.proposePages(ctx, "repair imported rooms", d.Store.HasUnrepairedImports, &command.RepairImports{})
+}
+
+// proposePages repeats a command while the store needs it, at the pace of migrate.
+func (d *Duties) proposePages(
+	ctx context.Context, pass string, needsPage func() (bool, error), page command.Command,
+) time.Duration {
 	for {
-		isNeeded, err := d.Store.HasUndecidedGuests()
+		isNeeded, err := needsPage()
 		if err != nil {
-			d.report(ctx, "decide the guest access of older rooms", err)
+			d.report(ctx, pass, err)
 			return time.Minute
 		}
 		if !isNeeded {
 			return never
 		}
 		began := clock.Now()
-		page := &command.DecideGuests{Guest: cmp.Or(d.OldGuests, command.GuestNone)}
 		if r, ok := d.propose(ctx, page); !ok || r.Outcome != command.Done {
 			return time.Minute
 		}
