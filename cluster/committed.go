@@ -2,8 +2,11 @@ package cluster
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/madang-chat/madang/internal/logentry"
 )
 
 // ErrNotInLog means that the log no longer has an entry, or has not committed it.
@@ -12,11 +15,29 @@ var ErrNotInLog = errors.New("the log does not have the entry")
 // Position identifies an entry. Two logs with the same Position have the same history up to it.
 type Position struct {
 	Index uint64
-	Check uint32 // of the term, the data and the time
+	Check uint32 // of the term, the data, the time and the earlier skips
 }
 
-func positionOf(l *raft.Log) Position {
-	return Position{Index: l.Index, Check: entrySum(l) ^ uint32(l.AppendedAt.UnixMilli())}
+// positionOf includes the skips up to the entry. So a backup that has a command from before its skip does not continue.
+func (n *Node) positionOf(l *raft.Log) Position {
+	p := Position{Index: l.Index, Check: entrySum(l) ^ uint32(l.AppendedAt.UnixMilli())}
+	for _, id := range n.skips.get().Decided {
+		if id.Index <= l.Index {
+			p.Check += id.Sum | 1
+		}
+	}
+	return p
+}
+
+// withSkips returns the data of an entry in which the skipped commands are replaced.
+func (n *Node) withSkips(l *raft.Log) ([]byte, error) {
+	decided := n.skips.get().Decided
+	if !slices.ContainsFunc(decided, func(id logentry.CommandID) bool { return id.Index == l.Index }) {
+		return l.Data, nil
+	}
+	e, err := logentry.Decode(l.Index, l.Data)
+	replaceSkipped(&e, decided, n.sm)
+	return e.Append(nil), err
 }
 
 // RawEntry is an entry with commands, in the encoding of package logentry.
@@ -28,7 +49,7 @@ type RawEntry struct {
 // PositionAt returns the Position of a committed entry, or ErrNotInLog.
 func (n *Node) PositionAt(index uint64) (Position, error) {
 	l, err := n.committedEntry(index)
-	return positionOf(&l), err
+	return n.positionOf(&l), err
 }
 
 func (n *Node) committedEntry(index uint64) (l raft.Log, err error) {
@@ -55,9 +76,13 @@ func (n *Node) ReadApplied(after Position, maxBytes int) (entries []RawEntry, la
 			if l.Index > applied {
 				break
 			}
-			entries, maxBytes = append(entries, RawEntry{l.Index, l.Data}), maxBytes-len(l.Data)
+			data, err := n.withSkips(&l)
+			if err != nil {
+				return nil, after, false, err
+			}
+			entries, maxBytes = append(entries, RawEntry{l.Index, data}), maxBytes-len(data)
 		}
-		last = positionOf(&l)
+		last = n.positionOf(&l)
 	}
 	return entries, last, last.Index < applied, nil
 }

@@ -55,6 +55,9 @@ type fsm struct {
 	snaps *snapshotStore
 	logs  *logStore
 
+	// apply is sm.Apply with the skips of the cluster.
+	apply func([]logentry.Entry) ([]logentry.Results, error)
+
 	resolve          func(first uint64, commands, results [][]byte)
 	repeatUnanswered func()                           // some results were missed: propose every command without a result again
 	applied          func(entryTime int64)            // an entry with this log time was applied
@@ -68,7 +71,6 @@ type fsm struct {
 	restored       atomic.Uint64 // snapshots received
 	nanos          atomic.Int64
 	clock          func() time.Time
-	stalls         *stalls
 }
 
 // ApplyBatch implements raft.BatchingFSM. Raft sends configuration entries too.
@@ -123,10 +125,11 @@ func (f *fsm) applyBatch(logs []*raft.Log) error {
 	if len(f.entries) == 0 {
 		return nil
 	}
-	f.stalls.begin(stallApply)
-	results, err := f.sm.Apply(f.entries)
+	results, err := f.apply(f.entries)
 	trace.Mark(trace.Apply)
-	f.stalls.end(stallApply)
+	if _, isCommand := errors.AsType[*logentry.CommandError](err); isCommand {
+		return err
+	}
 	if err != nil {
 		return fmt.Errorf("this node cannot continue: apply entries %d to %d: %w",
 			f.entries[0].Index, f.entries[len(f.entries)-1].Index, err)

@@ -123,6 +123,9 @@ func (n *Node) tryJoin(ctx context.Context) (why string, err error) {
 			return "", err
 		}
 		if err == nil {
+			err = n.skips.learn(skipReport{Decided: found.Skips.Decided}) // The log may still have those commands.
+		}
+		if err == nil {
 			err = n.makePromise(foundingPromise{Taken: true, Cluster: found.Cluster})
 		}
 		if err != nil {

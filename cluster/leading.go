@@ -106,6 +106,7 @@ func (n *Node) beginLeading(fullStop bool) {
 	n.timeMu.Unlock()
 	n.logTimeEvent(event)
 	n.adjustTime()
+	n.appendSkipNotice()
 	n.contact.clear(n.cfg.Monotonic())
 	n.leading.Store(true)
 	n.prop.lead(true)

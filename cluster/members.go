@@ -112,7 +112,8 @@ type question struct {
 	After   string   `json:"after,omitempty"` // the last name of the previous reply to askKept
 	levels           // of the node that wants to join
 
-	Jump timeJump `json:"jump,omitzero"`
+	Jump  timeJump   `json:"jump,omitzero"`
+	Skips skipReport `json:"skips,omitzero"`
 }
 
 // reply is the answer. It always describes the answering node and its view of the cluster.
@@ -136,6 +137,9 @@ type reply struct {
 	Boot  uint64       `json:"boot,omitempty"`
 	Proof link.Proof   `json:"proof,omitzero"`
 	Clock *clockReport `json:"clock,omitempty"`
+
+	Skips        skipReport `json:"skips,omitzero"`
+	StoreApplied uint64     `json:"store_applied,omitempty"` // Applied also counts the entries that wait for the store
 
 	IsFast   bool `json:"fast,omitempty"`      // its recent appends were clearly fast; release 0.6.0 never says so
 	GivesWay bool `json:"gives_way,omitempty"` // it has recently handed leadership over without being asked
@@ -249,7 +253,9 @@ func (n *Node) answerMember(c *link.Conn) {
 
 func (n *Node) describeSelf() *reply {
 	address, leader := n.raft.LeaderWithID()
+	applied, _ := n.sm.Applied() // before the skips: a store that has skipped a command must not count as applying it
 	return &reply{
+		StoreApplied: applied, Skips: n.skips.get().skipReport,
 		ID: n.cfg.NodeID, Address: n.cfg.Address, Replica: n.cfg.Replica, Fresh: n.fresh.Load(), Expect: n.cfg.Expect,
 		Applied: n.raft.AppliedIndex(), Leader: string(leader), LeaderAddress: string(address), Members: n.Members(),
 		levels: n.levels(), Comparisons: n.cfg.Comparisons(), Cluster: n.clusterID(),
@@ -272,6 +278,11 @@ func (n *Node) do(ctx context.Context, from string, q question) error {
 		return n.accept(q)
 	case askAlign:
 		return n.answerAlign()
+	case askSkips:
+		if !n.IsMember(from) {
+			return fmt.Errorf("%w: %q", ErrNotMember, from)
+		}
+		return n.skips.learn(q.Skips)
 	case askDiffers:
 		if !n.IsMember(from) {
 			return fmt.Errorf("%w: %q", ErrNotMember, from)

@@ -28,6 +28,7 @@ type Node struct {
 	logs  *logStore
 	holds logHolds
 	snaps *snapshotStore
+	skips *skips
 	fsm   *fsm
 	prop  *proposer
 	trans io.Closer // raft's transport
@@ -130,7 +131,7 @@ func newNode(cfg Config, boot uint64, sm StateMachine, fail *failure, logs *logS
 	n.prop.alone = cfg.Alone
 	n.fsm = &fsm{
 		node: cfg.NodeID, boot: boot, sm: sm, fail: fail, snaps: snaps, logs: logs, clock: cfg.Clock,
-		stalls:  n.stalls,
+		apply:   n.applyOrSkip,
 		resolve: n.prop.resolve, repeatUnanswered: n.prop.repeatUnanswered, applied: n.observe, seen: n.seenFSM.Store,
 	}
 	return n
@@ -158,6 +159,7 @@ func (n *Node) run(r *raft.Raft) {
 	n.wg.Go(n.watchStalls)
 	n.wg.Go(n.watchDiskSpeed)
 	n.wg.Go(n.keepLevel)
+	n.wg.Go(n.keepSkips)
 	n.wg.Go(n.keepTime)
 	n.wg.Go(n.releaseLog)
 	if n.cfg.Compare != nil && n.cfg.CompareEvery > 0 {
@@ -167,6 +169,7 @@ func (n *Node) run(r *raft.Raft) {
 	if port := n.cfg.Port; port != nil {
 		port.Handle(protoForward, n.takeForwarded)
 		port.Handle(protoMembers, n.answerMember)
+		port.Handle(protoStore, n.sendStore)
 		port.Handle(peer.Protocol, func(c *link.Conn) { n.peers.Serve(n.ctx, c) })
 		n.wg.Go(port.Serve)
 		n.wg.Go(func() { n.peers.Run(n.ctx) })
@@ -297,7 +300,7 @@ func (n *Node) IsOverloaded() bool { return n.prop.isOverloaded() }
 func (n *Node) SetPendingBytes(bytes int64) { n.prop.setPending(bytes) }
 
 // Failed delivers one error when the node cannot continue: a disk that cannot be written, or an entry that cannot be
-// decoded or applied. The node then writes and applies nothing. The process should log the error and exit with code 1.
+// decoded or applied. The node then writes and applies nothing. The process should log the error and exit.
 func (n *Node) Failed() <-chan error { return n.fail.out }
 
 // Close refuses new commands and waits until earlier ones are answered, if this node leads. It then hands leadership to

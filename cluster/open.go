@@ -159,6 +159,10 @@ func open(cfg Config, sm StateMachine) (_ *Node, err error) {
 	if err := cfg.checkDiffers(); err != nil {
 		return nil, err
 	}
+	skips, err := openSkips(cfg.Disk, cfg.Dir)
+	if err != nil {
+		return nil, err
+	}
 	stored, err := cfg.LastBoot()
 	if err != nil {
 		return nil, err
@@ -238,7 +242,7 @@ func open(cfg Config, sm StateMachine) (_ *Node, err error) {
 		}
 	}
 	n := newNode(cfg, boot, sm, fail, logs, snaps, own)
-	snaps.hold = n.keepLog
+	n.skips, snaps.hold = skips, n.keepLog
 	n.fresh.Store(fresh)
 	if alone && empty {
 		n.founded()

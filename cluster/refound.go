@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/madang-chat/madang/internal/disk"
+	"github.com/madang-chat/madang/internal/logentry"
 )
 
 // refoundJump is how many log indexes a new cluster skips.
@@ -75,8 +76,13 @@ func Refound(cfg Config, sm StateMachine, restored bool) (out Refounded, err err
 			return fail(err)
 		}
 	}
+	skips, err := openSkips(cfg.Disk, cfg.Dir)
+	if err != nil {
+		return fail(err)
+	}
 	f := &fsm{
-		sm: sm, fail: failure, snaps: snaps, clock: cfg.Clock, resolve: func(uint64, [][]byte, [][]byte) {}, repeatUnanswered: func() {},
+		apply: func(entries []logentry.Entry) ([]logentry.Results, error) { return skips.applyOffline(sm, entries) },
+		sm:    sm, fail: failure, snaps: snaps, clock: cfg.Clock, resolve: func(uint64, [][]byte, [][]byte) {}, repeatUnanswered: func() {},
 		applied: func(int64) {}, seen: func(uint64) {},
 	}
 	term, err := out.replay(f, logs, snaps)
@@ -112,8 +118,8 @@ func Refound(cfg Config, sm StateMachine, restored bool) (out Refounded, err err
 	if err := logs.truncate(); err != nil {
 		return fail(err)
 	}
-	// There is no majority any more with which to compare the data or the ids of disks.
-	if err := errors.Join(cfg.removeFile(differsFile), cfg.removeFile(disksFile)); err != nil {
+	// There is no majority any more with which to compare the data, the ids of disks or the skips.
+	if err := errors.Join(cfg.removeFile(differsFile), cfg.removeFile(disksFile), cfg.removeFile(skipsFile)); err != nil {
 		return fail(err)
 	}
 	if restored { // store the node name, so that a start under a different name fails instead of hanging

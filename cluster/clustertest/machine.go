@@ -2,6 +2,7 @@
 package clustertest
 
 import (
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -34,6 +35,8 @@ type Machine struct {
 	state machineState
 	fail  error
 	sums  []cluster.Comparison
+
+	isImmune bool // to Poison
 }
 
 type machineState struct {
@@ -84,7 +87,7 @@ func (m *Machine) Apply(entries []logentry.Entry) ([]logentry.Results, error) {
 		if e.Index <= m.state.Index {
 			continue
 		}
-		if err := checkAlone(&e); err != nil {
+		if err := cmp.Or(checkAlone(&e), m.checkPoison(&e)); err != nil {
 			return nil, err
 		}
 		m.state.Index, m.state.Time = e.Index, max(e.Time, m.state.Time)
