@@ -75,6 +75,7 @@ func (m checkedMachine) Apply(entries []logentry.Entry) ([]logentry.Results, err
 	m.p.pass(applies, "")
 	previous, _ := m.Applied()
 	entries = slices.Clone(entries)
+	descriptions := make([]string, len(entries))
 	for i, e := range entries {
 		description := fmt.Sprintf("behind %d at %d ms:", previous, e.Time)
 		entries[i].Groups = nil
@@ -86,8 +87,11 @@ func (m checkedMachine) Apply(entries []logentry.Entry) ([]logentry.Results, err
 			entries[i].Groups = append(entries[i].Groups, g)
 			description += fmt.Sprintf(" %s", g.Commands)
 		}
-		m.p.claim(&m.p.w.entries, "entry", e.Index, description)
-		previous = e.Index
+		descriptions[i], previous = description, e.Index
 	}
-	return m.Machine.Apply(entries)
+	results, err := m.Machine.Apply(entries)
+	for i := 0; i < len(entries) && err == nil; i++ { // A skip changes an entry that has failed.
+		m.p.claim(&m.p.w.entries, "entry", entries[i].Index, descriptions[i])
+	}
+	return results, err
 }

@@ -17,6 +17,8 @@ const (
 	dataDir = "/data"
 	raftDir = dataDir + "/raft"
 	walDir  = raftDir + "/wal"
+
+	promiseFile = raftDir + "/promise"
 )
 
 // slowOps are the operations on the raft log that can take time.

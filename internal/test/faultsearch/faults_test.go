@@ -1,6 +1,7 @@
 package faultsearch
 
 import (
+	"bytes"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -10,7 +11,12 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/madang-chat/madang/cluster/clustertest"
+	"github.com/madang-chat/madang/internal/disk"
+	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/internal/wakeup"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // largestWrite is the number of bytes above which a link with a wrong MTU loses a write.
@@ -24,7 +30,7 @@ var (
 	nodeFaults = []fault{
 		scene.holdConnections, scene.deliverLate, scene.pause, scene.pauseAnywhere, scene.starve, scene.slowDisks,
 		scene.cutPower, scene.cutPower, scene.flicker, scene.flicker, scene.restart, scene.stepClocks, scene.transfer,
-		scene.removeMember, scene.loseDisk, scene.throttleDisk,
+		scene.removeMember, scene.loseDisk, scene.throttleDisk, scene.poison,
 	}
 )
 
@@ -269,7 +275,37 @@ func (s scene) removeMember() {
 	s.w.notef("the removal of %s ends: %v", h, h.remove())
 }
 
-// loseDisk restarts a node with an empty disk, without its log, or with an old copy of its disk.
+// Whole nodes fail at the same text as bare ones.
+func init() {
+	storage.AfterCommand = func(c command.Command) {
+		if a, ok := c.(*command.Append); ok && bytes.Contains(a.Tail, []byte(clustertest.Poison)) {
+			panic("planted")
+		}
+	}
+}
+
+// poison writes a message that no node can apply, and retries it on a whole node. The operator must skip it.
+func (s scene) poison() {
+	s.w.notef("%s gets a command that fails", s.target)
+	for tries := 0; tries < 3 && s.w.sleep(s.lasts/4); tries++ {
+		n := s.target.node()
+		whole, isWhole := n.(*wholeNode)
+		if n == nil || (isWhole && whole.Store().Level() < command.SkipLevel) {
+			continue
+		}
+		if _, err := n.write(s.w.ctx, clustertest.Poison); err == nil && isWhole {
+			s.w.violatef("%s acknowledges a command that fails", s.target)
+		}
+		if !isWhole {
+			return
+		}
+	}
+}
+
+// foreignID begins the id of the cluster on a disk that loseDisk has relabelled.
+const foreignID = `"cluster":"another`
+
+// loseDisk restarts a node with an empty disk, without its log, or with a disk that is old or of another cluster.
 func (s scene) loseDisk() {
 	w, h := s.w, s.w.victim
 	old := copyDisk(h.current.Load().disk, 0)
@@ -281,6 +317,13 @@ func (s scene) loseDisk() {
 		func(disk *vfs.MemFS) *vfs.MemFS {
 			w.notef("%s loses its log: %v", h, disk.RemoveAll(walDir))
 			return disk
+		},
+		func(mem *vfs.MemFS) *vfs.MemFS { // Only whole nodes have the cluster level for ids.
+			promise, _ := disk.ReadFile(vfsdisk.New(mem), promiseFile, 1<<20)
+			if foreign := bytes.Replace(promise, []byte(`"cluster":"`), []byte(foreignID), 1); len(foreign) > len(promise) {
+				w.notef("%s gets the disk of another cluster: %v", h, disk.WriteFile(vfsdisk.New(mem), promiseFile, foreign))
+			}
+			return mem
 		},
 		func(disk *vfs.MemFS) *vfs.MemFS {
 			// Raft cannot survive a voter that forgets what only a bare majority has. So the others catch up first.

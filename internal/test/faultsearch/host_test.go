@@ -3,6 +3,7 @@ package faultsearch
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -12,6 +13,9 @@ import (
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/disk"
+	"github.com/madang-chat/madang/internal/disk/vfsdisk"
+	"github.com/madang-chat/madang/internal/logentry"
 )
 
 // node is a bare or a whole node. Both kinds keep one list of messages, numbered from 1.
@@ -66,6 +70,8 @@ func (h *host) supervise() {
 		case err == nil:
 		case strings.Contains(err.Error(), "start the node again"):
 			h.w.notef("%s asks for a restart: %v", h, err)
+		case errors.Is(err, cluster.ErrCommandFailed):
+			h.skipSometimes(disk, err)
 		case h.mayRefuse.Load() && !errors.Is(err, cluster.ErrDiffers):
 			h.w.notef("%s refuses to serve, so the operator replaces it: %v", h, err)
 			_ = h.w.await(time.Hour, h.remove) // It fails only at the end of the seed.
@@ -73,6 +79,14 @@ func (h *host) supervise() {
 		default:
 			h.w.violatef("%s has kept its disk and its seat, but ends: %v", h, err)
 		}
+	}
+}
+
+// skipSometimes lets the operator skip a failed command at any of the hosts, while the others restart in a loop.
+func (h *host) skipSometimes(mem *vfs.MemFS, err error) {
+	h.w.notef("%s ends: %v", h, err)
+	if failure, _ := errors.AsType[*logentry.CommandError](err); rand.N(3) == 0 {
+		h.w.notef("the operator skips %v at %s: %v", failure.ID, h, cluster.Skip(vfsdisk.New(mem), raftDir, failure.ID))
 	}
 }
 
@@ -154,11 +168,19 @@ func (p *process) run() (err error) {
 	return err
 }
 
-// watchJoin reports a node that was removed while it joined. Such a node keeps running, and names the remedy.
+// watchJoin reports a node that was removed while it joined, or has a foreign disk. Such a node keeps running.
 func (p *process) watchJoin(n node) <-chan error {
 	refused := make(chan error, 1)
+	promise, _ := disk.ReadFile(vfsdisk.New(p.disk), promiseFile, 1<<20)
 	p.w.running.Go(func() {
 		for clock.Sleep(p.ctx, 10*time.Second) {
+			if strings.Contains(string(promise), foreignID) {
+				if leader := n.raft().Leader(); leader != "" {
+					p.w.violatef("%s has the disk of another cluster, but follows %s", p, leader)
+				}
+				refused <- errors.New("it has the disk of another cluster")
+				return
+			}
 			if why := n.raft().Waiting(); strings.Contains(why, "empty its data directory") {
 				refused <- errors.New(why)
 				return
