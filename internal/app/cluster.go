@@ -119,8 +119,14 @@ func (a *App) Transfer(ctx context.Context, node string) error {
 	return changeProblem(a.node.Transfer(ctx, node))
 }
 
-// Upgrade raises the cluster to the newest level that all its nodes support.
-func (a *App) Upgrade(ctx context.Context) error { return changeProblem(a.node.Upgrade(ctx)) }
+// Upgrade raises the cluster to the newest level that all its nodes support. The new release may be able to apply
+// the commands that an operator has skipped, so Upgrade also stops refusing their retries.
+func (a *App) Upgrade(ctx context.Context) error {
+	if err := a.node.Upgrade(ctx); err != nil {
+		return changeProblem(err)
+	}
+	return changeProblem(a.allowSkipped(ctx))
+}
 
 // changeProblem turns the error of a change into a problem document for the admin.
 func changeProblem(err error) error {

@@ -104,6 +104,8 @@ func remedy(faults []error, wholeLog bool, dir string) string {
 		return "a newer madang wrote this data: run that version"
 	case !slices.ContainsFunc(faults, func(err error) bool { return !errors.Is(err, cluster.ErrEndMissing) }):
 		return "start the node: it gets the entries from the leader"
+	case errors.As(errors.Join(faults...), new(*logentry.CommandError)):
+		return "the node stops at that command, so keep " + dir + " and follow the advice above"
 	case wholeLog:
 		return "the log is intact, so keep " + dir + ": remove the node (madang cluster remove) and let it join again with another data " +
 			"directory, or restore a backup there"
@@ -149,12 +151,7 @@ func verifyBoth(d disk.Disk, dir string, o storage.Options, fault func(error)) (
 		v.wholeLog = false
 		fault(fmt.Errorf("%w (applied %d, log from %d to %d, snapshot covers %d)", cluster.ErrLogLost, applied, l.First, l.Last, l.Mark))
 	case v.wholeLog && o.Dir != l.Received && l.Last > max(applied, l.Mark):
-		v.store, err = storage.VerifyAfter(o, func(s *storage.Store) error {
-			return cluster.Replay(d, dir, applied, func(entries []logentry.Entry) error {
-				_, err := s.Apply(entries)
-				return err
-			})
-		}, fault)
+		v.store, err = storage.VerifyAfter(o, func(s *storage.Store) error { return cluster.ApplyLog(d, dir, s) }, fault)
 		if err != nil {
 			fault(err)
 		}
@@ -196,6 +193,9 @@ func Recover(c *config.Config, log *slog.Logger, fatal func(error)) (out cluster
 	defer lock.Close()
 	if err := storage.Recover(o); err != nil {
 		return out, err
+	}
+	if failure := findFailingCommand(dir); failure != nil {
+		return out, fmt.Errorf("the data is unchanged, because the recovery would fail: %w", cluster.AdviseSkip(failure))
 	}
 	mark := filepath.Join(dir, recoverFile)
 	if checkRecovered(dir) == nil {

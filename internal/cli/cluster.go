@@ -56,7 +56,7 @@ func newClusterCommand() *cobra.Command {
 	})
 	add(newDrainCommand(&c))
 	add(newRebalanceCommand(&c))
-	group.AddCommand(newRecoverCommand())
+	group.AddCommand(newRecoverCommand(), newSkipCommand())
 	add(&cobra.Command{
 		Use: "promote NODE", Short: "Give a replica a vote", Args: shell.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

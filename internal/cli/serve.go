@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/config"
@@ -89,6 +90,9 @@ func (p Program) serve(ctx context.Context, f *configFlags, c *config.Config, st
 	err = n.run(ctx, a, func() { reload(f, a, level) }, hup)
 	n.stopping()
 	node.err = shutDown(a, err, log)
+	if errors.Is(node.err, cluster.ErrCommandFailed) {
+		return shell.WithCode(node.err, shell.ExitCommand)
+	}
 	return node.err
 }
 

@@ -17,7 +17,10 @@ const (
 	ExitOK      = 0
 	ExitFailure = 1
 	ExitUsage   = 2
-	ExitConfig  = 78 // systemd does not restart the node after this code (deploy/systemd/madang.service)
+
+	// systemd does not restart the node after these codes (deploy/systemd/madang.service).
+	ExitCommand = 70 // a command of the log fails
+	ExitConfig  = 78
 )
 
 // Run executes a command line, prints its error and returns the exit code. The errors in lasting give ExitConfig.
@@ -40,11 +43,26 @@ func Run(ctx context.Context, root *cobra.Command, args []string, stdin io.Reade
 		fmt.Fprintf(stderr, "try: %s --help\n", cmd.CommandPath())
 		return ExitUsage
 	}
+	if coded, hasCode := errors.AsType[*codedError](err); hasCode {
+		return coded.code
+	}
 	if slices.ContainsFunc(lasting, func(l error) bool { return errors.Is(err, l) }) {
 		return ExitConfig
 	}
 	return ExitFailure
 }
+
+// codedError is an error with its own exit code.
+type codedError struct {
+	error
+	code int
+}
+
+// Unwrap returns the wrapped error.
+func (e *codedError) Unwrap() error { return e.error }
+
+// WithCode returns an error that ends the program with an exit code.
+func WithCode(err error, code int) error { return &codedError{err, code} }
 
 // reportedError is an error that the command has printed itself.
 type reportedError struct{ error }
