@@ -57,7 +57,7 @@ type skips struct {
 	mu      sync.Mutex
 	record  skipRecord
 	asked   logentry.CommandID // another node votes for this skip, and this node has not failed at the command
-	refuted logentry.CommandID // so many voters have applied this command that no majority can skip it
+	refuted logentry.CommandID // no majority can skip this command, because the other voters have applied it
 }
 
 func openSkips(d disk.Disk, dir string) (*skips, error) {
@@ -145,7 +145,7 @@ func (s *skips) applyOffline(sm StateMachine, entries []logentry.Entry) ([]logen
 	return results, AdviseSkip(err)
 }
 
-// ApplyLog applies the entries of a stopped node's log that sm is missing, as a start would. It changes nothing in dir.
+// ApplyLog applies the entries of a stopped node's log that sm is missing, as at startup. It changes nothing in dir.
 func ApplyLog(d disk.Disk, dir string, sm StateMachine) error {
 	s, err := openSkips(d, dir)
 	if err != nil {

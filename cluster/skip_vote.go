@@ -18,7 +18,7 @@ import (
 //	1  a node records the command at which it has failed, and exits
 //	2  the operator makes one such node vote for the skip, and starts the nodes
 //	3  each node that has failed at the same command joins the vote, and applies nothing meanwhile
-//	4  the votes of a majority of the voters decide the skip for good, and each node replaces the command
+//	4  the votes of a majority of the voters decide the skip permanently, and each node replaces the command
 //	5  each leader begins with a notice in the log, which lists the decided skips
 //
 // A decision never changes, so all nodes reach the same state in any order of starts. A node that has applied the

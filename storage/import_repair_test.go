@@ -19,7 +19,8 @@ func scripted(escapedUser, key string) []command.ImportLine {
 		entry(TypeText, "ann", `,"mentions":[ "ann", `+user+` ],"data":{"text": "hi"}`),
 		entry("ticket", command.SupportUser, `,"data":{"bot": `+user+`, "status": "open"}`),
 		{State: &command.ImportState{Key: key, Ver: 1, Tail: []byte(
-			`,"data":{"street": "` + key + `"},"from":{"role": "member", "user": ` + user + `},"key":"` + key + `","ts":10,"ver":1}`)}},
+			`,"data":{"street": "` + key + `"},"from":{"role": "member", "user": ` + user + `},` +
+				`"key":"` + key + `","ts":10,"ver":1}`)}},
 	}
 }
 

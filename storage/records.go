@@ -338,7 +338,8 @@ func otherRecords() []recordKind {
 			// M 'u': next room whose guest access is undecided (guests.go)
 			// M 'sk': commands that an operator has skipped (skip.go); M 'si': progress of RepairImports (import_repair.go)
 			// M 't', M 'g': last correction and last gap of log time (time_correction.go)
-			prefix: string(prefixMeta), owner: ofCluster, cbor: []any{TimeCorrection{}, timeGap{}, skips{}}, check: checkedElsewhere,
+			prefix: string(prefixMeta), owner: ofCluster, cbor: []any{TimeCorrection{}, timeGap{}, skips{}},
+			check: checkedElsewhere,
 		},
 		{ // K name: secret of the cluster (secret.go)
 			prefix: string(prefixSecret), owner: ofCluster, cbor: []any{ClusterIdentity{}}, check: hasVersion(secretVersion),

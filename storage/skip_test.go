@@ -112,7 +112,8 @@ func TestUnparsableContentIsErasedFromLevel8(t *testing.T) {
 		c.Tail = append(c.Tail, `,"meta":{secret`...)
 		return c
 	}
-	state := command.ImportLine{State: &command.ImportState{Key: "k", Ver: 1, Tail: []byte(`,"from":{"user":"ann","secret`)}}
+	unfinished := []byte(`,"from":{"user":"ann","secret`)
+	state := command.ImportLine{State: &command.ImportState{Key: "k", Ver: 1, Tail: unfinished}}
 	for _, level := range []int{7, 8} {
 		for name, tc := range map[string]struct {
 			commands  []command.Command

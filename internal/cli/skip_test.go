@@ -39,7 +39,7 @@ func init() {
 	}
 }
 
-// sendPlanted retries a message at all addresses in turn, as an outbox does. It returns the status of the final refusal.
+// sendPlanted retries a message at all addresses in turn, as an outbox does. It returns the final status.
 func sendPlanted(t *testing.T, token string, addresses []string) *atomic.Int32 {
 	var final atomic.Int32
 	done := make(chan struct{})
@@ -175,9 +175,8 @@ func TestCrashFailingCommandIsSkipped(t *testing.T) {
 			if hasExited(n.process) && n.wait() == shell.ExitFailure { // systemd restarts it
 				c.nodes[i] = startNode(t, c.args[i]...)
 			}
-			if resp, err := webtest.Client.Get("http://" + addresses[i] + "/api/v1/connect"); err != nil {
-				return false
-			} else if _ = resp.Body.Close(); resp.StatusCode != http.StatusOK {
+			resp, err := webtest.Client.Get("http://" + addresses[i] + "/api/v1/connect")
+			if err != nil || resp.Body.Close() != nil || resp.StatusCode != http.StatusOK {
 				return false
 			}
 		}
@@ -196,7 +195,8 @@ func TestCrashFailingCommandIsSkipped(t *testing.T) {
 		return regexp.MustCompile(`"seq":\d+,"n":\d+,"ts":\d+,"type":"text"|"text":"[^"]*"`).FindAllString(string(body), -1)
 	}
 	want := messages(ann.Addr)
-	if text := strings.Join(want, ""); strings.Count(text, "acknowledged") != before+1 || strings.Contains(text, "planted") {
+	text := strings.Join(want, "")
+	if strings.Count(text, "acknowledged") != before+1 || strings.Contains(text, "planted") {
 		t.Errorf("the room has %q", want)
 	}
 
@@ -211,9 +211,8 @@ func TestCrashFailingCommandIsSkipped(t *testing.T) {
 	for _, step := range typed(1) {
 		command(t, "x", shell.ExitOK, append(strings.Fields(step)[1:], asAdmin(c.nodes[c.leader()])...)...)
 	}
-	if !slices.ContainsFunc(c.nodes, func(n *node) bool { return strings.Contains(n.err.String(), "accepts the skipped") }) {
-		t.Error("the upgrade has not allowed the command again")
-	}
+	hasAllowed := func(n *node) bool { return strings.Contains(n.err.String(), "accepts the skipped") }
+	sim.Eventually(t, "the upgrade allows the command", func() bool { return slices.ContainsFunc(c.nodes, hasAllowed) })
 	for _, n := range c.nodes {
 		n.signal(syscall.SIGTERM)
 	}
