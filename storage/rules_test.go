@@ -32,6 +32,7 @@ var rulesOfLevels = map[string]string{
 	"admitSession":     "TestAbandonedSessionsMakeRoom",
 	"setChatSession":   "TestPlainSessionsAreNotReplaced",
 	"roomSet":          "TestGuestsReachOnlyPublicRooms",
+	"recordSent":       "TestBriefConnectionKeepsWhatWasSentFromLevel8",
 	"sentUntil":        "TestEntriesOfALostNodeMayHaveBeenSent",
 	"take":             "TestAbandonedSessionsMakeRoom",
 	"trim":             "TestUnreadBeforeLevel2",

@@ -30,6 +30,8 @@ type sessionRecord struct {
 	Plain          []command.Subscription   `cbor:"16,keyasint,omitempty"` // since level 2: filters on plain topics
 	PlainWill      *command.PlainPublish    `cbor:"17,keyasint,omitempty"` // since level 2
 	Login          *command.Login           `cbor:"23,keyasint,omitempty"` // since level 3: of the last connection
+
+	SentPos uint64 `cbor:"190,keyasint,omitempty"` // since level 8: entries of the lags up to it may have been sent
 }
 
 func (rec *sessionRecord) hasWill() bool { return rec.Will != nil || rec.PlainWill != nil }
@@ -166,7 +168,7 @@ func (t *tx) take(c *command.Take) command.Result {
 	}
 	if present {
 		next.Pos = pos
-		next.SentUntil = t.sentUntil(rec, ended)
+		next.SentUntil, next.SentPos = t.sentUntil(rec, ended), rec.SentPos
 		next.Filters, next.Plain = rec.Filters, rec.Plain
 		next.Previous = rec.Unacknowledged
 		if c.Backlog == 0 {
@@ -288,9 +290,7 @@ func (t *tx) release(c *command.Release) command.Result {
 		return command.Result{}
 	}
 	if c.Pos != 0 {
-		if c.Pos > rec.Pos {
-			rec.SentUntil = 0
-		}
+		t.recordSent(rec, c)
 		rec.Pos = min(c.Pos, t.meta.Pos)
 		t.deleteLags(c.Session)
 	} else {
@@ -311,6 +311,18 @@ func (t *tx) release(c *command.Release) command.Result {
 	t.setSession(c.Session, rec)
 	t.reassign(c.Session)
 	return command.Result{}
+}
+
+// recordSent records which entries the next connection may get for the second time. A connection that leaves a lag may
+// have been sent entries after c.Pos, and may not have got all those again that a lost node had sent.
+func (t *tx) recordSent(rec *sessionRecord, c *command.Release) {
+	rec.SentPos = 0
+	switch {
+	case t.level >= 8 && len(c.Lag) > 0:
+		rec.SentPos = t.meta.Pos
+	case c.Pos > rec.Pos:
+		rec.SentUntil = 0
+	}
 }
 
 // mayBeRepeated returns the publishes that the next connection may repeat. It leaves out publishes of the previous

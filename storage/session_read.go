@@ -22,7 +22,8 @@ type Session struct {
 	EndedAt   int64  // log time (ms) of the disconnect; 0 = connected
 	Pos       uint64 // position up to which everything but Lag was delivered and acknowledged
 	Lag       []command.RoomSeq
-	SentUntil int64 // log time (ms) until which an earlier connection may have been sent entries after Pos, 0 = none
+	SentUntil int64  // log time (ms) until which an earlier connection may have been sent entries after Pos, 0 = none
+	SentPos   uint64 // position up to which an earlier connection may have been sent entries of Lag, 0 = Pos
 	Filters   []command.Subscription
 	Plain     []command.Subscription // filters on plain topics
 	Backlog   uint64
@@ -101,7 +102,7 @@ func readSession(r pebble.Reader, id SessionID, b []byte) (*Session, error) {
 	out := &Session{
 		ID: id, Epoch: rec.Epoch, Connected: ended == 0, Node: rec.Node, Boot: rec.Boot, Expiry: rec.Expiry,
 		EndedAt: ended, Pos: pos, SentUntil: rec.SentUntil, Filters: rec.Filters, Backlog: rec.Backlog, Previous: rec.Previous,
-		Plain: rec.Plain, HasWill: rec.hasWill(),
+		Plain: rec.Plain, HasWill: rec.hasWill(), SentPos: rec.SentPos,
 	}
 	if rec.Login != nil {
 		out.LoginDevice, out.Login = rec.Login.Device, rec.Login

@@ -348,3 +348,29 @@ func TestEntriesOfALostNodeMayHaveBeenSent(t *testing.T) {
 		t.Errorf("%d after a release", got)
 	}
 }
+
+// TestBriefConnectionKeepsWhatWasSentFromLevel8 ends a connection before it has caught up on what a lost node had sent.
+func TestBriefConnectionKeepsWhatWasSentFromLevel8(t *testing.T) {
+	for _, level := range []int{7, 8} {
+		l := withEntries(t)
+		for next := 2; next <= level; next++ {
+			l.raise(next)
+		}
+		take := &command.Take{Session: phone, Node: "a", Boot: l.boot("a"), Expiry: 60}
+		l.done(take)
+		l.done(take)
+		connectBriefly := func(lag ...command.RoomSeq) *Session {
+			l.done(say("r", "bob", "new"))
+			l.done(&command.Release{Session: phone, Epoch: l.stored(phone).Epoch, Pos: l.s.Pos(), Lag: lag})
+			l.done(take)
+			return l.stored(phone)
+		}
+		s := connectBriefly(command.RoomSeq{Room: "r", Seq: 1})
+		if isKept := level == 8; (s.SentUntil > 0) != isKept || (s.SentPos == l.s.Pos()) != isKept {
+			t.Errorf("level %d: sent until %d and position %d after a lag", level, s.SentUntil, s.SentPos)
+		}
+		if s := connectBriefly(); s.SentUntil != 0 || s.SentPos != 0 {
+			t.Errorf("level %d: sent until %d and position %d without a lag", level, s.SentUntil, s.SentPos)
+		}
+	}
+}
