@@ -37,6 +37,7 @@ func (w *worker) setAccess(cur *cursor, next uint64) {
 		}
 		if cur.next = cur.detail().accessLostAt; cur.next < next {
 			w.skipTo(cur, next)
+			cur.change().repeats = 0
 		}
 		cur.next, cur.noAccess = next, false
 		if cur.accessUnknown && next <= cur.room.head() {
@@ -61,7 +62,7 @@ func (w *worker) setAccess(cur *cursor, next uint64) {
 		w.noteBanEnd(cur, err != nil)
 	}
 	w.setPresent(cur)
-	if cur.accessUnknown || wasStopped && may {
+	if cur.noAccess || wasStopped {
 		w.mayLag(cur)
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -12,9 +13,9 @@ import (
 // room. It gets cursors on existing rooms when it subscribes, and on new rooms when they first change. Access rules
 // (MayRead) do not apply to these cursors. The node's log records each subscription for audits.
 
-// maxRoomsRead is how many rooms a client can read with a $all/ filter that names no room. It gets nothing from further
-// rooms.
-const maxRoomsRead = 100_000
+// maxQuietRooms is how many existing rooms get a cursor when a $all/ filter that names no room begins. It keeps the
+// quiet rooms of a large namespace out of memory. Each further room gets its cursor with its next change.
+const maxQuietRooms = 100_000
 
 // mayReadAll reports whether id may use $all/ now.
 func mayReadAll(id auth.Identity) bool { return id.Admin || id.Auditor }
@@ -39,14 +40,42 @@ func (w *worker) indexAllRoomsReader(c *Subscriber) {
 }
 
 // readAllRooms gives c cursors on the rooms of its namespace, for the entries committed after pos. Then it calls done
-// on the worker, unless done is nil.
+// on the worker.
 func (w *worker) readAllRooms(c *Subscriber, pos uint64, done func()) {
 	c.allRoomsFrom = pos
-	w.addCursors(c, func() ([]start, error) { return w.p.roomsFrom(c.Session.NS, pos) }, func([]start) {
-		if done != nil {
-			done()
+	hasMore := false
+	w.addCursors(c, func() (out []start, err error) {
+		err = w.p.eachStart(c.Session.NS, pos, func(s start) (bool, error) {
+			hasMore = len(out) == w.p.quietRooms
+			if !hasMore {
+				out = append(out, s)
+			}
+			return !hasMore, nil
+		})
+		return out, err
+	}, func([]start) {
+		if hasMore {
+			w.sendError(c, problem.Event{Op: problem.OpSession, Problem: problem.New(problem.Limit,
+				"$all/ delivers the messages of all rooms, but the retained and live values of only %d quiet rooms. "+
+					"Name a room in the filter to get its values before its next change.", w.p.quietRooms)})
 		}
+		done()
 	})
+}
+
+// findChangedRooms gives c cursors on the rooms that got entries while a snapshot replaced the store.
+func (w *worker) findChangedRooms(c *Subscriber) {
+	pos := c.allRoomsFrom
+	w.addCursors(c, func() (out []start, err error) {
+		err = w.p.eachStart(c.Session.NS, pos, func(s start) (bool, error) {
+			r, err := w.p.cfg.Store.Room(storage.RoomKey{NS: c.Session.NS, Room: s.room})
+			if r != nil && (r.Head.Pos > pos || len(out) < w.p.quietRooms) {
+				out = append(out, s)
+			}
+			return true, err
+		})
+		return out, err
+	}, func([]start) {})
 }
 
 // addCursors gives c the cursors that find returns, then calls done on the worker. find may read the disk and runs
@@ -82,22 +111,25 @@ func (w *worker) addCursors(c *Subscriber, find func() ([]start, error), done fu
 // sliceJoined is how many cursors of a $all/ filter one chore makes.
 const sliceJoined = 64
 
-// roomsFrom returns, for every room of the namespace, the first seq after the log position pos.
-func (p *Pool) roomsFrom(ns string, pos uint64) (out []start, err error) {
-	after := ""
-	for len(out) < maxRoomsRead {
+// eachStart calls f for every room of the namespace, with its first seq after the log position pos, until f returns
+// false or an error.
+func (p *Pool) eachStart(ns string, pos uint64, f func(start) (bool, error)) error {
+	for after := ""; ; {
 		page, err := p.cfg.Store.RoomIDs(ns, after, roomsPage)
 		if err != nil || len(page) == 0 {
-			return out, err
+			return err
 		}
 		some, err := p.startsAfter(ns, page, pos)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		out = append(out, some...)
+		for _, s := range some {
+			if more, err := f(s); !more || err != nil {
+				return err
+			}
+		}
 		after = page[len(page)-1]
 	}
-	return out, nil
 }
 
 // startsAfter returns, for each of the rooms, the first seq after the log position pos.
@@ -119,7 +151,7 @@ func (w *worker) roomsChanged(changed []storage.RoomKey) {
 		for c := range clients.All() {
 			var unknown []string
 			for _, k := range changed {
-				if k.NS == ns && k.IsRoom() && c.cursor(k) == nil && c.cursors.Len()+len(unknown) < maxRoomsRead {
+				if k.NS == ns && k.IsRoom() && c.cursor(k) == nil {
 					unknown = append(unknown, k.Room)
 				}
 			}

@@ -189,7 +189,7 @@ func (w *worker) caughtUp(cur *cursor, head uint64) {
 	if len(c.behind) == 0 {
 		c.behind = nil
 	}
-	cur.behind, d.page, d.ends, d.dupUntil, d.replayTo = false, nil, nil, 0, 0
+	cur.behind, d.page, d.ends, d.repeats, d.replayTo = false, nil, nil, 0, 0
 	if cur.announce || d.from <= head {
 		w.sendSync(cur, d.from, head, false, true)
 	}

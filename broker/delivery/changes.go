@@ -107,7 +107,7 @@ func (w *worker) reset() {
 	}
 	for _, clients := range w.allRoomsReaders {
 		for c := range clients.All() {
-			w.readAllRooms(c, w.p.cfg.Store.Pos(), nil)
+			w.findChangedRooms(c)
 		}
 	}
 	w.resetLists()
@@ -136,6 +136,7 @@ func (w *worker) memberships(changes []storage.MemberChange) {
 				if st := cur.room.state(); st != nil && !st.IsTrimmed() {
 					cur.next = max(cur.next, st.Head.First)
 				}
+				w.declareJoin(cur)
 				w.fallBehind(cur)
 				w.markPending(cur, cur.values, true)
 				w.sendStates(cur, nil)

@@ -57,10 +57,11 @@ type cursorDetail struct {
 	expired      uint64              // expired entries that were skipped
 	collapsed    uint64              // entries skipped because a newer one has their collapse_key
 	leftOut      uint64              // first entry that was too large for the client and is not reported as a gap yet, 0 = none
-	dupUntil     uint64              // entries below may have been sent on an earlier connection
+	repeats      uint64              // number of next deliveries that an earlier connection may have been sent
 	accessLostAt uint64              // next when access ended; later entries are skipped and reported as a gap
 	lagSeq       uint64              // the lag that the store has, 0 = not known
 
+	gaps   []sentGap           // oldest first
 	states map[string]struct{} // state keys to be sent
 	scan   *stateScan          // set while all state keys are being sent
 }
@@ -84,7 +85,8 @@ func (cur *cursor) change() *cursorDetail {
 // shrink frees the details if a live cursor has nothing in them.
 func (cur *cursor) shrink() {
 	d := cur.details
-	if d != nil && !cur.behind && !cur.noAccess && d.from|d.replayTo|d.leftOut|d.dupUntil|d.lagSeq == 0 && d.states == nil && d.scan == nil {
+	if d != nil && !cur.behind && !cur.noAccess && d.from|d.replayTo|d.leftOut|d.repeats|d.lagSeq == 0 &&
+		d.states == nil && d.scan == nil && len(d.gaps) == 0 {
 		cur.details = nil
 	}
 }
@@ -92,9 +94,19 @@ func (cur *cursor) shrink() {
 // hasLeftOut reports whether entries that were too large for the client are still to be reported as a gap.
 func (cur *cursor) hasLeftOut() bool { return cur.details != nil && cur.details.leftOut > 0 }
 
-// mayRepeat reports whether an earlier connection may have been sent the entry.
-func (cur *cursor) mayRepeat(seq uint64) bool {
-	return cur.details != nil && seq < cur.details.dupUntil
+// mayRepeat reports whether an earlier connection may have been sent the next entry.
+func (cur *cursor) mayRepeat() bool { return cur.details != nil && cur.details.repeats > 0 }
+
+// firstUnsent returns the first entry that this connection has neither been sent nor been told of as a gap.
+func (cur *cursor) firstUnsent() uint64 {
+	first := cur.next
+	if cur.noAccess {
+		first = cur.detail().accessLostAt
+	}
+	if cur.hasLeftOut() {
+		return min(first, cur.details.leftOut)
+	}
+	return first
 }
 
 // cursor returns the client's cursor on a room, nil if it has none.

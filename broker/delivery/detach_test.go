@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/madang-chat/madang/broker/presence"
@@ -33,7 +34,9 @@ func TestDetachBeforeANewRoom(t *testing.T) {
 	r.apply(t, hello)
 	close(goOn)
 	left := <-got
-	if seq, err := r.store.SeqAfter(k, left.Pos); err != nil || seq != 1 || len(left.Lag) != 0 {
+	first := command.RoomSeq{Room: "new", Seq: 1}
+	skips := slices.ContainsFunc(left.Lag, func(l command.RoomSeq) bool { return l != first })
+	if seq, err := r.store.SeqAfter(k, left.Pos); err != nil || seq != 1 || skips {
 		t.Errorf("the session continues at %d (%v), lags %v", seq, err, left.Lag)
 	}
 }

@@ -106,4 +106,7 @@ func (w *worker) sendSync(cur *cursor, from, to uint64, gap, live bool) {
 	b = strconv.AppendBool(append(b, `,"live":`...), live)
 	w.sendMe(cur.client, topic.MeSync, append(b, '}'), 0, nil)
 	cur.change().expired, cur.change().collapsed = 0, 0
+	if gap {
+		w.noteGap(cur, from)
+	}
 }

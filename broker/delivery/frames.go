@@ -173,7 +173,8 @@ func (w *worker) framesFor(k storage.RoomKey, version, qos byte) *sharedFrames {
 // client's rooms may be in the sweep. It is also so if the window is too full, or the client needs frames of its own.
 func (w *worker) sendShared(cur *cursor) bool {
 	c := cur.client
-	if !cur.matchesAll || cur.mayRepeat(0) || c.touched || len(w.sweeping) > 1 && c.cursors.Len() > 1 || c.Conn.Queued() > 0 {
+	isInOtherSweeps := len(w.sweeping) > 1 && c.cursors.Len() > 1
+	if !cur.matchesAll || cur.mayRepeat() || c.touched || isInOtherSweeps || c.Conn.Queued() > 0 {
 		return false
 	}
 	if c.isVisitor() {

@@ -21,7 +21,8 @@ type LagReport struct {
 }
 
 // A report looks only at the cursors that may lag, so a quiet room costs it nothing. A cursor joins that list when it gets
-// an entry to acknowledge, falls behind, is moved, or gets a stored lag. It leaves the list when a report finds none of that.
+// an entry to acknowledge or a gap, falls behind, is moved, is denied an entry, or gets a stored lag. It leaves the
+// list when a report finds none of that.
 
 // sliceReported is how many cursors a worker reports on before it continues with other work.
 const sliceReported = 1024
@@ -92,7 +93,7 @@ func (w *worker) nextLags(pos uint64, n int) (lags []Lag) {
 			owner := cur.client.Owner()
 			lags = append(lags, Lag{command.LagOf{Session: owner.Session, Epoch: owner.Epoch, Room: cur.room.key.Room, Seq: lag}, cur})
 		}
-		if cur.behind || cur.lagStored || cur.accessUnknown || w.lag(cur) > 0 {
+		if cur.behind || cur.lagStored || w.lag(cur) > 0 {
 			w.mayLag(cur)
 		}
 		cur.shrink()
@@ -131,17 +132,15 @@ func (l *Lag) Retry() {
 	cur.client.w.post(func() { cur.client.w.noteStoredLag(cur, 0) })
 }
 
-// lag returns the lowest seq that the client has not acknowledged. It returns 0 if all are acknowledged, or if the
-// cursor's position is not stored.
+// lag returns the lowest seq for which the client is not known to have the entry or a gap. It returns 0 if the
+// client is up to date, or if the cursor's position is not stored.
 func (w *worker) lag(cur *cursor) uint64 {
-	if cur.qos == 0 || cur.noAccess && !cur.accessUnknown {
+	if cur.qos == 0 {
 		return 0
 	}
-	low := cur.client.window.lowest(cur)
-	if low == 0 {
-		if low = cur.next; cur.noAccess {
-			low = cur.detail().accessLostAt
-		}
+	low := cur.lowestWithGaps(cur.firstUnsent())
+	if sent := cur.client.window.lowest(cur); sent > 0 {
+		low = min(low, sent)
 	}
 	if head, _ := cur.room.knownHead(); low > head {
 		return 0
@@ -174,14 +173,12 @@ func (w *worker) position(c *Subscriber, dispatched uint64) (left Position) {
 	}
 	for _, cur := range c.cursors.All() {
 		began := cur.lagStored && cur.startPos > left.Pos // the store would let the subscription begin later
-		if cur.qos == 0 || cur.noAccess && !began && !cur.accessUnknown {
+		if cur.qos == 0 {
 			continue
 		}
 		seq := w.lag(cur)
 		if _, headPos := cur.room.knownHead(); seq == 0 && (began || headPos > left.Pos) {
-			if seq = cur.next; cur.noAccess {
-				seq = cur.detail().accessLostAt
-			}
+			seq = cur.firstUnsent()
 		}
 		if seq > 0 {
 			left.Lag = append(left.Lag, command.RoomSeq{Room: cur.room.key.Room, Seq: seq})

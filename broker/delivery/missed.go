@@ -41,7 +41,39 @@ func (r *Request) noteMissed(c *Subscriber, k storage.RoomKey, s *Subscription, 
 	r.missed[k.Room] = first
 }
 
-// declareMissed reports the entries from first up to the replay as a gap, if there are any.
+// A filter on the joined rooms has no position in a room while its user is no member. Nothing records an earlier
+// membership, or what a stored session had received of it. So at each join, all entries since the filter began are
+// declared as a gap.
+
+// missedBeforeJoin returns the first entry of that gap, for a filter that began at pos.
+func (p *Pool) missedBeforeJoin(k storage.RoomKey, pos uint64) (uint64, error) {
+	first, err := p.seqAfter(k, pos)
+	if err != nil {
+		return 0, err
+	}
+	r, err := p.cfg.Store.Room(k)
+	if r != nil && !r.IsTrimmed() {
+		first = max(first, r.Head.First)
+	}
+	return first, err
+}
+
+// declareJoin reports that gap for the new cursor of a join.
+func (w *worker) declareJoin(cur *cursor) {
+	c := cur.client
+	if !c.KeepsPosition() || cur.qos == 0 || c.wants(topic.MeSync) == nil {
+		return
+	}
+	pos := cur.filters[0].pos
+	for _, s := range cur.filters {
+		pos = min(pos, s.pos)
+	}
+	if first, err := w.p.missedBeforeJoin(cur.room.key, pos); w.p.checkListRead(c, err) {
+		w.declareMissed(cur, first)
+	}
+}
+
+// declareMissed reports the entries from first up to the cursor as a gap, if there are any.
 func (w *worker) declareMissed(cur *cursor, first uint64) {
 	if first > 0 && first < cur.next && !cur.noAccess {
 		w.sendSync(cur, first, cur.next-1, true, false)

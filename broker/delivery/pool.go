@@ -107,6 +107,8 @@ type Pool struct {
 	ctx     context.Context
 	running sync.WaitGroup
 
+	quietRooms int // maxQuietRooms, or fewer in a test
+
 	dispatchedPos    atomic.Uint64 // the workers know every entry up to this position
 	queuedBytes      atomic.Int64  // bytes that wait for sockets, approximately
 	presenceWatchers atomic.Int64  // subscribers that follow the presence of users
@@ -121,7 +123,7 @@ func New(cfg Config) *Pool {
 	if cfg.Workers == 0 {
 		cfg.Workers = max(runtime.GOMAXPROCS(0)/2, 1)
 	}
-	p := &Pool{cfg: cfg, log: cfg.Logger, seed: maphash.MakeSeed(), began: clock.Now()}
+	p := &Pool{cfg: cfg, log: cfg.Logger, seed: maphash.MakeSeed(), began: clock.Now(), quietRooms: maxQuietRooms}
 	p.reads.wake = make(chan struct{}, catchUpReaders)
 	p.SetLimits(cfg.Limits)
 	for range cfg.Workers {

@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"cmp"
 	"math"
 
 	"github.com/madang-chat/madang/broker/frame"
@@ -15,7 +16,7 @@ type start struct {
 	lag  bool // from a stored lag: entries from here on may have been sent before
 
 	replay bool   // the client asked for a replay
-	missed uint64 // the first entry that the device missed before the replay, 0 = none
+	missed uint64 // the first entry that the device missed before the replay or the join, 0 = none
 }
 
 // resume gives a stored session its cursors at their saved positions. Finding the positions may read the disk, so it
@@ -24,7 +25,7 @@ func (w *worker) resume(c *Subscriber, sess *storage.Session) {
 	if len(c.subs) == 0 {
 		return
 	}
-	c.resuming, c.sentPos, c.sentUntil = sess, sess.Pos, sess.SentUntil
+	c.resuming, c.sentPos, c.sentUntil = sess, max(sess.Pos, sess.SentPos), sess.SentUntil
 	c.resumedPos = sess.Pos
 	w.lacksCursors(c)
 	for _, s := range c.subs {
@@ -66,13 +67,21 @@ func (w *worker) resume(c *Subscriber, sess *storage.Session) {
 func (w *worker) resumeAt(c *Subscriber, s start) {
 	k := storage.RoomKey{NS: c.Session.NS, Room: s.room}
 	cur := w.attach(c, k, s.next)
-	if cur == nil || cur.noAccess {
+	if cur == nil {
+		return
+	}
+	if cur.qos > 0 {
+		cur.lagStored = s.lag
 		switch {
-		case cur == nil:
-		case cur.accessUnknown:
-			cur.lagStored = s.lag
-		case cur.qos > 0: // the gap that is declared when access returns must include what the session has missed
-			cur.change().accessLostAt = min(cur.detail().accessLostAt, s.next)
+		case c.sentUntil > 0:
+			cur.change().repeats = math.MaxUint64
+		case s.lag:
+			cur.change().repeats = c.window.limit
+		}
+	}
+	if cur.noAccess {
+		if cur.qos > 0 { // the gap that is declared when access returns must include what the session has missed
+			cur.change().accessLostAt = min(cur.detail().accessLostAt, cmp.Or(s.missed, s.next), s.next)
 		}
 		return
 	}
@@ -86,13 +95,7 @@ func (w *worker) resumeAt(c *Subscriber, s start) {
 		}
 		return
 	}
-	cur.lagStored = s.lag
-	switch {
-	case c.sentUntil > 0:
-		cur.change().dupUntil = math.MaxUint64
-	case s.lag:
-		cur.change().dupUntil = s.next + c.window.limit
-	}
+	w.declareMissed(cur, s.missed)
 	w.fallBehind(cur)
 	cur.announce = true
 }
@@ -111,11 +114,16 @@ func (p *Pool) resumePoints(c *Subscriber, sess *storage.Session, subs []*Subscr
 		}
 		seen[room] = true
 		if seq, ok := lags[room]; ok {
-			out = append(out, start{room: room, next: max(seq, since), lag: true})
+			out = append(out, start{room: room, next: max(seq, since), lag: true, missed: seq})
 			return nil
 		}
-		next, err := p.seqAfter(storage.RoomKey{NS: c.Session.NS, Room: room}, max(sess.Pos, pos))
-		out = append(out, start{room: room, next: max(next, since)})
+		k := storage.RoomKey{NS: c.Session.NS, Room: room}
+		next, err := p.seqAfter(k, max(sess.Pos, pos))
+		s := start{room: room, next: max(next, since)}
+		if err == nil && next <= since {
+			s.missed, err = p.missedBeforeJoin(k, pos)
+		}
+		out = append(out, s)
 		return err
 	}
 	wild, wildPos := false, uint64(math.MaxUint64)

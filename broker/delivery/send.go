@@ -86,6 +86,9 @@ func (w *worker) send(c *Subscriber, f *frame.Frame, cur *cursor, seq uint64) {
 func (w *worker) packetID(c *Subscriber, cur *cursor, seq uint64) uint16 {
 	if cur != nil {
 		w.mayLag(cur)
+		if cur.mayRepeat() {
+			cur.details.repeats--
+		}
 	}
 	return c.window.take(cur, seq)
 }

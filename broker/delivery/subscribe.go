@@ -150,6 +150,7 @@ func (w *worker) startSubscriptions(c *Subscriber, r *Request) map[string]uint64
 		for n, k := range rooms {
 			covered[n] = len(w.subscriptionsFor(c, k)) > 0
 		}
+		s.pos = r.pos
 		if existed := w.addSub(c, s); existed && r.retain[i] == retainNew {
 			r.retain[i] = retainNever
 		}

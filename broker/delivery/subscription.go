@@ -18,7 +18,7 @@ type Subscription struct {
 	NoLocal           bool
 	RetainAsPublished bool
 	values            values // that it covers in each of its rooms
-	pos               uint64 // position at which a stored one began
+	pos               uint64 // position at which it began
 }
 
 // The broker has logs of its own: inboxes and broadcasts. They are delivered like rooms. A client has a cursor on its
@@ -93,7 +93,7 @@ func (w *worker) addSub(c *Subscriber, s *Subscription) (existed bool) {
 	for i, old := range c.subs {
 		if old.Filter.Raw == s.Filter.Raw {
 			subs := slices.Clone(c.subs)
-			subs[i] = s
+			subs[i], s.pos = s, old.pos
 			c.setSubs(subs)
 			return true
 		}

@@ -143,7 +143,7 @@ func (w *worker) deliver(cur *cursor, e *storage.Entry) {
 	if cur.behind && w.skipEnded(cur, e) {
 		return
 	}
-	dup := qos > 0 && cur.mayRepeat(e.Seq) && (e.Pos <= c.sentPos || e.TS <= c.sentUntil)
+	dup := qos > 0 && cur.mayRepeat() && (e.Pos <= c.sentPos || e.TS <= c.sentUntil)
 	if seen := w.entryFor(cur, e); seen != e {
 		e = seen // the shared frame has the content
 	} else if len(ids) == 0 && !dup && (e.Expiry == 0 || c.Version != frame.V5) {

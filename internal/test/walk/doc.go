@@ -8,7 +8,7 @@
 //  3. All views agree (views_test.go).
 //  4. No call succeeds in a room that is closed to its caller, and only admins make their calls (rights_test.go).
 //  5. Mutes and the moderators' settings hold until they expire or are lifted, and no longer (moderation_test.go).
-//  6. A resumed session skips no entry without a declared gap (sessions_test.go).
+//  6. A resumed session skips no entry without a declared gap, even after a loss of access (sessions_test.go).
 //
 // generators_test.go has a row for each call, and events_test.go one for each other step. options_test.go draws the
 // optional params of reads from their schemas.

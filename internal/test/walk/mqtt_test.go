@@ -72,7 +72,6 @@ func (s scene) dial(token *item, options mqtttest.Options) *connection {
 		return nil
 	}
 	if len(s.connections) == maxConnections {
-		s.advanceSession(s.connections[0])
 		s.connections[0].Cut()
 		s.connections = s.connections[1:]
 	}

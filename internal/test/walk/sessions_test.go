@@ -2,6 +2,7 @@ package walk
 
 import (
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 
@@ -11,9 +12,10 @@ import (
 )
 
 // session is a stored session that subscribes only once, so that no replay hides what a resume has skipped.
+// Its fields are never changed in place.
 type session struct {
-	conn  *connection       // the latest
-	heads map[string]uint64 // of all rooms, when conn was last seen open; never changed in place
+	conns []*connection     // the newest first
+	heads map[string]uint64 // of each room, when the session subscribed or was last checked there
 }
 
 // sessionFilters says how the session of a token subscribes: to the rooms of its user, to rooms by name, or both.
@@ -27,7 +29,7 @@ func sessionFilters(token *item) (hasWildcard bool, named []string) {
 // useSession mostly resumes a stored session, and otherwise begins one. Most of them disconnect again at once.
 func (s scene) useSession() {
 	tokens := s.usable(func(it *item) bool { return it.kind == loginToken || it.kind == issuerToken })
-	token := pick(s, filter(tokens, func(it *item) bool { return s.space().sessions[it].conn != nil })...)
+	token := pick(s, filter(tokens, func(it *item) bool { return s.space().sessions[it].conns != nil })...)
 	if token == nil || s.oneIn(6) {
 		token = pick(s, filter(tokens, func(it *item) bool { return it.user != operator })...)
 	}
@@ -44,13 +46,15 @@ func (s scene) useSession() {
 		return
 	}
 	conn.isSession = true
-	if last.conn != nil && conn.Connack.SessionPresent {
-		s.checkResume(conn, last)
-	} else if !s.subscribeSession(conn) {
+	switch {
+	case last.conns != nil && conn.Connack.SessionPresent:
+		s.space().sessions[token] = s.checkResume(conn, last)
+	case s.subscribeSession(conn):
+		s.space().sessions[token] = session{[]*connection{conn}, s.heads(token.user)}
+	default:
 		conn.Cut()
 		return
 	}
-	s.space().sessions[token] = session{conn, s.heads(token.user)}
 	if leave := pick(s, conn.Disconnect, conn.Cut, conn.Cut, nil); leave != nil && conn.Alive() {
 		s.note("  and disconnects")
 		leave()
@@ -90,21 +94,13 @@ func (s scene) heads(user string) map[string]uint64 {
 	return heads
 }
 
-// advanceSession notes that an open connection has had its chance to get all entries so far. They can include some
-// from a time without access, for which a later connection gets no gap.
-func (s scene) advanceSession(conn *connection) {
-	s.ns = conn.token.ns
-	if own := s.spaces[s.ns]; own != nil && own.sessions[conn.token].conn == conn && conn.Alive() {
-		own.sessions[conn.token] = session{conn, s.heads(conn.token.user)}
-	}
-}
-
-// checkResume checks that a resumed session gets, in each of its rooms, every entry that its user can read in the
-// history since the last connection, or a declared gap in its place.
-func (s scene) checkResume(conn *connection, last session) {
+// checkResume checks that a resumed session has got, in each of its rooms, every entry that its user can read in the
+// history, or a declared gap in its place. That includes the entries from before and during a time without access.
+func (s scene) checkResume(conn *connection, last session) session {
 	s.note("  and resumes after %v", last.heads)
 	sim.Settle()
-	last.conn.receive()
+	now := session{slices.Concat([]*connection{conn}, last.conns), maps.Clone(last.heads)}
+	last.conns[0].receive()
 	conn.receive()
 	for _, packet := range conn.unchecked { // unlike a live delivery, a resume must respect a hidden history
 		s.checkResponse(conn.token, "a resumed session", packet)
@@ -113,21 +109,24 @@ func (s scene) checkResume(conn *connection, last session) {
 	roomsWithNews := 0
 	for _, name := range sortedKeys(s.heads(conn.token.user)) {
 		r, member := s.stored(name, conn.token.user)
-		after, isMember := last.heads[name], member.Role != ""
+		isMember := member.Role != ""
 		switch {
 		case slices.Contains(named, name) && (isMember || r.Kind == command.Public):
 		case hasWildcard && isMember:
-			after = max(after, member.Since) // a wildcard covers a room from the latest joining on
 		default: // even an admin needs $all/ for the private rooms of others
 			continue
 		}
-		params := object{"room": name, "view": "log", "after": after, "limit": 200}
+		params := object{"room": name, "view": "log", "after": last.heads[name], "limit": 200}
 		news := s.read(conn.token, "history", params).result().list("messages")
 		roomsWithNews += min(len(news), 1)
+		if len(news) > 0 && conn.Alive() {
+			now.heads[name] = news[len(news)-1].number("seq")
+		}
 		s.expectAgreement("history and a resumed session", func() (string, string) {
 			var skipped []uint64
 			for _, entry := range news {
-				if seq := entry.number("seq"); !conn.accountsFor(name, seq) && !last.conn.accountsFor(name, seq) {
+				seq := entry.number("seq")
+				if !slices.ContainsFunc(now.conns, func(c *connection) bool { return c.accountsFor(name, seq) }) {
 					skipped = append(skipped, seq)
 				}
 			}
@@ -142,6 +141,7 @@ func (s scene) checkResume(conn *connection, last session) {
 		outcome = response{http.StatusNotFound, "news in fewer than two rooms"}
 	}
 	s.counts.add("a resume of several rooms", outcome)
+	return now
 }
 
 // accountsFor reports whether the connection has received an entry, or a gap that contains it.

@@ -108,9 +108,6 @@ func (w *world) beginStep() {
 	w.step++
 	w.hasChangedRights, w.lastCall = false, nil
 	for _, c := range w.clusters {
-		for _, conn := range c.connections {
-			scene{w, c, home}.advanceSession(conn)
-		}
 		c.before = moment{time.Now(), c.model.clone()}
 		c.moments = append(c.moments, c.before)
 	}
