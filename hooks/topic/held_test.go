@@ -49,3 +49,20 @@ func TestHeld(t *testing.T) {
 		}
 	}
 }
+
+func TestFollowedUsersLeaveRoomForRooms(t *testing.T) {
+	h := NewHeld("chat/users/ann/presence")
+	add := func(raw string, fits bool) {
+		t.Helper()
+		f, _ := ParseFilter(raw)
+		if bad := h.Add(f, 1); (bad == nil) != fits {
+			t.Errorf("%s: %v", raw, bad)
+		}
+	}
+	add("chat/users/bob/presence", false)
+	add("chat/rooms/a/#", true)
+	add("chat/rooms/a/presence", false)
+	h.Remove("chat/users/ann/presence")
+	add("chat/rooms/b/#", false)
+	add("chat/users/bob/presence", true)
+}
