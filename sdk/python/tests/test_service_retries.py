@@ -24,6 +24,7 @@ UNKNOWN = [httpx.ReadError("reset"), problem(503, "outcome_unknown"), httpx.Resp
 FINAL = [
     httpx.ConnectError("[SSL: CERTIFICATE_VERIFY_FAILED]"),
     problem(403, "forbidden"),
+    problem(429, "slow_mode", retry_after=1),
     problem(500, "internal"),
     problem(503, "storage_full"),
     httpx.Response(301),

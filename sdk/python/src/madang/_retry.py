@@ -40,7 +40,7 @@ async def call_with_retries(api: Api, name: str, params: dict[str, Any], headers
 
 
 def _outcome_of(error: MadangError) -> Literal["not run", "unknown", "final"]:
-    if error.code in ("no_quorum", "rate_limited", "slow_mode"):
+    if error.code in ("no_quorum", "rate_limited"):  # not slow_mode: a rule of the room is for the caller to see
         return "not run"
     if error.code != "offline":
         return "unknown" if error.code == "outcome_unknown" else "final"

@@ -50,7 +50,8 @@ export async function withRetries<T>(
 
 function outcomeOf(error: Failure): 'not run' | 'unknown' | 'final' {
   const { code, status, cause } = error
-  if (status === 429 || ['no_quorum', 'rate_limited', 'slow_mode'].includes(code)) return 'not run'
+  if (code === 'slow_mode') return 'final' // A rule of the room is for the caller to see, and waiting would defeat it.
+  if (status === 429 || ['no_quorum', 'rate_limited'].includes(code)) return 'not run'
   if (code === 'outcome_unknown' || gatewayFailures.includes(status)) return 'unknown'
   if (!cause) return 'final'
   const failure = cause.cause ?? {}
