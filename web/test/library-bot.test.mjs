@@ -102,3 +102,21 @@ test('a deletion frees a handler that keeps failing', async (t) => {
   room.delete(poison)
   await shows(() => handled.at(-1), 'next')
 })
+
+test('a bot without a storage skips what came before its first run, and nothing during a restart', async (t) => {
+  const room = await (await openChat(t, node, 'ann')).create('restart', { kind: 'public', members: ['restart'] })
+  const handled = []
+  async function run(question) {
+    const bot = await openChat(t, node, 'restart')
+    bot.handle(async ({ data }) => { handled.push(data.text) })
+    await until(async () => (await bot.call('settings.get')).settings['madang.bot'])
+    const { seq } = await room.post(question)
+    await until(async () => (await bot.call('rooms.list')).rooms[0].read === seq)
+    await bot.close()
+  }
+  await room.post('before')
+  await run('first')
+  await room.post('between')
+  await run('last')
+  assert.deepEqual(handled, ['first', 'between', 'last'])
+})

@@ -135,3 +135,33 @@ async def test_concurrency_and_last_try(url):
         await until(lambda: len(failures) == 3)
         assert (sorted(failures), events) == ([("a", "a"), ("b", "b"), ("c", "c")], ["begin", "end"] * 6)
         handling.cancel()
+
+
+@story
+async def test_bot_without_storage_continues_after_a_restart(url):
+    async def work(message, _):
+        handled.append(message.text)
+
+    async def run(question):
+        async def has_begun():
+            return "madang.bot" in (await bot.call("settings.get"))["settings"]
+
+        async def is_marked():
+            return (await bot.call("rooms.list"))["rooms"][0]["read"] == asked.seq
+
+        async with Chat(url, "forgetful", "x") as bot:
+            handling = asyncio.create_task(bot.handle(work))
+            await until(has_begun)
+            asked = await room.post(question)
+            await until(is_marked)
+            handling.cancel()
+
+    handled = []
+    async with Chat(url, "asker", "x") as asker:
+        await asker.call("room.create", room="restart", kind="public", members=["forgetful"])
+        room = asker.room("restart")
+        await room.post("before")
+        await run("first")
+        await room.post("between")
+        await run("last")
+    assert handled == ["first", "between", "last"]

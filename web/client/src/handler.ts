@@ -1,3 +1,4 @@
+import { BotMarks } from './bot-marks.js'
 import { repeat, type Calls } from './calls.js'
 import { asError, ChatError } from './problem.js'
 import { isMessage } from './room/row.js'
@@ -38,6 +39,9 @@ const started = '#started' // no room has this name
 export class Handler {
   #stopped = false
   #store: Store | undefined
+  #marks: BotMarks | undefined // only without a storage
+  #beginning: Promise<boolean> | undefined // It resolves to true for the first run.
+  #hasList = false
   readonly #lines = new Map<string, Line>()
   #working = 0
   readonly #waiting: (() => void)[] = [] // rooms that wait because of options.concurrency
@@ -65,16 +69,29 @@ export class Handler {
 
   /** listed continues in each room where the bot has stopped. Its first start begins with new messages. */
   listed(rooms: readonly Listed[]): void {
-    this.#continue(rooms)
+    if (this.store.isAvailable) {
+      const isFirst = !this.store.get(started)
+      this.store.set(started, true)
+      this.#begun(rooms, isFirst)
+      return
+    }
+    this.#marks ??= new BotMarks(this.bot.calls)
+    this.#beginning ??= this.#marks.begin(rooms)
+    void this.#beginning.then(isFirst => {
+      if (!this.isStopped()) this.#begun(rooms, isFirst && !this.#hasList)
+    })
+  }
+
+  #begun(rooms: readonly Listed[], isFirst: boolean): void {
+    this.#hasList = true
+    this.#continue(rooms, isFirst)
     // That list is older than the bot's subscription. A message between the two has put its room at the top.
     repeat(() => this.bot.calls.call<{ rooms: Listed[] }>('rooms.list', { sort: 'newest', limit: pageSize })).then(page => {
-      if (!this.isStopped()) this.#continue(page.rooms)
+      if (!this.isStopped()) this.#continue(page.rooms, false)
     }, () => {}) // the next connection lists the rooms again
   }
 
-  #continue(rooms: readonly Listed[]): void {
-    const isFirst = !this.store.get(started)
-    this.store.set(started, true)
+  #continue(rooms: readonly Listed[], isFirst: boolean): void {
     for (const { room, head, read = head } of rooms) {
       const stored = this.store.get(room)
       const line = this.#lines.get(room) ?? this.#begin(room, isFirst ? head : isCount(stored) ? stored : read, !isFirst && !isCount(stored))
@@ -85,6 +102,7 @@ export class Handler {
 
   arrived(entry: Entry): void {
     if (this.isStopped()) return
+    if (!this.#hasList && !this.store.isAvailable) return // The position comes with the list, which leads to this entry too.
     const line = this.#lines.get(entry.room) ?? this.#beginBefore(entry)
     if (entry.seq <= line.tail) return
     if (line.complete && entry.seq === line.tail + 1 && line.queue.length < longestQueue) {
@@ -115,8 +133,11 @@ export class Handler {
       const entry = line.queue.shift()
       if (entry) {
         const message = entry.end ? await this.#streamOf(entry) : entry
-        if (message && isMessage(message) && !message.deleted && !message.open) await this.#handle(message)
-        if (!this.isStopped()) this.store.set(room, entry.seq)
+        const isWork = message && isMessage(message) && !message.deleted && !message.open
+        if (isWork) await this.#handle(message)
+        if (this.isStopped()) break
+        this.store.set(room, entry.seq)
+        if (isWork && message.from.user !== this.bot.me()) await this.#marks?.set(room, entry.seq)
       } else if (line.complete || !await this.#load(room, line)) break
     }
     line.running = false
@@ -125,6 +146,7 @@ export class Handler {
   /** load gets the next missing entries. It returns false if the room cannot be read. */
   async #load(room: string, line: Line): Promise<boolean> {
     const closed = mayBeConversation(room) ? await this.#lastClose(room) : undefined
+    if (line.isNew && await this.#marks?.hasMoved(room, this.bot.me())) line.isNew = false
     if (closed !== undefined) line.tail = line.isNew ? closed : Math.max(line.tail, closed)
     line.isNew = false
     line.complete = true // an entry that arrives during the call and does not fit makes it false again

@@ -11,6 +11,11 @@ export class Store {
     this.#storage = storage ?? attempt(() => globalThis.localStorage)
   }
 
+  /** isAvailable is false where the app has passed no storage and the platform has none, as in Node. */
+  get isAvailable(): boolean {
+    return typeof this.#storage?.getItem === 'function'
+  }
+
   /** get returns undefined if there is no value. */
   get(key: string): unknown {
     return attempt(() => JSON.parse(this.#storage?.getItem(this.prefix + key) ?? 'null') as unknown) ?? undefined

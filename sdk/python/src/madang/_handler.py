@@ -6,6 +6,7 @@ from contextlib import nullcontext, suppress
 from dataclasses import dataclass, field
 from typing import Any
 
+from ._bot_marks import BotMarks
 from ._connection import Connection
 from ._errors import MadangError, NotFoundError, error_of, log
 from ._link import Link
@@ -51,29 +52,51 @@ class Handler:
     ) -> None:
         self._connection, self._store, self._work, self._options = connection, store, work, options
         self._slots = asyncio.Semaphore(options.concurrency) if options.concurrency else nullcontext()
+        self._marks = None if store.is_persistent else BotMarks(connection)
+        self._is_beginning = False  # waits to learn whether the read marks are positions
         self._positions: dict[str, int] = {}
         self._backlogs: dict[str, _Backlog] = {}  # of the rooms that have a task
         self._tasks = asyncio.TaskGroup()
 
     async def run(self, rooms: Callable[[], list[ListedRoom]]) -> None:
+        def went_online(_link: Link, rows: list[ListedRoom]) -> None:
+            if not self._marks or self._store.all("started"):
+                self._continue(rows)
+            elif not self._is_beginning:
+                self._is_beginning = True
+                self._tasks.create_task(self._begin(self._marks, {row["room"]: row["head"] for row in rows}, rooms))
+
         connection = self._connection
         connection.follow(_ENTRIES)
-        connection.on_online.append(self._went_online)
+        connection.on_online.append(went_online)
         connection.on_packet.append(self._received)
         try:
             async with self._tasks:
                 if connection.link:
-                    self._went_online(connection.link, rooms())
+                    went_online(connection.link, rooms())
                 while True:
                     await connection.changed()
         except ExceptionGroup as errors:
             raise errors.exceptions[0] from None
         finally:
-            connection.on_online.remove(self._went_online)
+            connection.on_online.remove(went_online)
             connection.on_packet.remove(self._received)
             connection.unfollow(_ENTRIES)
 
-    def _went_online(self, _link: Link, rooms: list[ListedRoom]) -> None:
+    async def _begin(self, marks: BotMarks, heads: dict[str, int], rooms: Callable[[], list[ListedRoom]]) -> None:
+        """Start without a storage: at the heads on the user's first run as a bot, and otherwise at the read marks."""
+        is_first = not await marks.have_begun()
+        if is_first:
+            for room, head in heads.items():
+                self._store.set("position", room, head)
+        self._store.set("started", "", True)
+        self._is_beginning = False
+        rows = rooms()
+        self._continue(rows)
+        if is_first:
+            await marks.begin({row["room"]: head for row in rows if (head := heads.get(row["room"], 0)) > row.get("read", head)})
+
+    def _continue(self, rooms: list[ListedRoom]) -> None:
         self._positions = self._store.all("position")  # only a connection shows whose positions apply
         if not self._store.all("started"):  # the first start begins with new messages
             for row in rooms:
@@ -85,6 +108,8 @@ class Handler:
             self._wake(row["room"], row["head"], row.get("read", row["head"]))
 
     def _received(self, path: list[str], event: Any) -> None:
+        if self._is_beginning:  # the list of rooms leads to the same entries afterwards
+            return
         match path:
             case ["rooms", room, "msg", _]:
                 self._wake(room, event["seq"], event["seq"] - 1)
@@ -122,13 +147,16 @@ class Handler:
 
         try:
             if room not in self._positions:
-                advance(await self._last_close(room, joined))
+                has_position = self._marks and room.startswith("talk.") and await self._marks.has_moved(room)
+                advance(joined if has_position else await self._last_close(room, joined))
             while self._backlogs.get(room) is backlog and (position := self._positions[room]) < backlog.head:
                 entries, end = await self._entries_after(room, position, backlog)
                 for entry in entries:
                     await self._handle(entry, backlog)
                     if not advance(entry["seq"]):
                         return
+                    if self._marks and (_needs_work(entry) or "end" in entry) and entry["from"]["user"] != self._connection.user:
+                        await self._marks.set(room, entry["seq"])
                 if end <= position:  # this node is behind; the entry follows live
                     return
                 advance(end)

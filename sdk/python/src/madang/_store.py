@@ -15,6 +15,7 @@ class Store:
     def __init__(self, path: str | os.PathLike[str] | None) -> None:
         if path is not None and not os.path.exists(path):
             os.close(os.open(path, os.O_CREAT, 0o600))  # it has the refresh token
+        self.is_persistent = path is not None
         self.owner = ""  # names the data and the user
         self._db = sqlite3.connect(":memory:" if path is None else path, isolation_level=None, timeout=0)
         try:
