@@ -154,9 +154,16 @@ test('another cluster at the same address gets nothing that was saved for the fi
   const [original, other] = await Promise.all([startNode(t), startNode(t)])
   const target = { url: original.url }
   const [{ url }, storage, shelf] = [await startProxy(t, target), memory(), memoryShelf()]
+  const files = new Map()
+  const vault = {
+    keys: async () => [...files.keys()],
+    get: async (key) => files.get(key),
+    set: async (key, attachments) => { files.set(key, attachments) },
+    remove: async (key) => { files.delete(key) },
+  }
   const startApp = () => {
     const cache = createCache(shelf, 'ann')
-    const chat = connect({ url, user: 'ann', storage, cache, login: () => logIn(target.url, 'ann', 'x') })
+    const chat = connect({ url, user: 'ann', storage, cache, vault, login: () => logIn(target.url, 'ann', 'x') })
     const stop = async () => {
       await chat.close()
       await cache.close()
@@ -171,6 +178,7 @@ test('another cluster at the same address gets nothing that was saved for the fi
   await until(() => shelf.messages(first.room.id).length === 1)
   await first.chat.pause()
   first.room.send('unsent')
+  first.room.send({ text: 'with a file', files: [new globalThis.File(['hello'], 'a.txt')] })
   await first.stop()
 
   target.url = other.url
@@ -179,10 +187,13 @@ test('another cluster at the same address gets nothing that was saved for the fi
   second.room.send('early')
   await shows(() => second.room.messages.map(({ data, status }) => `${data.text} ${status}`), ['of the other sent', 'early sent'], second.room)
   await second.stop()
+  const again = startApp() // A start looks for files without a message.
+  await again.room.post({ files: [new globalThis.File(['other'], 'b.txt')] })
+  await again.stop()
 
   target.url = original.url
   const third = startApp()
-  await shows(() => third.room.messages.map(({ data, status }) => `${data.text} ${status}`), ['stored sent', 'unsent sent'], third.room)
+  await shows(() => third.room.messages.map(({ data, status }) => `${data.text} ${status}`), ['stored sent', 'unsent sent', 'with a file sent'], third.room)
 })
 
 test('a browser chats over HTTP while WebSocket is refused, and returns to it', async (t) => {

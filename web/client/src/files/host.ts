@@ -5,7 +5,8 @@ import type { Options } from '../types/index.js'
 
 /** Host is what uploads and links need of their chat. */
 export interface Host extends Hub {
-  readonly options: Pick<Options, 'vault'>
+  readonly options: Pick<Options, 'vault' | 'storage'>
+  readonly namespace: string
   readonly lineage: string | undefined
   store(use: 'out'): Store
 }

@@ -43,6 +43,11 @@ export class Upload {
     return this.#store.prefix
   }
 
+  /** isStored reports whether that store still has the item. */
+  get isStored(): boolean {
+    return !this.#store.isMissing(this.#key)
+  }
+
   /** claim reports whether the caller must call run. */
   claim(): boolean {
     const { refused, problem } = this.item

@@ -1,5 +1,6 @@
 import type { Item } from '../item.js'
 import type { Node } from '../request.js'
+import { Store } from '../store.js'
 import type { Host } from './host.js'
 import { Upload } from './upload.js'
 import { BrowserVault, type Keeper } from './vault.js'
@@ -8,6 +9,7 @@ import { BrowserVault, type Keeper } from './vault.js'
 export class Uploads {
   readonly #byItem = new Map<Item, Upload>()
   readonly #turns = new Map<string, Promise<void>>() // the end of the last upload of each room
+  #user = '' // of the uploads
   #sweptPrefix = '' // of the user whose orphans were removed
 
   constructor(readonly host: Host, readonly node: Node) {}
@@ -21,12 +23,16 @@ export class Uploads {
     }
     if (!me.id) return
     const { prefix } = this.host.store('out')
+    const user = `${this.host.namespace}/${me.id}`
     for (const [item, upload] of this.#byItem) {
       if (outbox.items.includes(item) && upload.prefix === prefix) continue
       this.#byItem.delete(item)
-      if (this.host.options.vault && outbox.items.includes(item)) upload.stop() // the app's vault serves each prefix
+      const isCarried = !!this.host.options.vault && outbox.items.includes(item) // the app's vault serves each prefix
+      const waitsForItsCluster = user === this.#user && upload.prefix !== prefix && upload.isStored
+      if (isCarried || waitsForItsCluster) upload.stop()
       else upload.remove()
     }
+    this.#user = user
     const vault = this.#userVault()
     for (const item of outbox.items.filter(({ files }) => files)) {
       const upload = this.#byItem.get(item) ?? new Upload(this.host, this.node, vault, item)
@@ -62,8 +68,10 @@ export class Uploads {
   /** removeOrphans deletes the files whose tab has closed between the end of their message and their removal. */
   async #removeOrphans(vault: Keeper): Promise<void> {
     const store = this.host.store('out')
+    const everything = new Store(this.host.options.storage, 'madang:') // The app's vault serves the outboxes of all clusters.
+    const isOrphan = (key: string) => store.isMissing(key) && !everything.keys().some(other => other.endsWith(`:out:${key}`))
     for (const key of await vault.keys()) {
-      if (store.isMissing(key) && !this.host.outbox.ended) await vault.remove(key)
+      if (isOrphan(key) && !this.host.outbox.ended) await vault.remove(key)
     }
   }
 }
