@@ -439,3 +439,14 @@ func TestLogNamesAProxyThatDoesNotCache(t *testing.T) {
 		})
 	}
 }
+
+// TestFirstPageKeepsAnnouncements reads as a viewer does whose outage was longer than the updates reach back.
+func TestFirstPageKeepsAnnouncements(t *testing.T) {
+	onShow(t, func(s *show) {
+		s.must("auth0|mod", "POST /rooms/show/announce", `{"text":"The final begins"}`)
+		sim.Sleep(s.t, time.Minute)
+		if got, _ := json.Marshal(s.read(firstPage).Messages); !bytes.Contains(got, []byte("The final begins")) {
+			t.Errorf("the first page has %s", got)
+		}
+	})
+}

@@ -84,7 +84,7 @@ func (w *window) add(e *storage.Entry) {
 		if _, hasNewer := w.edited[targetOf(e)]; !hasNewer {
 			w.edited[targetOf(e)] = edit{bytes: len(e.JSON)}
 		}
-	case e.Message(), !w.isFirst && e.IsAnnouncement():
+	case e.Message(), e.IsAnnouncement():
 		w.addMessage(e)
 	}
 }

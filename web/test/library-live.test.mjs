@@ -162,3 +162,18 @@ test('a feed says why it cannot read, and forgets its rows', async (t) => {
   await assert.rejects(feed.post('let me'), { code: 'banned' })
   await shows(() => [feed.status, feed.problem?.code, texts(feed)], ['failed', 'banned', []], feed)
 })
+
+test('a reconnect keeps the announcements, and adds those of the outage', async (t) => {
+  const room = await stage(t)
+  const guest = guestOf(t)
+  const feed = await follow(t, guest.room(room.id))
+  feed.showsAnnouncements = true
+  const lines = () => feed.messages.map(({ data, event }) => event?.text ?? data.text)
+  await room.moderation.announce('seen')
+  await shows(lines, ['seen'], feed)
+  await guest.pause()
+  await room.moderation.announce('missed')
+  await room.post('later')
+  guest.resume()
+  await shows(lines, ['seen', 'missed', 'later'], feed)
+})

@@ -39,6 +39,10 @@ export class Rows {
     return this.#all.at(-1 - count)?.entry
   }
 
+  get oldestAnnouncement(): Entry | undefined {
+    return this.#all.find(({ entry }) => isAnnouncement(entry))?.entry
+  }
+
   get #withHeld(): Row[] {
     return [...this.#all, ...(this.held ?? [])]
   }

@@ -9,13 +9,14 @@ import type { Entry, Page } from '../wire.js'
 import { LiveHistory } from './history.js'
 import { Pace, samplePage } from './pace.js'
 import { Replay } from './replay.js'
-import { clearedBy, Rows } from './rows.js'
+import { clearedBy, isAnnouncement, Rows } from './rows.js'
 import { ShownRows } from './shown.js'
 import type { LiveFeed } from './types.js'
 
 const changePauses = { usual: 200, flood: 500 } // ms
 const flood = { messages: 50, ms: 500 } // Nobody can read that fast, so fewer changes only save the battery.
 const samplePause = 700 // ms
+const mostEvents = 200
 const refillPause = { least: 1000, perViewer: 1, most: 20_000 } // ms; all viewers lose their rows at the same time
 const retryPauses = { temporary: 2000, lasting: 10_000 } // ms
 
@@ -202,13 +203,16 @@ export class LiveView extends ShownRows implements LiveFeed {
     if (!step && !this.#isStale && !this.isSkipping) return false
     const began = Date.now()
     const params = step?.params ?? (this.isSkipping ? { limit: samplePage } : {})
+    let announcements: Entry[] = []
     const ask = async () => {
       const page = await this.#history.find(params)
+      if (this.#isStale && !step) announcements = await this.#announcementsBeside(page)
       if (step?.isJump && isCurrent()) this.rows.clear()
       return page
     }
     const page = await this.rows.load(ask, isCurrent, this.#isStale)
     if (!isCurrent()) return true
+    for (const entry of announcements) this.rows.add(rowOf(entry))
     if (this.#isStale && !step) {
       this.#pace.began(page, Date.now() - began)
       this.#subscribe()
@@ -217,6 +221,17 @@ export class LiveView extends ShownRows implements LiveFeed {
     if (step) step.loaded(page)
     else if (this.isSkipping) this.#sampled(page, newest, Date.now() - began)
     return true
+  }
+
+  /** announcementsBeside returns the announcements that a page would replace, and those that the viewer has missed. */
+  async #announcementsBeside({ head, messages }: Page): Promise<Entry[]> {
+    const after = Math.min(this.#missedAfter ?? head, (this.rows.oldestAnnouncement?.seq ?? Infinity) - 1)
+    const hasOnlyMessages = messages.filter(({ seq }) => seq > after).length >= head - after
+    if (!this.showsAnnouncements || hasOnlyMessages) return [] // So most viewers of a reconnecting crowd make no call.
+    const range = head - after > mostEvents ? {} : { after } // Of a long time, only the newest events are read.
+    const params = { view: 'log', type: 'system', limit: mostEvents, ...range }
+    const events = await this.room.channel.read<Page>('history', params)
+    return events.messages.filter(entry => entry.seq > after && isAnnouncement(entry))
   }
 
   /** catchUp gives held rows the deletions of a time without a connection. After too many it ends the hold. */

@@ -98,7 +98,7 @@ export class CdnFeed extends ShownRows implements LiveFeed {
     if (!follows(next, last, this.#firstPage)) return false
     for (const entry of next.messages) {
       // A sample can contain earlier messages that the last one lacked. They would move the rows on the screen.
-      // An announcement can be earlier too, because a first page has none.
+      // An earlier announcement is added in any case, since every viewer should see it.
       if (entry.seq > last.head || entry.edited || entry.end || isAnnouncement(entry)) this.rows.put(rowOf(entry))
     }
     const deleted = new Set(next.deleted)
