@@ -169,3 +169,19 @@ test('random changes give the same screen across reconnects, kills and restores'
     await expectSameScreen(t, node, phone)
   }
 })
+
+test('the count of a closed room of many members falls with a deletion, and with an expiry that no row has shown', async (t) => {
+  const members = Array.from({ length: 99 }, (_, i) => `member${i}`)
+  const node = await startNode(t)
+  const admin = await openChat(t, node, 'admin')
+  await admin.call('room.create', { room: 'counted', kind: 'public', members })
+  await admin.call('room.invite', { room: 'counted', user: 'counter' })
+  const post = (more) => admin.room('counted').post({ text: 'hello', ...more })
+  await post({ ttl: 2 })
+  const { seq } = await post()
+  await post()
+  const chat = await openChat(t, node, 'counter')
+  await shows(() => chat.room('counted').unread, 2, chat)
+  await admin.call('mod.delete', { room: 'counted', seq })
+  await shows(() => chat.room('counted').unread, 1, chat)
+})

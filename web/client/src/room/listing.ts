@@ -5,6 +5,7 @@ import { headOf } from './preview.js'
 import { readMentionedThreads } from './mentions.js'
 
 const mostDue = 100 // times at which a row is checked
+const recountSpread = 10_000 // ms over which the members of a large room ask for their counts
 const previewDepth = 20 // messages among which one that is not deleted is sought
 
 const ownFields = [
@@ -97,9 +98,15 @@ export class Listing {
   received(head: Head): void {
     const { row } = this
     this.headed(head)
-    if (this.sendDelivered() || !row || row.members > smallRoom) return
+    if (this.sendDelivered() || !row) return
     const hasOtherEntries = head.seq - row.head > (head.n ?? 0) - row.n // one may be the deletion of an unread message
-    if (hasOtherEntries) this.recount()
+    if (!hasOtherEntries) return
+    if (row.members <= smallRoom) this.recount()
+    else if (row.unread && !this.#isRecountDue()) this.#checkAt(this.channel.hub.clock.now() + Math.random() * recountSpread)
+  }
+
+  #isRecountDue(): boolean {
+    return (this.#due[0] ?? Infinity) <= this.channel.hub.clock.now() + recountSpread
   }
 
   /** counted takes the number of members. The broker sends no row when others join or leave. */
