@@ -3,12 +3,29 @@
 import asyncio
 import base64
 import json
+import logging
 import os
 import sys
 from contextlib import suppress
 from pathlib import Path
 
 from madang import Chat, MadangError
+
+
+class LastError(logging.Handler):
+    """Has the code of the newest MadangError that the SDK has logged."""
+
+    code = None
+
+    def emit(self, record):
+        for argument in record.args:
+            if isinstance(argument, MadangError):
+                self.code = argument.code
+
+
+last_error = LastError(logging.ERROR)
+logging.getLogger("madang").addHandler(last_error)
+logging.getLogger("madang").addHandler(logging.lastResort)
 
 
 class App:
@@ -136,6 +153,7 @@ class App:
             "upload": self.upload_all,
             "sendFile": self.send_file,
             "status": self.status,
+            "lastError": lambda _: last_error.code,
             "isBusy": lambda _: self.chat.is_busy,
             "isBehind": lambda _: self.chat.is_behind,
             "rooms": lambda _: self.chat.rooms,

@@ -541,6 +541,7 @@ export abstract class Session extends Emitter<ChatEvents> implements Hub {
     if (error.code === 'token_expiring') this.connection.renew(token => this.calls.call('auth.renew', { token })).catch(() => {})
     else if (error.op === 'publish') this.outbox.refused(error)
     else if (error.topic?.endsWith('/me/changes')) this.#sync?.end('refused')
+    else if (error.op === 'subscribe' && error.code === 'limit') this.report(problemFrom(error)) // a room or user stays without changes
     if (/\/(live\/(?!typing\/)|cheer\/)/.test(error.topic ?? '')) this.report(problemFrom(error)) // there is no message to show it at
   }
 }

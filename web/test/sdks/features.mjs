@@ -10,6 +10,7 @@ export const features = {
   messages: { title: 'Messages, edits, deletions, reactions, read marks and typing' },
   outbox: { title: 'An outbox that survives a kill' },
   refusals: { title: 'Waits after a temporary refusal, and keeps a refused message' },
+  filterLimit: { title: 'Reports a subscription that the node refuses for a limit' },
   bans: { title: 'A ban empties the open room' },
   savedMessages: { title: 'Saved messages at an offline launch' },
   uploads: { title: 'Uploads that resume' },

@@ -12,6 +12,7 @@ const [logins, storage, shelf, vault] = ['login', 'storage', 'shelf', 'vault'].m
 const loadLogin = () => JSON.parse(logins.get(url) ?? 'null')
 const saveLogin = (login) => { logins.set(url, JSON.stringify(login)) }
 let chat, cache, room, thread, person, pushToken, problem, isCurrent, cheers, formerRows, firstUnread
+let lastError = null
 let isPaused = true
 
 function start(isGuest = false) {
@@ -22,6 +23,7 @@ function start(isGuest = false) {
   cache = last && createCache(shelfOf(shelf), last.user)
   const own = chat = connect({ url, storage: storageOf(storage), ...last && { login, cache, user: last.user, vault: vaultOf(vault) } })
   own.on('problem', (reason) => { if (own.status === 'logged-out' && reason.isRevoked) logins.clear() })
+  own.on('problem', ({ code }) => { lastError = code })
   if (isPaused) void own.pause()
   if (pushToken) own.push.setToken('apns', pushToken).catch(() => {})
 }
@@ -144,6 +146,7 @@ const actions = {
   upload: (paths) => Promise.all(paths.split(' ').map(uploadOf)),
 
   status: () => ({ 'logged-out': 'loggedOut', connecting: 'offline' })[chat?.status ?? 'logged-out'] ?? chat.status,
+  lastError: () => lastError,
   isBusy: () => chat.busy,
   isBehind: () => chat.behind,
   rooms: () => chat.rooms.map(({ id, unread }) => ({ room: id, unread })),

@@ -40,6 +40,19 @@ scenario('refusals')('a temporary refusal delays the room, and any other leaves 
   await shows(texts, ['one', 'two', 'three', 'two'])
 })
 
+scenario('filterLimit')('the app learns that an open room gets no live changes, also after a reconnect', async (t) => {
+  const node = await startNode(t, { set: ['limits.filters_per_session=2'] }) // The list of rooms needs both.
+  await callAs(node, 'ann', '/rooms', { room: 'team', kind: 'private' })
+  const ann = launch(t, node.url)
+  await ann.do('logIn', 'ann')
+  await ann.resume()
+  await ann.do('open', 'team')
+  await ann.shows('lastError', 'limit')
+  await ann.do('pause')
+  await ann.resume()
+  await ann.shows('lastError', 'limit')
+})
+
 // moveAddress starts Ann's app, which has an unsent message, with a new address of the same node.
 async function moveAddress(t) {
   const { node, proxy, texts } = await startFarTeam(t)

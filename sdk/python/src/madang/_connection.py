@@ -9,7 +9,7 @@ from contextlib import suppress
 from typing import Any, Literal
 
 from ._backoff import BUSY_REASONS, HURRIED_PAUSE, RESUMED_PATIENCE, START_WAIT, Backoff, busy, idle_jitter_of
-from ._errors import AuthenticationError, MadangError, log, offline
+from ._errors import AuthenticationError, MadangError, error_of, log, offline
 from ._failover import Failover
 from ._http import Api, Request
 from ._lineage import Lineage
@@ -331,6 +331,8 @@ class Connection:
     def _apply(self, path: list[str], event: Any) -> None:
         if self.link and path == ["me", "error"] and event["code"] == "token_expiring":
             self.link.spawn(self._renew(self.link))
+        if path == ["me", "error"] and (event.get("op"), event["code"]) == ("subscribe", "limit"):
+            log.error("%s gets no live changes: %s", event.get("topic"), error_of(event))
         for listener in self.on_packet:
             listener(path, event)
         self.notify()

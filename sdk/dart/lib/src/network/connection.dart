@@ -44,6 +44,9 @@ final class Connection {
   bool isBusy = false, isBehind = false, isPaused = true;
   Object? lastError;
 
+  /// Why the newest connection lacks a subscription. It remains [lastError] when that connection goes online.
+  ChatException? _filterError;
+
   final String _namespace;
   late final _backoff = Backoff(platform, 500.milliseconds, 30.seconds);
   late final _failoverBackoff = Backoff(platform, 3.seconds, 30.seconds);
@@ -144,11 +147,12 @@ final class Connection {
   }
 
   Future<void> _start(Link next, ConnectionListener listener) async {
+    _filterError = null;
     final (id, first) = await listener.onOpen(next).load();
     next.cancel.throwIfCancelled();
     user = id;
     link = next;
-    lastError = null;
+    lastError = _filterError;
     isBusy = _skipsPause = _isHurried = next.pulse.isStarting = false;
     _referrers.clear();
     listener.onOnline(next, first);
@@ -222,6 +226,9 @@ final class Connection {
       case (['me', 'node'], {'behind': final bool behind}):
         isBehind = behind;
         changes.notify();
+      case (['me', 'error'], {'op': 'subscribe', 'code': 'limit', 'topic': final String topic}):
+        // A refusal of me/changes loses nothing, because ListSync then follows the list in another way.
+        if (!topic.endsWith('/me/changes')) report(_filterError = ChatException(Problem.fromJson(event.json)));
       case (['me', 'error'], {'code': 'token_expiring'}):
         open.run(() async {
           _token = await login.token(open.cancel, refused: _token);

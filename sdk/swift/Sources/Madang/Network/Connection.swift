@@ -25,6 +25,8 @@ final class Connection {
     private(set) var isPaused = true
     private(set) var user: String
     var lastError: (any Error)?
+    /// Why the newest connection lacks a subscription. It remains `lastError` when that connection goes online.
+    @ObservationIgnored private var filterError: ChatError?
 
     let login: Login
     let isGuest: Bool
@@ -150,6 +152,7 @@ final class Connection {
             condition.notify()
         }
         let (next, hasChanges) = try await openUnlessResumed()
+        filterError = nil
         next.onEvent = { [self] event in
             handle(event, on: next)
             try delegate.didReceive(event)
@@ -159,7 +162,8 @@ final class Connection {
         next.run { [self] in
             let (id, first) = try await listSync.load()
             user = id
-            (link, lastError, isBusy, skipsPause, isHurried, referrers) = (next, nil, false, false, false, [])
+            (link, isBusy, skipsPause, isHurried, referrers) = (next, false, false, false, [])
+            lastError = filterError
             next.pulse.isStarting = false
             try delegate.didGoOnline(next, with: first)
             next.closesWhenIdle = isPaused
@@ -250,6 +254,11 @@ final class Connection {
         if event.kind == "me/node" {
             isBehind = event.json["behind"] == true
             condition.notify()
+        } else if event.kind == "me/error" && event.json["op"] == "subscribe" && event.json["code"] == "limit" {
+            // A refusal of `me/changes` loses nothing, because `ListSync` then follows the list in another way.
+            guard event.json["topic"].string?.hasSuffix("/me/changes") != true else { return }
+            filterError = event.decoded(as: API.Problem.self).map { ChatError(problem: $0) }
+            lastError = filterError
         } else if event.kind == "me/error" && event.json["code"] == "token_expiring" {
             link.run { [self] in
                 connectedToken = try await token(replacing: connectedToken)

@@ -15,6 +15,8 @@ import kotlinx.coroutines.yield
 import kotlinx.serialization.json.JsonObject
 import madang.api.Call
 import madang.api.Calls
+import madang.api.Problem
+import madang.api.decode
 import madang.api.isTrue
 import madang.api.string
 
@@ -46,6 +48,9 @@ internal class Connection(
 
     val status = MutableStateFlow(Status.STARTING)
     val problem = MutableStateFlow<Throwable?>(null)
+
+    /** Why the newest connection lacks a subscription. It remains the [problem] when that connection goes online. */
+    private var filterError: MadangException? = null
     val user = MutableStateFlow<String?>(null)
     val isGuest = MutableStateFlow(false)
     val me get() = user.value.orEmpty()
@@ -233,6 +238,7 @@ internal class Connection(
         next.pulse.startWait = START_WAIT
         val ofList = if (isGuest.value) null else sync.start(connack, listener.syncToken)
         val filters = listOf("me/#") + listener.filters + listOfNotNull(ofList)
+        filterError = null
         next.startSubscriptions(filters)
         if (!login.usesIssuer) identify(next, listener, token)
         next.subscribe(filters)
@@ -246,7 +252,7 @@ internal class Connection(
         listOf(wake, hurried).forEach { it.tryReceive() }
         presences.wentOnline(next)
         listener.wentOnline(next, update)
-        problem.value = null
+        problem.value = filterError
         status.value = Status.ONLINE
     }
 
@@ -260,7 +266,17 @@ internal class Connection(
         if (packet.kind == "me/error" && packet.event.string("code") == "token_expiring" && !isGuest.value) {
             link?.apply { scope.launch { renew(this@apply, listener.owner) } }
         }
+        if (packet.kind == "me/error" && isOverFilterLimit(packet.event)) {
+            filterError = packet.event.decode<Problem>().toException()
+            problem.value = filterError
+        }
         if (packet.kind == "users/presence") presences.received(packet) else listener.received(packet)
+    }
+
+    /** A refusal of me/changes loses nothing, because [ListSync] then follows the list in another way. */
+    private fun isOverFilterLimit(error: JsonObject): Boolean {
+        val isOfList = error.string("topic").orEmpty().endsWith("/me/changes")
+        return error.string("op") == "subscribe" && error.string("code") == "limit" && !isOfList
     }
 }
 
