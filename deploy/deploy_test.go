@@ -26,7 +26,7 @@ func TestExampleConfiguration(t *testing.T) {
 	if w := c.Warnings(); len(w) > 0 {
 		t.Errorf("warnings: %q", w)
 	}
-	if c.Node.Name != "chat-1" || !c.Listeners.MQTTS.TLS() || c.Rooms.Retention.Age == 0 {
+	if c.Node.Name != "chat-1" || !c.Listeners.MQTTS.TLS() || c.Rooms.Retention != (config.Retention{}) {
 		t.Errorf("%+v", c)
 	}
 }

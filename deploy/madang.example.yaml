@@ -53,10 +53,6 @@ auth:
 rooms:
   # Kind of room that the first message to an unknown room creates: off, private or public.
   auto_create: off
-  retention:
-    age: 365d        # 0 = keep forever
-    count: 0         # entries per room, 0 = all
-    bytes: 0         # bytes per room, 0 = all
 
 # Push notifications. Every node needs the same keys. SIGHUP reloads them.
 push:

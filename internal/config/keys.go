@@ -18,6 +18,8 @@ type Key struct {
 	Over    string   // for a limit: what happens above it; "" = it refuses nothing
 	Shown   string   // for a limit: where the CONNACK contains it for v5 clients; "" = nowhere
 
+	deletes bool // data beyond this age or size is deleted, so the unit must be unmistakable
+
 	field func(*Config) any // returns a pointer to the value in a Config; its type determines how the text is parsed
 }
 
@@ -396,15 +398,18 @@ func restKeys() []*Key {
 		},
 		{
 			Name: "rooms.retention.age", Default: "0", field: func(c *Config) any { return &c.Rooms.Retention.Age },
-			Doc: "Age after which entries are removed. 0 = never.",
+			deletes: true,
+			Doc: "Age after which entries are removed, such as `365d`, in namespaces without their own retention. " +
+				"The mildest value among the voters applies. 0 = never.",
 		},
 		{
 			Name: "rooms.retention.count", Default: "0", field: func(c *Config) any { return &c.Rooms.Retention.Count },
-			Doc: "Number of entries that a room keeps. 0 = all.",
+			Doc: "Number of entries that a room keeps, in namespaces without their own retention. 0 = all.",
 		},
 		{
 			Name: "rooms.retention.bytes", Default: "0", field: func(c *Config) any { return &c.Rooms.Retention.Bytes },
-			Doc: "Bytes of entries that a room keeps. 0 = all.",
+			deletes: true,
+			Doc:     "Size that a room keeps, such as `1GB`, in namespaces without their own retention. 0 = all.",
 		},
 		{
 			Name: "rooms.presence_grace", Default: "30s", field: func(c *Config) any { return &c.Rooms.Grace },

@@ -31,6 +31,8 @@ func backupKeys() []*Key {
 		{
 			Name: "backup.retention", Default: "7d", field: func(c *Config) any { return &c.Backup.Retention },
 			Doc: "How far back `madang restore --at` can go; at least 1h. Erased data stays in the backup for this long too.",
+
+			deletes: true,
 		},
 		{
 			Name: "backup.interval", Default: "1s", field: func(c *Config) any { return &c.Backup.Interval },

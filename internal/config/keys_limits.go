@@ -18,6 +18,7 @@ func limitKeys() []*Key {
 		}
 	}
 	start := func(k *Key) *Key { k.Reload = false; return k }
+	deleting := func(k *Key) *Key { k.deletes = true; return k }
 	return []*Key{
 		l("message", "256KiB", nil, large, "user property `message-limit`", "Bytes of one chat message.",
 			func(l *Limits) any { return &l.Message }),
@@ -78,9 +79,9 @@ func limitKeys() []*Key {
 		l("sessions_per_user", "100", nil, "CONNACK "+refused, nowhere,
 			"Stored chat sessions of one user. A new one replaces the oldest that was left and never resumed. Sessions with plain filters do not count.",
 			func(l *Limits) any { return &l.SessionsPerUser }),
-		l("session_expiry", "30d", nil, "cut", "Session Expiry Interval",
+		deleting(l("session_expiry", "30d", nil, "cut", "Session Expiry Interval",
 			"How long a session is stored after its connection ended.",
-			func(l *Limits) any { return &l.SessionExpiry }),
+			func(l *Limits) any { return &l.SessionExpiry })),
 		l("will_delay", "24h", nil, "cut", nowhere, "How long a will can be delayed.",
 			func(l *Limits) any { return &l.WillDelay }),
 		l("filters_per_subscribe", "1000", nil, "SUBACK "+refused, nowhere, "Filters of one SUBSCRIBE.",
@@ -173,10 +174,12 @@ func limitKeys() []*Key {
 			func(l *Limits) any { return &l.SharedGroups }),
 		l("guest_sessions", "100000", nil, "CONNACK "+refused, nowhere, "Stored sessions of all guests on plain topics.",
 			func(l *Limits) any { return &l.GuestSessions }),
-		start(l("plain_log_age", "30d", nil, nowhere, nowhere, "How long messages of plain topics wait for a session that is away.",
-			func(l *Limits) any { return &l.PlainLogAge })),
-		start(l("plain_log_bytes", "4GiB", nil, nowhere, nowhere, "Bytes of the log of plain topics. Above it the oldest messages are removed.",
-			func(l *Limits) any { return &l.PlainLogBytes })),
+		deleting(start(l("plain_log_age", "30d", nil, nowhere, nowhere,
+			"How long messages of plain topics wait for a session that is away.",
+			func(l *Limits) any { return &l.PlainLogAge }))),
+		deleting(start(l("plain_log_bytes", "4GiB", nil, nowhere, nowhere,
+			"Bytes of the log of plain topics. Above it the oldest messages are removed.",
+			func(l *Limits) any { return &l.PlainLogBytes }))),
 		l("file", "100MB", nil, "`too_large`", nowhere, "Bytes of one file.",
 			func(l *Limits) any { return &l.File }),
 		l("file_bytes_per_user", "5GiB", nil, "`limit`", nowhere, "Bytes of all files of one user. A file counts at least 64 KiB.",

@@ -44,7 +44,9 @@ func (r *yamlReader) elements(form listForm, n *yaml.Node, add func(c *Config, l
 func (r *yamlReader) element(form listForm, at string, n *yaml.Node) *Config {
 	c := new(Config)
 	for _, k := range form.table {
-		if err := k.set(c, k.Default); err != nil {
+		if k.deletes && k.Default == "" { // Validate requires a value.
+			k.field(c) // creates the element
+		} else if err := k.set(c, k.Default); err != nil {
 			r.fail(n.Line, at+"."+k.Name, "%s", err)
 		}
 	}

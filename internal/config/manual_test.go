@@ -104,7 +104,8 @@ var manualLists = []struct {
 			"Without one, `--dev` has the desk `" + DevDesk + "`.",
 		example: `support:
   - namespace: shop
-    origins: [https://shop.example]`,
+    origins: [https://shop.example]
+    keep: 180d`,
 	},
 }
 

@@ -12,9 +12,9 @@ import (
 // Desk is one support desk. Desks are a list in the file; no flag or variable can set them.
 type Desk struct {
 	Namespace          string
-	Origins            []string // sites that may show the panel in a frame
-	IdentitySecretFile string   // "" = all visitors are anonymous
-	Keep               time.Duration
+	Origins            []string      // sites that may show the panel in a frame
+	IdentitySecretFile string        // "" = all visitors are anonymous
+	Keep               time.Duration // 0 = for ever
 }
 
 // DevDesk is the namespace of the desk that --dev adds. The example shop uses it.
@@ -23,6 +23,7 @@ const DevDesk = "shop"
 const (
 	supportKey = "support"
 	devKeep    = 180 * 24 * time.Hour
+	noKeep     = time.Duration(-1) // the file does not set keep
 )
 
 var (
@@ -34,7 +35,7 @@ var (
 // desk returns the desk to which the rows of deskTable refer.
 func (c *Config) desk() *Desk {
 	if len(c.Support) == 0 {
-		c.Support = make([]Desk, 1)
+		c.Support = []Desk{{Keep: noKeep}}
 	}
 	return &c.Support[0]
 }
@@ -55,8 +56,9 @@ var deskTable = []*Key{
 			"A reload reads it again. Empty = all visitors are anonymous.",
 	},
 	{
-		Name: "keep", Default: "180d", Min: 1, field: func(c *Config) any { return &c.desk().Keep },
-		Doc: "Time without a message after which a conversation is erased.",
+		Name: "keep", deletes: true, field: func(c *Config) any { return &c.desk().Keep },
+		Doc: "Time without a message after which a conversation is erased, such as `180d`; 0 = never. " +
+			"It is required, except under `--dev`. The longest value among the voters applies.",
 	},
 }
 
@@ -76,6 +78,9 @@ func (c *Config) setDesks(file string, desks []Desk, lines []int) {
 		c.Support = desks
 	}
 	for i, line := range lines {
+		if c.Dev && desks[i].Keep == noKeep {
+			desks[i].Keep = devKeep
+		}
 		for _, k := range deskTable {
 			c.sources[DeskKey(i, k.Name)] = Source{Layer: File, Name: file, Line: line}
 		}
@@ -100,6 +105,10 @@ func (v *validator) support() {
 			v.fail(name, "cannot be %s, because /support/%[1]s/ is a page; choose another name", d.Namespace)
 		case slices.ContainsFunc(v.c.Support[:i], func(o Desk) bool { return o.Namespace == d.Namespace }):
 			v.fail(name, "%q is the namespace of another desk", d.Namespace)
+		}
+		if d.Keep == noKeep {
+			v.fail(DeskKey(i, "keep"), "is required; write 180d to erase silent conversations after 180 days, as "+
+				"earlier releases did, or 0 to keep them")
 		}
 		for _, o := range d.Origins {
 			if !deskOrigin.MatchString(o) {

@@ -51,13 +51,21 @@ func (k *Key) set(c *Config, text string) error {
 		}
 		*p = int(n)
 	case *int64:
-		n, err := parseSize(text)
+		parse := parseSize
+		if k.deletes {
+			parse = ParseSizeWithUnit
+		}
+		n, err := parse(text)
 		if err != nil {
 			return err
 		}
 		*p = n
 	case *time.Duration:
-		d, err := ParseDuration(text)
+		parse := ParseDuration
+		if k.deletes {
+			parse = ParseAge
+		}
+		d, err := parse(text)
 		if err != nil {
 			return err
 		}
@@ -100,8 +108,14 @@ func (k *Key) Value(c *Config) string {
 	case *int:
 		return strconv.Itoa(*p)
 	case *int64:
+		if k.deletes {
+			return FormatSizeWithUnit(*p)
+		}
 		return formatSize(*p)
 	case *time.Duration:
+		if k.deletes {
+			return FormatAge(*p)
+		}
 		return formatDuration(*p)
 	}
 	return ""

@@ -18,8 +18,8 @@ import (
 
 // clockSettings set all expiry times longer than the test and shorter than the steps of the clock.
 var clockSettings = []string{
-	"rooms.retention.age=20m", "rooms.presence_grace=20m", "rooms.live_ttl=20m", "limits.dedupe_window=20m", "limits.dedupe_min=1",
-	"auth.login_ttl=12h", "limits.session_expiry=20m",
+	"rooms.retention.age=1200s", "rooms.presence_grace=20m", "rooms.live_ttl=20m", "limits.dedupe_window=20m",
+	"limits.dedupe_min=1", "auth.login_ttl=12h", "limits.session_expiry=1200s",
 }
 
 // TestChaosClockSteps sets the wall clock by a day, forward or back, and then restores it. With several rounds it also

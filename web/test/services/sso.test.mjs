@@ -67,7 +67,7 @@ before(async () => {
   assert.equal(recipe.match(/^ {4}\w+:/gm).length, 6)
   home = await mkdtemp(join(tmpdir(), 'madang-sso-'))
   const config = join(home, 'madang.yaml')
-  const desk = 'support:\n  - namespace: shop\n    origins: [https://shop.example]\n'
+  const desk = 'support:\n  - namespace: shop\n    origins: [https://shop.example]\n    keep: 180d\n'
   await writeFile(config, `${recipe.replace('https://id.example.com', keycloak.url).replace('https://chat.example.com', site).replace('/etc/madang', home)}\n${desk}`)
   await writeFile(join(home, 'oidc.secret'), `${secret}\n`)
   await writeFile(join(home, 'cluster.secret'), 'a secret of the cluster in this test')
