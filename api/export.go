@@ -41,6 +41,11 @@ type roomRequest struct {
 	Room string `path:"room" doc:"id of the room"`
 }
 
+type importRequest struct {
+	Room       string `path:"room" doc:"id of the room"`
+	AcceptLoss bool   `query:"accept_loss" doc:"import even if the retention will delete entries of the room"`
+}
+
 type exportUserRequest struct {
 	User           string `path:"user" doc:"the user's name"`
 	AcceptEncoding string `header:"Accept-Encoding" hidden:"true"`
@@ -73,7 +78,7 @@ func (a *API) registerExport(h huma.API) {
 	})
 	imports := a.operation("room.import")
 	imports.Errors = append(imports.Errors, http.StatusRequestEntityTooLarge)
-	huma.Register(h, imports, func(ctx context.Context, in *roomRequest) (*huma.StreamResponse, error) {
+	huma.Register(h, imports, func(ctx context.Context, in *importRequest) (*huma.StreamResponse, error) {
 		if err := a.cfg.Transfer.MayImport(identityOf(ctx), in.Room); err != nil {
 			return nil, fail(err)
 		}
@@ -85,7 +90,11 @@ func (a *API) registerExport(h huma.API) {
 			got, err := func() (transfer.ImportedRoom, error) {
 				defer a.importing.Store(false) // before the rest of a refused body is read
 				id := identityOf(hc.Context())
-				return a.cfg.Transfer.ImportRoom(r.Context(), id, in.Room, &whileLoggedIn{r: r.Body, calls: a.cfg.Calls, id: id})
+				service := a.cfg.Transfer
+				if in.AcceptLoss {
+					service = service.AcceptingLoss()
+				}
+				return service.ImportRoom(r.Context(), id, in.Room, &whileLoggedIn{r: r.Body, calls: a.cfg.Calls, id: id})
 			}()
 			control := http.NewResponseController(w)
 			_ = control.SetWriteDeadline(clock.Deadline(exportStep))

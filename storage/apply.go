@@ -191,6 +191,12 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.forgetCIDs(c)
 	case *command.SetRules:
 		return t.setRules(c)
+	case *command.DeclareRetention:
+		return t.declareRetention(c)
+	case *command.SetRetention:
+		return t.setRetention(c)
+	case *command.EndRetentionWait:
+		return t.endRetentionWait(c)
 	case *command.Place:
 		return t.place(c)
 	case *command.DropNamespace:

@@ -14,10 +14,11 @@ import (
 // bounds says what limits the work of each command. The size of a room, of a namespace or of the store must not.
 var bounds = map[string]string{
 	"a fixed number of records": `RoomSet Join Leave Clear Decline Moderate SetChoices ReadThread Contact InboxRead SetRules Report Place
+		SetRetention EndRetentionWait
 		ResolveReport Secret Renew PutSettings PutDeviceKeys AddKeyPackages ClaimKeyPackage EndStream DropPush AddFile SetAvatar AbandonFile PlainComplete PlainForgetLoss Compare`,
 	"maxMentions, maxEdits and MaxFiles":            "Append FireWill",
 	"the push tokens of a user, and sessionsPerEnd": "SSOLogin SSORefresh SSOFailure SSOEnd",
-	"one record":                                 "NoteBackup",
+	"one record":                                 "NoteBackup DeclareRetention",
 	"the command inside":                         "Claimed",
 	"MaxFirstMembers":                            "RoomCreate",
 	"MaxPutMembers and maxRestricted":            "RoomPut",

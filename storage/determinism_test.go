@@ -281,6 +281,17 @@ func drawCommand(t *rapid.T) command.Command {
 	case 17:
 		return &command.NodeLost{Node: node, Boot: boot}
 	case 18:
+		switch by := (command.Actor{User: "root", Admin: true}); small("retention", 7) {
+		case 0:
+			return &command.Trim{Room: r, Upto: small("upto", 9), ByRule: true}
+		case 1:
+			rule := rapid.SampledFrom([]*command.Retention{nil, {}, {Count: 1}, {Count: 3}}).Draw(t, "rule")
+			return &command.SetRetention{NS: r.NS, By: by, Rule: rule, AtOnce: small("at once", 1) == 1}
+		case 2:
+			return &command.EndRetentionWait{NS: r.NS, By: by, ID: small("id", 3), Withdraw: small("withdraw", 1) == 1}
+		case 3:
+			return &command.DeclareRetention{Settings: []command.RetentionSetting{{Name: node}}}
+		}
 		return &command.Trim{Room: r, Upto: small("upto", 9), MaxAge: int64(small("age", 1)), MaxCount: small("count", 3), MaxBytes: small("bytes", 300)}
 	case 19:
 		return &command.ForgetCIDs{Room: r, Upto: small("upto", 9), Window: int64(small("window", 1)), Keep: small("keep", 3)}

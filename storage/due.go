@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"math"
@@ -60,11 +61,14 @@ func (t *tx) migrateHead(k RoomKey, _, _ []byte) error {
 
 // RoomsDue calls f for each log whose head is due before a time, until f returns false. It reads only the heads, those of
 // deleted rooms included, and leaves the cache of rooms alone. f may use the store.
-func (s *Store) RoomsDue(ctx context.Context, timeOf func(*Head) int64, before int64, f func(k RoomKey, at int64) (more bool)) error {
+func (s *Store) RoomsDue(
+	ctx context.Context, timeOf func(ns []byte, h *Head) int64, before int64, f func(k RoomKey, at int64) (more bool),
+) error {
 	var h Head // one for all records, since it is on the heap
-	return s.scanDue(ctx, prefixHead, before, f, func(_, v []byte) (_ int64, err error) {
+	return s.scanDue(ctx, prefixHead, before, f, func(k, v []byte) (_ int64, err error) {
+		ns, _, _ := bytes.Cut(k[1:], []byte{separator})
 		h, err = decodeHead(v)
-		return timeOf(&h), err
+		return timeOf(ns, &h), err
 	})
 }
 

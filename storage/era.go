@@ -50,6 +50,7 @@ func (t *tx) beginEra(now int64) (jump uint64) {
 	f := t.feed
 	f.Next += EraJump
 	t.setFeed(f)
+	t.restartRetentionWaits(now)
 	if t.level < 5 {
 		return EraJump
 	}

@@ -178,7 +178,7 @@ func (l *testLog) raise(level int) {
 
 // RoomKeys calls f for each existing room of users that the leader's scan finds, until f returns false.
 func (s *Store) RoomKeys(f func(RoomKey) bool) (failed error) {
-	err := s.RoomsDue(context.Background(), func(*Head) int64 { return 0 }, 1, func(k RoomKey, _ int64) bool {
+	err := s.RoomsDue(context.Background(), func([]byte, *Head) int64 { return 0 }, 1, func(k RoomKey, _ int64) bool {
 		var r *Room
 		r, failed = s.PeekRoom(k)
 		return failed == nil && (r == nil || !k.IsRoom() || f(k))

@@ -87,6 +87,7 @@ func (t *tx) raiseLevel(c *command.RaiseLevel) command.Result {
 	}
 	if t.level < 8 && c.Level >= 8 {
 		t.setUncached([]byte(keyLevel8Time), encodeRecord(t.now))
+		t.changed.Retention = true
 	}
 	was := t.level
 	t.level = c.Level

@@ -24,9 +24,12 @@ type Rules struct {
 	OnForbidden    command.Rule `cbor:"9,keyasint,omitempty"`
 	AllowedWords   []string     `cbor:"10,keyasint,omitempty"`
 	StreamWriters  []string     `cbor:"11,keyasint,omitempty"`
+
+	Retention *retentionRecord `cbor:"170,keyasint,omitempty"` // Retentions reads it.
 }
 
 // rulesByNamespace has the rules of all namespaces that have changed one. A batch that changes rules replaces the whole map.
+// The namespace "" has the default retention.
 type rulesByNamespace map[string]*Rules
 
 var defaultRules Rules
@@ -44,7 +47,15 @@ func (s *Store) Rules(ns string) *Rules { return s.rules.Load().of(ns) }
 // loadRules reads the rules of all namespaces into memory.
 func (s *Store) loadRules() error {
 	all := rulesByNamespace{}
-	err := kv.Scan(s.db, []byte{prefixRules}, nil, decodeEach(func(k []byte, r *Rules) bool {
+	stored, err := kv.Get(s.db, []byte(keyDefaultRetention))
+	if stored != nil {
+		all[""] = new(Rules)
+		err = decodeRecordAt([]byte(keyDefaultRetention), stored, all[""])
+	}
+	if err != nil {
+		return err
+	}
+	err = kv.Scan(s.db, []byte{prefixRules}, nil, decodeEach(func(k []byte, r *Rules) bool {
 		all[string(bytes.TrimSuffix(k[1:], []byte{separator}))] = r
 		return true
 	}))
@@ -83,11 +94,19 @@ func (t *tx) setRules(c *command.SetRules) command.Result {
 		return command.Result{Present: true}.WithVersion(was.Ver)
 	}
 	next.Ver++
-	t.setUncached(key(prefixRules, c.NS), encodeRecord(&next))
-	all := maps.Clone(*t.rules)
-	all[c.NS] = &next
-	t.rules = &all
+	t.storeRules(c.NS, &next)
 	return command.Result{TS: t.now}.WithVersion(next.Ver)
+}
+
+func (t *tx) storeRules(ns string, r *Rules) {
+	k := key(prefixRules, ns)
+	if ns == "" {
+		k = []byte(keyDefaultRetention)
+	}
+	t.setUncached(k, encodeRecord(r))
+	all := maps.Clone(*t.rules)
+	all[ns] = r
+	t.rules = &all
 }
 
 // setIfGiven sets a field, unless to is nil.

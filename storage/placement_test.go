@@ -82,7 +82,7 @@ func TestOnlyAnUnbrokenPauseLetsANamespaceMove(t *testing.T) {
 func TestPausedNamespaceTakesOnlyHousekeeping(t *testing.T) {
 	passing := strings.Fields(`Release Expire FireWill Trim ForgetCIDs ExpireMessages RemoveMembers DropReports AbandonFile DropFiles
 		PostponeDeletions NoteBackup
-		CorrectTime DecideGuests
+		CorrectTime DecideGuests DeclareRetention
 		SavePositions NodeUp NodeLost Secret FollowUp Active SeeUsers RaiseLevel Compare Migrate FeedHooks SaveHookPositions FeedTrim
 		FeedDead FeedRetry PlainPublish PlainTrim PlainDrain PlainEvict PlainCount`)
 	l := sample(t, vfs.NewMem())

@@ -241,7 +241,7 @@ func TestHousekeepingRestsBetweenPages(t *testing.T) {
 		}
 		began, due := time.Now(), 0
 		counts, countErr := l.s.Count(t.Context())
-		dueErr := l.s.RoomsDue(t.Context(), func(*Head) int64 { return 0 }, 1, func(RoomKey, int64) bool {
+		dueErr := l.s.RoomsDue(t.Context(), func([]byte, *Head) int64 { return 0 }, 1, func(RoomKey, int64) bool {
 			due++
 			return true
 		})

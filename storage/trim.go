@@ -12,6 +12,10 @@ func (t *tx) trim(c *command.Trim) command.Result {
 	if e == nil {
 		return command.Result{}
 	}
+	if c.ByRule { // A rule that has become milder since the proposal already counts.
+		r := Retentions{t.rules}.InForce(c.Room.NS)
+		c = &command.Trim{Room: c.Room, Upto: c.Upto, MaxAge: r.Age.Milliseconds(), MaxCount: r.Count, MaxBytes: r.Bytes}
+	}
 	tooOld := c.MaxAge > 0 && e.TS < t.now-c.MaxAge
 	tooMany := c.MaxCount > 0 && d.head.Kept()-d.head.Index(c.Upto+1) >= c.MaxCount
 	tooLarge := c.MaxBytes > 0 && d.head.Total-e.Total >= c.MaxBytes

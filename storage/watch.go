@@ -54,6 +54,7 @@ type Changes struct {
 	Uninvited   []UserKey // an invitation of theirs has ended
 
 	TimeCorrected bool // A page of CorrectTime was applied.
+	Retention     bool // A rule of retention or the settings of a node have changed, or can be stored from now on.
 }
 
 // MarkChange is the new read position of a member.

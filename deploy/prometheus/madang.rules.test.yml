@@ -146,6 +146,18 @@ tests:
               summary: A push provider accepts no pushes. The log of the leader has the reason.
   - interval: 1m
     input_series:
+      - {series: 'madang_alert{job="good", instance="n1", name="retention_waiting"}', values: '0+0x20'}
+      - {series: 'madang_alert{job="bad", instance="n1", name="retention_waiting"}', values: '0 1+0x20'}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: MadangRetentionWaiting, exp_alerts: []}
+      - eval_time: 10m
+        alertname: MadangRetentionWaiting
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bad, instance: n1, name: retention_waiting}
+            exp_annotations:
+              summary: A stricter retention will delete entries. See madang retention show.
+  - interval: 1m
+    input_series:
       - {series: 'madang_alert{job="good", instance="n1", name="sso_failing"}', values: '0+0x20'}
       - {series: 'madang_alert{job="bad", instance="n1", name="sso_failing"}', values: '0 1+0x20'}
     alert_rule_test:

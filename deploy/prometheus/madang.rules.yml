@@ -63,6 +63,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: A push provider accepts no pushes. The log of the leader has the reason.
+      - alert: MadangRetentionWaiting
+        expr: madang_alert{name="retention_waiting"} == 1
+        labels: {severity: warning}
+        annotations:
+          summary: A stricter retention will delete entries. See madang retention show.
       - alert: MadangSSOFailing
         expr: madang_alert{name="sso_failing"} == 1
         labels: {severity: warning}

@@ -28,6 +28,7 @@ const (
 // The job stores nothing of its own: a new leader compares all conversations with their tickets.
 type Job struct {
 	Desk   Desk
+	Keep   func() time.Duration // time without a message after which a conversation is erased; 0 = never
 	Store  *storage.Store
 	Log    command.Log
 	Leader feed.Leader

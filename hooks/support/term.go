@@ -51,7 +51,7 @@ type term struct {
 // runTerm runs rounds until ctx ends or the room desk needs a repair.
 func runTerm(ctx context.Context, j *Job) error {
 	t := &term{
-		Job: j, news: news{conversations: ids{}, isTeam: true, isAll: true}, situation: situation{ns: j.Desk.Namespace, keep: j.Desk.Keep},
+		Job: j, news: news{conversations: ids{}, isTeam: true, isAll: true}, situation: situation{ns: j.Desk.Namespace},
 		tickets: map[string]ticket{}, named: map[string]bool{}, backlog: ids{}, due: map[string]int64{}, nextDue: math.MaxInt64, mail: newMailQueue(j),
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -126,6 +126,9 @@ func (t *term) takeWork(ctx context.Context) (ids, error) {
 	t.mu.Unlock()
 	s, work := &t.situation, n.conversations
 	s.now, s.isHeld = t.Leader.LogTime(), t.Leader.DestructionHeld()
+	if keep := t.Keep(); keep != s.keep {
+		s.keep, n.isAll = keep, true
+	}
 	if n.isTeam {
 		if err := t.forgetDeleted(ctx); err != nil {
 			return nil, err

@@ -65,6 +65,7 @@ func (s *Service) ImportRoom(ctx context.Context, id auth.Identity, name string,
 	i := &importer{
 		service: s, cmd: command.Import{Room: k, By: calls.ActorOf(id), From: 1},
 		out: &out, before: before, members: map[string]bool{},
+		guard: lossGuard{s.importLimits(k.NS), sizeOf(room)},
 	}
 	defer func() {
 		if i.files.discard(); i.history != nil {
@@ -95,6 +96,7 @@ type importer struct {
 	cmd   command.Import
 	bytes int
 	files importedFiles
+	guard lossGuard
 
 	isLogEmpty bool // the exported room has used numbers, but has no entry left
 
@@ -211,6 +213,9 @@ func (i *importer) line(ctx context.Context, text []byte) error {
 	if err == nil {
 		err = cmp.Or(i.files.addTo(&l), i.checkMember(l.Member), i.noteDeletedMember(l.Member))
 	}
+	if err == nil && l.Entry != nil {
+		err = i.guard.admit(l.Entry.TS, len(text))
+	}
 	if err != nil {
 		return i.refuseLine(ctx, err)
 	}
@@ -302,7 +307,8 @@ func (i *importer) queue(ctx context.Context, l command.ImportLine, first uint64
 
 func (i *importer) historyLine(ctx context.Context, text []byte) (err error) {
 	if i.history == nil {
-		if i.history, err = i.service.beginHistory(ctx, &i.cmd, text, i.out); errors.As(err, new(*problem.Problem)) {
+		i.history, err = i.service.beginHistory(ctx, &i.cmd, text, i.out, &i.guard)
+		if errors.As(err, new(*problem.Problem)) {
 			return err
 		}
 	} else {

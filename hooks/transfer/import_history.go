@@ -28,6 +28,7 @@ const (
 type historyImport struct {
 	service *Service
 	out     *ImportedRoom
+	guard   *lossGuard
 	cmd     command.ImportHistory // with the head and the last id that the log has reported
 
 	head    HistoryHead
@@ -50,7 +51,7 @@ type pendingMessage struct {
 
 // beginHistory creates the room of a history, or learns how far earlier imports got.
 func (s *Service) beginHistory(
-	ctx context.Context, into *command.Import, line []byte, out *ImportedRoom,
+	ctx context.Context, into *command.Import, line []byte, out *ImportedRoom, guard *lossGuard,
 ) (*historyImport, error) {
 	head, room, err := parseHistoryHead(line)
 	if err != nil {
@@ -61,7 +62,7 @@ func (s *Service) beginHistory(
 	}
 	h := &historyImport{
 		service: s, out: out, cmd: command.ImportHistory{Room: into.Room, By: into.By, Source: head.Source},
-		head:    head,
+		head: head, guard: guard,
 		members: map[string]storage.Role{},
 	}
 	begin := h.cmd
@@ -87,7 +88,7 @@ func (h *historyImport) line(ctx context.Context, text []byte) error {
 		return fmt.Errorf("bytes of the files of message %d are missing", h.waiting.ID)
 	case l.Message != nil:
 		h.bytes += len(text)
-		return h.addMessage(l.Message)
+		return h.addMessage(l.Message, len(text))
 	case l.Member != nil:
 		return h.addMember(l.Member)
 	}
@@ -96,7 +97,7 @@ func (h *historyImport) line(ctx context.Context, text []byte) error {
 
 func (h *historyImport) isFull() bool { return len(h.pending) >= importLines || h.bytes > importBytes }
 
-func (h *historyImport) addMessage(m *HistoryMessage) error {
+func (h *historyImport) addMessage(m *HistoryMessage, size int) error {
 	switch most := h.service.calls.MaxMessage(); {
 	case m.ID <= h.readID:
 		return fmt.Errorf("id %d must be above that of the last message, %d", m.ID, h.readID)
@@ -117,6 +118,11 @@ func (h *historyImport) addMessage(m *HistoryMessage) error {
 		return err != nil || mode != ""
 	})
 	h.readID, h.waiting = m.ID, &pendingMessage{HistoryMessage: m, isSkipped: uint64(m.ID) <= h.cmd.LastID || mode == command.Erase}
+	if !h.waiting.isSkipped {
+		if err := h.guard.admit(max(m.TS, h.headTS), size+HistoryOverhead); err != nil {
+			return err
+		}
+	}
 	if !h.waiting.isSkipped && len(h.pending) == 0 { // once for each command
 		if err := h.refuseOpenRoom(); err != nil {
 			return err

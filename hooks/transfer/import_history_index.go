@@ -104,6 +104,8 @@ type ImportedSource struct {
 	Source string `json:"source" doc:"name of the room in the other system"`
 	LastID string `json:"last_id" doc:"id of the newest imported message, in decimal"`
 	Done   bool   `json:"done" doc:"an import has ended, so the room is open"`
+
+	Size RoomSize `json:"size,omitzero" doc:"only if the retention limits it"`
 }
 
 // ImportsPage is a page of imports.list.
@@ -112,6 +114,8 @@ type ImportsPage struct {
 	More       bool             `json:"more"`
 	Next       string           `json:"next,omitempty"`
 	MaxMessage int              `json:"max_message" doc:"bytes of data that an imported message may have; 0 = no limit"`
+
+	Retention ImportLimits `json:"retention,omitzero" doc:"an import that exceeds it fails without accept_loss"`
 }
 
 // Imports lists the imported histories, so that a converter can leave out what a room has.
@@ -120,14 +124,23 @@ func (s *Service) Imports(_ context.Context, id auth.Identity, in ImportsInput) 
 		return ImportsPage{}, problem.New(problem.Forbidden, "Only admins may import rooms.")
 	}
 	out := ImportsPage{Rooms: []ImportedSource{}, MaxMessage: s.calls.MaxMessage()}
+	out.Retention = s.importLimits(id.Namespace)
 	err := s.cfg.Store.Histories(id.Namespace, in.After, func(room string, p *storage.Imported) bool {
 		if out.More = len(out.Rooms) == importsPage; out.More {
 			out.Next = out.Rooms[importsPage-1].Room
 		} else {
-			out.Rooms = append(out.Rooms, ImportedSource{room, p.History.Source, strconv.FormatUint(p.History.LastID, 10), p.Room == nil})
+			out.Rooms = append(out.Rooms, ImportedSource{
+				Room: room, Source: p.History.Source, LastID: strconv.FormatUint(p.History.LastID, 10), Done: p.Room == nil,
+			})
 		}
 		return !out.More
 	})
+	limitsSize := out.Retention.Entries > 0 || out.Retention.Bytes > 0
+	for i := 0; limitsSize && i < len(out.Rooms) && err == nil; i++ {
+		var room *storage.Room
+		room, err = s.cfg.Store.PeekRoom(storage.RoomKey{NS: id.Namespace, Room: out.Rooms[i].Room})
+		out.Rooms[i].Size = sizeOf(room)
+	}
 	if err != nil {
 		return ImportsPage{}, s.calls.StoreError(err)
 	}

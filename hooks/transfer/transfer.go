@@ -8,6 +8,7 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // Config has the parts that a Service needs.
@@ -17,6 +18,8 @@ type Config struct {
 	Barrier      func(context.Context) error // waits until this node has all acknowledged writes
 	Archive      Archive                     // nil = exports have no files
 	AcceptsFiles bool                        // imports may have files
+
+	Retention func(ns string) command.Retention // nil = imports ignore it
 }
 
 // Service implements the calls of exports and imports. It is safe for concurrent use.
@@ -39,7 +42,8 @@ func (s *Service) Rows() []*calls.Call {
 			"Create a room from an export or a history, as an admin\n"+
 				"The room must be new. Entries keep their numbers, times and senders. "+
 				"To continue an interrupted import, send it again from the beginning. "+
-				"The history of another system can also add newer messages to its room.", calls.Conflict),
+				"The history of another system can also add newer messages to its room. "+
+				"The import stops before an entry that would make the retention delete something.", calls.Conflict),
 		calls.Define("imports.list", "GET /imports", auth.ScopeAdmin,
 			"List the rooms that have the history of another system, as an admin", s.Imports, calls.Strong, calls.NoRPC),
 		calls.Declare("user.export", "GET /users/{user}/export", auth.ScopeUsers,

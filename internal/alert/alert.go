@@ -28,6 +28,7 @@ const (
 	WebhookFailing      = "webhook_failing"
 	PushFailing         = "push_failing"
 	SSOFailing          = "sso_failing"
+	RetentionWaiting    = "retention_waiting"
 	CertificateExpiring = "certificate_expiring"
 	ClockSuspect        = "clock_suspect"
 	ClientsRefused      = "clients_refused"
@@ -92,6 +93,7 @@ var rules = map[string]rule{
 	WebhookFailing:      {isShared: true, remedy: "systemctl reload madang"},
 	PushFailing:         {isShared: true, remedy: readLog},
 	SSOFailing:          {isShared: true, remedy: readLog},
+	RetentionWaiting:    {isShared: true, remedy: "madang retention show"},
 	BackupLags:          {remedy: readLog},
 	DiskLow:             {remedy: "df -h"},
 	DiskSlow:            {remedy: "madang cluster drain NODE"},

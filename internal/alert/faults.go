@@ -26,6 +26,7 @@ type Facts struct {
 	FailingWebhooks map[string]string // last error by name; only the leader has any
 	FailingPushes   map[string]string // the same for push providers
 	SSOFailure      string            // last error of a refresh at the OpenID provider; only the leader has one
+	RetentionLoss   string            // what the waiting rules of retention will delete; only the leader knows it
 	Certificates    []string          // one sentence for each certificate that has expired or expires soon
 	HasKeySet       bool              // auth.jwt.jwks_url is set
 	KeysFetched     time.Time         // zero = never
@@ -121,7 +122,7 @@ func (m *Monitor) memberFaultsLocked(facts *Facts, now time.Time) (faults []*fau
 	return append(faults, f)
 }
 
-// serviceFaultsLocked returns backup_old, webhook_failing, push_failing and sso_failing.
+// serviceFaultsLocked returns the faults of the cluster's services, such as backup_old and webhook_failing.
 func (m *Monitor) serviceFaultsLocked(facts *Facts, now time.Time) (faults []*fault) {
 	age := m.channels.settings.BackupAge
 	last, needsBackup := cmp.Or(m.state.LastBackup, m.state.FirstStart), m.state.LastBackup != 0 || facts.HasData
@@ -142,6 +143,12 @@ func (m *Monitor) serviceFaultsLocked(facts *Facts, now time.Time) (faults []*fa
 		faults = append(faults, &fault{
 			name: PushFailing, grace: serviceGrace, detail: names[0] + ": " + facts.FailingPushes[names[0]],
 			text: fmt.Sprintf("These push providers accept no pushes: %s. Check their keys and the network, and test them with push.send.", strings.Join(names, ", ")),
+		})
+	}
+	if facts.RetentionLoss != "" {
+		faults = append(faults, &fault{
+			name: RetentionWaiting,
+			text: "A stricter retention will delete " + facts.RetentionLoss + ". Withdraw it if that is a mistake.",
 		})
 	}
 	if facts.SSOFailure != "" {

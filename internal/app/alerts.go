@@ -83,6 +83,7 @@ func (a *App) alertFacts() alert.Facts {
 	}
 	f.FailingPushes = a.pushSender.Failing()
 	f.SSOFailure = a.sso.Failing()
+	f.RetentionLoss = a.waitingRetentions()
 	f.IsMemoryLow = a.memory.isAlerting.Load()
 	f.IsDiskSlow = a.node.IsDiskSlow()
 	f.ClockFault = a.node.ClockFault()

@@ -155,6 +155,7 @@ type App struct {
 	accounts  *accounts.Service
 	sso       *sso.Service // nil without auth.oidc.issuer
 	transfer  *transfer.Service
+	duties    *leader.Duties
 	table     *calls.Table
 	uploads   *files.Service
 	streams   *stream.Service
@@ -275,6 +276,7 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 			return nil, err
 		}
 	}
+	a.duties = a.newDuties()
 	a.resizeBuffers()
 	a.register()
 	return a, nil
@@ -297,6 +299,21 @@ func nodeName(c *config.Config) string {
 	return "madang"
 }
 
+func (a *App) newDuties() *leader.Duties {
+	d := &leader.Duties{
+		Store: a.store, Log: a.commands(), Cluster: a.node, Logger: a.log.With("component", "duties"),
+		Retention:      roomsRetention(a.cfg),
+		OfVoters:       func() (leader.Retention, bool, error) { return a.ofVoters(roomsSetting, roomsRetention(a.cfg)) },
+		PlainRetention: func() leader.Retention { return a.mildest(plainSetting, plainRetention(a.cfg)) },
+		Dedupe:         a.dedupe,
+		IsLoginValid:   a.auth.IsLoginValid,
+	}
+	if a.auth.GuestsAdmitted() { // They read those rooms already.
+		d.OldGuests = command.GuestRead
+	}
+	return d
+}
+
 // Start starts all parts and returns at once. Ready reports when the node answers clients.
 func (a *App) Start() {
 	a.warnOfAdvertise()
@@ -316,19 +333,7 @@ func (a *App) Start() {
 	a.web.start(a)
 	a.ops.start(a)
 	a.startACME()
-	duties := &leader.Duties{
-		Store: a.store, Log: a.commands(), Cluster: a.node, Logger: a.log.With("component", "duties"),
-		Retention: leader.Retention{
-			Age: a.cfg.Rooms.Retention.Age, Count: uint64(a.cfg.Rooms.Retention.Count), Bytes: uint64(a.cfg.Rooms.Retention.Bytes),
-		},
-		PlainRetention: leader.Retention{Age: a.cfg.Limits.PlainLogAge, Bytes: uint64(a.cfg.Limits.PlainLogBytes)},
-		Dedupe:         a.dedupe,
-		IsLoginValid:   a.auth.IsLoginValid,
-	}
-	if a.auth.GuestsAdmitted() { // They read those rooms already.
-		duties.OldGuests = command.GuestRead
-	}
-	a.running.Go(func() { duties.Run(a.ctx) })
+	a.running.Go(func() { a.duties.Run(a.ctx) })
 	deletions := &leader.Deletions{Store: a.store, Log: a.commands(), Cluster: a.node, Logger: a.log.With("component", "deletions")}
 	a.running.Go(func() { deletions.Run(a.ctx) })
 	a.running.Go(func() { a.follower.Run(a.ctx) })
@@ -360,6 +365,7 @@ func (a *App) Start() {
 	a.running.Go(func() { a.cdn.Run(a.ctx) })
 	a.isStarted.Store(true)
 	if a.cfg.Cluster.HasPeers() {
+		a.running.Go(a.declareRetention)
 		a.running.Go(a.sendRoster)
 		a.running.Go(a.pollRoster)
 		a.running.Go(a.serveRoster)

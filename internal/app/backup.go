@@ -64,6 +64,7 @@ func (a *App) openBackup(o *Options) error {
 		Target: target, Retention: a.cfg.Backup.Retention, Node: a.node, Store: a.store, FS: cmp.Or(o.FS, vfs.Default),
 		Log: a.proposer(), Files: a.archive(), Version: a.version, Logger: a.log.With("component", "backup"), OnBase: a.alerts.RecordBackup,
 		Interval: a.cfg.Backup.Interval, URL: a.cfg.Backup.URL,
+		PruneAge: a.mildestAge(backupSetting, a.cfg.Backup.Retention),
 	}
 	a.metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "madang_backup_lag_seconds",

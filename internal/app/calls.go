@@ -7,6 +7,7 @@ import (
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/reports"
 	"github.com/madang-chat/madang/hooks/transfer"
+	"github.com/madang-chat/madang/internal/retention"
 	"github.com/madang-chat/madang/internal/shard"
 )
 
@@ -20,10 +21,12 @@ func (a *App) joinCalls(o *Options) (err error) {
 		Node: a.nodeName(), Register: a.cfg.Auth.Register, Registers: a.quotas.registers,
 		MinPasswordLength: a.cfg.Auth.MinPasswordLength,
 	})
+	retentions := &retention.Calls{Calls: a.calls, Store: a.store, Barrier: a.barrier, Configured: roomsRetention(a.cfg)}
 	a.transfer = transfer.New(transfer.Config{
 		Calls: a.calls, Store: a.store, Barrier: a.barrier, Archive: a.archive(), AcceptsFiles: a.cfg.Files.Enabled,
+		Retention: retentions.Wanted,
 	})
-	rows := slices.Concat(a.accounts.Rows(), a.calls.Rows(), a.transfer.Rows())
+	rows := slices.Concat(a.accounts.Rows(), a.calls.Rows(), retentions.Rows(), a.transfer.Rows())
 	rows = append(rows, a.visitorRows()...)
 	rows = append(rows, a.push.Rows(a.calls)...)
 	rows = append(rows, a.uploads.Rows()...)

@@ -31,7 +31,7 @@ func deskOrigins(c *config.Config) map[string][]string {
 // readDesks returns the desks with their secrets. The error begins with its key.
 func readDesks(c *config.Config) (desks []support.Desk, err error) {
 	for i, d := range c.Support {
-		desk := support.Desk{Namespace: d.Namespace, Origins: d.Origins, Keep: d.Keep}
+		desk := support.Desk{Namespace: d.Namespace, Origins: d.Origins}
 		if d.IdentitySecretFile != "" {
 			if desk.Secrets, err = auth.ReadCustomerSecrets(d.IdentitySecretFile); err != nil {
 				return nil, fmt.Errorf("%s: %w", config.DeskKey(i, "identity_secret_file"), err)
@@ -68,8 +68,9 @@ func (a *App) visitorRows() []*calls.Call {
 
 // startDeskJobs starts the job of each support desk. A node without a desk starts nothing.
 func (a *App) startDeskJobs() {
-	for _, d := range *a.desks.Load() {
+	for i, d := range *a.desks.Load() {
 		job := &support.Job{Desk: d, Store: a.store, Log: a.commands(), Leader: a.node, Logger: a.log.With("component", "support")}
+		job.Keep = a.mildestAge(deskSetting+d.Namespace, a.cfg.Support[i].Keep)
 		job.Mailer = support.Mailer{
 			IsEnabled: a.hasMail, Send: a.sendMail, PagesURL: a.pagesURL(), ClusterKey: a.hashKey, Token: a.auth.VisitorToken,
 		}

@@ -127,6 +127,7 @@ var own = []struct {
 		},
 		"it moves a namespace, and knows nothing of connections",
 	},
+	{"internal/retention", []string{"hooks", "storage", "internal/config"}, "its calls take the units of the settings"},
 	{"internal/inspect", []string{"broker", "cluster/peer", "hooks", "storage", "internal/clock", "internal/logs"}, "it joins the clients of all nodes for admins"},
 	{"internal/app", []string{""}, "it builds a whole node, so that the command and the tests build the same one"},
 	{"internal/lab/bench", []string{"internal/clock"}, "it measures any broker from outside"},

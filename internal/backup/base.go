@@ -79,8 +79,12 @@ func (k *baseKeeper) maintain(ctx context.Context) (time.Duration, error) {
 	} else {
 		k.baseJob.setSince(time.Time{})
 	}
-	if now := k.Node.LogTime(); !k.Node.DestructionHeld() {
-		if err := k.pruner.prune(ctx, now-k.Retention.Milliseconds()); err != nil && ctx.Err() == nil {
+	age := k.Retention
+	if k.PruneAge != nil {
+		age = k.PruneAge()
+	}
+	if now := k.Node.LogTime(); age > 0 && !k.Node.DestructionHeld() {
+		if err := k.pruner.prune(ctx, now-age.Milliseconds()); err != nil && ctx.Err() == nil {
 			k.Logger.Error("old parts of the continuous backup were not deleted; the leader tries again", "err", err)
 		}
 	}

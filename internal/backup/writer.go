@@ -37,6 +37,9 @@ type Writer struct {
 	Logger    *slog.Logger
 	OnBase    func() // is called after each complete base
 
+	// PruneAge returns the longest retention among the voters; 0 = delete nothing now. nil = Retention.
+	PruneAge func() time.Duration
+
 	term           atomic.Pointer[term]
 	isLeaderSilent atomic.Bool
 }

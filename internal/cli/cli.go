@@ -81,7 +81,7 @@ func (p Program) newRootCommand() *cobra.Command {
 		newInitCommand(), p.newServeCommand(), p.newConfigCommand(), newUserCommand(), p.newAuthCommand(), newTokenCommand(), newRoomCommand(),
 		newImportCommand(), newNamespaceCommand(), newClusterCommand(), newClientsCommand(), newTraceCommand(), newAlertCommand(), newBackupCommand(),
 		newRestoreCommand(), newVerifyCommand(), pubsub.NewPubCommand(), pubsub.NewSubCommand(), newBenchCommand(), p.newVersionCommand(),
-		newLoginCommand(), newLogoutCommand(),
+		newLoginCommand(), newLogoutCommand(), newRetentionCommand(),
 	)
 	return root
 }

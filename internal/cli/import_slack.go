@@ -59,6 +59,7 @@ func newImportCommand() *cobra.Command {
 	fl.BoolVar(&s.MergesUsers, "merge-users", false, "give existing users the history of their names in Slack")
 	fl.BoolVar(&s.IncludesDeleted, "include-deleted", false, "also import users and rooms that were deleted here")
 	fl.BoolVar(&s.WidensAccess, "widen-access", false, "also add messages and members if that gives a text more readers")
+	fl.BoolVar(&s.acceptsLoss, "accept-loss", false, acceptLossUsage)
 	group := shell.NewGroup("import", "Move the history of another chat into Madang")
 	group.AddCommand(cmd)
 	return group
@@ -126,7 +127,10 @@ func (s *slackImport) matchWithNode(c *slack.Converter) error {
 		used[r.ID] = true
 	}
 	s.reportOutsiders(c.Users)
-	return s.leaveOutRooms(c)
+	if err := s.leaveOutRooms(c); err != nil {
+		return err
+	}
+	return s.checkRetention(c.Rooms)
 }
 
 // report prints the counts, and returns that of the messages.

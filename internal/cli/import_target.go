@@ -34,6 +34,10 @@ type importTarget struct {
 	users    map[string]calls.Profile
 	roomIDs  map[string]string // of earlier imports, by source
 	hasFiles bool
+
+	retention   transfer.ImportLimits
+	sizes       map[string]transfer.RoomSize // of earlier imports, by source
+	acceptsLoss bool
 }
 
 // repeat runs a request again while the node names a time to wait. Each request of an import can be repeated.
@@ -67,16 +71,17 @@ func slackIDOf(p calls.Profile) string {
 // load reads the limits, the users and the earlier imports.
 func (t *importTarget) load(o *slack.Options) error {
 	t.users, t.roomIDs = map[string]calls.Profile{}, map[string]string{}
+	t.sizes = map[string]transfer.RoomSize{}
 	o.KnownUserIDs, o.LastIDs = map[string]string{}, map[string]uint64{}
 	for page := (transfer.ImportsPage{More: true}); page.More; {
 		if err := t.call(http.MethodGet, "/imports?consistency=strong&after="+url.QueryEscape(page.Next), nil, &page); err != nil {
 			return fmt.Errorf("list earlier imports: %w", err)
 		}
 		for _, r := range page.Rooms {
-			t.roomIDs[r.Source] = r.Room
+			t.roomIDs[r.Source], t.sizes[r.Source] = r.Room, r.Size
 			o.LastIDs[r.Source], _ = strconv.ParseUint(r.LastID, 10, 64) // the node skips known messages too
 		}
-		o.MaxMessage = page.MaxMessage
+		o.MaxMessage, t.retention = page.MaxMessage, page.Retention
 	}
 	for after, hasMore := "", true; hasMore; {
 		var page struct {
@@ -149,6 +154,26 @@ func (t *importTarget) createUser(u *slack.User) error {
 	return err
 }
 
+const acceptLossUsage = "import even if the retention will delete some of the history"
+
+func importPath(room string, acceptsLoss bool) string {
+	if acceptsLoss {
+		return roomPath(room) + "/import?accept_loss=true"
+	}
+	return roomPath(room) + "/import"
+}
+
+// checkRetention fails if the retention would delete history of one of the rooms.
+func (t *importTarget) checkRetention(rooms []*slack.Room) error {
+	for _, r := range rooms {
+		if err := r.CheckRetention(t.retention, t.sizes[r.Source]); err != nil && !t.acceptsLoss {
+			return fmt.Errorf("room %s: %w. Nothing was imported; set a longer one with `madang retention set`, "+
+				"or give --accept-loss", r.ID, err)
+		}
+	}
+	return nil
+}
+
 // importRoom sends the lines of write to a room.
 func (t *importTarget) importRoom(id string, write func(io.Writer) error) (got transfer.ImportedRoom, err error) {
 	token, err := t.client.login(t.cmd.Context(), t.cmd)
@@ -164,7 +189,8 @@ func (t *importTarget) importRoom(id string, write func(io.Writer) error) (got t
 		}()
 		defer func() { <-done }()
 		defer r.Close()
-		resp, err := t.client.stream(t.cmd.Context(), http.MethodPost, roomPath(id)+"/import", token, "application/x-ndjson", r)
+		path := importPath(id, t.acceptsLoss)
+		resp, err := t.client.stream(t.cmd.Context(), http.MethodPost, path, token, "application/x-ndjson", r)
 		if err != nil {
 			return err
 		}

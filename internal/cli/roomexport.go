@@ -47,6 +47,7 @@ func newRoomExport(c *apiClient) *cobra.Command {
 
 func newRoomImport(c *apiClient) *cobra.Command {
 	var file string
+	var acceptsLoss bool
 	cmd := &cobra.Command{
 		Use: "import ROOM", Short: "Create a room from an export on stdin, as an admin",
 		Long: "Create a room from an export on stdin, as an admin. The room must not exist. Entries keep their numbers, times and\n" +
@@ -70,7 +71,8 @@ func newRoomImport(c *apiClient) *cobra.Command {
 				return err
 			}
 			p := &progress{of: "sent", to: cmd.ErrOrStderr()}
-			resp, err := c.stream(cmd.Context(), http.MethodPost, roomPath(args[0])+"/import", token, "application/x-ndjson", io.TeeReader(in, p))
+			path := importPath(args[0], acceptsLoss)
+			resp, err := c.stream(cmd.Context(), http.MethodPost, path, token, "application/x-ndjson", io.TeeReader(in, p))
 			if err != nil {
 				return err
 			}
@@ -90,6 +92,7 @@ func newRoomImport(c *apiClient) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&file, "file", "", "`file` to read instead of stdin")
+	cmd.Flags().BoolVar(&acceptsLoss, "accept-loss", false, acceptLossUsage)
 	return cmd
 }
 

@@ -383,3 +383,19 @@ func TestNewClusterSendsOnlyItsOwnEvents(t *testing.T) {
 		}
 	})
 }
+
+func TestRetentionMovesWithItsNamespace(t *testing.T) {
+	sim.Always(t, func(t *testing.T) {
+		w := newWorld(t, 1, testcluster.Options{Set: []string{"auth.admins=admin,shop/ann"}})
+		ann := w.login(w.old, "shop/ann")
+		say(t, ann, "second")
+		ann.Must(t, "PUT /namespace/retention", map[string]any{"count": 9})
+		ann.Must(t, "PUT /namespace/retention", map[string]any{"count": 1})
+		w.must(w.move("shop"))
+		n := w.startNew(testcluster.Options{})
+		sim.Sleep(t, 65*time.Second)
+		if all := n.Store().Retentions(); all.InForce("shop").Count != 9 || all.Wanted("shop").Count != 1 {
+			t.Errorf("the new cluster applies %+v, and wants %+v", all.InForce("shop"), all.Wanted("shop"))
+		}
+	})
+}

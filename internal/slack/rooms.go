@@ -37,6 +37,16 @@ type Room struct {
 // Len returns the number of messages to import.
 func (r *Room) Len() int { return len(r.messages) }
 
+// CheckRetention fails if the retention would delete entries after the import. size is that of the room before it.
+func (r *Room) CheckRetention(limits transfer.ImportLimits, size transfer.RoomSize) error {
+	for _, m := range r.messages {
+		if err := limits.Admit(&size, m.id.milliseconds(), int(m.length)+transfer.HistoryOverhead); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // IsPublic reports whether all members of the workspace can read the room in Slack.
 func (r *Room) IsPublic() bool { return r.settings.Kind == "public" }
 

@@ -15,7 +15,7 @@ func (r Result) WithPos(pos uint64) Result { return r.withSeq(pos) }
 // Pos returns the position of the newest entry before the subscription.
 func (r Result) Pos() uint64 { return r.Seq }
 
-// WithVersion returns r with the version of a record, for SetState, PutSettings and SetRules.
+// WithVersion returns r with the version of a record, for SetState, PutSettings, SetRules and SetRetention.
 func (r Result) WithVersion(version uint64) Result { return r.withNumber(version) }
 
 // Version returns the version that the record has after the command, even if that was refused as a conflict.

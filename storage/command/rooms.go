@@ -134,6 +134,8 @@ type Trim struct {
 	MaxAge   int64   `cbor:"3,keyasint,omitempty"`
 	MaxCount uint64  `cbor:"4,keyasint,omitempty"`
 	MaxBytes uint64  `cbor:"5,keyasint,omitempty"`
+
+	ByRule bool `cbor:"170,keyasint,omitempty"` // The limits are those of the stored rule; from level 8 on.
 }
 
 func (c *Trim) valid() bool { return validRoom(c.Room) }

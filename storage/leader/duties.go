@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -15,22 +16,22 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// Retention limits how much of a room is kept. A bound of 0 does not apply.
-type Retention struct {
-	Age   time.Duration
-	Count uint64
-	Bytes uint64
-}
+// Retention limits how much of a log is kept.
+type Retention = command.Retention
 
 // Duties does the leader's periodic work. It updates users' lists after changes of rooms, publishes due wills, expires
 // sessions and applies retention. Apply checks every step again, so two leaders at once do no harm.
 type Duties struct {
-	Store     *storage.Store
-	Log       command.Log
-	Cluster   Cluster
+	Store   *storage.Store
+	Log     command.Log
+	Cluster Cluster
+	// Retention applies to all rooms below RetentionLevel.
 	Retention Retention
-	// PlainRetention limits the log of plain topics by Age and Bytes.
-	PlainRetention Retention
+	// OfVoters returns the mildest retention that the voters have configured, and whether all of them are known.
+	// nil = the stored default stays as it is.
+	OfVoters func() (_ Retention, isComplete bool, _ error)
+	// PlainRetention returns the limits for the log of plain topics, by Age and Bytes. nil = none.
+	PlainRetention func() Retention
 	// Dedupe returns how long cids are kept at least, and for how many of the newest entries of a room. nil = for ever.
 	Dedupe func() (window time.Duration, keep uint64)
 	// OldGuests is the guest access for public rooms that have none from before cluster level 8; 0 = none.
@@ -43,8 +44,13 @@ type Duties struct {
 
 	wills, sessions schedule[storage.SessionID]
 	trims, expiries schedule[storage.RoomKey]
-	dedupe          dedupe // for which trims was filled
-	reportsDue      int64  // log time until which no report is too old
+	dedupe          dedupe             // for which trims was filled
+	rules           storage.Retentions // likewise
+	hasStoredRules  bool               // likewise
+	oldRule         Retention          // Retention, once admitOldRule has accepted it
+	nextAdmission   int64              // log time
+	losses          atomic.Pointer[[]Loss]
+	reportsDue      int64 // log time until which no report is too old
 	removing        *semaphore.Weighted
 }
 
@@ -64,6 +70,7 @@ func (d *Duties) Run(ctx context.Context) {
 	if every == 0 {
 		every = defaultEvery
 	}
+	d.rules = d.Store.Retentions()
 	d.removing = semaphore.NewWeighted(removedAtOnce)
 	d.scheduleSessions(&d.wills, willTime, d.publishWill)
 	d.scheduleSessions(&d.sessions, expiryTime, d.expireSession)
@@ -94,6 +101,10 @@ func (d *Duties) Run(ctx context.Context) {
 	})
 	running.Go(func() {
 		runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.TimeCorrected }, d.finishCorrection)
+	})
+	running.Go(func() {
+		concerns := func(ch *storage.Changes) bool { return ch.Retention || ch.Reset }
+		runOnLeader(ctx, d.Store, d.Cluster, concerns, d.keepRetentionRules)
 	})
 	running.Go(func() { clock.Every(ctx, time.Second, d.markLost) })
 	for _, pass := range []func(context.Context){d.clean, d.applyRetention} {

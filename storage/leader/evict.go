@@ -150,8 +150,8 @@ func (e *eviction) keep(m *storage.PlainMessage) bool {
 }
 
 // evict removes the messages up to a seq, except those that it keeps. It also decides again on those of earlier passes.
-func (d *Duties) evict(ctx context.Context, upto uint64, readers []*storage.PlainReader) error {
-	e := newEviction(readers, d.PlainRetention, d.Cluster.LogTime())
+func (d *Duties) evict(ctx context.Context, upto uint64, readers []*storage.PlainReader, limits Retention) error {
+	e := newEviction(readers, limits, d.Cluster.LogTime())
 	trimmed := d.Store.PlainHead().Trimmed.Seq
 	cmd, size := new(command.PlainEvict), 0
 	cmds := []*command.PlainEvict{cmd}

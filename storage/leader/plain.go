@@ -37,8 +37,11 @@ func (d *Duties) trimPlain(ctx context.Context) error {
 	}
 
 	head := d.Store.PlainHead()
+	var l Retention
+	if d.PlainRetention != nil {
+		l = d.PlainRetention()
+	}
 	excess := func(m *storage.PlainMessage) bool {
-		l := d.PlainRetention
 		return l.Age > 0 && m.TS < now-l.Age.Milliseconds() || l.Bytes > 0 && m.Bytes+l.Bytes <= head.Newest.Bytes
 	}
 	due := func(m *storage.PlainMessage) bool { return excess(m) || m.TS < now-plainGrace.Milliseconds() }
@@ -66,7 +69,7 @@ func (d *Duties) trimPlain(ctx context.Context) error {
 	switch {
 	case err != nil:
 	case d.Store.Level() >= 3:
-		err = d.evict(ctx, min(upto, lastDue), readers)
+		err = d.evict(ctx, min(upto, lastDue), readers, l)
 	case upto > unneeded:
 		d.Logger.Warn("messages of plain topics are removed although a stored session may need them; " +
 			"raise limits.plain_log_age or limits.plain_log_bytes, or lower limits.session_expiry")

@@ -43,7 +43,8 @@ func TestPlainLogIsTrimmed(t *testing.T) {
 				}
 				n.apply(&command.PlainPublish{Topic: "t", QoS: 1})
 			}
-			d := &leader.Duties{Store: n.s, Log: n, Cluster: later{n}, PlainRetention: c.limits, Logger: slog.New(slog.DiscardHandler)}
+			d := &leader.Duties{Store: n.s, Log: n, Cluster: later{n}, Logger: slog.New(slog.DiscardHandler)}
+			d.PlainRetention = func() leader.Retention { return c.limits }
 			n.run(d.Run)
 			sim.Sleep(t, 5*time.Minute) // several passes
 			if h := n.s.PlainHead(); h.Trimmed.Seq != c.trimmed || h.Dropped != c.dropped {

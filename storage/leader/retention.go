@@ -3,7 +3,6 @@ package leader
 import (
 	"cmp"
 	"context"
-	"sort"
 	"time"
 
 	"github.com/madang-chat/madang/storage"
@@ -30,27 +29,38 @@ func (d *Duties) applyRetention(ctx context.Context) {
 			d.trims.invalidate()
 		}
 	}
+	rules, isStored := d.Store.Retentions(), d.Store.Level() >= RetentionLevel
+	if !isStored {
+		d.report(ctx, "check the retention", d.admitOldRule(ctx))
+	}
+	if rules.Changes() != d.rules.Changes() || isStored != d.hasStoredRules {
+		d.trims.invalidate()
+	}
+	d.rules, d.hasStoredRules = rules, isStored
 	d.report(ctx, "apply retention", d.trims.run(ctx, d.Cluster.LogTime()))
 }
 
+// retentionOf returns the retention of a namespace during a pass.
+func (d *Duties) retentionOf(ns string) Retention {
+	if d.hasStoredRules {
+		return d.rules.InForce(ns)
+	}
+	return d.oldRule
+}
+
 func (d *Duties) scanHeads(ctx context.Context, before int64, f func(storage.RoomKey, int64) bool) error {
-	return d.Store.RoomsDue(ctx, func(h *storage.Head) int64 {
+	var last string
+	rule := d.retentionOf(last)
+	return d.Store.RoomsDue(ctx, func(ns []byte, h *storage.Head) int64 {
 		if d.hasOldCIDs(h) {
 			return 0
 		}
-		return d.trimTime(h)
+		if string(ns) != last {
+			last = string(ns)
+			rule = d.retentionOf(last)
+		}
+		return h.TrimTime(rule)
 	}, before, f)
-}
-
-// trimTime returns the earliest time at which retention can remove an entry.
-func (d *Duties) trimTime(h *storage.Head) int64 {
-	switch r := &d.Retention; {
-	case r.Count > 0 && h.Kept() > r.Count, r.Bytes > 0 && h.Total-h.Gone > r.Bytes:
-		return 0
-	case r.Age > 0 && h.Kept() > 0:
-		return h.OldestTS + r.Age.Milliseconds() + 1
-	}
-	return storage.Never
 }
 
 // hasOldCIDs reports whether a log can have cids that are not kept for ever.
@@ -63,7 +73,7 @@ func (d *Duties) visitRoom(ctx context.Context, k storage.RoomKey, now int64) (i
 	if r == nil {
 		return storage.Never, err
 	}
-	next := d.trimTime(&r.Head)
+	next := r.Head.TrimTime(d.retentionOf(k.NS))
 	if next <= now {
 		next, err = d.trimRoom(ctx, r, now)
 	}
@@ -76,22 +86,24 @@ func (d *Duties) visitRoom(ctx context.Context, k storage.RoomKey, now int64) (i
 
 // trimRoom applies retention, and returns when the oldest remaining entry is too old.
 func (d *Duties) trimRoom(ctx context.Context, r *storage.Room, now int64) (int64, error) {
-	excess, err := d.excess(r.Key, r.Head, now)
+	rule := d.retentionOf(r.Key.NS)
+	excess, err := d.Store.Excess(r.Key, r.Head, rule, now)
 	for done := 0; done < excess && err == nil; done += trimStep {
 		n := min(excess-done, trimStep)
-		_, err = d.remove(ctx, n, &command.Trim{
-			Room: r.Key, Upto: r.Head.At(uint64(done + n - 1)),
-			MaxAge: d.Retention.Age.Milliseconds(), MaxCount: d.Retention.Count, MaxBytes: d.Retention.Bytes,
-		})
+		cmd := &command.Trim{Room: r.Key, Upto: r.Head.At(uint64(done + n - 1)), ByRule: d.hasStoredRules}
+		if !cmd.ByRule {
+			cmd.MaxAge, cmd.MaxCount, cmd.MaxBytes = rule.Age.Milliseconds(), rule.Count, rule.Bytes
+		}
+		_, err = d.remove(ctx, n, cmd)
 	}
-	if err != nil || d.Retention.Age == 0 {
+	if err != nil || rule.Age == 0 {
 		return storage.Never, err
 	}
 	oldest, err := d.Store.EntriesAsSent(r.Key, r.Head.First, r.Head.Seq, 1, 1)
 	if len(oldest) == 0 {
 		return storage.Never, err
 	}
-	return oldest[0].TS + d.Retention.Age.Milliseconds() + 1, nil
+	return oldest[0].TS + rule.Age.Milliseconds() + 1, nil
 }
 
 // forgetCIDs removes the cids that are too old, and returns when the next one is.
@@ -137,30 +149,4 @@ func (d *Duties) expireMessages(ctx context.Context, k storage.RoomKey, now int6
 		}
 	}
 	return next, failed
-}
-
-// excess returns how many of the oldest entries retention removes. Older entries exceed every bound
-// that a newer one exceeds, so a binary search finds it.
-func (d *Duties) excess(k storage.RoomKey, h storage.Head, now int64) (int, error) {
-	oldest := now - d.Retention.Age.Milliseconds()
-	var err error
-	n := int(h.Kept())
-	first := sort.Search(n, func(i int) bool {
-		seq := h.At(uint64(i))
-		if err != nil || d.Retention.Count > 0 && uint64(n-1-i) >= d.Retention.Count {
-			return false
-		}
-		if d.Retention.Age == 0 && d.Retention.Bytes == 0 {
-			return true
-		}
-		es, readErr := d.Store.EntriesAsSent(k, seq, seq, 1, 1)
-		if err = readErr; err != nil || len(es) == 0 {
-			return true
-		}
-		e := es[0]
-		old := d.Retention.Age > 0 && e.TS < oldest
-		large := d.Retention.Bytes > 0 && h.Total-e.Total >= d.Retention.Bytes
-		return !old && !large
-	})
-	return first, err
 }

@@ -20,6 +20,7 @@ type one struct {
 	params    func(s *stage, h hall) map[string]any // parameters besides room
 	may       func(r role, h hall) bool
 	undo      func(s *stage, r role, h hall) // restores the room after an allowed call
+	refusal   string                         // the code that an allowed caller gets, if the stage has nothing for the call
 	once      bool                           // not a call for one room
 	own       bool                           // users of the other namespace may call it too, as for their own rooms
 }
@@ -131,6 +132,16 @@ var table = []one{
 	{rpc: "room.search", params: with("q", "o"), may: anybody, once: true},
 	{rpc: "namespace.get", http: "GET /namespace", may: anybody, once: true},
 	{rpc: "namespace.set", http: "PATCH /namespace", params: with("on_forbidden", "mask"), may: administers, once: true},
+	{rpc: "retention.get", http: "GET /namespace/retention", may: administers, once: true},
+	{rpc: "retention.set", http: "PUT /namespace/retention", params: with("age", "0"), may: administers, once: true},
+	{
+		rpc: "retention.confirm", http: "POST /namespace/retention/confirm", params: with("id", 1),
+		may: administers, refusal: "conflict", once: true,
+	},
+	{
+		rpc: "retention.withdraw", http: "POST /namespace/retention/withdraw",
+		may: administers, refusal: "conflict", once: true,
+	},
 	{rpc: "broadcast.list", http: "GET /broadcast", may: user, once: true},
 	{rpc: "broadcast.post", http: "POST /broadcast", params: with("data", "hear"), once: true, may: func(r role, _ hall) bool {
 		return r == admin || r == alien // in their own namespace
@@ -405,7 +416,7 @@ func (s *stage) every(r role, ask func(row one, params map[string]any) (name, co
 				break
 			}
 			may := row.may(r, h) && (row.once || row.own || !r.outside())
-			if may != (code == "") {
+			if may != (code == row.refusal) || (!may && code == "") {
 				s.t.Errorf("%s, %s, %s: %q", r, h, name, code)
 			}
 			if code == "" && row.undo != nil {

@@ -105,7 +105,7 @@ func TestSilentConversationsExpire(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
 		o := options()
-		o.File = writeFile(t, "support: [{namespace: shop, keep: 62m}]")
+		o.File = writeFile(t, "support: [{namespace: shop, keep: 1h2m}]")
 		s := openShop(t, testcluster.Start(t, o))
 		began := time.Now()
 		empty, waiting, closed, active := s.newTalk(), s.waitingTalk(), s.waitingTalk(), s.waitingTalk()
@@ -127,6 +127,25 @@ func TestSilentConversationsExpire(t *testing.T) {
 		}
 		active.await(object{"status": "waiting"}, object{"place": 1})
 		closed.expectRecords("closed", object{"status": "closed"})
+	})
+}
+
+func TestLeaderWithAShorterKeepErasesNothing(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		o := options()
+		o.File = writeFile(t, "support: [{namespace: shop, keep: 180d}]")
+		nodes := testcluster.StartCluster(t, 3, 0, o)
+		s, stale := openShop(t, nodes.Leader()), nodes.Followers()[0]
+		c := s.waitingTalk()
+		s.check(os.WriteFile(o.File, []byte("support: [{namespace: shop, keep: 1s}]"), 0o600))
+		stale.Restart()
+		sim.Sleep(t, 2*time.Second) // until it answers the leader
+		s.check(s.node.Transfer(t.Context(), stale.Name()))
+		sim.Sleep(t, 5*time.Second)
+		if !c.exists() {
+			t.Error("one node's keep has erased the conversation")
+		}
 	})
 }
 

@@ -15,6 +15,7 @@ import (
 
 // newFields are fields that a release does not know, as "Command.Field", with the level that writes them first.
 var newFields = map[string]int{
+	"Trim.ByRule":                        8,
 	"Import.Lines.Member.Member.Consent": 8, "Append.GuestsRead": 8, "Take.Will.GuestsRead": 8,
 	"Import.Lines.Room.BeforeSendByAdmin": 8, "ImportHistory.Begin.BeforeSendByAdmin": 8,
 	"FireWill.Discard": 8, "Logout.Logins": 8, "SeeUsers.Users.Device": 8, "SeeUsers.Users.Signer": 8,

@@ -238,5 +238,6 @@ var others = []string{
 	"user.delete",
 	"namespace.get", "invitations.remove", "cluster.namespaces", "cluster.namespace.set",
 	"cluster.owners", "cluster.owners.take",
+	"retention.get", "retention.set", "retention.confirm", "retention.withdraw",
 	"files.quota", "user.avatar.remove", "room.avatar.remove", "viewers.report", "viewers.cheer",
 }

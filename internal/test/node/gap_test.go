@@ -143,12 +143,12 @@ func TestBacklog(t *testing.T) {
 }
 
 // duties runs the leader's duties for the node at a short interval.
-func duties(t testing.TB, n *testcluster.Node, keep leader.Retention) {
+func duties(t testing.TB, n *testcluster.Node) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	d := &leader.Duties{
-		Store: n.Store(), Log: command.NodeLog{Node: n.Node()}, Cluster: n.Node(), Retention: keep, Every: 10 * time.Millisecond,
-		Logger: slog.New(slog.DiscardHandler),
+		Store: n.Store(), Log: command.NodeLog{Node: n.Node(), Level: n.Store().Level}, Cluster: n.Node(),
+		Every: 10 * time.Millisecond, Logger: slog.New(slog.DiscardHandler),
 	}
 	var running sync.WaitGroup
 	running.Go(func() { d.Run(ctx) })
@@ -163,7 +163,8 @@ func TestRetentionLeavesADeclaredGap(t *testing.T) {
 		room := chat.Room(t)
 		o, alice := away(t, n, as, room)
 		chat.Fill(t, alice, room, 0, 100)
-		duties(t, n, leader.Retention{Count: 10})
+		chat.MustRequest(t, n, chat.Login(t, n, "admin"), "PUT /namespace/retention", `{"count":10,"confirm":true}`)
+		duties(t, n)
 		sim.Eventually(t, "the oldest entries are gone", func() bool {
 			r, err := n.Store().Room(chat.RoomKey(room))
 			return err == nil && r.Head.First == 91
@@ -180,7 +181,7 @@ func TestSessionExpires(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
 		n := testcluster.Start(t, testcluster.Options{})
-		duties(t, n, leader.Retention{})
+		duties(t, n)
 		for _, as := range mqtttest.Flavours {
 			if as.Version != mqtttest.V5 {
 				continue // v3.1.1 has no session expiry

@@ -69,6 +69,15 @@ func (s *story) invite() {
 	s.call("ann", "room.delete", team)
 }
 
+func (s *story) limitHistory() {
+	s.call("admin", "retention.set", `{"count":2}`)
+	s.call("admin", "retention.get", `{}`)
+	s.call("admin", "retention.withdraw", `{}`)
+	s.call("admin", "retention.set", `{"count":2}`)
+	s.call("admin", "retention.confirm", `{"id":%d}`, s.node.Store().Retentions().Waiting("chat").ID)
+	s.call("admin", "retention.set", `{"default":true}`) // before the leader's next pass
+}
+
 func (s *story) addContacts() {
 	s.call("ann", "contacts.add", `{"user":"bob"}`)
 	s.call("bob", "contacts.add", `{"user":"ann"}`)

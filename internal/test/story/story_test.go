@@ -62,7 +62,7 @@ func play(t *testing.T, prefersMQTT bool, ids idTable) *story {
 		s.register, s.openRooms, s.write, s.stream, s.shareFiles, s.shareValues, s.moderate, s.visitCafe,
 		s.goLive, s.stopRaid, s.importRoom, s.invite, s.addContacts, s.useDevices, s.readRooms, s.askSupport,
 		s.deleteUsers, s.failWebhook, s.inspectNode, s.restore, s.readHistories, s.endLogins, s.varyIDs,
-		s.changeCluster,
+		s.limitHistory, s.changeCluster,
 	} {
 		chapter()
 	}

@@ -155,6 +155,7 @@ export const en = {
     limit_reached: 'A limit holds users back',
     node_lags: 'Node lags behind',
     push_failing: 'Push is failing',
+    retention_waiting: 'A stricter retention will delete entries',
     sso_failing: 'Single sign-on is failing',
     webhook_failing: 'Webhook is failing',
     certificate_expiring: 'Certificate expires soon',

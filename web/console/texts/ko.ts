@@ -149,6 +149,7 @@ export const ko: Texts = {
     limit_reached: '한도에 도달해 사용자 제한',
     node_lags: '노드 복제 지연',
     push_failing: '푸시 전송 실패',
+    retention_waiting: '더 엄격한 보존 정책으로 기록 삭제 예정',
     sso_failing: 'SSO 확인 실패',
     webhook_failing: '웹훅 전송 실패',
     certificate_expiring: '인증서 만료 임박',
