@@ -38,6 +38,9 @@ func openWhole(p *process) (node, error) {
 		fmt.Sprint("cluster.bootstrap_expect=", p.w.voters),
 		fmt.Sprint("cluster.snapshot_threshold=", p.w.keptLog), fmt.Sprint("cluster.trailing_logs=", p.w.keptLog),
 	}
+	if p.host == p.w.hosts[0] {
+		set = append(set, "rooms.retention.count=1")
+	}
 	if p.isReplica {
 		set = append(set, "node.role=replica")
 	}

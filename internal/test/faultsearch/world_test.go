@@ -84,6 +84,9 @@ func (w *world) search() {
 		w.running.Go(h.supervise)
 	}
 	w.expect("the cluster is founded", w.checkMembers)
+	if w.isWhole {
+		w.expect("a retention begins to wait", w.beginRetentionWait)
+	}
 	w.storm()
 	if w.isWhole {
 		w.holdFaults()
@@ -92,6 +95,9 @@ func (w *world) search() {
 	w.endRules()
 	w.isCalm.Store(true)
 	w.expect("the cluster recovers", w.checkRecovery)
+	if w.isWhole {
+		w.expect("the retention still waits", w.checkRetention)
+	}
 }
 
 // storm begins faults at random times. Each seed prefers a few kinds, and so reaches states that need many of one kind.

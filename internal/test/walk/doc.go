@@ -9,6 +9,7 @@
 //  4. No call succeeds in a room that is closed to its caller, and only admins make their calls (rights_test.go).
 //  5. Mutes and the moderators' settings hold until they expire or are lifted, and no longer (moderation_test.go).
 //  6. A resumed session skips no entry without a declared gap, even after a loss of access (sessions_test.go).
+//  7. A retention outlasts elections, restores and moves, and deletes nothing while it waits (retention_test.go).
 //
 // generators_test.go has a row for each call, and events_test.go one for each other step. options_test.go draws the
 // optional params of reads from their schemas.

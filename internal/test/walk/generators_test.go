@@ -171,6 +171,12 @@ func init() {
 				"forbidden_words=words? on_forbidden=filter?",
 			weight: 3, by: admins,
 		},
+		"retention.get": {by: admins},
+		"retention.set": {
+			params: "confirm=bool?", weight: 3, by: admins, prepare: chooseRetention, then: recordRetention,
+		},
+		"retention.confirm":     {by: admins, prepare: chooseWaitingRetention, then: recordConfirmation},
+		"retention.withdraw":    {by: admins, then: recordWithdrawal},
 		"cluster.namespaces":    {by: admins},
 		"cluster.namespace.set": {prepare: chooseTenantState, then: recordTenantState},
 		"cluster.owners":        {by: admins},

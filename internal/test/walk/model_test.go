@@ -23,6 +23,8 @@ type space struct {
 	rooms    map[string]*room
 	texts    map[string]text   // by mark
 	sessions map[*item]session // by token
+
+	retention retention
 }
 
 // person is a human. Several people have the same user name, one after the other or in different clusters.
@@ -96,6 +98,7 @@ func (m model) clone() model {
 	for ns, old := range m.spaces {
 		m.spaces[ns] = &space{
 			old.id, maps.Clone(old.accounts), map[string]*room{}, maps.Clone(old.texts), maps.Clone(old.sessions),
+			old.retention,
 		}
 		for name, r := range old.rooms {
 			m.spaces[ns].rooms[name] = r.clone()
@@ -112,7 +115,9 @@ func (r room) clone() *room {
 
 func (s scene) space() *space {
 	if s.spaces[s.ns] == nil {
-		s.spaces[s.ns] = &space{s.newID(), map[string]account{}, map[string]*room{}, map[string]text{}, map[*item]session{}}
+		s.spaces[s.ns] = &space{
+			s.newID(), map[string]account{}, map[string]*room{}, map[string]text{}, map[*item]session{}, retention{},
+		}
 	}
 	return s.spaces[s.ns]
 }

@@ -17,7 +17,7 @@ var openToOutsiders = map[string]string{
 // adminCalls succeed for no other caller.
 var adminCalls = strings.Fields(`broadcast.post clients cluster.namespaces cluster.owners cluster.owners.take
 	imports.check imports.list namespace.set occupancy password.link register_token room.import room.put trace
-	user.events webhooks webhooks.dead webhooks.retry`)
+	retention.confirm retention.get retention.set retention.withdraw user.events webhooks webhooks.dead webhooks.retry`)
 
 // exclusion returns why a room is closed to the holder of a token, or "".
 func (s scene) exclusion(caller *item, room string) string {

@@ -123,6 +123,10 @@ func (w *world) checkInvariants() {
 	if c := w.lastCall; c != nil && c.isOK() {
 		c.checkViews()
 	}
+	for _, c := range w.clusters {
+		scene{w, c, home}.checkRetention()
+		scene{w, c, tenant}.checkRetention()
+	}
 }
 
 // checkArrivals checks what the clusters have sent by themselves.
