@@ -103,14 +103,14 @@ func textFunctions(t *testing.T) []textFunction {
 	}
 }
 
-// A shape makes a text of any size: its start, and then each of its units repeated for an equal share.
+// A shape makes a text of any size: a prefix, and then each unit repeated for an equal share.
 type shape struct {
-	start string
-	units []string
+	prefix string
+	units  []string
 }
 
 func (h shape) text(size int) string {
-	s := h.start
+	s := h.prefix
 	for _, unit := range h.units {
 		s += strings.Repeat(unit, size/len(h.units)/len(unit))
 	}
@@ -126,7 +126,8 @@ func hostileShapes() []shape {
 		{"", []string{"\u202ea \u202d"}}, {"", []string{"\u202ba", "\u2069"}}, {"", []string{"a \u200f\n"}},
 		{"", []string{`{"a":`}}, {`{"Data":1`, []string{`,"x":1`}}, {"", []string{`\ud83d`}},
 	}
-	pieces := strings.Split("a|darn| |\n|*|_|`|[|](|.|-|\\|\"|{|://|안|ㅂ|ó|\u0301|\u200b|\u202e|\u2067|\u200f|و|㌖|👩\u200d", "|")
+	pieces := strings.Split("a|darn| |\n|*|_|`|[|](|.|-|\\|\"|{|://|"+
+		"안|ㅂ|ó|\u0301|\u200b|\u202e|\u2067|\u200f|و|㌖|👩\u200d", "|")
 	random := rand.New(rand.NewPCG(1, 2))
 	unit := func() (s string) {
 		for range 1 + random.IntN(4) {
@@ -210,7 +211,7 @@ func TestTableHasAllTextFunctions(t *testing.T) {
 	takesText := func(f *ast.Field) bool {
 		return slices.Contains([]string{"string", "[]byte"}, types.ExprString(f.Type))
 	}
-	for _, dir := range []string{"../envelope", "../filter", "../markdown", "../../internal/text", "../../storage/search"} {
+	for dir := range strings.FieldsSeq("../envelope ../filter ../markdown ../../internal/text ../../storage/search") {
 		paths, err := filepath.Glob(dir + "/*.go")
 		if err != nil || len(paths) == 0 {
 			t.Fatalf("%s has no source: %v", dir, err)

@@ -154,8 +154,8 @@ func TestPushOfAManagedRoomNamesThePeer(t *testing.T) {
 	r := &storage.Room{Key: storage.RoomKey{Room: "order"}}
 	r.Kind, r.Name, r.IsManaged, r.Pair = command.Private, "Red bike", true, []string{"bea", "sam"}
 	for writer, want := range map[string]string{"bea": "bea|hi", "svc~shop": "Red bike|hi"} {
-		m := &message{text: "hi"}
-		m.writer.User = writer
+		m := parseMessage(entryWith(`"data":{"text":"hi"}`))
+		m.writer.User, m.writer.Name = writer, ""
 		if title, body := m.describe(r, ContentText, ""); title+"|"+body != want {
 			t.Errorf("%s: got %s|%s, want %s", writer, title, body, want)
 		}
