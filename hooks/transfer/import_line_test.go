@@ -20,3 +20,12 @@ func TestHalvesOfPairsInALineAreRepaired(t *testing.T) {
 		t.Errorf("%s, %v", l.Entry.Tail, err)
 	}
 }
+
+// An erasure finds names by their bytes.
+func TestLineOfAScriptGetsTheFormOfTheNode(t *testing.T) {
+	line := `{"state": {"data": {"a": 1}, "from": {"role": "member", "user": "ann"}, "key": "k", "ver": 1}}`
+	want := `,"key":"k","ver":1,"from":{"user":"ann","role":"member"},"data":{"a": 1}}`
+	if l, _, err := parseImportLine([]byte(line)); err != nil || string(l.State.Tail) != want {
+		t.Errorf("got %+v, %v", l.State, err)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"net/http"
@@ -28,10 +29,16 @@ import (
 	logcommand "github.com/madang-chat/madang/storage/command"
 )
 
-const plantedText = "a planted fault"
+const (
+	plantedText = "a planted fault"
+	immuneNode  = "TEST_IMMUNE" // the variable that lets a process apply plantedText
+)
 
 // The test binary also runs as madang, so each node and each command has this fault.
 func init() {
+	if os.Getenv(immuneNode) != "" {
+		return
+	}
 	storage.AfterCommand = func(c logcommand.Command) {
 		if a, ok := c.(*logcommand.Append); ok && bytes.Contains(a.Tail, []byte(plantedText)) {
 			panic("planted")
@@ -91,6 +98,77 @@ func hasExited(p *process) bool {
 	}
 }
 
+// startWithBackup starts three nodes with a continuous backup and fixed addresses for HTTP.
+func startWithBackup(t *testing.T, first surroundings) (c *crowd, backup string, addresses []string) {
+	t.Helper()
+	c, backup = newCrowd(t), t.TempDir()
+	for i := range c.nodes {
+		addresses = append(addresses, porttest.Free(t))
+		c.args[i] = append(c.args[i], "--set", "backup.url="+backup, "--set", "listeners.web.bind="+addresses[i])
+		c.nodes[i], first = first.start(t, c.args[i]...).node(), surroundings{}
+	}
+	sim.Eventually(t, "the cluster has its level and a backup", func() bool {
+		leader := c.nodes[c.leader()]
+		return c.status(leader).Level >= logcommand.SkipLevel && strings.Contains(leader.err.String(), "has a new base")
+	})
+	return c, backup, addresses
+}
+
+func (c *crowd) awaitSameDigest() {
+	c.t.Helper()
+	sim.Eventually(c.t, "the digests agree", func() bool {
+		return c.digest(c.nodes[0]) == c.digest(c.nodes[1]) && c.digest(c.nodes[1]) == c.digest(c.nodes[2])
+	})
+}
+
+// awaitVerifiedBackup waits until madang verify restores everything that the leader has applied so far.
+func (c *crowd) awaitVerifiedBackup(backup string) {
+	c.t.Helper()
+	applied := c.status(c.nodes[c.leader()]).Applied
+	sim.Eventually(c.t, "the backup verifies up to the last message", func() bool {
+		var out strings.Builder
+		var has uint64
+		code := run(c.t.Context(), []string{"verify", backup}, strings.NewReader(""), &out, io.Discard)
+		_, rest, _ := strings.Cut(out.String(), "applied ")
+		_, _ = fmt.Sscanf(rest, "%d,", &has)
+		return code == shell.ExitOK && has >= applied
+	})
+}
+
+// The leader applies the command and writes it to the backup, while the other nodes fail.
+func TestCrashNodeThatHasAppliedASkippedCommand(t *testing.T) {
+	t.Parallel()
+	c, backup, addresses := startWithBackup(t, surroundings{env: []string{immuneNode + "=1"}})
+	if c.leader() != 0 {
+		command(t, "x", shell.ExitOK, append([]string{"cluster", "transfer", "n0"}, asAdmin(c.nodes[0])...)...)
+	}
+	ann := webtest.Login(t, addresses[0], "ann", "x")
+	ann.Must(t, "POST /rooms/r/messages", map[string]any{"data": "before"})
+	ann.Must(t, "POST /rooms/r/messages", map[string]any{"data": plantedText})
+	for _, n := range c.nodes[1:] {
+		if code := n.wait(); code != shell.ExitCommand {
+			t.Fatalf("exit code %d:\n%s", code, n.err)
+		}
+	}
+	name := regexp.MustCompile(`madang cluster skip (\d+\.\d+)`).FindStringSubmatch(c.nodes[1].err.String())[1]
+	command(t, "", shell.ExitOK, append([]string{"cluster", "skip", name}, c.args[1][1:]...)...)
+	c.nodes[1], c.nodes[2] = startNode(t, c.args[1]...), startNode(t, c.args[2]...)
+	if code := c.nodes[0].wait(); code != shell.ExitFailure {
+		t.Fatalf("exit code %d:\n%s", code, c.nodes[0].err)
+	}
+	c.nodes[0] = startNode(t, c.args[0]...)
+	c.nodes[0].says(0, "received a snapshot")
+	sim.Eventually(t, "the node serves again", func() bool { return c.nodes[0].text("/readyz?leader") == "ok\n" })
+	ann.Must(t, "POST /rooms/r/messages", map[string]any{"data": "afterwards"})
+	if _, body := ann.Send(t, "GET /rooms/r/messages", ""); bytes.Contains(body, []byte(plantedText)) {
+		t.Errorf("the node still has the message: %s", body)
+	}
+	c.awaitSameDigest()
+	c.awaitVerifiedBackup(backup)
+	c.nodes[0].stop()
+	command(t, "", shell.ExitOK, append([]string{"verify"}, c.args[0][1:]...)...)
+}
+
 // TestCrashFailingCommandIsSkipped follows docs/operate/failed-command.md, while the sender keeps retrying.
 func TestCrashFailingCommandIsSkipped(t *testing.T) {
 	t.Parallel()
@@ -107,17 +185,7 @@ func TestCrashFailingCommandIsSkipped(t *testing.T) {
 		return regexp.MustCompile(`(?m)^[a-z].*$`).FindAllString(string(blocks[block][1]), -1)
 	}
 
-	c, backup := newCrowd(t), t.TempDir()
-	var addresses []string
-	for i := range c.nodes {
-		addresses = append(addresses, porttest.Free(t))
-		c.args[i] = append(c.args[i], "--set", "backup.url="+backup, "--set", "listeners.web.bind="+addresses[i])
-		c.nodes[i] = startNode(t, c.args[i]...)
-	}
-	sim.Eventually(t, "the cluster has its level and a backup", func() bool {
-		leader := c.nodes[c.leader()]
-		return c.status(leader).Level >= logcommand.SkipLevel && strings.Contains(leader.err.String(), "has a new base")
-	})
+	c, backup, addresses := startWithBackup(t, surroundings{})
 	ann := webtest.Login(t, addresses[c.leader()], "ann", "x")
 	say := func(text string) {
 		ann.Must(t, "POST /rooms/r/messages", map[string]any{"data": map[string]any{"text": text}})
@@ -187,9 +255,7 @@ func TestCrashFailingCommandIsSkipped(t *testing.T) {
 	}
 	ann.Addr = addresses[c.leader()]
 	say("acknowledged afterwards")
-	sim.Eventually(t, "the digests agree", func() bool {
-		return c.digest(c.nodes[0]) == c.digest(c.nodes[1]) && c.digest(c.nodes[1]) == c.digest(c.nodes[2])
-	})
+	c.awaitSameDigest()
 	messages := func(at string) (all []string) {
 		_, body := webtest.Login(t, at, "ann", "x").Send(t, "GET /rooms/r/messages?limit=100", "")
 		return regexp.MustCompile(`"seq":\d+,"n":\d+,"ts":\d+,"type":"text"|"text":"[^"]*"`).FindAllString(string(body), -1)
@@ -200,14 +266,7 @@ func TestCrashFailingCommandIsSkipped(t *testing.T) {
 		t.Errorf("the room has %q", want)
 	}
 
-	applied := c.status(c.nodes[c.leader()]).Applied
-	sim.Eventually(t, "the backup verifies up to the last message", func() bool {
-		out, _ := command(t, "", shell.ExitOK, "verify", backup)
-		var has uint64
-		_, rest, _ := strings.Cut(out, "applied ")
-		_, _ = fmt.Sscan(strings.Replace(rest, ",", " ", 1), &has)
-		return has >= applied || t.Failed()
-	})
+	c.awaitVerifiedBackup(backup)
 	for _, step := range typed(1) {
 		command(t, "x", shell.ExitOK, append(strings.Fields(step)[1:], asAdmin(c.nodes[c.leader()])...)...)
 	}
