@@ -99,3 +99,6 @@ func scanEachNamespace(r pebble.Reader, prefix []byte, limit int, f func(k []byt
 	}
 	return nil
 }
+
+// getIfIntact is getRecord for a record that is about to be deleted. A damaged record counts as absent.
+func (t *tx) getIfIntact(k []byte, record any) bool { return decodeRecord(t.get(k), record) == nil }

@@ -81,8 +81,8 @@ func (t *tx) dropFollowUp(id uint64) {
 	if id != t.meta.FollowedUp+1 || id > t.meta.Outbox {
 		return
 	}
-	var it outboxItem // It may be missing or damaged.
-	if decodeRecord(t.get(outboxKey(id)), &it) == nil && it.Do == followMember && it.Role == "" {
+	var it outboxItem
+	if t.getIfIntact(outboxKey(id), &it) && it.Do == followMember && it.Role == "" {
 		t.followMember(&it) // A list must not keep a room that its user has left.
 	}
 	t.del(outboxKey(id))
