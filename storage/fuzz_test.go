@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"encoding/binary"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -84,6 +85,17 @@ func FuzzBootPosition(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if p, err := decodeBootPosition(data); err == nil {
 			stable(t, p, func(p bootPosition) (bootPosition, error) { return decodeBootPosition(p.encode()) })
+		}
+	})
+}
+
+func FuzzLastMessage(f *testing.F) {
+	f.Add(binary.BigEndian.AppendUint64([]byte{lastMessageVersion}, 7))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		if at, err := decodeLastMessage(data); err == nil {
+			stable(t, at, func(at int64) (int64, error) {
+				return decodeLastMessage(binary.BigEndian.AppendUint64([]byte{lastMessageVersion}, uint64(at)))
+			})
 		}
 	})
 }

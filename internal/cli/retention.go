@@ -43,7 +43,7 @@ func newRetentionCommand() *cobra.Command {
 		},
 		{
 			Use: "withdraw", Short: "Withdraw a waiting retention", Args: shell.ExactArgs(0),
-			RunE: func(cmd *cobra.Command, _ []string) error { return c.run(cmd, http.MethodPost, "/withdraw", nil) },
+			RunE: func(cmd *cobra.Command, _ []string) error { return c.run(cmd, http.MethodDelete, "/waiting", nil) },
 		},
 	} {
 		c.register(cmd)

@@ -38,7 +38,7 @@ func (c *Calls) Rows() []*calls.Call {
 		calls.Define("retention.confirm", "POST /namespace/retention/confirm", auth.ScopeAdmin,
 			"Put a waiting retention into force now, as an admin\n"+
 				"Only admins of the default namespace can confirm a waiting default.", c.confirm, calls.Conflict),
-		calls.Define("retention.withdraw", "POST /namespace/retention/withdraw", auth.ScopeAdmin,
+		calls.Define("retention.withdraw", "DELETE /namespace/retention/waiting", auth.ScopeAdmin,
 			"Withdraw the waiting retention of your namespace, as an admin", c.withdraw, calls.Conflict),
 	)
 }

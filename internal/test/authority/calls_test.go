@@ -139,7 +139,7 @@ var table = []one{
 		may: administers, refusal: "conflict", once: true,
 	},
 	{
-		rpc: "retention.withdraw", http: "POST /namespace/retention/withdraw",
+		rpc: "retention.withdraw", http: "DELETE /namespace/retention/waiting",
 		may: administers, refusal: "conflict", once: true,
 	},
 	{rpc: "broadcast.list", http: "GET /broadcast", may: user, once: true},

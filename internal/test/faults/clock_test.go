@@ -110,7 +110,7 @@ func TestWrongClockDeletesNothingUntilTheLevelRises(t *testing.T) {
 func TestGraceAfterAClockJumpSurvivesARestart(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
-		n, _ := startAYearAhead(t, 5)
+		n, _ := startAYearAhead(t, 7)
 		n.Restart()
 		sim.Sleep(t, 56*time.Minute)
 		for _, isKept := range []bool{true, false} {

@@ -686,6 +686,26 @@ ReportsPage = TypedDict("ReportsPage", {
     "next": NotRequired[str],  # pass this on to get the next page; absent on the last page
 })
 
+RetentionRule = TypedDict("RetentionRule", {
+    "age": NotRequired[str],  # age of the oldest entry, with a unit, such as 365d; absent = no limit
+    "bytes": NotRequired[str],  # size of all entries, with a unit, such as 1GB; absent = no limit
+    "count": NotRequired[int],  # number of entries; absent = no limit
+})
+
+WaitingRetention = TypedDict("WaitingRetention", {
+    "at": int,  # when the wait ends, in ms since the epoch
+    "entries": int,  # to be deleted; a cluster admin sees the total for a default
+    "id": int,  # for retention.confirm
+    "rule": RetentionRule,  # what each room will keep
+    "scope": str,  # default: it comes from the configuration
+})
+
+RetentionState = TypedDict("RetentionState", {
+    "is_default": bool,  # the namespace follows the configuration of the cluster
+    "rule": RetentionRule,  # what each room keeps now
+    "waiting": list[WaitingRetention],  # stricter rules that are not in force yet
+})
+
 Announcement = TypedDict("Announcement", {
     "data": Any,  # the data of its system entry: event, and the content as announcement
     "seq": int,  # number of the entry in the room
@@ -1135,11 +1155,23 @@ ImportCheck = TypedDict("ImportCheck", {
     "deleted": NotRequired[str],  # how the source, or else the user, was deleted
 })
 
+ImportLimits = TypedDict("ImportLimits", {
+    "bytes": NotRequired[int],  # bytes that a room keeps; absent = all
+    "entries": NotRequired[int],  # entries that a room keeps; absent = all
+    "oldest": NotRequired[int],  # retention deletes entries before this time, in ms since the epoch
+})
+
+RoomSize = TypedDict("RoomSize", {
+    "bytes": NotRequired[int],  # their size
+    "entries": NotRequired[int],  # stored entries of the room
+})
+
 ImportedSource = TypedDict("ImportedSource", {
     "done": bool,  # an import has ended, so the room is open
     "last_id": str,  # id of the newest imported message, in decimal
     "room": str,  # id of the room
     "source": str,  # name of the room in the other system
+    "size": NotRequired[RoomSize],  # only if the retention limits it
 })
 
 ImportsPage = TypedDict("ImportsPage", {
@@ -1147,6 +1179,7 @@ ImportsPage = TypedDict("ImportsPage", {
     "more": bool,  # further pages follow
     "rooms": list[ImportedSource],  # in the order of their ids
     "next": NotRequired[str],  # pass this on to get the next page; absent on the last page
+    "retention": NotRequired[ImportLimits],  # an import that exceeds it fails without accept_loss
 })
 
 LinkedUser = TypedDict("LinkedUser", {

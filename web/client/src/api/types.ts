@@ -771,19 +771,55 @@ export interface MqttCalls {
     }
     result: ReportsPage
   }
-  /** Record the decision about a reported message */
+  /** Carry out and record the decision about a reported message */
   'reports.resolve': {
     params: {
-      /** what the moderator has done */
+      /** what to do with the message or its sender */
       action: 'dismiss' | 'delete' | 'mute' | 'ban'
       /** stored in the audit log of the room, at most 512 characters */
       note?: string
       /** id of the room */
       room: string
+      /** duration of a mute or ban; by default the current one stays, or no end */
+      seconds?: number
       /** seq of the message */
       seq: number
     }
     result: ReportChange
+  }
+  /** Put a waiting retention into force now, as an admin */
+  'retention.confirm': {
+    params: {
+      /** of the waiting rule, from retention.get */
+      id: number
+    }
+    result: RetentionState
+  }
+  /** Get the retention of your namespace, and what a waiting one would delete, as an admin */
+  'retention.get': {
+    params: {}
+    result: RetentionState
+  }
+  /** Replace the retention of your namespace, as an admin */
+  'retention.set': {
+    params: {
+      /** with a unit, such as 365d; m is refused, and 0 = no limit */
+      age?: string
+      /** with a unit, such as 1GB; 0 = no limit */
+      bytes?: string
+      /** delete without the wait */
+      confirm?: boolean
+      /** number of entries; 0 = no limit */
+      count?: number
+      /** follow the configuration of the cluster, instead of giving bounds */
+      default?: boolean
+    }
+    result: RetentionState
+  }
+  /** Withdraw the waiting retention of your namespace, as an admin */
+  'retention.withdraw': {
+    params: {}
+    result: RetentionState
   }
   /** Remove the picture of a room, as an owner */
   'room.avatar.remove': {
@@ -1166,8 +1202,8 @@ export interface MqttCalls {
   /** Delete a user */
   'user.delete': {
     params: {
-      /** what happens to their messages: anonymise, the default, keeps the text, and erase leaves stubs */
-      mode?: 'anonymise' | 'erase'
+      /** only erase removes their texts */
+      mode: 'anonymise' | 'erase'
       /** name of the user */
       user: string
     }
@@ -2409,19 +2445,58 @@ export interface HttpCalls {
     }
     result: ReportsPage
   }
-  /** Record the decision about a reported message */
+  /** Carry out and record the decision about a reported message */
   'reports.resolve': {
     params: {
       /** id of the room */
       room: string
       /** seq of the message */
       seq: number
-      /** what the moderator has done */
+      /** what to do with the message or its sender */
       action: 'dismiss' | 'delete' | 'mute' | 'ban'
       /** stored in the audit log of the room, at most 512 characters */
       note?: string
+      /** duration of a mute or ban; by default the current one stays, or no end */
+      seconds?: number
     }
     result: ReportChange
+  }
+  /** Put a waiting retention into force now, as an admin */
+  'retention.confirm': {
+    params: {
+      /** of the waiting rule, from retention.get */
+      id: number
+    }
+    result: RetentionState
+  }
+  /** Get the retention of your namespace, and what a waiting one would delete, as an admin */
+  'retention.get': {
+    params: {
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: RetentionState
+  }
+  /** Replace the retention of your namespace, as an admin */
+  'retention.set': {
+    params: {
+      /** with a unit, such as 365d; m is refused, and 0 = no limit */
+      age?: string
+      /** with a unit, such as 1GB; 0 = no limit */
+      bytes?: string
+      /** delete without the wait */
+      confirm?: boolean
+      /** number of entries; 0 = no limit */
+      count?: number
+      /** follow the configuration of the cluster, instead of giving bounds */
+      default?: boolean
+    }
+    result: RetentionState
+  }
+  /** Withdraw the waiting retention of your namespace, as an admin */
+  'retention.withdraw': {
+    params: {}
+    result: RetentionState
   }
   /** Explain whether a user may read a room and write to it, as an admin */
   'room.access': {
@@ -2838,8 +2913,8 @@ export interface HttpCalls {
     params: {
       /** name of the user */
       user: string
-      /** what happens to their messages: anonymise, the default, keeps the text, and erase leaves stubs */
-      mode?: 'anonymise' | 'erase'
+      /** only erase removes their texts */
+      mode: 'anonymise' | 'erase'
     }
     result: UserDeleted
   }
@@ -3517,6 +3592,15 @@ export interface ReportsPage {
   reports: Report[]
 }
 
+export interface RetentionState {
+  /** the namespace follows the configuration of the cluster */
+  is_default: boolean
+  /** what each room keeps now */
+  rule: RetentionRule
+  /** stricter rules that are not in force yet */
+  waiting: WaitingRetention[]
+}
+
 export interface AvatarRemoved {}
 
 export interface RoomInfo {
@@ -4061,6 +4145,8 @@ export interface ImportsPage {
   more: boolean
   /** pass this on to get the next page; absent on the last page */
   next?: string
+  /** an import that exceeds it fails without accept_loss */
+  retention?: ImportLimits
   /** in the order of their ids */
   rooms: ImportedSource[]
 }
@@ -4742,6 +4828,28 @@ export interface Report {
   status: 'open' | 'resolved'
 }
 
+export interface RetentionRule {
+  /** age of the oldest entry, with a unit, such as 365d; absent = no limit */
+  age?: string
+  /** size of all entries, with a unit, such as 1GB; absent = no limit */
+  bytes?: string
+  /** number of entries; absent = no limit */
+  count?: number
+}
+
+export interface WaitingRetention {
+  /** when the wait ends, in ms since the epoch */
+  at: number
+  /** to be deleted; a cluster admin sees the total for a default */
+  entries: number
+  /** for retention.confirm */
+  id: number
+  /** what each room will keep */
+  rule: RetentionRule
+  /** default: it comes from the configuration */
+  scope: 'namespace' | 'default'
+}
+
 export interface Announcement {
   /** the data of its system entry: event, and the content as announcement */
   data: any
@@ -4993,6 +5101,15 @@ export interface Server {
   zone?: string
 }
 
+export interface ImportLimits {
+  /** bytes that a room keeps; absent = all */
+  bytes?: number
+  /** entries that a room keeps; absent = all */
+  entries?: number
+  /** retention deletes entries before this time, in ms since the epoch */
+  oldest?: number
+}
+
 export interface ImportedSource {
   /** an import has ended, so the room is open */
   done: boolean
@@ -5000,6 +5117,8 @@ export interface ImportedSource {
   last_id: string
   /** id of the room */
   room: string
+  /** only if the retention limits it */
+  size?: RoomSize
   /** name of the room in the other system */
   source: string
 }
@@ -5181,4 +5300,11 @@ export interface SeriesPoint {
   refusals: number
   /** users with a connection to the node */
   users: number
+}
+
+export interface RoomSize {
+  /** their size */
+  bytes?: number
+  /** stored entries of the room */
+  entries?: number
 }

@@ -322,9 +322,25 @@ final class Call<T> {
   static Call<ReportsPage> reportsList({String? after, int? limit, String? room, String? status}) =>
       Call._('reports.list', {'after': ?after, 'limit': ?limit, 'room': ?room, 'status': ?status}, ReportsPage.fromJson);
 
-  /// Record the decision about a reported message
-  static Call<ReportChange> reportsResolve({required String action, required String room, required int seq, String? note}) =>
-      Call._('reports.resolve', {'action': action, 'room': room, 'seq': seq, 'note': ?note}, ReportChange.fromJson);
+  /// Carry out and record the decision about a reported message
+  static Call<ReportChange> reportsResolve({required String action, required String room, required int seq, String? note, int? seconds}) =>
+      Call._('reports.resolve', {'action': action, 'room': room, 'seq': seq, 'note': ?note, 'seconds': ?seconds}, ReportChange.fromJson);
+
+  /// Put a waiting retention into force now, as an admin
+  static Call<RetentionState> retentionConfirm({required int id}) =>
+      Call._('retention.confirm', {'id': id}, RetentionState.fromJson);
+
+  /// Get the retention of your namespace, and what a waiting one would delete, as an admin
+  static Call<RetentionState> retentionGet() =>
+      Call._('retention.get', {}, RetentionState.fromJson);
+
+  /// Replace the retention of your namespace, as an admin
+  static Call<RetentionState> retentionSet({String? age, String? bytes, bool? confirm, int? count, bool? default_}) =>
+      Call._('retention.set', {'age': ?age, 'bytes': ?bytes, 'confirm': ?confirm, 'count': ?count, 'default': ?default_}, RetentionState.fromJson);
+
+  /// Withdraw the waiting retention of your namespace, as an admin
+  static Call<RetentionState> retentionWithdraw() =>
+      Call._('retention.withdraw', {}, RetentionState.fromJson);
 
   /// Remove the picture of a room, as an owner
   static Call<Map<String, Object?>> roomAvatarRemove({required String room}) =>
@@ -439,8 +455,8 @@ final class Call<T> {
       Call._('user.avatar.remove', {'user': user}, j.mapOf(j.read<Object?>));
 
   /// Delete a user
-  static Call<UserDeleted> userDelete({required String user, String? mode}) =>
-      Call._('user.delete', {'user': user, 'mode': ?mode}, UserDeleted.fromJson);
+  static Call<UserDeleted> userDelete({required String mode, required String user}) =>
+      Call._('user.delete', {'mode': mode, 'user': user}, UserDeleted.fromJson);
 
   /// Get a user
   static Call<Profile> userGet({required String user}) =>
@@ -2903,6 +2919,78 @@ final class ReportsPage {
   final String? next;
 
   Map<String, Object?> toJson() => {'more': more, 'reports': reports, 'next': ?next};
+}
+
+final class RetentionRule {
+  const RetentionRule({this.age, this.bytes, this.count});
+
+  factory RetentionRule.fromJson(Object? json) {
+    final fields = j.read<j.JsonObject>(json);
+    return RetentionRule(
+      age: j.optional(j.read<String>, fields['age']),
+      bytes: j.optional(j.read<String>, fields['bytes']),
+      count: j.optional(j.read<int>, fields['count']),
+    );
+  }
+
+  /// age of the oldest entry, with a unit, such as 365d; absent = no limit
+  final String? age;
+  /// size of all entries, with a unit, such as 1GB; absent = no limit
+  final String? bytes;
+  /// number of entries; absent = no limit
+  final int? count;
+
+  Map<String, Object?> toJson() => {'age': ?age, 'bytes': ?bytes, 'count': ?count};
+}
+
+final class WaitingRetention {
+  const WaitingRetention({this.at = 0, this.entries = 0, this.id = 0, this.rule = const RetentionRule(), this.scope = ''});
+
+  factory WaitingRetention.fromJson(Object? json) {
+    final fields = j.read<j.JsonObject>(json);
+    return WaitingRetention(
+      at: j.optional(j.read<int>, fields['at']) ?? 0,
+      entries: j.optional(j.read<int>, fields['entries']) ?? 0,
+      id: j.optional(j.read<int>, fields['id']) ?? 0,
+      rule: j.optional(RetentionRule.fromJson, fields['rule']) ?? const RetentionRule(),
+      scope: j.optional(j.read<String>, fields['scope']) ?? '',
+    );
+  }
+
+  /// when the wait ends, in ms since the epoch
+  final int at;
+  /// to be deleted; a cluster admin sees the total for a default
+  final int entries;
+  /// for retention.confirm
+  final int id;
+  /// what each room will keep
+  final RetentionRule rule;
+  /// default: it comes from the configuration
+  final String scope;
+
+  Map<String, Object?> toJson() => {'at': at, 'entries': entries, 'id': id, 'rule': rule, 'scope': scope};
+}
+
+final class RetentionState {
+  const RetentionState({this.isDefault = false, this.rule = const RetentionRule(), this.waiting = const []});
+
+  factory RetentionState.fromJson(Object? json) {
+    final fields = j.read<j.JsonObject>(json);
+    return RetentionState(
+      isDefault: j.optional(j.read<bool>, fields['is_default']) ?? false,
+      rule: j.optional(RetentionRule.fromJson, fields['rule']) ?? const RetentionRule(),
+      waiting: j.optional(j.listOf(WaitingRetention.fromJson), fields['waiting']) ?? const [],
+    );
+  }
+
+  /// the namespace follows the configuration of the cluster
+  final bool isDefault;
+  /// what each room keeps now
+  final RetentionRule rule;
+  /// stricter rules that are not in force yet
+  final List<WaitingRetention> waiting;
+
+  Map<String, Object?> toJson() => {'is_default': isDefault, 'rule': rule, 'waiting': waiting};
 }
 
 final class Announcement {

@@ -376,9 +376,29 @@ extension Call {
         Self(name: "reports.list", params: ["after": after, "limit": limit, "room": room, "status": status])
     }
 
-    /// Record the decision about a reported message
-    public static func reportsResolve(action: String, room: String, seq: Int, note: String? = nil) -> Self where Result == API.ReportChange {
-        Self(name: "reports.resolve", params: ["action": action, "room": room, "seq": seq, "note": note])
+    /// Carry out and record the decision about a reported message
+    public static func reportsResolve(action: String, room: String, seq: Int, note: String? = nil, seconds: Int? = nil) -> Self where Result == API.ReportChange {
+        Self(name: "reports.resolve", params: ["action": action, "room": room, "seq": seq, "note": note, "seconds": seconds])
+    }
+
+    /// Put a waiting retention into force now, as an admin
+    public static func retentionConfirm(id: Int) -> Self where Result == API.RetentionState {
+        Self(name: "retention.confirm", params: ["id": id])
+    }
+
+    /// Get the retention of your namespace, and what a waiting one would delete, as an admin
+    public static func retentionGet() -> Self where Result == API.RetentionState {
+        Self(name: "retention.get", params: [:])
+    }
+
+    /// Replace the retention of your namespace, as an admin
+    public static func retentionSet(age: String? = nil, bytes: String? = nil, confirm: Bool? = nil, count: Int? = nil, default: Bool? = nil) -> Self where Result == API.RetentionState {
+        Self(name: "retention.set", params: ["age": age, "bytes": bytes, "confirm": confirm, "count": count, "default": `default`])
+    }
+
+    /// Withdraw the waiting retention of your namespace, as an admin
+    public static func retentionWithdraw() -> Self where Result == API.RetentionState {
+        Self(name: "retention.withdraw", params: [:])
     }
 
     /// Remove the picture of a room, as an owner
@@ -522,8 +542,8 @@ extension Call {
     }
 
     /// Delete a user
-    public static func userDelete(user: String, mode: String? = nil) -> Self where Result == API.UserDeleted {
-        Self(name: "user.delete", params: ["user": user, "mode": mode])
+    public static func userDelete(user: String, mode: String) -> Self where Result == API.UserDeleted {
+        Self(name: "user.delete", params: ["mode": mode, "user": user])
     }
 
     /// Get a user
@@ -3447,6 +3467,92 @@ extension API {
 
         public func encode(to encoder: any Encoder) throws {
             try (["more": more, "reports": reports, "next": next] as Fields).encode(to: encoder)
+        }
+    }
+
+    public struct RetentionRule: Codable, Hashable, Sendable {
+        /// age of the oldest entry, with a unit, such as 365d; absent = no limit
+        public var age: String?
+        /// size of all entries, with a unit, such as 1GB; absent = no limit
+        public var bytes: String?
+        /// number of entries; absent = no limit
+        public var count: Int?
+
+        public init(age: String? = nil, bytes: String? = nil, count: Int? = nil) {
+            self.age = age
+            self.bytes = bytes
+            self.count = count
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let fields = try FieldReader(decoder)
+            self.age = try fields.value("age", String.self)
+            self.bytes = try fields.value("bytes", String.self)
+            self.count = try fields.value("count", Int.self)
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            try (["age": age, "bytes": bytes, "count": count] as Fields).encode(to: encoder)
+        }
+    }
+
+    public struct WaitingRetention: Codable, Hashable, Sendable {
+        /// when the wait ends, in ms since the epoch
+        public var at: Int
+        /// to be deleted; a cluster admin sees the total for a default
+        public var entries: Int
+        /// for retention.confirm
+        public var id: Int
+        /// what each room will keep
+        public var rule: RetentionRule
+        /// default: it comes from the configuration
+        public var scope: String
+
+        public init(at: Int = 0, entries: Int = 0, id: Int = 0, rule: RetentionRule = RetentionRule(), scope: String = "") {
+            self.at = at
+            self.entries = entries
+            self.id = id
+            self.rule = rule
+            self.scope = scope
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let fields = try FieldReader(decoder)
+            self.at = try fields.value("at", Int.self) ?? 0
+            self.entries = try fields.value("entries", Int.self) ?? 0
+            self.id = try fields.value("id", Int.self) ?? 0
+            self.rule = try fields.value("rule", RetentionRule.self) ?? RetentionRule()
+            self.scope = try fields.value("scope", String.self) ?? ""
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            try (["at": at, "entries": entries, "id": id, "rule": rule, "scope": scope] as Fields).encode(to: encoder)
+        }
+    }
+
+    public struct RetentionState: Codable, Hashable, Sendable {
+        /// the namespace follows the configuration of the cluster
+        public var isDefault: Bool
+        /// what each room keeps now
+        public var rule: RetentionRule
+        /// stricter rules that are not in force yet
+        public var waiting: [WaitingRetention]
+
+        public init(isDefault: Bool = false, rule: RetentionRule = RetentionRule(), waiting: [WaitingRetention] = [WaitingRetention]()) {
+            self.isDefault = isDefault
+            self.rule = rule
+            self.waiting = waiting
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let fields = try FieldReader(decoder)
+            self.isDefault = try fields.value("is_default", Bool.self) ?? false
+            self.rule = try fields.value("rule", RetentionRule.self) ?? RetentionRule()
+            self.waiting = try fields.list("waiting", [WaitingRetention].self) ?? [WaitingRetention]()
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            try (["is_default": isDefault, "rule": rule, "waiting": waiting] as Fields).encode(to: encoder)
         }
     }
 

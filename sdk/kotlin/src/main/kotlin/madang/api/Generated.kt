@@ -280,9 +280,25 @@ object Calls {
     fun reportsList(after: String? = null, limit: Long? = null, room: String? = null, status: String? = null): Call<ReportsPage> =
         Call("reports.list", jsonOf("after" to after, "limit" to limit, "room" to room, "status" to status), serializer())
 
-    /** Record the decision about a reported message */
-    fun reportsResolve(action: String, room: String, seq: Long, note: String? = null): Call<ReportChange> =
-        Call("reports.resolve", jsonOf("action" to action, "room" to room, "seq" to seq, "note" to note), serializer())
+    /** Carry out and record the decision about a reported message */
+    fun reportsResolve(action: String, room: String, seq: Long, note: String? = null, seconds: Long? = null): Call<ReportChange> =
+        Call("reports.resolve", jsonOf("action" to action, "room" to room, "seq" to seq, "note" to note, "seconds" to seconds), serializer())
+
+    /** Put a waiting retention into force now, as an admin */
+    fun retentionConfirm(id: Long): Call<RetentionState> =
+        Call("retention.confirm", jsonOf("id" to id), serializer())
+
+    /** Get the retention of your namespace, and what a waiting one would delete, as an admin */
+    fun retentionGet(): Call<RetentionState> =
+        Call("retention.get", jsonOf(), serializer())
+
+    /** Replace the retention of your namespace, as an admin */
+    fun retentionSet(age: String? = null, bytes: String? = null, confirm: Boolean? = null, count: Long? = null, default: Boolean? = null): Call<RetentionState> =
+        Call("retention.set", jsonOf("age" to age, "bytes" to bytes, "confirm" to confirm, "count" to count, "default" to default), serializer())
+
+    /** Withdraw the waiting retention of your namespace, as an admin */
+    fun retentionWithdraw(): Call<RetentionState> =
+        Call("retention.withdraw", jsonOf(), serializer())
 
     /** Remove the picture of a room, as an owner */
     fun roomAvatarRemove(room: String): Call<Map<String, JsonElement>> =
@@ -407,7 +423,7 @@ object Calls {
         Call("user.avatar.remove", jsonOf("user" to user), serializer())
 
     /** Delete a user */
-    fun userDelete(user: String, mode: String? = null): Call<UserDeleted> =
+    fun userDelete(user: String, mode: String): Call<UserDeleted> =
         Call("user.delete", jsonOf("user" to user, "mode" to mode), serializer())
 
     /** Get a user */
@@ -1647,6 +1663,40 @@ data class ReportsPage(
     val reports: List<Report> = emptyList(),
     /** pass this on to get the next page; absent on the last page */
     val next: String? = null,
+)
+
+@Serializable
+data class RetentionRule(
+    /** age of the oldest entry, with a unit, such as 365d; absent = no limit */
+    val age: String? = null,
+    /** size of all entries, with a unit, such as 1GB; absent = no limit */
+    val bytes: String? = null,
+    /** number of entries; absent = no limit */
+    val count: Long? = null,
+)
+
+@Serializable
+data class WaitingRetention(
+    /** when the wait ends, in ms since the epoch */
+    val at: Long = 0,
+    /** to be deleted; a cluster admin sees the total for a default */
+    val entries: Long = 0,
+    /** for retention.confirm */
+    val id: Long = 0,
+    /** what each room will keep */
+    val rule: RetentionRule = RetentionRule(),
+    /** default: it comes from the configuration */
+    val scope: String = "",
+)
+
+@Serializable
+data class RetentionState(
+    /** the namespace follows the configuration of the cluster */
+    @SerialName("is_default") val isDefault: Boolean = false,
+    /** what each room keeps now */
+    val rule: RetentionRule = RetentionRule(),
+    /** stricter rules that are not in force yet */
+    val waiting: List<WaitingRetention> = emptyList(),
 )
 
 @Serializable
