@@ -31,3 +31,21 @@ func FuzzValues(f *testing.F) {
 		}
 	})
 }
+
+func FuzzRetention(f *testing.F) {
+	for _, s := range []string{"0", "6m", "0h6m", "365d", "500", "500B", "1GB", "3KiB"} {
+		f.Add(s)
+	}
+	f.Fuzz(func(t *testing.T, s string) {
+		if d, err := ParseAge(s); err == nil {
+			if back, err := ParseAge(FormatAge(d)); err != nil || back != d {
+				t.Errorf("%q is written %q and read as %v, %v", s, FormatAge(d), back, err)
+			}
+		}
+		if n, err := ParseSizeWithUnit(s); err == nil {
+			if back, err := ParseSizeWithUnit(FormatSizeWithUnit(n)); err != nil || back != n {
+				t.Errorf("%q is written %q and read as %v, %v", s, FormatSizeWithUnit(n), back, err)
+			}
+		}
+	})
+}

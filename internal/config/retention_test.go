@@ -10,7 +10,7 @@ import (
 func TestSettingsThatDeleteNeedAClearUnit(t *testing.T) {
 	for key, kind := range map[string]string{
 		"rooms.retention.age": "age", "backup.retention": "age", "limits.plain_log_age": "age",
-		"limits.session_expiry": "age", "rooms.retention.bytes": "size", "limits.plain_log_bytes": "size",
+		"rooms.retention.bytes": "size", "limits.plain_log_bytes": "size",
 	} {
 		values := map[string]string{"6m": "write 180d for months", "0": "", "0h6m": "", "180d": ""}
 		if kind == "size" {

@@ -115,8 +115,9 @@ func (s *story) varyIDs() {
 	if s.ids == nil {
 		return
 	}
-	s.logIn("ann")
-	s.logIn("cat")
+	for _, user := range []string{"ann", "bob", "cat"} {
+		s.logIn(user)
+	}
 	s.call("admin", "password.link", `{"user":"zoe","new":true,"rooms":["club"]}`)
 	made := slices.Clone(s.Calls)
 	for i, c := range made {
