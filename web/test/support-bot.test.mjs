@@ -31,7 +31,7 @@ test('a bot gets the first message of a returning visitor, and none that an oper
   const first = await startBot()
   await admin.call('state.set', { room: 'desk', key: 'settings', data: { bot: 'helper' } })
 
-  const { chat, room, conversation } = await visitor(t, node.url)
+  const { room, conversation } = await visitor(t, node.url)
   await room.open()
   const hasStatus = (status) => until(() => room.state.get('status')?.data.status === status, room)
   const hasMember = (id) => until(async () => (await admin.call('members', { room: room.id })).members.some(({ user }) => user === id))

@@ -24,6 +24,7 @@ const signBeforeCloser = /([^\p{L}\p{N}\p{Ps}\p{Pi}\s*~_\\])(?=[*~]{1,3}([\p{L}\
 
 // emStrongMask shows the lexer a letter in place of such a last sign.
 // The lexer calls no other hook, and the class Hooks would bring the HTML renderer into the pages.
+// eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment
 const hooks = {
   emStrongMask: text => text.replace(signBeforeCloser, (sign, _, letter: string) => cjk.test(sign + letter) ? 'a'.repeat(sign.length) : sign),
 } as Hooks
