@@ -182,3 +182,25 @@ func (t *tx) replaceEntry(d *draft, e *Entry) {
 	}
 	d.replaced[e.Seq] = e
 }
+
+// stubIfUnparsable replaces an entry by a stub if its record is intact but its JSON cannot be parsed, because no name
+// could be removed from it. It returns the stub, or else e.
+func (t *tx) stubIfUnparsable(d *draft, e *Entry) *Entry {
+	if t.level < 8 {
+		return e
+	}
+	if _, _, _, ok := splitJSON(d.key, e); ok && json.Valid(e.JSON) {
+		return e
+	}
+	tail := stubTail(e.Collapse)
+	switch {
+	case e.Type == TypeEdit || e.Type == TypeReaction:
+		tail = changeStubTail(e.Type, e.target())
+	case e.Message() && e.Erased == 0:
+		t.endMessage(d, e)
+	}
+	stub := e.stub(d.key, tail)
+	t.replaceEntry(d, stub)
+	d.rewritten = true
+	return stub
+}

@@ -299,21 +299,6 @@ func nodeName(c *config.Config) string {
 	return "madang"
 }
 
-func (a *App) newDuties() *leader.Duties {
-	d := &leader.Duties{
-		Store: a.store, Log: a.commands(), Cluster: a.node, Logger: a.log.With("component", "duties"),
-		Retention:      roomsRetention(a.cfg),
-		OfVoters:       func() (leader.Retention, bool, error) { return a.ofVoters(roomsSetting, roomsRetention(a.cfg)) },
-		PlainRetention: func() leader.Retention { return a.mildest(plainSetting, plainRetention(a.cfg)) },
-		Dedupe:         a.dedupe,
-		IsLoginValid:   a.auth.IsLoginValid,
-	}
-	if a.auth.GuestsAdmitted() { // They read those rooms already.
-		d.OldGuests = command.GuestRead
-	}
-	return d
-}
-
 // Start starts all parts and returns at once. Ready reports when the node answers clients.
 func (a *App) Start() {
 	a.warnOfAdvertise()

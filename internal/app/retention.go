@@ -9,7 +9,6 @@ import (
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/leader"
 )
 
 // The leader deletes for the whole cluster, so it applies the mildest value of each such setting among the voters.
@@ -50,7 +49,7 @@ func retentionSettings(c *config.Config) []command.RetentionSetting {
 func (a *App) declareRetention() {
 	watch := a.store.WatchFor(func(ch *storage.Changes) bool { return ch.Retention || ch.Reset })
 	defer watch.Close()
-	for a.store.Level() < leader.RetentionLevel {
+	for a.store.Level() < command.RetentionLevel {
 		select {
 		case <-watch.Wake():
 		case <-a.ctx.Done():

@@ -48,6 +48,8 @@ func clientCommands(dir string) map[string][]string {
 			if args[1] == "take-over" {
 				args = slices.Insert(args, 2, "--confirm")
 			}
+		case "retention":
+			args = append(args[:2], map[string][]string{"set": {"--default"}, "confirm": {"1"}}[args[1]]...)
 		case "namespace":
 			const to = "--to=https://shop.example.com"
 			args = map[string][]string{

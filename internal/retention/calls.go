@@ -14,7 +14,6 @@ import (
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/leader"
 )
 
 // Calls implements the calls. All fields are required.
@@ -129,7 +128,7 @@ func (c *Calls) get(ctx context.Context, id auth.Identity, _ struct{}) (Retentio
 	}
 	all, ns := c.Store.Retentions(), id.Namespace
 	out := RetentionState{Rule: show(all.InForce(ns)), IsDefault: !all.HasRule(ns), Waiting: []WaitingRetention{}}
-	if c.Store.Level() < leader.RetentionLevel {
+	if c.Store.Level() < command.RetentionLevel {
 		out.Rule = show(c.Configured)
 	}
 	add := func(scope, of, countIn string) error {
@@ -162,7 +161,7 @@ func (c *Calls) prepare(ctx context.Context, id auth.Identity) (storage.Retentio
 	if err := c.Barrier(ctx); err != nil {
 		return storage.Retentions{}, err
 	}
-	return c.Store.Retentions(), c.Calls.NeedLevel(leader.RetentionLevel)
+	return c.Store.Retentions(), c.Calls.NeedLevel(command.RetentionLevel)
 }
 
 func (c *Calls) set(ctx context.Context, id auth.Identity, in RetentionInput) (RetentionState, error) {

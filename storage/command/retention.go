@@ -5,6 +5,9 @@ import (
 	"time"
 )
 
+// RetentionLevel is the first cluster level at which retention is a stored rule.
+const RetentionLevel = 8
+
 // Retention limits how much of a log is kept. A bound of 0 does not apply, so the zero value keeps everything.
 type Retention struct {
 	Age   time.Duration `cbor:"1,keyasint,omitempty"`
@@ -40,7 +43,7 @@ func (c *DeclareRetention) valid() bool {
 }
 
 // SetRetention changes the retention of a namespace, or the default. A rule that can delete more than the present one
-// waits. The result has the number of the change as its version.
+// waits. The version of the result is the number of the change.
 type SetRetention struct {
 	NS   string     `cbor:"1,keyasint,omitempty"` // "" = the default
 	By   Actor      `cbor:"2,keyasint"`

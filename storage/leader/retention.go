@@ -29,7 +29,7 @@ func (d *Duties) applyRetention(ctx context.Context) {
 			d.trims.invalidate()
 		}
 	}
-	rules, isStored := d.Store.Retentions(), d.Store.Level() >= RetentionLevel
+	rules, isStored := d.Store.Retentions(), d.Store.Level() >= command.RetentionLevel
 	if !isStored {
 		d.report(ctx, "check the retention", d.admitOldRule(ctx))
 	}

@@ -8,9 +8,6 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// RetentionLevel is the first cluster level at which retention is a stored rule.
-const RetentionLevel = 8
-
 // recountEvery limits the scans for one waiting rule.
 const recountEvery = time.Hour
 
@@ -35,7 +32,7 @@ func (d *Duties) Losses() []Loss {
 
 // keepRetentionRules keeps the default in step with the voters, and ends the waits that are over or needless.
 func (d *Duties) keepRetentionRules(ctx context.Context) time.Duration {
-	if d.Store.Level() < RetentionLevel {
+	if d.Store.Level() < command.RetentionLevel {
 		return never
 	}
 	d.report(ctx, "store the default retention", d.storeDefault(ctx))

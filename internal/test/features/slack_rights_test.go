@@ -93,7 +93,7 @@ func TestSlackImportBringsNothingBack(t *testing.T) {
 	}
 	w.expect("cyd", "GET /whoami", "", "cyd")
 	w.importFiles(export, "--merge-users")
-	for _, path := range []string{"/users/bob?mode=erase", "/users/cyd", "/rooms/old"} {
+	for _, path := range []string{"/users/bob?mode=erase", "/users/cyd?mode=anonymise", "/rooms/old"} {
 		w.expect("admin", "DELETE "+path, "", `!"code"`)
 	}
 	sim.EventuallyWithBackoff(t, "another person has the name bob", func() bool {

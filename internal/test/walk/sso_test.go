@@ -37,6 +37,12 @@ func (s scene) logInByProvider() {
 	}
 	s.outside.provider.SetUser(providerSubject, oidctest.Claims{"name": "Sam"})
 	attempt := s.request("", "POST /auth/oidc/start", object{"page": oidctest.Site + "/chat/"}).result()
+	if s.birth == copied { // The provider would send the user to the original.
+		if url := attempt.text("url"); url != "" {
+			s.t.Errorf("a copy begins a single sign-on at %s", url)
+		}
+		return
+	}
 	params := object{
 		"code":     s.outside.provider.Authorize(s.t, attempt.text("url"), providerSubject).Get("code"),
 		"verifier": attempt.text("verifier"), "device": pick(s, deviceNames...),

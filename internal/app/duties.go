@@ -1,0 +1,22 @@
+package app
+
+import (
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/leader"
+)
+
+// newDuties gives the leader's periodic work its settings.
+func (a *App) newDuties() *leader.Duties {
+	d := &leader.Duties{
+		Store: a.store, Log: a.commands(), Cluster: a.node, Logger: a.log.With("component", "duties"),
+		Retention:      roomsRetention(a.cfg),
+		OfVoters:       func() (leader.Retention, bool, error) { return a.ofVoters(roomsSetting, roomsRetention(a.cfg)) },
+		PlainRetention: func() leader.Retention { return a.mildest(plainSetting, plainRetention(a.cfg)) },
+		Dedupe:         a.dedupe,
+		IsLoginValid:   a.auth.IsLoginValid,
+	}
+	if a.auth.GuestsAdmitted() { // They read those rooms already.
+		d.OldGuests = command.GuestRead
+	}
+	return d
+}
