@@ -137,7 +137,7 @@ test('a proxy that fails, redirects or stays silent gives the code offline', asy
   ))
 })
 
-test('a second call of each idempotent POST succeeds, and only bans and mutes are logged again', async () => {
+test('a second call of each idempotent POST succeeds, and adds no entry', async () => {
   const [room, user, owner] = ['twice', 'bob', service.as('ann')]
   await owner.call('room.create', { room, kind: 'public' })
   await service.as(user).call('room.join', { room })
@@ -163,7 +163,7 @@ test('a second call of each idempotent POST succeeds, and only bans and mutes ar
     }
     if (await headAfterCall() !== await headAfterCall()) loggedAgain.push(name)
   }
-  assert.deepEqual(loggedAgain, ['mod.mute', 'mod.ban'])
+  assert.deepEqual(loggedAgain, [])
 })
 
 test('a webhook of the node is accepted only as it was sent', async () => {

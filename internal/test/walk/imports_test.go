@@ -103,7 +103,8 @@ func (s scene) importFromSlack() {
 		fmt.Sprint("--merge-users=", s.slack.mergesUsers),
 		"--server", s.url(), "--token", s.operatorToken().secret)
 	s.slack.reports += output
-	if !isOK {
+	wouldLose := s.space().retention.count == strictCount && strings.Contains(output, "the retention would delete")
+	if !isOK && !wouldLose {
 		s.violate("an import fails", "%s", output)
 	}
 	for _, user := range userNames {
