@@ -276,13 +276,14 @@ test.each([
   await expectEmpty(phone)
 })
 
-/** expire ends a login while the app is closed, and moves the phone's date beyond its time. */
-async function expire({ phone, app, user, laptop }: Awaited<ReturnType<typeof signUp>>): Promise<App> {
+/** expire makes the node refuse a login without a revocation, and moves the phone's date beyond the login's time. */
+async function expire({ phone, app, user }: Awaited<ReturnType<typeof signUp>>): Promise<App> {
   network.set('down')
   await until(() => { expect(app.chat.status).toBe('offline') })
   app.chat.room(user).send('unsent')
   await app.quit()
-  await laptop('POST', 'auth/logout', { device: keysOf(phone).login.device })
+  const { renewal } = keysOf(phone).login
+  for (const [key, keys] of phone.keyStore) phone.keyStore.set(key, keys.replace(renewal, `${renewal.slice(0, -8)}AAAAAAAA`))
   network.set('up')
   const clock = jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 31 * 86_400_000)
   const next = await launch(phone)

@@ -252,7 +252,7 @@ export class Keeper {
     const { login } = this.#keys
     const isExpired = !!login && hasExpired(login, (this.#state.chat ?? Date).now())
     // The broker's reason helps with a token of the app's issuer. For a renewal secret it names no single cause.
-    if (problem.isRevoked && !isExpired) return this.#erase({ isLoginAlive: false, problem: this.phone.login ? problem : revoked })
+    if (problem.isRevoked) return this.#erase({ isLoginAlive: false, problem: this.phone.login ? problem : revoked })
     await this.#detach({ status: 'logged-out', problem: isExpired ? expired : problem })?.close()
     if (this.phone.login) this.#retryStartAtWake()
     else await this.#keep({ ...this.#keys, login: undefined })
