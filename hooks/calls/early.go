@@ -8,6 +8,7 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/envelope"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -26,12 +27,26 @@ func (c *Calls) seemsRefused(id auth.Identity, cmd *command.Append) bool {
 	case err != nil: // Apply reports a store that cannot be read.
 		return false
 	case room == nil:
-		return cmd.AutoCreate == 0
+		return c.mayRefuseRoom(cmd)
 	case room.MaxLength > 0 && len(cmd.Tail) > envelope.MaxMeta+8*int(room.MaxLength): // This needs no count.
 		return true
 	}
 	return c.Access().MayWriteLive(id, cmd.Room) != nil || c.cfg.Store.MayBeTooEarly(room, cmd) ||
 		room.CheckContent(cmd).Outcome != command.Done
+}
+
+// mayRefuseRoom reports whether the log may refuse to create the room of a first message.
+func (c *Calls) mayRefuseRoom(cmd *command.Append) bool {
+	rules := c.cfg.Store.Rules(cmd.Room.NS)
+	if cmd.AutoCreate != command.Direct {
+		return cmd.AutoCreate == 0 || (rules.CreateRooms == command.OnlyAdmins && !cmd.From.Admin)
+	}
+	one, two, _ := topic.SplitDirect(cmd.Room.Room)
+	blocks := func(by, other string) bool {
+		isBlocked, _ := c.cfg.Store.Blocked(cmd.Room.NS, by, other) // Apply reports a failed read.
+		return isBlocked
+	}
+	return (rules.WriteToStrangers == command.OnlyContacts && !cmd.From.Admin) || blocks(one, two) || blocks(two, one)
 }
 
 // confirmMessage returns the refusal that the log would give a message, or nil.

@@ -39,6 +39,20 @@ func TestRefusedWriterIsNotFiltered(t *testing.T) {
 	})
 }
 
+func TestRefusedFirstMessageIsNotFiltered(t *testing.T) {
+	asAdmin(t, func(t *testing.T, admin caller) {
+		const body = `{"data":"darn"}`
+		bob := admin.as("bob")
+		admin.expect("PATCH /namespace", `{"forbidden_words":["darn"]}`)
+		bob.expect("POST /rooms/dm~ann~bob/messages", body, code("filtered"))
+		admin.as("ann").expect("PUT /me/blocks/bob", "")
+		bob.expect("POST /rooms/dm~ann~bob/messages", body, `"code"`, "!filtered")
+		admin.expect("PATCH /namespace", `{"create_rooms":"admins","write_to_strangers":"contacts"}`)
+		bob.expect("POST /rooms/new/messages", body, code("forbidden"))
+		bob.expect("POST /rooms/dm~bob~cat/messages", body, code("forbidden"))
+	})
+}
+
 // A node that has not applied an unmute yet must not refuse the user, and keeps the order of the messages.
 func TestNodeThatIsBehindConfirmsARefusal(t *testing.T) {
 	t.Parallel()
