@@ -28,7 +28,7 @@ func (s scene) readerOf(caller *item, name string) (scene, *item) {
 	return s, caller
 }
 
-// compareFirstPage checks that the first page contains the newest messages of the history.
+// compareFirstPage checks that the first page contains the newest messages and announcements of the history.
 func compareFirstPage(c *call) {
 	s := c.in(home)
 	s.expectAgreement("history and the first page", func() (string, string) {
@@ -36,7 +36,11 @@ func compareFirstPage(c *call) {
 		if !page.isOK() {
 			return "", ""
 		}
-		shown := filter(s.history(c.room), func(m object) bool {
+		timeline := s.read(s.operatorToken(), "history", object{"room": c.room, "view": "timeline", "limit": 200})
+		shown := filter(timeline.result().list("messages"), func(m object) bool {
+			if m["type"] == "system" && m.child("data")["event"] != "announced" {
+				return false
+			}
 			isKept := m.number("seq") >= page.result().number("first")
 			return isKept && m["deleted"] == nil && m["silent"] == nil && m["open"] == nil
 		})

@@ -60,6 +60,7 @@ func (s scene) checkRetention() {
 	}
 	if isHarsh {
 		sim.Sleep(s.t, 65*time.Second)
+		s.checkArrivals() // in this step, at whose start their texts had not expired
 		s.asOperator("PUT /namespace/retention", object{"default": true})
 		r.count, r.settled = 0, 0
 	}

@@ -50,6 +50,7 @@ func (s scene) useSession() {
 	case last.conns != nil && conn.Connack.SessionPresent:
 		s.space().sessions[token] = s.checkResume(conn, last)
 	case s.subscribeSession(conn):
+		sim.Settle() // heads reads from a node that may not have the newest room yet
 		s.space().sessions[token] = session{[]*connection{conn}, s.heads(token.user)}
 	default:
 		conn.Cut()
