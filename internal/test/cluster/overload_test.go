@@ -3,6 +3,7 @@ package cluster
 import (
 	"bytes"
 	"fmt"
+	"math/rand/v2"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -21,7 +22,10 @@ import (
 const loadText = "part of the load"
 
 // logCosts gives the raft logs of a cluster a capacity, since simulated time knows no CPU time.
-type logCosts struct{ perSync, perMessage atomic.Int64 }
+type logCosts struct {
+	perSync, perMessage atomic.Int64
+	uneven              atomic.Pointer[func(sync int) time.Duration] // adds to the numbered sync of each disk
+}
 
 type costlyDisk struct {
 	vfs.FS
@@ -49,6 +53,7 @@ type costlySegment struct {
 	vfs.File
 	costs    *logCosts
 	unsynced atomic.Int64 // messages
+	syncs    atomic.Int64
 }
 
 func (f *costlySegment) WriteAt(p []byte, offset int64) (int, error) {
@@ -57,6 +62,9 @@ func (f *costlySegment) WriteAt(p []byte, offset int64) (int, error) {
 }
 
 func (f *costlySegment) Sync() error {
+	if delay := f.costs.uneven.Load(); delay != nil {
+		<-time.After((*delay)(int(f.syncs.Add(1))))
+	}
 	<-time.After(time.Duration(f.costs.perSync.Load() + f.unsynced.Swap(0)*f.costs.perMessage.Load()))
 	return f.File.Sync()
 }
@@ -73,6 +81,7 @@ func (c *logCosts) options(set ...string) testcluster.Options {
 func (c *logCosts) clear() {
 	c.perSync.Store(0)
 	c.perMessage.Store(0)
+	c.uneven.Store(nil)
 }
 
 // startSlowNode starts a node that commits 200 messages of the load a second, so that one turn takes 80 ms.
@@ -262,4 +271,85 @@ func TestWindowKeepsUpWithLongCommits(t *testing.T) {
 			})
 		})
 	}
+}
+
+// An idle node can put any number of messages in one sync, however long that takes.
+func TestWindowKeepsUpWithAnUnevenDisk(t *testing.T) {
+	t.Parallel()
+	const duration, ms = 12 * time.Second, time.Millisecond
+	every := func(n int, d time.Duration) func(int) time.Duration {
+		return func(sync int) time.Duration { return d * time.Duration(1-min(sync%n, 1)) }
+	}
+	for name, delay := range map[string]func(sync int) time.Duration{
+		"every third sync is slow": every(3, 600*ms),
+		"every other sync is slow": every(2, 400*ms),
+		"a stall now and then":     every(60, 1500*ms),
+		"random times": func(sync int) time.Duration {
+			return time.Duration(rand.New(rand.NewPCG(1, uint64(sync))).ExpFloat64()*200) * ms
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			sim.Always(t, func(t *testing.T) {
+				costs := new(logCosts)
+				n := testcluster.Start(t, costs.options())
+				defer costs.clear()
+				finish := offerLoad(t, n, 50, 1000, duration)
+				sim.Sleep(t, time.Second)
+				costs.uneven.Store(&delay)
+				if lag := finish() - duration; lag > 3*time.Second {
+					t.Errorf("the last message is acknowledged %v after the load's end, want at most 3s", lag)
+				}
+			})
+		})
+	}
+}
+
+// While nothing commits, the window admits no more, and the backlog is gone soon after the quorum is back.
+func TestWindowOutlastsALostQuorum(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		const duration = 12 * time.Second
+		cluster := testcluster.StartCluster(t, 3, 0, new(logCosts).options())
+		n := cluster.Leader()
+		finish := offerLoad(t, n, 20, 300, duration)
+		sim.Sleep(t, time.Second)
+		cluster.Isolate(n)
+		sim.Sleep(t, 5*time.Second)
+		if pending, _ := n.Node().Pending(); pending > 200 {
+			t.Errorf("%v commands wait in the log", pending)
+		}
+		cluster.Heal()
+		if lag := finish() - duration; lag > 100*time.Millisecond {
+			t.Errorf("the last message is acknowledged %v after the load's end", lag)
+		}
+	})
+}
+
+// The delay that other nodes cause looks fixed to a follower. Its window must still not grow without end.
+func TestFollowersOfASaturatedLeaderShareItsCapacity(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		const capacity, duration = 500, 8 * time.Second
+		costs := new(logCosts)
+		cluster := testcluster.StartCluster(t, 3, 0, costs.options())
+		defer costs.clear()
+		costs.perMessage.Store(int64(time.Second / capacity))
+		leader, follower := cluster.Leader(), cluster.Followers()[0]
+		finish := []func() time.Duration{
+			offerLoad(t, leader, 30, capacity, duration), offerLoad(t, follower, 30, capacity, duration),
+		}
+		for i := range 4 {
+			sim.Sleep(t, 2*time.Second)
+			for _, n := range cluster.Nodes {
+				light := mqtttest.Dial(t, n.At(), mqtttest.Options{User: fmt.Sprint("light", i)})
+				began := time.Now()
+				light.Say("lobby", "hello")
+				sim.ExpectTime(t, "a message of a light user", began, 0, 3*time.Second)
+			}
+		}
+		for _, wait := range finish {
+			wait()
+		}
+	})
 }

@@ -1,0 +1,90 @@
+package cluster
+
+import (
+	"testing"
+	"time"
+)
+
+func TestWindowFollowsTheRateOfAnswers(t *testing.T) {
+	w, now := newWindow(), time.Unix(1e9, 0)
+	for _, c := range []struct {
+		commit     time.Duration
+		rate, want uint64
+	}{
+		{0, 200_000, maxPending},
+		{0, 10_000, 2500},
+		{0, 600, 150},
+		{0, 20, minPending},
+		{500 * time.Millisecond, 1000, 1250},
+		{0, 20_000, 5000},
+	} {
+		for range 300 {
+			now = now.Add(time.Second / 20)
+			w.recordCommit(c.commit, 1, 1)
+			w.recordAnswers(now, c.rate/20, w.size)
+		}
+		if w.size < c.want*99/100 || w.size > c.want*101/100 {
+			t.Errorf("%+v: the window is %d", c, w.size)
+		}
+	}
+	for range 10 {
+		w.recordCommit(time.Second, w.size, w.size)
+	}
+	if w.span() != queueTime {
+		t.Errorf("flights behind a queue have widened the span to %v", w.span())
+	}
+	w.recordAnswers(now.Add(time.Minute), 1, 0)
+	if w.size != idlePending {
+		t.Errorf("after a pause the window is %d", w.size)
+	}
+}
+
+// Turns of several messages and commands that bypass the window keep the log from ever being empty.
+func TestWindowTellsASlowDiskFromAQueue(t *testing.T) {
+	const sync = 600 * time.Millisecond
+	for name, c := range map[string]struct {
+		took func(pending uint64) time.Duration
+		want time.Duration
+	}{
+		"slow disk": {func(uint64) time.Duration { return sync }, queueTime + delaysWithoutQueue*sync/2},
+		"queue":     {func(pending uint64) time.Duration { return time.Duration(pending) * sync / 512 }, queueTime},
+	} {
+		w := newWindow()
+		w.recordCommit(c.took(16), 16, 1000) // Unsent commands say nothing about the rate.
+		for _, pending := range []uint64{1280, 700, 480, 480, 320, 480, 480, 320, 480} {
+			w.recordCommit(c.took(pending), pending, pending)
+		}
+		if w.span() != c.want {
+			t.Errorf("%s: the span is %v, want %v", name, w.span(), c.want)
+		}
+	}
+}
+
+func TestWindowKeepsWhatAQuickSyncHasProven(t *testing.T) {
+	w, now := newWindow(), time.Unix(1e9, 0)
+	w.recordAnswers(now, 1, 0)
+	w.recordCommit(time.Millisecond, 500, 500)
+	w.recordCommit(600*time.Millisecond, 1, 501)
+	w.recordAnswers(now.Add(600*time.Millisecond), 1, 1000)
+	if w.size < 500 {
+		t.Errorf("after one slow sync the window is %d, although a quick one has taken 500 commands", w.size)
+	}
+}
+
+func TestWindowShrinksAfterASlowEntry(t *testing.T) {
+	w, now := newWindow(), time.Unix(1e9, 0)
+	w.recordAnswers(now, 1, 0)
+	w.recordAnswers(now.Add(4*queueTime), idlePending, 0)
+	if w.size != idlePending/4 {
+		t.Errorf("the window is %d, want %d", w.size, idlePending/4)
+	}
+}
+
+func TestCommandsThatBypassTheWindowLeaveSpace(t *testing.T) {
+	const pending = 10 * idlePending
+	w := newWindow()
+	w.recordAnswers(time.Unix(1e9, 0), 100, pending)
+	if w.limit != pending+25 {
+		t.Errorf("after 100 answers, %d commands may follow; want 25", w.limit-pending)
+	}
+}
