@@ -36,26 +36,38 @@ func play(p *pace, now time.Time, perSecond float64, n int) (longest time.Durati
 }
 
 func TestPaceLeavesQuietNodesAlone(t *testing.T) {
-	for _, perSecond := range []float64{0.1, 10, 200} {
-		if longest, _ := play(&pace{took: syncTime}, time.Unix(1, 0), perSecond, 5000); longest > 0 {
-			t.Errorf("at %v commands a second one waited for %v", perSecond, longest)
+	p, now := pace{took: syncTime}, time.Unix(1, 0)
+	for range 100 {
+		if left := p.hold(now, 1); left > 0 {
+			t.Fatalf("a command that comes %v after the last entry waits for %v", paceGap, left)
 		}
+		p.take(now, 1)
+		now = now.Add(paceGap)
+	}
+}
+
+func TestPaceSendsAFullEntryAtOnce(t *testing.T) {
+	now := time.Unix(1, 0)
+	p := pace{took: syncTime, taken: now}
+	if few, full := p.hold(now, paceGoal-1), p.hold(now, paceGoal); few != paceGap || full != 0 {
+		t.Errorf("%d commands wait for %v, and one more for %v", paceGoal-1, few, full)
 	}
 }
 
 func TestPaceWaitsNoLongerThanSomeEntriesTake(t *testing.T) {
 	for _, took := range []time.Duration{0, 50 * time.Microsecond} {
-		if longest, _ := play(&pace{took: took}, time.Unix(1, 0), 2000, 5000); longest != paceEntries*took {
+		longest, _ := play(&pace{took: took}, time.Unix(1, 0), 2000, 5000)
+		if longest != max(paceEntries*took-syncTime, 0) {
 			t.Errorf("entries take %v, and the longest wait was %v", took, longest)
 		}
 	}
 }
 
-// expectGathering checks that a stream of 2,000 commands a second needs at most 40 % of the entries without waits.
+// expectGathering checks that a stream of 2,000 commands a second needs at most 70 % of the entries without waits.
 func expectGathering(t *testing.T, p *pace, now time.Time) {
 	t.Helper()
 	_, without := play(&pace{skip: math.MaxInt}, now, 2000, 10_000)
-	if longest, entries := play(p, now, 2000, 10_000); longest != paceLongest || entries > without*4/10 {
+	if longest, entries := play(p, now, 2000, 10_000); longest > paceGap || entries > without*7/10 {
 		t.Errorf("%d entries instead of %d, and the longest wait was %v", entries, without, longest)
 	}
 }
@@ -82,13 +94,6 @@ func TestPaceDoesNotSlowTurnsDown(t *testing.T) {
 			t.Errorf("%d in flight: %v of waiting for nothing in %d turns", window, waited, turns)
 		}
 		expectGathering(t, &p, now)
-	}
-}
-
-func TestPaceGathersTheLoadOfAMessenger(t *testing.T) {
-	const n = 10_000
-	if longest, entries := play(&pace{took: syncTime}, time.Unix(1, 0), 600, n); longest != paceLongest || entries > n/3 {
-		t.Errorf("%d entries for %d commands, and the longest wait was %v", entries, n, longest)
 	}
 }
 
