@@ -70,6 +70,7 @@ type delayed struct {
 	isThrottled atomic.Bool // a rate limit has delayed one of the publishes, not only a full log
 	hasQoS0     atomic.Bool // the client will not repeat one of them
 	turnLeft    int         // publishes that may still pass in the current turn; owned by the goroutine
+	turnItems   int         // publishes of the whole turn, 0 = no turn; owned by the goroutine
 
 	mu    sync.Mutex
 	queue []publication
@@ -148,6 +149,7 @@ func (c *client) delay(p publication, wait time.Duration) {
 func (c *client) handleDelayed(d *delayed, p publication, wait time.Duration) {
 	defer close(d.done)
 	defer d.stop()
+	defer c.endTurn(d)
 	defer func() {
 		if v := recover(); v != nil {
 			c.b.panics.Record(c.b.log, "a delayed publish caused a panic; the connection is closed", v)
@@ -156,7 +158,7 @@ func (c *client) handleDelayed(d *delayed, p publication, wait time.Duration) {
 		}
 	}()
 	for {
-		if !c.pause(d.ctx, wait) || !c.awaitTurn(d, &p) {
+		if !c.pause(d, wait) || !c.awaitTurn(d, &p) {
 			c.abandon(d, p)
 			return
 		}
@@ -181,9 +183,11 @@ func (c *client) handleDelayed(d *delayed, p publication, wait time.Duration) {
 	}
 }
 
-// pause waits for a time, and then until the before-send hook has space. It returns false if ctx ends first.
-func (c *client) pause(ctx context.Context, wait time.Duration) bool {
+// pause waits for a time, and then until the before-send hook has space. It returns false if d ends first.
+func (c *client) pause(d *delayed, wait time.Duration) bool {
+	ctx := d.ctx
 	if wait > 0 {
+		c.endTurn(d)
 		t := time.NewTimer(wait)
 		defer t.Stop()
 		select {
@@ -192,6 +196,7 @@ func (c *client) pause(ctx context.Context, wait time.Duration) bool {
 		}
 	}
 	if space := c.hookSpace(); space != nil {
+		c.endTurn(d)
 		select {
 		case <-space:
 		case <-ctx.Done():
@@ -202,6 +207,7 @@ func (c *client) pause(ctx context.Context, wait time.Duration) bool {
 
 // abandon leaves the delayed publishes, of which p is the first, without an answer, because the connection ends.
 func (c *client) abandon(d *delayed, p publication) {
+	c.endTurn(d)
 	d.mu.Lock()
 	d.queue = slices.Insert(d.queue, 0, p)
 	d.ended = true

@@ -46,18 +46,19 @@ func (c *client) awaitTurn(d *delayed, p *publication) bool {
 		d.turnLeft--
 		return true
 	}
+	c.endTurn(d)
 	if !c.needsTurn(p) {
 		return true
 	}
 	d.mu.Lock()
-	d.turnLeft = min(len(d.queue), turnSize-1)
+	items := min(1+len(d.queue), turnSize)
 	d.mu.Unlock()
 	gate := c.b.cfg.Writers
 	interval := cmp.Or(c.b.limits().AckWait, time.Minute) / 4
 	c.b.cfg.Refusals.Add(limit.PendingBytes)
 	c.Answers.StartTimeout(p.answer, c.b.now())
-	return gate.Await(d.ctx, turns.Wait[storage.UserKey]{
-		Owner: c.writer(), Items: 1 + d.turnLeft, LastUse: c.lastWrite.Load(), Interval: interval,
+	hasTurn := gate.Await(d.ctx, turns.Wait[storage.UserKey]{
+		Owner: c.writer(), Items: items, LastUse: c.lastWrite.Load(), Interval: interval,
 		Continue: func() bool {
 			c.LastRead.Store(c.b.now())
 			if gate.Stalled() < interval {
@@ -66,6 +67,18 @@ func (c *client) awaitTurn(d *delayed, p *publication) bool {
 			return true
 		},
 	})
+	if hasTurn {
+		d.turnItems, d.turnLeft = items, items-1
+	}
+	return hasTurn
+}
+
+// endTurn returns what is left of the current turn, if there is one. Call it before any wait.
+func (c *client) endTurn(d *delayed) {
+	if d.turnItems > 0 {
+		c.b.cfg.Writers.Added(d.turnItems)
+		d.turnItems, d.turnLeft = 0, 0
+	}
 }
 
 // writer returns who takes turns: the user with all their connections, or all guests of an address.

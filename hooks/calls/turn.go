@@ -18,11 +18,11 @@ const stalledAfter = 5 * time.Second
 
 // awaitTurn lets a message wait at Config.Writers, for at most Limits.AckWait. It returns false if no turn came. Other
 // commands pass, so that bans, logouts and room.put work in an overload. If the log is stuck, messages pass too, and
-// get the error that names that cause.
-func (c *Calls) awaitTurn(ctx context.Context, cmd command.Command) bool {
+// get the error that names that cause. The caller calls end when it has proposed the command.
+func (c *Calls) awaitTurn(ctx context.Context, cmd command.Command) (end func(), mayPass bool) {
 	gate := c.cfg.Writers
 	if gate == nil || gate.IsOpen() {
-		return true
+		return func() {}, true
 	}
 	var writer storage.UserKey // All plain publishes over HTTP share one turn.
 	switch cmd := cmd.(type) {
@@ -32,7 +32,7 @@ func (c *Calls) awaitTurn(ctx context.Context, cmd command.Command) bool {
 		writer = storage.UserKey{NS: cmd.Room.NS, User: cmd.From.User}
 	case *command.PlainPublish:
 	default:
-		return true
+		return func() {}, true
 	}
 	began, isStalled := clock.Now(), false
 	mayWait := func() bool {
@@ -42,5 +42,8 @@ func (c *Calls) awaitTurn(ctx context.Context, cmd command.Command) bool {
 	hasTurn := mayWait() && gate.Await(ctx, turns.Wait[storage.UserKey]{
 		Owner: writer, Items: 1, Continue: mayWait, Interval: time.Second,
 	})
-	return hasTurn || isStalled
+	if hasTurn {
+		return func() { gate.Added(1) }, true
+	}
+	return func() {}, isStalled
 }

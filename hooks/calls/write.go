@@ -64,7 +64,9 @@ func (c *Calls) Start(ctx context.Context, line *beforesend.Queue, cmd command.C
 		err error
 		bad *problem.Problem
 	}
-	if !c.awaitTurn(ctx, cmd) {
+	endTurn, mayPass := c.awaitTurn(ctx, cmd)
+	defer endTurn()
+	if !mayPass {
 		return func() (command.Result, error) { return command.Result{}, logProblem(ErrOverloaded) }
 	}
 	done := make(chan answer, 1)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/lru"
+	"github.com/madang-chat/madang/internal/wakeup"
 )
 
 // rememberedOwners bounds the owners whose usage a Gate knows. A forgotten owner counts as one that never had a turn.
@@ -27,7 +28,8 @@ const rememberedOwners = 1 << 14
 type Gate[K comparable] struct {
 	space   func() <-chan struct{}
 	free    func() int
-	credit  int // items that may still pass, of those for which free had room; only the front uses it
+	passing atomic.Int64  // items that have passed, and that the queue may not have yet
+	added   chan struct{} // 1-buffered: passing has fallen
 	began   time.Time
 	isInUse atomic.Bool // there is a front; written under mu
 	tags    *lru.Map[K, uint64]
@@ -61,7 +63,10 @@ type gateWaiter struct {
 // NewGate returns a gate for a queue. space returns nil while that queue has space, and otherwise a channel that is
 // closed when it has space again. free returns how many items the queue can take now.
 func NewGate[K comparable](space func() <-chan struct{}, free func() int) *Gate[K] {
-	return &Gate[K]{space: space, free: free, began: clock.Now(), tags: lru.New[K, uint64](rememberedOwners)}
+	return &Gate[K]{
+		space: space, free: free, added: make(chan struct{}, 1), began: clock.Now(),
+		tags: lru.New[K, uint64](rememberedOwners),
+	}
 }
 
 // Now returns the present Moment.
@@ -81,7 +86,8 @@ type Wait[K comparable] struct {
 	Interval time.Duration
 }
 
-// Await returns true when the caller may pass, and false if ctx or w.Continue has ended the wait.
+// Await returns true when the caller may pass, and false if ctx or w.Continue has ended the wait. A caller that has
+// passed must add its items without waiting for anything, and then call Added.
 func (g *Gate[K]) Await(ctx context.Context, w Wait[K]) bool {
 	ticker := time.NewTicker(w.Interval)
 	defer ticker.Stop()
@@ -104,11 +110,11 @@ func (g *Gate[K]) Await(ctx context.Context, w Wait[K]) bool {
 		return false
 	}
 	defer g.advance()
-	if g.credit <= 0 && g.space() == nil {
-		// The queue seems to have space because those who passed have not added their items yet. Without this pause,
-		// all waiters could follow them.
-		<-time.After(time.Millisecond)
-		g.credit = g.free()
+	// The queue may seem to have space only because those who have passed are still on their way.
+	for n := g.passing.Load(); n > 0 && n >= int64(g.free()); n = g.passing.Load() {
+		if !await(g.added) {
+			return false
+		}
 	}
 	if space := g.space(); space != nil {
 		if !await(space) {
@@ -117,10 +123,15 @@ func (g *Gate[K]) Await(ctx context.Context, w Wait[K]) bool {
 		// Goroutines that wake each other run before those that the network has woken. Without this yield, a saturated
 		// node would let the readers of pings wait for a second. A yield in every turn would make the batches too small.
 		runtime.Gosched()
-		g.credit = g.free()
 	}
-	g.credit -= w.Items
+	g.passing.Add(int64(w.Items))
 	return true
+}
+
+// Added ends a turn. items is its Wait.Items, even if the caller has added fewer.
+func (g *Gate[K]) Added(items int) {
+	g.passing.Add(-int64(items))
+	wakeup.Send(g.added)
 }
 
 // enter returns a channel that is closed when the caller is the front, or nil if it is the front already.

@@ -62,7 +62,10 @@ func TestGateServesTheLightestOwnerFirst(t *testing.T) {
 			}
 			for range arrivals {
 				q.admit()
-				got += <-passed
+				owner := <-passed
+				got += owner
+				g.Added(1 + 2*strings.Count(owner, "x"))
+				synctest.Wait()
 			}
 			if got != want {
 				t.Errorf("%s pass as %s, want %s", arrivals, got, want)
@@ -108,11 +111,11 @@ func TestGatePassesNoMoreThanTheQueueHasRoomFor(t *testing.T) {
 			arrive(t.Context(), g, string(owner), passed)
 		}
 		for _, want := range []int{4, 8, 10} {
-			<-time.After(time.Millisecond)
-			synctest.Wait()
+			<-time.After(time.Minute)
 			if len(passed) != want {
 				t.Errorf("%d callers have passed, want %d", len(passed), want)
 			}
+			g.Added(4)
 		}
 	})
 }
