@@ -4,7 +4,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"log/slog"
-	"net"
 	"net/netip"
 	"sync"
 	"sync/atomic"
@@ -42,10 +41,6 @@ var (
 // DefaultQueueLimit is the hard limit of one connection's outgoing queue, in bytes, where the configuration sets none.
 const DefaultQueueLimit = 1 << 20
 
-// maxUnasked limits the TLS answers (key updates, alerts) that wait for a client that requests them and does not
-// read.
-const maxUnasked = 16 << 10
-
 // lingerBytes limits how much a closing connection reads and discards, so that its last packets arrive.
 const lingerBytes = 16 << 20
 
@@ -66,10 +61,11 @@ type host struct {
 	recovered panics.Log
 	limit     atomic.Int64 // bytes in one outgoing queue
 	bytes     byteCounts
+	pollers   pollers
 }
 
-func newHost(name string, queueLimit int, log *slog.Logger) *host {
-	h := &host{name: name, began: clock.Now(), log: log}
+func newHost(name string, queueLimit int, traffic func() uint64, log *slog.Logger) *host {
+	h := &host{name: name, began: clock.Now(), log: log, pollers: pollers{traffic: traffic}}
 	h.setLimit(queueLimit)
 	return h
 }
@@ -92,7 +88,6 @@ type Conn struct {
 	host   *host
 	tcp    stream
 	fd     uintptr   // descriptor of tcp, or noDescriptor; valid while wmu is held and fdClosed is false
-	sock   *socket   // the connection below tls.Conn or net/http; nil for plain MQTT over TCP
 	tls    *tls.Conn // nil without TLS
 	ws     *wsConn   // nil without WebSocket
 	sendFn func(uintptr) bool
@@ -104,6 +99,7 @@ type Conn struct {
 	queued     atomic.Int64 // bytes of pending, sealed and wire
 	stalled    atomic.Int64 // when the socket stopped taking bytes, in ns after host.began; 0 = not stalled
 	onWritable atomic.Pointer[func()]
+	readErr    error       // ends reading for good; owned by the reader
 	open       atomic.Bool // state is stateOpen, and QueueLast was not called
 
 	// wmu is held while bytes move from pending to the socket. The holder owns wire, sendErr and waiting; while
@@ -171,72 +167,6 @@ func (c *Conn) Listener() string { return c.host.name }
 // closing. Set it before the first Flush.
 func (c *Conn) SetOnWritable(fn func()) { c.onWritable.Store(&fn) }
 
-// Read reads the MQTT byte stream. It unwraps WebSocket frames and answers pings; a text frame is ErrTextFrame. After
-// Close or CloseAfterFlush it returns net.ErrClosed.
-func (c *Conn) Read(p []byte) (int, error) {
-	if len(p) == 0 {
-		return 0, nil
-	}
-	if c.ws != nil {
-		c.ws.reading.Store(true)
-		defer c.ws.reading.Store(false)
-	}
-	for {
-		if c.ws != nil && c.ws.err != nil {
-			return 0, c.readError(c.ws.err)
-		}
-		n, err := c.readSocket(p)
-		if n > 0 && c.ws != nil {
-			n = c.unframe(p[:n])
-			if n == 0 && err == nil {
-				continue
-			}
-		}
-		if n > 0 {
-			return n, nil // the next Read returns the error, if there was one
-		}
-		return 0, c.readError(err)
-	}
-}
-
-func (c *Conn) readSocket(p []byte) (int, error) {
-	if c.tls == nil {
-		n, err := c.tcp.Read(p)
-		c.host.bytes.received(n)
-		return n, err
-	}
-	n, err := c.tls.Read(p)
-	c.mu.Lock()
-	own := c.sealed.head != nil // tls.Conn wrote alerts or key updates while reading
-	c.mu.Unlock()
-	if own && !c.sendOwn() {
-		return 0, ErrUnreadAnswers
-	}
-	return n, err
-}
-
-// sendOwn sends what tls.Conn wrote while reading. It returns false when too much of it waits for a full socket.
-// While wmu is held, sealed contains nothing else.
-func (c *Conn) sendOwn() bool {
-	c.wmu.Lock()
-	defer c.wmu.Unlock()
-	_, _ = c.flush(false)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.sealed.n <= maxUnasked
-}
-
-// readError returns net.ErrClosed instead of an error that was caused by closing the Conn.
-func (c *Conn) readError(err error) error {
-	c.mu.Lock()
-	state := c.state
-	c.mu.Unlock()
-	if state == stateOpen || (c.ws != nil && c.ws.err != nil) {
-		return err
-	}
-	return net.ErrClosed
-}
-
 // SetReadDeadline sets the time after which Read fails with os.ErrDeadlineExceeded; the zero time means never. On a
 // closing Conn it does nothing.
 func (c *Conn) SetReadDeadline(t time.Time) error {
@@ -283,9 +213,6 @@ func (c *Conn) markClosed() bool {
 func (c *Conn) closeSocket() error {
 	if c.free != nil {
 		defer c.free()
-	}
-	if c.sock != nil {
-		return c.sock.Close()
 	}
 	return c.tcp.Close()
 }

@@ -3,6 +3,7 @@
 package transport
 
 import (
+	"errors"
 	"io"
 	"net"
 	"os"
@@ -45,16 +46,6 @@ type parkOwner interface {
 	awake()
 }
 
-// newDescriptor starts to watch an accepted socket. It owns fd from now on, and closes it on an error.
-func newDescriptor(fd int, p *poller) (*descriptor, error) {
-	d := &descriptor{fd: fd, poll: p, ready: true}
-	if err := p.add(d); err != nil {
-		_ = unix.Close(fd)
-		return nil, err
-	}
-	return d, nil
-}
-
 // event handles an event of the kernel. The poller calls it.
 func (d *descriptor) event(flags uint32) {
 	d.mu.Lock()
@@ -86,21 +77,34 @@ func wake(ch *chan struct{}) {
 	}
 }
 
-// recv reads into p without waiting. It returns EAGAIN when there are no bytes, EBADF after Close.
-func (d *descriptor) recv(p []byte) (int, syscall.Errno) {
+// readNow reads into p without waiting. It returns errWouldBlock when there are none.
+func (d *descriptor) readNow(p []byte) (int, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.closed {
-		return 0, unix.EBADF
+	switch {
+	case d.closed:
+		return 0, net.ErrClosed
+	case d.expired:
+		return 0, os.ErrDeadlineExceeded
+	case !d.ready:
+		return 0, errWouldBlock
 	}
 	n, errno := recv(uintptr(d.fd), p, 0)
-	if errno == unix.EAGAIN || errno == 0 && n > 0 && n < len(p) && !d.hup {
-		d.ready = false // later bytes cause a new edge, and so does an end of the stream that is not yet announced
+	switch {
+	case errno == unix.EAGAIN:
+		d.ready = false
+		return 0, errWouldBlock
+	case errno != 0:
+		return 0, recvError(errno)
+	case n == 0:
+		return 0, io.EOF
 	}
-	return n, errno
+	// Later bytes cause a new edge, and so does an end of the stream that is not yet announced.
+	d.ready = n == len(p) || d.hup
+	return n, nil
 }
 
-// peek is recv without consuming the bytes.
+// peek reads into p without waiting, and without consuming the bytes. It returns EAGAIN when there are none.
 func (d *descriptor) peek(p []byte) (int, syscall.Errno) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -115,18 +119,10 @@ func (d *descriptor) peek(p []byte) (int, syscall.Errno) {
 }
 
 // wait returns when there may be something to read, when the read deadline has passed, or after Close.
-func (d *descriptor) wait() error {
+func (d *descriptor) wait() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for {
-		switch {
-		case d.closed:
-			return net.ErrClosed
-		case d.expired:
-			return os.ErrDeadlineExceeded
-		case d.ready:
-			return nil
-		}
+	for !d.ready && !d.closed && !d.expired {
 		await(&d.mu, &d.readable)
 	}
 }
@@ -144,35 +140,24 @@ func await(mu *sync.Mutex, ch *chan struct{}) {
 
 // Read waits for at least one byte.
 func (d *descriptor) Read(p []byte) (int, error) {
-	for {
-		if err := d.wait(); err != nil {
-			return 0, err
-		}
-		n, errno := d.recv(p)
-		switch {
-		case errno == unix.EAGAIN:
-		case errno != 0:
-			return 0, d.readError(errno)
-		case n == 0:
-			return 0, io.EOF
-		default:
-			return n, nil
+	for ; ; d.wait() {
+		if n, err := d.readNow(p); !errors.Is(err, errWouldBlock) {
+			return n, err
 		}
 	}
 }
 
-func (d *descriptor) readError(errno syscall.Errno) error {
-	if errno == unix.EBADF {
-		return net.ErrClosed
-	}
-	return recvError(errno)
-}
-
-// due reports whether there may be something to read, and whether Close or a deadline has to be handled.
-func (d *descriptor) due() (bytes, other bool) {
+// isInterrupted reports whether Close or a deadline has to be handled.
+func (d *descriptor) isInterrupted() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.ready, d.closed || d.expired
+	return d.closed || d.expired
+}
+
+func (d *descriptor) isParked() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.parked
 }
 
 // isEnding reports whether the kernel has announced the end of the stream or an error.
@@ -236,7 +221,8 @@ func (d *descriptor) SetReadDeadline(t time.Time) error {
 
 func (d *descriptor) number() uintptr { return uintptr(d.fd) }
 
-// writeWhen implements stream.
+// writeWhen calls f at once, and again each time the socket has room, until f returns true. Meanwhile the descriptor
+// stays open.
 func (d *descriptor) writeWhen(f func(fd uintptr) bool) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -287,5 +273,3 @@ func (d *descriptor) Close() error {
 	d.poll.remove(d)
 	return os.NewSyscallError("close", unix.Close(d.fd))
 }
-
-var _ pollable = (*descriptor)(nil)

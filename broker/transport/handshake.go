@@ -100,11 +100,10 @@ func (l *Listener) awaitTurn(s *socket, h *handshake) error {
 		}
 	}
 	h.hasTurn = true
-	tcp, err := newStream(s.Conn)
-	if err == nil && isClosedByPeer(tcp) {
+	if hasLeft(s.Conn) {
 		return io.EOF
 	}
-	return err
+	return nil
 }
 
 // newStart returns the start for a handshake. A proxy's own socket can carry health checks and the requests of many

@@ -61,7 +61,8 @@ type server struct {
 	ws        *WebSocketHandler
 	pool      *x509.CertPool
 	conns     chan *Conn
-	query     string // of the WebSocket address, with its question mark
+	query     string                  // of the WebSocket address, with its question mark
+	wrap      func(net.Conn) net.Conn // wraps the sockets of dial; nil = none
 }
 
 type options struct {
@@ -228,6 +229,9 @@ func (s *server) dial(t testing.TB, header http.Header, before ...func(*net.TCPC
 	tcp := s.open(t)
 	for _, fn := range before {
 		fn(tcp.(*net.TCPConn))
+	}
+	if s.wrap != nil {
+		tcp = s.wrap(tcp)
 	}
 	conn := tcp
 	if s.pool != nil {

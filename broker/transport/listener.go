@@ -108,7 +108,7 @@ func Listen(cfg ListenerConfig, log *slog.Logger) (*Listener, error) {
 	}
 	l := &Listener{
 		cfg: cfg, log: log,
-		host:      newHost(cfg.Name, cfg.QueueLimit, log),
+		host:      newHost(cfg.Name, cfg.QueueLimit, cfg.Traffic, log),
 		limit:     newLimiter(cfg.MaxConnections, cfg.PerAddress),
 		done:      make(chan struct{}),
 		preparing: make(map[io.Closer]struct{}),
@@ -240,7 +240,7 @@ func (l *Listener) stop() {
 	})
 }
 
-// Serve accepts MQTT connections over TCP or TLS and runs handle for each on its own goroutine. Without TLS, an idle
+// Serve accepts MQTT connections over TCP or TLS and runs handle for each on its own goroutine. An idle
 // connection can give up its goroutine; see PacketReader.Idle. A connection is closed when its last Handler returns
 // nil or panics; a panic is logged and counted.
 //
@@ -250,42 +250,52 @@ func (l *Listener) Serve(ctx context.Context, handle Handler) error {
 	release := context.AfterFunc(ctx, l.stop)
 	defer release()
 	if l.cert == nil && l.cfg.Listen == nil {
-		return l.servePlain(handle)
+		l.servePlain(handle)
+	} else {
+		l.serveNet(handle)
 	}
-	l.serveNet(handle)
+	l.running.Wait()
+	l.host.pollers.close()
 	return nil
 }
 
-// serveNet serves connections of package net, each on a goroutine that it keeps until its end.
+// serveNet accepts connections of package net, which TLS needs for its handshake.
 func (l *Listener) serveNet(handle Handler) {
 	l.accept(func() error {
 		s, err := l.acceptNet()
 		if err == nil {
-			l.running.Go(func() { l.serveSocket(s, handle) })
+			l.running.Add(1)
+			go l.serveSocket(s, handle)
 		}
 		return err
 	})
-	l.running.Wait()
 }
 
-// serveSocket serves one connection until it ends.
+// serveSocket starts a connection of serveNet.
 func (l *Listener) serveSocket(s *socket, handle Handler) {
 	l.active.Add(1)
-	defer l.active.Add(-1)
 	t, key, err := l.prepare(s)
 	if err != nil {
+		l.endConn()
 		return
 	}
 	s.release = func() { l.limit.release(key) }
-	tcp, err := newStream(s.Conn)
+	c, err := l.host.takeConn(s.Conn, s.remote)
 	if err != nil {
+		l.log.Error("connection cannot be served", "listener", l.cfg.Name, "remote", s.remote, "err", err)
 		_ = s.Close()
+		l.endConn()
 		return
 	}
-	c := newConn(l.host, tcp, s.remote)
-	c.tls, c.sock, c.client = t, s, key
+	c.tls, c.client, c.end = t, key, l.endConn
 	s.attach(c)
 	c.run(handle)
+}
+
+// endConn records that a connection of Serve has ended.
+func (l *Listener) endConn() {
+	l.active.Add(-1)
+	l.running.Done()
 }
 
 // prepare completes the steps before the first byte of the client's protocol. On success the caller must release key.

@@ -16,9 +16,8 @@ import (
 // plainPort accepts the connections of a Listener that speaks MQTT over plain TCP. They are parked while they are idle.
 type plainPort struct {
 	// file is a second descriptor of the listening socket: package net does not allow waiting on its own one.
-	file    *os.File
-	raw     syscall.RawConn // of file
-	pollers []*poller       // set by servePlain
+	file *os.File
+	raw  syscall.RawConn // of file
 }
 
 func (p *plainPort) open(l *net.TCPListener) (err error) {
@@ -33,23 +32,8 @@ func (p *plainPort) open(l *net.TCPListener) (err error) {
 
 func (p *plainPort) close() { _ = p.file.Close() } // a nil file only returns an error
 
-func (p *plainPort) closePollers() {
-	for _, p := range p.pollers {
-		p.close()
-	}
-}
-
 // servePlain is Serve without TLS.
-func (l *Listener) servePlain(handle Handler) error {
-	defer l.plain.closePollers()
-	for range max(runtime.GOMAXPROCS(0)/2, 1) {
-		p, err := newPoller(l.cfg.Traffic)
-		if err != nil {
-			l.stop()
-			return err
-		}
-		l.plain.pollers = append(l.plain.pollers, p)
-	}
+func (l *Listener) servePlain(handle Handler) {
 	l.accept(func() error {
 		d, peer, err := l.acceptDescriptor()
 		if err == nil {
@@ -59,8 +43,6 @@ func (l *Listener) servePlain(handle Handler) error {
 		}
 		return err
 	})
-	l.running.Wait()
-	return nil
 }
 
 // acceptDescriptor accepts a connection that is watched by a poller of the listener.
@@ -87,7 +69,7 @@ func (l *Listener) acceptDescriptor() (*descriptor, netip.AddrPort, error) {
 		return nil, netip.AddrPort{}, os.NewSyscallError("accept4", errno)
 	}
 	l.accepted.Add(1)
-	d, err := newDescriptor(fd, l.plain.pollers[fd%len(l.plain.pollers)])
+	d, err := l.host.pollers.watch(fd)
 	return d, sockaddr(peer), err
 }
 
@@ -140,18 +122,13 @@ func (l *Listener) setOptions(_, _ string, c syscall.RawConn) error {
 // serve starts a connection over plain TCP.
 func (l *Listener) serve(d *descriptor, peer netip.AddrPort, handle Handler) {
 	l.active.Add(1)
-	end := func() {
-		l.active.Add(-1)
-		l.running.Done()
-	}
 	remote, key, err := l.admit(d, peer)
 	if err != nil {
 		_ = d.Close()
-		end()
+		l.endConn()
 		return
 	}
-	c := newConn(l.host, d, remote)
-	c.desc, d.owner, c.client = d, c, key
-	c.free, c.end = func() { l.limit.release(key) }, end
+	c := l.host.newParkable(d, remote)
+	c.client, c.free, c.end = key, func() { l.limit.release(key) }, l.endConn
 	c.run(handle)
 }

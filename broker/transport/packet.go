@@ -48,17 +48,14 @@ type PacketReader struct {
 	onPacket func(first byte, body []byte) bool
 }
 
-// NewPacketReader returns a PacketReader for r. A Conn without TLS needs no buffer while it waits.
+// NewPacketReader returns a PacketReader for r. A Conn needs no buffer while it waits.
 func NewPacketReader(r io.Reader) *PacketReader {
-	pr := &PacketReader{r: r}
-	if c, ok := r.(*Conn); ok && c.tls == nil {
-		pr.conn = c
-	}
-	return pr
+	conn, _ := r.(*Conn)
+	return &PacketReader{r: r, conn: conn}
 }
 
 // OnPuback sets a function that gets the packet ids of PUBACKs as they arrive. Next can still return some PUBACKs:
-// those with a reason code, those behind other packets, and those over TLS or WebSocket.
+// those with a reason code, those behind other packets, and those that arrive in pieces.
 //
 // Most packets of a subscriber are PUBACKs. They are handled directly in the read buffer, without a goroutine and
 // without decoding a packet. f must not block or close the connection. It may run on any goroutine, but never on two

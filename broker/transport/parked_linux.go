@@ -4,6 +4,7 @@ package transport
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"net"
 	"os"
@@ -14,11 +15,11 @@ import (
 
 // parking is the part of a Conn that lets it wait without a goroutine.
 //
-// An idle connection of plain MQTT over TCP is parked: no goroutine waits for it. The poller reads its bytes. It
-// handles PUBACKs, which are most packets of a subscriber, and other packets that need no waiting. For all other
+// An idle connection is parked: no goroutine waits for it. The poller reads its bytes, also through TLS and WebSocket.
+// It handles PUBACKs, which are most packets of a subscriber, and other packets that need no waiting. For all other
 // packets it starts a goroutine, which may block.
 type parking struct {
-	desc   *descriptor          // Conn.tcp as its concrete type, for plain MQTT over TCP; else nil
+	desc   *descriptor          // Conn.tcp as its concrete type; nil for an anyStream
 	reader *PacketReader        // reads when the parked connection gets bytes; nil = the connection never parks
 	next   Handler              // continues when the parked connection has something to handle
 	first  func([]byte, func()) // see AwaitFirst; nil = not requested, or already called
@@ -50,23 +51,17 @@ func (c *Conn) idle(r *PacketReader) bool {
 	if c.desc == nil {
 		return false
 	}
-	r.release()
-	for {
-		bytes, other := c.desc.due()
-		if other {
-			return false
-		}
-		if !bytes {
-			c.reader = r
-			return true
-		}
-		n, err := c.tryRead(r)
-		if n > 0 || err != nil {
-			r.wr = n
-			return false // the next read returns the error
-		}
+	n, err := c.tryRead(r)
+	r.wr = n
+	if n > 0 || !errors.Is(err, errWouldBlock) {
+		return false // the next read returns the error
 	}
+	c.reader = r
+	return true
 }
+
+// isParked reports whether the poller waits for the client's bytes.
+func (c *Conn) isParked() bool { return c.desc != nil && c.desc.isParked() }
 
 // readable implements parkOwner.
 func (c *Conn) readable(buf []byte) {
@@ -81,27 +76,26 @@ func (c *Conn) readable(buf []byte) {
 		c.greet(buf)
 		return
 	}
-	r := c.reader
 	for range readsInARow {
-		n, _ := c.desc.recv(buf)
-		if n <= 0 {
-			break
-		}
-		c.host.bytes.received(n)
-		if rest := r.offer(buf[:n]); len(rest) > 0 {
+		n, err := c.readOnce(buf)
+		if rest := c.reader.offer(buf[:n]); len(rest) > 0 {
 			c.awakeFor(rest)
 			return
 		}
-		if c.desc.park() {
+		if err != nil && !errors.Is(err, errWouldBlock) {
+			c.awakeForError(err)
+			return
+		}
+		if err != nil && c.desc.park() { // Before errWouldBlock, TLS may hold further records.
 			return
 		}
 	}
-	// Either there were no bytes, or the stream ended or failed, or there were too many bytes. A goroutine handles
-	// the last two.
-	if c.desc.park() {
-		return
-	}
-	if c.desc.isEnding() {
+	c.awake()
+}
+
+// awakeForError starts the reader, whose next read repeats the error. If the client has left, it takes its turn.
+func (c *Conn) awakeForError(err error) {
+	if errors.Is(err, io.EOF) || c.desc.isEnding() {
 		c.desc.poll.ends.add(func() { c.run(c.next) })
 		return
 	}
@@ -137,9 +131,9 @@ func (c *Conn) awake() {
 // start calls the Handler that was returned; it may be called later and from any goroutine.
 //
 // When the connection ends or a deadline passes before that, the Handler is called without f. AwaitFirst returns
-// false and does nothing for connections that cannot be parked.
+// false and does nothing for all but plain MQTT over TCP, since other bytes cannot be decoded without consuming them.
 func (c *Conn) AwaitFirst(f func(head []byte, start func())) bool {
-	if c.desc == nil {
+	if c.desc == nil || c.tls != nil || c.ws != nil {
 		return false
 	}
 	c.first = f
@@ -168,97 +162,63 @@ func (c *Conn) greet(buf []byte) {
 		case c.desc.park():
 			return
 		}
-		if _, other := c.desc.due(); other {
+		if c.desc.isInterrupted() {
 			c.awake()
 			return
 		}
 	}
 }
 
-// readLazily waits for bytes, then takes a buffer for r and fills it. So a waiting connection holds no buffer. It
-// serves connections without TLS.
+// readLazily waits for bytes, then takes a buffer for r and fills it. So a waiting connection holds no buffer. It passes
+// PUBACKs to the callback of r and continues to wait.
 func (c *Conn) readLazily(r *PacketReader) (int, error) {
-	if c.desc != nil {
-		return c.readDescriptor(r)
-	}
-	if c.fd == noDescriptor {
+	if c.desc == nil {
 		return c.readAny(r)
 	}
-	c.ws.reading.Store(true)
-	defer c.ws.reading.Store(false)
+	c.setReading(true)
+	defer c.setReading(false)
 	for {
-		if c.ws.err != nil {
-			return 0, c.readError(c.ws.err)
-		}
-		n, err := c.tcp.(*netStream).readWhenThere(r)
-		if err != nil {
-			return 0, c.readError(err)
-		}
-		c.host.bytes.received(n)
-		if n = c.unframe(r.store.b[:n]); n > 0 {
+		n, err := c.tryRead(r)
+		if n > 0 {
 			return n, nil
 		}
-		r.release()
-	}
-}
-
-// readDescriptor is readLazily for plain MQTT over TCP. It passes PUBACKs to the callback of r and continues to wait.
-func (c *Conn) readDescriptor(r *PacketReader) (int, error) {
-	for {
-		if err := c.desc.wait(); err != nil {
+		if !errors.Is(err, errWouldBlock) {
 			return 0, c.readError(err)
 		}
-		n, err := c.tryRead(r)
-		if n > 0 || err != nil {
-			return n, err
+		c.desc.wait()
+	}
+}
+
+// tryRead reads the available bytes into r's buffer, without the PUBACKs at their start. If nothing is left, it
+// releases the buffer and returns an error, such as errWouldBlock.
+func (c *Conn) tryRead(r *PacketReader) (int, error) {
+	r.release()
+	for {
+		b := r.acquire()
+		n, err := c.readOnce(b)
+		if rest := r.pubacks(b[:n]); len(rest) > 0 {
+			return copy(b, rest), nil
+		}
+		if err != nil {
+			r.release()
+			return 0, err
 		}
 	}
 }
 
-// tryRead reads the available bytes into r's buffer without waiting. n is 0 when there were none, or only PUBACKs.
-func (c *Conn) tryRead(r *PacketReader) (n int, err error) {
-	b := r.acquire()
-	n, errno := c.desc.recv(b)
-	switch {
-	case errno == syscall.EAGAIN:
-		r.release()
-		return 0, nil
-	case errno != 0:
-		r.release()
-		return 0, c.readError(c.desc.readError(errno))
-	case n == 0:
-		r.release()
-		return 0, c.readError(io.EOF)
+// readStream reads the bytes below TLS and WebSocket. A descriptor returns errWouldBlock instead of waiting.
+func (c *Conn) readStream(p []byte) (n int, err error) {
+	if c.desc != nil {
+		n, err = c.desc.readNow(p)
+	} else {
+		n, err = c.tcp.Read(p)
 	}
 	c.host.bytes.received(n)
-	rest := r.pubacks(b[:n])
-	if len(rest) == 0 {
-		r.release()
-		return 0, nil
-	}
-	return copy(b, rest), nil
+	return n, err
 }
 
-// readWhenThere waits for bytes, then takes a buffer for r and fills it. n is at least 1.
-func (s *netStream) readWhenThere(r *PacketReader) (n int, err error) {
-	var errno syscall.Errno
-	err = s.raw.Read(func(fd uintptr) bool {
-		n, errno = recv(fd, r.acquire(), 0)
-		if n <= 0 {
-			r.release()
-		}
-		return errno != syscall.EAGAIN
-	})
-	switch {
-	case err != nil:
-		return 0, err
-	case errno != 0:
-		return 0, recvError(errno)
-	case n == 0:
-		return 0, io.EOF
-	}
-	return n, nil
-}
+// awaitBytes waits after errWouldBlock until a read may have another result.
+func (c *Conn) awaitBytes() { c.desc.wait() }
 
 // recvError returns the error for a recv that failed.
 func recvError(errno syscall.Errno) error {
@@ -278,7 +238,21 @@ func isClosedByPeer(s stream) bool {
 	if s.number() == noDescriptor {
 		return s.(anyStream).isClosedByPeer()
 	}
+	return isAtEnd(s.number())
+}
+
+// hasLeft is isClosedByPeer for a connection that no Conn has taken yet.
+func hasLeft(conn net.Conn) (left bool) {
+	tcp, ok := conn.(*net.TCPConn)
+	if !ok {
+		return anyStream{conn}.isClosedByPeer()
+	}
+	raw, err := tcp.SyscallConn()
+	return err != nil || raw.Control(func(fd uintptr) { left = isAtEnd(fd) }) != nil || left
+}
+
+func isAtEnd(fd uintptr) bool {
 	var one [1]byte
-	n, errno := recv(s.number(), one[:], unix.MSG_PEEK)
-	return errno == 0 && n == 0 || errno != 0 && errno != unix.EAGAIN
+	n, errno := recv(fd, one[:], unix.MSG_PEEK)
+	return (errno == 0 && n == 0) || (errno != 0 && errno != unix.EAGAIN)
 }

@@ -3,6 +3,7 @@
 package transport
 
 import (
+	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -61,11 +62,15 @@ func (r *parker) handle(c *Conn) Handler {
 // waitParked waits until a connection is parked.
 func waitParked(t *testing.T, c *Conn) {
 	t.Helper()
-	sim.Eventually(t, "the connection rests", func() bool {
-		c.desc.mu.Lock()
-		defer c.desc.mu.Unlock()
-		return c.desc.parked
-	})
+	sim.Eventually(t, "the connection rests", c.isParked)
+}
+
+// tcp returns the socket of a client.
+func (c *client) tcp() *net.TCPConn {
+	if t, ok := c.Conn.(*tls.Conn); ok {
+		return t.NetConn().(*net.TCPConn)
+	}
+	return c.Conn.(*net.TCPConn)
 }
 
 func puback(id uint16) []byte { return binary.BigEndian.AppendUint16([]byte{0x40, 2}, id) }
@@ -82,8 +87,12 @@ func receive[T any](t *testing.T, what string, ch chan T) T {
 }
 
 func TestParkedConnectionsHoldNoGoroutine(t *testing.T) {
+	forTransports(t, testParkedConnectionsHoldNoGoroutine)
+}
+
+func testParkedConnectionsHoldNoGoroutine(t *testing.T, transport string) {
 	r := newParker()
-	s := serve(t, "tcp", options{handler: r.handle}, nil)
+	s := serve(t, transport, options{handler: r.handle}, nil)
 	var conns []*Conn
 	var clients []*client
 	for range 200 {
@@ -138,16 +147,18 @@ func TestWhatWakesAParkedConnection(t *testing.T) {
 	}
 }
 
-func TestEndOfAParkedConnection(t *testing.T) {
+func TestEndOfAParkedConnection(t *testing.T) { forTransports(t, testEndOfAParkedConnection) }
+
+func testEndOfAParkedConnection(t *testing.T, transport string) {
 	for name, tc := range map[string]struct {
 		do   func(c *Conn, cl *client)
 		want func(error) bool
 	}{
 		"the client ends":           {func(_ *Conn, cl *client) { _ = cl.Close() }, func(err error) bool { return errors.Is(err, io.EOF) }},
-		"its half":                  {func(_ *Conn, cl *client) { _ = cl.Conn.(*net.TCPConn).CloseWrite() }, func(err error) bool { return errors.Is(err, io.EOF) }},
+		"its half":                  {func(_ *Conn, cl *client) { _ = cl.tcp().CloseWrite() }, func(err error) bool { return errors.Is(err, io.EOF) }},
 		"with last words":           {func(_ *Conn, cl *client) { _, _ = cl.Write(puback(1)); _ = cl.Close() }, func(err error) bool { return errors.Is(err, io.EOF) }},
 		"in the middle of a packet": {func(_ *Conn, cl *client) { _, _ = cl.Write([]byte{0x30}); _ = cl.Close() }, func(err error) bool { return errors.Is(err, io.ErrUnexpectedEOF) }},
-		"a reset":                   {func(_ *Conn, cl *client) { _ = cl.Conn.(*net.TCPConn).SetLinger(0); _ = cl.Close() }, func(err error) bool { return err != nil }},
+		"a reset":                   {func(_ *Conn, cl *client) { _ = cl.tcp().SetLinger(0); _ = cl.tcp().Close() }, func(err error) bool { return err != nil }},
 		"Close":                     {func(c *Conn, _ *client) { _ = c.Close() }, func(err error) bool { return errors.Is(err, net.ErrClosed) }},
 		"CloseAfterFlush":           {func(c *Conn, _ *client) { c.CloseAfterFlush(time.Minute) }, func(err error) bool { return errors.Is(err, net.ErrClosed) }},
 		"a deadline":                {func(c *Conn, _ *client) { _ = c.SetReadDeadline(time.Now().Add(time.Millisecond)) }, func(err error) bool { return errors.Is(err, os.ErrDeadlineExceeded) }},
@@ -160,7 +171,7 @@ func TestEndOfAParkedConnection(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newParker()
-			s := serve(t, "tcp", options{handler: r.handle}, nil)
+			s := serve(t, transport, options{handler: r.handle}, nil)
 			cl := s.dial(t, nil)
 			c := receive(t, "connection", r.conns)
 			waitParked(t, c)
@@ -208,9 +219,11 @@ func TestPanicAfterParking(t *testing.T) {
 // TestParkingLosesNothing checks that no byte is lost and no reader sleeps forever when bytes arrive while a
 // connection is being parked. Many clients write packets and PUBACKs in pieces, and each waits for its answer before
 // it continues.
-func TestParkingLosesNothing(t *testing.T) {
+func TestParkingLosesNothing(t *testing.T) { forTransports(t, testParkingLosesNothing) }
+
+func testParkingLosesNothing(t *testing.T, transport string) {
 	const clients, rounds = 16, 300
-	s := serve(t, "tcp", options{handler: func(c *Conn) Handler {
+	s := serve(t, transport, options{handler: func(c *Conn) Handler {
 		pr := NewPacketReader(c)
 		acked := 0
 		pr.OnPuback(func(uint16) { acked++ })
@@ -274,9 +287,11 @@ func TestParkingLosesNothing(t *testing.T) {
 
 // TestParkedConnectionsUnderLoad checks that nothing is left of a connection when a deadline, a close and new
 // bytes come at the same time.
-func TestParkedConnectionsUnderLoad(t *testing.T) {
+func TestParkedConnectionsUnderLoad(t *testing.T) { forTransports(t, testParkedConnectionsUnderLoad) }
+
+func testParkedConnectionsUnderLoad(t *testing.T, transport string) {
 	r := newParker()
-	s := serve(t, "tcp", options{handler: r.handle}, nil)
+	s := serve(t, transport, options{handler: r.handle}, nil)
 	for i := range 200 {
 		cl := s.dial(t, nil)
 		c := receive(t, "connection", r.conns)

@@ -97,7 +97,7 @@ func (p *pinger) loop(stop chan struct{}) {
 }
 
 // ping sends a ping. It returns false when the client missed too many. Pings count as missed only while a goroutine
-// reads: while the broker pauses reading, a pong would not be seen. They do not count while the socket is full
+// or the poller reads: while the broker pauses reading, a pong would not be seen. They do not count while the socket is full
 // either, because no ping is sent then; StalledFor covers that case.
 func (c *Conn) ping() bool {
 	ws := c.ws
@@ -107,7 +107,7 @@ func (c *Conn) ping() bool {
 	if full {
 		return true
 	}
-	if ws.hasRead.Swap(false) || !ws.reading.Load() {
+	if ws.hasRead.Swap(false) || !(ws.reading.Load() || c.isParked()) {
 		ws.unanswered = 0
 	}
 	if ws.unanswered == maxMissedPings {

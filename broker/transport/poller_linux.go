@@ -5,6 +5,7 @@ package transport
 import (
 	"fmt"
 	"os"
+	"runtime"
 	"sync"
 	"syscall"
 	"time"
@@ -30,6 +31,51 @@ const (
 	readersAtOnce  = 128
 	readerPatience = 20 * time.Millisecond
 )
+
+// pollers are the pollers of a listener or handler, one for two processors. They start with the first sockets.
+type pollers struct {
+	traffic func() uint64 // see ListenerConfig.Traffic
+
+	mu  sync.Mutex
+	all []*poller
+}
+
+// watch passes an accepted socket to a poller. It owns fd from now on, and closes it on an error.
+func (s *pollers) watch(fd int) (*descriptor, error) {
+	p, err := s.pollerFor(fd)
+	d := &descriptor{fd: fd, poll: p, ready: true}
+	if err == nil {
+		err = p.add(d)
+	}
+	if err != nil {
+		_ = unix.Close(fd)
+		return nil, err
+	}
+	return d, nil
+}
+
+func (s *pollers) pollerFor(fd int) (*poller, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.all) < max(runtime.GOMAXPROCS(0)/2, 1) {
+		p, err := newPoller(s.traffic)
+		if err != nil {
+			return nil, err
+		}
+		s.all = append(s.all, p)
+	}
+	return s.all[fd%len(s.all)], nil
+}
+
+// close ends the pollers. All their descriptors must be closed.
+func (s *pollers) close() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, p := range s.all {
+		p.close()
+	}
+	s.all = nil
+}
 
 // poller watches the descriptors of a listener and reads from parked connections. One goroutine runs it.
 //

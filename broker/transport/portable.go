@@ -5,6 +5,7 @@ package transport
 import (
 	"errors"
 	"net"
+	"net/netip"
 	"syscall"
 	"time"
 )
@@ -33,16 +34,20 @@ func (l *Listener) tune(conn net.Conn) {
 }
 
 // servePlain is Serve without TLS.
-func (l *Listener) servePlain(handle Handler) error {
-	l.serveNet(handle)
-	return nil
-}
+func (l *Listener) servePlain(handle Handler) { l.serveNet(handle) }
+
+// pollers is never used: only Linux has them.
+type pollers struct{ traffic func() uint64 }
+
+func (*pollers) close() {}
 
 // parking is empty: connections are never parked.
 type parking struct{}
 
 func (*Conn) parkFor(Handler) bool    { return false }
 func (*Conn) idle(*PacketReader) bool { return false }
+func (*Conn) isParked() bool          { return false }
+func (*Conn) awaitBytes()             {}
 
 // AwaitFirst returns false, since connections cannot be parked.
 func (*Conn) AwaitFirst(func(head []byte, start func())) bool { return false }
@@ -56,7 +61,17 @@ func (c *Conn) Left() bool {
 
 func isClosedByPeer(s stream) bool { return s.(anyStream).isClosedByPeer() }
 
-func newStream(conn net.Conn) (stream, error) { return anyStream{conn}, nil }
+func hasLeft(conn net.Conn) bool { return anyStream{conn}.isClosedByPeer() }
+
+func (h *host) takeConn(conn net.Conn, remote netip.AddrPort) (*Conn, error) {
+	return newConn(h, anyStream{conn}, remote), nil
+}
+
+func (c *Conn) readStream(p []byte) (int, error) {
+	n, err := c.tcp.Read(p)
+	c.host.bytes.received(n)
+	return n, err
+}
 
 func (c *Conn) readLazily(r *PacketReader) (int, error) { return c.readAny(r) }
 func (c *Conn) sendWait() error                         { return c.writeAny() }

@@ -115,7 +115,7 @@ func (c *Conn) sendWait() error {
 		return c.writeAny()
 	}
 	c.waiting, c.sendErr = true, 0
-	if err := c.tcp.(pollable).writeWhen(c.sendFn); err != nil {
+	if err := c.desc.writeWhen(c.sendFn); err != nil {
 		return err
 	}
 	if c.sendErr != 0 {

@@ -11,7 +11,7 @@ import (
 )
 
 // socket is an accepted TCP connection as tls.Conn and net/http use it. Before attach it is an ordinary blocking
-// connection. After attach it belongs to a Conn: writes go to that Conn's queue, and write deadlines have no effect.
+// connection. After attach it belongs to a Conn, which reads for it and queues its writes.
 type socket struct {
 	net.Conn
 	bytes   *byteCounts
@@ -25,9 +25,9 @@ type socket struct {
 	isPolling atomic.Bool                // See SetPolling.
 }
 
-// attach redirects writes to the queue of c. No write may be in progress.
+// attach passes the socket to c. No read or write may be in progress.
 func (s *socket) attach(c *Conn) {
-	c.Start = s.start.Swap(nil)
+	c.Start, c.free = s.start.Swap(nil), func() { _ = s.Close() }
 	s.conn.Store(c)
 }
 
@@ -45,6 +45,9 @@ func (s *socket) Write(p []byte) (int, error) {
 }
 
 func (s *socket) Read(p []byte) (int, error) {
+	if c := s.conn.Load(); c != nil {
+		return c.readStream(p)
+	}
 	if s.handshake != nil {
 		return s.handshake.read(p, s.receive)
 	}
@@ -69,14 +72,6 @@ func (s *socket) CloseWrite() error { return anyStream{s.Conn}.CloseWrite() }
 
 // RemoteAddr returns the address of the client. Behind a proxy it comes from the PROXY header.
 func (s *socket) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(s.remote) }
-
-// SetDeadline sets the read deadline and, before attach, the write deadline.
-func (s *socket) SetDeadline(t time.Time) error {
-	if s.conn.Load() != nil {
-		return s.Conn.SetReadDeadline(t)
-	}
-	return s.Conn.SetDeadline(t)
-}
 
 // SetWriteDeadline does nothing after attach: tls.Conn sets a deadline when it closes, which would stop the queue.
 func (s *socket) SetWriteDeadline(t time.Time) error {

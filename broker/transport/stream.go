@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// stream is a TCP connection as a Conn uses it. Plain MQTT uses a descriptor of this package. TLS and WebSocket use a
-// connection of package net, because their layers need a net.Conn. All other connections use an anyStream.
+// stream is a TCP connection as a Conn uses it. On Linux, a socket is a descriptor of this package. All other
+// connections are an anyStream.
 type stream interface {
 	io.ReadCloser
 	CloseWrite() error

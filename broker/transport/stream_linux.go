@@ -4,39 +4,42 @@ package transport
 
 import (
 	"net"
-	"syscall"
+	"net/netip"
+	"os"
+
+	"golang.org/x/sys/unix"
 )
 
-// pollable is a stream with a file descriptor.
-type pollable interface {
-	stream
-	// writeWhen calls f at once, and again each time the socket has room, until f returns true. Meanwhile the
-	// descriptor stays open.
-	writeWhen(f func(fd uintptr) bool) error
-}
-
-// netStream is a stream that uses a connection of package net and the poller of the runtime.
-type netStream struct {
-	*net.TCPConn
-	raw syscall.RawConn
-	fd  uintptr
-}
-
-// newStream returns the stream for an accepted connection.
-func newStream(conn net.Conn) (stream, error) {
+// takeConn returns a Conn for a connection whose handshakes are complete. It moves a TCP socket from package net to a
+// poller of h, and closes conn, so that the runtime's poller no longer wakes up for that socket.
+func (h *host) takeConn(conn net.Conn, remote netip.AddrPort) (*Conn, error) {
 	tcp, ok := conn.(*net.TCPConn)
 	if !ok {
-		return anyStream{conn}, nil
+		return newConn(h, anyStream{conn}, remote), nil
 	}
+	defer func() { _ = tcp.Close() }()
 	raw, err := tcp.SyscallConn()
 	if err != nil {
 		return nil, err
 	}
-	s := &netStream{TCPConn: tcp, raw: raw}
-	return s, raw.Control(func(fd uintptr) { s.fd = fd })
+	var fd int
+	var errno error
+	if err := raw.Control(func(s uintptr) { fd, errno = unix.FcntlInt(s, unix.F_DUPFD_CLOEXEC, 0) }); err != nil {
+		return nil, err
+	}
+	if errno != nil {
+		return nil, os.NewSyscallError("dup", errno)
+	}
+	d, err := h.pollers.watch(fd)
+	if err != nil {
+		return nil, err
+	}
+	return h.newParkable(d, remote), nil
 }
 
-func (s *netStream) number() uintptr                         { return s.fd }
-func (s *netStream) writeWhen(f func(fd uintptr) bool) error { return s.raw.Write(f) }
-
-var _ pollable = (*netStream)(nil)
+// newParkable returns a Conn that owns d.
+func (h *host) newParkable(d *descriptor, remote netip.AddrPort) *Conn {
+	c := newConn(h, d, remote)
+	c.desc, d.owner = d, c
+	return c
+}

@@ -55,6 +55,7 @@ type WSConfig struct {
 	Busy func() time.Duration
 	// Admission queues the clients of Carry. If it is nil, they do not wait.
 	Admission *gate.Admission
+	Traffic   func() uint64 // see ListenerConfig.Traffic
 
 	// Refuse answers a request that is not an acceptable handshake; default http.Error.
 	Refuse func(w http.ResponseWriter, status int, why string)
@@ -116,8 +117,8 @@ func NewWebSocketHandler(cfg WSConfig, handle Handler, log *slog.Logger) *WebSoc
 	h := &WebSocketHandler{
 		cfg:     cfg,
 		origins: newOriginPolicy(cfg.Origins),
-		host:    newHost(cfg.Name, cfg.QueueLimit, log),
-		carried: newHost("http", cfg.QueueLimit, log),
+		host:    newHost(cfg.Name, cfg.QueueLimit, cfg.Traffic, log),
+		carried: newHost("http", cfg.QueueLimit, nil, log),
 		handle:  handle,
 		limit:   newLimiter(cfg.MaxConnections, cfg.PerAddress),
 		// gorilla uses these buffers only for the handshake; Conn reads and writes the frames.
@@ -162,6 +163,7 @@ func (h *WebSocketHandler) Wait() {
 	h.mu.Unlock()
 	h.running.Wait()
 	h.pings.wait()
+	h.host.pollers.close()
 }
 
 // enter counts a request. After Wait was called, it refuses the request and returns false.
@@ -226,15 +228,19 @@ func (h *WebSocketHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	// The goroutine of net/http ends here. This frees the request, the response and their buffers.
 	// Paho Python sends an Origin too, but no User-Agent. Its pongs are not masked, so a ping would end its connection.
 	browser := r.Header.Get("Origin") != "" && r.UserAgent() != ""
-	h.running.Go(func() {
-		defer release()
-		defer h.active.Add(-1)
-		if browser { // they delay the keep-alive of hidden pages; some libraries end a connection at a ping
-			h.pings.add(c)
-			defer h.pings.remove(c)
+	if browser { // they delay the keep-alive of hidden pages; some libraries end a connection at a ping
+		h.pings.add(c)
+	}
+	h.running.Add(1)
+	c.end = func() {
+		if browser {
+			h.pings.remove(c)
 		}
-		c.run(h.handle)
-	})
+		h.active.Add(-1)
+		release()
+		h.running.Done()
+	}
+	go c.run(h.handle)
 }
 
 // reserve takes a slot for a client, and returns the address under which the client counts. If it has refused the
@@ -333,12 +339,11 @@ func (h *WebSocketHandler) adopt(nc net.Conn, addr netip.AddrPort) (*Conn, error
 	default:
 		return nil, fmt.Errorf("connection is a %T: use the listener of this package", nc)
 	}
-	stream, err := newStream(tcp)
+	c, err := h.host.takeConn(tcp, addr)
 	if err != nil {
 		return nil, err
 	}
-	c := newConn(h.host, stream, addr)
-	c.sock, c.tls = sock, sec
+	c.tls = sec
 	c.ws = &wsConn{frames: frameReader{limit: uint64(h.reads.Load())}}
 	if sock != nil {
 		sock.attach(c)
@@ -349,7 +354,6 @@ func (h *WebSocketHandler) adopt(nc net.Conn, addr netip.AddrPort) (*Conn, error
 // wsConn is the WebSocket state of a Conn.
 type wsConn struct {
 	frames frameReader
-	err    error  // ends reading; owned by the reader
 	peer   int    // code of the client's close frame
 	pong   []byte // answer to the last ping; owned by the reader
 
@@ -379,10 +383,10 @@ func (c *Conn) unframe(p []byte) int {
 	var broken *frameError
 	switch {
 	case errors.Is(err, errPeerClosed):
-		ws.err = io.EOF
+		c.readErr = io.EOF
 		c.CloseWithStatus(closeGrace, ws.peer, "")
 	case errors.As(err, &broken):
-		ws.err = err
+		c.readErr = err
 		c.CloseWithStatus(closeGrace, broken.code, broken.reason)
 	}
 	return n
