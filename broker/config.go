@@ -132,6 +132,7 @@ type Config struct {
 
 	CopyPerID bool // a plain message that matches several filters is sent once for each subscription identifier
 
-	Workers int  // 0 = one for two processors
-	Alone   bool // one system call for each send, even where the kernel can batch them
+	Cores   float64 // CPU limit of the node; 0 = none
+	Workers int     // 0 = one for two processors
+	Alone   bool    // one system call for each send, even where the kernel can batch them
 }

@@ -34,6 +34,7 @@ func (w *worker) setAccess(cur *cursor, next uint64) {
 			next = cur.detail().accessLostAt
 		} else {
 			next = min(max(cur.next, cur.room.head()+1), next)
+			next = max(next, cur.detail().accessLostAt) // A cursor that has caught up can be ahead of the sweep.
 		}
 		if cur.next = cur.detail().accessLostAt; cur.next < next {
 			w.skipTo(cur, next)

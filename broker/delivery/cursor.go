@@ -196,7 +196,7 @@ func (w *worker) drop(cur *cursor) {
 	r.cursors[last] = nil
 	r.cursors = r.cursors[:last]
 	if r.sweeping && moved != cur && int(cur.index) < r.nextCursor && last >= r.nextCursor { // the sweep has passed its new index
-		if moved.next <= r.swept {
+		if moved.next <= r.lapHead { // The next lap delivers later entries.
 			w.leaveBehind(moved)
 		}
 		if moved.sweepsHead() {

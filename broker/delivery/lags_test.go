@@ -59,7 +59,7 @@ func (w *worker) report(pos uint64) (reported []Lag, missed []string) {
 // asleep and reports come at any moment, also before and during sweeps. No report may lack a lag that a look at every cursor finds.
 func TestReportsMissNoLag(t *testing.T) {
 	t.Run("small rooms", func(t *testing.T) { testReportsMissNoLag(t, 3, sendCost) })
-	t.Run("rooms that rest", func(t *testing.T) { testReportsMissNoLag(t, 8, longSweep) })
+	t.Run("rooms that rest", func(t *testing.T) { testReportsMissNoLag(t, 8, longLap) })
 }
 
 func testReportsMissNoLag(t *testing.T, window int, cost time.Duration) {

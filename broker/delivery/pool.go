@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"cmp"
 	"context"
 	"hash/maphash"
 	"log/slog"
@@ -71,8 +72,9 @@ type Config struct {
 	Logger     *slog.Logger
 	Events     *logs.Events // nil = not recorded
 
-	Workers int  // 0 = one for two processors
-	Alone   bool // one system call for each send, even where the kernel can batch them
+	Workers int     // 0 = one for two processors
+	Cores   float64 // CPU limit of the node; 0 = none
+	Alone   bool    // one system call for each send, even where the kernel can batch them
 }
 
 // Stats has counters since the start of the Pool.
@@ -123,6 +125,7 @@ func New(cfg Config) *Pool {
 	if cfg.Workers == 0 {
 		cfg.Workers = max(runtime.GOMAXPROCS(0)/2, 1)
 	}
+	cfg.Cores = min(cmp.Or(cfg.Cores, 1), 1) // A worker cannot use more.
 	p := &Pool{cfg: cfg, log: cfg.Logger, seed: maphash.MakeSeed(), began: clock.Now(), quietRooms: maxQuietRooms}
 	p.reads.wake = make(chan struct{}, catchUpReaders)
 	p.SetLimits(cfg.Limits)

@@ -7,22 +7,24 @@ import (
 	"time"
 )
 
-// A room with thousands of readers rests after each sweep. Otherwise the next sweep would follow immediately at any
-// rate of messages, take a whole processor, and leave none for clients that connect. The entries of a rest share one
-// send.
+// A lap over thousands of readers costs almost the same for one entry as for many. If each lap followed the last at
+// once, a few messages a second would take a whole processor, and leave none for clients that connect. So the large
+// rooms of a worker share a budget, and a room rests after a lap while that budget is overdrawn.
 
 const (
-	// sendCost estimates the processor time for one reader over TLS. The rest follows from the number of readers and not
-	// from the elapsed time, so that a paused process does not look busy.
-	sendCost     = 12 * time.Microsecond
-	longSweep    = 10 * time.Millisecond // a room with a shorter sweep never rests
-	restPerSweep = 4
-	maxRest      = 500 * time.Millisecond
+	// sendCost estimates the processor time for one send over TLS, and the same for reading its acknowledgements. The
+	// budget counts these instead of the elapsed time, so that a paused process does not look busy.
+	sendCost = 8 * time.Microsecond
+	// A room is large if its readers cost more than longLap. Smaller rooms neither rest nor use the budget.
+	longLap = 800 * sendCost
 
-	// These apply while clients wait for admission. The live layout starts to skip messages at a delay of 1.5 s.
-	crowdRestPerSweep = 16
-	maxCrowdRest      = 750 * time.Millisecond
-	crowdMemory       = time.Second
+	budgetShare = 1.0 / 2 // of a processor, or of the node's CPU limit if that is less
+	crowdShare  = 1.0 / 8 // the same while clients wait for admission
+	crowdMemory = time.Second
+	budgetBurst = time.Second // the budget that is left over from this much time can be spent at once
+
+	// maxRest keeps the delay below the 1.5 s at which the live layout starts to skip messages.
+	maxRest = 750 * time.Millisecond
 
 	// maxRestBytes ends a rest while its entries still fit in the buffer of a socket.
 	maxRestBytes = 24 << 10
@@ -31,54 +33,62 @@ const (
 	smallWindowShare = 16
 )
 
-// rest is the state of a large room between two sweeps.
+// rest is the state of a large room during a lap and after it.
 type rest struct {
-	until      time.Duration // of Pool.Elapsed
+	began      time.Duration // start of the lap, in time of Pool.Elapsed
+	until      time.Duration // end of the rest, likewise
 	maxEntries uint64        // that may wait
-	total      uint64        // Head.Total at the start of the last sweep
+	total      uint64        // Head.Total at the start of the lap
 	timer      *time.Timer   // nil while no entries wait
 
-	windows [17]int32 // readers of the sweep with a window, by the number of bits of its size
+	sends   int       // of the lap; one that is acknowledged counts twice
+	windows [17]int32 // readers of the lap with a window, by the number of bits of its size
 }
 
-// RecordCrowd lengthens the rests of the next second. Call it with each Tick while clients wait for admission.
+// RecordCrowd lowers the budget for the next second. Call it with each Tick while clients wait for admission.
 func (p *Pool) RecordCrowd() { p.crowdUntil.Store(int64(p.Elapsed() + crowdMemory)) }
 
-// restAfter returns how long a room rests after a sweep over the given number of readers.
-func (w *worker) restAfter(readers int) time.Duration {
-	work := time.Duration(readers) * w.sendCost
-	switch {
-	case work <= longSweep:
-		return 0
-	case int64(w.p.Elapsed()) < w.p.crowdUntil.Load():
-		return min(crowdRestPerSweep*work, maxCrowdRest)
-	default:
-		return min(restPerSweep*work, maxRest)
+// charge takes a lap that ends now from the budget, and returns how long its room rests. No rest is longer than twice
+// the time in which the budget earns that lap, so that a room does not wait for the debts of many others.
+func (w *worker) charge(sends int, began, now time.Duration) time.Duration {
+	share := budgetShare
+	if int64(now) < w.p.crowdUntil.Load() {
+		share = crowdShare
 	}
+	price := time.Duration(float64(time.Duration(sends)*w.sendCost) / (share * w.p.cfg.Cores))
+	w.paidUntil = min(max(w.paidUntil, began-budgetBurst)+price, now+maxRest)
+	return max(min(w.paidUntil-now, 2*price), 0)
 }
 
-// prepareRest decides at the start of a sweep whether a rest follows it.
+// prepareRest decides at the start of a lap whether the room is large.
 func (w *worker) prepareRest(r *room) {
 	r.rest = nil
-	if st := r.state(); st != nil && w.restAfter(len(r.cursors)) > 0 {
-		r.rest = &rest{total: st.Head.Total}
+	if st := r.state(); st != nil && time.Duration(len(r.cursors))*w.sendCost > longLap {
+		r.rest = &rest{began: w.p.Elapsed(), total: st.Head.Total}
 	}
 }
 
-// countWindow records the window of a reader that the sweep has served.
-func (s *rest) countWindow(cur *cursor) {
-	if s != nil && cur.qos > 0 {
+// count records a reader that the lap has passed, and whether it got entries.
+func (s *rest) count(cur *cursor, wasServed bool) {
+	if s == nil {
+		return
+	}
+	if wasServed {
+		s.sends += 1 + int(cur.qos)
+	}
+	if cur.qos > 0 {
 		s.windows[bits.Len64(cur.client.window.limit)]++
 	}
 }
 
-// beginRest is called at the end of a sweep.
+// beginRest is called at the end of a lap.
 func (w *worker) beginRest(r *room) {
 	s := r.rest
 	if s == nil {
 		return
 	}
-	s.until, s.maxEntries = w.p.Elapsed()+w.restAfter(len(r.cursors)), math.MaxUint64
+	now := w.p.Elapsed()
+	s.until, s.maxEntries = now+w.charge(s.sends, s.began, now), math.MaxUint64
 	smaller := 0
 	for size, readers := range s.windows {
 		smaller += int(readers)
@@ -96,11 +106,11 @@ func (w *worker) keepResting(r *room) bool {
 		return false
 	}
 	left, st := s.until-w.p.Elapsed(), r.state()
-	if left <= 0 || st == nil || st.Head.Seq-r.swept >= s.maxEntries || st.Head.Total-s.total >= maxRestBytes {
+	if left <= 0 || st == nil || st.Head.Seq-r.lapHead >= s.maxEntries || st.Head.Total-s.total >= maxRestBytes {
 		w.endRest(r)
 		return false
 	}
-	if s.timer == nil && st.Head.Seq > r.swept {
+	if s.timer == nil && st.Head.Seq > r.lapHead {
 		w.resting = append(w.resting, r)
 		s.timer = time.AfterFunc(left, func() {
 			w.post(func() {

@@ -9,19 +9,49 @@ import (
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 )
 
-func TestRestGrowsWithTheReaders(t *testing.T) {
-	w := newRig(t).w
-	for readers, want := range map[int]time.Duration{
-		1: 0, 800: 0, 1000: 48 * time.Millisecond, 10_000: 480 * time.Millisecond, 100_000: maxRest,
-	} {
-		if got := w.restAfter(readers); got != want {
-			t.Errorf("a room with %d readers rests for %v, want %v", readers, got, want)
+// playLaps lets a room begin a lap after each rest for a minute. A lap takes half of its estimate. It returns the number of
+// laps before the first rest, the last rest, and the estimated share of a processor.
+func playLaps(w *worker, sends int) (burst int, rest time.Duration, share float64) {
+	cost, laps := time.Duration(sends)*sendCost, 0
+	w.paidUntil = -budgetBurst
+	for now := time.Duration(0); now < time.Minute; now += cost/2 + rest {
+		rest = w.charge(sends, now, now+cost/2)
+		if laps++; rest == 0 && burst == laps-1 {
+			burst++
 		}
 	}
-	w.p.RecordCrowd()
-	w.p.crowdUntil.Add(int64(time.Hour))
-	if small, large := w.restAfter(800), w.restAfter(10_000); small != 0 || large != maxCrowdRest {
-		t.Errorf("while a crowd arrives, a small room rests for %v and a large one for %v", small, large)
+	return burst, rest, float64(laps) * cost.Seconds() / 60
+}
+
+func TestLargeRoomsKeepTheirBudget(t *testing.T) {
+	for name, c := range map[string]struct {
+		cores     float64
+		isCrowd   bool
+		wantShare float64
+	}{
+		"a large node": {8, false, 0.5}, "no limit": {0, false, 0.5}, "half a core": {0.5, false, 0.25},
+		"a crowd": {0, true, 0.125},
+	} {
+		p := New(Config{Cores: c.cores, Workers: 1})
+		if c.isCrowd {
+			p.crowdUntil.Store(int64(time.Hour))
+		}
+		for _, sends := range []int{1000, 10_000} {
+			burst, _, share := playLaps(p.workers[0], sends)
+			if burst == 0 || share < c.wantShare || share > 1.05*c.wantShare {
+				t.Errorf("%s, %d readers: %d laps before a rest, then %.2f cores", name, sends, burst, share)
+			}
+		}
+	}
+}
+
+func TestRestIsBounded(t *testing.T) {
+	w := New(Config{Workers: 1}).workers[0]
+	if _, rest, _ := playLaps(w, 100_000); rest != maxRest {
+		t.Errorf("a huge room rests for %v, want %v", rest, maxRest)
+	}
+	if rest, want := w.charge(1000, time.Minute, time.Minute), 4*1000*sendCost; rest != want {
+		t.Errorf("beside it, a room with 1,000 readers rests for %v, want %v", rest, want)
 	}
 }
 
@@ -47,7 +77,7 @@ func TestRestEndsBeforeItsBatchIsTooLarge(t *testing.T) {
 				}
 			}
 			r.w.call(func() {
-				r.w.sendCost = longSweep
+				r.w.sendCost, r.w.paidUntil = longLap, time.Hour
 				room := r.w.rooms[room0]
 				r.commit(t, message("first"))
 				r.w.beginSweep(room)

@@ -20,13 +20,14 @@ type room struct {
 
 	lastSeq, lastPos uint64 // of the newest entry when it fell asleep
 
-	// A sweep delivers the entries from first to swept to the cursors, in order.
+	// A lap of a sweep delivers at least the entries from first to lapHead to all live cursors.
 	first      uint64
-	swept      uint64        // head at the last sweep
+	lapHead    uint64        // head when the newest lap began
+	swept      uint64        // head when the newest slice began; access was checked up to it
 	nextCursor int           // index in cursors
-	grownAt    time.Duration // grownRoom.at of the oldest entries that no sweep has; 0 = none
-	sweepSince time.Duration // the same for the entries of this sweep
-	rest       *rest         // nil unless the last sweep was long
+	grownAt    time.Duration // grownRoom.at of the oldest entries after lapHead; 0 = none
+	sweepSince time.Duration // the same for the entries of this lap
+	rest       *rest         // nil unless the room was large in its last lap
 	sweeping   bool
 
 	awake  bool
@@ -53,6 +54,7 @@ func (w *worker) roomOf(k storage.RoomKey) *room {
 	if r == nil {
 		r = &room{w: w, key: k}
 		r.key, r.swept = r.wake().Key(), r.head()
+		r.lapHead = r.swept
 		r.accessMark, w.rooms[r.key] = r.stored.AccessMark(), r
 		if k.IsRoom() {
 			w.p.cfg.Peers.Watch(live.PeerKey(k))

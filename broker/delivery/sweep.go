@@ -15,23 +15,27 @@ const sliceReaders = 64
 // slicesPerBatch is how many slices are swept before the batch of sends is submitted.
 const slicesPerBatch = 32
 
-// beginSweep starts to sweep a room that has new entries. Entries that arrive during a sweep go out with the next one.
+// A sweep is a ring. Each slice of cursors gets all entries up to the room's newest, so an entry waits for one lap at
+// most. The ring stops after a lap during which no entry has arrived.
+
+// beginSweep starts to sweep a room that has new entries.
 func (w *worker) beginSweep(r *room) {
-	if !r.sweeping && w.extendSweep(r) {
+	if !r.sweeping && w.beginLap(r) {
 		w.sweeping = append(w.sweeping, r)
 	}
 }
 
-// extendSweep sets the sweep of a room to its new entries. It returns false without new entries, and during a rest.
-func (w *worker) extendSweep(r *room) bool {
+// beginLap starts a lap at the first cursor. It returns false during a rest, and if no entry has arrived since the
+// previous lap began.
+func (w *worker) beginLap(r *room) bool {
 	if w.keepResting(r) {
 		return false
 	}
 	head := w.checkedHead(r)
-	r.sweeping = head > r.swept
+	r.sweeping = head > r.lapHead
 	r.sweepSince, r.grownAt = r.grownAt, 0
 	if r.sweeping {
-		r.first, r.swept, r.nextCursor = r.swept+1, head, 0
+		r.first, r.lapHead, r.nextCursor = r.lapHead+1, head, 0
 		w.prepareRest(r)
 		if due := w.mayRepeatHead(r); r.lastHead != nil {
 			r.lastHead.inSweep = due
@@ -54,7 +58,7 @@ func (w *worker) sweep() {
 				w.sweptSince = append(w.sweptSince, r.sweepSince)
 			}
 		}
-		if r.nextCursor < len(r.cursors) || len(r.cursors) > 0 && w.extendSweep(r) {
+		if r.nextCursor < len(r.cursors) || len(r.cursors) > 0 && w.beginLap(r) {
 			left = append(left, r)
 		} else {
 			r.sweeping = false
@@ -70,15 +74,21 @@ func (w *worker) sweep() {
 
 // deliverSlice delivers the new entries of a room to the next of its cursors.
 func (w *worker) deliverSlice(r *room) {
-	first, head := r.first, r.swept
-	w.entries, _ = r.wake().Recent(w.entries[:0], first, head, math.MaxInt, maxJSONBytes)
-	whole := uint64(len(w.entries)) == head-first+1
+	r.swept = max(r.swept, r.lapHead, w.checkedHead(r))
+	end := min(r.nextCursor+w.perSlice, len(r.cursors))
+	first, head := r.firstLacked(r.nextCursor, end), r.swept
+	w.entries = w.entries[:0]
+	if first <= head {
+		w.entries, _ = r.wake().Recent(w.entries, first, head, math.MaxInt, maxJSONBytes)
+	}
+	whole := first <= head && uint64(len(w.entries)) == head-first+1
 	w.shared.reset()
-	for end := min(r.nextCursor+w.perSlice, len(r.cursors)); r.nextCursor < end; r.nextCursor++ {
+	for ; r.nextCursor < end; r.nextCursor++ {
 		cur := r.cursors[r.nextCursor]
 		if cur.noAccess {
 			// The worker may learn only after the head has moved that the client may read again.
-			if w.setAccess(cur, first); cur.noAccess {
+			w.setAccess(cur, max(cur.next, r.first))
+			if cur.noAccess {
 				cur.next = max(cur.next, head+1)
 				continue
 			}
@@ -86,7 +96,7 @@ func (w *worker) deliverSlice(r *room) {
 		if !cur.behind {
 			w.skipHidden(cur)
 		}
-		withHead := cur.sweepsHead()
+		withHead, before := cur.sweepsHead(), cur.next
 		switch {
 		case cur.behind: // serve delivers to it, in its client's turn
 		case whole && cur.next == first && !withHead && !cur.client.hasRowsReady() && !cur.needsStubs(w.entries) && w.sendShared(cur):
@@ -97,9 +107,20 @@ func (w *worker) deliverSlice(r *room) {
 		if withHead {
 			w.sendSweptHead(cur)
 		}
-		r.rest.countWindow(cur)
+		r.rest.count(cur, cur.next > before)
 	}
 	clear(w.entries)
+}
+
+// firstLacked returns the oldest entry that the lap owes to one of the cursors from index from up to to.
+func (r *room) firstLacked(from, to int) uint64 {
+	first := r.swept + 1
+	for i := from; i < to; i++ {
+		if cur := r.cursors[i]; !cur.behind {
+			first = min(first, cur.next)
+		}
+	}
+	return max(first, r.first)
 }
 
 // leaveBehind puts a cursor that a sweep could not serve on its client's list.

@@ -86,3 +86,65 @@ func TestReaderMovedDuringASweep(t *testing.T) {
 		}
 	}
 }
+
+// startLap connects six readers, and sweeps the first three of them for the message "one". then runs on the worker.
+func startLap(t *testing.T, then func(r *rig, room *room)) (r *rig, conns []net.Conn) {
+	t.Helper()
+	r = newRig(t)
+	for n := range 6 {
+		_, conn := r.reader(t, mqtttest.V311, fmt.Sprint("reader", n), 0)
+		conns = append(conns, conn)
+	}
+	r.w.call(func() {
+		r.w.perSlice = 3
+		r.commit(t, message("one"))
+		room := r.w.rooms[room0]
+		r.w.beginSweep(room)
+		r.w.sweep()
+		then(r, room)
+	})
+	return r, conns
+}
+
+func expectTexts(t *testing.T, conns []net.Conn, texts ...string) {
+	t.Helper()
+	for i, conn := range conns {
+		for _, want := range texts {
+			if _, got := next(t, conn, mqtttest.V311); got != want {
+				t.Fatalf("reader %d got %q, want %q", i, got, want)
+			}
+		}
+	}
+}
+
+func TestSliceGetsWhatArrivedDuringTheLap(t *testing.T) {
+	r, conns := startLap(t, func(r *rig, room *room) {
+		r.commit(t, message("two"))
+		for slice, want := range [][2]uint64{{1, 0}, {0, 0}} { // entries that the first and the last reader lack
+			r.w.sweep()
+			got := [2]uint64{room.head() + 1 - room.cursors[0].next, room.head() + 1 - room.cursors[5].next}
+			if got != want {
+				t.Errorf("after slice %d the readers lack %v entries, want %v", slice+2, got, want)
+			}
+		}
+		if r.w.sweep(); room.sweeping {
+			t.Error("the ring does not stop after a lap without new entries")
+		}
+	})
+	r.say(t, "three")
+	expectTexts(t, conns, "one", "two", "three")
+}
+
+// A reader that is ahead of the lap loses its access and gets it back.
+func TestRegainedAccessRewindsNoCursor(t *testing.T) {
+	r, conns := startLap(t, func(r *rig, room *room) {
+		r.commit(t, message("two"))
+		cur := room.cursors[0]
+		r.w.entries, _ = room.wake().Recent(nil, cur.next, room.head(), 1, maxJSONBytes)
+		r.w.advance(cur, r.w.entries, room.head(), 1) // as after a catch-up
+		cur.noAccess, cur.change().accessLostAt = true, cur.next
+		r.w.accessChanged(room0)
+	})
+	r.say(t, "three")
+	expectTexts(t, conns, "one", "two", "three")
+}

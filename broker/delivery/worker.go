@@ -22,8 +22,8 @@ import (
 // get the entries, a slice of cursors at a time. It then serves some of the clients that have pending values or are
 // behind. Last, each socket gets everything that was queued for it in one send.
 //
-// Changes that arrive during a round are sent together in the next one. So batches grow with the load. Only in
-// a large room do entries wait for a timer; see rest.go.
+// Changes that arrive during a round are sent together in the next one. So batches grow with the load. Entries wait
+// for a timer only while large rooms have overdrawn their budget; see rest.go.
 type worker struct {
 	p *Pool
 
@@ -74,15 +74,16 @@ type worker struct {
 	shared      sharedKinds
 	batch       sendBatch
 
-	waiting  []*Subscriber // clients to serve, longest wait first
-	perSlice int           // readers of a room that are served before the next room
-	sendCost time.Duration // see rest.go
-	sweeping []*room
-	resting  []*room // rooms whose new entries wait for the end of a rest
-	sent     traffic
-	plain    *plain.Router
-	ticking  []*Subscriber // see needsTick
-	seconds  int           // calls of tickPlain
+	waiting   []*Subscriber // clients to serve, longest wait first
+	perSlice  int           // readers of a room that are served before the next room
+	sendCost  time.Duration // see rest.go
+	paidUntil time.Duration // time of Pool.Elapsed at which the budget has earned all laps so far
+	sweeping  []*room
+	resting   []*room // rooms whose new entries wait for the end of a rest
+	sent      traffic
+	plain     *plain.Router
+	ticking   []*Subscriber // see needsTick
+	seconds   int           // calls of tickPlain
 
 	starting   []*Subscriber // See holdTurn.
 	roundBegan atomic.Int64  // It is in coarse ms, and 0 between two rounds.
@@ -96,7 +97,8 @@ type worker struct {
 func newWorker(p *Pool) *worker {
 	w := &worker{
 		p: p, inbox: inbox{wake: make(chan struct{}, 1)}, perSlice: sliceReaders, sendCost: sendCost,
-		lists: newRoomLists(), rooms: map[storage.RoomKey]*room{}, recheckAt: map[*cursor]int64{},
+		paidUntil: -budgetBurst,
+		lists:     newRoomLists(), rooms: map[storage.RoomKey]*room{}, recheckAt: map[*cursor]int64{},
 		joinedReaders: index[presence.User]{}, markReaders: index[presence.User]{}, settingsReaders: index[presence.User]{}, allRoomsReaders: index[string]{},
 		presenceWatchers: index[presence.User]{}, presenceWatchersNamed: index[presence.User]{},
 		presenceWatchersContacts: index[presence.User]{}, presenceWatchersAll: index[string]{},

@@ -92,6 +92,8 @@ type Options struct {
 	Usage func(dir string) (free, total uint64, err error)
 	// Memory is the budget that the node keeps. Nodes of tests share a process, and so have none by default.
 	Memory memory.Budget
+	// Cores is the CPU limit of the node; 0 means none.
+	Cores float64
 	// Listen opens all ports of the node; nil = TCP of the operating system.
 	Listen func(bind string) (net.Listener, error)
 	// Calls returns more rows for the table of calls, for tests; nil = none.
@@ -152,6 +154,7 @@ type App struct {
 	reloads   reloads
 	calls     *calls.Calls
 	writers   *calls.Writers
+	cores     float64 // see Options.Cores
 	accounts  *accounts.Service
 	sso       *sso.Service // nil without auth.oidc.issuer
 	transfer  *transfer.Service
@@ -255,7 +258,7 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 	a.newestLevel = cmp.Or(o.Level, command.Newest)
 	a.limited.Store(cfg)
 	a.memory.budget.Store(&o.Memory)
-	a.memory.firstBytes = o.Memory.Bytes
+	a.memory.firstBytes, a.cores = o.Memory.Bytes, o.Cores
 	a.startedAt, a.usage.scans = clock.UnixMilli(), make(chan chan struct{})
 	a.ctx, a.cancel = context.WithCancel(context.Background())
 	defer func() {

@@ -121,7 +121,7 @@ func (a *App) openRules(o *Options) error {
 		Quotas: a.quotas.users, PlainQuotas: a.quotas.plain, Addresses: a.quotas.addresses, Logins: a.quotas.logins, Refusals: a.refusals,
 		Limits: a.brokerLimits(c), Logger: a.log.With("component", "broker"), Alone: !c.Node.IOUring, Version: a.version,
 		Events: a.events, CopyPerID: c.Plain.Overlap == "each", Writers: a.writers, Backends: a.backends.Backends,
-		OnCheers: a.cdn.AddCheers,
+		OnCheers: a.cdn.AddCheers, Cores: a.cores,
 	})
 	return errors.Join(a.loadTokenSecrets(), a.loadPolicy(), a.loadDesks(), a.loadMail(c))
 }

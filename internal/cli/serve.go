@@ -17,6 +17,7 @@ import (
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/internal/app"
+	"github.com/madang-chat/madang/internal/cgroup"
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/gcpace"
@@ -98,7 +99,10 @@ func (p Program) serve(ctx context.Context, f *configFlags, c *config.Config, st
 
 // startNode opens and starts a node. It does not wait until the node is ready.
 func (p Program) startNode(c *config.Config, log *slog.Logger, cancel context.CancelFunc) (*Node, error) {
-	a, err := app.New(c, app.Options{Logger: log, Version: p.build().version, Hooks: p.Hooks, Memory: memory.OfProcess()})
+	a, err := app.New(c, app.Options{
+		Logger: log, Version: p.build().version, Hooks: p.Hooks,
+		Memory: memory.OfProcess(), Cores: cgroup.Cores(os.DirFS("/")),
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -12,10 +12,10 @@ import (
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
-// A room with this number of readers on one worker rests for 43 ms after each sweep.
+// The budget of a worker earns a lap over this number of readers in 14 ms.
 const (
 	restingReaders = 900
-	shortestRest   = 43 * time.Millisecond
+	lapPrice       = 14400 * time.Microsecond
 )
 
 // startLargeRoom returns a node with one worker, and the writer of its room r. The test must not be parallel.
@@ -34,7 +34,16 @@ func startLargeRoom(t *testing.T) (*testcluster.Node, *mqtttest.Client) {
 	return n, writer
 }
 
-func TestLargeRoomRestsButOthersDoNotWait(t *testing.T) {
+// spendBudget writes to room r at twice the rate that the budget permits, for a time. It returns the number of messages.
+func spendBudget(t *testing.T, writer *mqtttest.Client, d time.Duration) (n int) {
+	for began := time.Now(); time.Since(began) < d; n++ {
+		sim.Sleep(t, lapPrice/2)
+		writer.Say("r", "text")
+	}
+	return n
+}
+
+func TestLargeRoomRestsOnlyAboveItsBudget(t *testing.T) {
 	sim.Test(t, func(t *testing.T) {
 		n, writer := startLargeRoom(t)
 		writer.Say("small", "welcome")
@@ -47,12 +56,15 @@ func TestLargeRoomRestsButOthersDoNotWait(t *testing.T) {
 			reader.Next()
 			sim.ExpectTime(t, what+" arrives", began, earliest, latest)
 		}
-		const commit = 10 * time.Millisecond
-		expect("a lone message", "r", 0, commit)
-		expect("the next message", "r", shortestRest-commit, shortestRest+commit)
+		const commit = 3 * time.Millisecond
+		for range 20 {
+			expect("a message of a burst", "r", 0, commit)
+		}
+		chat.Collect(t, reader, "r", 22, spendBudget(t, writer, 2*time.Second))
+		expect("a message above the budget", "r", lapPrice-commit, lapPrice+commit)
 		expect("a message of a small room", "small", 0, commit)
 		expect("its next message", "small", 0, commit)
-		sim.Sleep(t, shortestRest+commit)
+		sim.Sleep(t, lapPrice+commit)
 		expect("a message after the rest", "r", 0, commit)
 	})
 }
@@ -76,22 +88,15 @@ func TestCrashDuringARestLosesNothing(t *testing.T) {
 		o := mqtttest.Options{User: "bob", ClientID: "b", Keep: true}
 		reader := mqtttest.Dial(t, n.At(), o)
 		reader.Subscribe(chat.MsgFilter("r"))
-		last := 1
-		for range 300 { // The node stores positions twice meanwhile, each time during a rest.
-			writer.Say("r", "text")
-			last++
-			sim.Sleep(t, shortestRest-3*time.Millisecond)
-		}
-		sim.Sleep(t, time.Second)
-		writer.Say("r", "sent")
-		chat.Collect(t, reader, "r", 2, last)
+		last := 1 + spendBudget(t, writer, 12*time.Second) // The node stores positions twice, each time during a rest.
+		chat.Collect(t, reader, "r", 2, last-1)
 		writer.Say("r", "resting")
 		if reader.Waiting() > 0 {
 			t.Fatal("the room does not rest")
 		}
 		n.Crash()
 		reader = mqtttest.Dial(t, n.At(), o)
-		for seq := uint64(0); seq != uint64(last+2); {
+		for seq := uint64(0); seq != uint64(last+1); {
 			seq = chat.Parse(t, reader.Next()).Seq
 		}
 	})
