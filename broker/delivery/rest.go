@@ -5,6 +5,8 @@ import (
 	"math/bits"
 	"slices"
 	"time"
+
+	"github.com/madang-chat/madang/internal/clock"
 )
 
 // A lap over thousands of readers costs almost the same for one entry as for many. If each lap followed the last at
@@ -14,13 +16,18 @@ import (
 const (
 	// sendCost estimates the processor time for one send over TLS, and the same for reading its acknowledgements. The
 	// budget counts these instead of the elapsed time, so that a paused process does not look busy.
-	sendCost = 8 * time.Microsecond
+	sendCost = 9 * time.Microsecond
+	// byteCost is the same for encrypting and copying a byte.
+	byteCost = time.Nanosecond
+	// startCost is the same for the handshake and the first requests of a client. The budget pays for these too, so that
+	// an arriving audience does not compete with frequent laps.
+	startCost = time.Millisecond
 	// A room is large if its readers cost more than longLap. Smaller rooms neither rest nor use the budget.
 	longLap = 800 * sendCost
 
 	budgetShare = 1.0 / 2 // of a processor, or of the node's CPU limit if that is less
 	crowdShare  = 1.0 / 8 // the same while clients wait for admission
-	crowdMemory = time.Second
+	crowdMemory = 2 * clock.CoarseTick
 	budgetBurst = time.Second // the budget that is left over from this much time can be spent at once
 
 	// maxRest keeps the delay below the 1.5 s at which the live layout starts to skip messages.
@@ -42,22 +49,30 @@ type rest struct {
 	timer      *time.Timer   // nil while no entries wait
 
 	sends   int       // of the lap; one that is acknowledged counts twice
+	bytes   int       // of those sends
 	windows [17]int32 // readers of the lap with a window, by the number of bits of its size
 }
 
-// RecordCrowd lowers the budget for the next second. Call it with each Tick while clients wait for admission.
+// RecordCrowd lowers the budget for the next two ticks. Call it with each Tick while clients wait for admission.
 func (p *Pool) RecordCrowd() { p.crowdUntil.Store(int64(p.Elapsed() + crowdMemory)) }
 
-// charge takes a lap that ends now from the budget, and returns how long its room rests. No rest is longer than twice
-// the time in which the budget earns that lap, so that a room does not wait for the debts of many others.
-func (w *worker) charge(sends int, began, now time.Duration) time.Duration {
+// charge takes work that has begun at some time from the budget. It returns the time in which the budget earns it.
+func (w *worker) charge(work, began time.Duration) (price time.Duration) {
 	share := budgetShare
-	if int64(now) < w.p.crowdUntil.Load() {
+	if int64(began) < w.p.crowdUntil.Load() {
 		share = crowdShare
 	}
-	price := time.Duration(float64(time.Duration(sends)*w.sendCost) / (share * w.p.cfg.Cores))
-	w.paidUntil = min(max(w.paidUntil, began-budgetBurst)+price, now+maxRest)
-	return max(min(w.paidUntil-now, 2*price), 0)
+	price = time.Duration(float64(work) / (share * w.p.cfg.Cores))
+	w.paidUntil = min(max(w.paidUntil, began-budgetBurst), began+maxRest) + price
+	return price
+}
+
+// chargeLap charges a lap that ends now, and returns how long its room rests. No rest is longer than twice the lap's
+// price, so that a room does not wait for the debts of many others. Any further debt is forgiven.
+func (w *worker) chargeLap(work, began, now time.Duration) time.Duration {
+	longest := min(2*w.charge(work, began), maxRest)
+	w.paidUntil = min(w.paidUntil, now+longest)
+	return max(w.paidUntil-now, 0)
 }
 
 // prepareRest decides at the start of a lap whether the room is large.
@@ -68,13 +83,13 @@ func (w *worker) prepareRest(r *room) {
 	}
 }
 
-// count records a reader that the lap has passed, and whether it got entries.
-func (s *rest) count(cur *cursor, wasServed bool) {
+// count records a reader that the lap has passed, whether it got entries, and their size.
+func (s *rest) count(cur *cursor, wasServed bool, bytes int) {
 	if s == nil {
 		return
 	}
 	if wasServed {
-		s.sends += 1 + int(cur.qos)
+		s.sends, s.bytes = s.sends+1+int(cur.qos), s.bytes+bytes
 	}
 	if cur.qos > 0 {
 		s.windows[bits.Len64(cur.client.window.limit)]++
@@ -87,8 +102,8 @@ func (w *worker) beginRest(r *room) {
 	if s == nil {
 		return
 	}
-	now := w.p.Elapsed()
-	s.until, s.maxEntries = now+w.charge(s.sends, s.began, now), math.MaxUint64
+	now, work := w.p.Elapsed(), time.Duration(s.sends)*w.sendCost+time.Duration(s.bytes)*byteCost
+	s.until, s.maxEntries = now+w.chargeLap(work, s.began, now), math.MaxUint64
 	smaller := 0
 	for size, readers := range s.windows {
 		smaller += int(readers)

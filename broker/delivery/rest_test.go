@@ -15,7 +15,7 @@ func playLaps(w *worker, sends int) (burst int, rest time.Duration, share float6
 	cost, laps := time.Duration(sends)*sendCost, 0
 	w.paidUntil = -budgetBurst
 	for now := time.Duration(0); now < time.Minute; now += cost/2 + rest {
-		rest = w.charge(sends, now, now+cost/2)
+		rest = w.chargeLap(cost, now, now+cost/2)
 		if laps++; rest == 0 && burst == laps-1 {
 			burst++
 		}
@@ -50,7 +50,7 @@ func TestRestIsBounded(t *testing.T) {
 	if _, rest, _ := playLaps(w, 100_000); rest != maxRest {
 		t.Errorf("a huge room rests for %v, want %v", rest, maxRest)
 	}
-	if rest, want := w.charge(1000, time.Minute, time.Minute), 4*1000*sendCost; rest != want {
+	if rest, want := w.chargeLap(1000*sendCost, time.Minute, time.Minute), 4*1000*sendCost; rest != want {
 		t.Errorf("beside it, a room with 1,000 readers rests for %v, want %v", rest, want)
 	}
 }

@@ -96,7 +96,7 @@ func (w *worker) deliverSlice(r *room) {
 		if !cur.behind {
 			w.skipHidden(cur)
 		}
-		withHead, before := cur.sweepsHead(), cur.next
+		withHead, next, bytes := cur.sweepsHead(), cur.next, w.sent.bytes
 		switch {
 		case cur.behind: // serve delivers to it, in its client's turn
 		case whole && cur.next == first && !withHead && !cur.client.hasRowsReady() && !cur.needsStubs(w.entries) && w.sendShared(cur):
@@ -107,7 +107,7 @@ func (w *worker) deliverSlice(r *room) {
 		if withHead {
 			w.sendSweptHead(cur)
 		}
-		r.rest.count(cur, cur.next > before)
+		r.rest.count(cur, cur.next > next, w.sent.bytes-bytes)
 	}
 	clear(w.entries)
 }

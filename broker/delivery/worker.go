@@ -252,6 +252,7 @@ func (w *worker) adopt(c *Subscriber, sess *storage.Session) {
 	if c.KeepsPosition() {
 		w.stored++
 	}
+	w.charge(startCost, w.p.Elapsed())
 	w.touch(c)
 	if sess == nil {
 		return

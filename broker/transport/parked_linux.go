@@ -105,10 +105,11 @@ func (c *Conn) awakeForError(err error) {
 // typeSubscribe is the upper half of the first byte of a SUBSCRIBE.
 const typeSubscribe = 0x80
 
-// awakeFor starts the reader for bytes that the poller could not handle. A SUBSCRIBE waits for its turn first.
+// awakeFor starts the reader for bytes that the poller could not handle. A whole SUBSCRIBE waits for its turn
+// first. Part of one does not, since a slow client would keep that turn from others.
 func (c *Conn) awakeFor(rest []byte) {
 	r := c.reader
-	if rest[0]&0xf0 != typeSubscribe {
+	if rest[0]&0xf0 != typeSubscribe || !HasWholePacket(rest) {
 		r.wr = copy(r.acquire(), rest)
 		c.awake()
 		return

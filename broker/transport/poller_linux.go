@@ -29,7 +29,7 @@ const (
 // and a buffer while they wait for the broker.
 const (
 	readersAtOnce  = 128
-	readerPatience = 20 * time.Millisecond
+	readerPatience = 100 * time.Millisecond
 )
 
 // pollers are the pollers of a listener or handler, one for two processors. They start with the first sockets.

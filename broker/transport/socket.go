@@ -29,6 +29,7 @@ type socket struct {
 func (s *socket) attach(c *Conn) {
 	c.Start, c.free = s.start.Swap(nil), func() { _ = s.Close() }
 	s.conn.Store(c)
+	s.Conn = nil // c has the stream; this frees what package net keeps for it
 }
 
 // Write may block before attach, but never after it.
@@ -82,11 +83,13 @@ func (s *socket) SetWriteDeadline(t time.Time) error {
 }
 
 // Close closes the connection and releases it under the listener's limits, once.
-func (s *socket) Close() error {
+func (s *socket) Close() (err error) {
 	if s.closed.Swap(true) {
 		return net.ErrClosed
 	}
-	err := s.Conn.Close()
+	if s.conn.Load() == nil { // A Conn closes its own stream.
+		err = s.Conn.Close()
+	}
 	if s.release != nil {
 		s.release()
 	}

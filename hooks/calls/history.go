@@ -81,7 +81,11 @@ func (p Page) AppendJSON(dst []byte) []byte {
 }
 
 func appendRaw(dst []byte, messages []json.RawMessage) []byte {
-	dst = append(dst, '[')
+	size := 128 // for the fields after the list
+	for _, m := range messages {
+		size += len(m) + 1
+	}
+	dst = append(slices.Grow(dst, size), '[')
 	for i, m := range messages {
 		if i > 0 {
 			dst = append(dst, ',')

@@ -12,10 +12,10 @@ import (
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
-// The budget of a worker earns a lap over this number of readers in 14 ms.
+// The budget of a worker earns a lap over this number of readers in 16 ms.
 const (
 	restingReaders = 900
-	lapPrice       = 14400 * time.Microsecond
+	lapPrice       = 16200 * time.Microsecond
 )
 
 // startLargeRoom returns a node with one worker, and the writer of its room r. The test must not be parallel.
