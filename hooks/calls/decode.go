@@ -10,6 +10,8 @@ import (
 	"reflect"
 	"strings"
 
+	"github.com/tidwall/gjson"
+
 	"github.com/madang-chat/madang/internal/text"
 )
 
@@ -67,48 +69,37 @@ func JSONFault(err error) string {
 // encoding/json uses the last of two values, but a proxy that checked the request may have used the first. b must be
 // valid for t.
 func refuseDuplicates(b []byte, t reflect.Type) error {
+	return findDuplicate(gjson.ParseBytes(b), t) // It skips a long value many times faster than encoding/json.
+}
+
+func findDuplicate(value gjson.Result, t reflect.Type) (err error) {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
-	if b = bytes.TrimSpace(b); len(b) == 0 || !hasKeys(t) {
-		return nil
-	}
-	d := json.NewDecoder(bytes.NewReader(b))
-	var value json.RawMessage
 	switch {
-	case b[0] == '{':
-		_, _ = d.Token()
-		for seen := map[string]bool{}; d.More(); {
-			key, err := d.Token()
-			if err != nil {
-				return err
-			}
-			if err := d.Decode(&value); err != nil {
-				return err
-			}
-			sent := key.(string) // JSON has only string keys
+	case !hasKeys(t):
+	case value.IsObject():
+		seen := map[string]bool{}
+		value.ForEach(func(key, member gjson.Result) bool {
+			var sent string
+			err = json.Unmarshal([]byte(key.Raw), &sent) // Invalid characters must be replaced as in the decoded value.
 			name, of := keyOf(t, sent)
 			if seen[name] {
-				return fmt.Errorf("it has %.40q twice", sent)
+				err = fmt.Errorf("it has %.40q twice", sent)
 			}
-			if seen[name] = true; of != nil {
-				if err := refuseDuplicates(value, of); err != nil {
-					return err
-				}
+			seen[name] = true
+			if err == nil && of != nil {
+				err = findDuplicate(member, of)
 			}
-		}
-	case b[0] == '[' && t.Kind() == reflect.Slice:
-		_, _ = d.Token()
-		for d.More() {
-			if err := d.Decode(&value); err != nil {
-				return err
-			}
-			if err := refuseDuplicates(value, t.Elem()); err != nil {
-				return err
-			}
-		}
+			return err == nil
+		})
+	case value.IsArray() && t.Kind() == reflect.Slice:
+		value.ForEach(func(_, item gjson.Result) bool {
+			err = findDuplicate(item, t.Elem())
+			return err == nil
+		})
 	}
-	return nil
+	return err
 }
 
 var (
