@@ -57,10 +57,13 @@ func TestLargeRoomRestsOnlyAboveItsBudget(t *testing.T) {
 			sim.ExpectTime(t, what+" arrives", began, earliest, latest)
 		}
 		const commit = 3 * time.Millisecond
+		expect("a lone message", "r", 0, commit)
+		expect("the next one, since the starts have used the budget", "r", 2*lapPrice-commit, 2*lapPrice+commit)
+		sim.Sleep(t, time.Second)
 		for range 20 {
 			expect("a message of a burst", "r", 0, commit)
 		}
-		chat.Collect(t, reader, "r", 22, spendBudget(t, writer, 2*time.Second))
+		chat.Collect(t, reader, "r", 24, spendBudget(t, writer, 2*time.Second))
 		expect("a message above the budget", "r", lapPrice-commit, lapPrice+commit)
 		expect("a message of a small room", "small", 0, commit)
 		expect("its next message", "small", 0, commit)
