@@ -1,5 +1,4 @@
 // The rows of a live chat, and the button that returns to the present.
-import type { Message } from '@madang/chat'
 import type { LiveFeed } from '@madang/chat/live'
 import type { RefObject } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
@@ -49,7 +48,7 @@ export function Feed({ scene, aiming }: { scene: Scene; aiming: RefObject<Aiming
       <div class="live-list" ref={list} role="group" aria-label={t.messages} tabIndex={0} onKeyDown={walk}>
         {messages.length === 0 && <p class="hint live-note">{note}</p>}
         <div onClick={openMenu}>
-          {messages.map((message: Message) => (
+          {messages.map(message => (
             <Row key={message.seq} message={message} isHeld={feed.isHeld} me={chat.me} t={t} own={own} />
           ))}
         </div>

@@ -17,6 +17,6 @@ export function subjectOf(token: string): string {
 }
 
 /** ownerOf prefers the token's user. An app may take the name from its page, and the token from a newer cookie. */
-export function ownerOf({ user, token }: Login): string {
-  return subjectOf(token) || user || ''
+export function ownerOf({ user, token }: Partial<Login> & Pick<Login, 'token'>): string {
+  return subjectOf(token) || (user ?? '')
 }

@@ -1,4 +1,4 @@
-// Drives the browsers of the system over W3C WebDriver. Playwright needs its own builds of Firefox and WebKit, and Selenium Node 22.
+// Drives the browsers of the system over W3C WebDriver. Playwright needs its own builds of Firefox and WebKit.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'

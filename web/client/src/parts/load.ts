@@ -25,7 +25,7 @@ export function loadPart<Module extends object>(load: () => Promise<Module>, nam
     if (!address) throw error
     const file = await importAgain(address)
     const modules: unknown[] = [file, ...(Object.values(file) as unknown[])]
-    const found = modules.find(module => !name || name in Object(module))
+    const found = modules.find(module => !name || name in (Object(module) as object))
     if (!found) throw error
     return found as Module
   }

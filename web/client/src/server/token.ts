@@ -89,5 +89,5 @@ function loadCrypto(): Crypto {
   const runtime = globalThis as { process?: { getBuiltinModule?: (name: string) => unknown } }
   const crypto = runtime.process?.getBuiltinModule?.('node:crypto')
   if (crypto) return crypto as Crypto
-  throw new ChatError('unsupported', 'createToken needs Node 20.16 or later. Call it in your backend, never in a page.')
+  throw new ChatError('unsupported', 'createToken needs Node 26 or later. Call it in your backend, never in a page.')
 }
