@@ -70,7 +70,7 @@ class Chat(MqttCalls):
         try:
             if not raised:
                 await asyncio.wait_for(self._parts.outbox.drain(), 5)
-        except (TimeoutError, MadangError):
+        except TimeoutError, MadangError:
             log.warning("the chat closes with unsent messages; only a storage keeps them")
         finally:
             await self._stop(MadangError("closed", "The chat is closed; create another one."))

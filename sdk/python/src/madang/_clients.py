@@ -3,11 +3,9 @@
 import asyncio
 import os
 from collections.abc import AsyncGenerator, Coroutine
-from typing import Any, Protocol, TypeVar, cast
+from typing import Any, Protocol, cast
 
 import httpx
-
-Result = TypeVar("Result")
 
 
 class Client(Protocol):
@@ -71,7 +69,7 @@ class BlockingClient:
         return self._by_process.get(pid) or self._by_process.setdefault(pid, httpx.Client(**self._options))
 
 
-def complete(work: Coroutine[Any, Any, Result]) -> Result:
+def complete[Result](work: Coroutine[Any, Any, Result]) -> Result:
     """Run a coroutine that never suspends, without an event loop."""
     try:
         work.send(None)

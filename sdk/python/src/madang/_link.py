@@ -6,7 +6,7 @@ import json
 import secrets
 from collections.abc import Awaitable, Callable, Coroutine, Iterator
 from contextlib import contextmanager
-from typing import Any, TypeVar
+from typing import Any
 
 from ._caller import encode
 from ._errors import BadRequestError, MadangError, error_of, log, offline
@@ -16,10 +16,8 @@ from ._mqtt import Connack, Puback, Socket
 from ._proxy import ProxyPolicy
 from ._pulse import SLOWEST_LINK, Pulse
 
-T = TypeVar("T")
 
-
-def resolve(future: asyncio.Future[T], value: T) -> None:
+def resolve[T](future: asyncio.Future[T], value: T) -> None:
     if not future.done():
         future.set_result(value)
 
@@ -107,12 +105,12 @@ class Link:
                 log.error("a task of the connection has failed", exc_info=error)
             self.close(error)
 
-    async def wait(self, answer: asyncio.Future[T], request: str) -> T:
+    async def wait[T](self, answer: asyncio.Future[T], request: str) -> T:
         """Wait for the answer to a published payload, as long as the connection lives."""
         with self.pulse.expecting(len(request.encode())):
             return await self._wait(answer)
 
-    async def _wait(self, answer: asyncio.Future[T]) -> T:
+    async def _wait[T](self, answer: asyncio.Future[T]) -> T:
         either: list[asyncio.Future[Any]] = [answer, self.closed]
         with self._in_use():
             await asyncio.wait(either, return_when=asyncio.FIRST_COMPLETED)

@@ -28,7 +28,7 @@ class Referral(NamedTuple):
     urls: list[str]
 
     @classmethod
-    def parse(cls, server_reference: str) -> "Referral":
+    def parse(cls, server_reference: str) -> Referral:
         return cls([url for url in map(http_url, server_reference.split()) if url])
 
     def __str__(self) -> str:
@@ -136,7 +136,7 @@ class Nodes:
     async def _survey_if_healthy(self, url: str) -> _Survey | None:
         try:
             (await self._client.request("GET", f"{url}/api/v1/health?check=leader")).raise_for_status()
-        except (httpx.HTTPError, httpx.InvalidURL, ValueError):
+        except httpx.HTTPError, httpx.InvalidURL, ValueError:
             return None
         survey = await self._survey(url)
         return survey if survey and survey.lineage == self.lineage else None
@@ -148,7 +148,7 @@ class Nodes:
             urls = [http_url(server.get("ws", "")) for server in found["servers"]]
             self.clock.read(response)
             return _Survey(url, str(found.get("lineage", "")), [url for url in urls if url])
-        except (httpx.HTTPError, httpx.InvalidURL, ValueError, LookupError, TypeError, AttributeError):  # as at a captive portal
+        except httpx.HTTPError, httpx.InvalidURL, ValueError, LookupError, TypeError, AttributeError:  # as at a captive portal
             return None
 
 

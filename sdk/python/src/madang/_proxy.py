@@ -2,14 +2,11 @@
 
 import urllib.request
 from collections.abc import Awaitable, Callable
-from typing import TypeVar
 from urllib.parse import urlsplit
 
 from websockets.exceptions import InvalidProxyStatus
 
 from ._errors import log
-
-Opened = TypeVar("Opened")
 
 _TUNNEL_REFUSALS = (403, 405)  # 407 asks for credentials, and other statuses are failures that can pass.
 
@@ -21,7 +18,7 @@ class ProxyPolicy:
         self._allows_fallback = allows_fallback
         self._reported: set[str] = set()  # nodes whose current refusal is in the log
 
-    async def open(self, url: str, connect: Callable[[str | None], Awaitable[Opened]]) -> Opened:
+    async def open[Opened](self, url: str, connect: Callable[[str | None], Awaitable[Opened]]) -> Opened:
         """Call connect with the proxy for url, or with None for a direct connection."""
         node = urlsplit(url).netloc.rpartition("@")[2]
         try:

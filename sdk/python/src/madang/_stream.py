@@ -164,7 +164,7 @@ def _before_mask(text: str) -> str:
     return text.partition("*")[0]
 
 
-async def _in_thread(tokens: Iterable[str]) -> AsyncGenerator[Any, None]:
+async def _in_thread(tokens: Iterable[str]) -> AsyncGenerator[Any]:
     """Read a source that may block, such as the stream of a synchronous client."""
     source, end, thread = iter(tokens), object(), ThreadPoolExecutor(1)  # waiting sources would fill the loop's own pool
     try:

@@ -7,14 +7,13 @@ import os
 import random
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager, suppress
-from typing import Any, BinaryIO, TypeVar, cast
+from typing import Any, BinaryIO, cast
 
 from ._errors import BadRequestError, MadangError, offline
 from ._http import Api, Request, segment
 from .types import FileProgress, UploadedFile
 
 File = bytes | str | os.PathLike[str]
-Result = TypeVar("Result")
 
 _LARGEST_PART = 8 * 1024 * 1024
 _LARGEST_ENCODED_PART = 128 * 1024  # the limit of files.put
@@ -73,7 +72,7 @@ class Upload:
                         raise
             return await self._send_parts(content, await self._wait_for_slot(self._begin))
 
-    async def _wait_for_slot(self, begin: Callable[[], Awaitable[Result]]) -> Result:
+    async def _wait_for_slot[Result](self, begin: Callable[[], Awaitable[Result]]) -> Result:
         """Retry a request that the node refuses with rate_limited, until no upload has made progress for a long time."""
         began, pause = self._api.uptime(), _FIRST_RETRY
         while True:
