@@ -9,14 +9,15 @@ import (
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 )
 
-// playLaps lets a room begin a lap after each rest for a minute. A lap takes half of its estimate. It returns the number of
-// laps before the first rest, the last rest, and the estimated share of a processor.
+// playLaps lets a room begin a lap after each rest for a minute. A lap takes half of its estimate. It returns the
+// number of laps before the first rest, the last rest, and the estimated share of a processor.
 func playLaps(w *worker, sends int) (burst int, rest time.Duration, share float64) {
 	cost, laps := time.Duration(sends)*sendCost, 0
 	w.paidUntil = -budgetBurst
 	for now := time.Duration(0); now < time.Minute; now += cost/2 + rest {
 		rest = w.chargeLap(cost, now, now+cost/2)
-		if laps++; rest == 0 && burst == laps-1 {
+		laps++
+		if rest == 0 && burst == laps-1 {
 			burst++
 		}
 	}

@@ -58,7 +58,7 @@ func (w *worker) sweep() {
 				w.sweptSince = append(w.sweptSince, r.sweepSince)
 			}
 		}
-		if r.nextCursor < len(r.cursors) || len(r.cursors) > 0 && w.beginLap(r) {
+		if r.nextCursor < len(r.cursors) || (len(r.cursors) > 0 && w.beginLap(r)) {
 			left = append(left, r)
 		} else {
 			r.sweeping = false

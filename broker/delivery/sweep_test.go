@@ -127,7 +127,8 @@ func TestSliceGetsWhatArrivedDuringTheLap(t *testing.T) {
 				t.Errorf("after slice %d the readers lack %v entries, want %v", slice+2, got, want)
 			}
 		}
-		if r.w.sweep(); room.sweeping {
+		r.w.sweep()
+		if room.sweeping {
 			t.Error("the ring does not stop after a lap without new entries")
 		}
 	})

@@ -170,8 +170,8 @@ func (c *Conn) greet(buf []byte) {
 	}
 }
 
-// readLazily waits for bytes, then takes a buffer for r and fills it. So a waiting connection holds no buffer. It passes
-// PUBACKs to the callback of r and continues to wait.
+// readLazily waits for bytes, then takes a buffer for r and fills it. So a waiting connection holds no buffer. It
+// passes PUBACKs to the callback of r and continues to wait.
 func (c *Conn) readLazily(r *PacketReader) (int, error) {
 	if c.desc == nil {
 		return c.readAny(r)

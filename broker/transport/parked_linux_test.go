@@ -154,15 +154,21 @@ func testEndOfAParkedConnection(t *testing.T, transport string) {
 		do   func(c *Conn, cl *client)
 		want func(error) bool
 	}{
-		"the client ends":           {func(_ *Conn, cl *client) { _ = cl.Close() }, func(err error) bool { return errors.Is(err, io.EOF) }},
-		"its half":                  {func(_ *Conn, cl *client) { _ = cl.tcp().CloseWrite() }, func(err error) bool { return errors.Is(err, io.EOF) }},
+		"the client ends": {func(_ *Conn, cl *client) { _ = cl.Close() }, func(err error) bool { return errors.Is(err, io.EOF) }},
+		"its half": {
+			func(_ *Conn, cl *client) { _ = cl.tcp().CloseWrite() },
+			func(err error) bool { return errors.Is(err, io.EOF) },
+		},
 		"with last words":           {func(_ *Conn, cl *client) { _, _ = cl.Write(puback(1)); _ = cl.Close() }, func(err error) bool { return errors.Is(err, io.EOF) }},
 		"in the middle of a packet": {func(_ *Conn, cl *client) { _, _ = cl.Write([]byte{0x30}); _ = cl.Close() }, func(err error) bool { return errors.Is(err, io.ErrUnexpectedEOF) }},
-		"a reset":                   {func(_ *Conn, cl *client) { _ = cl.tcp().SetLinger(0); _ = cl.tcp().Close() }, func(err error) bool { return err != nil }},
-		"Close":                     {func(c *Conn, _ *client) { _ = c.Close() }, func(err error) bool { return errors.Is(err, net.ErrClosed) }},
-		"CloseAfterFlush":           {func(c *Conn, _ *client) { c.CloseAfterFlush(time.Minute) }, func(err error) bool { return errors.Is(err, net.ErrClosed) }},
-		"a deadline":                {func(c *Conn, _ *client) { _ = c.SetReadDeadline(time.Now().Add(time.Millisecond)) }, func(err error) bool { return errors.Is(err, os.ErrDeadlineExceeded) }},
-		"a deadline that is past":   {func(c *Conn, _ *client) { _ = c.SetReadDeadline(time.Unix(1, 0)) }, func(err error) bool { return errors.Is(err, os.ErrDeadlineExceeded) }},
+		"a reset": {
+			func(_ *Conn, cl *client) { _ = cl.tcp().SetLinger(0); _ = cl.tcp().Close() },
+			func(err error) bool { return err != nil },
+		},
+		"Close":                   {func(c *Conn, _ *client) { _ = c.Close() }, func(err error) bool { return errors.Is(err, net.ErrClosed) }},
+		"CloseAfterFlush":         {func(c *Conn, _ *client) { c.CloseAfterFlush(time.Minute) }, func(err error) bool { return errors.Is(err, net.ErrClosed) }},
+		"a deadline":              {func(c *Conn, _ *client) { _ = c.SetReadDeadline(time.Now().Add(time.Millisecond)) }, func(err error) bool { return errors.Is(err, os.ErrDeadlineExceeded) }},
+		"a deadline that is past": {func(c *Conn, _ *client) { _ = c.SetReadDeadline(time.Unix(1, 0)) }, func(err error) bool { return errors.Is(err, os.ErrDeadlineExceeded) }},
 		"the last of several deadlines": {func(c *Conn, _ *client) {
 			_ = c.SetReadDeadline(time.Now().Add(time.Hour))
 			_ = c.SetReadDeadline(time.Unix(1, 0))

@@ -97,8 +97,8 @@ func (p *pinger) loop(stop chan struct{}) {
 }
 
 // ping sends a ping. It returns false when the client missed too many. Pings count as missed only while a goroutine
-// or the poller reads: while the broker pauses reading, a pong would not be seen. They do not count while the socket is full
-// either, because no ping is sent then; StalledFor covers that case.
+// or the poller reads: while the broker pauses reading, a pong would not be seen. They do not count while the
+// socket is full either, because no ping is sent then; StalledFor covers that case.
 func (c *Conn) ping() bool {
 	ws := c.ws
 	c.wmu.Lock()

@@ -12,8 +12,8 @@ const maxUnasked = 16 << 10
 // recordsInARow limits the TLS records of one read, so that a flood of tiny records does not hold the poller.
 const recordsInARow = 16
 
-// errWouldBlock means that a read would have to wait. It is temporary, so tls.Conn keeps the part of a record that it has,
-// and continues with the next read.
+// errWouldBlock means that a read would have to wait. It is temporary, so tls.Conn keeps the part of a record that it
+// has, and continues with the next read.
 var errWouldBlock net.Error = wouldBlockError{}
 
 type wouldBlockError struct{}

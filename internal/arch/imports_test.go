@@ -96,7 +96,7 @@ var own = []struct {
 	{"internal/version", nil, "it has only a number"},
 	{"internal/clock", nil, "every package imports it"},
 	{"internal/cgroup", nil, "it only reads files of the system"},
-	{"internal/memory", []string{"internal/cgroup", "internal/clock"}, "it knows only the Go runtime and the limits of the system"},
+	{"internal/memory", []string{"internal/cgroup", "internal/clock"}, "it knows only the runtime and system limits"},
 	{"internal/gcpace", []string{"internal/clock"}, "it knows only the Go runtime"},
 	{"internal/trace", []string{"internal/clock"}, "each package on the way of a message imports it"},
 	{"internal/logs", []string{"hooks/identity", "hooks/limit", "hooks/problem", "internal/clock", "internal/text"}, "whatever records an event imports it"},

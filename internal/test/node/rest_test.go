@@ -34,7 +34,7 @@ func startLargeRoom(t *testing.T) (*testcluster.Node, *mqtttest.Client) {
 	return n, writer
 }
 
-// spendBudget writes to room r at twice the rate that the budget permits, for a time. It returns the number of messages.
+// spendBudget writes to room r at twice the rate that the budget permits. It returns the number of messages.
 func spendBudget(t *testing.T, writer *mqtttest.Client, d time.Duration) (n int) {
 	for began := time.Now(); time.Since(began) < d; n++ {
 		sim.Sleep(t, lapPrice/2)
