@@ -56,7 +56,7 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>animal-sniffer-maven-plugin</artifactId>
-        <version>1.24</version>
+        <version>1.30.0</version>
         <configuration>
           <signature>
             <groupId>net.sf.androidscents.signature</groupId>
@@ -71,7 +71,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.8.1</version>
+        <version>3.11.0</version>
         <executions>
           <execution>
             <id>tools</id>
@@ -81,7 +81,7 @@
               <outputDirectory>target/tools</outputDirectory>
               <stripVersion>true</stripVersion>
               <artifactItems>
-                <item><groupId>com.android.tools</groupId><artifactId>r8</artifactId><version>8.13.19</version></item>
+                <item><groupId>com.android.tools</groupId><artifactId>r8</artifactId><version>9.6.3</version></item>
                 <item><groupId>org.robolectric</groupId><artifactId>android-all</artifactId></item>
               </artifactItems>
             </configuration>

@@ -103,7 +103,7 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>animal-sniffer-maven-plugin</artifactId>
-        <version>1.24</version>
+        <version>1.30.0</version>
         <configuration>
           <signature>
             <groupId>net.sf.androidscents.signature</groupId>
@@ -126,7 +126,7 @@
       <!-- For the rider of the train ride. -->
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.8.1</version>
+        <version>3.11.0</version>
         <configuration><outputDirectory>target/lib</outputDirectory><includeScope>runtime</includeScope></configuration>
         <executions>
           <execution><phase>process-test-classes</phase><goals><goal>copy-dependencies</goal></goals></execution>
@@ -134,7 +134,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
       </plugin>
     </plugins>
   </build>
