@@ -15,7 +15,7 @@ ARGS     ?=
 export CGO_ENABLED = 0
 export GOFLAGS := $(filter-out -trimpath,$(GOFLAGS)) -trimpath
 
-GOLANGCI = $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
+GOLANGCI = $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.16.0
 comma    = ,
 CORE     = ./storage/... ./cluster/... ./hooks/... ./broker/...
 RUNNER   = $(GO) run ./internal/test/runner
@@ -93,7 +93,7 @@ licenses: ## write deploy/licenses-go.txt, after a change of the linked modules
 	$(GO) test -tags real -count=1 -run '^TestLicensesAreCurrent$$' ./deploy -update
 
 bin/nfpm:
-	GOBIN=$(CURDIR)/bin $(GO) install github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
+	GOBIN=$(CURDIR)/bin $(GO) install github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.1
 
 .PHONY: run
 run: build ## build, and start a node for development: ARGS='--set log.level=debug'
@@ -132,7 +132,7 @@ test-faults: ## real nodes under faults, under load and during an upgrade
 stress: ## find flaky tests among the new and changed ones: SINCE=COMMIT SIMULATED=200 REAL=10
 	scripts/stress.sh -p $(PACKAGES) -parallel $(PARALLEL) $(ARGS)
 
-KEYCLOAK_VERSION = 26.7.3
+KEYCLOAK_VERSION = 26.8.4
 KEYCLOAK = bin/keycloak/.done-$(KEYCLOAK_VERSION)
 .PHONY: test-services
 test-services: testdata/webpush/node_modules/.done testdata/oidc/node_modules/.done $(KEYCLOAK) library build ## against third-party servers, such as SeaweedFS, and SSO with Keycloak and oidc-provider; needs micromamba and Maven

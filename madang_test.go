@@ -153,7 +153,8 @@ func TestExportsAreFrozen(t *testing.T) {
 			lines = append(lines, "  "+m.Name+" "+m.Type.String())
 		}
 	}
-	got := strings.NewReplacer("hooks.", "", "madang.", "").Replace(strings.Join(lines, "\n") + "\n")
+	aliases := strings.NewReplacer("hooks.", "", "madang.", "", "jsontext.Value", "json.RawMessage")
+	got := aliases.Replace(strings.Join(lines, "\n") + "\n")
 	if diff := cmp.Diff(promised, got); diff != "" {
 		t.Error(diff)
 	}

@@ -222,6 +222,17 @@ func foundIDs(found FoundUsers) (out []string) {
 	return out
 }
 
+// Unicode 16 added the capital U+A7CB, so a node with older tables indexed it without lower-casing it.
+func TestFindUsersIndexedWithOlderUnicode(t *testing.T) {
+	l := newTestLog(t)
+	name := "\ua7cbba"
+	l.done(&command.PutUser{Key: someone("ann"), By: from("ann"), Register: true, Name: &name, Fold: name})
+	page, err := l.s.FindUsers("chat", strings.ToLower(name), "", 10)
+	if err != nil || !slices.Equal(foundIDs(page), []string{"ann"}) {
+		t.Errorf("found %v, %v; want ann", foundIDs(page), err)
+	}
+}
+
 // Users are found by any part of their id or name, each once and page by page. Deleted users are not found.
 func TestFindUsers(t *testing.T) {
 	l := newTestLog(t)

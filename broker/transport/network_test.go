@@ -157,6 +157,9 @@ func TestUnfinishedStartsTimeOut(t *testing.T) {
 					t.Errorf("the answer is %q", b)
 				}
 				sim.ExpectTime(t, "the connection ends", began, c.after, c.after)
+				if name == "HTTP body" { // net/http closes only its half, and lets the client read the response first
+					sim.Sleep(t, 500*time.Millisecond)
+				}
 				sim.Settle()
 				if got := s.l.Stats(); got.Active != 0 || got.HandshakeFailed != c.want.HandshakeFailed || got.RefusedProxy != c.want.RefusedProxy {
 					t.Errorf("%+v, want %+v", got, c.want)

@@ -1,6 +1,6 @@
 module example.com/hooks
 
-go 1.26.8
+go 1.27.5
 
 require github.com/madang-chat/madang v0.0.0
 

@@ -60,7 +60,7 @@ func JSONFault(err error) string {
 		if t.Field == "" {
 			return value + " is not allowed here"
 		}
-		return t.Field + " cannot be " + value
+		return fmt.Sprintf("%.200s cannot be %s", t.Field, value) // The path contains the caller's keys.
 	}
 	return strings.TrimPrefix(err.Error(), "json: ")
 }

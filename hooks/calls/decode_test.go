@@ -115,7 +115,7 @@ func TestDecode(t *testing.T) {
 		`{"seq":"a"}`:                                                           "seq cannot be a string",
 		`[]`:                                                                    "an array is not allowed here",
 		`{"seq":1,"SEQ":2}`:                                                     `it has "SEQ" twice`,
-		`{"list":[{"User":"a","user":1}]}`:                                      "list.User cannot be a number",
+		`{"list":[{"User":"a","user":1}]}`:                                      "list.0.user cannot be a number",
 		`{"list":[{"User":"a","user":"b"}]}`:                                    `it has "user" twice`,
 		`{"of":{"a":1,"a":2}}`:                                                  `it has "a" twice`,
 		`{"x":1,"x":2}`:                                                         `it has "x" twice`,

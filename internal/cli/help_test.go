@@ -45,7 +45,8 @@ func TestHelp(t *testing.T) {
 			t.Errorf("%s --help: stderr %q, stdout:\n%s", tt.cmd, errOut, out)
 		}
 		for f := range strings.FieldsSeq(tt.flags) {
-			if !regexp.MustCompile(fmt.Sprintf(`(?m)^ +(-\w, )?--%s( \S+)? {2,}\S.*$`, regexp.QuoteMeta(f))).MatchString(out) {
+			line := fmt.Sprintf(`(?m)^ +(-\w, )?--%s( \S+|\[=true\|false])? {2,}\S.*$`, regexp.QuoteMeta(f))
+			if !regexp.MustCompile(line).MatchString(out) {
 				t.Errorf("%s --help does not explain --%s:\n%s", tt.cmd, f, out)
 			}
 		}

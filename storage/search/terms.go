@@ -21,8 +21,8 @@ const (
 	MaxIndexed = 32 << 10
 )
 
-// termsVersion must be raised when the output of Text, eachTerm or WithFileNames changes. Indexes of another version
-// are rebuilt.
+// termsVersion must be raised when the output of Text, eachTerm or WithFileNames changes, which includes a new version
+// of Unicode. Indexes of another version are rebuilt.
 const termsVersion = 5
 
 // Terms that are not part of the text.

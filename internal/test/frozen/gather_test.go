@@ -102,7 +102,8 @@ func pages(t *testing.T, n *process.Node) (rows []string) {
 
 var (
 	commandLine = regexp.MustCompile(`(?m)^  ([a-z-]+) +\S`)
-	flagLine    = regexp.MustCompile(`(?m)^ +(?:-(\w), )?--(\S+)(?: (\S+))?(?:  +.*?(?: \(default (".*"|\S+)\))?)?$`)
+	flagLine    = regexp.MustCompile(
+		`(?m)^ +(?:-(\w), )?--([\w-]+)(?:\[=true\|false])?(?: (\S+))?(?:  +.*?(?: \(default (".*"|\S+)\))?)?$`)
 )
 
 // commands lists the commands of the binary with their flags, as the help prints them.
