@@ -103,7 +103,7 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>animal-sniffer-maven-plugin</artifactId>
-        <version>1.30.0</version>
+        <version>1.29.1</version>
         <configuration>
           <signature>
             <groupId>net.sf.androidscents.signature</groupId>
