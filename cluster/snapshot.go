@@ -161,7 +161,7 @@ func openSnapshots(d disk.Disk, dir string, sm StateMachine) (*snapshotStore, er
 			return nil, damaged(file, err)
 		}
 		m.id = name
-		if _, nr, ok := cutLast(name, "-"); ok {
+		if _, nr, ok := strings.CutLast(name, "-"); ok {
 			if m.nr, err = strconv.ParseUint(nr, 10, 64); err != nil {
 				return nil, fmt.Errorf("%w: %s is not a snapshot name", ErrDamaged, filepath.Join(dir, name))
 			}
@@ -171,13 +171,6 @@ func openSnapshots(d disk.Disk, dir string, sm StateMachine) (*snapshotStore, er
 	}
 	s.sort()
 	return s, d.SyncDir(dir) // A killed process may not have synced the name of the newest snapshot.
-}
-
-func cutLast(s, sep string) (before, after string, found bool) {
-	if i := strings.LastIndex(s, sep); i >= 0 {
-		return s[:i], s[i+len(sep):], true
-	}
-	return s, "", false
 }
 
 func (s *snapshotStore) sort() {

@@ -45,9 +45,9 @@ func (s *Store) findUsers(ns, fold, after string, limit, work int) (out FoundUse
 			r: r, ns: ns, prefix: key(prefixUserIndex, ns), fold: []byte(fold), part: []byte(text.Fold(fold)), limit: limit, work: work, out: &out,
 			onlyRegistered: s.Rules(ns).FindUsers == command.FindRegistered,
 		}
-		found, user := "", ""
-		if i := strings.LastIndexByte(after, '/'); i >= 0 {
-			found, user = after[:i], after[i+1:]
+		found, user, isPosition := strings.CutLast(after, "/")
+		if !isPosition {
+			found = ""
 		}
 		user, inner := strings.CutPrefix(user, inside)
 		if !inner {

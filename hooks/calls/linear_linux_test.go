@@ -69,7 +69,7 @@ func textFunctions(t *testing.T) []textFunction {
 		{"text.FirstBytes text.FirstCodePoints", 0, func(in *sample) { text.FirstCodePoints(in.s, len(in.s)/5) }},
 		{"text.ValidName", 0, func(in *sample) { text.ValidName(in.s, all) }},
 		{"text.CleanName", 0, func(in *sample) { text.CleanName(in.s, all) }},
-		{"text.LowerName", 0, func(in *sample) { text.LowerName(in.s) }},
+		{"text.LowerName", 0, func(in *sample) { _ = text.LowerName(in.s) }},
 		{"text.WholeJSON", 0, func(in *sample) { text.WholeJSON(in.raw) }},
 		{"text.CheckJSON", 0, func(in *sample) { _ = text.CheckJSON(in.body[:len(in.body)-1]) }},
 		{"text.EachMember text.Member text.WithMember text.PutMember", 0, func(in *sample) {

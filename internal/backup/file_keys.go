@@ -76,6 +76,7 @@ func ReadAnnounced(r io.Reader) (k Keys, rest io.Reader, isAnnounced bool, err e
 	if err != nil || public == "none" {
 		return k, in, true, err
 	}
+	//nolint:staticcheck // the node's key file decides between an X25519 and a hybrid key
 	recipients, err := age.ParseRecipients(strings.NewReader(public))
 	if err != nil {
 		return k, in, true, fmt.Errorf("cannot use the public key of the node; upgrade this program: %w", err)

@@ -84,20 +84,21 @@ func (c *retentionClient) run(cmd *cobra.Command, method, path string, body any)
 	if err := c.call(cmd, method, retentionPath+path, body, &state); err != nil {
 		return err
 	}
-	text := "each room keeps: " + describeRetention(state.Rule)
+	var text strings.Builder
+	text.WriteString("each room keeps: " + describeRetention(state.Rule))
 	if state.IsDefault {
-		text += " (the default)"
+		text.WriteString(" (the default)")
 	}
 	for _, w := range state.Waiting {
 		undo := "madang retention withdraw"
 		if w.Scope == "default" {
 			undo = "correct rooms.retention on any voter, and restart that node"
 		}
-		text += fmt.Sprintf("\nwaiting: %s, which will delete %d entries at %s\n"+
+		fmt.Fprintf(&text, "\nwaiting: %s, which will delete %d entries at %s\n"+
 			"  to delete them now: madang retention confirm %d\n  to keep them: %s",
 			describeRetention(w.Rule), w.Entries, time.UnixMilli(w.At).UTC().Format(time.RFC3339), w.ID, undo)
 	}
-	_, err := io.WriteString(cmd.OutOrStdout(), text+"\n")
+	_, err := io.WriteString(cmd.OutOrStdout(), text.String()+"\n")
 	return err
 }
 
