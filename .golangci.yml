@@ -59,6 +59,8 @@ linters:
           msg: the whole process shares its connections; tests use webtest.Client
     godot:
       scope: declarations
+    modernize:
+      disable: [embedlit] # naming the embedded type in a literal is as clear, and most literals here do
     revive:
       rules:
         - name: blank-imports

@@ -120,11 +120,24 @@ func (h shape) text(size int) string {
 // hostileShapes returns shapes that have been or could be slow, and random ones of a fixed seed.
 func hostileShapes() []shape {
 	shapes := []shape{
-		{"", []string{"word "}}, {"", []string{"\ufdfa"}}, {"a", []string{"\u0301"}}, {"", []string{"🇰🇷"}},
-		{"", []string{"[`a`", "\u0301"}}, {"", []string{"[a](http://b("}}, {"", []string{"*a* "}}, {"", []string{"**a "}},
-		{"", []string{"a."}}, {"", []string{"a", "a.com/"}}, {"", []string{"darn"}}, {"", []string{"والكتاب "}},
-		{"", []string{"\u202ea \u202d"}}, {"", []string{"\u202ba", "\u2069"}}, {"", []string{"a \u200f\n"}},
-		{"", []string{`{"a":`}}, {`{"Data":1`, []string{`,"x":1`}}, {"", []string{`\ud83d`}},
+		{"", []string{"word "}},
+		{"", []string{"\ufdfa"}},
+		{"a", []string{"\u0301"}},
+		{"", []string{"🇰🇷"}},
+		{"", []string{"[`a`", "\u0301"}},
+		{"", []string{"[a](http://b("}},
+		{"", []string{"*a* "}},
+		{"", []string{"**a "}},
+		{"", []string{"a."}},
+		{"", []string{"a", "a.com/"}},
+		{"", []string{"darn"}},
+		{"", []string{"والكتاب "}},
+		{"", []string{"\u202ea \u202d"}},
+		{"", []string{"\u202ba", "\u2069"}},
+		{"", []string{"a \u200f\n"}},
+		{"", []string{`{"a":`}},
+		{`{"Data":1`, []string{`,"x":1`}},
+		{"", []string{`\ud83d`}},
 	}
 	pieces := strings.Split("a|darn| |\n|*|_|`|[|](|.|-|\\|\"|{|://|"+
 		"안|ㅂ|ó|\u0301|\u200b|\u202e|\u2067|\u200f|و|㌖|👩\u200d", "|")

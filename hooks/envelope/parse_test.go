@@ -232,7 +232,11 @@ func TestAlmostAnEnvelopeIsRefused(t *testing.T) {
 		}
 		capital := strings.ToUpper(name[:1]) + name[1:]
 		for _, keys := range [][]string{
-			{"type", "data", name}, {"data", name, "other"}, {"Data", capital}, {"DATA", name}, {"data", capital},
+			{"type", "data", name},
+			{"data", name, "other"},
+			{"Data", capital},
+			{"DATA", name},
+			{"data", capital},
 			{`D\u0061ta`, strings.ReplaceAll(name, "_", "")},
 		} {
 			payload := `{"` + strings.Join(keys, `":1,"`) + `":1}`

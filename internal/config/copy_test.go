@@ -14,7 +14,8 @@ func TestCopyTakesNoAddressOfProduction(t *testing.T) {
 		{"a drill", ":443", nil, []string{free, "", own, free, "", "", ""}},
 		{"production has the port of a drill", ":9080", nil, []string{free, "", free, free, "", "", ""}},
 		{
-			"staging", ":443", []string{"listeners.web.bind=:444", "listeners.web.advertise=own:1", "node.pid_file=own"},
+			"staging", ":443",
+			[]string{"listeners.web.bind=:444", "listeners.web.advertise=own:1", "node.pid_file=own"},
 			[]string{free, "", ":444", free, "own:1", "", "own"},
 		},
 	} {
