@@ -16,6 +16,10 @@ import (
 func TestGuestsAddNothingToTheLog(t *testing.T) {
 	t.Parallel()
 	n := testcluster.Start(t, testcluster.Options{Set: []string{testcluster.ChatOnly}})
+	sim.Eventually(t, "the leader has stored the defaults of a new cluster", func() bool {
+		isUndecided, err := n.Store().HasUndecidedGuests()
+		return err == nil && !isUndecided && n.Store().Retentions().HasRule("")
+	})
 	total := size(10_000)
 	before := n.Node().Stats().Commands
 	const together = 100
