@@ -110,7 +110,9 @@ async function typesOf(document, methods, routes) {
   for (const [name, schema] of schemas) {
     declarations.push(await compile(JSON.parse(JSON.stringify(schema, prepare)), name, options))
   }
-  return [banner, ...declarations].join('\n').replace(/\/\*\*\n +\* (.*)\n +\*\//g, '/** $1 */') // short comments take one line
+  return [banner, ...declarations].join('\n')
+    .replace(/\{\s+\[k: string\]: never\s+\}/g, '{}') // with an index signature, keyof would admit every key
+    .replace(/\/\*\*\n +\* (.*)\n +\*\//g, '/** $1 */') // short comments take one line
 }
 
 // isAnyValue reports whether a schema only has a description. The generator would take it for an object.

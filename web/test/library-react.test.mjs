@@ -13,6 +13,7 @@ import { start } from './madang.mjs'
 import { until } from './until.mjs'
 
 globalThis.IS_REACT_NATIVE_TEST_ENVIRONMENT = true
+delete globalThis.localStorage // React Native has none, and Node's logs a warning when it has no file
 
 let node
 before(async () => { node = await start() })
