@@ -15,7 +15,7 @@ export const riders = {
     app: [pathOf('bin/sdk/python/bin/python'), '-B', pathOf('sdk/python/tests/app.py')],
     env: { PYTHONPATH: pathOf('sdk/python/src') },
   },
-  kotlin: { rider: ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', classPath, 'madang.RiderKt'] },
+  kotlin: { rider: ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '--sun-misc-unsafe-memory-access=allow', '-cp', classPath, 'madang.RiderKt'] },
   swift: { rider: inSwift('Rider') },
   dart: { rider: [pathOf('bin/dart/rider')] },
 }
