@@ -18,7 +18,7 @@ const (
 	// budget counts these instead of the elapsed time, so that a paused process does not look busy.
 	sendCost = 9 * time.Microsecond
 	// byteCost is the same for encrypting and copying a byte.
-	byteCost = 2 * time.Nanosecond
+	byteCost = time.Nanosecond
 	// startCost is the same for the handshake and the first requests of a client. The budget pays for these too, so that
 	// an arriving audience does not compete with frequent laps.
 	startCost = time.Millisecond
