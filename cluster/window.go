@@ -9,7 +9,7 @@ import (
 // The limit of bytes alone admits a million small commands, and their clients would time out.
 const (
 	minPending  = 8       // so few commands are no queue, even for a starved node
-	idlePending = 128     // the window of a node that has not been full, so that an ordinary burst does not wait
+	idlePending = 512     // the window of a node that has not been full, so that an ordinary burst does not wait
 	maxPending  = 1 << 15 // from here on, callers that cannot wait are refused
 
 	queueTime = 250 * time.Millisecond // the work that may wait in the log, beyond the fixed delay
@@ -19,8 +19,10 @@ const (
 	maxFixedDelay      = 2 * time.Second
 
 	// turnsPending is how far a full window is exceeded because messages enter in turns. It counts as no queue.
-	turnsPending  = 32
-	shortestProof = queueTime / 2   // A quicker flight may just have fallen between two pauses of a starved node.
+	turnsPending = 32
+	// A quicker flight may just have fallen between two pauses of a starved node. On an uneven disk a quick flight carries
+	// only half of the window, so with half of queueTime the window would never grow.
+	shortestProof = queueTime / 4
 	proofMemory   = 4 * time.Second // after which a proven rate has faded to a third
 )
 

@@ -71,6 +71,24 @@ func TestWindowKeepsWhatAQuickSyncHasProven(t *testing.T) {
 	}
 }
 
+// Each slow sync takes half of the window, and the quick one after it the other half.
+func TestWindowGrowsOnAnUnevenDisk(t *testing.T) {
+	const slow = 600 * time.Millisecond
+	w, now := newWindow(), time.Unix(1e9, 0)
+	w.size = 100
+	for range 6 {
+		half := w.size / 2
+		w.recordCommit(time.Millisecond, half, w.size)
+		w.recordAnswers(now, half, half)
+		now = now.Add(slow)
+		w.recordCommit(slow, half, w.size)
+		w.recordAnswers(now, half, w.size)
+	}
+	if w.size < 1000 {
+		t.Errorf("after six slow syncs the window is %d, too few for 1,000 commands a second", w.size)
+	}
+}
+
 func TestWindowShrinksAfterASlowEntry(t *testing.T) {
 	w, now := newWindow(), time.Unix(1e9, 0)
 	w.recordAnswers(now, 1, 0)
