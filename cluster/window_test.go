@@ -75,7 +75,7 @@ func TestWindowKeepsWhatAQuickSyncHasProven(t *testing.T) {
 func TestWindowGrowsOnAnUnevenDisk(t *testing.T) {
 	const slow = 600 * time.Millisecond
 	w, now := newWindow(), time.Unix(1e9, 0)
-	w.size = 100
+	w.size, w.at = 100, now
 	for range 6 {
 		half := w.size / 2
 		w.recordCommit(time.Millisecond, half, w.size)
