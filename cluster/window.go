@@ -9,7 +9,7 @@ import (
 // The limit of bytes alone admits a million small commands, and their clients would time out.
 const (
 	minPending  = 8       // so few commands are no queue, even for a starved node
-	idlePending = 512     // the window of a node that has not been full, so that an ordinary burst does not wait
+	idlePending = 192     // the window of a node that has not been full, so that an ordinary burst does not wait
 	maxPending  = 1 << 15 // from here on, callers that cannot wait are refused
 
 	queueTime = 250 * time.Millisecond // the work that may wait in the log, beyond the fixed delay
