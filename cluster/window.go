@@ -57,7 +57,9 @@ func (w *window) fixedDelay() time.Duration { return slices.Min(w.delays[:]) }
 func (w *window) recordCommit(took time.Duration, carried, pending uint64) {
 	w.proven = max(w.proven, float64(carried)/max(took, shortestProof).Seconds())
 	delay := min(took, w.fixedDelay())
-	if took > w.span() && float64(pending)-turnsPending < 0.9*w.proven*took.Seconds() {
+	// A full window makes flights take about one span, so a span that has been widened needs a margin.
+	isLate := took > w.span()+2*w.fixedDelay()
+	if isLate && float64(pending)-turnsPending < 0.9*w.proven*took.Seconds() {
 		delay = took / 2 // Under load, a flight also waits for the one before it.
 	}
 	copy(w.delays[1:], w.delays[:])
