@@ -97,7 +97,9 @@ func (m model) clone() model {
 	m.spaces, m.endings = maps.Clone(m.spaces), maps.Clone(m.endings)
 	for ns, old := range m.spaces {
 		m.spaces[ns] = &space{
-			old.id, maps.Clone(old.accounts), map[string]*room{}, maps.Clone(old.texts), maps.Clone(old.sessions),
+			old.id, maps.Clone(old.accounts),
+			map[string]*room{},
+			maps.Clone(old.texts), maps.Clone(old.sessions),
 			old.retention,
 		}
 		for name, r := range old.rooms {
