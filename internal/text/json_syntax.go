@@ -16,19 +16,14 @@ func CheckJSON(b []byte) error {
 	if !ok {
 		return nil
 	}
-	if strings.HasPrefix(syntax.Error(), "unexpected end") || endsEarly(b, syntax) {
+	if strings.HasPrefix(syntax.Error(), "unexpected end") {
 		return errors.New("the JSON is not valid: it ends too early; close every string, bracket and brace")
 	}
-	at := int(syntax.Offset) - 1
+	_, size := utf8.DecodeLastRune(b[:syntax.Offset]) // The offset is the end of the wrong character.
+	at := int(syntax.Offset) - size
 	line := b[bytes.LastIndexByte(b[:at], '\n')+1 : at]
 	return fmt.Errorf("the JSON is not valid at line %d, column %d: %s",
 		1+bytes.Count(b[:at], []byte("\n")), 1+utf8.RuneCount(line), mistakeAt(b, at, syntax.Error()))
-}
-
-// endsEarly reports whether b ends inside a number, a word or an escape. Package json then blames a space that is not
-// there.
-func endsEarly(b []byte, err *json.SyntaxError) bool {
-	return int(err.Offset) == len(b) && b[len(b)-1] != ' ' && strings.HasPrefix(err.Error(), "invalid character ' '")
 }
 
 // mistakeAt explains the first wrong byte of b. The message of package json says what it expected there.
@@ -37,10 +32,10 @@ func mistakeAt(b []byte, at int, message string) string {
 	afterComma := bytes.HasSuffix(bytes.TrimSpace(b[:at]), []byte(","))
 	says := func(s string) bool { return strings.Contains(message, s) }
 	switch {
-	case says("in string literal"):
-		return `a string has a line break or a control character; write \n or \t, or close the string`
 	case says("escape"):
 		return `a backslash begins no valid escape; write \\ for a backslash`
+	case says("in string"):
+		return `a string has a line break or a control character; write \n or \t, or close the string`
 	case says("exceeded max depth"):
 		return "it is nested too deep"
 	case says("after top-level value"):
