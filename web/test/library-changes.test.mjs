@@ -159,7 +159,7 @@ test('random changes give the same screen across reconnects, kills and restores'
   }
   const order = [...Object.keys(faults), 'reconnect', 'killedApp', 'reconnect', 'killedApp']
   const step = fc.record({ act: fc.constantFrom(...changes), room: fc.constantFrom('a', 'b', 'c', 'dm~ann~bob'), n: fc.nat(99) })
-  const rounds = fc.sample(fc.array(step, { minLength: 3, maxLength: 8 }), { seed, numRuns: 2 * order.length, unbiased: true })
+  const rounds = await fc.sample(fc.array(step, { minLength: 3, maxLength: 8 }), { seed, numRuns: 2 * order.length, unbiased: true })
   for (const [round, steps] of rounds.entries()) {
     await faults[order[round % order.length]](async () => {
       for (const { act, ...of } of steps) {

@@ -191,7 +191,7 @@ test('a message has only well-formed files, whatever its entry says', async (t) 
   const sound = { id: 'a', name: 'a.png', type: 'image/png', size: 1, width: 2, height: 3, duration: 0.5, blurhash: 'x', thumb: true }
   const changed = fc.tuple(fc.constantFrom(...Object.keys(sound), 'local'), fc.jsonValue()).map(([field, value]) => ({ ...sound, [field]: value }))
   let seq = 1000
-  fc.assert(fc.property(fc.oneof(fc.jsonValue(), fc.array(fc.oneof(changed, fc.jsonValue()))), (given) => {
+  await fc.assert(fc.property(fc.oneof(fc.jsonValue(), fc.array(fc.oneof(changed, fc.jsonValue()))), (given) => {
     const files = Array.isArray(given) ? [...given, sound] : given
     const entry = { room: room.id, seq: ++seq, n: seq, ts: Date.now(), type: 'text', from: { user: 'bob' }, files }
     app.client.emit('message', `chat/rooms/${room.id}/msg/text`, Buffer.from(JSON.stringify(entry)))
