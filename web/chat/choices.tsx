@@ -2,8 +2,8 @@
 import type { Chat, Room } from '@madang/chat'
 import { loadPart } from '@madang/chat/parts'
 import { useApp, useTexts, type AppState } from './context'
+import { useChanges } from '../ui/live'
 import { MenuItem } from '../ui/menu-item'
-import { useRights } from './rights'
 import { fullTitleOf } from './room-name'
 
 function closeIfOpen({ route }: AppState, room: Room): void {
@@ -16,12 +16,12 @@ export async function markUnread(app: AppState, room: Room): Promise<void> {
   closeIfOpen(app, room)
 }
 
-// RoomChoices belongs inside an element of the class "menu". It is empty for a visitor of the room, and on an older node.
+// RoomChoices belongs inside an element of the class "menu". It is empty for a visitor of the room.
 export function RoomChoices({ chat, room }: { chat: Chat; room: Room }) {
   const app = useApp()
   const texts = useTexts()
-  const { isOlderNode } = useRights(chat, room)
-  if (!room.role || isOlderNode) return null
+  useChanges(room)
+  if (!room.role) return null
 
   const t = texts.choices
   const { ask, attempt, showDialog, toast } = app.ui.overlay

@@ -4,7 +4,6 @@ import { IconButton } from '../ui/icons'
 import { useApp, useTexts } from './context'
 import { useDialogs } from './dialog'
 import { MenuItem } from '../ui/menu-item'
-import { useIsOlderNode } from './older-node'
 import { useOffers } from './rights'
 
 export function NewButton({ chat }: { chat: Chat }) {
@@ -22,13 +21,12 @@ function NewMenu({ chat }: { chat: Chat }) {
   const t = useTexts()
   const { route } = useApp()
   const show = useDialogs(chat)
-  const isOlderNode = useIsOlderNode(chat)
   const mayCreate = useOffers(chat).canCreateRooms
     return (
     <div class="menu">
       <MenuItem icon="bubble" label={t.list.newDirect} run={() => show('NewDirect', t.list.newDirect)} />
       {mayCreate && <MenuItem icon="people" label={t.list.newGroup} run={() => show('NewGroup', t.list.newGroup)} />}
-      {!isOlderNode && <MenuItem icon="bookmark" label={t.savedMessages} run={() => { route.go(chat.direct(chat.me.id).id) }} />}
+      <MenuItem icon="bookmark" label={t.savedMessages} run={() => { route.go(chat.direct(chat.me.id).id) }} />
       <MenuItem icon="globe" label={t.findRooms} run={() => show('Browse', t.findRooms)} />
     </div>
   )

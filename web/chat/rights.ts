@@ -3,11 +3,11 @@ import { accountRightsOf, rightsOf, type AccountRights, type Rights } from '@mad
 import { useChanges } from '../ui/live'
 import { useApp } from './context'
 
-// useRights follows the user's rights in a room. An older node has no threads, no choices for a room, and no lists of banned or muted users.
-export function useRights(chat: Chat, room: Room): Rights & { isOlderNode: boolean } {
+// useRights follows the user's rights in a room.
+export function useRights(chat: Chat, room: Room): Rights {
   useChanges(room)
   useChanges(chat.rules)
-  return { ...rightsOf(room, chat.rules), isOlderNode: chat.rules.problem?.code === 'unsupported' }
+  return rightsOf(room, chat.rules)
 }
 
 // useOffers returns what the app offers outside of rooms: what the node allows, and the embedding page has not hidden.

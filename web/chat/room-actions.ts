@@ -22,7 +22,7 @@ export function useActions(chat: Chat, room: Room, intent: Signal<Intent | null>
   const { host, route, ui } = app
   const me = useValue(chat, c => c?.me.id) ?? ''
   const isGuest = app.session.isGuest.value
-  const { canModerate, isOlderNode } = useRights(chat, room)
+  const { canModerate } = useRights(chat, room)
   const hasLinks = useComputed(() => route.hasLinks).value
   const hasForward = host.enables('forward') && !isGuest
   return useMemo<Actions>(() => ({
@@ -34,10 +34,10 @@ export function useActions(chat: Chat, room: Room, intent: Signal<Intent | null>
     showUser: (user, anchor) => { showProfile(app, chat, user, anchor) },
     linkTo: hasLinks ? ({ seq = 0 }) => route.linkToMessage(room.id, seq) : undefined,
     drawOwn: (message, children) => host.draws(message) ? h(MessageSlot, { message, children }) : undefined,
-    openThread: isOlderNode ? undefined : seq => { panel.value = { kind: 'thread', seq } },
+    openThread: seq => { panel.value = { kind: 'thread', seq } },
     moderate: canModerate ? message => h(RestrictItems, { chat, room, message }) : undefined,
-    report: isOlderNode || isGuest ? undefined : message => showReport(app, chat, room, message),
+    report: isGuest ? undefined : message => showReport(app, chat, room, message),
     forward: hasForward ? message => showForward(app, chat, message) : undefined,
-    markUnread: isOlderNode ? undefined : () => markUnread(app, room),
-  }), [room, me, isGuest, canModerate, isOlderNode, hasLinks, hasForward])
+    markUnread: () => markUnread(app, room),
+  }), [room, me, isGuest, canModerate, hasLinks, hasForward])
 }

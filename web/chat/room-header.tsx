@@ -13,7 +13,6 @@ import { MenuItem } from '../ui/menu-item'
 import type { Panel } from './panel-frame'
 import { usePresence } from './person'
 import { PersonChoices, showProfile } from './profile-card'
-import { useRights } from './rights'
 import { isSavedMessages, RoomPicture, titleOf, topicOf } from './room-name'
 import type { Texts } from './texts'
 
@@ -40,7 +39,7 @@ function usePeer(chat: Chat, room: Room) {
 export function Header({ chat, room, panel }: Props) {
   const t = useTexts()
   const { route, session, ui: { overlay } } = useApp()
-  const { isOlderNode } = useRights(chat, room)
+  useChanges(room)
   const isOnline = useValue(chat, c => c?.status === 'online')
   const isGuest = session.isGuest.value
   const shown = panel.value?.kind
@@ -56,9 +55,9 @@ export function Header({ chat, room, panel }: Props) {
       {canJoin(room) && !isGuest && isOnline && (
         <button type="button" class="button button-main" onClick={() => { void overlay.attempt(() => room.join()) }}>{t.join}</button>
       )}
-      {!isOlderNode && <IconButton icon="thread" class="only-wide" label={t.threads} expanded={shown === 'threads'} onClick={toggle('threads')} />}
+      <IconButton icon="thread" class="only-wide" label={t.threads} expanded={shown === 'threads'} onClick={toggle('threads')} />
       {!isGuest && !room.peer && <IconButton icon="people" label={t.details} expanded={shown === 'details'} onClick={toggle('details')} />}
-      {(room.peer ?? !isOlderNode) && <IconButton icon="more" label={t.roomMenu} onClick={showMenu} />}
+      <IconButton icon="more" label={t.roomMenu} onClick={showMenu} />
       {route.onlyRoom.value && <AccountButton chat={chat} />}
     </header>
   )
@@ -91,14 +90,14 @@ function Title({ chat, room }: { chat: Chat; room: Room }) {
 function Menu({ chat, room, panel, anchor }: Props & { anchor: Element }) {
   const app = useApp()
   const t = useTexts()
-  const { isOlderNode } = useRights(chat, room)
+  useChanges(room)
   const hasFiles = useFileLimits(chat) !== undefined
-  const canSearch = !isOlderNode && !app.session.isGuest.value
+  const canSearch = !app.session.isGuest.value
   const peer = isSavedMessages(chat, room) ? undefined : room.peer
   return (
     <div class="menu">
       {peer && <MenuItem icon="person" label={t.viewProfile} run={() => { showProfile(app, chat, peer, anchor) }} />}
-      {!isOlderNode && <MenuItem icon="thread" label={t.threads} run={() => { panel.value = { kind: 'threads' } }} />}
+      <MenuItem icon="thread" label={t.threads} run={() => { panel.value = { kind: 'threads' } }} />
       {canSearch && <MenuItem icon="search" label={t.searchInRoom} run={() => { panel.value = { kind: 'search' } }} />}
       {hasFiles && <MenuItem icon="file" label={t.files.shared} run={() => { panel.value = { kind: 'files' } }} />}
       <RoomChoices chat={chat} room={room} />

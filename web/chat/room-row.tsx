@@ -12,8 +12,7 @@ import { useApp, useTexts } from './context'
 import { lastLine } from './preview'
 import { fullTitleOf, RoomPicture, titleOf } from './room-name'
 
-// hasMenu is false on an older node, which does not store the choices.
-export function RoomRow({ chat, room, hasMenu }: { chat: Chat; room: Room; hasMenu: boolean }) {
+export function RoomRow({ chat, room }: { chat: Chat; room: Room }) {
   useChanges(room)
   const t = useTexts()
   const { route, ui } = useApp()
@@ -29,13 +28,12 @@ export function RoomRow({ chat, room, hasMenu }: { chat: Chat; room: Room; hasMe
     ui.overlay.showPopup(anchor, t.list.optionsOf(title), () => <div class="menu"><RoomChoices chat={chat} room={room} /></div>, isHeld)
   }
   const replaceBrowserMenu = (event: MouseEvent) => {
-    if (!hasMenu) return
     event.preventDefault()
     showMenu(event.currentTarget as Element, true) // Linux and macOS send this event while the button is still down
   }
   useLayoutEffect(() => {
-    return hasMenu && item.current ? onLongPress(item.current, '.room-row', row => { showMenu(row, true) }) : undefined
-  }, [hasMenu, title])
+    return item.current ? onLongPress(item.current, '.room-row', row => { showMenu(row, true) }) : undefined
+  }, [title])
   return (
     <li class="room-item" ref={item}>
       <a
@@ -57,7 +55,7 @@ export function RoomRow({ chat, room, hasMenu }: { chat: Chat; room: Room; hasMe
           <Counts room={room} />
         </span>
       </a>
-      {hasMenu && <IconButton icon="more" label={t.list.optionsOf(title)} onClick={event => { showMenu(event.currentTarget as Element) }} />}
+      <IconButton icon="more" label={t.list.optionsOf(title)} onClick={event => { showMenu(event.currentTarget as Element) }} />
     </li>
   )
 }

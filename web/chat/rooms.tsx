@@ -13,7 +13,6 @@ import { NewButton } from './new-menu'
 import { NotifyOffer } from './notify-offer'
 import { ContactRequests, Invitations } from './requests'
 import { Badge, RoomRow } from './room-row'
-import { useIsOlderNode } from './older-node'
 import { SearchField } from '../ui/search-field'
 import { useOffers } from './rights'
 import { sectionsOf } from './sections'
@@ -57,11 +56,10 @@ function OwnRooms({ chat }: { chat: Chat }) {
   useChanges(chat)
   const t = useTexts()
   const { host } = useApp()
-  const hasMenu = !useIsOlderNode(chat)
   const isArchiveOpen = useSignal(false)
   const { active, archived } = sectionsOf(chat)
   const unread = archived.reduce((sum, room) => sum + room.unread, 0)
-  const rows = (rooms: typeof active) => rooms.map(room => <RoomRow key={room.id} chat={chat} room={room} hasMenu={hasMenu} />)
+  const rows = (rooms: typeof active) => rooms.map(room => <RoomRow key={room.id} chat={chat} room={room} />)
   if (chat.status !== 'online' && chat.rooms.length === 0) {
     return <div class="nothing"><p role="status">{chat.status === 'offline' ? t.roomsLoadWhenOnline : t.loadingPart}</p></div>
   }

@@ -50,7 +50,7 @@ async function update(): Promise<void> {
   const oldHTML = await (await saved(page))?.text() ?? ''
   const files = filesOf(html)
   if (html !== oldHTML) await cache.put(outdated, new Response())
-  if (!response.ok || files.length === 0) return // the page of an older node, or the login of a proxy
+  if (!response.ok || files.length === 0) return // such as the login page of a proxy
   if (!html.includes('</html>')) return
   const digests = /data-digests="([^"]+)"/.exec(html)?.[1]?.split(' ')
   await Promise.all(files.map((file, i) => saveVerified(cache, file, digests?.[i])))

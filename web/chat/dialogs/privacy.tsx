@@ -6,7 +6,6 @@ import { useChanges } from '../../ui/live'
 import { useApp } from '../context'
 import { Action, PersonRow } from '../entry'
 import { isEmpty, LoadState } from '../loading'
-import { useIsOlderNode } from '../older-node'
 import { Sheet, Switch } from './parts'
 import type { DialogProps } from './props'
 import { useAccountTexts } from './texts'
@@ -15,10 +14,9 @@ export function Privacy({ chat, title, close }: DialogProps) {
   const { blocks } = chat
   useChanges(blocks)
   const t = useAccountTexts().account
-  const isOlderNode = useIsOlderNode(chat)
   return (
     <Sheet title={title} close={close}>
-      {!isOlderNode && <Switches chat={chat} />}
+      <Switches chat={chat} />
       <h3>{t.blocked}</h3>
       <ul>
         {blocks.items.map(user => <PersonRow key={user.id} user={user}><Action label={t.unblock} run={() => blocks.remove(user.id)} /></PersonRow>)}

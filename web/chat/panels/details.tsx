@@ -16,7 +16,7 @@ export function Details({ chat, room, panel }: PanelProps) {
   const t = useTexts()
   const own = usePanelTexts()
   const { attempt, showDialog } = useApp().ui.overlay
-  const { canInvite, canModerate, isOlderNode } = useRights(chat, room)
+  const { canInvite, canModerate } = useRights(chat, room)
   const leave = useLeave(chat, room)
   const hasFiles = useFileLimits(chat) !== undefined
   const topic = topicOf(room)
@@ -26,7 +26,6 @@ export function Details({ chat, room, panel }: PanelProps) {
   const page = (icon: IconName, label: string, shown: Panel) => item(icon, label, () => { panel.value = shown }, 'leads-on')
   const invite = () => showDialog(own.invitePeople, close => <Invite chat={chat} room={room} close={close} />)
   const announce = () => showDialog(own.announce, close => <Announce room={room} close={close} />)
-  const hasLists = canModerate && !isOlderNode
   return (
     <PanelFrame title={t.details} panel={panel}>
       <div class="panel-body">
@@ -43,9 +42,9 @@ export function Details({ chat, room, panel }: PanelProps) {
           {canModerate && item('megaphone', own.announce, announce)}
           {hasFiles && page('file', t.files.shared, { kind: 'files' })}
           {canModerate && page('sliders', own.settings, { kind: 'settings' })}
-          {hasLists && chat.rules.values.acceptInvitations && page('clock', own.lists.invited.title, { kind: 'invited' })}
-          {hasLists && page('bellOff', own.lists.mutes.title, { kind: 'mutes' })}
-          {hasLists && page('block', own.lists.bans.title, { kind: 'bans' })}
+          {canModerate && chat.rules.values.acceptInvitations && page('clock', own.lists.invited.title, { kind: 'invited' })}
+          {canModerate && page('bellOff', own.lists.mutes.title, { kind: 'mutes' })}
+          {canModerate && page('block', own.lists.bans.title, { kind: 'bans' })}
           {canLeave(room) && item('logOut', t.leave, leave, 'is-danger')}
         </div>
         <Members chat={chat} room={room} />

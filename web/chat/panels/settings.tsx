@@ -19,7 +19,7 @@ export function RoomSettings({ chat, room, panel }: PanelProps) {
   const t = useTexts()
   const own = usePanelTexts()
   const { route, ui: { overlay: { ask, attempt } } } = useApp()
-  const { canManage, isOlderNode } = useRights(chat, room)
+  const { canManage } = useRights(chat, room)
   const hasFiles = useFileLimits(chat) !== undefined
   const setKind = async (kind: 'public' | 'private') => {
     if (kind === 'private' || await ask(own.publicAsk, own.makePublic)) await room.update({ kind })
@@ -41,13 +41,13 @@ export function RoomSettings({ chat, room, panel }: PanelProps) {
             options={[['private', own.kinds.private], ['public', own.kinds.public]]}
           />
         )}
-        {canManage && !isOlderNode && room.kind === 'private' && (
+        {canManage && room.kind === 'private' && (
           <Setting
             label={own.history} value={room.history} change={history => room.update({ history })}
             options={[['all', own.histories.all], ['joined', own.histories.joined]]}
           />
         )}
-        {canManage && !isOlderNode && (
+        {canManage && (
           <Setting
             label={own.defaultNotifications} value={room.notifyDefault ?? 'default'} change={notifyDefault => room.update({ notifyDefault })}
             options={[['default', own.bySize], ['all', t.choices.level.all], ['mentions', t.choices.level.mentions], ['none', t.choices.level.none]]}

@@ -14,7 +14,7 @@ import { explain } from '../texts'
 
 type PasswordLink = Result<'password.link'>
 
-// invite never hands out an account: the node refuses a name that is in use, and an older node refuses the field new.
+// invite never hands out an account: the node refuses a name that is in use.
 function invite(api: Api, form: HTMLFormElement): Promise<PasswordLink> {
   const rooms = new FormData(form).getAll('rooms') as string[]
   return api.call('password.link', { user: read(form, 'user'), new: true, name: read(form, 'name'), rooms })
