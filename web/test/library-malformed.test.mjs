@@ -57,7 +57,7 @@ test('saved rows show offline, and the next page replaces a damaged one', async 
   await visit()
   const [, event, damaged] = shelf.messages('r')
   const intact = damaged.json
-  event.json = JSON.stringify({ ...JSON.parse(event.json), entry: restored })
+  event.json = JSON.stringify({ ...JSON.parse(event.json), entry: { ...restored, from: undefined } }) // as 0.5.0 has saved it
   damaged.json = '{"entry":1}'
 
   const offline = Object.assign(new MockClient(), { connected: false })

@@ -40,14 +40,7 @@ async function startBuffer(t, refusalOf = () => undefined) {
   return gate
 }
 
-// startOldNode refuses files.append as a node of 0.5.0 does.
-async function startOldNode(t) {
-  const gate = await startGate(t, nodes[0])
-  gate.before = ({ incoming }) => incoming.method === 'PUT' && { status: 405, code: 'unsupported' }
-  return gate
-}
-
-for (const [name, startProxy] of [['any node'], ['a proxy that buffers', startBuffer], ['a node of 0.5.0', startOldNode]]) {
+for (const [name, startProxy] of [['any node'], ['a proxy that buffers', startBuffer]]) {
   test(`20 MB reach ${name} over a link that breaks after each 3 MB, for at most 30 MB`, async (t) => {
     const link = await startBrittleLink(t, startProxy ? [await startProxy(t)] : nodes)
     await postAndCheck(await openChat(t, link, 'ann'), 20e6)
@@ -57,11 +50,9 @@ for (const [name, startProxy] of [['any node'], ['a proxy that buffers', startBu
   })
 }
 
-test('a large file keeps its poster and its description, also at a node of 0.5.0', async (t) => {
-  for (const target of [nodes[1], await startOldNode(t)]) {
-    const { name, thumb, duration } = await postAndCheck(await openChat(t, target, 'bob'), 2e6, { poster, duration: 3 })
-    assert.deepEqual([name, thumb, duration], ['film', true, 3])
-  }
+test('a large file keeps its poster and its description', async (t) => {
+  const { name, thumb, duration } = await postAndCheck(await openChat(t, nodes[1], 'bob'), 2e6, { poster, duration: 3 })
+  assert.deepEqual([name, thumb, duration], ['film', true, 3])
 })
 
 test('no byte goes up again while the nodes copy the file, or after a proxy has ended the response', async (t) => {

@@ -29,7 +29,7 @@ const withoutSlash = (url: string) => url.replace(/\/$/, '')
 /** httpAddressOf returns the address of a node whose WebSocket has this URL. */
 export const httpAddressOf = (url: string): string => url.replace(/^ws(.*)\/mqtt$/, 'http$1')
 
-/** fetchLineage returns the lineage id that an address shows. A node of 0.4.0 has none. */
+/** fetchLineage returns the lineage id that an address shows. */
 export async function fetchLineage(url: string): Promise<string | undefined> {
   const { lineage } = await request<Listing>(url, '/api/v1/connect')
   return typeof lineage === 'string' ? lineage : undefined

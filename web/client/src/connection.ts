@@ -21,7 +21,7 @@ export interface Handlers {
   namespace(): string
   isUploading(): boolean
   hasWork(): boolean // a message or call waits, or the chat is a bot
-  entered(lineage: string): void // before opened, unless the node is too old to name one
+  entered(lineage: string): void // before opened
   opened(link: Link): Promise<void> // subscribes and loads; if that fails, the connection is opened again
   closed(problem?: ChatError): void // with the reason if no connection was opened
   received(topic: string, payload: string): void
@@ -30,7 +30,6 @@ export interface Handlers {
 
 // Times in ms.
 const patience = 2000 // for the answer to a ping
-const patienceWithoutParts = 15_000 // an older node sends a large packet as one message, of which nothing shows
 const startWait = 4000 // With the wait for a ping, it outlasts the 5 s of a node's queue.
 const openingHeadStart = 7000 // The next route waits this long, since a busy node refuses only after 6 s.
 const spareHeadStart = 3000 // It applies beside a connection in doubt, where a writer may wait.
@@ -408,7 +407,7 @@ export class Connection {
           dead: end,
           isHidden: () => !!browser.document?.hidden,
           isUploading: () => this.handlers.isUploading(),
-        }, socket.roundTrip, lineage ? patience : patienceWithoutParts)
+        }, socket.roundTrip, patience)
         this.backoff.beginStart()
         own.setStartWait(startWait)
         client.stream.on('data', ({ length }: Uint8Array) => { own.heard(length) })
@@ -426,7 +425,7 @@ export class Connection {
         // The search includes this address, which may be that of a balancer.
         this.failover.search = () => raceForSuccessor(this.addresses.all.map(to => ({ url: to, isHTTP, mustBeHealthy: true })))
         this.addresses.use(url)
-        const time = Number(socket.connack.properties?.userProperties?.['time']) // A node of 0.5.0 sends none.
+        const time = Number(socket.connack.properties?.userProperties?.['time'])
         if (time) this.handlers.clock.connected(time)
         if (lineage) this.handlers.entered(lineage)
         this.#open(client, socket.connack, own).then(() => {

@@ -13,7 +13,6 @@ const queueMs = 6000 // A busy node refuses an opening or a CONNECT within this 
 const shortestPatienceMs = 1000
 const patienceInRoundTrips = 4
 const retryPausesMs = [0, 100, 300, 900, 2000]
-const maxNotFound = 20 // nodes of 0.4.0 respond with 404, and the balancer may choose another node the next time
 const post = { method: 'POST', redirect: 'manual' } as const // A redirect would take the token in CONNECT elsewhere.
 const busyStatuses = [429, 503]
 const finalStatuses = [400, 403, 409, 410]
@@ -162,11 +161,8 @@ export class HttpSocket extends Target {
 
   /** sendClose also works while the page unloads. If it fails, the node drops the connection after 30 s. */
   async #sendClose(body: BufferSource): Promise<void> {
-    for (let tries = 0; tries < maxNotFound; tries++) {
-      const response = await fetch(this.url, { ...post, body, keepalive: true }).catch(() => undefined)
-      await response?.text().catch(() => '')
-      if (response?.status !== 404) return
-    }
+    const response = await fetch(this.url, { ...post, body, keepalive: true }).catch(() => undefined)
+    await response?.text().catch(() => '')
   }
 
   /** ask returns the text of the response to a request, which a node may hold for heldMs. */
@@ -189,7 +185,7 @@ export class HttpSocket extends Target {
 
   /** repeat calls request until it succeeds. It gives up after some failures in a row without arriving bytes. */
   async #repeat<T>(request: (patience: number) => Promise<T>): Promise<T> {
-    for (let failures = 0, notFound = 0, lates = 0; ;) {
+    for (let failures = 0, lates = 0; ;) {
       const before = this.#received
       try {
         return await request(Math.max(shortestPatienceMs, patienceInRoundTrips * this.#roundTrip) * 2 ** lates)
@@ -200,9 +196,9 @@ export class HttpSocket extends Target {
         }
         const status = error instanceof Refusal ? error.status : 0
         if (this.#received > before) failures = 0
-        const ms = status === 404 ? (notFound++ < maxNotFound ? 0 : undefined) : retryPausesMs[failures++]
+        const ms = retryPausesMs[failures++]
         // The caller repeats a failed opening, and tries WebSocket first. Otherwise HTTP would win after each restart.
-        const isFinal = finalStatuses.includes(status) || (!this.#id && status !== 404)
+        const isFinal = finalStatuses.includes(status) || !this.#id
         if (ms === undefined || isFinal || this.readyState === this.CLOSED) throw error
         if (ms > 0) await pause(ms)
       }

@@ -48,7 +48,7 @@ const described = { kind: isText, managed: flag, name: text, attributes: maybe(i
 const head = shape({ seq: isCount, n: count, ts: isNumber, from: maybe(from), text, type: text, file: text, expires_at: time, silent: count })
 const logged = { seq: isCount, n: count, ts: isNumber, type: isText, from: shape({ ...person, role: text, level: maybe(isNumber) }) }
 
-const broadcast = either(shape(logged), shape({ seq: isCount, type: is('system') })) // The event restored has no writer here.
+const broadcast = shape(logged)
 const notice = shape({ seq: isCount, type: isText, ts: isNumber, data: shape({ room: text, by: maybe(from) }) })
 
 const envelope = {
@@ -169,7 +169,6 @@ export function readPacket(namespace: string, topic: string, payload: string): I
 
   const [levels, check] = kinds[kind as keyof Payloads]
   const value = kind === 'rooms/live' ? { name, user, payload } : fromJSON(payload)
-  if (kind === 'rooms/msg') addWriter(value)
   if (kind === 'me/rooms') dropBadPreview(value)
   if (kind === 'me/changes') filterList(value, 'rooms', change => rowChange(dropBadPreview(change)))
   if (path.length !== levels || !check(value)) return undefined
@@ -202,10 +201,15 @@ export function readResult({ method, params }: Call, result: unknown): unknown {
   return result
 }
 
-/** readEntry returns an entry of a page or a cache, unless it is malformed. */
+/** readEntry returns an entry of a page, unless it is malformed. */
 export function readEntry(value: unknown): wire.Entry | undefined {
-  addWriter(value)
   return pagedEntry(value) ? value as wire.Entry : undefined
+}
+
+/** readSavedEntry is readEntry for a cache, in which 0.5.0 has saved the event restored without a writer. */
+export function readSavedEntry(value: unknown): wire.Entry | undefined {
+  if (isObject(value) && value['type'] === 'system') value['from'] ??= { user: 'svc~madang' }
+  return readEntry(value)
 }
 
 /** filterEntries leaves the logs of the inbox and the broadcasts alone, since their entries have other fields. */
@@ -217,11 +221,6 @@ function filterEntries(page: unknown, source: unknown): void {
 function filterList(owner: unknown, key: string, keeps: (item: unknown) => unknown): unknown[] {
   if (!isObject(owner) || !Array.isArray(owner[key])) return []
   return owner[key] = owner[key].filter(keeps)
-}
-
-/** addWriter completes the event restored, which nodes up to 0.5.0 send without a writer. */
-function addWriter(value: unknown): void {
-  if (isObject(value) && value['type'] === 'system') value['from'] ??= { user: 'svc~madang' }
 }
 
 function dropBadPreview(listed: unknown): unknown {

@@ -19,7 +19,6 @@ export async function renew(url: string, last: Login, { rotate, redirect }: { ro
   try {
     return { ...last, ...await request<Login>(url, '/api/v1/auth/renew', { body: rotate ? { ...plain, rotate } : plain, redirect }) }
   } catch (error) {
-    if (rotate && asError(error).code === 'bad_payload') return renew(url, last, redirect && { redirect }) // an older node refuses the option
     throw Object.assign(asError(error), { user: last.user })
   }
 }

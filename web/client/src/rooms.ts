@@ -1,5 +1,4 @@
 import type { Hub } from './hub.js'
-import { hasCode } from './problem.js'
 import { ChatRoom } from './room/room.js'
 import type { Chat } from './types/index.js'
 import type { Home, Listed, Removed, Synced } from './wire.js'
@@ -92,17 +91,7 @@ export class Rooms {
   }
 
   async create(id: string, settings: Parameters<Chat['create']>[1]): Promise<ChatRoom> {
-    const { members = [], attributes, ...plain } = settings
-    const create = (params: object) => this.hub.calls.call<Listed>('room.create', { room: id, ...params })
-    try {
-      this.add(await create(settings)) // its event comes within a second
-    } catch (error) {
-      const isOlderNode = hasCode(error, 'bad_payload') && /unknown field "(members|attributes)"/.test(error.title)
-      if (!isOlderNode) throw error
-      this.add(await create(plain))
-      if (attributes) await this.get(id).update({ attributes })
-      for (const user of members) await this.get(id).invite(user)
-    }
+    this.add(await this.hub.calls.call<Listed>('room.create', { room: id, ...settings })) // its event comes within a second
     return this.get(id)
   }
 

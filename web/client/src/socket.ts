@@ -149,7 +149,6 @@ export class Socket {
     })
   }
 
-  /** lineage is missing with a node of 0.4.0. */
   get lineage(): string | undefined {
     const lineage = this.connack.properties?.userProperties?.['lineage']
     return typeof lineage === 'string' && lineage ? lineage : undefined

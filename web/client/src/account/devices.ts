@@ -5,7 +5,6 @@ import type { Device, Devices } from '../types/index.js'
 
 interface ListedDevice {
   device: string
-  login?: string
   current?: boolean
   connected: boolean
   last_active?: number
@@ -17,7 +16,7 @@ export class DeviceList extends PagedList<Device, Device> implements Devices {
   constructor(resources: Resources, ownName: () => string | undefined) {
     const pager = async () => {
       const { devices } = await resources.calls.read<{ devices: ListedDevice[] }>('devices.list')
-      return { items: mergeByLogin(devices, ownName()), next: undefined }
+      return { items: devices.map(device => deviceOf(device, ownName())), next: undefined }
     }
     super(resources, pager, device => device)
   }
@@ -39,19 +38,6 @@ export class DeviceList extends PagedList<Device, Device> implements Devices {
   }
 }
 
-/** mergeByLogin makes one device of a login and its connections. Older nodes list them apart. */
-function mergeByLogin(listed: readonly ListedDevice[], ownName: string | undefined): Device[] {
-  const devices = new Map<string, Device>()
-  for (const { device, login, current, connected, last_active, address } of listed) {
-    const id = login ?? device
-    const other = devices.get(id)
-    devices.set(id, {
-      id,
-      current: current === true || ownName === id || ownName === device || other?.current === true,
-      connected: connected || other?.connected === true,
-      lastActiveAt: Math.max(last_active ?? 0, other?.lastActiveAt ?? 0) || undefined,
-      address: address ?? other?.address,
-    })
-  }
-  return [...devices.values()]
+function deviceOf({ device, current, connected, last_active, address }: ListedDevice, ownName: string | undefined): Device {
+  return { id: device, current: current === true || ownName === device, connected, lastActiveAt: last_active, address }
 }

@@ -1,6 +1,5 @@
 import type { Hub } from '../hub.js'
 import { PagedList, pagerOf } from '../pages.js'
-import { hasCode } from '../problem.js'
 import type { Invitation, Invitations } from '../types/index.js'
 import type { From, Listed } from '../wire.js'
 
@@ -14,11 +13,7 @@ interface ListedInvitation {
 export class InvitationList extends PagedList<ListedInvitation, Invitation> implements Invitations {
   constructor(readonly hub: Hub) {
     const pager = pagerOf<ListedInvitation>(hub.calls, { method: 'invitations.list', items: 'invitations' })
-    const orNone = (cursor: unknown) => pager(cursor).catch((error: unknown) => {
-      if (!hasCode(error, 'unsupported')) throw error
-      return { items: [], next: undefined } // an older node makes invited users members at once
-    })
-    super(hub.resources, orNone, ({ room, name, by, ts }) => ({ room, name: name || room, by: hub.people.of(by), at: ts }), Infinity)
+    super(hub.resources, pager, ({ room, name, by, ts }) => ({ room, name: name || room, by: hub.people.of(by), at: ts }), Infinity)
   }
 
   async accept(room: string): Promise<void> {

@@ -33,7 +33,6 @@ export class UserSettings extends Loader implements Settings {
   }
 
   async setPrivacy(change: Partial<Privacy>): Promise<void> {
-    await this.shared.calls.read('namespace.get') // an older node lacks this call, and would store the setting without obeying it
     await this.load()
     const { hideReceipts = this.#privacy.hideReceipts, hidePresence = this.#privacy.hidePresence } = change
     await this.set({ [privacyKey]: { hide_receipts: hideReceipts, hide_presence: hidePresence } })

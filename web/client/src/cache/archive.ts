@@ -1,4 +1,4 @@
-import { readEntry } from '../incoming.js'
+import { readSavedEntry } from '../incoming.js'
 import { fromJSON, isCount, isObject, isText, maybe, shape } from '../shape.js'
 import type { From, Listed } from '../wire.js'
 import { Range, type Bounds, type SavedRow } from './range.js'
@@ -22,7 +22,7 @@ export interface SavedPerson extends From {
 }
 
 const isRoom = shape({ listed: shape({ room: isText, head: isCount }), read: isCount, threadsRead: maybe(isCount), bounds: maybe(shape({ from: isObject, writers: Array.isArray })) })
-const isRow = shape({ entry: entry => readEntry(entry) !== undefined, reactions: Array.isArray })
+const isRow = shape({ entry: entry => readSavedEntry(entry) !== undefined, reactions: Array.isArray })
 const isPerson = shape({ user: isText })
 
 /** Archive has what a cache saves, and writes the difference to its shelf. It outlasts the chats that use it. */

@@ -11,13 +11,13 @@ interface Quota {
   quota: number
 }
 
-/** limitsOf waits for a connection. Guests and users of older nodes get limits that allow nothing. */
+/** limitsOf waits for a connection. Guests get limits that allow nothing. */
 export async function limitsOf({ calls }: Host): Promise<FileLimits> {
   try {
     const { enabled, max_size, used, quota } = await calls.read<Quota>('files.quota')
     return { enabled, maxSize: max_size, used, quota }
   } catch (error) {
-    if (!hasCode(error, 'unsupported', 'guest_read_only')) throw error
+    if (!hasCode(error, 'guest_read_only')) throw error
     return { enabled: false, maxSize: 0, used: 0, quota: 0 }
   }
 }

@@ -12,14 +12,13 @@ const stallInDoubt = 10_000 // ms
 const mostBuffered = 1 << 20 // bytes that the system may have taken from a request, and not sent yet
 const pieceSize = 256 << 10 // bytes; a Blob in memory is read as one piece, which would show no progress
 const binary = 'application/octet-stream'
-const json = 'application/json'
 
 export interface Request {
   method: string
   url: string
   token: string
   /** A text is sent as JSON. */
-  body: Blob | DiskFile | Uint8Array | FormData | string | null
+  body: Blob | DiskFile | Uint8Array | FormData | null
   signal?: AbortSignal
   progress?: (bytes: number) => void
   /** isInDoubt is true once another connection has died, so that this one has probably died too. */
@@ -37,7 +36,7 @@ interface Answer {
 
 /** isOnDisk also accepts the File of expo-file-system, which React Native cannot send as a Blob. */
 export function isOnDisk(body: Request['body'] | undefined): body is DiskFile {
-  return !!body && typeof body === 'object' && 'uri' in body
+  return !!body && 'uri' in body
 }
 
 /** partOf returns a file in the form that XMLHttpRequest and FormData take. React Native reads a plain object with a uri. */
@@ -88,8 +87,7 @@ function sendByXHR({ method, url, token, body, signal, progress }: Sending): Pro
     const xhr = new XMLHttpRequest()
     xhr.open(method, url)
     xhr.setRequestHeader('Authorization', `Bearer ${token}`)
-    const isOneFile = body !== null && typeof body === 'object' && !(body instanceof FormData)
-    if (typeof body === 'string') xhr.setRequestHeader('Content-Type', json)
+    const isOneFile = body !== null && !(body instanceof FormData)
     if (isOneFile) xhr.setRequestHeader('Content-Type', binary) // Android refuses a body without it
     xhr.upload.onprogress = ({ loaded }) => { progress(loaded) }
     xhr.onload = () => { resolve({ status: xhr.status, text: xhr.responseText }) }
@@ -103,7 +101,7 @@ function sendByXHR({ method, url, token, body, signal, progress }: Sending): Pro
 
 /** sendByFetch counts the bytes that the connection takes from a stream. */
 async function sendByFetch({ method, url, token, body, signal, progress }: Sending): Promise<Answer> {
-  const encoded = new Response(body as BodyInit | null, typeof body === 'string' ? { headers: { 'Content-Type': json } } : {})
+  const encoded = new Response(body as BodyInit | null)
   const cutter = new TransformStream<Uint8Array, Uint8Array>({
     transform(chunk, next) {
       for (let at = 0; at < chunk.length; at += pieceSize) next.enqueue(chunk.subarray(at, at + pieceSize))

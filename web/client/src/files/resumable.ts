@@ -50,7 +50,6 @@ export class Resumable {
   #partSize = firstPart
   #partLimit = largestPart // A 413 lowers it for the rest of the upload.
   #nodeFailures = 0
-  #hasMetOldNode = false // A node of 0.5.0 has only files.put.
 
   constructor(
     readonly host: Host,
@@ -74,7 +73,7 @@ export class Resumable {
     return true
   }
 
-  /** send returns the stored file. It fails with "unsupported" if an older node cannot take the poster. */
+  /** send returns the stored file. */
   async send(attempt: Attempt): Promise<unknown> {
     try {
       let progress = await this.#begin(attempt)
@@ -98,7 +97,7 @@ export class Resumable {
   /** cancel frees the node's space at once. If it fails, the node drops the upload later. */
   cancel(): void {
     const upload = this.bookmark.get()
-    if (upload && this.node.login) this.#request('PUT', { upload, cancel: true }, { body: null }).catch(() => {})
+    if (upload && this.node.login) this.#request({ upload, cancel: true }, { body: null }).catch(() => {})
   }
 
   /** begin asks for the offset of the unfinished upload, or starts a new one. */
@@ -113,7 +112,7 @@ export class Resumable {
     const { data, poster, facts, signal, isInDoubt } = attempt
     const params = { ...facts, size: data.size }
     const progress = await (poster && this.node.login
-      ? this.#request('PUT', { ...params, thumb_size: poster.size }, { body: poster, signal, isInDoubt })
+      ? this.#request({ ...params, thumb_size: poster.size }, { body: poster, signal, isInDoubt })
       : this.#put(attempt, params))
     this.bookmark.set(progress.upload)
     return progress
@@ -135,31 +134,27 @@ export class Resumable {
   /** put sends a part, or its start. While the nodes copy the complete file, it asks again without the bytes. */
   async #put(attempt: Attempt, params: Params, part?: Blob | Uint8Array): Promise<Progress> {
     if (attempt.signal.aborted) throw new ChatError('closed', 'The upload was cancelled.')
-    const isBinary = !!this.node.login && !this.#hasMetOldNode
     const { signal, isInDoubt } = attempt
     const { offset } = this
     const progress = (bytes: number) => {
       if (part) attempt.progress(offset + bytes)
     }
     try {
-      if (isBinary) return await this.#request('PUT', params, { body: part ?? null, signal, isInDoubt, progress })
+      if (this.node.login) return await this.#request(params, { body: part ?? null, signal, isInDoubt, progress })
       const encoded = { ...params, data: part && (await base64Of(part.slice(0, largestEncodedPart))) }
-      if (this.node.login) return await this.#request('POST', {}, { body: JSON.stringify(encoded), signal, isInDoubt })
       return await this.host.calls.call<Progress>('files.put', { ...encoded, room: this.bookmark.room() })
     } catch (error) {
       const { upload } = params
       if (upload && hasCode(error, 'outcome_unknown')) return this.#put(attempt, { upload })
-      if (!isBinary || !hasCode(error, 'unsupported')) throw error
-      this.#hasMetOldNode = true
-      return this.#put(attempt, params, part)
+      throw error
     }
   }
 
   /** request takes the present address and token, since both can change during a long upload. */
-  async #request(method: string, query: Params, rest: Omit<Request, 'method' | 'url' | 'token'>): Promise<Progress> {
+  async #request(query: Params, rest: Omit<Request, 'method' | 'url' | 'token'>): Promise<Progress> {
     const url = addressOf(this.node, roomPath(this.bookmark.room(), `uploads?${queryOf(query)}`))
     const result = await request({
-      method,
+      method: 'PUT',
       url,
       token: this.node.login?.token ?? '',
       isPart: 'offset' in query,

@@ -1,7 +1,7 @@
 // One attempt to upload one file.
 
 import { isFile } from '../file.js'
-import { ChatError, hasCode } from '../problem.js'
+import { ChatError } from '../problem.js'
 import type { Node } from '../request.js'
 import type { Attachment, MessageFile } from '../types/index.js'
 import { addressOf, queryOf, roomPath, type Host, type Params } from './host.js'
@@ -41,19 +41,13 @@ async function send(host: Host, node: Node, wanted: Transfer): Promise<unknown> 
   const watching = { signal, progress, isInDoubt: () => resources.losses > losses }
   const facts = factsOf(wanted)
   const wantsParts = !node.login || data.size > Math.min(largestWhole, resumable.partSize)
-  if (wantsParts && isSource(data)) {
-    try {
-      return await resumable.send({ data, poster, facts, ...watching })
-    } catch (error) {
-      if (!poster || !hasCode(error, 'unsupported')) throw error // A node of 0.5.0 takes a poster only with the whole file.
-    }
-  }
+  if (wantsParts && isSource(data)) return resumable.send({ data, poster, facts, ...watching })
   if (!node.login) throw new ChatError('unsupported', 'A file with a uri needs a token. Connect with the options url and login.')
   const url = addressOf(node, roomPath(room, `files?${queryOf(facts)}`))
   try {
     return await request({ method: 'POST', url, token: node.login.token, body: bodyOf(attachment), ...watching })
   } catch (error) {
-    if (wantsParts || !isSource(data) || !resumable.shrinkAfter(error, data.size)) throw error
+    if (!isSource(data) || !resumable.shrinkAfter(error, data.size)) throw error
     return send(host, node, wanted) // If the 413 is the node's limit for a file, the first request of the parts gets it again.
   }
 }

@@ -302,7 +302,7 @@ export class ChatFeed extends Emitter implements Feed {
       this.#uncounted.delete(root)
       if (this.log.row(seq) !== root) return
       await this.load(() => this.history.one(seq), page => { this.log.replace(root, page) })
-      // Below level 3 the broker counts no answers, and keeps them in the timeline.
+      // An answer that the broker has not counted belongs to the timeline.
       const isMissing = newAnswer && !root.answers && !this.log.row(newAnswer.seq) && this.history.showsStrays
       if (isMissing && !this.log.hasNewer) await this.loadFirst(undefined)
     }).catch(() => {}) // it fails only without access, and then the old count stays

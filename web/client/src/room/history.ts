@@ -1,12 +1,11 @@
 import type { Where } from '../keeper.js'
 import { hasCode } from '../problem.js'
 import { isObject } from '../shape.js'
-import type { Entry, Page } from '../wire.js'
+import type { Page } from '../wire.js'
 import type { Channel } from './channel.js'
 import { isMessage } from './row.js'
 
 const pageSize = 50
-const mostEvents = 200 // beside one page of an older node
 
 /** Placed has the fields that decide in which views a message stands. */
 export interface Placed {
@@ -83,42 +82,18 @@ export class ThreadHistory extends History {
   }
 }
 
-/** TimelineHistory reads messages and events. With a node that lacks this view it keeps the answers, since nothing would count them. */
+/** TimelineHistory reads messages and events. */
 export class TimelineHistory extends History {
-  #isOlderNode = false
-
   override shows(entry: Placed): boolean {
     if (!isMessage(entry)) return entry.type === 'system'
-    return !entry.thread || this.#isOlderNode || isObject(entry.meta) && entry.meta['in_room'] === true
+    return !entry.thread || isObject(entry.meta) && entry.meta['in_room'] === true
   }
 
   override get showsStrays(): boolean {
     return true
   }
 
-  protected override async ask(where: Where): Promise<Page> {
-    const isNewest = where.before === undefined && where.after === undefined
-    if (this.#isOlderNode && !isNewest) return this.#join(where)
-    try {
-      const page = await this.read({ ...where, view: 'timeline' })
-      this.#isOlderNode = false
-      return page
-    } catch (error) {
-      if (!hasCode(error, 'bad_payload')) throw error
-      const page = await this.#join(where)
-      this.#isOlderNode = true
-      return page
-    }
-  }
-
-  /** join makes a page of the timeline from a page of messages and the events in its range. */
-  async #join(where: Where): Promise<Page> {
-    const page = await this.read(where)
-    const end = page.more ? page.next : undefined
-    const first = where.after === undefined ? end ?? 0 : where.after + 1
-    const last = Math.min(page.head, where.after === undefined ? (where.before ?? Infinity) - 1 : end ?? Infinity)
-    const events = await this.read({ view: 'log', type: 'system', before: last + 1, limit: mostEvents })
-    const messages: Entry[] = [...page.messages, ...events.messages.filter(({ seq }) => seq >= first)]
-    return { ...page, messages: messages.sort((a, b) => a.seq - b.seq) }
+  protected override ask(where: Where): Promise<Page> {
+    return this.read({ ...where, view: 'timeline' })
   }
 }

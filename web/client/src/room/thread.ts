@@ -71,7 +71,7 @@ export class ChatThread extends ChatFeed implements Thread {
       // A repeat after a lost connection is harmless, because marks only move forward.
       this.owner.threadMarked(await channel.read<ThreadMark>('threads.read', { thread: this.seq, seq }))
     } catch (error) {
-      const hasNoMarks = hasCode(error, 'unsupported', 'not_member', 'guest_read_only') // an older node, or a visitor
+      const hasNoMarks = hasCode(error, 'not_member', 'guest_read_only') // a visitor
       if (!hasNoMarks && this.#read === seq) this.#read = 0 // the next markRead tries again
     }
   }

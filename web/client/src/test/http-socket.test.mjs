@@ -27,7 +27,7 @@ async function startBalancer(t, faultOf = () => '') {
     const fault = faultOf(/^\w*/.exec(body.toString('latin1'))[0])
     if (fault === 'frozen') return undefined
     if (fault === 'lost request') return response.destroy()
-    if (fault === 'old node') return response.writeHead(404).end()
+    if (fault === 'not found') return response.writeHead(404).end()
     if (fault === 'portal') return response.writeHead(200, { 'Content-Type': 'text/html' }).end('<h1>Please log in</h1>')
     const ask = () => fetch(url + request.url, { method: 'POST', body, signal: t.signal })
     try {
@@ -65,7 +65,7 @@ async function eventsOf(socket) {
 }
 
 test('lost, cut and repeated requests neither lose nor double a byte', async (t) => {
-  const faults = ['lost request', 'old node', '', 'lost response', 'repeated', 'half response', '', 'portal', '']
+  const faults = ['lost request', 'not found', '', 'lost response', 'repeated', 'half response', '', 'portal', '']
   const counts = {}
   const next = (verb) => faults[(counts[verb] = (counts[verb] ?? -1) + 1) % faults.length]
   const balancer = await startBalancer(t, (verb) => verb === 'open' ? '' : next(verb))
@@ -115,18 +115,13 @@ test('a refused client gets the reason', async (t) => {
   await assert.rejects(connectTo(t, url, { username: '-', password: 'no token' }), { code: 0x86 })
 })
 
-test('the socket gives up if no node has the transport', async (t) => {
-  const balancer = await startBalancer(t, () => 'old node')
-  assert.deepEqual(await eventsOf(new HttpSocket(balancer.url)), ['error'])
-  assert.equal(balancer.requests.length, 21)
-})
-
-test('the socket does not wait for a node that is down, so that WebSocket gets the next try', async (t) => {
-  const faults = ['old node', 'lost request']
-  const balancer = await startBalancer(t, () => faults.shift())
-  assert.deepEqual(await eventsOf(new HttpSocket(balancer.url)), ['error'])
-  assert.equal(balancer.requests.length, 2)
-})
+for (const fault of ['lost request', 'not found']) {
+  test(`the socket does not repeat its opening, so that WebSocket gets the next try: ${fault}`, async (t) => {
+    const balancer = await startBalancer(t, () => fault)
+    assert.deepEqual(await eventsOf(new HttpSocket(balancer.url)), ['error'])
+    assert.equal(balancer.requests.length, 1)
+  })
+}
 
 test('the socket closes when its node is killed', async (t) => {
   const socket = new HttpSocket((await startBalancer(t)).url) // the first request goes to the first node

@@ -30,7 +30,7 @@ export interface User {
 export interface Resource extends Events<{ change: void }> {
   /** "loading" lasts until the first answer. The old content stays during later loads. */
   readonly status: 'loading' | 'ready' | 'failed'
-  /** Why the last load failed. The code is "unsupported" if the node is too old. */
+  /** Why the last load failed. */
   readonly problem: Problem | undefined
   /** load returns when the content is current, and throws the problem. It repeats a load that has failed. */
   load(): Promise<void>
