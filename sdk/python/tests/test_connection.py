@@ -52,19 +52,6 @@ async def test_rotation_survives_lost_responses_and_failed_saves(url, tmp_path, 
 
 
 @story
-async def test_renewal_at_a_node_that_does_not_know_rotation(url, monkeypatch):
-    async with Chat(url, "bob", "x") as chat:
-        await chat.call("whoami")
-        post = chat._connection.login._post
-
-        def rename_option(path, **body):
-            return post(path, **{name.replace("rotate", "unknown"): value for name, value in body.items()})
-
-        monkeypatch.setattr(chat._connection.login, "_post", rename_option)
-        assert await renew(chat) == await renew(chat)
-
-
-@story
 async def test_packets_pass_a_socket_that_takes_them_in_parts(url, monkeypatch):
     send = socket.socket.send
     monkeypatch.setattr(socket.socket, "send", lambda self, data, *flags: send(self, data[:1000], *flags))

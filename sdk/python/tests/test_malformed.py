@@ -44,14 +44,6 @@ async def test_sync(network):
 
 
 @simulated
-async def test_event_restored_of_an_older_node_has_a_writer(network):
-    network.page = ENTRIES
-    async with network.chat() as chat:
-        page = await chat.call("history", room="r", view="log")
-        assert [entry["from"]["user"] for entry in page["messages"] if entry["type"] == "system"] == ["svc~madang", "bob"]
-
-
-@simulated
 async def test_room_with_a_malformed_preview_stays_in_the_list(network):
     network.results["home"] = {"user": {"user": "ann"}, "rooms": [None, {"room": "r", "last": 7}], "more": False}
     async with network.chat() as chat:

@@ -130,7 +130,7 @@ async def test_start_with_a_dead_first_address(network, tmp_path, state, is_give
         ("https://a", "http://b", "original", "original", False),
         ("https://a", "https://b", "original", "copy", False),
         ("https://a", "https://b", "original", "original", True),
-        ("https://a", "https://b", "", "", True),
+        ("https://a", "https://b", "", "", False),
     ],
 )
 @simulated

@@ -186,9 +186,7 @@ def test_file_above_the_limit_of_the_node_is_refused(upload):
         upload(21_000_001)
 
 
-@pytest.mark.parametrize(
-    "refusal", [{"status_code": 405, "json": {"code": "unsupported", "status": 405}}, {"status_code": 403, "html": "Forbidden"}]
-)
+@pytest.mark.parametrize("refusal", [{"status_code": 405, "html": "Not Allowed"}, {"status_code": 403, "html": "Forbidden"}])
 def test_upload_uses_files_put_where_files_append_is_refused(upload, behind_proxy, refusal):
     requests = behind_proxy(
         lambda request: httpx.Response(**refusal) if request.method == "PUT" else body_limit(200_000)(request)

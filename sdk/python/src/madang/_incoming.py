@@ -20,11 +20,9 @@ def _is_entry(value: Any) -> bool:
 
 
 def read_entries(values: list[Any]) -> list[Entry]:
-    """Return the well-formed entries of a room. Nodes up to 0.5.0 send the event restored without a writer."""
+    """Return the well-formed entries of a room."""
     entries = []
     for value in values:
-        if isinstance(value, dict) and value.get("type") == "system":
-            value.setdefault("from", {"user": "svc~madang"})
         if _is_entry(value):
             value.setdefault("data", {})
             entries.append(value)

@@ -7,7 +7,7 @@ import secrets
 from contextlib import suppress
 from typing import Any
 
-from ._errors import AuthenticationError, BadRequestError, ForbiddenError, MadangError
+from ._errors import AuthenticationError, ForbiddenError, MadangError
 from ._http import Api, Request, bearer
 from ._issuer import Issuer, IssuerCalls
 from ._store import Store
@@ -145,12 +145,7 @@ class Login:
             raise
 
     async def _renew(self, renewal: str) -> Token:
-        try:
-            return await self._post("renew", renewal=renewal, rotate=True)
-        except BadRequestError as error:
-            if error.code != "bad_payload":
-                raise
-            return await self._post("renew", renewal=renewal)  # an older node refuses the option
+        return await self._post("renew", renewal=renewal, rotate=True)
 
     async def _post(self, path: str, **body: object) -> Token:
         token: Token = await self._api.request("POST", f"/auth/{path}", {}, json=body)

@@ -43,7 +43,7 @@ class Nodes:
             raise ValueError("url must be the address of the broker, such as https://chat.example.com")
         self.given = [url.rstrip("/") for url in given]
         self.learned: list[str] = []
-        self.lineage = ""  # empty until a node has shown one; a node of 0.4.0 has none
+        self.lineage = ""  # empty until a node has shown one
         self.url = self.given[0]
         self.is_doubtful = False  # the next use of url needs a search first
         self.clock = NodeClock()
@@ -69,7 +69,7 @@ class Nodes:
     def accepts(self, url: str, lineage: str) -> bool:
         """Report whether a node that shows this lineage id may be used. Only a given address can bring another one."""
         if url not in self.given:
-            return lineage == self.lineage if lineage else url.startswith("https://")
+            return lineage != "" and lineage == self.lineage
         if lineage and lineage != self.lineage:
             self.lineage, self.learned = lineage, []
         return True

@@ -183,12 +183,12 @@ class Upload:
         return progress
 
     async def _put(self, data: bytes = b"", **params: str | int) -> FileProgress:
-        """Send a part, or its beginning. Use files.put if the node is too old for files.append, or a proxy forbids PUT."""
+        """Send a part, or its beginning. Use files.put if a proxy forbids PUT."""
         if self._is_binary:
             try:
                 return cast(FileProgress, await self._request("PUT", "uploads", is_part=True, params=params, content=data))
             except MadangError as error:
-                if error.code != "unsupported" and not (error.code == "offline" and error._http_status in _REFUSED_METHOD):
+                if error.code != "offline" or error._http_status not in _REFUSED_METHOD:
                     raise
                 self._is_binary, self._largest_part = False, min(self._largest_part, _LARGEST_ENCODED_PART)
         part = {**params, "data": base64.b64encode(data[:_LARGEST_ENCODED_PART]).decode()}
