@@ -9,8 +9,8 @@ import madang.api.ListedRoom
 import madang.api.json
 import madang.api.jsonOf
 
-/** Decoding gives a missing field its default. Nodes up to 0.5.0 send the event restored without a writer. */
-internal val Entry.isWellFormed get() = seq > 0 && type != "" && (from.user != "" || type == "system")
+/** Decoding gives a missing field its default. */
+internal val Entry.isWellFormed get() = seq > 0 && type != "" && from.user != ""
 
 /** Decodes a value without the malformed items of its lists, so that they hide no room (rule 15 of docs/build/clients.md). */
 internal fun <T> KSerializer<T>.decodeReadable(value: JsonElement): T =

@@ -103,12 +103,7 @@ internal class Login(
     private suspend fun fresh(saved: Token, mustRenew: Boolean, rotates: Boolean = false): Token {
         if (!mustRenew && saved.isFresh) return saved
         val body = jsonOf("renewal" to (saved.renewal ?: throw loggedOut()), "rotate" to rotates.takeIf { it })
-        try {
-            return api.post("/auth/renew", body).decode()
-        } catch (error: MadangException) {
-            if (!rotates || error.code != "bad_payload") throw error
-            return fresh(saved, mustRenew) // an older node refuses the option
-        }
+        return api.post("/auth/renew", body).decode()
     }
 
     fun end(user: String) {

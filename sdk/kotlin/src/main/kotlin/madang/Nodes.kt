@@ -24,7 +24,7 @@ internal class Nodes(urls: List<String>, private val platform: Platform) {
     var given = urls.map { it.trimEnd('/') }
         private set
     var learned = emptyList<String>()
-    var lineage = "" // empty until a node has shown one; a node of 0.4.0 has none
+    var lineage = "" // empty until a node has shown one
     var isDoubtful = false // the next use of url needs a search first
     private var failed = emptyList<String>() // since the last success, the newest last
     private var referred: String? = null // A search asks this address first, until a connection opens.
@@ -62,7 +62,7 @@ internal class Nodes(urls: List<String>, private val platform: Platform) {
 
     /** Reports whether a node that shows this lineage id may be used. Only a given address can bring another one. */
     fun accepts(at: String, shown: String): Boolean {
-        if (at !in given) return if (shown.isEmpty()) at.isTls else shown == lineage
+        if (at !in given) return shown.isNotEmpty() && shown == lineage
         if (shown.isNotEmpty() && shown != lineage) {
             lineage = shown
             learned = emptyList()

@@ -30,7 +30,7 @@ internal class Node(var lineage: String = "original", var state: State = State.U
     var queueTime = 0L // A handshake waits this long.
     var stallsStarts = false // The node reads nothing after a CONNECT.
     var awaitsRestore = false
-    var hasAppend = true // A node of 0.5.0 has only files.put.
+    var hasAppend = true // false if a proxy refuses PUT
     var surveys = 0
     val stored = LinkedHashSet<String>()
 }

@@ -145,7 +145,7 @@ class NetworkTest {
         check("https://a" to "original", "http://b" to "original", false)
         check("https://a" to "original", "https://b" to "copy", false)
         check("https://a" to "original", "https://b" to "original", true)
-        check("https://a" to "", "https://b" to "", true)
+        check("https://a" to "", "https://b" to "", false)
     }
 
     private suspend fun Chat.leaveUnsent(text: String) {
@@ -193,7 +193,7 @@ class NetworkTest {
 
     @Test fun copyGetsNothingOfTheOutbox() = listOf("", "original").forEach { firstLineage ->
         simulated {
-            a.lineage = firstLineage // a node of 0.4.0 has none
+            a.lineage = firstLineage // a store of 0.4.0 has none
             start().loggedIn().apply { leaveUnsent("one") }.close()
             a.lineage = "original"
             val chat = start().online().apply { leaveUnsent("two") }

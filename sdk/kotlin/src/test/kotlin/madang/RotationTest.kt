@@ -4,6 +4,7 @@ import madang.api.Token
 import madang.api.jsonOf
 import org.junit.Assert.assertEquals
 import org.junit.Assert.assertNotEquals
+import org.junit.Assert.assertNull
 import org.junit.Assert.assertTrue
 import org.junit.Rule
 import org.junit.Test
@@ -17,14 +18,12 @@ class RotationTest {
     private val secrets = Section(store, "")
     private val refreshToken get() = secrets.load<Token>("login")?.renewal
     private var losesResponses = false
-    private var option = "rotate"
     private val platform = object : Platform() {
         override suspend fun request(url: String, token: String?, type: String, body: (() -> InputStream)?) =
-            super.request(url, token, type) { body!!().reader().readText().replace("rotate", option).byteInputStream() }
-                .also { if (losesResponses) throw offline("lost") }
+            super.request(url, token, type, body).also { if (losesResponses) throw offline("lost") }
     }
 
-    @Test fun loginSurvivesLostResponsesFailedSavesAndAnOlderNode() = withNode(temporary.root) { url ->
+    @Test fun loginSurvivesLostResponsesAndFailedSaves() = withNode(temporary.root) { url ->
         val start = { Login(Api(Nodes(listOf(url), platform), platform), { secrets }, platform, null) }
         val login = start().apply { keep(create("ann", "x", "phone")) }
         val failure = suspend { runCatching { login.token(mustRenew = true) }.exceptionOrNull() }
@@ -39,8 +38,8 @@ class RotationTest {
         val second = refreshToken
         assertNotEquals(first, second)
 
-        option = "unknown" // as it is to an older node
-        assertEquals(null to second, failure() to refreshToken)
+        assertNull(failure())
+        assertNotEquals(second, refreshToken)
         val refusal = runCatching { post(url, "/auth/renew", jsonOf("renewal" to first)) }.exceptionOrNull()
         assertEquals("unauthenticated", (refusal as? MadangException)?.code)
     }

@@ -112,7 +112,7 @@ class UploadTest {
         }
     }
 
-    @Test fun continuesOnAnOlderNode() = simulated {
+    @Test fun continuesIfAProxyRefusesPut() = simulated {
         assertEquals("stored" to 1, uploadDespite { a.hasAppend = false } to starts)
     }
 
