@@ -7,7 +7,7 @@ bool hasPassed(int? time, int now) => time != null && time <= now;
 
 /// These rules apply the entries of a room's log to its messages (rule 11 of docs/build/clients.md).
 extension EntryRules on Entry {
-  /// Decoding gives a missing field its default. Nodes of 0.5.0 send the event `restored` without a writer.
+  /// Decoding gives a missing field its default. An old store can contain the event `restored` without a writer.
   bool get isWellFormed => seq > 0 && type.isNotEmpty && (from.user.isNotEmpty || type == 'system');
   bool get isMessage => !const {'edit', 'delete', 'reaction', 'system'}.contains(type);
   int? get expiresAt => ttl == null ? null : ts + ttl! * 1000;

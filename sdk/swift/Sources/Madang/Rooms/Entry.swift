@@ -1,7 +1,7 @@
 // These rules apply the entries of a room's log to its messages (rule 11 of docs/build/clients.md).
 extension API.Entry {
-    /// Decoding gives a missing field its default. Nodes of 0.5.0 send the event `restored` without a writer.
-    var isWellFormed: Bool { seq > 0 && !type.isEmpty && (!from.user.isEmpty || type == "system") }
+    /// Decoding gives a missing field its default.
+    var isWellFormed: Bool { seq > 0 && !type.isEmpty && !from.user.isEmpty }
     var isMessage: Bool { type != "edit" && type != "delete" && type != "reaction" && type != "system" }
     var expiresAt: Int? { ttl.map { ts &+ $0 &* 1000 } }
 
