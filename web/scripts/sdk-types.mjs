@@ -131,54 +131,40 @@ const zeros = { String: '""', Long: '0', Double: '0.0', Boolean: 'false', JsonEl
 const kotlinName = (name) => camel(name).replace(/^(as|for|in|is|object|package)$/, '`$1`')
 const kotlinDoc = (doc) => (doc ? `    /** ${doc.replaceAll('*', '&#42;')} */\n` : '')
 
-const frozenKotlin = readFileSync(new URL('../../internal/test/frozen/testdata/kotlin.txt', import.meta.url), 'utf8')
-const frozenOrders = [...frozenKotlin.matchAll(/^api\.(\S+) order = ([\w, ]+)$/gm)].map(([, name, params]) => ({ name, params }))
-
-// Releases 0.5.0 and 0.6.0 each inserted parameters into a few signatures. Where a call fits two orders, that of 0.5.0 wins.
-const reorderedAfter050 = ['Calls.modBan', 'Calls.modMute', 'Calls.roomPut', 'Calls.roomSet']
+// Without these overloads, a positional call would still compile, but set another field: the name of roomPut would be its guest.
+const shorterOrders = {
+  roomPut: 'room attributes members name',
+  roomSet: 'room attributes beforeSend guest history kind liveIntervalMs name notify state stateIntervalMs',
+}
 const lowPriority = '    @kotlin.internal.LowPriorityInOverloadResolution\n'
 
 const committedKotlin = readFileSync(new URL('../../sdk/kotlin/src/main/kotlin/madang/api/Generated.kt', import.meta.url), 'utf8')
 
-// committedOrderOf also has the parameters that were added since the last release.
+// committedOrderOf returns the parameters of a constructor, or of the first overload of a call.
 function committedOrderOf(name) {
   const call = /^Calls\.(\w+)$/.exec(name)?.[1]
-  const signature = call ? new RegExp(String.raw`fun ${call}\((.*)\): Call`) : new RegExp(String.raw`class ${name.replace('.<init>', '')}\(\n(.*?)\n\)`, 's')
+  const signature = call ? new RegExp(String.raw`fun ${call}\((.*)\): Call`) : new RegExp(String.raw`class ${name}\(\n(.*?)\n\)`, 's')
   const params = signature.exec(committedKotlin)?.[1] ?? ''
   return [...params.replaceAll(/\/\*\*.*/g, '').matchAll(/(\w+)`?: /g)].map(([, param]) => param)
-}
-
-// overloadsOf returns the parameters of each overload that a release needs. The first overload has all fields, with new ones last.
-function overloadsOf(name, fields) {
-  const released = frozenOrders.filter((row) => row.name === name).map((row) => row.params)
-  const [newest = [], ...older] = released
-    .filter((order) => !released.some((other) => other.startsWith(`${order}, `)))
-    .map((order) => order.split(', '))
-    .sort((a, b) => b.length - a.length)
-  return [inOrder(fields, [...newest, ...committedOrderOf(name)]), ...older.map((order) => inOrder(fields, order).slice(0, order.length))]
 }
 
 // Each field has a default, so that an app also reads the answers of an older node.
 function kotlinObject([name, fields]) {
   const defaultOf = (f) => (f.isRequired ? zeros[f.type.split('<')[0]] ?? `${f.type}()` : 'null')
   const declared = (f) => `${kotlinName(f.name)}: ${f.type}${f.isRequired ? '' : '?'} = ${defaultOf(f)}`
-  const [all, ...older] = overloadsOf(`${name}.<init>`, fields)
+  const all = inOrder(fields, committedOrderOf(name))
   const lines = all.map((f) => `${kotlinDoc(f.doc)}    ${camel(f.name) === f.name ? '' : `@SerialName("${f.name}") `}val ${declared(f)},\n`)
-  const constructors = older.map((params) => {
-    const passed = all.map((f) => (params.includes(f) ? kotlinName(f.name) : defaultOf(f))).join(', ')
-    return `${lowPriority}    constructor(${params.map(declared).join(', ')}) :\n        this(${passed})\n`
-  })
-  return `@Serializable\ndata class ${name}(\n${lines.join('')})${older.length ? ` {\n${constructors.join('\n')}}` : ''}\n`
+  return `@Serializable\ndata class ${name}(\n${lines.join('')})\n`
 }
 
 function kotlinCall({ name, summary, params, result }) {
-  const key = `Calls.${camel(name)}`
-  const overloads = overloadsOf(key, params)
-  const preferred = overloads.at(reorderedAfter050.includes(key) ? -1 : 0)
+  const shorter = shorterOrders[camel(name)]?.split(' ')
+  const overloads = [inOrder(params, committedOrderOf(`Calls.${camel(name)}`))]
+  if (shorter) overloads.push(inOrder(params, shorter).slice(0, shorter.length))
   return overloads.map((fields) => {
     const declared = fields.map((f) => `${kotlinName(f.name)}: ${f.type}${f.isRequired ? '' : '? = null'}`).join(', ')
     const passed = fields.map((f) => `"${f.name}" to ${kotlinName(f.name)}`).join(', ')
-    const head = kotlinDoc(summary) + (fields === preferred ? '' : lowPriority)
+    const head = kotlinDoc(summary) + (fields === overloads.at(-1) ? '' : lowPriority)
     return `${head}    fun ${camel(name)}(${declared}): Call<${result}> =\n        Call("${name}", jsonOf(${passed}), serializer())\n`
   }).join('\n')
 }

@@ -9,16 +9,14 @@ import madang.api.json
 import org.junit.Assert.assertEquals
 import org.junit.Test
 
-/** Calls as the programs of each release wrote them. That they compile shows that none is ambiguous. */
+/** Calls with positional and named arguments. That they compile shows that none is ambiguous. */
 class CallsTest {
     private fun sends(params: String, vararg calls: Call<*>) =
         calls.forEach { assertEquals(json.parseToJsonElement(params), it.params) }
 
-    @Test fun banAndMuteTakeBothOrders() {
+    @Test fun banAndMuteKeepTheirOrder() {
         sends(
             """{"room":"r","user":"bob","reason":"spam","seconds":600}""",
-            Calls.modBan("r", "bob", "spam", 600),
-            Calls.modMute("r", "bob", "spam", 600),
             Calls.modBan("r", "bob", null, "spam", 600),
             Calls.modMute("r", "bob", null, "spam", 600),
             Calls.modBan(seconds = 600, reason = "spam", user = "bob", room = "r"),
@@ -29,7 +27,6 @@ class CallsTest {
             Calls.modBan("r", "bob", 60),
             Calls.modMute("r", "bob", deleteMessages = 60),
         )
-        sends("""{"room":"r","user":"bob","seconds":600}""", Calls.modBan("r", "bob", null, 600))
         sends("""{"room":"r","user":"bob"}""", Calls.modBan("r", "bob"), Calls.modMute("r", "bob", null, null))
     }
 
@@ -61,21 +58,17 @@ class CallsTest {
         assertEquals(true, ListedRoom(0, "", 0, 0, "", "r", null, null, null, null, true, null).managed)
     }
 
-    @Test fun ordersOf040Work() {
+    @Test fun keysAndLinksKeepTheirOrder() {
         val key = JsonPrimitive("key")
         sends(
             """{"device":"d","last_resort":"key","packages":["key"]}""",
-            Calls.keysUpload("d", key, listOf(key)),
             Calls.keysUpload("d", null, key, listOf(key)),
             Calls.keysUpload("d", packages = listOf(key), lastResort = key),
         )
         sends(
             """{"user":"u","rooms":["r"],"ttl":60}""",
-            Calls.passwordLink("u", listOf("r"), 60),
             Calls.passwordLink("u", null, null, listOf("r"), null, 60),
             Calls.passwordLink("u", ttl = 60, rooms = listOf("r")),
         )
-        val row = ListedRoom(0, "", 0, 0, "", "r", null, null, null, null, true, 3)
-        assertEquals(ListedRoom(room = "r", markedUnread = true, mentions = 3), row)
     }
 }

@@ -112,11 +112,6 @@ object Calls {
     fun keysUpload(device: String, expiresAt: Long? = null, lastResort: JsonElement? = null, packages: List<JsonElement>? = null, replace: Boolean? = null): Call<KeysUploaded> =
         Call("keys.upload", jsonOf("device" to device, "expires_at" to expiresAt, "last_resort" to lastResort, "packages" to packages, "replace" to replace), serializer())
 
-    /** Add one-time key packages to one of your devices, or count them */
-    @kotlin.internal.LowPriorityInOverloadResolution
-    fun keysUpload(device: String, lastResort: JsonElement? = null, packages: List<JsonElement>? = null, replace: Boolean? = null): Call<KeysUploaded> =
-        Call("keys.upload", jsonOf("device" to device, "last_resort" to lastResort, "packages" to packages, "replace" to replace), serializer())
-
     /** Pin, archive or hide a room in your list, or mark it as unread */
     fun listSet(room: String, archived: Boolean? = null, hidden: Boolean? = null, markedUnread: Boolean? = null, pinned: Boolean? = null): Call<ListedRoom> =
         Call("list.set", jsonOf("room" to room, "archived" to archived, "hidden" to hidden, "marked_unread" to markedUnread, "pinned" to pinned), serializer())
@@ -138,13 +133,8 @@ object Calls {
         Call("mod.audit", jsonOf("room" to room, "before" to before, "limit" to limit), serializer())
 
     /** Remove a user and forbid them to return */
-    @kotlin.internal.LowPriorityInOverloadResolution
     fun modBan(room: String, user: String, deleteMessages: Long? = null, reason: String? = null, seconds: Long? = null): Call<Acted> =
         Call("mod.ban", jsonOf("room" to room, "user" to user, "delete_messages" to deleteMessages, "reason" to reason, "seconds" to seconds), serializer())
-
-    /** Remove a user and forbid them to return */
-    fun modBan(room: String, user: String, reason: String? = null, seconds: Long? = null): Call<Acted> =
-        Call("mod.ban", jsonOf("room" to room, "user" to user, "reason" to reason, "seconds" to seconds), serializer())
 
     /** List the banned users of a room */
     fun modBans(room: String, after: String? = null, limit: Long? = null): Call<RoomUsersPage> =
@@ -171,13 +161,8 @@ object Calls {
         Call("mod.min_level", jsonOf("level" to level, "room" to room, "reason" to reason), serializer())
 
     /** Forbid a user to write */
-    @kotlin.internal.LowPriorityInOverloadResolution
     fun modMute(room: String, user: String, deleteMessages: Long? = null, reason: String? = null, seconds: Long? = null): Call<Acted> =
         Call("mod.mute", jsonOf("room" to room, "user" to user, "delete_messages" to deleteMessages, "reason" to reason, "seconds" to seconds), serializer())
-
-    /** Forbid a user to write */
-    fun modMute(room: String, user: String, reason: String? = null, seconds: Long? = null): Call<Acted> =
-        Call("mod.mute", jsonOf("room" to room, "user" to user, "reason" to reason, "seconds" to seconds), serializer())
 
     /** List the muted users of a room */
     fun modMutes(room: String, after: String? = null, limit: Long? = null): Call<RoomUsersPage> =
@@ -226,11 +211,6 @@ object Calls {
     /** Get a link that invites a user or resets their password, as an admin */
     fun passwordLink(user: String, name: String? = null, new: Boolean? = null, rooms: List<String>? = null, slackId: String? = null, ttl: Long? = null, reset: Boolean? = null): Call<PasswordLink> =
         Call("password.link", jsonOf("user" to user, "name" to name, "new" to new, "rooms" to rooms, "slack_id" to slackId, "ttl" to ttl, "reset" to reset), serializer())
-
-    /** Get a link that invites a user or resets their password, as an admin */
-    @kotlin.internal.LowPriorityInOverloadResolution
-    fun passwordLink(user: String, rooms: List<String>? = null, ttl: Long? = null): Call<PasswordLink> =
-        Call("password.link", jsonOf("user" to user, "rooms" to rooms, "ttl" to ttl), serializer())
 
     /** Get whether a user is online */
     fun presenceGet(room: String? = null, user: String? = null): Call<PresenceGetResult> =
@@ -1070,11 +1050,7 @@ data class ListedRoom(
     @SerialName("max_length") val maxLength: Long? = null,
     /** the room refuses uploads, and messages with files */
     @SerialName("no_files") val noFiles: Boolean? = null,
-) {
-    @kotlin.internal.LowPriorityInOverloadResolution
-    constructor(head: Long = 0, kind: String = "", members: Long = 0, n: Long = 0, name: String = "", room: String = "", archived: Boolean? = null, attributes: Map<String, JsonElement>? = null, hidden: Boolean? = null, last: LastMessage? = null, markedUnread: Boolean? = null, mentions: Long? = null, muted: Boolean? = null, mutedUntil: Long? = null, notify: String? = null, notifyOwn: String? = null, notifyUntil: Long? = null, peer: Peer? = null, pinnedAt: Long? = null, read: Long? = null, recent: Long? = null, role: String? = null, unread: Long? = null, visibleFrom: Long? = null) :
-        this(head, kind, members, n, name, room, archived, attributes, hidden, last, null, markedUnread, mentions, muted, mutedUntil, notify, notifyOwn, notifyUntil, peer, pinnedAt, read, recent, role, unread, visibleFrom, null, null, null)
-}
+)
 
 @Serializable
 data class UserRemoved(
@@ -1418,11 +1394,7 @@ data class NamespaceRules(
     @SerialName("forbidden_words") val forbiddenWords: List<String>? = null,
     /** only for admins; users who may stream in rooms with a before-send hook */
     @SerialName("stream_writers") val streamWriters: List<String>? = null,
-) {
-    @kotlin.internal.LowPriorityInOverloadResolution
-    constructor(acceptInvitations: Boolean = false, createRooms: String = "", findUsers: String = "", invite: String = "", onForbidden: String = "", writeToStrangers: String = "", admin: Boolean? = null, allowedWords: List<String>? = null, forbiddenLinks: List<String>? = null, forbiddenWords: List<String>? = null, streamWriters: List<String>? = null) :
-        this(acceptInvitations, createRooms, findUsers, invite, onForbidden, writeToStrangers, admin, allowedWords, null, forbiddenLinks, forbiddenWords, streamWriters)
-}
+)
 
 @Serializable
 data class OccupiedRoom(
@@ -1793,11 +1765,7 @@ data class RoomInfo(
     @SerialName("mute_reason") val muteReason: String? = null,
     /** a viewer cannot repeat a text within 30 s */
     @SerialName("no_repeats") val noRepeats: Boolean? = null,
-) {
-    @kotlin.internal.LowPriorityInOverloadResolution
-    constructor(createdAt: Long = 0, first: Long = 0, frozen: Boolean = false, guest: String = "", head: Long = 0, kind: String = "", liveIntervalMs: Long = 0, members: Long = 0, n: Long = 0, name: String = "", pinned: List<Long> = emptyList(), room: String = "", slowMode: Long = 0, state: String = "", stateIntervalMs: Long = 0, announcement: Announcement? = null, archived: Boolean? = null, attributes: Map<String, JsonElement>? = null, beforeSend: String? = null, hidden: Boolean? = null, history: String? = null, markedUnread: Boolean? = null, mentions: Long? = null, muted: Boolean? = null, mutedUntil: Long? = null, notify: String? = null, notifyDefault: String? = null, notifyOwn: String? = null, notifyUntil: Long? = null, peer: Peer? = null, pending: Boolean? = null, pinnedAt: Long? = null, role: String? = null, visibleFrom: Long? = null) :
-        this(createdAt, first, frozen, guest, head, kind, liveIntervalMs, members, n, name, pinned, room, slowMode, state, stateIntervalMs, announcement, archived, attributes, beforeSend, hidden, history, null, markedUnread, mentions, muted, mutedUntil, notify, notifyDefault, notifyOwn, notifyUntil, peer, pending, pinnedAt, role, visibleFrom, null, null, null, null, null)
-}
+)
 
 @Serializable
 data class RoomDeleted(
