@@ -1,4 +1,4 @@
-"""The public names and signatures of each release still exist. Additions are allowed, and make golden records them."""
+"""The public names and signatures of the previous release still exist. Additions are allowed, and make golden records them."""
 
 import ast
 import os

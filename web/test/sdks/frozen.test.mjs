@@ -1,4 +1,4 @@
-// The public names and signatures of each release still exist. Additions are allowed, and make golden records them.
+// The public names and signatures of the previous release still exist. Additions are allowed, and make golden records them.
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
@@ -9,7 +9,7 @@ import { brokenRows, closedRow, withNewRows } from './names/rows.mjs'
 const file = pathOf(`internal/test/frozen/testdata/${sdk}.txt`)
 const readReleased = () => readFileSync(file, 'utf8').split('\n').filter(Boolean)
 
-test('the names and signatures of the releases still hold', async (t) => {
+test('the names and signatures of the previous release still hold', async (t) => {
   const { publicRows } = await import(`./names/${sdk}.mjs`)
   const today = await publicRows(t)
   if (process.env.MADANG_GOLDEN) writeFileSync(file, `${withNewRows(readReleased(), today).join('\n')}\n`)

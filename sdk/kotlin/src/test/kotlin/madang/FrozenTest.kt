@@ -13,9 +13,9 @@ import kotlin.reflect.full.declaredMembers
 import kotlin.reflect.full.valueParameters
 
 private const val REASON = " ## " // follows a row that no longer holds
-private const val ORDER = " order = " // precedes the parameters of one overload; web/scripts/sdk-types.mjs reads these rows
+private const val ORDER = " order = " // precedes the parameters of one overload
 
-/** Checks the public classes and signatures of each release. Additions are allowed, and make golden records them. */
+/** Checks the public classes and signatures of the previous release. Additions are allowed, and make golden records them. */
 class FrozenTest {
     @Test fun namesAndSignaturesAreFrozen() {
         val file = File("../../internal/test/frozen/testdata/kotlin.txt")
