@@ -37,11 +37,11 @@ test('without uploads the profile takes a name, and only a picture that the page
   await page.getByLabel('Display name').fill('Ann Lee')
   await page.getByLabel('Picture URL').fill('https://example.com/ann.png')
   assert.match(await page.getByLabel('Picture URL').evaluate((field) => field.validationMessage), /^Only pictures on 127/)
-  await page.getByLabel('Picture URL').fill('/lib/icon.svg')
+  await page.getByLabel('Picture URL').fill('/chat/icon-192.png')
   await checkAccess(page)
   await button(page, 'Save').click()
   await page.locator('.me img').waitFor()
-  await shows(() => other.me, { id: 'ann', name: 'Ann Lee', avatar: '/lib/icon.svg' }, other)
+  await shows(() => other.me, { id: 'ann', name: 'Ann Lee', avatar: '/chat/icon-192.png' }, other)
 
   await openDialog(page, 'Edit profile')
   await page.getByLabel('Picture URL').fill('')

@@ -19,7 +19,7 @@ let node, browser
 before(async () => {
   node = await start()
   browser = await openBrowser(node.url)
-  execSync(`git archive 192c5770 dist | tar -x -C '${node.dir}'`, { cwd: new URL('..', import.meta.url) })
+  execSync(`git archive 4c922f25 dist | tar -x -C '${node.dir}'`, { cwd: new URL('..', import.meta.url) })
 })
 afterEach(() => browser.closePages())
 after(async () => {
@@ -77,42 +77,45 @@ async function useLaterParts(page) {
 }
 
 const scriptOf = (page) => page.locator('script[src]').getAttribute('src')
+const scriptIn = (html) => /<script [^>]*src="([^"]+)"/.exec(html)[1]
+const releasedScript = async () => scriptIn(await readFile(`${node.dir}/dist/chat/index.html`, 'utf8'))
+const presentScript = async () => scriptIn(await (await fetch(`${node.url}/chat/`)).text())
 const isPage = (path) => path.endsWith('/')
 const oldAtFirst = (path, count) => path.includes('/hashed/') && count < 2 ? 'released' : 'present'
 
-test('a tab of 0.4.0 loads its later parts from an upgraded node', async (t) => {
+test('a tab of 0.7.0 loads its later parts from an upgraded node', async (t) => {
   const balancer = await startBalancer(t, () => 'released')
-  const page = await browser.enter('Ann', { origin: balancer.url })
+  const page = await browser.enter('Ann', { origin: balancer.url, serviceWorkers: 'block' }) // the worker would have saved the parts
   balancer.choose = () => 'present'
   await useLaterParts(page)
   await page.reload()
-  assert.match(await scriptOf(page), /hashed/)
+  assert.equal(await scriptOf(page), await presentScript())
   await say(page, 'still logged in')
 })
 
-test('the page of 0.4.0 starts with the files of an upgraded node', async (t) => {
+test('the page of 0.7.0 starts with the files of an upgraded node', async (t) => {
   const balancer = await startBalancer(t, (path) => isPage(path) ? 'released' : 'present')
   const page = await browser.enter('Bob', { origin: balancer.url })
   await say(page, 'an old page')
   await useLaterParts(page)
 })
 
-test('the page starts although nodes of 0.4.0 get the first requests for each of its files', async (t) => {
+test('the page starts although nodes of 0.7.0 get the first requests for each of its files', async (t) => {
   const balancer = await startBalancer(t, oldAtFirst)
   const page = await browser.enter('Cat', { origin: balancer.url, serviceWorkers: 'block' })
-  assert.match(await scriptOf(page), /hashed/)
+  assert.equal(await scriptOf(page), await presentScript())
   await say(page, 'a new page')
   await useLaterParts(page)
 })
 
-test('the widget starts although nodes of 0.4.0 get the first requests', async (t) => {
+test('the widget starts although nodes of 0.7.0 get the first requests', async (t) => {
   const balancer = await startBalancer(t, oldAtFirst)
   const page = await browser.visit()
   await page.goto(await startShop(t, balancer.url))
   await say(await openPanel(page), 'a question')
 })
 
-test('the element starts although nodes of 0.4.0 get the first requests, also with a query in its address', async (t) => {
+test('the element starts although nodes of 0.7.0 get the first requests, also with a query in its address', async (t) => {
   const balancer = await startBalancer(t, oldAtFirst)
   const page = await browser.visit()
   await page.goto(`${balancer.url}/site`)
@@ -137,14 +140,14 @@ test('after an upgrade the second load has the new page, and an open tab keeps i
   await useLaterParts(page)
 })
 
-test('after a return to 0.4.0 the second load has its page', async (t) => {
+test('after a return to 0.7.0 the second load has its page', async (t) => {
   const balancer = await startBalancer(t, () => 'present')
   const page = await browser.enter('Fay', { origin: balancer.url })
   await untilPageSaved(page)
   balancer.choose = () => 'released'
   await page.reload()
-  await page.evaluate(async () => { while (!await window.caches.match('outdated')) await new Promise((go) => { setTimeout(go, 50) }) })
+  await untilStored(page, `src=\\"${await releasedScript()}`) // the saved page, as JSON
   await page.reload()
-  assert.equal(await scriptOf(page), '../chat/chat.js')
+  assert.equal(await scriptOf(page), await releasedScript())
   await say(page, 'the old page again')
 })

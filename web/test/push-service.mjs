@@ -86,7 +86,7 @@ export async function openPushBrowser(service) {
       await browser.withShown(origin, (all) => { for (const notification of all) notification.close() })
       await Promise.all(context.pages().filter((page) => page !== blank).map((page) => page.close()))
       const page = await context.newPage()
-      await page.goto(`${origin}/lib/icon.svg`)
+      await page.goto(`${origin}/console/icon.svg`)
       await page.evaluate(() => { window.localStorage.clear() })
       await page.close()
       Object.assign(browser, { subscription: undefined, refusesToSubscribe: false })
