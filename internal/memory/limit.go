@@ -11,7 +11,7 @@ import (
 	"runtime/debug"
 	"sync"
 
-	"github.com/KimMachineGun/automemlimit/memlimit"
+	machine "github.com/pbnjay/memory"
 )
 
 const unlimited = math.MaxInt64
@@ -93,13 +93,7 @@ func limitWithin(system, own int64) int64 {
 // systemLimit returns the lowest limit of the machine and the cgroups. After an error a lower one may exist.
 func systemLimit() (limit, error) {
 	lowest := limit{bytes: unlimited}
-	ask := func(read memlimit.Provider, source string) {
-		if bytes, err := read(); err == nil {
-			lowest.lower(int64(min(bytes, unlimited)), source)
-		}
-	}
-	ask(memlimit.FromSystem, "the machine's memory")
+	lowest.lower(int64(min(machine.TotalMemory(), unlimited)), "the machine's memory")
 	err := errors.Join(lowest.lowerByCgroups(os.DirFS("/")), lowest.lowerByMeminfo(os.DirFS("/")))
-	ask(memlimit.FromCgroup, "the cgroup's limit") // It finds other mount points, and hidden parents in cgroup v1.
 	return lowest, err
 }
