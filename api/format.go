@@ -39,10 +39,7 @@ var jsonFormat = huma.Format{
 		return nil
 	},
 	Unmarshal: func(b []byte, v any) error {
-		b, err := textfile.UTF8(b)
-		if err != nil {
-			return err
-		}
+		b = textfile.UTF8(b)
 		if !utf8.Valid(b) { // encoding/json would replace invalid bytes
 			return errors.New("JSON must be UTF-8")
 		}

@@ -364,10 +364,7 @@ func parseForm(body []byte) (p published, bad *problem.Problem) {
 // parseJSONBody decodes a body into p, which must be a pointer. It refuses unknown keys and wrong types, and names
 // them.
 func parseJSONBody(body []byte, p any) *problem.Problem {
-	body, err := textfile.UTF8(body)
-	if err != nil {
-		return problem.New(problem.BadPayload, "The body: %s.", err)
-	}
+	body = textfile.UTF8(body)
 	if text := bytes.TrimSpace(body); len(text) == 0 || string(text) == "null" {
 		return nil
 	}

@@ -119,13 +119,9 @@ func authorityOf(secret []byte) (*x509.Certificate, ed25519.PrivateKey, error) {
 }
 
 // addForms adds the authorities of the same secret as other editors save it. Each node signs with the bytes of its own
-// file, as older releases do, so a cluster keeps running when only some of its files have a byte order mark.
+// file, so a cluster keeps running when only some of its files have a byte order mark.
 func addForms(pool *x509.CertPool, secret []byte) error {
-	forms, err := textfile.Forms(secret)
-	if err != nil {
-		return nil //nolint:nilerr // the secret is not text, and has one form
-	}
-	for _, form := range forms {
+	for _, form := range textfile.Forms(secret) {
 		if len(form) < MinSecret {
 			continue
 		}

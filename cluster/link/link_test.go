@@ -69,10 +69,7 @@ func TestNodesOfOneSecretKnowEachOther(t *testing.T) {
 
 // The files of the nodes have the same secret, but were saved by different programs.
 func TestSecretsSavedByEditors(t *testing.T) {
-	forms, err := textfile.Forms([]byte(secret))
-	if err != nil {
-		t.Fatal(err)
-	}
+	forms := textfile.Forms([]byte(secret))
 	for _, one := range forms {
 		a, came := serve(t, identity(t, "a", string(one)))
 		for _, other := range forms {

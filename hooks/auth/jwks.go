@@ -277,9 +277,7 @@ func (s *keySet) fetch(ctx context.Context) error {
 	if len(body) > maxJWKS {
 		return fmt.Errorf("larger than %d bytes", maxJWKS)
 	}
-	if body, err = textfile.UTF8(body); err != nil {
-		return err
-	}
+	body = textfile.UTF8(body)
 	keys, skipped, err := parseKeySet(body)
 	if err != nil {
 		return err

@@ -62,8 +62,8 @@ func (c JWTConfig) secretFiles() (all []secretFile) {
 func (c JWTConfig) Warnings() (all []string) {
 	for _, f := range c.secretFiles() {
 		secret, _ := ReadSecretFile(f.path) // loadKeys reports the error
-		text, err := textfile.UTF8(secret)
-		if err != nil || !utf8.Valid(text) {
+		text := textfile.UTF8(secret)
+		if !utf8.Valid(text) {
 			continue
 		}
 		if bytes.IndexByte(secret, 0) >= 0 { // ReadSecretFile leaves the line break of UTF-16.
@@ -129,7 +129,7 @@ func trimLineBreak(b []byte) []byte {
 // issuer of the tokens may have read the same file in either way.
 func formsOf(secret []byte) []any {
 	keys := []any{secret}
-	if text, err := textfile.UTF8(secret); err == nil && len(text) != len(secret) {
+	if text := textfile.UTF8(secret); len(text) != len(secret) {
 		if text = trimLineBreak(text); checkSecret(text) == nil {
 			keys = append(keys, text)
 		}
@@ -154,11 +154,7 @@ func readPublicKeys(path string) ([]crypto.PublicKey, error) {
 	if err != nil {
 		return nil, err
 	}
-	rest, err := textfile.UTF8(data)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	rest = textfile.TidyPEM(rest)
+	rest := textfile.TidyPEM(textfile.UTF8(data))
 	var keys []crypto.PublicKey
 	for {
 		var block *pem.Block

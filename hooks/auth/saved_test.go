@@ -10,10 +10,7 @@ import (
 // forms returns a text as editors and shells save it.
 func forms(t *testing.T, text string) [][]byte {
 	t.Helper()
-	all, err := textfile.Forms([]byte(text))
-	if err != nil {
-		t.Fatal(err)
-	}
+	all := textfile.Forms([]byte(text))
 	return all
 }
 

@@ -101,9 +101,7 @@ func loadServiceKeys(path string) ([]serviceKey, error) {
 	if err != nil {
 		return nil, err
 	}
-	if data, err = textfile.UTF8(data); err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
+	data = textfile.UTF8(data)
 	var keys []serviceKey
 	var faults []error
 	n := 0

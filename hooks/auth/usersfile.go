@@ -57,10 +57,7 @@ func LoadUsersFile(path string) (*UsersFile, error) {
 	if err != nil {
 		return nil, fmt.Errorf("users file: %w", err)
 	}
-	text, err := textfile.UTF8(data)
-	if err != nil {
-		return nil, fmt.Errorf("users file: %s: %w", path, err)
-	}
+	text := textfile.UTF8(data)
 	f := parseUsers(path, text)
 	f.loaded = data
 	return f, nil

@@ -38,10 +38,7 @@ func ParseAnswer(body []byte) (Answer, error) {
 		Reason string          `json:"reason"`
 		Data   json.RawMessage `json:"data"`
 	}
-	text, err := textfile.UTF8(body) // servers on Windows may send a byte order mark
-	if err != nil {
-		return Answer{}, ErrAnswer
-	}
+	text := textfile.UTF8(body) // servers on Windows may send a byte order mark
 	b := bytes.TrimSpace(text)
 	if len(b) == 0 || b[0] != '{' || !utf8.Valid(b) {
 		return Answer{}, ErrAnswer

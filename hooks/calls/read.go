@@ -121,10 +121,7 @@ func (c *Calls) ParseMark(id auth.Identity, room string, payload []byte) (comman
 		Seq       uint64 `json:"seq"`
 		Delivered uint64 `json:"delivered"`
 	}
-	payload, err := textfile.UTF8(payload)
-	if err == nil {
-		err = strictJSON(payload, &in)
-	}
+	err := strictJSON(textfile.UTF8(payload), &in)
 	if err != nil {
 		return command.MarkOf{}, problem.New(problem.BadPayload,
 			`A read mark must be {"seq":42}, or {"delivered":42}; %s.`, JSONFault(err))

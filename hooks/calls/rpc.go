@@ -25,10 +25,7 @@ type Request struct {
 // ParseRequest parses the payload of me/rpc/{method}: {"id","params"}, or an empty payload. With an error the request
 // still has its ID if that was valid, so that the error can be sent under it.
 func ParseRequest(payload []byte) (Request, *problem.Problem) {
-	payload, err := textfile.UTF8(payload)
-	if err != nil {
-		return Request{}, problem.New(problem.BadPayload, "A call must be valid JSON: %s.", err)
-	}
+	payload = textfile.UTF8(payload)
 	if len(bytes.TrimSpace(payload)) == 0 {
 		return Request{}, nil
 	}
@@ -39,7 +36,7 @@ func ParseRequest(payload []byte) (Request, *problem.Problem) {
 		ID     json.RawMessage `json:"id"`
 		Params json.RawMessage `json:"params"`
 	}
-	err = strictJSON(payload, &in)
+	err := strictJSON(payload, &in)
 	r := Request{ID: text.WholeJSON(in.ID), Params: in.Params}
 	if bytes.Equal(r.ID, []byte("null")) {
 		r.ID = nil

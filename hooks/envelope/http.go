@@ -36,9 +36,7 @@ func ParseHTTP(opt Options, contentType, typeParam, cidParam, idempotencyKey str
 }
 
 func parseJSON(typ string, body []byte, opt Options) (Message, *problem.Problem) {
-	if decoded, err := textfile.UTF8(body); err == nil {
-		body = decoded
-	}
+	body = textfile.UTF8(body)
 	sent := body
 	if body = trim(body); len(body) == 0 || body[0] != '{' || !utf8.Valid(body) {
 		return Message{}, notEnvelope(sent)

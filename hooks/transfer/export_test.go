@@ -127,10 +127,7 @@ func TestExportRoundTrip(t *testing.T) {
 	if d := cmp.Diff(withoutHead(second), withoutHead(to.export(t, "admin", "old"))); d != "" {
 		t.Error(d)
 	}
-	saved, err := textfile.Forms([]byte(first)) // PowerShell saves its output as UTF-16
-	if err != nil {
-		t.Fatal(err)
-	}
+	saved := textfile.Forms([]byte(first)) // PowerShell saves its output as UTF-16
 	for _, file := range saved {
 		got, err := to.ImportRoom(context.Background(), as("admin"), "old", bytes.NewReader(file))
 		if err != nil || !got.Done || got.Skipped != got.Lines {

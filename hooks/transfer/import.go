@@ -129,9 +129,6 @@ func (i *importer) run(ctx context.Context, file io.Reader) error {
 			if p, ok := errors.AsType[*problem.Problem](err); ok { // the login has ended
 				return p
 			}
-			if e, ok := errors.AsType[textfile.Error](err); ok {
-				return i.failed(problem.BadPayload, e)
-			}
 			return i.failed(problem.BadPayload, errors.New("the upload is incomplete"))
 		}
 		if text := bytes.TrimSpace(line); len(text) > 0 {

@@ -58,9 +58,7 @@ func newTokenCheckCommand() *cobra.Command {
 // readToken reads a token as people copy it: also in quotes, after "Bearer", or wrapped into lines.
 func readToken(in io.Reader) (string, error) {
 	b, err := io.ReadAll(io.LimitReader(in, maxPastedToken))
-	if err == nil {
-		b, err = textfile.UTF8(b)
-	}
+	b = textfile.UTF8(b)
 	if err != nil {
 		return "", fmt.Errorf("read token: %w", err)
 	}

@@ -115,7 +115,7 @@ func (f *userFile) setPassword(cmd *cobra.Command, u *auth.UsersFile, name strin
 	if err != nil {
 		return err
 	}
-	if text, err := textfile.UTF8(password); err != nil || len(text) != len(password) {
+	if len(textfile.UTF8(password)) != len(password) || bytes.IndexByte(password, 0) >= 0 {
 		return errors.New("the password on stdin is UTF-16 or begins with a byte order mark, and so could not be typed at a login: " +
 			"save it as UTF-8 without a mark")
 	}

@@ -172,7 +172,7 @@ func TestSavedByEditors(t *testing.T) {
 			t.Errorf("%s: %+v %+v %+v", name, c.Log, c.Auth, c.Limits)
 		}
 	}
-	if _, err := load(t, wide[2:], Options{}); err == nil || !strings.Contains(err.Error(), "madang.yaml: the text contains zero bytes") {
+	if _, err := load(t, wide[2:], Options{}); err == nil || !strings.Contains(err.Error(), "save the file as UTF-8") {
 		t.Error(err)
 	}
 	if _, err := ParseDuration("5M"); err == nil {

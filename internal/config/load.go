@@ -68,10 +68,7 @@ func LoadPartly(o Options) (*Config, error) {
 		if err != nil {
 			return nil, &Error{Source: Source{Layer: File, Name: name}, Msg: reason(err)}
 		}
-		if data, err = textfile.UTF8(data); err != nil {
-			return nil, &Error{Source: Source{Layer: File, Name: name}, Msg: err.Error()}
-		}
-		r := readYAML(name, data)
+		r := readYAML(name, textfile.UTF8(data))
 		all, errs = append(all, r.found...), append(errs, r.errs...)
 		c.setLists(r)
 		c.misread, isParsed = append(c.misread, r.misread()...), isParsed && r.isParsed

@@ -32,6 +32,8 @@ func mistakeAt(b []byte, at int, message string) string {
 	afterComma := bytes.HasSuffix(bytes.TrimSpace(b[:at]), []byte(","))
 	says := func(s string) bool { return strings.Contains(message, s) }
 	switch {
+	case r == 0:
+		return "it has zero bytes, like UTF-16 without a byte order mark; save it as UTF-8"
 	case says("escape"):
 		return `a backslash begins no valid escape; write \\ for a backslash`
 	case says("in string"):

@@ -6,10 +6,11 @@ import (
 	"bytes"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"fmt"
 	"io"
 	"os"
+	"slices"
+	"unicode/utf8"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
@@ -18,28 +19,10 @@ import (
 // Mark is the byte order mark in UTF-8.
 const Mark = "\ufeff"
 
-// Error is the reason why text cannot be read without guessing.
-type Error string
-
-// Error implements error.
-func (e Error) Error() string { return string(e) }
-
-// Values of Error.
-const (
-	ErrUTF32    Error = "the text is UTF-32; save it as UTF-8"
-	ErrUnmarked Error = "the text contains zero bytes, like UTF-16 without a byte order mark; save it as UTF-8"
-)
-
 // Read returns the text of a file. The errors name the file.
 func Read(path string) ([]byte, error) {
 	b, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
-	}
-	if b, err = UTF8(b); err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return b, nil
+	return UTF8(b), err
 }
 
 // Authorities reads CA certificates (PEM) from a file. Its errors name the file.
@@ -68,78 +51,27 @@ func KeyPair(certFile, keyFile string) (tls.Certificate, error) {
 	return tls.X509KeyPair(cert, key)
 }
 
-// UTF8 returns text as UTF-8 without a byte order mark. It returns b itself, or a part of it, unless that is UTF-16.
-func UTF8(b []byte) ([]byte, error) {
-	mark, from, err := detect(b[:min(len(b), longestMark)])
-	switch {
-	case err != nil:
-		return nil, err
-	case from == nil:
-		return b[mark:], nil
+// UTF8 returns text as UTF-8 without a byte order mark. It returns b itself if b has no mark.
+func UTF8(b []byte) []byte {
+	if len(b) == 0 || b[0] < Mark[0] { // No mark begins with a lower byte, so the payload of a call is not copied.
+		return b
 	}
-	return io.ReadAll(transform.NewReader(bytes.NewReader(b[mark:]), from))
+	text, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), b) // It replaces what is invalid, and never fails.
+	return text
+}
+
+// NewReader returns a reader of text as UTF-8 without a byte order mark.
+func NewReader(from io.Reader) io.Reader {
+	return transform.NewReader(from, unicode.BOMOverride(transform.Nop))
 }
 
 // Forms returns the bytes as which editors and shells save a line of text: without a mark, with one, and as PowerShell
-// does. The line is given in one of these forms.
-func Forms(line []byte) ([][]byte, error) {
-	text, err := UTF8(line)
-	if err != nil {
-		return nil, err
+// does. The line is given in one of these forms. Bytes that are no text have no forms.
+func Forms(line []byte) [][]byte {
+	text := bytes.TrimSpace(UTF8(line))
+	if !utf8.Valid(text) {
+		return nil
 	}
-	text = bytes.TrimSpace(text)
-	wide, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().Bytes(append(bytes.Clone(text), "\r\n"...))
-	if err != nil {
-		return nil, err
-	}
-	return [][]byte{text, append([]byte(Mark), text...), wide}, nil
-}
-
-// longestMark is the number of bytes that detect needs.
-const longestMark = 4
-
-// detect returns the length of the byte order mark at the beginning of a text, and the decoder of its encoding. The
-// decoder is nil for UTF-8.
-func detect(begin []byte) (mark int, from transform.Transformer, err error) {
-	switch {
-	case bytes.HasPrefix(begin, []byte(Mark)):
-		return len(Mark), nil, nil
-	case bytes.HasPrefix(begin, []byte("\xff\xfe\x00\x00")), bytes.HasPrefix(begin, []byte("\x00\x00\xfe\xff")):
-		return 0, nil, ErrUTF32
-	case bytes.HasPrefix(begin, []byte("\xff\xfe")):
-		return 2, unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM).NewDecoder(), nil
-	case bytes.HasPrefix(begin, []byte("\xfe\xff")):
-		return 2, unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewDecoder(), nil
-	case len(begin) > 1 && (begin[0] == 0) != (begin[1] == 0):
-		return 0, nil, ErrUnmarked
-	}
-	return 0, nil, nil
-}
-
-// NewReader returns a reader of text as UTF-8 without a byte order mark. It reads nothing before its first Read.
-func NewReader(from io.Reader) io.Reader { return &reader{from: from} }
-
-type reader struct {
-	from  io.Reader
-	begun bool
-	begin [longestMark]byte
-}
-
-// Read implements io.Reader.
-func (r *reader) Read(p []byte) (int, error) {
-	if !r.begun {
-		r.begun = true
-		n, err := io.ReadFull(r.from, r.begin[:])
-		if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
-			return 0, err
-		}
-		mark, decoder, err := detect(r.begin[:n])
-		if err != nil {
-			return 0, err
-		}
-		if r.from = io.MultiReader(bytes.NewReader(r.begin[mark:n]), r.from); decoder != nil {
-			r.from = transform.NewReader(r.from, decoder)
-		}
-	}
-	return r.from.Read(p)
+	wide, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().Bytes(slices.Concat(text, []byte("\r\n")))
+	return [][]byte{text, slices.Concat([]byte(Mark), text), wide}
 }

@@ -13,7 +13,6 @@ import (
 func TestText(t *testing.T) {
 	for _, c := range []struct {
 		name, saved, want string
-		err               error
 	}{
 		{name: "empty"},
 		{name: "one byte", saved: "a", want: "a"},
@@ -25,20 +24,16 @@ func TestText(t *testing.T) {
 		{name: "UTF-16, high byte first", saved: "\xfe\xff\x00a\xd5\x5c", want: "a한"},
 		{name: "a character of two units", saved: "\xff\xfe\x3d\xd8\x00\xde", want: "😀"},
 		{name: "invalid bytes", saved: "\xff\x80ab", want: "\xff\x80ab"},
-		{name: "UTF-16 without a mark", saved: "{\x00}\x00", err: ErrUnmarked},
-		{name: "the same, high byte first", saved: "\x00{\x00}", err: ErrUnmarked},
-		{name: "UTF-32", saved: "\xff\xfe\x00\x00a\x00\x00\x00", err: ErrUTF32},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			check := func(how string, got []byte, err error) {
 				t.Helper()
-				if string(got) != c.want || !errors.Is(err, c.err) {
-					t.Errorf("%s: %q, %v; want %q, %v", how, got, err, c.want, c.err)
+				if string(got) != c.want || err != nil {
+					t.Errorf("%s: %q, %v; want %q", how, got, err, c.want)
 				}
 			}
-			got, err := UTF8([]byte(c.saved))
-			check("UTF8", got, err)
-			got, err = io.ReadAll(NewReader(iotest.OneByteReader(strings.NewReader(c.saved))))
+			check("UTF8", UTF8([]byte(c.saved)), nil)
+			got, err := io.ReadAll(NewReader(iotest.OneByteReader(strings.NewReader(c.saved))))
 			check("NewReader", got, err)
 			path := filepath.Join(t.TempDir(), "text")
 			if err := os.WriteFile(path, []byte(c.saved), 0o600); err != nil {
@@ -46,9 +41,6 @@ func TestText(t *testing.T) {
 			}
 			got, err = Read(path)
 			check("Read", got, err)
-			if err != nil && !strings.HasPrefix(err.Error(), path) {
-				t.Errorf("%v does not name %s", err, path)
-			}
 		})
 	}
 }
@@ -58,5 +50,19 @@ func TestReaderFails(t *testing.T) {
 	broken := errors.New("broken")
 	if _, err := io.ReadAll(NewReader(io.MultiReader(strings.NewReader("ab"), iotest.ErrReader(broken)))); !errors.Is(err, broken) {
 		t.Error(err)
+	}
+}
+
+func TestTextWithoutAMarkIsNotCopied(t *testing.T) {
+	payload := []byte(`{"text":"한글"}`)
+	if &UTF8(payload)[0] != &payload[0] {
+		t.Error("UTF8 has copied the text")
+	}
+}
+
+// UTF-16 would replace the invalid bytes, and so give a form that is easier to guess.
+func TestABinarySecretHasNoOtherForms(t *testing.T) {
+	if forms := Forms([]byte("\x80\x81\x82 0123456789abcdef")); forms != nil {
+		t.Errorf("the forms are %q", forms)
 	}
 }
