@@ -507,7 +507,6 @@ ride: library build $(foreach name,$(RIDERS),$(RIDER_$(name))) ## each library o
 test-stories: library build ## one story each for chat page, element, push, console and support, in Chromium
 	scripts/deps.sh browser
 	$(NODE_TEST) --test-concurrency=$(BROWSERS) --test-name-pattern='^($(STORY_NAMES))' $(STORIES)
-	MADANG_TEST_BROWSER=1 $(call real-suite,browser,-run RestoredRooms)
 
 .PHONY: test-browser
 test-browser: testdata/browser/node_modules/.done examples/live/node_modules/.done library build ## all tests of the pages, in Chromium

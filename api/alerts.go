@@ -16,7 +16,7 @@ type Alerts interface {
 // AlertList has the open alerts of all nodes.
 type AlertList struct {
 	Alerts []Alert  `json:"alerts" doc:"the oldest first"`
-	Silent []string `json:"silent" doc:"nodes whose alerts are unknown: they do not answer, or run an older release"`
+	Silent []string `json:"silent" doc:"nodes whose alerts are unknown: they do not answer"`
 }
 
 // Alert is an open alert.

@@ -29,7 +29,6 @@ import (
 	"github.com/madang-chat/madang/hooks/transfer"
 	"github.com/madang-chat/madang/internal/logs"
 	"github.com/madang-chat/madang/internal/panics"
-	"github.com/madang-chat/madang/storage/command"
 )
 
 // Paths of the API.
@@ -66,7 +65,6 @@ type Config struct {
 	AllowOrigin func(origin, host string) bool                    // whether pages of an origin may call; default: only the node's
 	Barrier     func(context.Context) error                       // waits until this node has all acknowledged writes; nil = no wait
 	Unready     func(ctx context.Context, needsLeader bool) error // a failed check of /readyz; nil = always ready
-	Level       func() int                                        // of the cluster; default: command.Newest
 	Accounts    Accounts                                          // for clients that show a login form
 	LineageID   func() string                                     // for GET /connect; nil = none
 	Files       *files.Service                                    // uploads and downloads, whose rows must be in Table; nil = not served
@@ -131,9 +129,6 @@ func New(cfg Config) (*API, error) {
 		cfg.Discard = func() int64 { return defaultDiscard }
 	}
 	cfg.Timeout = cmp.Or(cfg.Timeout, cfg.Calls.AckWait()+5*time.Second)
-	if cfg.Level == nil {
-		cfg.Level = func() int { return command.Newest }
-	}
 	if cfg.Address == nil {
 		cfg.Address = remoteAddr
 	}

@@ -69,12 +69,12 @@ func TestChat(t *testing.T) {
 		return page
 	}
 	p := list("bob", "")
-	if len(p.Rooms) != 1 || *p.Rooms[0].Unread != 3 || *p.Rooms[0].Read != 1 || *p.Unread != 3 || p.Rooms[0].Last.Seq != 9 {
+	if len(p.Rooms) != 1 || *p.Rooms[0].Unread != 1 || *p.Rooms[0].Read != 1 || *p.Unread != 1 || p.Rooms[0].Last.Seq != 9 {
 		t.Errorf("%+v", p)
 	}
 	for _, c := range []struct{ by, body, want string }{
-		{"bob", `{"seq":3}`, `{"room":"club","seq":3,"delivered":3,"unread":1}`},
-		{"bob", `{"seq":2,"delivered":9}`, `{"room":"club","seq":3,"delivered":9,"unread":1}`},
+		{"bob", `{"seq":3}`, `{"room":"club","seq":3,"delivered":3,"unread":0}`},
+		{"bob", `{"seq":2,"delivered":9}`, `{"room":"club","seq":3,"delivered":9,"unread":0}`},
 		{"bob", `{}`, "bad_payload"},
 		{"carol", `{"seq":3}`, "not_member"},
 		{"guest~1", `{"seq":3}`, "guest_read_only"},

@@ -15,7 +15,7 @@ type ClusterStatus struct {
 	Users       *int `json:"users,omitempty" doc:"users who have a profile or have logged in; absent until they are counted"`
 	Rooms       *int `json:"rooms,omitempty" doc:"rooms, direct ones included; absent until they are counted"`
 
-	Backup *BackupStatus `json:"backup,omitempty" doc:"absent without a continuous backup, and below level 5"`
+	Backup *BackupStatus `json:"backup,omitempty" doc:"absent without a continuous backup"`
 }
 
 // BackupStatus is the state of the continuous backup. The leader renews it once a minute.
@@ -36,7 +36,7 @@ type ClusterNode struct {
 	Connections int    `json:"connections"`
 	Draining    bool   `json:"draining,omitempty"`
 
-	Version string   `json:"version,omitempty" doc:"absent for a node that is not up, and for the first release, which does not report it"`
+	Version string   `json:"version,omitempty" doc:"absent for a node that is not up"`
 	Level   int      `json:"level,omitempty" doc:"highest level that the node supports; absent for a node that is not up"`
 	Failed  []string `json:"failed,omitempty" doc:"checks of /readyz?leader that fail there: disk, leader"`
 

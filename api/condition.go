@@ -22,7 +22,7 @@ func (a *API) passCondition(ctx huma.Context, next func(huma.Context)) {
 	r, w := humago.Unwrap(ctx)
 	match, noneMatch := strings.Join(r.Header.Values("If-Match"), ","), strings.Join(r.Header.Values("If-None-Match"), ",")
 	op := ctx.Operation()
-	if op.Method == http.MethodGet || match == "" && noneMatch == "" || a.cfg.Level() < command.ConditionsSince {
+	if op.Method == http.MethodGet || (match == "" && noneMatch == "") {
 		next(ctx)
 		return
 	}

@@ -26,10 +26,3 @@ func TestNoWriteIgnoresIfMatch(t *testing.T) {
 		r.refused(r.do("alice", line, "{}", `If-Match: "a-b"`), 412, problem.Unsupported, "If-Match")
 	}
 }
-
-func TestIfMatchIsIgnoredAtLevel2(t *testing.T) {
-	r := newRig(t, func(_ *calls.Config, c *Config) { c.Level = func() int { return 2 } }).rooms()
-	if w := r.do("alice", "POST /rooms/priv/messages", "one", `If-Match: "a-b"`); w.Code != 201 {
-		t.Errorf("%d %s", w.Code, w.Body)
-	}
-}

@@ -20,7 +20,7 @@ func TestSync(t *testing.T) {
 	for _, text := range []string{"one", "two"} {
 		r.do("bob", "POST /rooms/pub/messages", text, "Content-Type: text/plain")
 	}
-	const two = `{"room":"pub","seq":2,"n":2,"ts":TS,"type":"text","from":{"user":"bob","role":"member"},"data":{"text":"two"}}`
+	const two = `{"room":"pub","seq":2,"n":2,"ts":TS,"type":"text","from":{"user":"bob"},"data":{"text":"two"}}`
 	const missed = `{"room":"pub","from":2,"to":2,"gap":false,"first":1,"live":true,"messages":[` + two + `]}`
 	id, err := r.cfg.Calls.Identify(t.Context(), "dave")
 	if err != nil {

@@ -27,6 +27,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // appliedLog is a log without raft and disk. It applies a command when it is proposed.
@@ -136,6 +137,7 @@ func newRigWith(tb testing.TB, relations hooks.Relations) *rig {
 		tb.Fatal(err)
 	}
 	log := &appliedLog{store: store}
+	log.Propose(&command.RaiseLevel{Level: since.Floor}, command.Ignore)
 	posting := calls.New(calls.Config{
 		Log: log, Store: store, Auth: &callstest.Tokens{}, AutoCreate: command.Public, Relations: relations,
 	})

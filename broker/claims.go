@@ -26,7 +26,7 @@ import (
 // A question has any number of claims. Each is the namespace, user and client id, with their lengths in front, and the
 // number; lengths and numbers are uvarints. The answer is the number of the newest connection that refuses a claim, 0
 // for none. The answer to a single claim also has the time at which the node last saw the device (lastseen.go).
-// From level 3 on, the number of claims in the node's log follows.
+// The number of claims in the node's log follows.
 //
 // A node that does not answer may have an older connection, and propose its writes later. So each write carries the claim of
 // its connection, and the log refuses those of replaced connections (command.Claimed).
@@ -65,7 +65,7 @@ func (b *Broker) claim(c *client) error {
 		if n <= 0 {
 			continue
 		}
-		if seen, m := binary.Uvarint(a[n:]); m > 0 { // older versions do not send it
+		if seen, m := binary.Uvarint(a[n:]); m > 0 {
 			recorded, _ := binary.Uvarint(a[n+m:])
 			c.LastSeen, c.claim.Since = max(c.LastSeen, int64(seen)), max(c.claim.Since, recorded)
 		}
@@ -83,12 +83,9 @@ func (b *Broker) claim(c *client) error {
 	return nil
 }
 
-// hasLevel3 reports whether all nodes know the commands and fields of level 3.
-func (b *Broker) hasLevel3() bool { return b.cfg.Store.Level() >= 3 }
-
 // withClaim returns a write of a connection in the form that the log can fence. Without a claim it returns cmd.
 func (b *Broker) withClaim(claim *command.Claim, cmd command.Command) command.Command {
-	if claim == nil || !b.hasLevel3() {
+	if claim == nil {
 		return cmd
 	}
 	return &command.Claimed{Claim: *claim, Command: cmd}
@@ -163,9 +160,7 @@ func (b *Broker) answerClaims(question []byte, answer func([]byte)) {
 		a := binary.AppendUvarint(nil, refused)
 		if claims == 1 {
 			a = binary.AppendUvarint(a, uint64(b.lastSeen.get(device)))
-			if b.hasLevel3() {
-				a = binary.AppendUvarint(a, b.cfg.Store.Claims())
-			}
+			a = binary.AppendUvarint(a, b.cfg.Store.Claims())
 		}
 		answer(a)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// The log publishes the wills of a node that counts as lost, although the node may only be cut off. From level 2 on the node
+// The log publishes the wills of a node that counts as lost, although the node may only be cut off. The node
 // then ends these connections. Their clients connect again, store a new will, and can announce that they are back.
 
 // trackWill records which session in the log has the will of a new connection.

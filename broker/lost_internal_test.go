@@ -14,7 +14,6 @@ import (
 // newPlainRig returns a rig in which all clients may use plain topics.
 func newPlainRig(t *testing.T) *rig {
 	r := newRig(t)
-	r.log.Propose(&command.RaiseLevel{Level: 2}, command.Ignore)
 	r.b.SetPolicy(&acl.Policy{AllowAll: true, Guests: true})
 	return r
 }

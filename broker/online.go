@@ -46,12 +46,10 @@ func (b *Broker) roomUsers(q *roomQuestion) roomReply {
 func (b *Broker) RoomUsers(ctx context.Context, k storage.RoomKey, after string, limit int) (page []calls.OnlineUser, more bool, missing []string) {
 	q := &roomQuestion{NS: k.NS, Room: k.Room, After: after, Limit: limit}
 	parts := []roomReply{b.roomUsers(q)}
-	if b.cfg.Store.Level() >= 2 { // nodes of the first release do not know the question
-		for _, a := range b.cfg.Peers.Ask(ctx, "", append([]byte(askRoomUsers), toJSON(q)...)) {
-			var r roomReply
-			if json.Unmarshal(a, &r) == nil {
-				parts = append(parts, r)
-			}
+	for _, a := range b.cfg.Peers.Ask(ctx, "", append([]byte(askRoomUsers), toJSON(q)...)) {
+		var r roomReply
+		if json.Unmarshal(a, &r) == nil {
+			parts = append(parts, r)
 		}
 	}
 	answered := map[string]bool{}

@@ -26,6 +26,9 @@ func TestRefusalKeepsTheOrder(t *testing.T) {
 		appends := 0
 		r.log.mu.Lock()
 		r.log.watch = func(cmd command.Command) {
+			if claimed, ok := cmd.(*command.Claimed); ok {
+				cmd = claimed.Command
+			}
 			if _, message := cmd.(*command.Append); message {
 				appends++
 				if r.log.err = nil; appends == 2 || appends == 6 {

@@ -301,7 +301,7 @@ func (b *Broker) loadNodes() {
 	}
 	for _, n := range nodes {
 		b.presence.NodeChanged(presence.NodeState{Node: n.Name, Boot: n.Boot, Up: n.Up})
-		if n.Name == b.cfg.Node && n.Boot == b.cfg.Boot && b.hasPlainLog() {
+		if n.Name == b.cfg.Node && n.Boot == b.cfg.Boot {
 			b.rejoin(!n.Up)
 		}
 	}

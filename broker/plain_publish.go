@@ -31,9 +31,7 @@ func (c *client) draftPlain(name string, payload []byte, qos byte, retain bool, 
 	}
 	if retain {
 		cmd.MaxRetained = c.b.limits().Retained
-		if c.b.hasLevel3() {
-			cmd.MaxRetainedBytes = c.b.limits().RetainedBytes
-		}
+		cmd.MaxRetainedBytes = c.b.limits().RetainedBytes
 	}
 	return cmd
 }
@@ -92,14 +90,13 @@ func (c *client) preparePlain(p *publication, pk *packets.Packet) {
 	if c.plain.quota == nil {
 		c.plain.quota = c.b.cfg.PlainQuotas.Acquire(quota.Name{Name: c.plain.origin})
 	}
-	c.useStoredSession()
 	c.plain.hasPublished = true
 	p.plain = c.draftPlain(pk.TopicName, pk.Payload, p.qos, pk.FixedHeader.Retain, &pk.Properties)
 	p.refusal = cmp.Or(p.refusal, checkPayloadFormat(&pk.Properties))
 	p.plainQuota, p.size = c.plain.quota, p.size+len(p.plain.Properties)
 	if p.qos == 2 && c.plain.isPersistent {
 		p.plain.By, p.plain.PacketID = c.plain.owner, pk.PacketID
-		p.plain.IsFirst = !pk.FixedHeader.Dup && c.b.hasLevel3()
+		p.plain.IsFirst = !pk.FixedHeader.Dup
 	}
 }
 

@@ -60,11 +60,8 @@ func (c *client) rights() *acl.Rights {
 	return &r.Rights
 }
 
-// hasPlainLog reports whether all nodes know the commands of plain topics.
-func (b *Broker) hasPlainLog() bool { return b.cfg.Store.Level() >= 2 }
-
 // plainOpen reports whether plain topics exist for the client.
-func (c *client) plainOpen() bool { return c.b.policy.Load().Open(c.Identity()) && c.b.hasPlainLog() }
+func (c *client) plainOpen() bool { return c.b.policy.Load().Open(c.Identity()) }
 
 // mayUsePlain reports whether the client may read or write any plain topic.
 func (c *client) mayUsePlain() bool { return c.plainOpen() && c.rights().HasAny() }
@@ -112,11 +109,10 @@ type resumed struct {
 // openPlain gives a new connection its record in the log, if it needs one. chat is its stored session if that was
 // present. The result is nil unless there is a session to continue.
 func (b *Broker) openPlain(c *client, pk *packets.Packet, expiry uint32, chat *storage.Session) (r *resumed, err error) {
-	if !b.hasPlainLog() {
-		return nil, nil
-	}
 	sess := chat
-	c.useStoredSession()
+	if c.Stored { // the stored session of chat also holds the state in plain topics
+		c.plain.owner, c.plain.isPersistent = &command.Owner{Session: c.Session, Epoch: c.Epoch}, true
+	}
 	if c.plainOpen() {
 		own, err := b.openPlainSession(c, pk, expiry)
 		if err != nil {
@@ -151,14 +147,6 @@ func (c *client) confirmLoss(packetType byte) {
 	c.plain.hasLoss = false
 	if c.plain.owner != nil {
 		c.b.cfg.Log.Propose(&command.PlainForgetLoss{By: *c.plain.owner}, command.Ignore)
-	}
-}
-
-// useStoredSession makes the stored session of chat hold the client's state in plain topics. A connection that began
-// before the cluster was upgraded does so at its first use of them.
-func (c *client) useStoredSession() {
-	if c.Stored && c.plain.owner == nil && c.b.hasPlainLog() {
-		c.plain.owner, c.plain.isPersistent = &command.Owner{Session: c.Session, Epoch: c.Epoch}, true
 	}
 }
 

@@ -74,7 +74,6 @@ func (c *client) preparePlainSubscribe(grants []plain.Grant) error {
 	if len(grants) == 0 {
 		return nil
 	}
-	c.useStoredSession()
 	defer c.pauseReading()()
 	if c.plain.hasPublished && !c.isThrottled() {
 		c.plain.hasPublished = false

@@ -40,9 +40,7 @@ func (c *client) call(ack *delivery.Answer, in *publish.Call, qos byte, correlat
 		ctx, cancel := context.WithTimeout(c.Context, callTime)
 		defer cancel()
 		ctx = calls.WithAddr(context.WithValue(ctx, callerKey{}, c), c.Conn.RemoteAddr().Addr())
-		if c.b.hasLevel3() {
-			ctx = calls.WithClaim(ctx, c.claim)
-		}
+		ctx = calls.WithClaim(ctx, c.claim)
 		if mayEndCaller(in.Method) {
 			defer c.trackEndingCall()()
 		}

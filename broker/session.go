@@ -364,13 +364,11 @@ func (b *Broker) takeSession(c *client, pk *packets.Packet, expiry uint32) (pres
 		Session: c.Session, Node: b.cfg.Node, Boot: b.cfg.Boot, Clean: pk.Connect.Clean, Expiry: expiry,
 		MaxSessions: b.limits().SessionsPerUser, Backlog: askedBacklog(pk),
 	}
-	if b.cfg.Store.Level() >= 3 && c.mayUsePlain() {
+	if c.mayUsePlain() {
 		take.MayUsePlain, take.MaxPlainSessions = true, b.limits().PlainSessions
 	}
-	if b.cfg.Store.Level() >= 3 {
-		take.Login = auth.StoredLogin(c.Identity(), b.cfg.Store.Level())
-		take.Login.Token = "" // the connection can get another token
-	}
+	take.Login = auth.StoredLogin(c.Identity(), b.cfg.Store.Level())
+	take.Login.Token = "" // the connection can get another token
 	if c.will != nil && c.will.action.Live == nil {
 		take.Will, take.PlainWill, take.WillDelay = c.will.action.Append, c.will.plain, c.will.delay
 	}

@@ -7,8 +7,7 @@ import (
 )
 
 // A signal goes to connections, and only their own nodes know these. So the sender's node asks all nodes to send it. The
-// question is that for a list of devices, with the signal as a further field: an older release ignores the field and
-// answers with its list. To a question that it does not know, it would not answer at all.
+// question is that for a list of devices, with the signal as a further field.
 
 // Signal sends a payload to the connections of a user that have a subscription to me/signal. An empty device means all
 // devices but except. n is the number of connections that got it. missing has the nodes that did not answer.

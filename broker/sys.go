@@ -142,14 +142,12 @@ func (b *Broker) ownFigures() sysFigures {
 // clusterFiguresLocked returns the sums over the nodes that answer, and the figures of the store. It needs valuesMu.
 func (b *Broker) clusterFiguresLocked() sysFigures {
 	f := b.ownFigures()
-	if b.hasPlainLog() { // nodes of the first release do not know the question
-		for _, a := range b.cfg.Peers.Ask(b.ctx, "", []byte(askSys)) {
-			var other sysFigures
-			_ = json.Unmarshal(a, &other) // a malformed answer adds nothing
-			for topic := range f {
-				if topic != "clients/expired" && !strings.HasPrefix(topic, "load/publish/dropped/") { // each node counts all of these
-					f[topic] += other[topic]
-				}
+	for _, a := range b.cfg.Peers.Ask(b.ctx, "", []byte(askSys)) {
+		var other sysFigures
+		_ = json.Unmarshal(a, &other) // a malformed answer adds nothing
+		for topic := range f {
+			if topic != "clients/expired" && !strings.HasPrefix(topic, "load/publish/dropped/") { // each node counts all of these
+				f[topic] += other[topic]
 			}
 		}
 	}

@@ -1,8 +1,6 @@
 package cluster
 
 import (
-	"bytes"
-
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/wakeup"
 )
@@ -31,10 +29,6 @@ func (p *proposer) resolve(first uint64, commands, results [][]byte) {
 		c := p.at(n)
 		switch {
 		case c.answered:
-		case result != nil && c.givenUp && bytes.Equal(commands[i], p.noEffect):
-			c.err, c.answered = ErrTooLarge, true
-			p.accepted = max(p.accepted, n)
-			p.stats.refusals++
 		case result != nil:
 			c.result, c.answered = result, true
 			p.accepted = max(p.accepted, n)

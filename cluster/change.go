@@ -105,7 +105,7 @@ func (n *Node) makeChange(ctx context.Context, q question) error {
 	case askPermit:
 		return n.permit(ctx, q)
 	case askUpgrade:
-		return n.raiseLevel(ctx)
+		return n.raiseLevel(ctx, n.cfg.NewestLevel)
 	case askPromote, askRemove:
 		return n.changeVoters(ctx, q)
 	}
@@ -219,12 +219,4 @@ func wait(ctx context.Context, f raft.Future) error {
 		return wrapped{fmt.Sprintf("the leader is changing or busy (%v): try again", err), ErrNoLeader}
 	}
 	return fmt.Errorf("%w: %w", ErrUnknown, err)
-}
-
-// isUnknownByText recognizes an unknown outcome in the error of a leader of release 10e6f18, which has no code for it.
-func isUnknownByText(text string) bool {
-	return slices.ContainsFunc([]string{
-		ErrUnknown.Error(), ErrClosed.Error(), raft.ErrLeadershipLost.Error(), raft.ErrRaftShutdown.Error(),
-		"leadership transfer timeout", "TimeoutNow",
-	}, func(part string) bool { return strings.Contains(text, part) })
 }

@@ -30,9 +30,6 @@ type Comparison struct {
 	Complete bool // false: the node could not compute it
 }
 
-// compareLevel is the first cluster level that supports the command.
-const compareLevel = 2
-
 // compareTime is the time for the nodes to compute a checksum before the leader asks for it. A slower node is compared
 // in a later round.
 const compareTime = 2 * time.Second
@@ -56,7 +53,7 @@ func (n *Node) Differing() []string {
 // keepComparing compares the data of all members while this node leads.
 func (n *Node) keepComparing() {
 	for range n.ticks(n.cfg.CompareEvery) {
-		if !n.IsLeader() || n.cfg.Level() < compareLevel || len(n.Members()) < 2 {
+		if !n.IsLeader() || n.cfg.Level() < n.cfg.OldestLevel || len(n.Members()) < 2 {
 			n.setDiffering(nil)
 			continue
 		}

@@ -80,6 +80,7 @@ type Config struct {
 	// The level of a cluster says which commands its log may hold and by which rules they are applied. This build supports
 	// OldestLevel to NewestLevel; 0 means 1. See level.go.
 	OldestLevel, NewestLevel int
+	FoundingIDLevel          int                    // a build that supports this level accepts an id from its founder
 	Level                    func() int             // returns the current level of the state machine; nil: always 1
 	RaiseLevel               func(level int) []byte // returns the command that raises the level
 	RaiseAfter               time.Duration          // how long all members must support a newer level before it is raised

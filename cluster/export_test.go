@@ -36,9 +36,6 @@ func RestoreOn(cfg Config, sm StateMachine, id string) error {
 	return f.Restore(io.NopCloser(strings.NewReader(makeToken(id))))
 }
 
-// LimitForwarded makes a leader accept only smaller batches of other nodes, like a leader of the first release.
-func (n *Node) LimitForwarded(bytes int64) { n.forwardMost.Store(bytes) }
-
 // KeepLog keeps the log as while a snapshot is sent.
 func (n *Node) KeepLog() (sent func(isComplete bool)) { return n.keepLog() }
 

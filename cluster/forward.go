@@ -43,13 +43,7 @@ const (
 	forwardRetry    = 20 * time.Millisecond
 	forwardRetryMax = 500 * time.Millisecond
 
-	// forwardGather bounds the commands in one batch. A leader of the first release accepts batches up to its own limit,
-	// which depends on its limits.message and is at least 1 MiB.
-	forwardGather = 512 << 10
-	// forwardSure is the largest command that every leader accepts.
-	forwardSure = 1 << 20
-	// forwardRefusals is how often a leader may close the stream at the same large command before the command is refused.
-	forwardRefusals = 3
+	forwardGather = 512 << 10 // bytes of the commands in one batch
 )
 
 var (
@@ -69,7 +63,6 @@ type forwardLink struct {
 	err     error
 	waiting []*forwarded // sent and not answered, oldest first
 	used    bool         // something was sent
-	large   uint64       // number of the first command sent, if it is alone in its batch and larger than forwardSure
 }
 
 // forwarded is the outcome of a batch.
@@ -128,9 +121,6 @@ func (l *forwardLink) carry(first uint64, commands [][]byte) outcome {
 		close(f.done)
 		return f
 	}
-	if !l.used && len(commands) == 1 && len(commands[0]) > forwardSure {
-		l.large = first
-	}
 	l.used = true
 	if l.waiting = append(l.waiting, f); len(l.waiting) == 1 {
 		_ = l.conn.SetReadDeadline(clock.Deadline(forwardPatience + transferTime(f.size)))
@@ -187,25 +177,13 @@ func (l *forwardLink) answered() bool {
 	}
 	l.hasAnswer.Store(true)
 	close(l.waiting[0].done)
-	l.waiting[0], l.large = nil, 0
+	l.waiting[0] = nil
 	if l.waiting = l.waiting[1:]; len(l.waiting) == 0 {
 		_ = l.conn.SetReadDeadline(time.Time{})
 	} else {
 		_ = l.conn.SetReadDeadline(clock.Deadline(forwardPatience + transferTime(l.waiting[0].size)))
 	}
 	return true
-}
-
-// closedAt returns the number of a large command at which the leader closed the stream, or 0 if the stream ended
-// otherwise. A leader of the first release closes the stream, without an answer, at a command above its own limit.
-func (l *forwardLink) closedAt() uint64 {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	var late net.Error
-	if l.err == nil || errors.Is(l.err, errLinkClosed) || errors.As(l.err, &late) && late.Timeout() {
-		return 0
-	}
-	return l.large
 }
 
 // end closes the stream. Batches without an answer have an unknown outcome.
@@ -229,7 +207,6 @@ func (l *forwardLink) end(err error) {
 // that stops still accepts streams, and closes each at its first batch.
 func (n *Node) forward() {
 	retry := backoff.New(forwardRetry, forwardRetryMax)
-	var refused refusal
 	var last raft.ServerID
 	for n.ctx.Err() == nil {
 		changed := n.LeaderChanges()
@@ -240,7 +217,7 @@ func (n *Node) forward() {
 		}
 		var again <-chan time.Time
 		if leader != "" && string(leader) != n.cfg.NodeID {
-			if n.forwardTo(string(address), string(leader), &refused) {
+			if n.forwardTo(string(address), string(leader)) {
 				retry.Reset()
 				continue
 			}
@@ -255,7 +232,7 @@ func (n *Node) forward() {
 }
 
 // forwardTo sends commands on one stream until it ends. It reports whether the leader has acknowledged any.
-func (n *Node) forwardTo(address, leader string, refused *refusal) bool {
+func (n *Node) forwardTo(address, leader string) bool {
 	l, err := openForward(n.ctx, n.cfg.Port, address, leader, n.boot, max(n.cfg.InFlight, mostFlights))
 	if err != nil {
 		n.log.Debug("cannot reach the leader", "leader", leader, "address", address, "err", err)
@@ -265,28 +242,7 @@ func (n *Node) forwardTo(address, leader string, refused *refusal) bool {
 	n.awaitStreamEnd(l, leader)
 	n.prop.follow(nil)
 	l.end(errLinkClosed)
-	if refused.countRepeat(leader, n.raft.CurrentTerm(), l.closedAt()) {
-		n.log.Warn("the leader refused a command as too large: limits.message must be the same on all nodes", "leader", leader)
-		n.prop.giveUp(refused.command)
-	}
 	return l.hasAnswer.Load()
-}
-
-// refusal counts how often a leader has closed the stream at the same large command.
-type refusal struct {
-	leader  string
-	term    uint64
-	command uint64
-	times   int
-}
-
-// countRepeat counts a refusal and reports whether the command should be given up. Command 0 means that there was no refusal.
-func (r *refusal) countRepeat(leader string, term, command uint64) bool {
-	if leader != r.leader || term != r.term || command != r.command {
-		*r = refusal{leader, term, command, 0}
-	}
-	r.times++
-	return command != 0 && r.times == forwardRefusals
 }
 
 // awaitStreamEnd returns when the stream has ended or the leader has changed.
@@ -351,7 +307,7 @@ func (n *Node) takeForwarded(c *link.Conn) {
 		}
 	}()
 	for {
-		g, size, err := readBatch(r, int(n.forwardMost.Load()))
+		g, size, err := readBatch(r, mostEntryBytes)
 		if err != nil {
 			if !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) {
 				n.log.Debug("stream of forwarded commands ended", "node", c.Peer, "err", err)

@@ -23,9 +23,6 @@ import (
 var errOtherCluster = errors.New("the two nodes belong to different clusters, since empty nodes, a restore or a " +
 	"move begin a new one; correct cluster.join, or let the node join with an empty disk")
 
-// foundingIDLevel is the newest level of the first release whose nodes accept an id from their founder.
-const foundingIDLevel = 8
-
 func newClusterID() string { return rand.Text() }
 
 // foundingID returns the id of the cluster that this node founds with the fresh nodes in seen. A promise is final, so
@@ -37,8 +34,8 @@ func (n *Node) foundingID(seen []*reply) (string, error) {
 	if i := slices.IndexFunc(seen, (*reply).hasCluster); i >= 0 {
 		return seen[i].Cluster, nil
 	}
-	isOlder := func(r *reply) bool { return !r.Replica && r.newest() < foundingIDLevel }
-	if n.cfg.NewestLevel < foundingIDLevel || slices.ContainsFunc(seen, isOlder) {
+	isOlder := func(r *reply) bool { return !r.Replica && r.newest() < n.cfg.FoundingIDLevel }
+	if n.cfg.NewestLevel < n.cfg.FoundingIDLevel || slices.ContainsFunc(seen, isOlder) {
 		return "", nil
 	}
 	return newClusterID(), nil

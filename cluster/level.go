@@ -13,10 +13,10 @@ import (
 // The nodes agree on the level of their cluster. The level says which commands the log may hold and by which rules they
 // are applied, so every node must support it.
 //
-//	1  each node reports the levels that its build supports; a build that reports none supports level 1 only
+//	1  each node reports the levels that its build supports
 //	2  the leader looks for a newer level that all members support, replicas included
 //	3  the level of a cluster that was just founded rises at once; after an upgrade it rises after Config.RaiseAfter, or
-//	   when an operator asks for it
+//	   when an operator asks for it; a level below Config.OldestLevel rises at once, and only to that level
 //	4  the leader asks all members again, and commits the command that raises the level; no node joins in the meantime
 //
 // The level never falls. A new leader starts the waiting time again.
@@ -75,7 +75,7 @@ func (n *Node) checkLevel(q question) error {
 	switch {
 	case q.newest() < level:
 		why = fmt.Sprintf("knows levels up to %d", q.newest())
-	case q.Oldest > level:
+	case q.Oldest > max(level, n.cfg.OldestLevel): // A lower level is about to rise.
 		why = fmt.Sprintf("knows levels from %d on", q.Oldest)
 	default:
 		return nil
@@ -90,6 +90,11 @@ func (n *Node) Upgrade(ctx context.Context) error { return n.command(ctx, questi
 
 // keepLevel raises the level when it is due, while this node leads.
 func (n *Node) keepLevel() {
+	select {
+	case <-n.Ready(): // The log may have raised the level already.
+	case <-n.ctx.Done():
+		return
+	}
 	t := time.NewTimer(levelLook)
 	defer t.Stop()
 	var since *time.Duration // when all members were first seen to support a newer level
@@ -101,7 +106,7 @@ func (n *Node) keepLevel() {
 			since = nil
 		}
 		pause := min(levelLook, n.cfg.RaiseAfter/4+time.Millisecond)
-		if n.New() {
+		if n.New() || n.cfg.Level() < n.cfg.OldestLevel {
 			pause = min(pause, memberCheckEvery)
 		}
 		t.Reset(pause)
@@ -121,7 +126,7 @@ func (n *Node) considerLevel(since *time.Duration) *time.Duration {
 	level, behind := n.commonLevel(n.ctx)
 	silent := slices.ContainsFunc(behind, func(b straggler) bool { return b.err != nil })
 	switch {
-	case level > n.cfg.Level():
+	case max(level, n.cfg.OldestLevel) > n.cfg.Level():
 	case silent:
 		return since // the member may be restarting with the new version
 	default:
@@ -131,10 +136,12 @@ func (n *Node) considerLevel(since *time.Duration) *time.Duration {
 	if since == nil {
 		since = &now
 	}
+	most := n.cfg.OldestLevel
 	if n.New() || now-*since >= n.cfg.RaiseAfter {
-		if err := n.raiseLevel(n.ctx); err != nil && n.ctx.Err() == nil {
-			n.log.Warn("the level of the cluster was not raised, trying again", "err", err)
-		}
+		most = n.cfg.NewestLevel
+	}
+	if err := n.raiseLevel(n.ctx, most); err != nil && n.ctx.Err() == nil {
+		n.log.Warn("the level of the cluster was not raised, trying again", "err", err)
 	}
 	return since
 }
@@ -147,11 +154,8 @@ type straggler struct {
 }
 
 func (s straggler) String() string {
-	switch {
-	case s.err != nil:
+	if s.err != nil {
 		return fmt.Sprintf("%s (does not answer: %v)", s.id, s.err)
-	case s.Version == "":
-		return s.id + " (runs an older version)"
 	}
 	return fmt.Sprintf("%s (runs %s)", s.id, s.Version)
 }
@@ -210,15 +214,16 @@ func (n *Node) askMembers(ctx context.Context, q question) map[string]answered {
 	return out
 }
 
-// raiseLevel raises the level to the newest one that all members support. Only the leader calls it.
-func (n *Node) raiseLevel(ctx context.Context) error {
+// raiseLevel raises the level to the newest one that all members support, up to most. Only the leader calls it.
+func (n *Node) raiseLevel(ctx context.Context, most int) error {
 	n.admitMu.Lock() // no node joins while the lock is held
 	defer n.admitMu.Unlock()
 	from := n.cfg.Level()
-	if from >= n.cfg.NewestLevel {
+	if from >= most {
 		return nil
 	}
 	level, behind := n.commonLevel(ctx)
+	level = max(min(level, most), n.cfg.OldestLevel) // Each release that may share the cluster supports the oldest level.
 	if level <= from {
 		names := make([]string, len(behind))
 		for i, s := range behind {

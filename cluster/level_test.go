@@ -149,3 +149,18 @@ func TestAloneCommandSharesNoEntry(t *testing.T) {
 		}
 	})
 }
+
+func TestOldStoreRisesExactlyToTheOldestLevel(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		cfg := testConfig(t, "a")
+		old := open(t, cfg)
+		old.put(t, "old data")
+		old.close(t)
+		cfg.OldestLevel, cfg.NewestLevel = 2, 3
+		n := open(t, cfg)
+		atLevel(t, 2, n)
+		sim.Sleep(t, 2*levelLook)
+		atLevel(t, 2, n)
+	})
+}

@@ -39,7 +39,6 @@ type logTime struct {
 	behindSince time.Duration // The wall clock has been behind since this reading of mono.
 	isJumpDue   bool          // Log time jumps as soon as most voters agree on a time.
 	askAt       time.Duration // The leader asks the voters again at this reading of mono.
-	awaitsLevel bool          // Log time was already ahead at a level without corrections.
 	lastJump    timeJump
 }
 

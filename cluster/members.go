@@ -164,8 +164,6 @@ func (r *reply) err() error {
 	switch {
 	case coded[r.Code] != nil && r.Error != "":
 		return wrapped{r.Error, coded[r.Code]}
-	case isUnknownByText(r.Error):
-		return wrapped{r.Error, ErrUnknown}
 	case r.Error != "":
 		return errors.New(r.Error)
 	}

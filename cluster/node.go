@@ -48,13 +48,10 @@ type Node struct {
 	inviteMu         sync.Mutex
 	invited          string // address of a member that has invited this node
 	contact          contact
-	// forwardMost is the largest batch that this leader accepts from another node. It is equal on all nodes, whatever
-	// their MaxEntryBytes. Tests set it to the limit of a leader of the first release.
-	forwardMost atomic.Int64
-	peers       *peer.Peers
-	listeners   map[string]*memberListener // by protocol
-	differs     differing
-	newUntil    atomic.Int64 // until when, by Config.Monotonic, the cluster counts as just founded; see level.go
+	peers            *peer.Peers
+	listeners        map[string]*memberListener // by protocol
+	differs          differing
+	newUntil         atomic.Int64 // until when, by Config.Monotonic, the cluster counts as just founded; see level.go
 
 	leading atomic.Bool   // this node leads and has applied everything before
 	ready   chan struct{} // closed once
@@ -116,7 +113,6 @@ func newNode(cfg Config, boot uint64, sm StateMachine, fail *failure, logs *logS
 		stalls:  newStalls(&cfg), stallSeen: make(chan struct{}, 1),
 	}
 	n.peers = n.newPeers()
-	n.forwardMost.Store(mostEntryBytes)
 	logs.stalls = n.stalls
 	logs.grown = func() { wakeup.Send(n.grown) }
 	n.ctx, n.stop = context.WithCancel(context.Background())
@@ -227,8 +223,8 @@ func (n *Node) broadcast() {
 // caller must not modify the result. After Close has returned, Propose calls done itself.
 func (n *Node) Propose(cmd []byte, done func(result []byte, err error)) { n.prop.propose(cmd, done) }
 
-// SetNoEffect sets the encoding of a command that changes nothing. The node proposes it in place of a command that a
-// leader of the first release refuses as too large, and to measure an idle disk that seems slow.
+// SetNoEffect sets the encoding of a command that changes nothing. The node proposes it to measure an idle disk that
+// seems slow.
 func (n *Node) SetNoEffect(cmd []byte) {
 	n.prop.mu.Lock()
 	defer n.prop.mu.Unlock()

@@ -109,6 +109,7 @@ func tryOpen(cfg cluster.Config) (running, error) {
 		return running{}, err
 	}
 	cfg.Level, cfg.RaiseLevel, cfg.Alone = sm.Level, clustertest.RaiseLevel, clustertest.Alone
+	cfg.FoundingIDLevel = 8
 	cfg.Compare, cfg.Comparisons = sm.Compare, sm.Comparisons
 	n, err := cluster.Open(cfg, sm)
 	return running{n, sm, cfg}, err

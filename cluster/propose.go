@@ -101,7 +101,7 @@ type proposer struct {
 	closing    bool   // Propose refuses
 	ended      bool   // no more results will come
 	bytes      int64  // of commands whose done was not called
-	noEffect   []byte // a command that changes nothing, see giveUp
+	noEffect   []byte // a command that changes nothing
 	refused    map[uint64][]answer
 	out        []answer // for the answering goroutine, in order
 	stats      proposeStats
@@ -129,7 +129,6 @@ type command struct {
 	result   []byte
 	err      error
 	answered bool
-	givenUp  bool // data is proposer.noEffect
 }
 
 func newProposer(node string, boot uint64, r applier, stamp func() int64, limits proposeLimits) *proposer {
@@ -276,21 +275,6 @@ func (p *proposer) repeatUnanswered() {
 	p.broken = true
 	p.mu.Unlock()
 	wakeup.Send(p.kick)
-}
-
-// giveUp refuses command n as too large, because the leader does not accept it. The state machine accepts numbers
-// without gaps only, so a command without effect is sent in its place. If the log has the original command after all,
-// that keeps its result.
-func (p *proposer) giveUp(n uint64) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if n < p.head || n >= p.tail || p.noEffect == nil {
-		return
-	}
-	if c := p.at(n); !c.answered {
-		p.bytes += commandSize(p.noEffect) - commandSize(c.data)
-		c.data, c.givenUp = p.noEffect, true
-	}
 }
 
 // run sends entries until stop.

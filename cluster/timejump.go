@@ -19,8 +19,7 @@ const (
 	// earliestClock is the start of 2025. An earlier clock was never set.
 	earliestClock = 1_735_689_600 * time.Second
 
-	correctionLevel = 6
-	keyJump         = "TimeJump"
+	keyJump = "TimeJump"
 )
 
 // timeJump is the last jump of log time. Each voter stores it beside its vote, so it needs no level.
@@ -56,7 +55,7 @@ func (l *logTime) mayCorrect(to time.Duration) bool {
 	back := l.at - to
 	undoesJump := l.at < l.lastJump.UndoUntil && back <= l.lastJump.Undoable+holdAfter
 	hasLasted := l.behind && l.mono-l.behindSince >= correctPatience
-	return back > holdAfter && to > earliestClock && (undoesJump || hasLasted || l.awaitsLevel)
+	return back > holdAfter && to > earliestClock && (undoesJump || hasLasted)
 }
 
 // keepTime makes the jumps and corrections that become due while this node leads.
@@ -79,12 +78,11 @@ func (n *Node) keepTime() {
 // adjustTime compares log time with the clocks of the voters, if this leader's clock is far from it.
 func (n *Node) adjustTime() {
 	n.stamp()
-	hasCorrections := n.cfg.CorrectTime != nil && n.cfg.Level() >= correctionLevel
+	hasCorrections := n.cfg.CorrectTime != nil && n.cfg.Level() >= n.cfg.OldestLevel
 	l := &n.time
 	n.timeMu.Lock()
 	wall, mono := n.read()
 	isAhead := l.at-wall > holdAfter
-	l.awaitsLevel = isAhead && (l.awaitsLevel || !hasCorrections)
 	isDue := (l.isJumpDue || (isAhead && hasCorrections)) && mono >= l.askAt
 	if isDue {
 		l.askAt = mono + askClocksEvery
@@ -265,7 +263,7 @@ func (n *Node) ClockFault() string {
 	switch difference := (wall - at).Round(time.Second); {
 	case difference < -holdAfter:
 		return fmt.Sprintf("The leader's clock is %v behind the cluster's time, so retention waits. Check the clocks of all "+
-			"nodes. If they are right, a cluster at level 6 corrects its time within a day.", -difference)
+			"nodes. If they are right, the cluster corrects its time within a day.", -difference)
 	case difference > holdAfter:
 		return fmt.Sprintf("The leader's clock is %v ahead of the cluster's time. Check the clocks of all nodes. "+
 			"If most of them agree for %v, the cluster follows them.", difference, stepPatience(difference))

@@ -23,7 +23,7 @@ func TestWhenLogTimeMayGoBack(t *testing.T) {
 		"behind for under a day":  {logTime{behind: true, mono: day - 1}, day, false},
 		"behind for a day":        {logTime{behind: true, mono: day}, day, true},
 		"a clock that is not set": {logTime{behind: true, mono: day}, now - day, false},
-		"a minute":                {logTime{awaitsLevel: true}, time.Minute, false},
+		"a minute":                {logTime{behind: true, mono: day}, time.Minute, false},
 	} {
 		tc.time.at = now
 		if got := tc.time.mayCorrect(now - tc.back); got != tc.want {

@@ -29,6 +29,7 @@ type LogReport struct {
 	Mark      uint64 // last entry that the newest snapshot covers
 	Alone     bool   // this node is the only member in that snapshot
 	Synced    uint64 // what the store had durably applied when the snapshot was created
+	HasPeers  bool   // the cluster has other members, with or without a vote
 	Others    bool   // other nodes have a vote
 	CanRefill bool   // the node would start with a damaged end of its log, and get the entries from the leader
 	Received  string // directory of a received store that the next start restores, "" = none
@@ -153,7 +154,7 @@ func (r *LogReport) verifyMarks(d disk.Disk, dir string, fault func(error)) erro
 		}
 		if m.Index > r.Mark {
 			r.Mark, r.Synced, r.Term = m.Index, m.StoreApplied, m.Term
-			r.Alone = len(m.Servers) == 1
+			r.Alone, r.HasPeers = len(m.Servers) == 1, len(m.Servers) > 1
 			r.Others = othersVote(m.meta().Configuration, r.Node)
 			r.Received = ""
 			if m.Received {
@@ -246,7 +247,8 @@ func (r *LogReport) verifySegment(f disk.File, info *types.SegmentInfo, tail boo
 		}
 		r.Last, r.Term = index, entry.Term
 		if entry.Type == raft.LogConfiguration {
-			r.Others = othersVote(raft.DecodeConfiguration(entry.Data), r.Node)
+			members := raft.DecodeConfiguration(entry.Data)
+			r.Others, r.HasPeers = othersVote(members, r.Node), len(members.Servers) > 1
 		}
 		if entry.Type != raft.LogCommand {
 			continue

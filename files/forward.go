@@ -26,7 +26,7 @@ const (
 type forwardedPart struct {
 	Caller auth.Identity
 	Part   FilePutInput
-	Cancel bool `json:",omitempty"` // A node of 0.5.0 ignores it.
+	Cancel bool `json:",omitempty"`
 }
 
 type forwardedAnswer struct {

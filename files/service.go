@@ -28,7 +28,6 @@ import (
 // Store is the part of *storage.Store that this package reads.
 type Store interface {
 	hooks.Rooms
-	Level() int
 	File(k command.FileKey) (storage.File, bool, error)
 	FilesOfRoom(r storage.RoomKey, before, from uint64, limit int) ([]storage.File, error)
 	FileBytesOf(ns, user string) (int64, error)
@@ -112,9 +111,6 @@ func (s *Service) spawn(f func()) bool {
 	return true
 }
 
-// firstLevel is the level of the cluster at which files begin.
-const firstLevel = 3
-
 // Enabled reports whether this node accepts uploads now.
 func (s *Service) Enabled() bool { return s.checkEnabled() == nil }
 
@@ -122,8 +118,6 @@ func (s *Service) checkEnabled() error {
 	switch {
 	case !s.cfg.Enabled:
 		return problem.New(problem.Unsupported, "Uploads are turned off here; an operator turns them on with files.enabled.")
-	case s.cfg.Store.Level() < firstLevel:
-		return calls.Refused(command.ErrLevel)
 	}
 	return nil
 }

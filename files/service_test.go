@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/files/picture"
-	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/test/sim"
 )
@@ -63,22 +62,4 @@ func TestCleaningTakesTurnsAlsoWithoutWrites(t *testing.T) {
 			t.Errorf("%v after %d reads, with %d turns taken", err, reads.Load(), len(s.turns))
 		}
 	})
-}
-
-// olderCluster is the store of a cluster that still has a node of the last release.
-type olderCluster struct{ Store }
-
-func (olderCluster) Level() int { return firstLevel - 1 }
-
-func TestUploadsWaitForTheLevel(t *testing.T) {
-	s := &Service{cfg: Config{Enabled: true, Store: olderCluster{}}}
-	ann := auth.Identity{Namespace: "chat", User: "ann"}
-	_, file := s.Begin(t.Context(), ann, "club", Length{})
-	_, avatar := s.BeginAvatar(t.Context(), ann, Owner{User: "ann"}, Length{})
-	_, part := s.Put(t.Context(), ann, FilePutInput{Room: "club"})
-	for _, err := range []error{file, avatar, part} {
-		if err == nil || !strings.Contains(err.Error(), "madang cluster upgrade") || s.Enabled() {
-			t.Error(err)
-		}
-	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/madang-chat/madang/hooks/calls/callstest"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // circle is a set of contacts and blocks between users.
@@ -66,7 +67,7 @@ func TestWhoSeesWhom(t *testing.T) {
 	if got, err := c.SeesUser(auth.Identity{Namespace: "chat", User: "hal"}, "ann"); err != nil || got {
 		t.Errorf("hal sees ann before she answers: %v, %v", got, err)
 	}
-	log.Apply(&command.RaiseLevel{Level: command.Newest})
+	log.Apply(&command.RaiseLevel{Level: since.Newest})
 	for name, user := range map[string]string{"dm~ann~hal": "ann", "p": "cat"} {
 		log.Apply(&command.Join{Room: storage.RoomKey{NS: "chat", Room: name}, By: command.Actor{User: user}})
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // The last activity of a user is one number. Each node commits it for many users at once, at most once a minute per
@@ -33,7 +34,7 @@ func decodeActive(b []byte) (int64, error) {
 
 func (t *tx) active(c *command.Active) command.Result {
 	for _, u := range c.Users {
-		if !t.serves(u.NS) || t.level >= 2 && t.deleted(u.NS, u.User) { // nodes commit activity up to a minute late
+		if !t.serves(u.NS) || t.has(since.DeletedUsers) && t.deleted(u.NS, u.User) { // nodes commit activity up to a minute late
 			continue
 		}
 		if resumedAt := t.placement(u.NS).ResumedAt; resumedAt > 0 && u.At <= resumedAt { // of the former owner

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 
 	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // IsAnnouncement reports whether the entry is the system entry of an announcement.
@@ -18,7 +19,7 @@ func (e *Entry) IsAnnouncement() bool {
 
 // recordAnnouncement stores the seq of a new entry with its room, if the entry is an announcement.
 func (t *tx) recordAnnouncement(d *draft, e *Entry) {
-	if t.level >= 3 && e.IsAnnouncement() {
+	if t.has(since.Announcements) && e.IsAnnouncement() {
 		d.changeSettings().Announced = e.Seq
 	}
 }

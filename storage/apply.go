@@ -11,6 +11,7 @@ import (
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/internal/small"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Apply applies entries in order, in as few batches as batchEnd allows. results[i][g][c] is the answer
@@ -67,7 +68,7 @@ func (s *Store) applyBatch(entries []logentry.Entry, results []logentry.Results)
 		}
 		t.plain.endEntry(&s.plain.head)
 		t.meta.Applied, t.meta.Time = e.Index, t.now
-		if t.meta.Era == 0 && t.level >= stampLevel {
+		if t.meta.Era == 0 && t.has(since.Stamps) {
 			t.meta.Era = t.now
 		}
 		t.stats.Entries++

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // bounds says what limits the work of each command. The size of a room, of a namespace or of the store must not.
@@ -74,7 +75,7 @@ func TestEveryCommandHasABound(t *testing.T) {
 func TestCommandsWriteFewKeysInLargeRooms(t *testing.T) {
 	const size = 1000
 	l := newTestLog(t)
-	l.raise(command.Newest)
+	l.raise(since.Newest)
 	for _, name := range testRooms[:3] {
 		l.done(crowd(name, size, command.Member{Role: command.RoleMember}))
 		l.done(&command.RoomSet{Room: room(name), By: byAdmin, Kind: new(command.Public)})
@@ -116,7 +117,7 @@ func TestCachesFollowTheMemory(t *testing.T) {
 // The record of a session has all its filters, so decoding it for each group is quadratic.
 func TestGroupsDecodeASessionOnce(t *testing.T) {
 	const groups = 500
-	l, _ := absentGroups(t, command.Newest, groups)
+	l, _ := absentGroups(t, since.Newest, groups)
 	defer l.s.Close()
 	if each := testing.AllocsPerRun(1, func() { l.as("n1", &command.NodeUp{Node: "n1", Boot: 1}) }) / groups; each > groups/4 {
 		t.Errorf("%.0f allocations for each of %d groups", each, groups)
@@ -124,7 +125,7 @@ func TestGroupsDecodeASessionOnce(t *testing.T) {
 }
 
 func BenchmarkNodeUpWithManyGroups(b *testing.B) {
-	l, _ := absentGroups(b, command.Newest, 1000)
+	l, _ := absentGroups(b, since.Newest, 1000)
 	defer l.s.Close()
 	for b.Loop() {
 		l.as("n1", &command.NodeUp{Node: "n1", Boot: 1})

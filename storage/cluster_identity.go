@@ -7,10 +7,8 @@ import (
 	"fmt"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
-
-// IdentityLevel is the first level at which tokens, peers and buckets check the identity of a cluster.
-const IdentityLevel = 5
 
 const (
 	// FirstSecretName is the secret that each cluster commits before it serves clients.
@@ -53,7 +51,7 @@ type Lineage struct {
 	Move      string `cbor:"3,keyasint,omitempty"`
 	MovedFrom string `cbor:"4,keyasint,omitempty"`
 
-	// HasOldOrigin means that the first predecessor was below IdentityLevel, so it may run without writing markers.
+	// HasOldOrigin means that the first predecessor was below since.ClusterIdentity, so it may run without writing markers.
 	HasOldOrigin bool `cbor:"5,keyasint,omitempty"`
 }
 
@@ -78,11 +76,11 @@ func (s *Store) ClusterIdentity() (identity ClusterIdentity, err error) {
 	return identity, err
 }
 
-// SetClusterIdentity makes the store that of another cluster, and raises it to IdentityLevel. In the same batch it
+// SetClusterIdentity makes the store that of another cluster, and raises it to since.ClusterIdentity. In the same batch it
 // replaces the given secrets, and deletes those with a nil value. No cluster may use the store.
 func (s *Store) SetClusterIdentity(identity ClusterIdentity, secrets map[string][]byte) error {
 	return s.changeOffline(func(t *tx) {
-		t.raiseLevel(&command.RaiseLevel{Level: IdentityLevel})
+		t.raiseLevel(&command.RaiseLevel{Level: since.ClusterIdentity})
 		t.setSecret(identitySecretName, encodeRecord(&identity))
 		for name, value := range secrets {
 			if value == nil {

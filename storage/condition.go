@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // The version of a record is a digest of its content, and is not stored. A counter would repeat its numbers after the
@@ -22,7 +23,7 @@ func (t *tx) checkCondition(c *command.Condition, version func() string) command
 
 // checkConditionBy is checkCondition for a command that depends only on a part of the version.
 func (t *tx) checkConditionBy(c *command.Condition, version func() string, part func(string) string) command.Result {
-	if c == nil || t.level < 3 {
+	if c == nil || !t.has(since.Conditions) {
 		return command.Result{}
 	}
 	var has func(string) bool

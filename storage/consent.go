@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Anybody can add a user to a group, or begin a direct room. Such a room shows the user's presence only after the user
@@ -34,7 +35,7 @@ func (t *tx) hasAccepted(d *draft, user string, m command.Member) bool {
 // consentOf returns the consent of a new member whom the user by has added.
 func (t *tx) consentOf(d *draft, by, user string) command.Consent {
 	switch {
-	case t.level < 8 || d.settings.needsNoConsent():
+	case !t.has(since.PresenceConsent) || d.settings.needsNoConsent():
 		return command.ConsentUnknown
 	case by == user:
 		return command.ConsentGiven

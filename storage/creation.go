@@ -3,6 +3,8 @@ package storage
 import (
 	"cmp"
 	"time"
+
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // The name of an account or a namespace can be used again: after a deletion, a restore or a recovery. From level 5 on,
@@ -23,7 +25,7 @@ func (c Creation) Time() int64 { return int64(c / creationsPerMs) }
 
 // newCreation returns the creation of the current entry, or 0 below level 5.
 func (t *tx) newCreation() Creation {
-	if t.level < 5 {
+	if !t.has(since.Creations) {
 		return 0
 	}
 	return Creation(uint64(max(t.now, 1))*creationsPerMs + t.index%creationsPerMs)
@@ -50,7 +52,7 @@ func (p *Placement) TokenCreation() Creation { return cmp.Or(p.Recovery, p.Creat
 // keeps the keys of the cluster, but may have lost all entries of such a namespace. Nothing else may use the store
 // meanwhile. Below level 5 it does nothing.
 func (s *Store) EndLostNamespaces(now time.Time, defaultNamespace string) error {
-	if s.Level() < IdentityLevel {
+	if !s.Has(since.ClusterIdentity) {
 		return nil
 	}
 	kept, err := s.Namespaces()
@@ -88,7 +90,7 @@ func (t *tx) noteOldTokens(formerLevel int) {
 		return
 	}
 	t.changed.Secrets = true // the absence of the note also counts only from now on
-	if formerLevel > 1 || t.meta.Pos > 0 {
+	if formerLevel > since.First || t.meta.Pos > 0 {
 		t.setSecret(OldTokensSecretName, []byte{1})
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // This file has the rules for the rooms of a support desk. Those for deletions begin at level 4.
@@ -46,14 +47,14 @@ func withoutStaff(entry []byte, user string) []byte {
 // isStateOfDesk reports whether the state that a user has set in a room belongs to a support desk, as who is on duty and
 // the tickets do. The state of a visitor is their own.
 func (t *tx) isStateOfDesk(d *draft, user string) bool {
-	return t.level >= 4 && d.settings.Owner == command.SupportUser && !strings.HasPrefix(user, command.VisitorPrefix)
+	return t.has(since.DeskErasure) && d.settings.Owner == command.SupportUser && !strings.HasPrefix(user, command.VisitorPrefix)
 }
 
 // eraseVisitorOf erases the anonymous visitor of a conversation that was just deleted. One command does both, so neither a
 // change of the leader nor the renewal of the visitor's token can come between them.
 func (t *tx) eraseVisitorOf(d *draft) {
 	user := command.AnonymousVisitorOf(d.key.Room)
-	if t.level >= 4 && user != "" && d.settings.Owner == command.SupportUser && !t.deleted(d.key.NS, user) {
+	if t.has(since.DeskErasure) && user != "" && d.settings.Owner == command.SupportUser && !t.deleted(d.key.NS, user) {
 		t.deleteUser(&command.DeleteUser{Key: UserKey{NS: d.key.NS, User: user}, By: command.Actor{Admin: true}, Mode: command.Erase})
 	}
 }
@@ -61,7 +62,7 @@ func (t *tx) eraseVisitorOf(d *draft) {
 // endMailedLogins logs out the links in earlier mails when a visitor changes or removes their address. That address
 // may have been a stranger's.
 func (t *tx) endMailedLogins(d *draft, e *Entry) {
-	if t.level < 5 || e.Type != command.TypeContact || d.settings.Owner != command.SupportUser {
+	if !t.has(since.MailedLogins) || e.Type != command.TypeContact || d.settings.Owner != command.SupportUser {
 		return
 	}
 	if e.User == command.AnonymousVisitorOf(d.key.Room) {

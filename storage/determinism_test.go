@@ -14,6 +14,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 var (
@@ -317,7 +318,7 @@ func drawLog(t *rapid.T) []logentry.Entry {
 		e := logentry.Entry{Index: index, Time: now}
 		if rapid.IntRange(0, 15).Draw(t, "stands alone") == 0 {
 			last["n1"]++
-			c := command.Raise(rapid.IntRange(1, command.Newest).Draw(t, "level"))
+			c := command.Raise(rapid.IntRange(1, since.Newest).Draw(t, "level"))
 			if rapid.Bool().Draw(t, "compare") {
 				c = command.Encode(&command.Compare{Bytes: 1000})
 			}

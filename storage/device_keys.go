@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Devices publish keys, with which other users encrypt for them. The keys of all devices of a user are one record,
@@ -47,7 +48,7 @@ func (t *tx) setDeviceKeys(k UserKey, rec deviceKeysRecord) {
 
 // noteKeyChanges compares the next keys of a user with the stored ones. Key packages end with the keys that have signed them.
 func (t *tx) noteKeyChanges(k UserKey, next deviceKeysRecord) {
-	if t.level < 4 {
+	if !t.has(since.KeyChanges) {
 		return
 	}
 	old := t.deviceKeys(k).Devices

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // The push tokens of all devices of a user are one record, because it is read as a whole and users have few devices.
@@ -49,7 +50,7 @@ func (t *tx) readPushRecord(ns, user string) (rec pushRecord) {
 
 func (t *tx) setPushes(ns, user string, rec pushRecord) {
 	t.newPushes = append(t.newPushes, UserKey{NS: ns, User: user})
-	if t.level >= 3 {
+	if t.has(since.PushOwners) {
 		t.releasePushes(UserKey{NS: ns, User: user}, &rec)
 	}
 	if len(rec.Devices) == 0 {
@@ -61,7 +62,7 @@ func (t *tx) setPushes(ns, user string, rec pushRecord) {
 }
 
 func (t *tx) setPush(c *command.SetPush) command.Result {
-	if t.level >= 2 && t.deleted(c.Session.NS, c.Session.User) {
+	if t.has(since.DeletedUsers) && t.deleted(c.Session.NS, c.Session.User) {
 		return t.checkAccount(c.Session.NS, c.Session.User)
 	}
 	if r := t.checkLogin(c.Session.NS, c.Session.User, c.Login); r.Outcome != command.Done {
@@ -69,7 +70,7 @@ func (t *tx) setPush(c *command.SetPush) command.Result {
 	}
 	k := UserKey{NS: c.Session.NS, User: c.Session.User}
 	push := Push{Provider: c.Provider, Token: c.Token, At: t.now, Login: c.Login}
-	if t.level >= 3 && c.Token != "" {
+	if t.has(since.PushOwners) && c.Token != "" {
 		t.indexOldPushes()
 		t.takePush(k.NS, &push)
 		t.deletePushesIf(k, func(_ string, p *Push) bool { return p.isSame(&push) }) // the index may still lack the user
@@ -98,7 +99,7 @@ func (t *tx) setPush(c *command.SetPush) command.Result {
 		rec.Devices = slices.Delete(rec.Devices, oldest, oldest+1)
 	}
 	t.setPushes(c.Session.NS, c.Session.User, rec)
-	if t.level >= 3 && rec.find(&push) != nil {
+	if t.has(since.PushOwners) && rec.find(&push) != nil {
 		t.setPushOwner(k, &push)
 	}
 	return command.Result{TS: t.now}
@@ -173,7 +174,7 @@ func (t *tx) endDevice(c *command.EndDevice) command.Result {
 	had = t.deleteDeviceKeys(c.Session) || had
 	rec := t.session(c.Session)
 	if rec != nil {
-		if t.level >= 3 {
+		if t.has(since.LoginWills) {
 			rec.Will, rec.PlainWill = nil, nil
 		}
 		t.endSession(c.Session, rec)

@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // The leader keeps a schedule of its work. This file has the scans that fill it, and the changes that keep it current.
@@ -46,7 +47,7 @@ func (t *tx) noteDisconnect(id SessionID, rec *sessionRecord) {
 
 // noteOldest stores the time of a room's oldest entry in its head.
 func (t *tx) noteOldest(d *draft) {
-	if t.level < 4 || d.head.Kept() == 0 {
+	if !t.has(since.DueIndex) || d.head.Kept() == 0 {
 		return
 	}
 	if e := t.entry(d, d.head.First); e != nil {

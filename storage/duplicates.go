@@ -11,6 +11,7 @@ import (
 	"github.com/madang-chat/madang/internal/wire"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // OldestCID returns the oldest entry of the room whose cid is still stored, and its log time in ms. ok is false if
@@ -148,7 +149,7 @@ func shortHash(cid string, content [16]byte) (short [16]byte) {
 // cidRecord returns the record of a message's cid or nil, and the hash that the record has for a repeat.
 func (t *tx) cidRecord(c *command.Append) (stored []byte, hash [16]byte) {
 	if !t.isMigrated {
-		if b := t.get(cidKey(c.Room, c.From.User, c.CID)); b != nil || t.level < 4 {
+		if b := t.get(cidKey(c.Room, c.From.User, c.CID)); b != nil || !t.has(since.ShortCIDs) {
 			return b, c.Hash
 		}
 	}
@@ -163,7 +164,7 @@ func (t *tx) storeCID(d *draft, c *command.Append, e *Entry) {
 // that record.
 func (t *tx) writeCID(k RoomKey, x cidBySeq, hash [16]byte) cidBySeq {
 	b := append(append(make([]byte, 0, 32), cidVersion), hash[:]...)
-	if t.level >= 4 {
+	if t.has(since.ShortCIDs) {
 		hash = shortHash(x.cid, hash)
 		b, x.cid = append(append(b[:0], cidVersionShort), hash[:shortHashBytes]...), shortCID(x.cid)
 	}

@@ -1,16 +1,19 @@
 package storage
 
-import "github.com/madang-chat/madang/internal/text"
+import (
+	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/storage/since"
+)
 
 // addEdit adds an edit to the fold of its message, and stores the fold.
 func (t *tx) addEdit(d *draft, f *Fold, edit *Entry) {
 	t.unlistStream(d.key, f.Seq)
 	f.Edits = append(f.Edits, edit.Seq)
 	d.lastEdited = max(d.lastEdited, f.Seq)
-	if t.level >= 3 && text.Member(edit.JSON, "mentions") != nil {
+	if t.has(since.FullEdits) && text.Member(edit.JSON, "mentions") != nil {
 		f.MentionsEdit = edit.Seq
 	}
-	if t.level >= 3 && text.Member(edit.JSON, "meta") != nil {
+	if t.has(since.FullEdits) && text.Member(edit.JSON, "meta") != nil {
 		f.MetaEdit = edit.Seq
 	}
 	t.queueReindex(d.key, f.Seq)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // A store restored from a backup, or from the data of a single node, may lack entries that clients have already seen.
@@ -51,7 +52,7 @@ func (t *tx) beginEra(now int64) (jump uint64) {
 	f.Next += EraJump
 	t.setFeed(f)
 	t.restartRetentionWaits(now)
-	if t.level < 5 {
+	if !t.has(since.SequenceFloor) {
 		return EraJump
 	}
 	jump = EraJump

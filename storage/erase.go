@@ -7,6 +7,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // TypeDelete is the type of entries that delete an earlier message (Append.Target). A stub with the sender and the time
@@ -110,7 +111,7 @@ func (t *tx) countReplyRemoved(d *draft, e *Entry) {
 	var j struct {
 		ReplyTo uint64 `json:"reply_to"`
 	}
-	if err := json.Unmarshal(e.JSON, &j); err != nil && t.level >= 8 { // The stub replaces what cannot be parsed.
+	if err := json.Unmarshal(e.JSON, &j); err != nil && t.has(since.ImportRepair) { // The stub replaces what cannot be parsed.
 		j.ReplyTo, _ = strconv.ParseUint(string(text.Member(e.JSON, "reply_to")), 10, 64)
 	} else if err != nil {
 		t.fail(fmt.Errorf("%w: seq %d of room %q: %w", ErrEntry, e.Seq, d.key.Room, err))
@@ -118,7 +119,7 @@ func (t *tx) countReplyRemoved(d *draft, e *Entry) {
 	if j.ReplyTo == 0 || j.ReplyTo < d.head.First {
 		return
 	}
-	if t.level >= 3 && j.ReplyTo >= e.Seq { // it was sent before its target, and never counted
+	if t.has(since.Threads) && j.ReplyTo >= e.Seq { // it was sent before its target, and never counted
 		return
 	}
 	if f := t.fold(d.key, j.ReplyTo); f.Replies > 0 {
@@ -186,7 +187,7 @@ func (t *tx) replaceEntry(d *draft, e *Entry) {
 // stubIfUnparsable replaces an entry by a stub if its record is intact but its JSON cannot be parsed, because no name
 // could be removed from it. It returns the stub, or else e.
 func (t *tx) stubIfUnparsable(d *draft, e *Entry) *Entry {
-	if t.level < 8 {
+	if !t.has(since.ImportRepair) {
 		return e
 	}
 	if _, _, _, ok := splitJSON(d.key, e); ok && json.Valid(e.JSON) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // A message with a ttl ends in two steps. From its expiry on, readers leave it out with its edits and reactions: they ask
@@ -18,7 +19,7 @@ func changesMessage(typ string) bool { return typ == TypeEdit || typ == TypeReac
 
 // inheritedExpiry returns the expiry of a new edit or reaction, which is that of its message. It is 0 for other entries.
 func (t *tx) inheritedExpiry(d *draft, typ string, target uint64) int64 {
-	if t.level >= 3 && changesMessage(typ) {
+	if t.has(since.Expiry) && changesMessage(typ) {
 		if m, _ := t.referencedMessage(d, target); m != nil {
 			return m.Expiry
 		}
@@ -93,7 +94,7 @@ func (t *tx) expireMessages(c *command.ExpireMessages) command.Result {
 // ExpiredMessages calls f with the seqs for each ExpireMessages that a room needs at a log time, until f returns false. f may
 // use the store. Below level 3 it finds nothing.
 func (s *Store) ExpiredMessages(r *Room, now int64, f func(seqs []uint64) (more bool)) error {
-	if s.Level() < 3 || r.Head.Removed == 0 {
+	if r.Head.Removed == 0 {
 		return nil
 	}
 	var failed error

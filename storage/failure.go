@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // AfterCommand lets a test binary plant a fault: Apply calls it after each command, before anything is stored. Only the
@@ -41,7 +42,7 @@ func (t *tx) blame(err error, panicked any) error {
 	case c.isRunning || isOnlyCommand:
 		return &logentry.CommandError{
 			ID:   logentry.CommandID{Index: c.index, Position: c.position, Sum: crc32.ChecksumIEEE(c.data)},
-			What: command.Describe(c.data), Node: c.node, CanSkip: t.s.Level() >= command.SkipLevel, Stack: stack, Err: err,
+			What: command.Describe(c.data), Node: c.node, CanSkip: t.s.Has(since.Skips), Stack: stack, Err: err,
 		}
 	case panicked != nil:
 		return fmt.Errorf("apply the entries up to %d: %w\n%s", t.index, err, stack)

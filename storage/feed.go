@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // The feed is the list of events for webhooks, in the order of the log. It has one small item for each entry of a room,
@@ -154,7 +155,7 @@ func (t *tx) appendFeedEntry(d *draft, e *Entry) {
 
 // appendFeedRequest adds the inbox entry of an invitation or a contact request to the feed, for push alone.
 func (t *tx) appendFeedRequest(ns, user string, e *Entry) {
-	if t.level >= 4 && t.feed.On && t.webhook(PushHook) != nil {
+	if t.has(since.RequestPushes) && t.feed.On && t.webhook(PushHook) != nil {
 		t.appendFeed(FeedItem{Room: command.InboxLog(ns, user), At: e.TS, Seq: e.Seq, Type: e.Type, Only: PushHook})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Types of entries that change an earlier message (Append.Target). They are normal entries of the log. Their effect is
@@ -190,7 +191,7 @@ func (t *tx) countedEmoji(d *draft, f *Fold, user, emoji string) (counted string
 	if reacted(emoji) {
 		return emoji, true
 	}
-	if t.level < 2 {
+	if !t.has(since.EmojiForms) {
 		return emoji, false
 	}
 	for _, r := range f.Reactions {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // FuzzApply applies commands from arbitrary bytes to a store with a room, members and a session. Bytes that are not a
@@ -55,7 +56,7 @@ func FuzzApply(f *testing.F) {
 		l.done(sayAs("r", "ann", "hi", "c1"))
 		l.done(&command.Take{Session: phone, Node: "a", Boot: 1})
 		if isUpgraded {
-			l.raise(command.Newest)
+			l.raise(since.Newest)
 			l.done(join)
 			l.done(plain)
 			l.done(plain)
@@ -97,7 +98,7 @@ func proposed(c command.Command) bool {
 	case *command.Take:
 		return c.Will == nil || whole(c.Will.Tail)
 	case *command.RaiseLevel:
-		return c.Level <= command.Newest
+		return c.Level <= since.Newest
 	case *command.SetState:
 		return c.Data == nil || json.Valid(c.Data)
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Before level 8, guests read a public room unless somebody closed it. From level 8 on, each public room that is not
@@ -14,7 +15,7 @@ const keyUndecided = keyMetaApplied + "u" // key of the room at which DecideGues
 
 // guestOrNone returns the guest access to store for a room that is not managed.
 func (t *tx) guestOrNone(kind command.RoomKind, chosen command.GuestAccess) command.GuestAccess {
-	if t.level >= 8 && kind == command.Public && chosen == command.GuestDefault {
+	if t.has(since.ClosedRooms) && kind == command.Public && chosen == command.GuestDefault {
 		return command.GuestNone
 	}
 	return chosen

@@ -1,6 +1,9 @@
 package storage
 
-import "github.com/madang-chat/madang/storage/command"
+import (
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
+)
 
 // A RoomPut can hand the history of a room over to a new member as unread. The member's mark then begins before the
 // first entry, and so below Member.Since.
@@ -41,7 +44,7 @@ func (t *tx) handOver(d *draft, users []string) {
 // besideJoining returns the mark to store for a member who has read up to a seq. A mark at Member.Since means that the
 // member has only joined. So after a handover, a mark stops just before the event of the joining.
 func (t *tx) besideJoining(d *draft, m command.Member, was Mark, read uint64) uint64 {
-	if t.level < 6 || !d.settings.IsManaged || read != m.Since || was.Read >= m.Since {
+	if !t.has(since.ManagedHistory) || !d.settings.IsManaged || read != m.Since || was.Read >= m.Since {
 		return read
 	}
 	if t.countUpTo(d, read-1) != t.countUpTo(d, read) { // An import can begin a membership at a message.

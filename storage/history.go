@@ -5,6 +5,7 @@ import (
 
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Two records limit the history of a member: settings.HistoryFrom and Member.Cleared. Package hooks decides from them what a
@@ -28,7 +29,7 @@ func (st *settings) FirstVisible(m command.Member, readsEarlier bool) (seq uint6
 // isHiddenFrom reports whether an entry is before the history that a user sees, who therefore cannot change it.
 func (t *tx) isHiddenFrom(d *draft, by command.Actor, seq uint64) bool {
 	hasLimits := d.settings.HistoryFrom > 0 || d.settings.Clears > 0
-	return t.level >= 4 && hasLimits && !by.Admin && seq < d.settings.FirstVisible(t.member(d, by.User), false)
+	return t.has(since.HiddenHistory) && hasLimits && !by.Admin && seq < d.settings.FirstVisible(t.member(d, by.User), false)
 }
 
 // historyFromAfter returns settings.HistoryFrom after a RoomSet that leaves the room with the given kind.
@@ -85,7 +86,7 @@ func clearedKey(k RoomKey, user string) []byte {
 
 // keepCleared stores how far a member who leaves or is removed has cleared the history.
 func (t *tx) keepCleared(d *draft, user string, was command.Member) {
-	if t.level >= 8 && was.Cleared > 0 && !t.deleted(d.key.NS, user) {
+	if t.has(since.KeptClearing) && was.Cleared > 0 && !t.deleted(d.key.NS, user) {
 		t.set(clearedKey(d.key, user), encodeRecord(formerClearing{Seq: was.Cleared}))
 	}
 }

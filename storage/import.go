@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Imported is the progress of an import into a room.
@@ -85,7 +86,7 @@ func (t *tx) importLines(c *command.Import) command.Result {
 // checkImportName refuses a name that is in use. Below level 4 that includes the name of a deleted room with entries.
 func (t *tx) checkImportName(d *draft) command.Result {
 	switch {
-	case t.level < 4 && (d.exists() || d.head.Seq > 0):
+	case !t.has(since.ReusedRoomNames) && (d.exists() || d.head.Seq > 0):
 		return refused("room %q exists or has existed; an import needs a new name", d.key.Room)
 	case d.exists():
 		return refused("room %q exists; delete it, or give the import a new name", d.key.Room)
@@ -100,7 +101,7 @@ func (t *tx) deleteImport(x *deleteTarget) {
 	if p := findRecord[Imported](t, importKey(x.room.key)); p != nil && p.History != nil {
 		t.noteDeletedSource(x.room.key.NS, p.History.Source, command.Erase)
 	}
-	if t.level >= 3 {
+	if t.has(since.ImportCleanup) {
 		t.del(importKey(x.room.key))
 	}
 }
@@ -188,7 +189,7 @@ func (t *tx) importSettings(d *draft, p *Imported, r *command.ImportRoom) comman
 		return refused("only a private room can hide its history from new members")
 	case r.IsManaged && (r.Kind == command.Direct || r.Owner != ""):
 		return refused("a managed room is public or private, and has no owner")
-	case r.IsManaged && r.Kind == command.Public && t.level < 6:
+	case r.IsManaged && r.Kind == command.Public && !t.has(since.PublicManagedRooms):
 		return refused("a managed room is private and has no owner")
 	case (r.Kind == command.Direct) != isDirect:
 		return refused("a direct room has the name of its two users, and no other room has")
@@ -287,7 +288,7 @@ func (t *tx) refold(d *draft, e *Entry, c *command.ImportEntry) {
 	}
 	switch e.Type {
 	case TypeEdit:
-		isOwn := m.User == e.User || (t.level >= 5 && m.User == DeletedUser) // the edit loses its name after this
+		isOwn := m.User == e.User || (t.has(since.ImportedDeletions) && m.User == DeletedUser) // the edit loses its name after this
 		if f := t.fold(d.key, m.Seq); len(f.Edits) < maxEdits && isOwn {
 			t.addEdit(d, &f, e)
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // An export knows users only by name, and can be older than their deletion. From level 5 on, its import repeats that
@@ -48,7 +49,7 @@ func (u *User) DeletionSince(at int64) command.DeleteMode { return u.former.dele
 
 // keepFormerOwners gives the next record of a name the former owners of was, when the user is deleted or created.
 func (t *tx) keepFormerOwners(was, next *userRecord) {
-	if t.level < 5 || was == nil {
+	if !t.has(since.ImportedDeletions) || was == nil {
 		return
 	}
 	owners := was.formerOwners()
@@ -67,7 +68,7 @@ func (t *tx) keepFormerOwners(was, next *userRecord) {
 // deletionSince is User.DeletionSince for an import. Below level 5 it returns "".
 func (t *tx) deletionSince(ns, user string, at int64) command.DeleteMode {
 	a := t.account(UserKey{NS: ns, User: user})
-	if t.level < 5 || a == nil {
+	if !t.has(since.ImportedDeletions) || a == nil {
 		return ""
 	}
 	return a.former.deletionSince(at)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // ImportedHistory is the progress of the imports from another system into a room.
@@ -118,7 +119,7 @@ func (t *tx) importReader(d *draft, h *ImportedHistory, c command.HistoryMember)
 			return r
 		}
 		// A hidden history begins with the entry Since, which must therefore be the member's own.
-		if t.level >= 6 && d.settings.HistoryFrom > 0 {
+		if t.has(since.ManagedHistory) && d.settings.HistoryFrom > 0 {
 			member.Since = t.system(d, command.Actor{User: c.User}, c.Role, "joined").Seq
 		}
 		t.setImportedMember(d, c.User, member)

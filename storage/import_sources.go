@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // A source names a user or room in another system, as slack:U024BE7LH does. The deletion of an imported user or room
@@ -47,7 +48,7 @@ func sourceOfUser(rec *userRecord) string {
 }
 
 func (t *tx) noteDeletedSource(ns, source string, mode command.DeleteMode) {
-	if t.level >= 5 && source != "" {
+	if t.has(since.ImportedDeletions) && source != "" {
 		t.set(deletedSourceKey(ns, source), encodeRecord(deletedSource{Mode: mode}))
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Limits of the key packages of one device. Each claim writes them all again.
@@ -78,7 +79,7 @@ func (t *tx) addKeyPackages(c *command.AddKeyPackages) command.Result {
 			Detail:  fmt.Sprintf("a device stores at most %d key packages, together %d bytes; upload fewer", MaxKeyPackages, MaxKeyPackageBytes),
 		}
 	}
-	if t.level >= 5 {
+	if t.has(since.KeyPackageExpiry) {
 		rec.noteUpload(c, before)
 	} else if c.Login != nil { // the packages of a stolen login must end with it
 		keys.Devices[i].Login = c.Login

@@ -8,15 +8,16 @@ import (
 
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // The level of a store selects the rules of Apply: which commands exist, which fields and records are written, and what
 // each command does. RaiseLevel is an entry of the log, so all nodes of a cluster have the same level at the same
 // entry, whatever their builds know. Every changed rule, bug fixes included, must therefore depend on the level:
 //
-//	if t.level >= 3 { new rule } else { old rule }
+//	if t.has(since.NewRule) { new rule } else { old rule }
 //
-// and must be listed in the table of TestRulesOfLevels.
+// It needs a name in package since, and a row in the table of TestRulesOfLevels.
 
 const (
 	keyLevel     = keyMetaApplied + "l" // no record means level 1
@@ -34,6 +35,12 @@ func (s *Store) Level() int {
 	return s.level
 }
 
+// Has reports whether the store follows a rule of package since.
+func (s *Store) Has(rule int) bool { return s.Level() >= rule }
+
+// has is Store.Has at the current command of a batch.
+func (t *tx) has(rule int) bool { return t.level >= rule }
+
 // Formats of Pebble's files. Builds that know no levels read only the first.
 const (
 	pebbleFormat       = pebble.FormatTableFormatV6
@@ -42,7 +49,7 @@ const (
 
 // upgradeFiles lets Pebble write its newer file format from level 2 on, when all nodes can read it. Callers hold dbMu.
 func (s *Store) upgradeFiles() {
-	if s.db == nil || s.Level() < 2 || s.db.FormatMajorVersion() >= pebbleFormatLevel2 {
+	if s.db == nil || !s.Has(since.SeparateValues) || s.db.FormatMajorVersion() >= pebbleFormatLevel2 {
 		return
 	}
 	if err := s.db.RatchetFormatMajorVersion(pebbleFormatLevel2); err != nil {
@@ -55,51 +62,56 @@ func encodeLevel(level int) []byte { return binary.AppendUvarint([]byte{levelVer
 // decodeLevel decodes the level. It refuses a level that this build does not know.
 func decodeLevel(b []byte) (int, error) {
 	if b == nil {
-		return 1, nil
+		return since.First, nil
 	}
 	r := readRecord(b, levelVersion)
 	level := r.Uvarint()
 	switch {
-	case !r.End() || level < 2:
+	case !r.End() || level <= since.First:
 		return 0, fmt.Errorf("%w: level", r.Fault(ErrEntry))
-	case level > command.Newest:
+	case level > since.Newest:
 		return 0, newerLevel(level)
 	}
 	return int(level), nil
 }
 
 func newerLevel(level uint64) error {
-	return fmt.Errorf("%w (the cluster is at level %d, this build knows levels up to %d)", ErrFormat, level, command.Newest)
+	return fmt.Errorf("%w (the cluster is at level %d, this build knows levels up to %d)", ErrFormat, level, since.Newest)
 }
 
 // raiseLevel sets the level to that of the command. The command has a batch of its own, so all nodes write everything
 // before it in the form of the old level.
 func (t *tx) raiseLevel(c *command.RaiseLevel) command.Result {
-	if c.Level > command.Newest {
+	if c.Level > since.Newest {
 		t.fail(newerLevel(uint64(c.Level)))
 		return command.Result{}
 	}
 	if c.Level <= t.level {
 		return command.Result{Present: true}
 	}
-	if t.level < 3 && c.Level >= 3 {
+	was := t.level
+	begins := func(rule int) bool { return was < rule && c.Level >= rule }
+	if begins(since.Threads) {
 		t.setUncached([]byte(keyLevel3Pos), encodeRecord(t.meta.Pos))
 	}
-	if t.level < 8 && c.Level >= 8 {
+	if begins(since.LoginSources) {
 		t.setUncached([]byte(keyLevel8Time), encodeRecord(t.now))
-		t.changed.Retention = true
 	}
-	was := t.level
 	t.level = c.Level
 	t.setUncached([]byte(keyLevel), encodeLevel(t.level))
-	if was < IdentityLevel && t.level >= IdentityLevel {
+	if begins(since.Retention) {
+		t.changed.Retention = true
+	}
+	if begins(since.ClusterIdentity) {
 		t.noteOldTokens(was)
 	}
-	if was < command.MigratedLevel && t.level >= command.MigratedLevel {
+	if begins(since.Migration) {
 		t.migrateFrom(nil) // a new store needs no further page
 	}
-	if was < 8 && t.level >= 8 {
+	if begins(since.ClosedRooms) {
 		t.beginGuestDecisions()
+	}
+	if begins(since.ImportRepair) {
 		t.beginImportRepair()
 	}
 	return command.Result{}

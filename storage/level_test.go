@@ -10,6 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 func TestLevelRises(t *testing.T) {
@@ -49,7 +50,7 @@ func TestStoreOfANewerLevelIsRefused(t *testing.T) {
 	s := openOn(t, fs)
 	l := newLog(t, s)
 	l.raise(2)
-	if err := s.db.Set([]byte(keyLevel), encodeLevel(command.Newest+1), pebble.Sync); err != nil {
+	if err := s.db.Set([]byte(keyLevel), encodeLevel(since.Newest+1), pebble.Sync); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Close(); err != nil {
@@ -63,7 +64,7 @@ func TestStoreOfANewerLevelIsRefused(t *testing.T) {
 
 func TestUnknownLevelStopsTheNode(t *testing.T) {
 	l := newTestLog(t)
-	_, err := l.s.Apply([]logentry.Entry{l.entry(l.group("a", &command.RaiseLevel{Level: command.Newest + 1}))})
+	_, err := l.s.Apply([]logentry.Entry{l.entry(l.group("a", &command.RaiseLevel{Level: since.Newest + 1}))})
 	if !errors.Is(err, ErrFormat) {
 		t.Fatalf("%v", err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // changeOf returns an edit, a reaction or a delete with a word in its data. The user root is an admin.
@@ -157,7 +158,9 @@ func (l *testLog) finishDeletion(t *testing.T, logs ...RoomKey) {
 		l.done(&command.DeletePage{Key: del.Key, Run: del.Run, Room: k.Room, Entries: []uint64{1, 2, 3, 4, 5, 6, 7, 8, 9}})
 	}
 	if err := l.s.RecordsNaming(t.Context(), del.Key, func(keys [][]byte) error {
-		l.done(&command.ForgetUser{Key: del.Key, Run: del.Run, Keys: keys})
+		if l.s.Has(since.ThoroughErasure) { // an older leader had no such command
+			l.done(&command.ForgetUser{Key: del.Key, Run: del.Run, Keys: keys})
+		}
 		return nil
 	}); err != nil {
 		t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Every end of a login is an Ending, and Ending.covers decides which logins it ends. Nodes apply it to tokens and
@@ -157,13 +158,13 @@ func (t *tx) endLogins(c *command.Logout, rec *userRecord) command.Result {
 	}
 	kept := slices.DeleteFunc(slices.Clone(rec.Endings), func(old Ending) bool { return t.hasExpired(&old) || e.selectsSame(&old) })
 	switch {
-	case t.level < 3 && len(kept) >= maxEndingsLevel2:
+	case !t.has(since.LoginEndings) && len(kept) >= maxEndingsLevel2:
 		return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("at most %d logouts can be stored; log out everywhere instead", maxEndingsLevel2)}
 	case len(kept) > maxEndings:
 		kept = mergeOldest(kept)
 	}
 	rec.Logouts, rec.Endings = e.Logouts, append(kept, e)
-	if t.level >= 3 {
+	if t.has(since.LoginEndings) {
 		t.endDependants(c.Key, &e, nil)
 	} else if c.Device != "" {
 		id := SessionID{NS: c.Key.NS, User: c.Key.User, Client: c.Device}
@@ -179,10 +180,10 @@ func (t *tx) endLogins(c *command.Logout, rec *userRecord) command.Result {
 // hasExpired reports whether an ending can be dropped. From level 3 on, the ending of a device stays, because a token of
 // another issuer may have any lifetime. From level 8 on, that of a password stays, because it suspends push tokens.
 func (t *tx) hasExpired(e *Ending) bool {
-	if t.level >= 8 && e.Password != "" {
+	if t.has(since.LastingEndings) && e.Password != "" {
 		return false
 	}
-	return t.hasSurelyPassed(e.Until) && (t.level < 3 || e.Token != "" || e.Password != "")
+	return t.hasSurelyPassed(e.Until) && (!t.has(since.LoginEndings) || e.Token != "" || e.Password != "")
 }
 
 // mergeOldest replaces the first two endings by one that ends all tokens older than they are. No ended token becomes
@@ -204,7 +205,7 @@ func (t *tx) endAllLogins(k UserKey, rec *userRecord, at int64, spared *command.
 	rec.Logouts = t.nextLogouts(rec)
 	rec.Link = nil
 	t.endTokens(rec)
-	if t.level >= 3 {
+	if t.has(since.LoginEndings) {
 		rec.NotBefore, rec.Spared = at, spared
 		e := endingOfAll(rec.Logouts, at, spared)
 		t.endDependants(k, &e, spared)
@@ -223,7 +224,7 @@ func (t *tx) endTokens(rec *userRecord) {
 // endTokensOfBlockedName ends the tokens that an issuer has made for a deleted user up to a time, and reports whether
 // rec has changed. The issuer may not know of the deletion, and those tokens must not fit the next owner of the name.
 func (t *tx) endTokensOfBlockedName(rec *userRecord, until int64) bool {
-	if t.level < 5 || until <= rec.NotBefore {
+	if !t.has(since.BlockedNames) || until <= rec.NotBefore {
 		return false
 	}
 	rec.NotBefore = until
@@ -309,14 +310,14 @@ func (t *tx) loggedOut(id SessionID, s *sessionRecord) bool {
 
 // willHasEnded reports whether the login that stored the will of a session has ended.
 func (t *tx) willHasEnded(id SessionID, s *sessionRecord) bool {
-	return t.level >= 3 && (t.loggedOut(id, s) || t.checkLogin(id.NS, id.User, s.Login).Outcome != command.Done)
+	return t.has(since.LoginWills) && (t.loggedOut(id, s) || t.checkLogin(id.NS, id.User, s.Login).Outcome != command.Done)
 }
 
 // endLoginsByChange ends the logins that a new password or a change of Disabled takes away, and reports whether it did.
 func (t *tx) endLoginsByChange(c *command.PutUser, was, next *userRecord) bool {
 	wasDisabled := was != nil && was.Disabled
 	switch {
-	case t.level < 3:
+	case !t.has(since.LoginEndings):
 		if c.Hash != nil || next.Disabled {
 			t.deleteRenewals(c.Key)
 		}

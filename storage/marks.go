@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Mark is the read position of a member in a room, and the newest entry delivered to one of their devices. Neither
@@ -130,7 +131,7 @@ func (t *tx) writeMarks() {
 		switch k := markKey(d.key.NS, m.user, d.key.Room); {
 		case !m.exists:
 			t.delUncached(k)
-		case t.level >= 2:
+		case t.has(since.UnreadCounts):
 			t.buf = m.appendTo(t.buf[:0])
 			t.setUncached(k, t.buf)
 		default:

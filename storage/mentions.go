@@ -7,6 +7,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // A mention has two effects on a member: an entry in their inbox, and from level 3 on an unread mention in their mark. The
@@ -87,7 +88,7 @@ func (t *tx) mention(d *draft, from command.Actor, users []string, message, by *
 		if n == nil {
 			continue
 		}
-		if t.level >= 3 && !t.blocked(d.key.NS, u, from.User) {
+		if t.has(since.UnreadMentions) && !t.blocked(d.key.NS, u, from.User) {
 			t.addMention(d, u, message, by)
 		}
 		if t.outboxTakesMention(d.key.NS) {
@@ -110,7 +111,7 @@ func (t *tx) addMention(d *draft, user string, message, by *Entry) {
 
 // importMentions gives the members of an imported room their unread mentions. Their inboxes get no entry.
 func (t *tx) importMentions(d *draft) {
-	if t.level < 3 {
+	if !t.has(since.UnreadMentions) {
 		return
 	}
 	for seq := d.head.Seq - min(d.head.Seq, importedMentions) + 1; seq <= d.head.Seq; seq++ {
@@ -145,7 +146,7 @@ func (t *tx) removeMentions(d *draft, user string, isGone func(mention) bool) {
 
 // endMentions removes the unread mentions of a message that is deleted or replaced, or has expired.
 func (t *tx) endMentions(d *draft, message *Entry) {
-	if t.level < 3 {
+	if !t.has(since.UnreadMentions) {
 		return
 	}
 	f := t.fold(d.key, message.Seq)
@@ -187,7 +188,7 @@ func (t *tx) recountInbox(ns, user string) {
 
 // recountLateMention is recountInbox for a mention that was read or removed before it reached the inbox.
 func (t *tx) recountLateMention(it *outboxItem) {
-	if t.level < 3 || it.Note.Type != InboxMentioned || t.blocked(it.Room.NS, it.User, it.Note.By) {
+	if !t.has(since.UnreadMentions) || it.Note.Type != InboxMentioned || t.blocked(it.Room.NS, it.User, it.Note.By) {
 		return
 	}
 	if !t.mark(t.room(it.Room), it.User).hasMention(it.Seq) {
@@ -265,6 +266,6 @@ func (t *tx) outboxTakesMention(ns string) bool {
 		return true
 	}
 	var oldest outboxItem
-	hasReserve := t.level >= 5 && waiting < maxWaiting*4/3
+	hasReserve := t.has(since.MentionReserve) && waiting < maxWaiting*4/3
 	return hasReserve && t.getRecord(outboxKey(t.meta.FollowedUp+1), &oldest) && oldest.Room.NS != ns
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // append appends a message to its room, or returns why it is refused. The order of the checks matters. A sender that
@@ -146,7 +147,7 @@ func (t *tx) checkWriter(d *draft, from command.Actor) (Role, command.Result) {
 	if d.settings.MinLevel > 0 && !IsStaff(from, m.Role) {
 		return m.Role, d.settings.CheckLevel(t.currentSender(d.key.NS, from).Level)
 	}
-	if m.Role == "" && t.level < 2 {
+	if m.Role == "" && !t.has(since.MemberRoles) {
 		return command.RoleMember, command.Result{}
 	}
 	return m.Role, command.Result{}
@@ -205,7 +206,7 @@ func (t *tx) pushAt(
 	}
 	t.buf = e.appendTo(t.buf[:0])
 	t.setUncached(entryKey(d.key, e.Seq), t.buf)
-	if t.level >= 2 {
+	if t.has(since.Checksum) {
 		t.meta.sumEntry(t.buf)
 	}
 	t.indexNamesOf(d.key, e)

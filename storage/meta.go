@@ -3,6 +3,8 @@ package storage
 import (
 	"encoding/binary"
 	"fmt"
+
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // meta is the record that each batch updates, with the position in the log and all counters.
@@ -32,7 +34,7 @@ const (
 
 func (m meta) encode(level int) []byte {
 	version := byte(metaVersion)
-	if level > 1 {
+	if level > since.First {
 		version = metaVersionLevels
 	}
 	if m.Era != 0 {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Level 4 has indexes and forms that older records lack. Apply writes them for new records at once. Each Migrate passes
@@ -20,7 +21,7 @@ const (
 func (s *Store) IsMigrating() bool {
 	s.metaMu.RLock()
 	defer s.metaMu.RUnlock()
-	return s.level >= command.MigratedLevel && !s.isMigrated
+	return s.level >= since.Migration && !s.isMigrated
 }
 
 func (s *Store) hasMigrated() bool {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // MaxPinned is the maximum number of pinned messages of a room.
@@ -96,7 +97,7 @@ func (t *tx) moderate(c *command.Moderate) command.Result {
 		return noRoom(c.Room)
 	}
 	a, ok := acts[c.Act]
-	if !ok || (t.level < 7 && c.Act.IsAgainstRaids()) {
+	if !ok || (!t.has(since.RaidRules) && c.Act.IsAgainstRaids()) {
 		return command.Result{Outcome: command.Conflict, Detail: "unknown action"}
 	}
 	by := t.rank(d, c.By)
@@ -159,7 +160,7 @@ func (t *tx) endTime(seconds int64) int64 {
 // restrictionEnd returns the end of a mute or ban that follows one with the end was. A moderator cannot shorten it,
 // because a second moderator who reacts to the same message would do so unknowingly. An API key can.
 func (t *tx) restrictionEnd(c *command.Moderate, was int64) int64 {
-	if t.level >= 7 && !c.By.IsService() {
+	if t.has(since.LongerRestrictions) && !c.By.IsService() {
 		return max(t.endTime(c.Seconds), was)
 	}
 	return t.endTime(c.Seconds)
@@ -168,7 +169,7 @@ func (t *tx) restrictionEnd(c *command.Moderate, was int64) int64 {
 // changesNothing reports whether a mute or ban has no effect beside the one that ends at was. It then gets no entry.
 func (t *tx) changesNothing(c *command.Moderate, was int64, hadReason bool) bool {
 	hasNewReason := (c.Reason != "" || hadReason) && t.endTime(c.Seconds) == was
-	return t.level >= 8 && t.restrictionEnd(c, was) == was && c.DeleteSeconds <= 0 && !hasNewReason
+	return t.has(since.IdleModeration) && t.restrictionEnd(c, was) == was && c.DeleteSeconds <= 0 && !hasNewReason
 }
 
 func untilJSON(until int64) []byte {
@@ -199,7 +200,7 @@ func (t *tx) checkRestricted(d *draft, m command.Member) command.Result {
 	if m.Restricted() || d.settings.Restricted < maxRestricted {
 		return command.Result{}
 	}
-	if t.level < 4 && t.now >= d.settings.Swept+sweepEach { // later levels have EndRestrictions
+	if !t.has(since.RestrictionSweeps) && t.now >= d.settings.Swept+sweepEach { // later levels have EndRestrictions
 		d.changeSettings().Swept = t.now
 		t.removeEndedRestrictions(d, t.usersIn(d))
 	}
@@ -225,7 +226,7 @@ func (t *tx) mute(d *draft, c *command.Moderate, m command.Member) (*actResult, 
 		return nil, command.Result{}
 	}
 	m.Muted, m.MuteSeq = t.restrictionEnd(c, m.Muted), 0
-	if t.level >= 7 && c.Reason != "" {
+	if t.has(since.MuteReasons) && c.Reason != "" {
 		m.MuteSeq = max(d.head.Seq, t.meta.Floor) + 1 // the entry of this action
 	}
 	t.setRestriction(d, c.User, m)

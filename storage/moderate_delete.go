@@ -9,6 +9,7 @@ import (
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // A mute or ban can delete the recent messages of its user, and a clear those of all viewers. The command only stores a
@@ -48,7 +49,7 @@ func (t *tx) beginBulkDeletion(d *draft, c *command.Moderate, action *Entry) (se
 	}
 	seconds = min(c.DeleteSeconds, MaxDeleteSeconds)
 	job := bulkDeletion{Since: action.TS - seconds*1000, Before: action.Seq, IsClear: isClear}
-	job.IsThorough = isClear || (t.level >= 7 && d.settings.IsPublicManaged())
+	job.IsThorough = isClear || (t.has(since.RaidRules) && d.settings.IsPublicManaged())
 	if !c.By.Admin && !isClear {
 		job.First = d.settings.FirstVisible(t.member(d, c.By.User), false)
 	}

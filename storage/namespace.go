@@ -7,6 +7,7 @@ import (
 
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Rules are the rules of a namespace. The zero value has all defaults. They are shared and must not be changed.
@@ -148,7 +149,7 @@ func (t *tx) mayWriteToEachOther(ns, a, b string) bool {
 // isStrangerTo reports whether the rule write_to_strangers keeps the words of a moderator from the inbox of a user who
 // is no member of the room.
 func (t *tx) isStrangerTo(ns string, by command.Actor, user string) bool {
-	return t.level >= 4 && !by.Admin && command.HasInbox(by.User) && !t.mayWriteToEachOther(ns, by.User, user)
+	return t.has(since.StrangerInboxes) && !by.Admin && command.HasInbox(by.User) && !t.mayWriteToEachOther(ns, by.User, user)
 }
 
 // inviters returns the lowest rank that may invite.

@@ -8,12 +8,13 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 func TestOnlyLargeRangesAreDeletedAsRanges(t *testing.T) {
 	for size, want := range map[int]uint64{64: 0, 65: 2} {
 		l := newTestLog(t)
-		l.raise(command.Newest)
+		l.raise(since.Newest)
 		for i := range size {
 			l.as("a", say("trimmed", "ann", fmt.Sprint(i)), say("deleted", "ann", fmt.Sprint(i)))
 		}

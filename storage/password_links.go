@@ -5,6 +5,7 @@ import (
 	"crypto/subtle"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // PasswordLink lets its bearer set the password of a user once. A user has at most one. It ends when all their logins end.
@@ -57,7 +58,7 @@ func (t *tx) lapsesOf(ns string, maker *command.LinkMaker) uint64 {
 // endMadeLinks ends all password links that a user has made. They stay ended if the name becomes active again. The
 // caller stores rec.
 func (t *tx) endMadeLinks(rec *userRecord) {
-	if t.level >= 5 {
+	if t.has(since.LinkMakers) {
 		rec.Lapses++
 	}
 }

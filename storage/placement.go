@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Each namespace lives in one cluster. Its placement says whether that is this one. Apply refuses the writes of a namespace
@@ -141,7 +142,7 @@ func (t *tx) place(c *command.Place) command.Result {
 		next.Creation, next.CorrectedAt = max(next.Creation, was.Creation+1), t.now
 	}
 	next.ResumedAt = was.ResumedAt
-	if t.level >= 5 && was.IsDropped && next.IsServed() {
+	if t.has(since.Creations) && was.IsDropped && next.IsServed() {
 		next.ResumedAt = t.now
 	}
 	t.setPlacement(c.NS, next)

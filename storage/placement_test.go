@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 const pauseMs = 20_000
@@ -35,7 +36,7 @@ func sayIn(ns, text string) *command.Append {
 
 func TestOnlyAnUnbrokenPauseLetsANamespaceMove(t *testing.T) {
 	l := newTestLog(t)
-	l.raise(command.Newest)
+	l.raise(since.Newest)
 	expect := func(want command.Outcome, c command.Command) {
 		t.Helper()
 		if r := l.do(c); r.Outcome != want {

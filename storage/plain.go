@@ -10,6 +10,7 @@ import (
 	"github.com/madang-chat/madang/internal/wire"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // All plain topics share one log with a seq of its own. A message at QoS 0 gets a seq but stays in memory, unless it is
@@ -173,7 +174,7 @@ func (t *tx) plainPublish(c *command.PlainPublish) command.Result {
 // inboundRecord returns what the store keeps under the packet id of a publish at QoS 2. From level 3 on it has a hash of
 // the content, since a client that has lost its state uses the id for another message.
 func (t *tx) inboundRecord(c *command.PlainPublish) []byte {
-	if t.level < 3 {
+	if !t.has(since.PacketHashes) {
 		return []byte{plainVersion}
 	}
 	t.buf = binary.AppendUvarint(t.buf[:0], countIf(c.Retain))

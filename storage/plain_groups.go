@@ -8,6 +8,7 @@ import (
 	"github.com/madang-chat/madang/internal/wildcard"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Apply assigns each message of a shared group to one connected member, in turn. So all nodes agree on the receiver, and
@@ -175,7 +176,7 @@ func (t *tx) share(m *PlainMessage) bool {
 		q, item := t.groupQueue(group), backlogItem{Seq: m.Seq, QoS: m.QoS}
 		switch {
 		case q.empty() && t.assign(group, q, item):
-		case t.level >= 3:
+		case t.has(since.AbsentGroups):
 			q.Behind = m.Seq
 			t.s.groups.setBehind(group, true)
 		default:

@@ -5,6 +5,7 @@ import (
 
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Level 2 did not count the bytes of retained values. PlainCount adds them to PlainHead.RetainedBytes page by page, in
@@ -35,7 +36,7 @@ func (t *tx) checkRetained(c *command.PlainPublish, old *PlainMessage) command.R
 			Outcome: command.Limit, Limit: "limits.retained",
 			Detail: fmt.Sprintf("%d retained values are the limit; delete some with an empty payload", c.MaxRetained),
 		}
-	case t.level >= 3 && c.MaxRetainedBytes > 0 && head.RetainedBytes+size-freed > c.MaxRetainedBytes:
+	case t.has(since.RetainedBytes) && c.MaxRetainedBytes > 0 && head.RetainedBytes+size-freed > c.MaxRetainedBytes:
 		return command.Result{
 			Outcome: command.Limit, Limit: "limits.retained_bytes",
 			Detail: fmt.Sprintf("retained values may have %d bytes together; delete some with an empty payload", c.MaxRetainedBytes),
@@ -47,7 +48,7 @@ func (t *tx) checkRetained(c *command.PlainPublish, old *PlainMessage) command.R
 // setRetained stores a value for a topic that has none.
 func (t *tx) setRetained(m *PlainMessage) {
 	head := &t.plain.head
-	if t.level >= 3 && head.Retained == 0 {
+	if t.has(since.RetainedBytes) && head.Retained == 0 {
 		head.IsCounted, head.CountedTo = true, ""
 	}
 	t.set(plainKey(plainKindRetained, m.Topic), m.appendTo(nil))

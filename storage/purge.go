@@ -9,8 +9,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/madang-chat/madang/internal/clock"
-	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Pebble keeps a deleted or overwritten value until a compaction meets it together with the newer record. Only new
@@ -40,7 +40,7 @@ func (s *Store) Purge(ctx context.Context) error {
 	if err := s.purgeUpperLevels(ctx, purged == nil); err != nil {
 		return err
 	}
-	if err := s.purgeLastLevel(ctx); err != nil || purged != nil || level < command.MigratedLevel {
+	if err := s.purgeLastLevel(ctx); err != nil || purged != nil || level < since.Migration {
 		return err
 	}
 	return s.updateIndex(func(_ pebble.Reader, b *pebble.Batch) error {

@@ -14,6 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // The sample store has these two in every kind of record that can name them. The user's texts contain their name.
@@ -65,7 +66,7 @@ func (d duty) isStated() bool { return d.deletes() || d.line != "" || d.isExcuse
 // sample returns the log of a store with a record of every kind. The outbox has items.
 func sample(t *testing.T, fs vfs.FS) *testLog {
 	t.Helper()
-	return sampleAt(t, fs, command.Newest)
+	return sampleAt(t, fs, since.Newest)
 }
 
 func sampleAt(t *testing.T, fs vfs.FS, level int) *testLog {

@@ -89,7 +89,7 @@ func (t *tx) endRestrictions(c *command.EndRestrictions) command.Result {
 func (s *Store) EndedRestrictions(k RoomKey) (*command.EndRestrictions, error) {
 	r, err := s.Room(k)
 	now := s.Now()
-	if r == nil || s.Level() < 4 || r.Restricted < maxRestricted || (r.Swept <= now && now < r.Swept+sweepEach) {
+	if r == nil || r.Restricted < maxRestricted || (r.Swept <= now && now < r.Swept+sweepEach) {
 		return nil, err
 	}
 	c, prefix := &command.EndRestrictions{Room: k}, key(prefixMember, k.NS, k.Room)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // makeRoom creates the room. If a room of that name existed before, the numbers continue after the old head.
@@ -17,7 +18,7 @@ func (t *tx) makeRoom(
 	d.head.Seq = max(d.head.Seq, t.meta.Floor)
 	d.head.First, d.head.Holes = d.head.Seq+1, nil
 	d.head.Gone = d.head.Total
-	if t.level >= 2 {
+	if t.has(since.UnreadCounts) {
 		d.head.Said, d.head.SaidTS = max(t.meta.Pos, 1), st.Made
 	}
 	d.headChanged, d.accessChanged = true, true
@@ -50,7 +51,7 @@ func directPair(room string) (a, b string, ok bool) {
 func (t *tx) directUsers(room string) []string {
 	if a, b, ok := directPair(room); ok {
 		return []string{a, b}
-	} else if a != "" && a == b && t.level >= 3 {
+	} else if a != "" && a == b && t.has(since.SelfRooms) {
 		return []string{a}
 	}
 	return nil
@@ -127,7 +128,7 @@ func (t *tx) roomSet(c *command.RoomSet) command.Result {
 		if r := t.checkGuestAccess(kind, guest); r.Outcome != command.Done {
 			return r
 		}
-	} else if t.level >= 2 && kind != d.settings.Kind && guest != command.GuestNone {
+	} else if t.has(since.PublicGuests) && kind != d.settings.Kind && guest != command.GuestNone {
 		guest = t.guestOrNone(kind, command.GuestDefault) // the owner chose these rights for the old kind
 	}
 	historyFrom, r := historyFromAfter(d, c, kind)
@@ -168,7 +169,7 @@ func (t *tx) roomSet(c *command.RoomSet) command.Result {
 		st.Kind, d.accessChanged = *c.Kind, true
 	}
 	if c.BeforeSend != nil {
-		st.BeforeSend, st.BeforeSendByAdmin = *c.BeforeSend, t.level >= 8 && c.By.Admin
+		st.BeforeSend, st.BeforeSendByAdmin = *c.BeforeSend, t.has(since.AdminBeforeSend) && c.By.Admin
 	}
 	setIfGiven(&st.MaxLength, c.MaxLength)
 	setIfGiven(&st.NoFiles, c.NoFiles)
@@ -263,7 +264,7 @@ func (st *settings) GuestMay() command.GuestAccess {
 
 // guestMay is GuestMay for Apply. At level 1, a room that is not public can admit guests.
 func (t *tx) guestMay(st *settings) command.GuestAccess {
-	if t.level < 2 && st.Guest != command.GuestDefault {
+	if !t.has(since.PublicGuests) && st.Guest != command.GuestDefault {
 		return st.Guest
 	}
 	return st.GuestMay()
@@ -271,7 +272,7 @@ func (t *tx) guestMay(st *settings) command.GuestAccess {
 
 // checkGuestAccess refuses to admit guests to a room that is not public, since anybody who knows its name could read it.
 func (t *tx) checkGuestAccess(kind command.RoomKind, guest command.GuestAccess) command.Result {
-	if t.level >= 2 && kind != command.Public && guest > command.GuestNone {
+	if t.has(since.PublicGuests) && kind != command.Public && guest > command.GuestNone {
 		return command.Result{Outcome: command.Conflict, Detail: "guests can only be admitted to public rooms"}
 	}
 	return command.Result{}

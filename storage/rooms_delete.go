@@ -3,6 +3,7 @@ package storage
 import (
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // roomDelete deletes a room, as the table of records says. Its numbers stay.
@@ -17,7 +18,7 @@ func (t *tx) roomDelete(c *command.RoomDelete) command.Result {
 	if r := t.checkCondition(c.If, d.version); r.Outcome != command.Done {
 		return r
 	}
-	t.deleteRecords(&deleteTarget{room: d, by: c.By, isPaged: t.level >= 4 && d.settings.users() > MaxPageUsers})
+	t.deleteRecords(&deleteTarget{room: d, by: c.By, isPaged: t.has(since.PagedDeletion) && d.settings.users() > MaxPageUsers})
 	t.appendFeedChange(d, FeedDeleted, c.By.User)
 	t.changed.indexed(d.key)
 	t.eraseVisitorOf(d)
@@ -59,7 +60,7 @@ func (t *tx) markRoomDeleted(x *deleteTarget) {
 	}
 	st.Deleted, st.States, st.Tombs = true, 0, 0
 	st.Attributes = nil
-	if t.level >= 4 {
+	if t.has(since.ReusedRoomNames) {
 		st.Name = ""
 	}
 	x.room.accessChanged = true

@@ -6,6 +6,7 @@ import (
 
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // sessionRecord is a stored session. It has a position, not a queue of messages. While a connection owns the session,
@@ -140,7 +141,7 @@ func (t *tx) take(c *command.Take) command.Result {
 		if at, expires := rec.expiresAt(ended); ended != 0 && expires && t.hasSurelyPassed(at) {
 			present = false // the leader has not removed it yet
 		}
-		if t.level >= 2 && rec.Expiry == 0 {
+		if t.has(since.ResumedSessions) && rec.Expiry == 0 {
 			present = false // it ends with its connection, also if the log does not know of that end yet
 		}
 		if t.loggedOut(c.Session, rec) {
@@ -163,7 +164,7 @@ func (t *tx) take(c *command.Take) command.Result {
 		Epoch: t.meta.Epoch, Node: c.Node, Boot: c.Boot, Expiry: c.Expiry,
 		Will: c.Will, WillDelay: c.WillDelay, Backlog: c.Backlog, Pos: t.meta.Pos, Login: c.Login,
 	}
-	if t.level >= 2 {
+	if t.has(since.ResumedSessions) {
 		next.NeverResumed, next.PlainWill = !present, c.PlainWill
 	}
 	if present {
@@ -196,7 +197,7 @@ func (t *tx) take(c *command.Take) command.Result {
 // committed a Release.
 func (t *tx) sentUntil(rec *sessionRecord, ended int64) int64 {
 	switch {
-	case t.level < 2:
+	case !t.has(since.ResumedSessions):
 		return 0
 	case rec.EndedAt != 0:
 		return rec.SentUntil
@@ -318,7 +319,7 @@ func (t *tx) release(c *command.Release) command.Result {
 func (t *tx) recordSent(rec *sessionRecord, c *command.Release) {
 	rec.SentPos = 0
 	switch {
-	case t.level >= 8 && len(c.Lag) > 0:
+	case t.has(since.SentPositions) && len(c.Lag) > 0:
 		rec.SentPos = t.meta.Pos
 	case c.Pos > rec.Pos:
 		rec.SentUntil = 0
@@ -409,7 +410,7 @@ func (t *tx) publishWill(id SessionID, rec *sessionRecord) command.Result {
 		return p.Refusal(id.NS)
 	}
 	user := id.User
-	if t.level >= 3 {
+	if t.has(since.PlainSessions) {
 		user = strings.TrimPrefix(user, command.PlainUser)
 	}
 	if p := t.account(UserKey{NS: id.NS, User: user}); p != nil && rec.Epoch <= p.epoch {

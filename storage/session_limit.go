@@ -6,6 +6,7 @@ import (
 
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // From level 3 on, limits.sessions_per_user counts only chat sessions, which have no plain filter. Thousands of devices
@@ -21,7 +22,7 @@ func chatSessionKey(id SessionID) []byte {
 
 // setChatSession adds a session to the index of chat sessions, or removes it.
 func (t *tx) setChatSession(id SessionID, isChat bool) {
-	if t.level < 3 || strings.HasPrefix(id.User, command.PlainUser) {
+	if !t.has(since.PlainSessions) || strings.HasPrefix(id.User, command.PlainUser) {
 		return
 	}
 	switch k := chatSessionKey(id); {
@@ -45,7 +46,7 @@ func (t *tx) admitSession(c *command.Take) command.Result {
 		}
 	case c.MaxSessions <= 0 || stored < c.MaxSessions:
 		return command.Result{}
-	case t.level < 2:
+	case !t.has(since.UserCounts):
 		return command.Result{
 			Outcome: command.Limit, Limit: "limits.sessions_per_user",
 			Detail: fmt.Sprintf("%d stored sessions are the limit; end one first", c.MaxSessions),
@@ -55,7 +56,7 @@ func (t *tx) admitSession(c *command.Take) command.Result {
 			Outcome: command.Limit, Limit: "limits.guest_sessions",
 			Detail: fmt.Sprintf("%d stored sessions of guests are the limit; use a clean session, or log in", c.MaxSessions),
 		}
-	case t.level < 3:
+	case !t.has(since.PlainSessions):
 		prefix := key(prefixSession, ns, user)
 		var clients []string
 		t.eachKey(prefix, kv.End(prefix), func(k, _ []byte) { clients = append(clients, string(k[len(prefix):])) })

@@ -10,6 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 const plantedText = "a planted fault"
@@ -38,7 +39,7 @@ func failsAt(t *testing.T, l *testLog, e logentry.Entry) *logentry.CommandError 
 func TestSkipRefusesACommandAndItsRetries(t *testing.T) {
 	l := newLog(t, openOn(t, vfs.NewMem()))
 	defer func() { _ = l.s.Close() }()
-	l.raise(command.SkipLevel)
+	l.raise(since.Skips)
 	e := l.entry(l.group("b", say("r", "bob", "before")), l.group("a", say("r", "ann", plantedText), say("r", "ann", "x")))
 	failure := failsAt(t, l, e)
 	if text := failure.Error(); !failure.CanSkip || !strings.Contains(failure.Stack, "skip_test.go") ||
@@ -80,7 +81,7 @@ func TestSkipRefusesACommandAndItsRetries(t *testing.T) {
 func TestSkipNeedsLevel8(t *testing.T) {
 	l := newLog(t, openOn(t, vfs.NewMem()))
 	defer func() { _ = l.s.Close() }()
-	l.raise(command.SkipLevel - 1)
+	l.raise(since.Skips - 1)
 	if failsAt(t, l, l.entry(l.group("a", say("r", "ann", plantedText)))).CanSkip {
 		t.Error("a command can be skipped")
 	}
@@ -89,7 +90,7 @@ func TestSkipNeedsLevel8(t *testing.T) {
 func TestSkippedFollowUpBlocksNoOther(t *testing.T) {
 	l := newLog(t, openOn(t, vfs.NewMem()))
 	defer func() { _ = l.s.Close() }()
-	l.raise(command.SkipLevel)
+	l.raise(since.Skips)
 	l.done(&command.RoomCreate{Room: room("r"), By: from("ann"), Kind: command.Public})
 	l.done(&command.Join{Room: room("r"), By: from("bob")})
 	noError(0, l.s.db.Set(outboxKey(1), []byte{recordVersion, 0xff}, nil))

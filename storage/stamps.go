@@ -4,13 +4,11 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // A row of a user's list of rooms is made from the room, the user's membership with its mark, and the peer of a direct
 // room. From level 4 on, each of the three has a stamp: the raft index of its last change that a row can show.
-
-// stampLevel is the first level with stamps.
-const stampLevel = 4
 
 // Revision names the state of the store after a raft entry. It is the same on all nodes.
 type Revision struct {
@@ -25,18 +23,18 @@ func (m meta) revision() Revision { return Revision{m.Era, m.Applied, m.Time} }
 func (s *Store) Revision() Revision { return s.current().revision() }
 
 // stamp returns the stamp for a change by the current entry.
-func (t *tx) stamp() uint64 { return countIf(t.level >= stampLevel) * t.index }
+func (t *tx) stamp() uint64 { return countIf(t.has(since.Stamps)) * t.index }
 
 // stampRoom records that the rows of all members may have changed.
 func (t *tx) stampRoom(d *draft) {
-	if d.isStamped = d.key.IsRoom(); d.isStamped && t.level >= stampLevel {
+	if d.isStamped = d.key.IsRoom(); d.isStamped && t.has(since.Stamps) {
 		d.head.Stamp, d.headChanged = t.index, true
 	}
 }
 
 // stampMember records that the row of one member may have changed.
 func (t *tx) stampMember(m *draftMark) {
-	if m.isStamped = true; m.exists && t.level >= stampLevel {
+	if m.isStamped = true; m.exists && t.has(since.Stamps) {
 		m.stamp, m.changed = t.index, true
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // rowParts returns, for each membership, all stored data from which its row is made.
@@ -60,7 +61,7 @@ func TestEachChangeOfARowHasAStamp(t *testing.T) {
 		entries := logs[rapid.IntRange(0, len(logs)-1).Draw(t, "kind of log")](t)
 		s := openOn(t, vfs.NewMem())
 		defer func() { _ = s.Close() }()
-		if err := s.changeOffline(func(t *tx) { t.raiseLevel(&command.RaiseLevel{Level: command.Newest}) }); err != nil {
+		if err := s.changeOffline(func(t *tx) { t.raiseLevel(&command.RaiseLevel{Level: since.Newest}) }); err != nil {
 			t.Fatal(err)
 		}
 		watch := s.Watch()

@@ -14,6 +14,7 @@ import (
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // maxTombstones limits the tombstones of deleted keys in a room. They keep the version, so that a key that is set again
@@ -123,7 +124,7 @@ func (t *tx) setState(c *command.SetState) command.Result {
 // beginTombstone returns a stored tombstone without its JSON. From level 3 on a deletion takes a position, which orders it
 // among the subscriptions of stored sessions.
 func (t *tx) beginTombstone(ver uint64) []byte {
-	if t.level < 3 {
+	if !t.has(since.TimedTombstones) {
 		return binary.AppendUvarint([]byte{stateVersionTomb}, ver)
 	}
 	t.meta.Pos++
@@ -143,7 +144,7 @@ func (t *tx) deleteTombstones(d *draft) {
 		}
 	})
 	kept := 0
-	if t.level >= 3 {
+	if t.has(since.TimedTombstones) {
 		kept = min(len(all), maxTombstones/2)
 		slices.SortFunc(all, func(a, b StateValue) int {
 			return cmp.Or(cmp.Compare(a.deletedPos, b.deletedPos), strings.Compare(a.Key, b.Key))

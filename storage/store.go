@@ -15,9 +15,9 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/madang-chat/madang/internal/wire"
-	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
 	"github.com/madang-chat/madang/storage/pebblefs"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Options of Open. The zero value of an optional field selects the default in its comment.
@@ -261,7 +261,7 @@ func (s *Store) load() error {
 	if err != nil {
 		return err
 	}
-	if (level > 1) != (version >= metaVersionLevels) {
+	if (level > since.First) != (version >= metaVersionLevels) {
 		return fmt.Errorf("%w: level %d, and a meta record of version %d", ErrEntry, level, version)
 	}
 	if b, err = s.get(feedMetaKey()); err != nil {
@@ -278,7 +278,7 @@ func (s *Store) load() error {
 		return err
 	}
 	s.metaMu.Lock()
-	s.meta, s.feed, s.level, s.isMigrated = m, f, level, level >= command.MigratedLevel && b == nil
+	s.meta, s.feed, s.level, s.isMigrated = m, f, level, level >= since.Migration && b == nil
 	s.metaMu.Unlock()
 	s.chain.opened()
 	if err := s.loadSkips(); err != nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // A stream is a message with "open", and later one edit with "end". Between them a record lists it, so that any leader can end it.
@@ -27,7 +28,7 @@ func (e *Entry) EndedStream() uint64 {
 }
 
 func (t *tx) listStream(k RoomKey, e *Entry, tail []byte) {
-	if t.level >= 4 && bytes.HasPrefix(tail, []byte(command.OpenTail)) {
+	if t.has(since.Streams) && bytes.HasPrefix(tail, []byte(command.OpenTail)) {
 		t.set(streamKey(k, e.Seq), []byte{recordVersion})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 func withTail(typ string, target uint64, tail string) *command.Append {
@@ -32,7 +33,7 @@ func tailsOf(t *testing.T, es []*Entry, err error) (tails []string) {
 
 func TestEntriesContainTheNewestEdit(t *testing.T) {
 	l := newTestLog(t)
-	l.raise(command.Newest)
+	l.raise(since.Newest)
 	l.done(withTail(TypeText, 0, `,"mentions":["bob"],"meta":{"a":1},"data":{"text":"one"}`))
 	l.done(withTail(TypeEdit, 1, `,"mentions":[],"meta":{"a":2},"encoding":"base64","data":"AA=="`))
 	l.done(withTail(TypeEdit, 1, `,"data":"three"`))

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // maxThreadMarks limits the marks of one member in one room. Above it, the lowest mark applies to all threads.
@@ -87,7 +88,7 @@ func (t *tx) readThread(c *command.ReadThread) command.Result {
 // readAnswers ends the mentions in the answers that a member has read in their threads. The read mark of the room passes
 // these answers, up to the first other unread message.
 func (t *tx) readAnswers(d *draft, user string) {
-	if t.level < 4 {
+	if !t.has(since.ThreadMentions) {
 		return
 	}
 	var marks ThreadMarks
@@ -121,7 +122,7 @@ func (t *tx) readAnswers(d *draft, user string) {
 // timeline leaves the answer out.
 func (t *tx) unreadThreadOf(d *draft, user string, seq uint64) (thread uint64, isOutside bool) {
 	var of messageThread
-	if t.level < 4 || !d.settings.HasThreads || !t.getRecord(threadKey(threadKindBySeq, d.key, seq), &of) {
+	if !t.has(since.ThreadMentions) || !d.settings.HasThreads || !t.getRecord(threadKey(threadKindBySeq, d.key, seq), &of) {
 		return 0, false
 	}
 	var marks ThreadMarks

@@ -7,6 +7,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // From level 3 on, every message with the member "thread" is in two indexes: by that thread, and by its own seq. It is
@@ -81,7 +82,7 @@ func (e *Entry) isInRoom() bool {
 
 // addToThread indexes a new message that names a thread, and counts it if it is an answer.
 func (t *tx) addToThread(d *draft, e *Entry) {
-	if t.level < 3 {
+	if !t.has(since.Threads) {
 		return
 	}
 	thread := e.thread()

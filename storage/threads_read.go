@@ -121,7 +121,7 @@ func (s *Store) NewestThreads(k RoomKey, upto uint64, limit int) (out []ListedTh
 // ThreadsIndexedFrom returns the seq from which the index has all messages of a room that name a thread. Earlier entries
 // are from before level 3. It returns 0 for a log without an index.
 func (s *Store) ThreadsIndexedFrom(r *Room) (uint64, error) {
-	if s.Level() < 3 || !r.Key.IsRoom() {
+	if !r.Key.IsRoom() {
 		return 0, nil
 	}
 	var pos uint64

@@ -7,6 +7,7 @@ import (
 
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // A wrong clock can put log time far ahead. From level 6 on, CorrectTime takes it back. Its pages then change the
@@ -43,7 +44,7 @@ type timeGap struct {
 // advanceTime sets the time of an entry.
 func (t *tx) advanceTime(stamped int64) {
 	t.stamped, t.now = stamped, max(stamped, t.meta.Time)
-	if t.now-t.meta.Time > msPerDay && t.level >= 6 {
+	if t.now-t.meta.Time > msPerDay && t.has(since.TimeCorrection) {
 		t.set([]byte(keyTimeGap), encodeRecord(timeGap{From: t.meta.Time, To: t.now}))
 	}
 }

@@ -1,6 +1,9 @@
 package storage
 
-import "github.com/madang-chat/madang/storage/command"
+import (
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
+)
 
 // trim removes the entries up to c.Upto if one of the limits allows it.
 func (t *tx) trim(c *command.Trim) command.Result {
@@ -31,7 +34,7 @@ func (t *tx) trim(c *command.Trim) command.Result {
 	t.noteOldest(d)
 	t.trimFiles(d)
 	d.head.Gone, d.head.GonePos = e.Total, e.Pos
-	if t.level >= 2 {
+	if t.has(since.UnreadCounts) {
 		t.trimRemoved(d, e.N)
 		d.head.GoneN = e.N
 	}

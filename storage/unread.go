@@ -3,6 +3,8 @@ package storage
 import (
 	"encoding/json"
 	"fmt"
+
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // A message is unread for a member if it comes after their mark, another user wrote it, and it can still be read. All
@@ -15,7 +17,7 @@ import (
 
 // countMessage records what the count of unread messages and the order of room lists need to know about a new message.
 func (t *tx) countMessage(d *draft, e *Entry) {
-	if t.level < 2 {
+	if !t.has(since.UnreadCounts) {
 		return
 	}
 	d.head.Said, d.head.SaidTS = e.Pos, e.TS

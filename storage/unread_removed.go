@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Messages that nobody can read any more do not count as unread: deleted ones, those that a newer message with the same
@@ -128,7 +129,7 @@ func (t *tx) changeRemoved(d *draft, n uint64) *removedMessages {
 
 // removeMessage records that a message has lost its content. Repeating it changes nothing.
 func (t *tx) removeMessage(d *draft, e *Entry) {
-	if t.level < 2 || !e.Message() {
+	if !t.has(since.UnreadCounts) || !e.Message() {
 		return
 	}
 	t.markGone(d, e)
@@ -150,7 +151,7 @@ func (t *tx) markGone(d *draft, e *Entry) {
 
 // removeReplaced records that a new message replaces the newest one with the same collapse_key.
 func (t *tx) removeReplaced(d *draft, e *Entry) {
-	if t.level < 2 {
+	if !t.has(since.UnreadCounts) {
 		return
 	}
 	newest, err := decodeCollapse(t.get(collapseKey(d.key, e.User, e.Collapse)))
@@ -162,7 +163,7 @@ func (t *tx) removeReplaced(d *draft, e *Entry) {
 	}
 	switch old := t.entry(d, newest); {
 	case old == nil || !old.Message():
-	case t.level >= 3:
+	case t.has(since.Expiry):
 		t.markGone(d, old) // it stays among the expiring ones, so that the leader removes its content
 		t.endMentions(d, old)
 		t.removeFromThread(d, old)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // DeletedUser is the sender of messages whose writer was deleted. All deleted users share this name.
@@ -71,7 +72,7 @@ func (t *tx) deleteUser(c *command.DeleteUser) command.Result {
 // repeatDeletion lets the leader go through a finished deletion again. It then removes what the rules of an earlier
 // level left.
 func (t *tx) repeatDeletion(k UserKey, rec *userRecord) {
-	if t.level < 3 || rec.Page != nil {
+	if !t.has(since.ThoroughErasure) || rec.Page != nil {
 		return
 	}
 	next := *rec
@@ -102,7 +103,7 @@ func (t *tx) deletePage(c *command.DeletePage) command.Result {
 	if rec == nil {
 		return refusal
 	}
-	if t.level >= 4 && c.Room == "" && len(c.Leave) == 0 {
+	if t.has(since.PagedDeletion) && c.Room == "" && len(c.Leave) == 0 {
 		t.deleteRelations(&deleteTarget{user: c.Key})
 	}
 	removed := Removed{}
@@ -133,7 +134,7 @@ func (t *tx) deletePage(c *command.DeletePage) command.Result {
 		next.Page, removed.Done = nil, t.now
 		t.delUncached(deletingKey(c.Key))
 	}
-	if t.level >= 2 {
+	if t.has(since.UnreadCounts) {
 		next.Removed = &removed
 	}
 	t.setUser(c.Key, &next, UserChange{})
@@ -184,8 +185,8 @@ func (t *tx) removeName(d *draft, seq uint64, user string, mode command.DeleteMo
 		return false // trimmed already
 	}
 	e := t.entry(d, seq)
-	isMentioned := e != nil && t.level >= 3 && e.Mentions(user)
-	isStaff := e != nil && t.level >= 4 && e.NamesAsStaff(user)
+	isMentioned := e != nil && t.has(since.ThoroughErasure) && e.Mentions(user)
+	isStaff := e != nil && t.has(since.DeskErasure) && e.NamesAsStaff(user)
 	if e == nil || !isMentioned && !isStaff && !e.Concerns(d.key, user) {
 		return false
 	}
@@ -228,7 +229,7 @@ func (t *tx) removeName(d *draft, seq uint64, user string, mode command.DeleteMo
 	if isStaff {
 		next.JSON = withoutStaff(next.JSON, user)
 	}
-	if _, inbox := d.key.InboxUser(); t.level >= 3 && mode == command.Erase && (e.User == user || inbox) {
+	if _, inbox := d.key.InboxUser(); t.has(since.ThoroughErasure) && mode == command.Erase && (e.User == user || inbox) {
 		next.JSON = withoutWords(&next, inbox, len(prefix)+len(from))
 	}
 	if !bytes.Equal(next.JSON, e.JSON) {
@@ -342,7 +343,7 @@ func (t *tx) removeNameFromState(d *draft, name, user string, mode command.Delet
 	}
 	before, _, rest := v.split()
 	_, tail, ok := splitFrom(rest)
-	isUnparsable := !ok && t.level >= 8
+	isUnparsable := !ok && t.has(since.ImportRepair)
 	if v.set() && (isUnparsable || (mode == command.Erase && !t.isStateOfDesk(d, user))) {
 		t.setState(&command.SetState{Room: d.key, From: command.Actor{User: DeletedUser, Admin: true}, Key: name})
 		return true
@@ -389,7 +390,7 @@ func (t *tx) replaceUser(x *deleteTarget) {
 func (t *tx) deleteRelations(x *deleteTarget) {
 	k := x.user
 	page := math.MaxInt
-	if t.level >= 4 {
+	if t.has(since.PagedDeletion) {
 		page = MaxPageUsers
 	}
 	for _, other := range t.firstNames(key(prefixRelation, k.NS, k.User), page) {
@@ -405,7 +406,7 @@ func (t *tx) deleteRelations(x *deleteTarget) {
 
 // deleteCounts deletes the user's counters. The count of sessions stays until the last one has ended.
 func (t *tx) deleteCounts(x *deleteTarget) {
-	if k := x.user; t.level >= 2 {
+	if k := x.user; t.has(since.UserCounts) {
 		t.setCounts(k.NS, k.User, userCounts{Sessions: t.counts(k.NS, k.User).Sessions})
 	}
 }
@@ -436,7 +437,7 @@ const eventWithdrawn = "withdrawn"
 // name, and the counts must match the keys.
 func (t *tx) removeReactionOf(d *draft, e *Entry, user string) {
 	var j struct{ Data struct{ Emoji string } }
-	if t.level >= 7 || json.Unmarshal(e.JSON, &j) != nil { // A struct also matches a client's other keys, such as EMOJI.
+	if t.has(since.ExactReactionKeys) || json.Unmarshal(e.JSON, &j) != nil { // A struct also matches a client's other keys, such as EMOJI.
 		var data map[string]json.RawMessage
 		_ = json.Unmarshal(text.Member(e.JSON, "data"), &data) // Without an emoji there is nothing to remove.
 		_ = json.Unmarshal(data["emoji"], &j.Data.Emoji)

@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // A deletion removes the name from all entries of a room; with Erase it removes the content too. Numbers and positions
@@ -185,7 +186,7 @@ func TestDeletedUserLeavesContacts(t *testing.T) {
 
 func TestNamespacesTakeTurnsWithDeletions(t *testing.T) {
 	l := newTestLog(t)
-	l.raise(command.Newest)
+	l.raise(since.Newest)
 	for login := range strings.FieldsSeq("a/u1 a/u2 a/u3 a-b/u1 b/u1 b/u2 b/u3") {
 		ns, user, _ := strings.Cut(login, "/")
 		l.done(&command.DeleteUser{Key: UserKey{NS: ns, User: user}, By: from(user), Mode: command.Erase})

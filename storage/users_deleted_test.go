@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Nobody can write to a deleted user, neither in an existing direct room nor in a new one. The other user can still
@@ -102,7 +103,7 @@ func TestDeletionLeavesNoKeysOfTheUser(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		l := newLog(t, openOn(t, vfs.NewMem()))
 		defer func() { _ = l.s.Close() }()
-		l.raise(command.Newest)
+		l.raise(since.Newest)
 		for range 150 {
 			c := drawCommand(t)
 			if _, isPage := c.(*command.DeletePage); !isPage { // a random page could end a deletion before its rooms are left

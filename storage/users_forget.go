@@ -31,9 +31,6 @@ const maxPageBytes = 128 << 10
 // RecordsNaming calls f with the keys for each ForgetUser that the deletion of a user needs. f may use the store. Below
 // level 3 it finds nothing.
 func (s *Store) RecordsNaming(ctx context.Context, u UserKey, f func(keys [][]byte) error) (failed error) {
-	if s.Level() < 3 {
-		return nil
-	}
 	var keys [][]byte
 	size := 0
 	flush := func() bool {

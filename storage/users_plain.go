@@ -7,6 +7,7 @@ import (
 
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // This file finds, erases and anonymises what a user has published on plain topics.
@@ -75,7 +76,7 @@ func (t *tx) forgetRetained(x *deleteTarget, k []byte) {
 
 // eraseRecentPlain lets the batch erase a user's messages in memory, which also has those at QoS 0.
 func (t *tx) eraseRecentPlain(x *deleteTarget) {
-	if t.level < 3 || x.next.Deleted != command.Erase {
+	if !t.has(since.ThoroughErasure) || x.next.Deleted != command.Erase {
 		return
 	}
 	if t.erasedUpto == nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // From level 4 on, an index leads from a user to all rooms whose records name them. A long room also has a key for each
@@ -42,7 +43,7 @@ var indexedNamesSeed = maphash.MakeSeed()
 
 // indexName records that a room names a user: in the entry seq or a reaction to it, or with 0 in another record.
 func (t *tx) indexName(k RoomKey, user string, seq uint64) {
-	if t.level < 4 || !isIndexedUser(user) {
+	if !t.has(since.NameIndex) || !isIndexedUser(user) {
 		return
 	}
 	if t.s.indexedNames == nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Moderators stop a raid with two settings: min_level and no_repeats. Only commands of level 7 set them.
@@ -27,7 +28,7 @@ func (e *Entry) IsOfStaff() bool {
 // isViewer reports whether a writer is in the audience of a public managed room. From level 7 on, slow mode and the
 // size limits also apply to a viewer's reactions and meta.
 func (t *tx) isViewer(d *draft, from command.Actor, role Role) bool {
-	return t.level >= 7 && d.settings.IsPublicManaged() && !IsStaff(from, role)
+	return t.has(since.RaidRules) && d.settings.IsPublicManaged() && !IsStaff(from, role)
 }
 
 // CheckLevel refuses a user level below the room's min_level. A missing level counts as 0.

@@ -22,7 +22,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/tool"
 	"github.com/madang-chat/madang/internal/test/webtest"
-	logcommand "github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 const patience = 2 * time.Minute
@@ -290,7 +290,7 @@ func isStable(t *testing.T, network string, nodes int) bool {
 		var s api.ClusterStatus
 		err = json.NewDecoder(resp.Body).Decode(&s)
 		_ = resp.Body.Close()
-		if err != nil || s.Leader == "" || s.Level < logcommand.Newest || len(s.Nodes) != nodes {
+		if err != nil || s.Leader == "" || s.Level < since.Newest || len(s.Nodes) != nodes {
 			return false
 		}
 		for _, n := range s.Nodes {

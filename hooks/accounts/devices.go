@@ -22,7 +22,6 @@ const (
 	maxPush     = 2048 // bytes of a token
 	maxClients  = 64   // client ids that a list shows of one device
 
-	maxOldLogouts = 32 // devices whose tokens one call ends at level 2, where a user has at most 64 logouts
 )
 
 // PushToken is a push token of a device. Only its own user sees the token itself.
@@ -265,14 +264,9 @@ func (s *Service) KickDevices(ctx context.Context, id auth.Identity, in KickInpu
 	}
 	// The connections close first, so that clients get this reason code.
 	closing := s.shared.Online.Disconnect(ctx, id.Namespace, user, device, except)
-	tokensStay := false
-	for _, cmd := range s.logoutsOf(id, &in, &out, login) {
+	if cmd := s.logoutOf(id, &in, &out, login); cmd != nil {
 		cmd.Logins = s.loginsOfDevice(id, all, cmd.Device)
 		if _, err := s.calls.Write(ctx, cmd); err != nil {
-			tokensStay = calls.ProblemFrom(err).Code == problem.Limit
-			if tokensStay {
-				break
-			}
 			return Kicked{}, err
 		}
 	}
@@ -286,19 +280,15 @@ func (s *Service) KickDevices(ctx context.Context, id auth.Identity, in KickInpu
 			return Kicked{}, err
 		}
 	}
-	if tokensStay {
-		return Kicked{}, problem.New(problem.Limit,
-			"The sessions, secrets, push tokens and keys were removed. Tokens stay valid, because %q has too many logouts; to end them, log out everywhere.", user)
-	}
 	missing = append(missing, closing...)
 	slices.Sort(missing)
 	out.Missing = slices.Compact(missing)
 	return out, nil
 }
 
-// logoutsOf returns the commands that end the tokens of removed devices. login is the device of the token with which
+// logoutOf returns the command that ends the tokens of removed devices. login is the device of the token with which
 // the named device is connected, or that device itself.
-func (s *Service) logoutsOf(id auth.Identity, in *KickInput, out *Kicked, login string) []*command.Logout {
+func (s *Service) logoutOf(id auth.Identity, in *KickInput, out *Kicked, login string) *command.Logout {
 	base := command.Logout{
 		Key: storage.UserKey{NS: id.Namespace, User: out.User}, Keep: s.cfg.Auth.TokenLife().Milliseconds(),
 	}
@@ -307,16 +297,7 @@ func (s *Service) logoutsOf(id auth.Identity, in *KickInput, out *Kicked, login 
 	}
 	if !in.All {
 		base.Device = login
-		return []*command.Logout{&base}
-	}
-	if s.calls.Level() < 3 { // a Logout names one device
-		var all []*command.Logout
-		for _, device := range out.Devices[:min(len(out.Devices), maxOldLogouts)] {
-			one := base
-			one.Device = device
-			all = append(all, &one)
-		}
-		return all
+		return &base
 	}
 	if base.Devices = true; login != "" {
 		base.Except = slices.Compact([]string{in.Except, login})
@@ -324,7 +305,7 @@ func (s *Service) logoutsOf(id auth.Identity, in *KickInput, out *Kicked, login 
 	if l := auth.LoginOf(id); id.User == out.User && l.Device == "" && l.Client == "" { // the caller has no device
 		base.Spared = l.ID
 	}
-	return []*command.Logout{&base}
+	return &base
 }
 
 // KickAllDevices is KickDevices for all devices of a user, optionally except one.
@@ -355,9 +336,7 @@ func (s *Service) SetPush(ctx context.Context, id auth.Identity, in PushInput) (
 	cmd := &command.SetPush{
 		Session: storage.SessionID{NS: id.Namespace, User: id.User, Client: in.Device}, Provider: in.Provider, Token: token,
 	}
-	if level := s.calls.Level(); level >= 3 {
-		cmd.Login = auth.StoredLogin(id, level)
-	}
+	cmd.Login = auth.StoredLogin(id, s.calls.Level())
 	if _, err = s.calls.Write(ctx, cmd); err != nil {
 		return PushSet{}, err
 	}

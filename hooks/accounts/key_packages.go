@@ -60,7 +60,7 @@ type KeysClaimed struct {
 // UploadKeys adds key packages to one of the caller's devices. Without any, it only counts them.
 func (s *Service) UploadKeys(ctx context.Context, id auth.Identity, in KeysUploadInput) (KeysUploaded, error) {
 	device, err := s.keyDevice(id, in.Device)
-	if err := cmp.Or(err, s.calls.NeedLevel(4)); err != nil {
+	if err != nil {
 		return KeysUploaded{}, err
 	}
 	if len(in.Packages) > storage.MaxKeyPackages {
@@ -101,7 +101,7 @@ func (s *Service) checkKeyExpiry(at int64) error {
 	if at <= s.cfg.Store.Now() {
 		return problem.New(problem.BadPayload, "expires_at must be in the future, in milliseconds since 1970.")
 	}
-	return s.calls.NeedLevel(5)
+	return nil
 }
 
 // keyPackagesAfter returns the packages of a device once this node has an upload.
@@ -120,7 +120,7 @@ func (s *Service) keyPackagesAfter(
 
 // ClaimKeys takes one key package of each device of a user.
 func (s *Service) ClaimKeys(ctx context.Context, id auth.Identity, in KeysClaimInput) (KeysClaimed, error) {
-	if err := cmp.Or(s.mayClaim(id, in.User), s.calls.NeedLevel(4)); err != nil {
+	if err := s.mayClaim(id, in.User); err != nil {
 		return KeysClaimed{}, err
 	}
 	devices, err := s.cfg.Store.DeviceKeys(storage.UserKey{NS: id.Namespace, User: in.User})

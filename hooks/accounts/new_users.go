@@ -32,22 +32,16 @@ func (s *Service) putNewUser(ctx context.Context, cmd *command.PutUser, slackID 
 	if err := s.cfg.Barrier(ctx); err != nil {
 		return nil, err
 	}
-	imported, userErr := s.cfg.Store.User(cmd.Key.NS, cmd.Key.User)
 	isFree, err := s.isNameFree(cmd.Key, slackID)
-	switch err := cmp.Or(userErr, err); {
+	switch {
 	case err != nil:
 		return nil, s.calls.StoreError(err)
 	case !isFree:
 		return nil, problem.New(problem.Conflict,
 			"The name %s is taken, or looks like one that is taken; choose another, or reset that user's password (reset).",
 			cmd.Key.User)
-	case s.calls.Level() >= 5:
-		cmd.IsNew = true
-	case imported == nil: // at level 4, Apply can refuse only an account or a password that has come since the check
-		cmd.Register = true
-	default:
-		cmd.IfHash = new("")
 	}
+	cmd.IsNew = true
 	return s.putUser(ctx, cmd)
 }
 

@@ -86,9 +86,7 @@ func (s *Service) CreatePasswordLink(
 		Key: storage.UserKey{NS: id.Namespace, User: in.User}, By: calls.ActorOf(id),
 		Link: sum[:], LinkTTL: ttl.Milliseconds(),
 	}
-	if s.calls.Level() >= 5 {
-		cmd.LinkMaker = auth.LinkMakerOf(id)
-	}
+	cmd.LinkMaker = auth.LinkMakerOf(id)
 	if in.Name != "" {
 		if err := s.setName(id, cmd, in.Name); err != nil {
 			return PasswordLink{}, err
@@ -141,8 +139,6 @@ func (s *Service) mayCreateLink(id auth.Identity, in *PasswordLinkInput) error {
 	switch {
 	case !id.Admin:
 		return problem.New(problem.Forbidden, "Only admins and service keys with the scope users may create password links.")
-	case s.calls.Level() < 4:
-		return calls.Refused(command.ErrLevel)
 	case s.shared.Desks.ReservesUser(id.Namespace, in.User) || topic.IsDots(in.User) || in.User == auth.TokenUser:
 		return problem.New(problem.Forbidden, "The name %s cannot have a password; choose another.", in.User)
 	case in.IsReset && (in.IsNew || in.SlackID != ""):

@@ -15,7 +15,7 @@ const privacySetting = "madang.privacy"
 func (s *Service) privacyIn(set []command.Attribute) (*command.Privacy, error) {
 	i := slices.IndexFunc(set, func(a command.Attribute) bool { return a.Name == privacySetting })
 	switch {
-	case i < 0, set[i].Value == nil && s.calls.Level() < 3:
+	case i < 0:
 		return nil, nil
 	case set[i].Value == nil:
 		return new(command.Privacy), nil

@@ -68,13 +68,11 @@ func (s *Service) Renew(ctx context.Context, addr netip.Addr, in RenewInput) (To
 		if r.Generation > 0 {
 			cmd.Rotate, cmd.Keep = in.Rotate, s.cfg.Auth.TokenLife().Milliseconds()
 		}
-		if s.calls.Level() >= 4 {
-			cmd.Signer, cmd.IsRetired = r.Signer, r.IsRetired
-		}
+		cmd.Signer, cmd.IsRetired = r.Signer, r.IsRetired
 		res, err := s.calls.Write(ctx, cmd)
 		if err != nil {
 			switch calls.ProblemFrom(err).Code {
-			case problem.NotFound, problem.Forbidden, problem.Conflict: // no such secret, the user is gone, or a cluster at level 1
+			case problem.NotFound, problem.Forbidden, problem.Conflict: // no such secret, or the user is gone
 				return auth.Renewed{}, nil
 			}
 			return auth.Renewed{}, err

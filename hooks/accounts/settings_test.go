@@ -8,18 +8,12 @@ import (
 	"github.com/madang-chat/madang/hooks/calls/callstest"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
-	"github.com/madang-chat/madang/storage/command"
 )
 
 func TestSettingsAndKeys(t *testing.T) {
 	r := newRig(t, Config{})
 	r.Must("alice", "room.create", `{"room":"priv"}`)
 	r.Must("alice", "room.invite", `{"room":"priv","user":"bob"}`)
-	_, p := r.Call("bob", "settings.set", `{"settings":{"a":1}}`)
-	if p == nil || p.Code != problem.Conflict || !strings.Contains(p.Detail, "upgrade") {
-		t.Errorf("at level 1: %+v", p)
-	}
-	r.Log.Apply(&command.RaiseLevel{Level: 2})
 	long := strings.Repeat("x", maxSettingName+1)
 	for _, tc := range []struct {
 		as, method, params string

@@ -257,11 +257,8 @@ func (c *Chain) RegisterToken(by Identity, user string, ttl time.Duration) (stri
 	}
 	source := Source{Namespace: uint64(c.namespaceCreation(ns)), Account: accountCreation(u)}
 	more := claims{}
-	if c.cfg.Level() >= storage.IdentityLevel {
-		more[claimMaker], refusal = c.makerClaim(by)
-		if refusal != nil {
-			return "", time.Time{}, refusal
-		}
+	if more[claimMaker], refusal = c.makerClaim(by); refusal != nil {
+		return "", time.Time{}, refusal
 	}
 	bearer := Identity{Namespace: ns, User: user, Source: source}
 	return c.broker.issueWith(more, bearer, useRegister, "", max(ttl, time.Second))

@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 
 	"github.com/madang-chat/madang/internal/clock"
-	"github.com/madang-chat/madang/storage"
 )
 
 // Key ids of the broker's own tokens.
@@ -22,7 +21,6 @@ const namespaceKeysKept = 4096
 
 // brokerKeys has the keys for the broker's own tokens and links.
 type brokerKeys struct {
-	level   func() int
 	secrets atomic.Pointer[secretList] // nil while this node does not know the cluster's secrets
 }
 
@@ -45,7 +43,7 @@ type numberedSecret struct {
 type signingKey struct {
 	key    []byte
 	number uint16 // of its secret
-	name   string // of its secret; "" selects the old form
+	name   string // of its secret
 }
 
 // SetTokenSecrets sets the secrets for the broker's own tokens, the oldest first. Without one, such tokens are neither
@@ -97,9 +95,6 @@ func (b *brokerKeys) current(ns string) (signingKey, *Refusal) {
 		if s.Value == nil || !isDue {
 			continue
 		}
-		if b.level() < storage.IdentityLevel && s.OldKey != nil {
-			return signingKey{key: s.OldKey, number: s.number}, nil
-		}
 		return signingKey{key: s.cachedKey(ns), number: s.number, name: s.name}, nil
 	}
 	return signingKey{}, errNotReady()
@@ -107,15 +102,12 @@ func (b *brokerKeys) current(ns string) (signingKey, *Refusal) {
 
 // signToken adds the source to the payload, and returns the token.
 func (k signingKey) signToken(payload claims, source Source) (string, error) {
-	if k.name == "" {
-		return sign(k.key, brokerKeyID, payload)
-	}
 	payload.setSource(source)
 	return sign(k.key, brokerKeyPrefix+k.name, payload)
 }
 
-// findSigner returns the number of the secret whose key has signed for a namespace. name is that of a signingKey.
-// Both forms are accepted at each level, since another node may have reached level 5 first.
+// findSigner returns the number of the secret whose key has signed for a namespace. name is that of a signingKey,
+// or "" for the old form, which clusters below cluster level 5 have issued.
 func (b *brokerKeys) findSigner(name, ns string, hasSigned func(key []byte) bool) (uint16, *Refusal) {
 	if !b.isReady() {
 		return 0, errNotReady()

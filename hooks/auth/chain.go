@@ -53,7 +53,6 @@ func New(ctx context.Context, cfg Config) (*Chain, error) {
 	c := &Chain{
 		cfg:    cfg,
 		log:    cfg.Logger.With("component", "auth"),
-		broker: brokerKeys{level: cfg.Level},
 		proven: newProven(cfg.CacheTTL),
 		gate:   gate{turns.NewFair[netip.Addr](cfg.HashConcurrency, cfg.HashConcurrency)},
 		nobody: cfg.hashCost().dummyHash(),

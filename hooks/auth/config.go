@@ -12,6 +12,7 @@ import (
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Values of Config.Guest.
@@ -64,7 +65,7 @@ type Config struct {
 	Trust            bool        // every password is accepted for every user; "admin" is admin
 	UsersFile        string      // users and passwords; "" = none
 	Accounts         Accounts    // registered users; nil = none
-	Level            func() int  // of the cluster; nil = 2
+	Level            func() int  // of the cluster; nil = since.Floor
 	Log              command.Log // records logins in Accounts; nil = they are not recorded
 	ServiceKeysFile  string      // "" = none
 	Guest            string      // GuestOff (default), GuestRead or GuestPlain
@@ -122,7 +123,7 @@ func (c Config) withDefaults() (Config, error) {
 	c.GuestTTL = cmp.Or(c.GuestTTL, 30*24*time.Hour)
 	c.JWT.setDefaults()
 	if c.Level == nil {
-		c.Level = func() int { return 2 }
+		c.Level = func() int { return since.Floor }
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)

@@ -77,10 +77,8 @@ func (c *Chain) Links(id Identity) (link func(resource string) string, expires t
 	if u != nil {
 		l.Logouts = max(u.Logouts, id.Logouts)
 	}
-	if signer.name != "" {
-		source := c.currentSource(&id, u)
-		l.SecretName, l.NamespaceCreation, l.AccountCreation = signer.name, source.Namespace, source.Account
-	}
+	source := c.currentSource(&id, u)
+	l.SecretName, l.NamespaceCreation, l.AccountCreation = signer.name, source.Namespace, source.Account
 	raw, err := json.Marshal(l)
 	if err != nil {
 		return nil, time.Time{}, err

@@ -40,7 +40,7 @@ type Renewal struct {
 	Signer     uint16 // number of the token secret that has signed it, from 0 on; only for a use
 	IsRetired  bool   // that token secret is retired
 
-	// The following are zero below level 5; command.Renew explains them.
+	// command.Renew explains the following.
 	Proof, NextProof []byte
 	Salt             string
 }
@@ -73,11 +73,6 @@ type Renewed struct {
 func (c *Chain) LoginRenewable(
 	ctx context.Context, user, password, device string, addr netip.Addr,
 ) (token string, expires time.Time, r Renewal, err error) {
-	// The hash is read before the password is checked. If the password changes in between, the secret is not valid.
-	var hash *passwordHash
-	if ns, name, err := c.splitLogin(user); err == nil && !c.cfg.Trust {
-		hash, _, _ = c.hashOf(Identity{Namespace: ns, User: name})
-	}
 	token, expires, id, err := c.LoginOn(ctx, user, password, device, addr)
 	if err != nil {
 		return "", time.Time{}, Renewal{}, err
@@ -90,21 +85,11 @@ func (c *Chain) LoginRenewable(
 		return "", time.Time{}, Renewal{}, refusal
 	}
 	payload := claims{"use": useRenewal, "sub": id.Login(), "dev": device, "jti": newID()}
-	if c.cfg.Level() >= 3 {
-		payload["sid"], payload["pw"], payload["trust"] = id.LoginID, id.Password, c.cfg.Trust
-		payload["lo"] = id.Logouts
-		if c.cfg.Level() >= 5 {
-			payload["prf"] = newID()
-		}
-		r = c.rotatingRenewal(id, key, payload, 1)
-		r.Secret, err = r.SecretOf(1, "")
-		return token, expires, r, err
-	}
-	secret, err := key.signToken(payload, id.Source)
-	if err != nil {
-		return "", time.Time{}, Renewal{}, err
-	}
-	return token, expires, c.renewal(id, secret, hash), nil
+	payload["sid"], payload["pw"], payload["trust"] = id.LoginID, id.Password, c.cfg.Trust
+	payload["lo"], payload["prf"] = id.Logouts, newID()
+	r = c.rotatingRenewal(id, key, payload, 1)
+	r.Secret, err = r.SecretOf(1, "")
+	return token, expires, r, err
 }
 
 // rotatingRenewal returns the place of a secret of level 3 in the log, without the secret. The stored hash does not
@@ -114,10 +99,8 @@ func (c *Chain) rotatingRenewal(id Identity, key signingKey, payload claims, gen
 	r.Secret, r.Login, r.Generation = "", LoginOf(id), generation
 	r.Login.Token = "" // the secret outlives the token
 	proof := payload.text("prf")
-	if c.cfg.Level() >= 5 {
-		r.Salt = newID()
-		r.Proof, r.NextProof = hashProof(proof), hashProof(nextProof(proof, r.Salt))
-	}
+	r.Salt = newID()
+	r.Proof, r.NextProof = hashProof(proof), hashProof(nextProof(proof, r.Salt))
 	r.SecretOf = func(generation uint64, salt string) (string, error) {
 		next := maps.Clone(payload)
 		next["gen"] = generation

@@ -14,7 +14,7 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// From level 3 on, the log records the first login of each user, and each change of the claims name and picture. A login never
+// The log records the first login of each user, and each change of the claims name and picture. A login never
 // fails for that: if the log does not take the record, the user's next request or CONNECT proposes it again.
 
 const (
@@ -48,7 +48,7 @@ func (c *Chain) record(ctx context.Context, id Identity, wait bool) Identity {
 		claims, id.Claims = command.Claims(*id.Claims), nil
 	}
 	c.recordPushUse(&id)
-	if c.seen == nil || id.Guest || id.Visitor || id.Service || c.cfg.Level() < 3 {
+	if c.seen == nil || id.Guest || id.Visitor || id.Service {
 		return id
 	}
 	u, refusal := c.account(id.Namespace, id.User)

@@ -28,11 +28,11 @@ type noAccounts struct{}
 
 func (noAccounts) User(string, string) (*storage.User, error) { return nil, nil }
 
-// TestFirstLoginsShareCommands also checks who waits for a log that does not answer, and that level 2 gets no command.
+// TestFirstLoginsShareCommands also checks who waits for a log that does not answer.
 func TestFirstLoginsShareCommands(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		log, level := make(heldLog, 1), 2
-		c := newChain(t, Config{Trust: true, Accounts: noAccounts{}, Log: log, Level: func() int { return level }})
+		log := make(heldLog, 1)
+		c := newChain(t, Config{Trust: true, Accounts: noAccounts{}, Log: log})
 		took := func(login func() error) time.Duration {
 			t.Helper()
 			start := time.Now()
@@ -50,11 +50,6 @@ func TestFirstLoginsShareCommands(t *testing.T) {
 		request := func(user string) time.Duration {
 			return took(func() error { _, _, _, err := c.Login(t.Context(), user, "x", home); return err })
 		}
-		if waited := request("old"); waited != 0 || len(log) != 0 {
-			t.Fatalf("level 2: waited %v for %d commands", waited, len(log))
-		}
-
-		level = 3
 		if first, second := request("ann"), request("bob"); first != seenPatience || second != 0 {
 			t.Errorf("without answers, logins waited %v and %v", first, second)
 		}

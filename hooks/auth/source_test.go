@@ -1,8 +1,11 @@
 package auth
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
+	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -12,6 +15,7 @@ import (
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // sourceWorld is a chain whose test changes the level, the namespace shop and its user kim.
@@ -29,7 +33,7 @@ func newSourceWorld(t testing.TB, level int) *sourceWorld {
 	w := &sourceWorld{t: t, level: level, now: time.Now().UnixMilli(), secrets: firstSecret(clusterSecret)}
 	w.shop.State = command.NamespaceServed
 	w.Chain = newChain(t, Config{
-		Accounts: w, Hook: w, WeakHashes: true, Desks: hooks.Desks{"shop"}, Level: func() int { return w.level },
+		Accounts: w, Hook: w, WeakHashes: true, Desks: hooks.Desks{"shop"},
 		Placement: func(string) storage.Placement { return w.shop },
 		JWT:       JWTConfig{HMACSecretFile: writeFile(t, "secret", string(hmacSecret))},
 	})
@@ -92,7 +96,41 @@ func (w *sourceWorld) logIn() bag {
 	maker := Identity{Namespace: "shop", User: "boss", Method: MethodJWT}
 	registration, _, registerErr := w.RegisterToken(maker, "kim", time.Hour)
 	w.must(loginErr, verifyErr, linkErr, visitorErr, registerErr)
-	return bag{token, renewal.Secret, link("file"), visitor, registration, id}
+	b := bag{w.inForm(token), w.inForm(renewal.Secret), w.linkInForm(link("file")), w.inForm(visitor), w.inForm(registration), id}
+	b.connection, verifyErr = w.VerifyToken(w.t.Context(), b.token)
+	w.must(verifyErr)
+	return b
+}
+
+// inForm returns a token as a cluster at w.level has issued it. Below level 5, it names no secret, source or maker.
+func (w *sourceWorld) inForm(token string) string {
+	if w.level >= since.ClusterIdentity {
+		return token
+	}
+	raw, decodeErr := base64.RawURLEncoding.DecodeString(strings.Split(token, ".")[1])
+	var payload claims
+	d := json.NewDecoder(bytes.NewReader(raw))
+	d.UseNumber()
+	w.must(decodeErr, d.Decode(&payload))
+	for _, claim := range []string{claimNamespaceCreation, claimAccountCreation, claimMaker, "prf"} {
+		delete(payload, claim)
+	}
+	old, err := sign(w.secrets[0].OldKey, brokerKeyID, payload)
+	w.must(err)
+	return old
+}
+
+// linkInForm is inForm for the link of "file".
+func (w *sourceWorld) linkInForm(link string) string {
+	if w.level >= since.ClusterIdentity {
+		return link
+	}
+	l, _ := w.readLink("file", link)
+	l.SecretName, l.NamespaceCreation, l.AccountCreation = "", 0, 0
+	raw, err := json.Marshal(l)
+	w.must(err)
+	text := base64.RawURLEncoding.EncodeToString(raw)
+	return text + "." + signLink(linkKey(w.secrets[0].OldKey), "file", text)
 }
 
 // accepted returns the kinds of credentials that are valid, in byte order.
@@ -122,17 +160,6 @@ func (w *sourceWorld) accepted(b bag) string {
 }
 
 const allKinds = "connection link registration renewal token visitor"
-
-func TestNodeThatLagsAcceptsTheNewForm(t *testing.T) {
-	w := newSourceWorld(t, 4)
-	w.register()
-	w.level = 5
-	b := w.logIn()
-	w.level = 4
-	if got := w.accepted(b); got != allKinds {
-		t.Errorf("only %q are valid", got)
-	}
-}
 
 func TestCredentialsEndWithTheirSource(t *testing.T) {
 	for name, tt := range map[string]struct {
@@ -184,6 +211,7 @@ func TestLoginWithoutAnAccount(t *testing.T) {
 		w := newSourceWorld(t, level)
 		token, _, id, err := w.Login(t.Context(), "shop/kim", "of the hook", home)
 		w.must(err)
+		token = w.inForm(token)
 		check := func() error { _, err := w.VerifyToken(t.Context(), token); return err }
 		w.level, w.kim = 5, &storage.User{There: true, Created: 1, Creation: 1000} // a profile
 		w.must(check())

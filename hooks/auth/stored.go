@@ -7,6 +7,7 @@ import (
 
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // The log deletes what a revoked login has stored. It cannot know of a login that the configuration no longer accepts,
@@ -43,7 +44,7 @@ const (
 // StoredLogin is LoginOf with what IsLoginValid needs, if the cluster level allows that.
 func StoredLogin(id Identity, level int) *command.Login {
 	l := LoginOf(id)
-	if level < 8 {
+	if level < since.LoginSources {
 		return &l
 	}
 	l.Method, l.Key = id.Method, id.By
@@ -185,7 +186,7 @@ func (c *Chain) IsLockedOut(ns, user string) bool {
 func (c *Chain) recordPushUse(id *Identity) {
 	uses := c.cfg.Uses
 	if c.seen == nil || uses == nil || cmp.Or(id.Device, id.TokenDevice) == "" || id.Guest || id.Visitor || id.Service ||
-		c.cfg.Level() < 8 || !uses.MayHavePush(id.Namespace, id.User) {
+		c.cfg.Level() < since.LoginSources || !uses.MayHavePush(id.Namespace, id.User) {
 		return
 	}
 	use := command.SeenUser{Key: storage.UserKey{NS: id.Namespace, User: id.User}}

@@ -139,8 +139,5 @@ func (c *Calls) ImportableRoom(id auth.Identity, name string) (storage.RoomKey, 
 	if topic.ValidRoom(name) && !topic.MayName(name) {
 		return storage.RoomKey{}, Unreachable(problem.BadPayload, "room", name)
 	}
-	if err := c.checkSelfRoom(name); err != nil {
-		return storage.RoomKey{}, err
-	}
 	return roomKey(id, name)
 }

@@ -7,13 +7,14 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // newestRig returns a rig at the newest level.
 func newestRig(t testing.TB) *rig {
 	t.Helper()
-	r := newRig(t, func(c *Config) { c.Level = func() int { return command.Newest } })
-	r.log.Apply(&command.RaiseLevel{Level: command.Newest})
+	r := newRig(t, func(c *Config) { c.Level = func() int { return since.Newest } })
+	r.log.Apply(&command.RaiseLevel{Level: since.Newest})
 	return r
 }
 

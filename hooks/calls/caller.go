@@ -63,12 +63,8 @@ func (c *Calls) StillThere(id auth.Identity) error {
 	return nil
 }
 
-// LoginOf returns the login that a command of id carries, so that its records end with the login. It is nil below
-// level 3.
+// LoginOf returns the login that a command of id carries, so that its records end with the login.
 func (c *Calls) LoginOf(id auth.Identity) *command.Login {
-	if c.cfg.Level() < 3 {
-		return nil
-	}
 	return new(auth.LoginOf(id))
 }
 

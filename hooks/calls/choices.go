@@ -46,9 +46,6 @@ func readNotify(s string) (*command.Notify, error) {
 	return &n, nil
 }
 
-// hasChoices reports whether the cluster stores choices and unread mentions.
-func (c *Calls) hasChoices() bool { return c.cfg.Level() >= 3 }
-
 // addChoices sets the fields that follow from the choices and the unread mentions of a member.
 func (c *Calls) addChoices(own *OwnFields, x *reader) {
 	if x.member.Role == "" {
@@ -60,7 +57,7 @@ func (c *Calls) addChoices(own *OwnFields, x *reader) {
 		ch = x.mark.Choices().At(x.room, now)
 		own.ListChoices, own.Mentions = ListChoicesOf(ch), x.mark.Mentions(x.room, now)
 	}
-	if notify := ch.EffectiveNotify(x.room); notify != command.NotifyAll && c.hasChoices() {
+	if notify := ch.EffectiveNotify(x.room); notify != command.NotifyAll {
 		own.Notify = notify.String()
 	}
 }
@@ -148,7 +145,5 @@ func (t *totals) add(r *storage.MarkedRoom) {
 
 func (l *roomLister) setTotals(t *totals) {
 	l.page.Unread = &t.unread
-	if l.c.hasChoices() {
-		l.page.Badge = &t.badge
-	}
+	l.page.Badge = &t.badge
 }

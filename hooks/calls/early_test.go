@@ -9,6 +9,7 @@ import (
 	"github.com/madang-chat/madang/hooks/envelope"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // allocatedBy returns the bytes that the process allocates while f runs.
@@ -41,7 +42,7 @@ func TestRefusedWriteCostsOnlyItsPacket(t *testing.T) {
 		{"bob", "pub", "room.set", `{"room":"pub","max_length":200}`, problem.TooLarge, false},
 	} {
 		r := ruledRig(t, `{"forbidden_words":["darn"],"on_forbidden":"mask"}`, nil)
-		r.log.Apply(&command.RaiseLevel{Level: command.Newest})
+		r.log.Apply(&command.RaiseLevel{Level: since.Newest})
 		r.must("alice", c.method, c.params)
 		id := as(c.user)
 		if c.code == problem.SlowMode {

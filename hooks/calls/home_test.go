@@ -9,12 +9,13 @@ import (
 
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // TestHome checks that one call has all that a first screen shows, and that rooms.list continues its rooms.
 func TestHome(t *testing.T) {
 	r := newRig(t, nil)
-	r.log.Apply(&command.RaiseLevel{Level: command.Newest})
+	r.log.Apply(&command.RaiseLevel{Level: since.Newest})
 	for _, room := range []string{"a", "b", "c"} {
 		r.must("ann", "room.create", fmt.Sprintf(`{"room":%q}`, room))
 	}

@@ -15,7 +15,6 @@ import (
 func ruledRig(t testing.TB, rules string, change func(*Config)) *rig {
 	t.Helper()
 	r := newRig(t, change).rooms()
-	r.log.Apply(&command.RaiseLevel{Level: 3})
 	r.must("admin", "namespace.set", rules)
 	return r
 }

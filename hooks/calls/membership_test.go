@@ -6,6 +6,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // A banned user stays a member of their direct room, so a check of the membership alone would let them through.
@@ -28,8 +29,8 @@ func TestBannedUserCannotUseTheirDirectRoom(t *testing.T) {
 		{"push.room", `,"notify":"none"`, problem.NotMember},
 	} {
 		t.Run(tc.call, func(t *testing.T) {
-			r := newRig(t, func(c *Config) { c.Level = func() int { return command.Newest } })
-			r.log.Apply(&command.RaiseLevel{Level: command.Newest})
+			r := newRig(t, func(c *Config) { c.Level = func() int { return since.Newest } })
+			r.log.Apply(&command.RaiseLevel{Level: since.Newest})
 			r.post("ann", "dm~ann~bob", "hello")
 			r.must("admin", "mod.ban", `{"room":"dm~ann~bob","user":"bob"}`)
 			params := fmt.Sprintf(`{"room":"dm~ann~bob"%s}`, tc.params)

@@ -151,9 +151,6 @@ func (c *Calls) SetNamespace(ctx context.Context, id auth.Identity, in Namespace
 	if in == (NamespaceSetInput{}) {
 		return NamespaceRules{}, problem.New(problem.BadPayload, `There is nothing to change; give a rule, such as {"create_rooms":"admins"}.`)
 	}
-	if (in.AllowedWords != nil || in.StreamWriters != nil) && c.cfg.Level() < 4 {
-		return NamespaceRules{}, logProblem(command.ErrLevel)
-	}
 	cmd := &command.SetRules{NS: id.Namespace, By: ActorOf(id), AcceptInvitations: in.AcceptInvitations}
 	if err := errors.Join(
 		createRoomsRule.read(in.CreateRooms, &cmd.CreateRooms),

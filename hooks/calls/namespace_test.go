@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/hooks/problem"
-	"github.com/madang-chat/madang/storage/command"
 )
 
 // ruleStep is a call with the code of its refusal, and a part of its result or of the refusal's detail.
@@ -34,13 +33,8 @@ func TestNamespaceRules(t *testing.T) {
 	const defaults = `{"create_rooms":"all","invite":"operators","write_to_strangers":"all","accept_invitations":false,` +
 		`"find_users":"all","on_forbidden":"refuse"}`
 	r := newRig(t, nil)
-	r.log.Apply(&command.RaiseLevel{Level: 2})
 	r.playRules([]ruleStep{
 		{"", "namespace.get", `{}`, "", defaults},
-		{"admin", "namespace.set", `{"invite":"owners"}`, problem.Conflict, "upgrade"},
-	})
-	r.log.Apply(&command.RaiseLevel{Level: 3})
-	r.playRules([]ruleStep{
 		{"bob", "namespace.set", `{"invite":"owners"}`, problem.Forbidden, "Only admins"},
 		{"svc~x:rooms", "namespace.set", `{"invite":"owners"}`, problem.Forbidden, "scope admin"},
 		{"admin", "namespace.set", `{}`, problem.BadPayload, "nothing to change"},

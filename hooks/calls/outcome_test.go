@@ -122,7 +122,7 @@ func TestJoinWaitsForItsFollowUp(t *testing.T) {
 		if r.log.Proposed() < 8 || len(answered) > 0 {
 			t.Fatalf("%d commands and %d answers before the follow-up", r.log.Proposed(), len(answered))
 		}
-		if list := r.must("user0", "rooms.list", ``); list != `{"rooms":[],"unread":0,"more":false}` {
+		if list := r.must("user0", "rooms.list", ``); list != `{"rooms":[],"unread":0,"more":false,"badge":0}` {
 			t.Fatal(list)
 		}
 		r.log.FollowUp()

@@ -1,7 +1,6 @@
 package calls
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/madang-chat/madang/hooks"
@@ -13,6 +12,7 @@ import (
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // PostInput is a message from an HTTP request; see envelope.ParseHTTP.
@@ -110,7 +110,7 @@ func (c *Calls) Prepare(
 	if err != nil {
 		return nil, nil, err
 	}
-	if cmd.Fingerprint == 0 && c.cfg.Level() >= 7 {
+	if cmd.Fingerprint == 0 {
 		cmd.Fingerprint = fingerprintOf(cmd)
 	}
 	return cmd, nil, nil
@@ -176,9 +176,6 @@ func (c *Calls) readText(cmd *command.Append, m *envelope.Message) error {
 
 // commandOf returns the command of a message after the checks that do not read its text.
 func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Message) (*command.Append, error) {
-	if len(m.Files) > 0 && c.cfg.Level() < 3 || m.IsSilent && c.cfg.Level() < 4 {
-		return nil, logProblem(command.ErrLevel)
-	}
 	if c.cfg.Desks.Has(k.NS) {
 		if err := c.checkDeskMessage(id, k, m); err != nil {
 			return nil, err
@@ -196,14 +193,15 @@ func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Messa
 			return nil, err
 		}
 	case topic.InDirect(k.Room, id.User) && hooks.HasRooms(id) && !id.Service:
-		if err := cmp.Or(c.checkSelfRoom(k.Room), c.checkRecipient(id, k)); err != nil {
+		if err := c.checkRecipient(id, k); err != nil {
 			return nil, err
 		}
 		cmd.AutoCreate, cmd.RoomsPerDay = command.Direct, c.limits().RoomsPerDay
 		cmd.ByService = id.By != "" && c.cfg.Store.Rules(k.NS).WriteToStrangers == command.OnlyContacts
 	case c.cfg.AutoCreate != 0 && hooks.HasRooms(id) && topic.ValidRoom(k.Room) && !c.cfg.Desks.ReservesRoom(k):
 		cmd.AutoCreate, cmd.RoomsPerDay = c.cfg.AutoCreate, c.limits().RoomsPerDay
-		cmd.GuestsRead = cmd.AutoCreate == command.Public && c.cfg.Guests == command.GuestRead && c.cfg.Level() >= 8
+		cmd.GuestsRead = cmd.AutoCreate == command.Public && c.cfg.Guests == command.GuestRead &&
+			c.cfg.Level() >= since.ClosedRooms
 		if room, err := c.cfg.Store.Room(k); err == nil && room == nil { // the message would create it
 			if !topic.MayName(k.Room) {
 				return nil, Unreachable(problem.NotFound, "room", k.Room)
@@ -214,14 +212,6 @@ func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Messa
 		}
 	}
 	return cmd, nil
-}
-
-// checkSelfRoom refuses to create a user's room with themselves below level 3.
-func (c *Calls) checkSelfRoom(room string) error {
-	if topic.IsSelfRoom(room) && c.cfg.Level() < 3 {
-		return logProblem(command.ErrLevel)
-	}
-	return nil
 }
 
 // spendRoom counts a message of that size against the room's quota on this node. It must be the last check before the

@@ -12,8 +12,7 @@ import (
 
 func newFilesRig(t *testing.T) *rig {
 	t.Helper()
-	r := newRig(t, func(c *Config) { c.Files, c.Level = func() bool { return true }, func() int { return 3 } })
-	r.log.Apply(&command.RaiseLevel{Level: 3})
+	r := newRig(t, func(c *Config) { c.Files = func() bool { return true } })
 	return r.rooms()
 }
 
@@ -92,10 +91,5 @@ func TestOnlyNewMessagesHaveFiles(t *testing.T) {
 	}
 	if cmd, err := r.Draft(admin, "priv", "", payload, envelope.Options{}); err != nil || len(cmd.Files) != 1 {
 		t.Errorf("a message: %+v, %v", cmd, err)
-	}
-
-	old := newRig(t, func(c *Config) { c.Files = func() bool { return true } }).rooms()
-	if _, err := old.Draft(admin, "priv", "", payload, envelope.Options{}); err == nil || !strings.Contains(err.Error(), "upgrade") {
-		t.Errorf("at level 2: %v", err)
 	}
 }

@@ -5,12 +5,10 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/hooks/problem"
-	"github.com/madang-chat/madang/storage/command"
 )
 
 func TestRoomIsCreatedWithAllMembersOrNotAtAll(t *testing.T) {
 	r := newRig(t, func(c *Config) { c.RoomMembers, c.RoomsPerUser = 3, 2 })
-	r.log.Apply(&command.RaiseLevel{Level: 3})
 	r.playRules([]ruleStep{
 		{"ann", "room.create", `{"room":"alone","members":["ann"]}`, "", `"members":1,`},
 		{"eve", "blocks.add", `{"user":"ann"}`, "", ""},

@@ -9,15 +9,15 @@ import (
 
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Rooms with the newest messages come first. The pages of a list have each room once, while messages arrive, while a
-// room is created, and while the store rises to level 2.
+// room is created, and while the store rises to the floor.
 func TestRoomsByNewestMessage(t *testing.T) {
 	for _, level := range []int{1, 2} {
 		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
-			r := newRig(t, nil)
-			r.log.Apply(&command.RaiseLevel{Level: level})
+			r := newRigAt(t, level, nil)
 			var want []string // newest first
 			create := func(room string) {
 				r.must("ann", "room.create", `{"room":"`+room+`"}`)
@@ -45,7 +45,7 @@ func TestRoomsByNewestMessage(t *testing.T) {
 				if after = p.Next; !p.More {
 					break
 				}
-				r.log.Apply(&command.RaiseLevel{Level: 2})
+				r.log.Apply(&command.RaiseLevel{Level: since.Floor})
 				say(first[0])
 				say(first[len(first)-1-page])
 				create(fmt.Sprint("new", page))
@@ -76,7 +76,6 @@ func TestRoomsByNewestMessageRefuses(t *testing.T) {
 // The inbox counts neither mentions in messages that can no longer be read, nor the user's own actions.
 func TestUnreadInbox(t *testing.T) {
 	r := newRig(t, nil)
-	r.log.Apply(&command.RaiseLevel{Level: 2})
 	r.must("ann", "room.create", `{"room":"r","kind":"public"}`)
 	r.must("bob", "room.join", `{"room":"r"}`) // entry 1
 	want := func(what string, unread int) {

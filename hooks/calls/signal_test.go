@@ -9,6 +9,7 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // signalled is an Online with one device of each user. It records what it is to send.
@@ -36,7 +37,7 @@ func TestWhoMaySignal(t *testing.T) {
 	if _, p := r.call("alice", "signal", `{"user":"bob","device":"web","data":1}`); p != nil || online.sent == "" {
 		t.Errorf("before bob has accepted, a signal must be sent and not tell whether he is connected: %v", p)
 	}
-	r.log.Apply(&command.RaiseLevel{Level: command.Newest})
+	r.log.Apply(&command.RaiseLevel{Level: since.Newest})
 	r.log.Apply(&command.Join{Room: storage.RoomKey{NS: "chat", Room: "priv"}, By: command.Actor{User: "bob"}})
 	for _, tc := range []struct {
 		as, params string

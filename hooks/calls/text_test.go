@@ -69,8 +69,7 @@ func TestHalvesOfPairsAreRepaired(t *testing.T) {
 }
 
 func TestDirectMessageToAnotherCaseIsRefused(t *testing.T) {
-	r := newRig(t, func(c *Config) { c.Level = func() int { return 3 } })
-	r.log.Apply(&command.RaiseLevel{Level: 3})
+	r := newRig(t, nil)
 	for _, user := range []string{"dana", "eve", "Eve"} {
 		r.must("admin", "user.register", `{"user":"`+user+`"}`)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // answer posts a message in a thread of the room pub. more has further members of the envelope.
@@ -176,16 +177,11 @@ func TestAnswersToAHiddenMessageAreInTheTimeline(t *testing.T) {
 }
 
 func TestAnswersFromLevel2(t *testing.T) {
-	r := newRig(t, nil).rooms()
-	r.log.Apply(&command.RaiseLevel{Level: 2})
+	r := newRigAt(t, 2, nil).rooms()
 	r.post("alice", "pub", "first")
 	r.answer("bob", 1, "")
+	r.log.Apply(&command.RaiseLevel{Level: since.Floor})
 	r.expectTimeline("alice", "1 2")
-	r.expectPage("alice", "threads.list", "", "")
-	if _, p := r.call("alice", "threads.read", `{"room":"pub","thread":1,"seq":2}`); p == nil || !strings.Contains(p.Sentence(), "upgrade") {
-		t.Error(p)
-	}
-	r.log.Apply(&command.RaiseLevel{Level: 3})
 	r.answer("cat", 1, "")
 	r.expectTimeline("alice", "1(1 3 cat 1) 2")
 	r.expectPage("alice", "history", `,"thread":1`, "1(1 3 cat 1) 2 3")
@@ -257,7 +253,7 @@ func TestWorkForAThreadIsBounded(t *testing.T) {
 // The filter thread finds by the index what it finds in the log, wherever level 3 began.
 func TestThreadIndexMatchesTheLog(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		r := newRig(t, nil).rooms()
+		r := newRigAt(t, 2, nil).rooms()
 		defer r.log.Store.Close()
 		threads := rapid.SliceOfN(rapid.Uint64Range(0, 3), 1, 20).Draw(rt, "threads")
 		raise := rapid.IntRange(0, len(threads)).Draw(rt, "raise")
@@ -271,6 +267,7 @@ func TestThreadIndexMatchesTheLog(t *testing.T) {
 				r.answer("bob", thread, "")
 			}
 		}
+		r.log.Apply(&command.RaiseLevel{Level: since.Floor})
 		in := HistoryInput{Room: "pub", Limit: rapid.IntRange(1, 5).Draw(rt, "limit")}
 		in.Thread = rapid.Uint64Range(1, 3).Draw(rt, "thread")
 		for _, back := range []bool{false, true} {

@@ -76,7 +76,7 @@ func (s *Service) CheckToken(ns, name, token string) (string, error) {
 // HasBegun reports whether the log has the sender's position in the feed. It is also true if the sender does not serve the
 // provider, because there is then nothing to wait for.
 func (s *Service) HasBegun(ns, name string) (bool, error) {
-	if s.Settings().Providers.Find(ns, name) == nil || s.store.Level() < senderLevel {
+	if s.Settings().Providers.Find(ns, name) == nil {
 		return true, nil
 	}
 	known, err := s.store.Webhooks()

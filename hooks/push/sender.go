@@ -13,9 +13,6 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// senderLevel is the first level with the commands and the rules for tokens that the sender needs.
-const senderLevel = 3
-
 // SenderConfig configures NewSender. All fields are required.
 type SenderConfig struct {
 	Service  *Service
@@ -71,12 +68,12 @@ func (s *Sender) Reload() {
 // isReady reports whether the sender needs the feed. The feed costs a key for each message, so it stays off until the first
 // user has a token.
 func (s *Sender) isReady() bool {
-	return s.cfg.Store.AnyoneMayHavePush() && s.cfg.Store.Level() >= senderLevel
+	return s.cfg.Store.AnyoneMayHavePush()
 }
 
 // Serves reports whether the sender notifies the tokens of a provider.
 func (s *Sender) Serves(ns, provider string) bool {
-	return s.cfg.Service.Settings().Providers.Find(ns, provider) != nil && s.cfg.Store.Level() >= senderLevel
+	return s.cfg.Service.Settings().Providers.Find(ns, provider) != nil
 }
 
 // Collector returns the metric of the lag.

@@ -18,7 +18,6 @@ import (
 
 // ServiceStore is the part of *storage.Store that Service reads.
 type ServiceStore interface {
-	Level() int
 	Now() int64
 	Webhooks() ([]storage.Webhook, error)
 	User(ns, user string) (*storage.User, error)
@@ -118,9 +117,6 @@ func (s *Service) Count(name string, a provider.Answer) {
 // Drop removes a dead token, unless its device has set it again. It returns when the log has answered or ctx has ended.
 // A token that stays after a failure is dropped by its next push.
 func (s *Service) Drop(ctx context.Context, ns, user string, p storage.Push) {
-	if s.store.Level() < 3 {
-		return
-	}
 	done := make(chan struct{})
 	cmd := &command.DropPush{Key: storage.UserKey{NS: ns, User: user}, Provider: p.Provider, Token: p.Token, At: p.At}
 	s.commands.Propose(cmd, func(command.Result, error) { close(done) })

@@ -25,6 +25,7 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/textfile"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 const (
@@ -242,7 +243,7 @@ func (p *provider) refresh(ctx context.Context, refreshToken string) (*oauth2.To
 func (s *Service) refreshTokenOf(token *oauth2.Token, userInfo []string) command.ProviderToken {
 	seconds, _ := token.Extra("refresh_expires_in").(float64)
 	stored := command.ProviderToken{Value: token.RefreshToken, TTL: int64(min(max(seconds, 0), 1e9)) * 1000}
-	if s.cfg.Calls.Level() >= suspensionLevel {
+	if s.cfg.Calls.Level() >= since.SSOSuspension {
 		stored.UserInfo = userInfo
 	}
 	return stored

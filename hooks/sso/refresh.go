@@ -16,6 +16,7 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 const (
@@ -213,7 +214,7 @@ func (p *provider) refreshedClaims(
 
 // recordFailure starts the time after which the logins of a person are suspended, or suspends them.
 func (s *Service) recordFailure(ctx context.Context, all []*account) error {
-	if s.cfg.Calls.Level() < suspensionLevel {
+	if s.cfg.Calls.Level() < since.SSOSuspension {
 		return nil
 	}
 	for _, before := range all {

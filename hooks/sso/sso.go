@@ -51,9 +51,6 @@ import (
 const CallbackPath = "/api/v1/auth/oidc/callback"
 
 const (
-	firstLevel      = 7
-	suspensionLevel = 8 // the cluster level of command.SSOFailure and ProviderToken.UserInfo
-
 	maxReason = 400 // bytes of a provider's error that a page shows
 
 	// unconfirmedTTL is the lifetime of a login for which the provider gives no refresh token.
@@ -127,9 +124,6 @@ type Attempt struct {
 
 // Start begins a login. It refuses all pages but those under the redirect URL, because the browser returns there.
 func (s *Service) Start(in StartInput) (Attempt, error) {
-	if s.cfg.Calls.Level() < firstLevel {
-		return Attempt{}, calls.Refused(command.ErrLevel)
-	}
 	base := strings.TrimSuffix(s.cfg.RedirectURL(), CallbackPath)
 	names := slices.Sorted(maps.Keys(pages))
 	i := slices.IndexFunc(names, func(name string) bool { return isSameURL(in.Page, base+pages[name]) })

@@ -74,7 +74,7 @@ func (s StreamState) Shortened() any {
 
 // Start stores a message without text.
 func (s *Service) Start(ctx context.Context, id auth.Identity, in StreamStartInput) (StreamState, error) {
-	if err := cmp.Or(s.cfg.Calls.NeedLevel(4), s.mayStream(id, storage.RoomKey{NS: id.Namespace, Room: in.Room})); err != nil {
+	if err := s.mayStream(id, storage.RoomKey{NS: id.Namespace, Room: in.Room}); err != nil {
 		return StreamState{}, err
 	}
 	payload, err := json.Marshal(struct {

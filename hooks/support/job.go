@@ -18,7 +18,6 @@ import (
 const (
 	commitWait = 10 * time.Second // for one command
 	retryPause = 5 * time.Second  // after a command or a read has failed
-	jobLevel   = 3                // the first level with notify and conditions
 )
 
 // Job keeps the tickets of one desk while this node leads. All fields are required.
@@ -41,7 +40,7 @@ func (j *Job) Run(ctx context.Context) { leading.Run(ctx, j.Leader, j.lead) }
 
 // lead runs terms until ctx ends. A term ends early if the room desk is missing or the store fails.
 func (j *Job) lead(ctx context.Context) {
-	for j.awaitLevel(ctx); ctx.Err() == nil; {
+	for ctx.Err() == nil {
 		err := j.createDesk(ctx)
 		if err == nil {
 			err = runTerm(ctx, j)
@@ -49,17 +48,6 @@ func (j *Job) lead(ctx context.Context) {
 		if err != nil && ctx.Err() == nil {
 			j.Logger.Error("the desk cannot keep its tickets", "desk", j.Desk.Namespace, "err", err)
 			clock.Sleep(ctx, retryPause)
-		}
-	}
-}
-
-func (j *Job) awaitLevel(ctx context.Context) {
-	watch := j.Store.WatchFor(func(*storage.Changes) bool { return j.Store.Level() >= jobLevel })
-	defer watch.Close()
-	if j.Store.Level() < jobLevel {
-		select {
-		case <-ctx.Done():
-		case <-watch.Wake():
 		}
 	}
 }

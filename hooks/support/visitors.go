@@ -154,8 +154,6 @@ func (v *Visitors) visitorOf(ctx context.Context, caller auth.Identity, in Visit
 	switch {
 	case err != nil:
 		return auth.Identity{}, err
-	case v.Store.Level() < 3: // a node of an older release would let users take the names of visitors
-		return auth.Identity{}, problem.New(problem.Unsupported, "Support desks need level 3 of the cluster; upgrade all nodes.")
 	case in.Identity != "":
 		customer, err := v.identify(ctx, d, in.Identity)
 		if err != nil {

@@ -11,7 +11,6 @@ import (
 // An export names no deleted user: neither as creator of the room nor in bans and mentions. It can be imported.
 func TestExportWithoutDeletedUsers(t *testing.T) {
 	r := newRig(t)
-	r.Log.Apply(&command.RaiseLevel{Level: 2})
 	r.Must("ann", "room.create", `{"room":"club","kind":"public"}`)
 	r.Must("bob", "room.join", `{"room":"club"}`)
 	r.Must("ann", "mod.role", `{"room":"club","user":"bob","role":"owner"}`)

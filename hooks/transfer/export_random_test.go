@@ -12,6 +12,7 @@ import (
 
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // An export can be imported, whatever happened in the room before. The export of the imported room equals the first
@@ -19,8 +20,8 @@ import (
 func TestExportRoundTripOfAnything(t *testing.T) {
 	n := 0
 	from, to := newRig(t), newRig(t)
-	from.Log.Apply(&command.RaiseLevel{Level: command.Newest})
-	to.Log.Apply(&command.RaiseLevel{Level: command.Newest})
+	from.Log.Apply(&command.RaiseLevel{Level: since.Newest})
+	to.Log.Apply(&command.RaiseLevel{Level: since.Newest})
 	rapid.Check(t, func(t *rapid.T) {
 		n++
 		room := &randomRoom{T: t, rig: from, name: fmt.Sprint("room", n)}

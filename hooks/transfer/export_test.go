@@ -17,6 +17,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/scale"
 	"github.com/madang-chat/madang/internal/textfile"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 func (r *rig) export(t interface{ Fatal(...any) }, token, room string) string {
@@ -71,8 +72,8 @@ func busy(r *rig) {
 func TestImportRestoresUnreadMentions(t *testing.T) {
 	from, to := newRig(t), newRig(t)
 	to.Log.Now += 1_000_000
-	from.Log.Apply(&command.RaiseLevel{Level: command.Newest})
-	to.Log.Apply(&command.RaiseLevel{Level: command.Newest})
+	from.Log.Apply(&command.RaiseLevel{Level: since.Newest})
+	to.Log.Apply(&command.RaiseLevel{Level: since.Newest})
 	from.Must("alice", "room.create", `{"room":"old"}`)
 	from.Must("alice", "room.invite", `{"room":"old","user":"bob"}`)
 	for range 4 {
@@ -96,6 +97,8 @@ func TestImportRestoresUnreadMentions(t *testing.T) {
 func TestExportRoundTrip(t *testing.T) {
 	from, to := newRig(t), newRig(t)
 	to.Log.Now += 1_000_000
+	from.Log.Apply(&command.RaiseLevel{Level: since.Newest})
+	to.Log.Apply(&command.RaiseLevel{Level: since.Newest})
 	busy(from)
 	first := from.export(t, "alice", "old")
 	if got, err := to.ImportRoom(context.Background(), as("admin"), "old", strings.NewReader(first)); err != nil || !got.Done || got.Skipped != 0 {
@@ -235,7 +238,7 @@ func TestImportGoesOn(t *testing.T) {
 func TestImportLines(t *testing.T) {
 	const head = `{"madang":"room","version":1,"room":{"kind":"private"}}` + "\n"
 	for file, want := range map[string]string{
-		"": "line 1", "{}": "line 1", "x": "line 1", `{"madang":"user","version":1}`: "line 1", `{"madang":"room","version":2}`: "version",
+		"": "line 1", "{}": "line 1", "x": "line 1", `{"madang":"user","version":1}`: "line 1", `{"madang":"room","version":9}`: "version",
 		`{"madang":"room","version":1,"room":{"kind":"x"}}`: "kind", head: "line 2: the last line", head + "{}": "line 2", head + "[]": "line 2",
 		head + `{"entry":{}}`: "data is missing",
 		head + `{"entry":{"data":1,"ts":1,"from":{"user":"a b"}}}`:              "not a valid user",
@@ -364,7 +367,6 @@ func FuzzImportLine(f *testing.F) {
 
 func TestExportOfAUserHasSettingsAndKeys(t *testing.T) {
 	r := newRig(t)
-	r.Log.Apply(&command.RaiseLevel{Level: 2})
 	r.Must("bob", "settings.set", `{"settings":{"theme":"dark","draft.dm~a~b":{"text": "hi"}}}`)
 	r.Must("bob", "settings.set", `{"settings":{"theme":null}}`)
 	r.Must("bob", "keys.set", `{"device":"phone","keys":{"a": [1]}}`)

@@ -253,14 +253,12 @@ func (i *importer) noteHead(line []byte) {
 		return
 	}
 	i.isLogEmpty = h.Head > 0 && h.First > h.Head // after retention, or under the name of a deleted room
-	if i.service.calls.Level() >= 5 {
-		i.cmd.ExportedAt = min(max(h.At, 0), i.service.cfg.Store.Now())
-	}
+	i.cmd.ExportedAt = min(max(h.At, 0), i.service.cfg.Store.Now())
 }
 
 // noteDeletedMember lists a member whom Apply leaves out, because they were deleted since the export. m may be nil.
 func (i *importer) noteDeletedMember(m *command.ImportMember) error {
-	if m == nil || m.Member.Role == "" || i.service.calls.Level() < 5 || len(i.out.LeftOut) == maxImportedMembers {
+	if m == nil || m.Member.Role == "" || len(i.out.LeftOut) == maxImportedMembers {
 		return nil
 	}
 	u, err := i.service.cfg.Store.User(i.cmd.Room.NS, m.User)

@@ -85,9 +85,6 @@ func (c *ExportContent) copyTo(to *command.Content) bool {
 
 // checkImportOfFiles refuses an export with files before its first line creates the room.
 func (s *Service) checkImportOfFiles() error {
-	if err := s.calls.NeedLevel(3); err != nil {
-		return err
-	}
 	if s.cfg.Archive == nil || !s.cfg.AcceptsFiles {
 		return problem.New(problem.Unsupported, "The export has files, and this node accepts none; set files.enabled.")
 	}

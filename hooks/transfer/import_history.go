@@ -57,9 +57,6 @@ func (s *Service) beginHistory(
 	if err != nil {
 		return nil, err
 	}
-	if err := s.calls.NeedLevel(4); err != nil {
-		return nil, err
-	}
 	h := &historyImport{
 		service: s, out: out, cmd: command.ImportHistory{Room: into.Room, By: into.By, Source: head.Source},
 		head: head, guard: guard,

@@ -26,9 +26,6 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// firstLevel is the first level with command.Remind.
-const firstLevel = 5
-
 // Reminders makes the reminders of one webhook. All fields but Repeat are required.
 type Reminders struct {
 	Hook      string        // name of the webhook
@@ -46,10 +43,7 @@ type Reminders struct {
 
 // Subscription returns how the leader starts the planner. It begins with the messages after its first start.
 func (r *Reminders) Subscription() *feed.Subscription {
-	return &feed.Subscription{
-		Name: feed.UnreadPrefix + r.Hook, Open: r.newPlanner,
-		IsReady: func() bool { return r.Store.Level() >= firstLevel },
-	}
+	return &feed.Subscription{Name: feed.UnreadPrefix + r.Hook, Open: r.newPlanner}
 }
 
 type eventData struct {

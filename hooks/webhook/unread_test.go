@@ -256,22 +256,6 @@ func TestRemindersBeginWhenTheWebhookNamesThem(t *testing.T) {
 	})
 }
 
-func TestRemindersWaitForLevel5(t *testing.T) {
-	t.Parallel()
-	sim.Always(t, func(t *testing.T) {
-		r := &reminders{t: t, to: newReceiver(t)}
-		r.n = testcluster.Start(t, testcluster.Options{File: configure(t, "", r.to.URL, remindsSoon), Level: 4})
-		fed(t, r.n)
-		r.room("r", "bob")
-		r.say("r", "before")
-		r.expect(reminded)
-		r.n.RestartAtNewestLevel()
-		awaitPlanner(t, r.n)
-		r.say("r", "after")
-		r.expect(reminded, "bob r:2:0:after")
-	})
-}
-
 func TestReminderOfAManagedRoomNamesTheWriter(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {

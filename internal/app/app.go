@@ -72,6 +72,7 @@ import (
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/leader"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Options has the parts of a node that are not in its configuration. Most replace its environment, for tests.
@@ -255,7 +256,7 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 		a.custom.Event = nil // it is the webhook of a program
 	}
 	a.openEvents(o.Logger, backlog)
-	a.newestLevel = cmp.Or(o.Level, command.Newest)
+	a.newestLevel = cmp.Or(o.Level, since.Newest)
 	a.limited.Store(cfg)
 	a.memory.budget.Store(&o.Memory)
 	a.memory.firstBytes, a.cores = o.Memory.Bytes, o.Cores
@@ -321,20 +322,20 @@ func (a *App) Start() {
 	a.web.start(a)
 	a.ops.start(a)
 	a.startACME()
-	a.running.Go(func() { a.duties.Run(a.ctx) })
+	a.runAtFloor(func() { a.duties.Run(a.ctx) })
 	deletions := &leader.Deletions{Store: a.store, Log: a.commands(), Cluster: a.node, Logger: a.log.With("component", "deletions")}
-	a.running.Go(func() { deletions.Run(a.ctx) })
-	a.running.Go(func() { a.follower.Run(a.ctx) })
-	a.running.Go(func() { a.webhooks.Run(a.ctx) })
-	a.running.Go(func() { a.people.Run(a.ctx) })
-	a.running.Go(func() { a.streams.Run(a.ctx) })
+	a.runAtFloor(func() { deletions.Run(a.ctx) })
+	a.runAtFloor(func() { a.follower.Run(a.ctx) })
+	a.runAtFloor(func() { a.webhooks.Run(a.ctx) })
+	a.runAtFloor(func() { a.people.Run(a.ctx) })
+	a.runAtFloor(func() { a.streams.Run(a.ctx) })
 	a.startDeskJobs()
 	a.running.Go(a.endOldPasswords)
-	a.running.Go(a.endWithdrawnKeys)
-	a.running.Go(a.keepGrants)
+	a.runAtFloor(a.endWithdrawnKeys)
+	a.runAtFloor(a.keepGrants)
 	a.running.Go(a.followTokenSecrets)
 	a.running.Go(a.forgetDeletedNamespaces)
-	a.running.Go(a.becomeReady)
+	a.runAtFloor(a.becomeReady)
 	a.running.Go(a.watchSpace)
 	a.running.Go(a.watchMemory)
 	a.running.Go(a.watchStore)
@@ -390,7 +391,9 @@ func (a *App) becomeReady() {
 			return
 		}
 	}
-	a.awaitLevel()
+	if !a.awaitStore(func() bool { return !a.store.IsMigrating() }) {
+		return
+	}
 	if err := a.loadTokenSecrets(); err != nil { // followTokenSecrets may lag
 		a.fail(err)
 		return

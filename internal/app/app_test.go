@@ -14,7 +14,7 @@ import (
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/test/sim"
-	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 func load(t *testing.T, set ...string) *config.Config {
@@ -140,8 +140,8 @@ func TestNewNodeHasNewestLevel(t *testing.T) {
 	sim.Test(t, func(t *testing.T) {
 		for range 5 {
 			a := start(t, load(t), options())
-			if got := a.Store().Level(); got != command.Newest {
-				t.Errorf("level %d, want %d", got, command.Newest)
+			if got := a.Store().Level(); got != since.Newest {
+				t.Errorf("level %d, want %d", got, since.Newest)
 			}
 			stop(t, a)
 		}

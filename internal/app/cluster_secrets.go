@@ -11,6 +11,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // The secrets for the broker's own tokens are secrets of the store. Only a restore or a move changes their values.
@@ -37,7 +38,7 @@ type clusterSecrets struct {
 	own          []auth.TokenSecret // the oldest first; empty until the log has the first
 	inherited    inheritedSecrets
 	lineageID    string
-	hasOldTokens bool // the cluster serves clients below level 5, or has done so
+	hasOldTokens bool // the cluster has served clients below cluster level 5
 }
 
 // inheritedSecrets are the keys that a cluster has from its predecessors.
@@ -53,17 +54,14 @@ func newTokenSecret() []byte {
 }
 
 // newLaterSecret returns the value of token.N: the time from which it signs (ms, 8 bytes, big endian), and the secret.
-// From level 5 on, a further byte says that it never signs tokens of the old form.
-func newLaterSecret(signsFrom time.Time, level int) []byte {
+// A further byte says that it has never signed tokens of the old form; secrets from below cluster level 5 lack it.
+func newLaterSecret(signsFrom time.Time) []byte {
 	value := append(binary.BigEndian.AppendUint64(nil, uint64(signsFrom.UnixMilli())), newTokenSecret()...)
-	if level >= storage.IdentityLevel {
-		value = append(value, 1)
-	}
-	return value
+	return append(value, 1)
 }
 
 func readClusterSecrets(s *storage.Store) (*clusterSecrets, error) {
-	all := &clusterSecrets{hasOldTokens: s.Level() < storage.IdentityLevel}
+	all := &clusterSecrets{hasOldTokens: !s.Has(since.ClusterIdentity)}
 	first, err := s.Secret(tokenSecretName)
 	if first == nil || err != nil {
 		return all, err

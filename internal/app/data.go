@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"github.com/madang-chat/madang/files/blob"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/memory"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -45,6 +47,9 @@ func (a *App) openData(o *Options) error {
 		if err := checkRecovered(dir); err != nil {
 			return dataError(dir, err)
 		}
+	}
+	if err := a.checkFloor(cmp.Or(o.Disk, disk.OS()), so); err != nil {
+		return dataError(dir, err)
 	}
 	if err := a.openAlerts(so.FS, dir); err != nil {
 		return err

@@ -1,13 +1,11 @@
 package app
 
 import (
-	"context"
-	"time"
-
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // setLevels configures the cluster levels that this build supports, how the store changes its level, and how nodes
@@ -15,6 +13,7 @@ import (
 func (a *App) setLevels(cc *cluster.Config) {
 	cc.Version, cc.NewestLevel, cc.Level, cc.Alone = a.version, a.newestLevel, a.store.Level, command.Alone
 	cc.RaiseLevel, cc.Compare = command.Raise, a.store.Compare
+	cc.OldestLevel, cc.FoundingIDLevel = since.Floor, since.FoundingID
 	cc.Identity = a.identityForPeers
 	cc.CorrectTime = func(by int64) []byte { return command.Encode(&command.CorrectTime{By: by}) }
 	cc.Comparisons = func() (out []cluster.Comparison) {
@@ -25,38 +24,13 @@ func (a *App) setLevels(cc *cluster.Config) {
 	}
 }
 
-// diskIDLevel is the first level at which disks have ids. Below it, an older release may change a disk and keep its id.
-const diskIDLevel = 6
-
 // identityForPeers implements cluster.Config.Identity.
 func (a *App) identityForPeers() string {
-	if a.store.Level() < diskIDLevel {
+	if !a.store.Has(since.DiskIDs) {
 		return ""
 	}
 	identity, _ := a.store.ClusterIdentity() // After an error the id is unknown, and the node asks again.
 	return identity.ID
-}
-
-// levelPatience is how long the first clients of a new node wait for the newest level.
-const levelPatience = 2 * time.Second
-
-// awaitLevel lets the first clients of a new node find all functions. A script that starts a node and logs in at once
-// would get no renewal secret otherwise.
-func (a *App) awaitLevel() {
-	if a.cfg.Cluster.HasPeers() || !a.node.New() {
-		return
-	}
-	ctx, cancel := context.WithTimeout(a.ctx, levelPatience)
-	defer cancel()
-	look := time.NewTicker(time.Millisecond)
-	defer look.Stop()
-	for a.store.Level() < a.newestLevel {
-		select {
-		case <-look.C:
-		case <-ctx.Done():
-			return
-		}
-	}
 }
 
 // differing collects the metric of nodes whose data differ from the majority's.

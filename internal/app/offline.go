@@ -29,6 +29,7 @@ import (
 //	db/       the store
 //	raft/     log, snapshots, term and vote
 //	files/    the copies of uploaded files, unless files.dir is set
+//	floor     the floor of the release that has checked this directory
 //	jwks.json the last keys of auth.jwt.jwks_url
 //	passwords fingerprints of the hashes of auth.users_file
 const (

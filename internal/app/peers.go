@@ -10,7 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/cluster/peer"
-	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // These messages go between nodes without the log. Each node sends its roster entry under a key that no room has.
@@ -82,7 +82,7 @@ func (a *App) rosterEntry() nodeEntry {
 	c := &a.cfg.Listeners
 	n := nodeEntry{
 		Name: a.nodeName(), Zone: a.cfg.Node.Zone, Connections: a.broker.Connections(), Draining: a.broker.Draining(), Full: a.hasDiskTrouble(),
-		Version: a.version, Level: command.Newest, IsStalled: a.node.Stalled() != nil,
+		Version: a.version, Level: since.Newest, IsStalled: a.node.Stalled() != nil,
 	}
 	a.addFigures(&n)
 	n.Alerts, n.Transfers = a.alerts.Report(), a.node.Transfers()

@@ -7,8 +7,8 @@ import (
 
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/config"
-	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // The leader deletes for the whole cluster, so it applies the mildest value of each such setting among the voters.
@@ -47,14 +47,8 @@ func retentionSettings(c *config.Config) []command.RetentionSetting {
 
 // declareRetention commits the settings of this node, once the cluster level allows it.
 func (a *App) declareRetention() {
-	watch := a.store.WatchFor(func(ch *storage.Changes) bool { return ch.Retention || ch.Reset })
-	defer watch.Close()
-	for a.store.Level() < command.RetentionLevel {
-		select {
-		case <-watch.Wake():
-		case <-a.ctx.Done():
-			return
-		}
+	if !a.awaitStore(func() bool { return a.store.Has(since.Retention) }) {
+		return
 	}
 	for {
 		r, err := command.Wait(a.ctx, a.commands(), &command.DeclareRetention{Settings: retentionSettings(a.cfg)})

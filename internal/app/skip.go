@@ -50,22 +50,28 @@ func Skip(c *config.Config, name string) error {
 // findFailingCommand applies the log of a stopped node in memory, and returns the first command that fails, or nil.
 // It leaves other faults to Verify.
 func findFailingCommand(dir string) *logentry.CommandError {
-	log, o := filepath.Join(dir, logDir), storage.Options{Dir: filepath.Join(dir, storeDir)}
-	l, err := cluster.Verify(disk.OS(), log, func(error) {})
+	_, err := rehearseLog(disk.OS(), dir, storage.Options{Dir: filepath.Join(dir, storeDir)}, func(*storage.Store) {})
+	failure, _ := errors.AsType[*logentry.CommandError](err)
+	return failure
+}
+
+// rehearseLog applies the log of a stopped node to its store in memory, as a start would. It then shows the store to look.
+func rehearseLog(d disk.Disk, dir string, o storage.Options, look func(*storage.Store)) (cluster.LogReport, error) {
+	log := filepath.Join(dir, logDir)
+	l, err := cluster.Verify(d, log, func(error) {})
 	if err != nil {
-		return nil
+		return l, err
 	}
 	if l.Received != "" && exists(l.Received) {
 		o.Dir = l.Received
 	}
-	err = storage.Rehearse(o, func(s *storage.Store) error {
+	return l, storage.Rehearse(o, func(s *storage.Store) error {
 		if applied, _ := s.Applied(); l.First > max(applied, l.Mark)+1 {
 			return cluster.ErrLogLost
 		}
-		return cluster.ApplyLog(disk.OS(), log, s)
+		defer look(s)
+		return cluster.ApplyLog(d, log, s)
 	})
-	failure, _ := errors.AsType[*logentry.CommandError](err)
-	return failure
 }
 
 // allowSkipped lets the cluster accept the retries of skipped commands again.

@@ -72,7 +72,7 @@ func (c *closedStore) secrets() (all *clusterSecrets) {
 
 func TestMoveTakesOnlyTheKeysOfItsNamespace(t *testing.T) {
 	raise := &command.RaiseLevel{Level: 5}
-	rotate := &command.Secret{Name: laterSecretName(2), Value: newLaterSecret(time.Now(), 5)}
+	rotate := &command.Secret{Name: laterSecretName(2), Value: newLaterSecret(time.Now())}
 	retire := &command.Secret{Name: onlySecretName(2), Value: []byte{1}}
 	for name, tt := range map[string]struct {
 		level    int

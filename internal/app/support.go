@@ -74,7 +74,7 @@ func (a *App) startDeskJobs() {
 		job.Mailer = support.Mailer{
 			IsEnabled: a.hasMail, Send: a.sendMail, PagesURL: a.pagesURL(), ClusterKey: a.hashKey, Token: a.auth.VisitorToken,
 		}
-		a.running.Go(func() { job.Run(a.ctx) })
+		a.runAtFloor(func() { job.Run(a.ctx) })
 	}
 }
 

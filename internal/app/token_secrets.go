@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -68,7 +67,7 @@ func (a *App) RotateTokenSecret(ctx context.Context) error {
 	if len(secrets.own) >= maxTokenSecrets {
 		return asItWas("A cluster can have at most %d secrets for tokens.", maxTokenSecrets)
 	}
-	value := newLaterSecret(clock.Now().Add(signingDelay), a.store.Level())
+	value := newLaterSecret(clock.Now().Add(signingDelay))
 	return a.commitTokenSecret(ctx, laterSecretName(len(secrets.own)+1), value)
 }
 
@@ -84,13 +83,10 @@ func (a *App) RetireTokenSecrets(ctx context.Context) error {
 	return a.commitTokenSecret(ctx, onlySecretName(len(secrets.own)), []byte{1})
 }
 
-// committedSecrets returns the secrets of the whole log. It fails below level 3, where nodes may know only the first.
+// committedSecrets returns the secrets of the whole log.
 func (a *App) committedSecrets(ctx context.Context) (*clusterSecrets, error) {
 	if err := a.awaitLog(ctx); err != nil {
 		return nil, err
-	}
-	if a.store.Level() < 3 {
-		return nil, calls.Refused(command.ErrLevel)
 	}
 	return readClusterSecrets(a.store)
 }

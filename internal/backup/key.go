@@ -11,20 +11,14 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"filippo.io/age"
-
-	"github.com/madang-chat/madang/internal/clock"
-	"github.com/madang-chat/madang/storage"
 )
 
 // A backup has one key for its whole life. An empty object in keysDir has the id of that key as its name.
 const keysDir = "keys"
 
 const (
-	// levelPatience is the time in which a new cluster reaches the newest level.
-	levelPatience = 10 * time.Second
 	// runningAge is the age of its last segment up to which a timeline counts as that of a running cluster.
 	runningAge = 3 * quietEvery
 )
@@ -35,10 +29,8 @@ var keyName = regexp.MustCompile(`^[0-9a-f]{16}$`)
 var ErrKey = errors.New("the backup is encrypted")
 
 var (
-	errNoKey    = fmt.Errorf("%w; set backup.key_file to the file with its key", ErrKey)
-	errWrongKey = fmt.Errorf("%w with a key that backup.key_file does not have; name the file with its key", ErrKey)
-	errKeyLevel = errors.New("backup.key_file needs level 5, so this leader writes no backup; " +
-		"finish the upgrade of the cluster, or remove backup.key_file until then")
+	errNoKey        = fmt.Errorf("%w; set backup.key_file to the file with its key", ErrKey)
+	errWrongKey     = fmt.Errorf("%w with a key that backup.key_file does not have; name the file with its key", ErrKey)
 	errOriginalRuns = errors.New("another cluster still writes to backup.url without a key, so this one writes " +
 		"nothing there; stop that cluster, or choose an empty backup.url")
 )
@@ -125,9 +117,6 @@ func selectKey(ctx context.Context, t Target) (isEncrypted bool, err error) {
 // backup as encrypted. own is the timeline that the leader continues, or the zero timeline.
 func (t *term) prepareKey(ctx context.Context, all []timeline, own timeline) error {
 	e, hasKeys := t.Target.(*Encrypted)
-	if hasKeys && !t.awaitKeyLevel(ctx) {
-		return errKeyLevel
-	}
 	if isEncrypted, err := selectKey(ctx, t.Target); err != nil || isEncrypted {
 		return err
 	}
@@ -156,14 +145,4 @@ func (t *term) prepareKey(ctx context.Context, all []timeline, own timeline) err
 	e.selected.Store(k)
 	t.Logger.Info("the continuous backup is encrypted from now on; keep a copy of backup.key_file elsewhere", "key", k.id)
 	return nil
-}
-
-// awaitKeyLevel reports whether all nodes know encrypted objects. An older leader would replace them with plain ones.
-func (t *term) awaitKeyLevel(ctx context.Context) bool {
-	for began := clock.Now(); t.Store.Level() < storage.IdentityLevel; {
-		if clock.Since(began) >= levelPatience || !clock.Sleep(ctx, 100*time.Millisecond) {
-			return false
-		}
-	}
-	return true
 }

@@ -153,21 +153,6 @@ func TestNewKeyKeepsEarlierMoments(t *testing.T) {
 	})
 }
 
-func TestKeyWaitsForLevel5(t *testing.T) {
-	t.Parallel()
-	sim.Always(t, func(t *testing.T) {
-		w := newWorld(t)
-		o := w.options(w.newKey())
-		o.Level = 4
-		n := testcluster.Start(t, o)
-		sim.Sleep(t, 10*time.Second)
-		expectAlert(t, n, "needs level 5")
-		if names := w.names(""); len(names) > 0 {
-			t.Errorf("the backup has %q", names)
-		}
-	})
-}
-
 func TestCopyDoesNotEncryptTheBackupOfItsOriginal(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {

@@ -140,10 +140,7 @@ type logStream struct {
 
 // quietTime returns the time after which an empty segment is due. The leader's note comes just before that.
 func (s *logStream) quietTime() time.Duration {
-	if s.hasNotes() {
-		return quietEvery + s.Interval + segmentEvery
-	}
-	return quietEvery
+	return quietEvery + s.Interval + segmentEvery
 }
 
 // upload writes segments until the timeline has all applied entries.

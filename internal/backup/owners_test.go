@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -134,32 +133,6 @@ func TestRestoredClusterDeletesInheritedFilesOnlyAfterATakeover(t *testing.T) {
 		restored.expectFile(file, "imported again")
 		restored.expectFile(kept, "kept")
 		original.takeOver()
-		expectObjects(t, bucket)
-	})
-}
-
-func TestOriginalWithoutMarkersKeepsItsObjects(t *testing.T) {
-	t.Parallel()
-	sim.Always(t, func(t *testing.T) {
-		w := newWorld(t)
-		bucket := w.withBucket()
-		o := w.options(bucket.Settings()...)
-		o.Level = 4
-		adminOf(t, testcluster.Start(t, o)).attach("r", "a picture")
-		w.settle()
-		if len(w.names("/owners/")) > 0 || len(bucket.Objects()) != 1 {
-			t.Error("a cluster at level 4 writes markers")
-		}
-		restored := adminOf(t, w.startRestored(bucket.Settings()...))
-		restored.Must(t, "DELETE /rooms/r", nil)
-		sim.Sleep(t, time.Minute)
-		expectObjects(t, bucket, "a picture")
-		places := fmt.Sprint(restored.Must(t, "GET /cluster/owners", nil)["places"])
-		lastSegment := time.Now().UTC().Format("from 2006-01-02T15:04")
-		if !strings.Contains(places, "below level 5") || !strings.Contains(places, lastSegment) {
-			t.Errorf("the owners are %s", places)
-		}
-		restored.takeOver()
 		expectObjects(t, bucket)
 	})
 }

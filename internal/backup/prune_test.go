@@ -24,7 +24,6 @@ type sharer struct {
 func (s *sharer) ClusterIdentity() (storage.ClusterIdentity, error) {
 	return storage.ClusterIdentity{ID: s.id}, nil
 }
-func (*sharer) Level() int            { return storage.IdentityLevel }
 func (*sharer) LogTime() int64        { return time.Now().UnixMilli() }
 func (*sharer) DestructionHeld() bool { return false }
 

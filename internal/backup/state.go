@@ -9,7 +9,6 @@ import (
 
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/owner"
-	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -25,8 +24,6 @@ const (
 )
 
 var errSilentLeader = errors.New("it reports no position of the backup; set backup.url on all voters, or on none")
-
-func (w *Writer) hasNotes() bool { return w.Store.Level() >= storage.IdentityLevel }
 
 // committedState returns the zero state if the store cannot be read. The node then ends anyway.
 func (w *Writer) committedState() command.BackupState {
@@ -82,9 +79,7 @@ func (t *term) keepNoting(ctx context.Context, inherited time.Time) {
 		t.logJob.setSince(inherited)
 	}
 	for isLeading := true; isLeading; isLeading = clock.Sleep(ctx, noteEvery) {
-		if t.hasNotes() {
-			_, _ = command.Wait(ctx, t.Log, &command.NoteBackup{State: t.changeState(t.completeState)}) // it is repeated
-		}
+		_, _ = command.Wait(ctx, t.Log, &command.NoteBackup{State: t.changeState(t.completeState)}) // it is repeated
 	}
 }
 
@@ -111,9 +106,6 @@ func (w *Writer) watchLeader(ctx context.Context) {
 	var lastAt int64
 	var silence time.Duration
 	for isRunning := true; isRunning; isRunning = clock.Sleep(ctx, watchEvery) {
-		if !w.hasNotes() {
-			continue
-		}
 		switch state := w.committedState(); {
 		case state.At == 0:
 			state.At = w.Node.LogTime()

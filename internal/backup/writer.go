@@ -87,7 +87,7 @@ func (w *Writer) Run(ctx context.Context) {
 // IsRefusal reports whether the cause of a lag lasts until an operator acts. Its text then says what to do.
 func IsRefusal(cause error) bool {
 	refusals := []error{
-		errOtherCluster, ErrKey, errKeyLevel, errOriginalRuns, errVanished, errSilentLeader, owner.ErrUnlisted,
+		errOtherCluster, ErrKey, errOriginalRuns, errVanished, errSilentLeader, owner.ErrUnlisted,
 	}
 	return slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(cause, refusal) })
 }

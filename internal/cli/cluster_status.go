@@ -15,9 +15,6 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 )
 
-// backupStatusLevel is the first level at which the status of a cluster has its backup.
-const backupStatusLevel = 5
-
 // newStatusCommand returns the command that lists the nodes. The backup and the alerts go to stderr, because scripts
 // read each line of stdout as a node.
 func newStatusCommand(c *apiClient) *cobra.Command {
@@ -44,8 +41,6 @@ func newStatusCommand(c *apiClient) *cobra.Command {
 
 func describeBackup(s *api.ClusterStatus) string {
 	switch {
-	case s.Level < backupStatusLevel:
-		return fmt.Sprint("unknown below level ", backupStatusLevel)
 	case s.Backup == nil:
 		return "none reported; it needs backup.url"
 	case s.Backup.CompleteUntil == 0:

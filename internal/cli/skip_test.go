@@ -27,6 +27,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/webtest"
 	"github.com/madang-chat/madang/storage"
 	logcommand "github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 const (
@@ -109,7 +110,7 @@ func startWithBackup(t *testing.T, first surroundings) (c *crowd, backup string,
 	}
 	sim.Eventually(t, "the cluster has its level and a backup", func() bool {
 		leader := c.nodes[c.leader()]
-		return c.status(leader).Level >= logcommand.SkipLevel && strings.Contains(leader.err.String(), "has a new base")
+		return c.status(leader).Level >= since.Skips && strings.Contains(leader.err.String(), "has a new base")
 	})
 	return c, backup, addresses
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // All namespaces of a cluster share one subject for their files, so a thousand of them need one marker. A restore keeps
@@ -39,7 +40,7 @@ func NamespaceSubject(c storage.ClusterIdentity, ns string, p storage.Placement)
 func NextLineage(s *storage.Store, old storage.ClusterIdentity, movedNamespace string) storage.Lineage {
 	next := storage.Lineage{
 		BeganAt: clock.UnixMilli(), Subjects: old.Lineage.Subjects,
-		HasOldOrigin: old.Lineage.HasOldOrigin || s.Level() < storage.IdentityLevel,
+		HasOldOrigin: old.Lineage.HasOldOrigin || !s.Has(since.ClusterIdentity),
 	}
 	if movedNamespace == "" {
 		return next

@@ -27,7 +27,6 @@ const (
 // Store is the part of storage.Store that a Keeper needs.
 type Store interface {
 	ClusterIdentity() (storage.ClusterIdentity, error)
-	Level() int
 }
 
 // Clock is the part of cluster.Node that a Keeper needs.
@@ -64,16 +63,13 @@ func (v *View) IsOwner() bool { return v.Owner.Cluster == v.Self.ID }
 func (v *View) Origin() string { return v.Self.Origin() }
 
 // Look reads the markers.
-// Below storage.IdentityLevel no cluster has any, since an older leader would not renew them.
 func (k *Keeper) Look(ctx context.Context) (_ *View, err error) {
 	v := &View{Now: k.Clock.LogTime()}
 	if v.Self, err = k.Store.ClusterIdentity(); err != nil {
 		return nil, err
 	}
-	if k.Store.Level() >= storage.IdentityLevel {
-		if v.Markers, err = Read(ctx, k.Place); err != nil {
-			return nil, err
-		}
+	if v.Markers, err = Read(ctx, k.Place); err != nil {
+		return nil, err
 	}
 	if v.Subject, v.Owner, err = k.Presume(ctx, v); err != nil {
 		return nil, err
@@ -114,11 +110,6 @@ func (v *View) Reason() (text string, needsAdmin bool) {
 // Run renews the marker of this cluster until ctx ends, and takes over from an owner that has stopped. Only the leader
 // calls it. timeline may be empty.
 func (k *Keeper) Run(ctx context.Context, timeline string) {
-	for k.Store.Level() < storage.IdentityLevel {
-		if !clock.Sleep(ctx, time.Second) {
-			return
-		}
-	}
 	r := renewer{Keeper: k, timeline: timeline}
 	retry := backoff.New(time.Second, retryEvery)
 	for wait := time.Duration(0); clock.Sleep(ctx, wait); {

@@ -50,7 +50,6 @@ type leader struct {
 }
 
 func (l *leader) ClusterIdentity() (storage.ClusterIdentity, error) { return l.self, nil }
-func (*leader) Level() int                                          { return storage.IdentityLevel }
 func (*leader) LogTime() int64                                      { return time.Now().UnixMilli() }
 func (*leader) DestructionHeld() bool                               { return false }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Calls implements the calls. All fields are required.
@@ -128,7 +129,7 @@ func (c *Calls) get(ctx context.Context, id auth.Identity, _ struct{}) (Retentio
 	}
 	all, ns := c.Store.Retentions(), id.Namespace
 	out := RetentionState{Rule: show(all.InForce(ns)), IsDefault: !all.HasRule(ns), Waiting: []WaitingRetention{}}
-	if c.Store.Level() < command.RetentionLevel {
+	if !c.Store.Has(since.Retention) {
 		out.Rule = show(c.Configured)
 	}
 	add := func(scope, of, countIn string) error {
@@ -161,7 +162,7 @@ func (c *Calls) prepare(ctx context.Context, id auth.Identity) (storage.Retentio
 	if err := c.Barrier(ctx); err != nil {
 		return storage.Retentions{}, err
 	}
-	return c.Store.Retentions(), c.Calls.NeedLevel(command.RetentionLevel)
+	return c.Store.Retentions(), c.Calls.NeedLevel(since.Retention)
 }
 
 func (c *Calls) set(ctx context.Context, id auth.Identity, in RetentionInput) (RetentionState, error) {

@@ -188,8 +188,9 @@ func TestUpgradeKeepsAnUnchangedRetention(t *testing.T) {
 		chat.MustRequest(t, n, chat.Login(t, n, "admin"), "POST /rooms/r/import?accept_loss=true", file)
 		sim.Sleep(t, onePass)
 		expectKept(t, n, "chat", 3)
+		sim.Sleep(t, time.Second) // A node that has been quiet for more than 10 s commits its time when it stops.
 		n.Stop()
-		sim.Sleep(t, 56*time.Second) // The next entry becomes due while the node is down.
+		sim.Sleep(t, 55*time.Second) // The next entry becomes due while the node is down.
 		n.Begin()
 		n.RestartAtNewestLevel()
 		sim.Sleep(t, onePass)

@@ -29,17 +29,9 @@ func expectLoggedOut(t *testing.T, callers ...webtest.Caller) {
 	}
 }
 
-// eachForm runs a test with tokens of the old and of the new form.
-func eachForm(t *testing.T, test func(t *testing.T, w *world)) {
-	for name, level := range map[string]int{"old": 4, "new": 0} {
-		t.Run(name, func(t *testing.T) {
-			sim.Always(t, func(t *testing.T) { test(t, newWorld(t, 1, testcluster.Options{Level: level})) })
-		})
-	}
-}
-
 func TestRestoredClusterHasItsOwnTokens(t *testing.T) {
-	eachForm(t, func(t *testing.T, w *world) {
+	sim.Always(t, func(t *testing.T) {
+		w := newWorld(t, 1, testcluster.Options{})
 		var backup bytes.Buffer
 		w.must(w.old.Backup(&backup))
 		ann, firstKim, firstOwner := w.login(w.old, "shop/ann"), w.register(w.old, ""), w.login(w.old, "later/admin")
@@ -62,7 +54,8 @@ func TestRestoredClusterHasItsOwnTokens(t *testing.T) {
 }
 
 func TestMovedClusterHasItsOwnTokens(t *testing.T) {
-	eachForm(t, func(t *testing.T, w *world) {
+	sim.Always(t, func(t *testing.T) {
+		w := newWorld(t, 1, testcluster.Options{})
 		ann, neighbour := w.login(w.old, "shop/ann"), w.login(w.old, "other/admin")
 		w.must(w.move("shop"))
 		n := w.startNew(testcluster.Options{})
@@ -75,13 +68,10 @@ func TestMovedClusterHasItsOwnTokens(t *testing.T) {
 }
 
 func TestTokensEndWithTheirNamespace(t *testing.T) {
-	eachForm(t, func(t *testing.T, w *world) {
+	sim.Always(t, func(t *testing.T) {
+		w := newWorld(t, 1, testcluster.Options{})
 		kim, withoutAccount, loggedOut := w.register(w.old, "shop/"), w.login(w.old, "shop/admin"), w.login(w.old, "shop/bob")
 		loggedOut.Must(t, "POST /auth/logout", map[string]any{"all": true})
-		if w.old.Store().Level() == 4 {
-			w.old.RestartAtNewestLevel()
-			w.admin = at(w.admin, w.old)
-		}
 		w.deleteShop()
 		w.change(shard.Served)
 		next := w.register(w.old, "shop/")

@@ -6,7 +6,6 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
-	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -76,8 +75,6 @@ func (c *Calls) checkTakeOver(in TakeOverInput, cluster string) error {
 	switch {
 	case len(c.Keepers) == 0:
 		return problem.New(problem.Conflict, "This node has neither files.s3.url nor backup.url; ask a node that has them.")
-	case c.Store.Level() < storage.IdentityLevel:
-		return problem.New(problem.Conflict, "Objects have owners from level 5 on; finish the upgrade of the cluster.")
 	case in.Confirm != cluster:
 		return problem.New(problem.BadPayload, "This cluster would delete files and backups that its original needs. "+
 			"If it is production, confirm with its id, %s; nothing was changed.", cluster)

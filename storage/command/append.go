@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/internal/wire"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Append puts a message at the end of a room's log.
@@ -53,16 +54,8 @@ type Append struct {
 // SilentTail begins the tail of a silent message.
 const SilentTail = `,"silent":true`
 
-func (c *Append) fieldsSince() int {
-	switch {
-	case c.GuestsRead:
-		return 8
-	case c.Fingerprint != 0:
-		return 7
-	case len(c.Files) > 0:
-		return 3
-	}
-	return 1
+func (c *Append) hasNewerField(level int) bool {
+	return level < since.ClosedRooms && c.GuestsRead
 }
 
 func (c *Append) valid() bool {

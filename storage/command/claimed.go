@@ -32,7 +32,9 @@ func (c *Claimed) valid() bool {
 	return c.Command != nil && !rows[KindOf(c.Command)].alone && c.Command.valid()
 }
 
-func (c *Claimed) fieldsSince() int { return fieldsSince(c.Command) }
+func (c *Claimed) hasNewerField(level int) bool {
+	return hasNewerField(c.Command, level)
+}
 
 // encode returns the bytes of c for the log.
 func (c *Claimed) encode() []byte {

@@ -2,9 +2,6 @@ package command
 
 import "slices"
 
-// ConditionsSince is the first level at which a command may have a Condition.
-const ConditionsSince = 3
-
 // AnyVersion stands for every version of a record that exists.
 const AnyVersion = "*"
 

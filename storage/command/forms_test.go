@@ -6,13 +6,14 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/internal/wire/wiretest"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 func TestFormsOfCommandsAreFixed(t *testing.T) {
 	var forms []wiretest.Form
 	for _, r := range table {
-		if r.since > Newest {
-			t.Errorf("%v begins at level %d, and the newest is %d", r.typ, r.since, Newest)
+		if r.since > since.Newest {
+			t.Errorf("%v begins at level %d, and the newest is %d", r.typ, r.since, since.Newest)
 		}
 		c := r.empty()
 		wiretest.Fill(c)

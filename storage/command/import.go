@@ -1,8 +1,9 @@
 package command
 
 import (
-	"bytes"
 	"slices"
+
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Import adds lines of an export to a room. The first line creates the room, and the entries keep their numbers. From level 4
@@ -26,42 +27,8 @@ type Import struct {
 // Apply checks the lines one by one.
 func (c *Import) valid() bool { return validRoom(c.Room) && ValidName(c.By.User) }
 
-func (c *Import) fieldsSince() int {
-	if slices.ContainsFunc(c.Lines, func(l ImportLine) bool { return l.Room.needsLevel8() }) {
-		return 8
-	}
-	if slices.ContainsFunc(c.Lines, func(l ImportLine) bool { return l.Room.needsLevel7() }) {
-		return 7
-	}
-	if slices.ContainsFunc(c.Lines, func(l ImportLine) bool {
-		return l.Room.needsLevel6() || (l.Entry != nil && l.Entry.Avatar != "")
-	}) {
-		return 6
-	}
-	isManaged := func(l ImportLine) bool { return l.Room != nil && l.Room.IsManaged }
-	if c.ExportedAt != 0 || slices.ContainsFunc(c.Lines, isManaged) {
-		return 5
-	}
-	if slices.ContainsFunc(c.Lines, func(l ImportLine) bool {
-		return l.Entry != nil && (bytes.HasPrefix(l.Entry.Tail, []byte(OpenTail)) || bytes.HasPrefix(l.Entry.Tail, []byte(SilentTail)))
-	}) {
-		return 4
-	}
-	if slices.ContainsFunc(c.Lines, func(l ImportLine) bool {
-		return l.ThreadMark != nil || l.FileLines > 0 || l.Entry != nil && len(l.Entry.Files) > 0
-	}) {
-		return 3
-	}
-	since := 1
-	for i := range c.Lines {
-		switch l := &c.Lines[i]; {
-		case l.Room != nil && (l.Room.HistoryFrom > 0 || l.Room.Notify != NotifyDefault), l.Member != nil && l.Member.Member.Cleared > 0:
-			return 3
-		case l.Room != nil:
-			since = sinceAttributes(l.Room.Attributes)
-		}
-	}
-	return since
+func (c *Import) hasNewerField(level int) bool {
+	return slices.ContainsFunc(c.Lines, func(l ImportLine) bool { return l.Room.hasNewerField(level) })
 }
 
 // ImportLine is one line of an export. Exactly one field is set besides Upto and FileLines.
@@ -114,14 +81,6 @@ type ImportRoom struct {
 	NoRepeats bool  `cbor:"116,keyasint,omitempty"`
 
 	BeforeSendByAdmin bool `cbor:"71,keyasint,omitempty"` // from level 8 on
-}
-
-func (r *ImportRoom) needsLevel8() bool { return r != nil && r.BeforeSendByAdmin }
-
-func (r *ImportRoom) needsLevel7() bool { return r != nil && (r.MinLevel != 0 || r.NoRepeats) }
-
-func (r *ImportRoom) needsLevel6() bool {
-	return r != nil && (r.MaxLength > 0 || r.NoFiles || (r.IsManaged && r.Kind == Public))
 }
 
 // ImportEntry is an entry with its original numbers. With Seq 0 it gets the next number, with N 0 the current count of
@@ -180,3 +139,7 @@ type ImportReaction struct {
 type RepairImports struct{}
 
 func (c *RepairImports) valid() bool { return true }
+
+func (r *ImportRoom) hasNewerField(level int) bool {
+	return level < since.AdminBeforeSend && r != nil && r.BeforeSendByAdmin
+}

@@ -1,7 +1,5 @@
 package command
 
-import "slices"
-
 // ImportHistory adds messages of another system to a room. They have rising ids, and the log keeps the last one. So an
 // import can resume, and a newer export adds only newer messages. The room is closed until the first End.
 //
@@ -41,16 +39,6 @@ func (c *ImportHistory) valid() bool {
 	return validRoom(c.Room) && ValidName(c.By.User) && c.Source != ""
 }
 
-func (c *ImportHistory) fieldsSince() int {
-	if c.Begin.needsLevel8() {
-		return 8
-	}
-	if c.Begin.needsLevel7() {
-		return 7
-	}
-	hasAvatar := func(m HistoryMessage) bool { return m.Entry.Avatar != "" }
-	if c.Begin.needsLevel6() || slices.ContainsFunc(c.Messages, hasAvatar) {
-		return 6
-	}
-	return 4
+func (c *ImportHistory) hasNewerField(level int) bool {
+	return c.Begin.hasNewerField(level)
 }

@@ -12,13 +12,6 @@ type AddKeyPackages struct {
 	ExpiresAt int64 `cbor:"6,keyasint,omitempty"` // log time (ms) at which Packages and LastResort end; 0 = never
 }
 
-func (c *AddKeyPackages) fieldsSince() int {
-	if c.ExpiresAt != 0 {
-		return 5
-	}
-	return 4
-}
-
 func (c *AddKeyPackages) valid() bool { return ValidName(c.Device.NS) && validPerson(c.Device.User) }
 
 // Actor returns the user of the device.

@@ -11,10 +11,7 @@ func (c *RaiseLevel) valid() bool { return true }
 // Raise returns the encoded command that raises the level.
 func Raise(level int) []byte { return Encode(&RaiseLevel{Level: level}) }
 
-// MigratedLevel is the level whose indexes and forms Migrate gives to older records.
-const MigratedLevel = 4
-
-// Migrate brings the next page of older records up to MigratedLevel. After the last page it changes nothing.
+// Migrate brings the next page of older records up to since.Migration. After the last page it changes nothing.
 type Migrate struct{}
 
 func (c *Migrate) valid() bool { return true }
@@ -35,14 +32,6 @@ type Compare struct {
 }
 
 func (c *Compare) valid() bool { return true }
-
-// sinceAttributes returns the first level at which a room may have these attributes.
-func sinceAttributes(all []Attribute) int {
-	if len(all) > 0 {
-		return 2
-	}
-	return 1
-}
 
 // DecideGuests gives a guest access to the next page of public rooms that have none from before level 8. After the
 // last page it changes nothing.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Log is the replicated log. All nodes apply its commands in the same order.
@@ -47,7 +49,7 @@ type Node interface {
 // commands that raise the level.
 type NodeLog struct {
 	Node  Node
-	Level func() int // Store.Level; nil: 1
+	Level func() int // Store.Level; nil: since.Floor
 }
 
 // ErrLevel means that the cluster cannot use a command yet, because some of its nodes may run an older version.
@@ -56,11 +58,11 @@ var ErrLevel = errors.New("the cluster does not have this command yet; upgrade a
 // Propose encodes cmd for the log and decodes the result of Apply. It refuses a command that is above the level of this
 // node's store, because nodes of an older release do not know the command or its new fields.
 func (l NodeLog) Propose(cmd Command, done func(Result, error)) {
-	data, level := Encode(cmd), 1
+	data, level := Encode(cmd), since.Floor
 	if l.Level != nil {
 		level = l.Level()
 	}
-	if max(Since(data), fieldsSince(cmd)) > level {
+	if Since(data) > level || hasNewerField(cmd, level) {
 		done(Result{}, ErrLevel)
 		return
 	}
@@ -77,16 +79,11 @@ func (l NodeLog) Propose(cmd Command, done func(Result, error)) {
 	})
 }
 
-// fieldsSince returns the first level that has all fields that are set in a command.
-func fieldsSince(cmd Command) int {
-	since := 1
-	if c, ok := cmd.(interface{ fieldsSince() int }); ok {
-		since = c.fieldsSince()
-	}
-	if field := ConditionOf(cmd); field != nil && *field != nil {
-		since = max(since, ConditionsSince)
-	}
-	return since
+// hasNewerField reports whether a command sets a field that the cluster level does not have. A command needs this method
+// only for its fields above since.Floor.
+func hasNewerField(cmd Command, level int) bool {
+	c, ok := cmd.(interface{ hasNewerField(level int) bool })
+	return ok && c.hasNewerField(level)
 }
 
 // Space returns the channel of Node.Space.

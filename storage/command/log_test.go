@@ -3,6 +3,8 @@ package command
 import (
 	"errors"
 	"testing"
+
+	"github.com/madang-chat/madang/storage/since"
 )
 
 type countingNode struct{ proposed int }
@@ -27,45 +29,33 @@ func TestCommandsOfALaterLevelStayOutOfTheLog(t *testing.T) {
 	}
 }
 
-func TestConditionsStayOutOfTheLogAtLevel2(t *testing.T) {
-	for _, r := range table {
-		cmd := r.empty()
-		field := ConditionOf(cmd)
-		if _, has := r.typ.Elem().FieldByName("If"); has != (field != nil) {
-			t.Errorf("ConditionOf and the fields of %v disagree", r.typ)
-		}
-		if field == nil {
-			continue
-		}
-		*field = &Condition{Match: []string{AnyVersion}}
-		for level := 2; level <= 3; level++ {
+// TestFieldsOfALaterLevelStayOutOfTheLog is the same for new fields of old commands.
+func TestFieldsOfALaterLevelStayOutOfTheLog(t *testing.T) {
+	for _, c := range []struct {
+		cmd Command
+		old bool // nodes of the last release know the command as it is
+	}{
+		{&Trim{}, true},
+		{&Trim{ByRule: true}, false},
+		{&Import{Lines: []ImportLine{{Room: &ImportRoom{}}}}, true},
+		{&Import{Lines: []ImportLine{{Room: &ImportRoom{BeforeSendByAdmin: true}}}}, false},
+		{&Claimed{Command: &Take{Login: &Login{}}}, true},
+		{&Claimed{Command: &Take{Login: &Login{Method: "password"}}}, false},
+	} {
+		for level := since.Floor; level <= since.Newest; level++ {
 			node := &countingNode{}
-			NodeLog{Node: node, Level: func() int { return level }}.Propose(cmd, Ignore)
-			if node.proposed != level-2 {
-				t.Errorf("%v is proposed %d times at level %d", r.typ, node.proposed, level)
+			NodeLog{Node: node, Level: func() int { return level }}.Propose(c.cmd, Ignore)
+			if proposed := node.proposed == 1; proposed != (c.old || level == since.Newest) {
+				t.Errorf("%+v at level %d: proposed %v", c.cmd, level, proposed)
 			}
 		}
 	}
 }
 
-// TestFieldsOfALaterLevelStayOutOfTheLog is the same for new fields of old commands.
-func TestFieldsOfALaterLevelStayOutOfTheLog(t *testing.T) {
-	picture := []Attribute{{Name: "picture", Value: []byte(`"x"`)}}
-	for _, c := range []struct {
-		cmd Command
-		old bool // nodes of the last release know the command as it is
-	}{
-		{&RoomSet{}, true},
-		{&RoomSet{Attributes: picture}, false},
-		{&Import{Lines: []ImportLine{{Room: &ImportRoom{}}}}, true},
-		{&Import{Lines: []ImportLine{{Room: &ImportRoom{Attributes: picture}}}}, false},
-	} {
-		for level := 1; level <= 2; level++ {
-			node := &countingNode{}
-			NodeLog{Node: node, Level: func() int { return level }}.Propose(c.cmd, Ignore)
-			if proposed := node.proposed == 1; proposed != (c.old || level == 2) {
-				t.Errorf("%+v at level %d: proposed %v", c.cmd, level, proposed)
-			}
+func TestConditionOfFindsEachCondition(t *testing.T) {
+	for _, r := range table {
+		if _, has := r.typ.Elem().FieldByName("If"); has != (ConditionOf(r.empty()) != nil) {
+			t.Errorf("ConditionOf and the fields of %v disagree", r.typ)
 		}
 	}
 }

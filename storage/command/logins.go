@@ -1,5 +1,7 @@
 package command
 
+import "github.com/madang-chat/madang/storage/since"
+
 // Login identifies one login of a user: a check of the password with all tokens that follow from it, or a token of
 // another issuer. From level 3 on, commands carry it. Apply refuses the command if the login has ended, and otherwise
 // stores the login with the record, which then ends with it.
@@ -19,15 +21,8 @@ type Login struct {
 	Key    string `cbor:"11,keyasint,omitempty"` // name of the service key, as "svc~name"
 }
 
-// sinceLogin returns the first level at which a command may carry l.
-func sinceLogin(l *Login) int {
-	switch {
-	case l == nil:
-		return 1
-	case l.Method != "" || l.Signer != "" || l.Key != "":
-		return 8
-	}
-	return 3
+func (l *Login) hasNewerField(level int) bool {
+	return level < since.LoginSources && l != nil && (l.Method != "" || l.Signer != "" || l.Key != "")
 }
 
 // Logout ends logins of a user, with everything that depends on them. One of All, Device, Token, Devices and Password
@@ -49,14 +44,8 @@ type Logout struct {
 	Logins []string `cbor:"10,keyasint,omitempty"` // since level 8, with Device: ids of its logins that name no device
 }
 
-func (c *Logout) fieldsSince() int {
-	if c.Logins != nil {
-		return 8
-	}
-	if c.Devices || c.Except != nil || c.Spared != "" || c.Password != "" {
-		return 3
-	}
-	return 1
+func (c *Logout) hasNewerField(level int) bool {
+	return level < since.LoginSources && c.Logins != nil
 }
 
 func (c *Logout) valid() bool { return validUser(c.Key) }
@@ -88,17 +77,8 @@ type Renew struct {
 	NextProof []byte `cbor:"13,keyasint,omitempty"` // hash of the proof of the next generation
 }
 
-func (c *Renew) fieldsSince() int {
-	if len(c.Proof) > 0 || c.Salt != "" || len(c.NextProof) > 0 {
-		return 5
-	}
-	if c.Signer != 0 || c.IsRetired {
-		return 4
-	}
-	if c.Generation != 0 || c.Rotate || c.Keep != 0 {
-		return 3
-	}
-	return sinceLogin(c.Login)
+func (c *Renew) hasNewerField(level int) bool {
+	return c.Login.hasNewerField(level)
 }
 
 func (c *Renew) valid() bool { return validSession(c.Device) }

@@ -42,18 +42,6 @@ type PutMember struct {
 	IsUnread bool `cbor:"6,keyasint,omitempty"` // A new member gets the readable history as unread.
 }
 
-func (c *RoomPut) fieldsSince() int {
-	if c.MinLevel != nil || c.NoRepeats != nil {
-		return 7
-	}
-	hasSettings := c.Kind != nil || c.Guest != nil || c.HideHistory != nil || c.MaxLength != nil || c.NoFiles != nil
-	hasNewField := func(m PutMember) bool { return m.Role != "" || m.IsUnread }
-	if hasSettings || c.Frozen != nil || c.Slow != nil || slices.ContainsFunc(c.Members, hasNewField) {
-		return 6
-	}
-	return 5
-}
-
 func (c *RoomPut) valid() bool {
 	isInvalid := func(m PutMember) bool { return !validPerson(m.User) || !ValidName(m.Fold) }
 	return isRoom(c.Room) && !strings.Contains(c.Room.Room, "~") && ValidName(c.By.User) &&

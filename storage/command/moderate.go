@@ -62,16 +62,6 @@ type Moderate struct {
 	Level int64 `cbor:"12,keyasint,omitempty"` // user level of ActMinLevel
 }
 
-func (c *Moderate) fieldsSince() int {
-	switch {
-	case c.Act.IsAgainstRaids(), c.Level != 0:
-		return 7
-	case c.DeleteSeconds != 0:
-		return 6
-	}
-	return 1
-}
-
 func (c *Moderate) valid() bool {
 	return isRoom(c.Room) && ValidName(c.By.User) && ValidName(c.User) && ValidName(string(c.Role))
 }
@@ -104,13 +94,6 @@ type ReactionOf struct {
 	Seq   uint64 `cbor:"1,keyasint"` // of the message
 	User  string `cbor:"2,keyasint"`
 	Emoji string `cbor:"3,keyasint"`
-}
-
-func (c *DeleteMessages) fieldsSince() int {
-	if len(c.Reactions) > 0 {
-		return 7
-	}
-	return 6
 }
 
 func (c *DeleteMessages) valid() bool {

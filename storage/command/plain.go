@@ -40,13 +40,6 @@ type PlainPublish struct {
 	IsFirst          bool   `cbor:"21,keyasint,omitempty"` // with By: the PUBLISH had no DUP
 }
 
-func (c *PlainPublish) fieldsSince() int {
-	if c.MaxRetainedBytes > 0 || c.IsFirst {
-		return 3
-	}
-	return 2
-}
-
 func (c *PlainPublish) valid() bool {
 	return wildcard.ValidTopic(c.Topic) && c.QoS <= 2 && (c.By == nil || c.By.known())
 }

@@ -3,10 +3,9 @@ package command
 import (
 	"slices"
 	"time"
-)
 
-// RetentionLevel is the first cluster level at which retention is a stored rule.
-const RetentionLevel = 8
+	"github.com/madang-chat/madang/storage/since"
+)
 
 // Retention limits how much of a log is kept. A bound of 0 does not apply, so the zero value keeps everything.
 type Retention struct {
@@ -75,9 +74,6 @@ func (c *EndRetentionWait) valid() bool { return ValidName(c.NS) && ValidName(c.
 // Actor returns the admin who ends the wait.
 func (c *EndRetentionWait) Actor() UserKey { return UserKey{NS: c.NS, User: c.By.User} }
 
-func (c *Trim) fieldsSince() int {
-	if c.ByRule {
-		return 8
-	}
-	return 1
+func (c *Trim) hasNewerField(level int) bool {
+	return level < since.Retention && c.ByRule
 }

@@ -19,13 +19,6 @@ type RoomCreate struct {
 	Attributes []Attribute `cbor:"102,keyasint,omitempty"`
 }
 
-func (c *RoomCreate) fieldsSince() int {
-	if len(c.Members) > 0 || c.MaxMembers > 0 || len(c.Attributes) > 0 {
-		return 3
-	}
-	return 1
-}
-
 func (c *RoomCreate) valid() bool {
 	return isRoom(c.Room) && ValidName(c.By.User) && !slices.ContainsFunc(c.Members, func(user string) bool { return !validPerson(user) })
 }
@@ -58,16 +51,6 @@ type RoomSet struct {
 	// These fields exist from level 6 on.
 	MaxLength *uint32 `cbor:"110,keyasint,omitempty"`
 	NoFiles   *bool   `cbor:"111,keyasint,omitempty"`
-}
-
-func (c *RoomSet) fieldsSince() int {
-	if c.MaxLength != nil || c.NoFiles != nil {
-		return 6
-	}
-	if c.Notify != nil || c.HideHistory != nil {
-		return 3
-	}
-	return sinceAttributes(c.Attributes)
 }
 
 func (c *RoomSet) valid() bool { return isRoom(c.Room) && ValidName(c.By.User) }
@@ -149,13 +132,6 @@ type ForgetCIDs struct {
 	Keep   uint64  `cbor:"4,keyasint"`
 	// From is the first entry to look at. Without it, Apply steps over the tombstones of all earlier commands.
 	From uint64 `cbor:"5,keyasint,omitempty"`
-}
-
-func (c *ForgetCIDs) fieldsSince() int {
-	if c.From > 0 {
-		return 4
-	}
-	return 1
 }
 
 func (c *ForgetCIDs) valid() bool { return validRoom(c.Room) }

@@ -1,6 +1,10 @@
 package command
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/madang-chat/madang/storage/since"
+)
 
 // Claims are the name and the picture that a token of another issuer, or a login hook, gives a user. The zero value is a login
 // without them.
@@ -28,11 +32,9 @@ type SeeUsers struct {
 	Users []SeenUser `cbor:"1,keyasint"`
 }
 
-func (c *SeeUsers) fieldsSince() int {
-	if slices.ContainsFunc(c.Users, func(u SeenUser) bool { return u.Device != "" || u.Signer != "" }) {
-		return 8
-	}
-	return 1
+func (c *SeeUsers) hasNewerField(level int) bool {
+	return level < since.LoginSources &&
+		slices.ContainsFunc(c.Users, func(u SeenUser) bool { return u.Device != "" || u.Signer != "" })
 }
 
 func (c *SeeUsers) valid() bool {

@@ -1,5 +1,7 @@
 package command
 
+import "github.com/madang-chat/madang/storage/since"
+
 // Take makes a boot of a node the owner of a stored session, and creates the session if necessary. Result.Epoch is the
 // new epoch. Result.Present reports whether the session existed and was kept. From level 3 on, Result.Detail is the client
 // id of a session that ended to make room.
@@ -23,20 +25,8 @@ type Take struct {
 	Login *Login `cbor:"20,keyasint,omitempty"` // since level 3
 }
 
-func (c *Take) fieldsSince() int {
-	if since := sinceLogin(c.Login); since >= 8 {
-		return since
-	}
-	if c.Will != nil && c.Will.fieldsSince() >= 7 {
-		return c.Will.fieldsSince()
-	}
-	if c.MayUsePlain || c.MaxPlainSessions != 0 || c.Login != nil {
-		return 3
-	}
-	if c.PlainWill != nil {
-		return c.PlainWill.fieldsSince()
-	}
-	return 1
+func (c *Take) hasNewerField(level int) bool {
+	return c.Login.hasNewerField(level) || (c.Will != nil && c.Will.hasNewerField(level))
 }
 
 func (c *Take) valid() bool {
@@ -162,11 +152,8 @@ type FireWill struct {
 	Discard bool      `cbor:"3,keyasint,omitempty"` // since level 8: the leader's configuration rejects the will's login
 }
 
-func (c *FireWill) fieldsSince() int {
-	if c.Discard {
-		return 8
-	}
-	return 1
+func (c *FireWill) hasNewerField(level int) bool {
+	return level < since.LoginSources && c.Discard
 }
 
 func (c *FireWill) valid() bool { return validSession(c.Session) }
@@ -217,7 +204,9 @@ type SetPush struct {
 	Login    *Login    `cbor:"4,keyasint,omitempty"` // since level 3
 }
 
-func (c *SetPush) fieldsSince() int { return sinceLogin(c.Login) }
+func (c *SetPush) hasNewerField(level int) bool {
+	return c.Login.hasNewerField(level)
+}
 
 func (c *SetPush) valid() bool { return validSession(c.Session) }
 
@@ -238,7 +227,9 @@ type PutDeviceKeys struct {
 	Login  *Login    `cbor:"3,keyasint,omitempty"` // since level 3
 }
 
-func (c *PutDeviceKeys) fieldsSince() int { return sinceLogin(c.Login) }
+func (c *PutDeviceKeys) hasNewerField(level int) bool {
+	return c.Login.hasNewerField(level)
+}
 
 func (c *PutDeviceKeys) valid() bool { return ValidName(c.Device.NS) && validPerson(c.Device.User) }
 

@@ -9,9 +9,6 @@ import (
 	"github.com/madang-chat/madang/internal/text"
 )
 
-// SkipLevel is the first cluster level at which an operator can skip a command.
-const SkipLevel = 8
-
 // Skip stands in place of a command that an operator has skipped. Nobody proposes it: package cluster replaces the
 // command when it reads the log. Its result is a refusal, which retries of the command get too.
 type Skip struct {

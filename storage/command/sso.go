@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // SSOLoginID returns the Login.ID of a login by single sign-on. It contains the login's number in its account.
@@ -29,11 +31,8 @@ type ProviderToken struct {
 	UserInfo []string `cbor:"3,keyasint,omitempty"`
 }
 
-func (t *ProviderToken) since() int {
-	if t.UserInfo != nil {
-		return 8
-	}
-	return 7
+func (t *ProviderToken) hasNewerField(level int) bool {
+	return level < since.SSOSuspension && t.UserInfo != nil
 }
 
 // SSOLogin records a login by single sign-on, and creates the account at the first one. It refuses an account that has
@@ -47,7 +46,9 @@ type SSOLogin struct {
 	Token   ProviderToken `cbor:"6,keyasint"` // an empty one keeps the stored token
 }
 
-func (c *SSOLogin) fieldsSince() int { return c.Token.since() }
+func (c *SSOLogin) hasNewerField(level int) bool {
+	return c.Token.hasNewerField(level)
+}
 
 func (c *SSOLogin) valid() bool { return validUser(c.Key) && validPerson(c.Key.User) }
 
@@ -63,7 +64,9 @@ type SSORefresh struct {
 	Admin   *bool         `cbor:"4,keyasint,omitempty"` // nil = the provider has not confirmed the user
 }
 
-func (c *SSORefresh) fieldsSince() int { return c.Token.since() }
+func (c *SSORefresh) hasNewerField(level int) bool {
+	return c.Token.hasNewerField(level)
+}
 
 func (c *SSORefresh) valid() bool { return validUser(c.Key) }
 

@@ -1,13 +1,10 @@
 package command
 
-import "reflect"
+import (
+	"reflect"
 
-// Newest is the newest level that this build knows. Level 1 is the first release. Every node follows the rules of the
-// level in its store. RaiseLevel raises it once all members know the next level.
-//
-// The levels of a release are closed. Newest rises with the first command, field or rule after a release, and not
-// before: a cluster that enters a level cannot return to the previous release.
-const Newest = 8
+	"github.com/madang-chat/madang/storage/since"
+)
 
 // row describes one kind of command.
 type row struct {
@@ -22,8 +19,8 @@ type row struct {
 func kind[T any, P interface {
 	*T
 	Command
-}](number byte, since int) row {
-	return row{kind: number, since: since, typ: reflect.TypeFor[P](), empty: func() Command { return P(new(T)) }}
+}](number byte, level int) row {
+	return row{kind: number, since: level, typ: reflect.TypeFor[P](), empty: func() Command { return P(new(T)) }}
 }
 
 const kindAppend = 1
@@ -163,7 +160,7 @@ func Alone(data []byte) bool {
 // know, it returns a level above Newest.
 func Since(data []byte) int {
 	if len(data) < 2 || data[0] == 0 {
-		return 1 // damaged; Decode returns the error
+		return since.First // damaged; Decode returns the error
 	}
 	if r := rows[data[1]]; r != nil && data[0] == version {
 		if r.kind == kindClaimed {
@@ -173,7 +170,7 @@ func Since(data []byte) int {
 		}
 		return r.since
 	}
-	return Newest + 1
+	return since.Newest + 1
 }
 
 // KindOf returns the number of a command's kind in the log.

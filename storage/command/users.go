@@ -109,14 +109,8 @@ type LinkMaker struct {
 	AdminByHook bool   `cbor:"5,keyasint,omitempty"`
 }
 
-func (c *PutUser) fieldsSince() int {
-	if c.LinkMaker != nil || c.IsNew {
-		return 5
-	}
-	if c.Link != nil || c.LinkTTL != 0 || c.IfLink != nil {
-		return 4
-	}
-	return sinceLogin(c.Login)
+func (c *PutUser) hasNewerField(level int) bool {
+	return c.Login.hasNewerField(level)
 }
 
 func (c *PutUser) valid() bool {
@@ -152,13 +146,6 @@ const (
 
 // Has reports whether the set has a flag.
 func (p Privacy) Has(flag Privacy) bool { return p&flag != 0 }
-
-func (c *PutSettings) fieldsSince() int {
-	if c.Privacy != nil {
-		return 3
-	}
-	return 1
-}
 
 func (c *PutSettings) valid() bool {
 	return ValidName(c.Key.NS) && validPerson(c.Key.User) &&

@@ -148,7 +148,7 @@ func (d *Deletions) sessions(ctx context.Context, ns, user string) error {
 // relations deletes the contacts, requests and blocks that the deletion itself left. Each page waits for the outbox, so that
 // the notifications of other users do not queue behind all of them.
 func (d *Deletions) relations(ctx context.Context, del *storage.Deletion) error {
-	for d.Store.Level() >= 4 {
+	for {
 		if found, err := d.Store.HasRelations(del.Key); err != nil || !found {
 			return err
 		}
@@ -159,7 +159,6 @@ func (d *Deletions) relations(ctx context.Context, del *storage.Deletion) error 
 			return err
 		}
 	}
-	return nil
 }
 
 // memberships removes the user from all rooms. The outbox updates the user's room list, so memberships waits for

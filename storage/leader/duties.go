@@ -25,7 +25,7 @@ type Duties struct {
 	Store   *storage.Store
 	Log     command.Log
 	Cluster Cluster
-	// Retention applies to all rooms below RetentionLevel.
+	// Retention applies to all rooms below since.Retention.
 	Retention Retention
 	// OfVoters returns the mildest retention that the voters have configured, and whether all of them are known.
 	// nil = the stored default stays as it is.

@@ -9,19 +9,15 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// migrate brings the records of earlier levels up to date. It leaves two thirds of the log's time to other commands.
+// migrate brings the records of earlier levels up to date. Clients wait for it.
 func (d *Duties) migrate(ctx context.Context) time.Duration {
 	if !d.Store.IsMigrating() {
 		return never
 	}
-	d.Logger.Info("indexing the data of earlier releases in the background")
+	d.Logger.Info("indexing the data of earlier releases; clients are admitted afterwards")
 	for d.Store.IsMigrating() {
-		began := clock.Now()
 		if r, ok := d.propose(ctx, &command.Migrate{}); !ok || r.Outcome != command.Done || !d.Cluster.IsLeader() {
 			return time.Minute
-		}
-		if !clock.Sleep(ctx, 2*clock.Since(began)) {
-			return never
 		}
 	}
 	d.Logger.Info("the data of earlier releases is indexed")
@@ -39,7 +35,7 @@ func (d *Duties) repairImports(ctx context.Context) time.Duration {
 	return d.proposePages(ctx, "repair imported rooms", d.Store.HasUnrepairedImports, &command.RepairImports{})
 }
 
-// proposePages repeats a command while the store needs it, at the pace of migrate.
+// proposePages repeats a command while the store needs it. It leaves two thirds of the log's time to other commands.
 func (d *Duties) proposePages(
 	ctx context.Context, pass string, needsPage func() (bool, error), page command.Command,
 ) time.Duration {

@@ -17,7 +17,7 @@ const plainGrace = time.Hour
 
 // countRetained has the bytes of retained values counted that were stored before level 3.
 func (d *Duties) countRetained(ctx context.Context) {
-	if head := d.Store.PlainHead(); d.Store.Level() >= 3 && head.Retained > 0 && !head.IsCounted {
+	if head := d.Store.PlainHead(); head.Retained > 0 && !head.IsCounted {
 		d.repeat(ctx, &command.PlainCount{})
 	}
 }
@@ -66,16 +66,10 @@ func (d *Duties) trimPlain(ctx context.Context) error {
 		return err
 	}
 	upto, err := d.lastWhere(excess)
-	switch {
-	case err != nil:
-	case d.Store.Level() >= 3:
-		err = d.evict(ctx, min(upto, lastDue), readers, l)
-	case upto > unneeded:
-		d.Logger.Warn("messages of plain topics are removed although a stored session may need them; " +
-			"raise limits.plain_log_age or limits.plain_log_bytes, or lower limits.session_expiry")
-		d.repeat(ctx, &command.PlainTrim{Upto: upto, Forced: true})
+	if err != nil {
+		return err
 	}
-	return err
+	return d.evict(ctx, min(upto, lastDue), readers, l)
 }
 
 // lastWhere returns the seq of the newest message for which f is true, and at least the seq up to which the log is trimmed.

@@ -9,6 +9,7 @@ import (
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/leader"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // later is a node whose log time is two hours after its entries.
@@ -33,7 +34,7 @@ func TestPlainLogIsTrimmed(t *testing.T) {
 	} {
 		sim.Run(t, name, func(t *testing.T) {
 			n := newNode(t)
-			n.apply(&command.RaiseLevel{Level: 2})
+			n.apply(&command.RaiseLevel{Level: since.Floor})
 			for seq := range uint64(10) {
 				if id := (storage.SessionID{NS: "chat", User: "ann"}); seq == 4 {
 					taken := n.apply(&command.Take{Session: id, Node: "a", Boot: 1, Expiry: storage.NeverExpires})

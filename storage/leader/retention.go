@@ -7,6 +7,7 @@ import (
 
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Limits of one command. Apply deletes cids, and the keys of threads, one by one.
@@ -29,7 +30,7 @@ func (d *Duties) applyRetention(ctx context.Context) {
 			d.trims.invalidate()
 		}
 	}
-	rules, isStored := d.Store.Retentions(), d.Store.Level() >= command.RetentionLevel
+	rules, isStored := d.Store.Retentions(), d.Store.Has(since.Retention)
 	if !isStored {
 		d.report(ctx, "check the retention", d.admitOldRule(ctx))
 	}
@@ -119,10 +120,7 @@ func (d *Duties) forgetCIDs(ctx context.Context, r *storage.Room, now int64) (in
 		}
 		before = seq
 		upto := min(keep, seq+cidStep) - 1
-		cmd := &command.ForgetCIDs{Room: r.Key, Upto: upto, Window: window, Keep: d.dedupe.keep}
-		if d.Store.Level() >= 4 {
-			cmd.From = seq
-		}
+		cmd := &command.ForgetCIDs{Room: r.Key, From: seq, Upto: upto, Window: window, Keep: d.dedupe.keep}
 		if _, err := d.remove(ctx, int(upto-seq+1), cmd); err != nil {
 			return 0, err
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // recountEvery limits the scans for one waiting rule.
@@ -32,7 +33,7 @@ func (d *Duties) Losses() []Loss {
 
 // keepRetentionRules keeps the default in step with the voters, and ends the waits that are over or needless.
 func (d *Duties) keepRetentionRules(ctx context.Context) time.Duration {
-	if d.Store.Level() < command.RetentionLevel {
+	if !d.Store.Has(since.Retention) {
 		return never
 	}
 	d.report(ctx, "store the default retention", d.storeDefault(ctx))
@@ -101,7 +102,7 @@ func (d *Duties) storeDefault(ctx context.Context) error {
 	return nil
 }
 
-// admitOldRule lets Retention apply below RetentionLevel, unless it is a new one. No rule can wait at those levels, so
+// admitOldRule lets Retention apply below since.Retention, unless it is a new one. No rule can wait at those levels, so
 // a new one is left to storeDefault.
 func (d *Duties) admitOldRule(ctx context.Context) error {
 	if d.oldRule == d.Retention {

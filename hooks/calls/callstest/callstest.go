@@ -15,6 +15,7 @@ import (
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Log applies commands to a real store when they are proposed. Its fields may be changed between calls, under Lock.
@@ -33,8 +34,14 @@ type Log struct {
 	applied uint64 // commands
 }
 
-// NewLog opens a store and returns a log for it. The store is closed when the test ends.
+// NewLog opens a store at the floor, and returns a log for it. The store is closed when the test ends.
 func NewLog(t testing.TB, o storage.Options) *Log {
+	t.Helper()
+	return NewLogAt(t, o, since.Floor)
+}
+
+// NewLogAt is NewLog at any cluster level. Below the floor it serves to store data as an old release did.
+func NewLogAt(t testing.TB, o storage.Options, level int) *Log {
 	t.Helper()
 	s, err := storage.Open(o)
 	if err != nil {
@@ -45,7 +52,12 @@ func NewLog(t testing.TB, o storage.Options) *Log {
 			t.Error(err)
 		}
 	})
-	return &Log{T: t, Store: s, Now: 1_795_430_000_000}
+	l := &Log{T: t, Store: s, Now: 1_795_430_000_000}
+	if s.Level() < level {
+		l.Now--
+		l.Apply(&command.RaiseLevel{Level: level})
+	}
+	return l
 }
 
 // Space implements command.Log. There is always space.

@@ -15,6 +15,7 @@ import (
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // MinUsers is the size of a group.
@@ -58,7 +59,7 @@ type filler struct {
 func Run(ctx context.Context, s *storage.Store, o Options) error {
 	f := &filler{Options: o, store: s, random: rand.New(rand.NewPCG(1, 2)), now: o.End.Add(-year)}
 	f.makeWords()
-	f.add(&command.RaiseLevel{Level: command.Newest})
+	f.add(&command.RaiseLevel{Level: since.Newest})
 	f.apply()
 	for i := 0; i < o.Users && ctx.Err() == nil; i++ {
 		f.addUser(i)

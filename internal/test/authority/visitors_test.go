@@ -15,7 +15,6 @@ import (
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
-	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
 // ofVisitors has the calls of visitors. Those of the first group work only in the visitor's conversation.
@@ -376,14 +375,5 @@ func TestDeskIsOpen(t *testing.T) {
 			t.Errorf("outside its hours the desk is %+v", d)
 		}
 		s.expect("", "GET /support/none", "", "not_found")
-	})
-}
-
-// TestNoVisitorsBelowLevel3 checks that a cluster that may have nodes of an older release admits no visitors.
-func TestNoVisitorsBelowLevel3(t *testing.T) {
-	t.Parallel()
-	sim.Always(t, func(t *testing.T) {
-		s := &shop{Node: testcluster.Start(t, testcluster.Options{Level: 2, Desk: true}), t: t}
-		s.expect("", admitLine, "{}", "unsupported")
 	})
 }

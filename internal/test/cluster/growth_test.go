@@ -45,26 +45,6 @@ func TestNameOfALargeRoomIsFreeAfterItsDeletion(t *testing.T) {
 	})
 }
 
-func TestDataOfLevel3IsMigratedAndErased(t *testing.T) {
-	t.Parallel()
-	sim.Test(t, func(t *testing.T) {
-		n := testcluster.Start(t, testcluster.Options{Level: 3})
-		importRoom(t, webtest.Login(t, n.At().Web, "admin", "x"), "long", 2100,
-			`{"entry":{"ts":1000,"type":"text","from":{"user":"u%d"},"data":{"text":"old words"}}}`)
-		n.RestartAtNewestLevel()
-		sim.Eventually(t, "the migration ends", func() bool { return n.Store().Level() >= 4 && !n.Store().IsMigrating() })
-		admin := webtest.Login(t, n.At().Web, "admin", "x")
-		if _, export := admin.Send(t, "GET /users/u2090/export", ""); strings.Count(string(export), "old words") != 1 {
-			t.Errorf("the export lacks the message: %s", export)
-		}
-		admin.Must(t, "DELETE /users/u2090", map[string]any{"mode": "erase"})
-		sim.Eventually(t, "the message is erased", func() bool {
-			es, err := n.Store().Entries(storage.RoomKey{NS: "chat", Room: "long"}, 2091, 2091, 1, 1)
-			return err == nil && es[0].Erased > 0
-		})
-	})
-}
-
 // A leader must also know what became due while another node led.
 func TestRetentionSurvivesChangesOfLeader(t *testing.T) {
 	t.Parallel()

@@ -41,6 +41,7 @@ var Kinds = []Kind{
 	{Name: "promise to the founder", Path: regexp.MustCompile(`^raft/promise$`), Optional: true},
 	{Name: "sent alerts", Path: regexp.MustCompile(`^alerts\.json$`), Optional: true},
 	{Name: "addresses of backends", Path: regexp.MustCompile(`^backends\.json$`), Optional: true},
+	{Name: "floor of the last check", Path: regexp.MustCompile(`^floor$`), Optional: true},
 	{Name: "skipped commands", Path: regexp.MustCompile(`^raft/skips$`), Optional: true},
 	{Name: "ids of the disks", Path: regexp.MustCompile(`^raft/disks$`), Optional: true},
 	{Name: "key set of the issuer", Path: regexp.MustCompile(`^jwks\.json$`), Optional: true, OwnTest: "TestFlippedBitInTheStoredKeySet"},

@@ -58,12 +58,10 @@ func expectClockAlert(t *testing.T, n *testcluster.Node, words string, want bool
 }
 
 // startAYearAhead stores a message, and restarts the node with a clock that is a year ahead.
-func startAYearAhead(t *testing.T, level int) (*testcluster.Node, *wallClocks) {
+func startAYearAhead(t *testing.T) (*testcluster.Node, *wallClocks) {
 	t.Helper()
 	clocks := &wallClocks{}
-	o := clocks.options()
-	o.Level = level
-	n := testcluster.Start(t, o)
+	n := testcluster.Start(t, clocks.options())
 	expectTimeAhead(t, n, "first", 0)
 	clocks.Store("", aYear)
 	n.Restart()
@@ -74,7 +72,7 @@ func startAYearAhead(t *testing.T, level int) (*testcluster.Node, *wallClocks) {
 func TestWrongClockIsCorrectedAtTheNextStart(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
-		n, clocks := startAYearAhead(t, 0)
+		n, clocks := startAYearAhead(t)
 		n.Stop()
 		clocks.Store("", time.Duration(0))
 		n.Begin()
@@ -89,28 +87,10 @@ func TestWrongClockIsCorrectedAtTheNextStart(t *testing.T) {
 	})
 }
 
-func TestWrongClockDeletesNothingUntilTheLevelRises(t *testing.T) {
-	t.Parallel()
-	sim.Always(t, func(t *testing.T) {
-		n, clocks := startAYearAhead(t, 5)
-		clocks.Store("", time.Duration(0))
-		n.Restart()
-		sim.Sleep(t, 70*time.Minute)
-		expectClockAlert(t, n, "behind the cluster's time", true)
-		n.RestartAtNewestLevel()
-		if err := n.Node().Upgrade(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		sim.Sleep(t, 2*time.Second)
-		expectFirstMessage(t, n)
-		expectTimeAhead(t, n, "first", 0)
-	})
-}
-
 func TestGraceAfterAClockJumpSurvivesARestart(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
-		n, _ := startAYearAhead(t, 7)
+		n, _ := startAYearAhead(t)
 		n.Restart()
 		sim.Sleep(t, 56*time.Minute)
 		for _, isKept := range []bool{true, false} {
@@ -172,25 +152,5 @@ func TestJumpAndCorrectionNeedMostClocks(t *testing.T) {
 			expectTimeAhead(t, n, "new", 0)
 		}
 		c.SameDigest(roomKey("new"), 3)
-	})
-}
-
-// TestUpgradeCorrectsAClockWithoutAKnownJump begins with a wrong clock, so the disk has no jump, like one of 0.5.0.
-func TestUpgradeCorrectsAClockWithoutAKnownJump(t *testing.T) {
-	t.Parallel()
-	sim.Always(t, func(t *testing.T) {
-		var clocks wallClocks
-		o := clocks.options()
-		o.Level = 5
-		clocks.Store("", aYear)
-		n := testcluster.Start(t, o)
-		clocks.Store("", time.Duration(0))
-		n.RestartAtNewestLevel()
-		expectTimeAhead(t, n, "ahead", aYear)
-		if err := n.Node().Upgrade(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		sim.Sleep(t, 2*time.Second)
-		expectTimeAhead(t, n, "new", 0)
 	})
 }

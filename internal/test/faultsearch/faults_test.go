@@ -17,6 +17,7 @@ import (
 	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // largestWrite is the number of bytes above which a link with a wrong MTU loses a write.
@@ -290,7 +291,7 @@ func (s scene) poison() {
 	for tries := 0; tries < 3 && s.w.sleep(s.lasts/4); tries++ {
 		n := s.target.node()
 		whole, isWhole := n.(*wholeNode)
-		if n == nil || (isWhole && whole.Store().Level() < command.SkipLevel) {
+		if n == nil || (isWhole && whole.Store().Level() < since.Skips) {
 			continue
 		}
 		if _, err := n.write(s.w.ctx, clustertest.Poison); err == nil && isWhole {

@@ -166,20 +166,6 @@ func TestHundredClaimsOnThreeNodes(t *testing.T) {
 	})
 }
 
-func TestEncryptionNeedsLevel4(t *testing.T) {
-	onNode(t, testcluster.Options{Level: 3}, func(_ *testing.T, n node) {
-		n.expect("bob", setKeys, `{"keys":"k"}`, ok)
-		n.expect("bob", upload, packages(1, 1), "conflict", "older version")
-		n.expect("ann", claim, "", "conflict", "older version")
-		n.expect("ann", post, handshake, "conflict", "older version")
-		n.expect("ann", "POST /rooms/r/messages", `{"data":"hi"}`, ok)
-		export := n.expect("admin", "GET /rooms/r/export", "")
-		for _, key := range []string{"silent", "open"} {
-			n.expect("admin", "POST /rooms/"+key+"/import", strings.Replace(export, `,"data"`, `,"`+key+`":true,"data"`, 1), "older version")
-		}
-	})
-}
-
 func TestBlockLeavesTheKeysOfAGroup(t *testing.T) {
 	onNode(t, testcluster.Options{}, func(_ *testing.T, n node) {
 		expectBothWays := func(want string) {

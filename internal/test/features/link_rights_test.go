@@ -131,32 +131,28 @@ func TestLinkEndsWithTheRightToMakeIt(t *testing.T) {
 }
 
 func TestInvitationNeedsAFreeName(t *testing.T) {
-	for _, level := range []int{4, 5} {
-		t.Run(fmt.Sprint(level), func(t *testing.T) {
-			t.Parallel()
-			sim.Always(t, func(t *testing.T) {
-				o := testcluster.Options{Level: level, Set: []string{"auth.auditors=legal"}}
-				admin := caller{t: t, node: testcluster.Start(t, o)}.as("admin")
-				admin.as("lee").expect("POST /rooms", `{"room":"board","kind":"private","members":["absent"]}`)
-				admin.expect("POST /rooms", `{"room":"team","kind":"private"}`)
-				admin.expect("DELETE /users/gone?mode=anonymise", "")
-				const invitation = `{"name":"The intern","rooms":["team"]}`
-				token := admin.link("mia", invitation)
-				for _, taken := range []string{"lee", "Lee", "legal", "Legal", "absent", "gone", "mia"} {
-					admin.expect("POST /users/"+taken+"/password-link", invitation, code("conflict"))
-				}
-				admin.expect("GET /rooms/team/members", "", "mia", `"total":2`)
-				admin.useLink(token, "x", `"name":"The intern"`)
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		o := testcluster.Options{Set: []string{"auth.auditors=legal"}}
+		admin := caller{t: t, node: testcluster.Start(t, o)}.as("admin")
+		admin.as("lee").expect("POST /rooms", `{"room":"board","kind":"private","members":["absent"]}`)
+		admin.expect("POST /rooms", `{"room":"team","kind":"private"}`)
+		admin.expect("DELETE /users/gone?mode=anonymise", "")
+		const invitation = `{"name":"The intern","rooms":["team"]}`
+		token := admin.link("mia", invitation)
+		for _, taken := range []string{"lee", "Lee", "legal", "Legal", "absent", "gone", "mia"} {
+			admin.expect("POST /users/"+taken+"/password-link", invitation, code("conflict"))
+		}
+		admin.expect("GET /rooms/team/members", "", "mia", `"total":2`)
+		admin.useLink(token, "x", `"name":"The intern"`)
 
-				const imported = `{"new":true,"slack_id":"U1"}`
-				admin.link("ann", imported)
-				admin.link("ann", imported)
-				admin.expect("POST /users/ann/password-link", `{"new":true,"slack_id":"U2"}`, code("conflict"))
-				admin.as("ann")
-				admin.expect("POST /users/ann/password-link", imported, code("conflict"))
-			})
-		})
-	}
+		const imported = `{"new":true,"slack_id":"U1"}`
+		admin.link("ann", imported)
+		admin.link("ann", imported)
+		admin.expect("POST /users/ann/password-link", `{"new":true,"slack_id":"U2"}`, code("conflict"))
+		admin.as("ann")
+		admin.expect("POST /users/ann/password-link", imported, code("conflict"))
+	})
 }
 
 func TestInvitationsOnSeveralNodesAdmitOne(t *testing.T) {

@@ -169,15 +169,6 @@ func TestRegistrationTokenSetsOnlyAFirstPassword(t *testing.T) {
 	})
 }
 
-func TestLinksAndHistoriesNeedLevel4(t *testing.T) {
-	t.Parallel()
-	sim.Always(t, func(t *testing.T) {
-		admin := caller{t: t, node: testcluster.Start(t, testcluster.Options{Level: 3})}.as("admin")
-		admin.expect("POST /users/ann/password-link", "{}", code("conflict"), "cluster upgrade")
-		admin.expect("POST /rooms/r/import", history("public", end), code("conflict"), "cluster upgrade")
-	})
-}
-
 func TestUserCannotClaimASlackID(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {

@@ -368,28 +368,6 @@ func TestPutAcceptsTheDataOfAnApp(t *testing.T) {
 	})
 }
 
-func TestLiveRoomsWaitForLevel6(t *testing.T) {
-	t.Parallel()
-	sim.Always(t, func(t *testing.T) {
-		o, key := showOptions(t)
-		o.Level = 5
-		c := caller{t, testcluster.Start(t, o), key}
-		c.expect(putOrder, order, `"created":true`)
-		for _, field := range []string{
-			`"kind":"private"`, `"guest":"none"`, `"history":"joined"`, `"frozen":true`, `"slow_mode":1`, `"max_length":1`,
-			`"no_files":true`, `"members":[{"user":"bea","role":"operator"}]`, `"members":[{"user":"kim","unread":true}]`,
-		} {
-			c.expect(putOrder, `{"name":"New",`+field+`}`, "upgrade")
-		}
-		c.expect("PATCH /rooms/order", `{"max_length":1}`, "upgrade")
-		c.expect("POST /rooms/order/ban", `{"user":"bea","delete_messages":1}`, "upgrade")
-		for _, room := range []string{`"kind":"public","managed":true`, `"max_length":1`, `"no_files":true`} {
-			c.as("admin").expect("POST /rooms/r/import", `{"madang":"room","version":1,"room":{`+room+"}}\n", "upgrade")
-		}
-		c.expect(putOrder, order, `"changed":false`)
-	})
-}
-
 func TestViewersAreCountedButNotNamed(t *testing.T) {
 	asShow(t, func(t *testing.T, s show) {
 		const presence = "chat/rooms/live/presence"

@@ -241,17 +241,6 @@ func TestEqualPutsMakeOneRoom(t *testing.T) {
 	})
 }
 
-func TestPutWaitsForLevel5(t *testing.T) {
-	t.Parallel()
-	sim.Always(t, func(t *testing.T) {
-		o, key, _ := shopOptions(t)
-		o.Level = 4
-		c := caller{t, testcluster.Start(t, o), key}
-		c.expect(putOrder, order, "upgrade")
-		c.as("admin").expect("POST /rooms/r/import", `{"madang":"room","version":1,"room":{"managed":true}}`+"\n", "upgrade")
-	})
-}
-
 // A buyer has their own token and a stock MQTT client.
 func TestBuyerOfABackendOnlyNamespace(t *testing.T) {
 	t.Parallel()

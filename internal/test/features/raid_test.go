@@ -279,23 +279,3 @@ func TestClearSurvivesAnElection(t *testing.T) {
 		caller{t, survivor, key}.expect("GET /rooms/live/export", "", "!spam")
 	})
 }
-
-func TestDefencesAgainstRaidsWaitForLevel7(t *testing.T) {
-	t.Parallel()
-	sim.Always(t, func(t *testing.T) {
-		o, key := showOptions(t)
-		o.Level = 6
-		c := caller{t, testcluster.Start(t, o), key}
-		c.expect(putLive, live, `"created":true`)
-		for _, field := range []string{`"min_level":1`, `"no_repeats":true`} {
-			c.expect(putLive, `{"name":"New",`+field+`}`, "upgrade")
-			c.as("admin").expect("POST /rooms/r/import", `{"madang":"room","version":1,"room":{`+field+"}}\n", "upgrade")
-		}
-		for call, body := range map[string]string{minLevel: `{"level":0}`, noRepeats: "{}", clearLive: "{}"} {
-			c.expect(call, body, "upgrade")
-		}
-		c.expect(putLive, live, `"changed":false`)
-		will := mqtttest.Message(sendLive, hello, 1)
-		c.byIssuer("viewer").dial(mqtttest.Options{Will: &will})
-	})
-}

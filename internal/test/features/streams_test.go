@@ -223,12 +223,6 @@ func TestOfflineEventWaitsForTheEnd(t *testing.T) {
 	})
 }
 
-func TestStreamsNeedLevel4(t *testing.T) {
-	inRoom(t, testcluster.Options{Level: 3}, func(_ *testing.T, r room) {
-		r.expect("bot", "POST /rooms/r/streams", "{}", "conflict", "older version")
-	})
-}
-
 func TestTextOutlivesItsNode(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {

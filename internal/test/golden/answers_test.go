@@ -14,6 +14,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/release"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Data contains what a release stored, and its answers from that data.
@@ -72,7 +73,11 @@ func TestAnswers(t *testing.T) {
 		t.Run(r.Version, func(t *testing.T) {
 			t.Parallel()
 			data := readData(t, r)
-			web := testcluster.Start(t, testcluster.Options{Dir: unpack(t, data.Folder), Set: []string{"node.name=n1"}}).Addr("web")
+			n := testcluster.Start(t, testcluster.Options{Dir: unpack(t, data.Folder), Set: []string{"node.name=n1"}})
+			if level, isMigrating := n.Store().Level(), n.Store().IsMigrating(); level != since.Floor || isMigrating {
+				t.Errorf("the node is ready at level %d, want %d; migrating: %t", level, since.Floor, isMigrating)
+			}
+			web := n.Addr("web")
 			compareAnswers(t, data.Answers, ask(t, web, data.Answers))
 			compareDownloads(t, web, data.Downloads)
 		})

@@ -16,14 +16,14 @@ import (
 	"github.com/madang-chat/madang/internal/test/process"
 	"github.com/madang-chat/madang/internal/test/release"
 	"github.com/madang-chat/madang/internal/test/webtest"
-	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // firstSessionEnds is the last day of the stored session in the data of the first release, which has the default expiry.
 var firstSessionEnds = time.Date(2027, time.January, 23, 0, 0, 0, 0, time.UTC)
 
-// TestData checks that today's build opens the data of each release and gives the same answers. The release must
-// then open the data that today's build has used: until the level is raised, an operator can go back.
+// TestData checks that today's build opens the data of each release and gives the same answers. The last release
+// must then open the data that today's build has used: until the level is raised, an operator can go back.
 func TestData(t *testing.T) {
 	today := process.Build(t)
 	for _, r := range release.All {
@@ -48,7 +48,7 @@ func TestData(t *testing.T) {
 			n.Stop()
 			run(t, today, "verify", "--data-dir", dir)
 
-			last := release.OfLevel(max(level, 2)).Binary(t) // 0.1.0 is no way back
+			last := release.Last.Binary(t)
 			run(t, last, "verify", "--data-dir", dir)
 			n = process.Start(t, last, dir)
 			page := webCall(t, webtest.Login(t, n.Web, "ann", "x"), "GET /rooms/fruit/messages?limit=1", "")
@@ -57,7 +57,7 @@ func TestData(t *testing.T) {
 			}
 			n.Stop()
 		})
-		if level < command.Newest {
+		if level < since.Newest {
 			t.Run(commit+" at the newest level", func(t *testing.T) { raise(t, today, level, &data) })
 		}
 		t.Run(commit+" backup and export", func(t *testing.T) {
@@ -108,8 +108,8 @@ func raise(t *testing.T, binary string, level int, data *Data) {
 	dir := unpack(t, data.Folder)
 	n := process.Start(t, binary, dir)
 	webCall(t, webtest.Login(t, n.Web, "admin", "x"), "POST /cluster/upgrade", "")
-	if level := process.Ops(n.Ops).Status().Level; level != command.Newest {
-		t.Fatalf("level %d after the upgrade, want %d", level, command.Newest)
+	if level := process.Ops(n.Ops).Status().Level; level != since.Newest {
+		t.Fatalf("level %d after the upgrade, want %d", level, since.Newest)
 	}
 	compareAnswers(t, data.Answers, ask(t, n.Web, data.Answers))
 	if level < 3 {

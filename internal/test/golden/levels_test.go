@@ -12,6 +12,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/golden"
 	"github.com/madang-chat/madang/internal/test/release"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // lastRelease is the folder of the last release.
@@ -55,8 +56,8 @@ func closedForms(t *testing.T, files ...string) (forms []string) {
 			if _, err := fmt.Sscan(line, &name, &level); err != nil {
 				t.Fatalf("%s: %q: %v", file, line, err)
 			}
-			if level > command.Newest {
-				t.Errorf("%s has a form at level %d: raise command.Newest", name, level)
+			if level > since.Newest {
+				t.Errorf("%s has a form at level %d: raise since.Newest", name, level)
 			}
 			if level <= release.Level {
 				forms = append(forms, line)

@@ -291,23 +291,6 @@ func TestChangesRefusals(t *testing.T) {
 	})
 }
 
-func TestChangesBelowLevel4(t *testing.T) {
-	t.Parallel()
-	sim.Always(t, func(t *testing.T) {
-		n := testcluster.Start(t, testcluster.Options{Level: 3})
-		_, bob := withRooms(t, n, "a", "b")
-		l := newSyncedList(t)
-		l.connect(n, mqtttest.Options{})
-		bob.Say("a", "hello")
-		l.expect("a message", l.update(), "a")
-		l.expect("a return", l.connect(n, mqtttest.Options{}), "reset a b")
-		n.RestartAtNewestLevel()
-		sim.Eventually(t, "the store has stamps", func() bool { return n.Store().Revision().Era != 0 })
-		l.expect("the upgrade", l.connect(n, mqtttest.Options{}), "reset a b")
-		l.expect("the next return", l.connect(n, mqtttest.Options{}), "")
-	})
-}
-
 // TestChangesAtRandom cuts an app off between any two updates, while its list changes and its node fails or falls behind.
 func TestChangesAtRandom(t *testing.T) {
 	t.Parallel()

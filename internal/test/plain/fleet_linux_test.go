@@ -17,7 +17,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/scale"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
-	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // TestSleepingFleet sends a command to each of many sleeping devices that share a user name. The node is a process with
@@ -32,7 +32,7 @@ func TestSleepingFleet(t *testing.T) {
 	users := writeFile(t, filepath.Join(t.TempDir(), "users"), "valve:"+hash+"\nhub:"+hash+"\n")
 	rules := aclFile(t, "pattern valves/%c/#\nuser hub\ntopic valves/#\n")
 	n := process.Start(t, process.Build(t), t.TempDir(), "--dev=false", "--set", "auth.users_file="+users, "--set", "auth.acl_file="+rules)
-	sim.Eventually(t, "the node has the newest level", func() bool { return process.Ops(n.Ops).Status().Level == command.Newest })
+	sim.Eventually(t, "the node has the newest level", func() bool { return process.Ops(n.Ops).Status().Level == since.Newest })
 
 	measure := func(what string, f func()) {
 		metric := func(name string) float64 { return webtest.Metric(t, "http://"+n.Ops, name) }

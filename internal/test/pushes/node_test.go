@@ -122,31 +122,6 @@ func TestMessageRightAfterTheFirstToken(t *testing.T) {
 	})
 }
 
-// Below level 3 the sender waits, and message.offline has all tokens. Afterwards it has those of other providers.
-func TestSenderWaitsForTheLevel(t *testing.T) {
-	t.Parallel()
-	sim.Always(t, func(t *testing.T) {
-		w, mock := newWorld(t)
-		hook, takeEvents := offlineHook(t)
-		w.node = testcluster.Start(t, testcluster.Options{File: writeFile(t, hook+pushSection(mock)), Level: 2})
-		w.room("r", "bob")
-		w.call("bob", "PUT /me/devices/phone/push", `{"provider":"huawei","token":"t"}`)
-		w.say("r", "at level 2")
-		w.expect(6 * time.Second)
-		known, _ := w.node.Store().Webhooks()
-		if got := takeEvents(); !slices.Equal(got, []string{"[{webpush} {huawei}]"}) || len(known) != 1 {
-			t.Errorf("at level 2 the webhook got %q, and the log has the positions %v", got, known)
-		}
-		w.node.RestartAtNewestLevel()
-		sim.Settle()
-		w.say("r", "at level 3")
-		w.expect(6*time.Second, "bob: ann: at level 3")
-		if got := takeEvents(); !slices.Equal(got, []string{"[{huawei}]"}) {
-			t.Errorf("at level 3 the webhook got %q", got)
-		}
-	})
-}
-
 // The leader dies while rounds wait and requests are in flight. Each member gets the newest message of each room.
 func TestPushesSurviveTheLeader(t *testing.T) {
 	t.Parallel()

@@ -2,8 +2,6 @@
 // run them together with today's build.
 package release
 
-import "slices"
-
 // Release is a released version.
 type Release struct {
 	Version string
@@ -28,11 +26,6 @@ var Last = All[len(All)-1]
 // Level is the newest level of the last release. It is closed, like those below it: new commands, fields and rules begin
 // above it.
 var Level = Last.Level
-
-// OfLevel returns the first release that knows a closed level.
-func OfLevel(level int) Release {
-	return All[slices.IndexFunc(All, func(r Release) bool { return r.Level >= level })]
-}
 
 // Short returns the abbreviated commit, which names the folder of the release's golden data.
 func (r Release) Short() string { return r.Commit[:7] }

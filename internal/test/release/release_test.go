@@ -7,6 +7,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/release"
 	"github.com/madang-chat/madang/internal/version"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // The source gets a new number before the release gets its row, because the row names the finished commit.
@@ -50,5 +51,12 @@ func TestPackagesHaveTheLastVersion(t *testing.T) {
 				t.Errorf("%s has the version %q; want %s", file, m[1], version.Release)
 			}
 		}
+	}
+}
+
+func TestTheFloorIsTheLastRelease(t *testing.T) {
+	if since.Floor != release.Level || since.FloorRelease != release.Last.Version {
+		t.Errorf("the floor is level %d of %s; raise it to %+v, and delete the code that this frees",
+			since.Floor, since.FloorRelease, release.Last)
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/process"
 	"github.com/madang-chat/madang/internal/test/release"
-	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // operator types the commands of the manual and counts them, once for each machine. Checks do not count.
@@ -69,9 +69,9 @@ func (o *operator) upgrade() {
 	afterLeader := 1 + slices.Index([]string{"n1\n", "n2\n", "n3\n"}, o.on(computer, "madang cluster leader 2>/dev/null"))
 	o.places["each node"] = slices.Concat(nodeHosts[afterLeader:], nodeHosts[:afterLeader])
 	o.follow(blocks[0])
-	o.awaitNodes(fmt.Sprintf("%d/%d", release.Last.Level, command.Newest))
+	o.awaitNodes(fmt.Sprintf("%d/%d", release.Last.Level, since.Newest))
 	o.follow(blocks[1])
-	o.awaitNodes(fmt.Sprintf("%d/%[1]d", command.Newest))
+	o.awaitNodes(fmt.Sprintf("%d/%[1]d", since.Newest))
 	o.on(nodeHosts[1], "script -qec 'madang config --check' /dev/null | grep '^/etc/madang/madang.yaml is valid'")
 	o.on(nodeHosts[1], "madang login <<<"+o.password+"; madang cluster status 2>&1 | grep https://n2.example.com:8443")
 }

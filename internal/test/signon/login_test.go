@@ -119,16 +119,6 @@ func TestNodeStartsWhileTheProviderIsDown(t *testing.T) {
 	})
 }
 
-func TestSignOnWaitsForLevel7(t *testing.T) {
-	t.Parallel()
-	sim.Always(t, func(t *testing.T) {
-		_, o := startProvider(t)
-		o.Level = 6
-		page := object{"page": oidctest.Site + "/chat/"}
-		expectRefusal(t, at(testcluster.Start(t, o), ""), "POST /auth/oidc/start", page, http.StatusConflict, "older version")
-	})
-}
-
 func TestRequiredClaimsLimitLogins(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage"
-	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // Cluster is a set of nodes in one cluster. Their names are one, two, three, ..., in this order.
@@ -50,7 +50,7 @@ func StartCluster(t testing.TB, voters, replicas int, o Options) *Cluster {
 	}
 	for _, n := range c.Nodes {
 		n.awaitReady()
-		sim.Eventually(t, "the node has the newest level", func() bool { return n.Store().Level() == command.Newest })
+		sim.Eventually(t, "the node has the newest level", func() bool { return n.Store().Level() == since.Newest })
 	}
 	c.Meet()
 	return c

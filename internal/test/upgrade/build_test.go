@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/release"
-	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // The new version in these tests is today's tree with two changes that a later version could make at the next level. It has
@@ -29,6 +29,8 @@ var nextLevel = release.Level + 1
 var added = map[string]string{
 	"storage/command/probe.go": `package command
 
+import "github.com/madang-chat/madang/storage/since"
+
 // Probe makes a room.
 type Probe struct {
 	Room RoomKey ` + "`cbor:\"1,keyasint\"`" + `
@@ -37,7 +39,7 @@ type Probe struct {
 func (c *Probe) valid() bool { return isRoom(c.Room) }
 
 func init() {
-	r := kind[Probe](250, Newest)
+	r := kind[Probe](250, since.Newest)
 	rows[r.kind], kinds[r.typ] = &r, r.kind
 }
 `,
@@ -69,15 +71,15 @@ func (a *App) probe() {
 
 // changed are the lines of today's tree that the new version has in another form.
 var changed = map[string][2]string{
-	"storage/command/table.go": {fmt.Sprintln("const Newest =", command.Newest), fmt.Sprintln("const Newest =", nextLevel)},
+	"storage/since/since.go": {fmt.Sprintln("\tNewest =", since.Newest), fmt.Sprintln("\tNewest =", nextLevel)},
 	"storage/apply.go": {
 		"	case *command.RoomCreate:\n",
 		"	case *command.Probe:\n		return t.roomCreate(&command.RoomCreate{Room: c.Room, Kind: command.Public})\n" +
-			"	case *command.RoomCreate:\n		if t.level >= command.Newest {\n			c.Name += \"" + newRule + "\"\n		}\n",
+			"	case *command.RoomCreate:\n		if t.level >= since.Newest {\n			c.Name += \"" + newRule + "\"\n		}\n",
 	},
 	"internal/app/app.go": {
-		"	a.running.Go(a.becomeReady)\n",
-		"	a.running.Go(a.becomeReady)\n	a.running.Go(a.probe)\n",
+		"	a.runAtFloor(a.becomeReady)\n",
+		"	a.runAtFloor(a.becomeReady)\n	a.running.Go(a.probe)\n",
 	},
 }
 

@@ -10,26 +10,9 @@ import (
 
 	"github.com/madang-chat/madang/hooks/push/pushtest"
 	"github.com/madang-chat/madang/internal/test/webtest"
-	"github.com/madang-chat/madang/storage/command"
 )
 
 const fileContent = "the bytes of a file"
-
-// expectNoFiles checks that the first node, which runs today's build, refuses files while the cluster is at level 2.
-func (c *cluster) expectNoFiles() {
-	c.t.Helper()
-	admin := c.admin(0)
-	for _, call := range [][2]string{
-		{"POST /rooms/" + lifeRoom + "/files", fileContent},
-		{"POST /rooms/" + lifeRoom + "/uploads", `{"size":2,"data":"aGk="}`},
-		{"POST /rooms/" + lifeRoom + "/messages", fmt.Sprintf(`{"data":"look","files":[%q]}`, command.NewFileID())},
-		{"PUT /users/admin/avatar", fileContent},
-	} {
-		if status, answer := admin.Send(c.t, call[0], call[1]); status != http.StatusConflict || !strings.Contains(string(answer), "upgrade") {
-			c.t.Errorf("%s at level 2: %d %s", call[0], status, answer)
-		}
-	}
-}
 
 // pushToDeadToken sends a push through the first node. Level 2 has no command that drops the token.
 func (c *cluster) pushToDeadToken(browsers *pushtest.WebPush, user string) {

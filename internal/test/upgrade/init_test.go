@@ -17,7 +17,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/release"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
-	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // mustDo contains the steps of the changelog that concern the files of init: by key, the text before and after.
@@ -103,7 +103,7 @@ func TestFilesOfInit(t *testing.T) {
 			n = process.Start(t, now, data, flags...)
 			expectAccess("after the restart")
 			webtest.Login(t, n.Web, login[1], login[2]).Must(t, "POST /cluster/upgrade", nil)
-			awaitLevel(t, n, command.Newest)
+			awaitLevel(t, n, since.Newest)
 			n.Stop()
 			n = process.Start(t, now, data, flags...)
 			expectAccess("at the new cluster level")

@@ -14,9 +14,8 @@ import (
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/process"
-	"github.com/madang-chat/madang/internal/test/release"
 	"github.com/madang-chat/madang/internal/test/webtest"
-	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // holder is a registered user with all that one node has issued to them.
@@ -30,18 +29,8 @@ type holder struct {
 // credentials on all nodes after each later step. The continuous backup then restores the moment after each phase.
 func TestUpgradeKeepsLoginsAndBackup(t *testing.T) {
 	t.Parallel()
-	upgradeWithLogins(t, release.Last)
-}
-
-// TestUpgradeFromLevel4KeepsLoginsAndBackup does the same with a release whose tokens name no cluster and no account.
-func TestUpgradeFromLevel4KeepsLoginsAndBackup(t *testing.T) {
-	t.Parallel()
-	upgradeWithLogins(t, release.OfLevel(4))
-}
-
-func upgradeWithLogins(t *testing.T, from release.Release) {
 	today, backup := process.Build(t), t.TempDir()
-	c := startRelease(t, from, "backup.url="+backup)
+	c := startRelease(t, "backup.url="+backup)
 	c.load = mqtttest.StartLoad(t, mqtttest.LoadOptions{
 		Room: room, Nodes: c.clients, Senders: 2, Readers: 2, Every: 20 * time.Millisecond,
 	})
@@ -75,15 +64,12 @@ func upgradeWithLogins(t *testing.T, from release.Release) {
 	}
 	open := mqtttest.Dial(t, c.nodes[0].at(), mqtttest.Options{User: "-", Password: holders[0].token, ClientID: "open"})
 	c.admin(3).Must(t, "POST /cluster/upgrade", nil)
-	c.awaitLevel(command.Newest)
+	c.awaitLevel(since.Newest)
 	logIn(1)
 	open.Say(lifeRoom, "still connected")
 	endPhase()
 	c.load.Finish(t)
-	for _, n := range c.nodes {
-		_ = n.cmd.Process.Kill() // it may have ended
-		<-n.done
-	}
+	c.killAll()
 
 	for count, moment := range moments {
 		n := restore(t, today, backup, moment)

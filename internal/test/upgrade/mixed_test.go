@@ -15,49 +15,16 @@ import (
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/process"
 	"github.com/madang-chat/madang/internal/test/release"
-	"github.com/madang-chat/madang/internal/test/scale"
-	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // TestMixedClusterHasEqualData runs today's build together with the last release, and uses all that the next level
 // changes. The checksums of all nodes must be equal in the mixed cluster, after the way back, and after the level rose.
 func TestMixedClusterHasEqualData(t *testing.T) {
 	t.Parallel()
-	mix(t, release.Last)
-}
-
-// TestMixedClusterAtLevel5 does the same with a release that has the rules that level 6 replaces. Only its full form
-// takes the way back.
-func TestMixedClusterAtLevel5(t *testing.T) {
-	t.Parallel()
-	mix(t, release.OfLevel(5))
-}
-
-// TestMixedClusterAtLevel4 does the same with a release that has the rules that level 5 replaces. Only its full form
-// takes the way back.
-func TestMixedClusterAtLevel4(t *testing.T) {
-	t.Parallel()
-	mix(t, release.OfLevel(4))
-}
-
-// TestMixedClusterAtLevel3 does the same with a release that has the rules that level 4 replaces. Its data is migrated
-// when the level rises. Only its full form takes the way back.
-func TestMixedClusterAtLevel3(t *testing.T) {
-	t.Parallel()
-	mix(t, release.OfLevel(3))
-}
-
-// TestMixedClusterAtLevel2 does the same with a release that knows no files, and has the rules that level 3 replaces.
-// Only its full form takes the way back.
-func TestMixedClusterAtLevel2(t *testing.T) {
-	t.Parallel()
-	mix(t, release.OfLevel(2))
-}
-
-func mix(t *testing.T, from release.Release) {
-	old, today := from.Binary(t), process.Build(t)
+	old, today := release.Last.Binary(t), process.Build(t)
 	rng := rand.New(rand.NewPCG(1, 2))
-	c := startRelease(t, from)
+	c := startRelease(t)
 	c.load = mqtttest.StartLoad(t, mqtttest.LoadOptions{Room: room, Nodes: c.clients, Senders: 2, Readers: 2, Every: 100 * time.Millisecond})
 	c.admin(0).Must(t, "POST /rooms", map[string]any{"room": lifeRoom, "kind": "public"})
 	c.live("old")
@@ -72,13 +39,9 @@ func mix(t *testing.T, from release.Release) {
 		c.lead(leader)
 		c.live(fmt.Sprint("mixed", i))
 		c.connectFleet(c.nodes[i])
-		if from.Level < 3 {
-			c.expectNoFiles()
-		} else {
-			c.sendFile(i, 1-i) // each version reads a file of the other
-		}
+		c.sendFile(i, 1-i) // each version reads a file of the other
 		c.pushToDeadToken(browsers, fmt.Sprint("mixed", i))
-		if command.Newest > from.Level {
+		if since.Newest > release.Level {
 			status, answer := c.admin(3).Send(t, "POST /cluster/upgrade", "")
 			if status != http.StatusConflict || !strings.Contains(string(answer), "n2") {
 				t.Errorf("upgrade while %s leads and n2 is old: %d %s", leader.name, status, answer)
@@ -87,21 +50,19 @@ func mix(t *testing.T, from release.Release) {
 	}
 	c.compare("in the mixed cluster")
 
-	if from == release.Last || scale.IsFull() {
-		c.replaceAll(today, rng, false)
-		c.live("new")
-		c.replace(old, c.nodes[1]) // each version goes on with data that the other has written
-		c.replace(old, c.nodes[3])
-		c.live("returning")
-		c.replaceAll(old, rng, true)
-		c.live("back")
-		c.compare("after the way back")
-	}
+	c.replaceAll(today, rng, false)
+	c.live("new")
+	c.replace(old, c.nodes[1]) // each version goes on with data that the other has written
+	c.replace(old, c.nodes[3])
+	c.live("returning")
+	c.replaceAll(old, rng, true)
+	c.live("back")
+	c.compare("after the way back")
 
 	c.replaceAll(today, rng, true)
-	c.awaitLevel(from.Level)
+	c.awaitLevel(release.Level)
 	c.admin(3).Must(t, "POST /cluster/upgrade", nil)
-	c.awaitLevel(command.Newest)
+	c.awaitLevel(since.Newest)
 	c.live("raised")
 	c.sendFile(0, 3)
 	erased := c.lives[slices.IndexFunc(c.lives, func(l *life) bool { return l.mode == "erase" })]
@@ -114,10 +75,10 @@ func mix(t *testing.T, from release.Release) {
 		n.stop()
 		n.verify(today)
 	}
-	if n := c.nodes[3]; command.Newest > from.Level {
+	if n := c.nodes[3]; since.Newest > release.Level {
 		n.start(old)
 		if code := n.exitCode(); code == 0 || !strings.Contains(n.log(), "newer madang") {
-			t.Errorf("the release ends with %d on data of level %d:\n%s", code, command.Newest, n.log())
+			t.Errorf("the release ends with %d on data of level %d:\n%s", code, since.Newest, n.log())
 		}
 	}
 }

@@ -55,7 +55,7 @@ func TestRollingUpgrade(t *testing.T) {
 	t.Logf("seed %d", seed)
 	rng := rand.New(rand.NewPCG(seed, 0))
 
-	c := startRelease(t, release.Last)
+	c := startRelease(t)
 	c.load = mqtttest.StartLoad(t, mqtttest.LoadOptions{Room: room, Nodes: c.clients, Senders: 4, Readers: 4, Every: 5 * time.Millisecond})
 	people := crowd.New(t, c.clients, func() (peers []string) {
 		for _, n := range c.nodes {
@@ -113,10 +113,10 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 }
 
-// startRelease founds a cluster of a release.
-func startRelease(t testing.TB, r release.Release, settings ...string) *cluster {
+// startRelease founds a cluster of the last release.
+func startRelease(t testing.TB, settings ...string) *cluster {
 	t.Helper()
-	binary := r.Binary(t)
+	binary := release.Last.Binary(t)
 	c := &cluster{t: t, nodes: newNodes(t, 3, 1)}
 	for _, n := range c.nodes {
 		n.settings = append(n.settings, settings...)
@@ -125,7 +125,7 @@ func startRelease(t testing.TB, r release.Release, settings ...string) *cluster 
 	for _, n := range c.nodes {
 		c.awaitReady(n)
 	}
-	c.awaitLevel(r.Level)
+	c.awaitLevel(release.Level)
 	return c
 }
 

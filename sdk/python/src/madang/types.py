@@ -1025,7 +1025,7 @@ ClusterNode = TypedDict("ClusterNode", {
     "started_at": NotRequired[int],  # when the node started, in ms since the epoch
     "store_bytes": NotRequired[int],  # size of the store, without the log and uploaded files
     "users_online": NotRequired[int],  # users with a connection to the node
-    "version": NotRequired[str],  # absent for a node that is not up, and for the first release, which does not report it
+    "version": NotRequired[str],  # absent for a node that is not up
     "zone": NotRequired[str],  # zone of the node
 })
 
@@ -1038,7 +1038,7 @@ ClusterStatus = TypedDict("ClusterStatus", {
     "role": str,  # what the node does in Raft
     "term": int,  # term of Raft
     "users_online": int,  # users who are online on any node, each once
-    "backup": NotRequired[BackupStatus],  # absent without a continuous backup, and below level 5
+    "backup": NotRequired[BackupStatus],  # absent without a continuous backup
     "rooms": NotRequired[int],  # rooms, direct ones included; absent until they are counted
     "users": NotRequired[int],  # users who have a profile or have logged in; absent until they are counted
 })
@@ -1053,7 +1053,7 @@ Alert = TypedDict("Alert", {
 
 AlertList = TypedDict("AlertList", {
     "alerts": list[Alert],  # the oldest first
-    "silent": list[str],  # nodes whose alerts are unknown: they do not answer, or run an older release
+    "silent": list[str],  # nodes whose alerts are unknown: they do not answer
 })
 
 NamespaceState = TypedDict("NamespaceState", {

@@ -4026,7 +4026,7 @@ export interface ClientList {
 export interface ClusterStatus {
   /** index of the newest log entry that the store has applied */
   applied: number
-  /** absent without a continuous backup, and below level 5 */
+  /** absent without a continuous backup */
   backup?: BackupStatus
   /** the node that leads the cluster; empty without a leader */
   leader: string
@@ -4051,7 +4051,7 @@ export interface ClusterStatus {
 export interface AlertList {
   /** the oldest first */
   alerts: Alert[]
-  /** nodes whose alerts are unknown: they do not answer, or run an older release */
+  /** nodes whose alerts are unknown: they do not answer */
   silent: string[]
 }
 
@@ -5029,7 +5029,7 @@ export interface ClusterNode {
   up: boolean
   /** users with a connection to the node */
   users_online?: number
-  /** absent for a node that is not up, and for the first release, which does not report it */
+  /** absent for a node that is not up */
   version?: string
   /** the node has a vote */
   voter: boolean
