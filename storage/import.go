@@ -160,6 +160,7 @@ func (t *tx) openImported(d *draft, p *Imported, exportedAt int64) {
 	})
 	st.Pinned = st.Pinned[:min(len(st.Pinned), MaxPinned)]
 	t.importMentions(d)
+	t.importOwnMessages(d)
 	d.accessChanged, d.described = true, true
 	t.stampRoom(d)
 	p.Room = nil

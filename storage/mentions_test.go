@@ -191,3 +191,26 @@ func TestMentionFollowsItsThreadFromLevel4(t *testing.T) {
 		l.verify()
 	}
 }
+
+func TestOwnMessagesOfAnImportAreNotUnreadFromLevel8(t *testing.T) {
+	entryOf := func(user string) command.ImportLine {
+		return command.ImportLine{
+			Entry: &command.ImportEntry{TS: 1, Type: TypeText, From: command.Actor{User: user}, Tail: []byte(`,"data":1`)},
+		}
+	}
+	for level, want := range map[int]uint64{7: 3, 8: 1} {
+		l := newTestLog(t)
+		l.raise(level)
+		l.done(&command.Import{Room: room("r"), By: command.Actor{User: "root", Admin: true}, From: 1, Lines: []command.ImportLine{
+			{Room: &command.ImportRoom{Kind: command.Public}},
+			entryOf("bob"), entryOf("ann"), entryOf("bob"),
+			{Member: &command.ImportMember{User: "bob", Member: command.Member{Role: command.RoleMember}}},
+			{Mark: &command.ImportMark{User: "bob"}},
+			{End: true},
+		}})
+		if _, unread, err := l.s.Unread(room("r"), "bob"); err != nil || unread != want {
+			t.Errorf("level %d: %d unread, want %d (%v)", level, unread, want, err)
+		}
+		l.verify()
+	}
+}

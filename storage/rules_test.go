@@ -72,6 +72,7 @@ var rulesOfLevels = map[string]string{
 
 	"addEdit":            "TestMentionsBeginAtLevel3",
 	"endMentions":        "TestMentionsBeginAtLevel3",
+	"importOwnMessages":  "TestOwnMessagesOfAnImportAreNotUnreadFromLevel8",
 	"applyBatch":         "TestEachChangeOfARowHasAStamp",
 	"stampRoom":          "TestEachChangeOfARowHasAStamp",
 	"stampMember":        "TestEachChangeOfARowHasAStamp",

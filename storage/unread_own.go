@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/internal/wire"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // ownRuns lists the messages that a member wrote after their read mark. They are never unread for that member. The list
@@ -147,4 +148,22 @@ func countOwn(runs []ownRun, from, to uint64) (n uint64) {
 // isOwn reports whether the message n is in a run.
 func isOwn(runs []ownRun, n uint64) bool {
 	return slices.ContainsFunc(runs, func(r ownRun) bool { return r.from <= n && n <= r.to })
+}
+
+// importOwnMessages notes the messages that the members of an imported room wrote after their marks. Like mentions, they
+// are found among the newest entries.
+func (t *tx) importOwnMessages(d *draft) {
+	if !t.has(since.ImportedOwnMessages) {
+		return
+	}
+	for seq := d.head.Seq - min(d.head.Seq, importedMentions) + 1; seq <= d.head.Seq; seq++ {
+		e, _ := t.referencedMessage(d, seq)
+		if e == nil || e.Erased > 0 || e.IsSilent() || e.User == "" || t.member(d, e.User).Role == "" {
+			continue
+		}
+		m := t.mark(d, e.User)
+		if runs := m.own.list(nil); m.N < e.N && (len(runs) == 0 || runs[len(runs)-1].to < e.N) {
+			m.own, m.changed = m.own.with(e.N), true
+		}
+	}
 }

@@ -102,17 +102,18 @@ const (
 
 // Rules of cluster level 8.
 const (
-	PresenceConsent = 8 // a new member shows presence only after accepting the room
-	ImportRepair    = 8 // entries that an import stored in another form are repaired and erased
-	ClosedRooms     = 8 // a public room admits guests only by choice
-	KeptClearing    = 8 // cleared history stays hidden after a member returns
-	LastingEndings  = 8 // a revoked password stays revoked
-	IdleModeration  = 8 // a mute or ban without effect adds no entry
-	AdminBeforeSend = 8 // a room records whether an admin set its before_send
-	SentPositions   = 8 // messages that come again after a brief connection have DUP
-	Retention       = 8 // the retention is stored, for each namespace
-	Skips           = 8 // an operator can skip a command that fails
-	LoginSources    = 8 // stored logins name their method, key and signer, and pushes expire with them
-	SSOSuspension   = 8 // a login that the provider does not confirm is suspended
-	FoundingID      = 8 // a new cluster gets an id from its founder
+	PresenceConsent     = 8 // a new member shows presence only after accepting the room
+	ImportRepair        = 8 // entries that an import stored in another form are repaired and erased
+	ImportedOwnMessages = 8 // a member's own messages in an imported room are not unread
+	ClosedRooms         = 8 // a public room admits guests only by choice
+	KeptClearing        = 8 // cleared history stays hidden after a member returns
+	LastingEndings      = 8 // a revoked password stays revoked
+	IdleModeration      = 8 // a mute or ban without effect adds no entry
+	AdminBeforeSend     = 8 // a room records whether an admin set its before_send
+	SentPositions       = 8 // messages that come again after a brief connection have DUP
+	Retention           = 8 // the retention is stored, for each namespace
+	Skips               = 8 // an operator can skip a command that fails
+	LoginSources        = 8 // stored logins name their method, key and signer, and pushes expire with them
+	SSOSuspension       = 8 // a login that the provider does not confirm is suspended
+	FoundingID          = 8 // a new cluster gets an id from its founder
 )
