@@ -414,7 +414,7 @@ bench-peers: ## compare with other brokers, into docs/reference/benchmarks.md: m
 .PHONY: bench-waits
 bench-waits: library build ## chat page latency on a slow link, against the last release; 10 minutes: ARGS='--rows visit --trace'
 	scripts/deps.sh browser
-	MADANG_WAITS='$(ARGS)' MADANG_TEST_TOOLS=required $(GO) test -tags real -count=1 -timeout 30m -v ./internal/test/waits
+	MADANG_WAITS='$(ARGS)' MADANG_TEST_TOOLS=required $(GO) test -tags real -count=1 -timeout 30m -v -run '^TestWaits$$' ./internal/test/interop
 
 .PHONY: bench-live
 bench-live: library build ## the live layout at 200 messages a second, also on a slow phone or link; 8 minutes: ARGS='--minutes 1'
@@ -423,7 +423,7 @@ bench-live: library build ## the live layout at 200 messages a second, also on a
 
 .PHONY: bench-crowd
 bench-crowd: ## a crowd arrives at real nodes, as internal/lab/DESIGN.md describes: ARGS='-runs 3 storm reading'
-	MADANG_CROWD='$(ARGS)' $(GO) test -tags real -count=1 -timeout 0 -v -run '^TestBench$$' ./internal/test/arrival
+	MADANG_CROWD='$(ARGS)' $(GO) test -tags real -count=1 -timeout 0 -v -run '^TestBench$$' ./internal/test/load
 
 .PHONY: bench-hostile
 bench-hostile: ## effect of hostile clients on others, compared with mosquitto, into docs/reference/hostile.md
@@ -462,7 +462,7 @@ api-types: web/node_modules/.done build ## write the types of all calls into the
 
 .PHONY: story
 story: ## record testdata/story again, and write the examples of the reference from it
-	$(GO) test ./internal/test/story -run '^TestStory$$' -update
+	$(GO) test ./internal/test/calls -run '^TestStory$$' -update
 	$(GO) test ./docs/test -run TestReference -update
 
 RULES ?=

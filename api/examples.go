@@ -12,7 +12,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 )
 
-// examplesFile has requests and responses of a real node. Package internal/test/story writes it.
+// examplesFile has requests and responses of a real node. Package internal/test/calls writes it.
 //
 //go:embed examples.json
 var examplesFile []byte

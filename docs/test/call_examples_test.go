@@ -109,7 +109,7 @@ func (doc *openAPI) exampleBody(t *testing.T, c apiCall, body payload, keys ...s
 func (s *schema) example(t *testing.T, call string) []byte {
 	t.Helper()
 	if len(s.Examples) == 0 {
-		t.Fatalf("%s has no example; add the call to internal/test/story, and run: make story", call)
+		t.Fatalf("%s has no example; add the call to internal/test/calls, and run: make story", call)
 	}
 	return s.Examples[0]
 }

@@ -29,7 +29,7 @@ var suites = map[string]func(*test) bool{
 	"simulated":  func(t *test) bool { return t.tag == "" && t.isSimulated },
 	"race-short": func(t *test) bool { return t.tag == "" && (t.isConcurrent || stories[t.name] != "") },
 	"portable": func(t *test) bool {
-		return !t.isReal() && (strings.HasPrefix(t.dir, "broker") || t.dir == "internal/test/node")
+		return !t.isReal() && (strings.HasPrefix(t.dir, "broker") || t.dir == "internal/test/mqtt")
 	},
 	"chaos":   named("Chaos"),
 	"crash":   named("Crash"),

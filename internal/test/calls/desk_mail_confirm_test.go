@@ -1,0 +1,66 @@
+package calls
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+func (c *deskTalk) expectAddress(want deskObject) {
+	c.t.Helper()
+	state, _ := c.state(c.room, "mail")
+	if address, _ := state["address"].(deskObject); !c.has(address, want) {
+		c.t.Fatalf("the state of the mail is %v, want the address %v", state, want)
+	}
+}
+
+func TestMistypedAddressGetsOnlyACode(t *testing.T) {
+	withMail(t, func(t *testing.T, s *deskShop, box *postbox) {
+		c := s.waitingTalk()
+		c.claim("ann")
+		c.send(c.visitor, "contact", deskObject{"email": "kim@wrong.example", "name": "BUY PILLS"})
+		c.say("ann")
+		first := box.after(time.Second, 1)[0]
+		all := fmt.Sprint(first)
+		if first.code() == "" || first.token("unsubscribe") == "" || first.token("visitor") != "" ||
+			strings.Contains(all, "from ann") || strings.Contains(all, "PILLS") || strings.Contains(all, c.id) {
+			t.Errorf("the first mail is %s", all)
+		}
+		s.node.Restart()
+		box.after(2*mailAfter, 0)
+		c.expectMailStatus("unconfirmed")
+
+		// The code holds neither in another conversation nor for another address.
+		stranger := s.waitingTalk()
+		stranger.claim("bob")
+		stranger.send(stranger.visitor, "contact", deskObject{"email": "kim@wrong.example", "code": first.code()})
+		box.after(time.Second, 1)
+		stranger.expectAddress(deskObject{"status": "sent", "wrong": true})
+		wrong := c.send(c.visitor, "contact", deskObject{"email": "kim@example.com", "code": first.code()})
+		second := box.after(time.Second, 1)[0]
+		c.expectAddress(deskObject{"status": "sent", "wrong": true, "seq": wrong.Seq})
+
+		c.send(c.visitor, "contact", deskObject{"email": "kim@example.com", "code": second.code()})
+		m := box.after(time.Second, 1)[0]
+		if m.Get("To") != "<kim@example.com>" || !strings.Contains(m.body, "from ann") || m.token("visitor") == "" {
+			t.Errorf("the mail after the confirmation is %v", m)
+		}
+		c.expectAddress(deskObject{"status": "confirmed", "wrong": nil})
+		c.expectMailStatus("sent")
+	})
+}
+
+func TestVisitorAloneCausesThreeCodes(t *testing.T) {
+	withMail(t, func(_ *testing.T, s *deskShop, box *postbox) {
+		c := s.waitingTalk()
+		for i, mails := range []int{1, 1, 1, 0, 0} {
+			c.send(c.visitor, "contact", deskObject{"email": fmt.Sprintf("victim%d@example.com", i)})
+			box.after(time.Second, mails)
+		}
+		c.claim("ann")
+		c.say("ann")
+		box.after(mailAfter+time.Second, 1)
+		c.expectMailStatus("unconfirmed")
+	})
+}

@@ -1,0 +1,102 @@
+package logins
+
+import (
+	"fmt"
+	"net/http"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/internal/test/chat"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/internal/test/testcluster"
+)
+
+// auditLog collects the audit lines of a node.
+type auditLog struct {
+	mu    sync.Mutex
+	lines string
+}
+
+func (l *auditLog) Write(p []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for line := range strings.Lines(string(p)) {
+		if strings.Contains(line, "event=audit") {
+			l.lines += line
+		}
+	}
+	return len(p), nil
+}
+
+// take returns the lines since its last call.
+func (l *auditLog) take() (lines string) {
+	sim.Settle()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	lines, l.lines = l.lines, ""
+	return lines
+}
+
+// TestAuditFollowsTheKey makes every call of the table with a key, with and without Madang-As. Each call has its own
+// managed room and user, because the log counts repeated reads.
+func TestAuditFollowsTheKey(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		f, log := newFiles(t), new(auditLog)
+		f.setUser("operator", "pw")
+		o := f.options("log.format=text")
+		o.Log = log
+		n := testcluster.Start(t, o)
+		changes, reads := 0, 0
+		for i, row := range n.Calls().Rows() {
+			if row.Path == "" || strings.HasSuffix(row.Path, "/events") || row.Path == "/trace" { // streams do not return
+				continue
+			}
+			isChange := row.Method != http.MethodGet && row.Scope&(auth.ScopeSendAs|auth.ScopeRead) == 0
+			for j, actsAsUser := range []bool{false, true} {
+				name := fmt.Sprint("n", i, "-", j)
+				chat.MustRequest(t, n, f.admin, "PUT /rooms/"+name, `{"members":[{"user":"`+name+`"}]}`)
+				log.take()
+				path := strings.NewReplacer("{room}", name, "{user}", name).Replace(row.Path)
+				path = regexp.MustCompile(`\{\w+\}`).ReplaceAllString(path, "1")
+				want, body, headers := []string{"by=chat/svc~root"}, "", []string(nil)
+				if actsAsUser {
+					want, headers = append(want, "as=chat/"+name), []string{"Madang-As: " + name}
+				}
+				if row.Method != http.MethodGet && row.Method != http.MethodDelete {
+					body = "{}"
+				}
+				r := chat.Request(t, n, f.admin, row.Method+" "+path, body, headers...)
+				switch {
+				case isChange && !row.Has(calls.Strong) && !row.Has(calls.NoLogin):
+					changes++
+					want = append(want, "action="+row.Name)
+				case row.Scope == auth.ScopeRead && r.Status < 300 && (actsAsUser || strings.Contains(row.Path, "{room}")):
+					reads++
+				default:
+					continue
+				}
+				lines := log.take()
+				for _, part := range want {
+					if !strings.Contains(lines, part) {
+						t.Errorf("%s %v returns %d, and its audit lines have no %s: %s", row.Name, headers, r.Status, part, lines)
+					}
+				}
+			}
+		}
+		if changes < 50 || reads < 20 {
+			t.Errorf("only %d changes and %d reads were checked", changes, reads)
+		}
+
+		c := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "-", Password: f.admin, ClientID: "backend"})
+		c.Subscribe(chat.MsgFilter("later"))
+		if lines := log.take(); !strings.Contains(lines, "by=chat/svc~root") || !strings.Contains(lines, "/later/") {
+			t.Errorf("the audit lines of a subscription: %s", lines)
+		}
+	})
+}

@@ -1,2 +1,0 @@
-// Package plain tests plain MQTT topics on whole nodes.
-package plain

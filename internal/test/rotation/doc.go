@@ -1,2 +1,0 @@
-// Package rotation tests the steps of docs/operate/secrets.md on a cluster under load.
-package rotation
