@@ -141,7 +141,7 @@ type reply struct {
 	Skips        skipReport `json:"skips,omitzero"`
 	StoreApplied uint64     `json:"store_applied,omitempty"` // Applied also counts the entries that wait for the store
 
-	IsFast   bool `json:"fast,omitempty"`      // its recent appends were clearly fast; release 0.6.0 never says so
+	IsFast   bool `json:"fast,omitempty"`      // its recent appends were clearly fast
 	GivesWay bool `json:"gives_way,omitempty"` // it has recently handed leadership over without being asked
 }
 

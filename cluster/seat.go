@@ -83,9 +83,9 @@ func (n *Node) askSeat(ctx context.Context, m Member) *reply {
 }
 
 // isOtherProcess reports whether the reply is not from the process with this address and boot number. One process can
-// be reachable at its old address too. Releases up to 0.5.0 report no boot number.
+// be reachable at its old address too.
 func (r *reply) isOtherProcess(address string, boot uint64) bool {
-	return r.Address != address || (r.Boot != 0 && r.Boot != boot)
+	return r.Address != address || r.Boot != boot
 }
 
 // checkOriginal returns ErrClone if this node has no leader, and its original answers at its seat.

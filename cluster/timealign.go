@@ -22,7 +22,7 @@ type alignment struct {
 }
 
 // AlignTime lets log time catch up with the time on which most voters agree. It returns the log time, in ms, below
-// which a later entry shows that this has failed, as it does under a leader of release 0.6.0. If the voters do not
+// which a later entry shows that this has failed. If the voters do not
 // agree, this node's clock sets that bound. A clock of a minority never moves log time.
 func (n *Node) AlignTime() (least int64) {
 	n.alignMu.Lock()

@@ -177,7 +177,7 @@ func (n *Node) loadJump() {
 	}
 }
 
-// clockReport is what a node says about its clock. Release 0.5.0 sends none.
+// clockReport is what a node says about its clock.
 type clockReport struct {
 	Wall    time.Duration `json:"wall"`
 	Jump    timeJump      `json:"jump,omitzero"`

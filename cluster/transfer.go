@@ -21,7 +21,7 @@ import (
 
 // A transfer of a snapshot resumes. The receiver keeps each whole file under a name with its path, size and checksum
 // (partial.go). The sender asks for these names, and sends an empty file keptPrefix+name in place of an equal one. Tables
-// never change, so a later checkpoint has most of them again. Older releases know no such question, and get everything.
+// never change, so a later checkpoint has most of them again.
 
 const (
 	askKept       = "kept"

@@ -21,7 +21,7 @@ type Proof struct {
 	PeerDisk uint64 `json:"peer_disk,omitempty"`
 }
 
-// proofFormat is a further ALPN name in the client's hello. No server selects it, and older releases ignore it.
+// proofFormat is a further ALPN name in the client's hello. No server selects it.
 const proofFormat = "madang-proof/1 %d %d %s"
 
 // proofKey is the key of the context value in which a handshake stores the client's Proof.

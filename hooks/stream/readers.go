@@ -11,7 +11,7 @@ import (
 // place is a position in one writer's text. Two processes of a bot can write different texts for the same message.
 type place struct {
 	Offset uint   `json:"offset"`
-	CRC    uint32 `json:"crc,omitempty"` // CRC-32 of the text before Offset; 0 = unknown, as from a node of 0.4.0
+	CRC    uint32 `json:"crc,omitempty"` // CRC-32 of the text before Offset
 }
 
 // after returns the place at the end of a text that begins at p.
@@ -22,7 +22,7 @@ func (p place) after(text []byte) place {
 // showLocked adds a checked piece to the text for readers, unless the piece continues another text.
 func (s *Service) showLocked(st *stream, at place, piece []byte) {
 	added, fits := newPart(st.shown, at.Offset, piece)
-	continues := fits && (at.CRC == 0 || at.CRC == st.crcBefore(at.Offset))
+	continues := fits && at.CRC == st.crcBefore(at.Offset)
 	if continues && s.shownBytes.Fits(st.room.NS, len(added), maxBytes) {
 		st.shown = append(st.shown, added...)
 		st.shownCRC = crc32.Update(st.shownCRC, crc32.IEEETable, added)

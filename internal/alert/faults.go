@@ -103,7 +103,7 @@ func (m *Monitor) memberFaultsLocked(facts *Facts, now time.Time) (faults []*fau
 		}
 		if p != nil {
 			f.since = p.heardAt
-			if p.report != nil && !p.report.IsStopping { // an older release does not announce a clean stop
+			if p.report != nil && !p.report.IsStopping {
 				f.grace = faultGrace
 			}
 		}

@@ -65,7 +65,7 @@ func (m *Monitor) updateReportLocked() {
 	m.report.Store(r)
 }
 
-// Hear records that another node runs, and takes the news of its report. The report of an older release is nil.
+// Hear records that another node runs, and takes the news of its report. r may be nil.
 func (m *Monitor) Hear(node string, r *Report) {
 	now := clock.Now()
 	m.mu.Lock()

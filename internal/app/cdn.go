@@ -10,7 +10,7 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// viewersKey is the key of viewers' reports between nodes. No room has it, and older releases do not watch it.
+// viewersKey is the key of viewers' reports between nodes. No room has it.
 const viewersKey = "\x00viewers"
 
 // longElection is how long a node without a leader still fills caches. A refusal is not cached, so refusing during

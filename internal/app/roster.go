@@ -33,10 +33,10 @@ type nodeEntry struct {
 	FilesMissing int `json:"files_missing,omitempty"`
 	FilesLost    int `json:"files_lost,omitempty"`
 
-	StartedAt   int64   `json:"started_at,omitempty"` // 0 = the node's release sends none of the following fields
+	StartedAt   int64   `json:"started_at,omitempty"` // 0 = the node has not reported
 	Applied     uint64  `json:"applied,omitempty"`
-	Lag         uint64  `json:"lag,omitempty"`        // the highest Applied that the node has received, less its own
-	IsBehind    bool    `json:"leaderless,omitempty"` // Older releases set it only without a leader.
+	Lag         uint64  `json:"lag,omitempty"` // the highest Applied that the node has received, less its own
+	IsBehind    bool    `json:"leaderless,omitempty"`
 	UsersOnline int     `json:"users_online,omitempty"`
 	CPU         float64 `json:"cpu,omitempty"`
 	MemoryBytes uint64  `json:"memory_bytes,omitempty"`
@@ -44,7 +44,7 @@ type nodeEntry struct {
 	DiskTotal   uint64  `json:"disk_total_bytes,omitempty"`
 	StoreBytes  uint64  `json:"store_bytes,omitempty"`
 
-	Alerts *alert.Report `json:"alerts,omitempty"` // nil = the release has no alerts
+	Alerts *alert.Report `json:"alerts,omitempty"`
 }
 
 const (
