@@ -69,7 +69,8 @@ func TestChat(t *testing.T) {
 		return page
 	}
 	p := list("bob", "")
-	if len(p.Rooms) != 1 || *p.Rooms[0].Unread != 1 || *p.Rooms[0].Read != 1 || *p.Unread != 1 || p.Rooms[0].Last.Seq != 9 {
+	if len(p.Rooms) != 1 || *p.Rooms[0].Unread != 1 || *p.Rooms[0].Read != 1 || *p.Unread != 1 ||
+		p.Rooms[0].Last.Seq != 9 {
 		t.Errorf("%+v", p)
 	}
 	for _, c := range []struct{ by, body, want string }{

@@ -70,7 +70,8 @@ func readDeleteBody(ctx huma.Context, params any) error {
 	if len(body) > maxSmallBody {
 		return huma.NewError(http.StatusRequestEntityTooLarge, "")
 	}
-	if body = textfile.UTF8(body); len(body) > 0 {
+	body = textfile.UTF8(body)
+	if len(body) > 0 {
 		if json.Unmarshal(body, params) != nil {
 			err = calls.Decode(body, params) // for its text
 		}

@@ -26,7 +26,8 @@ func TestRoutesAnswer(t *testing.T) {
 	r := newRig(t).rooms()
 	const (
 		hello = `{"room":"pub","seq":1,"n":1,"ts":TS,"type":"text","from":{"user":"bob"},"cid":"c1","data":{"text":"안녕"}}`
-		chat  = `{"room":"pub","seq":1,"n":1,"ts":TS,"type":"text","from":{"user":"bob"},"cid":"c1","data":{"text":"안녕"},"replies":1}`
+		chat  = `{"room":"pub","seq":1,"n":1,"ts":TS,"type":"text","from":{"user":"bob"},"cid":"c1","data":{"text":"안녕"},` +
+			`"replies":1}`
 		image = `{"room":"pub","seq":2,"n":2,"ts":TS,"type":"image","from":{"user":"alice","role":"owner"},"reply_to":1,"ttl":60,"data":{"url":"x","html":"<b>"}}`
 		join  = `{"room":"pub","seq":3,"n":2,"ts":TS,"type":"system","from":{"user":"carol","role":"member"},"data":{"event":"joined","user":"carol"}}`
 		info  = `{"room":"new","kind":"public","name":"<New>","guest":"read","frozen":false,"slow_mode":0,"state":"members","state_interval_ms":0,"live_interval_ms":0,"pinned":[],"members":1,"head":0,"n":0,"first":1,"created_at":TS,"role":"owner"}`
@@ -71,7 +72,9 @@ func TestRoutesAnswer(t *testing.T) {
 		{"eve", "GET /rooms/new?consistency=strong", "", 200, info},
 		{"dave", "GET /rooms/new", "", 200, strings.Replace(info, `,"role":"owner"`, "", 1)},
 		{"", "GET /rooms/new", "", 200, strings.Replace(info, `"owner"`, `"guest"`, 1)},
-		{"eve", "GET /rooms", "", 200, `{"rooms":[{"room":"new","kind":"public","name":"<New>","role":"owner","members":1,"head":0,"n":0,"read":0,"unread":0}],"unread":0,"more":false,"badge":0}`},
+		{"eve", "GET /rooms", "", 200,
+			`{"rooms":[{"room":"new","kind":"public","name":"<New>","role":"owner","members":1,"head":0,"n":0,"read":0,` +
+				`"unread":0}],"unread":0,"more":false,"badge":0}`},
 		{"alice", "GET /rooms?limit=1&after=open", "", 200, `{"rooms":[{"room":"priv","kind":"private","name":"","role":"owner","members":2,"head":1,"n":0,"read":0,"unread":0}],"next":"priv","more":true}`},
 		{"", "GET /rooms", "", 200, `{"rooms":[],"more":false}`},
 		{

@@ -34,7 +34,8 @@ func decodeActive(b []byte) (int64, error) {
 
 func (t *tx) active(c *command.Active) command.Result {
 	for _, u := range c.Users {
-		if !t.serves(u.NS) || t.has(since.DeletedUsers) && t.deleted(u.NS, u.User) { // nodes commit activity up to a minute late
+		// nodes commit activity up to a minute late
+		if !t.serves(u.NS) || (t.has(since.DeletedUsers) && t.deleted(u.NS, u.User)) {
 			continue
 		}
 		if resumedAt := t.placement(u.NS).ResumedAt; resumedAt > 0 && u.At <= resumedAt { // of the former owner

@@ -51,7 +51,8 @@ type Lineage struct {
 	Move      string `cbor:"3,keyasint,omitempty"`
 	MovedFrom string `cbor:"4,keyasint,omitempty"`
 
-	// HasOldOrigin means that the first predecessor was below since.ClusterIdentity, so it may run without writing markers.
+	// HasOldOrigin means that the first predecessor was below since.ClusterIdentity, so it may run without writing
+	// markers.
 	HasOldOrigin bool `cbor:"5,keyasint,omitempty"`
 }
 
@@ -76,8 +77,8 @@ func (s *Store) ClusterIdentity() (identity ClusterIdentity, err error) {
 	return identity, err
 }
 
-// SetClusterIdentity makes the store that of another cluster, and raises it to since.ClusterIdentity. In the same batch it
-// replaces the given secrets, and deletes those with a nil value. No cluster may use the store.
+// SetClusterIdentity makes the store that of another cluster, and raises it to since.ClusterIdentity. In the same batch
+// it replaces the given secrets, and deletes those with a nil value. No cluster may use the store.
 func (s *Store) SetClusterIdentity(identity ClusterIdentity, secrets map[string][]byte) error {
 	return s.changeOffline(func(t *tx) {
 		t.raiseLevel(&command.RaiseLevel{Level: since.ClusterIdentity})

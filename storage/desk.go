@@ -47,7 +47,8 @@ func withoutStaff(entry []byte, user string) []byte {
 // isStateOfDesk reports whether the state that a user has set in a room belongs to a support desk, as who is on duty and
 // the tickets do. The state of a visitor is their own.
 func (t *tx) isStateOfDesk(d *draft, user string) bool {
-	return t.has(since.DeskErasure) && d.settings.Owner == command.SupportUser && !strings.HasPrefix(user, command.VisitorPrefix)
+	return t.has(since.DeskErasure) && d.settings.Owner == command.SupportUser &&
+		!strings.HasPrefix(user, command.VisitorPrefix)
 }
 
 // eraseVisitorOf erases the anonymous visitor of a conversation that was just deleted. One command does both, so neither a

@@ -111,7 +111,8 @@ func (t *tx) countReplyRemoved(d *draft, e *Entry) {
 	var j struct {
 		ReplyTo uint64 `json:"reply_to"`
 	}
-	if err := json.Unmarshal(e.JSON, &j); err != nil && t.has(since.ImportRepair) { // The stub replaces what cannot be parsed.
+	// The stub replaces what cannot be parsed.
+	if err := json.Unmarshal(e.JSON, &j); err != nil && t.has(since.ImportRepair) {
 		j.ReplyTo, _ = strconv.ParseUint(string(text.Member(e.JSON, "reply_to")), 10, 64)
 	} else if err != nil {
 		t.fail(fmt.Errorf("%w: seq %d of room %q: %w", ErrEntry, e.Seq, d.key.Room, err))

@@ -29,7 +29,8 @@ func (st *settings) FirstVisible(m command.Member, readsEarlier bool) (seq uint6
 // isHiddenFrom reports whether an entry is before the history that a user sees, who therefore cannot change it.
 func (t *tx) isHiddenFrom(d *draft, by command.Actor, seq uint64) bool {
 	hasLimits := d.settings.HistoryFrom > 0 || d.settings.Clears > 0
-	return t.has(since.HiddenHistory) && hasLimits && !by.Admin && seq < d.settings.FirstVisible(t.member(d, by.User), false)
+	return t.has(since.HiddenHistory) && hasLimits && !by.Admin &&
+		seq < d.settings.FirstVisible(t.member(d, by.User), false)
 }
 
 // historyFromAfter returns settings.HistoryFrom after a RoomSet that leaves the room with the given kind.

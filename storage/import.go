@@ -289,7 +289,8 @@ func (t *tx) refold(d *draft, e *Entry, c *command.ImportEntry) {
 	}
 	switch e.Type {
 	case TypeEdit:
-		isOwn := m.User == e.User || (t.has(since.ImportedDeletions) && m.User == DeletedUser) // the edit loses its name after this
+		// the edit loses its name after this
+		isOwn := m.User == e.User || (t.has(since.ImportedDeletions) && m.User == DeletedUser)
 		if f := t.fold(d.key, m.Seq); len(f.Edits) < maxEdits && isOwn {
 			t.addEdit(d, &f, e)
 		}

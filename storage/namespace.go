@@ -149,7 +149,8 @@ func (t *tx) mayWriteToEachOther(ns, a, b string) bool {
 // isStrangerTo reports whether the rule write_to_strangers keeps the words of a moderator from the inbox of a user who
 // is no member of the room.
 func (t *tx) isStrangerTo(ns string, by command.Actor, user string) bool {
-	return t.has(since.StrangerInboxes) && !by.Admin && command.HasInbox(by.User) && !t.mayWriteToEachOther(ns, by.User, user)
+	return t.has(since.StrangerInboxes) && !by.Admin && command.HasInbox(by.User) &&
+		!t.mayWriteToEachOther(ns, by.User, user)
 }
 
 // inviters returns the lowest rank that may invite.

@@ -27,14 +27,16 @@ func (t *tx) stamp() uint64 { return countIf(t.has(since.Stamps)) * t.index }
 
 // stampRoom records that the rows of all members may have changed.
 func (t *tx) stampRoom(d *draft) {
-	if d.isStamped = d.key.IsRoom(); d.isStamped && t.has(since.Stamps) {
+	d.isStamped = d.key.IsRoom()
+	if d.isStamped && t.has(since.Stamps) {
 		d.head.Stamp, d.headChanged = t.index, true
 	}
 }
 
 // stampMember records that the row of one member may have changed.
 func (t *tx) stampMember(m *draftMark) {
-	if m.isStamped = true; m.exists && t.has(since.Stamps) {
+	m.isStamped = true
+	if m.exists && t.has(since.Stamps) {
 		m.stamp, m.changed = t.index, true
 	}
 }

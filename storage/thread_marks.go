@@ -122,7 +122,8 @@ func (t *tx) readAnswers(d *draft, user string) {
 // timeline leaves the answer out.
 func (t *tx) unreadThreadOf(d *draft, user string, seq uint64) (thread uint64, isOutside bool) {
 	var of messageThread
-	if !t.has(since.ThreadMentions) || !d.settings.HasThreads || !t.getRecord(threadKey(threadKindBySeq, d.key, seq), &of) {
+	if !t.has(since.ThreadMentions) || !d.settings.HasThreads ||
+		!t.getRecord(threadKey(threadKindBySeq, d.key, seq), &of) {
 		return 0, false
 	}
 	var marks ThreadMarks

@@ -150,8 +150,8 @@ func isOwn(runs []ownRun, n uint64) bool {
 	return slices.ContainsFunc(runs, func(r ownRun) bool { return r.from <= n && n <= r.to })
 }
 
-// importOwnMessages notes the messages that the members of an imported room wrote after their marks. Like mentions, they
-// are found among the newest entries.
+// importOwnMessages notes the messages that the members of an imported room wrote after their marks. Like mentions,
+// they are found among the newest entries.
 func (t *tx) importOwnMessages(d *draft) {
 	if !t.has(since.ImportedOwnMessages) {
 		return

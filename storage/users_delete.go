@@ -437,7 +437,8 @@ const eventWithdrawn = "withdrawn"
 // name, and the counts must match the keys.
 func (t *tx) removeReactionOf(d *draft, e *Entry, user string) {
 	var j struct{ Data struct{ Emoji string } }
-	if t.has(since.ExactReactionKeys) || json.Unmarshal(e.JSON, &j) != nil { // A struct also matches a client's other keys, such as EMOJI.
+	// A struct also matches a client's other keys, such as EMOJI.
+	if t.has(since.ExactReactionKeys) || json.Unmarshal(e.JSON, &j) != nil {
 		var data map[string]json.RawMessage
 		_ = json.Unmarshal(text.Member(e.JSON, "data"), &data) // Without an emoji there is nothing to remove.
 		_ = json.Unmarshal(data["emoji"], &j.Data.Emoji)

@@ -37,8 +37,9 @@ func withoutHash(h http.Header) string {
 func TestPages(t *testing.T) {
 	p := New(nil)
 	for path, kind := range map[string]string{
-		"/chat/": "text/html", "/examples/board/": "text/html", "/chat/worker.js": "text/javascript", "/lib/madang-chat.js": "text/javascript",
-		"/lib/mqtt.js": "text/javascript", "/console/style.css": "text/css", "/console/icon.svg": "image/svg+xml",
+		"/chat/": "text/html", "/examples/board/": "text/html", "/chat/worker.js": "text/javascript",
+		"/lib/madang-chat.js": "text/javascript",
+		"/lib/mqtt.js":        "text/javascript", "/console/style.css": "text/css", "/console/icon.svg": "image/svg+xml",
 	} {
 		w := get(t, p, path, "Accept-Encoding: gzip, br")
 		h := w.Header()

@@ -257,7 +257,8 @@ func (c *Chain) RegisterToken(by Identity, user string, ttl time.Duration) (stri
 	}
 	source := Source{Namespace: uint64(c.namespaceCreation(ns)), Account: accountCreation(u)}
 	more := claims{}
-	if more[claimMaker], refusal = c.makerClaim(by); refusal != nil {
+	more[claimMaker], refusal = c.makerClaim(by)
+	if refusal != nil {
 		return "", time.Time{}, refusal
 	}
 	bearer := Identity{Namespace: ns, User: user, Source: source}

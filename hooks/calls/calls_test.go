@@ -158,10 +158,13 @@ func TestCallsAnswer(t *testing.T) {
 			"carol", "room.get", `{"room":"new"}`,
 			`{"room":"new","kind":"public","name":"New","guest":"none","frozen":false,"slow_mode":0,"state":"members","state_interval_ms":0,"live_interval_ms":0,"pinned":[],"members":1,"head":0,"n":0,"first":1,"created_at":TS,"role":"owner"}`,
 		},
-		{"carol", "rooms.list", ``, `{"rooms":[{"room":"new","kind":"public","name":"New","role":"owner","members":1,"head":0,"n":0,"read":0,"unread":0}],"unread":0,"more":false,"badge":0}`},
+		{"carol", "rooms.list", ``, `{"rooms":[{"room":"new","kind":"public","name":"New","role":"owner","members":1,` +
+			`"head":0,"n":0,"read":0,"unread":0}],"unread":0,"more":false,"badge":0}`},
 		{"carol", "room.join", `{"room":"pub"}`, `{"room":"pub","role":"member","seq":2}`},
 		{"carol", "room.join", `{"room":"pub"}`, `{"room":"pub","role":"member","seq":2}`},
-		{"carol", "rooms.list", `{"limit":1}`, `{"rooms":[{"room":"new","kind":"public","name":"New","role":"owner","members":1,"head":0,"n":0,"read":0,"unread":0}],"unread":0,"next":"new","more":true,"badge":0}`},
+		{"carol", "rooms.list", `{"limit":1}`,
+			`{"rooms":[{"room":"new","kind":"public","name":"New","role":"owner","members":1,"head":0,"n":0,"read":0,` +
+				`"unread":0}],"unread":0,"next":"new","more":true,"badge":0}`},
 		{"carol", "rooms.list", `{"limit":1,"after":"new"}`, `{"rooms":[{"room":"pub","kind":"public","name":"Public","role":"member","members":2,"head":2,"n":1,"read":2,"unread":0,"last":{"seq":1,"ts":TS,"type":"text","from":{"user":"bob"},"text":"hello"}}],"more":false}`},
 		{"carol", "room.leave", `{"room":"pub"}`, `{"room":"pub","seq":3}`},
 		{"carol", "rooms.list", `{"after":"new"}`, `{"rooms":[],"more":false}`},
@@ -182,13 +185,15 @@ func TestCallsAnswer(t *testing.T) {
 		},
 		{
 			"eve", "history", `{"room":"pub"}`,
-			`{"messages":[{"room":"pub","seq":1,"n":1,"ts":TS,"type":"text","from":{"user":"bob"},"data":{"text":"hello"}}],"head":3,"first":1,"more":false}`,
+			`{"messages":[{"room":"pub","seq":1,"n":1,"ts":TS,"type":"text","from":{"user":"bob"},"data":{"text":"hello"}}],` +
+				`"head":3,"first":1,"more":false}`,
 		},
 		{"eve", "sync", `{"pub":3}`, `{"rooms":[{"room":"pub","from":4,"to":3,"gap":false,"first":1,"live":true,"messages":[]}],"more":false}`},
 		{"eve", "sync", `{"rooms":{"pub":9}}`, `{"rooms":[{"room":"pub","from":4,"to":3,"gap":true,"first":1,"live":true,"messages":[]}],"more":false}`},
 		{
 			"eve", "sync", `{"rooms":{"pub":0},"limit":1}`,
-			`{"rooms":[{"room":"pub","from":1,"to":1,"gap":false,"first":1,"live":false,"messages":[{"room":"pub","seq":1,"n":1,"ts":TS,"type":"text","from":{"user":"bob"},"data":{"text":"hello"}}]}],"more":true}`,
+			`{"rooms":[{"room":"pub","from":1,"to":1,"gap":false,"first":1,"live":false,"messages":[{"room":"pub","seq":1,` +
+				`"n":1,"ts":TS,"type":"text","from":{"user":"bob"},"data":{"text":"hello"}}]}],"more":true}`,
 		},
 		{"eve", "sync", `{}`, `{"rooms":[],"more":false}`},
 	} {

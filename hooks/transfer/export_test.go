@@ -238,7 +238,8 @@ func TestImportGoesOn(t *testing.T) {
 func TestImportLines(t *testing.T) {
 	const head = `{"madang":"room","version":1,"room":{"kind":"private"}}` + "\n"
 	for file, want := range map[string]string{
-		"": "line 1", "{}": "line 1", "x": "line 1", `{"madang":"user","version":1}`: "line 1", `{"madang":"room","version":9}`: "version",
+		"": "line 1", "{}": "line 1", "x": "line 1", `{"madang":"user","version":1}`: "line 1",
+		`{"madang":"room","version":9}`:                     "version",
 		`{"madang":"room","version":1,"room":{"kind":"x"}}`: "kind", head: "line 2: the last line", head + "{}": "line 2", head + "[]": "line 2",
 		head + `{"entry":{}}`: "data is missing",
 		head + `{"entry":{"data":1,"ts":1,"from":{"user":"a b"}}}`:              "not a valid user",

@@ -26,11 +26,13 @@ func (a *App) checkFloor(d disk.Disk, store storage.Options) error {
 	}
 	if _, err := store.FS.Stat(store.Dir); err == nil {
 		level := since.Floor // If the data cannot be read, opening it gives the better error.
-		log, _ := rehearseLog(d, dir, storage.Options{Dir: store.Dir, FS: store.FS}, func(s *storage.Store) { level = s.Level() })
+		log, _ := rehearseLog(d, dir, storage.Options{Dir: store.Dir, FS: store.FS},
+			func(s *storage.Store) { level = s.Level() })
 		if log.HasPeers && level < since.Floor {
 			return fmt.Errorf("%w: the cluster is at level %d, and this release needs level %d; the data is unchanged. "+
 				"Run madang %s on all nodes and then `madang cluster upgrade`. If all nodes are stopped, you can instead run "+
-				"`madang cluster recover --yes` on one, and empty the others", cluster.ErrLevel, level, since.Floor, since.FloorRelease)
+				"`madang cluster recover --yes` on one, and empty the others", cluster.ErrLevel, level, since.Floor,
+				since.FloorRelease)
 		}
 	}
 	_ = checked.Write([]byte(floor)) // A full disk must not prevent the start, and the next one checks again.

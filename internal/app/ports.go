@@ -126,7 +126,8 @@ func (a *App) openWeb(o *Options) error {
 			return slices.ContainsFunc(trusted, func(p netip.Prefix) bool { return p.Contains(addr.Unmap()) })
 		},
 		Address:     func(r *http.Request) netip.Addr { return transport.ClientAddr(r, trusted).Addr() },
-		AllowOrigin: ws.AllowOrigin, Members: a, Alerts: a, Barrier: a.barrier, Unready: a.unreadyForProxy, Accounts: accountsOf(&c.Auth),
+		AllowOrigin: ws.AllowOrigin, Members: a, Alerts: a, Barrier: a.barrier, Unready: a.unreadyForProxy,
+		Accounts:   accountsOf(&c.Auth),
 		LazyRoutes: o.LazyRoutes, Streams: a.streams, Logins: a.accounts, Transfer: a.transfer, LineageID: a.lineageID,
 		BufferBytes: a.memory.budget.Load().Bytes / httpParts,
 	})

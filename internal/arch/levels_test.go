@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// clusterLevel matches the expressions that hold a cluster level. User levels and the levels of topics have other names.
+// clusterLevel matches the expressions that hold a cluster level. User levels and the levels of topics have other
+// names.
 var clusterLevel = regexp.MustCompile(`^([ts]\.level|\w*[cC]luster[lL]evel|.*[lL]evel\(\)|.*\.(Oldest|Newest)Level)$`)
 
 // hasLevelNumber reports whether n compares a cluster level with a number, or passes a number as one.

@@ -79,8 +79,8 @@ func (l NodeLog) Propose(cmd Command, done func(Result, error)) {
 	})
 }
 
-// hasNewerField reports whether a command sets a field that the cluster level does not have. A command needs this method
-// only for its fields above since.Floor.
+// hasNewerField reports whether a command sets a field that the cluster level does not have. A command needs this
+// method only for its fields above since.Floor.
 func hasNewerField(cmd Command, level int) bool {
 	c, ok := cmd.(interface{ hasNewerField(level int) bool })
 	return ok && c.hasNewerField(level)

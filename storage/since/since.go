@@ -1,5 +1,6 @@
 // Package since names each rule that depends on the cluster level. A constant is the first cluster level with its rule,
-// so code reads t.has(since.Threads). No cluster level stands as a number anywhere else, except in the table of commands.
+// so code reads t.has(since.Threads). No cluster level stands as a number anywhere else, except in the table of
+// commands.
 //
 // The rules of released cluster levels must stay, because a crash, `madang verify` and a restore replay old entries.
 package since

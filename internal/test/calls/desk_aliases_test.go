@@ -19,50 +19,50 @@ import (
 func TestVisitorNeverGetsALogin(t *testing.T) {
 	withMail(t, func(t *testing.T, s *deskShop, box *postbox) {
 		const agent, secret = "dana.lee@home.example", "dana.lee"
-		s.call("admin", "POST /rooms/desk/invite", deskObject{"user": agent})
-		s.call(agent, "PATCH /users/"+agent, deskObject{"attributes": deskObject{"avatar": "/avatars/shop/" + agent + "/1"}})
+		s.call("admin", "POST /rooms/desk/invite", object{"user": agent})
+		s.call(agent, "PATCH /users/"+agent, object{"attributes": object{"avatar": "/avatars/shop/" + agent + "/1"}})
 		s.setDuty(agent)
 		c := s.newTalk()
 		topics, room := ns+"/rooms/"+c.room.Room, "/rooms/"+c.room.Room
 		early := c.panel()
 		early.Subscribe(topics+"/#", ns+"/me/#")
 		question := c.say(c.visitor)
-		c.await(deskObject{"status": "waiting"}, deskObject{"status": "waiting"})
+		c.await(object{"status": "waiting"}, object{"status": "waiting"})
 		c.leaveAddress(box, "kim@example.com")
-		c.change(agent, deskObject{"status": "open", "operator": agent})
-		c.await(deskObject{"status": "open"}, deskObject{"status": "open"}, agent+":operator")
+		c.change(agent, object{"status": "open", "operator": agent})
+		c.await(object{"status": "open"}, object{"status": "open"}, agent+":operator")
 
 		as := mqtttest.Flavour{Version: 5}
 		inbox := mqtttest.Dial(t, s.node.At(), mqtttest.Options{Flavour: as, User: ns + "/" + agent, ClientID: secret})
 		inbox.Subscribe(topics + "/#")
 		inbox.Publish(mqtttest.Message(topics+"/send", "One moment", 1))
 		inbox.Publish(mqtttest.Message(topics+"/live/mood/"+agent, "1", 1))
-		answer := c.send(agent, "text", deskObject{"text": "Here it is"})
-		for _, m := range []deskObject{
+		answer := c.send(agent, "text", object{"text": "Here it is"})
+		for _, m := range []object{
 			{"type": "edit", "target": answer.Seq, "data": "Here", "mentions": []string{agent}},
-			{"type": "reaction", "target": question.Seq, "data": deskObject{"emoji": "👍"}},
+			{"type": "reaction", "target": question.Seq, "data": object{"emoji": "👍"}},
 			{"thread": question.Seq, "data": "in a thread"},
 			{"files": []string{chat.Upload(t, s.node, s.token(agent), c.room.Room, "label")}},
-			{"type": "delete", "target": question.Seq, "data": deskObject{}},
+			{"type": "delete", "target": question.Seq, "data": object{}},
 		} {
 			s.call(agent, "POST "+room+"/messages", m)
 		}
-		s.call(agent, "POST "+room+"/announce", deskObject{"text": "We close soon"})
-		s.call(agent, "PUT "+room+"/state/order", deskObject{"data": 1})
-		s.call(agent, "POST "+room+"/streams", deskObject{"cid": "s"})
-		s.call(agent, "POST "+room+"/read", deskObject{"seq": answer.Seq})
+		s.call(agent, "POST "+room+"/announce", object{"text": "We close soon"})
+		s.call(agent, "PUT "+room+"/state/order", object{"data": 1})
+		s.call(agent, "POST "+room+"/streams", object{"cid": "s"})
+		s.call(agent, "POST "+room+"/read", object{"seq": answer.Seq})
 
 		got := map[string]string{"the mail": fmt.Sprint(box.after(mailAfter+time.Second, 1))}
 		late := mqtttest.Dial(t, s.node.At(), mqtttest.Options{Flavour: as, User: "-", Password: s.token(c.visitor)})
 		late.Subscribe("$since/0/"+topics+"/#", ns+"/me/#", ns+"/me/changes")
-		params := map[string]deskObject{
+		params := map[string]object{
 			"history": {"view": "log"}, "members": {"limit": 1}, "state.get": {"key": "status"},
 		}
 		for _, row := range s.node.Calls().Rows() {
 			if row.Method != "GET" || hooks.CheckVisitorCall(identity.Identity{}, row.Name) != nil {
 				continue
 			}
-			p, path := deskObject{}, strings.NewReplacer("{room}", c.room.Room, "{key}", "status").Replace(row.Path)+"?"
+			p, path := object{}, strings.NewReplacer("{room}", c.room.Room, "{key}", "status").Replace(row.Path)+"?"
 			for name, value := range params[row.Name] {
 				p[name] = value
 				if !strings.Contains(row.Path, "{"+name+"}") {
@@ -73,10 +73,10 @@ func TestVisitorNeverGetsALogin(t *testing.T) {
 				p["room"] = c.room.Room
 			}
 			got[row.Name] = chat.Request(t, s.node, s.token(c.visitor), "GET "+path, "").Body
-			late.Publish(mqtttest.Message(ns+"/me/rpc/"+row.Name, s.encode(deskObject{"id": row.Name, "params": p}), 1))
+			late.Publish(mqtttest.Message(ns+"/me/rpc/"+row.Name, s.encode(object{"id": row.Name, "params": p}), 1))
 		}
 		got["timeline"] = s.call(c.visitor, "GET "+room+"/messages?view=timeline", nil)
-		got["sync"] = s.call(c.visitor, "POST /sync", deskObject{"rooms": deskObject{c.room.Room: 0}})
+		got["sync"] = s.call(c.visitor, "POST /sync", object{"rooms": object{c.room.Room: 0}})
 		sim.Sleep(t, 3*time.Second)
 		for name, client := range map[string]*mqtttest.Client{"live": early, "replay": late} {
 			for client.Waiting() > 0 {

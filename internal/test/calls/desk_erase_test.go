@@ -25,11 +25,11 @@ func TestErase(t *testing.T) {
 	inShop(t, func(t *testing.T, s *deskShop) {
 		other := s.waitingTalk()
 		for name, erase := range map[string]func(c *deskTalk){
-			"an open ticket": func(c *deskTalk) { c.change("ann", deskObject{"status": "erase"}) },
+			"an open ticket": func(c *deskTalk) { c.change("ann", object{"status": "erase"}) },
 			"without a ticket": func(c *deskTalk) {
-				c.change("ann", deskObject{"status": "closed"})
-				c.await(nil, deskObject{"status": "closed"})
-				c.change("ann", deskObject{"status": "erase"})
+				c.change("ann", object{"status": "closed"})
+				c.await(nil, object{"status": "closed"})
+				c.change("ann", object{"status": "erase"})
 			},
 			"an admin deletes the room": func(c *deskTalk) { c.call("admin", "DELETE /rooms/"+c.room.Room, nil) },
 			"an admin erases the user":  func(c *deskTalk) { c.call("admin", "DELETE /users/"+c.visitor+"?mode=erase", nil) },
@@ -44,7 +44,7 @@ func TestErase(t *testing.T) {
 				c.awaitErased()
 			})
 		}
-		other.expectRecords("note", deskObject{}, deskObject{}, deskObject{}, deskObject{})
+		other.expectRecords("note", object{}, object{}, object{}, object{})
 	})
 }
 
@@ -53,14 +53,14 @@ func TestErasedOperatorLeavesTheDeskOfOthers(t *testing.T) {
 	inShop(t, func(t *testing.T, s *deskShop) {
 		c := s.waitingTalk()
 		c.claim("ann")
-		c.change("bob", deskObject{"status": "open"})
-		s.call("bob", "PUT /rooms/desk/state/duty", deskObject{"data": deskObject{"ann": true, "bob": true}})
+		c.change("bob", object{"status": "open"})
+		s.call("bob", "PUT /rooms/desk/state/duty", object{"data": object{"ann": true, "bob": true}})
 		s.call("admin", "DELETE /users/bob?mode=erase", nil)
 		sim.Eventually(t, "the deletion is complete", func() bool {
 			left, err := s.node.Store().Deletions(1)
 			return err == nil && len(left) == 0
 		})
-		if duty, _ := s.state(deskRoom, "duty"); duty["ann"] != true || !s.has(c.ticket(), deskObject{"status": "open", "operator": "ann"}) {
+		if duty, _ := s.state(deskRoom, "duty"); duty["ann"] != true || !s.has(c.ticket(), object{"status": "open", "operator": "ann"}) {
 			t.Errorf("the duty is %v, and the ticket %v", duty, c.ticket())
 		}
 	})
@@ -70,10 +70,10 @@ func TestErasureFindsEditedNotes(t *testing.T) {
 	inShop(t, func(t *testing.T, s *deskShop) {
 		c := s.waitingTalk()
 		var note sentMail
-		body := deskObject{"data": deskObject{"conversation": c.id, "text": "SECRET"}}
+		body := object{"data": object{"conversation": c.id, "text": "SECRET"}}
 		s.check(json.Unmarshal([]byte(s.call("ann", "POST /rooms/desk/messages?type=note", body)), &note))
-		s.call("ann", "POST /rooms/desk/messages", deskObject{"type": "edit", "target": note.Seq, "data": deskObject{"text": "SECRET too"}})
-		c.change("ann", deskObject{"status": "erase"})
+		s.call("ann", "POST /rooms/desk/messages", object{"type": "edit", "target": note.Seq, "data": object{"text": "SECRET too"}})
+		c.change("ann", object{"status": "erase"})
 		c.awaitErased()
 		if log := s.call("ann", "GET /rooms/desk/messages?view=log", nil); strings.Contains(log, "SECRET") {
 			t.Errorf("the desk still has the note: %s", log)
@@ -85,16 +85,16 @@ func TestDeletedUsers(t *testing.T) {
 	inShop(t, func(t *testing.T, s *deskShop) {
 		closed, open := s.waitingTalk(), s.waitingTalk()
 		closed.claim("bob")
-		closed.change("bob", deskObject{"status": "closed"})
-		closed.await(nil, deskObject{"operator": deskObject{"id": "bob", "name": "BOB"}})
+		closed.change("bob", object{"status": "closed"})
+		closed.await(nil, object{"operator": object{"id": "bob", "name": "BOB"}})
 		open.claim("bob")
 		s.call("admin", "DELETE /users/bob?mode=erase", nil)
-		closed.await(nil, deskObject{"status": "closed", "operator": nil})
-		open.await(deskObject{"status": "waiting", "operator": nil}, deskObject{"status": "waiting", "operator": nil})
+		closed.await(nil, object{"status": "closed", "operator": nil})
+		open.await(object{"status": "waiting", "operator": nil}, object{"status": "waiting", "operator": nil})
 
 		s.call("admin", "DELETE /users/"+open.visitor+"?mode=anonymise", nil)
-		open.await(nil, deskObject{"status": "closed"})
-		open.expectRecords("closed", deskObject{"answered": nil})
+		open.await(nil, object{"status": "closed"})
+		open.expectRecords("closed", object{"answered": nil})
 		if history := s.call("admin", "GET /rooms/"+open.room.Room+"/messages", nil); !strings.Contains(history, "from visitor.") {
 			t.Errorf("the anonymised conversation has lost its text: %s", history)
 		}
@@ -110,7 +110,7 @@ func TestSilentConversationsExpire(t *testing.T) {
 		began := time.Now()
 		empty, waiting, closed, active := s.newTalk(), s.waitingTalk(), s.waitingTalk(), s.waitingTalk()
 		waiting.note("a note")
-		closed.change("ann", deskObject{"status": "closed"})
+		closed.change("ann", object{"status": "closed"})
 		sim.Sleep(t, time.Minute)
 		active.say(active.visitor)
 		s.node.Restart() // the deadlines follow from the store
@@ -125,8 +125,8 @@ func TestSilentConversationsExpire(t *testing.T) {
 				sim.ExpectTime(t, "the end of a conversation", began, step.after, step.after+2*time.Second)
 			}
 		}
-		active.await(deskObject{"status": "waiting"}, deskObject{"place": 1})
-		closed.expectRecords("closed", deskObject{"status": "closed"})
+		active.await(object{"status": "waiting"}, object{"place": 1})
+		closed.expectRecords("closed", object{"status": "closed"})
 	})
 }
 
@@ -155,7 +155,7 @@ func TestDeletedDeskIsCreatedAgain(t *testing.T) {
 		c.claim("ann")
 		s.call("admin", "DELETE /rooms/desk", nil)
 		s.awaitDesk()
-		c.await(deskObject{"status": "waiting"}, deskObject{"status": "waiting", "place": 1})
+		c.await(object{"status": "waiting"}, object{"status": "waiting", "place": 1})
 	})
 }
 
@@ -167,7 +167,7 @@ func TestForeignRoomsStay(t *testing.T) {
 		o.File = writeDeskFile(t, "support: [{namespace: other}]")
 		s := &deskShop{t: t, node: testcluster.Start(t, o), tokens: map[string]string{}}
 		for _, room := range []string{"desk", "talk.team"} {
-			s.call("eve", "POST /rooms", deskObject{"room": room, "kind": "public"})
+			s.call("eve", "POST /rooms", object{"room": room, "kind": "public"})
 		}
 		s.check(os.WriteFile(o.File, []byte("support: [{namespace: shop, keep: 1s}]"), 0o600))
 		s.node.Restart()
@@ -187,15 +187,15 @@ func TestForeignRoomsStay(t *testing.T) {
 // The bot of a running ticket need not be the one in the settings.
 func TestDeletedBotLeavesItsTickets(t *testing.T) {
 	inShop(t, func(_ *testing.T, s *deskShop) {
-		s.setState("settings", deskObject{"bot": "robot"})
+		s.setState("settings", object{"bot": "robot"})
 		c := s.newTalk()
 		c.say(c.visitor)
-		c.await(deskObject{"bot": "robot"}, deskObject{"status": "bot"}, "robot:member")
-		s.setState("settings", deskObject{})
-		c.await(deskObject{"status": "waiting", "bot": "robot"}, deskObject{"status": "waiting"})
+		c.await(object{"bot": "robot"}, object{"status": "bot"}, "robot:member")
+		s.setState("settings", object{})
+		c.await(object{"status": "waiting", "bot": "robot"}, object{"status": "waiting"})
 		s.call("admin", "DELETE /users/robot?mode=anonymise", nil)
-		c.await(deskObject{"bot": "deleted~"}, deskObject{"status": "waiting"})
-		c.change("ann", deskObject{"status": "closed"})
-		c.expectRecords("closed", deskObject{"bot": "deleted~"})
+		c.await(object{"bot": "deleted~"}, object{"status": "waiting"})
+		c.change("ann", object{"status": "closed"})
+		c.expectRecords("closed", object{"bot": "deleted~"})
 	})
 }

@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-func (c *deskTalk) expectAddress(want deskObject) {
+func (c *deskTalk) expectAddress(want object) {
 	c.t.Helper()
 	state, _ := c.state(c.room, "mail")
-	if address, _ := state["address"].(deskObject); !c.has(address, want) {
+	if address, _ := state["address"].(object); !c.has(address, want) {
 		c.t.Fatalf("the state of the mail is %v, want the address %v", state, want)
 	}
 }
@@ -19,7 +19,7 @@ func TestMistypedAddressGetsOnlyACode(t *testing.T) {
 	withMail(t, func(t *testing.T, s *deskShop, box *postbox) {
 		c := s.waitingTalk()
 		c.claim("ann")
-		c.send(c.visitor, "contact", deskObject{"email": "kim@wrong.example", "name": "BUY PILLS"})
+		c.send(c.visitor, "contact", object{"email": "kim@wrong.example", "name": "BUY PILLS"})
 		c.say("ann")
 		first := box.after(time.Second, 1)[0]
 		all := fmt.Sprint(first)
@@ -34,19 +34,19 @@ func TestMistypedAddressGetsOnlyACode(t *testing.T) {
 		// The code holds neither in another conversation nor for another address.
 		stranger := s.waitingTalk()
 		stranger.claim("bob")
-		stranger.send(stranger.visitor, "contact", deskObject{"email": "kim@wrong.example", "code": first.code()})
+		stranger.send(stranger.visitor, "contact", object{"email": "kim@wrong.example", "code": first.code()})
 		box.after(time.Second, 1)
-		stranger.expectAddress(deskObject{"status": "sent", "wrong": true})
-		wrong := c.send(c.visitor, "contact", deskObject{"email": "kim@example.com", "code": first.code()})
+		stranger.expectAddress(object{"status": "sent", "wrong": true})
+		wrong := c.send(c.visitor, "contact", object{"email": "kim@example.com", "code": first.code()})
 		second := box.after(time.Second, 1)[0]
-		c.expectAddress(deskObject{"status": "sent", "wrong": true, "seq": wrong.Seq})
+		c.expectAddress(object{"status": "sent", "wrong": true, "seq": wrong.Seq})
 
-		c.send(c.visitor, "contact", deskObject{"email": "kim@example.com", "code": second.code()})
+		c.send(c.visitor, "contact", object{"email": "kim@example.com", "code": second.code()})
 		m := box.after(time.Second, 1)[0]
 		if m.Get("To") != "<kim@example.com>" || !strings.Contains(m.body, "from ann") || m.token("visitor") == "" {
 			t.Errorf("the mail after the confirmation is %v", m)
 		}
-		c.expectAddress(deskObject{"status": "confirmed", "wrong": nil})
+		c.expectAddress(object{"status": "confirmed", "wrong": nil})
 		c.expectMailStatus("sent")
 	})
 }
@@ -55,7 +55,7 @@ func TestVisitorAloneCausesThreeCodes(t *testing.T) {
 	withMail(t, func(_ *testing.T, s *deskShop, box *postbox) {
 		c := s.waitingTalk()
 		for i, mails := range []int{1, 1, 1, 0, 0} {
-			c.send(c.visitor, "contact", deskObject{"email": fmt.Sprintf("victim%d@example.com", i)})
+			c.send(c.visitor, "contact", object{"email": fmt.Sprintf("victim%d@example.com", i)})
 			box.after(time.Second, mails)
 		}
 		c.claim("ann")

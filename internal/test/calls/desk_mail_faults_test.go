@@ -94,8 +94,8 @@ func TestMailsArePlainTextInOneThread(t *testing.T) {
 	withMail(t, func(t *testing.T, s *deskShop, box *postbox) {
 		c, _ := s.answeredTalk("kim@example.com")
 		first := box.after(mailAfter+time.Second, 1)[0]
-		c.send("ann", "text", deskObject{"text": "> Where?\n\n**Here**: [the map](https://shop.example/a_b_)"})
-		c.send("ann", "order", deskObject{"title": "Order 7", "id": 7})
+		c.send("ann", "text", object{"text": "> Where?\n\n**Here**: [the map](https://shop.example/a_b_)"})
+		c.send("ann", "order", object{"title": "Order 7", "id": 7})
 		m := box.after(mailAfter+time.Second, 1)[0]
 		const want = "ANN:\n> Where?\n\nHere: the map <https://shop.example/a_b_>\n\nANN:\nOrder 7\n(a message that"
 		if !strings.HasPrefix(m.body, want) {
@@ -114,19 +114,20 @@ func TestCustomerGetsMailAtTheSignedAddress(t *testing.T) {
 	sim.Always(t, func(t *testing.T) {
 		box, secret := newPostbox(t), strings.Repeat("s", 32)
 		o := box.options()
-		o.File = writeDeskFile(t, fmt.Sprintf("support: [{namespace: shop, identity_secret_file: %q}]", writeDeskFile(t, secret)))
+		o.File = writeDeskFile(t, fmt.Sprintf("support: [{namespace: shop, identity_secret_file: %q}]",
+			writeDeskFile(t, secret)))
 		s := openShop(t, testcluster.Start(t, o))
 		logIn := func(email any) *deskTalk {
 			claims := jwt.MapClaims{"sub": "c42", "email": email, "exp": time.Now().Add(time.Hour).Unix()}
 			identity, err := jwt.NewWithClaims(jwt.SigningMethodHS256, claims).SignedString([]byte(secret))
 			s.check(err)
 			var login support.VisitorLogin
-			chat.Post(t, s.node, "/support/shop/visitor", "", s.encode(deskObject{"identity": identity}), &login)
+			chat.Post(t, s.node, "/support/shop/visitor", "", s.encode(object{"identity": identity}), &login)
 			return s.talkOf(login.Room, login.Token)
 		}
 		c := logIn("max@example.com")
 		c.say(c.visitor)
-		c.await(deskObject{"status": "waiting"}, deskObject{"status": "waiting"})
+		c.await(object{"status": "waiting"}, object{"status": "waiting"})
 		c.claim("ann")
 		expectMailTo := func(want string) {
 			t.Helper()

@@ -108,16 +108,16 @@ func (l letter) code() string { return regexp.MustCompile(`\b\d{6}\b`).FindStrin
 // leaveAddress lets the visitor type an address, and then the code from its first mail.
 func (c *deskTalk) leaveAddress(box *postbox, address string) {
 	c.t.Helper()
-	c.send(c.visitor, "contact", deskObject{"email": address})
-	c.send(c.visitor, "contact", deskObject{"email": address, "code": box.after(2*time.Second, 1)[0].code()})
+	c.send(c.visitor, "contact", object{"email": address})
+	c.send(c.visitor, "contact", object{"email": address, "code": box.after(2*time.Second, 1)[0].code()})
 }
 
 // answeredTalk returns a conversation whose visitor has left an address, and has not read Ann's answer. The site
 // vouches for the address, so that the first mail has the answer.
 func (s *deskShop) answeredTalk(address string) (*deskTalk, sentMail) {
 	c := s.waitingTalk()
-	s.call("admin", "PATCH /rooms/"+c.room.Room, deskObject{"attributes": deskObject{"customer_email": address}})
-	c.send(c.visitor, "contact", deskObject{"email": address, "name": "BUY PILLS", "lang": "de-AT"})
+	s.call("admin", "PATCH /rooms/"+c.room.Room, object{"attributes": object{"customer_email": address}})
+	c.send(c.visitor, "contact", object{"email": address, "name": "BUY PILLS", "lang": "de-AT"})
 	c.claim("ann")
 	return c, c.say("ann")
 }
@@ -151,7 +151,7 @@ func TestCorrectedAddressLogsTheStrangerOut(t *testing.T) {
 		expectRefusal(first.Token, "POST /auth/logout", `{"all":true}`, "forbidden")
 		own := s.tokens[c.visitor]
 		stranger := s.talkOf(c.room.Room, first.Token)
-		if reason := stranger.publish("contact", deskObject{"email": "eve@example.com"}); reason != 0x87 {
+		if reason := stranger.publish("contact", object{"email": "eve@example.com"}); reason != 0x87 {
 			t.Errorf("the stranger's address gets the reason code %#x", reason)
 		}
 
@@ -172,15 +172,15 @@ func TestCorrectedAddressLogsTheStrangerOut(t *testing.T) {
 
 func TestMissedAnswerIsMailedOnce(t *testing.T) {
 	withMail(t, func(t *testing.T, s *deskShop, box *postbox) {
-		s.setState("settings", deskObject{
-			"name": "<b>Töpferei</b>\r\nBcc: eve@example.com", "email": "help@shop.example", "texts": deskObject{"de": deskObject{"mail.subject": "Antwort von {0}"}},
+		s.setState("settings", object{
+			"name": "<b>Töpferei</b>\r\nBcc: eve@example.com", "email": "help@shop.example", "texts": object{"de": object{"mail.subject": "Antwort von {0}"}},
 		})
 		c, first := s.answeredTalk("kim@example.com")
 		messages := " /rooms/" + c.room.Room + "/messages"
-		s.call("ann", "POST"+messages+"?type=edit", deskObject{"target": first.Seq, "data": deskObject{"text": "<i>morgen</i>\n.\nfrüh"}})
+		s.call("ann", "POST"+messages+"?type=edit", object{"target": first.Seq, "data": object{"text": "<i>morgen</i>\n.\nfrüh"}})
 		s.call("ann", fmt.Sprint("DELETE", messages, "/", c.say("ann").Seq), nil)
-		s.call("ann", "POST"+messages, deskObject{"ttl": 10, "data": deskObject{"text": "from ann, briefly"}})
-		c.send("ann", "text", deskObject{"text": "second"})
+		s.call("ann", "POST"+messages, object{"ttl": 10, "data": object{"text": "from ann, briefly"}})
+		c.send("ann", "text", object{"text": "second"})
 		box.after(mailAfter-time.Second, 0)
 		m := box.after(2*time.Second, 1)[0]
 		if m.subject != "Antwort von <b>Töpferei</b> Bcc: eve@example.com" || m.Get("Bcc") != "" || m.Get("To") != "<kim@example.com>" ||
@@ -213,17 +213,17 @@ func TestAnswersThatAreNotMailed(t *testing.T) {
 			s.answeredTalk(address)
 		}
 		read, answer := s.answeredTalk("read@example.com")
-		s.call(read.visitor, "POST /rooms/"+read.room.Room+"/read", deskObject{"seq": answer.Seq})
+		s.call(read.visitor, "POST /rooms/"+read.room.Room+"/read", object{"seq": answer.Seq})
 		banned, _ := s.answeredTalk("banned@example.com")
-		banned.change("ann", deskObject{"status": "spam"})
+		banned.change("ann", object{"status": "spam"})
 		erased, _ := s.answeredTalk("erased@example.com")
-		erased.change("ann", deskObject{"status": "erase"})
+		erased.change("ann", object{"status": "erase"})
 		refused, _ := s.answeredTalk("nobody@example.com")
 
-		s.setState("settings", deskObject{"bot": "echo"}) // a bot can be made to repeat the visitor
+		s.setState("settings", object{"bot": "echo"}) // a bot can be made to repeat the visitor
 		c := s.newTalk()
 		c.leaveAddress(box, "victim@example.com")
-		c.await(deskObject{"status": "bot"}, deskObject{"status": "bot"}, "echo:member")
+		c.await(object{"status": "bot"}, object{"status": "bot"}, "echo:member")
 		c.say("echo")
 		box.after(mailAfter+time.Minute, 0)
 		refused.expectMailStatus("failed")
@@ -242,7 +242,7 @@ func TestMailboxHasADailyLimitAndCanUnsubscribe(t *testing.T) {
 		c.expectMailStatus("limited")
 
 		for _, try := range [][2]string{{token[:40], "not_found"}, {token[:32] + token[:32], "not_found"}, {token, ""}, {token, ""}} {
-			if code, _ := chat.Request(t, s.node, "", "POST /support/shop/unsubscribe", s.encode(deskObject{"token": try[0]})).Code(); code != try[1] {
+			if code, _ := chat.Request(t, s.node, "", "POST /support/shop/unsubscribe", s.encode(object{"token": try[0]})).Code(); code != try[1] {
 				t.Errorf("unsubscribe with %s: %q", try[0], code)
 			}
 		}
@@ -296,19 +296,19 @@ func TestDeadMailServerDelaysOnlyMail(t *testing.T) {
 
 func TestOperatorsGetAMailAfterThreeMinutes(t *testing.T) {
 	withMail(t, func(t *testing.T, s *deskShop, box *postbox) {
-		s.setState("settings", deskObject{"email": "help@shop.example"})
+		s.setState("settings", object{"email": "help@shop.example"})
 		c := s.waitingTalk()
-		c.send(c.visitor, "contact", deskObject{"email": "kim@example.com", "name": "BUY PILLS"})
+		c.send(c.visitor, "contact", object{"email": "kim@example.com", "name": "BUY PILLS"})
 		s.waitingTalk().claim("bob")
 		box.after(time.Second, 1) // the visitor's code
 		box.after(3*time.Minute-2*time.Second, 0)
-		c.await(deskObject{}, deskObject{"delayed": nil})
+		c.await(object{}, object{"delayed": nil})
 		m := box.after(2*time.Second, 1)[0]
 		want := "A visitor of shop is waiting.\n\nRead the conversation and reply:\nhttps://chat.shop.example/support/inbox/?desk=shop#" + c.room.Room + "\n"
 		if m.Get("To") != "<help@shop.example>" || m.body != want || c.status()["delayed"] != true {
 			t.Errorf("status %v, mail %v", c.status(), m)
 		}
-		s.call("admin", "PATCH /users/cyd", deskObject{"attributes": deskObject{"email": "cyd@shop.example"}})
+		s.call("admin", "PATCH /users/cyd", object{"attributes": object{"email": "cyd@shop.example"}})
 		s.waitingTalk()
 		if m := box.after(3*time.Minute+time.Second, 1)[0]; m.Get("To") != "<cyd@shop.example>" {
 			t.Errorf("the mail is %v", m)

@@ -26,9 +26,6 @@ const ns = "shop" // the desk of --dev
 
 var deskRoom = storage.RoomKey{NS: ns, Room: hooks.DeskRoom}
 
-// deskObject is a JSON object.
-type deskObject = map[string]any
-
 // deskShop is a desk with the operators ann, bob and cyd. Ann and bob are on duty.
 type deskShop struct {
 	t      *testing.T
@@ -46,8 +43,8 @@ func openShop(t *testing.T, n *testcluster.Node) *deskShop {
 	s := &deskShop{t: t, node: n, tokens: map[string]string{}}
 	s.awaitDesk()
 	for _, user := range []string{"ann", "bob", "cyd"} {
-		s.call(user, "PATCH /users/"+user, deskObject{"name": strings.ToUpper(user)})
-		s.call("admin", "POST /rooms/desk/invite", deskObject{"user": user})
+		s.call(user, "PATCH /users/"+user, object{"name": strings.ToUpper(user)})
+		s.call("admin", "POST /rooms/desk/invite", object{"user": user})
 	}
 	s.setDuty("ann", "bob")
 	return s
@@ -96,7 +93,7 @@ func (s *deskShop) token(user string) string {
 	return s.tokens[user]
 }
 
-func (s *deskShop) call(user, line string, body deskObject) string {
+func (s *deskShop) call(user, line string, body object) string {
 	s.t.Helper()
 	if body == nil {
 		return chat.MustRequest(s.t, s.node, s.token(user), line, "")
@@ -106,12 +103,12 @@ func (s *deskShop) call(user, line string, body deskObject) string {
 
 func (s *deskShop) setState(key string, value any) {
 	s.t.Helper()
-	s.call("admin", "PUT /rooms/desk/state/"+key, deskObject{"data": value})
+	s.call("admin", "PUT /rooms/desk/state/"+key, object{"data": value})
 }
 
 func (s *deskShop) setDuty(users ...string) {
 	s.t.Helper()
-	duty := deskObject{}
+	duty := object{}
 	for _, user := range users {
 		duty[user] = true
 	}
@@ -119,18 +116,18 @@ func (s *deskShop) setDuty(users ...string) {
 }
 
 // state returns the value of a state key and its version; nil if it is not set.
-func (s *deskShop) state(k storage.RoomKey, key string) (data deskObject, ver uint64) {
+func (s *deskShop) state(k storage.RoomKey, key string) (data object, ver uint64) {
 	v, err := s.node.Store().State(k, key)
 	if s.check(err); v == nil || v.Deleted {
 		return nil, 0
 	}
-	var value struct{ Data deskObject }
+	var value struct{ Data object }
 	_ = json.Unmarshal(v.JSON, &value) // some tests store other values than objects
 	return value.Data, v.Ver
 }
 
 // has reports whether an object has the fields of want. A field that is nil must be missing.
-func (s *deskShop) has(got, want deskObject) bool {
+func (s *deskShop) has(got, want object) bool {
 	for name, value := range want {
 		if s.encode(got[name]) != s.encode(value) {
 			return false
@@ -160,8 +157,8 @@ func (c *deskTalk) panel() *mqtttest.Client {
 }
 
 // publish sends a message of the visitor, and returns the reason code of its PUBACK.
-func (c *deskTalk) publish(typ string, data deskObject) byte {
-	return c.panel().Publish(mqtttest.Message(ns+"/rooms/"+c.room.Room+"/send/"+typ, c.encode(deskObject{"data": data}), 1)).ReasonCode
+func (c *deskTalk) publish(typ string, data object) byte {
+	return c.panel().Publish(mqtttest.Message(ns+"/rooms/"+c.room.Room+"/send/"+typ, c.encode(object{"data": data}), 1)).ReasonCode
 }
 
 func (s *deskShop) newTalk() *deskTalk {
@@ -185,7 +182,7 @@ func (s *deskShop) waitingTalk() *deskTalk {
 	s.t.Helper()
 	c := s.newTalk()
 	first := c.say(c.visitor)
-	c.await(deskObject{"status": "waiting"}, deskObject{"status": "waiting"})
+	c.await(object{"status": "waiting"}, object{"status": "waiting"})
 	// The queue orders the conversations of one millisecond by their random ids.
 	sim.Eventually(s.t, "the message's millisecond is over", func() bool { return time.Now().UnixMilli() > first.TS })
 	return c
@@ -197,10 +194,10 @@ type sentMail struct {
 	TS  int64
 }
 
-func (c *deskTalk) send(user, typ string, data deskObject) (m sentMail) {
+func (c *deskTalk) send(user, typ string, data object) (m sentMail) {
 	c.t.Helper()
 	if user != c.visitor {
-		c.check(json.Unmarshal([]byte(c.call(user, "POST /rooms/"+c.room.Room+"/messages?type="+typ, deskObject{"data": data})), &m))
+		c.check(json.Unmarshal([]byte(c.call(user, "POST /rooms/"+c.room.Room+"/messages?type="+typ, object{"data": data})), &m))
 		return m
 	}
 	before, err := c.node.Store().Room(c.room)
@@ -222,36 +219,36 @@ func (c *deskTalk) send(user, typ string, data deskObject) (m sentMail) {
 
 func (c *deskTalk) say(user string) sentMail {
 	c.t.Helper()
-	return c.send(user, "text", deskObject{"text": "from " + user})
+	return c.send(user, "text", object{"text": "from " + user})
 }
 
 func (c *deskTalk) note(text string) {
 	c.t.Helper()
-	c.call("ann", "POST /rooms/desk/messages?type=note", deskObject{"data": deskObject{"conversation": c.id, "text": text}})
+	c.call("ann", "POST /rooms/desk/messages?type=note", object{"data": object{"conversation": c.id, "text": text}})
 }
 
 func (c *deskTalk) key() string { return "ticket." + c.id }
 
-func (c *deskTalk) ticket() deskObject {
+func (c *deskTalk) ticket() object {
 	data, _ := c.state(deskRoom, c.key())
 	return data
 }
 
-func (c *deskTalk) status() deskObject {
+func (c *deskTalk) status() object {
 	data, _ := c.state(c.room, "status")
 	return data
 }
 
 // change sets fields of the ticket, as the inbox does.
-func (c *deskTalk) change(user string, fields deskObject) {
+func (c *deskTalk) change(user string, fields object) {
 	c.t.Helper()
 	sim.Eventually(c.t, "the change of the ticket has no conflict", func() bool {
 		ticket, ver := c.state(deskRoom, c.key())
 		if ticket == nil {
-			ticket = deskObject{}
+			ticket = object{}
 		}
 		maps.Copy(ticket, fields)
-		r := chat.Request(c.t, c.node, c.token(user), "PUT /rooms/desk/state/"+c.key(), c.encode(deskObject{"data": ticket, "if_ver": ver}))
+		r := chat.Request(c.t, c.node, c.token(user), "PUT /rooms/desk/state/"+c.key(), c.encode(object{"data": ticket, "if_ver": ver}))
 		if r.Status != http.StatusOK && r.Status != http.StatusConflict {
 			c.t.Fatalf("change the ticket: %v", r)
 		}
@@ -261,14 +258,14 @@ func (c *deskTalk) change(user string, fields deskObject) {
 
 func (c *deskTalk) claim(user string) {
 	c.t.Helper()
-	c.change(user, deskObject{"status": "open", "operator": user})
+	c.change(user, object{"status": "open", "operator": user})
 	c.awaitOperator(user)
 }
 
 func (c *deskTalk) awaitOperator(user string) {
 	c.t.Helper()
-	c.await(deskObject{"status": "open", "operator": user},
-		deskObject{"status": "open", "place": nil, "operator": deskObject{"id": user, "name": strings.ToUpper(user)}}, user+":operator")
+	c.await(object{"status": "open", "operator": user},
+		object{"status": "open", "place": nil, "operator": object{"id": user, "name": strings.ToUpper(user)}}, user+":operator")
 }
 
 // staff returns the members of the room with their roles, without the visitor and the owner.
@@ -284,7 +281,7 @@ func (c *deskTalk) staff() (users []string) {
 }
 
 // await waits until the ticket and the room's status have some fields, and the room has this staff.
-func (c *deskTalk) await(ticket, status deskObject, staff ...string) {
+func (c *deskTalk) await(ticket, status object, staff ...string) {
 	c.t.Helper()
 	isDone := false
 	defer func() {
@@ -299,7 +296,7 @@ func (c *deskTalk) await(ticket, status deskObject, staff ...string) {
 }
 
 // awaitAt is await for a change that must come at a time after began.
-func (c *deskTalk) awaitAt(began time.Time, after time.Duration, ticket, status deskObject, staff ...string) {
+func (c *deskTalk) awaitAt(began time.Time, after time.Duration, ticket, status object, staff ...string) {
 	c.t.Helper()
 	sim.Sleep(c.t, time.Until(began.Add(after-time.Second)))
 	c.await(ticket, status, staff...)
@@ -316,12 +313,12 @@ func (c *deskTalk) exists() bool {
 }
 
 // records returns the data of the desk's messages of a type about the conversation, each with its mentions and meta.push.
-func (c *deskTalk) records(typ string) (all []deskObject) {
+func (c *deskTalk) records(typ string) (all []object) {
 	entries, err := c.node.Store().EntriesBefore(deskRoom, math.MaxUint64, 10_000, math.MaxInt)
 	c.check(err)
 	for _, e := range entries {
 		var m struct {
-			Data     deskObject
+			Data     object
 			Mentions []string
 			Meta     struct{ Push any }
 		}
@@ -334,7 +331,7 @@ func (c *deskTalk) records(typ string) (all []deskObject) {
 }
 
 // expectRecords lets the job finish, and compares the records of a type.
-func (c *deskTalk) expectRecords(typ string, want ...deskObject) {
+func (c *deskTalk) expectRecords(typ string, want ...object) {
 	c.t.Helper()
 	sim.Settle()
 	if got := c.records(typ); !slices.EqualFunc(got, want, c.has) {
@@ -342,4 +339,4 @@ func (c *deskTalk) expectRecords(typ string, want ...deskObject) {
 	}
 }
 
-func mentions(users ...string) deskObject { return deskObject{"mentions": users} }
+func mentions(users ...string) object { return object{"mentions": users} }

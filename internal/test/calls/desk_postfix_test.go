@@ -57,7 +57,7 @@ func postfixChecksRecipients(t *testing.T) {
 	s, logged := p.openShop("chat@shop.example")
 	sent, _ := s.answeredTalk("kim+shop@example.com")
 	const text = "안녕하세요\n.\nafter the dot"
-	sent.send("ann", "text", deskObject{"text": text})
+	sent.send("ann", "text", object{"text": text})
 	missing, _ := s.answeredTalk("nobody@example.com")
 	full, _ := s.answeredTalk("max@example.com")
 	sent.awaitMailStatus("sent")

@@ -17,33 +17,33 @@ func TestStoryOfATicket(t *testing.T) {
 	inShop(t, func(t *testing.T, s *deskShop) {
 		c := s.newTalk()
 		began, first := time.Now(), c.say(c.visitor)
-		c.await(deskObject{"status": "waiting", "from": first.Seq, "head": first.Seq, "queued": first.TS, "asked": first.TS}, deskObject{"status": "waiting", "place": 1})
+		c.await(object{"status": "waiting", "from": first.Seq, "head": first.Seq, "queued": first.TS, "asked": first.TS}, object{"status": "waiting", "place": 1})
 		sim.ExpectTime(t, "the ticket", began, 0, deskAtOnce)
 		c.expectRecords("waiting", mentions("ann", "bob"))
 
-		contact := c.send(c.visitor, "contact", deskObject{"email": "kim@example.com", "name": "Kim"})
-		c.await(deskObject{"head": contact.Seq, "asked": first.TS, "name": "Kim", "verified": nil}, deskObject{"place": 1})
+		contact := c.send(c.visitor, "contact", object{"email": "kim@example.com", "name": "Kim"})
+		c.await(object{"head": contact.Seq, "asked": first.TS, "name": "Kim", "verified": nil}, object{"place": 1})
 		sim.Sleep(t, time.Until(began.Add(10*time.Second)))
 		c.claim("ann")
 		sim.Sleep(t, 5*time.Second)
 		answer := c.say("ann")
-		c.await(deskObject{"head": answer.Seq, "answered": answer.TS, "asked": nil}, deskObject{"status": "open"}, "ann:operator")
+		c.await(object{"head": answer.Seq, "answered": answer.TS, "asked": nil}, object{"status": "open"}, "ann:operator")
 
 		began = time.Now()
 		c.say("ann")
 		last := c.say("ann")
-		c.await(deskObject{"head": last.Seq, "answered": answer.TS}, deskObject{"status": "open"}, "ann:operator")
+		c.await(object{"head": last.Seq, "answered": answer.TS}, object{"status": "open"}, "ann:operator")
 		sim.ExpectTime(t, "the next update of head", began, time.Second-deskAtOnce, time.Second+deskAtOnce)
 
 		c.expectRecords("handed")
-		c.change("ann", deskObject{"operator": "bob"})
+		c.change("ann", object{"operator": "bob"})
 		c.awaitOperator("bob")
 		c.expectRecords("handed", mentions("bob"))
 		claimed, _ := c.ticket()["claimed"].(float64)
 		bye := c.say("bob")
-		c.change("bob", deskObject{"status": "closed"})
-		c.await(nil, deskObject{"status": "closed", "seq": bye.Seq, "operator": deskObject{"id": "bob", "name": "BOB"}})
-		record := deskObject{
+		c.change("bob", object{"status": "closed"})
+		c.await(nil, object{"status": "closed", "seq": bye.Seq, "operator": object{"id": "bob", "name": "BOB"}})
+		record := object{
 			"status": "closed", "operator": "bob", "from": first.Seq, "head": bye.Seq, "queued": first.TS, "claimed": claimed,
 			"answered": answer.TS, "waited": int64(claimed) - first.TS, "response": answer.TS - first.TS,
 		}
@@ -53,45 +53,45 @@ func TestStoryOfATicket(t *testing.T) {
 		}
 
 		for _, score := range []any{"five", 9, 4, 1} {
-			c.send(c.visitor, "rating", deskObject{"score": score, "text": "private"})
+			c.send(c.visitor, "rating", object{"score": score, "text": "private"})
 		}
-		c.expectRecords("rated", deskObject{"close": bye.Seq, "operator": "bob", "score": 4, "text": nil})
-		c.await(nil, deskObject{"status": "closed", "rated": true})
+		c.expectRecords("rated", object{"close": bye.Seq, "operator": "bob", "score": 4, "text": nil})
+		c.await(nil, object{"status": "closed", "rated": true})
 
 		again := c.say(c.visitor)
-		c.await(deskObject{"status": "waiting", "from": again.Seq, "queued": again.TS, "answered": nil}, deskObject{"status": "waiting", "operator": nil})
+		c.await(object{"status": "waiting", "from": again.Seq, "queued": again.TS, "answered": nil}, object{"status": "waiting", "operator": nil})
 		c.claim("ann")
 		unseen := c.say(c.visitor)
-		c.change("ann", deskObject{"status": "closed", "head": again.Seq})
-		c.await(deskObject{"status": "waiting", "from": unseen.Seq}, deskObject{"status": "waiting", "seq": again.Seq, "rated": nil})
-		c.expectRecords("closed", record, deskObject{"from": again.Seq, "head": again.Seq, "answered": nil, "response": nil})
+		c.change("ann", object{"status": "closed", "head": again.Seq})
+		c.await(object{"status": "waiting", "from": unseen.Seq}, object{"status": "waiting", "seq": again.Seq, "rated": nil})
+		c.expectRecords("closed", record, object{"from": again.Seq, "head": again.Seq, "answered": nil, "response": nil})
 	})
 }
 
 // A node of an older release pushes the text.
 func TestAlertsHaveEachLanguage(t *testing.T) {
 	inShop(t, func(_ *testing.T, s *deskShop) {
-		alert := func(en, ko string) deskObject { return deskObject{"text": en, "push": deskObject{"en": en, "ko": ko}} }
+		alert := func(en, ko string) object { return object{"text": en, "push": object{"en": en, "ko": ko}} }
 		c := s.waitingTalk()
 		c.expectRecords("waiting", alert("A visitor is waiting.", "상담을 기다리는 고객이 있습니다."))
-		c.change("ann", deskObject{"status": "open", "operator": "bob"})
+		c.change("ann", object{"status": "open", "operator": "bob"})
 		c.expectRecords("handed", alert("A conversation was handed over to you.", "새 상담이 배정되었습니다."))
-		c.change("bob", deskObject{"status": "closed"})
-		c.expectRecords("closed", deskObject{"text": nil, "push": nil})
+		c.change("bob", object{"status": "closed"})
+		c.expectRecords("closed", object{"text": nil, "push": nil})
 	})
 }
 
 func TestOperatorReopens(t *testing.T) {
 	inShop(t, func(_ *testing.T, s *deskShop) {
 		c := s.waitingTalk()
-		c.change("ann", deskObject{"status": "closed"})
-		c.await(nil, deskObject{"status": "closed"})
+		c.change("ann", object{"status": "closed"})
+		c.await(nil, object{"status": "closed"})
 		for range 2 {
 			c.claim("bob")
-			c.change("bob", deskObject{"status": "closed"})
-			c.await(nil, deskObject{"status": "closed"})
+			c.change("bob", object{"status": "closed"})
+			c.await(nil, object{"status": "closed"})
 		}
-		c.expectRecords("closed", deskObject{"operator": nil}, deskObject{"operator": "bob"}, deskObject{"operator": "bob"})
+		c.expectRecords("closed", object{"operator": nil}, object{"operator": "bob"}, object{"operator": "bob"})
 	})
 }
 
@@ -104,24 +104,24 @@ func TestQueue(t *testing.T) {
 		expect := func(talks ...*deskTalk) {
 			t.Helper()
 			for i, c := range talks {
-				c.await(deskObject{"status": "waiting", "operator": nil, "claimed": nil}, deskObject{"status": "waiting", "place": i + 1, "operator": nil})
+				c.await(object{"status": "waiting", "operator": nil, "claimed": nil}, object{"status": "waiting", "place": i + 1, "operator": nil})
 			}
 		}
 		expect(queue...)
 		first := queue[0]
 		for name, leave := range map[string]func(){
 			"off duty":    func() { s.setDuty("bob") },
-			"released":    func() { first.change("ann", deskObject{"status": "waiting"}) },
+			"released":    func() { first.change("ann", object{"status": "waiting"}) },
 			"left desk":   func() { s.call("ann", "POST /rooms/desk/leave", nil) },
-			"is disabled": func() { s.call("admin", "PATCH /users/ann", deskObject{"disabled": true}) },
+			"is disabled": func() { s.call("admin", "PATCH /users/ann", object{"disabled": true}) },
 		} {
 			sim.Step(t, name, func(*testing.T) {
 				first.claim("ann")
 				expect(queue[1:]...)
 				leave()
 				expect(queue...)
-				s.call("admin", "PATCH /users/ann", deskObject{"disabled": false})
-				s.call("admin", "POST /rooms/desk/invite", deskObject{"user": "ann"})
+				s.call("admin", "PATCH /users/ann", object{"disabled": false})
+				s.call("admin", "POST /rooms/desk/invite", object{"user": "ann"})
 				s.setDuty("ann", "bob")
 				delete(s.tokens, "ann")
 			})
@@ -150,9 +150,9 @@ func TestDeadlines(t *testing.T) {
 			t.Errorf("the inbox of the operator off duty has no mention: %s", inbox)
 		}
 
-		slow.awaitAt(claimed, 5*time.Minute, deskObject{"status": "waiting"}, deskObject{"place": 1})
+		slow.awaitAt(claimed, 5*time.Minute, object{"status": "waiting"}, object{"place": 1})
 		slow.expectRecords("waiting", mentions("ann", "bob"), mentions("ann", "bob"))
-		unclaimed.await(deskObject{"status": "waiting"}, deskObject{"place": 2})
+		unclaimed.await(object{"status": "waiting"}, object{"place": 2})
 		answered.awaitOperator("bob")
 	})
 }
@@ -162,27 +162,27 @@ func TestOnlyOfficeHoursCount(t *testing.T) {
 	inShop(t, func(t *testing.T, s *deskShop) {
 		opens := time.Now().Add(2 * time.Minute).Truncate(time.Minute).In(time.FixedZone("Asia/Seoul", 9*60*60))
 		day := strings.ToLower(opens.Format("Mon"))
-		s.setState("settings", deskObject{"hours": deskObject{"zone": "Asia/Seoul", "week": deskObject{day: [][]string{{opens.Format("15:04"), "00:00"}}}}})
+		s.setState("settings", object{"hours": object{"zone": "Asia/Seoul", "week": object{day: [][]string{{opens.Format("15:04"), "00:00"}}}}})
 		c := s.waitingTalk()
 		sim.Sleep(t, time.Until(opens.Add(3*time.Minute-time.Second)))
 		c.expectRecords("waiting", mentions("ann", "bob"))
 		sim.Sleep(t, time.Until(opens.Add(3*time.Minute+time.Second)))
 		c.claim("ann")
 		answer := c.say("ann")
-		c.change("ann", deskObject{"status": "closed"})
+		c.change("ann", object{"status": "closed"})
 		c.expectRecords("waiting", mentions("ann", "bob"), mentions("ann", "bob", "cyd"))
-		c.expectRecords("closed", deskObject{"response": answer.TS - opens.UnixMilli()})
+		c.expectRecords("closed", object{"response": answer.TS - opens.UnixMilli()})
 	})
 }
 
 func TestBot(t *testing.T) {
 	inShop(t, func(t *testing.T, s *deskShop) {
-		s.setState("settings", deskObject{"bot": "robot"})
+		s.setState("settings", object{"bot": "robot"})
 		begin := func() *deskTalk {
 			c := s.newTalk()
 			c.await(nil, nil, "robot:member") // its subscription then delivers the first message
 			c.say(c.visitor)
-			c.await(deskObject{"status": "bot", "queued": nil}, deskObject{"status": "bot"}, "robot:member")
+			c.await(object{"status": "bot", "queued": nil}, object{"status": "bot"}, "robot:member")
 			return c
 		}
 		served := begin()
@@ -198,21 +198,21 @@ func TestBot(t *testing.T) {
 			if !isByBot {
 				by = c.visitor
 			}
-			handover := c.send(by, "handover", deskObject{})
-			c.await(deskObject{"status": "waiting", "queued": handover.TS, "asked": handover.TS, "answered": nil}, deskObject{"status": "waiting"})
+			handover := c.send(by, "handover", object{})
+			c.await(object{"status": "waiting", "queued": handover.TS, "asked": handover.TS, "answered": nil}, object{"status": "waiting"})
 			c.expectRecords("waiting", mentions("ann", "bob"))
 		}
 
 		began := time.Now()
-		begin().awaitAt(began, 30*time.Second, deskObject{"status": "waiting"}, deskObject{"status": "waiting"})
+		begin().awaitAt(began, 30*time.Second, object{"status": "waiting"}, object{"status": "waiting"})
 
 		served.expectRecords("waiting")
 		sim.Sleep(t, time.Until(answered.Add(30*time.Minute-time.Second)))
 		served.expectRecords("closed")
-		served.await(nil, deskObject{"status": "closed"})
-		served.expectRecords("closed", deskObject{"bot": "robot", "queued": nil, "answered": nil, "operator": nil})
+		served.await(nil, object{"status": "closed"})
+		served.expectRecords("closed", object{"bot": "robot", "queued": nil, "answered": nil, "operator": nil})
 
-		s.setState("settings", deskObject{"bot": "cyd"}) // an operator cannot be the bot
+		s.setState("settings", object{"bot": "cyd"}) // an operator cannot be the bot
 		s.waitingTalk()
 	})
 }
@@ -221,10 +221,10 @@ func TestSpam(t *testing.T) {
 	inShop(t, func(t *testing.T, s *deskShop) {
 		c := s.waitingTalk()
 		last := c.say(c.visitor) // the ticket does not show it yet
-		c.change("ann", deskObject{"status": "spam"})
-		c.await(nil, deskObject{"status": "closed", "seq": last.Seq})
-		c.expectRecords("closed", deskObject{"status": "spam"})
-		if c.publish("text", deskObject{"text": "more"}) == 0 {
+		c.change("ann", object{"status": "spam"})
+		c.await(nil, object{"status": "closed", "seq": last.Seq})
+		c.expectRecords("closed", object{"status": "spam"})
+		if c.publish("text", object{"text": "more"}) == 0 {
 			t.Error("the banned visitor writes")
 		}
 	})
@@ -236,12 +236,12 @@ func TestMalformedValues(t *testing.T) {
 		for _, value := range []any{
 			7, "text",
 			[]int{1},
-			deskObject{},
-			deskObject{"status": "other", "from": "x", "head": -1},
-			deskObject{"status": "open", "operator": "a\x00b"},
-			deskObject{"status": "bot"},
-			deskObject{"status": "closed"},
-			deskObject{"status": "waiting", "since": -1 << 63, "queued": 1 << 62},
+			object{},
+			object{"status": "other", "from": "x", "head": -1},
+			object{"status": "open", "operator": "a\x00b"},
+			object{"status": "bot"},
+			object{"status": "closed"},
+			object{"status": "waiting", "since": -1 << 63, "queued": 1 << 62},
 		} {
 			sim.Step(t, fmt.Sprint(value), func(*testing.T) {
 				s.setState("settings", value)
@@ -249,12 +249,12 @@ func TestMalformedValues(t *testing.T) {
 				s.setState(c.key(), value)
 				s.setState("ticket.nobody", value)
 				sim.Settle()
-				c.await(deskObject{"status": "waiting"}, deskObject{"status": "waiting", "place": 1})
+				c.await(object{"status": "waiting"}, object{"status": "waiting", "place": 1})
 				s.talkOf("talk.nobody", "").await(nil, nil)
 			})
 		}
-		settings := deskObject{"bot": "a\x00b", "hours": deskObject{"zone": "Mars/Base"}}
-		r := chat.Request(t, s.node, s.token("admin"), "PUT /rooms/desk/state/settings", s.encode(deskObject{"data": settings}))
+		settings := object{"bot": "a\x00b", "hours": object{"zone": "Mars/Base"}}
+		r := chat.Request(t, s.node, s.token("admin"), "PUT /rooms/desk/state/settings", s.encode(object{"data": settings}))
 		if !strings.Contains(r.Body, `"bad_payload"`) || !strings.Contains(r.Body, "hours.zone") {
 			t.Errorf("an unknown zone: %d %s", r.Status, r.Body)
 		}
@@ -272,10 +272,10 @@ func TestMalformedValues(t *testing.T) {
 
 func TestRuleAgainstLinksLeavesTheMailAddress(t *testing.T) {
 	inShop(t, func(t *testing.T, s *deskShop) {
-		s.call("admin", "PATCH /namespace", deskObject{"forbidden_links": []string{"*"}, "forbidden_words": []string{"idiot"}, "on_forbidden": "mask"})
+		s.call("admin", "PATCH /namespace", object{"forbidden_links": []string{"*"}, "forbidden_words": []string{"idiot"}, "on_forbidden": "mask"})
 		c := s.waitingTalk()
-		c.send(c.visitor, "contact", deskObject{"email": "kim@example.com", "name": "see example.com"})
-		c.send(c.visitor, "contact", deskObject{"email": "idiot@example.com"})
+		c.send(c.visitor, "contact", object{"email": "kim@example.com", "name": "see example.com"})
+		c.send(c.visitor, "contact", object{"email": "idiot@example.com"})
 		got := s.call("admin", "GET /rooms/"+c.room.Room+"/messages", nil)
 		if !strings.Contains(got, `"kim@example.com"`) || !strings.Contains(got, `"see ***********"`) || !strings.Contains(got, `"*****@example.com"`) {
 			t.Errorf("the conversation has %s", got)

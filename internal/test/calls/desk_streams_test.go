@@ -13,23 +13,23 @@ import (
 
 func TestInterruptedStreamIsNoAnswer(t *testing.T) {
 	inShop(t, func(t *testing.T, s *deskShop) {
-		s.setState("settings", deskObject{"bot": "robot"})
-		answering, waiting := deskObject{"status": "bot", "asked": nil}, deskObject{"status": "waiting"}
+		s.setState("settings", object{"bot": "robot"})
+		answering, waiting := object{"status": "bot", "asked": nil}, object{"status": "waiting"}
 		ask := func() (*deskTalk, time.Time) {
 			c := s.newTalk()
 			c.await(nil, nil, "robot:member")
 			began := time.Now()
 			c.say(c.visitor)
-			c.await(deskObject{"status": "bot"}, deskObject{"status": "bot"}, "robot:member")
+			c.await(object{"status": "bot"}, object{"status": "bot"}, "robot:member")
 			return c, began
 		}
 		stream := func(c *deskTalk, lasting time.Duration, isInterrupted bool) {
 			var m sentMail
 			path := "POST /rooms/" + c.room.Room + "/streams"
-			c.check(json.Unmarshal([]byte(c.call("robot", path, deskObject{})), &m))
+			c.check(json.Unmarshal([]byte(c.call("robot", path, object{})), &m))
 			sim.Sleep(t, lasting)
-			c.await(answering, deskObject{"status": "bot"}, "robot:member")
-			end := deskObject{"text": "Whole", "interrupted": isInterrupted}
+			c.await(answering, object{"status": "bot"}, "robot:member")
+			end := object{"text": "Whole", "interrupted": isInterrupted}
 			c.call("robot", fmt.Sprintf("%s/%d/end", path, m.Seq), end)
 		}
 
@@ -44,8 +44,8 @@ func TestInterruptedStreamIsNoAnswer(t *testing.T) {
 		empty, began := ask()
 		var m sentMail
 		streams := "POST /rooms/" + empty.room.Room + "/streams"
-		s.check(json.Unmarshal([]byte(s.call("robot", streams, deskObject{})), &m))
-		s.call("robot", fmt.Sprintf("%s/%d/end", streams, m.Seq), deskObject{"text": ""})
+		s.check(json.Unmarshal([]byte(s.call("robot", streams, object{})), &m))
+		s.call("robot", fmt.Sprintf("%s/%d/end", streams, m.Seq), object{"text": ""})
 		empty.awaitAt(began, 30*time.Second, waiting, waiting)
 
 		late, _ := ask()
@@ -54,7 +54,7 @@ func TestInterruptedStreamIsNoAnswer(t *testing.T) {
 		late.await(waiting, waiting)
 		sim.ExpectTime(t, "the ticket enters the queue", ended, 0, deskAtOnce)
 
-		retried.await(answering, deskObject{"status": "bot"}, "robot:member")
+		retried.await(answering, object{"status": "bot"}, "robot:member")
 	})
 }
 
@@ -63,7 +63,7 @@ func TestMailHasAnAnswerAsItsReadersHaveIt(t *testing.T) {
 		c, _ := s.answeredTalk("kim@example.com")
 		box.after(mailAfter+time.Second, 1)
 		room := "POST /rooms/" + c.room.Room
-		post := func(route string, body deskObject) (m sentMail) {
+		post := func(route string, body object) (m sentMail) {
 			c.check(json.Unmarshal([]byte(c.call("ann", room+route, body)), &m))
 			return m
 		}
@@ -74,11 +74,11 @@ func TestMailHasAnAnswerAsItsReadersHaveIt(t *testing.T) {
 			}
 		}
 
-		edited := post("/messages", deskObject{"data": "Frist"})
-		post("/messages?type=edit", deskObject{"target": edited.Seq, "data": "First"})
-		post(fmt.Sprintf("/streams/%d/end", post("/streams", deskObject{}).Seq), deskObject{"text": ""})
+		edited := post("/messages", object{"data": "Frist"})
+		post("/messages?type=edit", object{"target": edited.Seq, "data": "First"})
+		post(fmt.Sprintf("/streams/%d/end", post("/streams", object{}).Seq), object{"text": ""})
 		box.after(mailAfter-10*time.Second, 0)
-		open := post("/streams", deskObject{})
+		open := post("/streams", object{})
 		expectMail(11*time.Second, "ANN:\nFirst")
 
 		writer := mqtttest.Dial(t, s.node.At(), mqtttest.Options{User: "shop/ann"})

@@ -21,12 +21,12 @@ func TestNoteNeverReachesTheVisitor(t *testing.T) {
 		panel := c.panel()
 		panel.Subscribe(ns+"/rooms/+/msg/#", ns+"/rooms/+/state/#", ns+"/me/#")
 		c.say(c.visitor)
-		c.await(deskObject{"status": "waiting"}, deskObject{"status": "waiting"})
+		c.await(object{"status": "waiting"}, object{"status": "waiting"})
 		c.claim("ann")
-		s.call("ann", "POST /rooms/desk/messages?type=note", deskObject{"data": deskObject{"conversation": c.id, "text": secret}, "mentions": []string{c.visitor}})
+		s.call("ann", "POST /rooms/desk/messages?type=note", object{"data": object{"conversation": c.id, "text": secret}, "mentions": []string{c.visitor}})
 		c.say("ann")
-		c.change("ann", deskObject{"status": "closed"})
-		c.await(nil, deskObject{"status": "closed"})
+		c.change("ann", object{"status": "closed"})
+		c.await(nil, object{"status": "closed"})
 		sim.Settle()
 
 		var received strings.Builder
@@ -40,7 +40,7 @@ func TestNoteNeverReachesTheVisitor(t *testing.T) {
 		if all := received.String(); strings.Contains(all, secret) || !strings.Contains(all, "from ann") || !strings.Contains(all, `"status":"closed"`) {
 			t.Errorf("the visitor must get the answer and the status, but not the note:\n%s", all)
 		}
-		c.expectRecords("note", deskObject{"text": secret})
+		c.expectRecords("note", object{"text": secret})
 	})
 }
 
@@ -69,11 +69,11 @@ func TestMissedAnswerIsReported(t *testing.T) {
 			`webhooks: [{name: mail, url: %q, secret_file: %q, allow_private: true, events: [message.offline], rooms: ["talk.*"]}]`,
 			server.URL, writeDeskFile(t, "whsec_"+strings.Repeat("A", 32))))
 		c := openShop(t, testcluster.Start(t, o)).waitingTalk()
-		c.send(c.visitor, "contact", deskObject{"email": "kim@example.com"})
+		c.send(c.visitor, "contact", object{"email": "kim@example.com"})
 		c.panel().Disconnect()
 		c.claim("ann")
 		answer := c.say("ann")
-		c.change("ann", deskObject{"status": "closed"})
+		c.change("ann", object{"status": "closed"})
 		sim.Sleep(t, time.Minute)
 		mu.Lock()
 		defer mu.Unlock()

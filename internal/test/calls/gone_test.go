@@ -201,7 +201,9 @@ func (w *goneWorld) readAll(isWhole bool, more ...read) (all []answer) {
 }
 
 // forbid fails for each match in the answers that is not excused.
-func (w *goneWorld) forbid(when string, all []answer, what *regexp.Regexp, isExcused func(a answer, match string) bool) {
+func (w *goneWorld) forbid(
+	when string, all []answer, what *regexp.Regexp, isExcused func(a answer, match string) bool,
+) {
 	for _, a := range all {
 		for _, at := range what.FindAllStringIndex(a.body, -1) {
 			if !isExcused(a, a.body[at[0]:at[1]]) {

@@ -21,7 +21,8 @@ func TestTokenForAWebhookOpensTheDesk(t *testing.T) {
 			t.Parallel()
 			sim.Always(t, func(t *testing.T) {
 				hook, _ := offlineHook(t)
-				file := writePushFile(t, "support: [{namespace: shop}]\n"+strings.Replace(hook, "events: [message.offline]", filter, 1))
+				file := writePushFile(t, "support: [{namespace: shop}]\n"+strings.Replace(hook, "events: [message.offline]",
+					filter, 1))
 				n := testcluster.Start(t, testcluster.Options{File: file})
 				admin, olga := chat.Login(t, n, "shop/admin"), chat.Login(t, n, "shop/olga")
 				sim.Eventually(t, "the desk exists", func() bool {

@@ -35,7 +35,8 @@ func TestClusterLeaderCutOff(t *testing.T) {
 				t.Fatal(err)
 			}
 			sim.Eventually(t, "the leader steps down", func() bool { return !leader.Node().IsLeader() })
-			sim.ExpectTime(t, "the leader steps down", began, lease-contact, lease+10*time.Millisecond+faultPoll) // raft checks every 10 ms
+			// raft checks every 10 ms
+			sim.ExpectTime(t, "the leader steps down", began, lease-contact, lease+10*time.Millisecond+faultPoll)
 			c.LeaderOf(leader)
 			sim.ExpectTime(t, "another node leads", began, earliestElection, latestElection+reconnect+faultPoll)
 			outside := mqtttest.Dial(t, others[round%2].At(), mqtttest.Options{Flavour: as, User: "outside", ClientID: as.String()})

@@ -27,12 +27,14 @@ func TestPartsOfTheLastReleaseStay(t *testing.T) {
 	}
 	for _, name := range parts {
 		if got, _ := fs.ReadFile(present, "dist/"+name); !bytes.Equal(got, read(t, released, "dist/"+name)) {
-			t.Errorf("web/dist/%s is missing or differs from that of %s; restore it from that release", name, release.Last.Version)
+			t.Errorf("web/dist/%s is missing or differs from that of %s; restore it from that release", name,
+				release.Last.Version)
 		}
 	}
 }
 
-// partsOf returns the sorted files of dist/lib/hashed that a build's own pages and modules load, directly or through other parts.
+// partsOf returns the sorted files of dist/lib/hashed that a build's own pages and modules load, directly or through
+// other parts.
 func partsOf(t *testing.T, web fs.FS) (parts []string) {
 	kept := keptFiles(t, web)
 	var unread, hashed []string

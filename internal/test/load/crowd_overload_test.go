@@ -65,7 +65,9 @@ func (c *arrivingCrowd) chatLightly(phones []*phone) (finish func()) {
 
 // overload measures the capacity with a fixed number of jobs in flight. It then offers three times that rate, and then
 // a tenth. The counter named by key has the completed jobs. meanwhile starts other work for the time of the overload.
-func (r *run) overload(n *crowdNode, c *arrivingCrowd, key string, inFlight int, begin job, meanwhile func() (finish func())) {
+func (r *run) overload(
+	n *crowdNode, c *arrivingCrowd, key string, inFlight int, begin job, meanwhile func() (finish func()),
+) {
 	f := r.figures
 	defer func() { f["peak_mb"] = n.megabytes("VmHWM") }()
 	rateDuring := func(load func()) float64 {

@@ -128,7 +128,8 @@ func expectRefusal(t *testing.T, c webtest.Caller, op string, params object, wan
 
 func (l *ssoLogin) addPush(t *testing.T, n *testcluster.Node) {
 	t.Helper()
-	ssoAt(n, l.token).Must(t, "PUT /me/devices/{device}/push", object{"device": "laptop", "provider": "fcm", "token": l.user})
+	ssoAt(n, l.token).Must(t, "PUT /me/devices/{device}/push",
+		object{"device": "laptop", "provider": "fcm", "token": l.user})
 }
 
 func (l *ssoLogin) hasPush(t *testing.T, n *testcluster.Node) bool {

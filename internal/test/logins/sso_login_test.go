@@ -222,7 +222,8 @@ func TestAccountGetsNoPassword(t *testing.T) {
 		expectRefusal(t, ssoAt(n, ""), "POST /users", password, http.StatusConflict, "exists already")
 		expectRefusal(t, ssoAt(n, admin.token), "PATCH /users/{user}", password, http.StatusConflict, "single sign-on")
 		link := object{"user": user.user, "reset": true}
-		expectRefusal(t, ssoAt(n, admin.token), "POST /users/{user}/password-link", link, http.StatusConflict, "single sign-on")
+		expectRefusal(t, ssoAt(n, admin.token), "POST /users/{user}/password-link", link, http.StatusConflict,
+			"single sign-on")
 		if status, response := ssoAt(n, user.token).Ask(t, "PATCH /users/{user}", password); status == http.StatusOK {
 			t.Errorf("the user has set a password: %v", response)
 		}

@@ -32,7 +32,8 @@ func TestSleepingFleet(t *testing.T) {
 	users := writeFile(t, filepath.Join(t.TempDir(), "users"), "valve:"+hash+"\nhub:"+hash+"\n")
 	rules := aclFile(t, "pattern valves/%c/#\nuser hub\ntopic valves/#\n")
 	n := process.Start(t, process.Build(t), t.TempDir(), "--dev=false", "--set", "auth.users_file="+users, "--set", "auth.acl_file="+rules)
-	sim.Eventually(t, "the node has the newest level", func() bool { return process.Ops(n.Ops).Status().Level == since.Newest })
+	sim.Eventually(t, "the node has the newest level",
+		func() bool { return process.Ops(n.Ops).Status().Level == since.Newest })
 
 	measure := func(what string, f func()) {
 		metric := func(name string) float64 { return webtest.Metric(t, "http://"+n.Ops, name) }
