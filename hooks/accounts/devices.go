@@ -286,7 +286,7 @@ func (s *Service) KickDevices(ctx context.Context, id auth.Identity, in KickInpu
 	return out, nil
 }
 
-// logoutOf returns the command that ends the tokens of removed devices. login is the device of the token with which
+// logoutOf returns the command that revokes the tokens of removed devices. login is the device of the token with which
 // the named device is connected, or that device itself.
 func (s *Service) logoutOf(id auth.Identity, in *KickInput, out *Kicked, login string) *command.Logout {
 	base := command.Logout{

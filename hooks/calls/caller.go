@@ -63,7 +63,7 @@ func (c *Calls) StillThere(id auth.Identity) error {
 	return nil
 }
 
-// LoginOf returns the login that a command of id carries, so that its records end with the login.
+// LoginOf returns the login that a command of id carries, so that a logout deletes its records.
 func (c *Calls) LoginOf(id auth.Identity) *command.Login {
 	return new(auth.LoginOf(id))
 }

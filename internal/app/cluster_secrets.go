@@ -54,7 +54,7 @@ func newTokenSecret() []byte {
 }
 
 // newLaterSecret returns the value of token.N: the time from which it signs (ms, 8 bytes, big endian), and the secret.
-// A further byte says that it has never signed tokens of the old form; secrets from below cluster level 5 lack it.
+// A further byte says that it has never signed tokens of the old form. It is missing from those below level 5.
 func newLaterSecret(signsFrom time.Time) []byte {
 	value := append(binary.BigEndian.AppendUint64(nil, uint64(signsFrom.UnixMilli())), newTokenSecret()...)
 	return append(value, 1)

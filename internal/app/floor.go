@@ -35,7 +35,7 @@ func (a *App) checkFloor(d disk.Disk, store storage.Options) error {
 				since.FloorRelease)
 		}
 	}
-	_ = checked.Write([]byte(floor)) // A full disk must not prevent the start, and the next one checks again.
+	_ = checked.Write([]byte(floor)) // A full disk must not prevent startup. The next startup checks again.
 	return nil
 }
 

@@ -86,8 +86,8 @@ func (a *App) hasRegisteredPassword(login string) bool {
 	return err == nil && u != nil && u.Hash != ""
 }
 
-// endOldPasswords ends the logins of hashes that have left the users file, until the node stops. Without a quorum it
-// tries again later.
+// endOldPasswords revokes the logins of hashes that have left the users file, until the node stops. Without a quorum
+// it tries again later.
 func (a *App) endOldPasswords() {
 	p := a.passwords
 	var retry <-chan time.Time

@@ -55,8 +55,8 @@ func findFailingCommand(dir string) *logentry.CommandError {
 	return failure
 }
 
-// rehearseLog applies the log of a stopped node to its store in memory, as a start would. It then shows the store to
-// look.
+// rehearseLog applies the log of a stopped node to its store in memory, as startup would. It then calls look
+// with the store.
 func rehearseLog(d disk.Disk, dir string, o storage.Options, look func(*storage.Store)) (cluster.LogReport, error) {
 	log := filepath.Join(dir, logDir)
 	l, err := cluster.Verify(d, log, func(error) {})

@@ -35,7 +35,7 @@ func (d *Duties) repairImports(ctx context.Context) time.Duration {
 	return d.proposePages(ctx, "repair imported rooms", d.Store.HasUnrepairedImports, &command.RepairImports{})
 }
 
-// proposePages repeats a command while the store needs it. It leaves two thirds of the log's time to other commands.
+// proposePages proposes page for as long as the store needs it. Other commands keep two thirds of the log's time.
 func (d *Duties) proposePages(
 	ctx context.Context, pass string, needsPage func() (bool, error), page command.Command,
 ) time.Duration {

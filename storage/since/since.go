@@ -78,10 +78,10 @@ const (
 	MailedLogins      = 5 // a visitor's new address revokes the mailed links
 	SequenceFloor     = 5 // an era begins above all numbers that could have been lost
 	ImportedDeletions = 5 // an import remembers deleted users
-	KeyPackageExpiry  = 5 // key packages expire, and end with their login
+	KeyPackageExpiry  = 5 // key packages expire, and a logout deletes them
 	BlockedNames      = 5 // blocking a name revokes its tokens
 	MentionReserve    = 5 // mentions have a reserve in the outbox
-	LinkMakers        = 5 // a password link ends with the rights of its maker
+	LinkMakers        = 5 // a password link is revoked when its maker loses the right
 	ClusterIdentity   = 5 // tokens, peers and buckets check the identity of the cluster
 )
 
