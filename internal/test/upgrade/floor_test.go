@@ -3,6 +3,7 @@
 package upgrade_test
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -30,7 +31,8 @@ func killedOldCluster(t *testing.T) *cluster {
 		t.Fatal(err)
 	}
 	nodes := newNodes(t, 3, 0)
-	if err := golden.Unpack(filepath.Join(nodes[0].dir, "data"), data.Folder); err != nil {
+	dir := filepath.Join(nodes[0].dir, "data")
+	if err := errors.Join(os.Mkdir(dir, 0o700), golden.Unpack(dir, data.Folder)); err != nil {
 		t.Fatal(err)
 	}
 	for _, n := range nodes {
