@@ -72,9 +72,11 @@ func TestRoutesAnswer(t *testing.T) {
 		{"eve", "GET /rooms/new?consistency=strong", "", 200, info},
 		{"dave", "GET /rooms/new", "", 200, strings.Replace(info, `,"role":"owner"`, "", 1)},
 		{"", "GET /rooms/new", "", 200, strings.Replace(info, `"owner"`, `"guest"`, 1)},
-		{"eve", "GET /rooms", "", 200,
+		{
+			"eve", "GET /rooms", "", 200,
 			`{"rooms":[{"room":"new","kind":"public","name":"<New>","role":"owner","members":1,"head":0,"n":0,"read":0,` +
-				`"unread":0}],"unread":0,"more":false,"badge":0}`},
+				`"unread":0}],"unread":0,"more":false,"badge":0}`,
+		},
 		{"alice", "GET /rooms?limit=1&after=open", "", 200, `{"rooms":[{"room":"priv","kind":"private","name":"","role":"owner","members":2,"head":1,"n":0,"read":0,"unread":0}],"next":"priv","more":true}`},
 		{"", "GET /rooms", "", 200, `{"rooms":[],"more":false}`},
 		{

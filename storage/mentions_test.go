@@ -201,14 +201,16 @@ func TestOwnMessagesOfAnImportAreNotUnreadFromLevel8(t *testing.T) {
 	for level, want := range map[int]uint64{7: 3, 8: 1} {
 		l := newTestLog(t)
 		l.raise(level)
-		l.done(&command.Import{Room: room("r"), By: command.Actor{User: "root", Admin: true}, From: 1,
+		l.done(&command.Import{
+			Room: room("r"), By: command.Actor{User: "root", Admin: true}, From: 1,
 			Lines: []command.ImportLine{
 				{Room: &command.ImportRoom{Kind: command.Public}},
 				entryOf("bob"), entryOf("ann"), entryOf("bob"),
 				{Member: &command.ImportMember{User: "bob", Member: command.Member{Role: command.RoleMember}}},
 				{Mark: &command.ImportMark{User: "bob"}},
 				{End: true},
-			}})
+			},
+		})
 		if _, unread, err := l.s.Unread(room("r"), "bob"); err != nil || unread != want {
 			t.Errorf("level %d: %d unread, want %d (%v)", level, unread, want, err)
 		}

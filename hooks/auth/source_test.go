@@ -96,8 +96,10 @@ func (w *sourceWorld) logIn() bag {
 	maker := Identity{Namespace: "shop", User: "boss", Method: MethodJWT}
 	registration, _, registerErr := w.RegisterToken(maker, "kim", time.Hour)
 	w.must(loginErr, verifyErr, linkErr, visitorErr, registerErr)
-	b := bag{w.inForm(token), w.inForm(renewal.Secret), w.linkInForm(link("file")), w.inForm(visitor),
-		w.inForm(registration), id}
+	b := bag{
+		w.inForm(token), w.inForm(renewal.Secret), w.linkInForm(link("file")), w.inForm(visitor),
+		w.inForm(registration), id,
+	}
 	b.connection, verifyErr = w.VerifyToken(w.t.Context(), b.token)
 	w.must(verifyErr)
 	return b

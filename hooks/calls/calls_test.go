@@ -162,9 +162,11 @@ func TestCallsAnswer(t *testing.T) {
 			`"head":0,"n":0,"read":0,"unread":0}],"unread":0,"more":false,"badge":0}`},
 		{"carol", "room.join", `{"room":"pub"}`, `{"room":"pub","role":"member","seq":2}`},
 		{"carol", "room.join", `{"room":"pub"}`, `{"room":"pub","role":"member","seq":2}`},
-		{"carol", "rooms.list", `{"limit":1}`,
+		{
+			"carol", "rooms.list", `{"limit":1}`,
 			`{"rooms":[{"room":"new","kind":"public","name":"New","role":"owner","members":1,"head":0,"n":0,"read":0,` +
-				`"unread":0}],"unread":0,"next":"new","more":true,"badge":0}`},
+				`"unread":0}],"unread":0,"next":"new","more":true,"badge":0}`,
+		},
 		{"carol", "rooms.list", `{"limit":1,"after":"new"}`, `{"rooms":[{"room":"pub","kind":"public","name":"Public","role":"member","members":2,"head":2,"n":1,"read":2,"unread":0,"last":{"seq":1,"ts":TS,"type":"text","from":{"user":"bob"},"text":"hello"}}],"more":false}`},
 		{"carol", "room.leave", `{"room":"pub"}`, `{"room":"pub","seq":3}`},
 		{"carol", "rooms.list", `{"after":"new"}`, `{"rooms":[],"more":false}`},

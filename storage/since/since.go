@@ -1,10 +1,10 @@
 // Package since names each rule that depends on the cluster level. A constant is the first cluster level with its rule,
-// so code reads t.has(since.Threads). No cluster level stands as a number anywhere else, except in the table of
-// commands.
+// so code reads t.has(since.Threads). Only this package and the table of commands have cluster levels as numbers.
 //
 // The rules of released cluster levels must stay, because a crash, `madang verify` and a restore replay old entries.
 package since
 
+// The range of cluster levels, and the release that has the floor.
 const (
 	// First is the cluster level of an empty store.
 	First = 1

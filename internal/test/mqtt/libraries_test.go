@@ -113,8 +113,10 @@ type appOfUser struct {
 // openApp connects with user name, password and a will.
 func openApp(t testing.TB, n *testcluster.Node, lib library, web bool, name string) *appOfUser {
 	t.Helper()
-	a := &appOfUser{t: t, library: lib, name: name,
-		conn: chat.OpenConn(t, n, mqtttest.Flavour{Version: lib.version(), Web: web})}
+	a := &appOfUser{
+		t: t, library: lib, name: name,
+		conn: chat.OpenConn(t, n, mqtttest.Flavour{Version: lib.version(), Web: web}),
+	}
 	a.send(0x10, lib.protocol+"\xce"+lib.keepAlive+lib.properties()+text("app-"+name)+
 		lib.properties()+text(chat.SendTopic(name+"-wills"))+text("gone")+text("bob")+text("x"))
 	if pk := a.expect(packets.Connack); pk.ReasonCode != 0 {
