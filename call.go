@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // Caller says who makes a call. The zero value is the service svc~go, which has the scope admin in the default namespace.

@@ -19,16 +19,16 @@ import (
 	"github.com/madang-chat/madang/hooks/accounts"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/cdn"
-	"github.com/madang-chat/madang/hooks/limit"
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/hooks/sso"
 	growing "github.com/madang-chat/madang/hooks/stream"
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/hooks/transfer"
-	"github.com/madang-chat/madang/internal/logs"
 	"github.com/madang-chat/madang/internal/panics"
+	"github.com/madang-chat/madang/protocol/limit"
+	"github.com/madang-chat/madang/protocol/logs"
+	"github.com/madang-chat/madang/protocol/problem"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 // Paths of the API.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // TestNoWriteIgnoresIfMatch walks the table of calls. A write that cannot check a tag must refuse it.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // Errors use the terms of the API. The test sends invalid values for every key of every body.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // The page has all calls with their fields and examples, and all error codes. The browser loads nothing else for it.

@@ -10,7 +10,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // encodings are the accepted values of Content-Encoding, as refusals name them.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // Long polls and streams return no more entries after the user has logged out, or has lost a role or a scope.

@@ -15,9 +15,9 @@ import (
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/transfer"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // Exports and imports have no size limit. They hold a few pages in memory. Between two pages they keep nothing of the

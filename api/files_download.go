@@ -12,8 +12,8 @@ import (
 	"github.com/madang-chat/madang/files"
 	"github.com/madang-chat/madang/files/picture"
 	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 const (

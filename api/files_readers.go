@@ -5,9 +5,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/limit"
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/quota"
+	"github.com/madang-chat/madang/protocol/limit"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // One reader gets only a share of a node's downloads. Otherwise its stalled downloads would take all file descriptors, or make

@@ -15,7 +15,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/madang-chat/madang/files"
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // MQTTPath is the path for MQTT over WebSocket.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // No path is redirected, since that would turn a POST into a GET. Unknown paths get a problem.

@@ -12,9 +12,9 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/textfile"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // overrideMethod replaces POST by the method in X-HTTP-Method-Override, which clients send if their network allows only

@@ -13,7 +13,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // wide returns text as PowerShell saves it: UTF-16 with a byte order mark.

@@ -13,10 +13,10 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/quota"
 	growing "github.com/madang-chat/madang/hooks/stream"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 const messageStreamRoute = "POST " + Base + "/rooms/{room}/messages/stream"

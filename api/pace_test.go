@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // paced is a rig behind a server with the timeouts of a node. It has routes that take and return bytes.

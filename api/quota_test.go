@@ -7,8 +7,8 @@ import (
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/quota"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // Messages and other writes share a quota with MQTT. Reads and logins do not count.

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/limit"
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/limit"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // ServeHTTP answers all requests below /api.

@@ -8,9 +8,9 @@ import (
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/gate"
 	"github.com/madang-chat/madang/broker/transport"
-	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/memory"
+	"github.com/madang-chat/madang/protocol/limit"
 )
 
 // errClientLeft is not a refusal: the client closed the connection while it waited.

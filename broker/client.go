@@ -15,12 +15,12 @@ import (
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/quota"
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/small"
 	"github.com/madang-chat/madang/internal/turns"
+	"github.com/madang-chat/madang/protocol/problem"
+	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage/command"
 )
 

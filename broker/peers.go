@@ -9,10 +9,10 @@ import (
 	"github.com/madang-chat/madang/broker/delivery"
 	"github.com/madang-chat/madang/broker/live"
 	"github.com/madang-chat/madang/broker/presence"
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 )
 

@@ -3,9 +3,9 @@ package broker
 import (
 	"strings"
 
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/publish"
-	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/protocol/problem"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 // SendPiece sends a piece of a stream to the readers on this node.

@@ -8,7 +8,7 @@ import (
 	"github.com/madang-chat/madang/broker/gate"
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // countRefusedLogin counts a refusal of the credentials in a CONNECT, and reports whether it is a repeat. Other

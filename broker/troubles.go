@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/limit"
-	"github.com/madang-chat/madang/internal/logs"
+	"github.com/madang-chat/madang/protocol/limit"
+	"github.com/madang-chat/madang/protocol/logs"
 )
 
 // troubleTime keeps short changes out of the log. A client is slow when it was behind for so long, and no longer throttled

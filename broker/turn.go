@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/limit"
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/turns"
+	"github.com/madang-chat/madang/protocol/limit"
+	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 )
 

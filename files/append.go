@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // partTime limits the wait for the response to a part, so that no proxy ends a request while the nodes copy its file.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 const (

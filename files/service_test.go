@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/files/picture"
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 func TestUploadEndsAfterAnHourWithoutProgress(t *testing.T) {

@@ -3,8 +3,8 @@ package files
 import (
 	"sync"
 
-	"github.com/madang-chat/madang/hooks/limit"
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/limit"
+	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 )
 

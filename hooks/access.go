@@ -3,9 +3,9 @@ package hooks
 import (
 	"time"
 
-	"github.com/madang-chat/madang/hooks/identity"
-	"github.com/madang-chat/madang/hooks/problem"
-	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/protocol/identity"
+	"github.com/madang-chat/madang/protocol/problem"
+	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )

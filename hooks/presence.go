@@ -4,8 +4,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/madang-chat/madang/hooks/identity"
-	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/protocol/identity"
+	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )

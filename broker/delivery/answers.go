@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/broker/frame"
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage/command"
 )
 

@@ -3,7 +3,7 @@ package delivery
 import (
 	"testing"
 
-	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 func TestCoverageSkipsMatchingIfOneFilterDecides(t *testing.T) {

@@ -1,8 +1,8 @@
 package delivery
 
 import (
-	"github.com/madang-chat/madang/hooks/problem"
-	"github.com/madang-chat/madang/internal/logs"
+	"github.com/madang-chat/madang/protocol/logs"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // Event returns an event with the user, the device and the address of the client.

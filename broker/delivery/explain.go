@@ -4,8 +4,8 @@ import (
 	"strconv"
 
 	"github.com/madang-chat/madang/broker/frame"
-	"github.com/madang-chat/madang/hooks/problem"
-	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/protocol/problem"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 // explain sends the outcome of a publish on me/ack or me/error, if the client subscribed to that topic.

@@ -8,10 +8,10 @@ import (
 
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/limit"
-	"github.com/madang-chat/madang/hooks/problem"
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/protocol/limit"
+	"github.com/madang-chat/madang/protocol/problem"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 // expiringNotice is how long before its token expires a client gets a notice on me/error.

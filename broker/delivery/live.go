@@ -4,7 +4,7 @@ import (
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/live"
 	"github.com/madang-chat/madang/hooks/publish"
-	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 // heldLive is a live value that waits for its interval.

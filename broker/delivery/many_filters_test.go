@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/broker/frame"
-	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )

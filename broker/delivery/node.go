@@ -3,7 +3,7 @@ package delivery
 import (
 	"fmt"
 
-	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 // SetBehind sets the state that subscribers of me/node get, and reports whether it has changed.

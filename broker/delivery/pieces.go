@@ -3,7 +3,7 @@ package delivery
 import (
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/hooks/publish"
-	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 // SendPiece sends a piece of a stream to the readers on this node, at most once.

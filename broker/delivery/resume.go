@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"github.com/madang-chat/madang/broker/frame"
-	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 )
 

@@ -6,9 +6,9 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )

@@ -6,7 +6,7 @@ import (
 
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/transport"
-	"github.com/madang-chat/madang/hooks/limit"
+	"github.com/madang-chat/madang/protocol/limit"
 )
 
 // canTake reports whether the client can take an entry of the cursor now.

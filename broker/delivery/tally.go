@@ -4,7 +4,7 @@ import (
 	"maps"
 	"math"
 
-	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 )
 

@@ -2,7 +2,7 @@ package delivery
 
 import (
 	"github.com/madang-chat/madang/broker/presence"
-	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 )
 

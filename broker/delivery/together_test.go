@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/broker/frame"
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage/command"
 )
 

@@ -9,10 +9,10 @@ import (
 
 	"github.com/madang-chat/madang/broker/plain"
 	"github.com/madang-chat/madang/broker/presence"
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/small"
 	"github.com/madang-chat/madang/internal/trace"
 	"github.com/madang-chat/madang/internal/wakeup"
+	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 )
 

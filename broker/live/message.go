@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/publish"
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/wire"
+	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 )
 

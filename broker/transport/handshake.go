@@ -8,7 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/broker/gate"
 	"github.com/madang-chat/madang/internal/clock"
-	"github.com/madang-chat/madang/internal/logs"
+	"github.com/madang-chat/madang/protocol/logs"
 )
 
 // These describe a record of TLS (RFC 8446, 5.1).

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/protocol/limit"
 )
 
 // idleKind orders the HTTP connections without a request. Those of a lower kind are closed first.

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/madang-chat/madang/broker/gate"
-	"github.com/madang-chat/madang/hooks/limit"
+	"github.com/madang-chat/madang/protocol/limit"
 )
 
 // limiter counts connections, in total and per client address.

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/broker/gate"
-	"github.com/madang-chat/madang/hooks/limit"
-	"github.com/madang-chat/madang/internal/logs"
+	"github.com/madang-chat/madang/protocol/limit"
+	"github.com/madang-chat/madang/protocol/logs"
 )
 
 const defaultProxyTimeout = 5 * time.Second

@@ -10,7 +10,7 @@ import (
 	"syscall"
 
 	"github.com/madang-chat/madang/broker/gate"
-	"github.com/madang-chat/madang/internal/logs"
+	"github.com/madang-chat/madang/protocol/logs"
 )
 
 // errNoBytes means that a connection ended before its first byte, as the health checks of proxies do.

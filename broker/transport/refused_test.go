@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/internal/logs"
+	"github.com/madang-chat/madang/protocol/logs"
 )
 
 // TestRefusalsNameTheKeyToChange checks the warnings about proxies and TLS, and that health checks get none.

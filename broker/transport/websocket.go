@@ -18,8 +18,8 @@ import (
 	"github.com/gorilla/websocket"
 
 	"github.com/madang-chat/madang/broker/gate"
-	"github.com/madang-chat/madang/hooks/limit"
-	"github.com/madang-chat/madang/internal/logs"
+	"github.com/madang-chat/madang/protocol/limit"
+	"github.com/madang-chat/madang/protocol/logs"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 const callsNote = "<!-- Generated. After a change run: go test ./docs/test -run TestReference -update -->\n\n"

@@ -9,8 +9,8 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 const codesHead = `# Errors

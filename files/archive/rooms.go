@@ -12,8 +12,8 @@ import (
 
 	"github.com/madang-chat/madang/files/blob"
 	"github.com/madang-chat/madang/files/picture"
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/transfer"
+	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )

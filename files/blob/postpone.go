@@ -9,9 +9,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/madang-chat/madang/internal/owner"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/owner"
 )
 
 // An original and its copies can share a bucket. A cluster that does not own an object commits its name instead

@@ -16,9 +16,9 @@ import (
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/internal/disk"
-	"github.com/madang-chat/madang/internal/owner"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/owner"
 )
 
 // Errors of a Store.

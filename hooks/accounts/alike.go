@@ -2,8 +2,8 @@ package accounts
 
 import (
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // Nobody can register an id that people take for that of another user. Admins can, and existing users keep theirs.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // A service key with the scope users cannot become admin or remove an admin. Calls that would do so are refused for

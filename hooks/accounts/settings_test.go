@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/hooks/calls/callstest"
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 )
 

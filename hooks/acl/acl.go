@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/wildcard"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 // Policy is the configuration of plain topics. With the zero value they are closed. It must not change after its first

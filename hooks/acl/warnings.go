@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/wildcard"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 // maxWarnings is how many lines Warnings names.

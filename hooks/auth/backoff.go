@@ -4,10 +4,10 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/lru"
+	"github.com/madang-chat/madang/protocol/limit"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 // mosquitto accepts nearly every user name, and devices have theirs built in. Chat has user names in topics, URLs and

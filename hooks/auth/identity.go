@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/hooks"
-	"github.com/madang-chat/madang/hooks/identity"
-	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/protocol/identity"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 // Values of Identity.Method: how an identity was established.

@@ -6,10 +6,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/identity"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/internal/wakeup"
+	"github.com/madang-chat/madang/protocol/identity"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )

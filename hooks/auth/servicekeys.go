@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/madang-chat/madang/hooks/identity"
 	"github.com/madang-chat/madang/internal/textfile"
+	"github.com/madang-chat/madang/protocol/identity"
 	"github.com/madang-chat/madang/storage/command"
 )
 

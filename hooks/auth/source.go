@@ -3,7 +3,7 @@ package auth
 import (
 	"cmp"
 
-	"github.com/madang-chat/madang/hooks/identity"
+	"github.com/madang-chat/madang/protocol/identity"
 	"github.com/madang-chat/madang/storage"
 )
 

@@ -9,9 +9,9 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/hooks"
-	"github.com/madang-chat/madang/hooks/envelope"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/protocol/envelope"
 )
 
 // poster is implemented by *webhook.Endpoint.

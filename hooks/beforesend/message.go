@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/hooks"
-	"github.com/madang-chat/madang/hooks/envelope"
+	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/storage/command"
 )
 

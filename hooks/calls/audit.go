@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/problem"
-	"github.com/madang-chat/madang/internal/logs"
+	"github.com/madang-chat/madang/protocol/logs"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // isExport reports whether a route passes out the data of users in bulk, or shows what one user does.

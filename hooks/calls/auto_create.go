@@ -1,7 +1,7 @@
 package calls
 
 import (
-	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 )
 

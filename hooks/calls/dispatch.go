@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // Limits for the answer to an rpc.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/hooks/envelope"
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/envelope"
+	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/since"
 )

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/hooks/envelope"
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/envelope"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 func TestListsAreTrimmed(t *testing.T) {

@@ -18,10 +18,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/madang-chat/madang/hooks"
-	"github.com/madang-chat/madang/hooks/envelope"
 	"github.com/madang-chat/madang/hooks/filter"
 	"github.com/madang-chat/madang/hooks/markdown"
 	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/search"
@@ -224,7 +224,7 @@ func TestTableHasAllTextFunctions(t *testing.T) {
 	takesText := func(f *ast.Field) bool {
 		return slices.Contains([]string{"string", "[]byte"}, types.ExprString(f.Type))
 	}
-	for dir := range strings.FieldsSeq("../envelope ../filter ../markdown ../../internal/text ../../storage/search") {
+	for dir := range strings.FieldsSeq("../../protocol/envelope ../filter ../markdown ../../internal/text ../../storage/search") {
 		paths, err := filepath.Glob(dir + "/*.go")
 		if err != nil || len(paths) == 0 {
 			t.Fatalf("%s has no source: %v", dir, err)

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // encodeRow returns the same bytes as Encode. Each message makes a row for each member, so it writes the usual fields

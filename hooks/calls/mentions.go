@@ -3,7 +3,7 @@ package calls
 import (
 	"slices"
 
-	"github.com/madang-chat/madang/hooks/envelope"
+	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // ruleStep is a call with the code of its refusal, and a part of its result or of the refusal's detail.

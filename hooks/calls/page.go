@@ -3,7 +3,7 @@ package calls
 import (
 	"cmp"
 
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // PageSize is the maximal size of a page as JSON. Params of calls that return pages embed it.

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // Run is Dispatch for a Go program in the node's process. It also runs the rows that have only an HTTP route, if they take

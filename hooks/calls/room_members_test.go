@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 func TestRoomIsCreatedWithAllMembersOrNotAtAll(t *testing.T) {

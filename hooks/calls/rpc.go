@@ -8,9 +8,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/internal/textfile"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // maxRequestID is the maximal length of a request's id, as JSON.

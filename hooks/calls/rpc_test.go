@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 func TestServe(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 // Table has the calls of a node, from this package and from others. The rpc methods, the scopes of service keys, the

@@ -1,7 +1,7 @@
 package calls
 
 import (
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // CheckTime returns a refusal for a time that is not in milliseconds since the epoch. name is that of its param.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/beforesend"
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )

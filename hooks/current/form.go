@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"strconv"
 
-	"github.com/madang-chat/madang/hooks/envelope"
 	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/storage"
 )
 

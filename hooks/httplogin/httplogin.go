@@ -18,10 +18,10 @@ import (
 	"unicode/utf8"
 
 	"github.com/madang-chat/madang/hooks"
-	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/turns"
+	"github.com/madang-chat/madang/protocol/limit"
 )
 
 // Limits of a node's running requests. One client must not fill the service's own queue, since timeouts open the breaker.

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/hooks/hookstest"
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/publish"
+	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )

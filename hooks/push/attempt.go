@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/push/provider"
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 // skipped is the answer of an attempt without a request.

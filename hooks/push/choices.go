@@ -11,7 +11,7 @@ import (
 	_ "time/tzdata" // containers often have no time zones
 
 	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 )
 

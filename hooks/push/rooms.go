@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/feed"
-	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 )
 

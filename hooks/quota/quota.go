@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/limit"
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/protocol/limit"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // burst is how many seconds' worth of messages and bytes an idle holder may send at once.

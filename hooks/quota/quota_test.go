@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/quota"
+	"github.com/madang-chat/madang/protocol/limit"
 )
 
 func TestNoLimits(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/hooks/push"
-	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )

@@ -19,9 +19,7 @@ import (
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/cluster/peer"
-	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/outbound"
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/alert"
 	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/clock"
@@ -29,6 +27,8 @@ import (
 	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/internal/panics"
+	"github.com/madang-chat/madang/protocol/limit"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 const (

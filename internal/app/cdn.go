@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/cdn"
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 )
 

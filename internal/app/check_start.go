@@ -11,7 +11,7 @@ import (
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/config"
-	"github.com/madang-chat/madang/internal/owner"
+	"github.com/madang-chat/madang/storage/owner"
 )
 
 // CheckStart returns an error unless the first node of a new cluster could start now, store files and write its backup.

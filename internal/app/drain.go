@@ -7,8 +7,8 @@ import (
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/cluster/peer"
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/wakeup"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // drainReasons is a set. A node drains while it has any reason, so the end of a fault does not end an admin's drain.

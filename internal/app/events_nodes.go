@@ -5,7 +5,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/config"
-	"github.com/madang-chat/madang/internal/logs"
+	"github.com/madang-chat/madang/protocol/logs"
 )
 
 // lostAfter is how long another node sends no roster entry before this node logs it as lost.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/madang-chat/madang/broker"
 	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/protocol/limit"
 )
 
 // limits returns the limits in effect. Do not modify them: a reload replaces the whole configuration.

@@ -3,8 +3,8 @@ package app
 import (
 	"testing"
 
-	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/protocol/limit"
 )
 
 // TestLimitsAreDocumented checks that a limit has a counter of refusals exactly if its documentation says what happens

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/madang-chat/madang/internal/leading"
-	"github.com/madang-chat/madang/internal/owner"
+	"github.com/madang-chat/madang/storage/owner"
 )
 
 // fileOwners returns the keeper of the markers in the bucket for files, or nil without a bucket.

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/cluster/peer"
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/wakeup"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 	"log/slog"
 
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/internal/owner"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/owner"
 )
 
 // successor describes a cluster that begins with the data of its predecessor. The zero value is a restore.

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/hooks"
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/backup"
+	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 )
 

@@ -69,10 +69,10 @@ var own = []struct {
 }{
 	{
 		"files/blob",
-		[]string{"cluster", "storage", "internal/clock", "internal/owner"},
+		[]string{"cluster", "storage", "internal/clock", "storage/owner"},
 		"it moves and keeps bytes, and knows nothing of rights",
 	},
-	{"internal/owner", []string{"storage", "internal/clock"}, "files and backups share its markers"},
+	{"storage/owner", []string{"storage", "internal/clock"}, "files and backups share its markers"},
 	{"files/s3", []string{"internal/clock", "internal/textfile"}, "it moves objects, and knows nothing of their records"},
 	{"files/archive", []string{"cluster", "files/blob", "files/picture", "hooks", "storage"}, "it joins the bytes with exports and backups"},
 	{"files/container", nil, "a leaf: it reads and copies bytes"},
@@ -81,17 +81,17 @@ var own = []struct {
 	{"storage", []string{"internal/clock", "internal/logentry", "internal/small", "internal/text", "internal/wildcard", "internal/wire"}, "a leaf: what is applied must not depend on who asked"},
 	{"cluster/peer", []string{"cluster/link", "internal/clock"}, "it works without raft, and so without a majority"},
 	{"cluster", []string{"internal/clock", "internal/histogram", "internal/logentry", "internal/textfile", "internal/trace"}, "a leaf: it moves bytes and knows nothing of chat"},
-	{"hooks", []string{"storage", "internal/clock", "internal/logs", "internal/panics", "internal/text", "internal/textfile", "internal/turns", "internal/wildcard"}, "the rules of chat are tested without raft, MQTT and sockets"},
+	{"hooks", []string{"storage", "internal/clock", "protocol/logs", "internal/panics", "internal/text", "internal/textfile", "internal/turns", "internal/wildcard"}, "the rules of chat are tested without raft, MQTT and sockets"},
 	{
 		"broker",
 		[]string{
-			"hooks", "storage", "internal/clock", "internal/histogram", "internal/logs", "internal/memory",
+			"hooks", "storage", "internal/clock", "internal/histogram", "protocol/logs", "internal/memory",
 			"internal/panics", "internal/small", "internal/textfile", "internal/trace", "internal/turns",
 			"internal/wildcard", "internal/wire",
 		},
 		"delivery sees the store and the rules, never the cluster",
 	},
-	{"api", []string{"files", "hooks", "storage", "internal/clock", "internal/histogram", "internal/logs", "internal/panics", "internal/textfile", "internal/turns"}, "HTTP stands beside the broker, over the same interfaces"},
+	{"api", []string{"files", "hooks", "storage", "internal/clock", "internal/histogram", "protocol/logs", "internal/panics", "internal/textfile", "internal/turns"}, "HTTP stands beside the broker, over the same interfaces"},
 	{"internal/disk/vfsdisk", nil, "it is apart from internal/disk, so that cluster needs no Pebble"},
 	{"internal/version", nil, "it has only a number"},
 	{"internal/clock", nil, "every package imports it"},
@@ -99,7 +99,7 @@ var own = []struct {
 	{"internal/memory", []string{"internal/cgroup", "internal/clock"}, "it knows only the runtime and system limits"},
 	{"internal/gcpace", []string{"internal/clock"}, "it knows only the Go runtime"},
 	{"internal/trace", []string{"internal/clock"}, "each package on the way of a message imports it"},
-	{"internal/logs", []string{"hooks/identity", "hooks/limit", "hooks/problem", "internal/clock", "internal/text"}, "whatever records an event imports it"},
+	{"protocol/logs", []string{"protocol/identity", "protocol/limit", "protocol/problem", "internal/clock", "internal/text"}, "whatever records an event imports it"},
 	{"internal/histogram", nil, "each package that times its work imports it"},
 	{"internal/panics", nil, "whatever recovers a panic imports it"},
 	{"internal/logentry", nil, "storage and cluster share it, and nothing else"},
@@ -117,19 +117,19 @@ var own = []struct {
 	{"internal/alert", []string{"hooks/outbound", "hooks/webhook", "internal/clock", "internal/config", "internal/smtp", "internal/text"}, "it must work when the log and the store do not"},
 	{
 		"internal/backup",
-		[]string{"cluster", "files/archive", "storage", "internal/clock", "internal/logentry", "internal/owner"},
+		[]string{"cluster", "files/archive", "storage", "internal/clock", "internal/logentry", "storage/owner"},
 		"it copies log, store and files, and knows nothing of clients",
 	},
 	{
 		"internal/shard",
 		[]string{
 			"cluster", "files/archive", "files/blob", "hooks", "storage", "internal/backup", "internal/clock",
-			"internal/disk/vfsdisk", "internal/owner",
+			"internal/disk/vfsdisk", "storage/owner",
 		},
 		"it moves a namespace, and knows nothing of connections",
 	},
 	{"internal/retention", []string{"hooks", "storage", "internal/config"}, "its calls take the units of the settings"},
-	{"internal/inspect", []string{"broker", "cluster/peer", "hooks", "storage", "internal/clock", "internal/logs"}, "it joins the clients of all nodes for admins"},
+	{"internal/inspect", []string{"broker", "cluster/peer", "hooks", "storage", "internal/clock", "protocol/logs"}, "it joins the clients of all nodes for admins"},
 	{"internal/app", []string{""}, "it builds a whole node, so that the command and the tests build the same one"},
 	{"internal/lab/bench", []string{"internal/clock"}, "it measures any broker from outside"},
 	{"internal/lab/chatload", []string{"internal/clock", "internal/lab/bench"}, "it measures chat servers from outside"},
@@ -233,7 +233,7 @@ func TestBinaryHasNoClientOfOtherServers(t *testing.T) {
 
 // TestHooksIsBelowItsUsers checks that the packages which apply the rules or implement a hook can import package hooks.
 func TestHooksIsBelowItsUsers(t *testing.T) {
-	below := []string{"hooks/identity", "hooks/limit", "hooks/problem", "hooks/topic", "hooks/envelope"}
+	below := []string{"protocol/identity", "protocol/limit", "protocol/problem", "protocol/topic", "protocol/envelope"}
 	for _, p := range list(t) {
 		if p.forTests() || p.path() != "hooks" && !slices.Contains(below, p.path()) {
 			continue

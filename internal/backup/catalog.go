@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/madang-chat/madang/internal/owner"
+	"github.com/madang-chat/madang/storage/owner"
 )
 
 // TimeLayout is how times are shown, in UTC. `madang restore --at` accepts it.

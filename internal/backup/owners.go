@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/madang-chat/madang/internal/owner"
+	"github.com/madang-chat/madang/storage/owner"
 )
 
 // Each cluster owns the timeline that it writes, and its marker names that timeline. The owner of the backup also owns

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/internal/owner"
+	"github.com/madang-chat/madang/storage/owner"
 )
 
 func TestChoiceOfProduction(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/madang-chat/madang/internal/owner"
+	"github.com/madang-chat/madang/storage/owner"
 )
 
 // clockSkew is how far the target's clock may differ. S3 refuses requests beyond it.

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/internal/owner"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/owner"
 )
 
 // sharer is a cluster that writes a timeline to a shared directory.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/internal/clock"
-	"github.com/madang-chat/madang/internal/owner"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/owner"
 )
 
 // The leader commits the state of the backup once a minute, also while its uploads fail. So the next leader continues

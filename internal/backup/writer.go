@@ -17,9 +17,9 @@ import (
 	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/leading"
-	"github.com/madang-chat/madang/internal/owner"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/owner"
 )
 
 // Writer keeps the continuous backup while its node leads. It reads the log from the disk, so no message waits for it.

@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/slack"
 	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 const retimedNote = "%s: %d messages got a later time, because the room had newer entries\n"

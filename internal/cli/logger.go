@@ -8,7 +8,7 @@ import (
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/config"
-	"github.com/madang-chat/madang/internal/logs"
+	"github.com/madang-chat/madang/protocol/logs"
 )
 
 // newLogger returns the log of a node, and its level, which a reload can change.

@@ -13,8 +13,8 @@ import (
 	"unicode"
 
 	"github.com/madang-chat/madang/internal/cli/shell"
-	"github.com/madang-chat/madang/internal/logs"
 	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/protocol/logs"
 )
 
 // forgeries are client ids that try to forge a log record, to end or rewrite a line on a terminal, or to hide text.

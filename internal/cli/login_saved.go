@@ -16,10 +16,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/madang-chat/madang/hooks/accounts"
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/disk"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // renewWait limits the wait for a new token while the saved one is valid. A renewal needs a majority of the voters,

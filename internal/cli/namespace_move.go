@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/shard"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 func newMoveCommand(old *apiClient) *cobra.Command {

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/madang-chat/madang/hooks/envelope"
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/hooks/transfer"
 	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/protocol/envelope"
+	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )

@@ -8,7 +8,7 @@ import (
 
 	"github.com/kyokomi/emoji/v2"
 
-	"github.com/madang-chat/madang/hooks/envelope"
+	"github.com/madang-chat/madang/protocol/envelope"
 )
 
 // This file turns Slack's markup (https://api.slack.com/reference/surfaces/formatting) into Markdown.

@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 const (

@@ -16,8 +16,8 @@ import (
 	"text/template"
 
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 const (

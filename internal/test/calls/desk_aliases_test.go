@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks"
-	"github.com/madang-chat/madang/hooks/identity"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/protocol/identity"
 )
 
 // The agent has no display name, and does all that an agent can do in a conversation. The visitor subscribes to all

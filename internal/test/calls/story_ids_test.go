@@ -12,9 +12,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/test/scale"
 	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 // The ids that the chapters use, in byte order.

@@ -12,7 +12,7 @@ import (
 // kindsInSource says where the source names the kinds that no schema lists. Each pattern captures a name.
 var kindsInSource = []struct{ kind, files, pattern string }{
 	{"entry", "storage/*.go", `\bType[A-Z]\w* += "(\w+)"`},
-	{"entry", "hooks/envelope/*.go", `\bType[A-Z]\w* += "(\w+)"`},
+	{"entry", "protocol/envelope/*.go", `\bType[A-Z]\w* += "(\w+)"`},
 	{"system event", "storage/*.go", `\bevent: +"(\w+)"`},
 	{"system event", "storage/*.go", `\.system\(.*"(\w+)"\)`},
 	{"system event", "storage/*.go", `\{"event":"(\w+)"`},

@@ -10,10 +10,10 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/gorilla/websocket"
 
-	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/protocol/limit"
 )
 
 // TestConnectQueueIsReloaded checks that limits.connect_queue follows a reload. The node waits for two other nodes

@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
+	"github.com/madang-chat/madang/protocol/limit"
 )
 
 // exceeder has a low value for a limit, and a way to exceed it.

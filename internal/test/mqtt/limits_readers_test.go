@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/protocol/limit"
 )
 
 // TestLimitsOfReaders checks the limits on data that waits for readers. A client that does not read exceeds each limit

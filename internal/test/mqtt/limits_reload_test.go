@@ -5,12 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/protocol/limit"
 )
 
 // TestConnectionsPerAddressAreReloaded checks that a reload changes the number of connections per address. Existing

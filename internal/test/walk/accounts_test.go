@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 // clockTolerance covers the coarse clock of a node, and times in whole seconds.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 // generator says how the walk makes one call of the table. Each response is checked, so a read needs only params.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 // openToOutsiders has the calls about a room that may succeed for a caller who cannot read it, each with the reason.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 // audience says who may read a text, apart from its writer, its addressee and the admins of its namespace.

@@ -3,7 +3,7 @@ package limit_test
 import (
 	"testing"
 
-	"github.com/madang-chat/madang/hooks/limit"
+	"github.com/madang-chat/madang/protocol/limit"
 )
 
 func TestKeys(t *testing.T) {

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/identity"
-	"github.com/madang-chat/madang/hooks/limit"
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/protocol/identity"
+	"github.com/madang-chat/madang/protocol/limit"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // Names of events: the values of the key event. They are never renamed.

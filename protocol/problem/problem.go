@@ -11,8 +11,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/protocol/limit"
 )
 
 // maxDetail is the maximal length of a detail in bytes. A detail may quote input of a client, and is sent as a v5

@@ -3,7 +3,7 @@ package topic
 import (
 	"testing"
 
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 func TestHeld(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/madang-chat/madang/hooks/limit"
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/limit"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // Held is the set of a session's filters, with a limit. It is not safe for concurrent use. It belongs to the goroutine

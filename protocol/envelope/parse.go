@@ -5,11 +5,11 @@ import (
 	"encoding/base64"
 	"unicode/utf8"
 
-	"github.com/madang-chat/madang/hooks/problem"
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/internal/textfile"
+	"github.com/madang-chat/madang/protocol/problem"
+	"github.com/madang-chat/madang/protocol/topic"
 )
 
 // Options are the values that come with a payload.

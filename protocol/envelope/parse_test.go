@@ -12,10 +12,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/internal/textfile"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 func TestParse(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // Kind is the operation that a published topic requests.

@@ -20,7 +20,7 @@ import (
 	"encoding/binary"
 	"strconv"
 
-	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/protocol/problem"
 )
 
 // Limits for the parts of a message.
