@@ -13,7 +13,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/chat/calls"
 )
 
 // route is the HTTP route of a call. Its path, query and body become the params that the call takes by MQTT too.

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/madang-chat/madang/files"
-	"github.com/madang-chat/madang/files/picture"
-	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/files"
+	"github.com/madang-chat/madang/chat/files/picture"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/protocol/problem"
 )

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/madang-chat/madang/files"
+	"github.com/madang-chat/madang/chat/files"
 	"github.com/madang-chat/madang/protocol/problem"
 )
 

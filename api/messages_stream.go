@@ -12,9 +12,9 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
-	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/chat/calls"
+	growing "github.com/madang-chat/madang/chat/stream"
 	"github.com/madang-chat/madang/hooks/quota"
-	growing "github.com/madang-chat/madang/hooks/stream"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/protocol/problem"
 )

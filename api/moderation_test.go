@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/chat/calls"
 )
 
 // moderation is a sequence of HTTP requests in a room of alice, with the equivalent rpc and the common result. carol

@@ -5,7 +5,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/chat/calls"
 )
 
 type userPresenceRequest struct {

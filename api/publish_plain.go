@@ -3,8 +3,8 @@ package api
 import (
 	"context"
 
+	"github.com/madang-chat/madang/chat/publish"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage/command"
 )

@@ -10,8 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/publish"
+	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/publish"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"

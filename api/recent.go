@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/cdn"
+	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/cdn"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 )

@@ -9,8 +9,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
+	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/protocol/logs"
 	"github.com/madang-chat/madang/protocol/problem"
 )

@@ -9,7 +9,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/chat/calls"
 )
 
 // rpcExtension is the key of the OpenAPI document that describes the calls over MQTT. The client library's types come from it.

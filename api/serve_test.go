@@ -11,9 +11,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/calls/callstest"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/calls/callstest"
 	"github.com/madang-chat/madang/protocol/problem"
 )
 

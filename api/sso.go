@@ -7,8 +7,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/sso"
+	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/sso"
 )
 
 type ssoStartRequest struct {

@@ -9,7 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
-	"github.com/madang-chat/madang/hooks/accounts"
+	"github.com/madang-chat/madang/chat/accounts"
 	"github.com/madang-chat/madang/hooks/auth"
 )
 

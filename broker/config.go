@@ -7,11 +7,11 @@ import (
 
 	"github.com/madang-chat/madang/broker/delivery"
 	"github.com/madang-chat/madang/broker/gate"
+	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/publish"
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/beforesend"
-	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/protocol/logs"

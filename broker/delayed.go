@@ -11,7 +11,7 @@ import (
 
 	"github.com/madang-chat/madang/broker/delivery"
 	"github.com/madang-chat/madang/broker/frame"
-	"github.com/madang-chat/madang/hooks/publish"
+	"github.com/madang-chat/madang/chat/publish"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/protocol/limit"

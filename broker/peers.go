@@ -9,7 +9,7 @@ import (
 	"github.com/madang-chat/madang/broker/delivery"
 	"github.com/madang-chat/madang/broker/live"
 	"github.com/madang-chat/madang/broker/presence"
-	"github.com/madang-chat/madang/hooks/publish"
+	"github.com/madang-chat/madang/chat/publish"
 	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/protocol/problem"

@@ -3,7 +3,7 @@ package broker
 import (
 	"strings"
 
-	"github.com/madang-chat/madang/hooks/publish"
+	"github.com/madang-chat/madang/chat/publish"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/chat/calls"
 )
 
 // RankedClient is a connection with its figures.

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/madang-chat/madang/chat/chattest"
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/hookstest"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
@@ -16,7 +16,7 @@ import (
 )
 
 func TestMayRead(t *testing.T) {
-	rules, store := hookstest.NewRules(t)
+	rules, store := chattest.NewRules(t)
 	for _, c := range []struct {
 		room   string
 		may    string // users of the list below who may read it
@@ -34,12 +34,12 @@ func TestMayRead(t *testing.T) {
 		{"broadcast~", "alice bob carol admin auditor", ""},
 	} {
 		for _, who := range []string{"alice", "bob", "carol", "admin", "auditor", "guest~0", "guest~1"} {
-			id := hookstest.As(strings.TrimSuffix(who, "guest~0"))
-			may, err := rules.Access.MayRead(id, hookstest.Key(c.room))
+			id := chattest.As(strings.TrimSuffix(who, "guest~0"))
+			may, err := rules.Access.MayRead(id, chattest.Key(c.room))
 			if want := slices.Contains(strings.Fields(c.may), who); err != nil || may != want {
 				t.Errorf("%s reads %s: %v %v, want %v", who, c.room, may, err, want)
 			}
-			joined, err := rules.Access.Joined(id, hookstest.Key(c.room))
+			joined, err := rules.Access.Joined(id, chattest.Key(c.room))
 			if want := slices.Contains(strings.Fields(c.joined), who); err != nil || joined != want {
 				t.Errorf("%s is in %s: %v %v, want %v", who, c.room, joined, err, want)
 			}
@@ -48,7 +48,7 @@ func TestMayRead(t *testing.T) {
 	for scopes, want := range map[auth.Scope]bool{auth.ScopeSendAs | auth.ScopeRooms: false, auth.ScopeRead: true, auth.ScopeAdmin: true} {
 		key1 := auth.Identity{Namespace: "chat", User: "svc~x", Service: true, Scopes: scopes}
 		for _, room := range []string{"pub", "broadcast~"} {
-			if may, err := rules.Access.MayRead(key1, hookstest.Key(room)); err != nil || may != want {
+			if may, err := rules.Access.MayRead(key1, chattest.Key(room)); err != nil || may != want {
 				t.Errorf("a key with %v reads %s: %v %v, want %v", scopes, room, may, err, want)
 			}
 		}
@@ -61,16 +61,16 @@ func TestMayRead(t *testing.T) {
 		}
 	}
 	store.Err = errors.New("disk on fire")
-	if may, err := rules.Access.MayRead(hookstest.As("alice"), hookstest.Key("pub")); may || err == nil {
+	if may, err := rules.Access.MayRead(chattest.As("alice"), chattest.Key("pub")); may || err == nil {
 		t.Errorf("without a store: %v %v", may, err)
 	}
-	if may, err := (hooks.Access{Rooms: hookstest.MemberFails{Rooms: store}}).Joined(hookstest.As("alice"), hookstest.Key("pub")); may || err == nil {
+	if may, err := (hooks.Access{Rooms: chattest.MemberFails{Rooms: store}}).Joined(chattest.As("alice"), chattest.Key("pub")); may || err == nil {
 		t.Errorf("without members: %v %v", may, err)
 	}
 }
 
 func TestGrant(t *testing.T) {
-	rules, store := hookstest.NewRules(t)
+	rules, store := chattest.NewRules(t)
 	for _, c := range []struct {
 		token, filter string
 		code          problem.Code // "" = granted
@@ -126,7 +126,7 @@ func TestGrant(t *testing.T) {
 			t.Fatalf("%s: %v", c.filter, bad)
 		}
 		got := problem.Code("")
-		if p := rules.Access.Grant(hookstest.As(c.token), f); p != nil {
+		if p := rules.Access.Grant(chattest.As(c.token), f); p != nil {
 			got = p.Code
 		}
 		if got != c.code {
@@ -138,19 +138,19 @@ func TestGrant(t *testing.T) {
 	if bad != nil {
 		t.Fatal(bad)
 	}
-	if p := rules.Access.Grant(hookstest.As(""), f); p == nil || p.Code != problem.Internal {
+	if p := rules.Access.Grant(chattest.As(""), f); p == nil || p.Code != problem.Internal {
 		t.Errorf("without a store: %v", p)
 	}
-	if p := rules.Access.Grant(hookstest.As("alice"), f); p != nil {
+	if p := rules.Access.Grant(chattest.As("alice"), f); p != nil {
 		t.Errorf("a user's grant needs no store: %v", p)
 	}
 }
 
 // Calls and subscriptions get the same verdict. A subscription delivers only with Allowed.
 func TestReadGivesTheReason(t *testing.T) {
-	rules, store := hookstest.NewRules(t)
+	rules, store := chattest.NewRules(t)
 	for _, user := range []string{"dave", "admin"} {
-		ban := &command.Moderate{Room: hookstest.Key("open"), By: command.Actor{User: "alice"}, Act: command.ActBan, User: user}
+		ban := &command.Moderate{Room: chattest.Key("open"), By: command.Actor{User: "alice"}, Act: command.ActBan, User: user}
 		if r := store.Log.Apply(ban); r.Outcome != command.Done {
 			t.Fatalf("%+v", r)
 		}
@@ -176,7 +176,7 @@ func TestReadGivesTheReason(t *testing.T) {
 		{"admin", "inbox~alice", hooks.NoRoom, ""},
 		{"guest~1", "broadcast~", hooks.NoRoom, ""},
 	} {
-		id, k := hookstest.As(c.who), hookstest.Key(c.room)
+		id, k := chattest.As(c.who), chattest.Key(c.room)
 		if r, err := rules.Access.Read(id, k); err != nil || r.Verdict != c.verdict || r.Role != c.role {
 			t.Errorf("%s reads %s: %+v, %v; want verdict %d and role %q", c.who, c.room, r, err, c.verdict, c.role)
 		}
@@ -188,9 +188,9 @@ func TestReadGivesTheReason(t *testing.T) {
 
 // MayRead is on the path of delivery. It allocates nothing, and in a public room without bans it reads no member.
 func TestMayReadIsCheap(t *testing.T) {
-	_, store := hookstest.NewRules(t)
-	for room, access := range map[string]hooks.Access{"pub": {Rooms: hookstest.MemberFails{Rooms: store}}, "priv": {Rooms: store}} {
-		id, k := hookstest.As("bob"), hookstest.Key(room)
+	_, store := chattest.NewRules(t)
+	for room, access := range map[string]hooks.Access{"pub": {Rooms: chattest.MemberFails{Rooms: store}}, "priv": {Rooms: store}} {
+		id, k := chattest.As("bob"), chattest.Key(room)
 		allocs := testing.AllocsPerRun(100, func() {
 			if may, err := access.MayRead(id, k); !may || err != nil {
 				t.Fatalf("bob reads %s: %v, %v", room, may, err)

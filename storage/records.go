@@ -50,7 +50,7 @@ type duty struct {
 	run  func(*tx, *deleteTarget) // deletes them in the command that deletes the user, room or message
 	find *sweep                   // lets the leader find them for ForgetUser, since their keys do not begin with the user
 	by   string                   // the method of tx that deletes them with other records, or in a later command
-	line string                   // the names of their lines in the export, which hooks/calls writes
+	line string                   // the names of their lines in the export, which chat/calls writes
 
 	within keysInRoom // narrows find to the rooms that name the user; nil = it reads the whole row
 

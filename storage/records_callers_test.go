@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/transfer"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/transfer"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"

@@ -20,7 +20,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/madang-chat/madang/api"
-	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/textfile"
 	"github.com/madang-chat/madang/protocol/problem"

@@ -2,7 +2,7 @@ package delivery
 
 import (
 	"github.com/madang-chat/madang/broker/presence"
-	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/chat/calls"
 )
 
 // displayOf returns the name and avatar of a user.

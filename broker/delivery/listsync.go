@@ -6,7 +6,7 @@ import (
 
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/presence"
-	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/internal/small"
 	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/protocol/problem"

@@ -3,7 +3,7 @@ package delivery
 import (
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/live"
-	"github.com/madang-chat/madang/hooks/publish"
+	"github.com/madang-chat/madang/chat/publish"
 	"github.com/madang-chat/madang/protocol/topic"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/broker/presence"
+	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/hooks"
-	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 )

@@ -13,9 +13,9 @@ import (
 
 	"github.com/madang-chat/madang/broker/live"
 	"github.com/madang-chat/madang/broker/presence"
+	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/publish"
 	"github.com/madang-chat/madang/hooks"
-	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/histogram"
 	"github.com/madang-chat/madang/protocol/limit"

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/broker/presence"
-	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"

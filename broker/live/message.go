@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/publish"
+	"github.com/madang-chat/madang/chat/publish"
 	"github.com/madang-chat/madang/internal/wire"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/publish"
+	"github.com/madang-chat/madang/chat/publish"
 	"github.com/madang-chat/madang/internal/small"
 	"github.com/madang-chat/madang/storage"
 )

@@ -22,7 +22,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/madang-chat/madang/files/s3/s3test"
+	"github.com/madang-chat/madang/chat/files/s3/s3test"
 	"github.com/madang-chat/madang/internal/test/porttest"
 	"github.com/madang-chat/madang/internal/test/process"
 	"github.com/madang-chat/madang/internal/test/sim"

@@ -5,8 +5,8 @@ import (
 	"io"
 
 	"github.com/madang-chat/madang/api"
-	"github.com/madang-chat/madang/files"
-	"github.com/madang-chat/madang/files/archive"
+	"github.com/madang-chat/madang/chat/files"
+	"github.com/madang-chat/madang/chat/files/archive"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )

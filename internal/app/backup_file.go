@@ -8,8 +8,8 @@ import (
 	"os"
 
 	"github.com/madang-chat/madang/api"
+	"github.com/madang-chat/madang/chat/files/archive"
 	"github.com/madang-chat/madang/cluster"
-	"github.com/madang-chat/madang/files/archive"
 	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/textfile"

@@ -10,7 +10,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/madang-chat/madang/files/blob"
+	"github.com/madang-chat/madang/chat/files/blob"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/disk"
 )

@@ -3,8 +3,8 @@ package app
 import (
 	"context"
 
-	"github.com/madang-chat/madang/files/blob"
-	"github.com/madang-chat/madang/files/s3"
+	"github.com/madang-chat/madang/chat/files/blob"
+	"github.com/madang-chat/madang/chat/files/s3"
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/config"

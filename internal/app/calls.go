@@ -3,10 +3,10 @@ package app
 import (
 	"slices"
 
-	"github.com/madang-chat/madang/hooks/accounts"
-	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/reports"
-	"github.com/madang-chat/madang/hooks/transfer"
+	"github.com/madang-chat/madang/chat/accounts"
+	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/reports"
+	"github.com/madang-chat/madang/chat/transfer"
 	"github.com/madang-chat/madang/internal/retention"
 	"github.com/madang-chat/madang/internal/shard"
 )

@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/api"
+	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"

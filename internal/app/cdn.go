@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/cdn"
+	"github.com/madang-chat/madang/chat/cdn"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"

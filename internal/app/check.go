@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/broker/transport"
+	"github.com/madang-chat/madang/chat/sso"
 	"github.com/madang-chat/madang/hooks/acl"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/outbound"
-	"github.com/madang-chat/madang/hooks/sso"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/textfile"

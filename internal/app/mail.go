@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/madang-chat/madang/chat/support"
 	"github.com/madang-chat/madang/hooks/outbound"
-	"github.com/madang-chat/madang/hooks/support"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/smtp"
 )

@@ -3,7 +3,7 @@ package app
 import (
 	"context"
 
-	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/storage"
 )
 

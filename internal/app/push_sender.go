@@ -3,8 +3,8 @@ package app
 import (
 	"fmt"
 
+	"github.com/madang-chat/madang/chat/push"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/push"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/storage"
 )

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/files/s3/s3test"
+	"github.com/madang-chat/madang/chat/files/s3/s3test"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/test/certtest"
 	"github.com/madang-chat/madang/internal/test/chat"

@@ -11,9 +11,9 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/madang-chat/madang/chat/files/archive"
+	"github.com/madang-chat/madang/chat/files/blob"
 	"github.com/madang-chat/madang/cluster"
-	"github.com/madang-chat/madang/files/archive"
-	"github.com/madang-chat/madang/files/blob"
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/config"

@@ -3,8 +3,8 @@ package app
 import (
 	"context"
 
-	"github.com/madang-chat/madang/files/archive"
-	"github.com/madang-chat/madang/files/blob"
+	"github.com/madang-chat/madang/chat/files/archive"
+	"github.com/madang-chat/madang/chat/files/blob"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/storage"
 )

@@ -3,7 +3,7 @@ package app
 import (
 	"cmp"
 
-	"github.com/madang-chat/madang/hooks/sso"
+	"github.com/madang-chat/madang/chat/sso"
 	"github.com/madang-chat/madang/internal/leading"
 )
 

@@ -1,9 +1,9 @@
 package app
 
 import (
-	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/publish"
-	"github.com/madang-chat/madang/hooks/stream"
+	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/publish"
+	"github.com/madang-chat/madang/chat/stream"
 	"github.com/madang-chat/madang/storage"
 )
 

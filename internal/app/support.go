@@ -3,10 +3,10 @@ package app
 import (
 	"fmt"
 
+	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/support"
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/support"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/storage"
 )

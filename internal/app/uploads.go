@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"github.com/madang-chat/madang/api"
-	"github.com/madang-chat/madang/files"
+	"github.com/madang-chat/madang/chat/files"
 )
 
 // openUploads builds the calls of files.

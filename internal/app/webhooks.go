@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
+	"github.com/madang-chat/madang/chat/unread"
 	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/feed"
-	"github.com/madang-chat/madang/hooks/unread"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/config"
 )

@@ -45,7 +45,7 @@ var mechanisms = []struct {
 	},
 	{
 		"to get a message as its readers have it, use current.Read",
-		[]string{"hooks/current", "storage", "hooks/calls/history.go"}, // a page reads all its folds at once
+		[]string{"hooks/current", "storage", "chat/calls/history.go"}, // a page reads all its folds at once
 		readsEdit, `edit, err := store.EditOf(room, &fold)`,
 	},
 }

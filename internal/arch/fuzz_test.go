@@ -17,7 +17,7 @@ var decoder = regexp.MustCompile(`^(?:[dD]ecode|[pP]arse|[uU]nmarshal)`)
 
 // fuzzedBy names the fuzz target for each decoder that a target reaches only through another function.
 var fuzzedBy = map[string]string{
-	"files/picture.decodeWebP":          "FuzzScale",
+	"chat/files/picture.decodeWebP":     "FuzzScale",
 	"internal/slack.UnmarshalJSON":      "FuzzDay",
 	"api.parse":                         "FuzzRequest",
 	"api.parsePublish":                  "FuzzRequest",
@@ -36,10 +36,10 @@ var fuzzedBy = map[string]string{
 	"hooks/auth.parseKey":               "FuzzParseKeySet",
 	"hooks/auth.parseCost":              "FuzzParseHash",
 	"hooks/auth.parseUsersLine":         "FuzzUsersFile",
-	"hooks/calls.Decode":                "FuzzRequest",
-	"hooks/calls.ParseMark":             "FuzzConnection",
-	"hooks/calls.UnmarshalJSON":         "FuzzDispatch",
-	"hooks/calls.parseNewestPlace":      "FuzzDispatch",
+	"chat/calls.Decode":                 "FuzzRequest",
+	"chat/calls.ParseMark":              "FuzzConnection",
+	"chat/calls.UnmarshalJSON":          "FuzzDispatch",
+	"chat/calls.parseNewestPlace":       "FuzzDispatch",
 	"protocol/envelope.parseJSON":       "FuzzParseHTTP",
 	"protocol/envelope.parseUint":       "FuzzParse",
 	"protocol/topic.ParseReplay":        "FuzzParseFilter",
@@ -48,10 +48,10 @@ var fuzzedBy = map[string]string{
 	"protocol/topic.parseMe":            "FuzzParsePublish",
 	"protocol/topic.parseRooms":         "FuzzParsePublish",
 	"protocol/topic.parseUsers":         "FuzzParsePublish",
-	"hooks/transfer.UnmarshalJSON":      "FuzzHistoryLine",
-	"hooks/transfer.parseImportEntry":   "FuzzImportLine",
-	"hooks/transfer.parseImportEnd":     "FuzzImportLine",
-	"hooks/transfer.parseImportState":   "FuzzImportLine",
+	"chat/transfer.UnmarshalJSON":       "FuzzHistoryLine",
+	"chat/transfer.parseImportEntry":    "FuzzImportLine",
+	"chat/transfer.parseImportEnd":      "FuzzImportLine",
+	"chat/transfer.parseImportState":    "FuzzImportLine",
 	"internal/lab/bench.parseHex":       "FuzzFindStamp",
 	"storage/command.decodeClaimed":     "FuzzCommand",
 	"internal/wire.Unmarshal":           "FuzzCommand",
@@ -66,8 +66,8 @@ var fuzzedBy = map[string]string{
 // exact contains decoders that only compare the text with a fixed set of names. They need no fuzz target.
 var exact = []string{
 	"storage/command.ParseRoomKind", "storage/command.ParseGuestAccess", "storage/command.ParseStateBy", "storage/command.ParseBeforeSend",
-	"storage/command.ParseNotify", "storage/command.parseName", "files/picture.Decodes",
-	"files/picture.decodeByVips", // passes the bytes to another program
+	"storage/command.ParseNotify", "storage/command.parseName", "chat/files/picture.Decodes",
+	"chat/files/picture.decodeByVips", // passes the bytes to another program
 }
 
 // TestDecodersAreFuzzed checks that every decoder is reached by a fuzz target.

@@ -68,15 +68,15 @@ var own = []struct {
 	why  string
 }{
 	{
-		"files/blob",
+		"chat/files/blob",
 		[]string{"cluster", "storage", "internal/clock", "storage/owner"},
 		"it moves and keeps bytes, and knows nothing of rights",
 	},
 	{"storage/owner", []string{"storage", "internal/clock"}, "files and backups share its markers"},
-	{"files/s3", []string{"internal/clock", "internal/textfile"}, "it moves objects, and knows nothing of their records"},
-	{"files/archive", []string{"cluster", "files/blob", "files/picture", "hooks", "storage"}, "it joins the bytes with exports and backups"},
-	{"files/container", nil, "a leaf: it reads and copies bytes"},
-	{"files/picture", nil, "a leaf: the child process runs as soon as this package is initialised"},
+	{"chat/files/s3", []string{"internal/clock", "internal/textfile"}, "it moves objects, and knows nothing of their records"},
+	{"chat/files/archive", []string{"cluster", "chat/files/blob", "chat/files/picture", "hooks", "storage"}, "it joins the bytes with exports and backups"},
+	{"chat/files/container", nil, "a leaf: it reads and copies bytes"},
+	{"chat/files/picture", nil, "a leaf: the child process runs as soon as this package is initialised"},
 	{"files", []string{"hooks", "storage", "internal/clock", "internal/panics", "internal/text", "internal/turns"}, "the rules of files stand on those of chat, and know neither raft nor MQTT"},
 	{"storage", []string{"internal/clock", "internal/logentry", "internal/small", "internal/text", "internal/wildcard", "internal/wire"}, "a leaf: what is applied must not depend on who asked"},
 	{"cluster/peer", []string{"cluster/link", "internal/clock"}, "it works without raft, and so without a majority"},
@@ -117,13 +117,13 @@ var own = []struct {
 	{"internal/alert", []string{"hooks/outbound", "hooks/webhook", "internal/clock", "internal/config", "internal/smtp", "internal/text"}, "it must work when the log and the store do not"},
 	{
 		"internal/backup",
-		[]string{"cluster", "files/archive", "storage", "internal/clock", "internal/logentry", "storage/owner"},
+		[]string{"cluster", "chat/files/archive", "storage", "internal/clock", "internal/logentry", "storage/owner"},
 		"it copies log, store and files, and knows nothing of clients",
 	},
 	{
 		"internal/shard",
 		[]string{
-			"cluster", "files/archive", "files/blob", "hooks", "storage", "internal/backup", "internal/clock",
+			"cluster", "chat/files/archive", "chat/files/blob", "hooks", "storage", "internal/backup", "internal/clock",
 			"internal/disk/vfsdisk", "storage/owner",
 		},
 		"it moves a namespace, and knows nothing of connections",
@@ -249,8 +249,8 @@ func TestHooksIsBelowItsUsers(t *testing.T) {
 
 // features lists the upper layer of the tree hooks, as hooks/doc.go does. Its other packages are rules.
 var features = []string{
-	"hooks/accounts", "hooks/calls", "hooks/cdn", "hooks/markdown", "hooks/publish", "hooks/push",
-	"hooks/reports", "hooks/sso", "hooks/stream", "hooks/support", "hooks/transfer", "hooks/unread",
+	"chat/accounts", "chat/calls", "chat/cdn", "chat/markdown", "chat/publish", "chat/push",
+	"chat/reports", "chat/sso", "chat/stream", "chat/support", "chat/transfer", "chat/unread",
 }
 
 func TestNoRuleImportsAFeature(t *testing.T) {
@@ -301,8 +301,8 @@ var foreign = []struct {
 	{"github.com/wneessen/go-mail", []string{"internal/alert", "internal/smtp"}, "the rules of a desk know no mail server"},
 	{"github.com/mholt/acmez", []string{"internal/acme"}, "listeners see only a file"},
 	{"filippo.io/age", []string{"internal/backup"}, "other packages see only a Target"},
-	{"github.com/minio/minio-go", []string{"files/s3"}, "it is used only with static credentials"},
-	{"golang.org/x/image", []string{"files/picture"}, "only the child process decodes pictures"},
+	{"github.com/minio/minio-go", []string{"chat/files/s3"}, "it is used only with static credentials"},
+	{"golang.org/x/image", []string{"chat/files/picture"}, "only the child process decodes pictures"},
 	{"github.com/spf13/cobra", []string{"internal/cli"}, "flags end in the commands"},
 	{"go.yaml.in/yaml/v3", []string{"internal/config", "api"}, "there is one reader of the configuration, and one document of topics"},
 	{

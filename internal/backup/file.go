@@ -10,8 +10,8 @@ import (
 	"io"
 	"os"
 
+	"github.com/madang-chat/madang/chat/files/archive"
 	"github.com/madang-chat/madang/cluster"
-	"github.com/madang-chat/madang/files/archive"
 	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/pebblefs"

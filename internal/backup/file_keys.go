@@ -11,7 +11,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/madang-chat/madang/files/archive"
+	"github.com/madang-chat/madang/chat/files/archive"
 	"github.com/madang-chat/madang/internal/disk"
 )
 

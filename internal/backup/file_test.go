@@ -14,7 +14,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/madang-chat/madang/files/s3/s3test"
+	"github.com/madang-chat/madang/chat/files/s3/s3test"
 	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/cli"
 	"github.com/madang-chat/madang/internal/test/chat"

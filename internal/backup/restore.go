@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/madang-chat/madang/chat/files/archive"
 	"github.com/madang-chat/madang/cluster"
-	"github.com/madang-chat/madang/files/archive"
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/storage"
 )

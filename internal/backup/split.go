@@ -12,8 +12,8 @@ import (
 	"path/filepath"
 	"sync"
 
+	"github.com/madang-chat/madang/chat/files/archive"
 	"github.com/madang-chat/madang/cluster"
-	"github.com/madang-chat/madang/files/archive"
 	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/storage/pebblefs"
 )

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/madang-chat/madang/files/archive"
+	"github.com/madang-chat/madang/chat/files/archive"
 	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"

@@ -12,8 +12,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/madang-chat/madang/chat/files/archive"
 	"github.com/madang-chat/madang/cluster"
-	"github.com/madang-chat/madang/files/archive"
 	"github.com/madang-chat/madang/internal/backoff"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/leading"

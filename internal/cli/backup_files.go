@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/madang-chat/madang/api"
-	"github.com/madang-chat/madang/files/archive"
+	"github.com/madang-chat/madang/chat/files/archive"
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/backup"
 	logcommand "github.com/madang-chat/madang/storage/command"

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/madang-chat/madang/files/archive"
+	"github.com/madang-chat/madang/chat/files/archive"
 	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/clock"
 )

@@ -5,7 +5,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/madang-chat/madang/files/archive"
+	"github.com/madang-chat/madang/chat/files/archive"
 	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/storage"
 )

@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/internal/slack"
 )
 

@@ -14,10 +14,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/madang-chat/madang/files"
-	"github.com/madang-chat/madang/hooks/accounts"
-	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/transfer"
+	"github.com/madang-chat/madang/chat/accounts"
+	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/files"
+	"github.com/madang-chat/madang/chat/transfer"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/slack"
 	"github.com/madang-chat/madang/storage"

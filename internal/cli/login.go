@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/madang-chat/madang/api"
-	"github.com/madang-chat/madang/hooks/accounts"
+	"github.com/madang-chat/madang/chat/accounts"
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/config"
 )

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/hooks/accounts"
+	"github.com/madang-chat/madang/chat/accounts"
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/config"

@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/madang-chat/madang/hooks/accounts"
-	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/chat/accounts"
+	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/internal/cli/setup"
 	"github.com/madang-chat/madang/internal/cli/shell"
 )

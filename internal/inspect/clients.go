@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/broker"
+	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/protocol/problem"
 )
 

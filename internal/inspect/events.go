@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/calls"
 )
 
 const (

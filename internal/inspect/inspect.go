@@ -7,9 +7,9 @@ import (
 	"errors"
 
 	"github.com/madang-chat/madang/broker"
+	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/cluster/peer"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/protocol/logs"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/madang-chat/madang/files/s3/s3test"
+	"github.com/madang-chat/madang/chat/files/s3/s3test"
 	"github.com/madang-chat/madang/internal/shard"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"

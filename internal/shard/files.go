@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/madang-chat/madang/files/archive"
+	"github.com/madang-chat/madang/chat/files/archive"
 	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"

@@ -7,8 +7,8 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/madang-chat/madang/files/archive"
-	"github.com/madang-chat/madang/files/blob"
+	"github.com/madang-chat/madang/chat/files/archive"
+	"github.com/madang-chat/madang/chat/files/blob"
 	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"

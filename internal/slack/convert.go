@@ -17,8 +17,8 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"github.com/madang-chat/madang/hooks/accounts"
-	"github.com/madang-chat/madang/hooks/transfer"
+	"github.com/madang-chat/madang/chat/accounts"
+	"github.com/madang-chat/madang/chat/transfer"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage/command"
 )

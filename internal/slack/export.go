@@ -17,7 +17,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/madang-chat/madang/hooks/transfer"
+	"github.com/madang-chat/madang/chat/transfer"
 	"github.com/madang-chat/madang/internal/textfile"
 )
 

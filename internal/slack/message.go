@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/madang-chat/madang/hooks/transfer"
+	"github.com/madang-chat/madang/chat/transfer"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/storage/command"

@@ -1,4 +1,4 @@
-// The mail addresses to which a desk writes. hooks/support/mail_addresses.go has the same rule.
+// The mail addresses to which a desk writes. chat/support/mail_addresses.go has the same rule.
 const pattern = String.raw`[\w+'\-]+(\.[\w+'\-]+)*@([A-Za-z0-9\-]+\.)+[A-Za-z0-9\-]+`
 const maxLength = 254
 

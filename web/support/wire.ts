@@ -1,4 +1,4 @@
-// The names and JSON forms that panel and inbox share with hooks/support. Times are milliseconds of the log's clock.
+// The names and JSON forms that panel and inbox share with chat/support. Times are milliseconds of the log's clock.
 import type { Login } from '@madang/chat'
 
 export const deskRoom = 'desk'

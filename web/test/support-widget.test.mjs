@@ -118,7 +118,7 @@ test('outside office hours the panel names the next opening and takes an address
   const panel = await openPanel(page)
   await panel.getByText(/We’re back \w+day.*6:00\sPM/).waitFor()
   await say(panel, 'Do you ship to Jeju?')
-  const source = await readFile(new URL('../../hooks/support/mail_addresses.go', import.meta.url), 'utf8')
+  const source = await readFile(new URL('../../chat/support/mail_addresses.go', import.meta.url), 'utf8')
   const ruleOfDesk = new RegExp(/plainAddress = regexp.MustCompile\(`(.+)`\)/.exec(source)[1])
   for (const address of ['a@b', 'a..b@c.de', '.a@c.de', 'a=b@c.de', 'a%b@c.de', 'a@c.de.', "o'neil+x@c-d.co.kr", 'a_b.c@d.ef']) {
     await panel.getByLabel('E-mail address').fill(address)

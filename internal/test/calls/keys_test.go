@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/accounts"
+	"github.com/madang-chat/madang/chat/accounts"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"

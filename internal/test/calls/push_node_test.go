@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/push/pushtest"
+	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/push/pushtest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/push/provider"
+	"github.com/madang-chat/madang/chat/push/provider"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )

@@ -13,7 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/madang-chat/madang/hooks/push/pushtest"
+	"github.com/madang-chat/madang/chat/push/pushtest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/smtptest"
 	"github.com/madang-chat/madang/internal/test/testcluster"

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/files/blob"
+	"github.com/madang-chat/madang/chat/files/blob"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
 	"github.com/madang-chat/madang/storage/command"

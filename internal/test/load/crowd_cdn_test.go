@@ -23,7 +23,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/cdn"
+	"github.com/madang-chat/madang/chat/cdn"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/porttest"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/push/pushtest"
+	"github.com/madang-chat/madang/chat/push/pushtest"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/sim"

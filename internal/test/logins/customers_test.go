@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/support"
+	"github.com/madang-chat/madang/chat/support"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage"

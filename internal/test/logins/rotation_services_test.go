@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/files/s3/s3test"
-	"github.com/madang-chat/madang/hooks/push/provider"
-	"github.com/madang-chat/madang/hooks/push/pushtest"
+	"github.com/madang-chat/madang/chat/files/s3/s3test"
+	"github.com/madang-chat/madang/chat/push/provider"
+	"github.com/madang-chat/madang/chat/push/pushtest"
 	"github.com/madang-chat/madang/internal/test/certtest"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"

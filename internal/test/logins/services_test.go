@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 )

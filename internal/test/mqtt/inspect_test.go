@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/inspect"
 	"github.com/madang-chat/madang/internal/test/chat"

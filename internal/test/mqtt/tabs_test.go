@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/hooks/accounts"
+	"github.com/madang-chat/madang/chat/accounts"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"

@@ -20,7 +20,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"github.com/madang-chat/madang/hooks/push/pushtest"
+	"github.com/madang-chat/madang/chat/push/pushtest"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/porttest"
 	"github.com/madang-chat/madang/internal/test/process"

@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/madang-chat/madang/hooks/push/pushtest"
+	"github.com/madang-chat/madang/chat/push/pushtest"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
 

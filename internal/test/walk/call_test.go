@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/protocol/topic"
 )
 

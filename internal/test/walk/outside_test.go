@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/madang-chat/madang/files/s3/s3test"
+	"github.com/madang-chat/madang/chat/files/s3/s3test"
 	"github.com/madang-chat/madang/internal/test/oidctest"
 	"github.com/madang-chat/madang/internal/test/sim"
 )

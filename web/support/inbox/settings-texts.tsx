@@ -9,7 +9,7 @@ import { translationOf } from './texts'
 
 const languageTag = /^[a-z]{2,3}(-[A-Za-z0-9]{2,8})*$/
 
-// As in hooks/support/mail_texts.go.
+// As in chat/support/mail_texts.go.
 const mail = {
   subject: '{0} has answered you',
   open: 'Read the conversation and reply:',

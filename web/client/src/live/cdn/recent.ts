@@ -1,4 +1,4 @@
-// The cacheable responses of a room. hooks/cdn/DESIGN.md describes the protocol.
+// The cacheable responses of a room. chat/cdn/DESIGN.md describes the protocol.
 import { readEntry } from '../../incoming.js'
 import { ChatError } from '../../problem.js'
 import { errorOfAnswer } from '../../request.js'

@@ -1,0 +1,298 @@
+package transfer
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/protocol/envelope"
+	"github.com/madang-chat/madang/protocol/problem"
+	"github.com/madang-chat/madang/protocol/topic"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+const (
+	maxImportTries     = 100       // of one command, while users write in the room
+	maxImportedMembers = 1_000_000 // they wait in memory for the last line
+)
+
+// historyImport imports the lines of a history.
+type historyImport struct {
+	service *Service
+	out     *ImportedRoom
+	guard   *lossGuard
+	cmd     command.ImportHistory // with the head and the last id that the log has reported
+
+	head    HistoryHead
+	index   historyIndex
+	headTS  int64
+	readID  HistoryID // of the last message in the file
+	pending []*pendingMessage
+	bytes   int             // of the pending messages' lines
+	waiting *pendingMessage // for the bytes of its files; nil = none
+	file    importedFiles
+	members map[string]storage.Role
+}
+
+// pendingMessage is a message that is not committed yet.
+type pendingMessage struct {
+	*HistoryMessage
+	fileIDs   []string
+	isSkipped bool
+}
+
+// beginHistory creates the room of a history, or learns how far earlier imports got.
+func (s *Service) beginHistory(
+	ctx context.Context, into *command.Import, line []byte, out *ImportedRoom, guard *lossGuard,
+) (*historyImport, error) {
+	head, room, err := parseHistoryHead(line)
+	if err != nil {
+		return nil, err
+	}
+	h := &historyImport{
+		service: s, out: out, cmd: command.ImportHistory{Room: into.Room, By: into.By, Source: head.Source},
+		head: head, guard: guard,
+		members: map[string]storage.Role{},
+	}
+	begin := h.cmd
+	begin.Begin = room
+	res, err := s.calls.Write(ctx, &begin)
+	if err != nil {
+		return nil, err
+	}
+	h.cmd.Head, h.cmd.LastID, h.headTS = res.Seq, res.LastID(), res.TS
+	h.index = historyIndex{store: s.cfg.Store, room: into.Room, unread: res.Seq}
+	return h, s.cfg.Barrier(ctx)
+}
+
+func (h *historyImport) line(ctx context.Context, text []byte) error {
+	switch l, err := parseHistoryLine(text); {
+	case err != nil:
+		return err
+	case h.out.Done:
+		return errors.New("there are lines after the end")
+	case len(l.Bytes) > 0:
+		return h.addBytes(ctx, l.Bytes)
+	case h.waiting != nil:
+		return fmt.Errorf("bytes of the files of message %d are missing", h.waiting.ID)
+	case l.Message != nil:
+		h.bytes += len(text)
+		return h.addMessage(l.Message, len(text))
+	case l.Member != nil:
+		return h.addMember(l.Member)
+	}
+	return h.end(ctx)
+}
+
+func (h *historyImport) isFull() bool { return len(h.pending) >= importLines || h.bytes > importBytes }
+
+func (h *historyImport) addMessage(m *HistoryMessage, size int) error {
+	switch most := h.service.calls.MaxMessage(); {
+	case m.ID <= h.readID:
+		return fmt.Errorf("id %d must be above that of the last message, %d", m.ID, h.readID)
+	case m.TS > h.service.cfg.Store.Now():
+		return fmt.Errorf("its ts %d lies in the future", m.TS)
+	case most > 0 && len(m.Data) > most:
+		return problem.New(problem.TooLarge, "The message has %d bytes, and limits.message is %d.", len(m.Data), most)
+	}
+	mode, err := h.deletionOf(m.User)
+	if err != nil {
+		return err
+	}
+	if mode != "" {
+		m.User, m.Name = storage.DeletedUser, ""
+	}
+	m.Mentions = slices.DeleteFunc(m.Mentions, func(user string) bool {
+		mode, err := h.deletionOf(user)
+		return err != nil || mode != ""
+	})
+	h.readID, h.waiting = m.ID, &pendingMessage{HistoryMessage: m, isSkipped: uint64(m.ID) <= h.cmd.LastID || mode == command.Erase}
+	if !h.waiting.isSkipped {
+		if err := h.guard.admit(max(m.TS, h.headTS), size+HistoryOverhead); err != nil {
+			return err
+		}
+	}
+	if !h.waiting.isSkipped && len(h.pending) == 0 { // once for each command
+		if err := h.refuseOpenRoom(); err != nil {
+			return err
+		}
+	}
+	return h.nextFile()
+}
+
+// deletionOf returns how a user was deleted, or "". An import must not undo that.
+func (h *historyImport) deletionOf(user string) (command.DeleteMode, error) {
+	u, err := h.service.cfg.Store.User(h.cmd.Room.NS, user)
+	if err != nil {
+		return "", h.service.calls.StoreError(err)
+	}
+	if u == nil {
+		return "", nil
+	}
+	return u.Deleted, nil
+}
+
+// nextFile begins the next file of the waiting message. After the last one it queues the message.
+func (h *historyImport) nextFile() (err error) {
+	m := h.waiting
+	if len(m.fileIDs) == len(m.Files) {
+		if h.waiting = nil; m.isSkipped {
+			h.out.Skipped++
+		} else {
+			h.pending = append(h.pending, m)
+		}
+		return nil
+	}
+	f := m.Files[len(m.fileIDs)]
+	info := command.FileInfo{ID: strings.ToLower(rand.Text()), Name: f.Name}
+	if !(&ExportContent{Size: f.Size, SHA256: f.SHA256}).copyTo(&info.Content) {
+		return errors.New("sha256 must have 64 hexadecimal digits")
+	}
+	if m.fileIDs, h.file.left = append(m.fileIDs, info.ID), f.Size; m.isSkipped {
+		return nil
+	}
+	if err := h.service.checkImportOfFiles(); err != nil {
+		return err
+	}
+	h.file.open, err = h.service.cfg.Archive.BeginImport(&command.AddFile{
+		Room: h.cmd.Room, From: h.cmd.By, File: info, Imported: true,
+	})
+	return err
+}
+
+func (h *historyImport) addBytes(ctx context.Context, part []byte) (err error) {
+	f := &h.file
+	if f.left -= int64(len(part)); f.left < 0 {
+		return errors.New("these bytes belong to no file, or are more than its size")
+	}
+	if f.open != nil {
+		if _, err = f.open.Write(part); err == nil && f.left == 0 {
+			err = f.open.Finish(ctx, h.service.calls.Write)
+		}
+	}
+	if err != nil || f.left > 0 {
+		return err
+	}
+	f.discard()
+	return h.nextFile()
+}
+
+// flush commits the pending messages. It numbers them again if a user has written meanwhile.
+func (h *historyImport) flush(ctx context.Context) error {
+	pending := h.pending
+	h.pending, h.bytes = nil, 0
+	for try := 1; len(pending) > 0; try++ {
+		cmd, retimed, newest := h.cmd, uint64(0), h.headTS
+		for i, m := range pending {
+			message, err := h.commandOf(m)
+			if err != nil {
+				return h.service.calls.StoreError(err)
+			}
+			if newest = max(newest, m.TS); m.TS < newest {
+				retimed++
+			}
+			cmd.Messages = append(cmd.Messages, message)
+			h.index.add(m.ID, cmd.Head+uint64(i)+1)
+		}
+		res, err := h.service.calls.Write(ctx, &cmd)
+		h.cmd.Head, h.headTS = res.Seq, res.TS
+		if err == nil {
+			h.cmd.LastID = res.LastID()
+			h.out.Added += uint64(len(pending))
+			h.out.Retimed += retimed
+		}
+		if res.Outcome != command.Outdated || try == maxImportTries {
+			return err
+		}
+		h.index.dropLast(len(pending))
+	}
+	return nil
+}
+
+// commandOf replaces the ids in a message by seqs. A reference to an unknown message is dropped.
+func (h *historyImport) commandOf(m *pendingMessage) (command.HistoryMessage, error) {
+	thread, threadErr := h.index.seqOf(m.Thread)
+	replyTo, replyErr := h.index.seqOf(m.ReplyTo)
+	meta := fmt.Appendf(nil, `{"import_id":"%d"`, m.ID)
+	if m.InRoom {
+		meta = append(meta, `,"in_room":true`...)
+	}
+	out := command.HistoryMessage{ID: uint64(m.ID), IsPinned: m.Pinned, Entry: command.ImportEntry{
+		TS: m.TS, Type: m.Type, From: command.Actor{User: m.User, Name: m.Name}, Role: command.RoleMember, ReplyTo: replyTo, Files: m.fileIDs,
+		Tail: calls.TailOf(&envelope.Message{
+			Data: m.Data, Thread: thread, ReplyTo: replyTo, Mentions: m.Mentions, Meta: append(meta, '}'),
+		}),
+	}}
+	for _, r := range m.Reactions {
+		for _, user := range r.Users {
+			out.Reactions = append(out.Reactions, command.ImportReaction{User: user, Emoji: r.Emoji})
+		}
+	}
+	return out, cmp.Or(threadErr, replyErr)
+}
+
+func (h *historyImport) addMember(m *HistoryMember) error {
+	role, room := cmp.Or(m.Role, command.RoleMember), h.cmd.Room.Room
+	switch {
+	case !topic.ValidRoom(room) && (role != command.RoleMember || !topic.InDirect(room, m.User)):
+		return errors.New("a direct room has only its two users, with the role member")
+	case len(h.members) == maxImportedMembers:
+		return fmt.Errorf("a history has at most %d members", maxImportedMembers)
+	}
+	h.members[m.User] = role
+	return nil
+}
+
+// end adds the members and opens the room. So nobody sees a room whose file is incomplete.
+func (h *historyImport) end(ctx context.Context) error {
+	if err := h.flush(ctx); err != nil {
+		return err
+	}
+	readers, err := h.readers()
+	if err != nil {
+		return h.service.calls.StoreError(err)
+	}
+	for cmd := h.cmd; !cmd.End; {
+		n := min(len(readers), importLines)
+		cmd.Members, readers, cmd.End = readers[:n], readers[n:], n == len(readers)
+		if _, err := h.service.calls.Write(ctx, &cmd); err != nil {
+			return err
+		}
+	}
+	h.out.Done = true
+	return h.service.cfg.Barrier(ctx)
+}
+
+// readers returns the present members, and those of the file. A user who has left or was removed does not return.
+func (h *historyImport) readers() (all []command.HistoryMember, err error) {
+	if a, b, isDirect := topic.SplitDirect(h.cmd.Room.Room); isDirect {
+		h.members[a], h.members[b] = command.RoleMember, command.RoleMember
+	}
+	present, err := h.service.cfg.Store.Members(h.cmd.Room, "", math.MaxInt)
+	for _, m := range present {
+		all = append(all, command.HistoryMember{User: m.User})
+		delete(h.members, m.User)
+	}
+	if err == nil && len(h.members) > 0 {
+		err = h.index.load()
+	}
+	isClosed, roomErr := h.isClosedToNewMembers()
+	for _, user := range slices.Sorted(maps.Keys(h.members)) {
+		switch {
+		case h.index.departed[user]:
+		case isClosed:
+			h.out.LeftOut = append(h.out.LeftOut, user)
+		default:
+			all = append(all, command.HistoryMember{User: user, Role: h.members[user]})
+		}
+	}
+	return all, cmp.Or(err, roomErr)
+}
