@@ -14,8 +14,8 @@ import (
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/internal/cli"
-	"github.com/madang-chat/madang/internal/config"
 	_ "github.com/madang-chat/madang/internal/stdlog" // The program keeps its standard logger.
+	"github.com/madang-chat/madang/node/config"
 )
 
 type (

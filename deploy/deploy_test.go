@@ -11,8 +11,8 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/test/tool"
+	"github.com/madang-chat/madang/node/config"
 )
 
 func TestExampleConfiguration(t *testing.T) {

@@ -22,12 +22,12 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/madang-chat/madang/hooks/webhook"
-	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
+	"github.com/madang-chat/madang/node/app"
 )
 
 func TestMain(m *testing.M) {

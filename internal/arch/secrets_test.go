@@ -57,10 +57,10 @@ var harmless = map[string]string{
 	"storage/revocations.go: bytes.Equal(own.Sum, r.Sum)": "two states of a record",
 	"storage/undone.go: later.Hash != own.Hash":           "two states of a record",
 
-	"hooks/auth/stored.go: l.Password == c.filePassword(id.Login())":   "fingerprints of stored hashes",
-	"chat/support/mail_confirm.go: a.Hash != id[:8]":                   "of an address, which the room's state shows",
-	"internal/app/restore_later.go: u.Kind == storage.ChangedPassword": "the kind of a change",
-	"storage/reapply.go: u.Kind != ChangedPassword":                    "the kind of a change",
+	"hooks/auth/stored.go: l.Password == c.filePassword(id.Login())": "fingerprints of stored hashes",
+	"chat/support/mail_confirm.go: a.Hash != id[:8]":                 "of an address, which the room's state shows",
+	"node/app/restore_later.go: u.Kind == storage.ChangedPassword":   "the kind of a change",
+	"storage/reapply.go: u.Kind != ChangedPassword":                  "the kind of a change",
 }
 
 // harmlessIn reports whether the comparison what in the file path is in harmless.
@@ -75,7 +75,7 @@ func TestSecretsAreComparedInConstantTime(t *testing.T) {
 	fset := token.NewFileSet()
 	used := map[string]bool{}
 	files(t, func(path string, text []byte) {
-		if !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || under(path, []string{"internal"}) && !under(path, []string{"internal/app", "internal/cli", "internal/config"}) {
+		if !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || under(path, []string{"internal"}) && !under(path, []string{"node/app", "internal/cli", "node/config"}) {
 			return
 		}
 		file, err := parser.ParseFile(fset, path, text, parser.SkipObjectResolution)

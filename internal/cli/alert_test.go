@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/internal/alert"
+	"github.com/madang-chat/madang/node/alert"
 )
 
 // TestRemediesAreCommands checks each remedy against the commands of the program, and against the manual.

@@ -18,10 +18,10 @@ import (
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/httplogin"
-	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/node/app"
 	"github.com/madang-chat/madang/protocol/topic"
 )
 

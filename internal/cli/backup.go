@@ -14,10 +14,10 @@ import (
 
 	"github.com/madang-chat/madang/chat/files/archive"
 	"github.com/madang-chat/madang/cluster"
-	"github.com/madang-chat/madang/internal/app"
-	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/disk"
+	"github.com/madang-chat/madang/node/app"
+	"github.com/madang-chat/madang/node/backup"
 )
 
 func newBackupCommand() *cobra.Command {

@@ -13,8 +13,8 @@ import (
 
 	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/chat/files/archive"
-	"github.com/madang-chat/madang/internal/app"
-	"github.com/madang-chat/madang/internal/backup"
+	"github.com/madang-chat/madang/node/app"
+	"github.com/madang-chat/madang/node/backup"
 	logcommand "github.com/madang-chat/madang/storage/command"
 )
 

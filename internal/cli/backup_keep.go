@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/madang-chat/madang/chat/files/archive"
-	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/node/backup"
 )
 
 // datedLayout is the name of a backup in a series. Names sort by time.

@@ -7,8 +7,8 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/cli/shell"
+	"github.com/madang-chat/madang/node/backup"
 )
 
 // writeBackupKey creates a file for backup.key_file. It never replaces one, since a backup may need the old key.

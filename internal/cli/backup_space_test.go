@@ -6,7 +6,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/madang-chat/madang/chat/files/archive"
-	"github.com/madang-chat/madang/internal/backup"
+	"github.com/madang-chat/madang/node/backup"
 	"github.com/madang-chat/madang/storage"
 )
 

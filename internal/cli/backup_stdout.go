@@ -10,8 +10,8 @@ import (
 
 	"github.com/madang-chat/madang/chat/files/archive"
 	"github.com/madang-chat/madang/cluster"
-	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/cli/shell"
+	"github.com/madang-chat/madang/node/backup"
 )
 
 // backupToStdout writes a backup to stdout, and checks its checksums meanwhile. It needs no disk.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/madang-chat/madang/internal/app"
-	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/node/app"
+	"github.com/madang-chat/madang/node/config"
 )
 
 // banner prints where the node listens, and with --dev commands to try.

@@ -5,10 +5,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/lab/fill"
+	"github.com/madang-chat/madang/node/app"
 	"github.com/madang-chat/madang/storage"
 )
 

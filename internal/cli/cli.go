@@ -17,7 +17,7 @@ import (
 	"github.com/madang-chat/madang/internal/cli/pubsub"
 	"github.com/madang-chat/madang/internal/cli/setup"
 	"github.com/madang-chat/madang/internal/cli/shell"
-	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/node/config"
 )
 
 // lasting are errors that persist until an operator changes something. They end the process with shell.ExitConfig.

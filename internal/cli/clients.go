@@ -19,7 +19,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/madang-chat/madang/internal/cli/shell"
-	"github.com/madang-chat/madang/internal/inspect"
+	"github.com/madang-chat/madang/node/inspect"
 )
 
 func newClientsCommand() *cobra.Command {

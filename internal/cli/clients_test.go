@@ -7,7 +7,7 @@ import (
 	"testing"
 	"unicode"
 
-	"github.com/madang-chat/madang/internal/inspect"
+	"github.com/madang-chat/madang/node/inspect"
 )
 
 func TestNamesOfClientsStayText(t *testing.T) {

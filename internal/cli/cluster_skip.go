@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/cli/shell"
+	"github.com/madang-chat/madang/node/app"
 )
 
 func newSkipCommand() *cobra.Command {

@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/madang-chat/madang/hooks/custom"
-	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/cli/shell"
-	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/node/app"
+	"github.com/madang-chat/madang/node/config"
 )
 
 // configFlags are the flags of every command that reads a configuration.

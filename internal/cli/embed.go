@@ -7,8 +7,8 @@ import (
 	"log/slog"
 	"os"
 
-	"github.com/madang-chat/madang/internal/app"
-	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/node/app"
+	"github.com/madang-chat/madang/node/config"
 )
 
 // Node is a node that runs beside the other work of a program.

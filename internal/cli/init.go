@@ -15,10 +15,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/cli/setup"
 	"github.com/madang-chat/madang/internal/cli/shell"
-	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/node/app"
+	"github.com/madang-chat/madang/node/config"
 )
 
 // serviceGroup is the group of the systemd units.

@@ -5,9 +5,9 @@ import (
 	"log/slog"
 	"os"
 
-	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/cli/shell"
-	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/node/app"
+	"github.com/madang-chat/madang/node/config"
 	"github.com/madang-chat/madang/protocol/logs"
 )
 

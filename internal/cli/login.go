@@ -18,7 +18,7 @@ import (
 	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/chat/accounts"
 	"github.com/madang-chat/madang/internal/cli/shell"
-	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/node/config"
 )
 
 func newLoginCommand() *cobra.Command {

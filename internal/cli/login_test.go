@@ -12,7 +12,7 @@ import (
 	"github.com/madang-chat/madang/chat/accounts"
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/clock"
-	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/node/config"
 )
 
 // operator runs commands with a saved login and an installed configuration in a directory of the test.

@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/madang-chat/madang/internal/cli/shell"
-	"github.com/madang-chat/madang/internal/shard"
+	"github.com/madang-chat/madang/node/shard"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
-	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/node/app"
 )
 
 // notifier reports the state of the node to systemd. It reports the end of the start (awaitReady), then a status line

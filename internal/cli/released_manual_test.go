@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/test/release"
+	"github.com/madang-chat/madang/node/config"
 )
 
 var (

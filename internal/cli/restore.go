@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/madang-chat/madang/internal/app"
-	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/cli/shell"
-	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/node/app"
+	"github.com/madang-chat/madang/node/backup"
+	"github.com/madang-chat/madang/node/config"
 )
 
 type restoreFlags struct {

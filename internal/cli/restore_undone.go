@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/madang-chat/madang/internal/app"
-	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/node/app"
+	"github.com/madang-chat/madang/node/backup"
 	"github.com/madang-chat/madang/storage"
 	logcommand "github.com/madang-chat/madang/storage/command"
 )

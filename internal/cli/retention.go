@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/madang-chat/madang/internal/cli/shell"
-	"github.com/madang-chat/madang/internal/retention"
+	"github.com/madang-chat/madang/node/retention"
 )
 
 const retentionPath = "/namespace/retention"

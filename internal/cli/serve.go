@@ -16,12 +16,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/madang-chat/madang/cluster"
-	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/cgroup"
 	"github.com/madang-chat/madang/internal/cli/shell"
-	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/gcpace"
 	"github.com/madang-chat/madang/internal/memory"
+	"github.com/madang-chat/madang/node/app"
+	"github.com/madang-chat/madang/node/config"
 )
 
 // stopTime bounds a graceful shutdown. With the last second for raft it takes less than ten; systemd's TimeoutStopSec

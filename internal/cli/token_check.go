@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/textfile"
+	"github.com/madang-chat/madang/node/app"
 )
 
 const maxPastedToken = 64 << 10 // bytes; more than a node accepts, so that the command can say so

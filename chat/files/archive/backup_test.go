@@ -10,11 +10,11 @@ import (
 
 	"github.com/madang-chat/madang/chat/files/archive"
 	"github.com/madang-chat/madang/chat/files/blob"
-	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
+	"github.com/madang-chat/madang/node/backup"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/node/config"
 	"github.com/madang-chat/madang/protocol/topic"
 )
 

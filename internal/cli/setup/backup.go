@@ -6,8 +6,8 @@ import (
 	"path"
 	"strings"
 
-	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/textfile"
+	"github.com/madang-chat/madang/node/backup"
 )
 
 // backupFiles returns a new key for the continuous backup, and a copy of the bucket's credentials.

@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/node/config"
 )
 
 // ofSite matches the keys that describe one installation: its names, addresses, files and features.

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/node/config"
 )
 
 // Options are the flags of `madang init`.

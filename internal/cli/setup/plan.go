@@ -16,7 +16,7 @@ import (
 	"text/template"
 
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/node/config"
 	"github.com/madang-chat/madang/protocol/topic"
 )
 

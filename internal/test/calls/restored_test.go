@@ -7,12 +7,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/internal/app"
-	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/node/app"
+	"github.com/madang-chat/madang/node/config"
 )
 
 // startRestored starts a node from a backup in which ann has written to the room old.

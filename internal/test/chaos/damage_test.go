@@ -16,12 +16,12 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/madang-chat/madang/cluster"
-	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/internal/test/disktest"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/node/app"
 )
 
 // TestCrashDamagedFiles flips a byte or cuts the end, at many places in every file of the data. The node must serve

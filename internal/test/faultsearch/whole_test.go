@@ -13,12 +13,12 @@ import (
 	"sync/atomic"
 
 	"github.com/madang-chat/madang/cluster"
-	"github.com/madang-chat/madang/internal/app"
-	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/webtest"
+	"github.com/madang-chat/madang/node/app"
+	"github.com/madang-chat/madang/node/config"
 )
 
 const roomPath = "/rooms/lobby"

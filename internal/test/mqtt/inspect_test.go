@@ -12,12 +12,12 @@ import (
 
 	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/internal/clock"
-	"github.com/madang-chat/madang/internal/inspect"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
+	"github.com/madang-chat/madang/node/inspect"
 )
 
 func getAs[T any](t *testing.T, n *testcluster.Node, token, path string) (out T) {

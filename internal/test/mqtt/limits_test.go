@@ -13,12 +13,12 @@ import (
 	"github.com/mochi-mqtt/server/v2/packets"
 
 	"github.com/madang-chat/madang/internal/clock"
-	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
+	"github.com/madang-chat/madang/node/config"
 	"github.com/madang-chat/madang/protocol/limit"
 )
 

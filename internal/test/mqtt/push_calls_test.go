@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/chat/push/pushtest"
-	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/node/config"
 )
 
 // pushUser makes the calls of push for one user.

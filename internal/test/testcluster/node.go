@@ -16,13 +16,13 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/madang-chat/madang/internal/app"
-	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/internal/memory"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
+	"github.com/madang-chat/madang/node/app"
+	"github.com/madang-chat/madang/node/config"
 )
 
 // ChatOnly is a setting that closes plain topics, as they are without --dev.

@@ -43,7 +43,7 @@ func init() {
 	rows[r.kind], kinds[r.typ] = &r, r.kind
 }
 `,
-	"internal/app/probe.go": `package app
+	"node/app/probe.go": `package app
 
 import (
 	"time"
@@ -77,7 +77,7 @@ var changed = map[string][2]string{
 		"	case *command.Probe:\n		return t.roomCreate(&command.RoomCreate{Room: c.Room, Kind: command.Public})\n" +
 			"	case *command.RoomCreate:\n		if t.level >= since.Newest {\n			c.Name += \"" + newRule + "\"\n		}\n",
 	},
-	"internal/app/app.go": {
+	"node/app/app.go": {
 		"	a.runAtFloor(a.becomeReady)\n",
 		"	a.runAtFloor(a.becomeReady)\n	a.running.Go(a.probe)\n",
 	},

@@ -4,9 +4,9 @@ import (
 	"maps"
 	"time"
 
-	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/node/backup"
 )
 
 const (
