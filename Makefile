@@ -394,7 +394,7 @@ trace: ## the time at which a message passes each step, on one node and on three
 	$(call real-suite,trace,-tags trace -v)
 
 .PHONY: distance
-distance: ## round trips of a message and a CONNECT with 100 ms between nodes, in simulated time, for internal/lab/DESIGN.md
+distance: ## round trips of a message and a CONNECT with 100 ms between nodes, in simulated time, for lab/DESIGN.md
 	$(GO) test -count=1 -v -run '^TestDistance' -parallel 1 ./internal/test/cluster $(ARGS)
 
 .PHONY: figures
@@ -409,7 +409,7 @@ growth: ## housekeeping with a year of data of USERS (5000) and ten times as man
 .PHONY: bench-peers
 bench-peers: ## compare with other brokers, into docs/reference/benchmarks.md: make bench-peers ARGS='-rows room -runs 1 -out -'
 	scripts/deps.sh peers
-	$(GO) run ./internal/lab/peers $(ARGS)
+	$(GO) run ./lab/peers $(ARGS)
 
 .PHONY: bench-waits
 bench-waits: library build ## chat page latency on a slow link, against the last release; 10 minutes: ARGS='--rows visit --trace'
@@ -422,13 +422,13 @@ bench-live: library build ## the live layout at 200 messages a second, also on a
 	node web/test/live-figures.mjs $(ARGS)
 
 .PHONY: bench-crowd
-bench-crowd: ## a crowd arrives at real nodes, as internal/lab/DESIGN.md describes: ARGS='-runs 3 storm reading'
+bench-crowd: ## a crowd arrives at real nodes, as lab/DESIGN.md describes: ARGS='-runs 3 storm reading'
 	MADANG_CROWD='$(ARGS)' $(GO) test -tags real -count=1 -timeout 0 -v -run '^TestBench$$' ./internal/test/load
 
 .PHONY: bench-hostile
 bench-hostile: ## effect of hostile clients on others, compared with mosquitto, into docs/reference/hostile.md
 	scripts/deps.sh peers
-	$(GO) run ./internal/lab/peers -hostile -peers mosquitto -out docs/reference/hostile.md $(ARGS)
+	$(GO) run ./lab/peers -hostile -peers mosquitto -out docs/reference/hostile.md $(ARGS)
 
 .PHONY: load
 load: ## tests under load with ten times as many clients and packets as in make test-faults

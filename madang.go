@@ -12,8 +12,8 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/madang-chat/madang/cmd/cli"
 	"github.com/madang-chat/madang/hooks"
-	"github.com/madang-chat/madang/internal/cli"
 	_ "github.com/madang-chat/madang/internal/stdlog" // The program keeps its standard logger.
 	"github.com/madang-chat/madang/node/config"
 )

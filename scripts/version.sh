@@ -1,5 +1,5 @@
 #!/bin/sh
-# Prints the version of this source, in the form that internal/cli/version.go gives to a plain go build.
+# Prints the version of this source, in the form that cmd/cli/version.go gives to a plain go build.
 # Only the unchanged commit with the release's tag has the bare number. Other commits add their time, so that packages sort by age.
 set -eu
 cd "$(dirname "$0")/.."

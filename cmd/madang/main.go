@@ -4,7 +4,7 @@
 // does not help.
 package main
 
-import "github.com/madang-chat/madang/internal/cli"
+import "github.com/madang-chat/madang/cmd/cli"
 
 // The linker sets these for releases.
 var version, commit string

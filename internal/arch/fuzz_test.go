@@ -18,7 +18,7 @@ var decoder = regexp.MustCompile(`^(?:[dD]ecode|[pP]arse|[uU]nmarshal)`)
 // fuzzedBy names the fuzz target for each decoder that a target reaches only through another function.
 var fuzzedBy = map[string]string{
 	"chat/files/picture.decodeWebP":     "FuzzScale",
-	"internal/slack.UnmarshalJSON":      "FuzzDay",
+	"cmd/slack.UnmarshalJSON":           "FuzzDay",
 	"api.parse":                         "FuzzRequest",
 	"api.parsePublish":                  "FuzzRequest",
 	"api.parseForm":                     "FuzzRequest",
@@ -52,7 +52,7 @@ var fuzzedBy = map[string]string{
 	"chat/transfer.parseImportEntry":    "FuzzImportLine",
 	"chat/transfer.parseImportEnd":      "FuzzImportLine",
 	"chat/transfer.parseImportState":    "FuzzImportLine",
-	"internal/lab/bench.parseHex":       "FuzzFindStamp",
+	"cmd/bench.parseHex":                "FuzzFindStamp",
 	"storage/command.decodeClaimed":     "FuzzCommand",
 	"internal/wire.Unmarshal":           "FuzzCommand",
 	"storage/command.DecodeShared":      "FuzzCommand",
@@ -77,7 +77,7 @@ func TestDecodersAreFuzzed(t *testing.T) {
 	called := map[string]map[string]bool{} // functions that fuzz targets call, by directory
 	targets := map[string]bool{}           // names of all fuzz targets
 	files(t, func(name string, text []byte) {
-		if !strings.HasSuffix(name, ".go") || strings.Contains(name, "test/") || strings.HasPrefix(name, "internal/lab/peers/") {
+		if !strings.HasSuffix(name, ".go") || strings.Contains(name, "test/") || strings.HasPrefix(name, "lab/peers/") {
 			return
 		}
 		file, err := parser.ParseFile(fset, name, text, parser.SkipObjectResolution)

@@ -113,7 +113,7 @@ var own = []struct {
 	{"web", nil, "it serves built files and knows nothing of the node"},
 	{"node/acme", []string{"hooks/outbound", "internal/clock"}, "it writes a certificate, and knows no listener"},
 	{"node/smtp", []string{"hooks/outbound", "node/config", "internal/textfile"}, "alerts and support desks share it"},
-	{"internal/slack", []string{"hooks", "storage", "internal/clock", "internal/text", "internal/textfile"}, "it turns an export into lines, and makes no request"},
+	{"cmd/slack", []string{"hooks", "storage", "internal/clock", "internal/text", "internal/textfile"}, "it turns an export into lines, and makes no request"},
 	{"node/alert", []string{"hooks/outbound", "hooks/webhook", "internal/clock", "node/config", "node/smtp", "internal/text"}, "it must work when the log and the store do not"},
 	{
 		"node/backup",
@@ -131,15 +131,15 @@ var own = []struct {
 	{"node/retention", []string{"hooks", "storage", "node/config"}, "its calls take the units of the settings"},
 	{"node/inspect", []string{"broker", "cluster/peer", "hooks", "storage", "internal/clock", "protocol/logs"}, "it joins the clients of all nodes for admins"},
 	{"node/app", []string{""}, "it builds a whole node, so that the command and the tests build the same one"},
-	{"internal/lab/bench", []string{"internal/clock"}, "it measures any broker from outside"},
-	{"internal/lab/chatload", []string{"internal/clock", "internal/lab/bench"}, "it measures chat servers from outside"},
-	{"internal/lab/peers", []string{"internal/clock", "internal/lab/chatload"}, "it runs brokers side by side"},
-	{"internal/lab/fill", []string{"storage", "internal/logentry"}, "it writes a store as the log would"},
+	{"cmd/bench", []string{"internal/clock"}, "it measures any broker from outside"},
+	{"lab/chatload", []string{"internal/clock", "cmd/bench"}, "it measures chat servers from outside"},
+	{"lab/peers", []string{"internal/clock", "lab/chatload"}, "it runs brokers side by side"},
+	{"cmd/fill", []string{"storage", "internal/logentry"}, "it writes a store as the log would"},
 	{"internal/arch", nil, "it looks at the others from outside"},
-	{"internal/cli", []string{""}, "the commands use every part"},
+	{"cmd/cli", []string{""}, "the commands use every part"},
 	{"internal/stdlog", nil, "its imports decide when it is initialised"},
-	{"", []string{"hooks", "internal/cli", "node/config", "internal/stdlog"}, "it names what other modules may use"},
-	{"cmd", []string{"internal/cli"}, "it has only main"},
+	{"", []string{"hooks", "cmd/cli", "node/config", "internal/stdlog"}, "it names what other modules may use"},
+	{"cmd", []string{"cmd/cli"}, "it has only main"},
 	{"deploy", []string{"node/config"}, "its tests read the example configuration as serve does"},
 }
 
@@ -192,7 +192,7 @@ var inner = []struct {
 	{"broker/live", []string{"broker", "broker/delivery"}, "only the broker has clients that send live values"},
 	{"broker/delivery", []string{"broker"}, "only the broker has connections to deliver to"},
 	{"broker/gate", []string{"broker", "broker/transport"}, "a connection waits there when it starts and when it ends"},
-	{"internal/lab/chatload", []string{"internal/lab/peers"}, "the binary needs no client for other chat servers"},
+	{"lab/chatload", []string{"lab/peers"}, "the binary needs no client for other chat servers"},
 }
 
 func TestInnerPackages(t *testing.T) {
@@ -227,7 +227,7 @@ func TestBinaryHasNoClientOfOtherServers(t *testing.T) {
 		}
 	}
 	if !slices.Contains(linked, module+"/internal/lab/bench") {
-		t.Error("the search did not reach internal/lab/bench, which the command imports through internal/cli")
+		t.Error("the search did not reach cmd/bench, which the command imports through cmd/cli")
 	}
 }
 
@@ -281,33 +281,33 @@ var foreign = []struct {
 	},
 	{
 		"github.com/mochi-mqtt/server",
-		[]string{"internal/lab/peers"},
+		[]string{"lab/peers"},
 		"sessions and delivery are ours; its server half loses and stalls messages. It is one of those we are measured against",
 	},
-	{"github.com/hashicorp/raft", []string{"cluster", "internal/cli"}, "the log is seen as bytes in, bytes out"},
+	{"github.com/hashicorp/raft", []string{"cluster", "cmd/cli"}, "the log is seen as bytes in, bytes out"},
 	{
 		"github.com/cockroachdb/pebble/v2/vfs",
-		[]string{"storage", "internal/cli", "node/app", "node/backup", "internal/disk/vfsdisk"},
+		[]string{"storage", "cmd/cli", "node/app", "node/backup", "internal/disk/vfsdisk"},
 		"few read the files of the store",
 	},
-	{"github.com/cockroachdb/pebble", []string{"storage", "internal/cli", "node/app"}, "keys and batches are drawn in one place"},
-	{"github.com/danielgtaylor/huma", []string{"api", "internal/cli"}, "HTTP ends in api"},
+	{"github.com/cockroachdb/pebble", []string{"storage", "cmd/cli", "node/app"}, "keys and batches are drawn in one place"},
+	{"github.com/danielgtaylor/huma", []string{"api", "cmd/cli"}, "HTTP ends in api"},
 	{
 		"github.com/prometheus/procfs",
-		[]string{"internal/lab/bench", "internal/lab/chatload"},
+		[]string{"cmd/bench", "lab/chatload"},
 		"what a process has used is read where a broker is measured",
 	},
-	{"github.com/prometheus", []string{"api", "broker", "cluster", "internal/cli", "hooks", "node/app"}, "storage reports figures as values"},
+	{"github.com/prometheus", []string{"api", "broker", "cluster", "cmd/cli", "hooks", "node/app"}, "storage reports figures as values"},
 	{"github.com/wneessen/go-mail", []string{"node/alert", "node/smtp"}, "the rules of a desk know no mail server"},
 	{"github.com/mholt/acmez", []string{"node/acme"}, "listeners see only a file"},
 	{"filippo.io/age", []string{"node/backup"}, "other packages see only a Target"},
 	{"github.com/minio/minio-go", []string{"chat/files/s3"}, "it is used only with static credentials"},
 	{"golang.org/x/image", []string{"chat/files/picture"}, "only the child process decodes pictures"},
-	{"github.com/spf13/cobra", []string{"internal/cli"}, "flags end in the commands"},
+	{"github.com/spf13/cobra", []string{"cmd/cli"}, "flags end in the commands"},
 	{"go.yaml.in/yaml/v3", []string{"node/config", "api"}, "there is one reader of the configuration, and one document of topics"},
 	{
 		"github.com/eclipse/paho",
-		[]string{"internal/cli/pubsub", "internal/lab/chatload"},
+		[]string{"cmd/cli/pubsub", "lab/chatload"},
 		"client libraries are for tests, for pub and sub, and for the comparison with chat servers",
 	},
 }

@@ -75,7 +75,7 @@ func TestSecretsAreComparedInConstantTime(t *testing.T) {
 	fset := token.NewFileSet()
 	used := map[string]bool{}
 	files(t, func(path string, text []byte) {
-		if !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || under(path, []string{"internal"}) && !under(path, []string{"node/app", "internal/cli", "node/config"}) {
+		if !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || under(path, []string{"internal"}) && !under(path, []string{"node/app", "cmd/cli", "node/config"}) {
 			return
 		}
 		file, err := parser.ParseFile(fset, path, text, parser.SkipObjectResolution)

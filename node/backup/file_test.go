@@ -15,7 +15,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/madang-chat/madang/chat/files/s3/s3test"
-	"github.com/madang-chat/madang/internal/cli"
+	"github.com/madang-chat/madang/cmd/cli"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/internal/cli"
+	"github.com/madang-chat/madang/cmd/cli"
 	"github.com/madang-chat/madang/internal/test/certtest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"

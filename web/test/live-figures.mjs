@@ -1,4 +1,4 @@
-// Measures the live layout at 200 messages a second, for internal/lab/DESIGN.md. It asserts nothing.
+// Measures the live layout at 200 messages a second, for lab/DESIGN.md. It asserts nothing.
 // usage: node web/test/live-figures.mjs [--minutes 5] [--rows thread,phone,link]
 import { setTimeout as pause } from 'node:timers/promises'
 import { parseArgs } from 'node:util'

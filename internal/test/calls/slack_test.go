@@ -61,7 +61,7 @@ func (w *workspace) expect(user, line, body string, texts ...string) {
 
 func TestSlackRehearsalAndMove(t *testing.T) {
 	t.Parallel()
-	const export, rename = "../../slack/testdata/export", "--map=bob.kim=bob"
+	const export, rename = "../../../cmd/slack/testdata/export", "--map=bob.kim=bob"
 	w, links := newWorkspace(t), filepath.Join(t.TempDir(), "links.csv")
 	w.expect("bob", "POST /rooms/dm~ann~bob/messages", `{"data":{"text":"already here"}}`, `"seq"`)
 	w.run(w.command(export, rename, "--dry-run"), "the name ann is taken") // her link would open that room

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/madang-chat/madang/internal/cli"
+	"github.com/madang-chat/madang/cmd/cli"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )

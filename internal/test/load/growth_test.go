@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/internal/lab/fill"
+	"github.com/madang-chat/madang/cmd/fill"
 	"github.com/madang-chat/madang/internal/test/process"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"

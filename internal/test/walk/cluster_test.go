@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/madang-chat/madang/cmd/cli"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/internal/cli"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
