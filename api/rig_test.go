@@ -20,7 +20,7 @@ import (
 	"github.com/madang-chat/madang/chat/files"
 	"github.com/madang-chat/madang/chat/publish"
 	"github.com/madang-chat/madang/chat/transfer"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
@@ -71,7 +71,7 @@ func newRig(t testing.TB, changes ...change) *rig {
 		t.Fatal(err)
 	}
 	c.Table = table
-	c.Rules = &publish.Rules{Access: hooks.Access{Rooms: log.Store}, Posting: c.Calls}
+	c.Rules = &publish.Rules{Access: access.Access{Rooms: log.Store}, Posting: c.Calls}
 	a, err := New(c)
 	if err != nil {
 		t.Fatal(err)

@@ -20,8 +20,9 @@ import (
 	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/calls/callstest"
 	"github.com/madang-chat/madang/chat/publish"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/presence"
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -129,7 +130,7 @@ type rig struct {
 func newRig(tb testing.TB) *rig { return newRigWith(tb, nil) }
 
 // newRigWith returns a rig whose users have contacts and blocks.
-func newRigWith(tb testing.TB, relations hooks.Relations) *rig {
+func newRigWith(tb testing.TB, relations presence.Relations) *rig {
 	tb.Helper()
 	quiet := slog.New(slog.DiscardHandler)
 	store, err := storage.Open(storage.Options{Dir: "db", FS: vfs.NewMem(), Logger: quiet, TailBytes: 64 << 20})
@@ -145,7 +146,7 @@ func newRigWith(tb testing.TB, relations hooks.Relations) *rig {
 	close(ready)
 	b := New(Config{
 		Node: "one", Boot: 1, Store: store, Log: log, Auth: everybody{}, Calls: posting, Ready: ready, Logger: quiet, Workers: 1,
-		Rules: &publish.Rules{Access: hooks.Access{Rooms: store}, Posting: posting}, Visibility: hooks.Visibility{Rooms: store, Relations: relations},
+		Rules: &publish.Rules{Access: access.Access{Rooms: store}, Posting: posting}, Visibility: presence.Visibility{Rooms: store, Relations: relations},
 		Limits: Limits{
 			Packet: 16 << 20, Message: 256 << 10, InFlight: 1000, InFlightBytes: 1 << 20, Window: 1000, ConnectionBytes: 1 << 20,
 			Filters: 10, SessionFilters: 100, SessionExpiry: time.Hour, ConnectTimeout: time.Minute, TopicLevels: 8,

@@ -9,9 +9,9 @@ import (
 	"github.com/madang-chat/madang/broker/gate"
 	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/publish"
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/beforesend"
+	"github.com/madang-chat/madang/hooks/presence"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/protocol/logs"
@@ -109,7 +109,7 @@ type Config struct {
 	Quotas  *quota.Quotas      // what a user, or a guest's address, may send; nil = no limits
 	Logins  *quota.Quotas      // how often an address may connect; nil = no limits
 	// Visibility decides who gets the presence and the receipts of other users.
-	Visibility hooks.Visibility
+	Visibility presence.Visibility
 	// PlainQuotas limits what a device may send to plain topics; nil = no limits.
 	PlainQuotas *quota.Quotas
 	// Addresses limits what all clients of an address may send together; nil = no limits.

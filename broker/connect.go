@@ -18,8 +18,8 @@ import (
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/plain"
 	"github.com/madang-chat/madang/broker/transport"
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -270,7 +270,7 @@ func (b *Broker) newClient(conn *transport.Conn, pk *packets.Packet, id auth.Ide
 	c.ID.Store(&id)
 	c.since = b.now()
 	c.LastRead.Store(c.since)
-	if c.unnamed = c.Session.Client == "" || !hooks.HasSessions(id); c.unnamed {
+	if c.unnamed = c.Session.Client == "" || !guest.AllowsSessions(id); c.unnamed {
 		c.Session.Client = "auto-" + strconv.FormatUint(b.assignedIDs.Add(1), 36) + "-" + b.assignedSuffix
 	}
 	if c.Version == frame.V5 {
@@ -304,7 +304,7 @@ func askedBacklog(pk *packets.Packet) (n uint64) {
 func (b *Broker) open(c *client, pk *packets.Packet) error {
 	id := c.Identity()
 	expiry := b.sessionExpiry(pk)
-	c.Stored = hooks.HasSessions(id) && pk.Connect.ClientIdentifier != "" && expiry > 0
+	c.Stored = guest.AllowsSessions(id) && pk.Connect.ClientIdentifier != "" && expiry > 0
 	refusedWill := b.prepareWill(c, pk)
 	if c.hasDevice() {
 		if err := b.claimLocal(c); err != nil {
@@ -323,11 +323,11 @@ func (b *Broker) open(c *client, pk *packets.Packet) error {
 	}
 	var present bool
 	var sess *storage.Session
-	if hooks.HasSessions(id) || c.plain.isNamedGuest {
+	if guest.AllowsSessions(id) || c.plain.isNamedGuest {
 		b.beginTransition(c)
 		defer b.endTransition(c)
 	}
-	if hooks.HasSessions(id) {
+	if guest.AllowsSessions(id) {
 		var err error
 		if present, sess, err = b.takeSession(c, pk, expiry); err != nil {
 			b.releaseLocal(c)

@@ -1,7 +1,7 @@
 package delivery
 
 import (
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/presence"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -20,7 +20,7 @@ func (h *held) hold(c *Subscriber, k storage.RoomKey) {
 	if !k.IsRoom() {
 		return
 	}
-	if c.readsJoined.Load() || st != nil && hooks.HasReceipts(st) {
+	if c.readsJoined.Load() || st != nil && presence.HasReceipts(st) {
 		_, _ = cfg.Access.Joined(c.Identity(), k)
 	}
 	_, _, _ = cfg.Access.MayReadFrom(c.Identity(), k)

@@ -5,7 +5,7 @@ import (
 
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/hooks"
+	presencerules "github.com/madang-chat/madang/hooks/presence"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 )
@@ -96,7 +96,7 @@ func (w *worker) sendMark(m *storage.MarkChange, count *counted) bool {
 			}
 		}
 	}
-	if r != nil && r.values.receipts.Len() > 0 && hooks.HasReceipts(st) {
+	if r != nil && r.values.receipts.Len() > 0 && presencerules.HasReceipts(st) {
 		w.receipt(r, m)
 	}
 	if m.Read && m.Room.IsRoom() {

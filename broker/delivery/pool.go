@@ -15,7 +15,8 @@ import (
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/publish"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
+	presencerules "github.com/madang-chat/madang/hooks/presence"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/histogram"
 	"github.com/madang-chat/madang/protocol/limit"
@@ -31,7 +32,7 @@ type Calls interface {
 	// Head returns the payload of topic head. last is the newest message, edit its newest edit; nil = none.
 	Head(h storage.Head, last, edit *storage.Entry) []byte
 	RoomChange(k storage.RoomKey) (*calls.RoomChange, error) // payloads of me/rooms
-	Aliases(ns string) hooks.Aliases
+	Aliases(ns string) access.Aliases
 	DisplayOf(ns, user string) (calls.Display, error)
 	ThreadMarkPayload(of storage.ThreadMarkChange) ([]byte, error) // payload of me/threads; nil = none
 }
@@ -59,8 +60,8 @@ type Limits struct {
 type Config struct {
 	Store      *storage.Store
 	Log        command.Log
-	Access     hooks.Access
-	Visibility hooks.Visibility
+	Access     access.Access
+	Visibility presencerules.Visibility
 	Calls      Calls
 	Peers      Peers
 	Presence   *presence.Table

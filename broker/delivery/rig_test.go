@@ -19,8 +19,9 @@ import (
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
+	presencerules "github.com/madang-chat/madang/hooks/presence"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
@@ -89,7 +90,7 @@ func openRig(tb testing.TB, options storage.Options) *rig {
 	}
 	rooms := &unreadableRooms{Store: store}
 	pool := New(Config{
-		Store: store, Access: hooks.Access{Rooms: rooms}, Visibility: hooks.Visibility{Rooms: store},
+		Store: store, Access: access.Access{Rooms: rooms}, Visibility: presencerules.Visibility{Rooms: store},
 		Calls: calls.New(calls.Config{Store: store}), Peers: noPeers{},
 		Presence: presence.New("one", 1, 0), Live: live.NewValues(), Clock: clock.NewCoarse(), Logger: quiet, Workers: 1,
 		Limits: Limits{Window: 1000, ConnectionBytes: 1 << 20},

@@ -7,7 +7,7 @@ import (
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 )
@@ -42,7 +42,7 @@ const rowsPerBatch = 128
 
 // followRooms begins to send a client the changes of its user's list of rooms.
 func (w *worker) followRooms(c *Subscriber) {
-	if c.listSync != nil || w.lists.users.has(c.user(), c) || !hooks.HasRooms(c.Identity()) {
+	if c.listSync != nil || w.lists.users.has(c.user(), c) || !guest.AllowsRooms(c.Identity()) {
 		return
 	}
 	w.lists.users.add(c.user(), c)

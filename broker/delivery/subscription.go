@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -60,7 +60,7 @@ func entryTopic(k storage.RoomKey, typ string) string {
 
 // ownLogs returns the inbox and the broadcast log that the client may read.
 func (c *Subscriber) ownLogs() []storage.RoomKey {
-	if !hooks.HasOwnLogs(c.Identity()) {
+	if !guest.AllowsOwnLogs(c.Identity()) {
 		return nil
 	}
 	logs := []storage.RoomKey{command.BroadcastLog(c.Session.NS)}

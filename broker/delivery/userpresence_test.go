@@ -6,14 +6,14 @@ import (
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/presence"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // slowContacts has ann and bob as contacts until blocked is set. The first read that finds them waits for resume.
 type slowContacts struct {
-	hooks.Relations
+	presence.Relations
 	blocked, waited atomic.Bool
 	resume          chan struct{}
 }

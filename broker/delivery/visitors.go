@@ -1,7 +1,7 @@
 package delivery
 
 import (
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -10,7 +10,7 @@ import (
 
 func (c *Subscriber) isVisitor() bool { return c.ID.Load().Visitor }
 
-func (w *worker) aliasesFor(c *Subscriber) hooks.Aliases { return w.p.cfg.Calls.Aliases(c.Session.NS) }
+func (w *worker) aliasesFor(c *Subscriber) access.Aliases { return w.p.cfg.Calls.Aliases(c.Session.NS) }
 
 // entryFor returns an entry as the client of a cursor gets it. That is e itself if the client can share its frame.
 func (w *worker) entryFor(cur *cursor, e *storage.Entry) *storage.Entry {

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
@@ -49,7 +49,7 @@ type KeysSet struct {
 // Keys returns the published keys of a user's devices to the user's contacts, and to the members of the user's
 // direct and private rooms.
 func (s *Service) Keys(_ context.Context, id auth.Identity, in KeysInput) (KeysOfUser, error) {
-	if err := hooks.RefuseGuest(id, "read the keys of devices"); err != nil {
+	if err := guest.Refuse(id, "read the keys of devices"); err != nil {
 		return KeysOfUser{}, err
 	}
 	if !topic.ValidUser(in.User) {

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
@@ -107,7 +107,7 @@ type PushSet struct {
 
 // deviceOwner returns the owner of the devices that a call is about, if the caller may see them.
 func (s *Service) deviceOwner(id auth.Identity, user string) (string, error) {
-	if err := hooks.RefuseGuest(id, "have devices"); err != nil {
+	if err := guest.Refuse(id, "have devices"); err != nil {
 		return "", err
 	}
 	switch {
@@ -315,7 +315,7 @@ func (s *Service) KickAllDevices(ctx context.Context, id auth.Identity, in KickA
 
 // SetPush sets a push token for a device of the caller. An empty token removes it. The device may still be unknown.
 func (s *Service) SetPush(ctx context.Context, id auth.Identity, in PushInput) (PushSet, error) {
-	if err := hooks.RefuseGuest(id, "have devices"); err != nil {
+	if err := guest.Refuse(id, "have devices"); err != nil {
 		return PushSet{}, err
 	}
 	if err := s.calls.ProtectConfigured(id, id.Namespace, id.User); err != nil {

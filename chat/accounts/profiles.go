@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 )
@@ -29,7 +29,7 @@ type Profiles struct {
 
 // Profiles returns the profiles of several users, as UserGet does for one.
 func (s *Service) Profiles(_ context.Context, id auth.Identity, in ProfilesInput) (Profiles, error) {
-	if err := hooks.RefuseGuest(id, "look users up"); err != nil {
+	if err := guest.Refuse(id, "look users up"); err != nil {
 		return Profiles{}, err
 	}
 	if len(in.Users) == 0 || len(in.Users) > maxProfiles {

@@ -8,8 +8,9 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
@@ -121,7 +122,7 @@ type LoggedOut struct {
 
 // Logout ends what was issued to a user before. Every node refuses the tokens, and all that depends on them ends.
 func (s *Service) Logout(ctx context.Context, id auth.Identity, in LogoutInput) (LoggedOut, error) {
-	if err := hooks.RefuseGuestLogout(id); err != nil {
+	if err := guest.RefuseLogout(id); err != nil {
 		return LoggedOut{}, err
 	}
 	in.User = cmp.Or(in.User, id.User)
@@ -132,10 +133,10 @@ func (s *Service) Logout(ctx context.Context, id auth.Identity, in LogoutInput) 
 		return LoggedOut{}, errExpiredLogout()
 	case in.User != id.User && !id.Admin:
 		return LoggedOut{}, problem.New(problem.Forbidden, "Only admins may log out other users.")
-	case in.All && hooks.IsMailedLogin(id):
+	case in.All && access.IsMailedLogin(id):
 		return LoggedOut{}, problem.New(problem.Forbidden, "The link in a mail cannot end other logins; leave out all.")
 	case id.Visitor && in.Device != "": // each name would add a record
-		return LoggedOut{}, hooks.RefuseVisitor(id, "log out other devices")
+		return LoggedOut{}, access.RefuseVisitor(id, "log out other devices")
 	case !topic.ValidUser(in.User):
 		return LoggedOut{}, calls.NoUser(in.User)
 	case in.All && in.Device != "", in.User != id.User && !in.All && in.Device == "":

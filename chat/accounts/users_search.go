@@ -6,8 +6,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage/command"
@@ -29,7 +29,7 @@ type UsersPage struct {
 
 // UserSearch finds users by a part of their id or name. Only admins may list all users.
 func (s *Service) UserSearch(_ context.Context, id auth.Identity, in UserSearchInput) (UsersPage, error) {
-	if err := hooks.RefuseGuest(id, "look users up"); err != nil {
+	if err := guest.Refuse(id, "look users up"); err != nil {
 		return UsersPage{}, err
 	}
 	if err := s.calls.RefuseIfBackendOnly(id, "search for users"); err != nil {

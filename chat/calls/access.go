@@ -1,8 +1,10 @@
 package calls
 
 import (
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
+	"github.com/madang-chat/madang/hooks/presence"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
@@ -12,21 +14,21 @@ import (
 // roomKey returns the key of a room in the caller's namespace. An invalid name is not_found, and a user who is a
 // stranger to a direct room is not_member. Each call has its own refusal for guests.
 func roomKey(id auth.Identity, room string) (storage.RoomKey, error) {
-	if !id.Guest && hooks.IsStranger(&id, room) {
+	if !id.Guest && access.IsStranger(&id, room) {
 		return storage.RoomKey{}, problem.New(problem.NotMember, "")
 	}
 	if !topic.IsRoom(room) {
 		return storage.RoomKey{}, topic.BadRoom(room)
 	}
-	if hooks.IsClosedToVisitor(&id, room) {
-		return storage.RoomKey{}, hooks.RefuseVisitor(id, "use this room")
+	if access.IsClosedToVisitor(&id, room) {
+		return storage.RoomKey{}, access.RefuseVisitor(id, "use this room")
 	}
 	return storage.RoomKey{NS: id.Namespace, Room: room}, nil
 }
 
 // roomKeyForRole is roomKey for calls that need a role or an invitation. Their refusal is forbidden.
 func roomKeyForRole(id auth.Identity, room string) (storage.RoomKey, error) {
-	if hooks.IsStranger(&id, room) {
+	if access.IsStranger(&id, room) {
 		return storage.RoomKey{}, problem.New(problem.Forbidden, "A direct room belongs to its two users, and you are not one of them.")
 	}
 	return roomKey(id, room)
@@ -42,16 +44,16 @@ func noRoom(room string) error {
 }
 
 // Access returns the rules by which the calls decide who reads a room.
-func (c *Calls) Access() hooks.Access { return hooks.Access{Rooms: c.cfg.Store, Desks: c.cfg.Desks} }
+func (c *Calls) Access() access.Access { return access.Access{Rooms: c.cfg.Store, Desks: c.cfg.Desks} }
 
 // Visibility returns the rules by which the calls decide who sees a user.
-func (c *Calls) Visibility() hooks.Visibility {
-	return hooks.Visibility{Rooms: c.cfg.Store, Relations: c.cfg.Relations, BackendOnly: c.cfg.BackendOnly}
+func (c *Calls) Visibility() presence.Visibility {
+	return presence.Visibility{Rooms: c.cfg.Store, Relations: c.cfg.Relations, BackendOnly: c.cfg.BackendOnly}
 }
 
 // Readable returns a room that the caller may read, and the caller's role in it; "" = not a member. Head.First and
 // VisibleFrom of the room say where the caller's history begins. Readable turns the other
-// verdicts of hooks.Access.Read into refusals, and logs the reads that need the role admin or auditor, or a
+// verdicts of access.Access.Read into refusals, and logs the reads that need the role admin or auditor, or a
 // service key.
 func (c *Calls) Readable(id auth.Identity, name string) (*storage.Room, storage.Role, error) {
 	k, err := roomKey(id, name)
@@ -63,17 +65,17 @@ func (c *Calls) Readable(id auth.Identity, name string) (*storage.Room, storage.
 		return nil, "", c.StoreError(err)
 	}
 	switch r.Verdict {
-	case hooks.Allowed:
+	case access.Allowed:
 		if id.Service && r.Room != nil && r.Role == "" && r.Room.IsManaged {
 			c.cfg.Audit(AuditedRead{Reader: id, Room: k})
 		}
-	case hooks.Audited:
+	case access.Audited:
 		c.cfg.Audit(AuditedRead{Reader: id, Room: k})
-	case hooks.NoRoom:
+	case access.NoRoom:
 		return nil, "", noRoom(name)
-	case hooks.Banned:
+	case access.Banned:
 		return nil, "", ProblemOf(command.Result{Outcome: command.Banned, TS: r.BanLeft})
-	case hooks.ClosedToGuests:
+	case access.ClosedToGuests:
 		return nil, "", problem.New(problem.NotMember, "Room %q is not open to guests; log in.", name)
 	default:
 		return nil, "", problem.New(problem.NotMember, "")
@@ -101,7 +103,7 @@ func (c *Calls) refuseBannedMember(id auth.Identity, m command.Member) error {
 // ExportableRoom returns a room that the caller may export. Owners of the room, admins, auditors and service keys may.
 // An owner gets only the history that the owner sees.
 func (c *Calls) ExportableRoom(id auth.Identity, name string) (*storage.Room, error) {
-	if err := hooks.RefuseGuest(id, "export rooms"); err != nil {
+	if err := guest.Refuse(id, "export rooms"); err != nil {
 		return nil, err
 	}
 	k, err := roomKeyForRole(id, name)
@@ -121,7 +123,7 @@ func (c *Calls) ExportableRoom(id auth.Identity, name string) (*storage.Room, er
 	}
 	switch exportsAll := id.Admin || id.Auditor || id.Service; {
 	case m.Role == command.RoleOwner && !exportsAll:
-		room = room.From(hooks.VisibleFrom(id, room, m))
+		room = room.From(access.VisibleFrom(id, room, m))
 	case m.Role == command.RoleOwner:
 	case exportsAll:
 		c.cfg.Audit(AuditedRead{Reader: id, Room: k})

@@ -4,8 +4,9 @@ import (
 	"context"
 	"encoding/json"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
@@ -85,7 +86,7 @@ func broadcastOf(id auth.Identity, m *envelope.Message) (*command.Append, error)
 }
 
 func mayBroadcast(id auth.Identity) error {
-	if err := hooks.RefuseGuest(id, "broadcast"); err != nil {
+	if err := guest.Refuse(id, "broadcast"); err != nil {
 		return err
 	}
 	switch {
@@ -109,7 +110,7 @@ func (c *Calls) readLog(id auth.Identity, name string) (*storage.Room, error) {
 	}
 	if r, err := c.Access().Read(id, k); err != nil {
 		return nil, c.StoreError(err)
-	} else if r.Verdict != hooks.Allowed {
+	} else if r.Verdict != access.Allowed {
 		return nil, problem.New(problem.NotFound, "There is no room %.40q.", name)
 	}
 	room, err := c.cfg.Store.Room(k)

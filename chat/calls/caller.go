@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage/command"
@@ -70,7 +70,7 @@ func (c *Calls) LoginOf(id auth.Identity) *command.Login {
 
 // OnlyUsers refuses guests and service keys, for which nothing is stored.
 func OnlyUsers(id auth.Identity, what string) error {
-	if err := hooks.RefuseGuest(id, "have "+what); err != nil {
+	if err := guest.Refuse(id, "have "+what); err != nil {
 		return err
 	}
 	if !topic.ValidUser(id.User) {

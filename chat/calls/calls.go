@@ -9,9 +9,10 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/beforesend"
+	"github.com/madang-chat/madang/hooks/presence"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/protocol/logs"
@@ -49,19 +50,19 @@ type Config struct {
 	RoomMembers       int                        // of a room; 0 = no limit
 	Rooms             *quota.Quotas              // limits for the messages of a room; nil = no limits
 	Refusals          *limit.Refusals            // counts rpc calls that a limit refuses; nil = not counted
-	Desks             hooks.Desks                // namespaces that have a support desk
+	Desks             access.Desks               // namespaces that have a support desk
 	CheckDeskSettings func(data []byte) error    // nil = all are accepted
 	HashKey           func(ns string) []byte     // a secret for the aliases of agents; nil = all share one alias
 	Visitors          *quota.Quotas              // limits for the messages of a visitor; nil = no limits
 	OwnAttributes     []string                   // attributes that users may set for themselves; "*" = all but the level
-	BackendOnly       hooks.BackendOnly          // namespaces that are reserved for their backend; "*" = all
+	BackendOnly       access.BackendOnly         // namespaces that are reserved for their backend; "*" = all
 	NoSearch          bool                       // this node has no search index
 	SettleWait        time.Duration              // how long a write waits until this node's store shows it; 3 s
 	RPCWait           time.Duration              // time limit for a call by Dispatch; 10 s
 	Logger            *slog.Logger               // default: nothing is logged
 	Events            *logs.Events               // nil = not recorded
 	Online            Online                     // connected users; default: none
-	Relations         hooks.Relations            // contacts and blocks; nil = none
+	Relations         presence.Relations         // contacts and blocks; nil = none
 	Audit             func(audit AuditedRead)    // called for reads that need the role admin or auditor; nil = log them
 }
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/madang-chat/madang/chat/filter"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -51,7 +51,7 @@ func (c *Calls) filterMessage(cmd *command.Append) error {
 		return nil
 	}
 	mask := f.Mask
-	if cmd.Type == hooks.TypeContact && c.cfg.Desks.ReservesUser(cmd.Room.NS, cmd.From.User) {
+	if cmd.Type == access.TypeContact && c.cfg.Desks.ReservesUser(cmd.Room.NS, cmd.From.User) {
 		mask = exceptMailAddresses(f)
 	}
 	masked := envelope.ReplaceShownTexts(cmd.Type, cmd.Tail, mask)

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/current"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -122,7 +122,7 @@ func (c *Calls) History(_ context.Context, id auth.Identity, in HistoryInput) (P
 	}
 	if in.Mention != "" {
 		if id.Visitor { // The result would confirm a guessed login.
-			return Page{}, hooks.RefuseVisitor(id, "filter by mention")
+			return Page{}, access.RefuseVisitor(id, "filter by mention")
 		}
 		if in.Mention, err = c.memberInAnyCase(room.Key, in.Mention); err != nil {
 			return Page{}, c.StoreError(err)

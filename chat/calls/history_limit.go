@@ -4,8 +4,8 @@ import (
 	"context"
 	"math"
 
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -45,7 +45,7 @@ type RoomClearInput struct {
 
 // RoomClear hides entries of a room from the caller alone, and marks them as read. It returns the room as lists show it.
 func (c *Calls) RoomClear(ctx context.Context, id auth.Identity, in RoomClearInput) (ListedRoom, error) {
-	if err := hooks.RefuseGuest(id, "clear the history of rooms"); err != nil {
+	if err := guest.Refuse(id, "clear the history of rooms"); err != nil {
 		return ListedRoom{}, err
 	}
 	k, err := roomKey(id, in.Room)

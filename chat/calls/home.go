@@ -5,8 +5,8 @@ import (
 	"context"
 	"encoding/json"
 
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -49,7 +49,7 @@ func (c *Calls) Home(ctx context.Context, id auth.Identity, in HomeInput) (out H
 		return Home{}, err
 	}
 	left -= ProfileSize(&out.User)
-	if hooks.HasOwnLogs(id) {
+	if guest.AllowsOwnLogs(id) {
 		if out.Inbox, err = c.readMark(command.InboxLog(id.Namespace, id.User), id.User); err != nil {
 			return Home{}, err
 		}

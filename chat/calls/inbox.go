@@ -6,8 +6,8 @@ import (
 	"encoding/json"
 	"strconv"
 
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
@@ -126,7 +126,7 @@ func (c *Calls) InboxRead(ctx context.Context, id auth.Identity, in InboxReadInp
 
 // hasInbox refuses guests and service keys, which have neither an inbox nor contacts.
 func (c *Calls) hasInbox(id auth.Identity) error {
-	if err := hooks.RefuseGuest(id, "have an inbox or contacts"); err != nil {
+	if err := guest.Refuse(id, "have an inbox or contacts"); err != nil {
 		return err
 	}
 	if !topic.ValidUser(id.User) {

@@ -3,7 +3,7 @@ package calls
 import (
 	"context"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -85,7 +85,7 @@ func (c *Calls) Decline(ctx context.Context, id auth.Identity, in RoomInput) (De
 	if err := OnlyUsers(id, "invitations"); err != nil {
 		return Declined{}, err
 	}
-	if hooks.IsStranger(&id, in.Room) {
+	if access.IsStranger(&id, in.Room) {
 		return Declined{Room: in.Room}, nil
 	}
 	k, err := roomKey(id, in.Room)

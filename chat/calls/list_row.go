@@ -1,7 +1,7 @@
 package calls
 
 import (
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
@@ -36,7 +36,7 @@ func (c *Calls) listRow(r *storage.Room) (*listRow, error) {
 func (row *listRow) forUser(id auth.Identity, m command.Member, peer *Peer) (out ListedRoom, err error) {
 	out = row.ListedRoom
 	out.Role, out.Peer = m.Role, peer
-	x := reader{room: row.room.From(hooks.VisibleFrom(id, row.room, m)), user: id.User, isAdmin: id.Admin, member: m}
+	x := reader{room: row.room.From(access.VisibleFrom(id, row.room, m)), user: id.User, isAdmin: id.Admin, member: m}
 	if out.Last != nil && out.Last.Seq < x.room.VisibleFrom || !getsPreviews(id) {
 		out.Last = nil
 	}

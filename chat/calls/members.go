@@ -4,8 +4,9 @@ import (
 	"context"
 	"unicode/utf8"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
@@ -51,7 +52,7 @@ type MembersPage struct {
 
 // Members returns the members of a room that the caller may read. Guests may not list them.
 func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (MembersPage, error) {
-	if err := hooks.RefuseGuest(id, "list members"); err != nil {
+	if err := guest.Refuse(id, "list members"); err != nil {
 		return MembersPage{}, err
 	}
 	limit, err := PageLimit(in.Limit, defaultMembers, maxMembers)
@@ -60,7 +61,7 @@ func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (M
 	}
 	if id.Visitor { // A search or a page would reveal logins, and a conversation has few members.
 		if in.Query != "" || in.After != "" {
-			return MembersPage{}, hooks.RefuseVisitor(id, "search members")
+			return MembersPage{}, access.RefuseVisitor(id, "search members")
 		}
 		limit = maxMembers
 	}

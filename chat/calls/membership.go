@@ -3,8 +3,9 @@ package calls
 import (
 	"context"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
@@ -22,7 +23,7 @@ type Membership struct {
 // RoomJoin makes the caller a member of a public room, or of a room that has invited them. It changes nothing if the
 // caller is a member already. On return RoomsList includes the room.
 func (c *Calls) RoomJoin(ctx context.Context, id auth.Identity, in RoomInput) (Membership, error) {
-	if err := hooks.RefuseGuest(id, "join rooms"); err != nil {
+	if err := guest.Refuse(id, "join rooms"); err != nil {
 		return Membership{}, err
 	}
 	k, err := roomKeyForRole(id, in.Room)
@@ -54,10 +55,10 @@ func (c *Calls) RoomJoin(ctx context.Context, id auth.Identity, in RoomInput) (M
 // RoomLeave ends the caller's membership. It changes nothing if the caller is not a member. On return RoomsList no
 // longer includes the room.
 func (c *Calls) RoomLeave(ctx context.Context, id auth.Identity, in RoomInput) (Membership, error) {
-	if err := hooks.RefuseGuest(id, "leave rooms"); err != nil {
+	if err := guest.Refuse(id, "leave rooms"); err != nil {
 		return Membership{}, err
 	}
-	if hooks.IsStranger(&id, in.Room) {
+	if access.IsStranger(&id, in.Room) {
 		return Membership{Room: in.Room}, nil
 	}
 	k, err := roomKey(id, in.Room)

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -277,7 +277,7 @@ func (c *Calls) actOn(ctx context.Context, id auth.Identity, a command.Act, in O
 // commitAction commits a moderation action. It waits until this node shows the result in the room and in the list of the user
 // concerned.
 func (c *Calls) commitAction(ctx context.Context, id auth.Identity, room string, cmd *command.Moderate) (Acted, error) {
-	if err := hooks.RefuseGuest(id, "moderate rooms"); err != nil {
+	if err := guest.Refuse(id, "moderate rooms"); err != nil {
 		return Acted{}, err
 	}
 	k, err := roomKeyForRole(id, room)

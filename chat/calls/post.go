@@ -3,8 +3,8 @@ package calls
 import (
 	"context"
 
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/protocol/limit"
@@ -192,13 +192,13 @@ func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Messa
 		if err := c.refuseNewDirectRoom(id, k); err != nil {
 			return nil, err
 		}
-	case topic.InDirect(k.Room, id.User) && hooks.HasRooms(id) && !id.Service:
+	case topic.InDirect(k.Room, id.User) && guest.AllowsRooms(id) && !id.Service:
 		if err := c.checkRecipient(id, k); err != nil {
 			return nil, err
 		}
 		cmd.AutoCreate, cmd.RoomsPerDay = command.Direct, c.limits().RoomsPerDay
 		cmd.ByService = id.By != "" && c.cfg.Store.Rules(k.NS).WriteToStrangers == command.OnlyContacts
-	case c.cfg.AutoCreate != 0 && hooks.HasRooms(id) && topic.ValidRoom(k.Room) && !c.cfg.Desks.ReservesRoom(k):
+	case c.cfg.AutoCreate != 0 && guest.AllowsRooms(id) && topic.ValidRoom(k.Room) && !c.cfg.Desks.ReservesRoom(k):
 		cmd.AutoCreate, cmd.RoomsPerDay = c.cfg.AutoCreate, c.limits().RoomsPerDay
 		cmd.GuestsRead = cmd.AutoCreate == command.Public && c.cfg.Guests == command.GuestRead &&
 			c.cfg.Level() >= since.ClosedRooms
@@ -247,7 +247,7 @@ func (c *Calls) guestMayWrite(id auth.Identity, k storage.RoomKey) error {
 	if err != nil {
 		return c.StoreError(err)
 	}
-	return hooks.CheckGuestWrite(id, room)
+	return guest.CheckWrite(id, room)
 }
 
 func (c *Calls) post(ctx context.Context, cmd *command.Append) (Posted, error) {

@@ -3,8 +3,8 @@ package calls
 import (
 	"context"
 
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
@@ -109,7 +109,7 @@ func (c *Calls) Presence(ctx context.Context, id auth.Identity, in PresenceInput
 
 // UserPresence returns the presence of a user if the caller may see it.
 func (c *Calls) UserPresence(_ context.Context, id auth.Identity, user string) (PresenceOf, error) {
-	if err := hooks.RefuseGuest(id, "see who is online"); err != nil {
+	if err := guest.Refuse(id, "see who is online"); err != nil {
 		return PresenceOf{}, err
 	}
 	if !topic.ValidUser(user) {

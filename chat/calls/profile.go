@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
@@ -43,7 +43,7 @@ type UserRemoved struct {
 // UserKey returns the key of a user in the caller's namespace. full is true if the caller may see and change the whole
 // profile.
 func (c *Calls) UserKey(id auth.Identity, user string) (k storage.UserKey, full bool, err error) {
-	if err := hooks.RefuseGuest(id, "look users up"); err != nil {
+	if err := guest.Refuse(id, "look users up"); err != nil {
 		return k, false, err
 	}
 	if !topic.ValidUser(user) {

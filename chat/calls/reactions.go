@@ -4,8 +4,8 @@ import (
 	"context"
 	"strings"
 
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
@@ -46,7 +46,7 @@ type ReactionsPage struct {
 
 // Reactions returns the users who reacted to a message. Guests may not list them.
 func (c *Calls) Reactions(_ context.Context, id auth.Identity, in ReactionsInput) (ReactionsPage, error) {
-	if err := hooks.RefuseGuest(id, "list reactions"); err != nil {
+	if err := guest.Refuse(id, "list reactions"); err != nil {
 		return ReactionsPage{}, err
 	}
 	limit, err := PageLimit(in.Limit, defaultReactions, maxReactions)

@@ -5,8 +5,8 @@ import (
 	"context"
 	"strconv"
 
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/internal/textfile"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
@@ -47,7 +47,7 @@ func (c *Calls) readMark(k storage.RoomKey, user string) (ReadMark, error) {
 
 // Read moves the caller's marks forward. They never move back.
 func (c *Calls) Read(ctx context.Context, id auth.Identity, in ReadInput) (ReadMark, error) {
-	if k := (storage.RoomKey{NS: id.Namespace, Room: in.Room}); hooks.HasOwnLogs(id) && k == command.InboxLog(id.Namespace, id.User) {
+	if k := (storage.RoomKey{NS: id.Namespace, Room: in.Room}); guest.AllowsOwnLogs(id) && k == command.InboxLog(id.Namespace, id.User) {
 		return c.InboxRead(ctx, id, InboxReadInput{Seq: in.Seq})
 	}
 	mark, err := c.MarkOf(id, in)
@@ -78,7 +78,7 @@ func (c *Calls) Read(ctx context.Context, id auth.Identity, in ReadInput) (ReadM
 
 // MarkOf makes the checks of a mark that this node can make.
 func (c *Calls) MarkOf(id auth.Identity, in ReadInput) (command.MarkOf, error) {
-	if err := hooks.RefuseGuest(id, "set read marks"); err != nil {
+	if err := guest.Refuse(id, "set read marks"); err != nil {
 		return command.MarkOf{}, err
 	}
 	k, err := roomKey(id, in.Room)
@@ -110,7 +110,7 @@ func (c *Calls) MarkOf(id auth.Identity, in ReadInput) (command.MarkOf, error) {
 
 // ParseMark parses the payload of a publish to rooms/{room}/read.
 func (c *Calls) ParseMark(id auth.Identity, room string, payload []byte) (command.MarkOf, error) {
-	if err := hooks.RefuseGuest(id, "set read marks"); err != nil {
+	if err := guest.Refuse(id, "set read marks"); err != nil {
 		return command.MarkOf{}, err
 	}
 	if in, ok := parseUsualMark(payload); ok {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/presence"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -34,14 +34,14 @@ func TestMembersShowMarks(t *testing.T) {
 	if has("alice", "dm~alice~bob") || has("bob", "dm~alice~bob") {
 		t.Error("marks across a block")
 	}
-	for i := range hooks.MaxReceiptsMembers - 2 {
+	for i := range presence.MaxReceiptsMembers - 2 {
 		r.log.Apply(&command.Join{Room: key("pub"), By: command.Actor{User: fmt.Sprint("u", i)}})
 	}
 	if !has("alice", "pub") {
-		t.Errorf("no marks in a room of %d", hooks.MaxReceiptsMembers)
+		t.Errorf("no marks in a room of %d", presence.MaxReceiptsMembers)
 	}
 	r.must("carol", "room.join", `{"room":"pub"}`)
 	if has("alice", "pub") {
-		t.Errorf("marks in a room of %d", hooks.MaxReceiptsMembers+1)
+		t.Errorf("marks in a room of %d", presence.MaxReceiptsMembers+1)
 	}
 }

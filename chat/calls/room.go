@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
@@ -151,14 +151,14 @@ func (c *Calls) RoomGet(ctx context.Context, id auth.Identity, in RoomInput) (Ro
 
 // RoomCreate creates a room with the caller as owner. On return the RoomsList of each member includes it.
 func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateInput) (RoomInfo, error) {
-	if err := hooks.RefuseGuest(id, "create rooms"); err != nil {
+	if err := guest.Refuse(id, "create rooms"); err != nil {
 		return RoomInfo{}, err
 	}
 	if err := cmp.Or(c.RefuseIfBackendOnly(id, "create rooms"), c.checkNewRoomID(id.Namespace, in.Room)); err != nil {
 		return RoomInfo{}, err
 	}
 	kind := command.Private
-	var guest command.GuestAccess
+	var guests command.GuestAccess
 	var err error
 	if in.Kind != "" {
 		if kind, err = readKind(in.Kind); err != nil {
@@ -166,13 +166,13 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 		}
 	}
 	if in.Guest != "" {
-		if guest, err = readGuest(in.Guest); err != nil {
+		if guests, err = readGuest(in.Guest); err != nil {
 			return RoomInfo{}, err
 		}
 	} else if kind == command.Public {
-		guest = c.defaultGuests()
+		guests = c.defaultGuests()
 	}
-	if err := hooks.CheckGuestAccess(kind, guest); err != nil {
+	if err := guest.CheckAccess(kind, guests); err != nil {
 		return RoomInfo{}, err
 	}
 	if err := CheckRoomName(in.Name); err != nil {
@@ -254,7 +254,7 @@ func (c *Calls) addFirstMembers(cmd *command.RoomCreate, users []string) error {
 
 // RoomSet changes settings of a room. Owners of the room and admins may do that.
 func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) (RoomInfo, error) {
-	if err := hooks.RefuseGuest(id, "change rooms"); err != nil {
+	if err := guest.Refuse(id, "change rooms"); err != nil {
 		return RoomInfo{}, err
 	}
 	k, err := roomKeyForRole(id, in.Room)
@@ -373,7 +373,7 @@ func (c *Calls) readNewName(id auth.Identity, k storage.RoomKey, name string) (*
 
 // RoomDelete deletes a room. Owners of the room and admins may do that.
 func (c *Calls) RoomDelete(ctx context.Context, id auth.Identity, in RoomInput) (RoomDeleted, error) {
-	if err := hooks.RefuseGuest(id, "delete rooms"); err != nil {
+	if err := guest.Refuse(id, "delete rooms"); err != nil {
 		return RoomDeleted{}, err
 	}
 	k, err := roomKeyForRole(id, in.Room)
@@ -445,10 +445,10 @@ func readMaxLength(n *int64) (*uint32, error) {
 	return new(uint32(*n)), nil
 }
 
-// checkGuestOf is hooks.CheckGuestAccess for a change of a room's settings.
+// checkGuestOf is guest.CheckAccess for a change of a room's settings.
 func (c *Calls) checkGuestOf(k storage.RoomKey, cmd *command.RoomSet) error {
 	if cmd.Kind != nil {
-		return hooks.CheckGuestAccess(*cmd.Kind, *cmd.Guest)
+		return guest.CheckAccess(*cmd.Kind, *cmd.Guest)
 	}
 	r, err := c.cfg.Store.Room(k)
 	if err != nil {
@@ -457,7 +457,7 @@ func (c *Calls) checkGuestOf(k storage.RoomKey, cmd *command.RoomSet) error {
 	if r == nil {
 		return nil // the log refuses the change
 	}
-	return hooks.CheckGuestAccess(r.Kind, *cmd.Guest)
+	return guest.CheckAccess(r.Kind, *cmd.Guest)
 }
 
 // CheckRoomName refuses a display name that a room cannot have.

@@ -6,8 +6,9 @@ import (
 	"encoding/json"
 	"strings"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
@@ -93,7 +94,7 @@ func (c *Calls) RoomsList(_ context.Context, id auth.Identity, in RoomsListInput
 	case in.Sort != "" && in.Sort != sortID && in.Sort != sortNewest:
 		return RoomsPage{}, problem.New(problem.BadPayload, "sort must be id or newest, not %.40q.", in.Sort)
 	case in.Public && id.Visitor:
-		return RoomsPage{}, hooks.RefuseVisitor(id, "list the public rooms")
+		return RoomsPage{}, access.RefuseVisitor(id, "list the public rooms")
 	case in.Sort == sortNewest && in.Public:
 		return RoomsPage{}, problem.New(problem.BadPayload, "Public rooms are sorted by id; sort=newest is for your own rooms.")
 	case in.Sort == sortNewest && in.After != "":
@@ -110,7 +111,7 @@ func (c *Calls) RoomsList(_ context.Context, id auth.Identity, in RoomsListInput
 	switch {
 	case in.Public:
 		err = l.public(in)
-	case !hooks.HasRooms(id):
+	case !guest.AllowsRooms(id):
 	case in.Sort == sortNewest:
 		err = l.newest(from)
 	default:
@@ -234,7 +235,7 @@ func (l *roomLister) public(in RoomsListInput) error {
 		if err != nil {
 			return err
 		}
-		if r == nil || l.id.Guest && !hooks.GuestMayRead(r) {
+		if r == nil || l.id.Guest && !guest.MayRead(r) {
 			continue
 		}
 		m, err := l.c.cfg.Store.Member(k, l.id.User)

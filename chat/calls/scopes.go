@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/netip"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
 )
@@ -14,7 +14,7 @@ import (
 // scope too. Visitors have only a few calls.
 func (t *Table) Allow(id auth.Identity, call string) (auth.Identity, error) {
 	if id.Visitor {
-		return id, hooks.CheckVisitorCall(id, call)
+		return id, access.CheckVisitorCall(id, call)
 	}
 	if !id.Service && id.By == "" {
 		return id, nil

@@ -10,8 +10,9 @@ import (
 	"io"
 	"strconv"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
@@ -82,7 +83,7 @@ func (in *SearchInput) hash() uint32 {
 		_, _ = io.WriteString(h, s+"\x00")
 	}
 	if in.Desk {
-		_, _ = io.WriteString(h, hooks.DeskRoom)
+		_, _ = io.WriteString(h, access.DeskRoom)
 	}
 	return h.Sum32()
 }
@@ -156,7 +157,7 @@ func (c *Calls) Search(_ context.Context, id auth.Identity, in SearchInput) (Fou
 		err = s.inRoom(room, at)
 		return s.page, c.searchFailed(err)
 	}
-	if !hooks.HasRooms(id) {
+	if !guest.AllowsRooms(id) {
 		return Found{}, problem.New(problem.GuestReadOnly, "Guests have no rooms; name the room to search in.")
 	}
 	if in.Desk {
@@ -214,7 +215,7 @@ func (s *searcher) rooms(id auth.Identity) (out []*storage.Room, err error) {
 			if r == nil || !s.c.lists(id, m) { // the list is updated with a short delay
 				continue
 			}
-			out = append(out, r.From(hooks.VisibleFrom(id, r, m)))
+			out = append(out, r.From(access.VisibleFrom(id, r, m)))
 		}
 		if len(list) < maxRooms {
 			return out, nil

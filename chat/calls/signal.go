@@ -6,8 +6,8 @@ import (
 	"encoding/json"
 	"strings"
 
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage/command"
@@ -86,7 +86,7 @@ func (c *Calls) Signal(ctx context.Context, id auth.Identity, in SignalInput) (S
 // maySignal checks that the caller may send signals to a user. These are the users whom the caller reaches. The
 // error does not reveal whether a user exists, or has blocked the caller.
 func (c *Calls) maySignal(id auth.Identity, user string) error {
-	if err := hooks.RefuseGuest(id, "send signals"); err != nil {
+	if err := guest.Refuse(id, "send signals"); err != nil {
 		return err
 	}
 	if !topic.ValidUser(user) {

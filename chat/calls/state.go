@@ -4,8 +4,8 @@ import (
 	"context"
 	"encoding/json"
 
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -117,7 +117,7 @@ func (c *Calls) DraftState(id auth.Identity, room, key string, payload []byte, o
 func (c *Calls) stateOf(
 	id auth.Identity, room, key string, size int, parse func() (envelope.Message, *problem.Problem),
 ) (*command.SetState, error) {
-	if err := hooks.RefuseGuest(id, "set state"); err != nil {
+	if err := guest.Refuse(id, "set state"); err != nil {
 		return nil, err
 	}
 	k, err := roomKey(id, room)

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"strconv"
 
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -125,7 +125,7 @@ type ThreadMark struct {
 
 // ThreadRead moves the caller's mark in a thread forward. It stores nothing for a thread without answers.
 func (c *Calls) ThreadRead(ctx context.Context, id auth.Identity, in ThreadReadInput) (ThreadMark, error) {
-	if err := hooks.RefuseGuest(id, "set read marks"); err != nil {
+	if err := guest.Refuse(id, "set read marks"); err != nil {
 		return ThreadMark{}, err
 	}
 	room, _, err := c.Readable(id, in.Room)

@@ -3,7 +3,7 @@ package calls
 import (
 	"slices"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/protocol/envelope"
@@ -17,11 +17,11 @@ import (
 const answerDepth = 200
 
 // Aliases returns what hides the logins of a desk's staff. Everything that is sent to a visitor must pass through it.
-func (c *Calls) Aliases(ns string) hooks.Aliases {
+func (c *Calls) Aliases(ns string) access.Aliases {
 	if c.cfg.HashKey == nil {
-		return hooks.Aliases{}
+		return access.Aliases{}
 	}
-	return hooks.Aliases{Key: c.cfg.HashKey(ns)}
+	return access.Aliases{Key: c.cfg.HashKey(ns)}
 }
 
 // checkDeskMessage applies the rules of a namespace with a desk to a message, and counts that of a visitor.
@@ -29,7 +29,7 @@ func (c *Calls) checkDeskMessage(id auth.Identity, k storage.RoomKey, m *envelop
 	if !id.Visitor {
 		return c.checkDirectRoom(k)
 	}
-	if err := hooks.CheckVisitorMessage(id, m); err != nil {
+	if err := access.CheckVisitorMessage(id, m); err != nil {
 		return err
 	}
 	if most, size := c.limits().VisitorMessage, len(m.Data)+len(m.Meta); most > 0 && size > most {
@@ -54,7 +54,7 @@ func (c *Calls) checkDirectRoom(k storage.RoomKey) error {
 
 // checkAnswered refuses a visitor an upload until an operator has written in the conversation. Otherwise anybody could fill the disk.
 func (c *Calls) checkAnswered(id auth.Identity) error {
-	room, _, err := c.Readable(id, hooks.ConversationOf(id.User))
+	room, _, err := c.Readable(id, access.ConversationOf(id.User))
 	if err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func (c *Calls) checkAnswered(id auth.Identity) error {
 		return c.StoreError(err)
 	}
 	for _, e := range slices.Backward(entries) {
-		if !e.Message() || e.User == id.User || e.User == hooks.SupportUser || e.User == "" {
+		if !e.Message() || e.User == id.User || e.User == access.SupportUser || e.User == "" {
 			continue
 		}
 		if is, err := c.Access().IsOperator(id.Namespace, e.User); err != nil {
@@ -84,5 +84,5 @@ func (c *Calls) asDesk(id auth.Identity) (auth.Identity, error) {
 	case !is:
 		return id, problem.New(problem.Forbidden, "desk is for the members of the room desk of a support desk; ask an admin to invite you.")
 	}
-	return auth.Identity{Namespace: id.Namespace, User: hooks.SupportUser}, nil
+	return auth.Identity{Namespace: id.Namespace, User: access.SupportUser}, nil
 }

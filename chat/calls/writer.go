@@ -4,8 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
@@ -67,7 +68,7 @@ func (c *Calls) checkRecipient(id auth.Identity, k storage.RoomKey) error {
 
 // ChangeableRoom returns the key of a room whose settings the caller may change.
 func (c *Calls) ChangeableRoom(id auth.Identity, name string) (storage.RoomKey, error) {
-	if err := hooks.RefuseGuest(id, "change rooms"); err != nil {
+	if err := guest.Refuse(id, "change rooms"); err != nil {
 		return storage.RoomKey{}, err
 	}
 	k, err := roomKeyForRole(id, name)
@@ -78,7 +79,7 @@ func (c *Calls) ChangeableRoom(id auth.Identity, name string) (storage.RoomKey, 
 	switch {
 	case err != nil:
 		return k, c.StoreError(err)
-	case r.Verdict == hooks.NoRoom:
+	case r.Verdict == access.NoRoom:
 		return k, noRoom(name)
 	case !id.Admin && r.Role != command.RoleOwner:
 		return k, problem.New(problem.Forbidden, "Only owners of the room and admins can change its settings.")

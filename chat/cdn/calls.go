@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -93,7 +93,7 @@ func (s *Service) addReport(name string, id uint32, origin netip.Addr) bool {
 }
 
 func (s *Service) cheer(ctx context.Context, id auth.Identity, in ViewerCheerInput) (Counted, error) {
-	if err := hooks.RefuseGuest(id, "cheer"); err != nil {
+	if err := guest.Refuse(id, "cheer"); err != nil {
 		return Counted{}, err
 	}
 	if !topic.ValidType(in.Name) {

@@ -11,7 +11,7 @@ import (
 	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/calls/callstest"
 	"github.com/madang-chat/madang/chat/publish"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -91,7 +91,7 @@ func NewRules(t testing.TB) (*publish.Rules, *Rooms) {
 		operators: map[string]string{"priv": "oscar", "fpub": "oscar", "fpriv": "oscar"},
 	}
 	c := calls.New(calls.Config{Log: log, Store: log.Store, Auth: &callstest.Tokens{}})
-	return &publish.Rules{Access: hooks.Access{Rooms: store}, Posting: c}, store
+	return &publish.Rules{Access: access.Access{Rooms: store}, Posting: c}, store
 }
 
 // Key returns the key of a room in the default namespace.

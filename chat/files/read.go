@@ -6,7 +6,7 @@ import (
 	"io"
 
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
@@ -108,9 +108,9 @@ func (s *Service) Recheck(id auth.Identity, c *Content) error {
 	switch {
 	case err != nil:
 		return err
-	case r.Verdict == hooks.Allowed, r.Verdict == hooks.Audited:
+	case r.Verdict == access.Allowed, r.Verdict == access.Audited:
 		v.from = r.Room.VisibleFrom
-	case r.Verdict != hooks.NoRoom:
+	case r.Verdict != access.NoRoom:
 		return noFile(c.key.ID)
 	}
 	_, err = s.find(v, c.key.ID)

@@ -17,7 +17,7 @@ import (
 	"github.com/madang-chat/madang/chat/files/blob"
 	"github.com/madang-chat/madang/chat/files/picture"
 	"github.com/madang-chat/madang/chat/files/s3"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/turns"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -27,7 +27,7 @@ import (
 
 // Store is the part of *storage.Store that this package reads.
 type Store interface {
-	hooks.Rooms
+	access.Rooms
 	File(k command.FileKey) (storage.File, bool, error)
 	FilesOfRoom(r storage.RoomKey, before, from uint64, limit int) ([]storage.File, error)
 	FileBytesOf(ns, user string) (int64, error)

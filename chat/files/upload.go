@@ -10,8 +10,8 @@ import (
 
 	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/files/blob"
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
@@ -42,7 +42,7 @@ type Upload struct {
 
 // Begin starts an upload to a room. It makes all checks that need no byte of the file.
 func (s *Service) Begin(ctx context.Context, id auth.Identity, room string, length Length) (*Upload, error) {
-	if err := cmp.Or(s.checkEnabled(), hooks.RefuseGuest(id, "upload files")); err != nil {
+	if err := cmp.Or(s.checkEnabled(), guest.Refuse(id, "upload files")); err != nil {
 		return nil, err
 	}
 	u := &Upload{s: s, id: id}

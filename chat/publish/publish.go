@@ -7,7 +7,8 @@ import (
 	"cmp"
 	"encoding/json"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/protocol/identity"
@@ -121,7 +122,7 @@ type Posting interface {
 // Rules holds the rules for writing. Its fields must not change after the first use; Decide is safe for concurrent
 // use.
 type Rules struct {
-	Access  hooks.Access
+	Access  access.Access
 	Posting Posting
 }
 
@@ -130,13 +131,13 @@ type Rules struct {
 func (r *Rules) Decide(p *Packet) (Action, *problem.Problem) {
 	t, bad := topic.ParsePublish(p.Topic)
 	if bad != nil {
-		return Action{}, cmp.Or(hooks.RefuseGuestTopic(p.From), bad)
+		return Action{}, cmp.Or(guest.RefuseTopic(p.From), bad)
 	}
 	if t.Namespace != p.From.Namespace {
 		return Action{}, problem.New(problem.Forbidden, "You are in namespace %s and may write only there.", p.From.Namespace)
 	}
 	if p.From.Visitor {
-		if bad := hooks.CheckVisitorPublish(p.From, t, p.Will); bad != nil {
+		if bad := access.CheckVisitorPublish(p.From, t, p.Will); bad != nil {
 			return Action{}, bad
 		}
 	}
@@ -151,7 +152,7 @@ func (r *Rules) Decide(p *Packet) (Action, *problem.Problem) {
 	case topic.Send:
 		return r.send(p, k, t.Type)
 	case topic.UserSend:
-		if bad := hooks.RefuseGuestTopic(p.From); bad != nil {
+		if bad := guest.RefuseTopic(p.From); bad != nil {
 			return Action{}, bad
 		}
 		k.Room = topic.DirectRoom(p.From.User, t.User)
@@ -165,7 +166,7 @@ func (r *Rules) Decide(p *Packet) (Action, *problem.Problem) {
 		if p.Will {
 			return Action{}, problem.New(problem.Unsupported, "A will cannot be a piece; a silent stream ends by itself.")
 		}
-		return Action{Piece: &Piece{Room: k, Payload: p.Payload}}, hooks.RefuseGuestTopic(p.From)
+		return Action{Piece: &Piece{Room: k, Payload: p.Payload}}, guest.RefuseTopic(p.From)
 	case topic.Cheer:
 		if bad := r.mayWriteLive(p.From, k); bad != nil {
 			return Action{}, bad
@@ -188,7 +189,7 @@ func (r *Rules) Decide(p *Packet) (Action, *problem.Problem) {
 		}
 		return Action{Mark: &m}, nil
 	default:
-		if bad := hooks.RefuseGuestTopic(p.From); bad != nil {
+		if bad := guest.RefuseTopic(p.From); bad != nil {
 			return Action{}, bad
 		}
 		return Action{}, problem.New(problem.Unsupported, "%s topics are not offered yet.", t.Kind)

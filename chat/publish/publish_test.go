@@ -14,7 +14,7 @@ import (
 	"github.com/madang-chat/madang/chat/calls/callstest"
 	"github.com/madang-chat/madang/chat/chattest"
 	"github.com/madang-chat/madang/chat/publish"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -217,7 +217,7 @@ func TestDecideRefusesPayloads(t *testing.T) {
 // If the store cannot be read, the error is internal and never no_leader, which is not valid as an answer to a publish.
 func TestDecideWithoutAStore(t *testing.T) {
 	rules, store := chattest.NewRules(t)
-	members := &publish.Rules{Access: hooks.Access{Rooms: chattest.MemberFails{Rooms: store}}, Posting: rules.Posting}
+	members := &publish.Rules{Access: access.Access{Rooms: chattest.MemberFails{Rooms: store}}, Posting: rules.Posting}
 	if _, bad := members.Decide(&publish.Packet{From: chattest.As("bob"), Topic: "chat/rooms/priv/live/x/bob"}); bad == nil || bad.Code != problem.Internal {
 		t.Errorf("members cannot be read: %v", bad)
 	}

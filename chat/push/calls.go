@@ -6,9 +6,9 @@ import (
 
 	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/push/provider"
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/feed"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 )
@@ -42,7 +42,7 @@ type PushInfo struct {
 }
 
 func (p pushCalls) get(_ context.Context, id auth.Identity, _ PushInfoInput) (out PushInfo, err error) {
-	if err := hooks.RefuseGuest(id, "get pushes"); err != nil {
+	if err := guest.Refuse(id, "get pushes"); err != nil {
 		return out, err
 	}
 	providers := p.Settings().Providers

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/chat/push/provider"
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -53,7 +53,7 @@ type PushOutcome struct {
 func isByService(id auth.Identity) bool { return id.Service || id.By != "" }
 
 func (in *PushSendInput) check(id auth.Identity) error {
-	if err := hooks.RefuseGuest(id, "send pushes"); err != nil {
+	if err := guest.Refuse(id, "send pushes"); err != nil {
 		return err
 	}
 	switch {

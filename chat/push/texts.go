@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"github.com/madang-chat/madang/chat/markdown"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
@@ -179,7 +179,7 @@ func (m *message) describe(r *storage.Room, content Content, lang string) (title
 		body = m.preview(lang)
 	}
 	writer := texts.nameOf(m.writer.User, m.writer.Name)
-	switch isTalk := strings.HasPrefix(r.Key.Room, hooks.TalkPrefix) && r.Owner == command.SupportUser; {
+	switch isTalk := strings.HasPrefix(r.Key.Room, access.TalkPrefix) && r.Owner == command.SupportUser; {
 	case r.Kind == command.Direct || isTalk || r.PeerOf(m.writer.User) != "":
 		title = cmp.Or(writer, texts.message)
 	case writer != "":

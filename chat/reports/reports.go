@@ -8,9 +8,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/current"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
@@ -68,7 +68,7 @@ type ReportChange struct {
 }
 
 func (s *service) report(ctx context.Context, id auth.Identity, in ReportInput) (ReportChange, error) {
-	if err := hooks.RefuseGuest(id, "report messages"); err != nil {
+	if err := guest.Refuse(id, "report messages"); err != nil {
 		return ReportChange{}, err
 	}
 	if !topic.ValidUser(id.User) {
@@ -167,7 +167,7 @@ func (s *service) commit(ctx context.Context, cmd command.Command, room string, 
 // moderator returns which reports of a room the caller sees, or the refusal. The room "" stands for the whole namespace.
 func (s *service) moderator(id auth.Identity, name string) (storage.ReportReader, error) {
 	reader := storage.ReportReader{User: id.User}
-	if err := hooks.RefuseGuest(id, "moderate rooms"); err != nil || id.Admin {
+	if err := guest.Refuse(id, "moderate rooms"); err != nil || id.Admin {
 		return reader, err
 	}
 	if name == "" {

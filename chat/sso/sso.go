@@ -35,7 +35,7 @@ import (
 
 	"github.com/madang-chat/madang/chat/accounts"
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/internal/clock"
@@ -288,7 +288,7 @@ func (s *Service) checkAccess(cmd *command.SSOLogin) error {
 	if cmd.Key.NS == shared.DefaultNamespace || cmd.Admin {
 		return nil
 	}
-	isAgent, err := hooks.Access{Rooms: s.cfg.Store, Desks: shared.Desks}.IsOperator(cmd.Key.NS, cmd.Key.User)
+	isAgent, err := access.Access{Rooms: s.cfg.Store, Desks: shared.Desks}.IsOperator(cmd.Key.NS, cmd.Key.User)
 	if err != nil {
 		return s.cfg.Calls.StoreError(err)
 	}

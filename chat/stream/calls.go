@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/current"
 	"github.com/madang-chat/madang/hooks/feed"
@@ -185,7 +185,7 @@ func (s *Service) Stop(ctx context.Context, id auth.Identity, in StreamInput) (S
 // isAsker reports whether a stream answers the user. In a one-to-one room and at a support desk it answers
 // each participant.
 func (s *Service) isAsker(id auth.Identity, room *storage.Room, role storage.Role, e *storage.Entry) bool {
-	if room.Owner == hooks.SupportUser && strings.HasPrefix(room.Key.Room, hooks.TalkPrefix) {
+	if room.Owner == access.SupportUser && strings.HasPrefix(room.Key.Room, access.TalkPrefix) {
 		isOperator, _ := s.cfg.Calls.Access().IsOperator(id.Namespace, id.User) // false after an error
 		return role != "" || isOperator
 	}

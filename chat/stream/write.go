@@ -6,8 +6,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
@@ -98,7 +98,7 @@ func (s *Service) countLocked(writer auth.Identity, size int) {
 
 // mayStream refuses guests, and writers whose pieces would pass by a before-send hook.
 func (s *Service) mayStream(id auth.Identity, room storage.RoomKey) error {
-	if err := hooks.RefuseGuest(id, "stream messages"); err != nil {
+	if err := guest.Refuse(id, "stream messages"); err != nil {
 		return err
 	}
 	if s.hasHook(room) && !slices.Contains(s.cfg.Store.Rules(room.NS).StreamWriters, id.User) {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/chat/accounts"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -66,7 +66,7 @@ func (v *Visitors) readCandidate(ns, user string) (c candidate, err error) {
 		return c, err
 	}
 	c.isBanned = u != nil && u.Disabled
-	k := storage.RoomKey{NS: ns, Room: hooks.ConversationOf(user)}
+	k := storage.RoomKey{NS: ns, Room: access.ConversationOf(user)}
 	if c.room, err = v.Store.Room(k); err != nil || c.room == nil {
 		return c, err
 	}
@@ -130,7 +130,7 @@ func (v *Visitors) continueAs(ctx context.Context, customer, caller auth.Identit
 		return customer, v.Calls.StoreError(err)
 	}
 	next := all[0]
-	isOwnLogin := caller.Method == auth.MethodVisitor && !hooks.IsMailedLogin(caller)
+	isOwnLogin := caller.Method == auth.MethodVisitor && !access.IsMailedLogin(caller)
 	if isOwnLogin && caller.Namespace == customer.Namespace && !next.isBanned {
 		c, err := v.findAdoptable(customer, caller)
 		if err != nil {
@@ -138,7 +138,7 @@ func (v *Visitors) continueAs(ctx context.Context, customer, caller auth.Identit
 		}
 		if c.room != nil {
 			for _, old := range all[min(len(all), maxAdopted):] {
-				stale = append(stale, hooks.ConversationOf(old.user))
+				stale = append(stale, access.ConversationOf(old.user))
 			}
 			if err := v.adopt(ctx, customer, caller, c.room, stale); err != nil {
 				return customer, err
@@ -159,7 +159,7 @@ func (v *Visitors) findAdoptable(customer, visitor auth.Identity) (candidate, er
 	if err != nil || c.room == nil || c.isBanned || cmp.Or(attributeOf(c.room, attributeCustomerUser), customer.User) != customer.User {
 		return candidate{}, err
 	}
-	_, ticketVer, err := stateData(v.Store, deskRoomOf(visitor.Namespace), ticketPrefix+strings.TrimPrefix(c.user, hooks.VisitorPrefix))
+	_, ticketVer, err := stateData(v.Store, deskRoomOf(visitor.Namespace), ticketPrefix+strings.TrimPrefix(c.user, access.VisitorPrefix))
 	if ticketVer == 0 && !c.isUnread && max(c.said, c.room.Made)+adoptWithin.Milliseconds() <= v.Store.Now() {
 		return candidate{}, err
 	}

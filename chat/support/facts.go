@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/current"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/topic"
@@ -73,7 +73,7 @@ func readTeam(store *storage.Store, ns string) (t team, err error) {
 func activeName(store DeskState, ns, user string) (string, error) {
 	u, err := store.User(ns, user)
 	switch {
-	case err != nil || user == hooks.SupportUser || strings.HasPrefix(user, hooks.VisitorPrefix) || u != nil && u.InactiveReason() != "":
+	case err != nil || user == access.SupportUser || strings.HasPrefix(user, access.VisitorPrefix) || u != nil && u.InactiveReason() != "":
 		return "", err
 	case u == nil:
 		return user, nil
@@ -87,11 +87,11 @@ func readConversation(store *storage.Store, s *situation, id string) (c *convers
 	if c.ticket, err = readStored[ticket](store, deskRoomOf(s.ns), ticketPrefix+id); err != nil {
 		return nil, err
 	}
-	if c.room, err = store.Room(storage.RoomKey{NS: s.ns, Room: hooks.TalkPrefix + id}); err != nil {
+	if c.room, err = store.Room(storage.RoomKey{NS: s.ns, Room: access.TalkPrefix + id}); err != nil {
 		return nil, err
 	}
 	if c.room != nil {
-		if c.room.Owner != hooks.SupportUser {
+		if c.room.Owner != access.SupportUser {
 			return nil, errForeignRoom
 		}
 		if c.status, err = readStored[roomStatus](store, c.room.Key, statusKey); err != nil {
@@ -113,7 +113,7 @@ func (c *conversation) readUsers(store *storage.Store, s *situation) error {
 	for _, m := range users {
 		if m.User == visitorOf(c.id) {
 			c.isBanned = m.Banned > s.now
-		} else if m.User != hooks.SupportUser && m.Role != "" {
+		} else if m.User != access.SupportUser && m.Role != "" {
 			c.staff[m.User] = m.Member
 		}
 	}
@@ -202,8 +202,8 @@ func fieldOf[T any](entry []byte, object, name string) T {
 
 func (c *conversation) readAlerts(store *storage.Store, s *situation) (err error) {
 	if since := c.ticket.value.Since; since != 0 {
-		if c.isAlerted, err = store.HasCID(deskRoomOf(s.ns), hooks.SupportUser, alertCID(c.id, since)); err == nil {
-			c.isEscalated, err = store.HasCID(deskRoomOf(s.ns), hooks.SupportUser, escalationCID(c.id, since))
+		if c.isAlerted, err = store.HasCID(deskRoomOf(s.ns), access.SupportUser, alertCID(c.id, since)); err == nil {
+			c.isEscalated, err = store.HasCID(deskRoomOf(s.ns), access.SupportUser, escalationCID(c.id, since))
 		}
 	}
 	return err

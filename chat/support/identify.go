@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -44,7 +44,7 @@ func (v *Visitors) identify(ctx context.Context, d *Desk, token string) (auth.Id
 	for seed := "visitor\x00" + d.Namespace + "\x00" + sub; ; {
 		mac := hmac.New(sha256.New, key)
 		mac.Write([]byte(seed))
-		user := hooks.VisitorPrefix + strings.ToLower(base32.StdEncoding.EncodeToString(mac.Sum(nil)[:customerIDBytes]))
+		user := access.VisitorPrefix + strings.ToLower(base32.StdEncoding.EncodeToString(mac.Sum(nil)[:customerIDBytes]))
 		stored, err := v.Store.User(d.Namespace, user)
 		if err != nil {
 			return auth.Identity{}, v.Calls.StoreError(err)

@@ -7,7 +7,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/leading"
@@ -74,7 +74,7 @@ func (j *Job) createDesk(ctx context.Context) error {
 
 // checkOwnRoom refuses a room that a user created before the namespace had a desk.
 func checkOwnRoom(r *storage.Room) error {
-	if r.Owner != hooks.SupportUser {
+	if r.Owner != access.SupportUser {
 		return fmt.Errorf("user %q has created the room %s; delete it, or give the desk another namespace", r.Owner, r.Key.Room)
 	}
 	return nil
@@ -82,7 +82,7 @@ func checkOwnRoom(r *storage.Room) error {
 
 // isDeskIntact reports whether the room desk is as the job needs it. An admin may choose another notify.
 func isDeskIntact(r *storage.Room) bool {
-	return r != nil && r.Owner == hooks.SupportUser && r.Kind == command.Private && r.Notify != command.NotifyDefault
+	return r != nil && r.Owner == access.SupportUser && r.Kind == command.Private && r.Notify != command.NotifyDefault
 }
 
 // errOutdated means that a command was refused because the store has changed since its plan.

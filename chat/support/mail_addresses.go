@@ -12,14 +12,14 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// This file has what a desk knows about mail addresses. The state of the room hooks.MailRoom has the unsubscribed ones and
+// This file has what a desk knows about mail addresses. The state of the room access.MailRoom has the unsubscribed ones and
 // the counts of a day. It names them by keyed hashes, since it outlives the conversations.
 
 const (
@@ -80,7 +80,7 @@ func readTypedContact(store *storage.Store, k storage.RoomKey, visitor string) (
 	return Contact{}, nil
 }
 
-func mailRoomOf(ns string) storage.RoomKey { return storage.RoomKey{NS: ns, Room: hooks.MailRoom} }
+func mailRoomOf(ns string) storage.RoomKey { return storage.RoomKey{NS: ns, Room: access.MailRoom} }
 
 func keyedHash(key []byte, parts ...string) string {
 	mac := hmac.New(sha256.New, key)

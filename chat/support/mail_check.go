@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/current"
 	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/storage"
@@ -60,7 +60,7 @@ type mailCheck struct {
 func (c *mailCheck) checkAt(at int64) { c.next = min(cmp.Or(c.next, at), at) }
 
 func (c *mailCheck) run(ctx context.Context) (err error) {
-	if c.room, err = c.Store.Room(storage.RoomKey{NS: c.Desk.Namespace, Room: hooks.TalkPrefix + c.id}); err != nil || c.room == nil {
+	if c.room, err = c.Store.Room(storage.RoomKey{NS: c.Desk.Namespace, Room: access.TalkPrefix + c.id}); err != nil || c.room == nil {
 		return err
 	}
 	was, err := readStored[mailState](c.Store, c.room.Key, mailKey)

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/chat/markdown"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/current"
 	"github.com/madang-chat/madang/internal/text"
@@ -78,7 +78,7 @@ func (c *mailCheck) composeAnswers(s *Settings, to Contact, answers []*storage.E
 			said = strings.TrimSpace(said + "\n" + line("attachment"))
 		}
 		name := c.staff.operators[e.User]
-		if hooks.RevealsLogin(name, e.User) {
+		if access.RevealsLogin(name, e.User) {
 			name = cmp.Or(s.Name, c.Desk.Namespace)
 		}
 		fmt.Fprintf(&body, "%s:\n%s\n\n", name, said)
@@ -124,6 +124,6 @@ func (c *mailCheck) conversationURL() (string, error) {
 
 func (c *mailCheck) composeAlert(s *Settings, to string) Mail {
 	waiting := text.First(c.mailText(s, s.Language, "waiting"), maxSubject)
-	link := c.Mailer.PagesURL + "/support/inbox/?desk=" + c.Desk.Namespace + "#" + hooks.TalkPrefix + c.id
+	link := c.Mailer.PagesURL + "/support/inbox/?desk=" + c.Desk.Namespace + "#" + access.TalkPrefix + c.id
 	return Mail{To: to, Subject: waiting, Body: fmt.Sprintf("%s.\n\n%s\n%s\n", waiting, c.mailText(s, s.Language, "open"), link)}
 }

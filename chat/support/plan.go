@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -199,7 +199,7 @@ func (p *planner) serve() {
 // isHandedOver reports whether a user has just given a ticket to another user.
 func (p *planner) isHandedOver(t ticket) bool {
 	_, isIn := p.staff[t.Operator]
-	return t.Status == statusOpen && !isIn && p.ticket.by != t.Operator && p.ticket.by != hooks.SupportUser
+	return t.Status == statusOpen && !isIn && p.ticket.by != t.Operator && p.ticket.by != access.SupportUser
 }
 
 // idle keeps a conversation that has no ticket. The bot joins before the first message, so that its subscription delivers it.

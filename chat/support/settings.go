@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -40,7 +40,7 @@ type Settings struct {
 	Texts map[string]map[string]any `json:"texts"` // of panel and mails, by language and key
 }
 
-func deskRoomOf(ns string) storage.RoomKey { return storage.RoomKey{NS: ns, Room: hooks.DeskRoom} }
+func deskRoomOf(ns string) storage.RoomKey { return storage.RoomKey{NS: ns, Room: access.DeskRoom} }
 
 // stateData returns the JSON of a state key's value and its version. Both are zero if the key is not set.
 func stateData(store DeskState, k storage.RoomKey, key string) (data []byte, ver uint64, err error) {
@@ -56,7 +56,7 @@ func readFields(data []byte, v any) { _ = json.Unmarshal(data, v) }
 
 // ReadSettings returns the settings of a desk. A field that is missing or malformed has its zero value.
 func ReadSettings(store DeskState, ns string) (s Settings, err error) {
-	data, _, err := stateData(store, deskRoomOf(ns), hooks.DeskSettings)
+	data, _, err := stateData(store, deskRoomOf(ns), access.DeskSettings)
 	var hours struct {
 		Hours *Hours `json:"hours"`
 	}

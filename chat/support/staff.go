@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -25,7 +25,7 @@ func isDeletedUser(store DeskState, ns, user string) (bool, error) {
 // planForgetting returns the commands that remove deleted users from the duty and the settings of a desk.
 func planForgetting(store DeskState, ns string) ([]command.Command, error) {
 	duty, dutyErr := removeDeleted(store, ns, dutyKey, func(name string, _ json.RawMessage) string { return name })
-	settings, settingsErr := removeDeleted(store, ns, hooks.DeskSettings, func(name string, value json.RawMessage) (bot string) {
+	settings, settingsErr := removeDeleted(store, ns, access.DeskSettings, func(name string, value json.RawMessage) (bot string) {
 		if name == "bot" {
 			readFields(value, &bot)
 		}

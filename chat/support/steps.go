@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -30,9 +30,9 @@ const (
 	mentionsAtMax = 50 // users that one message notifies
 )
 
-var supportActor = command.Actor{User: hooks.SupportUser, Admin: true}
+var supportActor = command.Actor{User: access.SupportUser, Admin: true}
 
-func visitorOf(id string) string { return hooks.VisitorPrefix + id }
+func visitorOf(id string) string { return access.VisitorPrefix + id }
 
 // jsonOf encodes a value of strings and numbers, which cannot fail.
 func jsonOf(v any) []byte {

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -95,17 +95,17 @@ func (t *term) collect(c *storage.Changes) (isNews bool) {
 	}
 	n, ns := &t.news, t.Desk.Namespace
 	for k, change := range c.Rooms {
-		if k.NS == ns && !note(k.Room, hooks.TalkPrefix) && k.Room == hooks.DeskRoom && (change.Access || change.Settings) {
+		if k.NS == ns && !note(k.Room, access.TalkPrefix) && k.Room == access.DeskRoom && (change.Access || change.Settings) {
 			n.isTeam = true
 		}
 	}
 	for k := range c.States {
-		if k.Room.NS == ns && !note(k.Room.Room, hooks.TalkPrefix) && k.Room.Room == hooks.DeskRoom && !note(k.Key, ticketPrefix) {
+		if k.Room.NS == ns && !note(k.Room.Room, access.TalkPrefix) && k.Room.Room == access.DeskRoom && !note(k.Key, ticketPrefix) {
 			n.isTeam = true
 		}
 	}
 	for k := range c.Users {
-		if k.NS == ns && !note(k.User, hooks.VisitorPrefix) {
+		if k.NS == ns && !note(k.User, access.VisitorPrefix) {
 			n.isTeam = true
 		}
 		if k.NS == ns && c.Deletions {
@@ -175,12 +175,12 @@ func (t *term) forgetDeleted(ctx context.Context) error {
 // findAll adds all tickets to work, and all rooms of conversations to the backlog.
 func (t *term) findAll(work ids) error {
 	ns := t.Desk.Namespace
-	rooms, err := t.Store.RoomIDs(ns, hooks.TalkPrefix, math.MaxInt32)
+	rooms, err := t.Store.RoomIDs(ns, access.TalkPrefix, math.MaxInt32)
 	if err != nil {
 		return err
 	}
 	for _, room := range rooms {
-		if id, ok := strings.CutPrefix(room, hooks.TalkPrefix); ok {
+		if id, ok := strings.CutPrefix(room, access.TalkPrefix); ok {
 			t.backlog[id] = struct{}{}
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/chat/accounts"
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/protocol/limit"
@@ -137,7 +137,7 @@ func (v *Visitors) Admit(ctx context.Context, caller auth.Identity, in VisitorIn
 	if err != nil {
 		return VisitorLogin{}, calls.ProblemFrom(err)
 	}
-	k := storage.RoomKey{NS: id.Namespace, Room: hooks.ConversationOf(id.User)}
+	k := storage.RoomKey{NS: id.Namespace, Room: access.ConversationOf(id.User)}
 	email := emailAttribute(in.Identity)
 	if err := v.enter(ctx, id, k, email); err != nil {
 		return VisitorLogin{}, err

@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
@@ -352,7 +352,7 @@ func (e *Export) people(room *storage.Room) error {
 
 // ExportUser exports the data of a user, as docs/features/privacy.md says. The user, admins and API keys may call it.
 func (s *Service) ExportUser(id auth.Identity, user string) (*Export, error) {
-	if err := hooks.RefuseGuest(id, "export users"); err != nil {
+	if err := guest.Refuse(id, "export users"); err != nil {
 		return nil, err
 	}
 	if !topic.IsSender(user) {

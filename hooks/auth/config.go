@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -70,13 +71,13 @@ type Config struct {
 	ServiceKeysFile  string      // "" = none
 	Guest            string      // GuestOff (default), GuestRead or GuestPlain
 	JWT              JWTConfig
-	SSOIssuer        string      // auth.oidc.issuer; "" = no single sign-on
-	SSORequired      Rules       // auth.oidc.required_claims, which also apply to that issuer's tokens
-	DefaultNamespace string      // default "chat"
-	Admins           []string    // logins that are admin of their namespace, except by a JWT of another issuer
-	Auditors         []string    // logins that are auditor of their namespace, likewise
-	Desks            hooks.Desks // namespaces that have visitors
-	BackOff          bool        // slow down password guessing; off in --dev
+	SSOIssuer        string       // auth.oidc.issuer; "" = no single sign-on
+	SSORequired      Rules        // auth.oidc.required_claims, which also apply to that issuer's tokens
+	DefaultNamespace string       // default "chat"
+	Admins           []string     // logins that are admin of their namespace, except by a JWT of another issuer
+	Auditors         []string     // logins that are auditor of their namespace, likewise
+	Desks            access.Desks // namespaces that have visitors
+	BackOff          bool         // slow down password guessing; off in --dev
 
 	Uses Uses // nil = push tokens do not expire
 

@@ -3,7 +3,7 @@ package auth
 import (
 	"fmt"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 )
 
 // files is everything that a reload replaces, exchanged as a whole.
@@ -78,8 +78,8 @@ func (c *Chain) load(r Reloadable) (*files, error) {
 			return nil, fmt.Errorf("auth.service_keys_file: %w", err)
 		}
 		for _, k := range loaded.services {
-			if servicePrefix+k.name == hooks.SupportUser && c.cfg.Desks.Has(k.namespace) {
-				return nil, fmt.Errorf("auth.service_keys_file: %w: the support desk of %s acts as %s; rename the key", ErrBadName, k.namespace, hooks.SupportUser)
+			if servicePrefix+k.name == access.SupportUser && c.cfg.Desks.Has(k.namespace) {
+				return nil, fmt.Errorf("auth.service_keys_file: %w: the support desk of %s acts as %s; rename the key", ErrBadName, k.namespace, access.SupportUser)
 			}
 		}
 	}

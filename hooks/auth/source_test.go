@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/since"
@@ -33,7 +34,7 @@ func newSourceWorld(t testing.TB, level int) *sourceWorld {
 	w := &sourceWorld{t: t, level: level, now: time.Now().UnixMilli(), secrets: firstSecret(clusterSecret)}
 	w.shop.State = command.NamespaceServed
 	w.Chain = newChain(t, Config{
-		Accounts: w, Hook: w, WeakHashes: true, Desks: hooks.Desks{"shop"},
+		Accounts: w, Hook: w, WeakHashes: true, Desks: access.Desks{"shop"},
 		Placement: func(string) storage.Placement { return w.shop },
 		JWT:       JWTConfig{HMACSecretFile: writeFile(t, "secret", string(hmacSecret))},
 	})

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/textfile"
 )
@@ -23,7 +23,7 @@ const (
 
 // NewVisitor returns an anonymous visitor of a desk, with a random id of 80 bits.
 func NewVisitor(ns string) Identity {
-	user := hooks.VisitorPrefix + strings.TrimPrefix(newGuestName(), guestPrefix)
+	user := access.VisitorPrefix + strings.TrimPrefix(newGuestName(), guestPrefix)
 	return Identity{Namespace: ns, User: user, Visitor: true, Method: MethodVisitor}
 }
 
@@ -34,7 +34,7 @@ func (c *Chain) VisitorToken(id Identity) (token string, expires time.Time, err 
 	if id.Method == MethodIdentified {
 		ttl = identifiedTTL
 	}
-	if !id.Expires.IsZero() && (id.Method == MethodIdentified || hooks.IsMailedLogin(id)) {
+	if !id.Expires.IsZero() && (id.Method == MethodIdentified || access.IsMailedLogin(id)) {
 		ttl = clock.Until(id.Expires) + time.Second/2 // issue rounds down
 	}
 	if id.TokenID == "" {

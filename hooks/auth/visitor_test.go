@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 )
 
 func TestNoServiceKeyActsAsADesk(t *testing.T) {
@@ -16,7 +16,7 @@ func TestNoServiceKeyActsAsADesk(t *testing.T) {
 		if err = errors.Join(err, os.WriteFile(file, []byte(line), 0o600)); err != nil {
 			t.Fatal(err)
 		}
-		c, err := New(t.Context(), Config{ServiceKeysFile: file, Desks: hooks.Desks{"shop"}})
+		c, err := New(t.Context(), Config{ServiceKeysFile: file, Desks: access.Desks{"shop"}})
 		if !errors.Is(err, want) {
 			t.Errorf("a key named support in %s: %v, want %v", ns, err, want)
 		}

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/current"
 	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/internal/clock"
@@ -296,7 +296,7 @@ func (p *UserEvents) recipients(k storage.RoomKey, e *storage.Entry) (out []stri
 
 // awaits reports whether a message is news for a user who has not muted it. The owner of a support desk's rooms reads nothing.
 func (p *UserEvents) awaits(k storage.RoomKey, user string, e *storage.Entry) bool {
-	if user == hooks.SupportUser {
+	if user == access.SupportUser {
 		return false
 	}
 	choices, isNews := feed.IsNews(p.cfg.Store, k, user, e)

@@ -10,8 +10,8 @@ import (
 
 	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
@@ -51,7 +51,7 @@ type note struct {
 }
 
 func (n notes) put(ctx context.Context, id auth.Identity, in noteInput) (note, error) {
-	if err := hooks.RefuseGuest(id, "write notes"); err != nil {
+	if err := guest.Refuse(id, "write notes"); err != nil {
 		return note{}, err
 	}
 	if !topic.ValidType(in.Key) {

@@ -10,8 +10,9 @@ import (
 	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/publish"
 	"github.com/madang-chat/madang/chat/support"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/presence"
 	"github.com/madang-chat/madang/internal/turns"
 	"github.com/madang-chat/madang/node/config"
 	"github.com/madang-chat/madang/storage"
@@ -108,7 +109,7 @@ func (a *App) openRules(o *Options) error {
 	if err := a.openSSO(); err != nil {
 		return err
 	}
-	a.rules = &publish.Rules{Access: hooks.Access{Rooms: a.store}, Posting: a.calls}
+	a.rules = &publish.Rules{Access: access.Access{Rooms: a.store}, Posting: a.calls}
 	var peers broker.Peers // nil for a node without a cluster: it has no peers
 	if c.Cluster.HasPeers() {
 		peers = a.node.Peers()
@@ -117,7 +118,7 @@ func (a *App) openRules(o *Options) error {
 		Node: a.nodeName(), Boot: a.node.Boot(), Store: a.store, Log: log, Peers: peers, Auth: chain, Calls: a.calls, Table: a.table, Before: a.before,
 		UserNews: a.people.Changed, Members: func() int { return len(a.node.Members()) },
 		Streams: a.streams, Ready: a.ready, Elsewhere: a.roster.Elsewhere, LineageID: a.lineageID,
-		Rules: a.rules, Visibility: hooks.Visibility{Rooms: a.store, Relations: a.store, BackendOnly: c.Auth.BackendOnly},
+		Rules: a.rules, Visibility: presence.Visibility{Rooms: a.store, Relations: a.store, BackendOnly: c.Auth.BackendOnly},
 		Quotas: a.quotas.users, PlainQuotas: a.quotas.plain, Addresses: a.quotas.addresses, Logins: a.quotas.logins, Refusals: a.refusals,
 		Limits: a.brokerLimits(c), Logger: a.log.With("component", "broker"), Alone: !c.Node.IOUring, Version: a.version,
 		Events: a.events, CopyPerID: c.Plain.Overlap == "each", Writers: a.writers, Backends: a.backends.Backends,

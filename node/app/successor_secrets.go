@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"slices"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/node/backup"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
@@ -62,7 +62,7 @@ func (n successor) inherit(s *storage.Store, old *clusterSecrets) (*inheritedSec
 		inherited.Tokens = append(inherited.Tokens, secret.Inherit(namespaces))
 	}
 	for _, ns := range namespaces {
-		desk, err := s.Room(storage.RoomKey{NS: ns, Room: hooks.DeskRoom})
+		desk, err := s.Room(storage.RoomKey{NS: ns, Room: access.DeskRoom})
 		if err != nil {
 			return nil, err
 		}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/node/backup"
 	"github.com/madang-chat/madang/storage"
@@ -33,8 +33,8 @@ func newClosedStore(t *testing.T, level int, more ...command.Command) *closedSto
 		&command.Secret{Name: vapidSecretName, Value: newTokenSecret()},
 		&command.Secret{Name: backup.ClusterIDName, Value: newTokenSecret()},
 		&command.RaiseLevel{Level: level},
-		&command.RoomCreate{Room: storage.RoomKey{NS: "shop", Room: hooks.DeskRoom}, Kind: command.Public},
-		&command.RoomCreate{Room: storage.RoomKey{NS: "other", Room: hooks.DeskRoom}, Kind: command.Public},
+		&command.RoomCreate{Room: storage.RoomKey{NS: "shop", Room: access.DeskRoom}, Kind: command.Public},
+		&command.RoomCreate{Room: storage.RoomKey{NS: "other", Room: access.DeskRoom}, Kind: command.Public},
 	}, more...)
 	c.use(func(s *storage.Store) {
 		for i, cmd := range all {

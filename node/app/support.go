@@ -5,14 +5,14 @@ import (
 
 	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/support"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/node/config"
 	"github.com/madang-chat/madang/storage"
 )
 
 // deskNames returns the namespaces that have a support desk.
-func deskNames(c *config.Config) (names hooks.Desks) {
+func deskNames(c *config.Config) (names access.Desks) {
 	for _, d := range c.Support {
 		names = append(names, d.Namespace)
 	}

@@ -5,7 +5,7 @@ import (
 	"context"
 
 	"github.com/madang-chat/madang/chat/calls"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -63,7 +63,7 @@ func (s *Service) checkRead(user auth.Identity, k storage.RoomKey) error {
 	if account != nil && account.InactiveReason() != "" {
 		return problem.New(problem.Forbidden, "The user cannot log in: %s.", account.InactiveReason())
 	}
-	if r, err := (hooks.Access{Rooms: s.cfg.Store}).Read(user, k); err == nil && r.Verdict == hooks.Audited {
+	if r, err := (access.Access{Rooms: s.cfg.Store}).Read(user, k); err == nil && r.Verdict == access.Audited {
 		return nil // Readable would log a read that nobody made
 	}
 	_, _, err = s.cfg.Calls.Readable(user, k.Room)

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -59,7 +59,7 @@ func TestVisitorNeverGetsALogin(t *testing.T) {
 			"history": {"view": "log"}, "members": {"limit": 1}, "state.get": {"key": "status"},
 		}
 		for _, row := range s.node.Calls().Rows() {
-			if row.Method != "GET" || hooks.CheckVisitorCall(identity.Identity{}, row.Name) != nil {
+			if row.Method != "GET" || access.CheckVisitorCall(identity.Identity{}, row.Name) != nil {
 				continue
 			}
 			p, path := object{}, strings.NewReplacer("{room}", c.room.Room, "{key}", "status").Replace(row.Path)+"?"

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -24,7 +24,7 @@ import (
 
 const ns = "shop" // the desk of --dev
 
-var deskRoom = storage.RoomKey{NS: ns, Room: hooks.DeskRoom}
+var deskRoom = storage.RoomKey{NS: ns, Room: access.DeskRoom}
 
 // deskShop is a desk with the operators ann, bob and cyd. Ann and bob are on duty.
 type deskShop struct {
@@ -171,8 +171,8 @@ func (s *deskShop) newTalk() *deskTalk {
 }
 
 func (s *deskShop) talkOf(room, token string) *deskTalk {
-	c := &deskTalk{deskShop: s, id: strings.TrimPrefix(room, hooks.TalkPrefix), room: storage.RoomKey{NS: ns, Room: room}}
-	c.visitor = hooks.VisitorPrefix + c.id
+	c := &deskTalk{deskShop: s, id: strings.TrimPrefix(room, access.TalkPrefix), room: storage.RoomKey{NS: ns, Room: room}}
+	c.visitor = access.VisitorPrefix + c.id
 	s.tokens[c.visitor] = token
 	return c
 }
@@ -273,7 +273,7 @@ func (c *deskTalk) staff() (users []string) {
 	members, err := c.node.Store().Members(c.room, "", 100)
 	c.check(err)
 	for _, m := range members {
-		if m.User != c.visitor && m.User != hooks.SupportUser {
+		if m.User != c.visitor && m.User != access.SupportUser {
 			users = append(users, m.User+":"+string(m.Role))
 		}
 	}

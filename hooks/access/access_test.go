@@ -1,4 +1,4 @@
-package hooks_test
+package access_test
 
 import (
 	"errors"
@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/chat/chattest"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
@@ -64,7 +64,7 @@ func TestMayRead(t *testing.T) {
 	if may, err := rules.Access.MayRead(chattest.As("alice"), chattest.Key("pub")); may || err == nil {
 		t.Errorf("without a store: %v %v", may, err)
 	}
-	if may, err := (hooks.Access{Rooms: chattest.MemberFails{Rooms: store}}).Joined(chattest.As("alice"), chattest.Key("pub")); may || err == nil {
+	if may, err := (access.Access{Rooms: chattest.MemberFails{Rooms: store}}).Joined(chattest.As("alice"), chattest.Key("pub")); may || err == nil {
 		t.Errorf("without members: %v %v", may, err)
 	}
 }
@@ -157,30 +157,30 @@ func TestReadGivesTheReason(t *testing.T) {
 	}
 	for _, c := range []struct {
 		who, room string
-		verdict   hooks.Verdict
+		verdict   access.Verdict
 		role      storage.Role
 	}{
-		{"alice", "pub", hooks.Allowed, command.RoleOwner},
-		{"carol", "pub", hooks.Allowed, ""},
-		{"guest~1", "pub", hooks.Allowed, command.RoleGuest},
-		{"guest~1", "shut", hooks.ClosedToGuests, ""},
-		{"guest~1", "priv", hooks.ClosedToGuests, ""},
-		{"bob", "priv", hooks.Allowed, command.RoleMember},
-		{"carol", "priv", hooks.NotMember, ""},
-		{"admin", "priv", hooks.Audited, ""},
-		{"auditor", "dm~alice~bob", hooks.Audited, ""},
-		{"dave", "open", hooks.Banned, ""},
-		{"admin", "open", hooks.Allowed, ""},
-		{"admin", "none", hooks.NoRoom, ""},
-		{"alice", "inbox~alice", hooks.Allowed, ""},
-		{"admin", "inbox~alice", hooks.NoRoom, ""},
-		{"guest~1", "broadcast~", hooks.NoRoom, ""},
+		{"alice", "pub", access.Allowed, command.RoleOwner},
+		{"carol", "pub", access.Allowed, ""},
+		{"guest~1", "pub", access.Allowed, command.RoleGuest},
+		{"guest~1", "shut", access.ClosedToGuests, ""},
+		{"guest~1", "priv", access.ClosedToGuests, ""},
+		{"bob", "priv", access.Allowed, command.RoleMember},
+		{"carol", "priv", access.NotMember, ""},
+		{"admin", "priv", access.Audited, ""},
+		{"auditor", "dm~alice~bob", access.Audited, ""},
+		{"dave", "open", access.Banned, ""},
+		{"admin", "open", access.Allowed, ""},
+		{"admin", "none", access.NoRoom, ""},
+		{"alice", "inbox~alice", access.Allowed, ""},
+		{"admin", "inbox~alice", access.NoRoom, ""},
+		{"guest~1", "broadcast~", access.NoRoom, ""},
 	} {
 		id, k := chattest.As(c.who), chattest.Key(c.room)
 		if r, err := rules.Access.Read(id, k); err != nil || r.Verdict != c.verdict || r.Role != c.role {
 			t.Errorf("%s reads %s: %+v, %v; want verdict %d and role %q", c.who, c.room, r, err, c.verdict, c.role)
 		}
-		if may, err := rules.Access.MayRead(id, k); err != nil || may != (c.verdict == hooks.Allowed) {
+		if may, err := rules.Access.MayRead(id, k); err != nil || may != (c.verdict == access.Allowed) {
 			t.Errorf("%s subscribes to %s: %v, %v", c.who, c.room, may, err)
 		}
 	}
@@ -189,7 +189,7 @@ func TestReadGivesTheReason(t *testing.T) {
 // MayRead is on the path of delivery. It allocates nothing, and in a public room without bans it reads no member.
 func TestMayReadIsCheap(t *testing.T) {
 	_, store := chattest.NewRules(t)
-	for room, access := range map[string]hooks.Access{"pub": {Rooms: chattest.MemberFails{Rooms: store}}, "priv": {Rooms: store}} {
+	for room, access := range map[string]access.Access{"pub": {Rooms: chattest.MemberFails{Rooms: store}}, "priv": {Rooms: store}} {
 		id, k := chattest.As("bob"), chattest.Key(room)
 		allocs := testing.AllocsPerRun(100, func() {
 			if may, err := access.MayRead(id, k); !may || err != nil {

@@ -1,9 +1,11 @@
-package hooks
+// Package presence decides who sees the presence and the read marks of a user. broker/presence tracks who is online.
+package presence
 
 import (
 	"errors"
-	"slices"
 
+	"github.com/madang-chat/madang/hooks/access"
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/identity"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
@@ -12,7 +14,7 @@ import (
 
 // Relations are the contacts and blocks between users.
 type Relations interface {
-	Blocks
+	access.Blocks
 	MutualContacts(ns, a, b string) (bool, error)
 	// EachContact calls f for each mutual contact of a user until f returns false.
 	EachContact(ns, user string, f func(other string) (more bool)) error
@@ -31,18 +33,7 @@ type Visibility struct {
 	Rooms     Memberships
 	Relations Relations // nil = no contacts and no blocks
 
-	BackendOnly BackendOnly
-}
-
-// BackendOnly lists the namespaces that are reserved for their backend. "*" stands for all.
-type BackendOnly []string
-
-// Has reports whether a namespace is reserved.
-func (b BackendOnly) Has(ns string) bool { return slices.Contains(b, ns) || slices.Contains(b, "*") }
-
-// Binds reports whether id is a user or guest of a reserved namespace, and neither an admin nor the backend.
-func (b BackendOnly) Binds(id identity.Identity) bool {
-	return b.Has(id.Namespace) && !id.Admin && !id.Service && id.By == ""
+	BackendOnly access.BackendOnly
 }
 
 // HidesViewers reports whether id gets only the number of the users who are present in a room. The viewers of a public
@@ -76,7 +67,7 @@ func isClosed(r *storage.Room) (bool, error) { return r.Kind != command.Public, 
 
 func (v Visibility) isRelated(id identity.Identity, user string, counts roomTest) (bool, error) {
 	switch {
-	case !SeesPeople(id), id.Visitor:
+	case !guest.AllowsPeople(id), id.Visitor:
 		return false, nil
 	case id.User == user, id.Admin, id.Auditor:
 		return true, nil
@@ -107,7 +98,7 @@ func (v Visibility) EitherBlocks(ns, one, two string) (bool, error) {
 	if v.Relations == nil {
 		return false, nil
 	}
-	return eitherBlocks(v.Relations, ns, one, two)
+	return access.EitherBlocks(v.Relations, ns, one, two)
 }
 
 // MaxReceiptsMembers is the largest number of members of a room with receipts.
@@ -119,7 +110,7 @@ func HasReceipts(r *storage.Room) bool { return r.Members <= MaxReceiptsMembers 
 // ReadsReceipts reports whether id sees how far the members of a room have read. That is for members of small rooms. A
 // block between the two users of a one-to-one room hides it from both.
 func (v Visibility) ReadsReceipts(id identity.Identity, r *storage.Room) (bool, error) {
-	if !SeesPeople(id) || !HasReceipts(r) {
+	if !guest.AllowsPeople(id) || !HasReceipts(r) {
 		return false, nil
 	}
 	m, err := v.Rooms.Member(r.Key, id.User)
@@ -171,7 +162,7 @@ func (v Visibility) share(ns string, matches roomTest, one, two string) (bool, e
 // SharesGroup reports whether id and a user are members of a private room in which a block does not separate them. They
 // need each other's keys to encrypt for that room.
 func (v Visibility) SharesGroup(id identity.Identity, user string) (bool, error) {
-	if !SeesPeople(id) || id.Visitor {
+	if !guest.AllowsPeople(id) || id.Visitor {
 		return false, nil
 	}
 	isGroup := func(r *storage.Room) (bool, error) {

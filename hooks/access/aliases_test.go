@@ -1,16 +1,16 @@
-package hooks_test
+package access_test
 
 import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 )
 
 func TestMask(t *testing.T) {
 	const login = "auth0|64f1c2"
-	a := hooks.Aliases{Key: []byte("key")}
-	if other := (hooks.Aliases{Key: []byte("other")}); a.Of(login) == a.Of("bob") || a.Of(login) == other.Of(login) {
+	a := access.Aliases{Key: []byte("key")}
+	if other := (access.Aliases{Key: []byte("other")}); a.Of(login) == a.Of("bob") || a.Of(login) == other.Of(login) {
 		t.Error("an alias must depend on the user and on the key")
 	}
 	for _, c := range [][]string{ // the payload, and the result if that differs

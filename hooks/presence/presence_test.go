@@ -1,4 +1,4 @@
-package hooks_test
+package presence_test
 
 import (
 	"fmt"
@@ -8,8 +8,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/madang-chat/madang/chat/calls/callstest"
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/presence"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/since"
@@ -46,7 +46,7 @@ func TestWhoSeesWhom(t *testing.T) {
 		contacts: [][2]string{{"ann", "bob"}, {"ann", "eve"}, {"fay", "ann"}},
 		blocks:   [][2]string{{"ann", "eve"}, {"gus", "ann"}},
 	}
-	c := hooks.Visibility{Rooms: log.Store, Relations: people}
+	c := presence.Visibility{Rooms: log.Store, Relations: people}
 	room := func(name string, kind command.RoomKind, members ...string) {
 		k := storage.RoomKey{NS: "chat", Room: name}
 		log.Apply(&command.RoomCreate{Room: k, By: command.Actor{User: members[0]}, Kind: kind})
@@ -54,7 +54,7 @@ func TestWhoSeesWhom(t *testing.T) {
 			log.Apply(&command.Join{Room: k, By: command.Actor{User: m, Admin: true}})
 		}
 	}
-	for i := range 3 * hooks.SharedPage { // rooms with only one of the two users
+	for i := range 3 * presence.SharedPage { // rooms with only one of the two users
 		room(fmt.Sprintf("m%d", i), command.Private, []string{"ann", "cat"}[i%2])
 	}
 	room("pub", command.Public, "ann", "dan", "cat")

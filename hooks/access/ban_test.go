@@ -1,11 +1,11 @@
-package hooks_test
+package access_test
 
 import (
 	"errors"
 	"testing"
 
 	"github.com/madang-chat/madang/chat/chattest"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -43,7 +43,7 @@ func TestBanEnds(t *testing.T) {
 			t.Errorf("a ban of %s that has ended ends at %d, %v", user, end, err)
 		}
 		for _, by := range []int64{0, 50_000, 60_000} {
-			may, err := hooks.Access{Rooms: later{store, by}}.MayRead(chattest.As(user), chattest.Key("pub"))
+			may, err := access.Access{Rooms: later{store, by}}.MayRead(chattest.As(user), chattest.Key("pub"))
 			if want := user == "bob" || user == "carol" && by == 60_000; may != want || err != nil {
 				t.Errorf("%s reads %d ms later: %v, %v", user, by, may, err)
 			}
@@ -54,7 +54,7 @@ func TestBanEnds(t *testing.T) {
 			t.Errorf("%v: %d, %v", k, end, err)
 		}
 	}
-	if _, err := (hooks.Access{Rooms: chattest.MemberFails{Rooms: store}}).BanEnds(chattest.As("carol"), chattest.Key("pub"), 0); err == nil {
+	if _, err := (access.Access{Rooms: chattest.MemberFails{Rooms: store}}).BanEnds(chattest.As("carol"), chattest.Key("pub"), 0); err == nil {
 		t.Error("without members there is no error")
 	}
 	store.Err = errors.New("disk on fire")

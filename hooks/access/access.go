@@ -1,8 +1,14 @@
-package hooks
+// Package access decides who may read a room and subscribe to a filter, for delivery, publishes and calls alike. It
+// also defines what the visitors of a support desk may do and see. Package guest has the rights of guests.
+//
+// These rules decide what a node can know at once. For a write, storage.Apply checks membership, bans and frozen rooms
+// again, and its result is final.
+package access
 
 import (
 	"time"
 
+	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/identity"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
@@ -107,7 +113,7 @@ func (a Access) read(id *identity.Identity, k storage.RoomKey, needs need) (Read
 		return Reading{Verdict: NoRoom}, nil
 	}
 	if !k.IsRoom() {
-		if user, inbox := k.InboxUser(); !HasOwnLogs(*id) || inbox && user != id.User {
+		if user, inbox := k.InboxUser(); !guest.AllowsOwnLogs(*id) || inbox && user != id.User {
 			return Reading{Verdict: NoRoom}, nil
 		}
 		return Reading{Verdict: Allowed}, nil
@@ -134,7 +140,7 @@ func (a Access) read(id *identity.Identity, k storage.RoomKey, needs need) (Read
 		}
 	}
 	switch {
-	case id.Guest && GuestMayRead(room):
+	case id.Guest && guest.MayRead(room):
 		return Reading{Verdict: Allowed, Room: room, Role: command.RoleGuest}, nil
 	case id.Guest:
 		return Reading{Verdict: ClosedToGuests, Room: room}, nil
@@ -181,7 +187,7 @@ func (a Access) BanEnds(id identity.Identity, k storage.RoomKey, now int64) (int
 
 // Joined reports whether id is a member of the room.
 func (a Access) Joined(id identity.Identity, k storage.RoomKey) (bool, error) {
-	if !HasRooms(id) {
+	if !guest.AllowsRooms(id) {
 		return false, nil
 	}
 	m, err := a.Rooms.Member(k, id.User)
@@ -248,7 +254,7 @@ func (a Access) checkBlock(id identity.Identity, r *storage.Room) *problem.Probl
 	if other == "" {
 		return nil
 	}
-	if blocked, err := eitherBlocks(a.Rooms, r.Key.NS, id.User, other); err != nil {
+	if blocked, err := EitherBlocks(a.Rooms, r.Key.NS, id.User, other); err != nil {
 		return problem.From(err)
 	} else if blocked {
 		return problem.New(problem.Forbidden, "You cannot send to the other user of this room.")
@@ -261,8 +267,8 @@ type Blocks interface {
 	Blocked(ns, by, other string) (bool, error)
 }
 
-// eitherBlocks reports whether one of two users has blocked the other.
-func eitherBlocks(b Blocks, ns, one, two string) (bool, error) {
+// EitherBlocks reports whether one of two users has blocked the other.
+func EitherBlocks(b Blocks, ns, one, two string) (bool, error) {
 	if blocked, err := b.Blocked(ns, one, two); blocked || err != nil {
 		return blocked, err
 	}
@@ -270,7 +276,7 @@ func eitherBlocks(b Blocks, ns, one, two string) (bool, error) {
 }
 
 // Grant decides on one filter of a SUBSCRIBE. A user gets any filter that may ever match a topic they may read, also
-// for a room that does not exist yet. For guests see grantGuest.
+// for a room that does not exist yet. For guests see guest.Grant.
 func (a Access) Grant(id identity.Identity, f topic.Filter) *problem.Problem {
 	if _, named := f.Room(); !id.May(identity.ScopeRead) && (named || f.JoinedRooms() || f.AllRooms() || f.Broadcasts()) {
 		return problem.New(problem.Forbidden, "To read rooms and broadcasts a service key needs the scope %s; this one has %s.", identity.ScopeRead, id.Scopes)
@@ -280,7 +286,7 @@ func (a Access) Grant(id identity.Identity, f topic.Filter) *problem.Problem {
 		Audit: id.Admin || id.Auditor, SYS: id.Admin && id.Namespace == topic.DefaultNamespace,
 	}
 	if id.Guest {
-		return a.grantGuest(id, f, r)
+		return guest.Grant(f, r, func(k storage.RoomKey) (bool, error) { return a.MayRead(id, k) })
 	}
 	if id.Visitor {
 		return grantVisitor(id, f, r)
