@@ -20,6 +20,7 @@ import (
 	"github.com/madang-chat/madang/chat/cdn"
 	"github.com/madang-chat/madang/chat/files"
 	"github.com/madang-chat/madang/chat/publish"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/chat/sso"
 	growing "github.com/madang-chat/madang/chat/stream"
 	"github.com/madang-chat/madang/chat/transfer"
@@ -51,7 +52,7 @@ type Config struct {
 	Calls       *calls.Calls
 	Logins      *accounts.Service
 	Transfer    *transfer.Service
-	Table       *calls.Table // the routes, and the scopes that they need
+	Table       *rpc.Table // the routes, and the scopes that they need
 	Ready       Readiness
 	Address     func(*http.Request) netip.Addr                    // client address, for the login back-off; default: RemoteAddr
 	Rules       *publish.Rules                                    // rules for publishes; nil = no POST /publish

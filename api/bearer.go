@@ -9,7 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -43,7 +43,7 @@ func (a *API) identify(ctx huma.Context, next func(huma.Context)) {
 	} else {
 		id, err = a.caller(r, ctx.Operation().Metadata["nobody"] != nil)
 	}
-	if err != nil && ctx.Operation().OperationID == "logout" && calls.ProblemFrom(err).Code == problem.TokenExpired {
+	if err != nil && ctx.Operation().OperationID == "logout" && rpc.ProblemFrom(err).Code == problem.TokenExpired {
 		id, err = a.expiredCaller(r, err)
 	}
 	v := visitOf(ctx.Context())
@@ -56,14 +56,14 @@ func (a *API) identify(ctx huma.Context, next func(huma.Context)) {
 		err = a.cfg.Table.CheckAudit(id, v.Call)
 	}
 	if err != nil {
-		a.writeProblem(w, calls.ProblemFrom(err))
+		a.writeProblem(w, rpc.ProblemFrom(err))
 		return
 	}
 	addr := a.cfg.Address(r)
 	if id.Method == auth.MethodService && a.cfg.OnAPIKey != nil && !a.cfg.Shared(addr) {
 		a.cfg.OnAPIKey(addr)
 	}
-	ctx = huma.WithContext(ctx, calls.WithAddr(ctx.Context(), addr))
+	ctx = huma.WithContext(ctx, rpc.WithAddr(ctx.Context(), addr))
 	next(huma.WithValue(ctx, identityKey{}, &who{id, addr}))
 }
 
@@ -112,7 +112,7 @@ func (a *API) ofAddress(addr netip.Addr) *quota.Quota {
 func (a *API) spendOne(ctx huma.Context, next func(huma.Context)) {
 	if err := a.spend(ctx.Context(), 0); err != nil {
 		_, w := humago.Unwrap(ctx)
-		a.writeProblem(w, calls.ProblemFrom(err))
+		a.writeProblem(w, rpc.ProblemFrom(err))
 		return
 	}
 	next(ctx)

@@ -14,11 +14,12 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 )
 
 // route is the HTTP route of a call. Its path, query and body become the params that the call takes by MQTT too.
 type route struct {
-	*calls.Call
+	*rpc.Call
 	params  []param
 	body    *huma.Schema // nil = no body
 	schemas huma.Registry
@@ -39,7 +40,7 @@ var consistencyQuery, _ = reflect.TypeFor[struct {
 var schemaNames = map[string]string{"RoomRequestBody": "RoomActionRequestBody", "RoomSetRequestBody": "RoomSettings"}
 
 // newRoute divides the params of a call: those that the path names, and those of the query or the body.
-func newRoute(schemas huma.Registry, c *calls.Call) *route {
+func newRoute(schemas huma.Registry, c *rpc.Call) *route {
 	r := &route{Call: c, schemas: schemas}
 	inQuery := c.Method == http.MethodGet || c.Method == http.MethodDelete
 	var body []reflect.StructField
@@ -55,7 +56,7 @@ func newRoute(schemas huma.Registry, c *calls.Call) *route {
 			r.params = append(r.params, newParam(schemas, f, "query"))
 		}
 	}
-	if c.Has(calls.Strong) {
+	if c.Has(rpc.Strong) {
 		p := newParam(schemas, consistencyQuery, "query")
 		p.field = nil
 		r.params = append(r.params, p)
@@ -107,18 +108,18 @@ type callWithBody struct {
 func (a *API) registerCalls(h huma.API) {
 	h.OpenAPI().Components.Schemas.RegisterTypeAlias(reflect.TypeFor[calls.Synced](), reflect.TypeFor[synced]())
 	for _, c := range a.cfg.Table.Rows() {
-		if c.Params != nil && c.Path != "" && !c.Has(calls.OwnRoute) {
+		if c.Params != nil && c.Path != "" && !c.Has(rpc.OwnRoute) {
 			a.registerCall(h, c)
 		}
 	}
 }
 
-func (a *API) registerCall(h huma.API, c *calls.Call) {
+func (a *API) registerCall(h huma.API, c *rpc.Call) {
 	schemas := h.OpenAPI().Components.Schemas
 	r := newRoute(schemas, c)
 	op := a.operation(c.Name)
 	op.SkipValidateParams = true // see route.read
-	if c.Method != http.MethodGet && !c.Has(calls.NoQuota) {
+	if c.Method != http.MethodGet && !c.Has(rpc.NoQuota) {
 		op.Middlewares = huma.Middlewares{a.spendOne}
 	}
 	for _, p := range r.params {
@@ -139,7 +140,7 @@ func (a *API) registerCall(h huma.API, c *calls.Call) {
 		op.BodyReadTimeout = smallReadTimeout
 		op.Errors = append(op.Errors, http.StatusUnsupportedMediaType)
 	}
-	if c.Has(calls.LargeBody) {
+	if c.Has(rpc.LargeBody) {
 		op.MaxBodyBytes, op.BodyReadTimeout = maxLargeBody, messageReadTimeout
 	}
 	content := map[string]*huma.MediaType{"application/json": {Schema: r.body}}
@@ -148,7 +149,7 @@ func (a *API) registerCall(h huma.API, c *calls.Call) {
 		return a.do(ctx, r, in.ctx, in.RawBody)
 	})
 	delete(content, "application/octet-stream") // huma adds it for RawBody, and requires the body
-	op.RequestBody.Required = c.Has(calls.NeedsBody) || len(schemas.SchemaFromRef(r.body.Ref).Required) > 0
+	op.RequestBody.Required = c.Has(rpc.NeedsBody) || len(schemas.SchemaFromRef(r.body.Ref).Required) > 0
 }
 
 // operation returns the description of a route in the table.
@@ -159,19 +160,19 @@ func (a *API) operation(name string) huma.Operation {
 		OperationID: name, Method: c.Method, Path: c.Path, Tags: []string{c.Topic}, Summary: summary, Description: more,
 		Security: byToken, DefaultStatus: http.StatusOK, Errors: errorsOf(http.StatusForbidden),
 	}
-	if c.Has(calls.Creates) {
+	if c.Has(rpc.Creates) {
 		op.DefaultStatus = http.StatusCreated
 	}
-	if c.Has(calls.NotFound) || strings.Contains(c.Path, "{") {
+	if c.Has(rpc.NotFound) || strings.Contains(c.Path, "{") {
 		op.Errors = append(op.Errors, http.StatusNotFound)
 	}
-	if c.Has(calls.Conflict) {
+	if c.Has(rpc.Conflict) {
 		op.Errors = append(op.Errors, http.StatusConflict)
 	}
-	if c.Has(calls.Conditional) {
+	if c.Has(rpc.Conditional) {
 		describeCondition(&op)
 	}
-	if c.Has(calls.NoLogin) {
+	if c.Has(rpc.NoLogin) {
 		op.Metadata = nobody
 	}
 	return op
@@ -188,7 +189,7 @@ func (a *API) do(ctx context.Context, r *route, hc huma.Context, body []byte) (*
 	if err := a.await(ctx, consistency); err != nil {
 		return nil, fail(err)
 	}
-	if r.Has(calls.Heavy) {
+	if r.Has(rpc.Heavy) {
 		done, err := a.budgets.read(ctx)
 		if err != nil {
 			return nil, fail(err)

@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -29,7 +30,7 @@ func (a *API) passCondition(ctx huma.Context, next func(huma.Context)) {
 	switch row := a.cfg.Table.Find(op.OperationID); {
 	case len(match)+len(noneMatch) > maxConditionBytes:
 		writeProblem(w, problem.New(problem.BadPayload, "If-Match and If-None-Match of a write have at most %d bytes.", maxConditionBytes))
-	case row != nil && row.Has(calls.Conditional):
+	case row != nil && row.Has(rpc.Conditional):
 		c := &command.Condition{Match: versionsIn(match), NoneMatch: versionsIn(noneMatch)}
 		next(huma.WithContext(ctx, calls.WithCondition(ctx.Context(), c)))
 	case match == "" || slices.Contains(versionsIn(match), command.AnyVersion):

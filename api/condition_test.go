@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/protocol/problem"
 )
 
@@ -16,7 +16,7 @@ func TestNoWriteIgnoresIfMatch(t *testing.T) {
 		if row.Path == "" || row.Method == http.MethodGet {
 			continue
 		}
-		if row.Has(calls.Conditional) {
+		if row.Has(rpc.Conditional) {
 			if !r.cached["GET "+Base+row.Path] {
 				t.Errorf("%s is conditional, and no GET returns its ETag", row.Name)
 			}

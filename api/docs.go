@@ -15,7 +15,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/protocol/problem"
 )
 
@@ -96,7 +96,7 @@ type docsCode struct {
 }
 
 // describe turns the OpenAPI document into a page for people. The page has no scripts and loads nothing.
-func describe(doc *huma.OpenAPI, table *calls.Table) ([]byte, error) {
+func describe(doc *huma.OpenAPI, table *rpc.Table) ([]byte, error) {
 	schemas, _ := doc.Components.Schemas.(*documented)
 	page := docsPage{
 		Style: template.CSS(docsStyle), Title: doc.Info.Title, About: doc.Info.Description, Version: doc.Info.Version, //nolint:gosec // our own file
@@ -121,7 +121,7 @@ func operations(item *huma.PathItem) []*huma.Operation {
 }
 
 // topics groups the calls as the table does. Topics that are not in it follow.
-func topics(doc *huma.OpenAPI, schemas *documented, table *calls.Table) []docsTopic {
+func topics(doc *huma.OpenAPI, schemas *documented, table *rpc.Table) []docsTopic {
 	byName := map[string][]docsCall{}
 	for _, item := range doc.Paths {
 		for _, op := range operations(item) {
@@ -147,13 +147,13 @@ func topics(doc *huma.OpenAPI, schemas *documented, table *calls.Table) []docsTo
 	return out
 }
 
-func callOf(op *huma.Operation, schemas *documented, table *calls.Table) docsCall {
+func callOf(op *huma.Operation, schemas *documented, table *rpc.Table) docsCall {
 	c := docsCall{
 		Method: op.Method, Path: op.Path, ID: op.OperationID, Summary: op.Summary, Description: op.Description,
 		Open: len(op.Security) == 0, Example: exampleRequest(op),
 	}
 	if row := table.Find(op.OperationID); row != nil {
-		c.Scope, c.RPC = row.Scope.String(), row.Params != nil && !row.Has(calls.NoRPC)
+		c.Scope, c.RPC = row.Scope.String(), row.Params != nil && !row.Has(rpc.NoRPC)
 	}
 	for _, p := range op.Parameters {
 		c.Request = append(c.Request, docsField{Name: p.Name, In: p.In, Meaning: p.Description, Type: typeOf(p.Schema), Required: p.Required, Values: p.Schema.Enum})

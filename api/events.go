@@ -16,6 +16,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/protocol/limit"
@@ -107,7 +108,7 @@ func poll(ctx context.Context, w http.ResponseWriter, f *calls.Follower, wait *u
 		err = there()
 	}
 	if err != nil {
-		writeProblem(w, calls.ProblemFrom(err))
+		writeProblem(w, rpc.ProblemFrom(err))
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
@@ -139,7 +140,7 @@ func (s *stream) run(ctx context.Context, f *calls.Follower, stopping func() boo
 		}
 		switch {
 		case err != nil:
-			s.end(calls.ProblemFrom(err))
+			s.end(rpc.ProblemFrom(err))
 			return
 		case stopping():
 			return

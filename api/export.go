@@ -14,6 +14,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/chat/transfer"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/clock"
@@ -99,7 +100,7 @@ func (a *API) registerExport(h huma.API) {
 			control := http.NewResponseController(w)
 			_ = control.SetWriteDeadline(clock.Deadline(exportStep))
 			if err != nil {
-				a.writeProblem(w, calls.ProblemFrom(err))
+				a.writeProblem(w, rpc.ProblemFrom(err))
 				_ = control.Flush()
 				_, _ = io.CopyN(io.Discard, r.Body, a.cfg.Discard()) // see body.finish
 				return

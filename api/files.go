@@ -12,8 +12,8 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/madang-chat/madang/chat/accounts"
-	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/files"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 )
 
@@ -148,7 +148,7 @@ func registerDownload[In any](a *API, h huma.API, name string, f func(fileReques
 
 // registerTransfer adds a route that carries a file. Its params are in the path and the query, whatever its method is.
 func registerTransfer[In any](a *API, h huma.API, op huma.Operation, way direction, f func(fileRequest, *In) error) {
-	route := newRoute(h.OpenAPI().Components.Schemas, &calls.Call{Method: http.MethodGet, Path: op.Path, Params: reflect.TypeFor[In]()})
+	route := newRoute(h.OpenAPI().Components.Schemas, &rpc.Call{Method: http.MethodGet, Path: op.Path, Params: reflect.TypeFor[In]()})
 	op.SkipValidateParams = true // see route.read
 	for _, p := range route.params {
 		op.Parameters = append(op.Parameters, p.Param)
@@ -166,7 +166,7 @@ func registerTransfer[In any](a *API, h huma.API, op huma.Operation, way directi
 				err = f(fileRequest{r, w.(*response), identityOf(hc.Context())}, in)
 			}
 			if err != nil {
-				a.writeProblem(w, calls.ProblemFrom(err))
+				a.writeProblem(w, rpc.ProblemFrom(err))
 			}
 		}}, nil
 	})

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/files"
 	"github.com/madang-chat/madang/chat/files/picture"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/protocol/problem"
 )
@@ -56,7 +56,7 @@ func (a *API) recheckLink(in *downloadParams) error {
 	if in.Link == "" {
 		return nil
 	}
-	if _, err := a.cfg.Files.Identify(in.Room, in.ID, in.Link); err != nil && calls.ProblemFrom(err).Code != problem.TokenExpired {
+	if _, err := a.cfg.Files.Identify(in.Room, in.ID, in.Link); err != nil && rpc.ProblemFrom(err).Code != problem.TokenExpired {
 		return err
 	}
 	return nil

@@ -11,7 +11,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/internal/textfile"
 )
 
@@ -43,7 +43,7 @@ var jsonFormat = huma.Format{
 		if !utf8.Valid(b) { // encoding/json would replace invalid bytes
 			return errors.New("JSON must be UTF-8")
 		}
-		if err := calls.Decode(b, v); err != nil {
+		if err := rpc.Decode(b, v); err != nil {
 			return err
 		}
 		if parsed, ok := v.(*any); ok { // for validation
@@ -59,7 +59,7 @@ func (a *API) maskLogins(ctx huma.Context, _ string, v any) (any, error) {
 	if _, isRefusal := v.(error); isRefusal || !id.Visitor {
 		return v, nil
 	}
-	result, err := calls.Encode(v)
+	result, err := rpc.Encode(v)
 	return json.RawMessage(a.cfg.Calls.Aliases(id.Namespace).Mask(result)), err
 }
 

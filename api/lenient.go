@@ -11,7 +11,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/textfile"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -73,7 +73,7 @@ func readDeleteBody(ctx huma.Context, params any) error {
 	body = textfile.UTF8(body)
 	if len(body) > 0 {
 		if json.Unmarshal(body, params) != nil {
-			err = calls.Decode(body, params) // for its text
+			err = rpc.Decode(body, params) // for its text
 		}
 	}
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	growing "github.com/madang-chat/madang/chat/stream"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/internal/clock"
@@ -69,7 +69,7 @@ func (a *API) streamMessage(hc huma.Context, in *messageStreamRequest) {
 	_ = control.SetReadDeadline(clock.Deadline(time.Second)) // net/http reads the rest of the body
 	_ = control.SetWriteDeadline(clock.Deadline(partTime))
 	if err != nil {
-		a.writeProblem(w, calls.ProblemFrom(err))
+		a.writeProblem(w, rpc.ProblemFrom(err))
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")

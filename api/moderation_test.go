@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 )
 
 // moderation is a sequence of HTTP requests in a room of alice, with the equivalent rpc and the common result. carol
@@ -155,7 +155,7 @@ func (r *rig) call(token, method, params string) string {
 	}
 	out, err := r.cfg.Table.Dispatch(r.t.Context(), id, method, json.RawMessage(params))
 	if err != nil {
-		return string(calls.ProblemFrom(err).Code)
+		return string(rpc.ProblemFrom(err).Code)
 	}
 	return string(out)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/protocol/problem"
 )
@@ -64,7 +65,7 @@ func problemSchema() *huma.Schema {
 }
 
 // fail converts the error of a call for huma.
-func fail(err error) error { return &problemDetails{calls.ProblemFrom(err)} }
+func fail(err error) error { return &problemDetails{rpc.ProblemFrom(err)} }
 
 // configureHuma sets huma's error constructors and its case sensitivity for names. These are global variables, so they
 // change only when a program starts a node.

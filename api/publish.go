@@ -14,8 +14,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/publish"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/internal/textfile"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -170,7 +170,7 @@ func (a *API) publishAll(ctx context.Context, all []published) *bulkReply {
 		got, err := wait()
 		out[i].ID, out[i].Seq, out[i].TS = got.ID, got.Seq, got.TS
 		if err != nil {
-			p := calls.ProblemFrom(err)
+			p := rpc.ProblemFrom(err)
 			visitOf(ctx).recordPublish(all[i].Topic, p)
 			out[i].ReasonCode, out[i].Message, out[i].Code, out[i].RetryAfter = int(p.Reason()), p.Sentence(), p.Code, p.RetryAfterSeconds()
 			if refused++; p.Status == http.StatusTooManyRequests || p.Status >= http.StatusInternalServerError {
@@ -371,8 +371,8 @@ func parseJSONBody(body []byte, p any) *problem.Problem {
 	if !utf8.Valid(body) {
 		return problem.New(problem.BadPayload, "The body must be JSON in UTF-8.")
 	}
-	if err := calls.Params(body, p); err != nil {
-		return problem.New(problem.BadPayload, "%s", strings.Replace(calls.ProblemFrom(err).Sentence(), "params: ", "The body: ", 1))
+	if err := rpc.Params(body, p); err != nil {
+		return problem.New(problem.BadPayload, "%s", strings.Replace(rpc.ProblemFrom(err).Sentence(), "params: ", "The body: ", 1))
 	}
 	return nil
 }

@@ -3,8 +3,8 @@ package api
 import (
 	"context"
 
-	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/publish"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 )
@@ -32,7 +32,7 @@ func (a *API) publishLive(action publish.Action) error {
 
 // call makes a call whose topic and payload are those of an MQTT client.
 func (a *API) call(ctx context.Context, c *publish.Call) (publishAnswer, error) {
-	request, bad := calls.ParseRequest(c.Payload)
+	request, bad := rpc.ParseRequest(c.Payload)
 	if bad != nil {
 		return publishAnswer{}, bad
 	}
@@ -46,5 +46,5 @@ func (a *API) call(ctx context.Context, c *publish.Call) (publishAnswer, error) 
 	if err != nil {
 		return publishAnswer{}, err
 	}
-	return publishAnswer{Reply: calls.AppendReply(nil, request.ID, result, nil)}, nil
+	return publishAnswer{Reply: rpc.AppendReply(nil, request.ID, result, nil)}, nil
 }

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/cdn"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 )
@@ -59,14 +59,14 @@ func (a *API) serveRecent(w http.ResponseWriter, r *http.Request, room string, i
 		body = response.Gzip
 		h.Set("Content-Encoding", "gzip")
 	default:
-		body, err = calls.Encode(response.Recent)
+		body, err = rpc.Encode(response.Recent)
 	}
 	if err == nil || errors.Is(err, cdn.ErrNotPublic) {
 		h.Set("Cache-Control", cacheable)
 		h.Set(readHeader, strconv.FormatUint(uint64(rand.Uint32()), 36)) //nolint:gosec // not a secret
 	}
 	if err != nil {
-		writeProblem(w, calls.ProblemFrom(err))
+		writeProblem(w, rpc.ProblemFrom(err))
 		return
 	}
 	h.Set("Content-Type", "application/json")

@@ -9,7 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/logs"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -18,7 +18,7 @@ import (
 // visit collects what the log says about a request. It is recorded when the answer begins, so that a long stream has its
 // audit line at once.
 type visit struct {
-	calls.Outcome
+	rpc.Outcome
 	api     *API
 	request *http.Request
 	login   logs.Event // of a request whose login fails
@@ -34,7 +34,7 @@ func (a *API) observe(ctx huma.Context, next func(huma.Context)) {
 	op := ctx.Operation()
 	v := &visit{api: a, request: r, isKnown: len(op.Security) == 0 && !strings.HasPrefix(op.Path, "/auth/")}
 	if v.Call = a.cfg.Table.Find(op.OperationID); v.Call == nil {
-		v.Call = &calls.Call{Name: op.OperationID, Method: op.Method, Path: op.Path}
+		v.Call = &rpc.Call{Name: op.OperationID, Method: op.Method, Path: op.Path}
 	}
 	if out := responseOf(w); out != nil {
 		out.visit = v

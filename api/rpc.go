@@ -9,7 +9,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 )
 
 // rpcExtension is the key of the OpenAPI document that describes the calls over MQTT. The client library's types come from it.
@@ -64,7 +64,7 @@ type rpcDescriber struct {
 }
 
 // withRPC returns a copy of the document for clients that also describes the calls over MQTT.
-func withRPC(doc *huma.OpenAPI, table *calls.Table) *huma.OpenAPI {
+func withRPC(doc *huma.OpenAPI, table *rpc.Table) *huma.OpenAPI {
 	d := rpcDescriber{map[string]*huma.Operation{}, huma.NewMapRegistry(schemaPrefix, huma.DefaultSchemaNamer)}
 	for _, item := range doc.Paths {
 		for _, op := range operations(item) {
@@ -76,7 +76,7 @@ func withRPC(doc *huma.OpenAPI, table *calls.Table) *huma.OpenAPI {
 		summary, _, _ := strings.Cut(c.Summary, "\n")
 		if types, ok := connectionCalls[c.Name]; ok {
 			methods[c.Name] = rpcMethod{summary, d.inline(types.params), d.inline(types.result)}
-		} else if c.Params != nil && !c.Has(calls.NoRPC) {
+		} else if c.Params != nil && !c.Has(rpc.NoRPC) {
 			methods[c.Name] = rpcMethod{summary, d.params(c), d.result(c)}
 		}
 	}
@@ -96,7 +96,7 @@ func withRPC(doc *huma.OpenAPI, table *calls.Table) *huma.OpenAPI {
 func (d rpcDescriber) inline(t reflect.Type) *huma.Schema { return huma.SchemaFromType(d.schemas, t) }
 
 // params returns the schema of a call's params. A call without a struct for them takes the body of its route.
-func (d rpcDescriber) params(c *calls.Call) *huma.Schema {
+func (d rpcDescriber) params(c *rpc.Call) *huma.Schema {
 	if c.Params.Kind() == reflect.Struct {
 		return d.inline(c.Params)
 	}
@@ -104,7 +104,7 @@ func (d rpcDescriber) params(c *calls.Call) *huma.Schema {
 }
 
 // result returns the schema of a call's result, which is that of its route if it has one.
-func (d rpcDescriber) result(c *calls.Call) *huma.Schema {
+func (d rpcDescriber) result(c *rpc.Call) *huma.Schema {
 	switch {
 	case c.Name == "presence.get": // it has two routes; see registerPresence
 		return &huma.Schema{OneOf: []*huma.Schema{d.answer(c.Name), d.answer("presence.room")}}

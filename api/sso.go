@@ -7,7 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/chat/sso"
 )
 
@@ -42,7 +42,7 @@ func (a *API) registerSSO(h huma.API) {
 	a.mux.HandleFunc("GET "+sso.CallbackPath, func(w http.ResponseWriter, r *http.Request) {
 		page, err := s.Callback(r.URL.Query())
 		if err != nil {
-			a.writeProblem(w, calls.ProblemFrom(err))
+			a.writeProblem(w, rpc.ProblemFrom(err))
 			return
 		}
 		w.Header().Set("Location", page)

@@ -13,7 +13,7 @@ import (
 	"github.com/madang-chat/madang/broker/live"
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/broker/transport"
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/internal/clock"
@@ -74,7 +74,7 @@ type client struct {
 	aliases         map[uint16]string
 	hookQueue       *beforesend.Queue                 // messages that wait for the before-send hook; nil = none so far
 	wasPieceRefused bool                              // the next piece counts as a message, which slows a flood of refusals
-	replies         *calls.Replies                    // answers to calls that it may repeat; nil = no call so far
+	replies         *rpc.Replies                      // answers to calls that it may repeat; nil = no call so far
 	previous        map[uint16]command.Unacknowledged // publishes of the previous connection that the client may repeat
 	live            small.Set[live.Key]               // its live values, which end with it
 	countedFilters  int32                             // in stats.filters

@@ -9,6 +9,7 @@ import (
 	"github.com/madang-chat/madang/broker/gate"
 	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/publish"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/presence"
@@ -103,7 +104,7 @@ type Config struct {
 	Auth    Authenticator
 	Rules   *publish.Rules
 	Calls   Calls
-	Table   *calls.Table       // the rpc methods
+	Table   *rpc.Table         // the rpc methods
 	Streams publish.Streams    // nil = none
 	Before  *beforesend.Client // the before-send hook; nil = none
 	Quotas  *quota.Quotas      // what a user, or a guest's address, may send; nil = no limits

@@ -7,7 +7,7 @@ import (
 
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/transport"
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/protocol/logs"
@@ -85,7 +85,7 @@ func (b *Broker) recordLoginRefused(conn *transport.Conn, pk *packets.Packet, er
 	}
 	r, ok := errors.AsType[*refusal](err)
 	if !ok {
-		e.SetProblem(calls.ProblemFrom(err))
+		e.SetProblem(rpc.ProblemFrom(err))
 		b.cfg.Events.Record(e)
 		return
 	}
@@ -105,7 +105,7 @@ func (b *Broker) recordLoginRefused(conn *transport.Conn, pk *packets.Packet, er
 // space for the line.
 func (c *client) auditSubscription(message, filter string) *problem.Problem {
 	if !c.b.cfg.Events.CanAudit() {
-		return calls.ErrLogBlocked
+		return rpc.ErrLogBlocked
 	}
 	c.b.cfg.Events.Record(logs.Event{
 		Name: logs.Audit, Message: message, By: c.Identity().Login(), Device: c.Session.Client,

@@ -10,6 +10,7 @@ import (
 	"github.com/madang-chat/madang/broker/delivery"
 	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/publish"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
@@ -32,14 +33,14 @@ func (c *client) call(ack *delivery.Answer, in *publish.Call, qos byte, correlat
 		return problem.New(problem.RateLimited, "At most %d calls may run at once.", most).After(callRetry)
 	}
 	if c.replies == nil {
-		c.replies = new(calls.Replies)
+		c.replies = new(rpc.Replies)
 	}
 	c.SetAnswer(ack, command.Result{}, nil) // first, since the call may end the connection
 	c.running.Go(func() {
 		defer c.calling.Add(-1)
 		ctx, cancel := context.WithTimeout(c.Context, callTime)
 		defer cancel()
-		ctx = calls.WithAddr(context.WithValue(ctx, callerKey{}, c), c.Conn.RemoteAddr().Addr())
+		ctx = rpc.WithAddr(context.WithValue(ctx, callerKey{}, c), c.Conn.RemoteAddr().Addr())
 		ctx = calls.WithClaim(ctx, c.claim)
 		if mayEndCaller(in.Method) {
 			defer c.trackEndingCall()()
@@ -57,7 +58,7 @@ func (c *client) call(ack *delivery.Answer, in *publish.Call, qos byte, correlat
 // calls may wait for the log, a hook or another node, and so take none.
 func (c *client) serveCall(ctx context.Context, in *publish.Call) []byte {
 	row := c.b.cfg.Table.Find(in.Method)
-	readsStore := row != nil && row.Has(calls.Strong)
+	readsStore := row != nil && row.Has(rpc.Strong)
 	if readsStore && c.Conn.Start.BeginStep(ctx.Done()) {
 		defer c.Conn.Start.EndStep()
 	}
@@ -67,17 +68,17 @@ func (c *client) serveCall(ctx context.Context, in *publish.Call) []byte {
 // replyTooLarge answers a call whose answer is above the client's Maximum Packet Size. If the detail does not fit
 // either, the code and its title must do.
 func (c *client) replyTooLarge(size int, in *publish.Call, qos byte, correlation []byte) {
-	req, _ := calls.ParseRequest(in.Payload)
+	req, _ := rpc.ParseRequest(in.Payload)
 	bad := problem.New(problem.TooLarge, "The answer has %d bytes, but this client takes packets of at most %d (Maximum Packet Size). "+
 		"Ask for less with limit, or call over HTTP.", size, c.MaxPacket)
-	if !c.Reply(calls.AppendReply(nil, req.ID, nil, bad), qos, correlation) {
-		c.Reply(calls.AppendReply(nil, req.ID, nil, problem.New(problem.TooLarge, "")), qos, correlation)
+	if !c.Reply(rpc.AppendReply(nil, req.ID, nil, bad), qos, correlation) {
+		c.Reply(rpc.AppendReply(nil, req.ID, nil, problem.New(problem.TooLarge, "")), qos, correlation)
 	}
 }
 
 // methods returns the calls that concern the connection itself.
-func (c *client) methods() map[string]calls.Method {
-	return map[string]calls.Method{
+func (c *client) methods() map[string]rpc.Method {
+	return map[string]rpc.Method{
 		"session.set": func(_ context.Context, _ auth.Identity, params json.RawMessage) (any, error) {
 			return c.sessionSet(params)
 		},
@@ -95,7 +96,7 @@ func (c *client) authRenew(ctx context.Context, params json.RawMessage) (json.Ra
 	var in struct {
 		Token string `json:"token"`
 	}
-	if err := calls.Params(params, &in); err != nil {
+	if err := rpc.Params(params, &in); err != nil {
 		return nil, err
 	}
 	if bad := c.renew(ctx, in.Token); bad != nil {
@@ -110,7 +111,7 @@ func (c *client) sessionSet(params json.RawMessage) (json.RawMessage, error) {
 		Backlog *uint64  `json:"backlog"`
 		Focus   []string `json:"focus"`
 	}
-	if err := calls.Params(params, &in); err != nil {
+	if err := rpc.Params(params, &in); err != nil {
 		return nil, err
 	}
 	const maxFocus = 100
@@ -132,7 +133,7 @@ func (c *client) replayCall(ctx context.Context, params json.RawMessage) (json.R
 		Since *uint64 `json:"since"`
 		Last  *int    `json:"last"`
 	}
-	if err := calls.Params(params, &in); err != nil {
+	if err := rpc.Params(params, &in); err != nil {
 		return nil, err
 	}
 	r := topic.Replay{Mode: topic.ReplaySince}
@@ -183,14 +184,14 @@ func (c *client) replayCall(ctx context.Context, params json.RawMessage) (json.R
 func (c *client) renew(ctx context.Context, token string) *problem.Problem {
 	id, err := c.b.cfg.Auth.VerifyToken(ctx, token)
 	if err != nil {
-		return calls.ProblemFrom(err)
+		return rpc.ProblemFrom(err)
 	}
 	if id.User != c.Session.User || id.Namespace != c.Session.NS {
 		return problem.New(problem.Forbidden, "The token belongs to another user; connect again to change users.")
 	}
 	if !id.Guest {
 		if id, err = c.b.cfg.Auth.OnDevice(id, c.Session.Client); err != nil {
-			return calls.ProblemFrom(err)
+			return rpc.ProblemFrom(err)
 		}
 	}
 	c.RecheckRooms(c.ID.Swap(&id))

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -132,7 +133,7 @@ func compactKeys(field string, sent json.RawMessage, most int) ([]byte, error) {
 	}
 	keys, err := calls.CompactJSON(sent)
 	if err != nil {
-		return nil, problem.New(problem.BadPayload, "%s: %s.", field, calls.JSONFault(err))
+		return nil, problem.New(problem.BadPayload, "%s: %s.", field, rpc.JSONFault(err))
 	}
 	if len(keys) > most {
 		return nil, problem.New(problem.TooLarge, "A value of %s has at most %d bytes; this one has %d.", field, most, len(keys))

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -136,7 +137,7 @@ func (s *Service) Devices(ctx context.Context, id auth.Identity, in DevicesInput
 	for _, d := range groupByLogin(all) {
 		d.Current = user == id.User && d.Device == cmp.Or(id.TokenDevice, id.Device)
 		size += deviceBytes(d)
-		if len(out.Devices) == maxDevices || size > calls.MaxPageItems {
+		if len(out.Devices) == maxDevices || size > rpc.MaxPageItems {
 			out.More = true
 			break
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
@@ -117,7 +118,7 @@ func (s *Service) commitLink(
 		return nil, err
 	}
 	if err := s.inviteToRooms(ctx, id, in); err != nil {
-		p := calls.ProblemFrom(err)
+		p := rpc.ProblemFrom(err)
 		return nil, problem.New(p.Code, "%s The user was created; reset their password to get a link.", p.Sentence())
 	}
 	return u, nil
@@ -145,11 +146,11 @@ func (s *Service) mayCreateLink(id auth.Identity, in *PasswordLinkInput) error {
 		return problem.New(problem.BadPayload, "reset cannot be combined with new or slack_id, which invite a new person.")
 	case len(in.Rooms) > maxLinkRooms:
 		return problem.New(problem.BadPayload, "rooms must have at most %d items.", maxLinkRooms)
-	case len(in.Rooms) > 0 && calls.LacksScope(id, auth.ScopeRooms):
+	case len(in.Rooms) > 0 && rpc.LacksScope(id, auth.ScopeRooms):
 		return problem.New(problem.Forbidden, "With rooms, a service key also needs the scope rooms.")
 	}
 	if err := s.cfg.Auth.MaySetPassword(id, id.Namespace, in.User); err != nil {
-		return calls.ProblemFrom(err)
+		return rpc.ProblemFrom(err)
 	}
 	return s.calls.ProtectConfigured(id, id.Namespace, in.User)
 }
@@ -178,7 +179,7 @@ func (s *Service) UsePasswordLink(ctx context.Context, _ auth.Identity, in Passw
 	}
 	hash, err := s.hashNewPassword(ctx, in.Password)
 	if err != nil {
-		return LinkedUser{}, calls.ProblemFrom(err)
+		return LinkedUser{}, rpc.ProblemFrom(err)
 	}
 	cmd.Hash = &hash
 	if res, err := s.calls.Write(ctx, cmd); res.Outcome == command.Outdated {
@@ -227,7 +228,7 @@ func (s *Service) userOfLink(ctx context.Context, token string) (*storage.User, 
 		return nil, problem.New(problem.TokenExpired, "This link has expired; ask an admin for a new one.")
 	}
 	if err := s.cfg.Auth.MaySetPassword(auth.Identity{}, ns, user); err != nil {
-		return nil, calls.ProblemFrom(err)
+		return nil, rpc.ProblemFrom(err)
 	}
 	return u, s.checkLinkMaker(u.Key, u.Link)
 }
@@ -249,7 +250,7 @@ func (s *Service) makerNow(ns string, link *storage.PasswordLink) (auth.Identity
 	maker, err := s.cfg.Auth.RecheckLinkMaker(ns, link)
 	if err != nil {
 		if r := auth.AsRefusal(err); r.Code != auth.CodeUnauthenticated || r.IsUnserved {
-			return auth.Identity{}, calls.ProblemFrom(err)
+			return auth.Identity{}, rpc.ProblemFrom(err)
 		}
 	}
 	maker.Admin = err == nil && maker.Namespace == ns && (maker.Admin || (maker.Service && maker.May(auth.ScopeUsers)))

@@ -3,7 +3,7 @@ package accounts
 import (
 	"slices"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -24,7 +24,7 @@ func (s *Service) privacyIn(set []command.Attribute) (*command.Privacy, error) {
 		HideReceipts bool `json:"hide_receipts"`
 		HidePresence bool `json:"hide_presence"`
 	}
-	if err := calls.ReadObject(set[i].Value, &in); err != nil {
+	if err := rpc.ReadObject(set[i].Value, &in); err != nil {
 		return nil, problem.New(problem.BadPayload,
 			`settings: %s must be an object such as {"hide_receipts":true,"hide_presence":false}; %s.`,
 			privacySetting, err)

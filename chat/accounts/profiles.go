@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -17,7 +18,7 @@ const maxProfiles = 100
 type ProfilesInput struct {
 	Users []string `json:"users" doc:"names of at most 100 users"`
 
-	calls.PageSize
+	rpc.PageSize
 }
 
 // Profiles has the profiles of several users, in the order of the request.

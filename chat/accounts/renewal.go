@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
@@ -26,7 +26,7 @@ type RenewInput struct {
 func (s *Service) loginRenewable(ctx context.Context, addr netip.Addr, in LoginInput) (Token, error) {
 	token, expires, r, err := s.cfg.Auth.LoginRenewable(ctx, in.User, in.Password, in.Device, addr)
 	if err != nil {
-		return Token{}, calls.ProblemFrom(err)
+		return Token{}, rpc.ProblemFrom(err)
 	}
 	out := s.StoreRenewal(ctx, token, expires, &r)
 	out.Device = in.Device
@@ -71,7 +71,7 @@ func (s *Service) Renew(ctx context.Context, addr netip.Addr, in RenewInput) (To
 		cmd.Signer, cmd.IsRetired = r.Signer, r.IsRetired
 		res, err := s.calls.Write(ctx, cmd)
 		if err != nil {
-			switch calls.ProblemFrom(err).Code {
+			switch rpc.ProblemFrom(err).Code {
 			case problem.NotFound, problem.Forbidden, problem.Conflict: // no such secret, or the user is gone
 				return auth.Renewed{}, nil
 			}
@@ -89,7 +89,7 @@ func (s *Service) Renew(ctx context.Context, addr netip.Addr, in RenewInput) (To
 		return auth.Renewed{Valid: true, Logouts: res.Logouts()}, err
 	})
 	if err != nil {
-		return Token{}, calls.ProblemFrom(err)
+		return Token{}, rpc.ProblemFrom(err)
 	}
 	return Token{Token: token, ExpiresAt: expires.UnixMilli(), Renewal: secret, RenewalExpiresAt: until, Device: device}, nil
 }

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/protocol/problem"
 )
 
@@ -27,7 +27,7 @@ func TestServiceKeysDoNotBecomeAdmins(t *testing.T) {
 		if err == nil {
 			return nil
 		}
-		return calls.ProblemFrom(err)
+		return rpc.ProblemFrom(err)
 	}
 	for _, tc := range [...][2]string{
 		{"user.register", `{"user":"USER","password":"pw"}`},

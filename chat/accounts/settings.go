@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
@@ -106,10 +107,10 @@ func SettingsOf(s *storage.UserSettings) Settings {
 
 // SettingsPayload returns the payload of me/settings for a new subscriber.
 func SettingsPayload(s *storage.UserSettings) ([]byte, error) {
-	return calls.Encode(SettingsOf(s))
+	return rpc.Encode(SettingsOf(s))
 }
 
 // SettingsChangePayload returns the payload of me/settings for a change.
 func SettingsChangePayload(s *storage.SettingsChange) ([]byte, error) {
-	return calls.Encode(SettingsChange{Ver: s.Ver, Changed: calls.AttributesOf(s.Set)})
+	return rpc.Encode(SettingsChange{Ver: s.Ver, Changed: calls.AttributesOf(s.Set)})
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/guest"
@@ -91,7 +92,7 @@ func (s *Service) Login(ctx context.Context, addr netip.Addr, in LoginInput) (To
 	}
 	token, expires, _, err := s.cfg.Auth.LoginOn(ctx, in.User, in.Password, "", addr)
 	if err != nil {
-		return Token{}, calls.ProblemFrom(err)
+		return Token{}, rpc.ProblemFrom(err)
 	}
 	return Token{Token: token, ExpiresAt: expires.UnixMilli()}, nil
 }
@@ -100,7 +101,7 @@ func (s *Service) Login(ctx context.Context, addr netip.Addr, in LoginInput) (To
 func (s *Service) GuestToken(_ context.Context, in GuestInput) (GuestToken, error) {
 	token, user, expires, err := s.cfg.Auth.GuestToken(in.Name, 0)
 	if err != nil {
-		return GuestToken{}, calls.ProblemFrom(err)
+		return GuestToken{}, rpc.ProblemFrom(err)
 	}
 	return GuestToken{Token: Token{Token: token, ExpiresAt: expires.UnixMilli()}, User: user}, nil
 }
@@ -218,7 +219,7 @@ func (s *Service) RegisterToken(ctx context.Context, id auth.Identity, in Regist
 		return Token{}, err
 	}
 	if err := s.cfg.Auth.MaySetPassword(id, id.Namespace, in.User); err != nil {
-		return Token{}, calls.ProblemFrom(err)
+		return Token{}, rpc.ProblemFrom(err)
 	}
 	ttl, err := invitationTTL(in.TTL)
 	if err != nil {
@@ -230,7 +231,7 @@ func (s *Service) RegisterToken(ctx context.Context, id auth.Identity, in Regist
 	}
 	token, expires, err := s.cfg.Auth.RegisterToken(id, in.User, ttl)
 	if err != nil {
-		return Token{}, calls.ProblemFrom(err)
+		return Token{}, rpc.ProblemFrom(err)
 	}
 	return Token{Token: token, ExpiresAt: expires.UnixMilli()}, nil
 }

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -119,12 +120,12 @@ func (s *Service) UserSet(ctx context.Context, id auth.Identity, in UserSetInput
 // logins of the user but the one that sets it.
 func (s *Service) setPassword(ctx context.Context, id auth.Identity, cmd *command.PutUser, in *UserSetInput) error {
 	if err := s.cfg.Auth.MaySetPassword(id, cmd.Key.NS, cmd.Key.User); err != nil {
-		return calls.ProblemFrom(err)
+		return rpc.ProblemFrom(err)
 	}
 	if !id.Admin || id.User == cmd.Key.User && in.OldPassword != "" {
-		old, err := s.cfg.Auth.CheckPassword(ctx, id, in.OldPassword, calls.AddrOf(ctx))
+		old, err := s.cfg.Auth.CheckPassword(ctx, id, in.OldPassword, rpc.AddrOf(ctx))
 		if err != nil {
-			p := calls.ProblemFrom(err)
+			p := rpc.ProblemFrom(err)
 			if p.Code == problem.Unauthenticated {
 				return problem.New(problem.Forbidden, "old_password is wrong, or the user has no password on this cluster.")
 			}
@@ -134,7 +135,7 @@ func (s *Service) setPassword(ctx context.Context, id auth.Identity, cmd *comman
 	}
 	hash, err := s.hashNewPassword(ctx, *in.Password)
 	if err != nil {
-		return calls.ProblemFrom(err)
+		return rpc.ProblemFrom(err)
 	}
 	if cmd.Hash = &hash; id.User == cmd.Key.User {
 		cmd.Login = s.calls.LoginOf(id)

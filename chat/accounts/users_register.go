@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/protocol/limit"
@@ -71,11 +72,11 @@ func (s *Service) UserRegister(ctx context.Context, id auth.Identity, in UserReg
 	switch { // last, because hashing is the most expensive step
 	case in.Password != "":
 		if err := s.cfg.Auth.MaySetPassword(id, ns, user); err != nil {
-			return calls.Profile{}, calls.ProblemFrom(err)
+			return calls.Profile{}, rpc.ProblemFrom(err)
 		}
 		hash, err := s.hashNewPassword(ctx, in.Password)
 		if err != nil {
-			return calls.Profile{}, calls.ProblemFrom(err)
+			return calls.Profile{}, rpc.ProblemFrom(err)
 		}
 		cmd.Hash = &hash
 	case !id.Admin:
@@ -132,7 +133,7 @@ func (s *Service) mayRegister(
 	forNS, forUser, err := s.cfg.Auth.VerifyRegister(ctx, in.Token)
 	switch {
 	case err != nil:
-		return "", "", calls.ProblemFrom(err)
+		return "", "", rpc.ProblemFrom(err)
 	case !strings.Contains(in.User, "/"):
 		ns = forNS
 	}
@@ -157,7 +158,7 @@ func (s *Service) mayRegister(
 
 // takeRegistration counts a registration of the caller's address. Above the limit it returns the time to wait.
 func (s *Service) takeRegistration(ctx context.Context) time.Duration {
-	q := s.cfg.Registers.Acquire(quota.Address(calls.AddrOf(ctx)))
+	q := s.cfg.Registers.Acquire(quota.Address(rpc.AddrOf(ctx)))
 	defer q.Done()
 	return q.Take(0)
 }

@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/internal/text"
@@ -53,7 +54,7 @@ func (s *Service) UserSearch(_ context.Context, id auth.Identity, in UserSearchI
 		return UsersPage{}, s.calls.StoreError(err)
 	}
 	page := UsersPage{Users: make([]calls.Profile, 0, len(found.Users))}
-	left := calls.MaxPageItems
+	left := rpc.MaxPageItems
 	for i, u := range found.Users {
 		if s.shared.Desks.ReservesUser(id.Namespace, u.Key.User) { // an admin has given the visitor a profile
 			continue

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
@@ -57,19 +57,19 @@ func TestRegisterRate(t *testing.T) {
 	r := newRig(t, Config{Register: RegisterOpen, Registers: quota.New(quota.Limits{Messages: 1})})
 	try := func(who, addr string, i int) error {
 		id := as(who)
-		ctx := calls.WithAddr(context.Background(), netip.MustParseAddr(addr))
+		ctx := rpc.WithAddr(context.Background(), netip.MustParseAddr(addr))
 		_, err := r.Dispatch(ctx, id, "user.register", fmt.Appendf(nil, `{"user":"u%d%s%d","password":"pw"}`, len(addr), who, i))
 		return err
 	}
 	refused := 0
 	for i := range 20 {
-		if p := calls.ProblemFrom(try("", "192.0.2.1", i)); p.Code == problem.RateLimited {
+		if p := rpc.ProblemFrom(try("", "192.0.2.1", i)); p.Code == problem.RateLimited {
 			refused++
 		}
 	}
 	refused6 := 0
 	for i := range 20 {
-		if p := calls.ProblemFrom(try("", fmt.Sprintf("2001:db8::%x", i+10), i+100)); p.Code == problem.RateLimited {
+		if p := rpc.ProblemFrom(try("", fmt.Sprintf("2001:db8::%x", i+10), i+100)); p.Code == problem.RateLimited {
 			refused6++
 		}
 	}
@@ -152,7 +152,7 @@ func TestLogoutParams(t *testing.T) {
 		{"bob", LogoutInput{Device: "d"}, ""},
 	} {
 		_, err := r.Logout(context.Background(), as(tc.as), tc.in)
-		if (err == nil) != (tc.code == "") || (err != nil && calls.ProblemFrom(err).Code != tc.code) {
+		if (err == nil) != (tc.code == "") || (err != nil && rpc.ProblemFrom(err).Code != tc.code) {
 			t.Errorf("%s %+v: %v, want %s", tc.as, tc.in, err, tc.code)
 		}
 	}

@@ -1,10 +1,12 @@
 package calls
 
 import (
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/hooks/presence"
+	"github.com/madang-chat/madang/protocol/logs"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
@@ -142,4 +144,23 @@ func (c *Calls) ImportableRoom(id auth.Identity, name string) (storage.RoomKey, 
 		return storage.RoomKey{}, Unreachable(problem.BadPayload, "room", name)
 	}
 	return roomKey(id, name)
+}
+
+// ProtectConfigured refuses calls of service keys about a user named in the configuration: one with a role, in the
+// users file or in the ACL file. Otherwise a key with the scope users could take over the name of an admin, and so become
+// admin for good. Keys with the scope admin, and admins, gain nothing by that and are allowed.
+func (c *Calls) ProtectConfigured(id auth.Identity, ns, user string) error {
+	if !rpc.LacksScope(id, auth.ScopeAdmin) || !c.cfg.Auth.Taken(ns, user) && !c.cfg.InACL(ns, user) {
+		return nil
+	}
+	return problem.New(problem.Forbidden, "%s is an admin, an auditor or a user of auth.users_file or auth.acl_file; for that a service key needs the scope %s.",
+		user, auth.ScopeAdmin)
+}
+
+// auditRead records that an admin, an auditor or a service key has read a room without membership.
+func (c *Calls) auditRead(a AuditedRead) {
+	c.cfg.Events.Record(logs.Event{
+		Name: logs.Audit, Message: "audit: room read without membership", By: a.Reader.Login(), Action: logs.RoomRead,
+		Target: "room:" + a.Room.Room, Code: "ok",
+	})
 }

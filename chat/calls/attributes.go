@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
@@ -37,7 +38,7 @@ func (a *AttributeChanges) UnmarshalJSON(b []byte) error {
 	if err := json.Unmarshal(b, values); err != nil {
 		return err
 	}
-	return refuseDuplicates(b, reflect.TypeOf(values))
+	return rpc.RefuseDuplicates(b, reflect.TypeOf(values))
 }
 
 // ReadAttributes parses changes of attributes, sorted by name. may returns why the caller may not set one;
@@ -71,7 +72,7 @@ func ReadValues(
 		if string(value) != "null" && value != nil {
 			compact, err := CompactJSON(value)
 			if err != nil {
-				return nil, problem.New(problem.BadPayload, "%s: %s: %s.", param, name, JSONFault(err))
+				return nil, problem.New(problem.BadPayload, "%s: %s: %s.", param, name, rpc.JSONFault(err))
 			}
 			a.Value = compact
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/guest"
@@ -44,7 +45,7 @@ type BroadcastsInput struct {
 	After  *uint64 `json:"after,omitempty" doc:"entries after this seq"`
 	Limit  int     `json:"limit,omitempty" minimum:"0" doc:"entries per page, 50 by default, at most 1000"`
 
-	PageSize
+	rpc.PageSize
 }
 
 // Broadcasts returns a page of the namespace's broadcasts.

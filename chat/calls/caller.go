@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -27,7 +28,7 @@ func (c *Calls) Identify(ctx context.Context, token string) (auth.Identity, erro
 	if token == "" {
 		id, err := c.cfg.Auth.Guest()
 		if err != nil && (auth.AsRefusal(err).IsUnserved || auth.AsRefusal(err).Code == auth.CodeNoQuorum) {
-			return auth.Identity{}, ProblemFrom(err)
+			return auth.Identity{}, rpc.ProblemFrom(err)
 		}
 		if err != nil {
 			return auth.Identity{}, problem.New(problem.Unauthenticated, "A token is needed here; get one with POST /auth/login.")
@@ -36,7 +37,7 @@ func (c *Calls) Identify(ctx context.Context, token string) (auth.Identity, erro
 	}
 	id, err := c.cfg.Auth.VerifyToken(ctx, token)
 	if err != nil {
-		return auth.Identity{}, fmt.Errorf("%w (%w)", ProblemFrom(err), err) // the log needs the subject in err
+		return auth.Identity{}, fmt.Errorf("%w (%w)", rpc.ProblemFrom(err), err) // the log needs the subject in err
 	}
 	return id, nil
 }
@@ -45,7 +46,7 @@ func (c *Calls) Identify(ctx context.Context, token string) (auth.Identity, erro
 func (c *Calls) As(id auth.Identity, login string) (auth.Identity, error) {
 	id, err := c.cfg.Auth.As(id, login)
 	if err != nil {
-		return auth.Identity{}, ProblemFrom(err)
+		return auth.Identity{}, rpc.ProblemFrom(err)
 	}
 	return id, nil
 }
@@ -56,7 +57,7 @@ func (c *Calls) StillThere(id auth.Identity) error {
 	now, err := c.cfg.Auth.Recheck(id)
 	switch {
 	case err != nil:
-		return ProblemFrom(err)
+		return rpc.ProblemFrom(err)
 	case id.Admin && !now.Admin && !id.Service, id.Auditor && !now.Auditor, id.Scopes&^now.Scopes != 0:
 		return problem.New(problem.Forbidden, "A role or scope was revoked; repeat the request to use your remaining rights.")
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/madang-chat/madang/chat/calls/callstest"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -23,7 +24,7 @@ import (
 
 type rig struct {
 	*Calls
-	*Table
+	*rpc.Table
 	log *callstest.Log
 	t   testing.TB
 
@@ -32,7 +33,7 @@ type rig struct {
 
 // Features are the calls of other packages that these tests use.
 type Features struct {
-	Rows   []*Call
+	Rows   []*rpc.Call
 	Export func(id auth.Identity, room string, to io.Writer) error
 	Import func(id auth.Identity, room string, file io.Reader) error
 }
@@ -40,13 +41,13 @@ type Features struct {
 // NewFeatures is set by features_test.go.
 var NewFeatures func(*Calls, Config) Features
 
-func newRig(t testing.TB, change func(*Config), more ...*Call) *rig {
+func newRig(t testing.TB, change func(*Config), more ...*rpc.Call) *rig {
 	t.Helper()
 	return newRigAt(t, since.Floor, change, more...)
 }
 
 // newRigAt can begin below the floor, to store data as an old release did.
-func newRigAt(t testing.TB, level int, change func(*Config), more ...*Call) *rig {
+func newRigAt(t testing.TB, level int, change func(*Config), more ...*rpc.Call) *rig {
 	t.Helper()
 	log := callstest.NewLogAt(t, storage.Options{Dir: "data", FS: vfs.NewMem()}, level)
 	cfg := Config{Log: log, Store: log.Store, Auth: &callstest.Tokens{}}
@@ -103,7 +104,7 @@ func key(room string) storage.RoomKey { return storage.RoomKey{NS: "chat", Room:
 func (r *rig) call(token, method, params string) (string, *problem.Problem) {
 	out, err := r.Dispatch(context.Background(), as(token), method, json.RawMessage(params))
 	if err != nil {
-		return "", ProblemFrom(err)
+		return "", rpc.ProblemFrom(err)
 	}
 	if !json.Valid(out) {
 		r.t.Fatalf("%s: no JSON: %s", method, out)
@@ -322,7 +323,7 @@ func TestPost(t *testing.T) {
 			if diff := cmp.Diff(c.want, got); diff != "" {
 				t.Errorf("%s: %s", c.name, diff)
 			}
-		case err == nil || ProblemFrom(err).Code != c.code:
+		case err == nil || rpc.ProblemFrom(err).Code != c.code:
 			t.Errorf("%s: %+v %v, want %s", c.name, got, err, c.code)
 		}
 	}
@@ -340,20 +341,20 @@ func TestSendOfAParsedMessage(t *testing.T) {
 			t.Fatalf("%+v %v", got, err)
 		}
 	}
-	if _, err := r.Send(context.Background(), as("alice"), "second", &m); ProblemFrom(err).Code != problem.Limit {
+	if _, err := r.Send(context.Background(), as("alice"), "second", &m); rpc.ProblemFrom(err).Code != problem.Limit {
 		t.Errorf("rooms per day: %v", err)
 	}
-	if _, err := r.Send(context.Background(), as("alice"), "dm~alice~bob", &m); ProblemFrom(err).Code != problem.Limit {
+	if _, err := r.Send(context.Background(), as("alice"), "dm~alice~bob", &m); rpc.ProblemFrom(err).Code != problem.Limit {
 		t.Errorf("direct room: %v", err)
 	}
-	if _, err := r.Send(context.Background(), as("guest~1"), "third", &m); ProblemFrom(err).Code != problem.GuestReadOnly {
+	if _, err := r.Send(context.Background(), as("guest~1"), "third", &m); rpc.ProblemFrom(err).Code != problem.GuestReadOnly {
 		t.Errorf("guest: %v", err)
 	}
 	cmd, err := r.AppendOf(as("alice"), "made", &m)
 	if err != nil || cmd.TTL != 5 || cmd.CID != "c" || cmd.AutoCreate != command.Public || cmd.Hash != m.Hash() {
 		t.Errorf("%+v %v", cmd, err)
 	}
-	if _, err := r.AppendOf(as("alice"), "a b", &m); ProblemFrom(err).Code != problem.NotFound {
+	if _, err := r.AppendOf(as("alice"), "a b", &m); rpc.ProblemFrom(err).Code != problem.NotFound {
 		t.Error(err)
 	}
 }

@@ -3,6 +3,7 @@ package calls
 import (
 	"context"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -22,7 +23,7 @@ type PeopleInput struct {
 	Limit int    `json:"limit,omitempty" minimum:"0" doc:"users per page, 100 by default, at most 1000"`
 	After string `json:"after,omitempty" doc:"next of the previous page"`
 
-	PageSize
+	rpc.PageSize
 }
 
 // PersonInput identifies another user.
@@ -91,7 +92,7 @@ func (c *Calls) Contacts(_ context.Context, id auth.Identity, in PeopleInput) (C
 		}
 		page.Contacts = append(page.Contacts, ListedContact{User: p.User, Display: d, Status: p.Status, TS: p.Since})
 	}
-	page.Contacts = page.Contacts[:CountFitting(page.Contacts, in.Bytes())]
+	page.Contacts = page.Contacts[:rpc.CountFitting(page.Contacts, in.Bytes())]
 	if n := len(page.Contacts); n < len(list) {
 		page.More, page.Next = true, list[n-1].User
 	}
@@ -122,7 +123,7 @@ func (c *Calls) Blocks(_ context.Context, id auth.Identity, in PeopleInput) (Blo
 		}
 		page.Blocks = append(page.Blocks, blocked)
 	}
-	page.Blocks = page.Blocks[:CountFitting(page.Blocks, in.Bytes())]
+	page.Blocks = page.Blocks[:rpc.CountFitting(page.Blocks, in.Bytes())]
 	if n := len(page.Blocks); n < len(list) {
 		page.More, page.Next = true, list[n-1].User
 	}
@@ -133,7 +134,7 @@ func (c *Calls) peoplePage(id auth.Identity, in PeopleInput) (limit int, err err
 	if err := c.hasInbox(id); err != nil {
 		return 0, err
 	}
-	return PageLimit(in.Limit, defaultContacts, maxContactsPage)
+	return rpc.PageLimit(in.Limit, defaultContacts, maxContactsPage)
 }
 
 // ContactAdd adds a user to the caller's contacts, or requests it. On return the other user's inbox and contact list

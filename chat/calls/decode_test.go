@@ -2,10 +2,10 @@ package calls
 
 import (
 	"context"
-	"encoding/json"
 	"strings"
 	"testing"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/protocol/problem"
 )
 
@@ -39,7 +39,7 @@ func TestFaultsAreInPlainWords(t *testing.T) {
 			t.Errorf("%s %s: %s", method, params, p.Detail)
 		}
 	}
-	for _, method := range r.rpcNames() {
+	for _, method := range r.Methods() {
 		for name := range names {
 			for _, v := range wrong {
 				ask(method, `{"`+name+`":`+v+`}`)
@@ -54,7 +54,7 @@ func TestFaultsAreInPlainWords(t *testing.T) {
 		if answer := string(r.Serve(context.Background(), as("alice"), nil, nil, "room.get", []byte(payload))); internals(payload, answer) {
 			t.Errorf("%s: %s", payload, answer)
 		}
-		if _, err := r.ParseMark(as("bob"), "priv", []byte(`{"seq":`+payload+`}`)); err != nil && internals(payload, ProblemFrom(err).Detail) {
+		if _, err := r.ParseMark(as("bob"), "priv", []byte(`{"seq":`+payload+`}`)); err != nil && internals(payload, rpc.ProblemFrom(err).Detail) {
 			t.Errorf("a mark of %s: %v", payload, err)
 		}
 	}
@@ -98,36 +98,6 @@ func TestKeysOnce(t *testing.T) {
 	for _, payload := range []string{`{"id":"1","id":"2","params":{}}`, `{"id":"1","params":{"room":"pub"},"params":{"room":"priv"}}`} {
 		if answer := string(r.Serve(context.Background(), as("alice"), nil, nil, "room.get", []byte(payload))); !strings.Contains(answer, "twice") {
 			t.Errorf("%s: %s", payload, answer)
-		}
-	}
-}
-
-// Decode returns the same error texts for HTTP bodies.
-func TestDecode(t *testing.T) {
-	type in struct {
-		Seq  uint64                     `json:"seq"`
-		List []struct{ User string }    `json:"list"`
-		Of   map[string]json.RawMessage `json:"of"`
-	}
-	for body, want := range map[string]string{
-		`{"seq":1,"list":[{"User":"a"},{"User":"b"}],"of":{"a":{"b":1,"b":2}}}`: "",
-		`{"seq":18446744073709551616}`:                                          "seq cannot be a number 18446744073709551616",
-		`{"seq":"a"}`:                                                           "seq cannot be a string",
-		`[]`:                                                                    "an array is not allowed here",
-		`{"seq":1,"SEQ":2}`:                                                     `it has "SEQ" twice`,
-		`{"list":[{"User":"a","user":1}]}`:                                      "list.0.user cannot be a number",
-		`{"list":[{"User":"a","user":"b"}]}`:                                    `it has "user" twice`,
-		`{"of":{"a":1,"a":2}}`:                                                  `it has "a" twice`,
-		`{"x":1,"x":2}`:                                                         `it has "x" twice`,
-		`{"seq":`:                                                               "the JSON is not valid: it ends too early; close every string, bracket and brace",
-	} {
-		err := Decode([]byte(body), new(in))
-		if got := ""; err != nil {
-			if got = err.Error(); got != want {
-				t.Errorf("%s: %s, want %s", body, got, want)
-			}
-		} else if want != "" {
-			t.Errorf("%s: taken, want %s", body, want)
 		}
 	}
 }

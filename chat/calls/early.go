@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -125,7 +126,7 @@ func (c *Calls) admit(
 				return bad
 			}
 			if err := c.readText(cmd, &held); err != nil {
-				return ProblemFrom(err)
+				return rpc.ProblemFrom(err)
 			}
 			_ = c.spendRoom(cmd.Room, len(held.Data)) // The broker can no longer delay the message, and must not drop it.
 			return nil

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage/command"
@@ -68,7 +69,7 @@ func TestRefusedWriteCostsOnlyItsPacket(t *testing.T) {
 			var err error
 			proposed := r.log.Proposed()
 			allocated := allocatedBy(func() { err = write() })
-			if err == nil || ProblemFrom(err).Code != c.code || allocated > mostCopies*size {
+			if err == nil || rpc.ProblemFrom(err).Code != c.code || allocated > mostCopies*size {
 				t.Errorf("%s, %s: %v after %d bytes", c.code, way, err, allocated)
 			}
 			for _, cmd := range r.log.Seen[proposed:] {

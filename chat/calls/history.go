@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/current"
@@ -30,8 +31,7 @@ const (
 const (
 	defaultHistory = 50
 	maxHistory     = 1000
-	pageBytes      = 1 << 20 // total size of the entries; the first entry may be larger
-	examined       = 10_000  // entries read for one page, including those that are left out
+	examined       = 10_000 // entries read for one page, including those that are left out
 )
 
 // HistoryInput are the params of History. At most one of Before, After and Around may be set. Without them the page
@@ -46,7 +46,7 @@ type HistoryInput struct {
 
 	HistoryFilter
 
-	PageSize
+	rpc.PageSize
 }
 
 // Page is a part of a room's log, in ascending order of seq.
@@ -97,7 +97,7 @@ func appendRaw(dst []byte, messages []json.RawMessage) []byte {
 
 // History returns a page of a room that the caller may read. Expired entries are left out.
 func (c *Calls) History(_ context.Context, id auth.Identity, in HistoryInput) (Page, error) {
-	limit, err := PageLimit(in.Limit, defaultHistory, maxHistory)
+	limit, err := rpc.PageLimit(in.Limit, defaultHistory, maxHistory)
 	if err != nil {
 		return Page{}, err
 	}
@@ -128,9 +128,8 @@ func (c *Calls) History(_ context.Context, id auth.Identity, in HistoryInput) (P
 			return Page{}, c.StoreError(err)
 		}
 	}
-	in.budget = cmp.Or(in.budget, pageBytes)
 	page := Page{Head: room.Head.Seq, First: room.Head.First}
-	w := c.windowOf(room, in.View != ViewLog, in.budget)
+	w := c.windowOf(room, in.View != ViewLog, in.Bytes())
 	w.reader, w.timeline, w.head = id.User, in.View == ViewTimeline, page.Head
 	if err := w.limitToTimes(&in.HistoryFilter); err != nil {
 		return Page{}, c.StoreError(err)

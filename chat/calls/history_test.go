@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/madang-chat/madang/chat/calls/callstest"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -81,7 +82,7 @@ func TestPagesCoverEverythingOnce(t *testing.T) {
 		limit := rapid.IntRange(1, 70).Draw(rt, "limit")
 		budget := rapid.SampledFrom([]int{0, 300, 1000}).Draw(rt, "budget")
 		for view, want := range map[string][]uint64{ViewChat: chat, ViewLog: all, ViewTimeline: all} {
-			in := HistoryInput{Room: "r", View: view, Limit: limit, PageSize: PageSize{budget}}
+			in := HistoryInput{Room: "r", View: view, Limit: limit, PageSize: rpc.PageOf(budget)}
 			if diff := cmp.Diff(want, pages(rt, c, in, true), cmpEmpty); diff != "" {
 				rt.Fatalf("%s backwards: %s", view, diff)
 			}
@@ -235,7 +236,7 @@ func TestAnswersAreBounded(t *testing.T) {
 		next := c.arg
 		for range 400 {
 			out := r.must("eve", "history", `{"room":"pub","limit":1000,"`+c.way+`":`+next+`}`)
-			if len(out) > maxResult {
+			if len(out) > rpc.MaxResult {
 				t.Fatalf("%d bytes", len(out))
 			}
 			var p Page
@@ -261,7 +262,7 @@ func TestAnswersAreBounded(t *testing.T) {
 	for range 400 {
 		params, _ := json.Marshal(have)
 		out := r.must("eve", "sync", string(params))
-		if len(out) > maxResult {
+		if len(out) > rpc.MaxResult {
 			t.Fatalf("%d bytes", len(out))
 		}
 		var s Synced

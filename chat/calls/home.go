@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -23,7 +24,7 @@ type HomeInput struct {
 	Limit   int  `json:"limit,omitempty" minimum:"0" doc:"rooms, 50 by default, at most 1000"`
 	NoRooms bool `json:"no_rooms,omitempty" doc:"leave out the rooms and their totals, for an app that gets them on me/changes"`
 
-	PageSize
+	rpc.PageSize
 }
 
 // Home is what the first screen of an app shows: the caller's profile and rooms, and what waits for the caller.
@@ -57,7 +58,7 @@ func (c *Calls) Home(ctx context.Context, id auth.Identity, in HomeInput) (out H
 	if out.Requests, err = c.requests(id); err != nil {
 		return Home{}, err
 	}
-	out.Requests = out.Requests[:CountFitting(out.Requests, left/4)]
+	out.Requests = out.Requests[:rpc.CountFitting(out.Requests, left/4)]
 	for i := range out.Requests {
 		r := &out.Requests[i]
 		left -= 200 + len(r.User) + 6*(len(r.Name)+len(r.Avatar)) // an upper bound of its size as JSON
@@ -66,7 +67,7 @@ func (c *Calls) Home(ctx context.Context, id auth.Identity, in HomeInput) (out H
 		out.Rooms = []ListedRoom{}
 		return out, nil
 	}
-	out.RoomsPage, err = c.RoomsList(ctx, id, RoomsListInput{Limit: in.Limit, Sort: sortNewest, PageSize: PageSize{left}})
+	out.RoomsPage, err = c.RoomsList(ctx, id, RoomsListInput{Limit: in.Limit, Sort: sortNewest, PageSize: rpc.PageOf(left)})
 	return out, err
 }
 

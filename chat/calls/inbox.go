@@ -1,11 +1,11 @@
 package calls
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"strconv"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -22,7 +22,7 @@ type InboxInput struct {
 	Limit  int     `json:"limit,omitempty" minimum:"0" doc:"entries per page, 50 by default, at most 1000"`
 	Read   *uint64 `json:"read,omitempty" query:"-" doc:"first move the read mark forward to this seq"`
 
-	PageSize
+	rpc.PageSize
 }
 
 // InboxPage is a part of the caller's inbox, in ascending order of seq. More and Next are as in Page.
@@ -59,7 +59,7 @@ func (c *Calls) Inbox(ctx context.Context, id auth.Identity, in InboxInput) (Inb
 	if err := c.hasInbox(id); err != nil {
 		return InboxPage{}, err
 	}
-	limit, err := PageLimit(in.Limit, defaultHistory, maxHistory)
+	limit, err := rpc.PageLimit(in.Limit, defaultHistory, maxHistory)
 	if err != nil {
 		return InboxPage{}, err
 	}
@@ -79,10 +79,9 @@ func (c *Calls) Inbox(ctx context.Context, id auth.Identity, in InboxInput) (Inb
 	if err != nil {
 		return InboxPage{}, err
 	}
-	in.budget = cmp.Or(in.budget, pageBytes)
 	head := room.Head
 	page := InboxPage{Head: head.Seq, First: head.First, Read: mark.Seq, Unread: mark.Unread}
-	w := c.windowOf(room, false, in.budget)
+	w := c.windowOf(room, false, in.Bytes())
 	var got []*storage.Entry
 	if in.After != nil {
 		got, page.Next, page.More, err = w.forward(afterSeq(*in.After), head.Seq, limit)

@@ -3,6 +3,7 @@ package calls
 import (
 	"context"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/storage"
@@ -14,7 +15,7 @@ type InvitationsInput struct {
 	Limit int    `json:"limit,omitempty" minimum:"0" doc:"invitations per page, 100 by default, at most 1000"`
 	After string `json:"after,omitempty" doc:"next of the previous page"`
 
-	PageSize
+	rpc.PageSize
 }
 
 // Invitation is an invitation that the caller has not answered.
@@ -43,7 +44,7 @@ func (c *Calls) InvitationsList(_ context.Context, id auth.Identity, in Invitati
 	if err := OnlyUsers(id, "invitations"); err != nil {
 		return InvitationsPage{}, err
 	}
-	limit, err := PageLimit(in.Limit, defaultMembers, maxMembers)
+	limit, err := rpc.PageLimit(in.Limit, defaultMembers, maxMembers)
 	if err != nil {
 		return InvitationsPage{}, err
 	}
@@ -60,7 +61,7 @@ func (c *Calls) InvitationsList(_ context.Context, id auth.Identity, in Invitati
 			return InvitationsPage{}, c.StoreError(err)
 		}
 	}
-	if n := CountFitting(page.Invitations, in.Bytes()); n < len(page.Invitations) {
+	if n := rpc.CountFitting(page.Invitations, in.Bytes()); n < len(page.Invitations) {
 		page.Invitations, page.Next = page.Invitations[:n], page.Invitations[n-1].Room
 	}
 	page.More = page.Next != ""

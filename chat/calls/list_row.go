@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -54,7 +55,7 @@ func (row *listRow) forUser(id auth.Identity, m command.Member, peer *Peer) (out
 
 // getsPreviews reports whether rows have the newest message. A service key needs the scope read, also when it acts for a user.
 func getsPreviews(id auth.Identity) bool {
-	return !LacksScope(id, auth.ScopeRead)
+	return !rpc.LacksScope(id, auth.ScopeRead)
 }
 
 // ownRow returns a room as the caller's list shows it, for the result of a write.
@@ -123,7 +124,7 @@ func (x *RoomChange) For(id auth.Identity, buf []byte) (out UserRow, err error) 
 	if x.row != nil && m.Role != "" && m.Banned != command.Forever {
 		out.BanEnd = m.Banned
 	}
-	out.JSON, err = Encode(UnlistedRoom{Room: x.key.Room, Removed: true})
+	out.JSON, err = rpc.Encode(UnlistedRoom{Room: x.key.Room, Removed: true})
 	return out, err
 }
 

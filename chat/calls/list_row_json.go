@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/protocol/problem"
 )
 
@@ -12,7 +13,7 @@ import (
 // without reflection.
 func encodeRow(r *ListedRoom, buf []byte) ([]byte, error) {
 	if r.Role == "" || r.Read == nil || r.Unread == nil || r.Recent != 0 {
-		return Encode(*r)
+		return rpc.Encode(*r)
 	}
 	b := jsonText(slices.Grow(buf[:0], 384)).text(`{"room":`, r.Room).text(`,"kind":`, r.Kind).text(`,"name":`, r.Name).
 		text(`,"role":`, string(r.Role)).number(`,"members":`, r.Members).
@@ -28,7 +29,7 @@ func encodeRow(r *ListedRoom, buf []byte) ([]byte, error) {
 		b = append(b, '}')
 	}
 	if len(r.Attributes) > 0 {
-		attributes, err := Encode(r.Attributes)
+		attributes, err := rpc.Encode(r.Attributes)
 		if err != nil {
 			return nil, err
 		}
@@ -55,7 +56,7 @@ func encodeRow(r *ListedRoom, buf []byte) ([]byte, error) {
 	if r.OwnFields == (OwnFields{}) {
 		return append(b, '}'), nil
 	}
-	own, err := Encode(r.OwnFields)
+	own, err := rpc.Encode(r.OwnFields)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +77,7 @@ func (b jsonText) signed(start string, v int64) jsonText {
 func (b jsonText) text(start, v string) jsonText {
 	b = append(b, start...)
 	if strings.ContainsFunc(v, func(r rune) bool { return r == '\b' || r == '\f' || r == '\x7f' || r == '\ufffd' }) {
-		quoted, _ := Encode(v) // it escapes these in another way, and cannot fail for a string
+		quoted, _ := rpc.Encode(v) // it escapes these in another way, and cannot fail for a string
 		return append(b, quoted...)
 	}
 	return problem.AppendString(b, v)

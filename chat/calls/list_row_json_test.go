@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/madang-chat/madang/chat/rpc"
 )
 
 // TestEncodeRowMatchesReflection fills each field at random, so it also fails for a new field that encodeRow lacks.
@@ -21,7 +23,7 @@ func TestEncodeRowMatchesReflection(t *testing.T) {
 		if rapid.Bool().Draw(t, "without own fields") {
 			r.OwnFields = OwnFields{}
 		}
-		want, _ := Encode(r)
+		want, _ := rpc.Encode(r)
 		if got, err := encodeRow(&r, nil); err != nil || string(got) != string(want) {
 			t.Fatalf("got  %s, %v\nwant %s", got, err, want)
 		}
@@ -36,7 +38,7 @@ func BenchmarkEncodeRow(b *testing.B) {
 	}
 	b.Run("reflection", func(b *testing.B) {
 		for b.Loop() {
-			_, _ = Encode(r)
+			_, _ = rpc.Encode(r)
 		}
 	})
 	b.Run("direct", func(b *testing.B) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"unicode/utf8"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/guest"
@@ -26,7 +27,7 @@ type MembersInput struct {
 	Limit int    `json:"limit,omitempty" minimum:"0" doc:"members per page, 100 by default, at most 1000"`
 	After string `json:"after,omitempty" doc:"next of the previous page"`
 
-	PageSize
+	rpc.PageSize
 }
 
 // ListedMember is a member of a room. Only owners, operators and admins see when a mute ends. Read and Delivered are
@@ -55,7 +56,7 @@ func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (M
 	if err := guest.Refuse(id, "list members"); err != nil {
 		return MembersPage{}, err
 	}
-	limit, err := PageLimit(in.Limit, defaultMembers, maxMembers)
+	limit, err := rpc.PageLimit(in.Limit, defaultMembers, maxMembers)
 	if err != nil {
 		return MembersPage{}, err
 	}
@@ -100,7 +101,7 @@ func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (M
 		}
 		page.Members = append(page.Members, l)
 	}
-	page.Members = page.Members[:CountFitting(page.Members, in.Bytes())]
+	page.Members = page.Members[:rpc.CountFitting(page.Members, in.Bytes())]
 	if n := len(page.Members); n < len(list) {
 		next = list[n-1].User
 	}
@@ -181,7 +182,7 @@ type AuditPage struct {
 // auditors may do so also after the room was deleted.
 // The resolution of a report is left out for moderators who may not see the report, such as the writer.
 func (c *Calls) Audit(_ context.Context, id auth.Identity, in AuditInput) (AuditPage, error) {
-	limit, err := PageLimit(in.Limit, defaultMembers, maxMembers)
+	limit, err := rpc.PageLimit(in.Limit, defaultMembers, maxMembers)
 	if err != nil {
 		return AuditPage{}, err
 	}

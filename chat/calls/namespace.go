@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/chat/filter"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
@@ -96,7 +97,7 @@ func readList(param string, list *[]string, check func(string) error, into **com
 	if list == nil {
 		return nil
 	}
-	if b, err := Encode(*list); err != nil || len(*list) > maxForbidden || len(b) > maxForbiddenBytes {
+	if b, err := rpc.Encode(*list); err != nil || len(*list) > maxForbidden || len(b) > maxForbiddenBytes {
 		return problem.New(problem.BadPayload, "%s must have at most %d items, and at most %d bytes as JSON.", param, maxForbidden, maxForbiddenBytes)
 	}
 	items := make([]string, 0, len(*list))
@@ -143,7 +144,7 @@ func (c *Calls) SetNamespace(ctx context.Context, id auth.Identity, in Namespace
 		return NamespaceRules{}, problem.New(problem.Forbidden, "Only admins can change the rules of the namespace.")
 	}
 	onlyFilter := NamespaceSetInput{ForbiddenWords: in.ForbiddenWords, ForbiddenLinks: in.ForbiddenLinks}
-	if in != onlyFilter && LacksScope(id, auth.ScopeAdmin) {
+	if in != onlyFilter && rpc.LacksScope(id, auth.ScopeAdmin) {
 		return NamespaceRules{}, problem.New(problem.Forbidden,
 			"For other rules than forbidden_words and forbidden_links a service key needs the scope %s; this one has %s.",
 			auth.ScopeAdmin, id.Scopes)
@@ -163,7 +164,7 @@ func (c *Calls) SetNamespace(ctx context.Context, id auth.Identity, in Namespace
 		readList("stream_writers", in.StreamWriters, checkSender, &cmd.StreamWriters),
 		readList("forbidden_links", in.ForbiddenLinks, filter.CheckHost, &cmd.ForbiddenLinks),
 	); err != nil {
-		return NamespaceRules{}, ProblemFrom(err)
+		return NamespaceRules{}, rpc.ProblemFrom(err)
 	}
 	res, err := c.Write(ctx, cmd)
 	if err != nil {

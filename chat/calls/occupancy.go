@@ -3,6 +3,7 @@ package calls
 import (
 	"context"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
@@ -22,7 +23,7 @@ type PresentUsersInput struct {
 	Limit int    `json:"limit,omitempty" minimum:"0" doc:"users per page, 100 by default, at most 1000"`
 	After string `json:"after,omitempty" doc:"next of the previous page"`
 
-	PageSize
+	rpc.PageSize
 }
 
 // PresentUsersPage is a page of the users who are present in a room, in byte order. Guests have no names and are not
@@ -37,7 +38,7 @@ type PresentUsersPage struct {
 // PresentUsers returns the users who are present in a room that the caller may read. RoomPresence lists them only while
 // they are few.
 func (c *Calls) PresentUsers(ctx context.Context, id auth.Identity, in PresentUsersInput) (PresentUsersPage, error) {
-	limit, err := PageLimit(in.Limit, defaultPresent, maxPresent)
+	limit, err := rpc.PageLimit(in.Limit, defaultPresent, maxPresent)
 	if err != nil {
 		return PresentUsersPage{}, err
 	}
@@ -50,7 +51,7 @@ func (c *Calls) PresentUsers(ctx context.Context, id auth.Identity, in PresentUs
 	}
 	page := PresentUsersPage{Online: []OnlineUser{}}
 	users, more, missing := online.RoomUsers(ctx, room.Key, in.After, limit)
-	n := CountFitting(users, in.Bytes())
+	n := rpc.CountFitting(users, in.Bytes())
 	page.Online, page.Missing = append(page.Online, users[:n]...), missing
 	if page.More = more || n < len(users); page.More {
 		page.Next = users[n-1].User
@@ -63,7 +64,7 @@ type OccupiedRoomsInput struct {
 	Limit int    `json:"limit,omitempty" minimum:"0" doc:"rooms per page, 100 by default, at most 1000"`
 	After string `json:"after,omitempty" doc:"next of the previous page"`
 
-	PageSize
+	rpc.PageSize
 }
 
 // OccupiedRoom is a room with the number of its users and connections, guests included.
@@ -88,7 +89,7 @@ func (c *Calls) OccupiedRooms(_ context.Context, id auth.Identity, in OccupiedRo
 	if !id.Admin && !id.Auditor {
 		return OccupiedRoomsPage{}, problem.New(problem.Forbidden, "Only admins and auditors see the occupancy of all rooms.")
 	}
-	limit, err := PageLimit(in.Limit, defaultOccupied, maxOccupied)
+	limit, err := rpc.PageLimit(in.Limit, defaultOccupied, maxOccupied)
 	if err != nil {
 		return OccupiedRoomsPage{}, err
 	}
@@ -112,7 +113,7 @@ func (c *Calls) OccupiedRooms(_ context.Context, id auth.Identity, in OccupiedRo
 		p := c.cfg.Online.RoomPresence(k)
 		page.Rooms = append(page.Rooms, OccupiedRoom{Room: name, Kind: r.Kind.String(), Name: r.Name, Users: p.Users, Connections: p.Connections})
 	}
-	if n := CountFitting(page.Rooms, in.Bytes()); n < len(page.Rooms) {
+	if n := rpc.CountFitting(page.Rooms, in.Bytes()); n < len(page.Rooms) {
 		page.Rooms, page.More = page.Rooms[:n], true
 	}
 	if page.More {

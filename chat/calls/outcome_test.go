@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -36,7 +37,7 @@ func TestLogErrors(t *testing.T) {
 			}
 		}
 		_, got := r.Post(context.Background(), as("bob"), PostInput{Room: "pub", Body: []byte("x")})
-		if p := ProblemFrom(got); p.Code != code || p.Status == 503 && p.RetryAfter == 0 {
+		if p := rpc.ProblemFrom(got); p.Code != code || p.Status == 503 && p.RetryAfter == 0 {
 			t.Errorf("%v: %v", err, p)
 		}
 	}
@@ -79,7 +80,7 @@ func TestOutcomeUnknown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
 		_, err := r.Post(context.Background(), as("bob"), PostInput{Room: "pub", Body: []byte("x")})
-		if p := ProblemFrom(err); p.Code != problem.OutcomeUnknown || p.Status != 503 || time.Since(start) != 30*time.Second {
+		if p := rpc.ProblemFrom(err); p.Code != problem.OutcomeUnknown || p.Status != 503 || time.Since(start) != 30*time.Second {
 			t.Errorf("%v after %v", p, time.Since(start))
 		}
 		start = time.Now()
@@ -90,7 +91,7 @@ func TestOutcomeUnknown(t *testing.T) {
 		cancel()
 		before := r.log.Proposed()
 		_, err = r.Post(ctx, as("bob"), PostInput{Room: "pub", Body: []byte("x")})
-		if p := ProblemFrom(err); p.Status != 503 || r.log.Proposed() != before {
+		if p := rpc.ProblemFrom(err); p.Status != 503 || r.log.Proposed() != before {
 			t.Errorf("a call that had ended: %v", p)
 		}
 		// Late answers have no effect. They must be sent within the bubble, since their channel was made in it.
@@ -149,7 +150,7 @@ func TestJoinDoesNotWaitForEver(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	r.cfg.SettleWait = time.Hour
 	go cancel()
-	if _, err := r.RoomJoin(ctx, as("dave"), RoomInput{"pub"}); err != nil && ProblemFrom(err).Status != 503 {
+	if _, err := r.RoomJoin(ctx, as("dave"), RoomInput{"pub"}); err != nil && rpc.ProblemFrom(err).Status != 503 {
 		t.Error(err)
 	}
 }
@@ -190,10 +191,10 @@ func TestProblemOf(t *testing.T) {
 			t.Errorf("%s: %v", o, p)
 		}
 	}
-	if p := ProblemFrom(errors.New("secret path")); p.Status != 500 || strings.Contains(p.Sentence(), "secret") {
+	if p := rpc.ProblemFrom(errors.New("secret path")); p.Status != 500 || strings.Contains(p.Sentence(), "secret") {
 		t.Error(p)
 	}
-	if p := ProblemFrom(&auth.Refusal{Code: auth.CodeRateLimited, Title: "slow down", RetryAfter: time.Second}); p.Status != 429 ||
+	if p := rpc.ProblemFrom(&auth.Refusal{Code: auth.CodeRateLimited, Title: "slow down", RetryAfter: time.Second}); p.Status != 429 ||
 		p.RetryAfterSeconds() != 1 || p.Detail != "Slow down." {
 		t.Error(p)
 	}
@@ -215,7 +216,7 @@ func TestStoreFaults(t *testing.T) {
 			t.Errorf("%s: %v", c.method, p)
 		}
 	}
-	if p := ProblemFrom(r.StoreError(storage.ErrEntry)); p.Status != 500 || p.Code != Internal {
+	if p := rpc.ProblemFrom(r.StoreError(storage.ErrEntry)); p.Status != 500 || p.Code != Internal {
 		t.Error(p)
 	}
 }

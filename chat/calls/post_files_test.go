@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage/command"
@@ -85,7 +86,7 @@ func TestOnlyNewMessagesHaveFiles(t *testing.T) {
 	_, broadcast := r.DraftBroadcast(admin, "", payload, envelope.Options{})
 	_, will := r.Draft(admin, "priv", "", payload, envelope.Options{Will: true})
 	for _, err := range []error{state, broadcast, will} {
-		if err == nil || ProblemFrom(err).Code != problem.BadPayload {
+		if err == nil || rpc.ProblemFrom(err).Code != problem.BadPayload {
 			t.Errorf("got %v", err)
 		}
 	}

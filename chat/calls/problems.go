@@ -5,10 +5,8 @@ import (
 	"net/http"
 	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
-	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
@@ -65,7 +63,7 @@ func ProblemOf(r command.Result) *problem.Problem {
 	if !code.Known() {
 		code = problem.Forbidden
 	}
-	p := problem.New(code, "%s", sentence(r.Text()))
+	p := problem.New(code, "%s", rpc.Sentence(r.Text()))
 	p.Limit = limit.Named(r.Limit)
 	switch r.Outcome {
 	case command.Muted, command.Banned, command.SlowMode, command.Repeated:
@@ -111,31 +109,11 @@ func logProblem(err error) *problem.Problem {
 	if p := Refused(err); p != nil {
 		return p
 	}
-	return outcomeUnknown()
+	return rpc.OutcomeUnknown()
 }
 
 func stopping() *problem.Problem {
 	return problem.New(problem.NoQuorum, "This node is stopping; ask another one.").After(retrySoon)
-}
-
-func outcomeUnknown() *problem.Problem {
-	return problem.New(problem.OutcomeUnknown, "").After(retrySoon)
-}
-
-// ProblemFrom converts err to a refusal. A *problem.Problem stays as it is, and an *auth.Refusal keeps its code. Any
-// other error becomes Internal without a detail, since its text is not meant for clients.
-func ProblemFrom(err error) *problem.Problem {
-	if p := (*problem.Problem)(nil); errors.As(err, &p) {
-		return p
-	}
-	if r := (*auth.Refusal)(nil); errors.As(err, &r) {
-		p := problem.New(problem.Code(r.Code), "%s", sentence(r.Title)).After(r.RetryAfter)
-		if p.IsRevoked = r.IsRevoked; len(r.URLs) > 0 {
-			p.Location = r.URLs[0]
-		}
-		return p
-	}
-	return problem.New(Internal, "")
 }
 
 // StoreError logs a fault of the store and returns a refusal without details.
@@ -145,17 +123,4 @@ func (c *Calls) StoreError(err error) error {
 	}
 	c.log.Error("the store cannot be read", "err", err)
 	return problem.New(Internal, "")
-}
-
-// sentence turns a detail from the log into a sentence.
-func sentence(s string) string {
-	if s == "" {
-		return ""
-	}
-	r, n := utf8.DecodeRuneInString(s)
-	s = string(unicode.ToUpper(r)) + s[n:]
-	if last := s[len(s)-1]; last != '.' && last != '!' && last != '?' {
-		s += "."
-	}
-	return s
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/internal/text"
@@ -26,7 +27,7 @@ type ReactionsInput struct {
 	Limit int    `json:"limit,omitempty" minimum:"0" doc:"reactions per page, 100 by default, at most 1000"`
 	After string `json:"after,omitempty" doc:"next of the previous page"`
 
-	PageSize
+	rpc.PageSize
 }
 
 // ListedReaction is a reaction of one user.
@@ -49,7 +50,7 @@ func (c *Calls) Reactions(_ context.Context, id auth.Identity, in ReactionsInput
 	if err := guest.Refuse(id, "list reactions"); err != nil {
 		return ReactionsPage{}, err
 	}
-	limit, err := PageLimit(in.Limit, defaultReactions, maxReactions)
+	limit, err := rpc.PageLimit(in.Limit, defaultReactions, maxReactions)
 	if err != nil {
 		return ReactionsPage{}, err
 	}
@@ -77,7 +78,7 @@ func (c *Calls) Reactions(_ context.Context, id auth.Identity, in ReactionsInput
 		}
 		page.Reactions[i] = ListedReaction{User: r.User, Display: d, Emoji: r.Emoji}
 	}
-	if n := CountFitting(page.Reactions, in.Bytes()); n < len(found) {
+	if n := rpc.CountFitting(page.Reactions, in.Bytes()); n < len(found) {
 		page.Reactions, page.Next = page.Reactions[:n], afterReaction(found[n-1])
 	}
 	page.More = page.Next != ""

@@ -5,6 +5,7 @@ import (
 	"context"
 	"strconv"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/internal/textfile"
@@ -121,16 +122,16 @@ func (c *Calls) ParseMark(id auth.Identity, room string, payload []byte) (comman
 		Seq       uint64 `json:"seq"`
 		Delivered uint64 `json:"delivered"`
 	}
-	err := strictJSON(textfile.UTF8(payload), &in)
+	err := rpc.StrictJSON(textfile.UTF8(payload), &in)
 	if err != nil {
 		return command.MarkOf{}, problem.New(problem.BadPayload,
-			`A read mark must be {"seq":42}, or {"delivered":42}; %s.`, JSONFault(err))
+			`A read mark must be {"seq":42}, or {"delivered":42}; %s.`, rpc.JSONFault(err))
 	}
 	return c.MarkOf(id, ReadInput{Room: room, Seq: in.Seq, Delivered: in.Delivered})
 }
 
 // parseUsualMark parses a mark as libraries write it: without spaces, and with seq before delivered. Marks are most of
-// what the clients of a messenger publish, and strictJSON takes fifty times as long. ok is false for any other payload.
+// what the clients of a messenger publish, and StrictJSON takes fifty times as long. ok is false for any other payload.
 func parseUsualMark(b []byte) (in ReadInput, ok bool) {
 	if in.Seq, b, ok = cutNumber(b, `{"seq":`); !ok {
 		in.Delivered, b, ok = cutNumber(b, `{"delivered":`)

@@ -1,8 +1,12 @@
 package calls
 
-import "testing"
+import (
+	"testing"
 
-// FuzzUsualMark checks that the short way to parse a mark accepts only what strictJSON accepts, with the same result.
+	"github.com/madang-chat/madang/chat/rpc"
+)
+
+// FuzzUsualMark checks that the short way to parse a mark accepts only what StrictJSON accepts, with the same result.
 func FuzzUsualMark(f *testing.F) {
 	for _, usual := range []string{`{"seq":42}`, `{"delivered":7}`, `{"seq":9007199254740991,"delivered":10}`} {
 		if _, ok := parseUsualMark([]byte(usual)); !ok {
@@ -22,8 +26,8 @@ func FuzzUsualMark(f *testing.F) {
 			return
 		}
 		var want struct{ Seq, Delivered uint64 }
-		if err := strictJSON(b, &want); err != nil || got.Seq != want.Seq || got.Delivered != want.Delivered {
-			t.Errorf("%s gives %+v; strictJSON gives %+v, %v", b, got, want, err)
+		if err := rpc.StrictJSON(b, &want); err != nil || got.Seq != want.Seq || got.Delivered != want.Delivered {
+			t.Errorf("%s gives %+v; StrictJSON gives %+v, %v", b, got, want, err)
 		}
 	})
 }
@@ -38,7 +42,7 @@ func BenchmarkParseMark(b *testing.B) {
 	b.Run("strict", func(b *testing.B) {
 		for b.Loop() {
 			var in struct{ Seq, Delivered uint64 }
-			_ = strictJSON(payload, &in)
+			_ = rpc.StrictJSON(payload, &in)
 		}
 	})
 }

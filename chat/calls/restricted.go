@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
@@ -19,7 +20,7 @@ type RoomUsersInput struct {
 	Limit int    `json:"limit,omitempty" minimum:"0" doc:"users per page, 100 by default, at most 1000"`
 	After string `json:"after,omitempty" doc:"next of the previous page"`
 
-	PageSize
+	rpc.PageSize
 }
 
 // RoomUser is a user in such a list.
@@ -64,7 +65,7 @@ func (c *Calls) restricted(id auth.Identity, in RoomUsersInput, until func(*comm
 
 // moderatedRoom returns the room of a list that only moderators and auditors may read, and the size of the page.
 func (c *Calls) moderatedRoom(id auth.Identity, in RoomUsersInput) (room *storage.Room, limit int, err error) {
-	if limit, err = PageLimit(in.Limit, defaultMembers, maxMembers); err != nil {
+	if limit, err = rpc.PageLimit(in.Limit, defaultMembers, maxMembers); err != nil {
 		return nil, 0, err
 	}
 	room, role, err := c.Readable(id, in.Room)
@@ -81,7 +82,7 @@ func (c *Calls) roomUsersPage(ns string, users []RoomUser, next string, bytes in
 			return RoomUsersPage{}, c.StoreError(err)
 		}
 	}
-	if n := CountFitting(users, bytes); n < len(users) {
+	if n := rpc.CountFitting(users, bytes); n < len(users) {
 		users, next = users[:n], users[n-1].User
 	}
 	return RoomUsersPage{Users: users, More: next != "", Next: next}, nil

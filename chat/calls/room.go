@@ -185,7 +185,7 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 		return RoomInfo{}, err
 	}
 	k := storage.RoomKey{NS: id.Namespace, Room: in.Room}
-	cmd := &command.RoomCreate{Room: k, By: ActorOf(id), Kind: kind, Name: in.Name, Guest: guest}
+	cmd := &command.RoomCreate{Room: k, By: ActorOf(id), Kind: kind, Name: in.Name, Guest: guests}
 	if cmd.Attributes, err = ReadAttributes(in.Attributes, nil); err != nil {
 		return RoomInfo{}, err
 	}
@@ -197,7 +197,7 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 		return RoomInfo{}, err
 	}
 	room := &storage.Room{Key: k, Head: storage.Head{Seq: res.Seq, First: res.Seq + 1}}
-	room.Kind, room.Name, room.Guest, room.Members = kind, in.Name, guest, 1
+	room.Kind, room.Name, room.Guest, room.Members = kind, in.Name, guests, 1
 	role := command.RoleOwner
 	err = c.Settle(ctx, func() (bool, error) {
 		r, err := c.cfg.Store.Room(k)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -45,7 +46,7 @@ func TestNoRoomIsAPlaceInAPath(t *testing.T) {
 			got  *problem.Problem
 			code problem.Code
 		}{
-			"a message": {ProblemFrom(err), problem.NotFound}, "room.create": {made, problem.BadPayload}, "an import": {ProblemFrom(imported), problem.BadPayload},
+			"a message": {rpc.ProblemFrom(err), problem.NotFound}, "room.create": {made, problem.BadPayload}, "an import": {rpc.ProblemFrom(imported), problem.BadPayload},
 		} {
 			if c.got == nil || c.got.Code != c.code || !strings.Contains(c.got.Detail, "URL") {
 				t.Errorf("%s makes %q: %+v", how, name, c.got)

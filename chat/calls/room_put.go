@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -154,7 +155,7 @@ func (in *RoomPutInput) readSettings(cmd *command.RoomPut) (err error) {
 // readModeration adds the settings that have calls for moderators, and need the scope of those calls.
 func (in *RoomPutInput) readModeration(id auth.Identity, cmd *command.RoomPut) error {
 	const needsScope = "%s: a service key needs the scope %s; this one has %s."
-	switch mayModerate := !LacksScope(id, auth.ScopeModerate); {
+	switch mayModerate := !rpc.LacksScope(id, auth.ScopeModerate); {
 	case in.Frozen != nil && !mayModerate:
 		return problem.New(problem.Forbidden, needsScope, "frozen", auth.ScopeModerate, id.Scopes)
 	case in.SlowMode != nil && !mayModerate:
@@ -186,7 +187,7 @@ func (c *Calls) readManagedMembers(id auth.Identity, listed []ManagedMember) (ou
 		if fault := c.faultOfMember(id.Namespace, m, out); fault != "" {
 			return nil, problem.New(problem.BadPayload, "members[%d].%s.", i, fault)
 		}
-		if (m.Name != "" || m.Picture != "") && LacksScope(id, auth.ScopeUsers) {
+		if (m.Name != "" || m.Picture != "") && rpc.LacksScope(id, auth.ScopeUsers) {
 			return nil, problem.New(problem.Forbidden,
 				"members[%d]: for a name or picture a service key needs the scope %s; this one has %s.",
 				i, auth.ScopeUsers, id.Scopes)
@@ -224,7 +225,7 @@ func (r *ManagedRoom) noteCleaning(given []ManagedMember, stored []command.PutMe
 func (c *Calls) faultOfMember(ns string, m ManagedMember, earlier []command.PutMember) string {
 	switch {
 	case !topic.ValidUser(m.User):
-		return "user: " + strings.TrimSuffix(ProblemFrom(BadUser(m.User)).Detail, ".")
+		return "user: " + strings.TrimSuffix(rpc.ProblemFrom(BadUser(m.User)).Detail, ".")
 	case c.cfg.Desks.ReservesUser(ns, m.User):
 		return "user must not be a visitor of the support desk"
 	case slices.ContainsFunc(earlier, func(other command.PutMember) bool { return other.User == m.User }):
@@ -241,7 +242,7 @@ func (c *Calls) managedRoomAfter(cmd *command.RoomPut, res command.Result) (Mana
 		return ManagedRoom{}, c.StoreError(err)
 	}
 	if room == nil || !room.IsManaged { // this node lags behind, or the room was deleted meanwhile
-		return ManagedRoom{}, outcomeUnknown()
+		return ManagedRoom{}, rpc.OutcomeUnknown()
 	}
 	out := ManagedRoom{RoomInfo: c.infoOf(room, ""), Created: res.Created, Changed: !res.Present}
 	var members []string

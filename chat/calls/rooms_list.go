@@ -1,11 +1,11 @@
 package calls
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"strings"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/guest"
@@ -30,7 +30,7 @@ type RoomsListInput struct {
 	Query  string `json:"q,omitempty" doc:"with public or all: only rooms whose id or name contains this, ignoring case and accents"`
 	All    bool   `json:"all,omitempty" doc:"list all rooms of the namespace, busiest first, as an admin or auditor"`
 
-	PageSize
+	rpc.PageSize
 }
 
 // ListedRoom is a room in a list. Read, Unread and Role belong to the caller, and are absent if the caller is not a
@@ -82,7 +82,7 @@ type RoomsPage struct {
 
 // RoomsList returns the rooms of which the caller is a member, or the public rooms. Guests are members of no room.
 func (c *Calls) RoomsList(_ context.Context, id auth.Identity, in RoomsListInput) (RoomsPage, error) {
-	limit, err := PageLimit(in.Limit, defaultRooms, maxRooms)
+	limit, err := rpc.PageLimit(in.Limit, defaultRooms, maxRooms)
 	if err != nil {
 		return RoomsPage{}, err
 	}
@@ -105,9 +105,7 @@ func (c *Calls) RoomsList(_ context.Context, id auth.Identity, in RoomsListInput
 		from = &at
 	}
 	page := RoomsPage{Rooms: []ListedRoom{}}
-	left := in.budget
-	left = cmp.Or(left, pageBytes)
-	l := &roomLister{c: c, id: id, page: &page, limit: limit, left: left}
+	l := &roomLister{c: c, id: id, page: &page, limit: limit, left: in.Bytes()}
 	switch {
 	case in.Public:
 		err = l.public(in)
@@ -132,7 +130,7 @@ type RoomSearchInput struct {
 	Limit int    `json:"limit,omitempty" doc:"rooms per page, 100 by default, at most 1000"`
 	After string `json:"after,omitempty" doc:"next of the previous page"`
 
-	PageSize
+	rpc.PageSize
 }
 
 // RoomSearch returns public rooms.

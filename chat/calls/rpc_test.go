@@ -5,21 +5,22 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"unicode/utf8"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/protocol/problem"
 )
 
 func TestServe(t *testing.T) {
-	returns := func(name string, result any, err error) *Call {
-		return Define(name, "", 0, name, func(context.Context, auth.Identity, struct{}) (any, error) { return result, err })
+	returns := func(name string, result any, err error) *rpc.Call {
+		return rpc.Define(name, "", 0, name, func(context.Context, auth.Identity, struct{}) (any, error) { return result, err })
 	}
-	r := newRig(t, nil, About("test",
-		Define("extra", "", 0, "extra", func(_ context.Context, id auth.Identity, p json.RawMessage) (any, error) {
+	r := newRig(t, nil, rpc.About("test",
+		rpc.Define("extra", "", 0, "extra", func(_ context.Context, id auth.Identity, p json.RawMessage) (any, error) {
 			return map[string]string{"user": id.User, "params": string(p)}, nil
 		}),
 		returns("fails", nil, errors.New("secret")),
@@ -28,7 +29,7 @@ func TestServe(t *testing.T) {
 		returns("raw", json.RawMessage(`{ }`), nil),
 		returns("own", 1, nil),
 	)...).rooms()
-	own := map[string]Method{"own": func(context.Context, auth.Identity, json.RawMessage) (any, error) { return 2, nil }}
+	own := map[string]rpc.Method{"own": func(context.Context, auth.Identity, json.RawMessage) (any, error) { return 2, nil }}
 	for _, c := range []struct{ method, payload, want string }{
 		{"own", ``, `{"ok":true,"result":2}`},
 		{"extra", `{"id":"7","params":{"a":1}}`, `{"id":"7","ok":true,"result":{"params":"{\"a\":1}","user":"alice"}}`},
@@ -50,7 +51,7 @@ func TestServe(t *testing.T) {
 		{"unknown", `{"id":"1"}`, `There is no method`},
 	} {
 		out := string(r.Serve(context.Background(), as("alice"), nil, own, c.method, []byte(c.payload)))
-		if !json.Valid([]byte(out)) || !utf8.ValidString(out) || !strings.Contains(out, c.want) || strings.Contains(out, "secret") || len(out) > maxAnswer {
+		if !json.Valid([]byte(out)) || !utf8.ValidString(out) || !strings.Contains(out, c.want) || strings.Contains(out, "secret") || len(out) > rpc.MaxAnswer {
 			t.Errorf("%s %s: %.300s", c.method, c.payload, out)
 		}
 	}
@@ -62,7 +63,7 @@ func TestServe(t *testing.T) {
 // A call that is repeated under its id has one effect and one answer, even while the first call still runs.
 func TestRepliesAnswerOnce(t *testing.T) {
 	r := newRig(t, nil).rooms()
-	var replies Replies
+	var replies rpc.Replies
 	r.log.Hold = true // the first call waits for its follow-up
 	answers := make(chan string, 4)
 	var wg sync.WaitGroup
@@ -97,74 +98,32 @@ func TestRepliesAnswerOnce(t *testing.T) {
 
 func TestRepliesKeepNoRead(t *testing.T) {
 	r := newRig(t, nil).rooms()
-	var replies Replies
+	var replies rpc.Replies
 	call := func(method, params string) string {
 		request := fmt.Appendf(nil, `{"id":%q,"params":%s}`, method, params)
 		return string(r.Serve(t.Context(), as("carol"), &replies, nil, method, request))
+	}
+	kept := func(method string) string {
+		answer, _ := replies.Do(t.Context(), strconv.Quote(method), func() []byte { return nil })
+		return string(answer)
 	}
 	created := call("room.create", `{"room":"new"}`)
 	for method, params := range map[string]string{"history": `{"room":"new"}`, "home": `{}`, "room.search": `{"q":"n"}`} {
 		if answer := call(method, params); !strings.Contains(answer, `"ok":true`) {
 			t.Error(answer)
 		}
-	}
-	if replies.bytes != len(created) {
-		t.Errorf("the connection keeps %d bytes; the answer of its write has %d", replies.bytes, len(created))
-	}
-}
-
-func TestRepliesAreBounded(t *testing.T) {
-	var r Replies
-	small := func(s string) func() []byte { return func() []byte { return []byte(s) } }
-	do := func(id string, run func() []byte) string {
-		b, err := r.Do(context.Background(), id, run)
-		if err != nil {
-			t.Fatal(err)
+		if answer := kept(method); answer != "" {
+			t.Errorf("the connection keeps the answer to %s: %s", method, answer)
 		}
-		return string(b)
 	}
-	do("write", small("done"))
-	for i := range 20 {
-		do(fmt.Sprint("read", i), func() []byte { return make([]byte, 256<<10) })
-	}
-	if r.bytes > maxRepliesBytes || len(r.byID) != r.order.Len() {
-		t.Errorf("%d bytes, %d and %d", r.bytes, len(r.byID), r.order.Len())
-	}
-	if got := do("write", small("again")); got != "done" {
-		t.Errorf("a large read pushed out a write: %q", got)
-	}
-	for i := range 200 {
-		do(fmt.Sprint("w", i), small("x"))
-	}
-	if r.order.Len() != maxReplies || len(r.byID) != maxReplies {
-		t.Errorf("%d answers", r.order.Len())
-	}
-	if got := do("write", small("again")); got != "again" {
-		t.Error(got)
-	}
-	// The first caller stops waiting. The second caller waits for a call that panics.
-	started, release := make(chan struct{}), make(chan struct{})
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		defer func() { _ = recover() }()
-		_, _ = r.Do(context.Background(), "p", func() []byte { close(started); <-release; panic("x") })
-	})
-	<-started
-	ctx, cancel := context.WithCancel(context.Background())
-	cancel()
-	if _, err := r.Do(ctx, "p", small("x")); !errors.Is(err, context.Canceled) {
-		t.Error(err)
-	}
-	close(release)
-	wg.Wait()
-	if got := do("p", small("after")); got != "after" {
-		t.Error(got)
+	if answer := kept("room.create"); answer != created {
+		t.Errorf("the connection keeps %q; the answer of its write was %q", answer, created)
 	}
 }
 
 func FuzzDispatch(f *testing.F) {
 	r := newRig(f, nil).rooms()
-	for _, m := range r.rpcNames() {
+	for _, m := range r.Methods() {
 		f.Add("alice", m, `{"room":"pub"}`)
 		f.Add("", m, `{"rooms":{"pub":1},"limit":3,"after":"x"}`)
 	}
@@ -179,51 +138,16 @@ func FuzzDispatch(f *testing.F) {
 		before := r.log.Proposed()
 		out, err := r.Dispatch(context.Background(), id, method, json.RawMessage(params))
 		if err != nil {
-			if p := ProblemFrom(err); p.Code == Internal || !p.Code.Known() {
+			if p := rpc.ProblemFrom(err); p.Code == Internal || !p.Code.Known() {
 				t.Fatalf("%s %s: %v", method, params, err)
 			} else if internals(params, p.Detail) {
 				t.Fatalf("%s %s: %s tells of Go", method, params, p.Detail)
 			}
-		} else if !json.Valid(out) || len(out) > maxResult {
+		} else if !json.Valid(out) || len(out) > rpc.MaxResult {
 			t.Fatalf("%s %s: %q", method, params, out)
 		}
 		if id.Guest && r.log.Proposed() != before {
 			t.Fatalf("%s %s: a guest reached the log", method, params)
 		}
 	})
-}
-
-func FuzzParseRequest(f *testing.F) {
-	for _, s := range []string{
-		``, ` `, `{"id":"7","params":{"room":"x"}}`, `{"id":7}`, `{"id":null,"params":null}`, `{"id":{}}`, `{"id":"1"}x`,
-		`{"id":"1","x":2}`, "{\"id\":\"\xff\"}", `{"id":-1e9}`, `{"ID":"7"}`,
-	} {
-		f.Add([]byte(s))
-	}
-	f.Fuzz(func(t *testing.T, payload []byte) {
-		r, p := ParseRequest(payload)
-		if p != nil && p.Code != problem.BadPayload {
-			t.Fatalf("%v", p)
-		}
-		if len(r.ID) > maxRequestID || r.ID != nil && (!json.Valid(r.ID) || strings.ContainsRune(`{[tfn`, rune(r.ID[0]))) {
-			t.Fatalf("id %q", r.ID)
-		}
-		if p == nil && r.Params != nil && !json.Valid(r.Params) {
-			t.Fatalf("params %q", r.Params)
-		}
-		if answer := AppendReply(nil, r.ID, nil, p); !json.Valid(answer) || !utf8.Valid(answer) {
-			t.Fatalf("answer %q", answer)
-		}
-	})
-}
-
-func TestParams(t *testing.T) {
-	var in struct{ A int }
-	if err := Params(json.RawMessage(`{"a":1}`), &in); err != nil || in.A != 1 {
-		t.Error(err)
-	}
-	err := Params(json.RawMessage(`{"b":1}`), &in)
-	if p := (*problem.Problem)(nil); !errors.As(err, &p) || p.Code != problem.BadPayload || !strings.Contains(p.Detail, `"b"`) {
-		t.Error(err)
-	}
 }

@@ -10,6 +10,7 @@ import (
 	"io"
 	"strconv"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/guest"
@@ -37,7 +38,7 @@ type SearchInput struct {
 	Limit   int    `json:"limit,omitempty" minimum:"0" doc:"messages per page, 20 by default, at most 100"`
 	Cursor  string `json:"cursor,omitempty" maxLength:"1024" doc:"next of the previous page"`
 
-	PageSize
+	rpc.PageSize
 	work int // entries read; 0 = the default
 }
 
@@ -96,7 +97,7 @@ func (in *SearchInput) position() (p searchPosition, err error) {
 	}
 	b, err := base64.RawURLEncoding.DecodeString(in.Cursor)
 	if err == nil {
-		err = strictJSON(b, &p)
+		err = rpc.StrictJSON(b, &p)
 	}
 	if err != nil || p.For != in.hash() || p.Room != "" && !topic.IsRoom(p.Room) {
 		return p, problem.New(problem.BadPayload, "cursor must be the \"next\" of a page of the same search.")
@@ -131,7 +132,7 @@ func (c *Calls) Search(_ context.Context, id auth.Identity, in SearchInput) (Fou
 	if c.cfg.NoSearch {
 		return Found{}, problem.New(problem.Unsupported, "Search is disabled on this node (search.enabled).")
 	}
-	limit, err := PageLimit(in.Limit, defaultFound, maxFound)
+	limit, err := rpc.PageLimit(in.Limit, defaultFound, maxFound)
 	if err != nil {
 		return Found{}, err
 	}
@@ -144,11 +145,10 @@ func (c *Calls) Search(_ context.Context, id auth.Identity, in SearchInput) (Fou
 		return Found{}, err
 	}
 	limit = min(limit, maxFound)
-	in.budget = cmp.Or(in.budget, pageBytes)
 	work := in.work
 	work = cmp.Or(work, SearchWork)
 	find.Work = &work
-	s := &searcher{c: c, user: id.User, in: &in, find: find, limit: limit, left: in.budget, page: Found{Messages: []json.RawMessage{}}}
+	s := &searcher{c: c, user: id.User, in: &in, find: find, limit: limit, left: in.Bytes(), page: Found{Messages: []json.RawMessage{}}}
 	if in.Room != "" {
 		room, _, err := c.Readable(id, in.Room)
 		if err != nil {
@@ -256,7 +256,7 @@ func (s *searcher) search(k storage.RoomKey, f storage.Find, before uint64) (fou
 
 // add adds a message to the page. It returns false if the message does not fit.
 func (s *searcher) add(room *storage.Room, e *storage.Entry) (bool, error) {
-	w := s.c.windowOf(room, true, s.in.budget)
+	w := s.c.windowOf(room, true, s.in.Bytes())
 	w.reader = s.user
 	if err := w.fold([]*storage.Entry{e}); err != nil {
 		return false, err

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -145,7 +146,7 @@ func TestSearchCursorOpensNothing(t *testing.T) {
 		}
 	}
 	other := SearchInput{Query: "lunch", Cursor: in.Cursor}
-	if _, err := r.Search(context.Background(), as("carol"), other); ProblemFrom(err).Code != "bad_payload" {
+	if _, err := r.Search(context.Background(), as("carol"), other); rpc.ProblemFrom(err).Code != "bad_payload" {
 		t.Errorf("the cursor of another search: %v", err)
 	}
 }
@@ -177,7 +178,7 @@ func TestSearchPages(t *testing.T) {
 		slices.Reverse(want)
 		in := SearchInput{
 			Query: "yes", Limit: rapid.IntRange(1, 9).Draw(t, "limit"), work: rapid.SampledFrom([]int{1, 5, 20, 10_000}).Draw(t, "work"),
-			PageSize: PageSize{rapid.SampledFrom([]int{1, 500, 1 << 20}).Draw(t, "bytes")},
+			PageSize: rpc.PageOf(rapid.SampledFrom([]int{1, 500, 1 << 20}).Draw(t, "bytes")),
 		}
 		var got []string
 		for pages := 0; ; pages++ {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"strings"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -124,7 +125,7 @@ func (c *Calls) signalPayload(id auth.Identity, data json.RawMessage) ([]byte, e
 	}
 	data, err := CompactJSON(data)
 	if err != nil {
-		return nil, problem.New(problem.BadPayload, "data: %s.", JSONFault(err))
+		return nil, problem.New(problem.BadPayload, "data: %s.", rpc.JSONFault(err))
 	}
 	if len(data) > maxSignal {
 		return nil, problem.New(problem.TooLarge, "The data of a signal has at most %d bytes; this has %d.", maxSignal, len(data))
@@ -133,7 +134,7 @@ func (c *Calls) signalPayload(id auth.Identity, data json.RawMessage) ([]byte, e
 	if err != nil {
 		return nil, c.StoreError(err)
 	}
-	return Encode(Signal{
+	return rpc.Encode(Signal{
 		From: SignalFrom{User: id.User, Name: cmp.Or(d.Name, id.Name), Device: senderDevice(id)}, TS: c.cfg.Store.Now(), Data: data,
 	})
 }

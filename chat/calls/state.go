@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/envelope"
@@ -92,7 +93,7 @@ func (c *Calls) PutState(ctx context.Context, id auth.Identity, in StateSetInput
 	var body []byte
 	if in.Data != nil || in.IfVer != nil {
 		var err error
-		body, err = Encode(struct {
+		body, err = rpc.Encode(struct {
 			Data  json.RawMessage `json:"data,omitempty"`
 			IfVer *uint64         `json:"if_ver,omitempty"`
 		}{in.Data, in.IfVer})

@@ -1,7 +1,6 @@
 package calls
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -9,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
@@ -26,7 +26,7 @@ type SyncInput struct {
 	Rooms map[string]uint64 `json:"rooms" doc:"newest seq that the caller has of each room; 0 = none"`
 	Limit int               `json:"limit,omitempty" doc:"entries per room, 50 by default, at most 1000"`
 
-	PageSize
+	rpc.PageSize
 }
 
 // UnmarshalJSON also accepts the rooms without the outer object: {"general":41}.
@@ -39,7 +39,7 @@ func (in *SyncInput) UnmarshalJSON(b []byte) error {
 		return json.Unmarshal(b, &in.Rooms)
 	}
 	type plain SyncInput
-	return strictJSON(b, (*plain)(in))
+	return rpc.StrictJSON(b, (*plain)(in))
 }
 
 // SyncedRoom has the entries that a caller missed in one room.
@@ -102,14 +102,14 @@ const syncedBytes = 160
 // Sync returns the entries that the caller missed in the given rooms, up to a limit. A room that cannot be read has an
 // Error; the others are not affected.
 func (c *Calls) Sync(ctx context.Context, id auth.Identity, in SyncInput) (Synced, error) {
-	limit, err := PageLimit(in.Limit, defaultHistory, maxHistory)
+	limit, err := rpc.PageLimit(in.Limit, defaultHistory, maxHistory)
 	if err != nil {
 		return Synced{}, err
 	}
 	if len(in.Rooms) > maxSyncRooms {
 		return Synced{}, problem.New(problem.BadPayload, "rooms: at most %d rooms at a time.", maxSyncRooms)
 	}
-	in.budget = cmp.Or(in.budget, pageBytes)
+	budget := in.Bytes()
 	out := Synced{Rooms: make([]SyncedRoom, 0, len(in.Rooms))}
 	readable := make([]*storage.Room, 0, len(in.Rooms))
 	catchUp := sync.OnceValue(func() bool { return c.catchUp(ctx) })
@@ -125,14 +125,14 @@ func (c *Calls) Sync(ctx context.Context, id auth.Identity, in SyncInput) (Synce
 			room = nil
 		}
 		if err != nil {
-			r.Room, r.Error = name[:min(len(name), topic.MaxRoom)], ProblemFrom(err)
-			in.budget -= len(r.appendJSON(nil))
+			r.Room, r.Error = name[:min(len(name), topic.MaxRoom)], rpc.ProblemFrom(err)
+			budget -= len(r.appendJSON(nil))
 		} else {
-			in.budget -= len(name) + syncedBytes
+			budget -= len(name) + syncedBytes
 		}
 		out.Rooms, readable = append(out.Rooms, r), append(readable, room)
 	}
-	w := c.windowOf(nil, false, in.budget)
+	w := c.windowOf(nil, false, budget)
 	for i, room := range readable {
 		if room == nil {
 			continue

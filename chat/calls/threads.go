@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"strconv"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -25,7 +26,7 @@ type ThreadsInput struct {
 	After uint64 `json:"after,omitempty" doc:"next of the previous page"`
 	Limit int    `json:"limit,omitempty" minimum:"0" doc:"threads per page, 20 by default, at most 100"`
 
-	PageSize
+	rpc.PageSize
 }
 
 // ThreadsPage has first messages of threads, newest answer first.
@@ -47,7 +48,7 @@ func (p ThreadsPage) AppendJSON(dst []byte) []byte {
 
 // Threads returns the messages with answers in a room that the caller may read.
 func (c *Calls) Threads(_ context.Context, id auth.Identity, in ThreadsInput) (ThreadsPage, error) {
-	limit, err := PageLimit(in.Limit, defaultThreads, maxThreads)
+	limit, err := rpc.PageLimit(in.Limit, defaultThreads, maxThreads)
 	if err != nil {
 		return ThreadsPage{}, err
 	}
@@ -174,7 +175,7 @@ func (c *Calls) ThreadMarkPayload(of storage.ThreadMarkChange) ([]byte, error) {
 	if mark == nil || err != nil {
 		return nil, err
 	}
-	return Encode(mark)
+	return rpc.Encode(mark)
 }
 
 // threadMarksOf returns a user's marks, or nil if the user is not a member. Answers from before the membership are read.

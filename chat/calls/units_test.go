@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/madang-chat/madang/chat/rpc"
 )
 
 // Times in another unit are refused with the right value. Values that stand for the beginning or the end of all time
@@ -39,7 +41,7 @@ func TestTimesAreInMilliseconds(t *testing.T) {
 		head + `{"member":{"user":"a","role":"member","joined_at":1797897600}}`,
 	} {
 		err := r.features.Import(as("admin"), "from-elsewhere", strings.NewReader(file))
-		if !strings.Contains(ProblemFrom(err).Detail, "send 1797897600000") {
+		if !strings.Contains(rpc.ProblemFrom(err).Detail, "send 1797897600000") {
 			t.Errorf("%s: %v", file, err)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"unicode/utf8"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/current"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
@@ -44,7 +45,7 @@ type MetaLimits struct {
 
 // Meta returns the payload of the room's topic meta.
 func (c *Calls) Meta(r *storage.Room) []byte {
-	b, err := Encode(Meta{
+	b, err := rpc.Encode(Meta{
 		Room: r.Key.Room, Name: r.Name, Kind: r.Kind.String(), Frozen: r.Frozen, SlowMode: r.Slow, Guest: r.GuestMay().String(),
 		State:  r.StateBy.String(),
 		Limits: MetaLimits{Message: c.limits().Message, Members: c.cfg.RoomMembers}, Pinned: c.ReadablePins(r),
@@ -156,7 +157,7 @@ func usualPreview(message []byte) (from Sender, said string, ok bool) {
 
 // Head returns the payload of the room's topic head.
 func (c *Calls) Head(h storage.Head, last, edit *storage.Entry) []byte {
-	b, err := Encode(HeadOf(h, last, edit))
+	b, err := rpc.Encode(HeadOf(h, last, edit))
 	if err != nil {
 		c.log.Error("encode head", "err", err)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -127,7 +128,7 @@ func (c *Calls) WebhookDead(_ context.Context, id auth.Identity, in DeadInput) (
 	if err := c.webhook(in.Name); err != nil {
 		return DeadPage{}, err
 	}
-	limit, err := PageLimit(in.Limit, defaultMembers, maxMembers)
+	limit, err := rpc.PageLimit(in.Limit, defaultMembers, maxMembers)
 	if err != nil {
 		return DeadPage{}, err
 	}

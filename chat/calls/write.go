@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
@@ -99,7 +100,7 @@ func (c *Calls) Start(ctx context.Context, line *beforesend.Queue, cmd command.C
 		case <-timer.C:
 		case <-ctx.Done():
 		}
-		return command.Result{}, outcomeUnknown()
+		return command.Result{}, rpc.OutcomeUnknown()
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
@@ -94,7 +95,7 @@ func (s *Service) publicRoom(ctx context.Context, name string) (*storage.Room, e
 	if err == nil {
 		return state, nil
 	}
-	switch calls.ProblemFrom(err).Code {
+	switch rpc.ProblemFrom(err).Code {
 	case problem.Unauthenticated, problem.NotFound, problem.NotMember:
 		return nil, ErrNotPublic
 	default:

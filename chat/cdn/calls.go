@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/internal/clock"
@@ -17,7 +18,7 @@ import (
 )
 
 // Rows returns the calls of this package. Package api serves the first two with headers for caches.
-func (s *Service) Rows() []*calls.Call {
+func (s *Service) Rows() []*rpc.Call {
 	read := func(isFirst bool) func(context.Context, auth.Identity, calls.RoomInput) (Recent, error) {
 		return func(ctx context.Context, _ auth.Identity, in calls.RoomInput) (Recent, error) {
 			response, err := s.Read(ctx, in.Room, isFirst)
@@ -27,21 +28,21 @@ func (s *Service) Rows() []*calls.Call {
 			return *response.Recent, nil
 		}
 	}
-	reads := calls.About("messages",
-		calls.Define("recent", "GET /rooms/{room}/recent", 0, "Get the last 10 s of a public room, as a CDN may cache it\n"+
+	reads := rpc.About("messages",
+		rpc.Define("recent", "GET /rooms/{room}/recent", 0, "Get the last 10 s of a public room, as a CDN may cache it\n"+
 			"The node ignores tokens, cookies and the query. In a fast room the messages are a sample.",
-			read(false), calls.NoRPC, calls.NoLogin),
-		calls.Define("recent.first", "GET /rooms/{room}/recent/first", 0,
+			read(false), rpc.NoRPC, rpc.NoLogin),
+		rpc.Define("recent.first", "GET /rooms/{room}/recent/first", 0,
 			"Get the newest 50 messages and the pin of a public room, as a CDN may cache them",
-			read(true), calls.NoRPC, calls.NoLogin),
+			read(true), rpc.NoRPC, rpc.NoLogin),
 	)
-	return append(reads, calls.About("presence",
-		calls.Define("viewers.report", "POST /rooms/{room}/viewers/{id}", 0, "Count as a viewer of a public room\n"+
+	return append(reads, rpc.About("presence",
+		rpc.Define("viewers.report", "POST /rooms/{room}/viewers/{id}", 0, "Count as a viewer of a public room\n"+
 			"Call it every 14 s while id / 2^32 is below the share of the call recent.",
-			s.report, calls.NoRPC, calls.NoLogin, calls.NoQuota),
-		calls.Define("viewers.cheer", "POST /rooms/{room}/cheers/{name}", auth.ScopeSendAs,
+			s.report, rpc.NoRPC, rpc.NoLogin, rpc.NoQuota),
+		rpc.Define("viewers.cheer", "POST /rooms/{room}/cheers/{name}", auth.ScopeSendAs,
 			"Cheer for all viewers whom you stand for in the sample\n"+
-				"Call it only with the probability that the call recent gives as share.", s.cheer, calls.NoRPC),
+				"Call it only with the probability that the call recent gives as share.", s.cheer, rpc.NoRPC),
 	)...)
 }
 
@@ -69,7 +70,7 @@ func (s *Service) report(ctx context.Context, _ auth.Identity, in ViewerReportIn
 	if _, err := s.publicRoom(ctx, in.Room); err != nil {
 		return Counted{}, err
 	}
-	origin := limit.OriginOf(calls.AddrOf(ctx))
+	origin := limit.OriginOf(rpc.AddrOf(ctx))
 	isCounted := s.addReport(in.Room, uint32(in.ID), origin)
 	if isCounted {
 		s.cfg.SendPeers(in.Room+"/"+strconv.FormatUint(in.ID, 10), origin.AsSlice())
@@ -111,7 +112,7 @@ func (s *Service) cheer(ctx context.Context, id auth.Identity, in ViewerCheerInp
 	}
 	s.mu.Lock()
 	r := s.useLocked(in.Room)
-	isAllowed, weight := r.cheers.allow(limit.OriginOf(calls.AddrOf(ctx))), r.audience.weight()
+	isAllowed, weight := r.cheers.allow(limit.OriginOf(rpc.AddrOf(ctx))), r.audience.weight()
 	s.mu.Unlock()
 	if isAllowed {
 		if bad := s.cfg.Cheer(state.Key, in.Name, weight); bad != nil {

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -82,7 +82,7 @@ func (w *window) fill(recent *Recent, limit int) (compressed []byte, err error) 
 	}
 	for {
 		w.setMessages(recent, chosen)
-		plain, err := calls.Encode(recent)
+		plain, err := rpc.Encode(recent)
 		if err != nil {
 			return nil, err
 		}

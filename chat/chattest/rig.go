@@ -8,13 +8,14 @@ import (
 
 	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/calls/callstest"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 )
 
 // Rig makes calls on a real store in memory. Its callers are the tokens of callstest.Tokens.
 type Rig struct {
-	*calls.Table
+	*rpc.Table
 	T     testing.TB
 	Log   *callstest.Log
 	Calls *calls.Calls
@@ -31,7 +32,7 @@ func NewRig(t testing.TB, cfg calls.Config) *Rig {
 }
 
 // Join gives the rig a table that also has the rows of other packages.
-func (r *Rig) Join(rows ...*calls.Call) {
+func (r *Rig) Join(rows ...*rpc.Call) {
 	r.T.Helper()
 	table, err := calls.NewTable(r.Calls, append(r.Calls.Rows(), rows...)...)
 	if err != nil {
@@ -44,7 +45,7 @@ func (r *Rig) Join(rows ...*calls.Call) {
 func (r *Rig) Call(token, method, params string) (string, *problem.Problem) {
 	out, err := r.Dispatch(r.T.Context(), As(token), method, json.RawMessage(params))
 	if err != nil {
-		return "", calls.ProblemFrom(err)
+		return "", rpc.ProblemFrom(err)
 	}
 	if !json.Valid(out) {
 		r.T.Fatalf("%s: no JSON: %s", method, out)

@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
 )
@@ -81,7 +81,7 @@ func (s *Service) ServeParts(w http.ResponseWriter, r *http.Request) {
 	progress, err := s.putHere(ctx, in)
 	answer := forwardedAnswer{Progress: progress}
 	if err != nil {
-		answer.Refusal = (*plainProblem)(calls.ProblemFrom(err))
+		answer.Refusal = (*plainProblem)(rpc.ProblemFrom(err))
 	}
 	_ = json.NewEncoder(w).Encode(answer) // ignore an error: the member is gone
 }

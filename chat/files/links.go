@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -59,14 +59,14 @@ func (s *Service) links(id auth.Identity, in FileLinksInput) (FileLinks, error) 
 	expires := clock.Now().Add(guestLinkTime)
 	if !id.Guest {
 		if sign, expires, err = s.cfg.Signer.Links(id); err != nil {
-			return FileLinks{}, calls.ProblemFrom(err)
+			return FileLinks{}, rpc.ProblemFrom(err)
 		}
 	}
 	out := FileLinks{Links: map[string]FileLink{}, Expires: expires.UnixMilli()}
 	for _, file := range in.IDs {
 		f, err := s.find(v, file)
 		if err != nil {
-			if calls.ProblemFrom(err).Code != problem.NotFound {
+			if rpc.ProblemFrom(err).Code != problem.NotFound {
 				return FileLinks{}, err
 			}
 			continue

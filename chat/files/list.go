@@ -3,7 +3,7 @@ package files
 import (
 	"context"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -43,7 +43,7 @@ type FilePage struct {
 
 // List returns the files of the messages that the caller may read.
 func (s *Service) List(_ context.Context, id auth.Identity, in FileListInput) (FilePage, error) {
-	limit, err := calls.PageLimit(in.Limit, defaultListed, maxListed)
+	limit, err := rpc.PageLimit(in.Limit, defaultListed, maxListed)
 	if err != nil {
 		return FilePage{}, err
 	}

@@ -3,7 +3,7 @@ package files
 import (
 	"sync"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -29,7 +29,7 @@ func (s *Service) abandon(k command.FileKey) {
 // abandonFrom abandons k, which is the first of the orphans, and all that follow it.
 func (s *Service) abandonFrom(k command.FileKey) {
 	for more := true; more && s.ctx.Err() == nil; {
-		if _, err := s.cfg.Calls.Write(s.ctx, &command.AbandonFile{File: k}); err != nil && calls.ProblemFrom(err).Code.Retry() {
+		if _, err := s.cfg.Calls.Write(s.ctx, &command.AbandonFile{File: k}); err != nil && rpc.ProblemFrom(err).Code.Retry() {
 			clock.Sleep(s.ctx, retrySoon)
 			continue
 		}

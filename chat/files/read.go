@@ -5,7 +5,7 @@ import (
 	"context"
 	"io"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -48,7 +48,7 @@ func (s *Service) viewOf(id auth.Identity, name string) (view, error) {
 	switch {
 	case err == nil:
 		v.from = room.VisibleFrom
-	case calls.ProblemFrom(err).Code != problem.NotFound || !topic.IsRoom(name):
+	case rpc.ProblemFrom(err).Code != problem.NotFound || !topic.IsRoom(name):
 		return v, err
 	}
 	return v, nil
@@ -139,7 +139,7 @@ type FilePart struct {
 
 // Get returns a part of a file.
 func (s *Service) Get(ctx context.Context, id auth.Identity, in FileGetInput) (FilePart, error) {
-	limit, err := calls.PageLimit(in.Limit, partSize, partSize)
+	limit, err := rpc.PageLimit(in.Limit, partSize, partSize)
 	if err != nil {
 		return FilePart{}, err
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/push/provider"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/hooks/guest"
@@ -20,11 +21,11 @@ type pushCalls struct {
 }
 
 // Rows returns the calls of push for the node's table.
-func (s *Service) Rows(c *calls.Calls) []*calls.Call {
+func (s *Service) Rows(c *calls.Calls) []*rpc.Call {
 	p := pushCalls{s, c}
-	return calls.About("push",
-		calls.Define("push.get", "GET /me/push", auth.ScopeRead, "Get the push providers, the key for Web Push and your badge", p.get, calls.Strong),
-		calls.Define("push.send", "POST /users/{user}/push", auth.ScopeSendAs, "Send a push to all devices of a user\n"+
+	return rpc.About("push",
+		rpc.Define("push.get", "GET /me/push", auth.ScopeRead, "Get the push providers, the key for Web Push and your badge", p.get, rpc.Strong),
+		rpc.Define("push.send", "POST /users/{user}/push", auth.ScopeSendAs, "Send a push to all devices of a user\n"+
 			"Users can send to themselves, as a test. The result has the answer of each device's service.", p.send),
 	)
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 	_ "time/tzdata" // containers often have no time zones
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 )
@@ -87,7 +87,7 @@ func (*Service) CheckSetting(name string, value []byte) error {
 		return nil
 	}
 	var in choicesJSON
-	if err := calls.ReadObject(value, &in); err != nil {
+	if err := rpc.ReadObject(value, &in); err != nil {
 		return problem.New(problem.BadPayload, "settings: %s must be an object with paused_until, quiet, lang or content; %s.", name, err)
 	}
 	if _, err := in.choices(); err != nil {

@@ -5,7 +5,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
@@ -31,7 +31,7 @@ type ReportsInput struct {
 	Limit  int    `json:"limit,omitempty" minimum:"0" doc:"messages per page, 50 by default, at most 200"`
 	After  string `json:"after,omitempty" doc:"next of the previous page"`
 
-	calls.PageSize
+	rpc.PageSize
 }
 
 // ReportsPage is a page of reported messages.
@@ -75,7 +75,7 @@ type Resolution struct {
 }
 
 func (s *service) list(_ context.Context, id auth.Identity, in ReportsInput) (ReportsPage, error) {
-	limit, err := calls.PageLimit(in.Limit, defaultPage, maxPage)
+	limit, err := rpc.PageLimit(in.Limit, defaultPage, maxPage)
 	if err != nil {
 		return ReportsPage{}, err
 	}

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/current"
 	"github.com/madang-chat/madang/hooks/guest"
@@ -29,16 +30,16 @@ type service struct {
 }
 
 // Rows returns the calls of this package. perDay returns the current value of limits.reports_per_day.
-func Rows(c *calls.Calls, store *storage.Store, streams current.Streams, perDay func() int) []*calls.Call {
+func Rows(c *calls.Calls, store *storage.Store, streams current.Streams, perDay func() int) []*rpc.Call {
 	s := &service{calls: c, store: store, streams: streams, perDay: perDay}
-	return calls.About("moderation",
-		calls.Define("report", "POST /rooms/{room}/messages/{seq}/report", auth.ScopeSendAs, "Report a message to the moderators\n"+
-			"Its writer does not learn of the report.", s.report, calls.Conflict),
-		calls.Define("reports.list", "GET /reports", auth.ScopeModerate, "List reported messages, as a moderator\n"+
-			"The newest report comes first. Your own messages are left out.", s.list, calls.Strong, calls.Heavy, calls.NotFound),
-		calls.Define("reports.resolve", "POST /reports/{room}/{seq}/resolve", auth.ScopeModerate,
+	return rpc.About("moderation",
+		rpc.Define("report", "POST /rooms/{room}/messages/{seq}/report", auth.ScopeSendAs, "Report a message to the moderators\n"+
+			"Its writer does not learn of the report.", s.report, rpc.Conflict),
+		rpc.Define("reports.list", "GET /reports", auth.ScopeModerate, "List reported messages, as a moderator\n"+
+			"The newest report comes first. Your own messages are left out.", s.list, rpc.Strong, rpc.Heavy, rpc.NotFound),
+		rpc.Define("reports.resolve", "POST /reports/{room}/{seq}/resolve", auth.ScopeModerate,
 			"Carry out and record the decision about a reported message\n"+
-				"An action that is already in effect is only recorded.", s.resolve, calls.Conflict),
+				"An action that is already in effect is only recorded.", s.resolve, rpc.Conflict),
 	)
 }
 

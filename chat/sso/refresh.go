@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/madang-chat/madang/chat/accounts"
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -268,7 +268,7 @@ func (s *Service) commit(ctx context.Context, cmd command.Command) error {
 		if err == nil {
 			return nil
 		}
-		code := calls.ProblemFrom(err).Code
+		code := rpc.ProblemFrom(err).Code
 		isTemporary := code == problem.NoQuorum || code == problem.OutcomeUnknown || code == problem.RateLimited
 		if !isTemporary || !clock.Sleep(ctx, failurePause) {
 			return err

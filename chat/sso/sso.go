@@ -35,6 +35,7 @@ import (
 
 	"github.com/madang-chat/madang/chat/accounts"
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/outbound"
@@ -209,7 +210,7 @@ func (s *Service) Finish(ctx context.Context, addr netip.Addr, in FinishInput) (
 		Admin: s.cfg.Admins.MatchAny(who.claims),
 	}
 	if cmd.Key.User, err = s.cfg.Auth.SSOUser(ns, who.subject, who.claims); err != nil {
-		return SignedOn{}, calls.ProblemFrom(err)
+		return SignedOn{}, rpc.ProblemFrom(err)
 	}
 	// Also after a refusal below, because the provider may already have dropped the person's previous token.
 	defer s.shareToken(ctx, s.otherAccounts(cmd, who.claims), cmd)
@@ -235,7 +236,7 @@ func (s *Service) Finish(ctx context.Context, addr netip.Addr, in FinishInput) (
 	}
 	signed, expires, renewal, err := s.cfg.Auth.LoginSSO(ctx, grant)
 	if err != nil {
-		return SignedOn{}, calls.ProblemFrom(err)
+		return SignedOn{}, rpc.ProblemFrom(err)
 	}
 	out := SignedOn{Token: s.cfg.Accounts.StoreRenewal(ctx, signed, expires, &renewal), User: cmd.Key.User}
 	if ns != shared.DefaultNamespace {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/current"
@@ -21,13 +21,13 @@ import (
 )
 
 // Rows returns the calls of streams.
-func (s *Service) Rows() []*calls.Call {
-	return calls.About("messages",
-		calls.Declare("message.stream", "POST /rooms/{room}/messages/stream", auth.ScopeSendAs, "Send a message that grows with a chunked body of text", calls.Creates, calls.Conflict),
-		calls.Define("stream.start", "POST /rooms/{room}/streams", auth.ScopeSendAs, "Start a message that grows", s.Start, calls.Creates, calls.Conflict),
-		calls.Define("stream.get", "GET /rooms/{room}/streams/{seq}", auth.ScopeRead, "Get the text so far of a message that grows", s.Get),
-		calls.Define("stream.end", "POST /rooms/{room}/streams/{seq}/end", auth.ScopeSendAs, "Store the whole text of your message that grows", s.End, calls.LargeBody, calls.Conflict),
-		calls.Define("stream.stop", "POST /rooms/{room}/streams/{seq}/stop", auth.ScopeModerate, "Stop a message that grows, as its asker or a moderator", s.Stop, calls.Conflict),
+func (s *Service) Rows() []*rpc.Call {
+	return rpc.About("messages",
+		rpc.Declare("message.stream", "POST /rooms/{room}/messages/stream", auth.ScopeSendAs, "Send a message that grows with a chunked body of text", rpc.Creates, rpc.Conflict),
+		rpc.Define("stream.start", "POST /rooms/{room}/streams", auth.ScopeSendAs, "Start a message that grows", s.Start, rpc.Creates, rpc.Conflict),
+		rpc.Define("stream.get", "GET /rooms/{room}/streams/{seq}", auth.ScopeRead, "Get the text so far of a message that grows", s.Get),
+		rpc.Define("stream.end", "POST /rooms/{room}/streams/{seq}/end", auth.ScopeSendAs, "Store the whole text of your message that grows", s.End, rpc.LargeBody, rpc.Conflict),
+		rpc.Define("stream.stop", "POST /rooms/{room}/streams/{seq}/stop", auth.ScopeModerate, "Stop a message that grows, as its asker or a moderator", s.Stop, rpc.Conflict),
 	)
 }
 
@@ -212,7 +212,7 @@ func (s *Service) stateOf(id auth.Identity, room storage.RoomKey, seq uint64) (S
 		return StreamState{}, s.cfg.Calls.StoreError(err)
 	}
 	state := StreamState{Seq: seq, TS: e.TS, Text: m.Text(), End: string(m.End())}
-	if calls.LacksScope(id, auth.ScopeRead) && (id.By != "" || e.User != id.User) {
+	if rpc.LacksScope(id, auth.ScopeRead) && (id.By != "" || e.User != id.User) {
 		state.Text = ""
 	}
 	return state, nil

@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/internal/clock"
@@ -28,7 +29,7 @@ func (s *Service) Publish(id auth.Identity, room storage.RoomKey, payload []byte
 		Offset *uint  `json:"offset"`
 		Text   string `json:"text"`
 	}
-	if calls.Params(payload, &piece) != nil || piece.Seq == 0 {
+	if rpc.Params(payload, &piece) != nil || piece.Seq == 0 {
 		return problem.New(problem.BadPayload, `A piece must be like {"seq":42,"offset":0,"text":"Hel"}; the call stream.start returns the seq.`)
 	}
 	_, err := s.write(id, room, piece.Seq, piece.Offset, []byte(piece.Text))

@@ -8,7 +8,7 @@ import (
 	"encoding/base64"
 	"strings"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/text"
@@ -32,7 +32,7 @@ func (v *Visitors) identify(ctx context.Context, d *Desk, token string) (auth.Id
 	}
 	sub, name, err := auth.VerifyCustomer(d.Secrets, token)
 	if err != nil {
-		return auth.Identity{}, calls.ProblemFrom(err)
+		return auth.Identity{}, rpc.ProblemFrom(err)
 	}
 	key := v.ClusterKey(d.Namespace)
 	if key == nil {

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -153,7 +153,7 @@ func (v *Visitors) Unsubscribe(ctx context.Context, _ auth.Identity, in Unsubscr
 		_, err = v.Calls.Write(ctx, &command.SetState{Room: k, From: supportActor, Key: unsubscribedKey(mailbox), Data: jsonOf(true)})
 	}
 	if err != nil {
-		return Unsubscribed{}, calls.ProblemFrom(err)
+		return Unsubscribed{}, rpc.ProblemFrom(err)
 	}
 	return Unsubscribed{in.Desk}, nil
 }

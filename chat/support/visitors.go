@@ -8,6 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/chat/accounts"
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/quota"
@@ -42,16 +43,16 @@ type Visitors struct {
 }
 
 // Rows returns the calls for the node's table.
-func (v *Visitors) Rows() []*calls.Call {
-	return calls.About("support",
-		calls.Define("support.get", "GET /support/{desk}", 0, "Get the greeting of a support desk, and whether it is open",
-			v.Describe, calls.NoRPC, calls.NoLogin),
-		calls.Define("support.visitor", "POST /support/{desk}/visitor", 0, "Get a visitor's token and conversation\n"+
+func (v *Visitors) Rows() []*rpc.Call {
+	return rpc.About("support",
+		rpc.Define("support.get", "GET /support/{desk}", 0, "Get the greeting of a support desk, and whether it is open",
+			v.Describe, rpc.NoRPC, rpc.NoLogin),
+		rpc.Define("support.visitor", "POST /support/{desk}/visitor", 0, "Get a visitor's token and conversation\n"+
 			"With a visitor's token in the header, the call renews it. The token is valid only in that conversation. "+
 			"With an anonymous visitor's token and an identity, the customer keeps that conversation, and the anonymous token ends.",
-			v.Admit, calls.NoRPC, calls.NoLogin, calls.NoQuota, calls.Conflict),
-		calls.Define("support.unsubscribe", "POST /support/{desk}/unsubscribe", 0, "Stop the mails of a desk to one address",
-			v.Unsubscribe, calls.NoRPC, calls.NoLogin, calls.NoQuota),
+			v.Admit, rpc.NoRPC, rpc.NoLogin, rpc.NoQuota, rpc.Conflict),
+		rpc.Define("support.unsubscribe", "POST /support/{desk}/unsubscribe", 0, "Stop the mails of a desk to one address",
+			v.Unsubscribe, rpc.NoRPC, rpc.NoLogin, rpc.NoQuota),
 	)
 }
 
@@ -83,7 +84,7 @@ func (v *Visitors) find(name string) (*Desk, error) {
 		return nil, problem.New(problem.NotFound, "There is no support desk %.60q; the key support of the configuration lists the desks.", name)
 	}
 	if err := v.CheckNamespace(name); err != nil {
-		return nil, calls.ProblemFrom(err)
+		return nil, rpc.ProblemFrom(err)
 	}
 	return &desks[i], nil
 }
@@ -135,7 +136,7 @@ func (v *Visitors) Admit(ctx context.Context, caller auth.Identity, in VisitorIn
 	}
 	token, expires, err := v.Token(id)
 	if err != nil {
-		return VisitorLogin{}, calls.ProblemFrom(err)
+		return VisitorLogin{}, rpc.ProblemFrom(err)
 	}
 	k := storage.RoomKey{NS: id.Namespace, Room: access.ConversationOf(id.User)}
 	email := emailAttribute(in.Identity)
@@ -172,7 +173,7 @@ func (v *Visitors) visitorOf(ctx context.Context, caller auth.Identity, in Visit
 			return auth.Identity{}, problem.Over(problem.Limit, limit.Tickets, "The desk has too many open conversations; try again later.")
 		}
 	}
-	q := v.Arrivals.Acquire(quota.Address(calls.AddrOf(ctx)))
+	q := v.Arrivals.Acquire(quota.Address(rpc.AddrOf(ctx)))
 	defer q.Done()
 	if wait := q.Take(0); wait > 0 {
 		return auth.Identity{}, problem.Over(problem.RateLimited, limit.VisitorsPerHour, "Too many new visitors from this address; try again later.").After(wait)

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -385,7 +386,7 @@ func (s *Service) mayExportUser(id auth.Identity, user string) error {
 	switch {
 	case user != id.User && !id.Admin && !id.Service:
 		return problem.New(problem.Forbidden, "Only the user, admins and service keys may export the data of a user.")
-	case calls.LacksScope(id, auth.ScopeRead):
+	case rpc.LacksScope(id, auth.ScopeRead):
 		return problem.New(problem.Forbidden, "The export has the user's messages, so a service key needs the scope read beside users.")
 	}
 	return s.calls.ProtectConfigured(id, id.Namespace, user)

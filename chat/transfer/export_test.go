@@ -13,7 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/internal/test/scale"
 	"github.com/madang-chat/madang/internal/textfile"
 	"github.com/madang-chat/madang/storage/command"
@@ -137,16 +137,16 @@ func TestExportRoundTrip(t *testing.T) {
 			t.Errorf("%.10q: %+v, %v", file, got, err)
 		}
 	}
-	if _, err := to.importRoom("admin", "x", "{\x00}\x00"); !strings.Contains(calls.ProblemFrom(err).Detail, "UTF-16") {
+	if _, err := to.importRoom("admin", "x", "{\x00}\x00"); !strings.Contains(rpc.ProblemFrom(err).Detail, "UTF-16") {
 		t.Error(err)
 	}
-	if _, err := to.importRoom("alice", "x", first); calls.ProblemFrom(err).Code != "forbidden" {
+	if _, err := to.importRoom("alice", "x", first); rpc.ProblemFrom(err).Code != "forbidden" {
 		t.Error(err)
 	}
 	for _, c := range []struct{ by, room, code string }{
 		{"bob", "old", "forbidden"}, {"carol", "old", "forbidden"}, {"", "old", "guest_read_only"}, {"alice", "none", "not_found"},
 	} {
-		if _, err := from.ExportRoom(as(c.by), c.room); string(calls.ProblemFrom(err).Code) != c.code {
+		if _, err := from.ExportRoom(as(c.by), c.room); string(rpc.ProblemFrom(err).Code) != c.code {
 			t.Errorf("%s exports %s: %v", c.by, c.room, err)
 		}
 	}
@@ -213,7 +213,7 @@ func TestImportGoesOn(t *testing.T) {
 		skipped = got.Lines
 	}
 	other := strings.NewReader(`{"madang":"room","version":1,"room":{"kind":"public"}}` + "\n" + strings.Repeat(`{"entry":{"ts":1,"from":{"user":"a"},"data":1}}`+"\n", messages))
-	if _, err := r.ImportRoom(t.Context(), as("admin"), "big", other); calls.ProblemFrom(err).Code != "conflict" {
+	if _, err := r.ImportRoom(t.Context(), as("admin"), "big", other); rpc.ProblemFrom(err).Code != "conflict" {
 		t.Errorf("another file: %v", err)
 	}
 	got, err := r.ImportRoom(context.Background(), as("admin"), "big", large(messages))
@@ -265,7 +265,7 @@ func TestImportLines(t *testing.T) {
 	} {
 		r := newRig(t)
 		_, err := r.ImportRoom(context.Background(), as("admin"), "r", strings.NewReader(file))
-		if err == nil || !strings.Contains(strings.ToLower(calls.ProblemFrom(err).Sentence()), strings.ToLower(want)) {
+		if err == nil || !strings.Contains(strings.ToLower(rpc.ProblemFrom(err).Sentence()), strings.ToLower(want)) {
 			t.Errorf("%.80q: %v, want %s", file, err, want)
 		}
 	}
@@ -288,7 +288,7 @@ func TestImportCountsLines(t *testing.T) {
 		to := later()
 		file := strings.Join(lines[:lost], "") + strings.Join(lines[lost+1:], "")
 		got, err := to.ImportRoom(context.Background(), as("admin"), "old", strings.NewReader(file))
-		p := calls.ProblemFrom(err)
+		p := rpc.ProblemFrom(err)
 		want := fmt.Sprintf("line %d: the file has %d lines and says %d; export the room again", n-1, n-1, n)
 		if err == nil || got.Done || p.Code != "bad_payload" || !strings.Contains(strings.ToLower(p.Sentence()), want) {
 			t.Fatalf("without line %d: %+v, %v", lost+1, got, err)
@@ -329,7 +329,7 @@ func TestExportUser(t *testing.T) {
 	if strings.Contains(s, "to be deleted") || strings.Contains(s, `"from":{"user":"alice"`) {
 		t.Error(s)
 	}
-	if _, err := r.ExportUser(as("alice"), "bob"); calls.ProblemFrom(err).Code != "forbidden" {
+	if _, err := r.ExportUser(as("alice"), "bob"); rpc.ProblemFrom(err).Code != "forbidden" {
 		t.Error(err)
 	}
 	if _, err := r.ExportUser(as("admin"), "bob"); err != nil {

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -85,14 +86,14 @@ func parseImportRoom(r *ExportRoom) (*command.ImportRoom, error) {
 		return nil, errors.New("room: " + p.Detail)
 	}
 	if err := calls.CheckRoomName(r.Name); err != nil {
-		return nil, errors.New(calls.ProblemFrom(err).Sentence())
+		return nil, errors.New(rpc.ProblemFrom(err).Sentence())
 	}
 	if out.Notify, ok = command.ParseNotify(r.Notify); !ok && r.Notify != "" {
 		return nil, errors.New("room: notify must be all, mentions or none")
 	}
 	var err error
 	if out.Attributes, err = calls.ReadAttributes(r.Attributes, nil); err != nil {
-		return nil, errors.New(calls.ProblemFrom(err).Sentence())
+		return nil, errors.New(rpc.ProblemFrom(err).Sentence())
 	}
 	return out, nil
 }
@@ -108,7 +109,7 @@ func strictLine(b []byte, into any) error {
 	if !utf8.Valid(b) {
 		return errors.New("it is not UTF-8")
 	}
-	return calls.ReadObject(b, into)
+	return rpc.ReadObject(b, into)
 }
 
 // parseImportLine parses a line after the first. The result does not alias b. lines is the number of lines in the file,
@@ -185,7 +186,7 @@ func parseImportEnd(b []byte) (lines uint64, err error) {
 	}
 	switch err := json.Unmarshal(b, &end); {
 	case err != nil:
-		return 0, fmt.Errorf("end: %s", calls.JSONFault(err))
+		return 0, fmt.Errorf("end: %s", rpc.JSONFault(err))
 	case end.Lines == nil:
 		return 0, nil
 	case *end.Lines == 0:
@@ -204,7 +205,7 @@ type field struct {
 func fieldsOf(object []byte) (out []field, err error) {
 	d := json.NewDecoder(bytes.NewReader(object))
 	if t, err := d.Token(); err != nil || t != json.Delim('{') {
-		return nil, calls.ErrNoObject
+		return nil, rpc.ErrNoObject
 	}
 	for d.More() {
 		t, err := d.Token()
@@ -271,7 +272,7 @@ func parseImportEntry(b []byte) (*command.ImportEntry, error) {
 			err = as(&e.Type)
 			continue
 		case "from":
-			err = calls.ReadObject(f.value, &from)
+			err = rpc.ReadObject(f.value, &from)
 			if len(from.Avatar) <= storage.MaxAvatarBytes {
 				e.Avatar = from.Avatar
 			}
@@ -316,12 +317,12 @@ func parseImportEntry(b []byte) (*command.ImportEntry, error) {
 			return nil, fmt.Errorf("entry: unknown field %.40q", f.name)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("entry: %s: %s", f.name, calls.JSONFault(err))
+			return nil, fmt.Errorf("entry: %s: %s", f.name, rpc.JSONFault(err))
 		}
 		tail = append(tail, put...)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("entry: %s", calls.JSONFault(err))
+		return nil, fmt.Errorf("entry: %s", rpc.JSONFault(err))
 	}
 	switch {
 	case data == nil:

@@ -6,6 +6,7 @@ import (
 	"context"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -32,21 +33,21 @@ type Service struct {
 func New(cfg Config) *Service { return &Service{cfg: cfg, calls: cfg.Calls} }
 
 // Rows returns the calls of exports and imports.
-func (s *Service) Rows() []*calls.Call {
-	return calls.About("export",
-		calls.Declare("room.export", "GET /rooms/{room}/export", auth.ScopeRead,
+func (s *Service) Rows() []*rpc.Call {
+	return rpc.About("export",
+		rpc.Declare("room.export", "GET /rooms/{room}/export", auth.ScopeRead,
 			"Export a room as lines of JSON, as an owner, an admin, an auditor or a service\n"+
 				"The lines are the room, its entries in order, state, reactions, members and marks. "+
 				"The last line confirms that the export is complete. It does not contain later entries."),
-		calls.Declare("room.import", "POST /rooms/{room}/import", auth.ScopeAdmin,
+		rpc.Declare("room.import", "POST /rooms/{room}/import", auth.ScopeAdmin,
 			"Create a room from an export or a history, as an admin\n"+
 				"The room must be new. Entries keep their numbers, times and senders. "+
 				"To continue an interrupted import, send it again from the beginning. "+
 				"The history of another system can also add newer messages to its room. "+
-				"The import stops before an entry that would make the retention delete something.", calls.Conflict),
-		calls.Define("imports.list", "GET /imports", auth.ScopeAdmin,
-			"List the rooms that have the history of another system, as an admin", s.Imports, calls.Strong, calls.NoRPC),
-		calls.Declare("user.export", "GET /users/{user}/export", auth.ScopeUsers,
+				"The import stops before an entry that would make the retention delete something.", rpc.Conflict),
+		rpc.Define("imports.list", "GET /imports", auth.ScopeAdmin,
+			"List the rooms that have the history of another system, as an admin", s.Imports, rpc.Strong, rpc.NoRPC),
+		rpc.Declare("user.export", "GET /users/{user}/export", auth.ScopeUsers,
 			"Export the data of a user as lines of JSON, as that user, an admin or a service"),
 	)
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/testcluster"
@@ -149,7 +149,7 @@ func rpcParams(t *testing.T, n *testcluster.Node) map[string][]string {
 }
 
 // scope returns the scope that a service key needs for a call. Calls that are not in the table need admin.
-func scope(row *calls.Call) string {
+func scope(row *rpc.Call) string {
 	switch {
 	case row == nil:
 		return auth.ScopeAdmin.String()

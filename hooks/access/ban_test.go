@@ -21,8 +21,8 @@ func (l later) Now() int64 { return l.Rooms.Now() + l.by }
 // A banned user may not read the room until the log time reaches the end of the ban, which BanEnds returns.
 func TestBanEnds(t *testing.T) {
 	rules, store := chattest.NewRules(t)
-	access := rules.Access
-	if end, err := access.BanEnds(chattest.As("carol"), chattest.Key("pub"), 0); end != 0 || err != nil {
+	a := rules.Access
+	if end, err := a.BanEnds(chattest.As("carol"), chattest.Key("pub"), 0); end != 0 || err != nil {
 		t.Errorf("nobody is banned: %d, %v", end, err)
 	}
 	for user, seconds := range map[string]int64{"carol": 60, "dave": 0} {
@@ -36,10 +36,10 @@ func TestBanEnds(t *testing.T) {
 		t.Fatalf("%+v, %v", m, err)
 	}
 	for user, want := range map[string]int64{"carol": m.Banned, "dave": 0, "bob": 0} {
-		if end, err := access.BanEnds(chattest.As(user), chattest.Key("pub"), m.Banned-1); end != want || err != nil {
+		if end, err := a.BanEnds(chattest.As(user), chattest.Key("pub"), m.Banned-1); end != want || err != nil {
 			t.Errorf("the ban of %s ends at %d, %v; want %d", user, end, err, want)
 		}
-		if end, err := access.BanEnds(chattest.As(user), chattest.Key("pub"), m.Banned); end != 0 || err != nil {
+		if end, err := a.BanEnds(chattest.As(user), chattest.Key("pub"), m.Banned); end != 0 || err != nil {
 			t.Errorf("a ban of %s that has ended ends at %d, %v", user, end, err)
 		}
 		for _, by := range []int64{0, 50_000, 60_000} {
@@ -50,7 +50,7 @@ func TestBanEnds(t *testing.T) {
 		}
 	}
 	for _, k := range []storage.RoomKey{chattest.Key("none"), chattest.Key("inbox~carol"), chattest.Key("broadcast~")} {
-		if end, err := access.BanEnds(chattest.As("carol"), k, 0); end != 0 || err != nil {
+		if end, err := a.BanEnds(chattest.As("carol"), k, 0); end != 0 || err != nil {
 			t.Errorf("%v: %d, %v", k, end, err)
 		}
 	}
@@ -58,7 +58,7 @@ func TestBanEnds(t *testing.T) {
 		t.Error("without members there is no error")
 	}
 	store.Err = errors.New("disk on fire")
-	if _, err := access.BanEnds(chattest.As("carol"), chattest.Key("pub"), 0); err == nil {
+	if _, err := a.BanEnds(chattest.As("carol"), chattest.Key("pub"), 0); err == nil {
 		t.Error("without a store there is no error")
 	}
 }

@@ -36,7 +36,7 @@ var fuzzedBy = map[string]string{
 	"hooks/auth.parseKey":               "FuzzParseKeySet",
 	"hooks/auth.parseCost":              "FuzzParseHash",
 	"hooks/auth.parseUsersLine":         "FuzzUsersFile",
-	"chat/calls.Decode":                 "FuzzRequest",
+	"chat/rpc.Decode":                   "FuzzRequest",
 	"chat/calls.ParseMark":              "FuzzConnection",
 	"chat/calls.UnmarshalJSON":          "FuzzDispatch",
 	"chat/calls.parseNewestPlace":       "FuzzDispatch",

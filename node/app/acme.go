@@ -14,6 +14,7 @@ import (
 
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/hooks/outbound"
+	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/node/acme"
 	"github.com/madang-chat/madang/node/config"
 )
@@ -45,8 +46,10 @@ func (a *App) openACME(*Options) error {
 		Client: &http.Client{
 			Timeout: acmeRequestTimeout, Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: trust, DialContext: a.dial},
 		},
-		Certificate: replacedFile{vfs.Default, acmeFile(a.cfg)}, AccountKey: replacedFile{vfs.Default, filepath.Join(dir, "account.key")},
-		History: replacedFile{vfs.Default, filepath.Join(dir, c.Domain+".json")}, Reload: a.reloadACMEListeners,
+		Certificate: vfsdisk.SmallFile{FS: vfs.Default, Path: acmeFile(a.cfg)},
+		AccountKey:  vfsdisk.SmallFile{FS: vfs.Default, Path: filepath.Join(dir, "account.key")},
+		History:     vfsdisk.SmallFile{FS: vfs.Default, Path: filepath.Join(dir, c.Domain+".json")},
+		Reload:      a.reloadACMEListeners,
 	}
 	return a.acme.Open()
 }

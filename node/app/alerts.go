@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"net/url"
 	"slices"
@@ -21,7 +20,6 @@ import (
 	"github.com/madang-chat/madang/cluster/peer"
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/internal/clock"
-	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/internal/panics"
 	"github.com/madang-chat/madang/node/alert"
@@ -45,7 +43,8 @@ func (a *App) openAlerts(fs vfs.FS, dir string) error {
 	}
 	a.checkClusterCertificate = transport.ValidityCheck(a.cfg.Cluster.CertFile)
 	a.alerts = alert.New(alert.Config{
-		Node: a.nodeName(), Channels: channels, Facts: a.alertFacts, File: replacedFile{fs, fs.PathJoin(dir, alertsFile)},
+		Node: a.nodeName(), Channels: channels, Facts: a.alertFacts,
+		File:   vfsdisk.SmallFile{FS: fs, Path: fs.PathJoin(dir, alertsFile)},
 		Errors: &a.errorLog, Logger: a.log.With("component", "alerts"),
 	})
 	a.onStop("alerts", func(context.Context) error { a.alerts.Close(); return nil })
@@ -203,25 +202,6 @@ func (m alertMetrics) Collect(out chan<- prometheus.Metric) {
 		out <- prometheus.MustNewConstMetric(alertDesc, prometheus.GaugeValue, open[name], name)
 	}
 	out <- prometheus.MustNewConstMetric(backupDesc, prometheus.GaugeValue, float64(report.LastBackup/1000))
-}
-
-// replacedFile is a small file that each write replaces as a whole.
-type replacedFile struct {
-	fs   vfs.FS
-	path string
-}
-
-func (f replacedFile) Read() ([]byte, error) {
-	file, err := f.fs.Open(f.path)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	return io.ReadAll(file)
-}
-
-func (f replacedFile) Write(content []byte) error {
-	return disk.WriteFileVia(vfsdisk.New(f.fs), f.path+".new", f.path, content)
 }
 
 // TurnedAway returns how many clients the node has refused because too many were connecting.

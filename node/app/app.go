@@ -42,8 +42,11 @@ import (
 	"github.com/madang-chat/madang/chat/files/blob"
 	"github.com/madang-chat/madang/chat/files/picture"
 	"github.com/madang-chat/madang/chat/files/s3"
+	"github.com/madang-chat/madang/chat/passwords"
 	"github.com/madang-chat/madang/chat/publish"
 	"github.com/madang-chat/madang/chat/push"
+	"github.com/madang-chat/madang/chat/rpc"
+	"github.com/madang-chat/madang/chat/secrets"
 	"github.com/madang-chat/madang/chat/sso"
 	"github.com/madang-chat/madang/chat/stream"
 	"github.com/madang-chat/madang/chat/support"
@@ -98,7 +101,7 @@ type Options struct {
 	// Listen opens all ports of the node; nil = TCP of the operating system.
 	Listen func(bind string) (net.Listener, error)
 	// Calls returns more rows for the table of calls, for tests; nil = none.
-	Calls func(*calls.Calls, *storage.Store) []*calls.Call
+	Calls func(*calls.Calls, *storage.Store) []*rpc.Call
 	// Dial makes connections to other nodes; nil = the operating system's.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// DialHooks makes connections to webhooks, push services, S3, the before-send hook and the issuer of tokens;
@@ -134,8 +137,6 @@ type App struct {
 	askRebalance   *peer.Question[struct{}, struct{}]
 	rebalanceAsked chan struct{}
 
-	loadingSecrets sync.Mutex // held by loadTokenSecrets
-
 	cleared clearedLives
 
 	backends backends
@@ -150,7 +151,7 @@ type App struct {
 	bucket    *s3.Bucket     // nil = files stay on the disks
 	backup    *backup.Writer // without a Target if backup.url is empty
 	auth      *auth.Chain
-	passwords *filePasswords
+	passwords *passwords.Watcher
 	httpLogin *httplogin.Client // nil without auth.http.url
 	reloads   reloads
 	calls     *calls.Calls
@@ -160,7 +161,7 @@ type App struct {
 	sso       *sso.Service // nil without auth.oidc.issuer
 	transfer  *transfer.Service
 	duties    *leader.Duties
-	table     *calls.Table
+	table     *rpc.Table
 	uploads   *files.Service
 	streams   *stream.Service
 	cdn       *cdn.Service
@@ -181,7 +182,7 @@ type App struct {
 	policy    atomic.Pointer[acl.Policy]
 	desks     atomic.Pointer[[]support.Desk]
 	mail      atomic.Pointer[smtp.Client] // nil without mail.server
-	secrets   atomic.Pointer[clusterSecrets]
+	secrets   secrets.Keeper
 	closing   atomic.Bool                     // the log accepts no more commands
 	full      atomic.Bool                     // the disk is nearly full
 	refusing  atomic.Pointer[calls.FullDisks] // nil = writes of clients are accepted; see judgeSpace
@@ -330,10 +331,14 @@ func (a *App) Start() {
 	a.runAtFloor(func() { a.people.Run(a.ctx) })
 	a.runAtFloor(func() { a.streams.Run(a.ctx) })
 	a.startDeskJobs()
-	a.running.Go(a.endOldPasswords)
+	a.running.Go(func() { a.passwords.Run(a.ctx, a.ready) })
 	a.runAtFloor(a.endWithdrawnKeys)
 	a.runAtFloor(a.keepGrants)
-	a.running.Go(a.followTokenSecrets)
+	a.running.Go(func() {
+		if err := a.secrets.Follow(a.ctx); err != nil {
+			a.fail(err)
+		}
+	})
 	a.running.Go(a.forgetDeletedNamespaces)
 	a.runAtFloor(a.becomeReady)
 	a.running.Go(a.watchSpace)
@@ -367,10 +372,7 @@ func (a *App) Start() {
 // becomeReady commits the start of this node. If needed it also commits the secret of a new cluster and the room of
 // --dev. When all of it is applied, the node accepts clients.
 func (a *App) becomeReady() {
-	first := []command.Command{a.nodeUp()}
-	if len(a.secrets.Load().own) == 0 { // the first secret in the log wins
-		first = append(first, &command.Secret{Name: tokenSecretName, Value: newTokenSecret()})
-	}
+	first := append([]command.Command{a.nodeUp()}, a.secrets.StartCommands()...)
 	first = append(first, a.webhooks.StartCommands()...)
 	first = append(first, a.pushStartCommands()...)
 	first = append(first, a.firstUserCommands()...)
@@ -394,7 +396,7 @@ func (a *App) becomeReady() {
 	if !a.awaitStore(func() bool { return !a.store.IsMigrating() }) {
 		return
 	}
-	if err := a.loadTokenSecrets(); err != nil { // followTokenSecrets may lag
+	if err := a.secrets.Load(); err != nil { // Follow may lag
 		a.fail(err)
 		return
 	}
@@ -459,7 +461,7 @@ func (a *App) Reload() error {
 		}
 	}
 	errs = append(errs, a.reloadAuth(), a.reloadHTTPLogin(), a.loadOpsAccess(), a.loadPolicy(), a.loadDesks(), a.reloadBucket(), a.reloadBackup())
-	a.notePasswords()
+	a.passwords.Note()
 	a.broker.Recheck()
 	return errors.Join(errs...)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/madang-chat/madang/broker"
 	"github.com/madang-chat/madang/cluster/peer"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/internal/wakeup"
 )
 
@@ -24,12 +25,12 @@ const (
 // backends has the addresses that have used an API key on any node.
 type backends struct {
 	*broker.Backends
-	file    replacedFile
+	file    vfsdisk.SmallFile
 	changed chan struct{} // has one slot
 }
 
 // openBackends loads the stored addresses. It ignores a missing or damaged file, since backends keep calling.
-func (a *App) openBackends(file replacedFile) {
+func (a *App) openBackends(file vfsdisk.SmallFile) {
 	b := &a.backends
 	b.file, b.changed = file, make(chan struct{}, 1)
 	b.Backends = broker.NewBackends(func(addr netip.Addr) {

@@ -6,6 +6,7 @@ import (
 	"github.com/madang-chat/madang/chat/accounts"
 	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/reports"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/chat/transfer"
 	"github.com/madang-chat/madang/node/retention"
 	"github.com/madang-chat/madang/node/shard"
@@ -44,4 +45,4 @@ func (a *App) joinCalls(o *Options) (err error) {
 }
 
 // Calls returns the table of the calls that the node serves by HTTP and MQTT.
-func (a *App) Calls() *calls.Table { return a.table }
+func (a *App) Calls() *rpc.Table { return a.table }

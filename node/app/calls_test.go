@@ -10,6 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
@@ -31,11 +32,11 @@ type notes struct {
 	}
 }
 
-func notesRows(c *calls.Calls, store *storage.Store) []*calls.Call {
+func notesRows(c *calls.Calls, store *storage.Store) []*rpc.Call {
 	n := notes{calls: c, store: store}
-	return calls.About("notes",
-		calls.Define("notes.put", "PUT /rooms/{room}/notes/{key}", auth.ScopeSendAs, "Write a note", n.put),
-		calls.Define("notes.list", "GET /rooms/{room}/notes", auth.ScopeRead, "List the notes of a room", n.list, calls.Strong),
+	return rpc.About("notes",
+		rpc.Define("notes.put", "PUT /rooms/{room}/notes/{key}", auth.ScopeSendAs, "Write a note", n.put),
+		rpc.Define("notes.list", "GET /rooms/{room}/notes", auth.ScopeRead, "List the notes of a room", n.list, rpc.Strong),
 	)
 }
 
@@ -84,7 +85,7 @@ type notesInput struct {
 	Limit int    `json:"limit,omitempty" minimum:"0" doc:"notes per page"`
 	After string `json:"after,omitempty" doc:"key of the last note of the previous page"`
 
-	calls.PageSize
+	rpc.PageSize
 }
 
 type notesPage struct {
@@ -93,7 +94,7 @@ type notesPage struct {
 }
 
 func (n notes) list(_ context.Context, id auth.Identity, in notesInput) (notesPage, error) {
-	limit, err := calls.PageLimit(in.Limit, 50, 100)
+	limit, err := rpc.PageLimit(in.Limit, 50, 100)
 	if err != nil {
 		return notesPage{}, err
 	}
@@ -109,12 +110,12 @@ func (n notes) list(_ context.Context, id auth.Identity, in notesInput) (notesPa
 	if err != nil {
 		return notesPage{}, n.calls.StoreError(err)
 	}
-	fit := calls.CountFitting(found[:min(len(found), limit)], in.Bytes())
+	fit := rpc.CountFitting(found[:min(len(found), limit)], in.Bytes())
 	return notesPage{Notes: found[:fit], More: fit < len(found)}, nil
 }
 
 // startWithCalls runs a node with more rows until the test ends.
-func startWithCalls(t *testing.T, rows func(*calls.Calls, *storage.Store) []*calls.Call) *app.App {
+func startWithCalls(t *testing.T, rows func(*calls.Calls, *storage.Store) []*rpc.Call) *app.App {
 	t.Helper()
 	o := options()
 	o.Calls = rows
@@ -214,8 +215,8 @@ func TestCallUsedTwiceStopsTheStart(t *testing.T) {
 		{"new", "GET /cluster", "GET /api/v1/cluster"},
 	} {
 		o := options()
-		o.Calls = func(*calls.Calls, *storage.Store) []*calls.Call {
-			return calls.About("test", calls.Define(c.name, c.route, 0, "A call",
+		o.Calls = func(*calls.Calls, *storage.Store) []*rpc.Call {
+			return rpc.About("test", rpc.Define(c.name, c.route, 0, "A call",
 				func(context.Context, auth.Identity, struct{}) (note, error) { return note{}, nil }))
 		}
 		a, err := app.New(load(t), o)

@@ -208,3 +208,9 @@ func (a *App) awaitLog(ctx context.Context) error {
 		return problem.New(problem.NoQuorum, "")
 	}
 }
+
+// RotateTokenSecret adds a secret for the cluster's tokens.
+func (a *App) RotateTokenSecret(ctx context.Context) error { return a.secrets.Rotate(ctx) }
+
+// RetireTokenSecrets revokes the tokens and links of all secrets but the newest.
+func (a *App) RetireTokenSecrets(ctx context.Context) error { return a.secrets.Retire(ctx) }

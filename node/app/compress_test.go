@@ -14,6 +14,7 @@ import (
 
 	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -95,8 +96,8 @@ func TestLongResponsesAreCompressed(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
 		long := strings.Repeat("a long text ", 200)
-		a := startWithCalls(t, func(*calls.Calls, *storage.Store) []*calls.Call {
-			return calls.About("test", calls.Define("new", "GET /new", 0, "A call",
+		a := startWithCalls(t, func(*calls.Calls, *storage.Store) []*rpc.Call {
+			return rpc.About("test", rpc.Define("new", "GET /new", 0, "A call",
 				func(context.Context, auth.Identity, struct{}) (longResult, error) { return longResult{long}, nil }))
 		})
 		ann := webtest.Login(t, a.Addr("web"), "ann", "x")

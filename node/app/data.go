@@ -15,6 +15,7 @@ import (
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/disk"
+	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/internal/memory"
 	"github.com/madang-chat/madang/node/config"
 	"github.com/madang-chat/madang/storage"
@@ -54,7 +55,7 @@ func (a *App) openData(o *Options) error {
 	if err := a.openAlerts(so.FS, dir); err != nil {
 		return err
 	}
-	a.openBackends(replacedFile{so.FS, so.FS.PathJoin(dir, backendsFile)})
+	a.openBackends(vfsdisk.SmallFile{FS: so.FS, Path: so.FS.PathJoin(dir, backendsFile)})
 	if err := a.openSpace(dir, so.FS, o); err != nil {
 		return err
 	}

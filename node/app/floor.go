@@ -6,6 +6,7 @@ import (
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/internal/disk"
+	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/since"
 )
@@ -20,7 +21,7 @@ const floorFile = "floor"
 // directory only once, because a node that is interrupted while it founds or joins a cluster is below the floor too.
 func (a *App) checkFloor(d disk.Disk, store storage.Options) error {
 	dir, floor := a.cfg.Node.DataDir, strconv.Itoa(since.Floor)
-	checked := replacedFile{store.FS, store.FS.PathJoin(dir, floorFile)}
+	checked := vfsdisk.SmallFile{FS: store.FS, Path: store.FS.PathJoin(dir, floorFile)}
 	if was, _ := checked.Read(); string(was) == floor || !a.cfg.Cluster.HasPeers() {
 		return nil
 	}

@@ -146,11 +146,3 @@ func (a *App) Servers(zone string) []api.Server {
 	}
 	return out
 }
-
-// lineageID returns "" until this node has the first secret of its cluster.
-func (a *App) lineageID() string {
-	if secrets := a.secrets.Load(); secrets != nil {
-		return secrets.lineageID
-	}
-	return ""
-}

@@ -128,7 +128,8 @@ func (a *App) openWeb(o *Options) error {
 		Address:     func(r *http.Request) netip.Addr { return transport.ClientAddr(r, trusted).Addr() },
 		AllowOrigin: ws.AllowOrigin, Members: a, Alerts: a, Barrier: a.barrier, Unready: a.unreadyForProxy,
 		Accounts:   accountsOf(&c.Auth),
-		LazyRoutes: o.LazyRoutes, Streams: a.streams, Logins: a.accounts, Transfer: a.transfer, LineageID: a.lineageID,
+		LazyRoutes: o.LazyRoutes, Streams: a.streams, Logins: a.accounts, Transfer: a.transfer,
+		LineageID:   a.secrets.LineageID,
 		BufferBytes: a.memory.budget.Load().Bytes / httpParts,
 	})
 	if err != nil {

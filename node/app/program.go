@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 	"sync"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
@@ -59,7 +59,7 @@ func (a *App) Call(ctx context.Context, ns, user, name string, params json.RawMe
 		id, err = a.calls.As(id, user)
 	}
 	if err != nil {
-		return nil, calls.ProblemFrom(err)
+		return nil, rpc.ProblemFrom(err)
 	}
 	return a.table.Run(ctx, id, name, params)
 }

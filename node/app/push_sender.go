@@ -13,7 +13,7 @@ import (
 func (a *App) openPushSender() error {
 	a.pushSender = push.NewSender(push.SenderConfig{
 		Service: a.push, Store: a.store, Follower: a.follower, Logger: a.log.With("component", "push"), IsOnline: a.people.IsOnline,
-		TagKey: func(ns string) []byte { return auth.DeriveKey(a.hashKey(ns), "madang push tags 1") },
+		TagKey: func(ns string) []byte { return auth.DeriveKey(a.secrets.HashKey(ns), "madang push tags 1") },
 	})
 	a.metrics.MustRegister(a.pushSender.Collector())
 	return a.checkFeedReaders(a.cfg)

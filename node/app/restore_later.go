@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/madang-chat/madang/chat/secrets"
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/clock"
@@ -43,7 +44,7 @@ func (r *Restored) begin(ctx context.Context, n successor, plan *backup.Plan, o 
 			if r.Undone, err = s.UndoneSince(later); err != nil {
 				return err
 			}
-			if n.laterSecrets, err = laterTokenSecrets(s, later); err != nil {
+			if n.laterSecrets, err = secrets.WithLaterChanges(s, later); err != nil {
 				return err
 			}
 			if err := n.beginWithEra(s, until, o.Logger); err != nil {
@@ -112,27 +113,4 @@ func (n successor) beginWithEra(s *storage.Store, known time.Time, log *slog.Log
 		return fmt.Errorf("open a new era: %w", err)
 	}
 	return nil
-}
-
-// laterTokenSecrets returns the secrets of a store with the rotations and retirements of a later one. Of another
-// cluster's secrets it takes only the retirements, since that cluster may have been a drill.
-func laterTokenSecrets(s, later *storage.Store) ([]auth.TokenSecret, error) {
-	own, ownErr := readClusterSecrets(s)
-	next, nextErr := readClusterSecrets(later)
-	identity, err := s.ClusterIdentity()
-	if err := errors.Join(ownErr, nextErr, err); err != nil {
-		return nil, err
-	}
-	secrets := own.forTokens()
-	for i, secret := range next.forTokens() {
-		switch {
-		case i < len(secrets):
-			secrets[i].IsOnly = secrets[i].IsOnly || secret.IsOnly
-		case secret.Cluster == identity.ID:
-			secrets = append(secrets, secret)
-		default:
-			secrets = append(secrets, auth.TokenSecret{Cluster: secret.Cluster, IsOnly: secret.IsOnly})
-		}
-	}
-	return secrets, nil
 }

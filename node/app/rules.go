@@ -1,18 +1,24 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"path/filepath"
 	"strings"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"github.com/madang-chat/madang/broker"
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/passwords"
 	"github.com/madang-chat/madang/chat/publish"
+	"github.com/madang-chat/madang/chat/secrets"
 	"github.com/madang-chat/madang/chat/support"
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/presence"
+	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/internal/turns"
 	"github.com/madang-chat/madang/node/config"
 	"github.com/madang-chat/madang/storage"
@@ -76,7 +82,11 @@ func (a *App) openRules(o *Options) error {
 		return err
 	}
 	a.auth = chain
-	a.openPasswords(o.FS)
+	dataFS := cmp.Or(o.FS, vfs.Default)
+	a.passwords = passwords.Open(passwords.Config{
+		Store: a.store, Auth: chain, Log: log, Logger: a.log,
+		File: vfsdisk.SmallFile{FS: dataFS, Path: dataFS.PathJoin(c.Node.DataDir, "passwords")},
+	})
 	a.onStop("auth", func(context.Context) error { chain.Close(); return nil })
 
 	if err := a.openPush(); err != nil {
@@ -95,11 +105,14 @@ func (a *App) openRules(o *Options) error {
 		Limits: callLimits(&c.Limits), RoomMembers: c.Rooms.Members, Rooms: a.quotas.rooms, Refusals: a.refusals,
 		Guests: newRoomGuests(c),
 		Events: a.events, NoSearch: !c.Search.Enabled, Logger: a.log, Online: online{a}, Relations: a.store,
-		OwnAttributes: c.Auth.OwnAttributes, Desks: deskNames(c), Visitors: a.quotas.visitors, HashKey: a.hashKey,
+		OwnAttributes: c.Auth.OwnAttributes, Desks: deskNames(c), Visitors: a.quotas.visitors, HashKey: a.secrets.HashKey,
 		BackendOnly: c.Auth.BackendOnly, Barrier: a.awaitLog, Writers: a.writers, AlignTime: a.node.AlignTime,
 		Files: func() bool { return c.Files.Enabled }, CheckDeskSettings: support.CheckSettings,
 		InACL: func(ns, user string) bool { return a.policy.Load().Names(ns, user) },
 	})
+	a.secrets = secrets.Keeper{
+		Store: a.store, Auth: chain, Calls: a.calls, Barrier: a.awaitLog, OnRetire: func() { a.broker.Recheck() },
+	}
 	a.openUploads()
 	a.openStreams()
 	a.openCDN()
@@ -117,14 +130,14 @@ func (a *App) openRules(o *Options) error {
 	a.broker = broker.New(broker.Config{
 		Node: a.nodeName(), Boot: a.node.Boot(), Store: a.store, Log: log, Peers: peers, Auth: chain, Calls: a.calls, Table: a.table, Before: a.before,
 		UserNews: a.people.Changed, Members: func() int { return len(a.node.Members()) },
-		Streams: a.streams, Ready: a.ready, Elsewhere: a.roster.Elsewhere, LineageID: a.lineageID,
+		Streams: a.streams, Ready: a.ready, Elsewhere: a.roster.Elsewhere, LineageID: a.secrets.LineageID,
 		Rules: a.rules, Visibility: presence.Visibility{Rooms: a.store, Relations: a.store, BackendOnly: c.Auth.BackendOnly},
 		Quotas: a.quotas.users, PlainQuotas: a.quotas.plain, Addresses: a.quotas.addresses, Logins: a.quotas.logins, Refusals: a.refusals,
 		Limits: a.brokerLimits(c), Logger: a.log.With("component", "broker"), Alone: !c.Node.IOUring, Version: a.version,
 		Events: a.events, CopyPerID: c.Plain.Overlap == "each", Writers: a.writers, Backends: a.backends.Backends,
 		OnCheers: a.cdn.AddCheers, Cores: a.cores,
 	})
-	return errors.Join(a.loadTokenSecrets(), a.loadPolicy(), a.loadDesks(), a.loadMail(c))
+	return errors.Join(a.secrets.Load(), a.loadPolicy(), a.loadDesks(), a.loadMail(c))
 }
 
 // endWithdrawnKeys closes the connections whose token's key has left auth.jwt.jwks_url, until the node stops.

@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"log/slog"
 
+	"github.com/madang-chat/madang/chat/secrets"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/node/backup"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/owner"
 )
@@ -16,7 +18,7 @@ type successor struct {
 	isCopy    bool   // for a drill or for staging
 	namespace string // the only one, after a move
 
-	laterSecrets []auth.TokenSecret // replace those of the store; see laterTokenSecrets
+	laterSecrets []auth.TokenSecret // replace those of the store; see secrets.WithLaterChanges
 }
 
 // begin gives a closed store its own identity and secrets. It can be repeated after an interruption.
@@ -41,11 +43,14 @@ func (n successor) setIdentity(s *storage.Store, log *slog.Logger) error {
 	if old.ID != "" {
 		next.Predecessors = append(next.Predecessors, old.ID)
 	}
-	secrets, err := n.replaceSecrets(s, log)
+	changes, err := secrets.Successor{IsCopy: n.isCopy, Namespace: n.namespace, Later: n.laterSecrets}.Changes(s, log)
 	if err != nil {
 		return fmt.Errorf("give the cluster its own secrets: %w", err)
 	}
-	if err := s.SetClusterIdentity(next, secrets); err != nil {
+	if n.isCopy {
+		changes[vapidSecretName], changes[backup.ClusterIDName] = nil, nil
+	}
+	if err := s.SetClusterIdentity(next, changes); err != nil {
 		return fmt.Errorf("give the cluster its own identity: %w", err)
 	}
 	if n.namespace != "" { // the old cluster has given up its own uploads

@@ -3,7 +3,7 @@ package app
 import (
 	"fmt"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/chat/support"
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
@@ -52,10 +52,10 @@ func (a *App) loadDesks() error {
 }
 
 // visitorRows returns the calls that admit visitors.
-func (a *App) visitorRows() []*calls.Call {
+func (a *App) visitorRows() []*rpc.Call {
 	v := &support.Visitors{
 		Accounts: a.accounts,
-		Desks:    func() []support.Desk { return *a.desks.Load() }, ClusterKey: a.hashKey,
+		Desks:    func() []support.Desk { return *a.desks.Load() }, ClusterKey: a.secrets.HashKey,
 		Calls: a.calls, Store: a.store, MayPush: a.auth.MayPush,
 		Online: online{a}, Token: a.auth.VisitorToken, Barrier: a.barrier, Arrivals: a.quotas.arrivals,
 		MaxTickets: func() int { return a.limits().Tickets }, Files: a.cfg.Files.Enabled, CheckNamespace: a.auth.CheckNamespace, HasMail: a.hasMail,
@@ -72,7 +72,8 @@ func (a *App) startDeskJobs() {
 		job := &support.Job{Desk: d, Store: a.store, Log: a.commands(), Leader: a.node, Logger: a.log.With("component", "support")}
 		job.Keep = a.mildestAge(deskSetting+d.Namespace, a.cfg.Support[i].Keep)
 		job.Mailer = support.Mailer{
-			IsEnabled: a.hasMail, Send: a.sendMail, PagesURL: a.pagesURL(), ClusterKey: a.hashKey, Token: a.auth.VisitorToken,
+			IsEnabled: a.hasMail, Send: a.sendMail, PagesURL: a.pagesURL(), ClusterKey: a.secrets.HashKey,
+			Token: a.auth.VisitorToken,
 		}
 		a.runAtFloor(func() { job.Run(a.ctx) })
 	}

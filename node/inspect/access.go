@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/envelope"
@@ -89,7 +90,7 @@ func (s *Service) verdictOf(refusal error) AccessVerdict {
 	if refusal == nil {
 		return AccessVerdict{Allowed: true}
 	}
-	p := calls.ProblemFrom(refusal)
+	p := rpc.ProblemFrom(refusal)
 	v := AccessVerdict{Code: string(p.Code), Detail: cmp.Or(p.Detail, p.Sentence())}
 	if p.RetryAfter > 0 {
 		v.Until = s.cfg.Store.Now() + p.RetryAfter.Milliseconds()

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/broker"
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
 )
@@ -68,7 +68,7 @@ func (s *Service) Clients(ctx context.Context, id auth.Identity, in ClientsInput
 	if err := requireAdmin(id); err != nil {
 		return out, err
 	}
-	if in.Limit, err = calls.PageLimit(in.Limit, maxClients, maxClients); err != nil {
+	if in.Limit, err = rpc.PageLimit(in.Limit, maxClients, maxClients); err != nil {
 		return out, err
 	}
 	in.Sort = cmp.Or(in.Sort, "lag")

@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 )
 
@@ -64,7 +64,7 @@ func (s *Service) Events(ctx context.Context, id auth.Identity, in UserEventsInp
 	if err := checkUserCall(id, in.User); err != nil {
 		return out, err
 	}
-	if in.Limit, err = calls.PageLimit(in.Limit, defaultEvents, maxEvents); err != nil {
+	if in.Limit, err = rpc.PageLimit(in.Limit, defaultEvents, maxEvents); err != nil {
 		return out, err
 	}
 	answers, silent := s.events.AskAll(ctx, eventsQuestion{id.Namespace, in})

@@ -8,6 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/broker"
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/cluster/peer"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/logs"
@@ -46,16 +47,16 @@ func New(cfg Config) (*Service, error) {
 }
 
 // Rows returns the rows for the table of calls.
-func (s *Service) Rows() []*calls.Call {
-	return calls.About("clients",
-		calls.Define("clients", "GET /clients", auth.ScopeAdmin, "List the slowest or busiest connections of all nodes, as an admin",
-			s.Clients, calls.NoRPC),
-		calls.Define("user.events", "GET /users/{user}/events", auth.ScopeAdmin, "List the recent connections and refusals of a user, as an admin",
-			s.Events, calls.NoRPC),
-		calls.Declare("trace", "GET /trace", auth.ScopeAdmin, "Follow the MQTT packets of a user on all nodes, as an admin\n"+
+func (s *Service) Rows() []*rpc.Call {
+	return rpc.About("clients",
+		rpc.Define("clients", "GET /clients", auth.ScopeAdmin, "List the slowest or busiest connections of all nodes, as an admin",
+			s.Clients, rpc.NoRPC),
+		rpc.Define("user.events", "GET /users/{user}/events", auth.ScopeAdmin, "List the recent connections and refusals of a user, as an admin",
+			s.Events, rpc.NoRPC),
+		rpc.Declare("trace", "GET /trace", auth.ScopeAdmin, "Follow the MQTT packets of a user on all nodes, as an admin\n"+
 			"The answer is a stream of lines of JSON, without payloads. A line with the field event is about the trace itself."),
-		calls.Define("room.access", "GET /rooms/{room}/access", auth.ScopeAdmin, "Explain whether a user may read a room and write to it, as an admin",
-			s.Access, calls.NoRPC, calls.Strong),
+		rpc.Define("room.access", "GET /rooms/{room}/access", auth.ScopeAdmin, "Explain whether a user may read a room and write to it, as an admin",
+			s.Access, rpc.NoRPC, rpc.Strong),
 	)
 }
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -91,7 +91,7 @@ func (t *trace) run(ctx context.Context, write func([]any) error) {
 			return
 		}
 		if err := t.s.cfg.Calls.StillThere(t.caller); err != nil {
-			p := calls.ProblemFrom(err)
+			p := rpc.ProblemFrom(err)
 			_ = write([]any{TraceLine{At: clock.UnixMilli(), Event: TraceEnded, Code: string(p.Code), Detail: p.Sentence()}}) // it ends anyway
 			return
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/node/config"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -26,20 +27,20 @@ type Calls struct {
 }
 
 // Rows returns the rows for the table of calls.
-func (c *Calls) Rows() []*calls.Call {
-	return calls.About("namespace",
-		calls.Define("retention.get", "GET /namespace/retention", auth.ScopeAdmin,
+func (c *Calls) Rows() []*rpc.Call {
+	return rpc.About("namespace",
+		rpc.Define("retention.get", "GET /namespace/retention", auth.ScopeAdmin,
 			"Get the retention of your namespace, and what a waiting one would delete, as an admin",
-			c.get, calls.Strong, calls.Heavy),
-		calls.Define("retention.set", "PUT /namespace/retention", auth.ScopeAdmin,
+			c.get, rpc.Strong, rpc.Heavy),
+		rpc.Define("retention.set", "PUT /namespace/retention", auth.ScopeAdmin,
 			"Replace the retention of your namespace, as an admin\n"+
 				"A rule that would delete existing entries waits for 24 hours. An omitted bound does not apply.",
-			c.set, calls.Conflict, calls.NeedsBody),
-		calls.Define("retention.confirm", "POST /namespace/retention/confirm", auth.ScopeAdmin,
+			c.set, rpc.Conflict, rpc.NeedsBody),
+		rpc.Define("retention.confirm", "POST /namespace/retention/confirm", auth.ScopeAdmin,
 			"Put a waiting retention into force now, as an admin\n"+
-				"Only admins of the default namespace can confirm a waiting default.", c.confirm, calls.Conflict),
-		calls.Define("retention.withdraw", "DELETE /namespace/retention/waiting", auth.ScopeAdmin,
-			"Withdraw the waiting retention of your namespace, as an admin", c.withdraw, calls.Conflict),
+				"Only admins of the default namespace can confirm a waiting default.", c.confirm, rpc.Conflict),
+		rpc.Define("retention.withdraw", "DELETE /namespace/retention/waiting", auth.ScopeAdmin,
+			"Withdraw the waiting retention of your namespace, as an admin", c.withdraw, rpc.Conflict),
 	)
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
@@ -37,16 +38,16 @@ type Calls struct {
 }
 
 // Rows returns the rows for the table of calls.
-func (c *Calls) Rows() []*calls.Call {
-	return calls.About("cluster",
-		calls.Define("cluster.namespaces", "GET /cluster/namespaces", auth.ScopeAdmin,
-			"List the namespaces of the cluster, with those that have moved or were deleted", c.list, calls.NoRPC, calls.Strong),
-		calls.Define("cluster.namespace.set", "PUT /cluster/namespaces/{namespace}", auth.ScopeAdmin,
-			"Pause, redirect, delete or resume a namespace, for `madang namespace`", c.set, calls.NoRPC, calls.Conflict),
-		calls.Define("cluster.owners", "GET /cluster/owners", auth.ScopeAdmin,
-			"Get which cluster may delete in the bucket for files and in the continuous backup", c.listOwners, calls.NoRPC),
-		calls.Define("cluster.owners.take", "PUT /cluster/owners", auth.ScopeAdmin,
-			"Let a restored cluster delete the files and backups of its original", c.takeOver, calls.NoRPC, calls.Conflict),
+func (c *Calls) Rows() []*rpc.Call {
+	return rpc.About("cluster",
+		rpc.Define("cluster.namespaces", "GET /cluster/namespaces", auth.ScopeAdmin,
+			"List the namespaces of the cluster, with those that have moved or were deleted", c.list, rpc.NoRPC, rpc.Strong),
+		rpc.Define("cluster.namespace.set", "PUT /cluster/namespaces/{namespace}", auth.ScopeAdmin,
+			"Pause, redirect, delete or resume a namespace, for `madang namespace`", c.set, rpc.NoRPC, rpc.Conflict),
+		rpc.Define("cluster.owners", "GET /cluster/owners", auth.ScopeAdmin,
+			"Get which cluster may delete in the bucket for files and in the continuous backup", c.listOwners, rpc.NoRPC),
+		rpc.Define("cluster.owners.take", "PUT /cluster/owners", auth.ScopeAdmin,
+			"Let a restored cluster delete the files and backups of its original", c.takeOver, rpc.NoRPC, rpc.Conflict),
 	)
 }
 

@@ -16,8 +16,8 @@ func verdict(status int, answer map[string]any) string {
 	return code
 }
 
-// rpc makes a call over MQTT and returns its error code.
-func rpc(t testing.TB, c *mqtttest.Client, r role, method string, params map[string]any) string {
+// rpcCode makes a call over MQTT and returns its error code.
+func rpcCode(t testing.TB, c *mqtttest.Client, r role, method string, params map[string]any) string {
 	t.Helper()
 	return answerOf(t, c, r, method, params).Error.Code
 }

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
@@ -73,7 +73,7 @@ func TestAuditFollowsTheKey(t *testing.T) {
 				}
 				r := chat.Request(t, n, f.admin, row.Method+" "+path, body, headers...)
 				switch {
-				case isChange && !row.Has(calls.Strong) && !row.Has(calls.NoLogin):
+				case isChange && !row.Has(rpc.Strong) && !row.Has(rpc.NoLogin):
 					changes++
 					want = append(want, "action="+row.Name)
 				case row.Scope == auth.ScopeRead && r.Status < 300 && (actsAsUser || strings.Contains(row.Path, "{room}")):

@@ -382,7 +382,7 @@ func TestEveryCall(t *testing.T) {
 					if row.rpc == "" {
 						return "", ""
 					}
-					return row.rpc + " by " + as.String(), rpc(s.t, c, r, row.rpc, params)
+					return row.rpc + " by " + as.String(), rpcCode(s.t, c, r, row.rpc, params)
 				})
 				c.Disconnect()
 			}

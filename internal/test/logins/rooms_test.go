@@ -28,7 +28,7 @@ func TestJoinAndLeave(t *testing.T) {
 					c := s.dial(r, mqtttest.Flavours[i])
 					defer c.Disconnect()
 					c.Subscribe(r.namespace() + "/me/reply")
-					return rpc(t, c, r, method, map[string]any{"room": string(h)})
+					return rpcCode(t, c, r, method, map[string]any{"room": string(h)})
 				}
 				for _, h := range halls {
 					may := r.belongs(h) || r == admin && h != direct && h != nowhere || r.reads(h) && h != private && h != direct && !r.isGuest()
@@ -66,7 +66,7 @@ func TestDeleteRoom(t *testing.T) {
 					} else {
 						c := s.dial(r, mqtttest.Flavours[slices.Index(ways, way)])
 						c.Subscribe(r.namespace() + "/me/reply")
-						code = rpc(t, c, r, "room.delete", map[string]any{"room": string(h)})
+						code = rpcCode(t, c, r, "room.delete", map[string]any{"room": string(h)})
 					}
 					if may := gives(r, h); may != (code == "") {
 						t.Errorf("%s: %s deletes %s: %q", way, r, h, code)
@@ -104,7 +104,7 @@ func TestEveryReplay(t *testing.T) {
 							t.Errorf("%s: %s syncs %s: %s", way, r, h, got)
 						}
 					}
-					code := rpc(t, c, r, "replay", map[string]any{"room": string(h), "last": 5})
+					code := rpcCode(t, c, r, "replay", map[string]any{"room": string(h), "last": 5})
 					if code == "" {
 						t.Errorf("%v: %s replays %s, which they read by no filter", as, r, h)
 					}

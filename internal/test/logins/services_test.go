@@ -9,14 +9,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // needed returns the scope that a service key needs for a call; "" = none.
-func needed(table *calls.Table, name string) string {
+func needed(table *rpc.Table, name string) string {
 	switch name {
 	case "GET /health", "GET /connect", "POST /auth/login", "POST /auth/renew", "POST /auth/guest":
 		return ""

@@ -27,7 +27,7 @@ func TestWebhooksAreTheAdmins(t *testing.T) {
 				case strings.Contains(op, " /webhooks"):
 					code = verdict(s.ask(r, op, params))
 				case strings.HasPrefix(op, "webhooks"):
-					code = rpc(t, c, r, op, params)
+					code = rpcCode(t, c, r, op, params)
 				default:
 					continue
 				}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/protocol/topic"
 )
 
@@ -160,13 +160,13 @@ func (c *call) run(g generator) {
 	}
 }
 
-func (c *call) row() *calls.Call { return c.node().Calls().Find(c.name) }
+func (c *call) row() *rpc.Call { return c.node().Calls().Find(c.name) }
 
 // chooseProtocol picks one of the protocols that have the call.
 func (c *call) chooseProtocol() {
 	row := c.row()
 	mayLoseReply := row.Topic == "auth" || row.Topic == "users" || row.Topic == "devices" // it can end the connection
-	hasBoth := row.Params != nil && !row.Has(calls.NoRPC|calls.OwnRoute) && !mayLoseReply
+	hasBoth := row.Params != nil && !row.Has(rpc.NoRPC|rpc.OwnRoute) && !mayLoseReply
 	hasBoth = hasBoth || len(reads[c.name][overMQTT]) > 0
 	c.protocol = overHTTP
 	if row.Path == "" || (hasBoth && c.oneIn(2) && c.connectionOf(c.caller) != nil) {

@@ -1,4 +1,6 @@
-package app
+// Package secrets manages the secrets with which a cluster signs its tokens and links: their form in the store, their
+// rotation, and what a restored or moved cluster inherits.
+package secrets
 
 import (
 	"crypto/rand"
@@ -22,16 +24,16 @@ import (
 //	token.old        see storage.OldTokensSecretName
 //	token.inherited  inheritedSecrets as JSON
 const (
-	tokenSecretName     = storage.FirstSecretName
-	inheritedSecretName = tokenSecretName + ".inherited"
+	firstName     = storage.FirstSecretName
+	inheritedName = firstName + ".inherited"
 
 	tokenSecretBytes = 32
 	laterSecretBytes = 8 + tokenSecretBytes
 )
 
-func laterSecretName(number int) string { return fmt.Sprintf("%s.%d", tokenSecretName, number) }
+func laterName(number int) string { return fmt.Sprintf("%s.%d", firstName, number) }
 
-func onlySecretName(number int) string { return laterSecretName(number) + ".only" }
+func onlyName(number int) string { return laterName(number) + ".only" }
 
 // clusterSecrets are the secrets in a store.
 type clusterSecrets struct {
@@ -60,16 +62,16 @@ func newLaterSecret(signsFrom time.Time) []byte {
 	return append(value, 1)
 }
 
-func readClusterSecrets(s *storage.Store) (*clusterSecrets, error) {
+func read(s *storage.Store) (*clusterSecrets, error) {
 	all := &clusterSecrets{hasOldTokens: !s.Has(since.ClusterIdentity)}
-	first, err := s.Secret(tokenSecretName)
+	first, err := s.Secret(firstName)
 	if first == nil || err != nil {
 		return all, err
 	}
 	identity, identityErr := s.ClusterIdentity()
 	all.lineageID = identity.LineageID()
 	old, oldErr := s.Secret(storage.OldTokensSecretName)
-	inherited, inheritedErr := s.Secret(inheritedSecretName)
+	inherited, inheritedErr := s.Secret(inheritedName)
 	if inherited != nil {
 		inheritedErr = json.Unmarshal(inherited, &all.inherited)
 	}
@@ -82,7 +84,7 @@ func readClusterSecrets(s *storage.Store) (*clusterSecrets, error) {
 		next.OldKey = auth.OldTokenKey(first)
 	}
 	for number := 1; next != nil; number++ {
-		only, err := s.Secret(onlySecretName(number))
+		only, err := s.Secret(onlyName(number))
 		if err != nil {
 			return nil, err
 		}
@@ -97,12 +99,12 @@ func readClusterSecrets(s *storage.Store) (*clusterSecrets, error) {
 
 // readLaterSecret decodes a value of newLaterSecret. It returns nil if the store has no secret with this number.
 func readLaterSecret(s *storage.Store, number int) (*auth.TokenSecret, error) {
-	v, err := s.Secret(laterSecretName(number))
+	v, err := s.Secret(laterName(number))
 	if v == nil || err != nil {
 		return nil, err
 	}
 	if len(v) != laterSecretBytes && len(v) != laterSecretBytes+1 {
-		return nil, fmt.Errorf("the secret %s has %d bytes", laterSecretName(number), len(v))
+		return nil, fmt.Errorf("the secret %s has %d bytes", laterName(number), len(v))
 	}
 	secret := &auth.TokenSecret{Value: v[8:laterSecretBytes], SignsFrom: time.UnixMilli(int64(binary.BigEndian.Uint64(v)))}
 	if len(v) == laterSecretBytes {

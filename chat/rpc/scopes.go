@@ -1,4 +1,4 @@
-package calls
+package rpc
 
 import (
 	"context"
@@ -35,17 +35,6 @@ func (t *Table) Allow(id auth.Identity, call string) (auth.Identity, error) {
 		id.Admin = true
 	}
 	return id, nil
-}
-
-// ProtectConfigured refuses calls of service keys about a user named in the configuration: one with a role, in the
-// users file or in the ACL file. Otherwise a key with the scope users could take over the name of an admin, and so become
-// admin for good. Keys with the scope admin, and admins, gain nothing by that and are allowed.
-func (c *Calls) ProtectConfigured(id auth.Identity, ns, user string) error {
-	if !LacksScope(id, auth.ScopeAdmin) || !c.cfg.Auth.Taken(ns, user) && !c.cfg.InACL(ns, user) {
-		return nil
-	}
-	return problem.New(problem.Forbidden, "%s is an admin, an auditor or a user of auth.users_file or auth.acl_file; for that a service key needs the scope %s.",
-		user, auth.ScopeAdmin)
 }
 
 type addrKey struct{}

@@ -1,4 +1,4 @@
-package calls
+package rpc
 
 import (
 	"cmp"
@@ -6,10 +6,16 @@ import (
 	"github.com/madang-chat/madang/protocol/problem"
 )
 
+// pageBytes is the total size of the entries of a page over HTTP. The first entry may be larger.
+const pageBytes = 1 << 20
+
 // PageSize is the maximal size of a page as JSON. Params of calls that return pages embed it.
 type PageSize struct {
 	budget int // bytes; 0 = the default
 }
+
+// PageOf returns a size of that many bytes.
+func PageOf(bytes int) PageSize { return PageSize{bytes} }
 
 func (p *PageSize) limitPage(bytes int) { p.budget = bytes }
 

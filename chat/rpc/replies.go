@@ -1,4 +1,4 @@
-package calls
+package rpc
 
 import (
 	"container/list"

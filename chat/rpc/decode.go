@@ -1,4 +1,4 @@
-package calls
+package rpc
 
 import (
 	"bytes"
@@ -20,7 +20,7 @@ import (
 func Decode(b []byte, into any) error {
 	err := json.Unmarshal(b, into)
 	if err == nil {
-		err = refuseDuplicates(b, reflect.TypeOf(into))
+		err = RefuseDuplicates(b, reflect.TypeOf(into))
 	}
 	if err != nil {
 		return errors.New(JSONFault(cmp.Or(text.CheckJSON(b), err)))
@@ -28,8 +28,8 @@ func Decode(b []byte, into any) error {
 	return nil
 }
 
-// strictJSON decodes an object and refuses unknown or duplicate keys.
-func strictJSON(b []byte, into any) error {
+// StrictJSON decodes an object and refuses unknown or duplicate keys.
+func StrictJSON(b []byte, into any) error {
 	if !bytes.HasPrefix(bytes.TrimSpace(b), []byte("{")) {
 		return ErrNoObject
 	}
@@ -41,7 +41,7 @@ func strictJSON(b []byte, into any) error {
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
 		return errTrailing
 	}
-	return refuseDuplicates(b, reflect.TypeOf(into))
+	return RefuseDuplicates(b, reflect.TypeOf(into))
 }
 
 // Faults of a value that must be a JSON object.
@@ -65,10 +65,10 @@ func JSONFault(err error) string {
 	return strings.TrimPrefix(err.Error(), "json: ")
 }
 
-// refuseDuplicates refuses duplicate keys in an object and in objects within it, as far as t defines the keys.
+// RefuseDuplicates refuses duplicate keys in an object and in objects within it, as far as t defines the keys.
 // encoding/json uses the last of two values, but a proxy that checked the request may have used the first. b must be
 // valid for t.
-func refuseDuplicates(b []byte, t reflect.Type) error {
+func RefuseDuplicates(b []byte, t reflect.Type) error {
 	return findDuplicate(gjson.ParseBytes(b), t) // It skips a long value many times faster than encoding/json.
 }
 
@@ -143,7 +143,7 @@ func keyOf(t reflect.Type, key string) (name string, of reflect.Type) {
 
 // ReadObject reads a JSON object as strictly as the params of a call. The error is a part of a sentence for the caller.
 func ReadObject(b []byte, into any) error {
-	if err := strictJSON(b, into); err != nil {
+	if err := StrictJSON(b, into); err != nil {
 		return errors.New(JSONFault(err))
 	}
 	return nil

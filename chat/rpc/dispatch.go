@@ -1,4 +1,4 @@
-package calls
+package rpc
 
 import (
 	"bytes"
@@ -18,21 +18,21 @@ import (
 
 // Limits for the answer to an rpc.
 const (
-	maxAnswer  = 256 << 10 // the whole payload of me/reply
+	MaxAnswer  = 256 << 10 // bytes of the whole payload of me/reply
 	maxRequest = 512       // for the members around the result: id, ok
-	maxResult  = maxAnswer - maxRequest
+	MaxResult  = MaxAnswer - maxRequest
 	pageAround = 256 // for the members of a page around its messages
 
 	// MaxPageItems limits the bytes of all items of a page, so that an rpc can return it.
-	MaxPageItems = maxResult - pageAround
+	MaxPageItems = MaxResult - pageAround
 )
 
 // Method implements one rpc method. params is a JSON object, {} if the caller sent none. The result is encoded as JSON.
 // The caller gets Internal for an error that is not a *problem.Problem.
 type Method func(ctx context.Context, id auth.Identity, params json.RawMessage) (any, error)
 
-// Dispatch runs the rpc method of that name, within RPCWait. The whole payload of me/reply has at most 256 KiB. The
-// error is a *problem.Problem; an unknown method is unsupported.
+// Dispatch runs the rpc method of that name, within Config.Timeout. The whole payload of me/reply has at most 256 KiB.
+// The error is a *problem.Problem; an unknown method is unsupported.
 func (t *Table) Dispatch(
 	ctx context.Context, id auth.Identity, method string, params json.RawMessage,
 ) (json.RawMessage, error) {
@@ -63,30 +63,30 @@ func (t *Table) dispatch(
 	if len(bytes.TrimSpace(params)) == 0 || bytes.Equal(params, []byte("null")) {
 		params = json.RawMessage("{}")
 	}
-	ctx, cancel := context.WithTimeout(ctx, t.calls.cfg.RPCWait)
+	ctx, cancel := context.WithTimeout(ctx, t.cfg.Timeout)
 	defer cancel()
 	result, err := run(ctx, id, params)
 	if err != nil {
 		return nil, t.asProblem(method, err)
 	}
 	out, err := Encode(result)
-	if long, ok := result.(interface{ Shortened() any }); ok && len(out) > maxResult {
+	if long, ok := result.(interface{ Shortened() any }); ok && len(out) > MaxResult {
 		out, err = Encode(long.Shortened()) // a refusal would hide that the call has succeeded
 	}
 	if err != nil {
 		return nil, t.asProblem(method, err)
 	}
-	if len(out) > maxResult {
-		return nil, problem.New(problem.TooLarge, "The answer would be larger than %d bytes; ask for less.", maxAnswer)
+	if len(out) > MaxResult {
+		return nil, problem.New(problem.TooLarge, "The answer would be larger than %d bytes; ask for less.", MaxAnswer)
 	}
 	return out, nil
 }
 
 func (t *Table) asProblem(method string, err error) *problem.Problem {
 	p := ProblemFrom(err)
-	t.calls.cfg.Refusals.Add(p.Limit)
-	if p.Code == Internal && !errors.Is(err, p) {
-		t.calls.log.Error("an rpc method failed", "method", method, "err", err)
+	t.cfg.Refusals.Add(p.Limit)
+	if p.Code == problem.Internal && !errors.Is(err, p) {
+		t.cfg.Logger.Error("an rpc method failed", "method", method, "err", err)
 	}
 	return p
 }
@@ -106,20 +106,20 @@ func (c *Call) method(ctx context.Context, id auth.Identity, params json.RawMess
 		return nil, err
 	}
 	if p, ok := in.(interface{ limitPage(bytes int) }); ok {
-		p.limitPage(maxResult - pageAround)
+		p.limitPage(MaxResult - pageAround)
 	}
 	return c.Do(ctx, id, in)
 }
 
 // names lists all methods, for the error about an unknown one.
 func (t *Table) names(own map[string]Method) string {
-	all := slices.AppendSeq(t.rpcNames(), maps.Keys(own))
+	all := slices.AppendSeq(t.Methods(), maps.Keys(own))
 	slices.Sort(all)
 	return strings.Join(slices.Compact(all), " ")
 }
 
-// rpcNames returns the names of the methods that the rows implement.
-func (t *Table) rpcNames() (names []string) {
+// Methods returns the names of the methods that the rows implement.
+func (t *Table) Methods() (names []string) {
 	for _, call := range t.rows {
 		if call.isRPC() {
 			names = append(names, call.Name)
@@ -131,7 +131,7 @@ func (t *Table) rpcNames() (names []string) {
 // Params decodes the params of a method into a struct. Unknown keys and wrong types are bad_payload. The error names
 // the key, and for an unknown key lists the valid ones.
 func Params(params json.RawMessage, into any) error {
-	err := strictJSON(params, into)
+	err := StrictJSON(params, into)
 	if err == nil {
 		return nil
 	}
@@ -174,4 +174,17 @@ func Encode(result any) (json.RawMessage, error) {
 		return nil, err
 	}
 	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
+}
+
+// Run is Dispatch for a Go program in the node's process. It also runs the rows that have only an HTTP route, if they take
+// and return JSON.
+func (t *Table) Run(ctx context.Context, id auth.Identity, name string, params json.RawMessage) (json.RawMessage, error) {
+	own := map[string]Method{}
+	maps.Copy(own, t.cfg.ForPrograms)
+	if row := t.Find(name); row != nil && row.run != nil {
+		own[name] = row.method
+	} else if row != nil && own[name] == nil {
+		return nil, problem.New(problem.Unsupported, "The call %s needs a connection of its own; make it over HTTP or MQTT.", name)
+	}
+	return t.dispatch(ctx, id, name, params, own)
 }

@@ -1,4 +1,9 @@
-package app
+// Package passwords revokes the logins of passwords that leave the users file.
+//
+// The log does not know the users file. So each node remembers which password hashes it has accepted, and commits a
+// Logout for each hash that leaves its file. A file in the data directory keeps their fingerprints over a restart.
+// Such a Logout ends tokens and connections. It removes no record, because the file may be wrong.
+package passwords
 
 import (
 	"context"
@@ -6,25 +11,21 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io/fs"
+	"log/slog"
 	"maps"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/internal/wakeup"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// The log does not know the users file. So each node remembers which password hashes it has accepted, and commits a
-// Logout for each hash that leaves its file. A file in the data directory keeps their fingerprints over a restart.
-// Such a Logout ends tokens and connections. It removes no record, because the file may be wrong.
-
 const (
-	passwordsFile   = "passwords"
 	passwordsRetry  = 5 * time.Second
 	passwordsAtOnce = 256 // Logouts that wait for their result
 
@@ -34,10 +35,18 @@ const (
 // filePassword is the fingerprint of a hash of the user "ns/user".
 type filePassword struct{ login, fingerprint string }
 
-// filePasswords has the password hashes whose logins have not been ended.
-type filePasswords struct {
-	disk    vfs.FS
-	path    string
+// Config configures Open. All fields are required.
+type Config struct {
+	Store  *storage.Store
+	Auth   *auth.Chain
+	Log    command.Log
+	File   vfsdisk.SmallFile // in the data directory
+	Logger *slog.Logger
+}
+
+// Watcher has the password hashes whose logins have not been revoked.
+type Watcher struct {
+	cfg     Config
 	changed chan struct{} // 1-buffered
 
 	mu       sync.Mutex
@@ -45,27 +54,22 @@ type filePasswords struct {
 	unsaved  bool
 }
 
-// openPasswords reads which hashes the last run has accepted, and compares them with the users file.
-func (a *App) openPasswords(disk vfs.FS) {
-	if disk == nil {
-		disk = vfs.Default
+// Open reads which hashes the last run has accepted, and compares them with the users file.
+func Open(cfg Config) *Watcher {
+	p := &Watcher{cfg: cfg, changed: make(chan struct{}, 1), accepted: map[filePassword]bool{}}
+	if err := p.load(); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		cfg.Logger.Warn("cannot read which passwords the last run accepted; if one has changed since, log its user out",
+			"file", cfg.File.Path, "err", err)
 	}
-	a.passwords = &filePasswords{
-		disk: disk, path: disk.PathJoin(a.cfg.Node.DataDir, passwordsFile), changed: make(chan struct{}, 1), accepted: map[filePassword]bool{},
-	}
-	if err := a.passwords.load(); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		a.log.Warn("cannot read which passwords the last run accepted; if one has changed since, log its user out",
-			"file", a.passwords.path, "err", err)
-	}
-	a.notePasswords()
+	p.Note()
+	return p
 }
 
-// notePasswords records the hashes that the users file has now.
-func (a *App) notePasswords() {
-	p := a.passwords
+// Note records the hashes that the users file has now.
+func (p *Watcher) Note() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	now, known := a.auth.FilePasswords(), map[string]bool{}
+	now, known := p.cfg.Auth.FilePasswords(), map[string]bool{}
 	for old := range p.accepted {
 		p.accepted[old], known[old.login] = now[old.login] == old.fingerprint, true
 	}
@@ -73,47 +77,46 @@ func (a *App) notePasswords() {
 		if is := (filePassword{login, fingerprint}); !p.accepted[is] {
 			p.accepted[is], p.unsaved = true, true
 		}
-		if !known[login] && a.hasRegisteredPassword(login) {
+		if !known[login] && p.hasRegisteredPassword(login) {
 			p.accepted[filePassword{login, registeredPassword}] = false
 		}
 	}
 	wakeup.Send(p.changed)
 }
 
-func (a *App) hasRegisteredPassword(login string) bool {
+func (p *Watcher) hasRegisteredPassword(login string) bool {
 	ns, user, _ := strings.Cut(login, "/")
-	u, err := a.store.User(ns, user)
+	u, err := p.cfg.Store.User(ns, user)
 	return err == nil && u != nil && u.Hash != ""
 }
 
-// endOldPasswords revokes the logins of hashes that have left the users file, until the node stops. Without a quorum
-// it tries again later.
-func (a *App) endOldPasswords() {
-	p := a.passwords
+// Run revokes the logins of hashes that have left the users file, until ctx ends. It proposes nothing before ready is
+// closed, and retries while there is no quorum.
+func (p *Watcher) Run(ctx context.Context, ready <-chan struct{}) {
 	var retry <-chan time.Time
 	for {
 		select {
-		case <-a.ctx.Done():
+		case <-ctx.Done():
 			return
 		case <-p.changed:
 		case <-retry:
 		}
-		a.savePasswords() // before the wait for the log: the new hashes are in use already
+		p.savePasswords() // before the wait for the log: the new hashes are in use already
 		select {
-		case <-a.ctx.Done():
+		case <-ctx.Done():
 			return
-		case <-a.ready:
+		case <-ready:
 		}
-		if retry = nil; !a.commitOldPasswords() {
+		retry = nil
+		if !p.commitOldPasswords(ctx) {
 			retry = time.After(passwordsRetry)
 		}
-		a.savePasswords()
+		p.savePasswords()
 	}
 }
 
 // commitOldPasswords commits a Logout for each hash that has left the users file, and reports whether all succeeded.
-func (a *App) commitOldPasswords() bool {
-	p := a.passwords
+func (p *Watcher) commitOldPasswords(ctx context.Context) bool {
 	p.mu.Lock()
 	var old []filePassword
 	for pw, isCurrent := range p.accepted {
@@ -123,7 +126,7 @@ func (a *App) commitOldPasswords() bool {
 	}
 	p.mu.Unlock()
 	for some := range slices.Chunk(old, passwordsAtOnce) {
-		if !a.commitLogouts(some) {
+		if !p.commitLogouts(ctx, some) {
 			return false
 		}
 		p.mu.Lock()
@@ -138,14 +141,16 @@ func (a *App) commitOldPasswords() bool {
 	return true
 }
 
-func (a *App) commitLogouts(old []filePassword) bool {
-	ctx, cancel := context.WithTimeout(a.ctx, passwordsRetry)
+func (p *Watcher) commitLogouts(ctx context.Context, old []filePassword) bool {
+	ctx, cancel := context.WithTimeout(ctx, passwordsRetry)
 	defer cancel()
 	results := make(chan error, len(old))
 	for _, pw := range old {
 		ns, user, _ := strings.Cut(pw.login, "/")
-		cmd := &command.Logout{Key: storage.UserKey{NS: ns, User: user}, Password: pw.fingerprint, Keep: a.auth.TokenLife().Milliseconds()}
-		a.commands().Propose(cmd, func(_ command.Result, err error) { results <- err })
+		cmd := &command.Logout{
+			Key: storage.UserKey{NS: ns, User: user}, Password: pw.fingerprint, Keep: p.cfg.Auth.TokenLife().Milliseconds(),
+		}
+		p.cfg.Log.Propose(cmd, func(_ command.Result, err error) { results <- err })
 	}
 	for range old {
 		select {
@@ -160,15 +165,16 @@ func (a *App) commitLogouts(old []filePassword) bool {
 	return true
 }
 
-func (a *App) savePasswords() {
-	if err := a.passwords.save(); err != nil {
-		a.log.Warn("cannot record the passwords in use; change the users file only while this node runs", "file", a.passwords.path, "err", err)
+func (p *Watcher) savePasswords() {
+	if err := p.save(); err != nil {
+		p.cfg.Logger.Warn("cannot record the passwords in use; change the users file only while this node runs",
+			"file", p.cfg.File.Path, "err", err)
 	}
 }
 
 // load reads the file. It skips damaged lines, and then returns an error.
-func (p *filePasswords) load() error {
-	text, err := replacedFile{p.disk, p.path}.Read()
+func (p *Watcher) load() error {
+	text, err := p.cfg.File.Read()
 	for line := range strings.Lines(string(text)) {
 		_, rest, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
 		fingerprint, login, _ := strings.Cut(rest, " ")
@@ -188,7 +194,7 @@ func (pw filePassword) line() string {
 }
 
 // save replaces the file if the hashes have changed.
-func (p *filePasswords) save() error {
+func (p *Watcher) save() error {
 	p.mu.Lock()
 	all, unsaved := slices.Collect(maps.Keys(p.accepted)), p.unsaved
 	p.unsaved = false
@@ -200,5 +206,5 @@ func (p *filePasswords) save() error {
 	for _, pw := range all {
 		text = append(text, pw.line()...)
 	}
-	return replacedFile{p.disk, p.path}.Write(text)
+	return p.cfg.File.Write(text)
 }

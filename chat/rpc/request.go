@@ -1,4 +1,4 @@
-package calls
+package rpc
 
 import (
 	"bytes"
@@ -36,7 +36,7 @@ func ParseRequest(payload []byte) (Request, *problem.Problem) {
 		ID     json.RawMessage `json:"id"`
 		Params json.RawMessage `json:"params"`
 	}
-	err := strictJSON(payload, &in)
+	err := StrictJSON(payload, &in)
 	r := Request{ID: text.WholeJSON(in.ID), Params: in.Params}
 	if bytes.Equal(r.ID, []byte("null")) {
 		r.ID = nil
@@ -91,7 +91,7 @@ func (t *Table) Serve(
 	}
 	answer, err := replies.Do(ctx, string(req.ID), run)
 	if err != nil {
-		return AppendReply(nil, req.ID, nil, outcomeUnknown())
+		return AppendReply(nil, req.ID, nil, OutcomeUnknown())
 	}
 	return answer
 }

@@ -1,4 +1,4 @@
-package calls
+package rpc
 
 import (
 	"bytes"
@@ -50,7 +50,7 @@ var ErrLogBlocked = problem.New(problem.StorageFull, "This node cannot write its
 // CheckAudit refuses a call that can cause an audit line while the log has no space for it.
 func (t *Table) CheckAudit(id auth.Identity, call *Call) error {
 	readsAll := (id.Admin || id.Auditor || id.Service) && call.Scope == auth.ScopeRead
-	if (readsAll || call.IsAudited(id, false)) && !t.calls.cfg.Events.CanAudit() {
+	if (readsAll || call.IsAudited(id, false)) && !t.cfg.Events.CanAudit() {
 		return ErrLogBlocked
 	}
 	return nil
@@ -69,7 +69,7 @@ type Outcome struct {
 
 // Record records the audit event and the refusal of a call, if it has them.
 func (t *Table) Record(o *Outcome) {
-	events := t.calls.cfg.Events
+	events := t.cfg.Events
 	isAudited := o.Refusal != ErrLogBlocked && o.Call.IsAudited(o.Caller, o.Refusal != nil)
 	if events == nil || o.Refusal == nil && !isAudited {
 		return
@@ -148,12 +148,4 @@ func (t *Table) recordRPC(ctx context.Context, id auth.Identity, method string, 
 	}
 	o.Addr = logs.Addr(AddrOf(ctx))
 	t.Record(&o)
-}
-
-// auditRead records that an admin, an auditor or a service key has read a room without membership.
-func (c *Calls) auditRead(a AuditedRead) {
-	c.cfg.Events.Record(logs.Event{
-		Name: logs.Audit, Message: "audit: room read without membership", By: a.Reader.Login(), Action: logs.RoomRead,
-		Target: "room:" + a.Room.Room, Code: "ok",
-	})
 }

@@ -1,4 +1,4 @@
-package app
+package passwords
 
 import (
 	"maps"
@@ -8,22 +8,23 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/madang-chat/madang/internal/disk/vfsdisk"
 	"github.com/madang-chat/madang/internal/test/disktest"
 )
 
 // TestFlippedBitInThePasswords checks that a damaged line is reported and names no user for a logout. The other lines
 // still count.
 func TestFlippedBitInThePasswords(t *testing.T) {
-	name := filepath.Join(t.TempDir(), passwordsFile)
+	name := filepath.Join(t.TempDir(), "passwords")
 	want := map[filePassword]bool{{"chat/ann", "first"}: true, {"chat/Living Room", "second"}: true, {"game/bob", "third"}: true}
-	if err := (&filePasswords{disk: vfs.Default, path: name, accepted: want, unsaved: true}).save(); err != nil {
+	if err := watcherOf(vfs.Default, name, want).save(); err != nil {
 		t.Fatal(err)
 	}
 	load := func(content []byte) (map[filePassword]bool, error) {
 		if err := os.WriteFile(name, content, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		p := &filePasswords{disk: vfs.Default, path: name, accepted: map[filePassword]bool{}}
+		p := watcherOf(vfs.Default, name, map[filePassword]bool{})
 		return p.accepted, p.load()
 	}
 	whole := disktest.Content(t, vfs.Default, name)
@@ -45,13 +46,17 @@ func TestFlippedBitInThePasswords(t *testing.T) {
 
 // A node that lost the file would not end the logins of a password that is changed before its next start.
 func TestPasswordsSurvivePowerCut(t *testing.T) {
-	fs, name := vfs.NewCrashableMem(), "/"+passwordsFile
+	fs, name := vfs.NewCrashableMem(), "/passwords"
 	want := map[filePassword]bool{{"chat/ann", "first"}: true}
-	if err := (&filePasswords{disk: fs, path: name, accepted: want, unsaved: true}).save(); err != nil {
+	if err := watcherOf(fs, name, want).save(); err != nil {
 		t.Fatal(err)
 	}
-	p := &filePasswords{disk: fs.CrashClone(vfs.CrashCloneCfg{}), path: name, accepted: map[filePassword]bool{}}
+	p := watcherOf(fs.CrashClone(vfs.CrashCloneCfg{}), name, map[filePassword]bool{})
 	if err := p.load(); err != nil || !maps.Equal(p.accepted, want) {
 		t.Fatalf("after the power cut: %v, %v", p.accepted, err)
 	}
+}
+
+func watcherOf(fs vfs.FS, path string, accepted map[filePassword]bool) *Watcher {
+	return &Watcher{cfg: Config{File: vfsdisk.SmallFile{FS: fs, Path: path}}, accepted: accepted, unsaved: true}
 }
