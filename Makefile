@@ -17,7 +17,7 @@ export GOFLAGS := $(filter-out -trimpath,$(GOFLAGS)) -trimpath
 
 GOLANGCI = $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.16.0
 comma    = ,
-CORE     = ./storage/... ./cluster/... ./hooks/... ./broker/...
+CORE     = ./storage/... ./cluster/... ./protocol/... ./hooks/... ./chat/... ./broker/...
 RUNNER   = $(GO) run ./internal/test/runner
 # Runs a suite of internal/test/runner/suites.go, with more flags of go test.
 suite    = $(RUNNER) $(1) -p $(PACKAGES) -parallel $(PARALLEL) -timeout 30m $(2) $(ARGS)
@@ -562,7 +562,7 @@ mobile/node_modules/.done: mobile/package-lock.json
 	touch $@
 
 .PHONY: cover
-cover: ## coverage of storage, cluster, hooks and broker, by package
+cover: ## coverage of storage, cluster, protocol, hooks, chat and broker, by package
 	rm -rf bin/cover && mkdir -p bin/cover
 	$(GO) test -parallel $(PARALLEL) -timeout 30m -cover -coverpkg=$(subst $() ,$(comma),$(CORE)) \
 		$(CORE) ./internal/test/... -args -test.gocoverdir=$(CURDIR)/bin/cover

@@ -57,130 +57,104 @@ func list(t *testing.T) []*pkg {
 	}
 }
 
-// leaves lists the small helpers that every package may import. A leaf imports no other package of this module.
-var leaves = []string{"internal/backoff", "internal/disk", "internal/leading", "internal/lru", "internal/wakeup"}
-
-// own lists the packages of this module that the packages of a tree may import besides their own tree and the leaves.
-// The test fails for a package without a row, so that each new package needs a decision.
-var own = []struct {
-	tree string
-	may  []string
-	why  string
-}{
-	{
-		"chat/files/blob",
-		[]string{"cluster", "storage", "internal/clock", "storage/owner"},
-		"it moves and keeps bytes, and knows nothing of rights",
-	},
-	{"storage/owner", []string{"storage", "internal/clock"}, "files and backups share its markers"},
-	{"chat/files/s3", []string{"internal/clock", "internal/textfile"}, "it moves objects, and knows nothing of their records"},
-	{"chat/files/archive", []string{"cluster", "chat/files/blob", "chat/files/picture", "hooks", "storage"}, "it joins the bytes with exports and backups"},
-	{"chat/files/container", nil, "a leaf: it reads and copies bytes"},
-	{"chat/files/picture", nil, "a leaf: the child process runs as soon as this package is initialised"},
-	{"files", []string{"hooks", "storage", "internal/clock", "internal/panics", "internal/text", "internal/turns"}, "the rules of files stand on those of chat, and know neither raft nor MQTT"},
-	{"storage", []string{"internal/clock", "internal/logentry", "internal/small", "internal/text", "internal/wildcard", "internal/wire"}, "a leaf: what is applied must not depend on who asked"},
-	{"cluster/peer", []string{"cluster/link", "internal/clock"}, "it works without raft, and so without a majority"},
-	{"cluster", []string{"internal/clock", "internal/histogram", "internal/logentry", "internal/textfile", "internal/trace"}, "a leaf: it moves bytes and knows nothing of chat"},
-	{"hooks", []string{"storage", "internal/clock", "protocol/logs", "internal/panics", "internal/text", "internal/textfile", "internal/turns", "internal/wildcard"}, "the rules of chat are tested without raft, MQTT and sockets"},
-	{
-		"broker",
-		[]string{
-			"hooks", "storage", "internal/clock", "internal/histogram", "protocol/logs", "internal/memory",
-			"internal/panics", "internal/small", "internal/textfile", "internal/trace", "internal/turns",
-			"internal/wildcard", "internal/wire",
-		},
-		"delivery sees the store and the rules, never the cluster",
-	},
-	{"api", []string{"files", "hooks", "storage", "internal/clock", "internal/histogram", "protocol/logs", "internal/panics", "internal/textfile", "internal/turns"}, "HTTP stands beside the broker, over the same interfaces"},
-	{"internal/disk/vfsdisk", nil, "it is apart from internal/disk, so that cluster needs no Pebble"},
-	{"internal/version", nil, "it has only a number"},
-	{"internal/clock", nil, "every package imports it"},
-	{"internal/cgroup", nil, "it only reads files of the system"},
-	{"internal/memory", []string{"internal/cgroup", "internal/clock"}, "it knows only the runtime and system limits"},
-	{"internal/gcpace", []string{"internal/clock"}, "it knows only the Go runtime"},
-	{"internal/trace", []string{"internal/clock"}, "each package on the way of a message imports it"},
-	{"protocol/logs", []string{"protocol/identity", "protocol/limit", "protocol/problem", "internal/clock", "internal/text"}, "whatever records an event imports it"},
-	{"internal/histogram", nil, "each package that times its work imports it"},
-	{"internal/panics", nil, "whatever recovers a panic imports it"},
-	{"internal/logentry", nil, "storage and cluster share it, and nothing else"},
-	{"internal/small", nil, "delivery, presence and the store share it"},
-	{"internal/turns", []string{"internal/clock", "internal/lru"}, "whatever queues the jobs of clients imports it"},
-	{"internal/text", nil, "names, searches, reactions and mentions agree on what is the same text"},
-	{"internal/wildcard", nil, "store, rules and delivery agree on which topics a filter matches"},
-	{"internal/wire", nil, "the forms of commands and records have one codec"},
-	{"internal/textfile", nil, "whatever reads text that people write imports it"},
-	{"node/config", []string{"internal/textfile"}, "what a value means to a package is decided where the packages are wired"},
-	{"web", nil, "it serves built files and knows nothing of the node"},
-	{"node/acme", []string{"hooks/outbound", "internal/clock"}, "it writes a certificate, and knows no listener"},
-	{"node/smtp", []string{"hooks/outbound", "node/config", "internal/textfile"}, "alerts and support desks share it"},
-	{"cmd/slack", []string{"hooks", "storage", "internal/clock", "internal/text", "internal/textfile"}, "it turns an export into lines, and makes no request"},
-	{"node/alert", []string{"hooks/outbound", "hooks/webhook", "internal/clock", "node/config", "node/smtp", "internal/text"}, "it must work when the log and the store do not"},
-	{
-		"node/backup",
-		[]string{"cluster", "chat/files/archive", "storage", "internal/clock", "internal/logentry", "storage/owner"},
-		"it copies log, store and files, and knows nothing of clients",
-	},
-	{
-		"node/shard",
-		[]string{
-			"cluster", "chat/files/archive", "chat/files/blob", "hooks", "storage", "node/backup", "internal/clock",
-			"internal/disk/vfsdisk", "storage/owner",
-		},
-		"it moves a namespace, and knows nothing of connections",
-	},
-	{"node/retention", []string{"hooks", "storage", "node/config"}, "its calls take the units of the settings"},
-	{"node/inspect", []string{"broker", "cluster/peer", "hooks", "storage", "internal/clock", "protocol/logs"}, "it joins the clients of all nodes for admins"},
-	{"node/app", []string{""}, "it builds a whole node, so that the command and the tests build the same one"},
-	{"cmd/bench", []string{"internal/clock"}, "it measures any broker from outside"},
-	{"lab/chatload", []string{"internal/clock", "cmd/bench"}, "it measures chat servers from outside"},
-	{"lab/peers", []string{"internal/clock", "lab/chatload"}, "it runs brokers side by side"},
-	{"cmd/fill", []string{"storage", "internal/logentry"}, "it writes a store as the log would"},
-	{"internal/arch", nil, "it looks at the others from outside"},
-	{"cmd/cli", []string{""}, "the commands use every part"},
-	{"internal/stdlog", nil, "its imports decide when it is initialised"},
-	{"", []string{"hooks", "cmd/cli", "node/config", "internal/stdlog"}, "it names what other modules may use"},
-	{"cmd", []string{"cmd/cli"}, "it has only main"},
-	{"deploy", []string{"node/config"}, "its tests read the example configuration as serve does"},
+// ownImports returns the imports from this module, without its name.
+func (p *pkg) ownImports() (paths []string) {
+	for _, imp := range p.Imports {
+		if to, isOurs := strings.CutPrefix(imp, module); isOurs {
+			paths = append(paths, strings.TrimPrefix(to, "/"))
+		}
+	}
+	return paths
 }
 
-func TestOwnImports(t *testing.T) {
+// layers lists the top-level folders from top to bottom, as CONTRIBUTING.md draws them. "" is the root package.
+var layers = []string{
+	"lab", "deploy", "", "cmd", "node", "web", "api", "broker", "chat", "hooks", "protocol", "storage", "cluster",
+	"internal",
+}
+
+// layerOf returns the index of a package's folder in layers, or -1.
+func layerOf(path string) int {
+	folder, _, _ := strings.Cut(path, "/")
+	return slices.Index(layers, folder)
+}
+
+func TestNoImportGoesUpwards(t *testing.T) {
 	for _, p := range list(t) {
-		if len(p.GoFiles) == 0 || p.forTests() {
+		if len(p.GoFiles) == 0 || p.forTests() || p.path() == "cmd/madang" {
 			continue
 		}
-		if slices.Contains(leaves, p.path()) {
-			if slices.ContainsFunc(p.Imports, func(imp string) bool { return strings.HasPrefix(imp, module) }) {
-				t.Errorf("%s is a leaf, and must import no package of this module", p.path())
-			}
-			continue
+		if layerOf(p.path()) < 0 {
+			t.Errorf("%s is in a new top-level folder; add that to layers and to CONTRIBUTING.md", p.path())
 		}
-		i := slices.IndexFunc(own, func(r struct {
-			tree string
-			may  []string
-			why  string
-		},
-		) bool {
-			return under(p.path(), []string{r.tree})
-		})
-		if i < 0 {
-			t.Errorf("%s stands in no row of the table: decide what it may import, and why", p.ImportPath)
-			continue
-		}
-		row := own[i]
-		for _, imp := range p.Imports {
-			to, ours := strings.CutPrefix(imp, module+"/")
-			if !ours || slices.Contains(leaves, to) {
-				continue
+		for _, to := range p.ownImports() {
+			if layerOf(to) < layerOf(p.path()) {
+				t.Errorf("%s imports %q from a higher folder; move the shared code down, or pass in a function", p.path(), to)
 			}
-			if under(to, []string{row.tree}) || slices.Contains(row.may, "") || under(to, row.may) {
-				continue
-			}
-			t.Errorf("%s imports %s; %s may import %v only: %s", p.path(), to, row.tree, row.may, row.why)
 		}
 	}
 }
 
-// inner lists packages that only some packages outside tests may import, although a row of own names their tree.
+// leaves lists packages that import no other package of this module.
+var leaves = map[string]string{
+	"chat/files/container": "it only reads and copies bytes",
+	"chat/files/picture":   "its child process runs as soon as the package is initialised",
+	"web":                  "it serves built files and knows nothing of the node",
+}
+
+// limited lists the trees that may import less than the order of layers allows. Each may also import its own tree and
+// internal. The first row that matches a package applies.
+var limited = []struct {
+	tree, may string // may has trees, separated by spaces
+	why       string
+}{
+	{"storage", "", "what is applied must not depend on raft, or on who asked"},
+	{"cluster/peer", "cluster/link", "it works without raft, and so without a majority"},
+	{"protocol/logs", "protocol", "whatever records an event imports it"},
+	{"protocol", "storage/command", "it describes what clients see, and reads no state"},
+	{"hooks", "protocol storage", "hooks and their rules are tested without raft"},
+	{"chat/rpc", "hooks protocol", "it serves calls, and implements none"},
+	{"chat/files/blob", "cluster storage", "it moves and keeps bytes, and knows nothing of rights"},
+	{"chat/files/s3", "", "it moves objects, and knows nothing of their records"},
+	{"chat/files/archive", "chat cluster protocol storage", "it joins the bytes with exports and backups"},
+	{"chat", "hooks protocol storage", "features are tested without raft"},
+	{"broker", "chat hooks protocol storage", "delivery sees the store and the rules, never the cluster"},
+	{"api", "chat hooks protocol storage", "HTTP stands beside the broker, over the same interfaces"},
+	{"node/config", "", "what a value means to a package is decided where the packages are wired"},
+	{"node/acme", "hooks/outbound", "it writes a certificate, and knows no listener"},
+	{"node/smtp", "hooks/outbound node/config", "alerts and support desks share it"},
+	{"node/alert", "hooks/outbound hooks/webhook node/config node/smtp", "it must work when the log and the store do not"},
+	{"node/backup", "chat/files/archive cluster storage", "it copies log, store and files, and knows nothing of clients"},
+	{"node/shard", "chat cluster hooks node/backup protocol storage", "a move knows nothing of connections"},
+	{"node/retention", "chat hooks node/config protocol storage", "its calls take the units of the settings"},
+	{"node/inspect", "broker chat cluster/peer hooks protocol storage", "it joins the clients of all nodes for admins"},
+	{"cmd/bench", "", "it measures any broker from outside"},
+	{"cmd/fill", "storage", "it writes a store as the log would"},
+	{"cmd/slack", "chat hooks protocol storage", "it turns an export into lines, and makes no request"},
+	{"lab", "cmd/bench", "it measures servers from outside"},
+}
+
+func TestOwnImports(t *testing.T) {
+	for _, p := range list(t) {
+		if why := leaves[p.path()]; why != "" && len(p.ownImports()) > 0 {
+			t.Errorf("%s imports %v, but must be a leaf: %s", p.path(), p.ownImports(), why)
+		}
+		for _, row := range limited {
+			if p.forTests() || !under(p.path(), []string{row.tree}) {
+				continue
+			}
+			may := append(strings.Fields(row.may), row.tree, "internal")
+			for _, to := range p.ownImports() {
+				if !under(to, may) {
+					t.Errorf("%s imports %s; it may import only %v: %s", p.path(), to, may, row.why)
+				}
+			}
+			break
+		}
+	}
+}
+
+// inner lists packages that only some packages outside tests may import, although the order of layers would allow more.
 var inner = []struct {
 	path string
 	by   []string
@@ -192,7 +166,6 @@ var inner = []struct {
 	{"broker/live", []string{"broker", "broker/delivery"}, "only the broker has clients that send live values"},
 	{"broker/delivery", []string{"broker"}, "only the broker has connections to deliver to"},
 	{"broker/gate", []string{"broker", "broker/transport"}, "a connection waits there when it starts and when it ends"},
-	{"lab/chatload", []string{"lab/peers"}, "the binary needs no client for other chat servers"},
 }
 
 func TestInnerPackages(t *testing.T) {
@@ -209,59 +182,23 @@ func TestInnerPackages(t *testing.T) {
 	}
 }
 
-// TestBinaryHasNoClientOfOtherServers checks that no chain of imports leads from the command to package chatload.
-func TestBinaryHasNoClientOfOtherServers(t *testing.T) {
-	imports := map[string][]string{}
-	for _, p := range list(t) {
-		imports[p.ImportPath] = p.Imports
-	}
-	linked := []string{module + "/cmd/madang"}
-	for i := 0; i < len(linked); i++ {
-		for _, imp := range imports[linked[i]] {
-			if imp == module+"/internal/lab/chatload" {
-				t.Errorf("cmd/madang depends on %s through %s", imp, linked[i])
-			}
-			if !slices.Contains(linked, imp) {
-				linked = append(linked, imp)
-			}
-		}
-	}
-	if !slices.Contains(linked, module+"/internal/lab/bench") {
-		t.Error("the search did not reach cmd/bench, which the command imports through cmd/cli")
-	}
-}
-
-// TestHooksIsBelowItsUsers checks that the packages which apply the rules or implement a hook can import package hooks.
+// TestHooksIsBelowItsUsers checks that the packages which implement a hook can import package hooks.
 func TestHooksIsBelowItsUsers(t *testing.T) {
-	below := []string{"protocol/identity", "protocol/limit", "protocol/problem", "protocol/topic", "protocol/envelope"}
 	for _, p := range list(t) {
-		if p.forTests() || p.path() != "hooks" && !slices.Contains(below, p.path()) {
-			continue
-		}
-		for _, imp := range p.Imports {
-			to := strings.TrimPrefix(imp, module+"/")
-			if under(to, []string{"hooks"}) && !slices.Contains(below, to) {
-				t.Errorf("%s imports %s; of the tree hooks it may import %v only", p.path(), to, below)
+		for _, to := range p.ownImports() {
+			if p.path() == "hooks" && !under(to, []string{"internal"}) {
+				t.Errorf("hooks imports %s, but must contain only the interfaces", to)
 			}
 		}
 	}
 }
 
-// features lists the upper layer of the tree hooks, as hooks/doc.go does. Its other packages are rules.
-var features = []string{
-	"chat/accounts", "chat/calls", "chat/cdn", "chat/markdown", "chat/publish", "chat/push",
-	"chat/reports", "chat/sso", "chat/stream", "chat/support", "chat/transfer", "chat/unread",
-}
-
-func TestNoRuleImportsAFeature(t *testing.T) {
+// TestBinaryHasNoLab checks what the order of layers leaves open, since cmd/madang may import any folder.
+func TestBinaryHasNoLab(t *testing.T) {
 	for _, p := range list(t) {
-		isRule := under(p.path(), []string{"hooks"}) && !under(p.path(), features)
-		if !isRule || p.forTests() {
-			continue
-		}
-		for _, imp := range p.Imports {
-			if to := strings.TrimPrefix(imp, module+"/"); under(to, features) {
-				t.Errorf("the rule %s imports the feature %s; move the shared code into a rule", p.path(), to)
+		for _, to := range p.ownImports() {
+			if p.path() == "cmd/madang" && under(to, []string{"lab"}) {
+				t.Errorf("cmd/madang imports %s, which does not belong in the binary", to)
 			}
 		}
 	}
@@ -297,7 +234,7 @@ var foreign = []struct {
 		[]string{"cmd/bench", "lab/chatload"},
 		"what a process has used is read where a broker is measured",
 	},
-	{"github.com/prometheus", []string{"api", "broker", "cluster", "cmd/cli", "hooks", "node/app"}, "storage reports figures as values"},
+	{"github.com/prometheus", []string{"api", "broker", "cluster", "cmd/cli", "chat", "hooks", "node/app"}, "storage reports figures as values"},
 	{"github.com/wneessen/go-mail", []string{"node/alert", "node/smtp"}, "the rules of a desk know no mail server"},
 	{"github.com/mholt/acmez", []string{"node/acme"}, "listeners see only a file"},
 	{"filippo.io/age", []string{"node/backup"}, "other packages see only a Target"},
