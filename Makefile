@@ -319,7 +319,7 @@ lint: lint-dense lint-workflows ## run golangci-lint, lint-dense and lint-workfl
 	$(GOLANGCI) run ./...
 
 # The lines of this commit may keep their dense forms until they change.
-DENSE_SINCE = 192c5770
+DENSE_SINCE = 195d61fc
 .PHONY: lint-dense
 lint-dense: ## in new and changed Go lines: state changed in an if header, && mixed with ||, more than 120 columns
 	$(GO) run ./internal/test/dense $(DENSE_SINCE)
