@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/cluster/clustertest"
@@ -96,6 +97,9 @@ func TestNodeThatHasAppliedASkippedCommandTakesASnapshot(t *testing.T) {
 				x := nodes[tc.immune]
 				others := slices.Delete(slices.Clone(nodes), tc.immune, tc.immune+1)
 				x.sm.Immunize()
+				for _, n := range others {
+					n.sm.DelayFailure(time.Second)
+				}
 				id := poison(t, x, others...)
 				if err := x.sm.Sync(); err != nil || !slices.Contains(x.sm.Commands(), clustertest.Poison) {
 					t.Fatalf("the node has not applied the command: %v", err)

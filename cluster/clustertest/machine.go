@@ -11,6 +11,8 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/internal/disk"
@@ -30,6 +32,8 @@ type Machine struct {
 	// writing is the lock of file, since a store syncs only before or after a swap. It is a channel, so that simulated
 	// time can pass during a wait.
 	writing chan struct{}
+
+	failureDelay atomic.Int64 // see DelayFailure
 
 	mu    sync.Mutex
 	state machineState
@@ -77,6 +81,17 @@ func (m *Machine) load(name string) error {
 
 // Apply implements cluster.StateMachine.
 func (m *Machine) Apply(entries []logentry.Entry) ([]logentry.Results, error) {
+	results, err := m.apply(entries)
+	if err != nil {
+		time.Sleep(time.Duration(m.failureDelay.Load()))
+	}
+	return results, err
+}
+
+// DelayFailure makes a failing Apply return only after d, so that a leader still tells its followers of the commit.
+func (m *Machine) DelayFailure(d time.Duration) { m.failureDelay.Store(int64(d)) }
+
+func (m *Machine) apply(entries []logentry.Entry) ([]logentry.Results, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.fail != nil {
