@@ -186,20 +186,22 @@ func (i *Identity) explain(err error) error {
 	return err
 }
 
-// peer verifies the certificate of the other side and returns its node id.
-func (i *Identity) peer(s *tls.ConnectionState) (string, error) {
+// verifyPeer verifies the certificate of the other side during a handshake.
+func (i *Identity) verifyPeer(s tls.ConnectionState) error {
 	if len(s.PeerCertificates) == 0 {
-		return "", errNoCertificate
+		return errNoCertificate
 	}
 	if err := i.verifyChain(s.PeerCertificates[0], s.PeerCertificates[1:]); err != nil {
-		return "", err
+		return err
 	}
-	id := s.PeerCertificates[0].Subject.CommonName
-	if id == "" {
-		return "", errors.New("the certificate names no node")
+	if peerOf(&s) == "" {
+		return errors.New("the certificate names no node")
 	}
-	return id, nil
+	return nil
 }
+
+// peerOf returns the node id of the other side of a finished handshake.
+func peerOf(s *tls.ConnectionState) string { return s.PeerCertificates[0].Subject.CommonName }
 
 // config returns the TLS settings of both sides. VerifyConnection replaces the standard verification, because the names
 // are node ids, not host names. It runs on every connection; session resumption is disabled.
@@ -207,10 +209,8 @@ func (i *Identity) config(protocols ...string) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{i.cert}, NextProtos: protocols,
 		ClientAuth: tls.RequireAnyClientCert, InsecureSkipVerify: true, SessionTicketsDisabled: true, //nolint:gosec // see VerifyConnection
-		Time: clock.Now,
-		VerifyConnection: func(s tls.ConnectionState) error {
-			_, err := i.peer(&s)
-			return err
-		},
+		Time: clock.Now, VerifyConnection: i.verifyPeer,
+		// All nodes accept the first. By default, a client would also generate a costly P-384 key that no node uses.
+		CurvePreferences: []tls.CurveID{tls.X25519MLKEM768, tls.X25519, tls.CurveP256},
 	}
 }

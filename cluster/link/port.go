@@ -135,8 +135,7 @@ func (p *Port) greet(c net.Conn, config *tls.Config) (*Conn, string, error) {
 		return nil, "", p.id.explain(err)
 	}
 	s := t.ConnectionState()
-	peer, err := p.id.peer(&s)
-	return &Conn{Conn: t, Peer: peer, Proof: proof}, protocolOf(s.NegotiatedProtocol), err
+	return &Conn{Conn: t, Peer: peerOf(&s), Proof: proof}, protocolOf(s.NegotiatedProtocol), nil
 }
 
 // Dial connects to the port of another node. If want is not empty, it must be the id of the node at that address.
@@ -155,9 +154,8 @@ func (p *Port) Dial(ctx context.Context, address, protocol, want string) (*Conn,
 		return nil, fmt.Errorf("handshake with the node at %s: %w", address, p.id.explain(err))
 	}
 	s := t.ConnectionState()
-	peer, err := p.id.peer(&s)
+	peer := peerOf(&s)
 	switch {
-	case err != nil:
 	case want != "" && peer != want:
 		err = fmt.Errorf("node %q is at %s, not %q", peer, address, want)
 	case s.NegotiatedProtocol != protocol:
