@@ -52,6 +52,9 @@ var harmless = map[string]string{
 	"storage/logins.go: e.Token == l.Token":                          "the name of a token whose signature was right",
 	"storage/logins.go: e.Token == o.Token":                          "the name of a token that is logged out",
 
+	"node/backup/proof.go: p == c.proof": "names of empty objects in a backup",
+	"node/backup/proof.go: p != c.proof": "names of empty objects in a backup",
+
 	"cluster/skip.go: crc32.ChecksumIEEE(cmd) == id.Sum": "of a command in our log",
 
 	"storage/revocations.go: bytes.Equal(own.Sum, r.Sum)": "two states of a record",

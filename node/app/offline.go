@@ -33,13 +33,14 @@ import (
 //	jwks.json the last keys of auth.jwt.jwks_url
 //	passwords fingerprints of the hashes of auth.users_file
 const (
-	storeDir    = "db"
-	logDir      = "raft"
-	keysFile    = "jwks.json"
-	restoreDir  = "restoring"        // a backup that is being unpacked
-	progressDir = "restore-progress" // what a restore from the continuous backup has downloaded
-	moveDir     = "moving"           // exists while the move of a namespace to this node has begun and not ended
-	recoverFile = "recovering"       // exists while a recovery has begun and not ended
+	storeDir      = "db"
+	logDir        = "raft"
+	keysFile      = "jwks.json"
+	passwordsFile = "passwords"
+	restoreDir    = "restoring"        // a backup that is being unpacked
+	progressDir   = "restore-progress" // what a restore from the continuous backup has downloaded
+	moveDir       = "moving"           // exists while the move of a namespace to this node has begun and not ended
+	recoverFile   = "recovering"       // exists while a recovery has begun and not ended
 )
 
 // faultsShown is how many faults are printed; all are counted.

@@ -85,7 +85,7 @@ func (a *App) openRules(o *Options) error {
 	dataFS := cmp.Or(o.FS, vfs.Default)
 	a.passwords = passwords.Open(passwords.Config{
 		Store: a.store, Auth: chain, Log: log, Logger: a.log,
-		File: vfsdisk.SmallFile{FS: dataFS, Path: dataFS.PathJoin(c.Node.DataDir, "passwords")},
+		File: vfsdisk.SmallFile{FS: dataFS, Path: dataFS.PathJoin(c.Node.DataDir, passwordsFile)},
 	})
 	a.onStop("auth", func(context.Context) error { chain.Close(); return nil })
 
