@@ -12,8 +12,10 @@ BROWSERS ?= 2
 ARGS     ?=
 
 # Tests are compiled like the binary. So no package is compiled twice, and none needs the slower external linker.
+# Only a debugger needs DWARF, and it builds its own binary. Stack traces and profiles work without it.
+BUILD_FLAGS = -trimpath -gcflags=all=-dwarf=false
 export CGO_ENABLED = 0
-export GOFLAGS := $(filter-out -trimpath,$(GOFLAGS)) -trimpath
+export GOFLAGS := $(filter-out $(BUILD_FLAGS),$(GOFLAGS)) $(BUILD_FLAGS)
 
 GOLANGCI = $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.16.0
 comma    = ,
@@ -65,7 +67,7 @@ help:
 
 .PHONY: build
 build: ## build bin/madang, one static binary
-	$(GO) build -ldflags '-X main.version=$(VERSION)' -o bin/madang ./cmd/madang
+	$(GO) build -ldflags '-w -X main.version=$(VERSION)' -o bin/madang ./cmd/madang
 
 .PHONY: install
 install: ## after make build, as root: the binary, the systemd units and the user madang; with DESTDIR only the files
