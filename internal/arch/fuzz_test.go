@@ -77,7 +77,8 @@ func TestDecodersAreFuzzed(t *testing.T) {
 	called := map[string]map[string]bool{} // functions that fuzz targets call, by directory
 	targets := map[string]bool{}           // names of all fuzz targets
 	files(t, func(name string, text []byte) {
-		if !strings.HasSuffix(name, ".go") || strings.Contains(name, "test/") || strings.HasPrefix(name, "lab/peers/") {
+		isHelper := strings.Contains(name, "test/") && !strings.HasSuffix(name, "_test.go")
+		if !strings.HasSuffix(name, ".go") || isHelper || strings.HasPrefix(name, "lab/peers/") {
 			return
 		}
 		file, err := parser.ParseFile(fset, name, text, parser.SkipObjectResolution)

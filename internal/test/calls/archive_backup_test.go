@@ -1,4 +1,4 @@
-package archive_test
+package calls
 
 import (
 	"bytes"
@@ -20,7 +20,7 @@ import (
 )
 
 // backup returns the records of a new backup.
-func (c *club) backup() archive.Records {
+func (c *archiveClub) backup() archive.Records {
 	c.t.Helper()
 	_, content := webtest.Caller{Addr: c.Addr("web"), Token: c.admin}.Send(c.t, "GET /cluster/backup", "",
 		"Madang-Files: omit")
@@ -35,7 +35,7 @@ func newDir(t *testing.T) archive.BackupDir {
 	return archive.BackupDir{Dir: archive.Dir(t.TempDir()), Cipher: backup.Keys{}}
 }
 
-func (c *club) fetch(keys []command.FileKey) (io.ReadCloser, error) {
+func (c *archiveClub) fetch(keys []command.FileKey) (io.ReadCloser, error) {
 	var b bytes.Buffer
 	return io.NopCloser(&b), c.BackupFiles(c.t.Context(), &b, keys)
 }
@@ -94,7 +94,7 @@ func TestBackupNeedsObjectsButNoUnfinishedUploads(t *testing.T) {
 func TestBackupSucceedsAfterVoterDiedDuringUpload(t *testing.T) {
 	sim.Test(t, func(t *testing.T) {
 		cluster := testcluster.StartCluster(t, 3, 0, testcluster.Options{Memory: true})
-		c := &club{Node: cluster.Leader(), t: t}
+		c := &archiveClub{Node: cluster.Leader(), t: t}
 		c.admin = chat.Login(t, c.Node, "admin")
 		chat.SendFile(t, c.Node, c.admin, "club", "bytes")
 		cluster.Kill(cluster.Followers()[0])

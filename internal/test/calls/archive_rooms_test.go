@@ -1,4 +1,4 @@
-package archive_test
+package calls
 
 import (
 	"bytes"
@@ -19,8 +19,9 @@ import (
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
-// club is a node with the room club. Its first message has a picture and a text of several lines bytes, the second an empty file.
-type club struct {
+// archiveClub is a node with the room club. Its first message has a picture and a text of several
+// lines, the second an empty file.
+type archiveClub struct {
 	*testcluster.Node
 	t          *testing.T
 	disk       vfs.FS
@@ -37,13 +38,16 @@ func picture(t *testing.T) string {
 	return b.String()
 }
 
-func startClub(t *testing.T) *club {
+func startClub(t *testing.T) *archiveClub {
 	var disk vfs.FS
 	n := testcluster.Start(t, testcluster.Options{Memory: true, Faults: func(fs vfs.FS) vfs.FS {
 		disk = fs
 		return fs
 	}})
-	c := &club{Node: n, disk: disk, t: t, ann: chat.Login(t, n, "ann"), admin: chat.Login(t, n, "admin"), contents: map[string]string{}}
+	c := &archiveClub{
+		Node: n, disk: disk, t: t, ann: chat.Login(t, n, "ann"), admin: chat.Login(t, n, "admin"),
+		contents: map[string]string{},
+	}
 	c.must(c.ann, "POST /rooms/club/messages", fmt.Sprintf(`{"data":"look","files":[%q,%q]}`, c.upload(picture(t)), c.upload(strings.Repeat("plum ", 50_000)+"end")))
 	sender := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "ann", ClientID: "phone"})
 	sender.Say("club", fmt.Sprintf(`{"files":[%q]}`, c.upload("")))
@@ -51,12 +55,12 @@ func startClub(t *testing.T) *club {
 	return c
 }
 
-func (c *club) must(token, line, body string, headers ...string) string {
+func (c *archiveClub) must(token, line, body string, headers ...string) string {
 	c.t.Helper()
 	return chat.MustRequest(c.t, c.Node, token, line, body, headers...)
 }
 
-func (c *club) upload(content string) string {
+func (c *archiveClub) upload(content string) string {
 	c.t.Helper()
 	var f struct{ ID string }
 	r := chat.Request(c.t, c.Node, c.ann, "POST /rooms/club/files?name=a.bin&original=true", content, "Content-Type: application/octet-stream")
@@ -67,7 +71,7 @@ func (c *club) upload(content string) string {
 	return f.ID
 }
 
-func (c *club) importAs(room, export string) chat.Reply {
+func (c *archiveClub) importAs(room, export string) chat.Reply {
 	return chat.Request(c.t, c.Node, c.admin, "POST /rooms/"+room+"/import", export, "Content-Type: application/x-ndjson")
 }
 

@@ -1,4 +1,4 @@
-package cdn_test
+package calls
 
 import (
 	"bytes"
@@ -31,21 +31,21 @@ var settings = []string{
 	"limits.messages_per_second=0", "limits.address_messages_per_second=0", "listeners.web.trusted_proxies=127.0.0.1",
 }
 
-// show is a node with the public room show, whose moderator is auth0|mod.
-type show struct {
+// cdnShow is a node with the public room show, whose moderator is auth0|mod.
+type cdnShow struct {
 	t      *testing.T
 	n      *testcluster.Node
 	tokens map[string]string
 }
 
-func newShow(t *testing.T, n *testcluster.Node) *show {
-	s := &show{t, n, map[string]string{}}
+func newShow(t *testing.T, n *testcluster.Node) *cdnShow {
+	s := &cdnShow{t, n, map[string]string{}}
 	sim.Eventually(t, "the cluster has managed rooms", func() bool { return n.Store().Level() >= 6 })
 	s.must("admin", "PUT /rooms/show", `{"kind":"public","members":[{"user":"auth0|mod","role":"operator"}]}`)
 	return s
 }
 
-func onShow(t *testing.T, run func(s *show), set ...string) {
+func onShow(t *testing.T, run func(s *cdnShow), set ...string) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
 		sim.Only(t)
@@ -53,20 +53,20 @@ func onShow(t *testing.T, run func(s *show), set ...string) {
 	})
 }
 
-func (s *show) token(user string) string {
+func (s *cdnShow) token(user string) string {
 	if s.tokens[user] == "" && user != "" {
 		s.tokens[user] = chat.Login(s.t, s.n, user)
 	}
 	return s.tokens[user]
 }
 
-func (s *show) ask(by, line, body string, headers ...string) (status int, answer string) {
+func (s *cdnShow) ask(by, line, body string, headers ...string) (status int, answer string) {
 	s.t.Helper()
 	status, b := webtest.Caller{Addr: s.n.At().Web, Token: s.token(by)}.Send(s.t, line, body, headers...)
 	return status, string(b)
 }
 
-func (s *show) must(by, line, body string, headers ...string) string {
+func (s *cdnShow) must(by, line, body string, headers ...string) string {
 	s.t.Helper()
 	status, answer := s.ask(by, line, body, headers...)
 	if status > http.StatusCreated {
@@ -75,7 +75,7 @@ func (s *show) must(by, line, body string, headers ...string) string {
 	return answer
 }
 
-func (s *show) post(by, envelope string) uint64 {
+func (s *cdnShow) post(by, envelope string) uint64 {
 	s.t.Helper()
 	var posted struct{ Seq uint64 }
 	if err := json.Unmarshal([]byte(s.must(by, "POST /rooms/show/messages", envelope)), &posted); err != nil {
@@ -84,14 +84,14 @@ func (s *show) post(by, envelope string) uint64 {
 	return posted.Seq
 }
 
-func (s *show) say(by, text string) uint64 { return s.post(by, fmt.Sprintf(`{"data":%q}`, text)) }
+func (s *cdnShow) say(by, text string) uint64 { return s.post(by, fmt.Sprintf(`{"data":%q}`, text)) }
 
-func (s *show) edit(by string, seq uint64, text string) {
+func (s *cdnShow) edit(by string, seq uint64, text string) {
 	s.post(by, fmt.Sprintf(`{"type":"edit","target":%d,"data":{"text":%q}}`, seq, text))
 }
 
 // get returns a response with its body as it was sent.
-func (s *show) get(path string, headers ...string) (*http.Response, []byte) {
+func (s *cdnShow) get(path string, headers ...string) (*http.Response, []byte) {
 	s.t.Helper()
 	url := "http://" + s.n.At().Web + "/api/v1" + path
 	request, _ := http.NewRequestWithContext(s.t.Context(), http.MethodGet, url, http.NoBody)
@@ -119,7 +119,7 @@ type page struct {
 }
 
 // read waits until the node builds a new response.
-func (s *show) read(path string) (p page) {
+func (s *cdnShow) read(path string) (p page) {
 	s.t.Helper()
 	sim.Sleep(s.t, 300*time.Millisecond)
 	response, body := s.get(path)
@@ -141,7 +141,7 @@ func (s *show) read(path string) (p page) {
 	return p
 }
 
-func (s *show) expectTexts(path string, want ...string) page {
+func (s *cdnShow) expectTexts(path string, want ...string) page {
 	s.t.Helper()
 	p := s.read(path)
 	if !slices.Equal(p.texts, want) {
@@ -154,7 +154,7 @@ func isCacheable(r *http.Response) bool {
 	return strings.Contains(r.Header.Get("Cache-Control"), "s-maxage=1")
 }
 
-func randomText(random *rand.Rand, length int) string {
+func cdnRandomText(random *rand.Rand, length int) string {
 	text := make([]byte, length)
 	for i := range text {
 		text[i] = byte('a' + random.IntN(26))
@@ -163,7 +163,7 @@ func randomText(random *rand.Rand, length int) string {
 }
 
 func TestUpdatesHaveTheLastTenSeconds(t *testing.T) {
-	onShow(t, func(s *show) {
+	onShow(t, func(s *cdnShow) {
 		old, doomed := s.say("ann", "old"), s.say("ann", "doomed")
 		last := s.say("ann@example.com", "untouched")
 		sim.Sleep(s.t, 11*time.Second)
@@ -186,7 +186,7 @@ func TestUpdatesHaveTheLastTenSeconds(t *testing.T) {
 }
 
 func TestFirstPageHasThePinAndTheStaff(t *testing.T) {
-	onShow(t, func(s *show) {
+	onShow(t, func(s *cdnShow) {
 		rules := s.say("auth0|mod", "rules")
 		for i := range 60 {
 			s.say("ann", fmt.Sprint(i))
@@ -214,19 +214,19 @@ func TestFirstPageHasThePinAndTheStaff(t *testing.T) {
 }
 
 func TestFastRoomIsSampled(t *testing.T) {
-	onShow(t, func(s *show) {
+	onShow(t, func(s *cdnShow) {
 		random := rand.New(rand.NewPCG(1, 2))
 		s.say("auth0|mod", "from the staff")
-		s.say("auth0|mod", randomText(random, 20_000))
+		s.say("auth0|mod", cdnRandomText(random, 20_000))
 		var edited []uint64
 		for i := range 300 {
-			seq := s.say("ann", randomText(random, 40))
+			seq := s.say("ann", cdnRandomText(random, 40))
 			if i < 100 {
-				s.edit("ann", seq, "edited "+randomText(random, 200))
+				s.edit("ann", seq, "edited "+cdnRandomText(random, 200))
 				edited = append(edited, seq)
 			}
 		}
-		s.say("bob", randomText(random, 2000))
+		s.say("bob", cdnRandomText(random, 2000))
 		p := s.read(updates)
 		if p.bytes > 3200 || len(p.texts) < 15 || p.texts[0] != "from the staff" || p.Skipped != p.Head {
 			s.t.Errorf("%d bytes have %d messages, and skipped is %d of %d", p.bytes, len(p.texts), p.Skipped, p.Head)
@@ -243,7 +243,7 @@ func TestFastRoomIsSampled(t *testing.T) {
 }
 
 func TestOneWriterCannotCrowdOutTheOthers(t *testing.T) {
-	onShow(t, func(s *show) {
+	onShow(t, func(s *cdnShow) {
 		random := rand.New(rand.NewPCG(1, 2))
 		for _, length := range []int{600, 3000, 17_000} {
 			sim.Sleep(s.t, 11*time.Second)
@@ -255,14 +255,14 @@ func TestOneWriterCannotCrowdOutTheOthers(t *testing.T) {
 			want := fmt.Sprint("before edits of ", length)
 			s.say("ann", want)
 			for _, seq := range targets {
-				s.edit("eve", seq, randomText(random, length))
+				s.edit("eve", seq, cdnRandomText(random, length))
 			}
 			if !slices.Contains(s.read(updates).texts, want) {
 				s.t.Errorf("the updates lack the message %q", want)
 			}
 		}
 		for range 50 {
-			s.say("eve", randomText(random, 30_000))
+			s.say("eve", cdnRandomText(random, 30_000))
 		}
 		if !slices.Contains(s.read(firstPage).texts, "before edits of 17000") {
 			s.t.Error("large messages have pushed the others off the first page")
@@ -271,7 +271,7 @@ func TestOneWriterCannotCrowdOutTheOthers(t *testing.T) {
 }
 
 func TestLargeDeletionAsksForTheFirstPage(t *testing.T) {
-	onShow(t, func(s *show) {
+	onShow(t, func(s *cdnShow) {
 		s.say("ann", "stays")
 		for range 300 {
 			s.say("eve", "spam")
@@ -286,7 +286,7 @@ func TestLargeDeletionAsksForTheFirstPage(t *testing.T) {
 }
 
 func TestRowsThatGoWithoutADeletionAreDeclared(t *testing.T) {
-	onShow(t, func(s *show) {
+	onShow(t, func(s *cdnShow) {
 		s.say("ann", "stays")
 		s.say("zoe", "erased")
 		loaded := s.read(firstPage)
@@ -314,7 +314,7 @@ func TestRowsThatGoWithoutADeletionAreDeclared(t *testing.T) {
 }
 
 func TestOnlyTheRoomDecidesWhatIsCached(t *testing.T) {
-	onShow(t, func(s *show) {
+	onShow(t, func(s *cdnShow) {
 		s.say("ann", "hello")
 		s.must("admin", "POST /rooms", `{"room":"private","kind":"private"}`)
 		s.must("admin", "POST /rooms", `{"room":"closed","kind":"public","guest":"none"}`)
@@ -356,7 +356,7 @@ func TestOnlyTheRoomDecidesWhatIsCached(t *testing.T) {
 }
 
 func TestNodeWithoutGuestsServesNoRoom(t *testing.T) {
-	onShow(t, func(s *show) {
+	onShow(t, func(s *cdnShow) {
 		if response, _ := s.get(updates); response.StatusCode != http.StatusNotFound {
 			s.t.Errorf("the status is %s", response.Status)
 		}
@@ -364,7 +364,7 @@ func TestNodeWithoutGuestsServesNoRoom(t *testing.T) {
 }
 
 func TestCheersOfOneAddressAreLimited(t *testing.T) {
-	onShow(t, func(s *show) {
+	onShow(t, func(s *cdnShow) {
 		s.read(updates)
 		for range 50 {
 			s.must("ann", "POST /rooms/show/cheers/heart", "", "X-Forwarded-For: 192.0.2.1")
@@ -394,17 +394,17 @@ func TestNodesShareReportsAndCheers(t *testing.T) {
 		cluster := testcluster.StartCluster(t, 3, 0, testcluster.Options{Set: settings})
 		leader, followers := cluster.Leader(), cluster.Followers()
 		s := newShow(t, leader)
-		other, cutOff := &show{t, followers[0], s.tokens}, &show{t, followers[1], s.tokens}
+		other, cutOff := &cdnShow{t, followers[0], s.tokens}, &cdnShow{t, followers[1], s.tokens}
 		mqtttest.Dial(t, cutOff.n.At(), mqtttest.Options{}).Subscribe(chat.MsgFilter("show"))
 		for i := range 30 {
 			from := fmt.Sprint("X-Forwarded-For: 192.0.2.", i)
-			[]*show{s, other}[i%2].must("", fmt.Sprint("POST /rooms/show/viewers/", i<<27), "", from)
+			[]*cdnShow{s, other}[i%2].must("", fmt.Sprint("POST /rooms/show/viewers/", i<<27), "", from)
 		}
 		sim.Sleep(t, 18*time.Second)
 		s.must("ann", "POST /rooms/show/cheers/heart", "")
 		sim.Sleep(t, 2*time.Second)
 		want := s.read(updates)
-		for _, node := range []*show{s, other, cutOff} {
+		for _, node := range []*cdnShow{s, other, cutOff} {
 			if p := node.read(updates); p.Viewers != 31 || len(p.Cheers) != 1 || p.Generation != want.Generation {
 				t.Errorf("%s has %+v", node.n.Name(), p.Recent)
 			}
@@ -442,7 +442,7 @@ func TestLogNamesAProxyThatDoesNotCache(t *testing.T) {
 
 // TestFirstPageKeepsAnnouncements reads as a viewer does whose outage was longer than the updates reach back.
 func TestFirstPageKeepsAnnouncements(t *testing.T) {
-	onShow(t, func(s *show) {
+	onShow(t, func(s *cdnShow) {
 		s.must("auth0|mod", "POST /rooms/show/announce", `{"text":"The final begins"}`)
 		sim.Sleep(s.t, time.Minute)
 		if got, _ := json.Marshal(s.read(firstPage).Messages); !bytes.Contains(got, []byte("The final begins")) {

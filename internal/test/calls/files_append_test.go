@@ -1,4 +1,4 @@
-package files_test
+package calls
 
 import (
 	"fmt"
@@ -17,13 +17,13 @@ import (
 
 const appendLine = "PUT /rooms/club/uploads?"
 
-func (c *club) appendBytes(query, body string) files.FileProgress {
+func (c *filesClub) appendBytes(query, body string) files.FileProgress {
 	c.t.Helper()
 	return decode[files.FileProgress](c.t, c.must(c.ann, appendLine+query, body))
 }
 
 // appendAndBreak sends bytes, and breaks the connection a second later.
-func (c *club) appendAndBreak(query, sent string) {
+func (c *filesClub) appendAndBreak(query, sent string) {
 	c.t.Helper()
 	body, w := io.Pipe()
 	go func() {
@@ -73,7 +73,7 @@ func TestAppendContinuesAtAnyNode(t *testing.T) {
 }
 
 func TestRefusedAppendFreesItsSlot(t *testing.T) {
-	inClub(t, func(_ *testing.T, c *club) {
+	inClub(t, func(_ *testing.T, c *filesClub) {
 		for query, says := range map[string]string{
 			"size=2":               "after the 2 bytes",
 			"size=-1":              "size of the whole file",

@@ -1,4 +1,4 @@
-package files_test
+package calls
 
 import (
 	"bytes"
@@ -17,7 +17,7 @@ import (
 )
 
 // withBucket runs f in simulated time with a node that stores new files in an S3 server in memory.
-func withBucket(t *testing.T, f func(t *testing.T, c *club, s *s3test.Server, log *process.Output)) {
+func withBucket(t *testing.T, f func(t *testing.T, c *filesClub, s *s3test.Server, log *process.Output)) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
 		s, log := s3test.Start(t), new(process.Output)
@@ -26,7 +26,7 @@ func withBucket(t *testing.T, f func(t *testing.T, c *club, s *s3test.Server, lo
 }
 
 func TestBucketHasFilesUntilTheirMessageIsDeleted(t *testing.T) {
-	withBucket(t, func(t *testing.T, c *club, s *s3test.Server, _ *process.Output) {
+	withBucket(t, func(t *testing.T, c *filesClub, s *s3test.Server, _ *process.Output) {
 		var b bytes.Buffer
 		if err := png.Encode(&b, image.NewGray(image.Rect(0, 0, 9, 9))); err != nil {
 			t.Fatal(err)
@@ -55,7 +55,7 @@ func TestBucketHasFilesUntilTheirMessageIsDeleted(t *testing.T) {
 }
 
 func TestBucketThatRefusesTheKey(t *testing.T) {
-	withBucket(t, func(t *testing.T, c *club, s *s3test.Server, log *process.Output) {
+	withBucket(t, func(t *testing.T, c *filesClub, s *s3test.Server, log *process.Output) {
 		id := c.upload("?name=a.txt", "first").ID
 		s.WriteKey(t, "AKIAWITHDRAWN")
 		c.Restart()

@@ -1,4 +1,4 @@
-package files_test
+package calls
 
 import (
 	"encoding/json"
@@ -16,23 +16,21 @@ import (
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
-func TestMain(m *testing.M) { testcluster.VerifyTestMain(m) }
-
-// club is a node with the private room club of ann and bob.
-type club struct {
+// filesClub is a node with the private room club of ann and bob.
+type filesClub struct {
 	*testcluster.Node
 	t        *testing.T
 	ann, bob string // tokens
 }
 
 // inClub runs f in simulated time with a new node.
-func inClub(t *testing.T, f func(t *testing.T, c *club), set ...string) {
+func inClub(t *testing.T, f func(t *testing.T, c *filesClub), set ...string) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) { f(t, openClub(t, testcluster.Start(t, testcluster.Options{Set: set}))) })
 }
 
-func openClub(t *testing.T, n *testcluster.Node) *club {
-	c := &club{n, t, chat.Login(t, n, "ann"), chat.Login(t, n, "bob")}
+func openClub(t *testing.T, n *testcluster.Node) *filesClub {
+	c := &filesClub{n, t, chat.Login(t, n, "ann"), chat.Login(t, n, "bob")}
 	sim.Eventually(t, "the node accepts uploads", func() bool { return c.quota().Enabled })
 	c.must(c.ann, "POST /rooms", `{"room":"club"}`)
 	c.must(c.ann, "POST /rooms/club/invite", `{"user":"bob"}`)
@@ -40,17 +38,17 @@ func openClub(t *testing.T, n *testcluster.Node) *club {
 }
 
 // on returns the club as another node serves it.
-func (c club) on(n *testcluster.Node) *club {
+func (c filesClub) on(n *testcluster.Node) *filesClub {
 	c.Node = n
 	return &c
 }
 
-func (c *club) must(token, line, body string, headers ...string) string {
+func (c *filesClub) must(token, line, body string, headers ...string) string {
 	c.t.Helper()
 	return chat.MustRequest(c.t, c.Node, token, line, body, headers...)
 }
 
-func (c *club) ask(token, line, body string, headers ...string) chat.Reply {
+func (c *filesClub) ask(token, line, body string, headers ...string) chat.Reply {
 	c.t.Helper()
 	return chat.Request(c.t, c.Node, token, line, body, headers...)
 }
@@ -63,17 +61,17 @@ func decode[T any](t *testing.T, text string) (v T) {
 	return v
 }
 
-func (c *club) upload(query, body string, headers ...string) files.UploadedFile {
+func (c *filesClub) upload(query, body string, headers ...string) files.UploadedFile {
 	c.t.Helper()
 	return decode[files.UploadedFile](c.t, c.must(c.ann, "POST /rooms/club/files"+query, body, headers...))
 }
 
-func (c *club) quota() files.FileQuota {
+func (c *filesClub) quota() files.FileQuota {
 	return decode[files.FileQuota](c.t, c.must(c.ann, "GET /me/files", ""))
 }
 
 // refused checks the code of a refusal, and a part of its detail.
-func (c *club) refused(r chat.Reply, code, says string) {
+func (c *filesClub) refused(r chat.Reply, code, says string) {
 	c.t.Helper()
 	if got, detail := r.Code(); got != code || !strings.Contains(detail, says) {
 		c.t.Errorf("%v, want %s with %q", r, code, says)
@@ -81,7 +79,7 @@ func (c *club) refused(r chat.Reply, code, says string) {
 }
 
 // open sends a request whose body is a stream, and returns the response with its body unread.
-func (c *club) open(token, line string, body io.Reader, headers ...string) *http.Response {
+func (c *filesClub) open(token, line string, body io.Reader, headers ...string) *http.Response {
 	c.t.Helper()
 	method, path, _ := strings.Cut(line, " ")
 	req, err := http.NewRequestWithContext(c.t.Context(), method, "http://"+c.Addr("web")+"/api/v1"+path, body)
@@ -113,12 +111,12 @@ func replyOf(t *testing.T, resp *http.Response) chat.Reply {
 }
 
 // begin sends only the head of an upload. Each header ends with a line break.
-func (c *club) begin(token string, length int, headers string) net.Conn {
+func (c *filesClub) begin(token string, length int, headers string) net.Conn {
 	return c.sendHead(token, uploadLine, fmt.Sprintf("Content-Length: %d\r\n%s", length, headers))
 }
 
 // sendHead sends the head of a request on a new connection. Each header ends with a line break.
-func (c *club) sendHead(token, line, headers string) net.Conn {
+func (c *filesClub) sendHead(token, line, headers string) net.Conn {
 	conn, err := sim.Dial(c.t.Context(), "tcp", c.Addr("web"))
 	if err != nil {
 		c.t.Fatal(err)

@@ -1,4 +1,4 @@
-package files_test
+package calls
 
 import (
 	"bytes"
@@ -18,19 +18,19 @@ import (
 const partSize = 128 << 10
 
 // part sends a part by HTTP.
-func (c *club) part(token string, in map[string]any) chat.Reply {
+func (c *filesClub) part(token string, in map[string]any) chat.Reply {
 	c.t.Helper()
 	body, _ := json.Marshal(in)
 	return c.ask(token, "POST /rooms/club/uploads", string(body))
 }
 
-func (c *club) beginParts(size int) string {
+func (c *filesClub) beginParts(size int) string {
 	c.t.Helper()
 	return decode[files.FileProgress](c.t, c.must(c.ann, "POST /rooms/club/uploads", fmt.Sprintf(`{"size":%d}`, size))).Upload
 }
 
 func TestPartsOverMQTT(t *testing.T) {
-	inClub(t, func(t *testing.T, c *club) {
+	inClub(t, func(t *testing.T, c *filesClub) {
 		content := bytes.Repeat([]byte("0123456789"), 30_000)
 		ann := chat.Caller(t, c.Node, mqtttest.Flavours[0], "ann")
 		upload := ""
@@ -84,7 +84,7 @@ func TestPartsOverMQTT(t *testing.T) {
 }
 
 func TestIdleUploadGivesWay(t *testing.T) {
-	inClub(t, func(t *testing.T, c *club) {
+	inClub(t, func(t *testing.T, c *filesClub) {
 		sim.Only(t)
 		upload := c.beginParts(2)
 		sim.Sleep(t, 59*time.Second)

@@ -1,4 +1,4 @@
-package files_test
+package calls
 
 import (
 	"fmt"
@@ -17,7 +17,7 @@ import (
 )
 
 func TestOnlyHarmlessTypesAreInline(t *testing.T) {
-	inClub(t, func(t *testing.T, c *club) {
+	inClub(t, func(t *testing.T, c *filesClub) {
 		const saved = "application/octet-stream"
 		for content, want := range map[string]string{
 			chat.Picture(t, 2, 2): "image/png",
@@ -51,7 +51,7 @@ func TestOnlyHarmlessTypesAreInline(t *testing.T) {
 }
 
 func TestRanges(t *testing.T) {
-	inClub(t, func(t *testing.T, c *club) {
+	inClub(t, func(t *testing.T, c *filesClub) {
 		f := c.upload("", "0123456789")
 		line := "GET /rooms/club/files/" + f.ID
 		for header, want := range map[string]string{
@@ -137,7 +137,7 @@ func TestFilesFollowTheirMessage(t *testing.T) {
 }
 
 func TestBanEndsADownload(t *testing.T) {
-	inClub(t, func(t *testing.T, c *club) {
+	inClub(t, func(t *testing.T, c *filesClub) {
 		sim.Only(t)
 		id, _ := chat.SendFile(t, c.Node, c.ann, "club", strings.Repeat("x", 8<<20))
 		resp := c.open(c.bob, "GET /rooms/club/files/"+id, nil)
@@ -150,7 +150,7 @@ func TestBanEndsADownload(t *testing.T) {
 }
 
 func TestLogoutEndsADownloadByLink(t *testing.T) {
-	inClub(t, func(t *testing.T, c *club) {
+	inClub(t, func(t *testing.T, c *filesClub) {
 		sim.Only(t)
 		id, _ := chat.SendFile(t, c.Node, c.ann, "club", strings.Repeat("x", 8<<20))
 		anns := c.open("", chat.Link(t, c.Node, c.ann, "club", id), nil)
@@ -167,7 +167,7 @@ func TestLogoutEndsADownloadByLink(t *testing.T) {
 }
 
 func TestPagesHaveWholeMessages(t *testing.T) {
-	inClub(t, func(t *testing.T, c *club) {
+	inClub(t, func(t *testing.T, c *filesClub) {
 		for range 3 {
 			c.must(c.ann, "POST /rooms/club/messages", fmt.Sprintf(`{"files":[%q,%q]}`, c.upload("", "a").ID, c.upload("", "b").ID))
 		}
@@ -183,7 +183,7 @@ func TestPagesHaveWholeMessages(t *testing.T) {
 }
 
 func TestOneReaderGetsAShareOfTheDownloads(t *testing.T) {
-	inClub(t, func(t *testing.T, c *club) {
+	inClub(t, func(t *testing.T, c *filesClub) {
 		sim.Only(t)
 		id, _ := chat.SendFile(t, c.Node, c.ann, "club", strings.Repeat("x", 8<<20))
 		line := "GET /rooms/club/files/" + id

@@ -1,4 +1,4 @@
-package files_test
+package calls
 
 import (
 	"bufio"
@@ -37,7 +37,7 @@ func answerOn(t *testing.T, conn net.Conn) chat.Reply {
 }
 
 func TestEveryClientCanUpload(t *testing.T) {
-	inClub(t, func(t *testing.T, c *club) {
+	inClub(t, func(t *testing.T, c *filesClub) {
 		const content = "a=1&b=\xb0\xa1\r\n--\r\n"
 		check := func(how string, f files.UploadedFile, name, content string) {
 			t.Helper()
@@ -90,7 +90,7 @@ func TestEveryClientCanUpload(t *testing.T) {
 }
 
 func TestBadUploadsAreRefused(t *testing.T) {
-	inClub(t, func(t *testing.T, c *club) {
+	inClub(t, func(t *testing.T, c *filesClub) {
 		for query, says := range map[string]string{
 			"?nam=x": "query.nam", "?width=-1": "width", "?duration=NaN": "duration", "?blurhash=a%20b%20cde": "blurhash", "?original=yes": "original",
 		} {
@@ -166,7 +166,7 @@ func TestRefusalsPrecedeTheBody(t *testing.T) {
 }
 
 func TestStalledUploadIsEnded(t *testing.T) {
-	inClub(t, func(t *testing.T, c *club) {
+	inClub(t, func(t *testing.T, c *filesClub) {
 		sim.Only(t)
 		conn, began := c.begin(c.ann, 2, ""), time.Now()
 		io.WriteString(conn, "x")
@@ -180,7 +180,7 @@ func TestUploadsCanBeOff(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
 		n := testcluster.Start(t, testcluster.Options{Set: []string{"files.enabled=false"}})
-		c := &club{Node: n, t: t, ann: chat.Login(t, n, "ann")}
+		c := &filesClub{Node: n, t: t, ann: chat.Login(t, n, "ann")}
 		for _, line := range []string{"POST /rooms/lobby/files", "PUT /users/ann/avatar", "POST /rooms/lobby/uploads"} {
 			c.refused(c.ask(c.ann, line, "{}"), "unsupported", "files.enabled")
 		}
@@ -198,7 +198,7 @@ func withChunk(picture, chunk string) string {
 }
 
 func TestPictures(t *testing.T) {
-	inClub(t, func(t *testing.T, c *club) {
+	inClub(t, func(t *testing.T, c *filesClub) {
 		plain := chat.Picture(t, 40, 30)
 		located := withChunk(plain, "tEXtGPS\x0037.5N 127.0E")
 		content := func(f files.UploadedFile) string {
@@ -231,7 +231,7 @@ func TestPictures(t *testing.T) {
 }
 
 func TestFileWithALocationThatStaysNeedsOriginal(t *testing.T) {
-	inClub(t, func(t *testing.T, c *club) {
+	inClub(t, func(t *testing.T, c *filesClub) {
 		const location = "+37.5665+126.9780/"
 		for kind, body := range map[string]string{
 			"video/x-msvideo": "RIFF\x00\x01\x00\x00AVI LIST" + location,
@@ -248,7 +248,7 @@ func TestFileWithALocationThatStaysNeedsOriginal(t *testing.T) {
 }
 
 func TestAvatars(t *testing.T) {
-	inClub(t, func(t *testing.T, c *club) {
+	inClub(t, func(t *testing.T, c *filesClub) {
 		for path, attribute := range map[string]string{"/users/ann": "avatar", "/rooms/club": "picture"} {
 			set := func(body string, headers ...string) string {
 				return decode[map[string]string](t, c.must(c.ann, "PUT "+path+"/avatar", body, headers...))[attribute]

@@ -1,4 +1,4 @@
-package beforesend_test
+package calls
 
 import (
 	"encoding/json"
@@ -14,8 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
 	"github.com/mochi-mqtt/server/v2/packets"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
@@ -24,10 +22,6 @@ import (
 	"github.com/madang-chat/madang/internal/test/webtest"
 	"github.com/madang-chat/madang/storage"
 )
-
-func TestMain(m *testing.M) {
-	testcluster.VerifyTestMain(m, goleak.IgnoreTopFunction("internal/poll.runtime_pollWait"), goleak.IgnoreAnyFunction("net/http.(*persistConn).writeLoop"))
-}
 
 // question is a request to the receiver.
 type question struct {
@@ -45,8 +39,8 @@ type question struct {
 	answer chan string
 }
 
-// receiver is an HTTP server that decides about messages.
-type receiver struct {
+// beforeReceiver is an HTTP server that decides about messages.
+type beforeReceiver struct {
 	*httptest.Server
 	mu   sync.Mutex
 	hold chan *question // nil: answers at once
@@ -66,8 +60,8 @@ func judge(q *question) string {
 	return `{"action":"allow"}`
 }
 
-func newReceiver(t *testing.T) *receiver {
-	r := &receiver{}
+func beforeNewReceiver(t *testing.T) *beforeReceiver {
+	r := &beforeReceiver{}
 	ended := t.Context()
 	r.Server = sim.Server(t, http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		body, err := io.ReadAll(req.Body)
@@ -99,20 +93,20 @@ func newReceiver(t *testing.T) *receiver {
 	return r
 }
 
-func (r *receiver) set(hold chan *question, hang bool) {
+func (r *beforeReceiver) set(hold chan *question, hang bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.hold, r.hang = hold, hang
 }
 
-func (r *receiver) asked() int {
+func (r *beforeReceiver) asked() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.seen)
 }
 
 // start runs a node with the receiver as its before-send hook.
-func start(t *testing.T, r *receiver, set ...string) *testcluster.Node {
+func start(t *testing.T, r *beforeReceiver, set ...string) *testcluster.Node {
 	t.Helper()
 	secret := filepath.Join(t.TempDir(), "secret")
 	if err := os.WriteFile(secret, []byte("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"), 0o600); err != nil {
@@ -157,7 +151,7 @@ func TestOrderOfOneClient(t *testing.T) {
 	for _, as := range mqtttest.Flavours {
 		for qos := range byte(3) {
 			sim.Run(t, fmt.Sprint(as, "-qos", qos), func(t *testing.T) {
-				r := newReceiver(t)
+				r := beforeNewReceiver(t)
 				n := start(t, r)
 				const count = 40
 				room := fmt.Sprint("r.", as, ".", qos)
@@ -228,7 +222,7 @@ func login(t *testing.T, n *testcluster.Node, user string) string {
 	return webtest.Login(t, n.At().Web, user, "x").Token
 }
 
-func call(t *testing.T, n *testcluster.Node, token, method, path, contentType, body string) (int, []byte) {
+func beforeCall(t *testing.T, n *testcluster.Node, token, method, path, contentType, body string) (int, []byte) {
 	t.Helper()
 	return webtest.Caller{Addr: n.At().Web, Token: token}.Send(t, method+" "+path, body, "Content-Type: "+contentType)
 }
@@ -237,12 +231,12 @@ func call(t *testing.T, n *testcluster.Node, token, method, path, contentType, b
 func TestEveryWayIn(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
-		r := newReceiver(t)
+		r := beforeNewReceiver(t)
 		n := start(t, r)
 		alice := login(t, n, "alice")
 		post := func(body string, status int) {
 			t.Helper()
-			if got, out := call(t, n, alice, "POST", "/rooms/r/messages", "application/json", body); got != status {
+			if got, out := beforeCall(t, n, alice, "POST", "/rooms/r/messages", "application/json", body); got != status {
 				t.Errorf("%s: %d %s", body, got, out)
 			}
 		}
@@ -251,16 +245,19 @@ func TestEveryWayIn(t *testing.T) {
 		post(`{"data":{"text":"bad"},"cid":"c"}`, 403)
 		// A repeated message is recognised, although the hook has changed the stored one, and the hook is not asked again.
 		before := r.asked()
-		status, out := call(t, n, alice, "POST", "/rooms/r/messages", "application/json", `{"data":{"text":"rude"},"cid":"b"}`)
+		status, out := beforeCall(t, n, alice, "POST", "/rooms/r/messages", "application/json",
+			`{"data":{"text":"rude"},"cid":"b"}`)
 		if status != 201 || !strings.Contains(string(out), `"seq":2,`) || !strings.Contains(string(out), `"duplicate":true`) || r.asked() != before {
 			t.Errorf("sent again: %d %s, asked %d times", status, out, r.asked()-before)
 		}
 		post(`{"data":{"text":"nice"},"cid":"b"}`, 409) // the same cid with other content
-		if got, out := call(t, n, alice, "POST", "/rooms/r/messages?type=edit", "application/json", `{"target":1,"data":{"text":"rude edit"}}`); got != 201 {
+		got, out := beforeCall(t, n, alice, "POST", "/rooms/r/messages?type=edit", "application/json",
+			`{"target":1,"data":{"text":"rude edit"}}`)
+		if got != 201 {
 			t.Errorf("edit: %d %s", got, out)
 		}
 		bulk := `[{"topic":"chat/rooms/r/send","payload":"good 1"},{"topic":"chat/rooms/r/send","payload":"bad 2"},{"topic":"chat/users/bob/send","payload":"rude 3"},{"topic":"chat/rooms/r/send","payload":"good 4"}]`
-		got, out := call(t, n, alice, "POST", "/publish/bulk", "application/json", bulk)
+		got, out = beforeCall(t, n, alice, "POST", "/publish/bulk", "application/json", bulk)
 		if got != 202 || strings.Count(string(out), "No bad words") != 1 || strings.Count(string(out), `"seq"`) != 3 {
 			t.Errorf("bulk: %d %s", got, out)
 		}
@@ -301,18 +298,19 @@ func TestEveryWayIn(t *testing.T) {
 func TestWithoutAnAnswer(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
-		r := newReceiver(t)
+		r := beforeNewReceiver(t)
 		n := start(t, r, "hooks.before_send.rooms=mod.*", "hooks.before_send.on_failure=open",
 			"hooks.before_send.overrides=owners", "hooks.before_send.timeout=500ms")
 		alice := login(t, n, "alice")
 		for _, room := range []string{"mod.default", "mod.closed", "mod.off", "open"} {
-			if status, out := call(t, n, alice, "POST", "/rooms", "application/json", `{"room":"`+room+`","kind":"public"}`); status != 201 {
+			status, out := beforeCall(t, n, alice, "POST", "/rooms", "application/json", `{"room":"`+room+`","kind":"public"}`)
+			if status != 201 {
 				t.Fatalf("%d %s", status, out)
 			}
 		}
 		set := func(token, room, to string, want int) {
 			t.Helper()
-			status, out := call(t, n, token, "PATCH", "/rooms/"+room, "application/json", `{"before_send":"`+to+`"}`)
+			status, out := beforeCall(t, n, token, "PATCH", "/rooms/"+room, "application/json", `{"before_send":"`+to+`"}`)
 			if status != want || want == 200 && !strings.Contains(string(out), `"before_send":"`+to+`"`) {
 				t.Errorf("%s to %s: %d %s", room, to, status, out)
 			}
@@ -368,7 +366,8 @@ func TestWithoutAnAnswer(t *testing.T) {
 			status int
 		}{{5*time.Second - time.Millisecond, 503}, {time.Millisecond, 201}} {
 			sim.Sleep(t, step.after)
-			if status, out := call(t, n, alice, "POST", "/rooms/mod.closed/messages", "text/plain", "good"); status != step.status {
+			status, out := beforeCall(t, n, alice, "POST", "/rooms/mod.closed/messages", "text/plain", "good")
+			if status != step.status {
 				t.Errorf("at the end of the pause: %d %s, want %d", status, out, step.status)
 			}
 		}
@@ -379,7 +378,7 @@ func TestWithoutAnAnswer(t *testing.T) {
 func TestAllOfAMessageIsJudged(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
-		r := newReceiver(t)
+		r := beforeNewReceiver(t)
 		n := start(t, r)
 		alice := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "a"})
 		alice.Say("r", "first")
@@ -409,7 +408,7 @@ func TestAllOfAMessageIsJudged(t *testing.T) {
 func TestDefaultsLetNothingPassUnchecked(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
-		r := newReceiver(t)
+		r := beforeNewReceiver(t)
 		n := start(t, r)
 		alice := webtest.Login(t, n.At().Web, "alice", "x")
 		expect := func(line, body string, want int) {

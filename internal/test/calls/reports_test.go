@@ -1,4 +1,4 @@
-package reports_test
+package calls
 
 import (
 	"encoding/json"
@@ -65,8 +65,8 @@ func (s *stage) post(by, text string) uint64 {
 }
 
 const (
-	spam    = `{"reason":"spam","text":"annoying"}`
-	dismiss = `{"action":"dismiss","note":"rita is wrong"}`
+	reportsSpam = `{"reason":"spam","text":"annoying"}`
+	dismiss     = `{"action":"dismiss","note":"rita is wrong"}`
 )
 
 func report(seq uint64) string  { return fmt.Sprintf("POST /rooms/r/messages/%d/report", seq) }
@@ -108,7 +108,7 @@ func TestWriterLearnsNothing(t *testing.T) {
 		for _, writer := range []string{"walt", "boss"} {
 			seq := s.post(writer, "rude")
 			audit := s.must(writer, "GET /rooms/r/audit?limit=1", "")
-			s.must("rita", report(seq), spam)
+			s.must("rita", report(seq), reportsSpam)
 			if writer == "boss" {
 				s.list(writer, "")
 				s.contains(s.must(writer, "GET /users/rita/export", ""), fmt.Sprintf(`"seq":%d,"text"`, seq), false)
@@ -130,11 +130,11 @@ func TestWriterLearnsNothing(t *testing.T) {
 func TestCopyOutlivesEditMessageAndRoom(t *testing.T) {
 	onStage(t, func(s *stage) {
 		seq := s.post("walt", "rude")
-		s.must("rita", report(seq), spam)
+		s.must("rita", report(seq), reportsSpam)
 		s.must("walt", "POST /rooms/r/messages", fmt.Sprintf(`{"type":"edit","target":%d,"data":{"text":"kind"}}`, seq))
-		s.must("rolf", report(seq), spam)
+		s.must("rolf", report(seq), reportsSpam)
 		s.must("walt", fmt.Sprint("DELETE /rooms/r/messages/", seq), "")
-		s.refused(http.StatusConflict, "olga", report(seq), spam)
+		s.refused(http.StatusConflict, "olga", report(seq), reportsSpam)
 		s.must("olga", "DELETE /rooms/r", "")
 		s.must("nina", "POST /rooms", `{"room":"r","kind":"private"}`)
 
@@ -152,10 +152,10 @@ func TestHiddenHistoryHasNoReports(t *testing.T) {
 	onStage(t, func(s *stage) {
 		s.must("olga", "PATCH /rooms/r", `{"history":"joined"}`)
 		seq := s.post("walt", "early")
-		s.must("rita", report(seq), spam)
+		s.must("rita", report(seq), reportsSpam)
 		s.must("olga", "POST /rooms/r/invite", `{"user":"nina"}`)
 		s.must("olga", "POST /rooms/r/role", `{"user":"nina","role":"operator"}`)
-		s.refused(http.StatusNotFound, "nina", report(seq), spam)
+		s.refused(http.StatusNotFound, "nina", report(seq), reportsSpam)
 		s.refused(http.StatusNotFound, "nina", resolve(seq), dismiss)
 		s.list("nina", "room=r")
 		s.must("olga", resolve(seq), dismiss)
@@ -166,7 +166,7 @@ func TestHiddenHistoryHasNoReports(t *testing.T) {
 func TestDeletedUsersLeaveReports(t *testing.T) {
 	onStage(t, func(s *stage) {
 		for _, writer := range []string{"walt", "rolf"} {
-			s.must("rita", report(s.post(writer, "by the "+writer[:1])), spam)
+			s.must("rita", report(s.post(writer, "by the "+writer[:1])), reportsSpam)
 		}
 		s.deleteUser("walt", "erase")
 		s.deleteUser("rolf", "anonymise")
@@ -183,11 +183,11 @@ func TestDeletedUsersLeaveReports(t *testing.T) {
 func TestPagesLimitAndBadParams(t *testing.T) {
 	onStage(t, func(s *stage) {
 		first, second := s.post("walt", "1"), s.post("walt", "2")
-		s.must("rita", report(second), spam)
-		s.contains(s.must("rita", report(second), spam), `"changed":false`, true)
-		s.contains(s.ask("rita", report(first), spam).Body, "limits.reports_per_day", true)
+		s.must("rita", report(second), reportsSpam)
+		s.contains(s.must("rita", report(second), reportsSpam), `"changed":false`, true)
+		s.contains(s.ask("rita", report(first), reportsSpam).Body, "limits.reports_per_day", true)
 		sim.Sleep(s.t, 10*time.Millisecond)
-		s.must("rolf", report(first), spam)
+		s.must("rolf", report(first), reportsSpam)
 		page := s.list("olga", "room=r&limit=1", first)
 		if s.list("olga", "room=r&limit=1&after="+page.Next, second).More || !page.More {
 			s.t.Error("only the first page must have more")
@@ -203,7 +203,7 @@ func TestResolvingCarriesOutTheAction(t *testing.T) {
 	onStage(t, func(s *stage) {
 		reported := func(writer string) uint64 {
 			seq := s.post(writer, "rude")
-			s.must("rita", report(seq), spam)
+			s.must("rita", report(seq), reportsSpam)
 			sim.Sleep(s.t, 10*time.Millisecond) // The list is sorted by time.
 			return seq
 		}

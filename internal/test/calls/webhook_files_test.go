@@ -1,4 +1,4 @@
-package webhook_test
+package calls
 
 import (
 	"crypto/sha256"
@@ -11,8 +11,8 @@ import (
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
-// sentFile is a file in the event of a message.
-type sentFile struct {
+// webhookSentFile is a file in the event of a message.
+type webhookSentFile struct {
 	ID, Type, SHA256 string
 	Size             int
 }
@@ -28,8 +28,10 @@ func TestWebhookGetsFiles(t *testing.T) {
 		sim.Eventually(t, "the message arrives", func() bool { return to.has("club", seq) })
 		events := to.got()
 		got := events[slices.IndexFunc(events, func(e event) bool { return e.Data.Seq == seq })].Data.Files
-		want := sentFile{ID: id, Type: "text/plain", SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(content))), Size: len(content)}
-		if !slices.Equal(got, []sentFile{want}) {
+		want := webhookSentFile{
+			ID: id, Type: "text/plain", SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(content))), Size: len(content),
+		}
+		if !slices.Equal(got, []webhookSentFile{want}) {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 	})

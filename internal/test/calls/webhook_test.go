@@ -1,4 +1,4 @@
-package webhook_test
+package calls
 
 import (
 	"crypto/hmac"
@@ -19,8 +19,6 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
@@ -29,10 +27,6 @@ import (
 	"github.com/madang-chat/madang/internal/test/webtest"
 	"github.com/madang-chat/madang/node/app"
 )
-
-func TestMain(m *testing.M) {
-	testcluster.VerifyTestMain(m, goleak.IgnoreTopFunction("internal/poll.runtime_pollWait"), goleak.IgnoreAnyFunction("net/http.(*persistConn).writeLoop"))
-}
 
 const secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
 
@@ -79,7 +73,7 @@ type event struct {
 		User  string
 		By    string
 		Data  struct{ Text, Event, User string }
-		Files []sentFile
+		Files []webhookSentFile
 
 		Rooms []unreadRoom
 
@@ -217,8 +211,8 @@ func fed(t *testing.T, n *testcluster.Node) {
 	sim.Eventually(t, "the feed is on", func() bool { _, _, on := n.Store().Feed(); return on })
 }
 
-// call sends a request to the API of a node as admin.
-func call(t *testing.T, n *testcluster.Node, method, path, body string, into any) int {
+// webhookCall sends a request to the API of a node as admin.
+func webhookCall(t *testing.T, n *testcluster.Node, method, path, body string, into any) int {
 	t.Helper()
 	status, out := webtest.Login(t, n.At().Web, "admin", "x").Send(t, method+" "+path, body)
 	if into != nil {
@@ -245,11 +239,11 @@ func TestWebhookTells(t *testing.T) {
 			{"/rooms/r/freeze", ""},
 			{"/rooms/r/kick", `{"user":"bob"}`},
 		} {
-			if status := call(t, n, http.MethodPost, c.path, c.body, nil); status != http.StatusOK {
+			if status := webhookCall(t, n, http.MethodPost, c.path, c.body, nil); status != http.StatusOK {
 				t.Fatalf("%s: %d", c.path, status)
 			}
 		}
-		if status := call(t, n, http.MethodPatch, "/rooms/r", `{"name":"R"}`, nil); status != http.StatusOK {
+		if status := webhookCall(t, n, http.MethodPatch, "/rooms/r", `{"name":"R"}`, nil); status != http.StatusOK {
 			t.Fatal(status)
 		}
 		want := []string{
@@ -257,7 +251,7 @@ func TestWebhookTells(t *testing.T) {
 			"member.removed bob", "room.updated admin", "room.deleted admin",
 		}
 		sim.Eventually(t, "all but the end is told", func() bool { return len(to.got()) == len(want)-1 })
-		if status := call(t, n, http.MethodDelete, "/rooms/r", "", nil); status != http.StatusOK {
+		if status := webhookCall(t, n, http.MethodDelete, "/rooms/r", "", nil); status != http.StatusOK {
 			t.Fatal(status)
 		}
 		sim.Eventually(t, "all is told", func() bool { return len(to.got()) == len(want) })
@@ -318,7 +312,8 @@ func TestWebhookDeadLetters(t *testing.T) {
 				Tries       int
 			}
 		}
-		if s := call(t, n, http.MethodGet, "/webhooks/push/dead", "", &dead); s != http.StatusOK || len(dead.Dead) != 1 {
+		s := webhookCall(t, n, http.MethodGet, "/webhooks/push/dead", "", &dead)
+		if s != http.StatusOK || len(dead.Dead) != 1 {
 			t.Fatalf("%d %+v", s, dead)
 		}
 		if d := dead.Dead[0]; d.Room != "r" || d.Seq != 1 || d.Tries != 3 || d.Error != "the receiver answered 500" {
@@ -332,16 +327,17 @@ func TestWebhookDeadLetters(t *testing.T) {
 			}
 		}
 		sim.Eventually(t, "the list says so", func() bool {
-			call(t, n, http.MethodGet, "/webhooks", "", &list)
+			webhookCall(t, n, http.MethodGet, "/webhooks", "", &list)
 			return len(list.Webhooks) == 1 && list.Webhooks[0].Name == "push" && list.Webhooks[0].Dead == 1 && list.Webhooks[0].Place >= 3
 		})
 		to.answers(nil)
 		var retried struct{ Retried int }
-		if s := call(t, n, http.MethodPost, "/webhooks/push/dead/retry", "", &retried); s != http.StatusOK || retried.Retried != 1 {
+		s = webhookCall(t, n, http.MethodPost, "/webhooks/push/dead/retry", "", &retried)
+		if s != http.StatusOK || retried.Retried != 1 {
 			t.Fatal(s, retried)
 		}
 		sim.Eventually(t, "it is told after all", func() bool { return to.has("r", 1) })
-		if s := call(t, n, http.MethodGet, "/webhooks/none/dead", "", nil); s != http.StatusNotFound {
+		if s := webhookCall(t, n, http.MethodGet, "/webhooks/none/dead", "", nil); s != http.StatusNotFound {
 			t.Error(s)
 		}
 

@@ -1,4 +1,4 @@
-package webhook_test
+package calls
 
 import (
 	"encoding/json"
@@ -249,7 +249,7 @@ func TestRemindersBeginWhenTheWebhookNamesThem(t *testing.T) {
 		r.say("new", "news")
 		r.expect(reminded, "bob new:1:0:news")
 		var list struct{ Webhooks []struct{ Name string } }
-		call(t, r.n, http.MethodGet, "/webhooks", "", &list)
+		webhookCall(t, r.n, http.MethodGet, "/webhooks", "", &list)
 		if len(list.Webhooks) != 1 {
 			t.Errorf("the webhooks are %v", list.Webhooks)
 		}

@@ -1,4 +1,4 @@
-package webhook_test
+package calls
 
 import (
 	"encoding/json"
@@ -144,25 +144,25 @@ func TestEventsShowWhatAReaderWouldSee(t *testing.T) {
 		}))
 		n := testcluster.Start(t, testcluster.Options{File: configure(t, "", to.URL, "    events: [message.offline, message.created]\n")})
 		fed(t, n)
-		call := func(user, line, body string) (seq uint64) {
+		webhookCall := func(user, line, body string) (seq uint64) {
 			var answer struct{ Seq uint64 }
 			_ = json.Unmarshal([]byte(chat.MustRequest(t, n, chat.Login(t, n, user), line, body)), &answer) // only some have a seq
 			return answer.Seq
 		}
-		post := func(body string) uint64 { return call("ann", "POST /rooms/r/messages", body) }
-		call("ann", "POST /rooms", `{"room":"r"}`)
+		post := func(body string) uint64 { return webhookCall("ann", "POST /rooms/r/messages", body) }
+		webhookCall("ann", "POST /rooms", `{"room":"r"}`)
 		for _, user := range []string{"bob", "kicked", "blocker", "erased"} {
-			call("ann", "POST /rooms/r/invite", `{"user":"`+user+`"}`)
+			webhookCall("ann", "POST /rooms/r/invite", `{"user":"`+user+`"}`)
 		}
 		post(`{"data":{"text":"first"}}`)
 		deleted, edited := post(`{"data":{"text":"deleted"}}`), post(`{"data":{"text":"wrong"}}`)
 		post(`{"data":{"text":"expired"},"ttl":7}`)
 		post(`{"data":{"text":"replaced"},"collapse_key":"k"}`)
-		call("ann", "POST /rooms/r/kick", `{"user":"kicked"}`)
-		call("blocker", "PUT /me/blocks/ann", "")
-		call("erased", "DELETE /users/erased?mode=anonymise", "")
+		webhookCall("ann", "POST /rooms/r/kick", `{"user":"kicked"}`)
+		webhookCall("blocker", "PUT /me/blocks/ann", "")
+		webhookCall("erased", "DELETE /users/erased?mode=anonymise", "")
 		sim.Sleep(t, 6*time.Second) // the pushes wait behind the first
-		call("ann", fmt.Sprint("DELETE /rooms/r/messages/", deleted), "")
+		webhookCall("ann", fmt.Sprint("DELETE /rooms/r/messages/", deleted), "")
 		post(fmt.Sprintf(`{"type":"edit","target":%d,"data":{"text":"corrected"}}`, edited))
 		post(`{"data":{"text":"newest"},"collapse_key":"k"}`)
 		sim.Sleep(t, 2*time.Second)
@@ -186,19 +186,20 @@ func TestOfflineRespectsChoices(t *testing.T) {
 		to := newReceiver(t)
 		n := testcluster.Start(t, testcluster.Options{File: configure(t, "", to.URL, "    events: [message.offline]\n")})
 		fed(t, n)
-		call := func(user, line, body string) { chat.MustRequest(t, n, chat.Login(t, n, user), line, body) }
-		call("ann", "POST /rooms", `{"room":"r","kind":"public"}`)
+		webhookCall := func(user, line, body string) { chat.MustRequest(t, n, chat.Login(t, n, user), line, body) }
+		webhookCall("ann", "POST /rooms", `{"room":"r","kind":"public"}`)
 		members := []string{"plain", "none", "named", "unnamed", "archived", "ended"}
 		for _, user := range members {
-			call(user, "POST /rooms/r/join", "")
+			webhookCall(user, "POST /rooms/r/join", "")
 		}
-		call("none", "PUT /rooms/r/push", `{"notify":"none"}`)
-		call("named", "PUT /rooms/r/push", `{"notify":"mentions"}`)
-		call("unnamed", "PUT /rooms/r/push", `{"notify":"mentions"}`)
-		call("archived", "PATCH /me/rooms/r", `{"archived":true}`)
-		call("ended", "PUT /rooms/r/push", `{"notify":"none","seconds":1}`)
-		call("ann", "POST /rooms/r/messages", `{"data":{"text":"you"},"mentions":["unnamed"]}`)
-		call("ann", "POST /rooms/r/messages", fmt.Sprintf(`{"type":"edit","target":%d,"data":{},"mentions":["named","none"]}`, len(members)+1))
+		webhookCall("none", "PUT /rooms/r/push", `{"notify":"none"}`)
+		webhookCall("named", "PUT /rooms/r/push", `{"notify":"mentions"}`)
+		webhookCall("unnamed", "PUT /rooms/r/push", `{"notify":"mentions"}`)
+		webhookCall("archived", "PATCH /me/rooms/r", `{"archived":true}`)
+		webhookCall("ended", "PUT /rooms/r/push", `{"notify":"none","seconds":1}`)
+		webhookCall("ann", "POST /rooms/r/messages", `{"data":{"text":"you"},"mentions":["unnamed"]}`)
+		webhookCall("ann", "POST /rooms/r/messages",
+			fmt.Sprintf(`{"type":"edit","target":%d,"data":{},"mentions":["named","none"]}`, len(members)+1))
 		sim.Sleep(t, 10*time.Second)
 		var got []string
 		for _, e := range to.all() {

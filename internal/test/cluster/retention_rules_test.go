@@ -1,4 +1,4 @@
-package retention_test
+package cluster
 
 import (
 	"encoding/json"
@@ -19,8 +19,6 @@ import (
 	"github.com/madang-chat/madang/node/retention"
 	"github.com/madang-chat/madang/storage"
 )
-
-func TestMain(m *testing.M) { testcluster.VerifyTestMain(m) }
 
 const (
 	onePass = 65 * time.Second // of the leader
