@@ -11,7 +11,8 @@ import (
 
 // Admins and auditors read every room of their namespace with a $all/ filter. Such a client has a normal cursor on each
 // room. It gets cursors on existing rooms when it subscribes, and on new rooms when they first change. Access rules
-// (MayRead) do not apply to these cursors. The node's log records each subscription for audits.
+// (MayRead) do not apply to these cursors. The node's log records each subscription for audits. A stored session at
+// QoS 1 has a position and lags like any other, and resumes in each room that has changed.
 
 // maxQuietRooms is how many existing rooms get a cursor when a $all/ filter that names no room begins. It keeps the
 // quiet rooms of a large namespace out of memory. Each further room gets its cursor with its next change.
@@ -39,21 +40,41 @@ func (w *worker) indexAllRoomsReader(c *Subscriber) {
 	w.readsAllRooms.Store(len(w.allRoomsReaders) > 0)
 }
 
-// readAllRooms gives c cursors on the rooms of its namespace, for the entries committed after pos. Then it calls done
-// on the worker.
-func (w *worker) readAllRooms(c *Subscriber, pos uint64, done func()) {
-	c.allRoomsFrom = pos
-	hasMore := false
-	w.addCursors(c, func() (out []start, err error) {
-		err = w.p.eachStart(c.Session.NS, pos, func(s start) (bool, error) {
-			hasMore = len(out) == w.p.quietRooms
-			if !hasMore {
-				out = append(out, s)
+// readAllRooms gives c the cursors that it lacks in its namespace, for the entries after c.allRoomsFrom. Then it calls
+// done on the worker, and says whether quiet rooms were left out.
+func (w *worker) readAllRooms(c *Subscriber, done func(hasMore bool)) {
+	pos := c.allRoomsFrom
+	w.p.readFor(c.user(), func() {
+		var starts []start
+		hasMore := false
+		err := w.p.eachRoomOf(c.Session.NS, func(r *storage.Room) error {
+			if r.Head.Pos <= pos && len(starts) >= w.p.quietRooms {
+				hasMore = true
+				return nil
 			}
-			return !hasMore, nil
+			next, err := w.p.cfg.Store.SeqAfter(r.Key, pos)
+			starts = append(starts, start{room: r.Key.Room, next: next})
+			return err
 		})
-		return out, err
-	}, func([]start) {
+		if err != nil {
+			w.failAllRooms(c, err)
+			return
+		}
+		w.postStarts(c, starts, func(s start) { w.joinAt(c, s) }, func() {
+			done(hasMore)
+			w.serve(c)
+		})
+	})
+}
+
+func (w *worker) failAllRooms(c *Subscriber, err error) {
+	w.p.log.Error("read rooms for $all", "user", c.Session.NS+"/"+c.Session.User, "err", err)
+	c.Disconnect(frame.ReasonImplementation)
+}
+
+// beginAllRooms is readAllRooms for a new or resumed subscription. It tells the client if rooms were left out.
+func (w *worker) beginAllRooms(c *Subscriber, done func()) {
+	w.readAllRooms(c, func(hasMore bool) {
 		if hasMore {
 			w.sendError(c, problem.Event{Op: problem.OpSession, Problem: problem.New(problem.Limit,
 				"$all/ delivers the messages of all rooms, but the retained and live values of only %d quiet rooms. "+
@@ -63,68 +84,36 @@ func (w *worker) readAllRooms(c *Subscriber, pos uint64, done func()) {
 	})
 }
 
+// awaitAllRooms keeps the position of c's session at pos until the returned function is called, because rooms with
+// later entries may have no cursor yet.
+func (w *worker) awaitAllRooms(c *Subscriber, pos uint64) (done func()) {
+	if c.joining == 0 || pos < c.joinPos {
+		c.joinPos = pos
+	}
+	c.joining++
+	w.lacksCursors(c)
+	return func() { c.joining-- }
+}
+
 // findChangedRooms gives c cursors on the rooms that got entries while a snapshot replaced the store.
-func (w *worker) findChangedRooms(c *Subscriber) {
-	pos := c.allRoomsFrom
-	w.addCursors(c, func() (out []start, err error) {
-		err = w.p.eachStart(c.Session.NS, pos, func(s start) (bool, error) {
-			r, err := w.p.cfg.Store.Room(storage.RoomKey{NS: c.Session.NS, Room: s.room})
-			if r != nil && (r.Head.Pos > pos || len(out) < w.p.quietRooms) {
-				out = append(out, s)
-			}
-			return true, err
-		})
-		return out, err
-	}, func([]start) {})
+func (w *worker) findChangedRooms(c *Subscriber, dispatched uint64) {
+	done := w.awaitAllRooms(c, dispatched)
+	w.readAllRooms(c, func(bool) { done() })
 }
 
-// addCursors gives c the cursors that find returns, then calls done on the worker. find may read the disk and runs
-// outside the worker.
-func (w *worker) addCursors(c *Subscriber, find func() ([]start, error), done func([]start)) {
-	w.p.readFor(c.user(), func() {
-		starts, err := find()
-		if err != nil {
-			w.p.log.Error("read rooms for $all", "user", c.Session.NS+"/"+c.Session.User, "err", err)
-			c.Disconnect(frame.ReasonImplementation)
-			return
-		}
-		for some := range slices.Chunk(starts, sliceJoined) {
-			rooms := holdStarts(c, some)
-			w.postChore(func() {
-				defer rooms.release()
-				for _, s := range some {
-					if !c.detached {
-						w.joinAt(c, s)
-					}
-				}
-			})
-		}
-		w.postChore(func() {
-			if !c.detached {
-				done(starts)
-				w.serve(c)
-			}
-		})
-	})
-}
-
-// sliceJoined is how many cursors of a $all/ filter one chore makes.
-const sliceJoined = 64
-
-// eachStart calls f for every room of the namespace, with its first seq after the log position pos, until f returns
-// false or an error.
-func (p *Pool) eachStart(ns string, pos uint64, f func(start) (bool, error)) error {
+// eachRoomOf calls f for every room of a namespace, until f returns an error.
+func (p *Pool) eachRoomOf(ns string, f func(*storage.Room) error) error {
 	for after := ""; ; {
 		page, err := p.cfg.Store.RoomIDs(ns, after, roomsPage)
 		if err != nil || len(page) == 0 {
 			return err
 		}
-		some, err := p.startsAfter(ns, page, pos)
-		if err != nil {
-			return err
-		}
-		for _, s := range some {
-			if more, err := f(s); !more || err != nil {
+		for _, name := range page {
+			r, err := p.cfg.Store.Room(storage.RoomKey{NS: ns, Room: name})
+			if r != nil {
+				err = f(r)
+			}
+			if err != nil {
 				return err
 			}
 		}
@@ -132,45 +121,30 @@ func (p *Pool) eachStart(ns string, pos uint64, f func(start) (bool, error)) err
 	}
 }
 
-// startsAfter returns, for each of the rooms, the first seq after the log position pos.
-func (p *Pool) startsAfter(ns string, rooms []string, pos uint64) ([]start, error) {
-	out := make([]start, 0, len(rooms))
-	for _, room := range rooms {
-		next, err := p.cfg.Store.SeqAfter(storage.RoomKey{NS: ns, Room: room}, pos)
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, start{room: room, next: next})
-	}
-	return out, nil
-}
-
-// roomsChanged gives the readers of $all/ cursors on changed rooms on which they have none yet.
+// roomsChanged gives the readers of $all/ cursors on changed rooms on which they have none yet. It reads only what was
+// written a moment ago. The cursors exist before the position of a session can pass the change.
 func (w *worker) roomsChanged(changed []storage.RoomKey) {
 	for ns, clients := range w.allRoomsReaders {
 		for c := range clients.All() {
-			var unknown []string
 			for _, k := range changed {
-				if k.NS == ns && k.IsRoom() && c.cursor(k) == nil {
-					unknown = append(unknown, k.Room)
+				if k.NS == ns && k.IsRoom() && c.cursor(k) == nil && mayReadAll(c.Identity()) {
+					w.readNewRoom(c, k)
 				}
-			}
-			if len(unknown) > 0 && mayReadAll(c.Identity()) {
-				w.readMoreRooms(c, unknown)
 			}
 		}
 	}
 }
 
-// readMoreRooms gives c cursors on rooms that are new to it, and sends it the values of these rooms.
-func (w *worker) readMoreRooms(c *Subscriber, rooms []string) {
-	pos := c.allRoomsFrom
-	w.addCursors(c, func() ([]start, error) { return w.p.startsAfter(c.Session.NS, rooms, pos) }, func(starts []start) {
-		for _, s := range starts {
-			if cur := c.cursor(storage.RoomKey{NS: c.Session.NS, Room: s.room}); cur != nil {
-				w.markPending(cur, cur.values, false)
-				w.sendStates(cur, nil)
-			}
-		}
-	})
+// readNewRoom gives c a cursor on a room that is new to it, and sends it the values of that room.
+func (w *worker) readNewRoom(c *Subscriber, k storage.RoomKey) {
+	next, err := w.p.cfg.Store.SeqAfter(k, c.allRoomsFrom)
+	if err != nil {
+		w.failAllRooms(c, err)
+		return
+	}
+	if cur := w.joinAt(c, start{room: k.Room, next: next}); cur != nil {
+		w.markPending(cur, cur.values, false)
+		w.sendStates(cur, nil)
+		c.Wake()
+	}
 }

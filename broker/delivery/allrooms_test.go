@@ -35,7 +35,7 @@ func TestAllRoomsBeyondTheQuietOnes(t *testing.T) {
 	}
 	r.commit(t, messageTo("t"))
 	r.watch.Take() // a snapshot reports no single changes
-	r.w.call(r.w.reset)
+	r.w.call(func() { r.w.reset(0) })
 	if _, text := next(t, conn, mqtttest.V311); text != "t" {
 		t.Errorf("got %q after a snapshot", text)
 	}

@@ -14,8 +14,10 @@ import (
 const (
 	pageEntries  = 256
 	pageBytes    = 256 << 10
-	turnEntries  = 32 // entries of one cursor before the next gets its turn
-	servedTurns  = 4  // turns of one client before the next is served
+	turnEntries  = 32   // entries of one cursor before the next gets its turn
+	servedTurns  = 4    // turns of one client before the next is served
+	frontCursors = 32   // cursors of one $all/ reader that catch up at a time; each can hold a page
+	turnCursors  = 1024 // cursors that become live in one turn
 	maxJSONBytes = math.MaxInt32
 )
 
@@ -28,7 +30,7 @@ func (w *worker) fallBehind(cur *cursor) {
 	cur.behind, d.since, d.from = true, w.p.cfg.Clock.Now(), cmp.Or(d.from, cur.next)
 	w.mayLag(cur)
 	c := cur.client
-	if k := cur.room.key; !k.IsRoom() || topic.IsDirect(k.Room) || c.focus[k.Room] {
+	if k := cur.room.key; !k.IsRoom() || (topic.IsDirect(k.Room) && !cur.readsAll) || c.focus[k.Room] {
 		c.behind = slices.Insert(c.behind, 0, cur)
 		return
 	}
@@ -50,24 +52,36 @@ func (w *worker) serve(c *Subscriber) {
 			c.Wake() // serve other clients first
 			break
 		}
-		progress = false
-		for i := 0; i < len(c.behind); {
-			cur := c.behind[i]
-			before := cur.next
-			w.catchUp(cur)
-			if cur.next != before {
-				progress = true
-			}
-			if i < len(c.behind) && c.behind[i] == cur {
-				i++
-			}
-		}
+		progress = w.catchUpFront(c)
 	}
 	if c.plain != nil {
 		c.plain.Serve()
 		c.needsTick()
 	}
 	w.touch(c)
+}
+
+// catchUpFront gives a turn to the cursors on a client's list. Of those of $all/ only the first get one, so that
+// neither the time of a turn nor the pages in memory grow with the rooms of the namespace.
+func (w *worker) catchUpFront(c *Subscriber) (progress bool) {
+	for i, front, live := 0, 0, 0; i < len(c.behind) && front < frontCursors; {
+		cur := c.behind[i]
+		before := cur.next
+		w.catchUp(cur)
+		progress = progress || cur.next != before
+		if i == len(c.behind) || c.behind[i] != cur {
+			live++
+			if live == turnCursors {
+				return true
+			}
+			continue
+		}
+		i++
+		if cur.readsAll && !cur.noAccess && !cur.beforeSuback {
+			front++
+		}
+	}
+	return progress
 }
 
 // catchUp gives a turn to a cursor that is behind.
@@ -184,7 +198,8 @@ func (w *worker) setPage(cur *cursor, page []*storage.Entry, head uint64) {
 func (w *worker) caughtUp(cur *cursor, head uint64) {
 	c, d := cur.client, cur.change()
 	if i := slices.Index(c.behind, cur); i >= 0 {
-		c.behind = slices.Delete(c.behind, i, i+1)
+		copy(c.behind[1:], c.behind[:i]) // The cursor is near the front of a list that can be long.
+		c.behind[0], c.behind = nil, c.behind[1:]
 	}
 	if len(c.behind) == 0 {
 		c.behind = nil

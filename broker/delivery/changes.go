@@ -15,7 +15,8 @@ func (w *worker) changed(ch *storage.Changes) {
 	now := w.p.Elapsed()
 	w.mu.Lock()
 	if ch.Reset {
-		w.tasks = append(w.tasks, w.reset)
+		dispatched := w.p.dispatchedPos.Load()
+		w.tasks = append(w.tasks, func() { w.reset(dispatched) })
 	}
 	if len(ch.Assigned) > 0 || len(ch.Taken) > 0 || len(ch.Lost) > 0 || ch.Reset {
 		ofPlain := &storage.Changes{Assigned: ch.Assigned, Taken: ch.Taken, Lost: ch.Lost, Reset: ch.Reset}
@@ -80,8 +81,8 @@ func (w *worker) changed(ch *storage.Changes) {
 }
 
 // reset handles a store that was replaced by a snapshot, so that everything may have changed. Rooms that the user
-// joined in between begin at the join. Other rooms continue at their cursors.
-func (w *worker) reset() {
+// joined in between begin at the join. Other rooms continue at their cursors. dispatched is the position before.
+func (w *worker) reset(dispatched uint64) {
 	for k, r := range w.rooms {
 		w.accessChanged(k)
 		r.outdateHead()
@@ -107,7 +108,7 @@ func (w *worker) reset() {
 	}
 	for _, clients := range w.allRoomsReaders {
 		for c := range clients.All() {
-			w.findChangedRooms(c)
+			w.findChangedRooms(c, dispatched)
 		}
 	}
 	w.resetLists()
@@ -125,6 +126,7 @@ func (w *worker) reset() {
 func (w *worker) memberships(changes []storage.MemberChange) {
 	w.sharedRoomsChanged(changes)
 	for _, m := range changes {
+		w.directRoomChanged(m.Room, m.Role == "")
 		for c := range w.joinedReaders.of(presence.User{NS: m.Room.NS, User: m.User}) {
 			if c.detached {
 				continue

@@ -32,6 +32,32 @@ func (h held) release() {
 	}
 }
 
+// sliceStarts is how many cursors one chore makes.
+const sliceStarts = 64
+
+// postStarts has the worker call each for the starts, a slice in each chore, and then done. It calls neither once c is
+// detached. It reads the store, so it must run outside the worker.
+func (w *worker) postStarts(c *Subscriber, starts []start, each func(start), done func()) {
+	for isLast := false; !isLast; {
+		some := starts[:min(len(starts), sliceStarts)]
+		starts = starts[len(some):]
+		isLast = len(starts) == 0
+		rooms, mustFinish := holdStarts(c, some), isLast
+		w.postChore(func() {
+			defer rooms.release()
+			if c.detached {
+				return
+			}
+			for _, s := range some {
+				each(s)
+			}
+			if mustFinish {
+				done()
+			}
+		})
+	}
+}
+
 // holdStarts holds the rooms in which c is about to get cursors.
 func holdStarts(c *Subscriber, starts []start) held {
 	h := make(held, 0, len(starts))

@@ -88,6 +88,10 @@ func (w *worker) nextLags(pos uint64, n int) (lags []Lag) {
 		if cur.lagging = false; cur.dropped {
 			continue
 		}
+		if cur.client.resuming != nil { // The cursor may still move back to its stored position.
+			w.mayLag(cur)
+			continue
+		}
 		cur.client.takeAcks()
 		if lag, changed := w.lagBehind(cur, pos); changed {
 			owner := cur.client.Owner()
@@ -150,7 +154,7 @@ func (w *worker) lag(cur *cursor) uint64 {
 
 // Position is the position of a session when its connection ends.
 type Position struct {
-	Pos uint64
+	Pos uint64            // 0 = the stored position and lags stay
 	Lag []command.RoomSeq // rooms in which it is not at Pos
 }
 
@@ -159,6 +163,9 @@ type Position struct {
 // a lag of its own.
 func (w *worker) position(c *Subscriber, dispatched uint64) (left Position) {
 	if s := c.resuming; s != nil { // not every room has its cursor: the session keeps its stored position
+		if len(s.Lag) > maxLeftLags {
+			return Position{}
+		}
 		left = Position{Pos: s.Pos, Lag: slices.Clone(s.Lag)}
 		for _, cur := range c.cursors.All() {
 			if cur.startPos > 0 && cur.lagStored {
@@ -183,6 +190,13 @@ func (w *worker) position(c *Subscriber, dispatched uint64) (left Position) {
 		if seq > 0 {
 			left.Lag = append(left.Lag, command.RoomSeq{Room: cur.room.key.Room, Seq: seq})
 		}
+		if len(left.Lag) > maxLeftLags {
+			return Position{}
+		}
 	}
 	return left
 }
+
+// maxLeftLags keeps a Release within the size of a command. With more lags the session keeps what the reports have
+// stored, as after a crash.
+const maxLeftLags = 10_000

@@ -32,7 +32,7 @@ func TestReset(t *testing.T) {
 				c.setSubs(nil)
 			}
 		}
-		r.w.reset()
+		r.w.reset(0)
 	})
 	r.say(t, "x") // 5
 	for want := uint64(4); want <= 5; want++ {

@@ -35,20 +35,13 @@ func (w *worker) resume(c *Subscriber, sess *storage.Session) {
 	subs := c.subs
 	w.p.readFor(c.user(), func() {
 		starts, err := w.p.resumePoints(c, sess, subs)
-		rooms, settings := holdStarts(c, starts), c.settingsFor(subs)
-		w.postChore(func() {
-			defer rooms.release()
-			if c.detached {
-				return
-			}
-			if err != nil {
-				w.p.log.Error("resume session", "user", c.Session.NS+"/"+c.Session.User, "device", c.Session.Client, "err", err)
-				c.Disconnect(frame.ReasonImplementation)
-				return
-			}
-			for _, s := range starts {
-				w.resumeAt(c, s)
-			}
+		if err != nil {
+			w.p.log.Error("resume session", "user", c.Session.NS+"/"+c.Session.User, "device", c.Session.Client, "err", err)
+			c.Disconnect(frame.ReasonImplementation)
+			return
+		}
+		settings := c.settingsFor(subs)
+		w.postStarts(c, starts, func(s start) { w.resumeAt(c, s) }, func() {
 			w.sendRetained(c, c.subs...)
 			for _, s := range c.subs {
 				w.sendUsers(c, s)
@@ -57,7 +50,7 @@ func (w *worker) resume(c *Subscriber, sess *storage.Session) {
 			w.sendDeletedStates(c, subs)
 			c.resuming = nil
 			if includesAllRooms(c.subs) {
-				w.readAllRooms(c, c.allRoomsFrom, func() { w.sendDeletedStates(c, subs) })
+				w.beginAllRooms(c, func() { w.sendDeletedStates(c, subs) })
 			}
 			w.serve(c)
 		})
@@ -126,7 +119,7 @@ func (p *Pool) resumePoints(c *Subscriber, sess *storage.Session, subs []*Subscr
 		out = append(out, s)
 		return err
 	}
-	wild, wildPos := false, uint64(math.MaxUint64)
+	wild, wildPos, allPos := false, uint64(math.MaxUint64), uint64(math.MaxUint64)
 	named := map[string]uint64{}
 	for _, s := range subs {
 		if room, ok := s.Filter.Room(); ok {
@@ -135,13 +128,12 @@ func (p *Pool) resumePoints(c *Subscriber, sess *storage.Session, subs []*Subscr
 			}
 		} else if s.Filter.JoinedRooms() {
 			wild, wildPos = true, min(wildPos, s.pos)
+		} else if s.Filter.AllRooms() && s.QoS > 0 && mayReadAll(c.Identity()) {
+			allPos = min(allPos, s.pos)
 		}
 	}
 	for room, pos := range named {
-		if wild {
-			pos = min(pos, wildPos)
-		}
-		if err := add(room, 0, pos); err != nil {
+		if err := add(room, 0, min(pos, wildPos, allPos)); err != nil {
 			return nil, err
 		}
 	}
@@ -156,6 +148,18 @@ func (p *Pool) resumePoints(c *Subscriber, sess *storage.Session, subs []*Subscr
 			continue
 		}
 		if err := add(k.Room, 0, pos); err != nil {
+			return nil, err
+		}
+	}
+	if allPos != math.MaxUint64 {
+		pos := min(allPos, wildPos)
+		err := p.eachRoomOf(c.Session.NS, func(r *storage.Room) error {
+			if lags[r.Key.Room] == 0 && r.Head.Pos <= max(sess.Pos, pos) {
+				return nil // beginAllRooms gives quiet rooms their cursors
+			}
+			return add(r.Key.Room, 0, pos)
+		})
+		if err != nil {
 			return nil, err
 		}
 	}

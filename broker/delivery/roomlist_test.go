@@ -86,7 +86,7 @@ func TestRowsAfterAReset(t *testing.T) {
 	gone := storage.RoomKey{NS: "chat", Room: "gone"}
 	r.w.call(func() {
 		r.w.list(c, gone) // as if the snapshot did not have the room
-		r.w.reset()
+		r.w.reset(0)
 	})
 	got := []string{nextRow(t, conn), nextRow(t, conn)}
 	slices.Sort(got)

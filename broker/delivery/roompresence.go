@@ -79,6 +79,7 @@ func (w *worker) hasChosen(cur *cursor) bool {
 func (w *worker) roomsAccepted(members []storage.MemberChange) {
 	w.sharedRoomsChanged(members)
 	for _, m := range members {
+		w.directRoomChanged(m.Room, false)
 		r := w.rooms[m.Room]
 		if r == nil {
 			continue

@@ -61,7 +61,7 @@ func TestSettingsAfterAFullSocket(t *testing.T) {
 	next(`{"ver":5,"settings":{"a":5}}`)
 	change(6)
 	next(`{"ver":6,"changed":{"a":6}}`)
-	r.w.call(r.w.reset)
+	r.w.call(func() { r.w.reset(0) })
 	next(`{"ver":6,"settings":{"a":6}}`)
 	c.Detach(0)
 	r.w.call(func() {

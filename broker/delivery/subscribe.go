@@ -42,6 +42,8 @@ type Request struct {
 	pos     uint64    // log position at which the subscriptions began on this node
 	held    []*cursor // cursors that wait for the SUBACK
 	joining int       // filters that cover the joined rooms
+
+	hasAllRooms func() // must be called when all rooms have their cursors; nil = no filter covers all rooms
 }
 
 // Grant adds a subscription to a SUBSCRIBE. retain is its Retain Handling. start is the seq at which a replay of its
@@ -140,6 +142,10 @@ func (w *worker) startSubscriptions(c *Subscriber, r *Request) map[string]uint64
 	// attach reads all filters of a room, so it runs once after all of them are added.
 	var hasMore small.Map[storage.RoomKey, bool] // the rooms so far; true = a later filter names it too
 	hasWildcard := false
+	// With an older filter, rooms that have changed since it began may have no cursor yet.
+	if !includesAllRooms(c.subs) {
+		c.allRoomsFrom = r.pos
+	}
 	for i, s := range r.Granted {
 		rooms := slices.DeleteFunc(c.logsOf(s), func(k storage.RoomKey) bool {
 			isRepeat := hasMore.Has(k)
@@ -179,8 +185,8 @@ func (w *worker) startSubscriptions(c *Subscriber, r *Request) map[string]uint64
 			r.joining++
 			w.lacksCursors(c)
 		}
-		if s.Filter.AllRooms() {
-			c.allRoomsFrom = r.pos
+		if s.Filter.AllRooms() && r.hasAllRooms == nil {
+			r.hasAllRooms = w.awaitAllRooms(c, r.pos)
 		}
 		hasWildcard = hasWildcard || s.Filter.JoinedRooms() || s.Filter.AllRooms()
 	}
@@ -238,7 +244,6 @@ func (w *worker) finishSubscribe(c *Subscriber, r *Request, pos uint64) {
 	for _, e := range slices.Concat(r.Refused, r.Silent) {
 		w.sendError(c, e)
 	}
-	all := false
 	var begun small.Map[storage.RoomKey, struct{}]
 	for i, s := range r.Granted {
 		if !slices.Contains(c.subs, s) {
@@ -264,9 +269,7 @@ func (w *worker) finishSubscribe(c *Subscriber, r *Request, pos uint64) {
 			}
 		}
 		switch {
-		case s.Filter.JoinedRooms(): // values follow when the rooms are known
-		case s.Filter.AllRooms():
-			all = true
+		case s.Filter.JoinedRooms(), s.Filter.AllRooms(): // values follow when the rooms are known
 		case r.retain[i] != retainNever:
 			w.sendRetained(c, s)
 		}
@@ -285,8 +288,12 @@ func (w *worker) finishSubscribe(c *Subscriber, r *Request, pos uint64) {
 	if r.joining > 0 {
 		w.joinRooms(c, r, pos)
 	}
-	if all {
-		w.readAllRooms(c, r.pos, func() { w.sendRetained(c, r.withRetained(topic.Filter.AllRooms)...) })
+	if r.hasAllRooms != nil {
+		c.resumedPos = max(c.resumedPos, pos)
+		w.beginAllRooms(c, func() {
+			r.hasAllRooms()
+			w.sendRetained(c, r.withRetained(topic.Filter.AllRooms)...)
+		})
 	}
 	w.serve(c)
 	w.holdTurn(c)

@@ -66,7 +66,7 @@ type Subscriber struct {
 	ticking      bool  // see needsTick
 	sizeNoted    bool  // me/error has named the client's Maximum Packet Size
 	isLagWatched bool  // in worker.lagWatched
-	joining      int32 // filters whose joined rooms are being looked up
+	joining      int32 // filters whose rooms are being looked up
 	counted      int64 // bytes of its queue in Pool.queuedBytes
 	subs         []*Subscription
 	wildcards    *wildcardCoverage // nil until a room needs it
@@ -79,7 +79,7 @@ type Subscriber struct {
 	joinPos      uint64           // position at which the oldest of the joining filters began
 	joinRead     *joinRead        // the newest read of its joined rooms, while other SUBSCRIBEs may share it
 	subscribing  *Request         // the newest SUBSCRIBE whose SUBACK is not queued yet
-	allRoomsFrom uint64           // position at which the last $all/ filter on every room began
+	allRoomsFrom uint64           // position since which a $all/ filter covers every room on this connection
 	resumedPos   uint64           // highest stored position of the session and its filters; older entries need a lag
 	sentPos      uint64           // an earlier connection was sent entries up to this position at most,
 	sentUntil    int64            // or up to this log time, if its node was lost

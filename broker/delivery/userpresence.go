@@ -13,20 +13,29 @@ import (
 )
 
 // The presence of a user is sent only to clients that may see it. A filter that names a user is checked by itself, and
-// gets nothing while its client may not see that user. A filter with a wildcard covers the client's own user and the
-// mutual contacts. The store is read outside the worker: when the filter begins, and when a relation or a shared room
-// of the two users changes. Reads can finish in any order, so only the result of the newest one counts.
+// gets nothing while its client may not see that user. A filter with a wildcard covers the client's own user, the
+// mutual contacts and the peers of direct rooms. The store is read outside the worker: when the filter begins, and when
+// a relation or a shared room of the two users changes. Reads can finish in any order, so only the result of the newest
+// one counts.
 
 // followed has the users whose presence a client follows. The worker owns it.
 type followed struct {
 	named      map[string]followedUser // users that its filters name
 	pending    map[string]pendingUser  // users whose presence is to be sent when the socket has room
-	contacts   bool                    // a filter covers the mutual contacts
+	contacts   bool                    // a filter covers the mutual contacts and the peers of direct rooms
 	all        bool                    // a filter covers all users ($all/)
 	allPending bool                    // send the presence of all followed users, because pending had too many
 
-	contactsRead uint64   // number of the newest read of the contacts
-	perhapsGone  []string // users whom that read must hide unless they are contacts
+	read *contactsRead // nil = the contacts are not being read
+}
+
+// contactsRead is a running read of the users that a wildcard covers. A client has one at a time, so that many changes
+// at once cost two reads.
+type contactsRead struct {
+	perhapsGone []string // users whom it must hide unless they are covered
+	perhapsNew  []string // users whose presence it must send if they are covered
+	wantsAll    bool     // it must send the presence of all covered users
+	isOutdated  bool     // something has changed since it began
 }
 
 // followedUser is the state of one named user.
@@ -133,28 +142,67 @@ func (w *worker) sendUsers(c *Subscriber, s *Subscription) {
 	}
 }
 
-// sendContacts sends a client the presence of its mutual contacts. Users in perhaps that are not among them are sent as
-// offline.
+// sendContacts sends a client the presence of all users that its wildcard covers. Users in perhaps that are not among
+// them are sent as offline.
 func (w *worker) sendContacts(c *Subscriber, perhaps ...string) {
-	w.presenceReads++
-	read := w.presenceReads
-	c.followed.contactsRead, c.followed.perhapsGone = read, append(c.followed.perhapsGone, perhaps...)
+	w.askContacts(c, contactsRead{wantsAll: true, perhapsGone: perhaps})
+}
+
+// directRoomChanged updates the wildcards of both users of a direct room, after one has joined, accepted or left it.
+func (w *worker) directRoomChanged(k storage.RoomKey, hasLeft bool) {
+	one, other, isDirect := topic.SplitDirect(k.Room)
+	if !isDirect || one == other {
+		return
+	}
+	for _, pair := range [...][2]string{{one, other}, {other, one}} {
+		for c := range w.presenceWatchersContacts.of(presence.User{NS: k.NS, User: pair[0]}) {
+			if hasLeft {
+				w.askContacts(c, contactsRead{perhapsGone: []string{pair[1]}})
+			} else {
+				w.askContacts(c, contactsRead{perhapsNew: []string{pair[1]}})
+			}
+		}
+	}
+}
+
+// askContacts starts a read of the users that the wildcard of a client covers, or adds to the running one.
+func (w *worker) askContacts(c *Subscriber, more contactsRead) {
+	isRunning := c.followed.read != nil
+	if !isRunning {
+		c.followed.read = &contactsRead{}
+	}
+	r := c.followed.read
+	r.perhapsGone, r.perhapsNew = append(r.perhapsGone, more.perhapsGone...), append(r.perhapsNew, more.perhapsNew...)
+	r.wantsAll, r.isOutdated = r.wantsAll || more.wantsAll, true
+	if !isRunning {
+		w.readContacts(c, r)
+	}
+}
+
+func (w *worker) readContacts(c *Subscriber, asked *contactsRead) {
+	asked.isOutdated = false
+	peers := slices.Clone(asked.perhapsNew)
 	w.p.readFor(c.user(), func() {
-		known, err := w.p.cfg.Visibility.Knows(c.Session.NS, c.Session.User)
+		known, err := w.p.cfg.Visibility.Knows(c.Session.NS, c.Session.User, peers...)
 		if err != nil {
 			w.p.log.Error("read a user's contacts for presence", "user", c.Session.NS+"/"+c.Session.User, "err", err)
 		}
 		active := w.p.readUsers(c.Session.NS, known...)
 		w.post(func() {
-			if c.detached || !c.followed.contacts || c.followed.contactsRead != read {
+			if asked.isOutdated && !c.detached {
+				w.readContacts(c, asked)
 				return
 			}
-			perhaps := c.followed.perhapsGone
-			c.followed.perhapsGone = nil
-			for i, user := range known {
-				w.markUserPending(c, user, pendingUser{true, active[i]})
+			c.followed.read = nil
+			if c.detached || !c.followed.contacts {
+				return
 			}
-			for _, user := range perhaps {
+			for i, user := range known {
+				if asked.wantsAll || slices.Contains(asked.perhapsNew, user) {
+					w.markUserPending(c, user, pendingUser{true, active[i]})
+				}
+			}
+			for _, user := range asked.perhapsGone {
 				if _, named := c.followed.named[user]; !named && !slices.Contains(known, user) {
 					w.hideUser(c, user)
 				}
@@ -294,7 +342,7 @@ func (p *Pool) SendUserPresence(news []presence.UserNews) {
 	}
 	changes := make([]userChange, len(news))
 	for i, n := range news {
-		known, err := p.cfg.Visibility.Knows(n.NS, n.User.User)
+		known, err := p.cfg.Visibility.KnownBy(n.NS, n.User.User)
 		if err != nil {
 			p.log.Error("read a user's contacts for presence", "user", n.User.NS+"/"+n.User.User, "err", err)
 		}

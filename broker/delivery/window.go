@@ -90,6 +90,16 @@ func (w *window) lowest(c *cursor) uint64 {
 	return low
 }
 
+// has reports whether an entry of c is not acknowledged.
+func (w *window) has(c *cursor, seq uint64) bool {
+	for i := w.base; i < w.top; i++ {
+		if s := w.at(i); s.cursor == c && s.seq == seq && !s.acked {
+			return true
+		}
+	}
+	return false
+}
+
 // forget removes the references to a cursor that ends. Its deliveries may still be acknowledged.
 func (w *window) forget(c *cursor) {
 	for i := w.base; i < w.top; i++ {

@@ -2,8 +2,6 @@
 package presence
 
 import (
-	"errors"
-
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/guest"
 	"github.com/madang-chat/madang/protocol/identity"
@@ -119,27 +117,6 @@ func (v Visibility) ReadsReceipts(id identity.Identity, r *storage.Room) (bool, 
 	}
 	blocked, err := v.IsBlockedRoom(id, r)
 	return !blocked && err == nil, err
-}
-
-// maxKnown limits how many users a filter on users/+/presence covers.
-const maxKnown = 10_000
-
-// Knows returns the users whose presence a user gets by the filter users/+/presence: the user and the mutual contacts
-// without a block. The same users get this user's presence.
-func (v Visibility) Knows(ns, user string) ([]string, error) {
-	out := []string{user}
-	if v.Relations == nil {
-		return out, nil
-	}
-	var failed error
-	err := v.Relations.EachContact(ns, user, func(other string) bool {
-		var blocked bool
-		if blocked, failed = v.EitherBlocks(ns, user, other); !blocked && failed == nil {
-			out = append(out, other)
-		}
-		return failed == nil && len(out) < maxKnown
-	})
-	return out, errors.Join(err, failed)
 }
 
 // sharedPage is how many rooms of a user's list are read at once.

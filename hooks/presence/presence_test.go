@@ -92,7 +92,8 @@ func TestWhoSeesWhom(t *testing.T) {
 			t.Errorf("%+v: %v, %v", id, got, err)
 		}
 	}
-	for user, want := range map[string][]string{"ann": {"ann", "bob", "fay"}, "eve": {"eve"}, "bob": {"bob", "ann"}} {
+	known := map[string][]string{"ann": {"ann", "bob", "fay", "hal"}, "eve": {"eve"}, "bob": {"bob", "ann"}}
+	for user, want := range known {
 		if got, err := c.Knows("chat", user); err != nil || !slices.Equal(got, want) {
 			t.Errorf("%s knows %v, %v", user, got, err)
 		}

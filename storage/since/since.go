@@ -116,5 +116,6 @@ const (
 	Skips               = 8 // an operator can skip a command that fails
 	LoginSources        = 8 // stored logins name their method, key and signer, and pushes expire with them
 	SSOSuspension       = 8 // a login that the provider does not confirm is suspended
+	ReliableAllRooms    = 8 // $all/ grants QoS 1; an older node would resume such a session without its messages
 	FoundingID          = 8 // a new cluster gets an id from its founder
 )

@@ -41,7 +41,7 @@ func TestEveryRoom(t *testing.T) {
 			var got []string
 			for range 3 {
 				pk := admin.Next()
-				if pk.FixedHeader.Qos != 0 {
+				if pk.FixedHeader.Qos != 1 {
 					t.Errorf("%s at QoS %d", pk.TopicName, pk.FixedHeader.Qos)
 				}
 				e := chat.Parse(t, pk)
@@ -67,8 +67,8 @@ func TestEveryRoom(t *testing.T) {
 	}
 }
 
-// TestEveryRoomAfterReturn checks that a stored session with $all/ gets the messages committed after its return, and
-// the values of the rooms.
+// TestEveryRoomAfterReturn checks that a stored session with $all/ at QoS 0 gets the messages committed after its
+// return, and the values of the rooms.
 func TestEveryRoomAfterReturn(t *testing.T) {
 	t.Parallel()
 	for _, as := range mqtttest.FlavoursOf(t) {
@@ -76,7 +76,9 @@ func TestEveryRoomAfterReturn(t *testing.T) {
 			n := testcluster.Start(t, testcluster.Options{})
 			ann := chat.Caller(t, n, as, "ann")
 			chat.Call(t, ann, "room.create", `{"room":"old","kind":"private"}`)
-			overseer(t, n, as, true, "$all/chat/rooms/+/msg/text", "$all/chat/rooms/+/live/#").Disconnect()
+			away := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "admin", ClientID: "eye", Keep: true})
+			away.SubscribeAs(nil, filter{Filter: "$all/chat/rooms/+/msg/text"}, filter{Filter: "$all/chat/rooms/+/live/#"})
+			away.Disconnect()
 			ann.Say("old", "missed")
 			n.Restart()
 			ann = chat.Caller(t, n, as, "ann")
@@ -127,7 +129,7 @@ func TestEveryRoomNeedsTheRole(t *testing.T) {
 				}
 			}
 			auditor := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "admin", ClientID: as.String()})
-			if code := auditor.SubscribeAs(nil, mqtttest.Filter{Filter: "$all/#", Qos: 1}).ReasonCodes[0]; code != 0 {
+			if code := auditor.SubscribeAs(nil, mqtttest.Filter{Filter: "$all/#", Qos: 1}).ReasonCodes[0]; code != 1 {
 				t.Errorf("%v: $all/# is answered %#x to an auditor", as, code)
 			}
 		}
