@@ -20,7 +20,7 @@ import (
 
 // isPlain reports whether the rules of plain topics decide on a publish. Otherwise those of chat do.
 func (c *client) isPlain(name string) bool {
-	return acl.IsPlain(name) && (!acl.IsSys(name) || acl.IsBridgeState(name)) && c.plainOpen()
+	return acl.IsPlain(name) && (!acl.IsSys(name) || acl.IsBridgeState(name)) && c.plainOpen() && c.rights().Has(name)
 }
 
 // draftPlain returns the command for a PUBLISH or a will.
@@ -114,14 +114,18 @@ func (c *client) completionOf(pk *packets.Packet) *command.PlainComplete {
 func (c *client) explainClosed(name string, bad *problem.Problem) *problem.Problem {
 	name, _ = wildcard.CutShare(name)
 	if bad == nil || bad.Limit != limit.None || !wildcard.ValidFilter(name) ||
-		!acl.IsPlain(name) || acl.IsSys(name) || c.Session.NS != topic.DefaultNamespace || c.plainOpen() {
+		!acl.IsPlain(name) || acl.IsSys(name) || c.Session.NS != topic.DefaultNamespace {
 		return bad
 	}
 	why := "Plain topics are closed; auth.acl_file opens them."
-	switch id := c.Identity(); {
-	case c.b.policy.Load().Open(id):
-		why = "Plain topics open when all nodes are upgraded; run `madang cluster upgrade`."
-	case id.Guest:
+	switch isOpen := c.plainOpen(); {
+	case acl.IsBelowChat(name) && (strings.HasPrefix(name, "chat/+/") || name == "chat/#"): // It is meant for rooms.
+		return bad
+	case acl.IsBelowChat(name) && (isOpen || !c.Identity().Guest):
+		why = "To keep it as a plain topic, name it in auth.acl_file."
+	case isOpen:
+		return bad
+	case c.Identity().Guest:
 		why = "Plain topics are closed for guests; auth.acl_file and auth.guest: plain open them."
 	}
 	out := *bad

@@ -1,5 +1,8 @@
-// Package acl decides which clients may read and write plain topics, which are all topics outside the chat tree. Rules
-// of chat do not apply to them, and these rules do not apply to chat.
+// Package acl decides which clients may read and write plain topics, which are the topics that chat does not reserve.
+// Rules of chat do not apply to them, and these rules do not apply to chat.
+//
+// A topic below chat/, such as chat/lobby, is a plain topic only if a rule names it by a filter that begins with chat.
+// Without such a rule it is probably a mistyped topic of a room, which must be refused.
 package acl
 
 import (
@@ -42,13 +45,22 @@ func (p *Policy) Names(ns, user string) bool {
 	return p != nil && p.File != nil && user != "" && ns == topic.DefaultNamespace && len(p.File.users[user]) > 0
 }
 
-// IsPlain reports whether a topic is outside the chat tree, or a filter can match such a topic.
+// IsPlain reports whether chat does not reserve a topic, or a filter can match such a topic. See also Rights.Has.
 func IsPlain(name string) bool {
-	switch first, _, _ := strings.Cut(name, "/"); first {
-	case topic.DefaultNamespace, "$last", "$since", "$all", "$share":
+	switch first, rest, _ := strings.Cut(name, "/"); first {
+	case topic.DefaultNamespace:
+		area, _, _ := strings.Cut(rest, "/")
+		return !topic.IsArea(area)
+	case "$last", "$since", "$all", "$share":
 		return false
 	}
 	return true
+}
+
+// IsBelowChat reports whether the first level of a topic or filter is chat.
+func IsBelowChat(name string) bool {
+	first, _, _ := strings.Cut(name, "/")
+	return first == topic.DefaultNamespace
 }
 
 // IsSys reports whether a topic or filter belongs to the broker's statistics.
@@ -65,6 +77,7 @@ type Rights struct {
 	sys, all bool
 	zones    []string // filters; empty = all topics
 	rules    []rule
+	inChat   []string // filters of the plain topics below chat/
 }
 
 // For returns the rights of a client.
@@ -77,6 +90,7 @@ func (p *Policy) For(id auth.Identity, clientID string) Rights {
 	if r.all = p.File == nil; r.all {
 		return r
 	}
+	r.inChat = p.File.inChat
 	user := cmp.Or(id.Spelling, id.User)
 	if id.Guest {
 		user = ""
@@ -97,6 +111,14 @@ func (p *Policy) For(id auth.Identity, clientID string) Rights {
 		}
 	}
 	return r
+}
+
+// Has reports whether a plain topic exists, or a filter can match one, whoever may use it.
+func (r *Rights) Has(name string) bool {
+	return IsPlain(name) && (!IsBelowChat(name) || slices.ContainsFunc(r.inChat, func(filter string) bool {
+		_, ok := wildcard.Intersect(filter, name)
+		return ok
+	}))
 }
 
 // HasAny reports whether a rule lets the client read or write some plain topic.
@@ -152,6 +174,9 @@ func (r *Rights) readsPart(filter string) bool {
 }
 
 func (r *Rights) inZone(name string) bool {
+	if IsBelowChat(name) && !r.Has(name) {
+		return false
+	}
 	return len(r.zones) == 0 || slices.ContainsFunc(r.zones, func(zone string) bool { return wildcard.Match(zone, name) })
 }
 

@@ -103,6 +103,9 @@ func FuzzACL(f *testing.F) {
 		p := Policy{File: file}
 		ann, guest := p.For(identity("ann"), client), p.For(identity("guest~1"), client)
 		ann.MaySubscribe(topic)
+		if room := "chat/rooms/" + topic; ann.MayRead(room) || ann.MayWrite(room) {
+			t.Error("a rule opens a room")
+		}
 		if ann.MayWrite("$SYS/"+topic) && !IsBridgeState("$SYS/"+topic) || guest.MayRead(topic) || guest.MayWrite(topic) {
 			t.Error("a rule opens what must stay closed")
 		}
@@ -116,7 +119,8 @@ func TestLinesWithoutEffectAreNamed(t *testing.T) {
 		{"pattern read %c/status", ""},
 		{"pattern write $SYS/broker/connection/%c/state", ""},
 		{"user kiosk", ""},
-		{"topic readwrite chat/public/#", "does not apply to chat"},
+		{"topic readwrite chat/public/#", "auth.plain_topics"},
+		{"topic readwrite chat/users/#", "does not apply to chat"},
 		{"topic deny chat/rooms/#", "does not apply to chat"},
 		{"topic read $share/workers/home/#", "leave out the prefix"},
 		{"topic read $queue/home/#", "leave out the prefix"},

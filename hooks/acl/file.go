@@ -3,6 +3,8 @@ package acl
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -31,6 +33,7 @@ type rule struct {
 type File struct {
 	users    map[string][]rule // "" = clients without a user name
 	patterns []rule
+	inChat   []string // filters of the topics below chat/ that a rule grants
 
 	path  string
 	lines []sourceLine // without comments
@@ -58,7 +61,7 @@ func Load(path string) (*File, error) {
 
 func parse(path, text string) (*File, error) {
 	f := &File{users: map[string][]rule{}, path: path}
-	user := ""
+	user, inChat := "", map[string]bool{}
 	var errs []error
 	for i, line := range strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text), "\n") {
 		var err error
@@ -83,11 +86,19 @@ func parse(path, text string) (*File, error) {
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s:%d: %w", path, i+1, err))
 		}
+		if r.access != deny && IsBelowChat(r.filter) && IsPlain(r.filter) {
+			if word == "pattern" {
+				inChat[withWildcards(r.filter)] = true
+			} else {
+				inChat[r.filter] = true
+			}
+		}
 		f.lines = append(f.lines, sourceLine{r, i + 1, word, user})
 	}
 	if len(errs) > 0 {
 		return nil, errors.Join(errs...)
 	}
+	f.inChat = slices.Sorted(maps.Keys(inChat))
 	return f, nil
 }
 

@@ -69,8 +69,8 @@ func (p *Policy) checkRule(l sourceLine) string {
 	switch {
 	case first == "$share" || first == "$queue":
 		why = "the rules for the topics of a shared subscription decide; leave out the prefix and the group"
-	case !IsPlain(l.filter):
-		why = "this file does not apply to chat; use the members and roles of rooms, or move these topics out of " + first + "/"
+	case !IsPlain(l.filter) || (IsBelowChat(l.filter) && len(p.File.inChat) == 0):
+		why = "this file does not apply to chat; use the members and roles of rooms, or rename these topics"
 	case l.word == "topic" && l.user == "" && !p.Guests:
 		why = "rules before the first user are for clients without a user name; set auth.guest to plain, or use pattern for all clients"
 	case IsSys(l.filter) && l.access == write && !meets(bridgeStates):

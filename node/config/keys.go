@@ -299,7 +299,7 @@ func restKeys() []*Key {
 		},
 		{
 			Name: "auth.plain_topics", field: func(c *Config) any { return &c.Auth.PlainTopics },
-			Doc: "Prefixes to which plain topics are limited, such as `sensors/#`. Empty or `#` = all topics outside the chat tree.",
+			Doc: "Prefixes to which plain topics are limited, such as `sensors/#`. Empty or `#` = all plain topics.",
 		},
 		{
 			Name: "auth.jwt.hmac_secret_file", field: func(c *Config) any { return &c.Auth.JWT.HMACSecretFile },

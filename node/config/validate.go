@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/madang-chat/madang/hooks/acl"
 )
 
 var (
@@ -248,8 +250,8 @@ func (v *validator) auth() {
 		}
 	}
 	for _, p := range a.PlainTopics {
-		if first, _, _ := strings.Cut(p, "/"); first == "chat" || p != "#" && strings.ContainsAny(strings.TrimSuffix(p, "/#"), "+#") {
-			v.fail("auth.plain_topics", "%q must be # or the first levels of topics outside chat/, such as sensors/#", p)
+		if !acl.IsPlain(p) || (p != "#" && strings.ContainsAny(strings.TrimSuffix(p, "/#"), "+#")) {
+			v.fail("auth.plain_topics", "%q must be # or the first levels of plain topics, such as sensors/#", p)
 		}
 	}
 	if u := a.JWT.JWKSURL; u != "" && !isSecureURL(u) {

@@ -104,6 +104,9 @@ func parseDollarTopic(t string) (Publish, *problem.Problem) {
 		"Topics that begin with $ are not for publishing; write to {ns}/rooms/{room}/send.")
 }
 
+// IsArea reports whether chat reserves a second level of topics, such as rooms.
+func IsArea(level string) bool { return areaOf(level) != nil }
+
 // areaOf returns the parser for the levels after {ns}/{area}/, or nil for an unknown area.
 func areaOf(area string) func(ns, rest string) (Publish, *problem.Problem) {
 	switch area {

@@ -151,6 +151,7 @@ type program struct {
 	code   int          // valid after ended
 	stderr bytes.Buffer // valid after ended
 	end    chan struct{}
+	kill   func() error
 }
 
 func start(t testing.TB, name string, args ...string) *program {
@@ -172,6 +173,7 @@ func startWith(t testing.TB, stdin io.Reader, name string, args ...string) *prog
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
+	p.kill = cmd.Process.Kill
 	go func() {
 		_ = cmd.Wait()
 		p.code = cmd.ProcessState.ExitCode()

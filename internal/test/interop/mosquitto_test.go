@@ -174,3 +174,38 @@ func TestMosquittoGuest(t *testing.T) {
 		sub.ended(t)
 	})
 }
+
+// TestMosquittoChatRunsUnchanged runs a chat that was written for mosquitto, with its ACL file.
+func TestMosquittoChatRunsUnchanged(t *testing.T) {
+	acl := filepath.Join(t.TempDir(), "acl")
+	if err := os.WriteFile(acl, []byte("pattern readwrite chat/+\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	mosquitto(t, []string{"auth.acl_file=" + acl}, func(t *testing.T, n *testcluster.Node, at []string) {
+		ann, bob := with(at, "-u", "ann", "-P", "x", "-q", "1"), with(at, "-u", "bob", "-P", "x", "-q", "1")
+		say := func(args ...string) {
+			if out, code := run(t, "mosquitto_pub", with(ann, args...)...); code != 0 || out != "" {
+				t.Fatalf("mosquitto_pub exits with %d: %s", code, out)
+			}
+		}
+		say("-t", "chat/topic", "-r", "-m", "Be kind")
+		expect := func(p *program, topic, want string) {
+			t.Helper()
+			if got := p.on(t, topic); got != want {
+				t.Fatalf("%s has %q, want %q", topic, got, want)
+			}
+		}
+		reader := start(t, "mosquitto_sub", with(bob, "-v", "-t", "chat/+")...)
+		expect(reader, "chat/topic", "Be kind")
+		leaver := start(t, "mosquitto_sub", with(ann, "-v", "-t", "chat/topic",
+			"--will-topic", "chat/lobby", "--will-payload", "ann has left")...)
+		expect(leaver, "chat/topic", "Be kind")
+		say("-t", send("lobby"), "-m", "in the room")
+		say("-t", "chat/lobby", "-m", "hello")
+		expect(reader, "chat/lobby", "hello")
+		if err := leaver.kill(); err != nil {
+			t.Fatal(err)
+		}
+		expect(reader, "chat/lobby", "ann has left")
+	})
+}
