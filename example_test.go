@@ -3,6 +3,7 @@
 package madang_test
 
 import (
+	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
@@ -10,8 +11,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/process"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
@@ -98,6 +101,44 @@ func TestBotOfTheManual(t *testing.T) {
 	ann.Next()
 	if got := string(ann.Next().Payload); !strings.Contains(got, `"reply_to":1,"data":{"text":"pong"}`) {
 		t.Errorf("the bot answers %s", got)
+	}
+}
+
+func TestHostOnThreeNodes(t *testing.T) {
+	source := readFile(t, exampleDir+"/host/main.go")
+	page := readFile(t, "docs/build/hooks.md")
+	if strings.Count(source, "\n") > 80 || !strings.Contains(page, "```go\n"+source+"```\n") {
+		t.Error("docs/build/hooks.md must show the host as it is, in at most 80 lines")
+	}
+	nodes := process.StartCluster(t, buildExample(t, "example.com/hooks/host"), 3, "--set", "auth.guest=off")
+	admin := webtest.Login(t, nodes[0].Web, "admin", "x")
+	admin.Must(t, "PATCH /rooms/lobby", map[string]any{"guest": "read"})
+	for i, n := range nodes {
+		guest := mqtttest.Dial(t, n.Addresses, mqtttest.Options{})
+		sim.Eventually(t, "the node admits guests to the lobby", func() bool {
+			return guest.SubscribeAs(nil, mqtttest.Filter{Filter: "chat/rooms/lobby/msg/text"}).ReasonCodes[0] == 0
+		})
+		status, answer := webtest.Caller{Addr: n.Web}.Send(t, "POST /auth/guest", `{"name":"Ann"}`)
+		if status != http.StatusForbidden || !strings.Contains(string(answer), "belongs to our staff") {
+			t.Errorf("a guest with the name of the staff: %d %s", status, answer)
+		}
+
+		name := fmt.Sprint("user", i)
+		user := mqtttest.Dial(t, n.Addresses, mqtttest.Options{Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: name})
+		for !strings.Contains(string(guest.Next().Payload), "Welcome, "+name+"!") {
+			t.Log("the guest gets an earlier message")
+		}
+		seq := chat.UserProperty(user.Say("lobby", "oops"), "seq")
+		refusal, _ := user.TryPublish(mqtttest.Message("chat/rooms/lobby/send/delete", `{"target":`+seq+`,"data":{}}`, 1))
+		if got := refusal.Properties.ReasonString; got != "Ask an admin to delete it." {
+			t.Errorf("a deletion gets the reason %q", got)
+		}
+		admin.Must(t, "DELETE /rooms/lobby/messages/"+seq, nil)
+	}
+	ann := mqtttest.Dial(t, nodes[2].Addresses, mqtttest.Options{User: "ann"})
+	ann.Subscribe("$last/1/chat/rooms/staff/msg/text")
+	if got := string(ann.Next().Payload); !strings.Contains(got, "Welcome, ann!") {
+		t.Errorf("the private room has %s", got)
 	}
 }
 

@@ -1,7 +1,7 @@
 // Package madang runs Madang, an MQTT broker made for chat, inside a Go program with its own hooks.
 //
-// A hook is a value that implements at least one of [LoginHook], [MessageHook], [EventHook] and [NodeHook]. Hooks of one kind are
-// called in the order of the arguments. Their methods must be safe for concurrent use, and should return when their
+// A hook is a value that implements at least one of this package's interfaces, such as [LoginHook]. Hooks of one kind
+// are called in the order of the arguments. Their methods must be safe for concurrent use, and should return when their
 // context ends. docs/build/go.md has an example and the guarantees.
 //
 // The names of this package stay compatible; structs may get more fields. The other packages of the module can change
@@ -26,11 +26,28 @@ type (
 	// Account is the user whom a LoginHook accepts.
 	Account = hooks.Account
 
+	// GuestHook admits or refuses a client without a user name, over MQTT and HTTP.
+	GuestHook = hooks.GuestHook
+	// Guest is such a client. It has Addr and ClientID, and with a guest's token also User and Name.
+	Guest = hooks.Guest
+
 	// MessageHook checks a message before it is stored.
 	MessageHook = hooks.MessageHook
 	// Message is a message or an edit that is not stored yet. It has Namespace, Room, Type, the sender's User, Name, Guest and Device,
 	// and the other keys of the envelope in Fields. A hook may change only Data, the content; Text and SetText help with that.
 	Message = hooks.Message
+
+	// DeletionHook checks the deletion of a message before it is stored.
+	DeletionHook = hooks.DeletionHook
+	// Deletion has the Namespace, Room and Seq of the message, the User who deletes it, and whether that is an Admin.
+	Deletion = hooks.Deletion
+	// ReactionHook checks a reaction, or its removal, before it is stored.
+	ReactionHook = hooks.ReactionHook
+	// Reaction has the Namespace, Room and Seq of the message, the User or Guest, the Emoji, and Off for a removal.
+	Reaction = hooks.Reaction
+
+	// UserEventHook receives user.online, user.offline, user.sync and message.offline, at most once.
+	UserEventHook = hooks.UserEventHook
 
 	// EventHook receives the events of all rooms, in the order of the log and at least once.
 	EventHook = hooks.EventHook
@@ -55,8 +72,7 @@ func programOf(all []any) cli.Program {
 	}}
 }
 
-// Refuse returns the error with which a hook refuses a login or a message. The client sees the first 200 characters of
-// the reason.
+// Refuse returns the error with which a hook refuses a request. The client sees the first 200 characters of the reason.
 func Refuse(reason string) error { return hooks.Refuse(reason) }
 
 // Main runs the command line of madang, and ends the process. The node of the command serve uses the hooks.

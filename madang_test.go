@@ -44,6 +44,14 @@ Config
   Set []string
   Dev bool
   Logger *slog.Logger
+Deletion
+  Namespace string
+  Room string
+  Seq uint64
+  User string
+  Admin bool
+DeletionHook
+  CheckDeletion func(context.Context, Deletion) error
 Event
   ID string
   Type string
@@ -53,6 +61,13 @@ Event
   Data json.RawMessage
 EventHook
   HandleEvent func(context.Context, Event) error
+Guest
+  User string
+  Name string
+  ClientID string
+  Addr netip.Addr
+GuestHook
+  CheckGuest func(context.Context, Guest) (bool, error)
 Login
   User string
   Password string
@@ -82,8 +97,20 @@ Node
   Wait func(*Node) error
 NodeHook
   UseNode func(*Node)
+Reaction
+  Namespace string
+  Room string
+  Seq uint64
+  User string
+  Guest bool
+  Emoji string
+  Off bool
+ReactionHook
+  CheckReaction func(context.Context, Reaction) error
 Refuse func(string) error
 Start func(context.Context, Config, ...interface {}) (*Node, error)
+UserEventHook
+  HandleUserEvent func(context.Context, Event) error
 `
 
 var types = map[string]reflect.Type{
@@ -91,6 +118,11 @@ var types = map[string]reflect.Type{
 	"EventHook": reflect.TypeFor[madang.EventHook](), "Login": reflect.TypeFor[madang.Login](), "LoginHook": reflect.TypeFor[madang.LoginHook](),
 	"Message": reflect.TypeFor[madang.Message](), "MessageHook": reflect.TypeFor[madang.MessageHook](), "Node": reflect.TypeFor[madang.Node](),
 	"CallError": reflect.TypeFor[madang.CallError](), "Caller": reflect.TypeFor[madang.Caller](), "NodeHook": reflect.TypeFor[madang.NodeHook](),
+	"Guest": reflect.TypeFor[madang.Guest](), "GuestHook": reflect.TypeFor[madang.GuestHook](),
+	"Deletion": reflect.TypeFor[madang.Deletion](), "DeletionHook": reflect.TypeFor[madang.DeletionHook](),
+	"Reaction": reflect.TypeFor[madang.Reaction](), "ReactionHook": reflect.TypeFor[madang.ReactionHook](),
+	"UserEventHook": reflect.TypeFor[madang.UserEventHook](),
+
 	"Main": reflect.TypeOf(madang.Main), "Refuse": reflect.TypeOf(madang.Refuse), "Start": reflect.TypeOf(madang.Start),
 }
 

@@ -36,6 +36,8 @@ func (a *API) identify(ctx huma.Context, next func(huma.Context)) {
 		return
 	}
 	r, w := humago.Unwrap(ctx)
+	addr := a.cfg.Address(r)
+	r = r.WithContext(auth.WithAddr(r.Context(), addr))
 	var id auth.Identity
 	var err error
 	if link := linkOf(ctx.Operation(), r); link != "" {
@@ -59,11 +61,10 @@ func (a *API) identify(ctx huma.Context, next func(huma.Context)) {
 		a.writeProblem(w, rpc.ProblemFrom(err))
 		return
 	}
-	addr := a.cfg.Address(r)
 	if id.Method == auth.MethodService && a.cfg.OnAPIKey != nil && !a.cfg.Shared(addr) {
 		a.cfg.OnAPIKey(addr)
 	}
-	ctx = huma.WithContext(ctx, rpc.WithAddr(ctx.Context(), addr))
+	ctx = huma.WithContext(ctx, auth.WithAddr(ctx.Context(), addr))
 	next(huma.WithValue(ctx, identityKey{}, &who{id, addr}))
 }
 

@@ -3,12 +3,12 @@ package api
 import (
 	"context"
 	"net/http"
-	"net/netip"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/chat/sso"
+	"github.com/madang-chat/madang/hooks/auth"
 )
 
 type ssoStartRequest struct {
@@ -36,8 +36,7 @@ func (a *API) registerSSO(h huma.API) {
 		return answered(s.Start(in.Body))
 	})
 	huma.Register(h, step("finish"), func(ctx context.Context, in *ssoFinishRequest) (*answer[sso.SignedOn], error) {
-		addr, _ := ctx.Value(addressKey{}).(netip.Addr)
-		return answered(s.Finish(ctx, addr, in.Body))
+		return answered(s.Finish(ctx, auth.AddrOf(ctx), in.Body))
 	})
 	a.mux.HandleFunc("GET "+sso.CallbackPath, func(w http.ResponseWriter, r *http.Request) {
 		page, err := s.Callback(r.URL.Query())

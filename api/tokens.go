@@ -26,16 +26,14 @@ type loginRequest struct {
 
 // Resolve stores the address of the client.
 func (l *loginRequest) Resolve(ctx huma.Context) []error {
-	l.addr, _ = ctx.Context().Value(addressKey{}).(netip.Addr)
+	l.addr = auth.AddrOf(ctx.Context())
 	return nil
 }
 
-type addressKey struct{}
-
-// address stores the client address in the context, for Resolve.
+// address stores the client address in the context, for Resolve and the guest hook.
 func (a *API) address(ctx huma.Context, next func(huma.Context)) {
 	r, _ := humago.Unwrap(ctx)
-	next(huma.WithValue(ctx, addressKey{}, a.cfg.Address(r)))
+	next(huma.WithContext(ctx, auth.WithAddr(ctx.Context(), a.cfg.Address(r))))
 }
 
 type renewRequest struct {
@@ -45,7 +43,7 @@ type renewRequest struct {
 
 // Resolve stores the address of the client.
 func (r *renewRequest) Resolve(ctx huma.Context) []error {
-	r.addr, _ = ctx.Context().Value(addressKey{}).(netip.Addr)
+	r.addr = auth.AddrOf(ctx.Context())
 	return nil
 }
 
@@ -103,6 +101,7 @@ func (a *API) registerTokens(h huma.API) {
 		OperationID: "guest", Method: http.MethodPost, Path: "/auth/guest", Tags: []string{"auth"},
 		Summary:       "Get a token that gives a guest a stable identity",
 		DefaultStatus: http.StatusCreated, MaxBodyBytes: maxSmallBody, Errors: bodyErrors(http.StatusForbidden),
+		Middlewares: huma.Middlewares{a.address},
 	}, func(ctx context.Context, in *guestRequest) (*answer[accounts.GuestToken], error) {
 		if in.Body == nil {
 			in.Body = &accounts.GuestInput{}

@@ -40,7 +40,7 @@ func (c *client) call(ack *delivery.Answer, in *publish.Call, qos byte, correlat
 		defer c.calling.Add(-1)
 		ctx, cancel := context.WithTimeout(c.Context, callTime)
 		defer cancel()
-		ctx = rpc.WithAddr(context.WithValue(ctx, callerKey{}, c), c.Conn.RemoteAddr().Addr())
+		ctx = auth.WithAddr(context.WithValue(ctx, callerKey{}, c), c.Conn.RemoteAddr().Addr())
 		ctx = calls.WithClaim(ctx, c.claim)
 		if mayEndCaller(in.Method) {
 			defer c.trackEndingCall()()

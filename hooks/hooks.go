@@ -18,6 +18,13 @@ type LoginHook interface {
 	CheckLogin(ctx context.Context, l Login) (*Account, error)
 }
 
+// GuestHook decides about clients without a user name: at each CONNECT and HTTP request, and for a new token.
+type GuestHook interface {
+	// CheckGuest returns true to admit the guest, an error of Refuse to refuse them, or false and nil to leave it to
+	// the next hook and then to auth.guest. After any other error the client is asked to try again.
+	CheckGuest(ctx context.Context, g Guest) (admit bool, err error)
+}
+
 // MessageHook checks a message before it is stored.
 type MessageHook interface {
 	// CheckMessage returns nil to accept the message, or an error of Refuse to refuse it. It may change m.Data. Any
@@ -25,10 +32,36 @@ type MessageHook interface {
 	CheckMessage(ctx context.Context, m *Message) error
 }
 
+// DeletionHook checks the deletion of a message before it is stored.
+type DeletionHook interface {
+	// CheckDeletion returns nil to accept the deletion, or an error of Refuse. Any other error refuses it for now.
+	CheckDeletion(ctx context.Context, d Deletion) error
+}
+
+// ReactionHook checks a reaction, or its removal, before it is stored.
+type ReactionHook interface {
+	// CheckReaction returns nil to accept the reaction, or an error of Refuse. Any other error refuses it for now.
+	CheckReaction(ctx context.Context, r Reaction) error
+}
+
 // EventHook receives events after they happened.
 type EventHook interface {
 	// HandleEvent returns nil when it is done with the event. After an error it gets the event again.
 	HandleEvent(ctx context.Context, e Event) error
+}
+
+// UserEventHook receives the events about users, such as user.online.
+type UserEventHook interface {
+	// HandleUserEvent gets each event at most once. An error is only counted.
+	HandleUserEvent(ctx context.Context, e Event) error
+}
+
+// Guest is a client without a user name.
+type Guest struct {
+	User     string     // as in a guest's token, such as "guest~4f2a"; "" = the client has no token
+	Name     string     // display name that the guest has chosen; "" = none
+	ClientID string     // of a CONNECT; may be empty
+	Addr     netip.Addr // of the client; not valid for the view that a CDN shares among all viewers
 }
 
 // Login is an attempt to log in.
@@ -60,7 +93,27 @@ type Message struct {
 	Data      json.RawMessage // content
 }
 
-// Event is a change in a room. Webhooks also get events about users.
+// Deletion is a request to delete one message. The room's own rules are checked afterwards.
+type Deletion struct {
+	Namespace string
+	Room      string
+	Seq       uint64 // of the message
+	User      string // who deletes
+	Admin     bool   // that user is an admin, or an API key that may moderate
+}
+
+// Reaction is a request to add or remove a reaction. The room's own rules are checked afterwards.
+type Reaction struct {
+	Namespace string
+	Room      string
+	Seq       uint64 // of the message
+	User      string // who reacts
+	Guest     bool
+	Emoji     string
+	Off       bool // the reaction is removed
+}
+
+// Event is a change in a room, or of a user.
 type Event struct {
 	ID        string // the same in every attempt
 	Type      string // such as "message.created"
@@ -70,7 +123,7 @@ type Event struct {
 	Data      json.RawMessage // for an entry of a room: the entry as subscribers get it
 }
 
-// Refusal is the error with which a hook refuses a login or a message.
+// Refusal is the error with which a hook refuses a request.
 type Refusal struct {
 	Reason string // for the client; "" = a general text
 }
@@ -78,7 +131,7 @@ type Refusal struct {
 // Error returns the reason.
 func (r *Refusal) Error() string { return "refused: " + r.Reason }
 
-// Refuse returns the error that refuses a login or a message. The client sees the reason.
+// Refuse returns the error that refuses a request. The client sees the reason.
 func Refuse(reason string) error { return &Refusal{Reason: CleanReason(reason)} }
 
 // MaxReason is the length of the longest reason, in characters.

@@ -26,7 +26,7 @@ type Tokens interface {
 	Renew(
 		ctx context.Context, secret string, addr netip.Addr, use func(auth.Renewal) (auth.Renewed, error),
 	) (string, time.Time, error)
-	GuestToken(name string, ttl time.Duration) (token, user string, expires time.Time, err error)
+	GuestToken(ctx context.Context, name string, ttl time.Duration) (token, user string, expires time.Time, err error)
 	HashPassword(ctx context.Context, password string) (string, error)
 	MaySetPassword(by auth.Identity, ns, user string) error
 	CheckPassword(ctx context.Context, id auth.Identity, password string, addr netip.Addr) (hash string, err error)

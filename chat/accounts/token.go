@@ -98,8 +98,8 @@ func (s *Service) Login(ctx context.Context, addr netip.Addr, in LoginInput) (To
 }
 
 // GuestToken issues a token with which a guest keeps the same name. The broker stores nothing about it.
-func (s *Service) GuestToken(_ context.Context, in GuestInput) (GuestToken, error) {
-	token, user, expires, err := s.cfg.Auth.GuestToken(in.Name, 0)
+func (s *Service) GuestToken(ctx context.Context, in GuestInput) (GuestToken, error) {
+	token, user, expires, err := s.cfg.Auth.GuestToken(ctx, in.Name, 0)
 	if err != nil {
 		return GuestToken{}, rpc.ProblemFrom(err)
 	}

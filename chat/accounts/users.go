@@ -123,7 +123,7 @@ func (s *Service) setPassword(ctx context.Context, id auth.Identity, cmd *comman
 		return rpc.ProblemFrom(err)
 	}
 	if !id.Admin || id.User == cmd.Key.User && in.OldPassword != "" {
-		old, err := s.cfg.Auth.CheckPassword(ctx, id, in.OldPassword, rpc.AddrOf(ctx))
+		old, err := s.cfg.Auth.CheckPassword(ctx, id, in.OldPassword, auth.AddrOf(ctx))
 		if err != nil {
 			p := rpc.ProblemFrom(err)
 			if p.Code == problem.Unauthenticated {

@@ -158,7 +158,7 @@ func (s *Service) mayRegister(
 
 // takeRegistration counts a registration of the caller's address. Above the limit it returns the time to wait.
 func (s *Service) takeRegistration(ctx context.Context) time.Duration {
-	q := s.cfg.Registers.Acquire(quota.Address(rpc.AddrOf(ctx)))
+	q := s.cfg.Registers.Acquire(quota.Address(auth.AddrOf(ctx)))
 	defer q.Done()
 	return q.Take(0)
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/chat/rpc"
+	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
@@ -57,7 +58,7 @@ func TestRegisterRate(t *testing.T) {
 	r := newRig(t, Config{Register: RegisterOpen, Registers: quota.New(quota.Limits{Messages: 1})})
 	try := func(who, addr string, i int) error {
 		id := as(who)
-		ctx := rpc.WithAddr(context.Background(), netip.MustParseAddr(addr))
+		ctx := auth.WithAddr(context.Background(), netip.MustParseAddr(addr))
 		_, err := r.Dispatch(ctx, id, "user.register", fmt.Appendf(nil, `{"user":"u%d%s%d","password":"pw"}`, len(addr), who, i))
 		return err
 	}

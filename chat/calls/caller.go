@@ -14,7 +14,7 @@ import (
 
 // Tokens verifies the callers; *auth.Chain implements it.
 type Tokens interface {
-	Guest() (auth.Identity, error)
+	Guest(ctx context.Context) (auth.Identity, error)
 	VerifyToken(ctx context.Context, token string) (auth.Identity, error)
 	VerifyExpired(ctx context.Context, token string) (auth.Identity, error)
 	Recheck(id auth.Identity) (auth.Identity, error)
@@ -26,14 +26,15 @@ type Tokens interface {
 // Identify returns the identity of a bearer token. An empty token is an anonymous guest, if guests are allowed.
 func (c *Calls) Identify(ctx context.Context, token string) (auth.Identity, error) {
 	if token == "" {
-		id, err := c.cfg.Auth.Guest()
-		if err != nil && (auth.AsRefusal(err).IsUnserved || auth.AsRefusal(err).Code == auth.CodeNoQuorum) {
+		id, err := c.cfg.Auth.Guest(ctx)
+		if err == nil {
+			return id, nil
+		}
+		if r := auth.AsRefusal(err); r.IsUnserved || r.IsOfGuestHook || r.Code == auth.CodeNoQuorum {
 			return auth.Identity{}, rpc.ProblemFrom(err)
 		}
-		if err != nil {
-			return auth.Identity{}, problem.New(problem.Unauthenticated, "A token is needed here; get one with POST /auth/login.")
-		}
-		return id, nil
+		return auth.Identity{}, problem.New(problem.Unauthenticated,
+			"A token is needed here; get one with POST /auth/login.")
 	}
 	id, err := c.cfg.Auth.VerifyToken(ctx, token)
 	if err != nil {

@@ -69,7 +69,7 @@ func showAttributes(c *Config) { c.OwnAttributes = []string{"bio", "avatar"} }
 // as returns the identity for a token.
 func as(token string) auth.Identity {
 	if token == "" {
-		id, _ := (&callstest.Tokens{}).Guest()
+		id, _ := (&callstest.Tokens{}).Guest(context.Background())
 		return id
 	}
 	id, err := (&callstest.Tokens{}).VerifyToken(context.Background(), token)

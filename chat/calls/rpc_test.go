@@ -133,7 +133,7 @@ func FuzzDispatch(f *testing.F) {
 	f.Fuzz(func(t *testing.T, token, method, params string) {
 		id, err := r.cfg.Auth.VerifyToken(context.Background(), token)
 		if err != nil {
-			id, _ = r.cfg.Auth.Guest()
+			id, _ = r.cfg.Auth.Guest(context.Background())
 		}
 		before := r.log.Proposed()
 		out, err := r.Dispatch(context.Background(), id, method, json.RawMessage(params))

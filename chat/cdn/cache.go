@@ -2,11 +2,13 @@ package cdn
 
 import (
 	"context"
+	"net/netip"
 	"sync/atomic"
 	"time"
 
 	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/rpc"
+	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
@@ -85,9 +87,10 @@ func (s *Service) Read(ctx context.Context, name string, isFirst bool) (*Respons
 	return response, err
 }
 
-// publicRoom returns a room as a guest without a token sees it.
+// publicRoom returns a room as a guest without a token sees it. The guest hook gets no address, because all viewers
+// share the result.
 func (s *Service) publicRoom(ctx context.Context, name string) (*storage.Room, error) {
-	guest, err := s.cfg.Calls.Identify(ctx, "")
+	guest, err := s.cfg.Calls.Identify(auth.WithAddr(ctx, netip.Addr{}), "")
 	var state *storage.Room
 	if err == nil {
 		state, _, err = s.cfg.Calls.Readable(guest, name)

@@ -70,7 +70,7 @@ func (s *Service) report(ctx context.Context, _ auth.Identity, in ViewerReportIn
 	if _, err := s.publicRoom(ctx, in.Room); err != nil {
 		return Counted{}, err
 	}
-	origin := limit.OriginOf(rpc.AddrOf(ctx))
+	origin := limit.OriginOf(auth.AddrOf(ctx))
 	isCounted := s.addReport(in.Room, uint32(in.ID), origin)
 	if isCounted {
 		s.cfg.SendPeers(in.Room+"/"+strconv.FormatUint(in.ID, 10), origin.AsSlice())
@@ -112,7 +112,7 @@ func (s *Service) cheer(ctx context.Context, id auth.Identity, in ViewerCheerInp
 	}
 	s.mu.Lock()
 	r := s.useLocked(in.Room)
-	isAllowed, weight := r.cheers.allow(limit.OriginOf(rpc.AddrOf(ctx))), r.audience.weight()
+	isAllowed, weight := r.cheers.allow(limit.OriginOf(auth.AddrOf(ctx))), r.audience.weight()
 	s.mu.Unlock()
 	if isAllowed {
 		if bad := s.cfg.Cheer(state.Key, in.Name, weight); bad != nil {

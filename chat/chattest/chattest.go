@@ -101,7 +101,7 @@ func Key(room string) storage.RoomKey { return storage.RoomKey{NS: "chat", Room:
 func As(token string) auth.Identity {
 	tokens := &callstest.Tokens{}
 	if token == "" {
-		id, err := tokens.Guest()
+		id, err := tokens.Guest(context.Background())
 		if err != nil {
 			panic(err)
 		}

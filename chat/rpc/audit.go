@@ -17,7 +17,7 @@ import (
 // isExport reports whether a route passes out the data of users in bulk, or shows what one user does.
 func (c *Call) isExport() bool {
 	return strings.HasSuffix(c.Path, "/export") || strings.HasPrefix(c.Path, "/cluster/backup") || c.Path == "/trace" ||
-		c.Path == "/users/{user}/events"
+		c.Path == "/users/{user}/events" || strings.HasSuffix(c.Path, "/delivery")
 }
 
 // isChange reports whether a call changes something other than the caller's messages and read marks.
@@ -146,6 +146,6 @@ func (t *Table) recordRPC(ctx context.Context, id auth.Identity, method string, 
 	if err != nil {
 		o.Refusal = ProblemFrom(err)
 	}
-	o.Addr = logs.Addr(AddrOf(ctx))
+	o.Addr = logs.Addr(auth.AddrOf(ctx))
 	t.Record(&o)
 }

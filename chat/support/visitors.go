@@ -173,7 +173,7 @@ func (v *Visitors) visitorOf(ctx context.Context, caller auth.Identity, in Visit
 			return auth.Identity{}, problem.Over(problem.Limit, limit.Tickets, "The desk has too many open conversations; try again later.")
 		}
 	}
-	q := v.Arrivals.Acquire(quota.Address(rpc.AddrOf(ctx)))
+	q := v.Arrivals.Acquire(quota.Address(auth.AddrOf(ctx)))
 	defer q.Done()
 	if wait := q.Take(0); wait > 0 {
 		return auth.Identity{}, problem.Over(problem.RateLimited, limit.VisitorsPerHour, "Too many new visitors from this address; try again later.").After(wait)

@@ -14,7 +14,6 @@ import (
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/internal/clock"
-	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/internal/turns"
 	"github.com/madang-chat/madang/protocol/topic"
 )
@@ -124,12 +123,12 @@ func (c *Chain) Enabled() bool {
 	return !c.cfg.Trust && (c.cfg.UsersFile != "" || c.cfg.ServiceKeysFile != "" || hasIssuer || c.hasHook())
 }
 
-// GuestsAdmitted reports whether auth.guest allows clients without a user name.
-func (c *Chain) GuestsAdmitted() bool { return c.cfg.Guest != GuestOff }
-
 // Authenticate returns the identity of a CONNECT. Its client id is the device to which a logout can refer. The error is
 // a *Refusal. It may wait for other logins to be hashed, for as long as ctx allows, and at most 10 s.
 func (c *Chain) Authenticate(ctx context.Context, cr Credentials) (Identity, error) {
+	if c.cfg.GuestHook != nil {
+		ctx = context.WithValue(WithAddr(ctx, cr.Addr), clientIDKey{}, cr.ClientID)
+	}
 	id, err := c.authenticate(ctx, cr)
 	if err == nil {
 		err = c.CheckNamespace(id.Namespace) // also for admins, who manage a cluster over HTTP
@@ -154,7 +153,7 @@ func (c *Chain) authenticate(ctx context.Context, cr Credentials) (Identity, err
 	case !cr.HasUsername && (looksLikeToken(cr.Password) || looksLikeServiceKey(string(cr.Password))): // MQTT 5, 3.1.2.9
 		return c.verifyToken(ctx, string(cr.Password))
 	case !cr.HasUsername, cr.Username == "" && len(cr.Password) == 0:
-		return c.Guest()
+		return c.Guest(ctx)
 	case cr.Username == "":
 		return Identity{}, unauthenticated(`a password needs a username, or "-" with a token as the password`)
 	case cr.Username == TokenUser && len(cr.Password) == 0:
@@ -186,7 +185,7 @@ func (c *Chain) tokenOf(ctx context.Context, cr Credentials) (Identity, error) {
 		}
 		return Identity{}, refusal
 	}
-	id, err := c.identify(t, byBroker)
+	id, err := c.identifyAdmitted(ctx, t, byBroker)
 	if err != nil {
 		return Identity{}, err
 	}
@@ -302,7 +301,7 @@ func (c *Chain) verifyToken(ctx context.Context, token string) (Identity, error)
 	if refusal != nil {
 		return Identity{}, refusal
 	}
-	id, err := c.identify(t, byBroker)
+	id, err := c.identifyAdmitted(ctx, t, byBroker)
 	return id, c.withSubject(err, t, byBroker)
 }
 
@@ -349,37 +348,6 @@ func (c *Chain) LoginOn(
 	}
 	id.Expires, id.TokenID = expires, tokenID(token[:strings.LastIndexByte(token, '.')])
 	return token, expires, c.record(ctx, id, true), nil
-}
-
-// Guest returns a new guest with a random name, which lasts as long as one connection. The error is a *Refusal.
-func (c *Chain) Guest() (Identity, error) {
-	if !c.GuestsAdmitted() {
-		return Identity{}, unauthenticated("a username is needed here (auth.guest is off)")
-	}
-	return c.begin(Identity{Namespace: c.cfg.DefaultNamespace, User: newGuestName(), Guest: true, Method: MethodGuest})
-}
-
-// GuestToken returns a token for a new guest, who keeps the same user name while it is valid. name is the display name,
-// "" for none. A ttl of 0 or less means the configured one. The error is a *Refusal.
-func (c *Chain) GuestToken(name string, ttl time.Duration) (token, user string, expires time.Time, err error) {
-	if !c.GuestsAdmitted() {
-		return "", "", time.Time{}, refuse(CodeForbidden, "guests are not admitted here (auth.guest is off)")
-	}
-	if name != "" && !ValidDisplayName(name) {
-		return "", "", time.Time{}, refuse(CodeBadPayload, displayNameRule)
-	}
-	if text.NamesBroker(name) {
-		return "", "", time.Time{}, refuse(CodeBadPayload, "the display name looks like a reserved name; choose another")
-	}
-	if ttl <= 0 {
-		ttl = c.cfg.GuestTTL
-	}
-	id := Identity{Namespace: c.cfg.DefaultNamespace, User: newGuestName(), Name: name}
-	token, expires, err = c.broker.issue(id, useGuest, "", max(ttl, time.Second))
-	if err != nil {
-		return "", "", time.Time{}, err
-	}
-	return token, id.User, expires, nil
 }
 
 // Recheck returns an identity with its current roles, or a *Refusal if it has ended or its user is gone. It is cheap,

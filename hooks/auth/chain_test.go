@@ -173,7 +173,7 @@ func TestGuestsDiffer(t *testing.T) {
 	c := newChain(t, Config{Guest: GuestRead})
 	seen := map[string]bool{}
 	for range 1000 {
-		id, err := c.Guest()
+		id, err := c.Guest(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,7 +12,7 @@ import (
 // because that node's clock may be behind or was set back.
 func TestClockSetBackAfterLogin(t *testing.T) {
 	c := newChain(t, Config{UsersFile: cheapUsers(t, nil), Guest: GuestRead})
-	token, _, _, err := c.GuestToken("x", 2*time.Hour)
+	token, _, _, err := c.GuestToken(t.Context(), "x", 2*time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}

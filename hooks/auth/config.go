@@ -94,6 +94,7 @@ type Config struct {
 	Behind  func() error                // why this node does not follow the log, or nil; nil = it always does
 
 	Hook         hooks.LoginHook // asked before Trust and the stored passwords; nil = none
+	GuestHook    hooks.GuestHook // asked before Guest; nil = none
 	Remote       hooks.LoginHook // asked after Hook, for users without a stored password; nil = none
 	RemoteAdmins bool            // Remote may make admins
 

@@ -112,7 +112,7 @@ func (c claims) isAnonymous() bool {
 
 // anonymousGuest turns the identity of an anonymous token into a guest, whose name is the same for all its tokens.
 func (c *Chain) anonymousGuest(id Identity) (Identity, *Refusal) {
-	if !c.GuestsAdmitted() || id.Namespace != c.cfg.DefaultNamespace {
+	if !c.mayHaveGuests() || id.Namespace != c.cfg.DefaultNamespace {
 		return Identity{}, unauthenticated("the token is from an anonymous login, and guests are not admitted here; " +
 			"log in with an account (auth.jwt.refuse_anonymous)")
 	}

@@ -70,7 +70,7 @@ func TestGuestToken(t *testing.T) {
 	sim.Always(t, func(t *testing.T) {
 		c := newChain(t, Config{Guest: GuestRead, UsersFile: cheapUsers(t, nil)})
 		ctx := t.Context()
-		token, user, expires, err := c.GuestToken("Zoë 🌊", time.Hour)
+		token, user, expires, err := c.GuestToken(t.Context(), "Zoë 🌊", time.Hour)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -85,19 +85,20 @@ func TestGuestToken(t *testing.T) {
 		_, err = c.Authenticate(ctx, login("guest~other", token))
 		wantRefusal(t, err, CodeUnauthenticated, "another user's")
 
-		if _, user2, expires, err := c.GuestToken("", 0); err != nil || user2 == user || clock.Until(expires) != 30*24*time.Hour {
+		_, user2, expires, err := c.GuestToken(t.Context(), "", 0)
+		if err != nil || user2 == user || clock.Until(expires) != 30*24*time.Hour {
 			t.Errorf("without name and ttl: %q, %v, %v", user2, expires, err)
 		}
 		for _, name := range []string{strings.Repeat("x", 65), "a\nb", "a\x00", " ", "\xff", "a\u202eb", "a\u2028b", "\u3164", "\u200b", "\u2800", "\u2060\ufe0f"} {
-			_, _, _, err := c.GuestToken(name, time.Hour)
+			_, _, _, err := c.GuestToken(t.Context(), name, time.Hour)
 			wantRefusal(t, err, CodeBadPayload, "display name")
 		}
-		if _, _, _, err := c.GuestToken(strings.Repeat("마", 64), time.Hour); err != nil {
+		if _, _, _, err := c.GuestToken(t.Context(), strings.Repeat("마", 64), time.Hour); err != nil {
 			t.Errorf("64 characters: %v", err)
 		}
 
 		closed := newChain(t, Config{UsersFile: cheapUsers(t, nil)})
-		_, _, _, err = closed.GuestToken("x", time.Hour)
+		_, _, _, err = closed.GuestToken(t.Context(), "x", time.Hour)
 		wantRefusal(t, err, CodeForbidden, "guests are not admitted")
 		_, err = closed.VerifyToken(ctx, token)
 		wantRefusal(t, err, CodeUnauthenticated, "guests are not admitted")
@@ -128,7 +129,7 @@ func TestSecretNotKnownYet(t *testing.T) {
 	if r := wantRefusal(t, err, CodeNoQuorum, "not ready"); r.RetryAfter <= 0 {
 		t.Error("no RetryAfter")
 	}
-	_, _, _, err = c.GuestToken("x", time.Hour)
+	_, _, _, err = c.GuestToken(t.Context(), "x", time.Hour)
 	wantRefusal(t, err, CodeNoQuorum, "not ready")
 	_, err = c.VerifyToken(t.Context(), token)
 	wantRefusal(t, err, CodeNoQuorum, "not ready")
@@ -137,7 +138,7 @@ func TestSecretNotKnownYet(t *testing.T) {
 	if _, err := c.Authenticate(t.Context(), login("alice", "x")); err != nil {
 		t.Error(err)
 	}
-	if _, err := c.Guest(); err != nil {
+	if _, err := c.Guest(t.Context()); err != nil {
 		t.Error(err)
 	}
 	c.SetTokenSecrets(firstSecret(clusterSecret))

@@ -45,6 +45,8 @@ type Refusal struct {
 	Hint       string // compares a token with the configuration; only for operators
 	IsRevoked  bool   // somebody has ended the login or the user, so no setting or clock causes the refusal
 
+	IsOfGuestHook bool // the title is the reason of a program, which the guest must get
+
 	IsUnserved bool     // this cluster does not serve the namespace, or not now
 	URLs       []string // of the cluster that does; the first is for HTTP
 

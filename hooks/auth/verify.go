@@ -132,7 +132,7 @@ func (c *Chain) identifyOwn(p claims) (Identity, *Refusal) {
 	id.Expires = expires
 	switch use := p.text("use"); {
 	case use == useGuest && validGuest(user):
-		if !c.GuestsAdmitted() {
+		if !c.mayHaveGuests() {
 			return Identity{}, unauthenticated("guests are not admitted here (auth.guest is off)")
 		}
 		id.Guest, id.Method = true, MethodGuestToken

@@ -16,9 +16,7 @@ import (
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/hooks/webhook"
-	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/internal/turns"
-	"github.com/madang-chat/madang/protocol/envelope"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -71,7 +69,7 @@ type activeHook struct {
 
 	a          *Client
 	hook       Hook
-	to         hooks.MessageHook
+	to         Program    // the hook of the configuration has only Message
 	disconnect func()     // closes idle connections; nil for the hook of a program
 	limit      func() int // returns the maximal size of a message's data in bytes
 
@@ -100,13 +98,16 @@ func New(rooms Rooms, log *slog.Logger) *Client {
 	return a
 }
 
-// SetProgram sets the hook of a Go program, before the first use of the Client. limit returns the maximal size of a
+// SetProgram sets the hooks of a Go program, before the first use of the Client. limit returns the maximal size of a
 // message's data.
 //
-// This hook checks every room, and a message is refused if the hook fails. It has no circuit breaker and no queue for
-// workers, so messages that make it fail or hang do not affect other clients.
-func (a *Client) SetProgram(hook hooks.MessageHook, limit func() int) {
-	a.program = &activeHook{a: a, hook: Hook{Concurrency: math.MaxInt}, to: hook, limit: limit}
+// They check every room, and a message is refused if one fails. They have no circuit breaker and no queue for workers,
+// so messages that make them fail or hang do not affect other clients.
+func (a *Client) SetProgram(p Program, limit func() int) {
+	if p == (Program{}) {
+		return
+	}
+	a.program = &activeHook{a: a, hook: Hook{Concurrency: math.MaxInt}, to: p, limit: limit}
 	a.programFailures.Interval = time.Minute
 }
 
@@ -142,7 +143,8 @@ func (a *Client) OverrideOf(room *storage.Room) command.BeforeSend {
 }
 
 func (a *Client) activate(h Hook, to poster) *activeHook {
-	return &activeHook{a: a, hook: h, to: httpHook{to}, limit: func() int { return h.Message }, disconnect: to.Close}
+	limit := func() int { return h.Message }
+	return &activeHook{a: a, hook: h, to: Program{Message: httpHook{to}}, limit: limit, disconnect: to.Close}
 }
 
 func (a *Client) replace(g *activeHook) {
@@ -164,20 +166,17 @@ func (a *Client) AppliesTo(cmd *command.Append) bool {
 	if a == nil {
 		return false
 	}
-	g := a.program // it applies to all messages to which the other hook applies
-	if g == nil {
-		if g = a.now.Load(); g == nil {
-			return false
-		}
+	if asks, _ := a.program.policy(cmd); asks {
+		return true
 	}
-	asks, _ := g.policy(cmd)
+	asks, _ := a.now.Load().policy(cmd)
 	return asks
 }
 
 // policy reports whether the hook is asked about a message, and whether the message is refused if the hook does not
-// answer.
+// answer. g may be nil.
 func (g *activeHook) policy(cmd *command.Append) (asks, closed bool) {
-	if cmd.Type == envelope.TypeDelete || (cmd.Type == envelope.TypeReaction && (cmd.Off || text.IsEmoji(cmd.Emoji))) {
+	if g == nil || !g.to.checks(cmd) {
 		return false, false
 	}
 	if g == g.a.program {
@@ -248,10 +247,6 @@ func (a *Client) askHooks(cmd *command.Append, done func(bad *problem.Problem)) 
 
 // ask is Ask for one hook, which may be nil.
 func (g *activeHook) ask(cmd *command.Append, done func(bad *problem.Problem)) {
-	if g == nil {
-		done(nil)
-		return
-	}
 	asks, closed := g.policy(cmd)
 	if !asks { // the settings have changed meanwhile, or only the other hook applies
 		done(nil)
@@ -345,7 +340,7 @@ func (g *activeHook) answer(q *question) {
 		return
 	}
 	s.asked.Add(1)
-	tail, err := check(g.a.ctx, g.to, c, files, g.limit())
+	tail, err := g.to.check(g.a.ctx, c, files, g.limit())
 	if refusal, ok := errors.AsType[*hooks.Refusal](err); ok {
 		g.record(c.Room.NS, nil)
 		s.denied.Add(1)
@@ -392,7 +387,7 @@ func (g *activeHook) recordFailing(ns string, hasFailed bool) {
 func (g *activeHook) record(ns string, err error) {
 	if a := g.a; g == a.program {
 		if err != nil && a.ctx.Err() == nil {
-			a.programFailures.Do(func() { a.log.Warn("the message hook failed; the message is refused", "err", err) })
+			a.programFailures.Do(func() { a.log.Warn("a hook of the program failed; the request is refused", "err", err) })
 		}
 		return
 	}

@@ -332,7 +332,7 @@ func (censor) CheckMessage(_ context.Context, m *hooks.Message) error {
 func TestProgramIsAskedBeforeReceiver(t *testing.T) {
 	to := &fakePost{answer: func(context.Context, string) (webhook.Answer, error) { return says(`{"action":"deny"}`) }}
 	a := newClient(Hook{Rooms: []string{"both"}}, &fakeRooms{}, to)
-	a.SetProgram(censor{}, func() int { return 100 })
+	a.SetProgram(Program{Message: censor{}}, func() int { return 100 })
 	defer a.Close()
 	for _, tt := range []struct {
 		room, text string

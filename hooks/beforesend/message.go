@@ -12,9 +12,11 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// check asks a hook about a message. If the hook replaced the data, check returns the new tail of the message. limit is
-// the maximal size of new data in bytes.
-func check(ctx context.Context, hook hooks.MessageHook, c *command.Append, files []byte, limit int) (tail []byte, err error) {
+// checkMessage asks a hook about a message. If the hook replaced the data, it returns the new tail of the message.
+// limit is the maximal size of new data in bytes.
+func checkMessage(
+	ctx context.Context, hook hooks.MessageHook, c *command.Append, files []byte, limit int,
+) (tail []byte, err error) {
 	m := messageOf(c, files)
 	sent := m.Data
 	if err := hook.CheckMessage(ctx, m); err != nil {

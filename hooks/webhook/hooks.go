@@ -29,12 +29,14 @@ type Store interface {
 	Watch() *storage.Watcher
 }
 
-// Config configures New. All fields but Program are required.
+// Config configures New. Store, Follower and Logger are required.
 type Config struct {
 	Store    Store
 	Follower *feed.Follower
 	Logger   *slog.Logger
 	Program  hooks.EventHook // of a Go program; it gets the events of the feed in their order. nil = none
+
+	ProgramForUsers hooks.UserEventHook // of a Go program that has Program too; nil = none
 }
 
 // Hooks sends events to the webhooks of a node's configuration. Only the leader sends events from the log; every node
@@ -100,6 +102,9 @@ func (h *Hooks) Set(list []Hook) error {
 		if !w.isStrict && !w.onlyReminds() { // events outside the log have no order and can be lost
 			h.notifiers[w.Name] = newNotifier(w, h.log, h.stats[w.Name])
 		}
+	}
+	if to := h.cfg.ProgramForUsers; to != nil {
+		h.notifiers[programName] = programNotifier(to, h.log, h.stats[programName])
 	}
 	h.hasNotifiers.Store(len(h.notifiers) > 0)
 	h.cfg.Follower.Set(group, subscriptions)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"hash/fnv"
 	"log/slog"
+	"math"
 	"sync"
 
 	"github.com/madang-chat/madang/internal/wakeup"
@@ -13,12 +14,20 @@ import (
 // dropped.
 const notifyQueue = 1000
 
-// notifier sends events that are not in the log, at most once. Events of one user stay in order.
+// notifier sends events that are not in the log, at most once. The events of one user share a lane, and so stay in
+// order. A lane exists, and has a goroutine, only while it has events.
 type notifier struct {
-	hook  Hook
-	log   *slog.Logger
-	stats *counters
-	lanes []*eventQueue
+	hook    Hook
+	log     *slog.Logger
+	stats   *counters
+	perLane int // events that may wait in one lane
+	most    int // events that may wait in all lanes
+	wake    chan struct{}
+
+	mu      sync.Mutex
+	lanes   map[uint32][]notice
+	opened  []uint32 // lanes without a goroutine
+	waiting int
 }
 
 // notice is an event that waits. If data is set, it makes the event's data at the time of sending; nil drops the event.
@@ -28,18 +37,12 @@ type notice struct {
 	data func() []byte
 }
 
-type eventQueue struct {
-	mu    sync.Mutex
-	queue []notice
-	wake  chan struct{}
-}
-
 func newNotifier(h Hook, log *slog.Logger, stats *counters) *notifier {
-	n := &notifier{hook: h, log: log.With("webhook", h.Name), stats: stats}
-	for range max(h.Concurrency, 1) {
-		n.lanes = append(n.lanes, &eventQueue{wake: make(chan struct{}, 1)})
+	h.Concurrency = max(h.Concurrency, 1)
+	return &notifier{
+		hook: h, log: log.With("webhook", h.Name), stats: stats, wake: make(chan struct{}, 1),
+		perLane: max(notifyQueue/h.Concurrency, 1), most: math.MaxInt, lanes: map[uint32][]notice{},
 	}
-	return n
 }
 
 // add queues an event about a user if the webhook wants it. It does not block.
@@ -49,56 +52,70 @@ func (n *notifier) add(user string, e *Event, data func() []byte) {
 	}
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(e.Namespace + "/" + user)) // never fails
-	l := n.lanes[h.Sum32()%uint32(len(n.lanes))]
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if len(l.queue) >= max(notifyQueue/len(n.lanes), 1) {
-		l.queue = append(l.queue[:0], l.queue[1:]...)
+	lane := h.Sum32() % uint32(n.hook.Concurrency)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	queue, isOpen := n.lanes[lane]
+	if len(queue) >= n.perLane || (len(queue) > 0 && n.waiting >= n.most) {
+		queue = queue[1:]
+		n.waiting--
 		n.stats.dropped.Add(1)
 	}
-	l.queue = append(l.queue, notice{*e, data})
-	wakeup.Send(l.wake)
+	n.lanes[lane] = append(queue, notice{*e, data})
+	n.waiting++
+	if !isOpen {
+		n.opened = append(n.opened, lane)
+		wakeup.Send(n.wake)
+	}
 }
 
 // run sends queued events until ctx ends.
 func (n *notifier) run(ctx context.Context) {
 	var all sync.WaitGroup
-	for _, l := range n.lanes {
-		all.Go(func() { n.serve(ctx, l) })
-	}
-	all.Wait()
-}
-
-func (n *notifier) serve(ctx context.Context, l *eventQueue) {
+	defer all.Wait()
 	for {
-		for e, ok := l.pop(); ok && ctx.Err() == nil; e, ok = l.pop() {
-			if e.data != nil {
-				if e.Data = e.data(); e.Data == nil {
-					continue
-				}
-			}
-			err := n.hook.to.HandleEvent(ctx, e.Event)
-			if err == nil {
-				n.stats.sent.Add(1)
-				continue
-			}
-			n.stats.failed.Add(1)
-			n.log.Debug("the receiver did not accept an event", "type", e.Type, "err", err)
-		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-l.wake:
+		case <-n.wake:
 		}
+		n.mu.Lock()
+		for _, lane := range n.opened {
+			all.Go(func() { n.serve(ctx, lane) })
+		}
+		n.opened = nil
+		n.mu.Unlock()
 	}
 }
 
-func (l *eventQueue) pop() (e notice, ok bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if len(l.queue) == 0 {
+// serve sends the events of a lane until it is empty.
+func (n *notifier) serve(ctx context.Context, lane uint32) {
+	for e, ok := n.pop(lane); ok && ctx.Err() == nil; e, ok = n.pop(lane) {
+		if e.data != nil {
+			if e.Data = e.data(); e.Data == nil {
+				continue
+			}
+		}
+		err := n.hook.to.HandleEvent(ctx, e.Event)
+		if err == nil {
+			n.stats.sent.Add(1)
+			continue
+		}
+		n.stats.failed.Add(1)
+		n.log.Debug("the receiver did not accept an event", "type", e.Type, "err", err)
+	}
+}
+
+// pop removes the next event of a lane. It closes an empty lane.
+func (n *notifier) pop(lane uint32) (e notice, ok bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	queue := n.lanes[lane]
+	if len(queue) == 0 {
+		delete(n.lanes, lane)
 		return e, false
 	}
-	e, l.queue = l.queue[0], l.queue[1:]
-	return e, true
+	n.lanes[lane] = queue[1:]
+	n.waiting--
+	return queue[0], true
 }

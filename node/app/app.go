@@ -254,7 +254,7 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 		return nil, err
 	}
 	if cfg.IsCopy {
-		a.custom.Event = nil // it is the webhook of a program
+		a.custom.Event, a.custom.UserEvent = nil, nil // they are the webhooks of a program
 	}
 	a.openEvents(o.Logger, backlog)
 	a.newestLevel = cmp.Or(o.Level, since.Newest)

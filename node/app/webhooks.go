@@ -14,16 +14,17 @@ import (
 // openWebhooks starts the webhooks and the before-send hook of the configuration, and the hooks of the program.
 func (a *App) openWebhooks() error {
 	a.follower = feed.New(feed.Config{Store: a.store, Log: a.commands(), Leader: a.node, Logger: a.log.With("component", "webhooks")})
-	a.webhooks = webhook.New(webhook.Config{Store: a.store, Follower: a.follower, Logger: a.log, Program: a.custom.Event})
+	a.webhooks = webhook.New(webhook.Config{
+		Store: a.store, Follower: a.follower, Logger: a.log, Program: a.custom.Event, ProgramForUsers: a.custom.UserEvent,
+	})
 	a.people = webhook.NewUserEvents(webhook.UserEventsConfig{
 		Hooks: a.webhooks, Store: a.store, Leader: a.node, Grace: a.cfg.Rooms.Grace, EmailOf: a.visitorEmail,
 		MayPush: a.auth.MayPush, IsLockedOut: a.auth.IsLockedOut,
 		IsPushed: func(ns, provider string) bool { return a.pushSender.Serves(ns, provider) },
 	})
 	a.before = beforesend.New(a.store, a.log)
-	if a.custom.Message != nil {
-		a.before.SetProgram(a.custom.Message, func() int { return int(a.limits().Message) })
-	}
+	program := beforesend.Program{Message: a.custom.Message, Deletion: a.custom.Deletion, Reaction: a.custom.Reaction}
+	a.before.SetProgram(program, func() int { return int(a.limits().Message) })
 	a.onStop("before_send", func(context.Context) error { a.before.Close(); return nil })
 	return errors.Join(a.openPushSender(), a.webhooks.Set(a.webhooksOf(a.cfg)), a.setBeforeSend(a.cfg))
 }

@@ -330,7 +330,7 @@ func (t *Tokens) VerifyRegister(_ context.Context, token string) (ns, user strin
 }
 
 // GuestToken returns a token for guest~1.
-func (t *Tokens) GuestToken(name string, _ time.Duration) (string, string, time.Time, error) {
+func (t *Tokens) GuestToken(_ context.Context, name string, _ time.Duration) (string, string, time.Time, error) {
 	if t.NoGuests {
 		return "", "", time.Time{}, &auth.Refusal{Code: auth.CodeForbidden, Title: "guests are not admitted here"}
 	}
@@ -341,7 +341,7 @@ func (t *Tokens) GuestToken(name string, _ time.Duration) (string, string, time.
 }
 
 // Guest returns guest~0, the guest without a token.
-func (t *Tokens) Guest() (auth.Identity, error) {
+func (t *Tokens) Guest(context.Context) (auth.Identity, error) {
 	if t.NoGuests {
 		return auth.Identity{}, &auth.Refusal{Code: auth.CodeUnauthenticated, Title: "a username is needed here"}
 	}

@@ -1,0 +1,53 @@
+// Command host is madang with rules for guests, a greeting, and messages that only admins delete.
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/madang-chat/madang"
+)
+
+func main() { madang.Main(&host{staff: []string{"ann", "bob"}}) }
+
+type host struct {
+	node  *madang.Node
+	staff []string // A real program would ask its database.
+}
+
+func (h *host) UseNode(n *madang.Node) { h.node = n }
+
+// CheckGuest admits guests from the local network, even with auth.guest: off.
+func (h *host) CheckGuest(_ context.Context, g madang.Guest) (bool, error) {
+	if slices.Contains(h.staff, strings.ToLower(g.Name)) {
+		return false, madang.Refuse("That name belongs to our staff.")
+	}
+	return g.Addr.IsPrivate() || g.Addr.IsLoopback(), nil
+}
+
+// HandleUserEvent greets a user who comes online. It first adds our staff to their private room.
+func (h *host) HandleUserEvent(ctx context.Context, e madang.Event) error {
+	var who struct{ User string }
+	if err := json.Unmarshal(e.Data, &who); err != nil || e.Type != "user.online" {
+		return err
+	}
+	service, room := madang.Caller{Namespace: e.Namespace}, "lobby"
+	if slices.Contains(h.staff, who.User) {
+		room = "staff"
+		if err := h.node.Call(ctx, service, "room.put", map[string]any{"room": room, "members": h.staff}, nil); err != nil {
+			return err
+		}
+	}
+	greeting := map[string]any{"room": room, "data": "Welcome, " + who.User + "!"}
+	return h.node.Call(ctx, service, "message.post", greeting, nil)
+}
+
+// CheckDeletion lets only admins delete a message.
+func (h *host) CheckDeletion(_ context.Context, d madang.Deletion) error {
+	if !d.Admin {
+		return madang.Refuse("Ask an admin to delete it.")
+	}
+	return nil
+}
