@@ -8,8 +8,9 @@ type fieldDoc struct {
 }
 
 var (
-	transports = []any{"tcp", "tls", "ws", "wss", "http", "https"}
-	roles      = []any{"owner", "operator", "member"}
+	transports   = []any{"tcp", "tls", "ws", "wss", "http", "https"}
+	stateWriters = []any{"members", "operators"}
+	roles        = []any{"owner", "operator", "member"}
 )
 
 // fieldDocs has the fields that mean the same in several schemas, by name. The name of a schema in front is for that
@@ -109,7 +110,7 @@ var fieldDocs = map[string]fieldDoc{
 	"since":              {doc: "seq of the entry with which the membership began"},
 	"skipped":            {doc: "lines that an earlier attempt had already imported"},
 	"slow_mode":          {doc: "minimal seconds between two messages of a member; 0 = off"},
-	"state":              {doc: "who may set state keys", values: []any{"members", "operators"}},
+	"state":              {doc: "who may set state keys"},
 	"state_interval_ms":  {doc: "minimal time between two updates of a state key for a reader; 0 = every update"},
 	"status":             {doc: "whether the user is online", values: []any{"online", "offline"}},
 	"stored":             {doc: "the device has a session that outlives its connection"},
@@ -178,6 +179,7 @@ var fieldDocs = map[string]fieldDoc{
 	"ListedRoom.role":         {doc: "your role; absent if you are not a member"},
 	"LoggedOut.device":        {doc: "the device whose login has ended"},
 	"ManagedRoom.role":        {doc: "your role; absent if you are not a member", values: roles},
+	"ManagedRoom.state":       {values: stateWriters},
 	"MembersPage.members":     {doc: "the members, by id"},
 	"Membership.role":         {doc: "your role; absent after leaving"},
 	"Membership.seq":          {doc: "seq of the entry that records the change"},
@@ -201,10 +203,11 @@ var fieldDocs = map[string]fieldDoc{
 	"RoomDeleted.head":        {doc: "a new room with the same id continues after this seq"},
 	"RoomInfo.name":           {doc: "display name; empty for a direct room"},
 	"RoomInfo.role":           {doc: "your role; absent if you are not a member"},
+	"RoomInfo.state":          {values: stateWriters},
 	"RoomPresence.online":     {doc: "the users who are present; absent with mode count"},
 	"RoomSettings.guest":      {values: []any{"none", "read", "write"}},
 	"RoomSettings.kind":       {values: []any{"public", "private"}},
-	"RoomSettings.state":      {values: []any{"members", "operators"}},
+	"RoomSettings.state":      {values: stateWriters},
 	"RoomsPage.unread":        {doc: "unread messages of all your rooms; only on the first page"},
 	"Self.expires_at":         {doc: "when the login expires, in ms since the epoch; absent if it does not"},
 	"Self.guest":              {doc: "the caller is a guest"},

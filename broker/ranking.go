@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // RankedClient is a connection with its figures.
@@ -13,6 +14,7 @@ type RankedClient struct {
 	calls.Connected
 	User, Listener string
 	Counts         ClientCounts
+	Filters        func() []command.Subscription // waits for the client's worker
 }
 
 // ClientCounts has the figures of one connection since its CONNECT.
@@ -55,7 +57,7 @@ func (b *Broker) TopClients(ns, part string, score func(ClientCounts) uint64, li
 	}
 	out := make([]RankedClient, len(top))
 	for i, x := range top {
-		out[i] = RankedClient{x.describe(), x.Session.User, x.Conn.Listener(), x.figures}
+		out[i] = RankedClient{x.describe(), x.Session.User, x.Conn.Listener(), x.figures, x.Filters}
 	}
 	return out
 }

@@ -6,7 +6,6 @@ import (
 	"github.com/madang-chat/madang/broker/delivery"
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/transport"
-	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -50,11 +49,7 @@ func (b *Broker) changeTaps(user storage.UserKey, change func([]*func(Packet)) [
 			}
 		}}
 	}
-	clients := b.users[user]
-	if topic.IsGuest(user.User) { // b.users has no guests
-		clients = b.clients
-	}
-	for c := range clients {
+	for _, c := range b.clientsOfLocked(user) {
 		b.setTapLocked(c)
 	}
 }

@@ -1,9 +1,6 @@
 package rpc
 
 import (
-	"context"
-	"net/netip"
-
 	"github.com/madang-chat/madang/hooks/access"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/protocol/problem"
@@ -35,19 +32,6 @@ func (t *Table) Allow(id auth.Identity, call string) (auth.Identity, error) {
 		id.Admin = true
 	}
 	return id, nil
-}
-
-type addrKey struct{}
-
-// WithAddr stores the address of the caller in ctx, for the limits per address.
-func WithAddr(ctx context.Context, addr netip.Addr) context.Context {
-	return context.WithValue(ctx, addrKey{}, addr)
-}
-
-// AddrOf returns the address that WithAddr has stored.
-func AddrOf(ctx context.Context) netip.Addr {
-	addr, _ := ctx.Value(addrKey{}).(netip.Addr)
-	return addr
 }
 
 // LacksScope reports whether the caller is a service key without a scope, also when it acts for a user.

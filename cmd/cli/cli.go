@@ -79,7 +79,8 @@ func (p Program) newRootCommand() *cobra.Command {
 	root.SetVersionTemplate("{{.Version}}\n")
 	root.AddCommand(
 		newInitCommand(), p.newServeCommand(), p.newConfigCommand(), newUserCommand(), p.newAuthCommand(), newTokenCommand(), newRoomCommand(),
-		newImportCommand(), newNamespaceCommand(), newClusterCommand(), newClientsCommand(), newTraceCommand(), newAlertCommand(), newBackupCommand(),
+		newImportCommand(), newNamespaceCommand(), newClusterCommand(), newClientsCommand(), newTraceCommand(),
+		newDeliveryCommand(), newAlertCommand(), newBackupCommand(),
 		newRestoreCommand(), newVerifyCommand(), pubsub.NewPubCommand(), pubsub.NewSubCommand(), newBenchCommand(), p.newVersionCommand(),
 		newLoginCommand(), newLogoutCommand(), newRetentionCommand(),
 	)

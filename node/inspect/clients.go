@@ -9,10 +9,14 @@ import (
 	"github.com/madang-chat/madang/broker"
 	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/protocol/problem"
 )
 
-const maxClients = 100
+const (
+	maxClients = 100
+	maxFilters = 20 // of one device in an answer
+)
 
 // ClientsInput are the params of Clients.
 type ClientsInput struct {
@@ -36,6 +40,8 @@ type ClientRow struct {
 	Throttled   uint64 `json:"throttled" doc:"its packets that a rate limit delayed"`
 	Queued      uint64 `json:"queued" doc:"bytes that wait for its socket"`
 	Lag         uint64 `json:"lag" doc:"entries that wait because its window or socket is full"`
+
+	Filters []string `json:"filters,omitempty" doc:"its first 20 subscriptions in chat; only with q"`
 }
 
 // ClientList has the connections with the highest values of a figure.
@@ -101,6 +107,12 @@ func (s *Service) ownClients(_ context.Context, q clientsQuestion) (rows []Clien
 			Node: c.Node, User: c.User, Device: c.Device, Addr: c.Address, Listener: c.Listener, Protocol: c.Protocol, ConnectedAt: c.Since,
 			Received: n.Received, Sent: n.Sent, Refused: n.Refused, Throttled: n.Throttled, Queued: n.Queued, Lag: n.Lag,
 		})
+		if q.Query != "" {
+			all := c.Filters()
+			for _, f := range all[:min(len(all), maxFilters)] {
+				rows[len(rows)-1].Filters = append(rows[len(rows)-1].Filters, text.FirstBytes(f.Filter, maxName))
+			}
+		}
 	}
 	return rows[:countFitting(rows)]
 }

@@ -1,5 +1,5 @@
-// Package inspect has the calls with which an admin examines clients and users: connections, events, traces and rights.
-// They ask all nodes without the log, so they need no majority.
+// Package inspect has the calls with which an admin examines clients and users: connections, events, traces, rights
+// and deliveries. They ask all nodes without the log, so they need no majority.
 package inspect
 
 import (
@@ -33,16 +33,18 @@ type Service struct {
 	clients *peer.Question[clientsQuestion, []ClientRow]
 	events  *peer.Question[eventsQuestion, []UserEvent]
 	packets *peer.Question[traceQuestion, traceAnswer]
+	devices *peer.Question[deliveryQuestion, []DeviceDelivery]
 	traces  recordings
 }
 
 // New makes the service and registers its questions to other nodes.
 func New(cfg Config) (*Service, error) {
 	s := &Service{cfg: cfg, traces: recordings{byID: map[string]*recording{}}}
-	var errs [3]error
+	var errs [4]error
 	s.clients, errs[0] = peer.Define(cfg.Peers, "clients", s.ownClients)
 	s.events, errs[1] = peer.Define(cfg.Peers, "user.events", s.ownEvents)
 	s.packets, errs[2] = peer.Define(cfg.Peers, "trace", s.ownPackets)
+	s.devices, errs[3] = peer.Define(cfg.Peers, "delivery", s.ownDeliveries)
 	return s, errors.Join(errs[:]...)
 }
 
@@ -57,6 +59,9 @@ func (s *Service) Rows() []*rpc.Call {
 			"The answer is a stream of lines of JSON, without payloads. A line with the field event is about the trace itself."),
 		rpc.Define("room.access", "GET /rooms/{room}/access", auth.ScopeAdmin, "Explain whether a user may read a room and write to it, as an admin",
 			s.Access, rpc.NoRPC, rpc.Strong),
+		rpc.Define("message.delivery", "GET /rooms/{room}/messages/{seq}/delivery", auth.ScopeAdmin,
+			"Explain whether a message has reached each device of a user, as an admin or auditor",
+			s.Delivery, rpc.NoRPC, rpc.Strong),
 	)
 }
 

@@ -67,6 +67,21 @@ test('why could alice not write?', async (t) => {
   await page.getByText('Ended', { exact: true }).waitFor()
 })
 
+test('why did the message not reach bert?', async (t) => {
+  const bert = await connect(t, 'bert', { clientId: markup })
+  await bert.subscribeAsync('chat/rooms/temp/msg/#', { qos: 1 })
+  await post(node, 'ann', 'team', 'hello')
+  const page = await browser.enter(t, node)
+  await page.evaluate(() => { window.location.hash = '#/users/bert' })
+  await page.getByLabel('Room of the message').fill('team')
+  await page.getByLabel('Number of the message').fill('1')
+  await button(page, 'Explain').click()
+  const answer = page.locator('.verdict', { hasText: 'No matching filter' })
+  await answer.getByText('chat/rooms/temp/msg/#').waitFor()
+  await answer.getByText(markup).waitFor()
+  await checkAccess(page)
+})
+
 test('who floods, and who is slow?', async (t) => {
   await call(node, 'ann', 'POST', '/rooms', { room: 'square', kind: 'public' })
   await connect(t, 'calm')

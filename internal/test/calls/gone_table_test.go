@@ -177,6 +177,7 @@ var reads = []read{
 	{call: "clients", by: "admin"},
 	{call: "user.events", by: "admin", params: params{"user": user}, names: isAsked},
 	{call: "trace", by: "admin", params: params{"user": user, "seconds": 1}, names: isAsked},
+	{call: "message.delivery", by: "admin", params: params{"room": "r", "seq": 1, "user": user}, names: isAsked},
 	{call: "room.access", by: "admin", params: params{"room": "r", "user": user}, names: isAsked},
 	{call: "rooms.list", by: "admin", params: params{"all": true}},
 	{call: "home", by: "bob"},

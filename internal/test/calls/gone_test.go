@@ -303,7 +303,7 @@ func (w *goneWorld) checkComplete() {
 	}
 	for _, row := range w.node().Calls().Rows() {
 		if !slices.Contains(listed, row.Name) {
-			w.t.Errorf("the call %s is in no table of table_test.go; add it to writes, reads or others", row.Name)
+			w.t.Errorf("the call %s is in no table of gone_table_test.go; add it to writes, reads or others", row.Name)
 		}
 	}
 	var doc struct {
@@ -315,7 +315,8 @@ func (w *goneWorld) checkComplete() {
 	}
 	for name, c := range doc.Channels {
 		if _, ok := publishes[name]; !ok && !slices.Contains(subscribed, name) {
-			w.t.Errorf("the topic %s (%s) is in no table of table_test.go; add it to publishes or subscribed", name, c.Address)
+			w.t.Errorf("the topic %s (%s) is in no table of gone_table_test.go; add it to publishes or subscribed",
+				name, c.Address)
 		}
 	}
 }

@@ -146,6 +146,7 @@ func (s *story) moderate() {
 	s.call("ann", "mod.mute", `{"room":"club","user":"dan","seconds":60,"reason":"loud"}`)
 	s.call("ann", "mod.mutes", club)
 	s.call("ann", "mod.audit", `{"room":"club","limit":2}`)
+	s.call("admin", "message.delivery", `{"room":"club","seq":%d,"user":"dan"}`, spam)
 	s.call("admin", "room.access", `{"room":"club","user":"dan"}`)
 	s.refuse("muted", "dan", "message.post", `{"room":"club","data":{"text":"Cheap rings"}}`)
 	s.call("ann", "mod.unmute", `{"room":"club","user":"dan"}`)

@@ -167,6 +167,10 @@ var table = []one{
 	{http: "GET /users/{user}/events", params: with("user", registered), may: administers, once: true},
 	{http: "GET /trace", params: with("user", registered, "seconds", 1), may: administers, once: true},
 	{http: "GET /rooms/{room}/access", params: with("room", string(public), "user", registered), may: administers, once: true},
+	{
+		http: "GET /rooms/{room}/messages/{seq}/delivery", params: with("room", string(public), "seq", 1, "user", registered),
+		may: func(r role, _ hall) bool { return r == admin || r == auditor }, once: true,
+	},
 	{rpc: "occupancy", http: "GET /occupancy", may: func(r role, _ hall) bool { return r == admin || r == auditor || r == alien }, once: true},
 	{rpc: "presence.get", http: "GET /users/{user}/presence", params: with("user", string(owner)), may: knowsOwner, once: true},
 	{rpc: "devices.list", http: "GET /me/devices", may: user, once: true},

@@ -187,6 +187,7 @@ func init() {
 		"clients":               {by: admins},
 		"user.events":           {params: "user", by: admins},
 		"trace":                 {params: "user seconds=1", by: admins},
+		"message.delivery":      {params: "room seq user", by: admins},
 		"room.access":           {params: "room user", by: admins},
 	}
 }

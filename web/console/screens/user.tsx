@@ -9,6 +9,7 @@ import { addressOf, type Route } from '../route'
 import { usePoll } from '../use-poll'
 import { Trace } from './trace'
 import { Access } from './user-access'
+import { Delivery } from './user-delivery'
 import { Devices, hasAccount } from './user-devices'
 import { Events } from './user-events'
 import { ResetPassword } from './user-links'
@@ -48,6 +49,7 @@ export function User({ route }: { route: Route }) {
         {hasAccount(user) && (
           <div class="stack">
             <Access route={route} room={route.query['room'] ?? refusedRoom ?? ''} />
+            <Delivery route={route} />
             <Devices user={user} />
           </div>
         )}

@@ -63,6 +63,7 @@ ROUTES = {
     "login": ["POST","/auth/login"],
     "logout": ["POST","/auth/logout"],
     "members": ["GET","/rooms/{room}/members","q","limit","after","consistency"],
+    "message.delivery": ["GET","/rooms/{room}/messages/{seq}/delivery","user","consistency"],
     "message.post": ["POST","/rooms/{room}/messages"],
     "mod.announce": ["POST","/rooms/{room}/announce"],
     "mod.audit": ["GET","/rooms/{room}/audit","limit","before","consistency"],
@@ -186,6 +187,7 @@ IDEMPOTENT_CALLS = {
     "keys.set",
     "list.set",
     "members",
+    "message.delivery",
     "mod.audit",
     "mod.ban",
     "mod.bans",
@@ -567,6 +569,8 @@ class HttpCalls(Caller):
     async def call(self, call: Literal["logout"], /, *, all: bool | None = None, device: str | None = None, user: str | None = None) -> LoggedOut: ...
     @overload
     async def call(self, call: Literal["members"], /, *, room: str, q: str | None = None, limit: int | None = None, after: str | None = None, consistency: str | None = None) -> MembersPage: ...
+    @overload
+    async def call(self, call: Literal["message.delivery"], /, *, room: str, seq: int, user: str | None = None, consistency: str | None = None) -> MessageDelivery: ...
     @overload
     async def call(self, call: Literal["message.post"], /, *, room: str, cid: str | None = None, collapse_key: str | None = None, data: Any | None = None, files: list[str] | None = None, if_ver: int | None = None, mentions: list[str] | None = None, meta: dict[str, Any] | None = None, reply_to: int | None = None, silent: bool | None = None, target: int | None = None, thread: int | None = None, ttl: int | None = None, type: str | None = None) -> Posted: ...
     @overload

@@ -992,6 +992,7 @@ ClientRow = TypedDict("ClientRow", {
     "sent": int,  # PUBLISH packets to the client
     "throttled": int,  # its packets that a rate limit delayed
     "user": str,  # id of the user
+    "filters": NotRequired[list[str]],  # its first 20 subscriptions in chat; only with q
 })
 
 ClientList = TypedDict("ClientList", {
@@ -1180,6 +1181,27 @@ ImportsPage = TypedDict("ImportsPage", {
     "rooms": list[ImportedSource],  # in the order of their ids
     "next": NotRequired[str],  # pass this on to get the next page; absent on the last page
     "retention": NotRequired[ImportLimits],  # an import that exceeds it fails without accept_loss
+})
+
+DeliveryFilter = TypedDict("DeliveryFilter", {
+    "filter": str,  # the topic filter
+    "matches": bool,  # it matches the topic of the message
+    "qos": int,  # the granted QoS
+})
+
+DeviceDelivery = TypedDict("DeviceDelivery", {
+    "detail": str,  # a sentence that explains the state
+    "device": str,  # client id of the device
+    "filters": list[DeliveryFilter],  # at most 20 of its subscriptions in chat, the matching ones first
+    "state": str,  # such as acknowledged, waiting, no_filter or not_member
+    "node": NotRequired[str],  # the node of its connection; absent if it is offline
+})
+
+MessageDelivery = TypedDict("MessageDelivery", {
+    "detail": str,  # a sentence that explains the state
+    "devices": list[DeviceDelivery],  # at most 100 connections and stored sessions, best state first
+    "silent": list[str],  # nodes that did not answer
+    "state": str,  # that of the first device, or why the user has none
 })
 
 LinkedUser = TypedDict("LinkedUser", {

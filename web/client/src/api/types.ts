@@ -1911,6 +1911,20 @@ export interface HttpCalls {
     }
     result: MembersPage
   }
+  /** Explain whether a message has reached each device of a user, as an admin or auditor */
+  'message.delivery': {
+    params: {
+      /** id of the room */
+      room: string
+      /** number of the message in the room */
+      seq: number
+      /** id of the user or guest who should have got it; required */
+      user?: string
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: MessageDelivery
+  }
   /** Send a message */
   'message.post': {
     params: {
@@ -4151,6 +4165,17 @@ export interface ImportsPage {
   rooms: ImportedSource[]
 }
 
+export interface MessageDelivery {
+  /** a sentence that explains the state */
+  detail: string
+  /** at most 100 connections and stored sessions, best state first */
+  devices: DeviceDelivery[]
+  /** nodes that did not answer */
+  silent: string[]
+  /** that of the first device, or why the user has none */
+  state: string
+}
+
 export interface LinkedUser {
   /** user name for the login, with the namespace unless that is the default one */
   login: string
@@ -4961,6 +4986,8 @@ export interface ClientRow {
   connected_at: number
   /** client id of the device */
   device: string
+  /** its first 20 subscriptions in chat; only with q */
+  filters?: string[]
   /** entries that wait because its window or socket is full */
   lag: number
   /** the listener that accepted it */
@@ -5121,6 +5148,19 @@ export interface ImportedSource {
   size?: RoomSize
   /** name of the room in the other system */
   source: string
+}
+
+export interface DeviceDelivery {
+  /** a sentence that explains the state */
+  detail: string
+  /** client id of the device */
+  device: string
+  /** at most 20 of its subscriptions in chat, the matching ones first */
+  filters: DeliveryFilter[]
+  /** the node of its connection; absent if it is offline */
+  node?: string
+  /** such as acknowledged, waiting, no_filter or not_member */
+  state: string
 }
 
 export interface Cheers {
@@ -5307,4 +5347,13 @@ export interface RoomSize {
   bytes?: number
   /** stored entries of the room */
   entries?: number
+}
+
+export interface DeliveryFilter {
+  /** the topic filter */
+  filter: string
+  /** it matches the topic of the message */
+  matches: boolean
+  /** the granted QoS */
+  qos: number
 }
