@@ -180,6 +180,7 @@ sdk-test = MADANG_SDK=$(1) $(NODE_TEST) --test-concurrency=2 $(patsubst %,web/te
 SCENARIOS = chat messenger network uploads
 
 VENV = $(CURDIR)/bin/sdk/python
+PAHO_EXAMPLES = examples/messenger/bot.py examples/bridge/bridge.py
 PYTEST = PYTHONPATH=$(CURDIR)/sdk/python/src $(VENV)/bin/pytest --quiet -p no:cacheprovider
 # A build is too short to gain from the optimising compiler of the JVM.
 export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms512m
@@ -187,6 +188,9 @@ export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms512m
 .PHONY: test-python
 test-python: $(VENV)/.done library build ## the Python SDK, with its linters and the manual's examples
 	cd sdk/python && $(VENV)/bin/ruff format --no-cache --check && $(VENV)/bin/ruff check --no-cache && $(VENV)/bin/mypy --cache-dir $(VENV)/mypy
+	$(VENV)/bin/ruff format --config sdk/python/pyproject.toml --no-cache --check $(PAHO_EXAMPLES)
+	$(VENV)/bin/ruff check --config sdk/python/pyproject.toml --no-cache $(PAHO_EXAMPLES)
+	$(VENV)/bin/mypy --strict --cache-dir $(VENV)/mypy $(PAHO_EXAMPLES)
 	$(PYTEST) $(wildcard sdk/python/tests/test_*.py)
 	$(call sdk-test,python,$(filter-out messenger,$(SCENARIOS)))
 
@@ -449,6 +453,7 @@ web: web-check ## check and build the pages and the client library, into web/dis
 web-check: library examples/live/node_modules/.done
 	cd web && npm run check
 	cd examples/live && npm run check
+	cd examples/messenger && npm run check
 
 examples/live/node_modules/.done: examples/live/package.json | web/node_modules/.done
 	cd examples/live && npm install --no-package-lock --ignore-scripts --offline --no-audit --no-fund
@@ -483,8 +488,8 @@ library: web/node_modules/.done
 # A test of web/test needs Chromium if it imports one of these helpers.
 BROWSER_TESTS = $(shell grep -lE "\./(admin|browser|live|people|support)\.mjs" web/test/*.test.mjs)
 # The files of the stories, and the start of their names. The reporter fails a file in which no test matches.
-STORIES = $(patsubst %,web/test/%.test.mjs,support-story screens-story chat-push console chat-element chat)
-STORY_NAMES = a visitor asks|each entry of the story|a closed page shows one|an admin moderates|two lines give|two tabs with two names
+STORIES = $(patsubst %,web/test/%.test.mjs,support-story screens-story chat-push console chat-element chat messenger-example)
+STORY_NAMES = a visitor asks|each entry of the story|a closed page shows one|an admin moderates|two lines give|two tabs with two names|the messenger of the manual
 
 .PHONY: test-library
 test-library: library build ## the tests of web that need no browser

@@ -69,7 +69,8 @@ func (p *pkg) ownImports() (paths []string) {
 
 // layers lists the top-level folders from top to bottom, as CONTRIBUTING.md draws them. "" is the root package.
 var layers = []string{
-	"lab", "deploy", "", "cmd", "node", "web", "api", "broker", "chat", "hooks", "protocol", "storage", "cluster",
+	"examples", "lab", "deploy", "", "cmd", "node", "web", "api", "broker", "chat", "hooks", "protocol", "storage",
+	"cluster",
 	"internal",
 }
 
@@ -244,8 +245,8 @@ var foreign = []struct {
 	{"go.yaml.in/yaml/v3", []string{"node/config", "api"}, "there is one reader of the configuration, and one document of topics"},
 	{
 		"github.com/eclipse/paho",
-		[]string{"cmd/cli/pubsub", "lab/chatload"},
-		"client libraries are for tests, for pub and sub, and for the comparison with chat servers",
+		[]string{"cmd/cli/pubsub", "examples", "lab/chatload"},
+		"client libraries are for tests, examples, pub and sub, and for the comparison with chat servers",
 	},
 }
 

@@ -1,0 +1,42 @@
+// Command bot is a bot on Paho that joins the room lobby and answers !ping.
+package main
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+
+	mqtt "github.com/eclipse/paho.mqtt.golang"
+)
+
+func main() {
+	port := flag.Int("port", 1883, "port of the node")
+	flag.Parse()
+	options := mqtt.NewClientOptions().AddBroker(fmt.Sprint("tcp://127.0.0.1:", *port)).SetConnectRetry(true)
+	options.SetUsername("go-bot").SetPassword("secret").SetClientID("bot").SetCleanSession(false)
+	options.SetDefaultPublishHandler(receive) // A resumed session delivers before any Subscribe.
+	options.SetOrderMatters(false)            // Otherwise a handler must not publish.
+	options.SetOnConnectHandler(func(c mqtt.Client) {
+		c.SubscribeMultiple(map[string]byte{"chat/rooms/+/msg/text": 1, "chat/me/error": 0}, nil).Wait()
+		c.Publish("chat/me/rpc/room.join", 1, false, `{"params":{"room":"lobby"}}`)
+	})
+	mqtt.NewClient(options).Connect()
+	select {}
+}
+
+func receive(c mqtt.Client, m mqtt.Message) {
+	var entry struct {
+		Room string
+		Seq  uint64
+		Data struct{ Text string }
+	}
+	switch {
+	case m.Topic() == "chat/me/error":
+		fmt.Fprintf(os.Stderr, "%s\n", m.Payload())
+	case json.Unmarshal(m.Payload(), &entry) == nil && entry.Data.Text == "!ping":
+		// A message can come twice. The cid keeps the answer single.
+		answer := fmt.Sprintf(`{"cid":"pong-%d","reply_to":%[1]d,"data":{"text":"pong from Go"}}`, entry.Seq)
+		c.Publish("chat/rooms/"+entry.Room+"/send", 1, false, answer)
+	}
+}

@@ -1,0 +1,99 @@
+//go:build real
+
+package stock
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/madang-chat/madang/internal/test/chat"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/process"
+	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/internal/test/webtest"
+)
+
+// foundIn returns the first group of a pattern in a page of the manual.
+func foundIn(t *testing.T, page, pattern string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(root, "docs", page))
+	m := regexp.MustCompile(pattern).FindSubmatch(text)
+	if m == nil {
+		t.Fatalf("%s has nothing like %s: %v", page, pattern, err)
+	}
+	return string(m[1])
+}
+
+// startPython runs the command of a page for a program on Paho, against a node.
+func startPython(t *testing.T, n *process.Node, page, name string) *program {
+	t.Helper()
+	_, port, _ := net.SplitHostPort(n.MQTT)
+	file := foundIn(t, page, `(?m)^python3 (\S+/`+name+`)`)
+	return startProgram(t, "env", "PYTHONPATH="+root+"/bin/clients/python", "python3", filepath.Join(root, file), port)
+}
+
+func TestBotsOfTheManual(t *testing.T) {
+	t.Parallel()
+	n := process.Start(t, process.Build(t), t.TempDir())
+	binary := filepath.Join(t.TempDir(), "bot")
+	build := exec.CommandContext(t.Context(), "go", "build", "-o", binary, foundIn(t, "build/clients.md", `go run (\S+)`))
+	build.Dir = root
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	_, port, _ := net.SplitHostPort(n.MQTT)
+	start := func() []*program {
+		return []*program{startPython(t, n, "build/clients.md", "bot.py"), startProgram(t, binary, "-port", port)}
+	}
+	bots, admin := start(), webtest.Login(t, n.Web, "admin", "x")
+	sim.Eventually(t, "both bots have joined", func() bool {
+		return admin.Must(t, "GET /rooms/lobby", nil)["members"] == 2.0
+	})
+	for _, bot := range bots {
+		bot.kill()
+	}
+
+	ann := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "ann"})
+	ann.Say("lobby", "!ping")
+	ann.Subscribe("chat/rooms/lobby/msg/text")
+	start()
+	got := string(ann.Next().Payload) + string(ann.Next().Payload)
+	if !strings.Contains(got, "pong from Python") || !strings.Contains(got, "pong from Go") {
+		t.Errorf("the bots answer %s", got)
+	}
+}
+
+func TestBridgeOfTheManual(t *testing.T) {
+	t.Parallel()
+	acl := filepath.Join(t.TempDir(), "acl")
+	if err := os.WriteFile(acl, []byte(foundIn(t, "start/migrate.md", "(?s)```\n(pattern .*?)```")), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n := process.Start(t, process.Build(t), t.TempDir(), "--set", "auth.acl_file="+acl)
+	bridge, admin := startPython(t, n, "start/migrate.md", "bridge.py"), webtest.Login(t, n.Web, "admin", "x")
+	sim.Eventually(t, "the bridge has subscribed", func() bool {
+		_, clients := admin.Send(t, "GET /clients?q=bridge", "")
+		return strings.Contains(string(clients), "chat/me/error")
+	})
+	reader := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "bob"})
+	reader.Subscribe("chat/rooms/lobby/msg/text")
+	old, seen := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "ann"}), map[string]bool{}
+	for round := range 2 {
+		text := fmt.Sprint("안녕 ", round)
+		old.Publish(mqtttest.Message("chat/lobby", text, 1))
+		if round == 1 {
+			startPython(t, n, "start/migrate.md", "bridge.py")
+		}
+		for !seen[text] { // The kill can make the bridge repeat the first message.
+			e := chat.Parse(t, reader.Next())
+			seen[e.Text()] = true
+		}
+		bridge.kill()
+	}
+}
