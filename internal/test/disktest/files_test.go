@@ -11,7 +11,7 @@ import (
 
 // sources returns the product code and the tests of the packages that write into a data directory.
 func sources(t *testing.T) (product, tests string) {
-	for _, dir := range strings.Fields("cluster storage node/app hooks/auth chat/files/blob chat/passwords") {
+	for dir := range strings.FieldsSeq("cluster storage node/app hooks/auth chat/files/blob chat/passwords") {
 		files, _ := filepath.Glob("../../../" + dir + "/*.go")
 		for _, file := range files {
 			text, err := os.ReadFile(file)
