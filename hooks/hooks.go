@@ -52,7 +52,7 @@ type EventHook interface {
 
 // UserEventHook receives the events about users, such as user.online.
 type UserEventHook interface {
-	// HandleUserEvent gets each event at most once. An error is only counted.
+	// HandleUserEvent gets each event at most once. An error is counted, and one a minute is logged.
 	HandleUserEvent(ctx context.Context, e Event) error
 }
 

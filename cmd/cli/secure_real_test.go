@@ -34,6 +34,9 @@ func clientCommands(dir string) map[string][]string {
 		for _, word := range strings.Fields(cmd.Use)[1:] {
 			if regexp.MustCompile(`^[A-Z]+(=VALUE\.\.\.)?$`).MatchString(word) && !slices.Contains(args, "pub") && !slices.Contains(args, "sub") {
 				args = append(args, map[string]string{"FILE": filepath.Join(dir, "file"), "KEY=VALUE...": "name=x"}[word])
+				if word == "SEQ" {
+					args[len(args)-1] = "1"
+				}
 				if args[len(args)-1] == "" {
 					args[len(args)-1] = "x"
 				}

@@ -357,7 +357,8 @@ func follow(t *testing.T, file string) {
 				script(t, root, filepath.Base(file), c, typed)
 				continue
 			}
-			if strings.HasPrefix(typed, "mosquitto_sub") && !strings.Contains(typed, "-C") {
+			exits := strings.Contains(typed, "-C") || strings.HasSuffix(typed, "-E")
+			if strings.HasPrefix(typed, "mosquitto_sub") && !exits {
 				_, reader = start(t, root, "bash", "-c", "exec stdbuf -oL "+typed+" -d")
 				next(t, reader, "SUBACK", func(l string) bool { return strings.HasPrefix(l, "Subscribed") })
 				continue

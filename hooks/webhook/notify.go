@@ -6,6 +6,9 @@ import (
 	"log/slog"
 	"math"
 	"sync"
+	"time"
+
+	"golang.org/x/time/rate"
 
 	"github.com/madang-chat/madang/internal/wakeup"
 )
@@ -17,12 +20,13 @@ const notifyQueue = 1000
 // notifier sends events that are not in the log, at most once. The events of one user share a lane, and so stay in
 // order. A lane exists, and has a goroutine, only while it has events.
 type notifier struct {
-	hook    Hook
-	log     *slog.Logger
-	stats   *counters
-	perLane int // events that may wait in one lane
-	most    int // events that may wait in all lanes
-	wake    chan struct{}
+	hook     Hook
+	log      *slog.Logger
+	stats    *counters
+	perLane  int // events that may wait in one lane
+	most     int // events that may wait in all lanes
+	wake     chan struct{}
+	failures rate.Sometimes
 
 	mu      sync.Mutex
 	lanes   map[uint32][]notice
@@ -42,6 +46,7 @@ func newNotifier(h Hook, log *slog.Logger, stats *counters) *notifier {
 	return &notifier{
 		hook: h, log: log.With("webhook", h.Name), stats: stats, wake: make(chan struct{}, 1),
 		perLane: max(notifyQueue/h.Concurrency, 1), most: math.MaxInt, lanes: map[uint32][]notice{},
+		failures: rate.Sometimes{Interval: time.Minute},
 	}
 }
 
@@ -102,7 +107,7 @@ func (n *notifier) serve(ctx context.Context, lane uint32) {
 			continue
 		}
 		n.stats.failed.Add(1)
-		n.log.Debug("the receiver did not accept an event", "type", e.Type, "err", err)
+		n.failures.Do(func() { n.log.Warn("the receiver did not accept an event about a user", "type", e.Type, "err", err) })
 	}
 }
 

@@ -13,8 +13,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/madang-chat/madang/hooks/acl"
 )
 
 var (
@@ -250,7 +248,7 @@ func (v *validator) auth() {
 		}
 	}
 	for _, p := range a.PlainTopics {
-		if !acl.IsPlain(p) || (p != "#" && strings.ContainsAny(strings.TrimSuffix(p, "/#"), "+#")) {
+		if p != "#" && strings.ContainsAny(strings.TrimSuffix(p, "/#"), "+#") {
 			v.fail("auth.plain_topics", "%q must be # or the first levels of plain topics, such as sensors/#", p)
 		}
 	}

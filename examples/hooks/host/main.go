@@ -36,7 +36,11 @@ func (h *host) HandleUserEvent(ctx context.Context, e madang.Event) error {
 	service, room := madang.Caller{Namespace: e.Namespace}, "lobby"
 	if slices.Contains(h.staff, who.User) {
 		room = "staff"
-		if err := h.node.Call(ctx, service, "room.put", map[string]any{"room": room, "members": h.staff}, nil); err != nil {
+		var members []map[string]string
+		for _, user := range h.staff {
+			members = append(members, map[string]string{"user": user})
+		}
+		if err := h.node.Call(ctx, service, "room.put", map[string]any{"room": room, "members": members}, nil); err != nil {
 			return err
 		}
 	}
