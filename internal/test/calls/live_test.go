@@ -288,6 +288,7 @@ func TestRoomLimitsLengthAndFiles(t *testing.T) {
 
 func TestListShowsAFrozenRoom(t *testing.T) {
 	asShop(t, func(t *testing.T, s shop) {
+		sim.Settle() // The creation of the room sends a row too.
 		rows := mqtttest.Dial(t, s.node.At(), mqtttest.Options{Flavour: v5, User: "sam"})
 		rows.Subscribe("chat/me/rooms")
 		s.admin.expect(putOrder, `{"frozen":true,"max_length":9,"no_files":true}`)

@@ -62,7 +62,7 @@ func TestDeliveryNamesEachCause(t *testing.T) {
 		seq := chat.HeadSeq(t, here, "team")
 		sim.Settle()
 		left.Disconnect()
-		time.Sleep(time.Second)
+		sim.Sleep(t, time.Second)
 		dial(t, there, options{User: "unknown", ClientID: "phone", Flavour: v5, Keep: true})
 		device("subscribed_later", options{}, 1, team)
 		device("subscribed_later.offline", keep, 1, team).Disconnect()

@@ -277,6 +277,7 @@ func TestReplicaSendsWithTheKeyOfTheCluster(t *testing.T) {
 		onReplica.expectStatuses("laptop=sent")
 		web.ReplyNext(pushtest.Reply{Status: http.StatusGone})
 		onReplica.expectStatuses("laptop=dead")
+		sim.Settle() // The leader can apply the removal later than the replica.
 		onLeader.expectStatuses("")
 	})
 }

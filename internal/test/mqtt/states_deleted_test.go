@@ -50,6 +50,7 @@ func TestResumedSessionGetsDeletedState(t *testing.T) {
 		}
 		set("1", "early", "poll", "quiz", "score")
 		set("", "early")
+		sim.Settle() // A subscriber that overtakes this deletion gets it as a live change.
 		dial := func(node int, device string) *mqtttest.Client {
 			return mqtttest.Dial(t, nodes[node].At(), mqtttest.Options{User: "ann", ClientID: device, Keep: device != "clean"})
 		}
