@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/madang-chat/madang/internal/test/scale"
 	"github.com/madang-chat/madang/protocol/problem"
 )
 
@@ -27,6 +28,7 @@ func TestFaultsAreInPlainWords(t *testing.T) {
 			}
 		}
 	}
+	values := []string{`18446744073709551616`, `-1`, `1.5`, `"x"`, `true`, `null`, `[]`, `{}`, `{"a":1e300}`}
 	asked := 0
 	for path, methods := range doc.Paths {
 		for method, op := range methods {
@@ -36,7 +38,7 @@ func TestFaultsAreInPlainWords(t *testing.T) {
 			line := strings.ToUpper(method) + " " + strings.NewReplacer("{room}", "pub", "{user}", "bob", "{seq}", "1", "{key}", "k").Replace(path)
 			properties, _ := schemaOf(op.RequestBody.Content["application/json"].Schema)["properties"].(map[string]any)
 			for name := range properties {
-				for _, v := range []string{`1e300`, `18446744073709551616`, `-1`, `1.5`, `"x"`, `true`, `null`, `[]`, `{}`, `{"a":1e300}`} {
+				for _, v := range append(scale.InTurn(values, asked/2), `1e300`) {
 					plain(line, `{"`+name+`":`+v+`}`)
 					plain(line, `{"user":"carol","`+name+`":`+v+`}`)
 					asked++

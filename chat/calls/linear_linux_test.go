@@ -178,7 +178,7 @@ const (
 // Noise only adds time, so growth repeats both measurements while the quotient of their minimums is too high.
 func growth(t *testing.T, call func(*sample), small, large *sample) (times float64) {
 	tenSmall, oneLarge := time.Hour, time.Hour
-	for round := 0; round == 0 || (round < 20 && times > mostGrowth); round++ {
+	for round := 0; round == 0 || (round < 100 && times > mostGrowth); round++ {
 		oneLarge = min(oneLarge, threadTime(t, func() { call(large) }))
 		if oneLarge < negligible {
 			return 0

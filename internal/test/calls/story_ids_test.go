@@ -43,7 +43,7 @@ func TestEveryCallAcceptsEveryKindOfID(t *testing.T) {
 	for _, protocol := range protocols {
 		t.Run("plain/"+protocol, func(t *testing.T) { want[protocol] = factsWithIDs(t, protocol, idTable{}) })
 	}
-	for n, kind := range idKinds {
+	for n, kind := range scale.Of(idKinds[len(idKinds)-2:], idKinds) { // The last two have all characters and lengths.
 		ids := idTable{}
 		for format, plain := range map[string][]string{kind.user: plainUsers, kind.room: plainRooms} {
 			for i, id := range plain {
