@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/madang-chat/madang/internal/test/scale"
 )
 
 // If the MANIFEST is cut short or has a flipped bit, the store either opens with all applied entries or does not open.
@@ -84,10 +86,10 @@ func TestLostTablesAreDetected(t *testing.T) {
 			}
 		}
 	}
-	for at := len(whole) - 1; at >= 0; at -= 3 {
+	for at := len(whole) - 1; at >= 0; at -= scale.Of(13, 3) {
 		damage("cut", at, whole[:at])
 	}
-	for at := len(whole) - 1; at >= 0; at -= 5 {
+	for at := len(whole) - 1; at >= 0; at -= scale.Of(23, 5) {
 		flipped := append([]byte{}, whole...)
 		flipped[at] ^= 1 << (at % 8)
 		damage("flipped", at, flipped)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/golden"
 	"github.com/madang-chat/madang/internal/test/release"
+	"github.com/madang-chat/madang/internal/test/scale"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -25,6 +26,9 @@ func TestLogs(t *testing.T) {
 		for i, want := range logs {
 			if failed == 3 {
 				t.Fatal("more logs may differ")
+			}
+			if r != release.Last && i%scale.Of(4, 1) != 0 { // The logs of the last release cover every level.
+				continue
 			}
 			got, err := golden.Replay(want.Name, want.Entries, 1+i%8)
 			if err != nil {
