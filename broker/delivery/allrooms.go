@@ -40,7 +40,7 @@ func (w *worker) indexAllRoomsReader(c *Subscriber) {
 	w.readsAllRooms.Store(len(w.allRoomsReaders) > 0)
 }
 
-// readAllRooms gives c the cursors that it lacks in its namespace, for the entries after c.allRoomsFrom. Then it calls
+// readAllRooms gives c its missing cursors in its namespace, for the entries after c.allRoomsFrom. Then it calls
 // done on the worker, and says whether quiet rooms were left out.
 func (w *worker) readAllRooms(c *Subscriber, done func(hasMore bool)) {
 	pos := c.allRoomsFrom

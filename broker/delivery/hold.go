@@ -35,8 +35,8 @@ func (h held) release() {
 // sliceStarts is how many cursors one chore makes.
 const sliceStarts = 64
 
-// postStarts has the worker call each for the starts, a slice in each chore, and then done. It calls neither once c is
-// detached. It reads the store, so it must run outside the worker.
+// postStarts has the worker call each for all cursors to start, a slice in each chore, and then done. It calls
+// neither once c is detached. It reads the store, so it must run outside the worker.
 func (w *worker) postStarts(c *Subscriber, starts []start, each func(start), done func()) {
 	for isLast := false; !isLast; {
 		some := starts[:min(len(starts), sliceStarts)]

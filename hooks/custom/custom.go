@@ -79,7 +79,7 @@ type sorter struct {
 	err     error
 }
 
-// pick returns a runner for the values that implement the interface H, or nil if there are none. It records an error
+// pick returns a runner for the values that implement the interface H, or nil if no value does. It records an error
 // for a value whose method has the right name but does not fit. The node would otherwise run without a check that the
 // program relies on.
 func pick[H any](s *sorter, limit time.Duration) *runner[H] {
