@@ -14,6 +14,7 @@ import (
 func TestWildcardCoversPeersOfDirectRooms(t *testing.T) {
 	t.Parallel()
 	chat.OneAndThree(t, testcluster.Options{}, func(t *testing.T, nodes []*testcluster.Node) {
+		sim.Only(t) // Only simulated time shows that nothing more arrives.
 		here, there := nodes[0], nodes[len(nodes)-1]
 		watch := func(n *testcluster.Node, user string) client {
 			c := dial(t, n, options{User: user})
