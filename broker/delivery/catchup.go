@@ -61,7 +61,7 @@ func (w *worker) serve(c *Subscriber) {
 	w.touch(c)
 }
 
-// catchUpFront gives a turn to the cursors on a client's list. Of those of $all/ only the first get one, so that
+// catchUpFront gives a turn to the cursors on a client's list. It stops after frontCursors cursors of $all/, so that
 // neither the time of a turn nor the pages in memory grow with the rooms of the namespace.
 func (w *worker) catchUpFront(c *Subscriber) (progress bool) {
 	for i, front, live := 0, 0, 0; i < len(c.behind) && front < frontCursors; {

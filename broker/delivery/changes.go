@@ -81,7 +81,8 @@ func (w *worker) changed(ch *storage.Changes) {
 }
 
 // reset handles a store that was replaced by a snapshot, so that everything may have changed. Rooms that the user
-// joined in between begin at the join. Other rooms continue at their cursors. dispatched is the position before.
+// joined in between begin at the join. Other rooms continue at their cursors. dispatched is the last log position
+// that the workers got before the snapshot.
 func (w *worker) reset(dispatched uint64) {
 	for k, r := range w.rooms {
 		w.accessChanged(k)

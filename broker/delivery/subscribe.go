@@ -43,7 +43,7 @@ type Request struct {
 	held    []*cursor // cursors that wait for the SUBACK
 	joining int       // filters that cover the joined rooms
 
-	hasAllRooms func() // must be called when all rooms have their cursors; nil = no filter covers all rooms
+	allRoomsDone func() // must be called when all rooms have their cursors; nil = no filter covers all rooms
 }
 
 // Grant adds a subscription to a SUBSCRIBE. retain is its Retain Handling. start is the seq at which a replay of its
@@ -185,8 +185,8 @@ func (w *worker) startSubscriptions(c *Subscriber, r *Request) map[string]uint64
 			r.joining++
 			w.lacksCursors(c)
 		}
-		if s.Filter.AllRooms() && r.hasAllRooms == nil {
-			r.hasAllRooms = w.awaitAllRooms(c, r.pos)
+		if s.Filter.AllRooms() && r.allRoomsDone == nil {
+			r.allRoomsDone = w.awaitAllRooms(c, r.pos)
 		}
 		hasWildcard = hasWildcard || s.Filter.JoinedRooms() || s.Filter.AllRooms()
 	}
@@ -288,10 +288,10 @@ func (w *worker) finishSubscribe(c *Subscriber, r *Request, pos uint64) {
 	if r.joining > 0 {
 		w.joinRooms(c, r, pos)
 	}
-	if r.hasAllRooms != nil {
+	if r.allRoomsDone != nil {
 		c.resumedPos = max(c.resumedPos, pos)
 		w.beginAllRooms(c, func() {
-			r.hasAllRooms()
+			r.allRoomsDone()
 			w.sendRetained(c, r.withRetained(topic.Filter.AllRooms)...)
 		})
 	}

@@ -148,7 +148,7 @@ func (c *Calls) ImportableRoom(id auth.Identity, name string) (storage.RoomKey, 
 
 // ProtectConfigured refuses calls of service keys about a user named in the configuration: one with a role, in the
 // users file or in the ACL file. Otherwise a key with the scope users could take over the name of an admin, and so become
-// admin for good. Keys with the scope admin, and admins, gain nothing by that and are allowed.
+// admin permanently. Keys with the scope admin, and admins, gain nothing by that and are allowed.
 func (c *Calls) ProtectConfigured(id auth.Identity, ns, user string) error {
 	if !rpc.LacksScope(id, auth.ScopeAdmin) || !c.cfg.Auth.Taken(ns, user) && !c.cfg.InACL(ns, user) {
 		return nil

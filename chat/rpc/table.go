@@ -25,7 +25,7 @@ type Config struct {
 	ForPrograms map[string]Method // for Run: methods of rows that only package api implements
 }
 
-// Table has the calls of a node. The rpc methods, the scopes of service keys, the
+// Table lists the calls of a node. The rpc methods, the scopes of service keys, the
 // routes of package api and the OpenAPI document come from it. Routes that are not in it, such as those of the cluster,
 // need the scope admin. It is safe for concurrent use.
 type Table struct {

@@ -35,10 +35,10 @@ type Keeper struct {
 	loaded  atomic.Pointer[clusterSecrets]
 }
 
-// HashKey returns the key for the stored hashes of a namespace, or nil until the log has the first secret.
+// HashKey returns the key for the stored hashes of a namespace, or nil until the first secret is committed.
 func (k *Keeper) HashKey(ns string) []byte { return k.loaded.Load().hashKey(ns) }
 
-// LineageID returns the name under which clients keep the cluster's data, or "" until the log has the first secret.
+// LineageID returns the name under which clients keep the cluster's data, or "" until the first secret is committed.
 func (k *Keeper) LineageID() string {
 	if secrets := k.loaded.Load(); secrets != nil {
 		return secrets.lineageID
