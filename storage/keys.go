@@ -70,6 +70,11 @@ const (
 	prefixRecentTexts   = '$'
 	prefixCleared       = '('
 	prefixGrant         = '%'
+	prefixLinkedSubject = '&'
+	prefixUsage         = ')'
+	prefixActiveUsers   = '*'
+	prefixHold          = '+'
+	prefixWaitingErase  = ','
 	prefixClaim         = 'n'
 	prefixPlain         = 't'
 	prefixSearch        = search.Prefix
