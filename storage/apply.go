@@ -192,6 +192,14 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.forgetCIDs(c)
 	case *command.SetRules:
 		return t.setRules(c)
+	case *command.PutNamespace:
+		return t.putNamespace(c)
+	case *command.CountUsage:
+		return t.countUsage()
+	case *command.Hold:
+		return t.hold(c)
+	case *command.ResumeDeletion:
+		return t.resumeDeletion(c)
 	case *command.DeclareRetention:
 		return t.declareRetention(c)
 	case *command.SetRetention:
@@ -346,6 +354,7 @@ type tx struct {
 	dropped       string // the namespace that this batch deletes; the batch then holds Store.indexing
 	level         int    // level whose rules apply to the batch (level.go)
 	isMigrated    bool   // see migration.go
+	uncounted     []byte // see usage.go
 	ownBatch      bool   // the batch has one entry with one command
 	now           int64  // log time of the current entry
 	index         uint64 // its raft index
@@ -378,7 +387,8 @@ type txMemory struct {
 	written    map[string][]byte // values written by set; nil = deleted by del
 	drafts     map[RoomKey]*draft
 	draftMarks map[markOf]*draftMark
-	buf        []byte // scratch buffer for values; the batch copies them
+	usages     map[string]Usage // changed counters, by namespace
+	buf        []byte           // scratch buffer for values; the batch copies them
 	json       []byte
 }
 
@@ -387,6 +397,7 @@ func (m *txMemory) reset() {
 	small.Clear(&m.written)
 	small.Clear(&m.drafts)
 	small.Clear(&m.draftMarks)
+	small.Clear(&m.usages)
 	if cap(m.buf)+cap(m.json) > scratchKept {
 		m.buf, m.json = nil, nil
 	}
@@ -396,7 +407,7 @@ func (s *Store) begin() *tx {
 	t := &tx{s: s, batch: s.db.NewBatch(), meta: s.current(), feed: s.feed, level: s.level, isMigrated: s.isMigrated, rules: s.rules.Load()}
 	t.placements, t.txMemory, s.txMemory = s.placements.Load(), s.txMemory, txMemory{}
 	t.txMemory.reset()
-	t.skips = s.skips.Load()
+	t.skips, t.uncounted = s.skips.Load(), s.usages.uncounted
 	t.plain.head, t.maxSpans = s.plain.head, s.removed.freeSpans()
 	return t
 }
@@ -411,7 +422,9 @@ func (t *tx) fail(err error) {
 func (t *tx) commit() error {
 	for _, d := range t.order {
 		t.writeDraft(d)
+		t.countDraft(d)
 	}
+	t.writeUsages()
 	t.writeMarks()
 	t.writePlain()
 	t.setUncached([]byte(keyMetaApplied), t.meta.encode(t.level))
@@ -440,6 +453,7 @@ func (t *tx) publish() {
 	s.tail.trim(t.meta.Time, tailAge, agedPerBatch)
 	s.activity.add(t.order, t.meta.Time)
 	s.rules.Store(t.rules)
+	t.publishUsages()
 	if t.dropped != "" {
 		s.forgetNamespace(t.dropped)
 	}

@@ -6,6 +6,7 @@ import "github.com/madang-chat/madang/storage/command"
 type draft struct {
 	key      RoomKey
 	cached   *cachedRoom
+	stored   *Room     // before the batch; nil when the room never existed
 	settings *settings // copy-on-write; nil when the room never existed
 	head     Head
 	entries  []*Entry                  // appended by this batch, without gaps; those below head.First were trimmed again
@@ -34,7 +35,7 @@ func (t *tx) room(k RoomKey) *draft {
 	if err != nil {
 		t.fail(err)
 	}
-	d := &draft{key: c.key, cached: c}
+	d := &draft{key: c.key, cached: c, stored: r}
 	if r != nil {
 		d.settings, d.head = &r.settings, r.Head
 	}

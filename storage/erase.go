@@ -69,6 +69,9 @@ func (t *tx) messageToDelete(d *draft, c *command.Append, role Role) (*Entry, co
 	case e.User != c.From.User && !c.From.Admin && rankOf(role) < rankOperator:
 		return nil, command.Result{Outcome: command.Forbidden, Detail: "only the sender, operators, owners and admins can delete a message"}
 	}
+	if r := t.checkChange(d, c, e); r.Outcome != command.Done {
+		return nil, r
+	}
 	return e, command.Result{}
 }
 

@@ -82,6 +82,9 @@ func (t *tx) expireMessages(c *command.ExpireMessages) command.Result {
 	if !d.exists() {
 		return noRoom(c.Room)
 	}
+	if r := d.checkHold("expiry waits"); r.Outcome != command.Done {
+		return r
+	}
 	for _, seq := range c.Seqs {
 		if e, _ := t.referencedMessage(d, seq); e != nil && e.Erased == 0 && e.Expiry != 0 && e.Expiry <= t.now {
 			t.endMessage(d, e)

@@ -89,12 +89,14 @@ func splitFileKey(k []byte, n int) (command.FileKey, error) {
 }
 
 // FileCharge returns the bytes that a file counts for the quota of its uploader.
-func FileCharge(f *command.FileInfo) int64 {
-	size := f.Size
-	if f.Thumb != nil {
-		size += f.Thumb.Size
+func FileCharge(f *command.FileInfo) int64 { return max(storedBytes(f), MinFileCharge) }
+
+// storedBytes returns the size of a file with its thumbnail.
+func storedBytes(f *command.FileInfo) int64 {
+	if f.Thumb == nil {
+		return f.Size
 	}
-	return max(size, MinFileCharge)
+	return f.Size + f.Thumb.Size
 }
 
 // isDue reports whether a file is due at a log time. first is the oldest entry of its room.
@@ -132,6 +134,9 @@ func (t *tx) fileBytes(ns, user string) (n int64) {
 
 // setFile replaces the record of a file, and updates the quota and the index by time. was or next may be nil.
 func (t *tx) setFile(k command.FileKey, was, next *fileRecord) {
+	if t.isCounted(fileKey(k)) {
+		t.changeUsage(k.Room.NS, was.usage(), next.usage())
+	}
 	if was != nil {
 		t.chargeFile(k.Room.NS, was.Uploader, -FileCharge(&was.Info))
 		if was.Due != 0 {
@@ -184,6 +189,9 @@ func (t *tx) addFile(c *command.AddFile) command.Result {
 		}
 	}
 	if was == nil {
+		if r := t.rules.of(k.Room.NS).tenant().CheckFile(t.usage(k.Room.NS), storedBytes(&c.File)); r.Outcome != command.Done {
+			return r
+		}
 		room.Count++
 		t.setRoomFiles(c.Room, room)
 	} else {
@@ -301,8 +309,9 @@ func fileRecords() []recordKind {
 		{ // f ns 00 room 00 id: a file, with its uploader and its message (files.go)
 			prefix: string(prefixFile), owner: ofRoom, cbor: []any{fileRecord{}}, check: (*verifier).file,
 			deleteRoom: dropped, exportRoom: duty{line: "file bytes", reason: "an upload without a message is only the uploader's"},
-			deleteUser: duty{find: &sweep{isUploadOf, (*tx).forgetUploader}, within: allKeys, by: "dropFiles"}, exportUser: duty{line: "file"},
-			endMessage: duty{by: "endMessageFiles"}, migrate: migrateField(func(f *fileRecord) string { return f.Uploader }),
+			deleteUser: duty{find: &sweep{isUploadOf, unlessHeld((*tx).forgetUploader)}, within: allKeys, by: "dropFiles"},
+			exportUser: duty{line: "file"}, endMessage: duty{by: "endMessageFiles"},
+			migrate: migrateField(func(f *fileRecord) string { return f.Uploader }),
 		},
 		{ // q ns 00 user: bytes of the user's files
 			prefix: string(prefixFileBytes), owner: ofUser, check: (*verifier).fileBytes,

@@ -102,7 +102,7 @@ func (t *tx) dropFiles(c *command.DropFiles) command.Result {
 	var dropped uint64
 	for _, k := range c.Files {
 		f, room := t.file(k), t.roomFiles(k.Room)
-		if f == nil || !f.isDue(room, t.room(k.Room).head.First, t.now) && !t.placement(k.Room.NS).IsDropping {
+		if f == nil || (!t.isFileDue(t.room(k.Room), room, f) && !t.placement(k.Room.NS).IsDropping) {
 			continue
 		}
 		if room.Avatar == k.ID { // only in a namespace that is being deleted
@@ -125,6 +125,14 @@ func (t *tx) dropFiles(c *command.DropFiles) command.Result {
 		}
 	}
 	return command.Result{}.WithCount(dropped)
+}
+
+func (t *tx) isFileDue(d *draft, files *roomFiles, f *fileRecord) bool {
+	room := roomOfFiles{roomFiles: *files, first: d.head.First}
+	if d.settings != nil {
+		room.heldAt = d.settings.HeldAt
+	}
+	return room.isDue(f, t.now)
 }
 
 func isUploadOf(_, v []byte, u UserKey) bool {

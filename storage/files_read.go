@@ -24,6 +24,7 @@ type File struct {
 	InBucket bool
 
 	IsInherited bool // the cluster has got the record from a backup, so another cluster may need the objects
+	HasExpired  bool // only a hold keeps it, so readers must not get it; Store.File sets this
 }
 
 func (f *fileRecord) public(k command.FileKey) File {
@@ -58,7 +59,8 @@ func readFile(r pebble.Reader, k command.FileKey) (f *fileRecord, err error) {
 // roomOfFiles has what decides whether the files of a room are due.
 type roomOfFiles struct {
 	roomFiles
-	first uint64
+	first  uint64
+	heldAt int64
 }
 
 func readRoomOfFiles(r pebble.Reader, k RoomKey) (room roomOfFiles, err error) {
@@ -70,10 +72,16 @@ func readRoomOfFiles(r pebble.Reader, k RoomKey) (room roomOfFiles, err error) {
 		room.first = h.First
 		return err
 	})
+	if err == nil {
+		room.heldAt, err = readHeldAt(r, k)
+	}
 	return room, err
 }
 
 func (r *roomOfFiles) isDue(f *fileRecord, now int64) bool {
+	if f.waitsForHold(r.heldAt) {
+		now = r.heldAt
+	}
 	return f.isDue(&r.roomFiles, r.first, now)
 }
 
@@ -88,6 +96,7 @@ func (s *Store) File(k command.FileKey) (f File, ok bool, err error) {
 		room, err := readRoomOfFiles(r, k.Room)
 		if err == nil && !room.isDue(rec, now) {
 			f, ok = rec.public(k), true
+			f.HasExpired = rec.isDue(&room.roomFiles, room.first, now)
 		}
 		return err
 	})
@@ -105,6 +114,13 @@ func (s *Store) HasFile(k command.FileKey) (File, bool, error) {
 		return File{}, false, err
 	}
 	return rec.public(k), true, nil
+}
+
+// HasFiles reports whether a room has any file, which may be due.
+func (s *Store) HasFiles(k RoomKey) (bool, error) {
+	var room roomFiles
+	_, err := s.getRecord(fileIndexKey(fileKindRoom, k), &room)
+	return room.Count > room.Stale, err
 }
 
 // AvatarOf returns the avatar of a room, or of the user of an inbox.
@@ -135,7 +151,7 @@ func (s *Store) FilesOfRoom(k RoomKey, before, from uint64, limit int) (out []Fi
 				if err != nil {
 					return false, err
 				}
-				if f != nil && !room.isDue(f, now) {
+				if f != nil && !f.isDue(&room.roomFiles, room.first, now) {
 					out = append(out, f.public(name))
 				}
 			}
@@ -177,7 +193,7 @@ func (s *Store) EachFileOf(u UserKey, f func(File) error) error {
 			return nil
 		}
 		file, ok, err := s.File(file.Key)
-		if !ok {
+		if !ok || file.HasExpired {
 			return err
 		}
 		return f(file)
@@ -220,7 +236,7 @@ func (s *Store) DueFiles(now int64, limit int) ([]File, error) {
 			case name.ID == "":
 				err = page.addRoom(r, name.Room)
 			default:
-				err = page.add(r, name)
+				err = page.addUnlessHeld(r, name, now)
 			}
 			return page.hasSpace(), err
 		})
@@ -267,6 +283,17 @@ func (p *duePage) add(r pebble.Reader, k command.FileKey) error {
 		p.files, p.seen[k] = append(p.files, f.public(k)), true
 	}
 	return err
+}
+
+// addUnlessHeld adds a file whose time has come.
+func (p *duePage) addUnlessHeld(r pebble.Reader, k command.FileKey, now int64) error {
+	room, err := readRoomOfFiles(r, k.Room)
+	if err == nil && room.heldAt != 0 {
+		if f, err := readFile(r, k); f == nil || !room.isDue(f, now) {
+			return err
+		}
+	}
+	return cmp.Or(err, p.add(r, k))
 }
 
 // addRoom adds the files that a trim or the deletion of a room has left.

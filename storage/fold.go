@@ -117,6 +117,9 @@ func (t *tx) edit(d *draft, c *command.Append) (do func(e *Entry), repeated bool
 	case target.User != c.From.User:
 		return nil, false, command.Result{Outcome: command.Forbidden, Detail: "only the sender can edit a message"}
 	}
+	if r := t.checkChange(d, c, target); r.Outcome != command.Done {
+		return nil, false, r
+	}
 	f := t.fold(d.key, c.Target)
 	if len(f.Edits) >= maxEdits {
 		return nil, false, command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("a message can be edited at most %d times; send a new one", maxEdits)}

@@ -213,6 +213,9 @@ func (t *tx) importSettings(d *draft, p *Imported, r *command.ImportRoom) comman
 	if r.Made > 0 {
 		st.Made = min(r.Made, t.now)
 	}
+	if r.HeldAt > 0 { // before the entries, so that none of them expires during the import
+		t.setHold(d, min(r.HeldAt, max(t.now, 1)))
+	}
 	p.Room, p.MadePos = r, st.MadePos
 	return command.Result{}
 }

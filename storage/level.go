@@ -114,6 +114,9 @@ func (t *tx) raiseLevel(c *command.RaiseLevel) command.Result {
 	if begins(since.ImportRepair) {
 		t.beginImportRepair()
 	}
+	if begins(since.Usage) {
+		t.countUsageFrom(nil) // a new store needs no further page
+	}
 	return command.Result{}
 }
 

@@ -121,6 +121,9 @@ func (t *tx) moderate(c *command.Moderate) command.Result {
 			return command.Result{Outcome: command.Forbidden, Detail: fmt.Sprintf("%q is %s here; only a user with a higher role can do this", c.User, m.Role)}
 		}
 	}
+	if c.DeleteSeconds > 0 && d.isOnHold() {
+		return d.checkHold("a moderator cannot delete messages")
+	}
 	did, result := a.do(t, d, c, m)
 	if result != (command.Result{}) {
 		return result

@@ -97,6 +97,9 @@ func (t *tx) deleteMessages(c *command.DeleteMessages) command.Result {
 	if job == nil {
 		return command.Result{Present: true}
 	}
+	if r := d.checkHold("this deletion waits"); r.Outcome != command.Done {
+		return r
+	}
 	if c.Action >= d.head.First { // Otherwise retention has removed the action, and all messages before it.
 		if action := t.entry(d, c.Action); action != nil {
 			t.deleteCovered(d, job, action, c.Seqs)

@@ -25,7 +25,9 @@ type Rules struct {
 	OnForbidden    command.Rule `cbor:"9,keyasint,omitempty"`
 	AllowedWords   []string     `cbor:"10,keyasint,omitempty"`
 	StreamWriters  []string     `cbor:"11,keyasint,omitempty"`
+	EditWindow     int64        `cbor:"12,keyasint,omitempty"` // seconds for edits and deletions by the author; 0 = no limit
 
+	Tenant    *Tenant          `cbor:"171,keyasint,omitempty"` // Store.Tenant reads it.
 	Retention *retentionRecord `cbor:"170,keyasint,omitempty"` // Retentions reads it.
 }
 
@@ -71,8 +73,13 @@ func (t *tx) setRules(c *command.SetRules) command.Result {
 	if !c.Known() {
 		return command.Result{Outcome: command.Conflict, Detail: "unknown value of a rule"}
 	}
-	was := t.rules.of(c.NS)
-	next := *was
+	return t.changeRules(c.NS, t.rules.of(c.NS).with(c))
+}
+
+// with returns a copy of the rules with the changes of a command.
+func (r *Rules) with(c *command.SetRules) *Rules {
+	next := *r
+	setIfGiven(&next.EditWindow, c.EditWindow)
 	setIfGiven(&next.CreateRooms, c.CreateRooms)
 	setIfGiven(&next.Invite, c.Invite)
 	setIfGiven(&next.WriteToStrangers, c.WriteToStrangers)
@@ -91,12 +98,7 @@ func (t *tx) setRules(c *command.SetRules) command.Result {
 	if c.AllowedWords != nil {
 		next.AllowedWords = c.AllowedWords.Items
 	}
-	if bytes.Equal(encodeRecord(&next), encodeRecord(was)) {
-		return command.Result{Present: true}.WithVersion(was.Ver)
-	}
-	next.Ver++
-	t.storeRules(c.NS, &next)
-	return command.Result{TS: t.now}.WithVersion(next.Ver)
+	return &next
 }
 
 func (t *tx) storeRules(ns string, r *Rules) {

@@ -135,6 +135,11 @@ func (t *tx) place(c *command.Place) command.Result {
 	if why != "" {
 		return refused("namespace %q %s", c.NS, why)
 	}
+	if next.State == command.NamespaceDeleted { // After a move, the new cluster has the holds.
+		if r := t.checkNamespaceHolds(c.NS); r.Outcome != command.Done {
+			return r
+		}
+	}
 	next.Creation = t.creationAfter(&was, &next)
 	if next.Creation == was.Creation {
 		next.Recovery, next.CorrectedAt = was.Recovery, was.CorrectedAt

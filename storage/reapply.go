@@ -9,9 +9,9 @@ import (
 // restoreActor is the sender of the entries that Reapply appends.
 var restoreActor = command.Actor{User: command.ServicePrefix + "restore", Name: "restore", Admin: true}
 
-// Reapply repeats those changes of UndoneSince that take access away from somebody, and sets their IsApplied. It does
-// not repeat the deletion of a namespace, room or message. Call it after NewEra and before KeepRevocations. No cluster
-// may use the store.
+// Reapply repeats those changes of UndoneSince that take access away from somebody or hold a room, and sets their
+// IsApplied. It does not repeat the deletion of a namespace, room or message. Call it after NewEra and before
+// KeepRevocations. No cluster may use the store.
 func (s *Store) Reapply(all []Undone) error {
 	for page := range slices.Chunk(all, revokedUsers) {
 		err := s.changeOffline(func(t *tx) {
@@ -57,6 +57,10 @@ func (u *Undone) command(now int64) command.Command {
 		return &command.RoomSet{Room: room, By: restoreActor, Kind: new(command.Private)}
 	case ExcludedGuests:
 		return &command.RoomSet{Room: room, By: restoreActor, Guest: new(command.GuestNone)}
+	case HeldRoom:
+		return &command.Hold{Room: room, By: restoreActor, On: true}
+	case SuspendedNamespace:
+		return &command.PutNamespace{NS: u.NS, IsSuspended: new(true)}
 	case DisabledAccount:
 		return &command.PutUser{Key: user, By: restoreActor, Disabled: new(true)}
 	case DeletedAccount:

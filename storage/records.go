@@ -264,8 +264,8 @@ func roomRecords() []recordKind {
 		{ // V ns 00 room 00 seq user 00 emoji: a user's reaction to a message; the check of the fold reads it
 			prefix: string(prefixReaction), onlyGrows: true, owner: ofRoom, check: checkedElsewhere, migrate: (*tx).migrateReaction,
 			deleteRoom: duty{by: "deleteFolds"}, exportRoom: duty{line: "reaction"},
-			deleteUser: duty{find: &sweep{isReactionOf, (*tx).forgetReaction}, within: seqKeys, by: "removeName"}, exportUser: duty{line: "reaction"},
-			endMessage: duty{by: "removeFold"},
+			deleteUser: duty{find: &sweep{isReactionOf, unlessHeld((*tx).forgetReaction)}, within: seqKeys, by: "removeName"},
+			exportUser: duty{line: "reaction"}, endMessage: duty{by: "removeFold"},
 		},
 		{ // Y ns 00 room 00 user 00 collapse key: seq of the newest message with that key (collapse.go)
 			prefix: string(prefixCollapse), owner: ofRoom, check: (*verifier).collapse,
@@ -336,6 +336,7 @@ func otherRecords() []recordKind {
 			// migration, and newest comparison; verifier.meta checks the first
 			// M '8': log time at which the cluster reached level 8 (level.go)
 			// M 'r', M 'r' 'n' node: default retention, and the settings that a node has declared (retention.go)
+			// M 'n': next record that the usage lacks (usage.go)
 			// M 'u': next room whose guest access is undecided (guests.go)
 			// M 'sk': commands that an operator has skipped (skip.go); M 'si': progress of RepairImports (import_repair.go)
 			// M 't', M 'g': last correction and last gap of log time (time_correction.go)
@@ -351,6 +352,12 @@ func otherRecords() []recordKind {
 		},
 		{ // z ns 00: rules of a namespace (namespace.go)
 			prefix: string(prefixRules), owner: ofCluster, cbor: []any{Rules{}}, check: isRecord[Rules], showsNamespace: true,
+		},
+		{ // ) ns 00: counters of a namespace (usage.go); verifier.endUsage compares them with the records
+			prefix: string(prefixUsage), onlyGrows: true, owner: ofCluster, check: decodesWith(decodeUsage),
+		},
+		{ // * ns 00 month: number of the users who were active in a month (usage.go)
+			prefix: string(prefixActiveUsers), onlyGrows: true, owner: ofCluster, check: isRecord[int64], isNumbered: true,
 		},
 		{ // 5 ns 00: whether this cluster serves a namespace; without a name, all that have no record (placement.go)
 			prefix: string(prefixPlacement), owner: ofCluster, cbor: []any{Placement{}}, check: isRecord[Placement],
@@ -415,7 +422,8 @@ var (
 
 // init builds the table. An initializer cannot, because the deletion of a user's inbox reads the table again.
 func init() {
-	recordKinds = slices.Concat(userRecords(), roomRecords(), threadRecords(), fileRecords(), reportRecords(), otherRecords(), namingRecords())
+	recordKinds = slices.Concat(userRecords(), roomRecords(), threadRecords(), fileRecords(), reportRecords(),
+		holdRecords(), otherRecords(), namingRecords())
 	for i, r := range recordKinds {
 		kindByPrefix[r.prefix] = &recordKinds[i]
 		if r.isUncompared {

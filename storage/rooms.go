@@ -135,7 +135,7 @@ func (t *tx) roomSet(c *command.RoomSet) command.Result {
 	if r.Outcome != command.Done {
 		return r
 	}
-	attributes, r := mergeAttributes("room", d.settings.Attributes, c.Attributes)
+	attributes, r := t.attributesAfter(d, c.Attributes)
 	if r.Outcome != command.Done {
 		return r
 	}
@@ -175,6 +175,18 @@ func (t *tx) roomSet(c *command.RoomSet) command.Result {
 	setIfGiven(&st.NoFiles, c.NoFiles)
 	t.appendFeedChange(d, FeedUpdated, c.By.User)
 	return command.Result{Seq: d.head.Seq}
+}
+
+// attributesAfter returns the attributes of a room after changes. A new picture would delete the uploaded one, which a
+// hold refuses.
+func (t *tx) attributesAfter(d *draft, changes []command.Attribute) ([]command.Attribute, command.Result) {
+	was := d.settings.Attributes
+	next, r := mergeAttributes("room", was, changes)
+	isNewPicture := !bytes.Equal(valueOf(was, AttributePicture), valueOf(next, AttributePicture))
+	if r.Outcome == command.Done && d.isOnHold() && isNewPicture && t.roomFiles(d.key).Avatar != "" {
+		r = d.checkHold("its picture cannot be replaced")
+	}
+	return next, r
 }
 
 // system appends a system entry, with the acting user as sender.
@@ -237,7 +249,8 @@ type settings struct {
 	ClearSince int64  `cbor:"118,keyasint,omitempty"` // log time from which that clear deletes, in ms
 
 	// Since level 8.
-	BeforeSendByAdmin bool `cbor:"71,keyasint,omitempty"` // an admin has set BeforeSend
+	BeforeSendByAdmin bool  `cbor:"71,keyasint,omitempty"`  // an admin has set BeforeSend
+	HeldAt            int64 `cbor:"120,keyasint,omitempty"` // log time at which an admin put the room on hold; 0 = no hold
 }
 
 // Room is an immutable snapshot of a room: its settings and its head. Its slices must not be changed.

@@ -18,6 +18,9 @@ func (t *tx) roomDelete(c *command.RoomDelete) command.Result {
 	if r := t.checkCondition(c.If, d.version); r.Outcome != command.Done {
 		return r
 	}
+	if r := d.checkHold("it cannot be deleted"); r.Outcome != command.Done {
+		return r
+	}
 	t.deleteRecords(&deleteTarget{room: d, by: c.By, isPaged: t.has(since.PagedDeletion) &&
 		d.settings.users() > MaxPageUsers})
 	t.appendFeedChange(d, FeedDeleted, c.By.User)

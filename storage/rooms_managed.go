@@ -58,17 +58,24 @@ func (t *tx) checkRoomPut(d *draft, c *command.RoomPut) ([]command.Attribute, co
 	if r := t.checkPutSettings(d, c); r.Outcome != command.Done {
 		return nil, r
 	}
+	newUsers := int64(0)
 	for _, m := range c.Members {
-		if r := t.checkPutMember(c, m); r.Outcome != command.Done {
+		rec := t.user(UserKey{NS: c.Room.NS, User: m.User})
+		if r := checkPutMember(c, m, rec); r.Outcome != command.Done {
 			r.Detail = fmt.Sprintf("members: %q: %s", m.User, r.Detail)
 			return nil, r
 		}
+		if m.Name != "" || m.Picture != "" {
+			newUsers += 1 - rec.usage().Users
+		}
 	}
-	var stored []command.Attribute
+	if r := t.checkUsers(c.Room.NS, newUsers); r.Outcome != command.Done {
+		return nil, r
+	}
 	if d.exists() {
-		stored = d.settings.Attributes
+		return t.attributesAfter(d, c.Attributes)
 	}
-	return mergeAttributes("room", stored, c.Attributes)
+	return mergeAttributes("room", nil, c.Attributes)
 }
 
 // kindAfter returns the kind of a managed room after the command.
@@ -114,9 +121,8 @@ func (t *tx) isBeingImported(d *draft) bool {
 	return p != nil && p.Room != nil && p.MadePos == d.settings.MadePos
 }
 
-func (t *tx) checkPutMember(c *command.RoomPut, m command.PutMember) command.Result {
-	profile := profileChange(c, m)
-	rec := t.user(profile.Key)
+// checkPutMember checks a listed member. rec is the record of that user, and may be nil.
+func checkPutMember(c *command.RoomPut, m command.PutMember, rec *userRecord) command.Result {
 	switch {
 	case m.Role != "" && m.Role != command.RoleOperator && m.Role != command.RoleMember:
 		return refused("role must be operator or member")
@@ -125,7 +131,7 @@ func (t *tx) checkPutMember(c *command.RoomPut, m command.PutMember) command.Res
 	case rec.Deleted != "":
 		return command.Result{Outcome: command.NotFound, Detail: "the user was deleted; take them off the list"}
 	}
-	_, r := mergeAttributes("user", rec.Attributes, profile.Set)
+	_, r := mergeAttributes("user", rec.Attributes, profileChange(c, m).Set)
 	return r
 }
 

@@ -92,6 +92,10 @@ func (t *tx) setState(c *command.SetState) command.Result {
 	if c.Data == nil && !was.set() {
 		return command.Result{Present: true, Seq: d.head.Seq, TS: d.head.TS}.WithVersion(ver)
 	}
+	// A desk must keep serving a held conversation, and its log has each change of the status.
+	if was.set() && d.isOnHold() && c.From.User != command.SupportUser {
+		return d.checkHold("a state value cannot be replaced or deleted")
+	}
 	if !was.set() && c.Data != nil && c.MaxKeys > 0 && d.settings.States >= c.MaxKeys {
 		return command.Result{
 			Outcome: command.Limit, Limit: "limits.state_keys",

@@ -142,6 +142,7 @@ type Store struct {
 
 	skips      atomic.Pointer[skips]
 	placements atomic.Pointer[placements]
+	usages     usages
 	indexing   sync.Mutex // held during a change of the search index, after dbMu
 
 	pushUsers    *keyFilter // guarded like db
@@ -281,7 +282,7 @@ func (s *Store) load() error {
 	s.meta, s.feed, s.level, s.isMigrated = m, f, level, level >= since.Migration && b == nil
 	s.metaMu.Unlock()
 	s.chain.opened()
-	if err := s.loadSkips(); err != nil {
+	if err := errors.Join(s.loadSkips(), s.loadUsages()); err != nil {
 		return err
 	}
 	if err := errors.Join(s.loadPlain(), s.loadClaims(), s.loadBlocks(), s.loadPushUsers(), s.loadRules(), s.loadPlacements()); err != nil {

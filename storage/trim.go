@@ -11,6 +11,9 @@ func (t *tx) trim(c *command.Trim) command.Result {
 	if d.settings == nil || c.Upto < d.head.First || c.Upto > d.head.Seq || d.head.Index(c.Upto) == d.head.Index(c.Upto+1) {
 		return command.Result{Outcome: command.Conflict, Detail: "there is nothing to remove"}
 	}
+	if r := d.checkHold("retention waits"); r.Outcome != command.Done {
+		return r
+	}
 	e := t.entry(d, c.Upto)
 	if e == nil {
 		return command.Result{}

@@ -28,6 +28,8 @@ const (
 	MutedMember
 	BlockedUser
 	ExcludedGuests // a room no longer admits guests
+	HeldRoom
+	SuspendedNamespace
 )
 
 // Undone is a change that a later state of the same data has, and a restored store lacks.
@@ -88,6 +90,9 @@ func (c *undoneSearch) namespace(ns string) {
 	if isDeleted && !own.IsGone() {
 		c.add(Undone{Kind: DeletedNamespace, NS: ns})
 	}
+	if !c.isGone[ns] && c.later.IsSuspended(ns) && !c.own.IsSuspended(ns) {
+		c.add(Undone{Kind: SuspendedNamespace, NS: ns})
+	}
 }
 
 func (c *undoneSearch) user(k UserKey, own *userRecord) {
@@ -140,6 +145,9 @@ func (c *undoneSearch) room(k RoomKey) {
 	if isDeleted {
 		c.add(Undone{Kind: DeletedRoom, NS: k.NS, Room: k.Room})
 		return
+	}
+	if later.IsOnHold() && !own.IsOnHold() {
+		c.add(Undone{Kind: HeldRoom, NS: k.NS, Room: k.Room})
 	}
 	if own.Kind == command.Public && later.Kind == command.Private {
 		c.add(Undone{Kind: ClosedRoom, NS: k.NS, Room: k.Room})

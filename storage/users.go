@@ -83,6 +83,9 @@ func (t *tx) setUser(k UserKey, rec *userRecord, change UserChange) {
 	if change.Renamed {
 		rec.Stamp = t.stamp()
 	}
+	if t.isCounted(userKey(k)) {
+		t.changeUsage(k.NS, t.user(k).usage(), rec.usage())
+	}
 	t.set(userKey(k), encodeRecord(rec))
 	if _, isCached := t.s.accounts[k]; isCached { // most users that a backend or an import makes never write
 		t.cacheAccount(k, rec)
@@ -209,6 +212,9 @@ func (t *tx) putUser(c *command.PutUser) command.Result {
 		return r
 	}
 	if r := t.checkLogin(c.Key.NS, c.Key.User, c.Login); r.Outcome != command.Done {
+		return r
+	}
+	if r := t.checkNewUser(c.Key.NS, rec); r.Outcome != command.Done {
 		return r
 	}
 	created := rec == nil || rec.Created == 0

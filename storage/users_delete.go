@@ -115,7 +115,7 @@ func (t *tx) deletePage(c *command.DeletePage) command.Result {
 			removed.Rooms++
 		}
 	}
-	if len(c.Entries)+len(c.States) > 0 {
+	if len(c.Entries)+len(c.States) > 0 && !t.skipsHeld(c.Key, c.Room) {
 		d := t.room(RoomKey{NS: c.Key.NS, Room: c.Room})
 		for _, name := range c.States {
 			if t.removeNameFromState(d, name, c.Key.User, rec.Deleted) {
@@ -131,8 +131,10 @@ func (t *tx) deletePage(c *command.DeletePage) command.Result {
 	next := *rec
 	next.Page = &c.To
 	if c.Done {
-		next.Page, removed.Done = nil, t.now
 		t.delUncached(deletingKey(c.Key))
+		if len(t.firstNames(waitingKey(c.Key, ""), 1)) == 0 { // Otherwise ResumeDeletion continues it.
+			next.Page, removed.Done = nil, t.now
+		}
 	}
 	if t.has(since.UnreadCounts) {
 		next.Removed = &removed
@@ -160,10 +162,15 @@ func (t *tx) endMembershipOfDeleted(k RoomKey, user string) bool {
 	}
 	t.setMember(d, user, left)
 	t.queueMembership(k, user, command.Member{Since: left.Since}, nil)
-	if len(t.directUsers(k.Room)) == 1 { // nobody else keeps the user's room with themselves
+	t.deleteOwnRoom(k, UserKey{NS: k.NS, User: user})
+	return true
+}
+
+// deleteOwnRoom deletes a room if it is that of a deleted user with themselves, since nobody else keeps it.
+func (t *tx) deleteOwnRoom(k RoomKey, u UserKey) {
+	if slices.Equal(t.directUsers(k.Room), []string{u.User}) && !t.skipsHeld(u, k.Room) {
 		t.roomDelete(&command.RoomDelete{Room: k, By: command.Actor{Admin: true}})
 	}
-	return true
 }
 
 // Concerns reports whether a user wrote the entry, or whether it is a system entry or a notification about them.

@@ -120,3 +120,15 @@ func (s *Store) ClientsOf(ns, user string, limit int) (out []string, err error) 
 	})
 	return out, err
 }
+
+// UserIDs returns at most limit users of a namespace who count for its usage, in byte order after the given one.
+func (s *Store) UserIDs(ns, after string, limit int) (users []string, err error) {
+	prefix, start := key(prefixUser, ns), append(userKey(UserKey{NS: ns, User: after}), 0)
+	err = s.scan(prefix, start, decodeEach(func(k []byte, rec *userRecord) bool {
+		if rec.usage().Users > 0 {
+			users = append(users, string(k[len(prefix):]))
+		}
+		return len(users) < limit
+	}))
+	return users, err
+}

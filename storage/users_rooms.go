@@ -126,7 +126,11 @@ func (t *tx) forgetSection(x *deleteTarget, k []byte) {
 	if !isNamingSectionOf(k, nil, x.user) {
 		return
 	}
-	if room, rest := cutRoom(k, x.user.NS); rest[kv.NumberBytes:] != x.user.User {
+	room, rest := cutRoom(k, x.user.NS)
+	if t.hasSkipped(x.user, room.Room) {
+		return
+	}
+	if rest[kv.NumberBytes:] != x.user.User {
 		t.del(namingRoomKey(room, rest[kv.NumberBytes:]))
 	}
 	t.delUncached(k)
@@ -138,7 +142,8 @@ func isNamingRoomOf(k, _ []byte, u UserKey) bool {
 }
 
 func (t *tx) forgetNamingRoom(x *deleteTarget, k []byte) {
-	if isNamingRoomOf(k, nil, x.user) {
+	room, isOfUser := bytes.CutPrefix(k, key(prefixNamingRoom, x.user.NS, x.user.User))
+	if isOfUser && !t.hasSkipped(x.user, string(room)) {
 		t.del(k)
 		t.s.indexedNames = nil
 	}

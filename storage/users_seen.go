@@ -85,6 +85,9 @@ func (t *tx) seeUser(u *command.SeenUser) {
 	if was.Deleted != "" || was.Disabled || !was.Seen.IsChangedBy(u.Claims) {
 		return
 	}
+	if t.checkNewUser(u.Key.NS, was).Outcome != command.Done { // The node then refuses the login.
+		return
+	}
 	next := *was
 	next.Seen = was.Seen.after(u)
 	before, now := was.Seen.claims(), next.Seen.Claims

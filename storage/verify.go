@@ -27,6 +27,8 @@ type Verified struct {
 	Sessions int
 	Keys     int
 	Users    int // with a profile
+
+	Usage map[string]Usage // by namespace, as counted from the records
 }
 
 // Verify reads and checks every record of the store in o.Dir, which must not be open. It checks that numbers have no
@@ -59,6 +61,9 @@ func Verify(o Options, fault func(what error)) (v Verified, err error) {
 		return true, nil
 	})
 	c.endRoom()
+	if err == nil {
+		err = c.endUsage()
+	}
 	if err := c.index.End(); err != nil {
 		fault(err)
 	}

@@ -17,6 +17,7 @@ func (c *verifier) file(k, b []byte) error {
 	if f.Info.ID != name.ID || !f.Info.Valid() {
 		return fmt.Errorf("%w: the description of the file", ErrEntry)
 	}
+	c.use(name.Room.NS, f.usage())
 	room, err := readRoomOfFiles(c.db, name.Room)
 	if err != nil {
 		return err

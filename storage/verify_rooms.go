@@ -24,6 +24,12 @@ func (c *verifier) settings(k, b []byte) error {
 	}
 	if !st.Deleted && st.Kind.Known() {
 		c.v.Rooms++
+		c.use(n[0], Usage{Rooms: 1})
+	}
+	if st.IsOnHold() {
+		if err := c.mustExist(holdKey(RoomKey{NS: n[0], Room: n[1]})); err != nil {
+			return err
+		}
 	}
 	var members, restricted, clearers uint64
 	if err := kv.Scan(c.db, key(prefixMember, n[0], n[1]), nil, func(_, b []byte) (bool, error) {
@@ -126,6 +132,9 @@ func (c *verifier) entry(k, b []byte) error {
 	c.last = e
 	c.v.Entries++
 	c.v.Bytes += uint64(len(e.JSON))
+	if room.IsRoom() {
+		c.use(room.NS, Usage{Messages: int64(countIf(e.Message())), MessageBytes: int64(e.size())})
+	}
 	switch {
 	case seq != want:
 		return fmt.Errorf("%w: seq %d should be here", ErrEntry, want)

@@ -20,11 +20,12 @@ func (c *verifier) user(k, b []byte) error {
 		return err
 	}
 	id := UserKey{NS: n[0], User: n[1]}
+	c.use(id.NS, rec.usage())
 	switch {
 	case rec.Deleted != "" && rec.isIndexed(), rec.Deleted == "" && rec.Page != nil:
 		return fmt.Errorf("%w: the deletion state of the user is inconsistent", ErrEntry)
 	case rec.Page != nil:
-		return c.mustExist(deletingKey(id))
+		return c.pendingDeletion(id)
 	case !rec.isIndexed():
 		return nil
 	case rec.Created != 0:
@@ -39,6 +40,19 @@ func (c *verifier) user(k, b []byte) error {
 		}
 	}
 	return c.mustExist(userIndexKey(id, foldID(id.User)))
+}
+
+// pendingDeletion checks that the leader finds an unfinished deletion, or that it waits for a hold.
+func (c *verifier) pendingDeletion(id UserKey) error {
+	isWaiting := false
+	err := kv.Scan(c.db, waitingKey(id, ""), nil, func(_, _ []byte) (bool, error) {
+		isWaiting = true
+		return false, nil
+	})
+	if isWaiting || err != nil {
+		return err
+	}
+	return c.mustExist(deletingKey(id))
 }
 
 // userIndex checks an index key against its user.

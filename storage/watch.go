@@ -32,7 +32,7 @@ type Changes struct {
 	FollowedUp bool                   // FollowUps were applied
 	Wills      bool                   // a will waits for its delay
 	Secrets    bool
-	Placed     bool         // the state of a namespace has changed
+	Placed     bool         // the state of a namespace has changed, or its suspension
 	Dropped    []string     // namespaces whose records were deleted
 	Nodes      []NodeChange // in log order
 	Reset      bool         // Swap replaced the store: everything read before may be wrong
@@ -47,10 +47,11 @@ type Changes struct {
 	FilesDue     bool              // a deletion has made files due
 
 	// Only the function of WatchFor sees the rest.
-	Migration   bool // the store needs another Migrate or DecideGuests
+	Migration   bool // the store needs another page of a migration
 	Disconnects []Disconnect
 	BootEnded   bool // a node has restarted or is lost, which disconnects all its sessions
 	Expiring    []Expiring
+	Released    []RoomKey // their hold was lifted
 	Uninvited   []UserKey // an invitation of theirs has ended
 
 	TimeCorrected bool // A page of CorrectTime was applied.

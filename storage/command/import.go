@@ -81,6 +81,8 @@ type ImportRoom struct {
 	NoRepeats bool  `cbor:"116,keyasint,omitempty"`
 
 	BeforeSendByAdmin bool `cbor:"71,keyasint,omitempty"` // from level 8 on
+
+	HeldAt int64 `cbor:"120,keyasint,omitempty"` // ms; the room is on hold from the first line on; from level 8 on
 }
 
 // ImportEntry is an entry with its original numbers. With Seq 0 it gets the next number, with N 0 the current count of
@@ -141,5 +143,5 @@ type RepairImports struct{}
 func (c *RepairImports) valid() bool { return true }
 
 func (r *ImportRoom) hasNewerField(level int) bool {
-	return level < since.AdminBeforeSend && r != nil && r.BeforeSendByAdmin
+	return r != nil && ((level < since.AdminBeforeSend && r.BeforeSendByAdmin) || (level < since.Holds && r.HeldAt != 0))
 }

@@ -52,7 +52,51 @@ func (d *Deletions) Run(ctx context.Context) {
 			})
 		})
 	}
+	running.Go(func() {
+		concerns := func(ch *storage.Changes) bool { return len(ch.Released) > 0 || ch.Placed }
+		runOnLeader(ctx, d.Store, d.Cluster, concerns, d.resume)
+	})
 	running.Wait()
+}
+
+// resume continues the deletions that have waited for a hold.
+func (d *Deletions) resume(ctx context.Context) time.Duration {
+	pause := never
+	err := d.Store.ResumableDeletions(ctx, func(cmd *command.ResumeDeletion) error {
+		err := d.propose(ctx, cmd)
+		if errors.Is(err, errRefused) { // The namespace is paused, or its new cluster continues the deletion.
+			pause, err = defaultEvery, nil
+		}
+		return err
+	})
+	if err != nil && !errors.Is(err, errNotLeader) && ctx.Err() == nil {
+		d.Logger.Error("continue the deletions that have waited for a hold", "err", err)
+	}
+	if err != nil {
+		return defaultEvery
+	}
+	return pause
+}
+
+// loggedRooms limits the rooms in the audit line of a deletion that waits.
+const loggedRooms = 20
+
+// logEnd writes the audit line of a deletion whose pages are done.
+func (d *Deletions) logEnd(del *storage.Deletion) {
+	log := d.Logger.With("user", del.Key.NS+"/"+del.Key.User, "mode", del.Mode)
+	if rooms, err := d.Store.SkippedRooms(del.Key, loggedRooms); err != nil {
+		log.Error("read the rooms that a user's deletion has skipped", "err", err)
+	} else if len(rooms) > 0 {
+		log.Info("audit: a user's deletion waits for rooms on hold", "rooms", rooms)
+	} else {
+		log.Info("audit: a user's deletion is done")
+	}
+}
+
+// isSuperseded reports whether another run has replaced that of a deletion.
+func (d *Deletions) isSuperseded(del *storage.Deletion) bool {
+	u, _ := d.Store.User(del.Key.NS, del.Key.User) // The caller then reports its own error.
+	return u != nil && u.Deletion != nil && u.Deletion.Run != del.Run
 }
 
 // work carries out all pending deletions. A failed one is tried again at the next check and does not delay the rest.
@@ -71,9 +115,10 @@ func (d *Deletions) work(ctx context.Context) {
 		for i := range all {
 			switch err := d.carryOut(ctx, &all[i]); {
 			case err == nil:
-				d.Logger.Info("audit: a user's deletion is done", "user", all[i].Key.NS+"/"+all[i].Key.User, "mode", all[i].Mode)
+				d.logEnd(&all[i])
 			case errors.Is(err, errNotLeader), ctx.Err() != nil:
 				return
+			case d.isSuperseded(&all[i]): // The next round finds the new run.
 			case d.Store.Placement(all[i].Key.NS).State != command.NamespaceServed: // its new cluster continues the deletion
 				failed[all[i].Key] = true
 			default:
@@ -219,6 +264,9 @@ func (d *Deletions) entries(ctx context.Context, del *storage.Deletion) error {
 func (d *Deletions) room(ctx context.Context, del *storage.Deletion, k storage.RoomKey, from uint64, pagesRead *int) error {
 	r, err := d.Store.Room(k)
 	if err != nil || r == nil {
+		return err
+	}
+	if isSkipped, err := d.Store.DeletionWaitsFor(del.Key, k.Room); isSkipped || err != nil {
 		return err
 	}
 	if err := d.states(ctx, del, k, command.DeletedTo{Room: k.Room, Seq: from - 1}); err != nil {

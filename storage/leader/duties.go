@@ -87,15 +87,11 @@ func (d *Duties) Run(ctx context.Context) {
 	running.Go(func() {
 		runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.Groups }, d.drainGroups)
 	})
-	running.Go(func() {
-		runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.Migration }, d.migrate)
-	})
-	running.Go(func() {
-		runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.Migration }, d.decideGuests)
-	})
-	running.Go(func() {
-		runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.Migration }, d.repairImports)
-	})
+	for _, job := range []func(context.Context) time.Duration{d.migrate, d.decideGuests, d.repairImports, d.countUsage} {
+		running.Go(func() {
+			runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.Migration }, job)
+		})
+	}
 	running.Go(func() {
 		runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.Placed }, d.dropNamespaces)
 	})
@@ -137,6 +133,10 @@ func (d *Duties) schedule(ch *storage.Changes) bool {
 	}
 	for _, x := range ch.Expiring {
 		d.expiries.add(x.Room, x.At)
+	}
+	for _, k := range ch.Released {
+		d.expiries.add(k, 0)
+		d.trims.add(k, 0)
 	}
 	for k, change := range ch.Rooms {
 		if change.Entries {

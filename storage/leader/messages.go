@@ -21,6 +21,9 @@ func (d *Deletions) workOnMessages(ctx context.Context) {
 			if place := d.Store.Placement(page.Room.NS); !place.IsServed() {
 				continue
 			}
+			if room, _ := d.Store.PeekRoom(page.Room); room != nil && room.IsOnHold() { // FillPage reports a failed read.
+				continue
+			}
 			if err = d.Store.FillPage(page); err == nil {
 				err = d.propose(ctx, page)
 			}
@@ -29,7 +32,7 @@ func (d *Deletions) workOnMessages(ctx context.Context) {
 				hasProgress = true
 			case errors.Is(err, errNotLeader), ctx.Err() != nil:
 				return
-			case !errors.Is(err, errRefused): // Apply refuses a page if the namespace has just been paused.
+			case !errors.Is(err, errRefused): // Apply refuses a page after a new pause or hold.
 				d.Logger.Error("delete the messages that a moderator's action covers", "room", page.Room.Room, "err", err)
 			}
 		}

@@ -35,6 +35,12 @@ func (d *Duties) repairImports(ctx context.Context) time.Duration {
 	return d.proposePages(ctx, "repair imported rooms", d.Store.HasUnrepairedImports, &command.RepairImports{})
 }
 
+// countUsage adds the records of earlier releases to the counters of their namespaces.
+func (d *Duties) countUsage(ctx context.Context) time.Duration {
+	needsPage := func() (bool, error) { return d.Store.IsCountingUsage(), nil }
+	return d.proposePages(ctx, "count the usage of namespaces", needsPage, &command.CountUsage{})
+}
+
 // proposePages proposes page for as long as the store needs it. Other commands keep two thirds of the log's time.
 func (d *Duties) proposePages(
 	ctx context.Context, pass string, needsPage func() (bool, error), page command.Command,

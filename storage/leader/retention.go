@@ -75,6 +75,9 @@ func (d *Duties) visitRoom(ctx context.Context, k storage.RoomKey, now int64) (i
 		return storage.Never, err
 	}
 	next := r.Head.TrimTime(d.retentionOf(k.NS))
+	if r.IsOnHold() { // Its release puts the room into the schedule again.
+		next = storage.Never
+	}
 	if next <= now {
 		next, err = d.trimRoom(ctx, r, now)
 	}
@@ -131,7 +134,7 @@ func (d *Duties) forgetCIDs(ctx context.Context, r *storage.Room, now int64) (in
 func (d *Duties) expireMessages(ctx context.Context, k storage.RoomKey, now int64) (next int64, failed error) {
 	for first := uint64(0); next <= now && failed == nil; { // a trim meanwhile ends the search, which begins at the first entry
 		r, err := d.Store.PeekRoom(k)
-		if r == nil {
+		if r == nil || r.IsOnHold() {
 			return storage.Never, err
 		}
 		if r.Head.First == first {

@@ -1,0 +1,113 @@
+package storage
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
+)
+
+// Tenant has what the operator has decided about a namespace. It is part of the record of its rules, so it moves and
+// is deleted with them.
+type Tenant struct {
+	CreatedAt    int64 `cbor:"1,keyasint,omitempty"` // log time of the first PutNamespace
+	MaxUsers     int64 `cbor:"2,keyasint,omitempty"` // 0 = no limit
+	MaxFileBytes int64 `cbor:"3,keyasint,omitempty"` // 0 = no limit
+	SuspendedAt  int64 `cbor:"4,keyasint,omitempty"` // log time; 0 = not suspended
+}
+
+// Tenant returns the operator's settings for a namespace, from memory.
+func (s *Store) Tenant(ns string) Tenant { return s.Rules(ns).tenant() }
+
+// IsSuspended reports whether the operator has suspended a namespace. Nodes then refuse its logins and send it no
+// pushes, but Apply still takes its commands, so that erasures and retention continue.
+func (s *Store) IsSuspended(ns string) bool { return s.Tenant(ns).SuspendedAt != 0 }
+
+func (r *Rules) tenant() Tenant {
+	if r.Tenant == nil {
+		return Tenant{}
+	}
+	return *r.Tenant
+}
+
+// HasNamespace reports whether a namespace was created or resumed, or has data.
+func (s *Store) HasNamespace(ns string) (isFound bool, err error) {
+	p, isPlaced := (*s.placements.Load())[ns]
+	if (*s.rules.Load())[ns] != nil || s.Usage(ns) != (Usage{}) || (isPlaced && p.IsServed()) {
+		return true, nil
+	}
+	for i := 0; i < len(recordKinds) && !isFound && err == nil; i++ {
+		if r := &recordKinds[i]; r.showsNamespace {
+			err = s.scan(key(r.prefix[0], ns), nil, func(_, _ []byte) (bool, error) {
+				isFound = true
+				return false, nil
+			})
+		}
+	}
+	return isFound, err
+}
+
+func (t *tx) putNamespace(c *command.PutNamespace) command.Result {
+	if !t.has(since.Usage) { // Reapply can get here in an older store.
+		return refused("the cluster cannot manage tenants yet; upgrade all of its nodes")
+	}
+	if !c.Rules.Known() {
+		return refused("unknown value of a rule")
+	}
+	was := t.rules.of(c.NS)
+	next, tenant := was.with(&c.Rules), was.tenant()
+	tenant.CreatedAt = cmp.Or(tenant.CreatedAt, max(t.now, 1))
+	setIfGiven(&tenant.MaxUsers, c.MaxUsers)
+	setIfGiven(&tenant.MaxFileBytes, c.MaxFileBytes)
+	if differs(c.IsSuspended, tenant.SuspendedAt != 0) {
+		tenant.SuspendedAt, t.changed.Placed = int64(countIf(*c.IsSuspended))*max(t.now, 1), true
+	}
+	next.Tenant = &tenant
+	r := t.changeRules(c.NS, next)
+	r.Created = was.Tenant == nil
+	return r
+}
+
+// changeRules stores the next rules of a namespace, unless they equal the present ones.
+func (t *tx) changeRules(ns string, next *Rules) command.Result {
+	if was := t.rules.of(ns); bytes.Equal(encodeRecord(next), encodeRecord(was)) {
+		return command.Result{Present: true}.WithVersion(was.Ver)
+	}
+	next.Ver++
+	t.storeRules(ns, next)
+	return command.Result{TS: t.now}.WithVersion(next.Ver)
+}
+
+// CheckUsers refuses further users that would exceed the limit of a namespace with this usage.
+func (l Tenant) CheckUsers(u Usage, further int64) command.Result {
+	if l.MaxUsers == 0 || further == 0 || u.Users+further <= l.MaxUsers {
+		return command.Result{}
+	}
+	const detail = "the namespace has %d users, and its limit max_users is %d; delete a user, or ask the operator to raise it"
+	return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf(detail, u.Users, l.MaxUsers)}
+}
+
+// CheckFile refuses a further file that would exceed the limit of a namespace with this usage.
+func (l Tenant) CheckFile(u Usage, size int64) command.Result {
+	if l.MaxFileBytes == 0 || size <= l.MaxFileBytes-u.FileBytes {
+		return command.Result{}
+	}
+	const detail = "the files of the namespace take %d bytes, and its limit max_file_bytes is %d, so this one does not " +
+		"fit; delete messages with files, or ask the operator to raise it"
+	return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf(detail, u.FileBytes, l.MaxFileBytes)}
+}
+
+// checkUsers is Tenant.CheckUsers for a command.
+func (t *tx) checkUsers(ns string, further int64) command.Result {
+	return t.rules.of(ns).tenant().CheckUsers(t.usage(ns), further)
+}
+
+// checkNewUser refuses to add a user to a namespace at its limit. rec is their present record, and may be nil.
+func (t *tx) checkNewUser(ns string, rec *userRecord) command.Result {
+	return t.checkUsers(ns, 1-rec.usage().Users)
+}
+
+// IsCounted reports whether the user counts for the limit of users. u may be nil.
+func (u *User) IsCounted() bool { return u != nil && u.Deleted == "" && (u.There || u.Seen != nil) }
