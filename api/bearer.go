@@ -119,21 +119,22 @@ func (a *API) spendOne(ctx huma.Context, next func(huma.Context)) {
 	next(ctx)
 }
 
-// caller returns the identity of the caller. nobody allows a request without a token. A service key with the header
-// Madang-As acts as that user.
+// caller returns the identity of the caller. nobody allows a request without a token. A service key acts in the
+// namespace of the header Madang-Namespace, and as the user of Madang-As.
 func (a *API) caller(r *http.Request, nobody bool) (auth.Identity, error) {
 	headers := r.Header.Values("Authorization")
-	if as := r.Header.Values("Madang-As"); len(as) > 0 {
-		id, err := a.bearer(r, headers)
-		if err != nil {
-			return id, err
-		}
-		return a.cfg.Calls.As(id, strings.Join(as, ","))
-	}
-	if nobody && len(headers) == 0 {
+	ns, as := r.Header.Values("Madang-Namespace"), r.Header.Values("Madang-As")
+	if nobody && len(headers)+len(ns)+len(as) == 0 {
 		return auth.Identity{}, nil
 	}
-	return a.bearer(r, headers)
+	id, err := a.bearer(r, headers)
+	if err == nil && len(ns) > 0 {
+		id, err = a.cfg.Calls.Config().Auth.In(r.Context(), id, strings.Join(ns, ","))
+	}
+	if err == nil && len(as) > 0 {
+		return a.cfg.Calls.As(id, strings.Join(as, ","))
+	}
+	return id, err
 }
 
 // expiredCaller returns the identity of an expired token, with which an app can still stop its pushes. It returns

@@ -54,7 +54,7 @@ func (w *etagWriter) Write(b []byte) (int, error) {
 		tag = `"` + tag
 		h := w.Header()
 		h.Set("ETag", tag)
-		h.Add("Vary", "Authorization, Madang-As")
+		h.Add("Vary", "Authorization, Madang-As, Madang-Namespace")
 		if w.drop = hasTag(w.known, tag); w.drop {
 			h.Del("Content-Type")
 			w.ResponseWriter.WriteHeader(http.StatusNotModified)

@@ -308,6 +308,13 @@ func (b *Broker) removeClient(c *client) {
 	b.users.remove(c)
 }
 
+// ConnectionsOf returns the number of live connections in a namespace.
+func (b *Broker) ConnectionsOf(ns string) int {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.namespaces.Of(ns)
+}
+
 // Connections returns the number of live connections.
 func (b *Broker) Connections() int {
 	b.mu.Lock()

@@ -13,14 +13,16 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// endUnserved disconnects the clients of all namespaces that the cluster does not serve now. It also checks the
-// clients of a name that was deleted and is served again, since a node that lags sees both changes at once.
+// endUnserved disconnects the clients of all namespaces that the cluster does not serve now, or that are suspended.
+// It also checks the clients of a name that was deleted and is served again, since a node that lags sees both changes
+// at once.
 func (b *Broker) endUnserved() {
 	b.mu.Lock()
 	all := slices.Collect(maps.Keys(b.clients))
 	b.mu.Unlock()
 	for _, c := range all {
-		if p := b.cfg.Store.Placement(c.Session.NS); !p.IsServed() || p.Creation != 0 {
+		p := b.cfg.Store.Placement(c.Session.NS)
+		if !p.IsServed() || p.Creation != 0 || b.cfg.Store.IsSuspended(c.Session.NS) {
 			b.recheck(c)
 		}
 	}

@@ -18,6 +18,7 @@ type Tokens interface {
 	VerifyToken(ctx context.Context, token string) (auth.Identity, error)
 	VerifyExpired(ctx context.Context, token string) (auth.Identity, error)
 	Recheck(id auth.Identity) (auth.Identity, error)
+	In(ctx context.Context, id auth.Identity, ns string) (auth.Identity, error)
 	As(id auth.Identity, login string) (auth.Identity, error)
 	Taken(ns, user string) bool
 	TakenInAnyCase(ns, user string) bool

@@ -43,9 +43,9 @@ func (s *Sender) mayUse(ns, user string, token *storage.Push) bool {
 func takesClears(p provider.Provider) bool { return p.Name() != provider.WebPush }
 
 // currentToken returns the token that a target has now, or nil if it has none or it is suspended. A namespace that has
-// moved or was deleted has none.
+// moved, was deleted or is suspended has none.
 func (s *Sender) currentToken(to *target) *storage.Push {
-	if p := s.cfg.Store.Placement(to.room.NS); p.IsGone() {
+	if p := s.cfg.Store.Placement(to.room.NS); p.IsGone() || s.cfg.Store.IsSuspended(to.room.NS) {
 		return nil
 	}
 	devices, _ := s.cfg.Store.PushDevices(to.room.NS, to.user)

@@ -78,6 +78,9 @@ func (r *Reminders) Data(ctx context.Context, it *storage.FeedItem) ([]byte, err
 	if place := r.Store.Placement(ns); place.IsGone() { // after a move, the new cluster has the item too
 		return nil, nil
 	}
+	if r.Store.IsSuspended(ns) { // The user could not open the chat.
+		return nil, nil
+	}
 	var planned command.Reminder
 	if err := json.Unmarshal(it.Data, &planned); err != nil {
 		return nil, err

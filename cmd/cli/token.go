@@ -101,7 +101,7 @@ func newServiceKeyCommand() *cobra.Command {
 		Short: "Create an API key",
 		Long: "Print a service key on stdout and its line for auth.service_keys_file on stderr. The key is shown only once, since the\n" +
 			"file has its hash. Use it as bearer token over HTTP, or over MQTT as password of the user \"-\". It acts as svc~NAME.\n\n" +
-			"Scopes: admin send_as users rooms moderate broadcast read.",
+			"Scopes: admin send_as users rooms moderate broadcast read namespaces.",
 		Args: shell.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if scope == "" {
@@ -124,6 +124,6 @@ func newServiceKeyCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&scope, "scope", "", "comma-separated `scopes` of the key")
-	cmd.Flags().StringVar(&namespace, "namespace", "chat", "`namespace` of the key")
+	cmd.Flags().StringVar(&namespace, "namespace", "chat", "`namespace` of the key; * serves all")
 	return cmd
 }

@@ -303,6 +303,9 @@ func (c *Chain) VerifyRegister(ctx context.Context, s string) (ns, user string, 
 	if refusal := c.checkNamespaceCreation(&bearer); refusal != nil {
 		return "", "", refusal
 	}
+	if refusal := cmp.Or(c.refuseSuspended(ns), c.refuseUncreated(ctx, ns)); refusal != nil {
+		return "", "", refusal
+	}
 	return ns, user, nil
 }
 

@@ -19,7 +19,7 @@ func errBehind() *Refusal {
 
 // awaitSource lets this node catch up if a token of the broker, whose signature is valid, names a newer account or
 // namespace than the store.
-func (c *Chain) awaitSource(ctx context.Context, t *token) (refusal *Refusal) {
+func (c *Chain) awaitSource(ctx context.Context, t *token) *Refusal {
 	if c.cfg.CatchUp == nil {
 		return nil
 	}
@@ -31,6 +31,14 @@ func (c *Chain) awaitSource(ctx context.Context, t *token) (refusal *Refusal) {
 		isNewer = source.Account > accountCreation(u)
 	}
 	if !isNewer || c.refuseNamespaceOf(t) != nil {
+		return nil
+	}
+	return c.catchUp(ctx)
+}
+
+// catchUp waits until this node has all acknowledged writes.
+func (c *Chain) catchUp(ctx context.Context) (refusal *Refusal) {
+	if c.cfg.CatchUp == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, catchUpWait)

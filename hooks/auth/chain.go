@@ -139,7 +139,7 @@ func (c *Chain) Authenticate(ctx context.Context, cr Credentials) (Identity, err
 	if id, err = c.OnDevice(id, cr.ClientID); err != nil {
 		return id, err
 	}
-	return c.record(ctx, id, id.Claims != nil), nil // thousands of CONNECTs without claims must not wait for the log
+	return c.recordWithinLimit(ctx, id, id.Claims != nil) // thousands of CONNECTs without claims must not wait
 }
 
 // OnDevice returns the identity for a connection with this client id, or a *Refusal if the identity has ended there.
@@ -160,6 +160,12 @@ func (c *Chain) authenticate(ctx context.Context, cr Credentials) (Identity, err
 		return Identity{}, unauthenticated(`the username "-" needs a token as the password`)
 	case cr.Username == TokenUser:
 		return c.verifyToken(ctx, string(cr.Password))
+	case strings.HasSuffix(cr.Username, "/"+TokenUser) && looksLikeServiceKey(string(cr.Password)):
+		id, err := c.service(string(cr.Password))
+		if err != nil {
+			return Identity{}, err
+		}
+		return c.In(ctx, id, strings.TrimSuffix(cr.Username, "/"+TokenUser))
 	case looksLikeToken(cr.Password):
 		return c.tokenOf(ctx, cr)
 	}
@@ -289,7 +295,7 @@ func (c *Chain) VerifyToken(ctx context.Context, token string) (Identity, error)
 	if err != nil {
 		return id, err
 	}
-	return c.record(ctx, id, true), nil
+	return c.recordWithinLimit(ctx, id, true)
 }
 
 // verifyToken is VerifyToken without a record of the login.
@@ -347,7 +353,10 @@ func (c *Chain) LoginOn(
 		id.Method = MethodLogin
 	}
 	id.Expires, id.TokenID = expires, tokenID(token[:strings.LastIndexByte(token, '.')])
-	return token, expires, c.record(ctx, id, true), nil
+	if id, err = c.recordWithinLimit(ctx, id, true); err != nil {
+		return "", time.Time{}, Identity{}, err
+	}
+	return token, expires, id, nil
 }
 
 // Recheck returns an identity with its current roles, or a *Refusal if it has ended or its user is gone. It is cheap,

@@ -83,6 +83,9 @@ type Config struct {
 
 	Placement func(ns string) storage.Placement // nil = all namespaces are served
 
+	Tenants     Tenants // nil = no namespace has a limit, or is suspended
+	OnlyCreated bool    // tokens of issuers and keys for all namespaces cannot begin a namespace; needs Tenants
+
 	// AwaitCleared waits until this node's memory has nothing of a namespace's former owner. It returns false if that
 	// takes too long. It may be nil.
 	AwaitCleared func(ns string) bool

@@ -80,6 +80,11 @@ func (c *Chain) admitGuest(ctx context.Context, g hooks.Guest, code, title strin
 // identifyAdmitted is identify, and also asks whether the guest of a token is admitted.
 func (c *Chain) identifyAdmitted(ctx context.Context, t token, byBroker bool) (Identity, error) {
 	id, err := c.identify(t, byBroker)
+	if err == nil && !byBroker {
+		if refusal := c.refuseUncreated(ctx, id.Namespace); refusal != nil {
+			return Identity{}, refusal
+		}
+	}
 	if err != nil || !id.Guest {
 		return id, err
 	}

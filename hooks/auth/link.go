@@ -139,9 +139,6 @@ func (c *Chain) VerifyLink(resource, link string) (Identity, error) {
 	if err != nil {
 		return Identity{}, err
 	}
-	if now.Namespace != l.Namespace { // the key of one namespace must not sign for the service key of another
-		return Identity{}, unauthenticated("the link's service key now belongs to another namespace")
-	}
 	now.Source = c.currentSource(&now, u)
 	now.Expires = id.Expires // a service key has none
 	return now, nil

@@ -7,7 +7,7 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// CheckNamespace returns a *Refusal if this cluster does not serve a namespace now.
+// CheckNamespace returns a *Refusal if this cluster does not serve a namespace now, or it is suspended.
 func (c *Chain) CheckNamespace(ns string) error {
 	if r := c.refuseNamespace(ns); r != nil {
 		return r
@@ -30,7 +30,7 @@ func (c *Chain) refuseNamespace(ns string) *Refusal {
 	}
 	p := c.cfg.Placement(ns)
 	if p.IsServed() {
-		return nil
+		return c.refuseSuspended(ns)
 	}
 	write := p.Refusal(ns)
 	r := &Refusal{Code: write.Outcome.String(), Title: write.Detail, IsUnserved: true, URLs: p.URLs}

@@ -14,6 +14,8 @@ const (
 	CodeNoQuorum        = "no_quorum"       // this node cannot check it yet; retry after RetryAfter
 	CodeForbidden       = "forbidden"       // disabled by the configuration
 	CodeConflict        = "conflict"        // the configuration decides this instead
+	CodeSuspended       = "suspended"       // the operator has suspended the namespace; retry after RetryAfter
+	CodeLimit           = "limit"           // the namespace cannot have another user
 	CodeBadPayload      = "bad_payload"     // an argument breaks a rule
 )
 

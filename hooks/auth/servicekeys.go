@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"context"
 	"crypto/rand"
 	"crypto/sha256"
 	"crypto/subtle"
@@ -21,13 +22,14 @@ type Scope = identity.Scope
 
 // The scopes, which package identity explains.
 const (
-	ScopeAdmin     = identity.ScopeAdmin
-	ScopeSendAs    = identity.ScopeSendAs
-	ScopeUsers     = identity.ScopeUsers
-	ScopeRooms     = identity.ScopeRooms
-	ScopeModerate  = identity.ScopeModerate
-	ScopeBroadcast = identity.ScopeBroadcast
-	ScopeRead      = identity.ScopeRead
+	ScopeAdmin      = identity.ScopeAdmin
+	ScopeSendAs     = identity.ScopeSendAs
+	ScopeUsers      = identity.ScopeUsers
+	ScopeRooms      = identity.ScopeRooms
+	ScopeModerate   = identity.ScopeModerate
+	ScopeBroadcast  = identity.ScopeBroadcast
+	ScopeRead       = identity.ScopeRead
+	ScopeNamespaces = identity.ScopeNamespaces
 )
 
 // ParseScopes parses names separated by commas. At least one is required.
@@ -50,6 +52,9 @@ const (
 	maxServiceFile   = 1 << 20
 	maxServiceKeys   = 1000
 )
+
+// AllNamespaces is the namespace of a key that serves them all.
+const AllNamespaces = "*"
 
 // serviceKey is one line of the file.
 type serviceKey struct {
@@ -80,11 +85,14 @@ func parseServiceKey(line string) (k serviceKey, err error) {
 	if !ValidUser(k.name) || len(k.name) > maxServiceName || k.name == TokenUser {
 		return k, fmt.Errorf("%w: a service name must be 1-%d of A-Z a-z 0-9 . _ : @ | = -", ErrBadName, maxServiceName)
 	}
-	if !ValidNamespace(k.namespace) {
-		return k, fmt.Errorf("%w: a namespace must be 1-%d of A-Z a-z 0-9 . _ : -", ErrBadName, maxNamespace)
+	if !ValidNamespace(k.namespace) && k.namespace != AllNamespaces {
+		return k, fmt.Errorf("%w: a namespace must be 1-%d of A-Z a-z 0-9 . _ : -, or * for all", ErrBadName, maxNamespace)
 	}
 	if k.scopes, err = ParseScopes(f[2]); err != nil {
 		return k, err
+	}
+	if k.scopes&ScopeNamespaces != 0 && k.namespace != AllNamespaces && k.namespace != defaultNamespace {
+		return k, fmt.Errorf("%w: the scope namespaces needs the namespace * or %s", ErrBadConfig, defaultNamespace)
 	}
 	sum, err := hex.DecodeString(f[3])
 	if err != nil || len(sum) != len(k.sum) {
@@ -137,14 +145,15 @@ func looksLikeServiceKey(s string) bool { return strings.HasPrefix(s, serviceKey
 // nothing.
 func (c *Chain) service(key string) (Identity, error) {
 	sum := sha256.Sum256([]byte(key))
-	id, err := c.serviceOf(sum)
+	id, err := c.serviceOf(sum, c.cfg.DefaultNamespace)
 	if err != nil {
 		return Identity{}, err
 	}
 	return c.begin(id)
 }
 
-func (c *Chain) serviceOf(sum [sha256.Size]byte) (Identity, error) {
+// serviceOf returns the identity of a key. A key for all namespaces acts in ns.
+func (c *Chain) serviceOf(sum [sha256.Size]byte, ns string) (Identity, error) {
 	var found *serviceKey
 	keys := c.files.Load().services
 	for i := range keys {
@@ -155,10 +164,13 @@ func (c *Chain) serviceOf(sum [sha256.Size]byte) (Identity, error) {
 	if found == nil {
 		return Identity{}, unauthenticated("the service key is not known here")
 	}
+	if found.namespace != AllNamespaces {
+		ns = found.namespace
+	}
 	return Identity{
-		Namespace: found.namespace, User: servicePrefix + found.name, Name: found.name, Service: true, Scopes: found.scopes,
+		Namespace: ns, User: servicePrefix + found.name, Name: found.name, Service: true, Scopes: found.scopes,
 		Admin: found.scopes&ScopeAdmin != 0, Auditor: found.scopes&ScopeRead != 0, Method: MethodService,
-		TokenID: hex.EncodeToString(sum[:]),
+		TokenID: hex.EncodeToString(sum[:]), OfAll: found.namespace == AllNamespaces,
 	}, nil
 }
 
@@ -168,9 +180,12 @@ func (c *Chain) recheckService(id Identity) (Identity, error) {
 	if _, err := hex.Decode(sum[:], []byte(id.TokenID)); err != nil {
 		return Identity{}, errUserGone()
 	}
-	now, err := c.serviceOf(sum)
+	now, err := c.serviceOf(sum, id.Namespace)
 	if err != nil {
 		return Identity{}, err
+	}
+	if now.Namespace != id.Namespace {
+		return Identity{}, unauthenticated("the service key now belongs to another namespace")
 	}
 	now.Device = id.Device
 	return now, nil
@@ -179,19 +194,41 @@ func (c *Chain) recheckService(id Identity) (Identity, error) {
 // recheckAs returns the current rights of a user for whom a key acts. These are the key's scopes. It refuses if the key
 // may no longer act for users.
 func (c *Chain) recheckAs(id Identity) (Identity, error) {
-	key, err := c.recheckService(Identity{TokenID: id.Key})
+	key, err := c.recheckService(Identity{Namespace: id.Namespace, TokenID: id.Key})
 	if err != nil {
 		return Identity{}, err
 	}
-	if !key.May(ScopeSendAs) || key.Namespace != id.Namespace {
+	if !key.May(ScopeSendAs) {
 		return Identity{}, unauthenticated("the service key may not act as a user any more")
 	}
 	id.Scopes = key.Scopes
 	return id, nil
 }
 
-// As returns the identity of a user for whom a service key acts. The login is "user" or "ns/user", in the namespace of
-// the key. The user's roles do not apply, and reading requires the scope of the key. The error is a *Refusal.
+// In returns the identity of a service key in the namespace that its request names. The error is a *Refusal.
+func (c *Chain) In(ctx context.Context, id Identity, ns string) (Identity, error) {
+	switch {
+	case !ValidNamespace(ns):
+		title := fmt.Sprintf("a namespace must be 1-%d of A-Z a-z 0-9 . _ : -", maxNamespace)
+		return Identity{}, refuse(CodeBadPayload, title)
+	case ns == id.Namespace:
+		return id, nil
+	case !id.Service || !id.OfAll:
+		return Identity{}, refuse(CodeForbidden, "only a service key for all namespaces (*) can choose another namespace")
+	}
+	id.Namespace = ns
+	id, err := c.begin(id)
+	if err != nil {
+		return Identity{}, err
+	}
+	if refusal := c.refuseUncreated(ctx, ns); refusal != nil {
+		return Identity{}, refusal
+	}
+	return id, nil
+}
+
+// As returns the identity of a user for whom a service key acts. The login is "user" or "ns/user", in the namespace in
+// which the key acts. The user's roles do not apply, and reading requires the scope of the key. The error is a *Refusal.
 func (c *Chain) As(id Identity, login string) (Identity, error) {
 	if !id.Service || !id.May(ScopeSendAs) {
 		return Identity{}, refuse(CodeForbidden, "a service key needs the scope send_as to act as a user")
@@ -200,6 +237,8 @@ func (c *Chain) As(id Identity, login string) (Identity, error) {
 	switch {
 	case err != nil:
 		return Identity{}, refuse(CodeBadPayload, "the user to act as: "+err.Error())
+	case ns != id.Namespace && id.OfAll:
+		return Identity{}, refuse(CodeForbidden, "the user is in another namespace; name it in the header Madang-Namespace")
 	case ns != id.Namespace:
 		return Identity{}, refuse(CodeForbidden, "the service key belongs to another namespace")
 	}

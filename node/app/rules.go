@@ -77,6 +77,7 @@ func (a *App) openRules(o *Options) error {
 		JWT: jwt, SSOIssuer: c.Auth.OIDC.Issuer, AwaitCleared: a.awaitCleared, MayAwaitRestore: a.mayAwaitRestore,
 		SSORequired: claimValues(c.Auth.OIDC.RequiredClaims), CatchUp: a.awaitLog, Behind: a.behind, Uses: a.store,
 		Logger: a.log, WeakHashes: o.WeakHashes, GuestHook: a.custom.Guest,
+		Tenants: a.store, OnlyCreated: c.Auth.Namespaces == "created",
 	})
 	if err != nil {
 		return err

@@ -152,6 +152,7 @@ type Auth struct {
 	MinPasswordLength int
 	OwnAttributes     []string
 	BackendOnly       []string
+	Namespaces        string // "any" or "created"
 	JWT               JWT
 	OIDC              OIDC
 	HTTP              AuthHTTP

@@ -288,6 +288,12 @@ func restKeys() []*Key {
 				"picture, or find people outside their rooms.",
 		},
 		{
+			Name: "auth.namespaces", Default: "any", OneOf: []string{"any", "created"},
+			field: func(c *Config) any { return &c.Auth.Namespaces },
+			Doc: "The namespaces that tokens of auth.jwt and keys for all namespaces can use. With `created`, a namespace " +
+				"needs PUT /namespaces/{namespace} first, unless it has data or a support desk.",
+		},
+		{
 			Name: "auth.service_keys_file", field: func(c *Config) any { return &c.Auth.ServiceKeysFile },
 			Doc: "File with the lines that `madang token service` prints. Changes apply in 30 s.",
 		},

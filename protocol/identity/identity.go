@@ -24,6 +24,7 @@ type Identity struct {
 	Admin       bool      // admin of the namespace
 	Auditor     bool      // may read everything in the namespace; these reads are audited
 	Service     bool      // a service key
+	OfAll       bool      // the service key serves all namespaces
 	AdminByHook bool      // a login hook made the user an admin, whatever auth.admins says
 	TokenSecret uint16    // number of the cluster's secret that verified the token, 0 = none
 	Expires     time.Time // zero = never

@@ -30,6 +30,7 @@ const (
 	Moved           Code = "moved"
 	LevelTooLow     Code = "level_too_low"
 	Repeated        Code = "repeated"
+	Suspended       Code = "suspended"
 )
 
 // Internal is the code for a fault of the broker. It is not in the public list, because a client cannot react to it.
@@ -177,6 +178,10 @@ var table = [...]meaning{
 	{
 		Repeated, 403, reasonNotAuthorized, reasonNotAuthorized, reasonNotAuthorized, v3NotAuthorized, false,
 		"You have just sent this text, and the room refuses repeats; write something else.",
+	},
+	{
+		Suspended, 503, reasonImplementation, reasonImplementation, reasonUnavailable, v3Unavailable, true,
+		"The operator has suspended this namespace; keep your data, and try again when it is resumed.",
 	},
 }
 

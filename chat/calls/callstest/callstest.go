@@ -261,6 +261,15 @@ func (t *Tokens) Renew(
 	return user, time.UnixMilli(1_795_440_000_000), err
 }
 
+// In lets each service key choose its namespace.
+func (t *Tokens) In(_ context.Context, id auth.Identity, ns string) (auth.Identity, error) {
+	if !id.Service {
+		return id, &auth.Refusal{Code: auth.CodeForbidden, Title: "only a service key can choose another namespace"}
+	}
+	id.Namespace = ns
+	return id, nil
+}
+
 // As accepts any name as that of a user.
 func (t *Tokens) As(id auth.Identity, login string) (auth.Identity, error) {
 	if !id.Service || !id.May(auth.ScopeSendAs) {

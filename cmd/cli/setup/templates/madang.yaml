@@ -92,6 +92,7 @@ auth:
   guest: "off"
   {{- end}}
   backend_only: ["*"] # in all namespaces, users cannot create rooms, set names or pictures, or find people outside their rooms
+  namespaces: created # a token cannot begin a namespace; create each tenant with PUT /api/v1/namespaces/NAME
   own_attributes: [avatar] # others see only this attribute, and backend_only reserves it for the backend
   # Plain MQTT topics stay closed while there is no acl_file.
   {{- end}}
