@@ -258,6 +258,7 @@ components:
             frozen: {type: boolean}
             max_length: {$ref: "#/components/schemas/number"}
             no_files: {type: boolean}
+            hold: {type: boolean}
             mentions: {$ref: "#/components/schemas/number"}
             muted: {type: boolean}
             muted_until: {$ref: "#/components/schemas/number"}
@@ -575,6 +576,7 @@ components:
         managed: {type: boolean}
         max_length: {$ref: "#/components/schemas/number"}
         no_files: {type: boolean}
+        hold: {type: boolean}
         min_level: {$ref: "#/components/schemas/number"}
         no_repeats: {type: boolean}
         cleared:

@@ -32,8 +32,19 @@ const (
 	exportsOfUser = 2
 )
 
+type exportNamespaceRequest struct {
+	Namespace string `path:"namespace" doc:"name of the namespace"`
+	ExportOptions
+}
+
 type exportRoomRequest struct {
-	Room           string `path:"room" doc:"the room's id"`
+	Room  string `path:"room" doc:"the room's id"`
+	After uint64 `query:"after" doc:"only the entries after this seq, such as head of the last export"`
+	ExportOptions
+}
+
+// ExportOptions are common to all exports. It is exported because huma reads only such fields.
+type ExportOptions struct {
 	AcceptEncoding string `header:"Accept-Encoding" hidden:"true"`
 	Consistency    string `query:"consistency" enum:"strong" doc:"strong: with everything that was acknowledged before, on any node, except read marks sent over MQTT"`
 }
@@ -48,9 +59,8 @@ type importRequest struct {
 }
 
 type exportUserRequest struct {
-	User           string `path:"user" doc:"the user's name"`
-	AcceptEncoding string `header:"Accept-Encoding" hidden:"true"`
-	Consistency    string `query:"consistency" enum:"strong" doc:"strong: with everything that was acknowledged before, on any node, except read marks sent over MQTT"`
+	User string `path:"user" doc:"the user's name"`
+	ExportOptions
 }
 
 func (a *API) registerExport(h huma.API) {
@@ -62,18 +72,18 @@ func (a *API) registerExport(h huma.API) {
 		return op
 	}
 	huma.Register(h, lines("room.export"), func(ctx context.Context, in *exportRoomRequest) (*huma.StreamResponse, error) {
-		if err := a.await(ctx, in.Consistency); err != nil {
-			return nil, fail(err)
-		}
-		return a.export(ctx, in.AcceptEncoding, func() (*transfer.Export, error) {
-			return a.cfg.Transfer.ExportRoom(identityOf(ctx), in.Room)
+		return a.export(ctx, in.ExportOptions, func() (*transfer.Export, error) {
+			return a.cfg.Transfer.ExportRoom(identityOf(ctx), in.Room, in.After)
+		})
+	})
+	whole := lines("namespaces.export")
+	huma.Register(h, whole, func(ctx context.Context, in *exportNamespaceRequest) (*huma.StreamResponse, error) {
+		return a.export(ctx, in.ExportOptions, func() (*transfer.Export, error) {
+			return a.cfg.Transfer.ExportNamespace(identityOf(ctx), in.Namespace)
 		})
 	})
 	huma.Register(h, lines("user.export"), func(ctx context.Context, in *exportUserRequest) (*huma.StreamResponse, error) {
-		if err := a.await(ctx, in.Consistency); err != nil {
-			return nil, fail(err)
-		}
-		return a.export(ctx, in.AcceptEncoding, func() (*transfer.Export, error) {
+		return a.export(ctx, in.ExportOptions, func() (*transfer.Export, error) {
 			return a.cfg.Transfer.ExportUser(identityOf(ctx), in.User)
 		})
 	})
@@ -126,8 +136,11 @@ func answerJSON(w http.ResponseWriter, v any) {
 // export streams an export. If it fails, the connection is cut, so that the client notices that the export is
 // incomplete.
 func (a *API) export(
-	ctx context.Context, accept string, of func() (*transfer.Export, error),
+	ctx context.Context, o ExportOptions, of func() (*transfer.Export, error),
 ) (*huma.StreamResponse, error) {
+	if err := a.await(ctx, o.Consistency); err != nil {
+		return nil, fail(err)
+	}
 	e, err := of()
 	if err != nil {
 		return nil, fail(err)
@@ -149,7 +162,7 @@ func (a *API) export(
 		}, exportPart)
 		var to io.Writer = out
 		end := out.Flush
-		if takesGzip(accept) {
+		if takesGzip(o.AcceptEncoding) {
 			h.Set("Content-Encoding", "gzip")
 			z := gzip.NewWriter(out)
 			to, end = z, func() error {
@@ -213,9 +226,9 @@ func isLong(r *http.Request) bool {
 	}
 	rest, ok := strings.CutPrefix(r.URL.Path, Base+"/rooms/")
 	if !ok {
-		rest, ok = strings.CutPrefix(r.URL.Path, Base+"/users/")
-		_, verb, _ := strings.Cut(rest, "/")
-		return ok && verb == "export" && r.Method == http.MethodGet
+		path := strings.Split(strings.TrimPrefix(r.URL.Path, Base+"/"), "/")
+		isExport := len(path) == 3 && (path[0] == "users" || path[0] == "namespaces") && path[2] == "export"
+		return isExport && r.Method == http.MethodGet
 	}
 	_, verb, _ := strings.Cut(rest, "/")
 	return (verb == "events" || verb == "export") && r.Method == http.MethodGet || isImport(r)

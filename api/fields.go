@@ -241,7 +241,7 @@ var fieldDocs = map[string]fieldDoc{
 		doc: "the action",
 		values: []any{
 			"freeze", "unfreeze", "slow", "mute", "unmute", "ban", "unban", "kick",
-			"pin", "unpin", "announce", "role", "invite", "delete", "resolve",
+			"pin", "unpin", "announce", "role", "invite", "delete", "resolve", "hold", "release",
 			"min_level", "no_repeats", "allow_repeats", "clear",
 		},
 	},

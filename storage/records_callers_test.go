@@ -26,7 +26,7 @@ func TestExportsAreAsTheTableSays(t *testing.T) {
 		admin := auth.Identity{Namespace: "chat", User: "root", Admin: true}
 		e, err := c.ExportUser(admin, storage.SampleUser)
 		if subject == "room" {
-			e, err = c.ExportRoom(admin, storage.SampleRoom)
+			e, err = c.ExportRoom(admin, storage.SampleRoom, 0)
 		}
 		var b bytes.Buffer
 		if err == nil {

@@ -19,7 +19,7 @@ func init() {
 		return calls.Features{
 			Rows: append(users.Rows(), rooms.Rows()...),
 			Export: func(id auth.Identity, room string, to io.Writer) error {
-				e, err := rooms.ExportRoom(id, room)
+				e, err := rooms.ExportRoom(id, room, 0)
 				if err != nil {
 					return err
 				}

@@ -53,6 +53,9 @@ func encodeRow(r *ListedRoom, buf []byte) ([]byte, error) {
 	if r.NoFiles {
 		b = append(b, `,"no_files":true`...)
 	}
+	if r.Hold {
+		b = append(b, `,"hold":true`...)
+	}
 	if r.OwnFields == (OwnFields{}) {
 		return append(b, '}'), nil
 	}

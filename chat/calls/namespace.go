@@ -32,6 +32,7 @@ type NamespaceRules struct {
 	AcceptInvitations bool   `json:"accept_invitations" doc:"an invited user becomes a member only by room.join"`
 	FindUsers         string `json:"find_users" enum:"all,registered,none" doc:"which users user.search finds; none: only admins search"`
 	OnForbidden       string `json:"on_forbidden" enum:"refuse,mask" doc:"what happens to a message with a forbidden word or link"`
+	EditWindow        int64  `json:"edit_window,omitempty" doc:"seconds in which authors can edit and delete; absent = no limit"`
 
 	BackendOnly bool `json:"backend_only,omitempty" doc:"only the backend makes rooms, and sets names and pictures"`
 
@@ -50,6 +51,7 @@ type NamespaceSetInput struct {
 	AcceptInvitations *bool   `json:"accept_invitations,omitempty" doc:"an invited user becomes a member only by room.join"`
 	FindUsers         *string `json:"find_users,omitempty" enum:"all,registered,none" doc:"which users user.search finds; none: only admins search"`
 	OnForbidden       *string `json:"on_forbidden,omitempty" enum:"refuse,mask" doc:"what happens to a message with a forbidden word or link"`
+	EditWindow        *int64  `json:"edit_window,omitempty" doc:"seconds in which authors can edit and delete; 0 = no limit"`
 
 	ForbiddenWords *[]string `json:"forbidden_words,omitempty" doc:"replaces the list; * at an end matches the rest of a word"`
 	AllowedWords   *[]string `json:"allowed_words,omitempty" doc:"replaces the list; words that stay although a forbidden word matches within them"`
@@ -123,6 +125,7 @@ func (c *Calls) Namespace(_ context.Context, id auth.Identity, _ NamespaceInput)
 		CreateRooms: createRoomsRule.show(r.CreateRooms), Invite: inviteRule.show(r.Invite),
 		WriteToStrangers: writeToStrangersRule.show(r.WriteToStrangers), AcceptInvitations: r.AcceptInvitations,
 		FindUsers: findUsersRule.show(r.FindUsers), OnForbidden: onForbiddenRule.show(r.OnForbidden),
+		EditWindow: r.EditWindow,
 	}
 	if c.IsBackendOnly(id.Namespace) { // older apps hide their buttons by the other two
 		out.BackendOnly, out.CreateRooms, out.FindUsers = true, string(command.OnlyAdmins), string(command.FindNone)
@@ -152,20 +155,11 @@ func (c *Calls) SetNamespace(ctx context.Context, id auth.Identity, in Namespace
 	if in == (NamespaceSetInput{}) {
 		return NamespaceRules{}, problem.New(problem.BadPayload, `There is nothing to change; give a rule, such as {"create_rooms":"admins"}.`)
 	}
-	cmd := &command.SetRules{NS: id.Namespace, By: ActorOf(id), AcceptInvitations: in.AcceptInvitations}
-	if err := errors.Join(
-		createRoomsRule.read(in.CreateRooms, &cmd.CreateRooms),
-		inviteRule.read(in.Invite, &cmd.Invite),
-		writeToStrangersRule.read(in.WriteToStrangers, &cmd.WriteToStrangers),
-		findUsersRule.read(in.FindUsers, &cmd.FindUsers),
-		onForbiddenRule.read(in.OnForbidden, &cmd.OnForbidden),
-		readList("forbidden_words", in.ForbiddenWords, filter.CheckWord, &cmd.ForbiddenWords),
-		readList("allowed_words", in.AllowedWords, filter.CheckWord, &cmd.AllowedWords),
-		readList("stream_writers", in.StreamWriters, checkSender, &cmd.StreamWriters),
-		readList("forbidden_links", in.ForbiddenLinks, filter.CheckHost, &cmd.ForbiddenLinks),
-	); err != nil {
-		return NamespaceRules{}, rpc.ProblemFrom(err)
+	cmd, err := in.Command()
+	if err != nil {
+		return NamespaceRules{}, err
 	}
+	cmd.NS, cmd.By = id.Namespace, ActorOf(id)
 	res, err := c.Write(ctx, cmd)
 	if err != nil {
 		return NamespaceRules{}, err
@@ -177,9 +171,51 @@ func (c *Calls) SetNamespace(ctx context.Context, id auth.Identity, in Namespace
 	return c.Namespace(ctx, id, NamespaceInput{})
 }
 
+// Command checks the rules, and returns them as a command without a namespace and an actor.
+func (in *NamespaceSetInput) Command() (*command.SetRules, error) {
+	cmd := &command.SetRules{AcceptInvitations: in.AcceptInvitations, EditWindow: in.EditWindow}
+	if w := in.EditWindow; w != nil && (*w < 0 || *w > command.MaxEditWindow) {
+		return nil, problem.New(problem.BadPayload, "edit_window must be between 0 and %d seconds.", command.MaxEditWindow)
+	}
+	if err := errors.Join(
+		createRoomsRule.read(in.CreateRooms, &cmd.CreateRooms),
+		inviteRule.read(in.Invite, &cmd.Invite),
+		writeToStrangersRule.read(in.WriteToStrangers, &cmd.WriteToStrangers),
+		findUsersRule.read(in.FindUsers, &cmd.FindUsers),
+		onForbiddenRule.read(in.OnForbidden, &cmd.OnForbidden),
+		readList("forbidden_words", in.ForbiddenWords, filter.CheckWord, &cmd.ForbiddenWords),
+		readList("allowed_words", in.AllowedWords, filter.CheckWord, &cmd.AllowedWords),
+		readList("stream_writers", in.StreamWriters, checkSender, &cmd.StreamWriters),
+		readList("forbidden_links", in.ForbiddenLinks, filter.CheckHost, &cmd.ForbiddenLinks),
+	); err != nil {
+		return nil, rpc.ProblemFrom(err)
+	}
+	return cmd, nil
+}
+
 func checkSender(user string) error {
 	if !topic.IsSender(user) {
 		return errors.New("it must be the name of a user, or svc~ and that of a service key")
+	}
+	return nil
+}
+
+// CheckTenantReader admits the operator and the namespace's own admins to a call about a whole namespace. Others get
+// the same refusal whether the namespace exists or not.
+func (c *Calls) CheckTenantReader(id auth.Identity, ns string) error {
+	if !auth.IsOperator(id) && (!id.Admin || id.Namespace != ns) {
+		return problem.New(problem.Forbidden, "Only the operator and the admins of a namespace can read all of it.")
+	}
+	isFound, err := c.cfg.Store.HasNamespace(ns)
+	if err != nil {
+		return c.StoreError(err)
+	}
+	if !topic.ValidNamespace(ns) || (!isFound && ns != id.Namespace && !c.cfg.Desks.Has(ns)) {
+		return problem.New(problem.NotFound, "This cluster has no namespace %.60q; see GET /cluster/namespaces.", ns)
+	}
+	place := c.cfg.Store.Placement(ns)
+	if place.IsGone() {
+		return ProblemOf(place.Refusal(ns))
 	}
 	return nil
 }

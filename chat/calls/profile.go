@@ -38,7 +38,11 @@ type UserRemoved struct {
 	Messages uint64 `json:"messages" doc:"messages that lost the user's name and, with erase, their content"`
 	States   uint64 `json:"states" doc:"the same for state keys"`
 	DoneAt   int64  `json:"done_at,omitempty" doc:"when the deletion was complete, in ms since the epoch"`
+
+	HeldRooms []string `json:"held_rooms,omitempty" doc:"the first 100 rooms on hold that the deletion waits for"`
 }
+
+const maxHeldRooms = 100
 
 // UserKey returns the key of a user in the caller's namespace. full is true if the caller may see and change the whole
 // profile.
@@ -74,6 +78,9 @@ func (c *Calls) ProfileOf(u *storage.User, full bool) Profile {
 		if r := u.Removed; r != nil {
 			p.Removed = &UserRemoved{Rooms: r.Rooms, Messages: r.Messages, States: r.States, DoneAt: r.Done}
 		}
+		if p.Removed != nil && p.Deleting { // Without the list, deleting still says that work is left.
+			p.Removed.HeldRooms, _ = c.cfg.Store.SkippedRooms(u.Key, maxHeldRooms)
+		}
 	}
 	return p
 }
@@ -81,6 +88,9 @@ func (c *Calls) ProfileOf(u *storage.User, full bool) Profile {
 // ProfileSize returns an upper bound for the size of a profile as JSON.
 func ProfileSize(p *Profile) int {
 	size := 256 + len(p.User) + 6*len(p.Name)
+	if p.Removed != nil {
+		size += len(p.Removed.HeldRooms) * (2*topic.MaxRoom + 8)
+	}
 	for name, v := range p.Attributes {
 		size += 6*len(name) + len(v) + 4
 	}

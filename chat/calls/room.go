@@ -80,6 +80,7 @@ type RoomInfo struct {
 
 	MaxLength uint32 `json:"max_length,omitempty" doc:"the most characters of a message's text; absent = no limit"`
 	NoFiles   bool   `json:"no_files,omitempty" doc:"the room refuses uploads, and messages with files"`
+	Hold      bool   `json:"hold,omitempty" doc:"the room is on hold, so messages cannot be edited or deleted"`
 
 	RaidSettings
 
@@ -124,7 +125,7 @@ func (c *Calls) infoOf(r *storage.Room, role storage.Role) RoomInfo {
 		Room: r.Key.Room, Kind: r.Kind.String(), Name: r.Name, Guest: r.GuestMay().String(), Frozen: r.Frozen,
 		SlowMode: r.Slow, State: r.StateBy.String(), StateInterval: r.StateMS, LiveInterval: r.LiveMS,
 		NotifyDefault: NotifyName(r.Notify), Managed: r.IsManaged, MaxLength: r.MaxLength, NoFiles: r.NoFiles,
-		Pinned: c.ReadablePins(r), Members: r.Members, RaidSettings: RaidSettingsOf(r),
+		Pinned: c.ReadablePins(r), Members: r.Members, RaidSettings: RaidSettingsOf(r), Hold: r.IsOnHold(),
 		Head: r.Head.Seq, N: r.Head.N, First: r.Head.First, CreatedAt: r.Made, Role: role,
 	}
 }

@@ -66,7 +66,7 @@ func (c *Calls) allRooms(id auth.Identity, in RoomsListInput, limit int) (RoomsP
 		}
 		page.Rooms = append(page.Rooms, ListedRoom{
 			Room: p.room, Kind: r.Kind.String(), Name: r.Name, Members: r.Members, Head: r.Head.Seq, N: r.Head.N,
-			Attributes: AttributesOf(r.Attributes), Recent: recent[p.room],
+			Attributes: AttributesOf(r.Attributes), Recent: recent[p.room], Hold: r.IsOnHold(),
 		})
 	}
 	page.More = page.Next != ""

@@ -55,6 +55,7 @@ type ListedRoom struct {
 	Frozen    bool   `json:"frozen,omitempty" doc:"only owners and operators can write"`
 	MaxLength uint32 `json:"max_length,omitempty" doc:"the most characters of a message's text; absent = no limit"`
 	NoFiles   bool   `json:"no_files,omitempty" doc:"the room refuses uploads, and messages with files"`
+	Hold      bool   `json:"hold,omitempty" doc:"the room is on hold, so messages cannot be edited or deleted"`
 
 	OwnFields
 }

@@ -32,6 +32,7 @@ type Meta struct {
 
 	MaxLength uint32 `json:"max_length,omitempty" doc:"the most characters of a message's text; absent = no limit"`
 	NoFiles   bool   `json:"no_files,omitempty" doc:"the room refuses uploads, and messages with files"`
+	Hold      bool   `json:"hold,omitempty" doc:"the room is on hold, so messages cannot be edited or deleted"`
 
 	RaidSettings
 	Cleared *ClearedRange `json:"cleared,omitempty" doc:"the range of the newest mod.clear"`
@@ -51,6 +52,7 @@ func (c *Calls) Meta(r *storage.Room) []byte {
 		Limits: MetaLimits{Message: c.limits().Message, Members: c.cfg.RoomMembers}, Pinned: c.ReadablePins(r),
 		History: historyOf(r), Managed: r.IsManaged, Attributes: AttributesOf(r.Attributes),
 		MaxLength: r.MaxLength, NoFiles: r.NoFiles, RaidSettings: RaidSettingsOf(r), Cleared: ClearedRangeOf(r),
+		Hold: r.IsOnHold(),
 	})
 	if err != nil {
 		c.log.Error("encode meta", "room", r.Key.Room, "err", err)

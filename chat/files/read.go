@@ -28,7 +28,7 @@ func (s *Service) record(k command.FileKey) (storage.File, error) {
 	switch {
 	case err != nil:
 		return f, s.cfg.Calls.StoreError(err)
-	case !ok:
+	case !ok || f.HasExpired:
 		return f, noFile(k.ID)
 	}
 	return f, nil

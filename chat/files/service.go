@@ -31,6 +31,8 @@ type Store interface {
 	File(k command.FileKey) (storage.File, bool, error)
 	FilesOfRoom(r storage.RoomKey, before, from uint64, limit int) ([]storage.File, error)
 	FileBytesOf(ns, user string) (int64, error)
+	Tenant(ns string) storage.Tenant
+	Usage(ns string) storage.Usage
 }
 
 // Signer makes and checks links; *auth.Chain implements it.

@@ -109,6 +109,10 @@ func (u *Upload) checkSize(size int64) error {
 		return problem.Over(problem.Limit, limit.FileBytesPerUser,
 			"Your files take %d of %d bytes, so this one does not fit; delete messages with files.", u.used, l.BytesPerUser)
 	}
+	store, ns := u.s.cfg.Store, u.id.Namespace
+	if full := calls.ProblemOf(store.Tenant(ns).CheckFile(store.Usage(ns), max(size, 1))); full != nil {
+		return full
+	}
 	return nil
 }
 

@@ -50,6 +50,8 @@ type planner struct {
 func plan(s *situation, c *conversation) (steps []command.Command, due int64) {
 	p := planner{situation: s, conversation: c}
 	switch status := c.ticket.value.Status; {
+	case s.mustErase(c) && c.room != nil && c.room.IsOnHold():
+		p.checkAt(s.now + heldPause.Milliseconds())
 	case s.mustErase(c):
 		p.erase()
 	case c.customerDeleted != "" && !c.isDeleted:

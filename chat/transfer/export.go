@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 
 	"github.com/madang-chat/madang/chat/calls"
@@ -42,13 +43,15 @@ const (
 
 // ExportHead is the first line of an export.
 type ExportHead struct {
-	Madang  string      `json:"madang"` // room or user
-	Version int         `json:"version"`
-	Room    *ExportRoom `json:"room,omitempty"`
-	User    string      `json:"user,omitempty"`
-	Head    uint64      `json:"head,omitempty"`  // seq of the newest exported entry
-	First   uint64      `json:"first,omitempty"` // seq of the oldest
-	At      int64       `json:"at,omitempty"`    // ms since the epoch
+	Madang    string      `json:"madang"` // room, user or namespace
+	Version   int         `json:"version"`
+	Room      *ExportRoom `json:"room,omitempty"`
+	User      string      `json:"user,omitempty"`
+	Namespace string      `json:"namespace,omitempty"`
+	After     uint64      `json:"after,omitempty"` // the export has only the entries after this seq
+	Head      uint64      `json:"head,omitempty"`  // seq of the newest exported entry
+	First     uint64      `json:"first,omitempty"` // seq of the oldest
+	At        int64       `json:"at,omitempty"`    // ms since the epoch
 }
 
 // ExportRoom has the settings of a room.
@@ -71,6 +74,7 @@ type ExportRoom struct {
 	Managed       bool     `json:"managed,omitempty"`
 	MaxLength     uint32   `json:"max_length,omitempty"`
 	NoFiles       bool     `json:"no_files,omitempty"`
+	HeldAt        int64    `json:"held_at,omitempty"` // when the room was put on hold, in ms since the epoch
 
 	calls.RaidSettings
 
@@ -115,6 +119,7 @@ type Export struct {
 	deletedUsers map[storage.UserKey]bool // see isDeleted
 	reader       auth.Identity            // of a room
 	lostFiles    int
+	totals       map[string]int // for the last line of a namespace
 }
 
 // WriteTo writes the export. After an error the last line is missing.
@@ -127,6 +132,7 @@ func (e *Export) WriteTo(ctx context.Context, w io.Writer) error {
 		return err
 	}
 	end := map[string]int{"lines": e.lines + 1}
+	maps.Copy(end, e.totals)
 	if e.lostFiles > 0 {
 		end["lost_files"] = e.lostFiles
 	}
@@ -176,14 +182,22 @@ func (e *Export) raw(name string, form []byte, more ...byte) error {
 	return err
 }
 
-// ExportRoom returns the export of a room, if the caller may have it.
-func (s *Service) ExportRoom(id auth.Identity, name string) (*Export, error) {
+// ExportRoom returns the export of a room with the entries after a seq, if the caller may have it.
+func (s *Service) ExportRoom(id auth.Identity, name string, after uint64) (*Export, error) {
 	room, err := s.calls.ExportableRoom(id, name)
 	if err != nil {
 		return nil, err
 	}
+	if after > room.Head.Seq {
+		return nil, problem.New(problem.BadPayload,
+			"after is %d, but the room ends at %d; use head from the first line of the last export.", after, room.Head.Seq)
+	}
+	return s.exportOf(id, room, after)
+}
+
+func (s *Service) exportOf(id auth.Identity, room *storage.Room, after uint64) (*Export, error) {
 	owner := room.Owner
-	if s.isDeleted(id.Namespace, owner) {
+	if s.isDeleted(room.Key.NS, owner) {
 		owner = ""
 	}
 	version, err := s.versionOf(room)
@@ -192,9 +206,11 @@ func (s *Service) ExportRoom(id auth.Identity, name string) (*Export, error) {
 	}
 	_, now := s.cfg.Store.Applied()
 	e := &Export{service: s, head: ExportHead{
-		Madang: "room", Version: version, Head: room.Head.Seq, First: room.Head.First, At: now,
+		Madang: "room", Version: version, Head: room.Head.Seq, At: now,
+		After: after, First: room.Head.At(room.Head.Index(after + 1)),
 		Room: &ExportRoom{
-			Room: name, Kind: room.Kind.String(), Name: room.Name, Guest: room.Guest.String(), Frozen: room.Frozen, SlowMode: room.Slow,
+			Room: room.Key.Room, HeldAt: room.HeldAt,
+			Kind: room.Kind.String(), Name: room.Name, Guest: room.Guest.String(), Frozen: room.Frozen, SlowMode: room.Slow,
 			Pinned: s.calls.ReadablePins(room), State: room.StateBy.String(),
 			StateInterval: room.StateMS, LiveInterval: room.LiveMS,
 			BeforeSend: calls.BeforeSendName(room.BeforeSend), ByAdmin: room.BeforeSendByAdmin,
@@ -218,7 +234,8 @@ func (e *Export) room(ctx context.Context, room *storage.Room) error {
 	if e.isComplete() {
 		read = s.EntriesAsSent
 	}
-	for from := room.Head.First; from <= room.Head.Seq; {
+	isHeld := room.IsOnHold() && e.isComplete() // The export then has what waits for an expiry or an erasure.
+	for from := e.head.First; from <= room.Head.Seq; {
 		es, err := read(k, from, room.Head.Seq, exportEntries, exportBytes)
 		if err != nil {
 			return err
@@ -231,7 +248,10 @@ func (e *Export) room(ctx context.Context, room *storage.Room) error {
 			return fmt.Errorf("entry %d of room %q was removed during the export", from, k.Room)
 		}
 		for _, x := range es {
-			x = storage.StubIfExpired(s, k, x, s.Now()).SeenFrom(k, room.VisibleFrom)
+			if !isHeld {
+				x = storage.StubIfExpired(s, k, x, s.Now())
+			}
+			x = x.SeenFrom(k, room.VisibleFrom)
 			form, err := e.withThreadOfStub(room, x)
 			if err == nil {
 				form, err = e.filesOfEntry(ctx, k, form)
@@ -239,7 +259,10 @@ func (e *Export) room(ctx context.Context, room *storage.Room) error {
 			if err != nil {
 				return err
 			}
-			if err := e.raw("entry", e.withoutDeleted(k.NS, form), collapseOf(x)...); err != nil {
+			if !isHeld {
+				form = e.withoutDeleted(k.NS, form)
+			}
+			if err := e.raw("entry", form, collapseOf(x)...); err != nil {
 				return err
 			}
 		}
@@ -301,7 +324,7 @@ func (e *Export) reactions(room *storage.Room, user string, seqs storage.SeqRang
 		if r.Seq < room.VisibleFrom || r.Seq > room.Head.Seq || user != "" && r.User != user {
 			return nil
 		}
-		if r.Seq != checked {
+		if r.Seq != checked && !(room.IsOnHold() && e.isComplete()) {
 			checked, hasExpired = r.Seq, storage.MessageHasExpired(s, room.Key, r.Seq, s.Now())
 		}
 		switch {

@@ -80,7 +80,11 @@ func (s *Service) versionOf(room *storage.Room) (int, error) {
 	}
 	files, err := s.cfg.Archive.FilesOfRoom(room.Key, room.Head.Seq+1, room.Head.First, 1)
 	_, hasAvatar, avatarErr := s.cfg.Archive.AvatarOf(room.Key)
-	if len(files) > 0 || hasAvatar {
+	hasFiles := len(files) > 0 || hasAvatar
+	if !hasFiles && err == nil && room.IsOnHold() { // The hold also keeps the files of expired messages.
+		hasFiles, err = s.cfg.Store.HasFiles(room.Key)
+	}
+	if hasFiles {
 		return exportWithFiles, cmp.Or(err, avatarErr)
 	}
 	return exportVersion, cmp.Or(err, avatarErr)

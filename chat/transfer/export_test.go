@@ -21,7 +21,7 @@ import (
 )
 
 func (r *rig) export(t interface{ Fatal(...any) }, token, room string) string {
-	e, err := r.ExportRoom(as(token), room)
+	e, err := r.ExportRoom(as(token), room, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -146,11 +146,11 @@ func TestExportRoundTrip(t *testing.T) {
 	for _, c := range []struct{ by, room, code string }{
 		{"bob", "old", "forbidden"}, {"carol", "old", "forbidden"}, {"", "old", "guest_read_only"}, {"alice", "none", "not_found"},
 	} {
-		if _, err := from.ExportRoom(as(c.by), c.room); string(rpc.ProblemFrom(err).Code) != c.code {
+		if _, err := from.ExportRoom(as(c.by), c.room, 0); string(rpc.ProblemFrom(err).Code) != c.code {
 			t.Errorf("%s exports %s: %v", c.by, c.room, err)
 		}
 	}
-	if _, err := from.ExportRoom(as("auditor"), "old"); err != nil {
+	if _, err := from.ExportRoom(as("auditor"), "old", 0); err != nil {
 		t.Error(err)
 	}
 }
@@ -224,7 +224,7 @@ func TestImportGoesOn(t *testing.T) {
 	if err != nil || room.Head.Seq != uint64(messages) || room.Head.N != uint64(messages) || room.Kind != command.Public {
 		t.Fatalf("%+v, %v", room, err)
 	}
-	e, err := r.ExportRoom(as("admin"), "big")
+	e, err := r.ExportRoom(as("admin"), "big", 0)
 	if err != nil {
 		t.Fatal(err)
 	}

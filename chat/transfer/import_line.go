@@ -39,6 +39,9 @@ func parseImportHead(b []byte) (*command.ImportRoom, error) {
 	if err := strictLine(b, &h); err != nil {
 		return nil, err
 	}
+	if h.Madang == "namespace" {
+		return nil, errors.New("it is the export of a whole namespace; cut out each room, and import that")
+	}
 	if h.Madang != "room" || h.Version != exportVersion && h.Version != exportWithFiles {
 		return nil, fmt.Errorf(`it is no export of a room of version %d or %d: the first line is {"madang":"room","version":%d,"room":{"kind":"private"}}`,
 			exportVersion, exportWithFiles, exportVersion)
@@ -51,7 +54,7 @@ func parseImportRoom(r *ExportRoom) (*command.ImportRoom, error) {
 		Kind: command.Private, Name: r.Name, Frozen: r.Frozen, Slow: r.SlowMode, Pinned: r.Pinned, StateMS: r.StateInterval,
 		LiveMS: r.LiveInterval, Made: r.CreatedAt, Owner: r.Owner, HistoryFrom: r.HistoryFrom, IsManaged: r.Managed,
 		MaxLength: r.MaxLength, NoFiles: r.NoFiles, MinLevel: r.MinLevel, NoRepeats: r.NoRepeats,
-		BeforeSendByAdmin: r.ByAdmin,
+		BeforeSendByAdmin: r.ByAdmin, HeldAt: r.HeldAt,
 	}
 	if calls.CheckMinLevel("min_level", r.MinLevel) != nil {
 		return nil, errors.New("room: min_level is out of range")
@@ -82,7 +85,7 @@ func parseImportRoom(r *ExportRoom) (*command.ImportRoom, error) {
 	if r.Owner != "" && !topic.IsSender(r.Owner) {
 		return nil, errors.New("room: owner is not a valid user name")
 	}
-	if p := calls.CheckTime("created_at", r.CreatedAt); p != nil {
+	if p := cmp.Or(calls.CheckTime("created_at", r.CreatedAt), calls.CheckTime("held_at", r.HeldAt)); p != nil {
 		return nil, errors.New("room: " + p.Detail)
 	}
 	if err := calls.CheckRoomName(r.Name); err != nil {

@@ -39,6 +39,10 @@ func (s *Service) Rows() []*rpc.Call {
 			"Export a room as lines of JSON, as an owner, an admin, an auditor or a service\n"+
 				"The lines are the room, its entries in order, state, reactions, members and marks. "+
 				"The last line confirms that the export is complete. It does not contain later entries."),
+		rpc.Declare("namespaces.export", "GET /namespaces/{namespace}/export", auth.ScopeAdmin,
+			"Export a namespace as lines of JSON, as the operator or its admin\n"+
+				"The lines are its rules, limits and broadcasts, and the exports of its users and rooms. "+
+				"The last line has the numbers of users and rooms."),
 		rpc.Declare("room.import", "POST /rooms/{room}/import", auth.ScopeAdmin,
 			"Create a room from an export or a history, as an admin\n"+
 				"The room must be new. Entries keep their numbers, times and senders. "+

@@ -62,6 +62,10 @@ func repeatCommand(u storage.Undone) string {
 			" # no password works now; send the user this link"
 	case storage.DeletedRoom:
 		return curl("DELETE", room, "")
+	case storage.HeldRoom:
+		return curl("PUT", room+"/hold", `{}`)
+	case storage.SuspendedNamespace:
+		return curl("PUT", "/namespaces/"+u.NS, `{"suspended":true}`) + " # as an admin of the default namespace"
 	case storage.ClosedRoom:
 		return curl("PATCH", room, `{"kind":"private"}`)
 	case storage.ExcludedGuests:
@@ -92,15 +96,17 @@ func restrictionBody(u storage.Undone) string {
 // describeChange describes a change that storage.Store.Reapply repeats.
 func describeChange(u storage.Undone) string {
 	return map[storage.UndoneKind]string{
-		storage.DeletedAccount:  u.User + " is deleted",
-		storage.DisabledAccount: u.User + " is disabled",
-		storage.BlockedUser:     u.By + " blocks " + u.User,
-		storage.ClosedRoom:      u.Room + " is private",
-		storage.ExcludedGuests:  u.Room + " admits no guests",
-		storage.BannedMember:    u.User + " is banned from " + u.Room,
-		storage.MutedMember:     u.User + " is muted in " + u.Room,
-		storage.RemovedMember:   u.User + " is removed from " + u.Room,
-		storage.DemotedMember:   u.User + " has the role " + string(u.Role) + " in " + u.Room,
+		storage.DeletedAccount:     u.User + " is deleted",
+		storage.DisabledAccount:    u.User + " is disabled",
+		storage.BlockedUser:        u.By + " blocks " + u.User,
+		storage.HeldRoom:           u.Room + " is on hold",
+		storage.SuspendedNamespace: "the namespace is suspended",
+		storage.ClosedRoom:         u.Room + " is private",
+		storage.ExcludedGuests:     u.Room + " admits no guests",
+		storage.BannedMember:       u.User + " is banned from " + u.Room,
+		storage.MutedMember:        u.User + " is muted in " + u.Room,
+		storage.RemovedMember:      u.User + " is removed from " + u.Room,
+		storage.DemotedMember:      u.User + " has the role " + string(u.Role) + " in " + u.Room,
 	}[u.Kind]
 }
 

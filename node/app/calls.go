@@ -10,6 +10,7 @@ import (
 	"github.com/madang-chat/madang/chat/transfer"
 	"github.com/madang-chat/madang/node/retention"
 	"github.com/madang-chat/madang/node/shard"
+	"github.com/madang-chat/madang/node/tenants"
 )
 
 // joinCalls builds the node's table of calls. Each package that has calls adds its rows here.
@@ -37,6 +38,12 @@ func (a *App) joinCalls(o *Options) (err error) {
 	rows = append(rows, a.cdn.Rows()...)
 	rows = append(rows, a.inspect.Rows()...)
 	rows = append(rows, (&shard.Calls{Calls: a.calls, Store: a.store, Keepers: a.ownerKeepers()}).Rows()...)
+	connections := func(ns string) int { return a.broker.ConnectionsOf(ns) } // The broker is built later.
+	namespaces, err := tenants.New(a.calls, a.store, a.node.Peers(), connections)
+	if err != nil {
+		return err
+	}
+	rows = append(rows, namespaces.Rows()...)
 	if o.Calls != nil {
 		rows = append(rows, o.Calls(a.calls, a.store)...)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -84,6 +85,13 @@ func Verify(c *config.Config, w io.Writer) error {
 		"store  applied %d, %d rooms, %d entries of %d bytes, %d members, %d cids, %d sessions, %d records\n",
 		cmp.Or(l.Node, "has not run yet"), log,
 		s.Applied, s.Rooms, s.Entries, s.Bytes, s.Members, s.CIDs, s.Sessions, s.Keys)
+	if len(s.Usage) > 1 {
+		for _, ns := range slices.Sorted(maps.Keys(s.Usage)) {
+			u := s.Usage[ns]
+			_, _ = fmt.Fprintf(w, "usage  %s: %d users, %d rooms, %d messages, %d bytes of entries, %d bytes of files\n",
+				ns, u.Users, u.Rooms, u.Messages, u.MessageBytes, u.FileBytes) // The lines around it report a failure.
+		}
+	}
 	if count > 0 {
 		return errors.Join(append(faults, fmt.Errorf("faults: %d; %s", count, remedy(faults, v.wholeLog, dir)))...)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/madang-chat/madang/chat/calls"
 	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/node/tenants"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
@@ -40,7 +41,7 @@ type Calls struct {
 // Rows returns the rows for the table of calls.
 func (c *Calls) Rows() []*rpc.Call {
 	return rpc.About("cluster",
-		rpc.Define("cluster.namespaces", "GET /cluster/namespaces", auth.ScopeAdmin,
+		rpc.Define("cluster.namespaces", "GET /cluster/namespaces", auth.ScopeNamespaces,
 			"List the namespaces of the cluster, with those that have moved or were deleted", c.list, rpc.NoRPC, rpc.Strong),
 		rpc.Define("cluster.namespace.set", "PUT /cluster/namespaces/{namespace}", auth.ScopeAdmin,
 			"Pause, redirect, delete or resume a namespace, for `madang namespace`", c.set, rpc.NoRPC, rpc.Conflict),
@@ -58,6 +59,9 @@ type NamespaceState struct {
 	Until     int64    `json:"until,omitempty" doc:"when the pause ends, in ms since the epoch"`
 	URLs      []string `json:"urls,omitempty" doc:"of the cluster to which it has moved"`
 	Data      string   `json:"data" enum:"stored,deleting,deleted" doc:"whether this cluster has its records"`
+
+	tenants.TenantSettings
+	Usage *tenants.TenantCounts `json:"usage,omitempty" doc:"absent until the data of earlier releases is counted"`
 }
 
 // NamespaceStates is the list of a cluster's namespaces.
@@ -85,8 +89,9 @@ func checkOperator(id auth.Identity) error {
 }
 
 func (c *Calls) list(_ context.Context, id auth.Identity, _ struct{}) (out NamespaceStates, err error) {
-	if err := checkOperator(id); err != nil {
-		return out, err
+	if !auth.IsOperator(id) {
+		return out, problem.New(problem.Forbidden,
+			"Only admins of the default namespace, and API keys with the scope namespaces, may list the namespaces.")
 	}
 	self, err := c.Store.ClusterIdentity()
 	if err != nil {
@@ -114,6 +119,7 @@ func (c *Calls) names() ([]string, error) {
 func (c *Calls) stateOf(ns string) NamespaceState {
 	p := c.Store.Placement(ns)
 	out := NamespaceState{Namespace: ns, State: string(p.State), URLs: p.URLs, Data: "stored"}
+	out.TenantSettings, out.Usage = tenants.SettingsOf(c.Store, ns), tenants.CountsOf(c.Store, ns)
 	switch {
 	case p.State == command.NamespacePaused:
 		out.Until = p.Until

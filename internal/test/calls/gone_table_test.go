@@ -208,6 +208,7 @@ var reads = []read{
 	{call: "reports.list", by: "admin", params: params{"status": "resolved"}},
 	{call: "broadcast.list", by: "bob"},
 	{call: "room.export", by: "admin"},
+	{call: "namespaces.export", by: "admin", params: params{"namespace": "chat"}},
 	{call: "user.export", by: "bob", params: params{"user": "bob"}},
 	{call: "user.export", by: "admin", params: params{"user": user}, names: isAsked},
 }
@@ -238,7 +239,8 @@ var others = []string{
 	"room.clear",    // TestHiddenHistoryCannotBeRead checks its answer
 	"user.delete",
 	"namespace.get", "invitations.remove", "cluster.namespaces", "cluster.namespace.set",
-	"cluster.owners", "cluster.owners.take",
+	"cluster.owners", "cluster.owners.take", "namespaces.put", "namespaces.usage", "holds.list",
+	"room.hold", "room.release", // Their reason is only in the audit log.
 	"retention.get", "retention.set", "retention.confirm", "retention.withdraw",
 	"files.quota", "user.avatar.remove", "room.avatar.remove", "viewers.report", "viewers.cheer",
 }

@@ -35,6 +35,9 @@ func asGuest(_ role, h hall) bool { return guest.sees(h) }
 // governs allows the admin of the stage's namespace.
 func governs(r role, _ hall) bool { return r == admin }
 
+// holds allows the admin, in a room that exists.
+func holds(r role, h hall) bool { return r == admin && h != nowhere }
+
 // crowded is f, but refuses in direct rooms, which always have two members.
 func crowded(f func(role, hall) bool) func(role, hall) bool {
 	return func(r role, h hall) bool { return h != direct && f(r, h) }
@@ -269,6 +272,11 @@ var table = []one{
 		return r.runs(h) && (h != direct || r == admin) && (h != frozen || r != owner)
 	}},
 	{rpc: "mod.announce", http: "POST /rooms/{room}/announce", params: with("text", "hear"), may: role.runs},
+	{rpc: "room.hold", http: "PUT /rooms/{room}/hold", may: holds, undo: by("DELETE /rooms/{room}/hold")},
+	{rpc: "room.release", http: "DELETE /rooms/{room}/hold", may: holds},
+	{rpc: "holds.list", http: "GET /holds", once: true, may: func(r role, h hall) bool {
+		return administers(r, h) || r == auditor
+	}},
 	{rpc: "mod.audit", http: "GET /rooms/{room}/audit", may: func(r role, h hall) bool {
 		// also for deleted rooms; an admin only in the own namespace
 		return r.runs(h) || r == admin || r == auditor || r == alien
@@ -320,6 +328,10 @@ var elsewhere = map[string]string{
 	"PUT /cluster/owners":                 "TestClusterIsTheAdmins",
 	"GET /cluster/namespaces":             "TestClusterIsTheAdmins",
 	"PUT /cluster/namespaces/{namespace}": "TestClusterIsTheAdmins",
+
+	"PUT /namespaces/{namespace}":        "calls.TestTenantLearnsNothingOfAnother",
+	"GET /namespaces/{namespace}/usage":  "calls.TestTenantLearnsNothingOfAnother",
+	"GET /namespaces/{namespace}/export": "calls.TestTenantLearnsNothingOfAnother",
 
 	"DELETE /me/devices/{device}":           "package broker: TestDevices",
 	"DELETE /users/{user}/devices/{device}": "the same rule as DELETE /users/{user}/devices",

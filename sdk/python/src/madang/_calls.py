@@ -48,6 +48,7 @@ ROUTES = {
     "guest": ["POST","/auth/guest"],
     "health": ["GET","/health","check"],
     "history": ["GET","/rooms/{room}/messages","before","after","around","limit","view","type","thread","mention","from_ts","until_ts","skip_deleted","consistency"],
+    "holds.list": ["GET","/holds","limit","after","consistency"],
     "home": ["GET","/me/home","limit","no_rooms","consistency"],
     "imports.check": ["GET","/imports/check","source","user","consistency"],
     "imports.list": ["GET","/imports","after","consistency"],
@@ -85,6 +86,8 @@ ROUTES = {
     "mod.unmute": ["POST","/rooms/{room}/unmute"],
     "namespace.get": ["GET","/namespace","consistency"],
     "namespace.set": ["PATCH","/namespace"],
+    "namespaces.put": ["PUT","/namespaces/{namespace}"],
+    "namespaces.usage": ["GET","/namespaces/{namespace}/usage","consistency"],
     "occupancy": ["GET","/occupancy","limit","after"],
     "password.check": ["POST","/auth/password-link"],
     "password.link": ["POST","/users/{user}/password-link"],
@@ -116,11 +119,13 @@ ROUTES = {
     "room.create": ["POST","/rooms"],
     "room.delete": ["DELETE","/rooms/{room}"],
     "room.get": ["GET","/rooms/{room}","consistency"],
+    "room.hold": ["PUT","/rooms/{room}/hold"],
     "room.invitations": ["GET","/rooms/{room}/invitations","limit","after","consistency"],
     "room.invite": ["POST","/rooms/{room}/invite"],
     "room.join": ["POST","/rooms/{room}/join"],
     "room.leave": ["POST","/rooms/{room}/leave"],
     "room.put": ["PUT","/rooms/{room}"],
+    "room.release": ["DELETE","/rooms/{room}/hold","reason"],
     "room.set": ["PATCH","/rooms/{room}"],
     "rooms.list": ["GET","/rooms","limit","after","sort","public","q","all","consistency"],
     "search": ["GET","/search","q","room","desk","from","from_ts","until_ts","limit","cursor","consistency"],
@@ -178,6 +183,7 @@ IDEMPOTENT_CALLS = {
     "files.quota",
     "health",
     "history",
+    "holds.list",
     "home",
     "imports.check",
     "imports.list",
@@ -202,6 +208,8 @@ IDEMPOTENT_CALLS = {
     "mod.unmute",
     "namespace.get",
     "namespace.set",
+    "namespaces.put",
+    "namespaces.usage",
     "occupancy",
     "presence.get",
     "presence.list",
@@ -217,6 +225,7 @@ IDEMPOTENT_CALLS = {
     "retention.set",
     "room.access",
     "room.get",
+    "room.hold",
     "room.invitations",
     "room.put",
     "room.set",
@@ -278,6 +287,8 @@ class MqttCalls(Caller):
     @overload
     async def call(self, call: Literal["history"], /, *, room: str, after: int | None = None, around: int | None = None, before: int | None = None, from_ts: int | None = None, limit: int | None = None, mention: str | None = None, skip_deleted: bool | None = None, thread: int | None = None, type: str | None = None, until_ts: int | None = None, view: str | None = None) -> Page: ...
     @overload
+    async def call(self, call: Literal["holds.list"], /, *, after: str | None = None, limit: int | None = None) -> HoldsPage: ...
+    @overload
     async def call(self, call: Literal["home"], /, *, limit: int | None = None, no_rooms: bool | None = None) -> Home: ...
     @overload
     async def call(self, call: Literal["inbox"], /, *, after: int | None = None, before: int | None = None, limit: int | None = None, read: int | None = None) -> InboxPage: ...
@@ -338,7 +349,7 @@ class MqttCalls(Caller):
     @overload
     async def call(self, call: Literal["namespace.get"], /) -> NamespaceRules: ...
     @overload
-    async def call(self, call: Literal["namespace.set"], /, *, accept_invitations: bool | None = None, allowed_words: list[str] | None = None, create_rooms: str | None = None, find_users: str | None = None, forbidden_links: list[str] | None = None, forbidden_words: list[str] | None = None, invite: str | None = None, on_forbidden: str | None = None, stream_writers: list[str] | None = None, write_to_strangers: str | None = None) -> NamespaceRules: ...
+    async def call(self, call: Literal["namespace.set"], /, *, accept_invitations: bool | None = None, allowed_words: list[str] | None = None, create_rooms: str | None = None, edit_window: int | None = None, find_users: str | None = None, forbidden_links: list[str] | None = None, forbidden_words: list[str] | None = None, invite: str | None = None, on_forbidden: str | None = None, stream_writers: list[str] | None = None, write_to_strangers: str | None = None) -> NamespaceRules: ...
     @overload
     async def call(self, call: Literal["occupancy"], /, *, after: str | None = None, limit: int | None = None) -> OccupiedRoomsPage: ...
     @overload
@@ -388,6 +399,8 @@ class MqttCalls(Caller):
     @overload
     async def call(self, call: Literal["room.get"], /, *, room: str) -> RoomInfo: ...
     @overload
+    async def call(self, call: Literal["room.hold"], /, *, room: str, reason: str | None = None) -> RoomHold: ...
+    @overload
     async def call(self, call: Literal["room.invitations"], /, *, room: str, after: str | None = None, limit: int | None = None) -> RoomUsersPage: ...
     @overload
     async def call(self, call: Literal["room.invite"], /, *, room: str, user: str, reason: str | None = None) -> Acted: ...
@@ -397,6 +410,8 @@ class MqttCalls(Caller):
     async def call(self, call: Literal["room.leave"], /, *, room: str) -> Membership: ...
     @overload
     async def call(self, call: Literal["room.put"], /, *, room: str, attributes: dict[str, Any] | None = None, frozen: bool | None = None, guest: str | None = None, history: str | None = None, kind: str | None = None, max_length: int | None = None, members: list[ManagedMember] | None = None, min_level: int | None = None, name: str | None = None, no_files: bool | None = None, no_repeats: bool | None = None, slow_mode: int | None = None) -> ManagedRoom: ...
+    @overload
+    async def call(self, call: Literal["room.release"], /, *, room: str, reason: str | None = None) -> RoomHold: ...
     @overload
     async def call(self, call: Literal["room.search"], /, *, after: str | None = None, limit: int | None = None, q: str | None = None) -> RoomsPage: ...
     @overload
@@ -540,6 +555,8 @@ class HttpCalls(Caller):
     @overload
     async def call(self, call: Literal["history"], /, *, room: str, before: int | None = None, after: int | None = None, around: int | None = None, limit: int | None = None, view: str | None = None, type: str | None = None, thread: int | None = None, mention: str | None = None, from_ts: int | None = None, until_ts: int | None = None, skip_deleted: bool | None = None, consistency: str | None = None) -> Page: ...
     @overload
+    async def call(self, call: Literal["holds.list"], /, *, limit: int | None = None, after: str | None = None, consistency: str | None = None) -> HoldsPage: ...
+    @overload
     async def call(self, call: Literal["home"], /, *, limit: int | None = None, no_rooms: bool | None = None, consistency: str | None = None) -> Home: ...
     @overload
     async def call(self, call: Literal["imports.check"], /, *, source: str | None = None, user: str | None = None, consistency: str | None = None) -> ImportCheck: ...
@@ -612,7 +629,11 @@ class HttpCalls(Caller):
     @overload
     async def call(self, call: Literal["namespace.get"], /, *, consistency: str | None = None) -> NamespaceRules: ...
     @overload
-    async def call(self, call: Literal["namespace.set"], /, *, accept_invitations: bool | None = None, allowed_words: list[str] | None = None, create_rooms: str | None = None, find_users: str | None = None, forbidden_links: list[str] | None = None, forbidden_words: list[str] | None = None, invite: str | None = None, on_forbidden: str | None = None, stream_writers: list[str] | None = None, write_to_strangers: str | None = None) -> NamespaceRules: ...
+    async def call(self, call: Literal["namespace.set"], /, *, accept_invitations: bool | None = None, allowed_words: list[str] | None = None, create_rooms: str | None = None, edit_window: int | None = None, find_users: str | None = None, forbidden_links: list[str] | None = None, forbidden_words: list[str] | None = None, invite: str | None = None, on_forbidden: str | None = None, stream_writers: list[str] | None = None, write_to_strangers: str | None = None) -> NamespaceRules: ...
+    @overload
+    async def call(self, call: Literal["namespaces.put"], /, *, namespace: str, max_file_bytes: int | None = None, max_users: int | None = None, rules: NamespaceSetInput | None = None, suspended: bool | None = None) -> Tenant: ...
+    @overload
+    async def call(self, call: Literal["namespaces.usage"], /, *, namespace: str, consistency: str | None = None) -> TenantUsage: ...
     @overload
     async def call(self, call: Literal["occupancy"], /, *, limit: int | None = None, after: str | None = None) -> OccupiedRoomsPage: ...
     @overload
@@ -676,6 +697,8 @@ class HttpCalls(Caller):
     @overload
     async def call(self, call: Literal["room.get"], /, *, room: str, consistency: str | None = None) -> RoomInfo: ...
     @overload
+    async def call(self, call: Literal["room.hold"], /, *, room: str, reason: str | None = None) -> RoomHold: ...
+    @overload
     async def call(self, call: Literal["room.invitations"], /, *, room: str, limit: int | None = None, after: str | None = None, consistency: str | None = None) -> RoomUsersPage: ...
     @overload
     async def call(self, call: Literal["room.invite"], /, *, room: str, user: str, reason: str | None = None) -> Acted: ...
@@ -685,6 +708,8 @@ class HttpCalls(Caller):
     async def call(self, call: Literal["room.leave"], /, *, room: str) -> Membership: ...
     @overload
     async def call(self, call: Literal["room.put"], /, *, room: str, attributes: dict[str, Any] | None = None, frozen: bool | None = None, guest: str | None = None, history: str | None = None, kind: str | None = None, max_length: int | None = None, members: list[ManagedMember] | None = None, min_level: int | None = None, name: str | None = None, no_files: bool | None = None, no_repeats: bool | None = None, slow_mode: int | None = None) -> ManagedRoom: ...
+    @overload
+    async def call(self, call: Literal["room.release"], /, *, room: str, reason: str | None = None) -> RoomHold: ...
     @overload
     async def call(self, call: Literal["room.set"], /, *, room: str, attributes: dict[str, Any] | None = None, before_send: str | None = None, guest: str | None = None, history: str | None = None, kind: str | None = None, live_interval_ms: int | None = None, max_length: int | None = None, name: str | None = None, no_files: bool | None = None, notify: str | None = None, state: str | None = None, state_interval_ms: int | None = None) -> RoomInfo: ...
     @overload

@@ -291,6 +291,12 @@ Page = TypedDict("Page", {
     "next": NotRequired[int],  # pass this on to get the next page; absent on the last page
 })
 
+HoldsPage = TypedDict("HoldsPage", {
+    "more": bool,  # further pages follow
+    "rooms": list[str],  # their ids, in byte order
+    "next": NotRequired[str],  # pass this on to get the next page; absent on the last page
+})
+
 ReadMark = TypedDict("ReadMark", {
     "delivered": int,  # a device has received all entries up to this seq
     "room": str,  # id of the room
@@ -326,6 +332,7 @@ ListedRoom = TypedDict("ListedRoom", {
     "attributes": NotRequired[dict[str, Any]],  # JSON values by name
     "frozen": NotRequired[bool],  # only owners and operators can write
     "hidden": NotRequired[bool],  # you have hidden the room; a direct room is hidden until its next message
+    "hold": NotRequired[bool],  # the room is on hold, so messages cannot be edited or deleted
     "last": NotRequired[LastMessage],  # the newest message; absent if no message is stored
     "managed": NotRequired[bool],  # the app's backend governs the room: members cannot invite, leave, or change it
     "marked_unread": NotRequired[bool],  # you have marked the room as unread, and your read mark has not moved since
@@ -351,6 +358,7 @@ UserRemoved = TypedDict("UserRemoved", {
     "rooms": int,  # memberships that ended
     "states": int,  # the same for state keys
     "done_at": NotRequired[int],  # when the deletion was complete, in ms since the epoch
+    "held_rooms": NotRequired[list[str]],  # the first 100 rooms on hold that the deletion waits for
 })
 
 Profile = TypedDict("Profile", {
@@ -542,6 +550,7 @@ NamespaceRules = TypedDict("NamespaceRules", {
     "admin": NotRequired[bool],  # the caller is an admin of the namespace
     "allowed_words": NotRequired[list[str]],  # only for admins; words that stay although a forbidden word matches within them
     "backend_only": NotRequired[bool],  # only the backend makes rooms, and sets names and pictures
+    "edit_window": NotRequired[int],  # seconds in which authors can edit and delete; absent = no limit
     "forbidden_links": NotRequired[list[str]],  # only for admins; hosts with their subdomains, or * for all links
     "forbidden_words": NotRequired[list[str]],  # only for admins; * at an end matches the rest of a word
     "stream_writers": NotRequired[list[str]],  # only for admins; users who may stream in rooms with a before-send hook
@@ -735,6 +744,7 @@ RoomInfo = TypedDict("RoomInfo", {
     "before_send": NotRequired[str],  # whether the before-send hook is asked, and the outcome if it does not answer; absent = as configured on the nodes
     "hidden": NotRequired[bool],  # you have hidden the room; a direct room is hidden until its next message
     "history": NotRequired[str],  # new members read nothing from before their joining; absent = they read everything
+    "hold": NotRequired[bool],  # the room is on hold, so messages cannot be edited or deleted
     "managed": NotRequired[bool],  # the app's backend governs the room: members cannot invite, leave, or change it
     "marked_unread": NotRequired[bool],  # you have marked the room as unread, and your read mark has not moved since
     "max_length": NotRequired[int],  # the most characters of a message's text; absent = no limit
@@ -758,6 +768,12 @@ RoomInfo = TypedDict("RoomInfo", {
 
 RoomDeleted = TypedDict("RoomDeleted", {
     "head": int,  # a new room with the same id continues after this seq
+    "room": str,  # id of the room
+})
+
+RoomHold = TypedDict("RoomHold", {
+    "changed": bool,  # this call has changed that
+    "hold": bool,  # the room is on hold
     "room": str,  # id of the room
 })
 
@@ -807,6 +823,7 @@ ManagedRoom = TypedDict("ManagedRoom", {
     "dropped_pictures": NotRequired[list[str]],  # listed users whose picture was too long to use
     "hidden": NotRequired[bool],  # you have hidden the room; a direct room is hidden until its next message
     "history": NotRequired[str],  # new members read nothing from before their joining; absent = they read everything
+    "hold": NotRequired[bool],  # the room is on hold, so messages cannot be edited or deleted
     "managed": NotRequired[bool],  # the app's backend governs the room: members cannot invite, leave, or change it
     "marked_unread": NotRequired[bool],  # you have marked the room as unread, and your read mark has not moved since
     "max_length": NotRequired[int],  # the most characters of a message's text; absent = no limit
@@ -1057,12 +1074,25 @@ AlertList = TypedDict("AlertList", {
     "silent": list[str],  # nodes whose alerts are unknown: they do not answer
 })
 
+TenantCounts = TypedDict("TenantCounts", {
+    "file_bytes": int,  # bytes of the files and their thumbnails
+    "message_bytes": int,  # bytes of all entries in rooms, as retention counts them
+    "messages": int,  # stored messages; the stub of a deleted one counts too
+    "rooms": int,  # rooms, direct ones included
+    "users": int,  # users who have a profile or have logged in, without deleted ones
+})
+
 NamespaceState = TypedDict("NamespaceState", {
     "data": str,  # whether this cluster has its records
     "namespace": str,  # name of the namespace
     "state": str,  # whether this cluster serves it
+    "created_at": NotRequired[int],  # when namespaces.put created it, in ms since the epoch
+    "max_file_bytes": NotRequired[int],  # the most bytes of all files; absent = no limit
+    "max_users": NotRequired[int],  # the most users; absent = no limit
+    "suspended": NotRequired[bool],  # nobody can log in to the namespace
     "until": NotRequired[int],  # when the pause ends, in ms since the epoch
     "urls": NotRequired[list[str]],  # of the cluster to which it has moved
+    "usage": NotRequired[TenantCounts],  # absent until the data of earlier releases is counted
 })
 
 NamespaceStates = TypedDict("NamespaceStates", {
@@ -1202,6 +1232,50 @@ MessageDelivery = TypedDict("MessageDelivery", {
     "devices": list[DeviceDelivery],  # at most 100 connections and stored sessions, best state first
     "silent": list[str],  # nodes that did not answer
     "state": str,  # that of the first device, or why the user has none
+})
+
+NamespaceSetInput = TypedDict("NamespaceSetInput", {
+    "accept_invitations": NotRequired[bool],  # an invited user becomes a member only by room.join
+    "allowed_words": NotRequired[list[str]],  # replaces the list; words that stay although a forbidden word matches within them
+    "create_rooms": NotRequired[str],  # who may create public and private rooms
+    "edit_window": NotRequired[int],  # seconds in which authors can edit and delete; 0 = no limit
+    "find_users": NotRequired[str],  # which users user.search finds; none: only admins search
+    "forbidden_links": NotRequired[list[str]],  # replaces the list; hosts with their subdomains, or * for all links
+    "forbidden_words": NotRequired[list[str]],  # replaces the list; * at an end matches the rest of a word
+    "invite": NotRequired[str],  # the lowest role that may invite
+    "on_forbidden": NotRequired[str],  # what happens to a message with a forbidden word or link
+    "stream_writers": NotRequired[list[str]],  # replaces the list; users who may stream in rooms with a before-send hook
+    "write_to_strangers": NotRequired[str],  # contacts: a new direct room needs mutual contacts
+})
+
+Tenant = TypedDict("Tenant", {
+    "created": bool,  # this is the first namespaces.put for it
+    "namespace": str,  # name of the namespace
+    "created_at": NotRequired[int],  # when namespaces.put created it, in ms since the epoch
+    "max_file_bytes": NotRequired[int],  # the most bytes of all files; absent = no limit
+    "max_users": NotRequired[int],  # the most users; absent = no limit
+    "suspended": NotRequired[bool],  # nobody can log in to the namespace
+})
+
+ActiveMonth = TypedDict("ActiveMonth", {
+    "month": str,  # in UTC, such as 2027-01
+    "users": int,  # different users who were connected over MQTT
+})
+
+TenantUsage = TypedDict("TenantUsage", {
+    "active_users": list[ActiveMonth],  # the last 24 months that had active users, oldest first
+    "connections": int,  # open MQTT connections on all nodes
+    "file_bytes": int,  # bytes of the files and their thumbnails
+    "message_bytes": int,  # bytes of all entries in rooms, as retention counts them
+    "messages": int,  # stored messages; the stub of a deleted one counts too
+    "namespace": str,  # name of the namespace
+    "rooms": int,  # rooms, direct ones included
+    "users": int,  # users who have a profile or have logged in, without deleted ones
+    "created_at": NotRequired[int],  # when namespaces.put created it, in ms since the epoch
+    "max_file_bytes": NotRequired[int],  # the most bytes of all files; absent = no limit
+    "max_users": NotRequired[int],  # the most users; absent = no limit
+    "silent": NotRequired[list[str]],  # nodes that did not answer, whose connections are missing
+    "suspended": NotRequired[bool],  # nobody can log in to the namespace
 })
 
 LinkedUser = TypedDict("LinkedUser", {

@@ -217,6 +217,16 @@ export interface MqttCalls {
     }
     result: Page
   }
+  /** List the rooms on hold, as an admin or auditor */
+  'holds.list': {
+    params: {
+      /** next of the previous page */
+      after?: string
+      /** rooms per page, 100 by default, at most 1000 */
+      limit?: number
+    }
+    result: HoldsPage
+  }
   /** Get all that the first screen of an app shows */
   home: {
     params: {
@@ -579,6 +589,8 @@ export interface MqttCalls {
       allowed_words?: string[]
       /** who may create public and private rooms */
       create_rooms?: 'all' | 'admins'
+      /** seconds in which authors can edit and delete; 0 = no limit */
+      edit_window?: number
       /** which users user.search finds; none: only admins search */
       find_users?: 'all' | 'registered' | 'none'
       /** replaces the list; hosts with their subdomains, or * for all links */
@@ -875,6 +887,16 @@ export interface MqttCalls {
     }
     result: RoomInfo
   }
+  /** Put a room on hold, as an admin */
+  'room.hold': {
+    params: {
+      /** for the room's audit log, which its moderators can read */
+      reason?: string
+      /** id of the room */
+      room: string
+    }
+    result: RoomHold
+  }
   /** List the invited users who have not answered, as a moderator */
   'room.invitations': {
     params: {
@@ -948,6 +970,16 @@ export interface MqttCalls {
       slow_mode?: number
     }
     result: ManagedRoom
+  }
+  /** Lift the hold of a room, as an admin */
+  'room.release': {
+    params: {
+      /** for the room's audit log, which its moderators can read */
+      reason?: string
+      /** id of the room */
+      room: string
+    }
+    result: RoomHold
   }
   /** Find public rooms */
   'room.search': {
@@ -1733,6 +1765,18 @@ export interface HttpCalls {
     }
     result: Page
   }
+  /** List the rooms on hold, as an admin or auditor */
+  'holds.list': {
+    params: {
+      /** rooms per page, 100 by default, at most 1000 */
+      limit?: number
+      /** next of the previous page */
+      after?: string
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: HoldsPage
+  }
   /** Get all that the first screen of an app shows */
   home: {
     params: {
@@ -2204,6 +2248,8 @@ export interface HttpCalls {
       allowed_words?: string[]
       /** who may create public and private rooms */
       create_rooms?: 'all' | 'admins'
+      /** seconds in which authors can edit and delete; 0 = no limit */
+      edit_window?: number
       /** which users user.search finds; none: only admins search */
       find_users?: 'all' | 'registered' | 'none'
       /** replaces the list; hosts with their subdomains, or * for all links */
@@ -2220,6 +2266,32 @@ export interface HttpCalls {
       write_to_strangers?: 'all' | 'contacts'
     }
     result: NamespaceRules
+  }
+  /** Create, limit, suspend or resume a namespace, as the operator */
+  'namespaces.put': {
+    params: {
+      /** name of the namespace */
+      namespace: string
+      /** the most bytes of all files; 0 = no limit */
+      max_file_bytes?: number
+      /** the most users; 0 = no limit */
+      max_users?: number
+      /** as in namespace.set; its admins can change them */
+      rules?: NamespaceSetInput
+      /** true refuses all logins and stops pushes; false resumes */
+      suspended?: boolean
+    }
+    result: Tenant
+  }
+  /** Get the usage and the limits of a namespace, as the operator or its admin */
+  'namespaces.usage': {
+    params: {
+      /** name of the namespace */
+      namespace: string
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: TenantUsage
   }
   /** List the rooms in which somebody is present, as an admin or auditor */
   occupancy: {
@@ -2580,6 +2652,16 @@ export interface HttpCalls {
     }
     result: RoomInfo
   }
+  /** Put a room on hold, as an admin */
+  'room.hold': {
+    params: {
+      /** id of the room */
+      room: string
+      /** for the room's audit log, which its moderators can read */
+      reason?: string
+    }
+    result: RoomHold
+  }
   /** List the invited users who have not answered, as a moderator */
   'room.invitations': {
     params: {
@@ -2655,6 +2737,16 @@ export interface HttpCalls {
       slow_mode?: number
     }
     result: ManagedRoom
+  }
+  /** Lift the hold of a room, as an admin */
+  'room.release': {
+    params: {
+      /** id of the room */
+      room: string
+      /** for the room's audit log, which its moderators can read */
+      reason?: string
+    }
+    result: RoomHold
   }
   /** Change the settings of a room, as an owner */
   'room.set': {
@@ -3242,6 +3334,15 @@ export interface Page {
   next?: number
 }
 
+export interface HoldsPage {
+  /** further pages follow */
+  more: boolean
+  /** pass this on to get the next page; absent on the last page */
+  next?: string
+  /** their ids, in byte order */
+  rooms: string[]
+}
+
 export interface Home {
   /** unread of your rooms that notify of all messages, plus mentions of those that notify of mentions; only on the first page */
   badge?: number
@@ -3337,6 +3438,8 @@ export interface ListedRoom {
   head: number
   /** you have hidden the room; a direct room is hidden until its next message */
   hidden?: boolean
+  /** the room is on hold, so messages cannot be edited or deleted */
+  hold?: boolean
   /** who reads and writes: any user, members, or two users */
   kind: 'public' | 'private' | 'direct'
   /** the newest message; absent if no message is stored */
@@ -3447,6 +3550,8 @@ export interface NamespaceRules {
   backend_only?: boolean
   /** who may create public and private rooms */
   create_rooms: 'all' | 'admins'
+  /** seconds in which authors can edit and delete; absent = no limit */
+  edit_window?: number
   /** which users user.search finds; none: only admins search */
   find_users: 'all' | 'registered' | 'none'
   /** only for admins; hosts with their subdomains, or * for all links */
@@ -3642,6 +3747,8 @@ export interface RoomInfo {
   hidden?: boolean
   /** new members read nothing from before their joining; absent = they read everything */
   history?: 'joined'
+  /** the room is on hold, so messages cannot be edited or deleted */
+  hold?: boolean
   /** who reads and writes: any user, members, or two users */
   kind: 'public' | 'private' | 'direct'
   /** minimal time between two updates of a live value for a reader; 0 = every update */
@@ -3709,6 +3816,15 @@ export interface RoomDeleted {
   room: string
 }
 
+export interface RoomHold {
+  /** this call has changed that */
+  changed: boolean
+  /** the room is on hold */
+  hold: boolean
+  /** id of the room */
+  room: string
+}
+
 export interface Membership {
   /** your role; absent after leaving */
   role?: string
@@ -3768,6 +3884,8 @@ export interface ManagedRoom {
   hidden?: boolean
   /** new members read nothing from before their joining; absent = they read everything */
   history?: 'joined'
+  /** the room is on hold, so messages cannot be edited or deleted */
+  hold?: boolean
   /** who reads and writes: any user, members, or two users */
   kind: 'public' | 'private' | 'direct'
   /** minimal time between two updates of a live value for a reader; 0 = every update */
@@ -4070,16 +4188,26 @@ export interface AlertList {
 }
 
 export interface NamespaceState {
+  /** when namespaces.put created it, in ms since the epoch */
+  created_at?: number
   /** whether this cluster has its records */
   data: 'stored' | 'deleting' | 'deleted'
+  /** the most bytes of all files; absent = no limit */
+  max_file_bytes?: number
+  /** the most users; absent = no limit */
+  max_users?: number
   /** name of the namespace */
   namespace: string
   /** whether this cluster serves it */
   state: 'served' | 'paused' | 'moved' | 'deleted'
+  /** nobody can log in to the namespace */
+  suspended?: boolean
   /** when the pause ends, in ms since the epoch */
   until?: number
   /** of the cluster to which it has moved */
   urls?: string[]
+  /** absent until the data of earlier releases is counted */
+  usage?: TenantCounts
 }
 
 export interface NamespaceStates {
@@ -4174,6 +4302,75 @@ export interface MessageDelivery {
   silent: string[]
   /** that of the first device, or why the user has none */
   state: string
+}
+
+export interface NamespaceSetInput {
+  /** an invited user becomes a member only by room.join */
+  accept_invitations?: boolean
+  /** replaces the list; words that stay although a forbidden word matches within them */
+  allowed_words?: string[]
+  /** who may create public and private rooms */
+  create_rooms?: 'all' | 'admins'
+  /** seconds in which authors can edit and delete; 0 = no limit */
+  edit_window?: number
+  /** which users user.search finds; none: only admins search */
+  find_users?: 'all' | 'registered' | 'none'
+  /** replaces the list; hosts with their subdomains, or * for all links */
+  forbidden_links?: string[]
+  /** replaces the list; * at an end matches the rest of a word */
+  forbidden_words?: string[]
+  /** the lowest role that may invite */
+  invite?: 'operators' | 'members' | 'owners'
+  /** what happens to a message with a forbidden word or link */
+  on_forbidden?: 'refuse' | 'mask'
+  /** replaces the list; users who may stream in rooms with a before-send hook */
+  stream_writers?: string[]
+  /** contacts: a new direct room needs mutual contacts */
+  write_to_strangers?: 'all' | 'contacts'
+}
+
+export interface Tenant {
+  /** this is the first namespaces.put for it */
+  created: boolean
+  /** when namespaces.put created it, in ms since the epoch */
+  created_at?: number
+  /** the most bytes of all files; absent = no limit */
+  max_file_bytes?: number
+  /** the most users; absent = no limit */
+  max_users?: number
+  /** name of the namespace */
+  namespace: string
+  /** nobody can log in to the namespace */
+  suspended?: boolean
+}
+
+export interface TenantUsage {
+  /** the last 24 months that had active users, oldest first */
+  active_users: ActiveMonth[]
+  /** open MQTT connections on all nodes */
+  connections: number
+  /** when namespaces.put created it, in ms since the epoch */
+  created_at?: number
+  /** bytes of the files and their thumbnails */
+  file_bytes: number
+  /** the most bytes of all files; absent = no limit */
+  max_file_bytes?: number
+  /** the most users; absent = no limit */
+  max_users?: number
+  /** bytes of all entries in rooms, as retention counts them */
+  message_bytes: number
+  /** stored messages; the stub of a deleted one counts too */
+  messages: number
+  /** name of the namespace */
+  namespace: string
+  /** rooms, direct ones included */
+  rooms: number
+  /** nodes that did not answer, whose connections are missing */
+  silent?: string[]
+  /** nobody can log in to the namespace */
+  suspended?: boolean
+  /** users who have a profile or have logged in, without deleted ones */
+  users: number
 }
 
 export interface LinkedUser {
@@ -4729,6 +4926,8 @@ export interface Audited {
     | 'invite'
     | 'delete'
     | 'resolve'
+    | 'hold'
+    | 'release'
     | 'min_level'
     | 'no_repeats'
     | 'allow_repeats'
@@ -4935,6 +5134,8 @@ export interface SyncRefusal {
 export interface UserRemoved {
   /** when the deletion was complete, in ms since the epoch */
   done_at?: number
+  /** the first 100 rooms on hold that the deletion waits for */
+  held_rooms?: string[]
   /** messages that lost the user's name and, with erase, their content */
   messages: number
   /** memberships that ended */
@@ -5077,6 +5278,19 @@ export interface Alert {
   text: string
 }
 
+export interface TenantCounts {
+  /** bytes of the files and their thumbnails */
+  file_bytes: number
+  /** bytes of all entries in rooms, as retention counts them */
+  message_bytes: number
+  /** stored messages; the stub of a deleted one counts too */
+  messages: number
+  /** rooms, direct ones included */
+  rooms: number
+  /** users who have a profile or have logged in, without deleted ones */
+  users: number
+}
+
 export interface PlaceOwner {
   /** id of the cluster that may delete there */
   owner: string
@@ -5161,6 +5375,13 @@ export interface DeviceDelivery {
   node?: string
   /** such as acknowledged, waiting, no_filter or not_member */
   state: string
+}
+
+export interface ActiveMonth {
+  /** in UTC, such as 2027-01 */
+  month: string
+  /** different users who were connected over MQTT */
+  users: number
 }
 
 export interface Cheers {
@@ -5306,6 +5527,7 @@ export interface Problem {
     | 'moved'
     | 'level_too_low'
     | 'repeated'
+    | 'suspended'
   /** explanation of this occurrence */
   detail?: string
   /** with moved: the URL of the cluster that serves the namespace */

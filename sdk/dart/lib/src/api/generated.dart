@@ -54,6 +54,8 @@ extension type const ErrorCode(String name) {
   static const levelTooLow = ErrorCode('level_too_low');
   /// You have just sent this text, and the room refuses repeats; write something else.
   static const repeated = ErrorCode('repeated');
+  /// The operator has suspended this namespace; keep your data, and try again when it is resumed.
+  static const suspended = ErrorCode('suspended');
   /// The broker has a fault.
   static const internal = ErrorCode('internal');
   /// The broker has not responded. The request may have had its effect.
@@ -141,6 +143,10 @@ final class Call<T> {
   /// Get a page of the log of a room
   static Call<Page> history({required String room, int? after, int? around, int? before, int? fromTs, int? limit, String? mention, bool? skipDeleted, int? thread, String? type, int? untilTs, String? view}) =>
       Call._('history', {'room': room, 'after': ?after, 'around': ?around, 'before': ?before, 'from_ts': ?fromTs, 'limit': ?limit, 'mention': ?mention, 'skip_deleted': ?skipDeleted, 'thread': ?thread, 'type': ?type, 'until_ts': ?untilTs, 'view': ?view}, Page.fromJson);
+
+  /// List the rooms on hold, as an admin or auditor
+  static Call<HoldsPage> holdsList({String? after, int? limit}) =>
+      Call._('holds.list', {'after': ?after, 'limit': ?limit}, HoldsPage.fromJson);
 
   /// Get all that the first screen of an app shows
   static Call<Home> home({int? limit, bool? noRooms}) =>
@@ -263,8 +269,8 @@ final class Call<T> {
       Call._('namespace.get', {}, NamespaceRules.fromJson);
 
   /// Change rules of your namespace, as an admin
-  static Call<NamespaceRules> namespaceSet({bool? acceptInvitations, List<String>? allowedWords, String? createRooms, String? findUsers, List<String>? forbiddenLinks, List<String>? forbiddenWords, String? invite, String? onForbidden, List<String>? streamWriters, String? writeToStrangers}) =>
-      Call._('namespace.set', {'accept_invitations': ?acceptInvitations, 'allowed_words': ?allowedWords, 'create_rooms': ?createRooms, 'find_users': ?findUsers, 'forbidden_links': ?forbiddenLinks, 'forbidden_words': ?forbiddenWords, 'invite': ?invite, 'on_forbidden': ?onForbidden, 'stream_writers': ?streamWriters, 'write_to_strangers': ?writeToStrangers}, NamespaceRules.fromJson);
+  static Call<NamespaceRules> namespaceSet({bool? acceptInvitations, List<String>? allowedWords, String? createRooms, int? editWindow, String? findUsers, List<String>? forbiddenLinks, List<String>? forbiddenWords, String? invite, String? onForbidden, List<String>? streamWriters, String? writeToStrangers}) =>
+      Call._('namespace.set', {'accept_invitations': ?acceptInvitations, 'allowed_words': ?allowedWords, 'create_rooms': ?createRooms, 'edit_window': ?editWindow, 'find_users': ?findUsers, 'forbidden_links': ?forbiddenLinks, 'forbidden_words': ?forbiddenWords, 'invite': ?invite, 'on_forbidden': ?onForbidden, 'stream_writers': ?streamWriters, 'write_to_strangers': ?writeToStrangers}, NamespaceRules.fromJson);
 
   /// List the rooms in which somebody is present, as an admin or auditor
   static Call<OccupiedRoomsPage> occupancy({String? after, int? limit}) =>
@@ -362,6 +368,10 @@ final class Call<T> {
   static Call<RoomInfo> roomGet({required String room}) =>
       Call._('room.get', {'room': room}, RoomInfo.fromJson);
 
+  /// Put a room on hold, as an admin
+  static Call<RoomHold> roomHold({required String room, String? reason}) =>
+      Call._('room.hold', {'room': room, 'reason': ?reason}, RoomHold.fromJson);
+
   /// List the invited users who have not answered, as a moderator
   static Call<RoomUsersPage> roomInvitations({required String room, String? after, int? limit}) =>
       Call._('room.invitations', {'room': room, 'after': ?after, 'limit': ?limit}, RoomUsersPage.fromJson);
@@ -381,6 +391,10 @@ final class Call<T> {
   /// Create a managed room or bring it to this state, as an admin or a service
   static Call<ManagedRoom> roomPut({required String room, Map<String, Object?>? attributes, bool? frozen, String? guest, String? history, String? kind, int? maxLength, List<ManagedMember>? members, int? minLevel, String? name, bool? noFiles, bool? noRepeats, int? slowMode}) =>
       Call._('room.put', {'room': room, 'attributes': ?attributes, 'frozen': ?frozen, 'guest': ?guest, 'history': ?history, 'kind': ?kind, 'max_length': ?maxLength, 'members': ?members, 'min_level': ?minLevel, 'name': ?name, 'no_files': ?noFiles, 'no_repeats': ?noRepeats, 'slow_mode': ?slowMode}, ManagedRoom.fromJson);
+
+  /// Lift the hold of a room, as an admin
+  static Call<RoomHold> roomRelease({required String room, String? reason}) =>
+      Call._('room.release', {'room': room, 'reason': ?reason}, RoomHold.fromJson);
 
   /// Find public rooms
   static Call<RoomsPage> roomSearch({String? after, int? limit, String? q}) =>
@@ -1520,6 +1534,28 @@ final class Page {
   Map<String, Object?> toJson() => {'first': first, 'head': head, 'messages': messages, 'more': more, 'next': ?next};
 }
 
+final class HoldsPage {
+  const HoldsPage({this.more = false, this.rooms = const [], this.next});
+
+  factory HoldsPage.fromJson(Object? json) {
+    final fields = j.read<j.JsonObject>(json);
+    return HoldsPage(
+      more: j.optional(j.read<bool>, fields['more']) ?? false,
+      rooms: j.optional(j.listOf(j.read<String>), fields['rooms']) ?? const [],
+      next: j.optional(j.read<String>, fields['next']),
+    );
+  }
+
+  /// further pages follow
+  final bool more;
+  /// their ids, in byte order
+  final List<String> rooms;
+  /// pass this on to get the next page; absent on the last page
+  final String? next;
+
+  Map<String, Object?> toJson() => {'more': more, 'rooms': rooms, 'next': ?next};
+}
+
 final class ReadMark {
   const ReadMark({this.delivered = 0, this.room = '', this.seq = 0, this.unread = 0});
 
@@ -1616,7 +1652,7 @@ final class Peer {
 }
 
 final class ListedRoom {
-  const ListedRoom({this.head = 0, this.kind = '', this.members = 0, this.n = 0, this.name = '', this.room = '', this.archived, this.attributes, this.frozen, this.hidden, this.last, this.managed, this.markedUnread, this.maxLength, this.mentions, this.muted, this.mutedUntil, this.noFiles, this.notify, this.notifyOwn, this.notifyUntil, this.peer, this.pinnedAt, this.read, this.recent, this.role, this.unread, this.visibleFrom});
+  const ListedRoom({this.head = 0, this.kind = '', this.members = 0, this.n = 0, this.name = '', this.room = '', this.archived, this.attributes, this.frozen, this.hidden, this.hold, this.last, this.managed, this.markedUnread, this.maxLength, this.mentions, this.muted, this.mutedUntil, this.noFiles, this.notify, this.notifyOwn, this.notifyUntil, this.peer, this.pinnedAt, this.read, this.recent, this.role, this.unread, this.visibleFrom});
 
   factory ListedRoom.fromJson(Object? json) {
     final fields = j.read<j.JsonObject>(json);
@@ -1631,6 +1667,7 @@ final class ListedRoom {
       attributes: j.optional(j.mapOf(j.read<Object?>), fields['attributes']),
       frozen: j.optional(j.read<bool>, fields['frozen']),
       hidden: j.optional(j.read<bool>, fields['hidden']),
+      hold: j.optional(j.read<bool>, fields['hold']),
       last: j.tryRead(LastMessage.fromJson, fields['last']),
       managed: j.optional(j.read<bool>, fields['managed']),
       markedUnread: j.optional(j.read<bool>, fields['marked_unread']),
@@ -1672,6 +1709,8 @@ final class ListedRoom {
   final bool? frozen;
   /// you have hidden the room; a direct room is hidden until its next message
   final bool? hidden;
+  /// the room is on hold, so messages cannot be edited or deleted
+  final bool? hold;
   /// the newest message; absent if no message is stored
   final LastMessage? last;
   /// the app's backend governs the room: members cannot invite, leave, or change it
@@ -1709,10 +1748,10 @@ final class ListedRoom {
   /// the first seq that you can read, if the room hides its history or you have cleared it
   final int? visibleFrom;
 
-  Map<String, Object?> toJson() => {'head': head, 'kind': kind, 'members': members, 'n': n, 'name': name, 'room': room, 'archived': ?archived, 'attributes': ?attributes, 'frozen': ?frozen, 'hidden': ?hidden, 'last': ?last, 'managed': ?managed, 'marked_unread': ?markedUnread, 'max_length': ?maxLength, 'mentions': ?mentions, 'muted': ?muted, 'muted_until': ?mutedUntil, 'no_files': ?noFiles, 'notify': ?notify, 'notify_own': ?notifyOwn, 'notify_until': ?notifyUntil, 'peer': ?peer, 'pinned_at': ?pinnedAt, 'read': ?read, 'recent': ?recent, 'role': ?role, 'unread': ?unread, 'visible_from': ?visibleFrom};
+  Map<String, Object?> toJson() => {'head': head, 'kind': kind, 'members': members, 'n': n, 'name': name, 'room': room, 'archived': ?archived, 'attributes': ?attributes, 'frozen': ?frozen, 'hidden': ?hidden, 'hold': ?hold, 'last': ?last, 'managed': ?managed, 'marked_unread': ?markedUnread, 'max_length': ?maxLength, 'mentions': ?mentions, 'muted': ?muted, 'muted_until': ?mutedUntil, 'no_files': ?noFiles, 'notify': ?notify, 'notify_own': ?notifyOwn, 'notify_until': ?notifyUntil, 'peer': ?peer, 'pinned_at': ?pinnedAt, 'read': ?read, 'recent': ?recent, 'role': ?role, 'unread': ?unread, 'visible_from': ?visibleFrom};
 
   /// A nullable field takes a function, so that it can be set to null.
-  ListedRoom copyWith({int? head, String? kind, int? members, int? n, String? name, String? room, bool? Function()? archived, Map<String, Object?>? Function()? attributes, bool? Function()? frozen, bool? Function()? hidden, LastMessage? Function()? last, bool? Function()? managed, bool? Function()? markedUnread, int? Function()? maxLength, int? Function()? mentions, bool? Function()? muted, int? Function()? mutedUntil, bool? Function()? noFiles, String? Function()? notify, String? Function()? notifyOwn, int? Function()? notifyUntil, Peer? Function()? peer, int? Function()? pinnedAt, int? Function()? read, int? Function()? recent, String? Function()? role, int? Function()? unread, int? Function()? visibleFrom}) => ListedRoom(
+  ListedRoom copyWith({int? head, String? kind, int? members, int? n, String? name, String? room, bool? Function()? archived, Map<String, Object?>? Function()? attributes, bool? Function()? frozen, bool? Function()? hidden, bool? Function()? hold, LastMessage? Function()? last, bool? Function()? managed, bool? Function()? markedUnread, int? Function()? maxLength, int? Function()? mentions, bool? Function()? muted, int? Function()? mutedUntil, bool? Function()? noFiles, String? Function()? notify, String? Function()? notifyOwn, int? Function()? notifyUntil, Peer? Function()? peer, int? Function()? pinnedAt, int? Function()? read, int? Function()? recent, String? Function()? role, int? Function()? unread, int? Function()? visibleFrom}) => ListedRoom(
     head: head ?? this.head,
     kind: kind ?? this.kind,
     members: members ?? this.members,
@@ -1723,6 +1762,7 @@ final class ListedRoom {
     attributes: attributes == null ? this.attributes : attributes(),
     frozen: frozen == null ? this.frozen : frozen(),
     hidden: hidden == null ? this.hidden : hidden(),
+    hold: hold == null ? this.hold : hold(),
     last: last == null ? this.last : last(),
     managed: managed == null ? this.managed : managed(),
     markedUnread: markedUnread == null ? this.markedUnread : markedUnread(),
@@ -1745,7 +1785,7 @@ final class ListedRoom {
 }
 
 final class UserRemoved {
-  const UserRemoved({this.messages = 0, this.rooms = 0, this.states = 0, this.doneAt});
+  const UserRemoved({this.messages = 0, this.rooms = 0, this.states = 0, this.doneAt, this.heldRooms});
 
   factory UserRemoved.fromJson(Object? json) {
     final fields = j.read<j.JsonObject>(json);
@@ -1754,6 +1794,7 @@ final class UserRemoved {
       rooms: j.optional(j.read<int>, fields['rooms']) ?? 0,
       states: j.optional(j.read<int>, fields['states']) ?? 0,
       doneAt: j.optional(j.read<int>, fields['done_at']),
+      heldRooms: j.optional(j.listOf(j.read<String>), fields['held_rooms']),
     );
   }
 
@@ -1765,8 +1806,10 @@ final class UserRemoved {
   final int states;
   /// when the deletion was complete, in ms since the epoch
   final int? doneAt;
+  /// the first 100 rooms on hold that the deletion waits for
+  final List<String>? heldRooms;
 
-  Map<String, Object?> toJson() => {'messages': messages, 'rooms': rooms, 'states': states, 'done_at': ?doneAt};
+  Map<String, Object?> toJson() => {'messages': messages, 'rooms': rooms, 'states': states, 'done_at': ?doneAt, 'held_rooms': ?heldRooms};
 }
 
 final class Profile {
@@ -2385,7 +2428,7 @@ final class RoomUsersPage {
 }
 
 final class NamespaceRules {
-  const NamespaceRules({this.acceptInvitations = false, this.createRooms = '', this.findUsers = '', this.invite = '', this.onForbidden = '', this.writeToStrangers = '', this.admin, this.allowedWords, this.backendOnly, this.forbiddenLinks, this.forbiddenWords, this.streamWriters});
+  const NamespaceRules({this.acceptInvitations = false, this.createRooms = '', this.findUsers = '', this.invite = '', this.onForbidden = '', this.writeToStrangers = '', this.admin, this.allowedWords, this.backendOnly, this.editWindow, this.forbiddenLinks, this.forbiddenWords, this.streamWriters});
 
   factory NamespaceRules.fromJson(Object? json) {
     final fields = j.read<j.JsonObject>(json);
@@ -2399,6 +2442,7 @@ final class NamespaceRules {
       admin: j.optional(j.read<bool>, fields['admin']),
       allowedWords: j.optional(j.listOf(j.read<String>), fields['allowed_words']),
       backendOnly: j.optional(j.read<bool>, fields['backend_only']),
+      editWindow: j.optional(j.read<int>, fields['edit_window']),
       forbiddenLinks: j.optional(j.listOf(j.read<String>), fields['forbidden_links']),
       forbiddenWords: j.optional(j.listOf(j.read<String>), fields['forbidden_words']),
       streamWriters: j.optional(j.listOf(j.read<String>), fields['stream_writers']),
@@ -2423,6 +2467,8 @@ final class NamespaceRules {
   final List<String>? allowedWords;
   /// only the backend makes rooms, and sets names and pictures
   final bool? backendOnly;
+  /// seconds in which authors can edit and delete; absent = no limit
+  final int? editWindow;
   /// only for admins; hosts with their subdomains, or * for all links
   final List<String>? forbiddenLinks;
   /// only for admins; * at an end matches the rest of a word
@@ -2430,7 +2476,7 @@ final class NamespaceRules {
   /// only for admins; users who may stream in rooms with a before-send hook
   final List<String>? streamWriters;
 
-  Map<String, Object?> toJson() => {'accept_invitations': acceptInvitations, 'create_rooms': createRooms, 'find_users': findUsers, 'invite': invite, 'on_forbidden': onForbidden, 'write_to_strangers': writeToStrangers, 'admin': ?admin, 'allowed_words': ?allowedWords, 'backend_only': ?backendOnly, 'forbidden_links': ?forbiddenLinks, 'forbidden_words': ?forbiddenWords, 'stream_writers': ?streamWriters};
+  Map<String, Object?> toJson() => {'accept_invitations': acceptInvitations, 'create_rooms': createRooms, 'find_users': findUsers, 'invite': invite, 'on_forbidden': onForbidden, 'write_to_strangers': writeToStrangers, 'admin': ?admin, 'allowed_words': ?allowedWords, 'backend_only': ?backendOnly, 'edit_window': ?editWindow, 'forbidden_links': ?forbiddenLinks, 'forbidden_words': ?forbiddenWords, 'stream_writers': ?streamWriters};
 }
 
 final class OccupiedRoom {
@@ -3019,7 +3065,7 @@ final class Announcement {
 }
 
 final class RoomInfo {
-  const RoomInfo({this.createdAt = 0, this.first = 0, this.frozen = false, this.guest = '', this.head = 0, this.kind = '', this.liveIntervalMs = 0, this.members = 0, this.n = 0, this.name = '', this.pinned = const [], this.room = '', this.slowMode = 0, this.state = '', this.stateIntervalMs = 0, this.announcement, this.archived, this.attributes, this.beforeSend, this.hidden, this.history, this.managed, this.markedUnread, this.maxLength, this.mentions, this.minLevel, this.muteReason, this.muted, this.mutedUntil, this.noFiles, this.noRepeats, this.notify, this.notifyDefault, this.notifyOwn, this.notifyUntil, this.peer, this.pending, this.pinnedAt, this.role, this.visibleFrom});
+  const RoomInfo({this.createdAt = 0, this.first = 0, this.frozen = false, this.guest = '', this.head = 0, this.kind = '', this.liveIntervalMs = 0, this.members = 0, this.n = 0, this.name = '', this.pinned = const [], this.room = '', this.slowMode = 0, this.state = '', this.stateIntervalMs = 0, this.announcement, this.archived, this.attributes, this.beforeSend, this.hidden, this.history, this.hold, this.managed, this.markedUnread, this.maxLength, this.mentions, this.minLevel, this.muteReason, this.muted, this.mutedUntil, this.noFiles, this.noRepeats, this.notify, this.notifyDefault, this.notifyOwn, this.notifyUntil, this.peer, this.pending, this.pinnedAt, this.role, this.visibleFrom});
 
   factory RoomInfo.fromJson(Object? json) {
     final fields = j.read<j.JsonObject>(json);
@@ -3045,6 +3091,7 @@ final class RoomInfo {
       beforeSend: j.optional(j.read<String>, fields['before_send']),
       hidden: j.optional(j.read<bool>, fields['hidden']),
       history: j.optional(j.read<String>, fields['history']),
+      hold: j.optional(j.read<bool>, fields['hold']),
       managed: j.optional(j.read<bool>, fields['managed']),
       markedUnread: j.optional(j.read<bool>, fields['marked_unread']),
       maxLength: j.optional(j.read<int>, fields['max_length']),
@@ -3109,6 +3156,8 @@ final class RoomInfo {
   final bool? hidden;
   /// new members read nothing from before their joining; absent = they read everything
   final String? history;
+  /// the room is on hold, so messages cannot be edited or deleted
+  final bool? hold;
   /// the app's backend governs the room: members cannot invite, leave, or change it
   final bool? managed;
   /// you have marked the room as unread, and your read mark has not moved since
@@ -3148,7 +3197,7 @@ final class RoomInfo {
   /// the first seq that you can read, if the room hides its history or you have cleared it
   final int? visibleFrom;
 
-  Map<String, Object?> toJson() => {'created_at': createdAt, 'first': first, 'frozen': frozen, 'guest': guest, 'head': head, 'kind': kind, 'live_interval_ms': liveIntervalMs, 'members': members, 'n': n, 'name': name, 'pinned': pinned, 'room': room, 'slow_mode': slowMode, 'state': state, 'state_interval_ms': stateIntervalMs, 'announcement': ?announcement, 'archived': ?archived, 'attributes': ?attributes, 'before_send': ?beforeSend, 'hidden': ?hidden, 'history': ?history, 'managed': ?managed, 'marked_unread': ?markedUnread, 'max_length': ?maxLength, 'mentions': ?mentions, 'min_level': ?minLevel, 'mute_reason': ?muteReason, 'muted': ?muted, 'muted_until': ?mutedUntil, 'no_files': ?noFiles, 'no_repeats': ?noRepeats, 'notify': ?notify, 'notify_default': ?notifyDefault, 'notify_own': ?notifyOwn, 'notify_until': ?notifyUntil, 'peer': ?peer, 'pending': ?pending, 'pinned_at': ?pinnedAt, 'role': ?role, 'visible_from': ?visibleFrom};
+  Map<String, Object?> toJson() => {'created_at': createdAt, 'first': first, 'frozen': frozen, 'guest': guest, 'head': head, 'kind': kind, 'live_interval_ms': liveIntervalMs, 'members': members, 'n': n, 'name': name, 'pinned': pinned, 'room': room, 'slow_mode': slowMode, 'state': state, 'state_interval_ms': stateIntervalMs, 'announcement': ?announcement, 'archived': ?archived, 'attributes': ?attributes, 'before_send': ?beforeSend, 'hidden': ?hidden, 'history': ?history, 'hold': ?hold, 'managed': ?managed, 'marked_unread': ?markedUnread, 'max_length': ?maxLength, 'mentions': ?mentions, 'min_level': ?minLevel, 'mute_reason': ?muteReason, 'muted': ?muted, 'muted_until': ?mutedUntil, 'no_files': ?noFiles, 'no_repeats': ?noRepeats, 'notify': ?notify, 'notify_default': ?notifyDefault, 'notify_own': ?notifyOwn, 'notify_until': ?notifyUntil, 'peer': ?peer, 'pending': ?pending, 'pinned_at': ?pinnedAt, 'role': ?role, 'visible_from': ?visibleFrom};
 }
 
 final class RoomDeleted {
@@ -3168,6 +3217,28 @@ final class RoomDeleted {
   final String room;
 
   Map<String, Object?> toJson() => {'head': head, 'room': room};
+}
+
+final class RoomHold {
+  const RoomHold({this.changed = false, this.hold = false, this.room = ''});
+
+  factory RoomHold.fromJson(Object? json) {
+    final fields = j.read<j.JsonObject>(json);
+    return RoomHold(
+      changed: j.optional(j.read<bool>, fields['changed']) ?? false,
+      hold: j.optional(j.read<bool>, fields['hold']) ?? false,
+      room: j.optional(j.read<String>, fields['room']) ?? '',
+    );
+  }
+
+  /// this call has changed that
+  final bool changed;
+  /// the room is on hold
+  final bool hold;
+  /// id of the room
+  final String room;
+
+  Map<String, Object?> toJson() => {'changed': changed, 'hold': hold, 'room': room};
 }
 
 final class Membership {
@@ -3237,7 +3308,7 @@ final class MemberBlock {
 }
 
 final class ManagedRoom {
-  const ManagedRoom({this.changed = false, this.created = false, this.createdAt = 0, this.first = 0, this.frozen = false, this.guest = '', this.head = 0, this.kind = '', this.liveIntervalMs = 0, this.members = 0, this.n = 0, this.name = '', this.pinned = const [], this.room = '', this.slowMode = 0, this.state = '', this.stateIntervalMs = 0, this.announcement, this.archived, this.attributes, this.banned, this.beforeSend, this.blocks, this.cleanedNames, this.droppedPictures, this.hidden, this.history, this.managed, this.markedUnread, this.maxLength, this.mentions, this.minLevel, this.muteReason, this.muted, this.mutedUntil, this.noFiles, this.noRepeats, this.notify, this.notifyDefault, this.notifyOwn, this.notifyUntil, this.peer, this.pending, this.pinnedAt, this.role, this.visibleFrom});
+  const ManagedRoom({this.changed = false, this.created = false, this.createdAt = 0, this.first = 0, this.frozen = false, this.guest = '', this.head = 0, this.kind = '', this.liveIntervalMs = 0, this.members = 0, this.n = 0, this.name = '', this.pinned = const [], this.room = '', this.slowMode = 0, this.state = '', this.stateIntervalMs = 0, this.announcement, this.archived, this.attributes, this.banned, this.beforeSend, this.blocks, this.cleanedNames, this.droppedPictures, this.hidden, this.history, this.hold, this.managed, this.markedUnread, this.maxLength, this.mentions, this.minLevel, this.muteReason, this.muted, this.mutedUntil, this.noFiles, this.noRepeats, this.notify, this.notifyDefault, this.notifyOwn, this.notifyUntil, this.peer, this.pending, this.pinnedAt, this.role, this.visibleFrom});
 
   factory ManagedRoom.fromJson(Object? json) {
     final fields = j.read<j.JsonObject>(json);
@@ -3269,6 +3340,7 @@ final class ManagedRoom {
       droppedPictures: j.optional(j.listOf(j.read<String>), fields['dropped_pictures']),
       hidden: j.optional(j.read<bool>, fields['hidden']),
       history: j.optional(j.read<String>, fields['history']),
+      hold: j.optional(j.read<bool>, fields['hold']),
       managed: j.optional(j.read<bool>, fields['managed']),
       markedUnread: j.optional(j.read<bool>, fields['marked_unread']),
       maxLength: j.optional(j.read<int>, fields['max_length']),
@@ -3345,6 +3417,8 @@ final class ManagedRoom {
   final bool? hidden;
   /// new members read nothing from before their joining; absent = they read everything
   final String? history;
+  /// the room is on hold, so messages cannot be edited or deleted
+  final bool? hold;
   /// the app's backend governs the room: members cannot invite, leave, or change it
   final bool? managed;
   /// you have marked the room as unread, and your read mark has not moved since
@@ -3384,7 +3458,7 @@ final class ManagedRoom {
   /// the first seq that you can read, if the room hides its history or you have cleared it
   final int? visibleFrom;
 
-  Map<String, Object?> toJson() => {'changed': changed, 'created': created, 'created_at': createdAt, 'first': first, 'frozen': frozen, 'guest': guest, 'head': head, 'kind': kind, 'live_interval_ms': liveIntervalMs, 'members': members, 'n': n, 'name': name, 'pinned': pinned, 'room': room, 'slow_mode': slowMode, 'state': state, 'state_interval_ms': stateIntervalMs, 'announcement': ?announcement, 'archived': ?archived, 'attributes': ?attributes, 'banned': ?banned, 'before_send': ?beforeSend, 'blocks': ?blocks, 'cleaned_names': ?cleanedNames, 'dropped_pictures': ?droppedPictures, 'hidden': ?hidden, 'history': ?history, 'managed': ?managed, 'marked_unread': ?markedUnread, 'max_length': ?maxLength, 'mentions': ?mentions, 'min_level': ?minLevel, 'mute_reason': ?muteReason, 'muted': ?muted, 'muted_until': ?mutedUntil, 'no_files': ?noFiles, 'no_repeats': ?noRepeats, 'notify': ?notify, 'notify_default': ?notifyDefault, 'notify_own': ?notifyOwn, 'notify_until': ?notifyUntil, 'peer': ?peer, 'pending': ?pending, 'pinned_at': ?pinnedAt, 'role': ?role, 'visible_from': ?visibleFrom};
+  Map<String, Object?> toJson() => {'changed': changed, 'created': created, 'created_at': createdAt, 'first': first, 'frozen': frozen, 'guest': guest, 'head': head, 'kind': kind, 'live_interval_ms': liveIntervalMs, 'members': members, 'n': n, 'name': name, 'pinned': pinned, 'room': room, 'slow_mode': slowMode, 'state': state, 'state_interval_ms': stateIntervalMs, 'announcement': ?announcement, 'archived': ?archived, 'attributes': ?attributes, 'banned': ?banned, 'before_send': ?beforeSend, 'blocks': ?blocks, 'cleaned_names': ?cleanedNames, 'dropped_pictures': ?droppedPictures, 'hidden': ?hidden, 'history': ?history, 'hold': ?hold, 'managed': ?managed, 'marked_unread': ?markedUnread, 'max_length': ?maxLength, 'mentions': ?mentions, 'min_level': ?minLevel, 'mute_reason': ?muteReason, 'muted': ?muted, 'muted_until': ?mutedUntil, 'no_files': ?noFiles, 'no_repeats': ?noRepeats, 'notify': ?notify, 'notify_default': ?notifyDefault, 'notify_own': ?notifyOwn, 'notify_until': ?notifyUntil, 'peer': ?peer, 'pending': ?pending, 'pinned_at': ?pinnedAt, 'role': ?role, 'visible_from': ?visibleFrom};
 }
 
 final class RoomsPage {

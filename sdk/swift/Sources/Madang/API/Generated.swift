@@ -52,6 +52,8 @@ extension ChatError.Code {
     public static let levelTooLow = Self(rawValue: "level_too_low")
     /// You have just sent this text, and the room refuses repeats; write something else.
     public static let repeated = Self(rawValue: "repeated")
+    /// The operator has suspended this namespace; keep your data, and try again when it is resumed.
+    public static let suspended = Self(rawValue: "suspended")
     /// The broker has a fault.
     public static let `internal` = Self(rawValue: "internal")
     /// The broker has not responded. The request may have had its effect.
@@ -149,6 +151,11 @@ extension Call {
     /// Get a page of the log of a room
     public static func history(room: String, after: Int? = nil, around: Int? = nil, before: Int? = nil, fromTs: Int? = nil, limit: Int? = nil, mention: String? = nil, thread: Int? = nil, type: String? = nil, untilTs: Int? = nil, view: String? = nil, skipDeleted: Bool? = nil) -> Self where Result == API.Page {
         Self(name: "history", params: ["room": room, "after": after, "around": around, "before": before, "from_ts": fromTs, "limit": limit, "mention": mention, "skip_deleted": skipDeleted, "thread": thread, "type": type, "until_ts": untilTs, "view": view])
+    }
+
+    /// List the rooms on hold, as an admin or auditor
+    public static func holdsList(after: String? = nil, limit: Int? = nil) -> Self where Result == API.HoldsPage {
+        Self(name: "holds.list", params: ["after": after, "limit": limit])
     }
 
     /// Get all that the first screen of an app shows
@@ -302,8 +309,8 @@ extension Call {
     }
 
     /// Change rules of your namespace, as an admin
-    public static func namespaceSet(acceptInvitations: Bool? = nil, allowedWords: [String]? = nil, createRooms: String? = nil, findUsers: String? = nil, forbiddenLinks: [String]? = nil, forbiddenWords: [String]? = nil, invite: String? = nil, onForbidden: String? = nil, streamWriters: [String]? = nil, writeToStrangers: String? = nil) -> Self where Result == API.NamespaceRules {
-        Self(name: "namespace.set", params: ["accept_invitations": acceptInvitations, "allowed_words": allowedWords, "create_rooms": createRooms, "find_users": findUsers, "forbidden_links": forbiddenLinks, "forbidden_words": forbiddenWords, "invite": invite, "on_forbidden": onForbidden, "stream_writers": streamWriters, "write_to_strangers": writeToStrangers])
+    public static func namespaceSet(acceptInvitations: Bool? = nil, allowedWords: [String]? = nil, createRooms: String? = nil, findUsers: String? = nil, forbiddenLinks: [String]? = nil, forbiddenWords: [String]? = nil, invite: String? = nil, onForbidden: String? = nil, streamWriters: [String]? = nil, writeToStrangers: String? = nil, editWindow: Int? = nil) -> Self where Result == API.NamespaceRules {
+        Self(name: "namespace.set", params: ["accept_invitations": acceptInvitations, "allowed_words": allowedWords, "create_rooms": createRooms, "edit_window": editWindow, "find_users": findUsers, "forbidden_links": forbiddenLinks, "forbidden_words": forbiddenWords, "invite": invite, "on_forbidden": onForbidden, "stream_writers": streamWriters, "write_to_strangers": writeToStrangers])
     }
 
     /// List the rooms in which somebody is present, as an admin or auditor
@@ -426,6 +433,11 @@ extension Call {
         Self(name: "room.get", params: ["room": room])
     }
 
+    /// Put a room on hold, as an admin
+    public static func roomHold(room: String, reason: String? = nil) -> Self where Result == API.RoomHold {
+        Self(name: "room.hold", params: ["room": room, "reason": reason])
+    }
+
     /// List the invited users who have not answered, as a moderator
     public static func roomInvitations(room: String, after: String? = nil, limit: Int? = nil) -> Self where Result == API.RoomUsersPage {
         Self(name: "room.invitations", params: ["room": room, "after": after, "limit": limit])
@@ -449,6 +461,11 @@ extension Call {
     /// Create a managed room or bring it to this state, as an admin or a service
     public static func roomPut(room: String, attributes: [String: JSON]? = nil, frozen: Bool? = nil, guest: String? = nil, history: String? = nil, kind: String? = nil, maxLength: Int? = nil, members: [API.ManagedMember]? = nil, name: String? = nil, noFiles: Bool? = nil, slowMode: Int? = nil, minLevel: Int? = nil, noRepeats: Bool? = nil) -> Self where Result == API.ManagedRoom {
         Self(name: "room.put", params: ["room": room, "attributes": attributes, "frozen": frozen, "guest": guest, "history": history, "kind": kind, "max_length": maxLength, "members": members, "min_level": minLevel, "name": name, "no_files": noFiles, "no_repeats": noRepeats, "slow_mode": slowMode])
+    }
+
+    /// Lift the hold of a room, as an admin
+    public static func roomRelease(room: String, reason: String? = nil) -> Self where Result == API.RoomHold {
+        Self(name: "room.release", params: ["room": room, "reason": reason])
     }
 
     /// Find public rooms
@@ -1809,6 +1826,32 @@ extension API {
         }
     }
 
+    public struct HoldsPage: Codable, Hashable, Sendable {
+        /// further pages follow
+        public var more: Bool
+        /// their ids, in byte order
+        public var rooms: [String]
+        /// pass this on to get the next page; absent on the last page
+        public var next: String?
+
+        public init(more: Bool = false, rooms: [String] = [String](), next: String? = nil) {
+            self.more = more
+            self.rooms = rooms
+            self.next = next
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let fields = try FieldReader(decoder)
+            self.more = try fields.value("more", Bool.self) ?? false
+            self.rooms = try fields.list("rooms", [String].self) ?? [String]()
+            self.next = try fields.value("next", String.self)
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            try (["more": more, "rooms": rooms, "next": next] as Fields).encode(to: encoder)
+        }
+    }
+
     public struct ReadMark: Codable, Hashable, Sendable {
         /// a device has received all entries up to this seq
         public var delivered: Int
@@ -1932,6 +1975,8 @@ extension API {
         public var frozen: Bool?
         /// you have hidden the room; a direct room is hidden until its next message
         public var hidden: Bool?
+        /// the room is on hold, so messages cannot be edited or deleted
+        public var hold: Bool?
         /// the newest message; absent if no message is stored
         public var last: LastMessage?
         /// the app's backend governs the room: members cannot invite, leave, or change it
@@ -1969,7 +2014,7 @@ extension API {
         /// the first seq that you can read, if the room hides its history or you have cleared it
         public var visibleFrom: Int?
 
-        public init(head: Int = 0, kind: String = "", members: Int = 0, n: Int = 0, name: String = "", room: String = "", archived: Bool? = nil, attributes: [String: JSON]? = nil, frozen: Bool? = nil, hidden: Bool? = nil, last: LastMessage? = nil, managed: Bool? = nil, markedUnread: Bool? = nil, maxLength: Int? = nil, mentions: Int? = nil, muted: Bool? = nil, mutedUntil: Int? = nil, noFiles: Bool? = nil, notify: String? = nil, notifyOwn: String? = nil, notifyUntil: Int? = nil, peer: Peer? = nil, pinnedAt: Int? = nil, read: Int? = nil, recent: Int? = nil, role: String? = nil, unread: Int? = nil, visibleFrom: Int? = nil) {
+        public init(head: Int = 0, kind: String = "", members: Int = 0, n: Int = 0, name: String = "", room: String = "", archived: Bool? = nil, attributes: [String: JSON]? = nil, frozen: Bool? = nil, hidden: Bool? = nil, last: LastMessage? = nil, managed: Bool? = nil, markedUnread: Bool? = nil, maxLength: Int? = nil, mentions: Int? = nil, muted: Bool? = nil, mutedUntil: Int? = nil, noFiles: Bool? = nil, notify: String? = nil, notifyOwn: String? = nil, notifyUntil: Int? = nil, peer: Peer? = nil, pinnedAt: Int? = nil, read: Int? = nil, recent: Int? = nil, role: String? = nil, unread: Int? = nil, visibleFrom: Int? = nil, hold: Bool? = nil) {
             self.head = head
             self.kind = kind
             self.members = members
@@ -1980,6 +2025,7 @@ extension API {
             self.attributes = attributes
             self.frozen = frozen
             self.hidden = hidden
+            self.hold = hold
             self.last = last
             self.managed = managed
             self.markedUnread = markedUnread
@@ -2012,6 +2058,7 @@ extension API {
             self.attributes = try fields.value("attributes", [String: JSON].self)
             self.frozen = try fields.value("frozen", Bool.self)
             self.hidden = try fields.value("hidden", Bool.self)
+            self.hold = try fields.value("hold", Bool.self)
             self.last = try fields.lenient("last", LastMessage.self)
             self.managed = try fields.value("managed", Bool.self)
             self.markedUnread = try fields.value("marked_unread", Bool.self)
@@ -2033,7 +2080,7 @@ extension API {
         }
 
         public func encode(to encoder: any Encoder) throws {
-            try (["head": head, "kind": kind, "members": members, "n": n, "name": name, "room": room, "archived": archived, "attributes": attributes, "frozen": frozen, "hidden": hidden, "last": last, "managed": managed, "marked_unread": markedUnread, "max_length": maxLength, "mentions": mentions, "muted": muted, "muted_until": mutedUntil, "no_files": noFiles, "notify": notify, "notify_own": notifyOwn, "notify_until": notifyUntil, "peer": peer, "pinned_at": pinnedAt, "read": read, "recent": recent, "role": role, "unread": unread, "visible_from": visibleFrom] as Fields).encode(to: encoder)
+            try (["head": head, "kind": kind, "members": members, "n": n, "name": name, "room": room, "archived": archived, "attributes": attributes, "frozen": frozen, "hidden": hidden, "hold": hold, "last": last, "managed": managed, "marked_unread": markedUnread, "max_length": maxLength, "mentions": mentions, "muted": muted, "muted_until": mutedUntil, "no_files": noFiles, "notify": notify, "notify_own": notifyOwn, "notify_until": notifyUntil, "peer": peer, "pinned_at": pinnedAt, "read": read, "recent": recent, "role": role, "unread": unread, "visible_from": visibleFrom] as Fields).encode(to: encoder)
         }
     }
 
@@ -2046,12 +2093,15 @@ extension API {
         public var states: Int
         /// when the deletion was complete, in ms since the epoch
         public var doneAt: Int?
+        /// the first 100 rooms on hold that the deletion waits for
+        public var heldRooms: [String]?
 
-        public init(messages: Int = 0, rooms: Int = 0, states: Int = 0, doneAt: Int? = nil) {
+        public init(messages: Int = 0, rooms: Int = 0, states: Int = 0, doneAt: Int? = nil, heldRooms: [String]? = nil) {
             self.messages = messages
             self.rooms = rooms
             self.states = states
             self.doneAt = doneAt
+            self.heldRooms = heldRooms
         }
 
         public init(from decoder: any Decoder) throws {
@@ -2060,10 +2110,11 @@ extension API {
             self.rooms = try fields.value("rooms", Int.self) ?? 0
             self.states = try fields.value("states", Int.self) ?? 0
             self.doneAt = try fields.value("done_at", Int.self)
+            self.heldRooms = try fields.list("held_rooms", [String].self)
         }
 
         public func encode(to encoder: any Encoder) throws {
-            try (["messages": messages, "rooms": rooms, "states": states, "done_at": doneAt] as Fields).encode(to: encoder)
+            try (["messages": messages, "rooms": rooms, "states": states, "done_at": doneAt, "held_rooms": heldRooms] as Fields).encode(to: encoder)
         }
     }
 
@@ -2836,6 +2887,8 @@ extension API {
         public var allowedWords: [String]?
         /// only the backend makes rooms, and sets names and pictures
         public var backendOnly: Bool?
+        /// seconds in which authors can edit and delete; absent = no limit
+        public var editWindow: Int?
         /// only for admins; hosts with their subdomains, or * for all links
         public var forbiddenLinks: [String]?
         /// only for admins; * at an end matches the rest of a word
@@ -2843,7 +2896,7 @@ extension API {
         /// only for admins; users who may stream in rooms with a before-send hook
         public var streamWriters: [String]?
 
-        public init(acceptInvitations: Bool = false, createRooms: String = "", findUsers: String = "", invite: String = "", onForbidden: String = "", writeToStrangers: String = "", admin: Bool? = nil, allowedWords: [String]? = nil, backendOnly: Bool? = nil, forbiddenLinks: [String]? = nil, forbiddenWords: [String]? = nil, streamWriters: [String]? = nil) {
+        public init(acceptInvitations: Bool = false, createRooms: String = "", findUsers: String = "", invite: String = "", onForbidden: String = "", writeToStrangers: String = "", admin: Bool? = nil, allowedWords: [String]? = nil, backendOnly: Bool? = nil, forbiddenLinks: [String]? = nil, forbiddenWords: [String]? = nil, streamWriters: [String]? = nil, editWindow: Int? = nil) {
             self.acceptInvitations = acceptInvitations
             self.createRooms = createRooms
             self.findUsers = findUsers
@@ -2853,6 +2906,7 @@ extension API {
             self.admin = admin
             self.allowedWords = allowedWords
             self.backendOnly = backendOnly
+            self.editWindow = editWindow
             self.forbiddenLinks = forbiddenLinks
             self.forbiddenWords = forbiddenWords
             self.streamWriters = streamWriters
@@ -2869,13 +2923,14 @@ extension API {
             self.admin = try fields.value("admin", Bool.self)
             self.allowedWords = try fields.list("allowed_words", [String].self)
             self.backendOnly = try fields.value("backend_only", Bool.self)
+            self.editWindow = try fields.value("edit_window", Int.self)
             self.forbiddenLinks = try fields.list("forbidden_links", [String].self)
             self.forbiddenWords = try fields.list("forbidden_words", [String].self)
             self.streamWriters = try fields.list("stream_writers", [String].self)
         }
 
         public func encode(to encoder: any Encoder) throws {
-            try (["accept_invitations": acceptInvitations, "create_rooms": createRooms, "find_users": findUsers, "invite": invite, "on_forbidden": onForbidden, "write_to_strangers": writeToStrangers, "admin": admin, "allowed_words": allowedWords, "backend_only": backendOnly, "forbidden_links": forbiddenLinks, "forbidden_words": forbiddenWords, "stream_writers": streamWriters] as Fields).encode(to: encoder)
+            try (["accept_invitations": acceptInvitations, "create_rooms": createRooms, "find_users": findUsers, "invite": invite, "on_forbidden": onForbidden, "write_to_strangers": writeToStrangers, "admin": admin, "allowed_words": allowedWords, "backend_only": backendOnly, "edit_window": editWindow, "forbidden_links": forbiddenLinks, "forbidden_words": forbiddenWords, "stream_writers": streamWriters] as Fields).encode(to: encoder)
         }
     }
 
@@ -3629,6 +3684,8 @@ extension API {
         public var hidden: Bool?
         /// new members read nothing from before their joining; absent = they read everything
         public var history: String?
+        /// the room is on hold, so messages cannot be edited or deleted
+        public var hold: Bool?
         /// the app's backend governs the room: members cannot invite, leave, or change it
         public var managed: Bool?
         /// you have marked the room as unread, and your read mark has not moved since
@@ -3668,7 +3725,7 @@ extension API {
         /// the first seq that you can read, if the room hides its history or you have cleared it
         public var visibleFrom: Int?
 
-        public init(createdAt: Int = 0, first: Int = 0, frozen: Bool = false, guest: String = "", head: Int = 0, kind: String = "", liveIntervalMs: Int = 0, members: Int = 0, n: Int = 0, name: String = "", pinned: [Int] = [Int](), room: String = "", slowMode: Int = 0, state: String = "", stateIntervalMs: Int = 0, announcement: Announcement? = nil, archived: Bool? = nil, attributes: [String: JSON]? = nil, beforeSend: String? = nil, hidden: Bool? = nil, history: String? = nil, managed: Bool? = nil, markedUnread: Bool? = nil, maxLength: Int? = nil, mentions: Int? = nil, muted: Bool? = nil, mutedUntil: Int? = nil, noFiles: Bool? = nil, notify: String? = nil, notifyDefault: String? = nil, notifyOwn: String? = nil, notifyUntil: Int? = nil, peer: Peer? = nil, pending: Bool? = nil, pinnedAt: Int? = nil, role: String? = nil, visibleFrom: Int? = nil, minLevel: Int? = nil, muteReason: String? = nil, noRepeats: Bool? = nil) {
+        public init(createdAt: Int = 0, first: Int = 0, frozen: Bool = false, guest: String = "", head: Int = 0, kind: String = "", liveIntervalMs: Int = 0, members: Int = 0, n: Int = 0, name: String = "", pinned: [Int] = [Int](), room: String = "", slowMode: Int = 0, state: String = "", stateIntervalMs: Int = 0, announcement: Announcement? = nil, archived: Bool? = nil, attributes: [String: JSON]? = nil, beforeSend: String? = nil, hidden: Bool? = nil, history: String? = nil, managed: Bool? = nil, markedUnread: Bool? = nil, maxLength: Int? = nil, mentions: Int? = nil, muted: Bool? = nil, mutedUntil: Int? = nil, noFiles: Bool? = nil, notify: String? = nil, notifyDefault: String? = nil, notifyOwn: String? = nil, notifyUntil: Int? = nil, peer: Peer? = nil, pending: Bool? = nil, pinnedAt: Int? = nil, role: String? = nil, visibleFrom: Int? = nil, minLevel: Int? = nil, muteReason: String? = nil, noRepeats: Bool? = nil, hold: Bool? = nil) {
             self.createdAt = createdAt
             self.first = first
             self.frozen = frozen
@@ -3690,6 +3747,7 @@ extension API {
             self.beforeSend = beforeSend
             self.hidden = hidden
             self.history = history
+            self.hold = hold
             self.managed = managed
             self.markedUnread = markedUnread
             self.maxLength = maxLength
@@ -3734,6 +3792,7 @@ extension API {
             self.beforeSend = try fields.value("before_send", String.self)
             self.hidden = try fields.value("hidden", Bool.self)
             self.history = try fields.value("history", String.self)
+            self.hold = try fields.value("hold", Bool.self)
             self.managed = try fields.value("managed", Bool.self)
             self.markedUnread = try fields.value("marked_unread", Bool.self)
             self.maxLength = try fields.value("max_length", Int.self)
@@ -3756,7 +3815,7 @@ extension API {
         }
 
         public func encode(to encoder: any Encoder) throws {
-            try (["created_at": createdAt, "first": first, "frozen": frozen, "guest": guest, "head": head, "kind": kind, "live_interval_ms": liveIntervalMs, "members": members, "n": n, "name": name, "pinned": pinned, "room": room, "slow_mode": slowMode, "state": state, "state_interval_ms": stateIntervalMs, "announcement": announcement, "archived": archived, "attributes": attributes, "before_send": beforeSend, "hidden": hidden, "history": history, "managed": managed, "marked_unread": markedUnread, "max_length": maxLength, "mentions": mentions, "min_level": minLevel, "mute_reason": muteReason, "muted": muted, "muted_until": mutedUntil, "no_files": noFiles, "no_repeats": noRepeats, "notify": notify, "notify_default": notifyDefault, "notify_own": notifyOwn, "notify_until": notifyUntil, "peer": peer, "pending": pending, "pinned_at": pinnedAt, "role": role, "visible_from": visibleFrom] as Fields).encode(to: encoder)
+            try (["created_at": createdAt, "first": first, "frozen": frozen, "guest": guest, "head": head, "kind": kind, "live_interval_ms": liveIntervalMs, "members": members, "n": n, "name": name, "pinned": pinned, "room": room, "slow_mode": slowMode, "state": state, "state_interval_ms": stateIntervalMs, "announcement": announcement, "archived": archived, "attributes": attributes, "before_send": beforeSend, "hidden": hidden, "history": history, "hold": hold, "managed": managed, "marked_unread": markedUnread, "max_length": maxLength, "mentions": mentions, "min_level": minLevel, "mute_reason": muteReason, "muted": muted, "muted_until": mutedUntil, "no_files": noFiles, "no_repeats": noRepeats, "notify": notify, "notify_default": notifyDefault, "notify_own": notifyOwn, "notify_until": notifyUntil, "peer": peer, "pending": pending, "pinned_at": pinnedAt, "role": role, "visible_from": visibleFrom] as Fields).encode(to: encoder)
         }
     }
 
@@ -3779,6 +3838,32 @@ extension API {
 
         public func encode(to encoder: any Encoder) throws {
             try (["head": head, "room": room] as Fields).encode(to: encoder)
+        }
+    }
+
+    public struct RoomHold: Codable, Hashable, Sendable {
+        /// this call has changed that
+        public var changed: Bool
+        /// the room is on hold
+        public var hold: Bool
+        /// id of the room
+        public var room: String
+
+        public init(changed: Bool = false, hold: Bool = false, room: String = "") {
+            self.changed = changed
+            self.hold = hold
+            self.room = room
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let fields = try FieldReader(decoder)
+            self.changed = try fields.value("changed", Bool.self) ?? false
+            self.hold = try fields.value("hold", Bool.self) ?? false
+            self.room = try fields.value("room", String.self) ?? ""
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            try (["changed": changed, "hold": hold, "room": room] as Fields).encode(to: encoder)
         }
     }
 
@@ -3915,6 +4000,8 @@ extension API {
         public var hidden: Bool?
         /// new members read nothing from before their joining; absent = they read everything
         public var history: String?
+        /// the room is on hold, so messages cannot be edited or deleted
+        public var hold: Bool?
         /// the app's backend governs the room: members cannot invite, leave, or change it
         public var managed: Bool?
         /// you have marked the room as unread, and your read mark has not moved since
@@ -3954,7 +4041,7 @@ extension API {
         /// the first seq that you can read, if the room hides its history or you have cleared it
         public var visibleFrom: Int?
 
-        public init(changed: Bool = false, created: Bool = false, createdAt: Int = 0, first: Int = 0, frozen: Bool = false, guest: String = "", head: Int = 0, kind: String = "", liveIntervalMs: Int = 0, members: Int = 0, n: Int = 0, name: String = "", pinned: [Int] = [Int](), room: String = "", slowMode: Int = 0, state: String = "", stateIntervalMs: Int = 0, announcement: Announcement? = nil, archived: Bool? = nil, attributes: [String: JSON]? = nil, banned: [String]? = nil, beforeSend: String? = nil, blocks: [MemberBlock]? = nil, cleanedNames: [String]? = nil, droppedPictures: [String]? = nil, hidden: Bool? = nil, history: String? = nil, managed: Bool? = nil, markedUnread: Bool? = nil, maxLength: Int? = nil, mentions: Int? = nil, muted: Bool? = nil, mutedUntil: Int? = nil, noFiles: Bool? = nil, notify: String? = nil, notifyDefault: String? = nil, notifyOwn: String? = nil, notifyUntil: Int? = nil, peer: Peer? = nil, pending: Bool? = nil, pinnedAt: Int? = nil, role: String? = nil, visibleFrom: Int? = nil, minLevel: Int? = nil, muteReason: String? = nil, noRepeats: Bool? = nil) {
+        public init(changed: Bool = false, created: Bool = false, createdAt: Int = 0, first: Int = 0, frozen: Bool = false, guest: String = "", head: Int = 0, kind: String = "", liveIntervalMs: Int = 0, members: Int = 0, n: Int = 0, name: String = "", pinned: [Int] = [Int](), room: String = "", slowMode: Int = 0, state: String = "", stateIntervalMs: Int = 0, announcement: Announcement? = nil, archived: Bool? = nil, attributes: [String: JSON]? = nil, banned: [String]? = nil, beforeSend: String? = nil, blocks: [MemberBlock]? = nil, cleanedNames: [String]? = nil, droppedPictures: [String]? = nil, hidden: Bool? = nil, history: String? = nil, managed: Bool? = nil, markedUnread: Bool? = nil, maxLength: Int? = nil, mentions: Int? = nil, muted: Bool? = nil, mutedUntil: Int? = nil, noFiles: Bool? = nil, notify: String? = nil, notifyDefault: String? = nil, notifyOwn: String? = nil, notifyUntil: Int? = nil, peer: Peer? = nil, pending: Bool? = nil, pinnedAt: Int? = nil, role: String? = nil, visibleFrom: Int? = nil, minLevel: Int? = nil, muteReason: String? = nil, noRepeats: Bool? = nil, hold: Bool? = nil) {
             self.changed = changed
             self.created = created
             self.createdAt = createdAt
@@ -3982,6 +4069,7 @@ extension API {
             self.droppedPictures = droppedPictures
             self.hidden = hidden
             self.history = history
+            self.hold = hold
             self.managed = managed
             self.markedUnread = markedUnread
             self.maxLength = maxLength
@@ -4032,6 +4120,7 @@ extension API {
             self.droppedPictures = try fields.list("dropped_pictures", [String].self)
             self.hidden = try fields.value("hidden", Bool.self)
             self.history = try fields.value("history", String.self)
+            self.hold = try fields.value("hold", Bool.self)
             self.managed = try fields.value("managed", Bool.self)
             self.markedUnread = try fields.value("marked_unread", Bool.self)
             self.maxLength = try fields.value("max_length", Int.self)
@@ -4054,7 +4143,7 @@ extension API {
         }
 
         public func encode(to encoder: any Encoder) throws {
-            try (["changed": changed, "created": created, "created_at": createdAt, "first": first, "frozen": frozen, "guest": guest, "head": head, "kind": kind, "live_interval_ms": liveIntervalMs, "members": members, "n": n, "name": name, "pinned": pinned, "room": room, "slow_mode": slowMode, "state": state, "state_interval_ms": stateIntervalMs, "announcement": announcement, "archived": archived, "attributes": attributes, "banned": banned, "before_send": beforeSend, "blocks": blocks, "cleaned_names": cleanedNames, "dropped_pictures": droppedPictures, "hidden": hidden, "history": history, "managed": managed, "marked_unread": markedUnread, "max_length": maxLength, "mentions": mentions, "min_level": minLevel, "mute_reason": muteReason, "muted": muted, "muted_until": mutedUntil, "no_files": noFiles, "no_repeats": noRepeats, "notify": notify, "notify_default": notifyDefault, "notify_own": notifyOwn, "notify_until": notifyUntil, "peer": peer, "pending": pending, "pinned_at": pinnedAt, "role": role, "visible_from": visibleFrom] as Fields).encode(to: encoder)
+            try (["changed": changed, "created": created, "created_at": createdAt, "first": first, "frozen": frozen, "guest": guest, "head": head, "kind": kind, "live_interval_ms": liveIntervalMs, "members": members, "n": n, "name": name, "pinned": pinned, "room": room, "slow_mode": slowMode, "state": state, "state_interval_ms": stateIntervalMs, "announcement": announcement, "archived": archived, "attributes": attributes, "banned": banned, "before_send": beforeSend, "blocks": blocks, "cleaned_names": cleanedNames, "dropped_pictures": droppedPictures, "hidden": hidden, "history": history, "hold": hold, "managed": managed, "marked_unread": markedUnread, "max_length": maxLength, "mentions": mentions, "min_level": minLevel, "mute_reason": muteReason, "muted": muted, "muted_until": mutedUntil, "no_files": noFiles, "no_repeats": noRepeats, "notify": notify, "notify_default": notifyDefault, "notify_own": notifyOwn, "notify_until": notifyUntil, "peer": peer, "pending": pending, "pinned_at": pinnedAt, "role": role, "visible_from": visibleFrom] as Fields).encode(to: encoder)
         }
     }
 

@@ -80,6 +80,10 @@ object Calls {
     fun history(room: String, after: Long? = null, around: Long? = null, before: Long? = null, fromTs: Long? = null, limit: Long? = null, mention: String? = null, thread: Long? = null, type: String? = null, untilTs: Long? = null, view: String? = null, skipDeleted: Boolean? = null): Call<Page> =
         Call("history", jsonOf("room" to room, "after" to after, "around" to around, "before" to before, "from_ts" to fromTs, "limit" to limit, "mention" to mention, "thread" to thread, "type" to type, "until_ts" to untilTs, "view" to view, "skip_deleted" to skipDeleted), serializer())
 
+    /** List the rooms on hold, as an admin or auditor */
+    fun holdsList(after: String? = null, limit: Long? = null): Call<HoldsPage> =
+        Call("holds.list", jsonOf("after" to after, "limit" to limit), serializer())
+
     /** Get all that the first screen of an app shows */
     fun home(limit: Long? = null, noRooms: Boolean? = null): Call<Home> =
         Call("home", jsonOf("limit" to limit, "no_rooms" to noRooms), serializer())
@@ -201,8 +205,8 @@ object Calls {
         Call("namespace.get", jsonOf(), serializer())
 
     /** Change rules of your namespace, as an admin */
-    fun namespaceSet(acceptInvitations: Boolean? = null, allowedWords: List<String>? = null, createRooms: String? = null, findUsers: String? = null, forbiddenLinks: List<String>? = null, forbiddenWords: List<String>? = null, invite: String? = null, onForbidden: String? = null, streamWriters: List<String>? = null, writeToStrangers: String? = null): Call<NamespaceRules> =
-        Call("namespace.set", jsonOf("accept_invitations" to acceptInvitations, "allowed_words" to allowedWords, "create_rooms" to createRooms, "find_users" to findUsers, "forbidden_links" to forbiddenLinks, "forbidden_words" to forbiddenWords, "invite" to invite, "on_forbidden" to onForbidden, "stream_writers" to streamWriters, "write_to_strangers" to writeToStrangers), serializer())
+    fun namespaceSet(acceptInvitations: Boolean? = null, allowedWords: List<String>? = null, createRooms: String? = null, findUsers: String? = null, forbiddenLinks: List<String>? = null, forbiddenWords: List<String>? = null, invite: String? = null, onForbidden: String? = null, streamWriters: List<String>? = null, writeToStrangers: String? = null, editWindow: Long? = null): Call<NamespaceRules> =
+        Call("namespace.set", jsonOf("accept_invitations" to acceptInvitations, "allowed_words" to allowedWords, "create_rooms" to createRooms, "find_users" to findUsers, "forbidden_links" to forbiddenLinks, "forbidden_words" to forbiddenWords, "invite" to invite, "on_forbidden" to onForbidden, "stream_writers" to streamWriters, "write_to_strangers" to writeToStrangers, "edit_window" to editWindow), serializer())
 
     /** List the rooms in which somebody is present, as an admin or auditor */
     fun occupancy(after: String? = null, limit: Long? = null): Call<OccupiedRoomsPage> =
@@ -300,6 +304,10 @@ object Calls {
     fun roomGet(room: String): Call<RoomInfo> =
         Call("room.get", jsonOf("room" to room), serializer())
 
+    /** Put a room on hold, as an admin */
+    fun roomHold(room: String, reason: String? = null): Call<RoomHold> =
+        Call("room.hold", jsonOf("room" to room, "reason" to reason), serializer())
+
     /** List the invited users who have not answered, as a moderator */
     fun roomInvitations(room: String, after: String? = null, limit: Long? = null): Call<RoomUsersPage> =
         Call("room.invitations", jsonOf("room" to room, "after" to after, "limit" to limit), serializer())
@@ -324,6 +332,10 @@ object Calls {
     /** Create a managed room or bring it to this state, as an admin or a service */
     fun roomPut(room: String, attributes: Map<String, JsonElement>? = null, members: List<ManagedMember>? = null, name: String? = null): Call<ManagedRoom> =
         Call("room.put", jsonOf("room" to room, "attributes" to attributes, "members" to members, "name" to name), serializer())
+
+    /** Lift the hold of a room, as an admin */
+    fun roomRelease(room: String, reason: String? = null): Call<RoomHold> =
+        Call("room.release", jsonOf("room" to room, "reason" to reason), serializer())
 
     /** Find public rooms */
     fun roomSearch(after: String? = null, limit: Long? = null, q: String? = null): Call<RoomsPage> =
@@ -951,6 +963,16 @@ data class Page(
 )
 
 @Serializable
+data class HoldsPage(
+    /** further pages follow */
+    val more: Boolean = false,
+    /** their ids, in byte order */
+    val rooms: List<String> = emptyList(),
+    /** pass this on to get the next page; absent on the last page */
+    val next: String? = null,
+)
+
+@Serializable
 data class ReadMark(
     /** a device has received all entries up to this seq */
     val delivered: Long = 0,
@@ -1050,6 +1072,8 @@ data class ListedRoom(
     @SerialName("max_length") val maxLength: Long? = null,
     /** the room refuses uploads, and messages with files */
     @SerialName("no_files") val noFiles: Boolean? = null,
+    /** the room is on hold, so messages cannot be edited or deleted */
+    val hold: Boolean? = null,
 )
 
 @Serializable
@@ -1062,6 +1086,8 @@ data class UserRemoved(
     val states: Long = 0,
     /** when the deletion was complete, in ms since the epoch */
     @SerialName("done_at") val doneAt: Long? = null,
+    /** the first 100 rooms on hold that the deletion waits for */
+    @SerialName("held_rooms") val heldRooms: List<String>? = null,
 )
 
 @Serializable
@@ -1394,6 +1420,8 @@ data class NamespaceRules(
     @SerialName("forbidden_words") val forbiddenWords: List<String>? = null,
     /** only for admins; users who may stream in rooms with a before-send hook */
     @SerialName("stream_writers") val streamWriters: List<String>? = null,
+    /** seconds in which authors can edit and delete; absent = no limit */
+    @SerialName("edit_window") val editWindow: Long? = null,
 )
 
 @Serializable
@@ -1765,12 +1793,24 @@ data class RoomInfo(
     @SerialName("mute_reason") val muteReason: String? = null,
     /** a viewer cannot repeat a text within 30 s */
     @SerialName("no_repeats") val noRepeats: Boolean? = null,
+    /** the room is on hold, so messages cannot be edited or deleted */
+    val hold: Boolean? = null,
 )
 
 @Serializable
 data class RoomDeleted(
     /** a new room with the same id continues after this seq */
     val head: Long = 0,
+    /** id of the room */
+    val room: String = "",
+)
+
+@Serializable
+data class RoomHold(
+    /** this call has changed that */
+    val changed: Boolean = false,
+    /** the room is on hold */
+    val hold: Boolean = false,
     /** id of the room */
     val room: String = "",
 )
@@ -1899,6 +1939,8 @@ data class ManagedRoom(
     @SerialName("mute_reason") val muteReason: String? = null,
     /** a viewer cannot repeat a text within 30 s */
     @SerialName("no_repeats") val noRepeats: Boolean? = null,
+    /** the room is on hold, so messages cannot be edited or deleted */
+    val hold: Boolean? = null,
 )
 
 @Serializable
