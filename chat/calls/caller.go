@@ -22,6 +22,7 @@ type Tokens interface {
 	As(id auth.Identity, login string) (auth.Identity, error)
 	Taken(ns, user string) bool
 	TakenInAnyCase(ns, user string) bool
+	UserID(ns, value string) (string, error)
 }
 
 // Identify returns the identity of a bearer token. An empty token is an anonymous guest, if guests are allowed.
@@ -52,6 +53,9 @@ func (c *Calls) As(id auth.Identity, login string) (auth.Identity, error) {
 	}
 	return id, nil
 }
+
+// UserID returns the id of a user whom the app's tokens name by value.
+func (c *Calls) UserID(ns, value string) (string, error) { return c.cfg.Auth.UserID(ns, value) }
 
 // StillThere checks an identity that was verified earlier. It returns an error if the identity would now be refused, or
 // would have fewer roles or scopes.

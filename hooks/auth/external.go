@@ -121,13 +121,29 @@ func (c *Chain) anonymousGuest(id Identity) (Identity, *Refusal) {
 	return Identity{Namespace: id.Namespace, User: name, Guest: true, Method: MethodGuestToken, Expires: id.Expires}, nil
 }
 
-// userOf returns the user whom a token names. Only sub can name a namespace, since users can often choose other claims.
+// userOf returns the user whom a token names.
 func (c *Chain) userOf(p claims) (namespace, user string, err error) {
-	claim, namespace := c.cfg.JWT.UserClaim, c.cfg.DefaultNamespace
+	claim := c.cfg.JWT.UserClaim
 	user, _ = p.find(claim).(string)
 	if number, ok := p.find(claim).(json.Number); ok && claim != claimSubject {
 		user = number.String()
 	}
+	return c.userOfClaim(c.cfg.DefaultNamespace, user)
+}
+
+// UserID returns the id that a user of a namespace gets from a token whose auth.jwt.user_claim has the given value.
+func (c *Chain) UserID(namespace, value string) (string, error) {
+	named, user, err := c.userOfClaim(namespace, value)
+	if err == nil && named != namespace {
+		return "", fmt.Errorf("it names the namespace %s, not %s", named, namespace)
+	}
+	return user, err
+}
+
+// userOfClaim returns the user for a value of the user claim. Only sub can name another namespace than the given one,
+// since users can often choose other claims.
+func (c *Chain) userOfClaim(namespace, user string) (string, string, error) {
+	claim := c.cfg.JWT.UserClaim
 	if claim == claimSubject && !strings.Contains(user, "://") {
 		if first, rest, found := strings.Cut(user, "/"); found {
 			namespace, user = first, rest

@@ -305,6 +305,9 @@ func (t *Tokens) Taken(_, user string) bool { return user == "admin" }
 // TakenInAnyCase is Taken in any letter case.
 func (t *Tokens) TakenInAnyCase(_, user string) bool { return strings.EqualFold(user, "admin") }
 
+// UserID converts no id.
+func (*Tokens) UserID(_, value string) (string, error) { return value, nil }
+
 // Imitates reports whether user looks like the user admin.
 func (t *Tokens) Imitates(_, user string) bool { return text.SameID(user, "admin") }
 
