@@ -162,6 +162,9 @@ func drawCommand(t *rapid.T) command.Command {
 			Head: small("head", 2), LastID: small("last id", 1), End: rapid.Bool().Draw(t, "end"),
 			Members: []command.HistoryMember{{User: user.User, Role: command.RoleMember}},
 		}
+		if rapid.Bool().Draw(t, "has a mark") {
+			c.Members[0].Read = new(small("read", 3))
+		}
 		for range small("messages", 2) {
 			c.Messages = append(c.Messages, command.HistoryMessage{
 				ID: 1, IsPinned: rapid.Bool().Draw(t, "pinned"), Reactions: []command.ImportReaction{{User: user.User, Emoji: "x"}},

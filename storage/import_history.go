@@ -43,6 +43,9 @@ func (t *tx) importHistory(c *command.ImportHistory) command.Result {
 		if p.History.FirstN = 0; p.Room != nil {
 			p.Room.Pinned = d.settings.Pinned
 			t.openImported(d, &p, 0)
+		} else if t.has(since.ImportedMarks) {
+			t.importMentions(d)
+			t.importOwnMessages(d)
 		}
 	}
 	t.set(importKey(d.key), encodeRecord(p))
@@ -107,10 +110,15 @@ func (t *tx) importMessages(d *draft, p *Imported, c *command.ImportHistory) com
 	return command.Result{}
 }
 
-// importReader adds a member, and marks the imported messages as read. A member with an older unread message keeps their mark.
+// importReader adds a member, and moves their mark forward to c.Read. Without c.Read, the imported messages count as
+// read, except for a member with an older unread message.
 func (t *tx) importReader(d *draft, h *ImportedHistory, c command.HistoryMember) command.Result {
 	if !command.ValidName(c.User) || t.deleted(d.key.NS, c.User) {
 		return command.Result{}
+	}
+	read, hasMark := h.LastSeq, c.Read != nil && t.has(since.ImportedMarks)
+	if hasMark {
+		read = min(*c.Read, read)
 	}
 	switch was := t.member(d, c.User); {
 	case !was.Known() && c.Role != "":
@@ -123,10 +131,26 @@ func (t *tx) importReader(d *draft, h *ImportedHistory, c command.HistoryMember)
 			member.Since = t.system(d, command.Actor{User: c.User}, c.Role, "joined").Seq
 		}
 		t.setImportedMember(d, c.User, member)
-	case was.Role == "" || h.FirstN == 0 || t.hasUnread(d, &t.mark(d, c.User).Mark, h.FirstN-1):
+		if hasMark && d.settings.HistoryFrom == 0 {
+			t.backdateMember(d, c.User, read)
+		}
+	case was.Role == "":
+		return command.Result{}
+	case !hasMark && (h.FirstN == 0 || t.hasUnread(d, &t.mark(d, c.User).Mark, h.FirstN-1)):
 		return command.Result{}
 	}
-	t.moveMark(&command.MarkOf{Room: d.key, User: c.User, Read: h.LastSeq})
-	t.importThreadMark(d, &command.ImportThreadMark{User: c.User, Seq: h.LastSeq})
+	t.moveMark(&command.MarkOf{Room: d.key, User: c.User, Read: read})
+	t.importThreadMark(d, &command.ImportThreadMark{User: c.User, Seq: read})
 	return command.Result{}
+}
+
+// backdateMember moves the mark of a member who was just added back to read, and Member.Since below it, because threads
+// count as read up to Since, and clients show no receipt for a mark at Since. Delivery has already been told that the
+// membership begins at the head, so devices and stored sessions do not receive the history.
+func (t *tx) backdateMember(d *draft, user string, read uint64) {
+	m := t.member(d, user)
+	m.Since = max(read, d.head.First) - 1
+	t.setMember(d, user, m)
+	read = max(read, m.Since)
+	t.mark(d, user).set(Mark{Read: read, N: t.countUpTo(d, read), Delivered: read})
 }

@@ -121,6 +121,9 @@ func (t *tx) importMentions(d *draft) {
 		}
 		f := t.fold(d.key, seq)
 		for _, u := range t.currentMentions(d, e, &f) {
+			if t.has(since.ImportedMarks) && t.isReadInThread(d, u, seq) {
+				continue
+			}
 			m := t.member(d, u)
 			if m.Role != "" && u != e.User && seq >= d.settings.FirstVisible(m, false) && t.mark(d, u).Read < seq && !t.blocked(d.key.NS, u, e.User) {
 				t.addMention(d, u, e, e)

@@ -88,6 +88,8 @@ var rulesOfLevels = map[string]string{
 
 	"importReader": "TestImportedMemberReadsNoHiddenMessageFromLevel6",
 
+	"importHistory": "TestHistoryHasReadMarksFromLevel8",
+
 	"importSettings": "TestPublicManagedRoomIsImportedFromLevel6",
 	"besideJoining":  "TestMarkStopsBeforeTheJoiningFromLevel6",
 

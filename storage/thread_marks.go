@@ -134,6 +134,12 @@ func (t *tx) unreadThreadOf(d *draft, user string, seq uint64) (thread uint64, i
 	return of.Thread, of.IsOutside
 }
 
+// isReadInThread reports whether a message is an answer that a member has read in its thread.
+func (t *tx) isReadInThread(d *draft, user string, seq uint64) bool {
+	unreadIn, _ := t.unreadThreadOf(d, user, seq)
+	return unreadIn == 0 && t.indexingThread(d, seq) != 0
+}
+
 // isThreadShown reports whether a member can open a thread. Otherwise its answers stand in the timeline.
 func (t *tx) isThreadShown(d *draft, user string, thread uint64) bool {
 	first, _ := t.unexpiredMessage(d, thread)

@@ -1,5 +1,11 @@
 package command
 
+import (
+	"slices"
+
+	"github.com/madang-chat/madang/storage/since"
+)
+
 // ImportHistory adds messages of another system to a room. They have rising ids, and the log keeps the last one. So an
 // import can resume, and a newer export adds only newer messages. The room is closed until the first End.
 //
@@ -28,10 +34,13 @@ type HistoryMessage struct {
 	IsPinned  bool             `cbor:"4,keyasint,omitempty"`
 }
 
-// HistoryMember is a user for whom the imported messages count as read.
+// HistoryMember is a member of an imported room, with their read mark.
 type HistoryMember struct {
 	User string `cbor:"1,keyasint"`
 	Role Role   `cbor:"2,keyasint,omitempty"` // if the room does not know the user; "" = do not add them
+
+	// Read is the seq up to which the user has read; nil = all imported messages. From level 8 on.
+	Read *uint64 `cbor:"3,keyasint,omitempty"`
 }
 
 // Apply checks the messages and members one by one.
@@ -40,5 +49,6 @@ func (c *ImportHistory) valid() bool {
 }
 
 func (c *ImportHistory) hasNewerField(level int) bool {
-	return c.Begin.hasNewerField(level)
+	hasMark := func(m HistoryMember) bool { return m.Read != nil }
+	return c.Begin.hasNewerField(level) || (level < since.ImportedMarks && slices.ContainsFunc(c.Members, hasMark))
 }

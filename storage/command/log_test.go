@@ -39,6 +39,8 @@ func TestFieldsOfALaterLevelStayOutOfTheLog(t *testing.T) {
 		{&Trim{ByRule: true}, false},
 		{&Import{Lines: []ImportLine{{Room: &ImportRoom{}}}}, true},
 		{&Import{Lines: []ImportLine{{Room: &ImportRoom{BeforeSendByAdmin: true}}}}, false},
+		{&ImportHistory{Members: []HistoryMember{{}}}, true},
+		{&ImportHistory{Members: []HistoryMember{{Read: new(uint64(0))}}}, false},
 		{&Claimed{Command: &Take{Login: &Login{}}}, true},
 		{&Claimed{Command: &Take{Login: &Login{Method: "password"}}}, false},
 	} {
