@@ -17,6 +17,7 @@ import (
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 const (
@@ -39,7 +40,7 @@ type historyImport struct {
 	bytes   int             // of the pending messages' lines
 	waiting *pendingMessage // for the bytes of its files; nil = none
 	file    importedFiles
-	members map[string]storage.Role
+	members map[string]HistoryMember
 }
 
 // pendingMessage is a message that is not committed yet.
@@ -60,7 +61,7 @@ func (s *Service) beginHistory(
 	h := &historyImport{
 		service: s, out: out, cmd: command.ImportHistory{Room: into.Room, By: into.By, Source: head.Source},
 		head: head, guard: guard,
-		members: map[string]storage.Role{},
+		members: map[string]HistoryMember{},
 	}
 	begin := h.cmd
 	begin.Begin = room
@@ -70,7 +71,23 @@ func (s *Service) beginHistory(
 	}
 	h.cmd.Head, h.cmd.LastID, h.headTS = res.Seq, res.LastID(), res.TS
 	h.index = historyIndex{store: s.cfg.Store, room: into.Room, unread: res.Seq}
-	return h, s.cfg.Barrier(ctx)
+	if err := s.cfg.Barrier(ctx); err != nil {
+		return nil, err
+	}
+	return h, h.checkManaged()
+}
+
+// checkManaged refuses a header whose managed differs from that of the room, which an earlier import has opened.
+func (h *historyImport) checkManaged() error {
+	room, err := h.service.cfg.Store.Room(h.cmd.Room)
+	if err != nil {
+		return h.service.calls.StoreError(err)
+	}
+	if room != nil && room.IsManaged != h.head.Room.Managed {
+		return problem.New(problem.Conflict, `line 1: the room was imported with "managed":%t, which cannot change; `+
+			"correct the header, or delete the room and import it again", room.IsManaged)
+	}
+	return nil
 }
 
 func (h *historyImport) line(ctx context.Context, text []byte) error {
@@ -102,6 +119,9 @@ func (h *historyImport) addMessage(m *HistoryMessage, size int) error {
 		return fmt.Errorf("its ts %d lies in the future", m.TS)
 	case most > 0 && len(m.Data) > most:
 		return problem.New(problem.TooLarge, "The message has %d bytes, and limits.message is %d.", len(m.Data), most)
+	}
+	if err := h.convertUsers(m); err != nil {
+		return err
 	}
 	mode, err := h.deletionOf(m.User)
 	if err != nil {
@@ -221,14 +241,14 @@ func (h *historyImport) flush(ctx context.Context) error {
 func (h *historyImport) commandOf(m *pendingMessage) (command.HistoryMessage, error) {
 	thread, threadErr := h.index.seqOf(m.Thread)
 	replyTo, replyErr := h.index.seqOf(m.ReplyTo)
-	meta := fmt.Appendf(nil, `{"import_id":"%d"`, m.ID)
-	if m.InRoom {
-		meta = append(meta, `,"in_room":true`...)
+	from, role := command.Actor{User: m.User, Name: m.Name}, command.RoleMember
+	if key, isKey := strings.CutPrefix(m.User, command.ServicePrefix); isKey {
+		from.Name, role = cmp.Or(m.Name, key), ""
 	}
 	out := command.HistoryMessage{ID: uint64(m.ID), IsPinned: m.Pinned, Entry: command.ImportEntry{
-		TS: m.TS, Type: m.Type, From: command.Actor{User: m.User, Name: m.Name}, Role: command.RoleMember, ReplyTo: replyTo, Files: m.fileIDs,
+		TS: m.TS, Type: m.Type, From: from, Role: role, ReplyTo: replyTo, Files: m.fileIDs,
 		Tail: calls.TailOf(&envelope.Message{
-			Data: m.Data, Thread: thread, ReplyTo: replyTo, Mentions: m.Mentions, Meta: append(meta, '}'),
+			Data: m.Data, Thread: thread, ReplyTo: replyTo, Mentions: m.Mentions, Meta: m.Meta,
 		}),
 	}}
 	for _, r := range m.Reactions {
@@ -240,14 +260,21 @@ func (h *historyImport) commandOf(m *pendingMessage) (command.HistoryMessage, er
 }
 
 func (h *historyImport) addMember(m *HistoryMember) error {
-	role, room := cmp.Or(m.Role, command.RoleMember), h.cmd.Room.Room
-	switch {
-	case !topic.ValidRoom(room) && (role != command.RoleMember || !topic.InDirect(room, m.User)):
+	if err := h.convertUser("user", &m.User); err != nil {
+		return err
+	}
+	m.Role = cmp.Or(m.Role, command.RoleMember)
+	switch room := h.cmd.Room.Room; {
+	case m.Role == command.RoleOwner && h.head.Room.Managed:
+		return errors.New("role: a managed room has no owner; use operator or member")
+	case m.Read != nil && h.service.calls.Level() < since.ImportedMarks:
+		return problem.New(problem.Conflict, "read needs cluster level %d; run madang cluster upgrade", since.ImportedMarks)
+	case !topic.ValidRoom(room) && (m.Role != command.RoleMember || !topic.InDirect(room, m.User)):
 		return errors.New("a direct room has only its two users, with the role member")
 	case len(h.members) == maxImportedMembers:
 		return fmt.Errorf("a history has at most %d members", maxImportedMembers)
 	}
-	h.members[m.User] = role
+	h.members[m.User] = *m
 	return nil
 }
 
@@ -274,11 +301,14 @@ func (h *historyImport) end(ctx context.Context) error {
 // readers returns the present members, and those of the file. A user who has left or was removed does not return.
 func (h *historyImport) readers() (all []command.HistoryMember, err error) {
 	if a, b, isDirect := topic.SplitDirect(h.cmd.Room.Room); isDirect {
-		h.members[a], h.members[b] = command.RoleMember, command.RoleMember
+		for _, user := range []string{a, b} {
+			h.members[user] = HistoryMember{Role: command.RoleMember, Read: h.members[user].Read}
+		}
 	}
 	present, err := h.service.cfg.Store.Members(h.cmd.Room, "", math.MaxInt)
 	for _, m := range present {
-		all = append(all, command.HistoryMember{User: m.User})
+		read, markErr := h.markOf(m.User)
+		all, err = append(all, command.HistoryMember{User: m.User, Read: read}), cmp.Or(err, markErr)
 		delete(h.members, m.User)
 	}
 	if err == nil && len(h.members) > 0 {
@@ -291,8 +321,24 @@ func (h *historyImport) readers() (all []command.HistoryMember, err error) {
 		case isClosed:
 			h.out.LeftOut = append(h.out.LeftOut, user)
 		default:
-			all = append(all, command.HistoryMember{User: user, Role: h.members[user]})
+			read, markErr := h.markOf(user)
+			all = append(all, command.HistoryMember{User: user, Role: h.members[user].Role, Read: read})
+			err = cmp.Or(err, markErr)
 		}
 	}
 	return all, cmp.Or(err, roomErr)
+}
+
+// markOf returns the seq up to which the file says that a member has read, or nil if it does not say. The mark stops
+// before an unread message that was written in Madang, because the other system did not show that message.
+func (h *historyImport) markOf(user string) (*uint64, error) {
+	id := h.members[user].Read
+	if id == nil {
+		return nil, nil
+	}
+	if err := h.index.load(); err != nil {
+		return nil, err
+	}
+	mark, err := h.service.cfg.Store.Mark(h.cmd.Room, user)
+	return new(min(h.index.seqUpTo(*id), h.index.nextWritten(mark.Read, user)-1)), err
 }

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"math"
 	"slices"
+	"sort"
 	"strconv"
 
 	"github.com/madang-chat/madang/hooks/auth"
@@ -22,6 +24,7 @@ type historyIndex struct {
 	unread uint64 // the entries up to this seq are not loaded
 
 	earlier, added []importedSeq // ascending by id
+	written        []writtenSeq  // the loaded messages that were written in Madang, ascending
 	departed       map[string]bool
 	hasOwnTexts    bool // a loaded message or edit was written in Madang
 }
@@ -29,6 +32,11 @@ type historyIndex struct {
 type importedSeq struct {
 	id  HistoryID
 	seq uint64
+}
+
+type writtenSeq struct {
+	seq  uint64
+	user string
 }
 
 func (x *historyIndex) add(id HistoryID, seq uint64) { x.added = append(x.added, importedSeq{id, seq}) }
@@ -46,6 +54,27 @@ func (x *historyIndex) seqOf(id HistoryID) (seq uint64, err error) {
 		seq = all[i].seq
 	}
 	return seq, err
+}
+
+// seqUpTo returns the seq of the newest message whose id is at most id, or 0. The index must be loaded.
+func (x *historyIndex) seqUpTo(id HistoryID) uint64 {
+	for _, all := range [][]importedSeq{x.added, x.earlier} {
+		if n := sort.Search(len(all), func(i int) bool { return all[i].id > id }); n > 0 {
+			return all[sort.Search(n, func(i int) bool { return all[i].id == all[n-1].id })].seq
+		}
+	}
+	return 0
+}
+
+// nextWritten returns the first message after a seq that somebody other than reader wrote in Madang, or the highest
+// number. The index must be loaded.
+func (x *historyIndex) nextWritten(after uint64, reader string) uint64 {
+	for _, m := range x.written[sort.Search(len(x.written), func(i int) bool { return x.written[i].seq > after }):] {
+		if m.user != reader {
+			return m.seq
+		}
+	}
+	return math.MaxUint64
 }
 
 func (x *historyIndex) load() error {
@@ -76,19 +105,31 @@ func (x *historyIndex) load() error {
 
 func (x *historyIndex) note(e *storage.Entry) {
 	var fields struct {
-		ID    HistoryID `json:"import_id"`
-		Event string    `json:"event"`
-		User  string    `json:"user"`
+		Event string `json:"event"`
+		User  string `json:"user"`
 	}
-	if e.Message() && json.Unmarshal(text.Member(e.JSON, "meta"), &fields) == nil && fields.ID != 0 {
-		x.earlier = append(x.earlier, importedSeq{fields.ID, e.Seq})
+	if id := importIDOf(e); id != 0 {
+		x.earlier = append(x.earlier, importedSeq{id, e.Seq})
 	} else if e.Erased == 0 && (e.Message() || e.Type == storage.TypeEdit) {
 		x.hasOwnTexts = true
+		if e.Message() && !e.IsSilent() {
+			x.written = append(x.written, writtenSeq{e.Seq, e.User})
+		}
 	}
 	if e.Type == storage.TypeSystem && json.Unmarshal(text.Member(e.JSON, "data"), &fields) == nil &&
 		slices.Contains([]string{"left", "removed", "banned"}, fields.Event) {
 		x.departed[fields.User] = true
 	}
+}
+
+// importIDOf returns the id of an imported message, or 0.
+func importIDOf(e *storage.Entry) (id HistoryID) {
+	var meta map[string]json.RawMessage // a struct would also match the app's keys in another letter case
+	if !e.Message() || json.Unmarshal(text.Member(e.JSON, "meta"), &meta) != nil ||
+		json.Unmarshal(meta["import_id"], &id) != nil {
+		return 0
+	}
+	return id
 }
 
 const importsPage = 500

@@ -56,7 +56,7 @@ type HistoryID uint64
 func (id *HistoryID) UnmarshalJSON(b []byte) error {
 	n, err := strconv.ParseUint(strings.Trim(string(b), `"`), 10, 64)
 	if *id = HistoryID(n); err != nil && string(b) != "null" {
-		return fmt.Errorf("an id must be a whole number, not %.40s", b)
+		return fmt.Errorf("id, thread, reply_to and read must be whole numbers, not %.40s", b)
 	}
 	return nil
 }
@@ -77,6 +77,7 @@ type HistoryMessage struct {
 	Reactions []HistoryReaction `json:"reactions,omitempty"`
 	Pinned    bool              `json:"pinned,omitempty"`
 	Files     []HistoryFile     `json:"files,omitempty"`
+	Meta      json.RawMessage   `json:"meta,omitempty"`
 }
 
 // HistoryReaction has the users who gave one emoji.
@@ -96,6 +97,7 @@ type HistoryFile struct {
 type HistoryMember struct {
 	User string       `json:"user"`
 	Role storage.Role `json:"role,omitempty"`
+	Read *HistoryID   `json:"read,omitempty"` // id of the last read message; 0 = nothing is read, nil = everything
 }
 
 func isHistoryHead(line []byte) bool {
@@ -117,10 +119,17 @@ func parseHistoryHead(line []byte) (h HistoryHead, room *command.ImportRoom, err
 		return h, nil, errors.New("readers must be keep or widen")
 	case h.Room.Pinned != nil || h.Room.HistoryFrom != 0:
 		return h, nil, errors.New("room: a history has no seqs, so pinned and history_from must be absent")
-	case h.Room.Managed:
-		return h, nil, errors.New("room: only the export of a room can be managed, so managed must be absent")
+	case h.Room.Managed && h.Room.Owner != "":
+		return h, nil, errors.New("room: a managed room has no owner; remove owner or managed")
 	}
-	room, err = parseImportRoom(&h.Room)
+	settings := h.Room
+	if settings.Managed {
+		settings.State = cmp.Or(settings.State, "operators")
+	}
+	if settings.Kind == "public" {
+		settings.Guest = cmp.Or(settings.Guest, "none")
+	}
+	room, err = parseImportRoom(&settings)
 	return h, room, err
 }
 
@@ -134,21 +143,10 @@ func parseHistoryLine(line []byte) (l HistoryLine, err error) {
 		return l, errors.New("a line must have exactly one of message, bytes, member and end")
 	case l.Member != nil && (!validRole(l.Member.Role) || l.Member.Role == command.RoleGuest):
 		return l, errors.New("role must be owner, operator or member")
-	case l.Member != nil:
-		return l, checkUserNames(l.Member.User)
 	case l.Message != nil:
-		return l, cmp.Or(l.Message.check(), l.Message.setData())
+		return l, cmp.Or(l.Message.check(), l.Message.setData(), l.Message.setMeta())
 	}
 	return l, nil
-}
-
-func checkUserNames(users ...string) error {
-	for _, user := range users {
-		if !topic.ValidUser(user) {
-			return fmt.Errorf("%.40q is not a valid user name", user)
-		}
-	}
-	return nil
 }
 
 func (m *HistoryMessage) check() error {
@@ -171,14 +169,37 @@ func (m *HistoryMessage) check() error {
 		if r.Emoji == "" || len(r.Emoji) > envelope.MaxEmoji {
 			return fmt.Errorf("an emoji must have 1 to %d bytes", envelope.MaxEmoji)
 		}
-		if err := checkUserNames(r.Users...); err != nil {
-			return err
+	}
+	return nil
+}
+
+// setMeta gives the message the meta of its entry: the keys of the import, and then those of the line.
+func (m *HistoryMessage) setMeta() error {
+	meta := fmt.Appendf(nil, `{"import_id":"%d"`, m.ID)
+	if m.InRoom {
+		meta = append(meta, `,"in_room":true`...)
+	}
+	var keys map[string]json.RawMessage
+	if m.Meta != nil {
+		payload := fmt.Appendf(nil, `{"meta":%s,"data":{"text":""}}`, m.Meta)
+		if _, bad := envelope.Parse(envelope.TypeText, payload, envelope.Options{}); bad != nil {
+			return bad
+		}
+		if err := json.Unmarshal(m.Meta, &keys); err != nil {
+			return fmt.Errorf("meta: %w", err)
 		}
 	}
-	if m.User == storage.DeletedUser {
-		return checkUserNames(m.Mentions...)
+	switch {
+	case keys["import_id"] != nil:
+		return errors.New("meta: import_id is reserved for the id of the message; use another key")
+	case keys["in_room"] != nil:
+		return errors.New("meta: in_room is reserved; set the field in_room of the message instead")
+	case len(keys) == 0:
+		m.Meta = append(meta, '}')
+	default:
+		m.Meta = append(append(meta, ','), m.Meta[1:]...)
 	}
-	return cmp.Or(checkUserNames(m.User), checkUserNames(m.Mentions...))
+	return nil
 }
 
 // setData gives the message the type and the data of its entry.

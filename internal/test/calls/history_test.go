@@ -63,7 +63,7 @@ func TestHalfImportedRoomIsInvisible(t *testing.T) {
 	asAdmin(t, func(t *testing.T, admin caller) {
 		ann := admin.as("ann")
 		for room, start := range map[string]string{"exported": export, "converted": history("public", members, message(1, "ann", ""))} {
-			for _, damage := range []string{"", `{"member":{"user":"b b"}}` + "\n" + end} {
+			for _, damage := range []string{"", `{"member":{"user":"b\n"}}` + "\n" + end} {
 				admin.expect("POST /rooms/"+room+"/import", start+damage, code("bad_payload"), "line ")
 				sim.Settle()
 				ann.expect("GET /rooms", "", "!"+room)
@@ -87,7 +87,8 @@ func TestCorrectedHistoryReplacesTheSettings(t *testing.T) {
 func TestBadLinesOfAHistory(t *testing.T) {
 	asAdmin(t, func(t *testing.T, admin caller) {
 		for line, why := range map[string]string{
-			message(1, "ann", ""): "must be above", message(2, "a b", ""): "valid user", message(2, "ann", `,"type":"system"`): "not a type",
+			message(1, "ann", ""): "must be above", message(2, "a\n", ""): "valid user",
+			message(2, "ann", `,"type":"system"`):             "not a type",
 			`{"message":{"id":2,"user":"a","ts":1600000000}}`: "in seconds", `{"message":{"id":2,"user":"a","ts":9600000000000}}`: "future",
 			`{"bytes":"AA=="}`:                 "no file",
 			message(2, "ann", `,"thread":"x"`): "whole number", message(2, "ann", `,"colour":1`): "colour", "{}": "exactly one",
