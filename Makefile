@@ -180,7 +180,7 @@ sdk-test = MADANG_SDK=$(1) $(NODE_TEST) --test-concurrency=2 $(patsubst %,web/te
 SCENARIOS = chat messenger network uploads
 
 VENV = $(CURDIR)/bin/sdk/python
-PAHO_EXAMPLES = examples/messenger/bot.py examples/bridge/bridge.py
+PYTHON_EXAMPLES = examples/messenger/bot.py examples/bridge/bridge.py examples/import/stream.py
 PYTEST = PYTHONPATH=$(CURDIR)/sdk/python/src $(VENV)/bin/pytest --quiet -p no:cacheprovider
 # A build is too short to gain from the optimising compiler of the JVM.
 export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms512m
@@ -188,9 +188,9 @@ export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms512m
 .PHONY: test-python
 test-python: $(VENV)/.done library build ## the Python SDK, with its linters and the manual's examples
 	cd sdk/python && $(VENV)/bin/ruff format --no-cache --check && $(VENV)/bin/ruff check --no-cache && $(VENV)/bin/mypy --cache-dir $(VENV)/mypy
-	$(VENV)/bin/ruff format --config sdk/python/pyproject.toml --no-cache --check $(PAHO_EXAMPLES)
-	$(VENV)/bin/ruff check --config sdk/python/pyproject.toml --no-cache $(PAHO_EXAMPLES)
-	$(VENV)/bin/mypy --strict --cache-dir $(VENV)/mypy $(PAHO_EXAMPLES)
+	$(VENV)/bin/ruff format --config sdk/python/pyproject.toml --no-cache --check $(PYTHON_EXAMPLES)
+	$(VENV)/bin/ruff check --config sdk/python/pyproject.toml --no-cache $(PYTHON_EXAMPLES)
+	$(VENV)/bin/mypy --strict --cache-dir $(VENV)/mypy $(PYTHON_EXAMPLES)
 	$(PYTEST) $(wildcard sdk/python/tests/test_*.py)
 	$(call sdk-test,python,$(filter-out messenger,$(SCENARIOS)))
 
