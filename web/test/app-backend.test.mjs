@@ -10,11 +10,12 @@ import { connect, logIn } from '@madang/chat'
 import { createService, createToken } from '@madang/chat/server'
 import mqtt from 'mqtt'
 import { launch } from './browser.mjs'
+import { addImportKey, importOrder } from './imported.mjs'
 import { binary, freePort, start } from './madang.mjs'
 import { run } from './package.mjs'
 import { until } from './until.mjs'
 
-let home, site, origin, node, browser, secret, key
+let home, site, origin, node, browser, secret, key, importKey
 
 before(async () => {
   site = createServer((_, response) => response.setHeader('Content-Type', 'text/html').end('<title>Shop</title>')).listen(0, '127.0.0.1')
@@ -25,6 +26,7 @@ before(async () => {
   const variables = Object.fromEntries(stdout.trimEnd().split('\n').map((line) => line.split('=')))
   secret = variables.MADANG_SECRET
   key = variables.MADANG_KEY
+  importKey = await addImportKey(home)
   node = await start({ config: join(home, 'madang.yaml'), dev: false })
 })
 after(async () => {
@@ -113,16 +115,27 @@ test('a node without pages says why /lib/ is missing', async (t) => {
   assert.match((await response.json()).detail, /listeners\.web\.pages/)
 })
 
-test('the backend makes a room, and its members see each other', async (t) => {
-  const service = createService({ url: node.url, key })
-  const members = [{ user: 'bea' }, { user: 'sam', name: 'Sam', picture: 'https://shop.example/sam.png' }]
-  await service.call('room.put', { room: 'order-1', name: 'Red bike', members })
-  await service.send('order-1', 'Paid')
-  const bea = await chatOf(t, { user: 'bea' })
-  const { name, attributes } = await bea.call('user.get', { user: 'sam' })
-  assert.deepEqual([name, attributes.avatar], ['Sam', 'https://shop.example/sam.png'])
-  assert.equal((await bea.call('history', { room: 'order-1', view: 'chat' })).messages.at(-1).from.user, 'svc~app')
-})
+for (const { kind, room, buyer, seller } of [
+  { kind: 'a new', room: 'order-1', buyer: 'bea', seller: 'sam' },
+  { kind: 'an imported', room: 'order-2', buyer: 'ann@example.com', seller: 'auth0|7d3e9b' },
+]) {
+  test(`the backend opens ${kind} room, and its members see each other`, async (t) => {
+    const isImported = kind === 'an imported'
+    if (isImported) await importOrder({ url: node.url, key: importKey, room, buyer, seller, read: 1 })
+    const service = createService({ url: node.url, key })
+    const members = [{ user: buyer }, { user: seller, name: 'Sam', picture: 'https://shop.example/sam.png' }]
+    assert.equal((await service.call('room.put', { room, name: 'Red bike', members })).created, !isImported)
+    await service.send(room, 'Paid')
+    const bea = await chatOf(t, { user: buyer })
+    const { name, attributes } = await bea.call('user.get', { user: seller })
+    assert.deepEqual([name, attributes.avatar], ['Sam', 'https://shop.example/sam.png'])
+    const { messages } = await bea.call('history', { room, view: 'chat' })
+    assert.deepEqual(messages.map(({ from }) => from.user), [...(isImported ? [buyer, seller, 'svc~app'] : []), 'svc~app'])
+    const [row] = (await bea.call('rooms.list')).rooms
+    assert.deepEqual([row.name, row.peer.name, row.unread], ['Red bike', 'Sam', isImported ? 3 : 1])
+    await assert.rejects(bea.call('room.leave', { room }), { code: 'forbidden' })
+  })
+}
 
 test('a user reaches nobody outside their rooms', async (t) => {
   await chatOf(t, { user: 'stranger', name: 'Stranger' })

@@ -10,6 +10,7 @@ import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { after, afterEach, before, test } from 'node:test'
 import { launch } from '../browser.mjs'
+import { addImportKey, importOrder } from '../imported.mjs'
 import { binary, freePort } from '../madang.mjs'
 import { serve, setUp } from '../marketplace-page.mjs'
 import { run, web } from '../package.mjs'
@@ -36,6 +37,7 @@ before(async () => {
   await edit('lib/shop.ts', (text) => text.replace("'u4'", "'auth0|64f1c2'").replace("'u17'", "'ann@example.com'"))
   await run('npm', ['run', 'build'], { cwd: shop, env }) // before the node runs, as on a build server
 
+  const key = await addImportKey(join(shop, 'madang-local'))
   mailServer = createServer(receiveMail).listen(mailPort, '127.0.0.1')
   const binds = { web: nodePort, mqtt: mqttPort, ops: opsPort }
   const settings = Object.entries(binds).flatMap(([name, at]) => ['--set', `listeners.${name}.bind=127.0.0.1:${at}`])
@@ -45,6 +47,10 @@ before(async () => {
   children.push(spawn(process.execPath, ['node_modules/next/dist/bin/next', 'start', '-H', '127.0.0.1', '-p', port], options))
   browser = await launch()
   for (const url of [`http://127.0.0.1:${opsPort}/readyz`, origin]) await until(() => fetch(url).then(({ ok }) => ok, () => false))
+
+  // The red bike's conversation with Bea comes from another chat service. The shop creates the other rooms.
+  const order = { room: 'order-1', buyer: 'ann@example.com', seller: 'auth0|64f1c2', read: 3 }
+  await importOrder({ url: `http://127.0.0.1:${nodePort}`, key, ...order })
 })
 afterEach(async () => {
   await Promise.all(browser.contexts().map((context) => context.close()))
@@ -115,6 +121,7 @@ test('two buyers ask, the seller is reminded and answers, and the shop confirms 
   await bea.getByText('Any questions?').waitFor()
   await bea.goBack()
   await follow(bea, 'Red bike')
+  await message(bea, 'Two years.').waitFor()
   await say(bea, 'Does it have lights?')
 
   // The seller has a tab open, and reads nothing.
