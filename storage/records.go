@@ -120,6 +120,11 @@ func userRecords() []recordKind {
 			prefix: string(prefixGrant), owner: ofUser, cbor: []any{Grant{}}, check: isRecord[Grant],
 			deleteUser: singleKey, exportUser: duty{reason: "it is a credential for the provider"},
 		},
+		{ // & ns 00 hash: the user whom a password link has bound to a person at the provider (sso_links.go). The record
+			// outlives the user without their name.
+			prefix: string(prefixLinkedSubject), owner: ofUser, cbor: []any{LinkedSubject{}}, check: (*verifier).linkedSubject,
+			deleteUser: duty{run: (*tx).unlinkSubject}, exportUser: isDerived,
+		},
 		{ // c ns 00 user 00 other: contact, request and block between two users (contacts.go)
 			prefix: string(prefixRelation), owner: ofUser, cbor: []any{relation{}}, check: (*verifier).relation,
 			deleteUser: duty{run: (*tx).deleteRelations, reason: "a block that another user has set is theirs"},

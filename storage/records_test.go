@@ -136,6 +136,10 @@ func sampleAt(t *testing.T, fs vfs.FS, level int) *testLog {
 			continue
 		}
 		l.done(c)
+		if _, isNewUser := c.(*command.PutUser); isNewUser && level >= 8 { // first, because it revokes all logins
+			l.invite(SampleUser)
+			l.done(redeem(SampleUser, "s"))
+		}
 		l.carry()
 	}
 	if level >= 4 {

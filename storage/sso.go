@@ -12,7 +12,7 @@ import (
 )
 
 // Single sign-on has two records. Each authentication reads the SSOAccount in the user's record. Only the leader reads
-// the Grant, whose token may have kilobytes.
+// the Grant, whose token may have kilobytes. An account that a password link has bound also has a LinkedSubject.
 
 // maxNonces is the number of recent logins of an account whose repetition is refused. A provider's code expires in
 // minutes.
@@ -72,10 +72,10 @@ func (t *tx) ssoLogin(c *command.SSOLogin) command.Result {
 	was := cmp.Or(t.user(c.Key), &userRecord{})
 	old := cmp.Or(was.SSO, &SSOAccount{Issuer: c.Issuer, Subject: c.Subject})
 	grant := cmp.Or(findRecord[Grant](t, grantKey(c.Key)), &Grant{})
-	switch {
-	case was.Hash != "" || was.Link != nil || old.Subject != c.Subject:
-		return refused("the user %s belongs to another account", c.Key.User)
-	case slices.Contains(grant.Nonces, c.Nonce):
+	if r := t.checkSSOAccount(c, was); r.Outcome != command.Done {
+		return r
+	}
+	if slices.Contains(grant.Nonces, c.Nonce) {
 		return command.Result{Outcome: command.Outdated, Detail: "this login was already used"}
 	}
 	next := *was
@@ -88,7 +88,12 @@ func (t *tx) ssoLogin(c *command.SSOLogin) command.Result {
 		next.Created, next.Updated, next.Creation = max(t.now, 1), max(t.now, 1), t.newCreation()
 		t.updateUserIndex(c.Key, was, &next)
 	}
-	t.setUser(c.Key, &next, UserChange{Ended: old.HasLogins() && old.Admin != c.Admin})
+	if c.Link != nil {
+		next.Updated = max(t.now, next.Updated)
+		t.linkSubject(c.Key, &next)
+		t.endAllLogins(c.Key, &next, t.now, nil)
+	}
+	t.setUser(c.Key, &next, UserChange{Ended: c.Link != nil || (old.HasLogins() && old.Admin != c.Admin)})
 
 	if c.Token.Value != "" || old.Issuer != c.Issuer {
 		grant.Token, grant.Confirmed = c.Token, t.now
@@ -167,14 +172,22 @@ func (t *tx) ssoEnd(c *command.SSOEnd) command.Result {
 }
 
 // keepGrant gives a restored account its later state, because the provider may have replaced the token, or removed the
-// user or their role. next may be nil. The caller stores rec.
+// user or their role. An account that was linked since stays linked, so that its old password does not return. next may
+// be nil. The caller stores rec.
 func (t *tx) keepGrant(k UserKey, rec, next *userRecord, later *tx) {
-	if rec.SSO == nil || rec.isLostIn(next) || next.SSO == nil {
+	if rec.Created == 0 || rec.isLostIn(next) || next.SSO == nil {
 		return
 	}
-	wasAdmin := rec.SSO.Admin
+	isLinked := later.isLinked(k, next.SSO)
+	if rec.SSO == nil && !isLinked {
+		return
+	}
+	wasAdmin := rec.SSO != nil && rec.SSO.Admin
 	rec.SSO = new(*next.SSO)
 	rec.SSO.Admin = rec.SSO.Admin && wasAdmin
+	if isLinked {
+		t.linkSubject(k, rec)
+	}
 	if grant := later.get(grantKey(k)); grant != nil {
 		t.set(grantKey(k), bytes.Clone(grant))
 	} else {

@@ -28,6 +28,7 @@ func drawOfUser(t *rapid.T, room string, by command.Actor) command.Command {
 		subject, nonce := fmt.Sprint(small("subject", 1)), fmt.Sprint(small("nonce", 3))
 		return rapid.SampledFrom([]command.Command{
 			&command.SSOLogin{Key: k, Issuer: "i", Subject: subject, Nonce: nonce, Admin: flag, Token: token},
+			&command.SSOLogin{Key: k, Issuer: "i", Subject: subject, Nonce: nonce, Link: []byte{1}, Unlinked: testUsers[0]},
 			&command.SSORefresh{Key: k, Version: version, Token: token, Admin: &flag},
 			&command.SSOFailure{Key: k, Version: version},
 			&command.SSOEnd{Key: k, Version: version, IsRefused: flag},

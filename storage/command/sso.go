@@ -37,6 +37,8 @@ func (t *ProviderToken) hasNewerField(level int) bool {
 
 // SSOLogin records a login by single sign-on, and creates the account at the first one. It refuses an account that has
 // a password or another subject, and a nonce that it has seen. Result.LoginNumber numbers the login.
+//
+// With Link, it binds an existing account to the person, removes its password and revokes its other logins.
 type SSOLogin struct {
 	Key     UserKey       `cbor:"1,keyasint"`
 	Issuer  string        `cbor:"2,keyasint"`
@@ -44,13 +46,19 @@ type SSOLogin struct {
 	Nonce   string        `cbor:"4,keyasint"`
 	Admin   bool          `cbor:"5,keyasint,omitempty"`
 	Token   ProviderToken `cbor:"6,keyasint"` // an empty one keeps the stored token
+
+	// Since level 8.
+	Link     []byte `cbor:"7,keyasint,omitempty"` // hash of the account's password link, which the login uses up
+	Unlinked string `cbor:"8,keyasint,omitempty"` // with Link: the user id that the person has without a link
 }
 
 func (c *SSOLogin) hasNewerField(level int) bool {
-	return c.Token.hasNewerField(level)
+	return c.Token.hasNewerField(level) || (level < since.SSOLinks && (c.Link != nil || c.Unlinked != ""))
 }
 
-func (c *SSOLogin) valid() bool { return validUser(c.Key) && validPerson(c.Key.User) }
+func (c *SSOLogin) valid() bool {
+	return validUser(c.Key) && validPerson(c.Key.User) && (c.Link == nil || validPerson(c.Unlinked))
+}
 
 // Actor returns the user who logs in.
 func (c *SSOLogin) Actor() UserKey { return c.Key }
