@@ -14,6 +14,7 @@ import (
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 const (
@@ -60,6 +61,8 @@ type LinkedUser struct {
 	Login   string `json:"login" doc:"user name for the login, with the namespace unless that is the default one"`
 	Name    string `json:"name,omitempty" doc:"display name"`
 	IsReset bool   `json:"reset" doc:"the link replaces a password"`
+
+	IsPasswordOnly bool `json:"password_only,omitempty" doc:"single sign-on cannot redeem the link; set by password.check"`
 }
 
 // CreatePasswordLink returns a link that sets the password of a user once. It ends the user's last link.
@@ -161,7 +164,31 @@ func (s *Service) CheckPasswordLink(ctx context.Context, _ auth.Identity, in Pas
 	if err != nil {
 		return LinkedUser{}, err
 	}
-	return s.linkedUser(u), nil
+	out := s.linkedUser(u)
+	out.IsPasswordOnly = s.maySignOn(u.Key) != nil
+	return out, nil
+}
+
+// UserToLink returns the user of a valid link that a single sign-on to the namespace may redeem.
+func (s *Service) UserToLink(ctx context.Context, ns, token string) (*storage.User, error) {
+	u, err := s.userOfLink(ctx, token)
+	if err != nil {
+		return nil, err
+	}
+	if u.Key.NS != ns {
+		return nil, problem.New(problem.Forbidden, "This link is for another namespace; open it at its own address.")
+	}
+	return u, s.maySignOn(u.Key)
+}
+
+// maySignOn refuses an account that single sign-on could not log in to after it has removed the password.
+func (s *Service) maySignOn(k storage.UserKey) error {
+	hasPage := k.NS == s.shared.DefaultNamespace || s.shared.Desks.Has(k.NS)
+	if !hasPage || s.cfg.Auth.Imitates(k.NS, k.User) || s.shared.Desks.ReservesUser(k.NS, k.User) {
+		return problem.New(problem.Forbidden,
+			"The name %s is reserved or looks like a name in the configuration, so it needs a password.", k.User)
+	}
+	return s.calls.NeedLevel(since.SSOLinks)
 }
 
 // UsePasswordLink sets a password, and ends the link and all logins of its user. The log admits one of several uses.

@@ -39,19 +39,20 @@ func (s *Service) canRefresh(a *account) bool {
 	return a.grant.Token.Value != "" && a.user.SSO.Issuer == s.cfg.Issuer
 }
 
-// otherAccounts returns the accounts in other namespaces that the refresh token of a login is for too.
+// otherAccounts returns the person's other accounts that the refresh token of a login is for too. One is in the
+// login's own namespace if the person opens a password link although they have an account.
 func (s *Service) otherAccounts(login *command.SSOLogin, claims auth.ProviderClaims) (others []*account) {
+	if login.Token.Value == "" {
+		return nil
+	}
 	shared := s.cfg.Calls.Config()
 	for _, ns := range append([]string{shared.DefaultNamespace}, shared.Desks...) {
-		if ns == login.Key.NS || login.Token.Value == "" {
-			continue
-		}
 		user, err := s.cfg.Auth.SSOUser(ns, login.Subject, claims)
 		if err != nil {
 			continue // the person cannot log in there
 		}
 		a, _ := s.readAccount(storage.UserKey{NS: ns, User: user}) // the leader's next scan reports an error
-		if a != nil && s.canRefresh(a) && a.user.SSO.Subject == login.Subject {
+		if a != nil && a.key != login.Key && s.canRefresh(a) && a.user.SSO.Subject == login.Subject {
 			others = append(others, a)
 		}
 	}

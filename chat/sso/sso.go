@@ -183,6 +183,7 @@ type FinishInput struct {
 	Verifier  string `json:"verifier" minLength:"43" maxLength:"128"`
 	Namespace string `json:"namespace,omitempty"` // of a support desk; "" = the default one
 	Device    string `json:"device,omitempty"`    // with a device the login gets a refresh token
+	Link      string `json:"link,omitempty"`      // token of a password link, whose account the person gets
 }
 
 // SignedOn is the result of Finish.
@@ -192,6 +193,7 @@ type SignedOn struct {
 }
 
 // Finish exchanges the provider's code for a token of the broker, and creates the account at its first login.
+// With a password link, it binds the link's account to the person instead. A refusal leaves the link valid.
 func (s *Service) Finish(ctx context.Context, addr netip.Addr, in FinishInput) (SignedOn, error) {
 	shared := s.cfg.Calls.Config()
 	ns := cmp.Or(in.Namespace, shared.DefaultNamespace)
@@ -201,6 +203,13 @@ func (s *Service) Finish(ctx context.Context, addr netip.Addr, in FinishInput) (
 	case !topic.ValidClientID(in.Device):
 		return SignedOn{}, problem.New(problem.BadPayload, "device must be UTF-8 of at most %d bytes.", topic.MaxClientID)
 	}
+	var invited *storage.User
+	if in.Link != "" {
+		var err error
+		if invited, err = s.cfg.Accounts.UserToLink(ctx, ns, in.Link); err != nil {
+			return SignedOn{}, err
+		}
+	}
 	who, token, err := s.identify(ctx, addr, in)
 	if err != nil {
 		return SignedOn{}, err
@@ -209,7 +218,13 @@ func (s *Service) Finish(ctx context.Context, addr netip.Addr, in FinishInput) (
 		Key: storage.UserKey{NS: ns}, Issuer: s.cfg.Issuer, Subject: who.subject, Nonce: who.nonce, Token: token,
 		Admin: s.cfg.Admins.MatchAny(who.claims),
 	}
-	if cmd.Key.User, err = s.cfg.Auth.SSOUser(ns, who.subject, who.claims); err != nil {
+	if invited == nil {
+		cmd.Key.User, err = s.cfg.Auth.SSOUser(ns, who.subject, who.claims)
+	} else {
+		cmd.Key, cmd.Link = invited.Key, invited.Link.Sum
+		cmd.Unlinked, err = s.cfg.Auth.UnlinkedUser(ns, who.subject, who.claims)
+	}
+	if err != nil {
 		return SignedOn{}, rpc.ProblemFrom(err)
 	}
 	// Also after a refusal below, because the provider may already have dropped the person's previous token.

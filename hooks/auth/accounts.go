@@ -16,6 +16,7 @@ import (
 // implements it.
 type Accounts interface {
 	User(ns, user string) (*storage.User, error) // nil if the log has no such user
+	LinkedSubject(ns, issuer, subject string) (*storage.LinkedSubject, error)
 }
 
 // account returns the user's record in the log, nil for an unknown user.

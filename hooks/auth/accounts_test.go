@@ -13,6 +13,8 @@ import (
 
 // accounts are the users in the log, by "ns/user".
 type accounts struct {
+	Accounts
+
 	users map[string]*storage.User
 	err   error
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-type emptyLog struct{}
+type emptyLog struct{ Accounts }
 
 func (emptyLog) User(string, string) (*storage.User, error) { return nil, nil }
 

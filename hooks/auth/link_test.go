@@ -10,7 +10,11 @@ import (
 )
 
 // sameRecord has one record for every name.
-type sameRecord struct{ record storage.User }
+type sameRecord struct {
+	Accounts
+
+	record storage.User
+}
 
 func (a *sameRecord) User(string, string) (*storage.User, error) { return &a.record, nil }
 

@@ -24,7 +24,7 @@ func (l heldLog) Propose(c command.Command, done func(command.Result, error)) {
 
 func (heldLog) Space() <-chan struct{} { return nil }
 
-type noAccounts struct{}
+type noAccounts struct{ Accounts }
 
 func (noAccounts) User(string, string) (*storage.User, error) { return nil, nil }
 

@@ -21,6 +21,8 @@ import (
 
 // sourceWorld is a chain whose test changes the level, the namespace shop and its user kim.
 type sourceWorld struct {
+	Accounts
+
 	*Chain
 	t       testing.TB
 	level   int

@@ -108,40 +108,81 @@ func (c *Chain) isBound(ns, user, subject string) (bool, *Refusal) {
 	return u != nil && u.SSO != nil && u.SSO.Issuer == c.cfg.SSOIssuer && u.SSO.Subject == subject, refusal
 }
 
-// SSOUser returns the user id for a subject of the provider. If auth.jwt has the same issuer, that is the id of its
-// tokens, which name no support desk. An existing account keeps its id when that setting changes. The error is a
-// *Refusal.
+// linkedUser returns the user whose password link a subject has redeemed, or "". If that user was deleted, it refuses
+// the subject.
+func (c *Chain) linkedUser(ns, subject string) (string, *Refusal) {
+	if c.cfg.Accounts == nil {
+		return "", nil
+	}
+	switch linked, err := c.cfg.Accounts.LinkedSubject(ns, c.cfg.SSOIssuer, subject); {
+	case err != nil:
+		c.log.Error("read the account of a subject", "namespace", ns, "err", err)
+		return "", refuse(CodeNoQuorum, "this node cannot read its users, try another one")
+	case linked == nil:
+		return "", nil
+	case linked.User == "":
+		deleted := unauthenticated("the user was deleted; ask an admin for a new invitation")
+		deleted.IsRevoked = true
+		return "", deleted
+	default:
+		return linked.User, nil
+	}
+}
+
+// SSOUser returns the user id for a subject of the provider: the account whose password link they have redeemed, or
+// else that of UnlinkedUser. The error is a *Refusal.
 func (c *Chain) SSOUser(ns, subject string, p ProviderClaims) (string, error) {
-	if err := c.CheckNamespace(ns); err != nil {
+	unlinked, err := c.UnlinkedUser(ns, subject, p)
+	if err != nil {
 		return "", err
 	}
-	derived := c.derivedUser(subject)
-	tokenNS, byToken, err := c.userOf(claims(p))
-	hasTokenID := err == nil && tokenNS == ns && ns == c.cfg.DefaultNamespace
-	user := derived
-	if hasTokenID {
-		hasDerived, first := c.isBound(ns, derived, subject)
-		hasByToken, second := c.isBound(ns, byToken, subject)
-		if refusal := cmp.Or(first, second); refusal != nil {
-			return "", refusal
+	linked, refusal := c.linkedUser(ns, subject)
+	if refusal != nil {
+		if refusal.IsRevoked { // a page takes unauthenticated for a stale login
+			refusal = refuse(CodeForbidden, refusal.Title)
 		}
-		if !hasDerived && (hasByToken || c.sharesIssuer()) {
-			user = byToken
-		}
+		return "", refusal
 	}
+	user := cmp.Or(linked, unlinked)
 	if c.Imitates(ns, user) || c.cfg.Desks.ReservesUser(ns, user) {
 		return "", refuse(CodeForbidden, "the user "+user+" belongs to another account; ask an admin")
 	}
 	return user, nil
 }
 
-// withSSOAccount moves the identity of a token of auth.jwt to the account that single sign-on created before auth.jwt
-// named the same issuer.
+// UnlinkedUser returns the user id for a subject who has redeemed no password link. If auth.jwt has the same issuer,
+// that is the id of its tokens, which name no support desk. An existing account keeps its id when that setting changes.
+// The error is a *Refusal.
+func (c *Chain) UnlinkedUser(ns, subject string, p ProviderClaims) (string, error) {
+	if err := c.CheckNamespace(ns); err != nil {
+		return "", err
+	}
+	derived := c.derivedUser(subject)
+	tokenNS, byToken, err := c.userOf(claims(p))
+	if hasTokenID := err == nil && tokenNS == ns && ns == c.cfg.DefaultNamespace; hasTokenID {
+		hasDerived, first := c.isBound(ns, derived, subject)
+		hasByToken, second := c.isBound(ns, byToken, subject)
+		if refusal := cmp.Or(first, second); refusal != nil {
+			return "", refusal
+		}
+		if !hasDerived && (hasByToken || c.sharesIssuer()) {
+			return byToken, nil
+		}
+	}
+	return derived, nil
+}
+
+// withSSOAccount moves the identity of a token of auth.jwt to the account that its subject has linked, or that single
+// sign-on created before auth.jwt named the same issuer.
 func (c *Chain) withSSOAccount(id Identity, p claims) (Identity, *Refusal) {
 	if !c.sharesIssuer() {
 		return id, nil
 	}
 	subject := ProviderClaims(p).Subject(c.cfg.SSOIssuer)
+	if linked, refusal := c.linkedUser(id.Namespace, subject); linked != "" || refusal != nil {
+		id.User = linked
+		return id, refusal
+	}
 	derived := c.derivedUser(subject)
 	isBound, refusal := c.isBound(id.Namespace, derived, subject)
 	if isBound {
