@@ -37,9 +37,9 @@ effect(() => {
 })
 
 effect(() => { document.documentElement.lang = app.texts.value.code })
-followPasswordLink(app.ui, (user, password) => app.session.enter(user, password), () => {
-  void app.saved.load().then(() => {
-    followSignOn(url, login => { app.session.enterWith(login) }, () => {
+void app.saved.load().then(() => {
+  followSignOn(url, login => { app.session.enterWith(login) }, () => {
+    followPasswordLink(app.ui, (user, password) => app.session.enter(user, password), () => {
       if (!app.session.isAlive) app.session.resume() // another tab may have logged in meanwhile
       render(<App app={app} onUnread={showUnread} />, document.body.appendChild(document.createElement('main')))
     })

@@ -28,9 +28,9 @@ export async function freePort() {
 
 // start returns a running node. kill ends it as a crash does, run starts it again with the same data and ports.
 // fill gets the data directory and the URL before the first start.
-export async function start({ set = [], env = {}, config, dev = true, clusterPort, fill, binary: program = binary } = {}) {
+export async function start({ set = [], env = {}, config, dev = true, clusterPort, webPort, fill, binary: program = binary } = {}) {
   const dir = await mkdtemp(join(tmpdir(), 'madang-web-'))
-  const [mqtt, web, ops, cluster] = await Promise.all([freePort(), freePort(), freePort(), clusterPort ?? freePort()])
+  const [mqtt, web, ops, cluster] = await Promise.all([freePort(), webPort ?? freePort(), freePort(), clusterPort ?? freePort()])
   const url = `http://127.0.0.1:${web}`
   await fill?.(dir, url)
   const args = ['serve', `--dev=${dev}`, '--data-dir', dir]

@@ -12,8 +12,8 @@ import { AppState } from './context'
 const app = new AppState(new URL('../..', location.href).href.replace(/\/$/, ''))
 
 effect(() => { document.documentElement.lang = app.texts.value.code })
-followPasswordLink(app.ui, (user, password) => app.logIn(user, password), () => {
-  followSignOn(app.ui.place.url, login => { app.enterWith(login) }, () => {
+followSignOn(app.ui.place.url, login => { app.enterWith(login) }, () => {
+  followPasswordLink(app.ui, (user, password) => app.logIn(user, password), () => {
     if (!app.session.isAlive) app.resume()
     render(<App app={app} />, document.body.appendChild(document.createElement('main')))
   })

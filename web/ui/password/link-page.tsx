@@ -1,5 +1,5 @@
 // The screen of an invitation or a reset. Opening it does not use the link up.
-import { ChatError, request } from '@madang/chat'
+import { accounts, ChatError, request, type Accounts } from '@madang/chat'
 import type { HttpCalls } from '@madang/chat/api'
 import { useSignal } from '@preact/signals'
 import { render } from 'preact'
@@ -8,6 +8,7 @@ import { useTexts, type Ui } from '../context'
 import { read } from '../form'
 import { Frame } from '../frame'
 import { Mark } from '../mark'
+import { SignOn } from '../sign-on'
 import { useSubmit } from '../submit'
 import { explain } from '../texts'
 import { NewPasswordField, readPassword } from './field'
@@ -34,9 +35,15 @@ function LinkPage(props: Props) {
   const t = usePasswordTexts()
   const user = useSignal<LinkedUser | undefined>(undefined)
   const problem = useSignal<unknown>(undefined)
+  const sso = useSignal<Accounts['sso']>(undefined)
   useEffect(() => {
-    request<LinkedUser>(props.ui.place.url, '/api/v1/auth/password-link', { body: { token: props.token } }).then(
-      found => (user.value = found),
+    const { url } = props.ui.place
+    const check = request<LinkedUser>(url, '/api/v1/auth/password-link', { body: { token: props.token } })
+    Promise.all([check, accounts(url)]).then(
+      ([found, ways]) => {
+        sso.value = 'password_only' in found ? undefined : ways.sso
+        user.value = found
+      },
       (error: unknown) => (problem.value = error),
     )
   }, [])
@@ -45,7 +52,7 @@ function LinkPage(props: Props) {
       <div class="log-in-card">
         <Mark />
         {problem.value !== undefined && <h1>{t.failed}</h1>}
-        {user.value ? <Form {...props} user={user.value} /> : <Problem error={problem.value} />}
+        {user.value ? <Form {...props} user={user.value} sso={sso.value} /> : <Problem error={problem.value} />}
         <a class="link" href={location.pathname}>
           {t.toLogin}
         </a>
@@ -65,7 +72,7 @@ function Problem({ error }: { error: unknown }) {
   )
 }
 
-function Form({ ui, token, logIn, user }: Props & { user: LinkedUser }) {
+function Form({ ui, token, logIn, user, sso }: Props & { user: LinkedUser; sso: Accounts['sso'] }) {
   const t = usePasswordTexts()
   const { onSubmit, isBusy, problem } = useSubmit(async form => {
     const password = readPassword(form)
@@ -79,9 +86,23 @@ function Form({ ui, token, logIn, user }: Props & { user: LinkedUser }) {
     }
     location.replace(location.pathname)
   })
+  const signOn = sso && (
+    <>
+      <p>{t.signOn(user.login)}</p>
+      <SignOn link={token} namespace={/^(.+)\//.exec(user.login)?.[1]} />
+    </>
+  )
+  if (sso === 'only')
+    return (
+      <>
+        <h1>{t.welcome}</h1>
+        {signOn}
+      </>
+    )
   return (
     <>
       <h1>{user.reset ? t.reset : t.welcome}</h1>
+      {signOn}
       <p>{user.reset ? t.logsOut : t.hint}</p>
       <form onSubmit={onSubmit}>
         <label class="field">

@@ -6,6 +6,8 @@ const en = {
   welcome: 'Welcome',
   reset: 'Reset your password',
   hint: 'Choose a password for this account.',
+  signOn: (user: string) =>
+    `Link the account ${user} to your SSO login. It will have no password, and its other devices will be logged out.`,
   user: 'User name',
   name: 'Display name',
   current: 'Current password',

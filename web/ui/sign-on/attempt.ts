@@ -6,8 +6,9 @@ import { hasLoggedOut, noteSignOn } from './logout'
 
 // Wanted says which kind of login a page needs.
 export interface Wanted {
-  namespace?: string // of a support desk
+  namespace?: string | undefined // of a support desk
   isBrief?: boolean // the login gets no refresh token
+  link?: string // token of a password link, whose account the user gets
 }
 
 interface Attempt extends Wanted {
@@ -25,7 +26,7 @@ const attemptKey = 'sign-on'
 
 export async function goToProvider(url: string, wanted: Wanted): Promise<void> {
   const page = new URL('.', location.href).href
-  const body = { page, again: hasLoggedOut() }
+  const body = { page, again: hasLoggedOut() || !!wanted.link } // linking is permanent, so ask which account
   const { url: provider, ...secrets } = await request<Attempt & { url: string }>(url, '/api/v1/auth/oidc/start', {
     body,
   })
@@ -46,17 +47,23 @@ function takeAttempt(state: string | null): Attempt | undefined {
   return ofTab ?? shared
 }
 
+function setAddress(rest = ''): void {
+  history.replaceState(null, '', location.pathname + rest)
+  dispatchEvent(new HashChangeEvent('hashchange'))
+}
+
 // returnFromProvider replaces the provider's response in the address by what was there before, and returns the login.
 export async function returnFromProvider(url: string): Promise<Login> {
   const response = new URLSearchParams(location.hash.slice(1))
   const attempt = takeAttempt(response.get('sso'))
-  history.replaceState(null, '', location.pathname + (attempt?.rest ?? ''))
-  dispatchEvent(new HashChangeEvent('hashchange'))
+  setAddress(attempt?.rest)
   if (!attempt) throw new StaleAttempt()
   const code = response.get('code')
   if (!code) throw new ProviderError(response.get('error') ?? '')
-  const { verifier, namespace, isBrief } = attempt
-  const body = { code, verifier, namespace, device: isBrief ? undefined : defaultDevice(undefined) }
+  const { verifier, namespace, isBrief, link } = attempt
+  const body = { code, verifier, namespace, link, device: isBrief ? undefined : defaultDevice(undefined) }
   noteSignOn()
-  return request<Login>(url, '/api/v1/auth/oidc/finish', { body })
+  const login = await request<Login>(url, '/api/v1/auth/oidc/finish', { body })
+  if (link) setAddress() // after a failure, the link's page opens again
+  return login
 }

@@ -61,7 +61,9 @@ export function SignOnForm(wanted: SignOnProps) {
 
 function Failure({ error }: { error: unknown }) {
   const [t, shared] = [useSignOnTexts(), useTexts()]
-  const refused = t.refused((error as { title?: string }).title ?? '')
+  const { title = '' } = error as { title?: string }
+  const other = /already have the account (\S+);/.exec(title)?.[1]
+  const refused = other ? t.hasAccount(other) : t.refused(title)
   const byCode = { unauthenticated: t.stale, no_quorum: t.unavailable, forbidden: refused, conflict: refused }
   const ofPage = error instanceof ProviderError ? t.declined(error.message) : error instanceof StaleAttempt && t.stale
   return (
