@@ -162,13 +162,15 @@ func TestNodeSendsNobodyElsewhere(t *testing.T) {
 func TestNodeKnowsItsNames(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
-		n := testcluster.Start(t, testcluster.Options{Set: []string{"listeners.web.origins=localhost,https://chat.example"}})
+		origins := "listeners.web.origins=localhost,https://chat.example,https://*.Clinic.example:8443"
+		n := testcluster.Start(t, testcluster.Options{Set: []string{origins}})
 		_, port, _ := net.SplitHostPort(n.Addr("web"))
 		for host, ok := range map[string]bool{
 			"127.0.0.1:" + port: true, "localhost:" + port: true, "LocalHost": true, "localhost.": true, "app.localhost:" + port: true,
 			"[::1]:" + port: true, "127.8.8.8": true, "chat.example": true, "chat.example:" + port: true,
 			"evil.example": false, "evil.example:" + port: false, "localhost.evil.example": false, "127.0.0.1.nip.io": false,
 			"chat.example.evil.example": false, "192.0.2.1": false, "0.0.0.0": false, "madang": false, "localhost:1:2": false,
+			"a.b.clinic.example:" + port: true, "clinic.example": false, "myclinic.example": false, "a.chat.example": false,
 		} {
 			for _, url := range []string{web(n) + "/api/v1/health", "http://" + n.Addr("ops") + "/livez"} {
 				r := ask(t, "GET "+url, "", "Host: "+host)

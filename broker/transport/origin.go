@@ -14,11 +14,16 @@ import (
 // page.
 type originPolicy struct {
 	exact map[string]bool // scheme://host[:port], lower case, without the default port
-	local bool            // every origin on this machine
+	below []subdomains
+	local bool // every origin on this machine
 	all   bool
 }
 
-// newOriginPolicy returns the policy for a list of origins, of "localhost" for this machine, and of "*" for all.
+// subdomains is a pattern such as https://*.example.com:8443, whose suffix is ".example.com:8443".
+type subdomains struct{ scheme, suffix string }
+
+// newOriginPolicy returns the policy for a list of origins, of patterns such as https://*.example.com, of "localhost"
+// for this machine, and of "*" for all.
 func newOriginPolicy(origins []string) originPolicy {
 	p := originPolicy{exact: make(map[string]bool, len(origins))}
 	for _, o := range origins {
@@ -30,6 +35,9 @@ func newOriginPolicy(origins []string) originPolicy {
 		default:
 			if key, err := originKey(o); err == nil {
 				p.exact[key] = true
+			} else if key, err := originKey(strings.Replace(o, "://*.", "://", 1)); err == nil {
+				scheme, host, _ := strings.Cut(key, "://")
+				p.below = append(p.below, subdomains{scheme: scheme, suffix: "." + host})
 			}
 		}
 	}
@@ -52,7 +60,17 @@ func (p originPolicy) allow(origin, host string) bool {
 	if originHost == stripDefaultPort(scheme, strings.ToLower(host)) {
 		return true
 	}
-	return p.local && isLocalHost(originHost)
+	return p.isSubdomain(scheme, originHost) || (p.local && isLocalHost(originHost))
+}
+
+// isSubdomain reports whether a pattern allows a host, which may have a port.
+func (p originPolicy) isSubdomain(scheme, host string) bool {
+	for _, parent := range p.below {
+		if parent.scheme == scheme && len(host) > len(parent.suffix) && strings.HasSuffix(host, parent.suffix) {
+			return true
+		}
+	}
+	return false
 }
 
 // Limits for the log lines and the memory of refused origins.
@@ -109,7 +127,7 @@ func WebOrigin(webSocketURL string) string {
 // originKey returns the normalized form of an origin.
 func originKey(origin string) (string, error) {
 	if strings.Contains(origin, "*") {
-		return "", fmt.Errorf("wildcards are not supported, list each origin")
+		return "", fmt.Errorf("an origin has no wildcard")
 	}
 	u, err := url.Parse(origin)
 	if err != nil {

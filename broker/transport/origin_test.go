@@ -12,6 +12,7 @@ import (
 
 func TestOrigin(t *testing.T) {
 	list := []string{"https://chat.example.com", "http://10.0.0.7:3000/", "https://Upper.Example:443", "capacitor://app"}
+	list = append(list, "https://*.Clinic.example:443", "http://*.lab.example:3000")
 	for _, tc := range []struct {
 		origin, host  string
 		strict, local bool // allowed without and with LocalOrigins
@@ -30,6 +31,18 @@ func TestOrigin(t *testing.T) {
 		{"http://10.0.0.7", "other", false, false},
 		{"https://upper.example", "other", true, true},
 		{"capacitor://app", "other", true, true},
+		{"https://birch.clinic.example", "other", true, true},
+		{"https://a.b.CLINIC.example:443", "other", true, true},
+		{"http://a.lab.example:3000", "other", true, true},
+		{"http://a.lab.example", "other", false, false},
+		{"https://clinic.example", "other", false, false},
+		{"https://.clinic.example", "other", false, false},
+		{"https://*.clinic.example", "other", false, false},
+		{"https://birchclinic.example", "other", false, false},
+		{"http://birch.clinic.example", "other", false, false},
+		{"https://birch.clinic.example:444", "other", false, false},
+		{"https://birch.clinic.example.other.example", "other", false, false},
+		{"https://other.example/.clinic.example", "other", false, false},
 		{"http://here:8080", "here:8080", true, true},
 		{"http://HERE:8080", "here:8080", true, true},
 		{"http://here", "here:80", true, true},

@@ -14,7 +14,7 @@ import (
 // rebinding: a web page can point its own name at this machine, but it cannot send one of these names.
 type hosts struct {
 	any   bool     // origin "*": every page is allowed
-	own   []string // hosts of the bind address and of the configured origins
+	own   []string // hosts of the bind address and of the configured origins; *.example.com stands for all subdomains
 	local bool     // also names and addresses of private networks: the port is open to a network on purpose
 }
 
@@ -51,7 +51,10 @@ func (h *hosts) allow(header string) bool {
 		return true
 	}
 	name := hostOnly(header)
-	if name == "localhost" || strings.HasSuffix(name, ".localhost") || slices.Contains(h.own, name) {
+	isOwn := func(own string) bool {
+		return name == own || (strings.HasPrefix(own, "*.") && strings.HasSuffix(name, own[1:]))
+	}
+	if name == "localhost" || strings.HasSuffix(name, ".localhost") || slices.ContainsFunc(h.own, isOwn) {
 		return true
 	}
 	if addr, err := netip.ParseAddr(name); err == nil {

@@ -100,7 +100,7 @@ type Advertise struct{ MQTT, MQTTS, Web string }
 // Web configures the listener for WebSocket and the HTTP API.
 type Web struct {
 	Listener
-	Origins []string // allowed origins besides the same origin: https://chat.example.com, localhost, *
+	Origins []string // allowed origins besides the same origin: https://a.example, https://*.a.example, localhost, *
 	Pages   bool     // serve the chat page
 }
 

@@ -304,7 +304,12 @@ func TestLoopback(t *testing.T) {
 func TestOrigins(t *testing.T) {
 	for origin, valid := range map[string]bool{
 		"*": true, "localhost": true, "https://chat.example.com": true, "http://10.0.0.7:3000": true, "capacitor://localhost": true, "app://chat": true,
-		"null": false, "chat.example.com": false, "https://a/path": false, "https://*.example.com": false,
+		"null": false, "chat.example.com": false, "https://a/path": false, "https://*.example.com": true,
+		"http://*.Shop.example:3000": true, "https://*.example.co.uk": true, "https://*.team.github.io": true,
+		"https://*.com": false, "https://*.CO.uk": false, "https://*.github.io": false, "https://*.com.": false,
+		"https://*.compute.amazonaws.com": false, "https://*": false, "*.example.com": false, "http://*.0.0.1": false,
+		"https://a.*.example.com": false, "https://*a.example.com": false, "https://*.*.example.com": false,
+		"https://example.com:*": false, "https://*.example.com/": false, "*://example.com": false,
 	} {
 		if err := CheckOrigin(origin); (err == nil) != valid {
 			t.Errorf("%s: %v", origin, err)

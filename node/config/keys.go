@@ -111,7 +111,8 @@ var table = func() []*Key {
 	keys = append(keys, advertiseKey("web", func(a *Advertise) *string { return &a.Web }), &Key{
 		Name: "listeners.web.origins", Dev: new("localhost"),
 		field: func(c *Config) any { return &c.Listeners.Web.Origins },
-		Doc: "Web origins that may connect besides the same origin, such as https://chat.example.com. `localhost` = any port of " +
+		Doc: "Web origins that may connect besides the same origin, such as https://chat.example.com. " +
+			"`https://*.example.com` = all its subdomains with that scheme and port, `localhost` = any port of " +
 			"this machine, `*` = every origin.",
 	}, &Key{
 		Name: "listeners.web.pages", Default: "false", Dev: new("true"), field: func(c *Config) any { return &c.Listeners.Web.Pages },

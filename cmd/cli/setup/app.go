@@ -36,6 +36,8 @@ func (o *Options) checkApp() error {
 		return errors.New("--live needs --app, the origin of the app's pages")
 	case o.App == "":
 		return nil
+	case strings.Contains(o.App, "://*") && config.CheckOrigin(o.App) != nil:
+		return fmt.Errorf("--app: %w", config.CheckOrigin(o.App))
 	case !strings.Contains(o.App, "://") || config.CheckOrigin(o.App) != nil:
 		return fmt.Errorf("--app %q must be an origin such as http://localhost:3000, without a path", o.App)
 	case o.IsLocal() && len(o.Nodes) > 0:
