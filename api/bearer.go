@@ -52,6 +52,7 @@ func (a *API) identify(ctx huma.Context, next func(huma.Context)) {
 	v.noteSubject(err)
 	if v.isKnown = err == nil; v.isKnown {
 		id, err = a.cfg.Table.Allow(id, ctx.Operation().OperationID)
+		id.RequestID = requestID(r)
 		v.Caller = id
 	}
 	if err == nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"regexp"
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -27,6 +28,18 @@ type visit struct {
 }
 
 type visitKey struct{}
+
+// safeRequestID matches UUIDs, base64 and the trace ids of common proxies.
+var safeRequestID = regexp.MustCompile(`^[\w.:/+=@|-]{1,128}$`)
+
+// requestID returns the X-Request-Id of a request, or "" if it is not safe to log. A shortened id could be mistaken for
+// that of another request.
+func requestID(r *http.Request) string {
+	if id := r.Header.Get("X-Request-Id"); safeRequestID.MatchString(id) {
+		return id
+	}
+	return ""
+}
 
 // observe gives each request of an operation its visit.
 func (a *API) observe(ctx huma.Context, next func(huma.Context)) {

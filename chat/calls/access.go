@@ -161,6 +161,6 @@ func (c *Calls) ProtectConfigured(id auth.Identity, ns, user string) error {
 func (c *Calls) auditRead(a AuditedRead) {
 	c.cfg.Events.Record(logs.Event{
 		Name: logs.Audit, Message: "audit: room read without membership", By: a.Reader.Login(), Action: logs.RoomRead,
-		Target: "room:" + a.Room.Room, Code: "ok",
+		Target: "room:" + a.Room.Room, Code: "ok", RequestID: a.Reader.RequestID,
 	})
 }

@@ -86,6 +86,7 @@ func (t *Table) Record(o *Outcome) {
 	if isAudited {
 		e := logs.Event{Name: logs.Audit, Addr: o.Addr, Action: o.Call.Name, Target: o.Call.target(param), Code: code}
 		e.By, e.As = credentialOf(o.Caller)
+		e.RequestID = o.Caller.RequestID
 		if o.Call.isReadAsUser(o.Caller) {
 			e.Action, e.Op, e.Target = logs.RoomRead, o.Call.Name, "room:"+cmp.Or(param("room"), "*")
 		}

@@ -34,6 +34,7 @@ type Identity struct {
 	By          string    // service key that acts for this user, "" = none
 	Key         string    // SHA-256 of that key in hex
 	Device      string    // client id of the connection, "" = HTTP
+	RequestID   string    // X-Request-Id of an HTTP request, for its audit lines; "" = none
 	TokenDevice string    // device for which the token was issued, "" = none
 	TokenID     string    // token with which the user logged in, "" = a password
 	Issued      time.Time // issue time of a token of another issuer

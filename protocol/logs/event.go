@@ -64,6 +64,7 @@ type Event struct {
 
 	By, Action, Target string // of an audit event
 	As                 string // the user for whom the key in By acts
+	RequestID          string // X-Request-Id; it does not tell repeated reads apart
 
 	Peer string
 	Term uint64
@@ -251,6 +252,7 @@ func (e *Event) attrs() []slog.Attr {
 		{"reason", e.Reason},
 		{"detail", e.Detail},
 		{"remedy", e.Remedy},
+		{"request_id", e.RequestID},
 	} {
 		if a.value != "" {
 			attrs = append(attrs, slog.String(a.key, a.value))

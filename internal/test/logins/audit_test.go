@@ -100,3 +100,33 @@ func TestAuditFollowsTheKey(t *testing.T) {
 		}
 	})
 }
+
+func TestAuditLineHasTheRequestID(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		f, log := newFiles(t), new(auditLog)
+		f.setUser("operator", "pw")
+		o := f.options("log.format=text")
+		o.Log = log
+		n := testcluster.Start(t, o)
+		longest := strings.Repeat("a", 128)
+		for id, isLogged := range map[string]bool{
+			"5f0c8a4e-7b1d-4c3a-9e55-0d2f6b7a8c91": true, longest: true,
+			"": false, longest + "a": false, "a level=ERROR": false, `a"`: false, "a\u202e": false,
+		} {
+			chat.Request(t, n, f.admin, "PUT /rooms/ward", `{"members":[{"user":"ann"}]}`, "X-Request-Id: "+id)
+			_, logged, hasKey := strings.Cut(log.take(), " request_id=")
+			if hasKey != isLogged || (isLogged && strings.Fields(logged)[0] != id) {
+				t.Errorf("%q is logged as %q", id, logged)
+			}
+		}
+		for _, headers := range [][]string{nil, {"Madang-As: ann"}} {
+			for i := range 5 {
+				chat.Request(t, n, f.admin, "GET /rooms/ward/messages", "", append(headers, fmt.Sprint("X-Request-Id: r", i))...)
+			}
+			if lines := log.take(); strings.Count(lines, "\n") != 1 || !strings.Contains(lines, "request_id=r0") {
+				t.Errorf("the lines of repeated reads with %v: %s", headers, lines)
+			}
+		}
+	})
+}
