@@ -50,7 +50,7 @@ func (t *tx) active(c *command.Active) command.Result {
 		if at := min(u.At, t.now); at > was || was > t.now { // A correction of log time leaves was in the future.
 			t.set(k, binary.AppendUvarint([]byte{activeVersion}, uint64(at)))
 			if t.isCounted(k) && (was == 0 || MonthOf(at) > MonthOf(was)) {
-				t.countActive(u.NS, at)
+				t.countActive(u.NS, u.User, at)
 			}
 		}
 	}

@@ -22,6 +22,7 @@ func BenchmarkApply(b *testing.B) {
 	}{
 		"one room": {1, false, 1}, "64 rooms": {64, false, 1}, "one room with cids": {1, true, 1}, "one room at level 2": {1, false, 2}, "64 rooms at level 2": {64, false, 2},
 		"64 rooms with cids at level 3": {64, true, 3}, "64 rooms with cids at level 4": {64, true, 4},
+		"64 rooms at level 7": {64, true, 7}, "64 rooms at level 8": {64, true, 8},
 	} {
 		b.Run(name, func(b *testing.B) {
 			s := openOn(b, vfs.Default, func(o *Options) { o.Dir, o.CacheSize = b.TempDir()+"/db", 0 })

@@ -15,7 +15,7 @@ import (
 // bounds says what limits the work of each command. The size of a room, of a namespace or of the store must not.
 var bounds = map[string]string{
 	"a fixed number of records": `RoomSet Join Leave Clear Decline Moderate SetChoices ReadThread Contact InboxRead SetRules Report Place
-		SetRetention EndRetentionWait
+		SetRetention EndRetentionWait PutNamespace Hold
 		ResolveReport Secret Renew PutSettings PutDeviceKeys AddKeyPackages ClaimKeyPackage EndStream DropPush AddFile SetAvatar AbandonFile PlainComplete PlainForgetLoss Compare`,
 	"maxMentions, maxEdits and MaxFiles":            "Append FireWill",
 	"the push tokens of a user, and sessionsPerEnd": "SSOLogin SSORefresh SSOFailure SSOEnd",
@@ -31,13 +31,13 @@ var bounds = map[string]string{
 	"MaxPageRooms and MaxPageEntries":         "DeletePage ForgetUser",
 	"removedBlock":                            "ExpireMessages",
 	"correctionPage":                          "CorrectTime",
-	"migrationPage":                           "Migrate DecideGuests RaiseLevel",
+	"migrationPage":                           "Migrate DecideGuests RaiseLevel CountUsage",
 	"migrationPage, in imported rooms":        "RepairImports",
 	"the skips of the operator":               "Skip AllowSkipped",
 	"usersIndexedAtOnce":                      "SetPush",
 	"MaxDroppedFiles and maxDroppedReports":   "DropFiles PostponeDeletions DropReports",
 	"sessionsPerEnd":                          "Logout PutUser EndDevice",
-	"sessionsPerEnd and MaxPageUsers":         "DeleteUser RoomDelete",
+	"sessionsPerEnd and MaxPageUsers":         "DeleteUser RoomDelete ResumeDeletion",
 	"the rooms in which a session lags":       "Take Drop Release Expire",
 	"limits.filters_per_subscribe":            "Subscribe PlainSubscribe",
 	"limits.shared_groups, and their members": "NodeUp NodeLost PlainPublish PlainSave PlainDrain",
@@ -48,6 +48,17 @@ var bounds = map[string]string{
 	"the page that its proposer chooses":      "Trim ForgetCIDs Marks Active SavePositions SeeUsers Import ImportHistory",
 }
 
+// allCommands returns an empty command of each kind in the table.
+func allCommands() []command.Command {
+	all := []command.Command{new(command.Append), new(command.Claimed)} // the others are CBOR
+	for kind := range 256 {
+		if c, err := command.Decode([]byte{1, byte(kind), 0xa0}); err == nil {
+			all = append(all, c)
+		}
+	}
+	return all
+}
+
 func TestEveryCommandHasABound(t *testing.T) {
 	listed := map[string]int{}
 	for _, names := range bounds {
@@ -55,12 +66,7 @@ func TestEveryCommandHasABound(t *testing.T) {
 			listed[name]++
 		}
 	}
-	all := []command.Command{new(command.Append), new(command.Claimed)} // the others are CBOR
-	for kind := range 256 {
-		if c, err := command.Decode([]byte{1, byte(kind), 0xa0}); err == nil {
-			all = append(all, c)
-		}
-	}
+	all := allCommands()
 	for _, c := range all {
 		if name := reflect.TypeOf(c).Elem().Name(); listed[name] != 1 {
 			t.Errorf("%s needs one row in bounds; let the leader do larger work in pages", name)

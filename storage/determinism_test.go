@@ -61,7 +61,16 @@ func drawCommand(t *rapid.T) command.Command {
 		}
 		return a
 	}
-	switch rapid.IntRange(0, 69).Draw(t, "command") {
+	switch rapid.IntRange(0, 72).Draw(t, "command") {
+	case 72:
+		return &command.PutNamespace{
+			NS: "chat", Rules: command.SetRules{EditWindow: new(int64(small("window", 2)))},
+			MaxUsers: new(int64(small("users", 2))), MaxFileBytes: new(int64(small("bytes", 2))),
+		}
+	case 71:
+		return &command.ResumeDeletion{Key: someone(user.User), Room: r.Room}
+	case 70:
+		return holding(r, rapid.Bool().Draw(t, "hold"))
 	case 69:
 		return &command.PublishDeletions{Room: r, Page: small("page", 3)}
 	case 68:

@@ -144,8 +144,7 @@ func holdRecords() []recordKind {
 			deleteRoom: duty{by: "setHold"}, exportRoom: isDerived, endMessage: noMessage,
 		},
 		{ // , ns 00 user 00 room: the deletion of the user waits for the hold of the room (holds_erasure.go)
-			prefix: string(prefixWaitingErase), owner: ofUser, check: hasVersion(recordVersion),
-			deleteUser: duty{by: "resumeDeletion"}, exportUser: isDelivery,
+			prefix: string(prefixWaitingErase), owner: ofCluster, check: hasVersion(recordVersion),
 		},
 	}
 }

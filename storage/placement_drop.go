@@ -24,6 +24,7 @@ func namespacePrefixes() [][]byte {
 	byTime := []byte{prefixFileIndex, fileKindDue}
 	all := append(search.Prefixes(), []byte{prefixRules}, key(prefixUserIndex, ""), kv.AppendNumber(slices.Clip(byTime), dueAtOnce))
 	all = append(all, []byte{prefixDeletedSource}, []byte{prefixUsage}, []byte{prefixActiveUsers})
+	all = append(all, []byte{prefixWaitingErase})
 	for i := range recordKinds {
 		if r := &recordKinds[i]; (r.owner == ofUser || r.owner == ofRoom) && r.prefix != string(byTime) {
 			all = append(all, []byte(r.prefix))

@@ -159,6 +159,8 @@ func sampleAt(t *testing.T, fs vfs.FS, level int) *testLog {
 	}
 	if level >= 8 {
 		l.done(say("loft", "bob", "hello"))
+		l.done(say(SampleRoom+"4", "bob", "hello"))
+		l.done(holding(room(SampleRoom+"4"), true))
 		for _, former := range []command.Join{{Room: room("loft"), By: user}, {Room: r, By: from("hal")}} {
 			l.done(&former)
 			l.done(&command.Clear{Room: former.Room, By: former.By, Seq: 1})
@@ -262,7 +264,8 @@ func checkDeleted(t *testing.T, l *testLog, s subject) {
 
 func TestRoomIsDeletedAsTheTableSays(t *testing.T) {
 	l := sample(t, vfs.NewMem())
-	for _, name := range []string{SampleRoom, SampleRoom + "2"} {
+	l.done(holding(room(SampleRoom+"4"), false))
+	for _, name := range []string{SampleRoom, SampleRoom + "2", SampleRoom + "4"} {
 		l.done(&command.RoomDelete{Room: room(name), By: command.Actor{User: "root", Admin: true}})
 	}
 	l.emptyRoom(room(SampleRoom + "3"))

@@ -48,6 +48,7 @@ func (l *testLog) verify() {
 		return true, c.record(k, v)
 	}))
 	c.endRoom()
+	noError(0, c.endUsage())
 }
 
 func TestLargeRoomIsDeletedInPagesFromLevel4(t *testing.T) {

@@ -51,6 +51,11 @@ var rulesOfLevels = map[string]string{
 	"refold":             "TestImportFoldsEditsOfDeletedUsersFromLevel5",
 	"endMailedLogins":    "TestContactEndsMailedLoginsFromLevel5",
 
+	"putNamespace": "TestRestoreOfAnOlderLevelHoldsAndSuspendsNothing",
+	"hold":         "TestRestoreOfAnOlderLevelHoldsAndSuspendsNothing",
+	"isCounted":    "TestUsageIsCountedFromLevel8",
+	"countDraft":   "TestUsageIsCountedFromLevel8",
+
 	"active":       "TestDeletedUserLeavesNoLateRecordsFromLevel2",
 	"deleteCounts": "TestDeletedUserLeavesNoLateRecordsFromLevel2",
 	"setPush":      "TestDeletedUserLeavesNoLateRecordsFromLevel2",

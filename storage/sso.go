@@ -75,6 +75,9 @@ func (t *tx) ssoLogin(c *command.SSOLogin) command.Result {
 	if r := t.checkSSOAccount(c, was); r.Outcome != command.Done {
 		return r
 	}
+	if r := t.checkNewUser(c.Key.NS, was); r.Outcome != command.Done {
+		return r
+	}
 	if slices.Contains(grant.Nonces, c.Nonce) {
 		return command.Result{Outcome: command.Outdated, Detail: "this login was already used"}
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"maps"
+	"strings"
 	"sync"
 	"time"
 
@@ -251,7 +252,7 @@ func (t *tx) countRecord(k, v []byte) error {
 	case prefixActive:
 		var at int64 // only the last activity, so earlier months are unknown
 		if at, err = decodeActive(v); err == nil && MonthOf(at) == MonthOf(t.now) {
-			t.countActive(names[0], at)
+			t.countActive(names[0], names[1], at)
 		}
 	}
 	t.changeUsage(names[0], Usage{}, u)
@@ -274,8 +275,11 @@ func activeUsersKey(ns string, m Month) []byte {
 	return kv.AppendNumber(key(prefixActiveUsers, ns), uint64(m))
 }
 
-// countActive counts a user's first activity in a month.
-func (t *tx) countActive(ns string, at int64) {
+// countActive counts a user's first activity in a month. It leaves out API keys.
+func (t *tx) countActive(ns, user string, at int64) {
+	if strings.HasPrefix(user, command.ServicePrefix) {
+		return
+	}
 	k, n := activeUsersKey(ns, MonthOf(at)), int64(0)
 	t.getRecord(k, &n)
 	t.set(k, encodeRecord(n+1))

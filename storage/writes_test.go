@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // The number of keys written per message does not depend on offline clients, members or the length of the room.
@@ -73,6 +74,10 @@ func TestWritesPerMessage(t *testing.T) {
 	want := measure(2)
 	if want != (cost{alone: 7, together: 5 + 64, cid: 9}) {
 		t.Errorf("with nobody there: %+v", want)
+	}
+	before, counted := measure(since.Usage-1), measure(since.Usage) // A batch also writes the usage of its namespace.
+	if counted != (cost{before.alone + 1, before.together + 1, before.cid + 1}) {
+		t.Errorf("with the usage: %+v keys, without it %+v", counted, before)
 	}
 	for name, setups := range map[string][]func(*testLog){
 		"1000 absent sessions": {absent}, "1000 live sessions": {live}, "1000 members": {members},
