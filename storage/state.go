@@ -92,7 +92,7 @@ func (t *tx) setState(c *command.SetState) command.Result {
 	if c.Data == nil && !was.set() {
 		return command.Result{Present: true, Seq: d.head.Seq, TS: d.head.TS}.WithVersion(ver)
 	}
-	// A desk must keep serving a held conversation, and its log has each change of the status.
+	// A desk must keep serving a held conversation, and its log contains each change of the status.
 	if was.set() && d.isOnHold() && c.From.User != command.SupportUser {
 		return d.checkHold("a state value cannot be replaced or deleted")
 	}

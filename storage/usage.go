@@ -95,7 +95,7 @@ func (s *Store) loadUsages() error {
 	return err
 }
 
-// usage returns the counters of a namespace. Those of rooms lack the changes of this batch until it commits.
+// usage returns the counters of a namespace. Those of rooms omit the changes of this batch until it commits.
 func (t *tx) usage(ns string) Usage {
 	if u, isChanged := t.usages[ns]; isChanged {
 		return u

@@ -131,7 +131,11 @@ func start(t *testing.T, dir string, name string, args ...string) (io.Writer, <-
 // startShell starts a shell that finds the built program as madang.
 func startShell(t *testing.T, root string) (io.Writer, <-chan string) {
 	t.Helper()
-	return start(t, root, "env", "PATH="+filepath.Join(root, "bin")+":"+os.Getenv("PATH"), "bash")
+	return start(t, root, "env", pathWithMadang(root), "bash")
+}
+
+func pathWithMadang(root string) string {
+	return "PATH=" + filepath.Join(root, "bin") + ":" + os.Getenv("PATH")
 }
 
 // matches reports whether a line is what the document shows.
@@ -378,7 +382,7 @@ func script(t *testing.T, root, file string, c command, text string) {
 	if len(c.want) == 0 {
 		t.Fatalf("%s:%d: no output is shown", file, c.line)
 	}
-	_, out := start(t, dir, "node", "--input-type=module", "--eval", text)
+	_, out := start(t, dir, "env", pathWithMadang(root), "node", "--input-type=module", "--eval", text)
 	for _, want := range c.want {
 		next(t, out, want, func(l string) bool { return matches(want, l) })
 	}
