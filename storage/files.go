@@ -189,7 +189,8 @@ func (t *tx) addFile(c *command.AddFile) command.Result {
 		}
 	}
 	if was == nil {
-		if r := t.rules.of(k.Room.NS).tenant().CheckFile(t.usage(k.Room.NS), storedBytes(&c.File)); r.Outcome != command.Done {
+		tenant := t.rules.of(k.Room.NS).tenant()
+		if r := tenant.CheckFile(t.usage(k.Room.NS), storedBytes(&c.File)); r.Outcome != command.Done {
 			return r
 		}
 		room.Count++

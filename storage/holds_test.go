@@ -53,7 +53,8 @@ func (l *testLog) lostSince(r RoomKey, before map[string][]byte) string {
 
 // losesNothing are the commands that remove no entry, file or state value of a room, which the random commands of
 // TestHeldRoomSurvivesRandomCommands check. All others need an attempt in TestNoCommandLosesARecordOfAHeldRoom.
-const losesNothing = `RoomCreate Join Leave FollowUp Take Drop Subscribe Release SavePositions Expire NodeUp ForgetCIDs Secret
+const losesNothing = `
+	RoomCreate Join Leave FollowUp Take Drop Subscribe Release SavePositions Expire NodeUp ForgetCIDs Secret
 	NodeLost Marks SetChoices Clear PutUser Logout Renew PutSettings SeeUsers Contact Block InboxRead Active SetPush
 	DropPush EndDevice PutDeviceKeys FeedHooks SaveHookPositions FeedTrim FeedDead FeedRetry Remind Import AddFile
 	PostponeDeletions PlainPublish PlainComplete PlainSubscribe PlainSave PlainTrim PlainCount PlainDrain PlainEvict
@@ -111,13 +112,15 @@ func TestNoCommandLosesARecordOfAHeldRoom(t *testing.T) {
 		l := newTestLog(t)
 		l.raise(since.Newest)
 		l.done(&command.RoomPut{
-			Room: r, By: byAdmin, SetsMembers: true, Members: []command.PutMember{{User: "ann", Role: command.RoleOperator}, {User: "bob"}},
+			Room: r, By: byAdmin, SetsMembers: true,
+			Members: []command.PutMember{{User: "ann", Role: command.RoleOperator}, {User: "bob"}},
 		})
 		withTTL, ofRoom := withFiles(say("r", "ann", "brief"), "b"), uploadAvatar(r, "root", "d")
 		withTTL.TTL, ofRoom.From = 100, byAdmin
 		for _, c := range []command.Command{
 			upload(r, "ann", "a"), upload(r, "ann", "b"), upload(r, "ann", "c"), ofRoom,
-			withFiles(say("r", "ann", "kept"), "a"), withTTL, collapse(withFiles(say("r", "ann", "older"), "c")), say("r", "bob", "rude"),
+			withFiles(say("r", "ann", "kept"), "a"), withTTL, collapse(withFiles(say("r", "ann", "older"), "c")),
+			say("r", "bob", "rude"),
 			&command.Moderate{Room: r, By: byAdmin, Act: command.ActMute, User: "bob", DeleteSeconds: 60},
 			&command.SetState{Room: r, From: from("ann"), Key: "k", Data: []byte("1")},
 			&command.SetAvatar{Room: r, By: byAdmin, ID: fileID("d"), Address: "/d"},
@@ -166,7 +169,8 @@ func TestHeldRoomSurvivesRandomCommands(t *testing.T) {
 		l.boot("a")
 		l.raise(since.Newest)
 		r := room("r")
-		l.as("a", say("r", "a", "one"), say("r", "b", "two"), &command.SetState{Room: r, From: from("a"), Key: "k", Data: []byte("1")})
+		l.as("a", say("r", "a", "one"), say("r", "b", "two"),
+			&command.SetState{Room: r, From: from("a"), Key: "k", Data: []byte("1")})
 		l.as("a", rapid.SliceOfN(rapid.Custom(drawCommand), 0, 40).Draw(t, "before")...)
 		if l.do(holding(r, true)).Outcome != command.Done {
 			t.Skip("the room is gone")

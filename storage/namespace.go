@@ -25,7 +25,7 @@ type Rules struct {
 	OnForbidden    command.Rule `cbor:"9,keyasint,omitempty"`
 	AllowedWords   []string     `cbor:"10,keyasint,omitempty"`
 	StreamWriters  []string     `cbor:"11,keyasint,omitempty"`
-	EditWindow     int64        `cbor:"12,keyasint,omitempty"` // seconds for edits and deletions by the author; 0 = no limit
+	EditWindow     int64        `cbor:"12,keyasint,omitempty"` // seconds for an author's changes; 0 = no limit
 
 	Tenant    *Tenant          `cbor:"171,keyasint,omitempty"` // Store.Tenant reads it.
 	Retention *retentionRecord `cbor:"170,keyasint,omitempty"` // Retentions reads it.

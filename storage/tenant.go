@@ -85,7 +85,8 @@ func (l Tenant) CheckUsers(u Usage, further int64) command.Result {
 	if l.MaxUsers == 0 || further == 0 || u.Users+further <= l.MaxUsers {
 		return command.Result{}
 	}
-	const detail = "the namespace has %d users, and its limit max_users is %d; delete a user, or ask the operator to raise it"
+	const detail = "the namespace has %d users, and its limit max_users is %d; " +
+		"delete a user, or ask the operator to raise it"
 	return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf(detail, u.Users, l.MaxUsers)}
 }
 

@@ -161,7 +161,8 @@ func TestRestoreOfAnOlderLevelHoldsAndSuspendsNothing(t *testing.T) {
 		later := []Undone{{Kind: SuspendedNamespace, NS: "chat"}, {Kind: HeldRoom, NS: "chat", Room: "r"}}
 		noError(0, l.s.Reapply(later))
 		want, r := level == since.Holds, noError(l.s.Room(room("r")))
-		if later[0].IsApplied != want || later[1].IsApplied != want || l.s.IsSuspended("chat") != want || r.IsOnHold() != want {
+		if later[0].IsApplied != want || later[1].IsApplied != want ||
+			l.s.IsSuspended("chat") != want || r.IsOnHold() != want {
 			t.Errorf("cluster level %d: %+v", level, later)
 		}
 	}

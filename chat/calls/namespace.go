@@ -32,7 +32,7 @@ type NamespaceRules struct {
 	AcceptInvitations bool   `json:"accept_invitations" doc:"an invited user becomes a member only by room.join"`
 	FindUsers         string `json:"find_users" enum:"all,registered,none" doc:"which users user.search finds; none: only admins search"`
 	OnForbidden       string `json:"on_forbidden" enum:"refuse,mask" doc:"what happens to a message with a forbidden word or link"`
-	EditWindow        int64  `json:"edit_window,omitempty" doc:"seconds in which authors can edit and delete; absent = no limit"`
+	EditWindow        int64  `json:"edit_window,omitempty" doc:"seconds for edits and deletions; absent = no limit"`
 
 	BackendOnly bool `json:"backend_only,omitempty" doc:"only the backend makes rooms, and sets names and pictures"`
 
@@ -51,7 +51,7 @@ type NamespaceSetInput struct {
 	AcceptInvitations *bool   `json:"accept_invitations,omitempty" doc:"an invited user becomes a member only by room.join"`
 	FindUsers         *string `json:"find_users,omitempty" enum:"all,registered,none" doc:"which users user.search finds; none: only admins search"`
 	OnForbidden       *string `json:"on_forbidden,omitempty" enum:"refuse,mask" doc:"what happens to a message with a forbidden word or link"`
-	EditWindow        *int64  `json:"edit_window,omitempty" doc:"seconds in which authors can edit and delete; 0 = no limit"`
+	EditWindow        *int64  `json:"edit_window,omitempty" doc:"seconds for edits and deletions; 0 = no limit"`
 
 	ForbiddenWords *[]string `json:"forbidden_words,omitempty" doc:"replaces the list; * at an end matches the rest of a word"`
 	AllowedWords   *[]string `json:"allowed_words,omitempty" doc:"replaces the list; words that stay although a forbidden word matches within them"`

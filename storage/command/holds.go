@@ -13,7 +13,7 @@ func (c *Hold) valid() bool { return isRoom(c.Room) && ValidName(c.By.User) }
 // Actor returns the admin.
 func (c *Hold) Actor() UserKey { return c.By.in(c.Room) }
 
-// ResumeDeletion continues the deletion of a user that has skipped a room. It changes nothing while the room is on hold.
+// ResumeDeletion continues the deletion of a user that has skipped a room. It does nothing while the hold lasts.
 type ResumeDeletion struct {
 	Key  UserKey `cbor:"1,keyasint"`
 	Room string  `cbor:"2,keyasint"`

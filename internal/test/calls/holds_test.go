@@ -53,7 +53,8 @@ func fillRoomToHold(ann caller) (expiringFile string) {
 	ann.expect("POST /rooms", `{"room":"r","kind":"public"}`)
 	chat.SendFile(t, ann.node, ann.token, "r", "the contract")
 	expiringFile = chat.Upload(t, ann.node, ann.token, "r", "the draft")
-	ann.expect("POST /rooms/r/messages", fmt.Sprintf(`{"ttl":600,"files":[%q],"data":{"text":"for your eyes"}}`, expiringFile))
+	ann.expect("POST /rooms/r/messages",
+		fmt.Sprintf(`{"ttl":600,"files":[%q],"data":{"text":"for your eyes"}}`, expiringFile))
 	ann.expect("PUT /rooms/r/state/k", `{"data":"signed"}`)
 	ann.expect("PUT /rooms/r/avatar", chat.Picture(t, 8, 8))
 	return expiringFile
@@ -78,9 +79,9 @@ var takingBodies = map[string][]string{
 // attemptsOf returns requests that aim a call at the records of fillRoomToHold.
 func attemptsOf(t *testing.T, row *rpc.Call) (line string, all []string) {
 	values := object{
-		"room": "r", "seq": 1, "user": "ann", "key": "k", "mode": "erase", "seconds": 600, "action": "delete", "reason": "spam",
+		"room": "r", "seq": 1, "user": "ann", "key": "k", "mode": "erase", "seconds": 600, "action": "delete",
 		"namespace": "chat", "state": "deleted", "confirm": "chat", "device": "phone", "thread": 1, "id": "1", "name": "x",
-		"desk": "shop", "upload": "1",
+		"desk": "shop", "upload": "1", "reason": "spam",
 	}
 	path, query, body := row.Path, url.Values{}, object{}
 	for name, value := range values {

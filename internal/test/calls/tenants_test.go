@@ -62,7 +62,9 @@ func (c caller) ask(line, body string, headers ...string) string {
 }
 
 func (c caller) tryConnectAs(user, device string) (*mqtttest.Client, error) {
-	o := mqtttest.Options{Flavour: mqtttest.Flavour{Version: 5}, User: user, Password: c.token, ClientID: device, Keep: true}
+	o := mqtttest.Options{
+		Flavour: mqtttest.Flavour{Version: 5}, User: user, Password: c.token, ClientID: device, Keep: true,
+	}
 	return mqtttest.TryDial(c.t, c.node.At(), o)
 }
 
@@ -159,8 +161,8 @@ func TestTenantLearnsNothingOfAnother(t *testing.T) {
 					c.ask("GET /whoami", "", "Madang-As: "+ns+"/ann"),
 				}, "\n")
 			}
-			if real, unknown := answers("oak"), answers("elm"); real != unknown || strings.Count(real, `"status":403`) != 5 {
-				t.Errorf("for a namespace that exists:\n%s\nfor one that does not:\n%s", real, unknown)
+			if known, unknown := answers("oak"), answers("elm"); known != unknown || strings.Count(known, `"status":403`) != 5 {
+				t.Errorf("for a namespace that exists:\n%s\nfor one that does not:\n%s", known, unknown)
 			}
 		}
 		if _, err := s.birchKey.tryConnectAs("oak/-", "spy"); err == nil {
@@ -222,7 +224,8 @@ func TestSuspensionStopsATenantAndLosesNothing(t *testing.T) {
 		away := bob.connectAs("-", "phone")
 		away.Subscribe("birch/rooms/+/msg/#")
 		away.Disconnect()
-		phone, backend, neighbour := ann.connectAs("-", "phone"), s.connectAs("birch/-", "backend"), other.connectAs("-", "phone")
+		phone, backend := ann.connectAs("-", "phone"), s.connectAs("birch/-", "backend")
+		neighbour := other.connectAs("-", "phone")
 		pushes.ReplyWith(func(pushtest.Push) pushtest.Reply { return pushtest.Reply{Status: http.StatusServiceUnavailable} })
 		file, _ := chat.SendFile(t, ann.node, ann.token, "visit", "a finding")
 		link := chat.Link(t, ann.node, ann.token, "visit", file)
