@@ -54,13 +54,15 @@ function Restrict(props: Question & { title: string; acted: () => void; close: (
       {quote !== undefined && <Quote text={quote} />}
       <p>{own[act].effect}</p>
       <TimeChoice name="seconds" label={own.duration} times={durations} zero={own.untilLifted} />
-      <TimeChoice
-        name="deletes"
-        label={own.deleteRecent}
-        times={deletionSeconds}
-        zero={own.keepMessages}
-        first={deletes}
-      />
+      {!room.onHold && (
+        <TimeChoice
+          name="deletes"
+          label={own.deleteRecent}
+          times={deletionSeconds}
+          zero={own.keepMessages}
+          first={deletes}
+        />
+      )}
       <label class="field">
         <span>{own.reason}</span>
         <input name="reason" maxLength={80} autocomplete="off" />

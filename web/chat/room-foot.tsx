@@ -1,6 +1,6 @@
 // The text field below a timeline or a thread, or the reason why the user cannot write there.
 import type { Chat, Room, Thread, User } from '@madang/chat'
-import { isClosed } from '@madang/chat/display'
+import { canChange, isClosed } from '@madang/chat/display'
 import type { Signal } from '@preact/signals'
 import { Composer, type Intent } from '../ui/composer'
 import { useFileLimits } from '../ui/files/hooks'
@@ -30,7 +30,10 @@ export function Foot({ chat, room, thread, intent, sent }: Props) {
     <>
       {room.frozen && <p class="foot-note">{frozen}</p>}
       {room.slowMode > 0 && !canModerate && <p class="foot-note">{t.slowMode(durationOf(room.slowMode, t))}</p>}
-      <Composer key={room.id} room={room} me={chat.me.id} thread={thread} limits={limits} recorder={recorder} intent={intent} sent={sent} />
+      <Composer
+        key={room.id} room={room} me={chat.me.id} thread={thread} limits={limits} recorder={recorder} intent={intent} sent={sent}
+        canEdit={message => canChange(chat, room, message)}
+      />
     </>
   )
 }

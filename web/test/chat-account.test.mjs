@@ -169,7 +169,7 @@ test('an admin sets the rules, and the controls of a user follow them', async (t
   await admin.rules.reload()
   assert.deepEqual(admin.rules.values, {
     createRooms: 'admins', invite: 'members', writeToStrangers: 'contacts', acceptInvitations: true, findUsers: 'all',
-    forbiddenWords: ['darn*', '바보'], forbiddenLinks: ['spam.example'], onForbidden: 'mask',
+    forbiddenWords: ['darn*', '바보'], forbiddenLinks: ['spam.example'], onForbidden: 'mask', editWindow: 0,
   })
   assert.deepEqual((await admin.call('namespace.get')).allowed_words, ['darning'])
   await openDialog(page, 'Admin settings')

@@ -41,6 +41,7 @@ interface Props {
   recorder?: ComposerRecorder | undefined // It is offered wherever files are.
   intent: Signal<Intent | null> // Each composer has its own signal. Set it in reply and edit of the feed's Actions.
   sent: Signal<number>          // It counts the sent messages. Give the feed the same signal.
+  canEdit?: (message: Message) => boolean // Without it, the up arrow edits no message.
   outlet?: { send(draft: TextDraft): { key: string } } // It takes new messages instead of the room or thread.
 }
 
@@ -57,7 +58,7 @@ export function Composer(props: Props) {
   )
 }
 
-function Field({ room, me, thread, label, gate, limits, recorder, intent, sent, outlet }: Props) {
+function Field({ room, me, thread, label, gate, limits, recorder, intent, sent, canEdit, outlet }: Props) {
   const ui = useUi()
   const t = useTexts()
   const view = thread ?? room.timeline
@@ -234,7 +235,7 @@ function Field({ room, me, thread, label, gate, limits, recorder, intent, sent, 
       cancel()
     } else if (event.key === 'ArrowUp' && !event.altKey && !ref.current?.value && !intent.value) {
       const last = view.messages.findLast(m => m.from.id === me && m.seq !== undefined && !m.deleted && m.type === 'text')
-      if (!last) return
+      if (!last || !canEdit?.(last)) return
       event.preventDefault()
       intent.value = { kind: 'edit', message: last }
     }

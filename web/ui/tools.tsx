@@ -1,4 +1,5 @@
 // What a user can do with a message: the buttons beside it, and its menu.
+import { canChange, rightsOf } from '@madang/chat/display'
 import { canForward, textOf } from './content'
 import { useTexts } from './context'
 import { copy } from './copy'
@@ -6,6 +7,7 @@ import { showEmoji } from './emoji'
 import { commonEmoji } from './emoji-text'
 import { actionsFor, plainOf } from './extensions'
 import { IconButton } from './icons'
+import { useChanges } from './live'
 import { MenuItem } from './menu-item'
 import { toggleReaction } from './reactions'
 import { showReaders } from './receipts'
@@ -48,10 +50,13 @@ export function Tools(props: Props) {
 
 function Menu({ anchor, isHeld, ...props }: Props & { anchor: Element; isHeld: boolean }) {
   const { message, actions, view, pinned, inThread, hasCounts } = props
-  const { ui, room, linkTo, markUnread, report, forward } = actions
+  const { ui, chat, room, linkTo, markUnread, report, forward } = actions
+  useChanges(room)
   const t = useTexts()
   const text = textOf(message, t)
   const isOwn = message.from.id === actions.me && !actions.isPlain
+  const isChangeable = isOwn && canChange(chat, room, message)
+  const canDelete = isOwn ? isChangeable : actions.canModerate && rightsOf(room, chat.rules).canDeleteOthers
   const hasReaders = hasCounts && message.readBy.length + message.unreadBy.length > 0
   const remove = async () => {
     if (await ui.overlay.ask(t.deleteAsk, t.delete)) room.delete(message)
@@ -65,10 +70,10 @@ function Menu({ anchor, isHeld, ...props }: Props & { anchor: Element; isHeld: b
       {linkTo && <MenuItem icon="link" label={t.copyLink} run={() => copy(ui, linkTo(message), t.linkCopied)} />}
       {hasReaders && <MenuItem icon="checks" label={t.receipt.title} run={() => { showReaders(ui, anchor, message, view) }} />}
       {markUnread && room.role && !inThread && <MenuItem icon="unread" label={t.markAsUnread} run={markUnread} />}
-      {isOwn && message.type === 'text' && <MenuItem icon="edit" label={t.edit} run={() => { actions.edit(message) }} />}
+      {isChangeable && message.type === 'text' && <MenuItem icon="edit" label={t.edit} run={() => { actions.edit(message) }} />}
       {actions.canModerate && <MenuItem icon="pin" label={pinned ? t.unpin : t.pin} run={() => { actions.pin(message, !pinned) }} />}
       {report && !isOwn && <MenuItem icon="alert" label={t.report} run={() => report(message)} />}
-      {(isOwn || actions.canModerate) && <MenuItem icon="trash" label={t.delete} run={remove} isDanger />}
+      {canDelete && <MenuItem icon="trash" label={t.delete} run={remove} isDanger />}
       {actions.moderate?.(message)}
       <p class="hint">{exactTime(message.at, t)}</p>
     </div>

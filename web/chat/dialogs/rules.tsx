@@ -5,6 +5,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { useOverlay } from '../../ui/context'
 import { read } from '../../ui/form'
 import { useChanges } from '../../ui/live'
+import { durationOf } from '../../ui/time'
 import { DialogForm } from '../dialog-form'
 import { LoadState } from '../loading'
 import { Sheet, Switch } from './parts'
@@ -12,6 +13,8 @@ import type { DialogProps } from './props'
 import { useAccountTexts } from './texts'
 
 type Choice = 'createRooms' | 'invite' | 'writeToStrangers' | 'findUsers' | 'onForbidden'
+
+const editWindows = [0, 60, 300, 900, 3600, 24 * 3600]
 
 // Rules loads the rules again first, because they have no topic.
 export function Rules({ chat, title, close }: DialogProps) {
@@ -79,6 +82,14 @@ function RulesForm({ chat, title, close }: DialogProps) {
       {choice('writeToStrangers')}
       {choice('findUsers')}
       <Switch {...texts.acceptInvitations} isOn={chosen.value.acceptInvitations} change={isOn => { choose('acceptInvitations', isOn) }} />
+      <label class="field">
+        <span>{texts.editWindow.label}</span>
+        <select value={chosen.value.editWindow} onChange={event => { choose('editWindow', Number(event.currentTarget.value)) }}>
+          {[...new Set([...editWindows, old.editWindow ?? 0])].sort((a, b) => a - b).map(seconds => (
+            <option key={seconds} value={seconds}>{seconds ? durationOf(seconds, t) : texts.editWindow.none}</option>
+          ))}
+        </select>
+      </label>
       {list('forbiddenWords', old.forbiddenWords)}
       {allowed && list('allowedWords', allowed)}
       {list('forbiddenLinks', old.forbiddenLinks)}

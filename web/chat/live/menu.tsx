@@ -1,5 +1,6 @@
 // The menu of a message: its whole text, a report, and the actions of moderators.
 import type { Message } from '@madang/chat'
+import { canChange } from '@madang/chat/display'
 import { nameOf, previewOf, summaryOf } from '../../ui/content'
 import { useTexts, useUi, type Ui } from '../../ui/context'
 import { actionsFor, plainOf } from '../../ui/extensions'
@@ -25,6 +26,8 @@ function Menu({ scene, message }: { scene: Scene; message: Message }) {
   const staff = rights?.canModerate ? connected : undefined
   const { seq = 0, from } = message
   const isOwn = from.id === chat.me.id
+  // The feed of a CDN reports neither a hold nor the rules, so there the node decides.
+  const canDelete = isOwn ? !connected || canChange(connected.chat, connected.room, message) : rights?.canDeleteOthers
   const isPinned = room.pinned.includes(seq)
   const report = () =>
     overlay.showDialog(t.report, close => <Report room={room} seq={seq} writer={from} close={close} />)
@@ -55,9 +58,7 @@ function Menu({ scene, message }: { scene: Scene; message: Message }) {
         <MenuItem icon="pin" label={isPinned ? t.unpin : t.pin} run={() => staff.room.moderation.pin(seq, !isPinned)} />
       )}
       {rights && !rights.canModerate && !isOwn && <MenuItem icon="alert" label={t.report} run={report} />}
-      {rights && (rights.canModerate || isOwn) && (
-        <MenuItem icon="trash" label={t.delete} run={askAndRemove} isDanger />
-      )}
+      {rights && canDelete && <MenuItem icon="trash" label={t.delete} run={askAndRemove} isDanger />}
       {staff && <RestrictItems {...staff} message={message} banDeletes={recentSeconds} />}
     </div>
   )

@@ -65,7 +65,8 @@ function Reported({ scene, report, resolved }: { scene: Connected; report: Repor
     await chat.call('reports.resolve', { room: room.id, seq: report.seq, action })
     resolved()
   }
-  const labels = { dismiss: own.dismiss, delete: t.delete, mute: acts.mute.action, ban: acts.ban.action }
+  const deletion = !room.onHold && { delete: t.delete }
+  const labels = { dismiss: own.dismiss, ...deletion, mute: acts.mute.action, ban: acts.ban.action }
   return (
     <div role="group" aria-label={t.said(nameOf(user, t), quote)}>
       <p>

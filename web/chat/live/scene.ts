@@ -32,7 +32,7 @@ export const isGuest = ({ me, status }: ViewerChat): boolean => isGuestId(me.id)
 // isUser is false for a guest, and until the chat knows who has connected.
 export const isUser = (chat: ViewerChat): boolean => chat.me.id !== '' && !isGuest(chat)
 
-type ViewerRights = Pick<Rights, 'canModerate' | 'isMuted' | 'isFrozen'>
+type ViewerRights = Pick<Rights, 'canModerate' | 'canDeleteOthers' | 'isMuted' | 'isFrozen'>
 
 // useRights returns nothing for a guest, who so makes no calls for them.
 export function useRights({ chat, room, connected }: Scene): ViewerRights | undefined {
@@ -40,8 +40,12 @@ export function useRights({ chat, room, connected }: Scene): ViewerRights | unde
   const rules = hasUser ? connected?.chat.rules : undefined
   useChanges(rules ?? null)
   useValue(room, () =>
-    JSON.stringify([room.frozen, isUser(chat) && [connected?.room.role, room.muted, room.mutedUntil, room.muteReason]]),
+    JSON.stringify([
+      room.frozen,
+      isUser(chat) && [connected?.room.role, connected?.room.onHold, room.muted, room.mutedUntil, room.muteReason],
+    ]),
   )
   if (connected && rules) return rightsOf(connected.room, rules)
-  return hasUser ? { canModerate: false, isMuted: room.muted, isFrozen: room.frozen } : undefined
+  if (!hasUser) return undefined
+  return { canModerate: false, canDeleteOthers: false, isMuted: room.muted, isFrozen: room.frozen }
 }

@@ -118,7 +118,7 @@ function Tools({ scene }: { scene: Connected }) {
         label={isFrozen ? acts.unfreeze : acts.freeze}
         run={() => room.moderation.freeze(!isFrozen)}
       />
-      <MenuItem icon="trash" label={own.clear} run={showClear} isDanger />
+      {!room.onHold && <MenuItem icon="trash" label={own.clear} run={showClear} isDanger />}
     </div>
   )
 }

@@ -36,6 +36,7 @@ export function Details({ chat, room, panel }: PanelProps) {
             <p class="hint">{t.roomKind[room.kind === 'public' ? 'public' : 'private']}</p>
           </div>
           {topic && <p class="room-topic" dir="auto">{topic}</p>}
+          {room.onHold && <p class="room-topic hint">{own.onHold}</p>}
         </div>
         <div class="menu">
           {canInvite && item('addPerson', own.invitePeople, invite)}

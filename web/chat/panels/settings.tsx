@@ -19,7 +19,7 @@ export function RoomSettings({ chat, room, panel }: PanelProps) {
   const t = useTexts()
   const own = usePanelTexts()
   const { route, ui: { overlay: { ask, attempt } } } = useApp()
-  const { canManage } = useRights(chat, room)
+  const { canManage, canDeleteRoom } = useRights(chat, room)
   const hasFiles = useFileLimits(chat) !== undefined
   const setKind = async (kind: 'public' | 'private') => {
     if (kind === 'private' || await ask(own.publicAsk, own.makePublic)) await room.update({ kind })
@@ -60,7 +60,7 @@ export function RoomSettings({ chat, room, panel }: PanelProps) {
           </button>
           <p>{own.freezeHint}</p>
         </div>
-        {canManage && <button type="button" class="button button-danger" onClick={() => { void attempt(destroy) }}>{own.deleteRoom}</button>}
+        {canDeleteRoom && <button type="button" class="button button-danger" onClick={() => { void attempt(destroy) }}>{own.deleteRoom}</button>}
       </div>
     </PanelFrame>
   )
@@ -69,7 +69,13 @@ export function RoomSettings({ chat, room, panel }: PanelProps) {
 function Picture({ room }: { room: Room }) {
   useChanges(room)
   const picture = pictureOf(room)
-  return <div class="room-picture"><RoomAvatar key={picture} room={room} /><AvatarChoice owner={room} hasPicture={picture !== undefined} /></div>
+  const hasPicture = picture !== undefined
+  return (
+    <div class="room-picture">
+      <RoomAvatar key={picture} room={room} />
+      {!(hasPicture && room.onHold) && <AvatarChoice owner={room} hasPicture={hasPicture} />}
+    </div>
+  )
 }
 
 // NameForm sends only the fields that the user has changed, and the others follow the room.

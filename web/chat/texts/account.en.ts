@@ -62,6 +62,7 @@ export const account = {
     writeToStrangers: { label: 'Who can start a direct chat', values: { all: 'Everyone', contacts: 'Contacts only' } },
     findUsers: { label: 'Who appears in search', values: { all: 'Everyone', registered: 'Registered users only', none: 'No one' } },
     acceptInvitations: { label: 'Invitations must be accepted', hint: 'People join a room only after they accept.' },
+    editWindow: { label: 'Time to edit or delete a message', none: 'No limit' },
     forbiddenWords: { label: 'Blocked words', hint: 'One per line. A * at the start or end matches the rest of a word.' },
     allowedWords: { label: 'Allowed words', hint: 'One per line. These stay although a blocked word matches them.' },
     forbiddenLinks: { label: 'Blocked links', hint: 'One domain per line, such as example.com. A * alone blocks all links.' },

@@ -56,6 +56,7 @@ export const panelsEn = {
   defaultNotifications: 'Default notifications',
   bySize: 'Automatic, by room size',
   freezeHint: 'In a frozen room, only owners and operators can send messages.',
+  onHold: 'This room is on hold. Messages can’t be edited or deleted.',
   deleteRoom: 'Delete room',
   deleteAsk: (room: string) => `Delete “${room}” and all its messages for everyone? This can’t be undone.`,
 }

@@ -44,7 +44,7 @@ const looks = { name: text, avatar: text }
 const person = { user: isText, ...looks }
 const from = shape(person)
 const failure = { code: isText, title: text, detail: text, retry_after: maybe(isNumber) }
-const described = { kind: isText, managed: flag, name: text, attributes: maybe(isObject) }
+const described = { kind: isText, managed: flag, hold: flag, name: text, attributes: maybe(isObject) }
 const head = shape({ seq: isCount, n: count, ts: isNumber, from: maybe(from), text, type: text, file: text, expires_at: time, silent: count })
 const logged = { seq: isCount, n: count, ts: isNumber, type: isText, from: shape({ ...person, role: text, level: maybe(isNumber) }) }
 

@@ -89,6 +89,7 @@ export interface Synced {
 export interface Described {
   kind: 'public' | 'private' | 'direct'
   managed?: boolean
+  hold?: boolean
   name?: string
   attributes?: Record<string, unknown>
 }

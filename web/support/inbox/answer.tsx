@@ -1,5 +1,6 @@
 // The foot of a conversation: the field for answers, or the button that gives the operator the right to write.
 import type { Room } from '@madang/chat'
+import { canChange } from '@madang/chat/display'
 import { useSignal, type Signal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
 import { Composer, type Intent } from '../../ui/composer'
@@ -64,7 +65,10 @@ export function Answer({ id, room, intent, sent }: Props) {
       {isFree(ticket) && offer(t.isFree, t.take)}
       <p class="hint" role="status">{held.value ? t.held : t.answerHint}</p>
       {choice.list}
-      <Composer room={room} me={desk.me} limits={limits} intent={intent} sent={sent} label={t.answer} gate={gate} />
+      <Composer
+        room={room} me={desk.me} limits={limits} intent={intent} sent={sent} label={t.answer} gate={gate}
+        canEdit={message => canChange(desk.chat, room, message)}
+      />
     </div>
   )
 }

@@ -1,5 +1,6 @@
 // The team's notes on a conversation. They are messages of the room "desk", and have their own column, colour and field.
 import type { Message } from '@madang/chat'
+import { canChange } from '@madang/chat/display'
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { nameOf } from '../../ui/content'
 import { Icon, IconButton } from '../../ui/icons'
@@ -51,19 +52,22 @@ export function Notes({ id, notes }: { id: string; notes: Message[] }) {
 
 function Note({ note }: { note: Message }) {
   const { ui: { overlay } } = useApp()
-  const { room, me } = useDesk()
+  const { chat, room } = useDesk()
   const t = useTexts()
+  const [, render] = useState(0)
+  useChanges(chat.rules)
   const isRefused = note.status === 'refused'
   const remove = async () => {
     if (isRefused) room.discard(note)
     else if (await overlay.ask(t.deleteNoteAsk, t.delete)) room.delete(note)
   }
+  const checkAgain = () => { render(chat.now()) } // The time for a deletion may have passed since the last render.
   return (
-    <li>
+    <li onPointerEnter={checkAgain} onFocusCapture={checkAgain}>
       <div>
         <b>{nameOf(note.from, t)}</b>
         <span title={exactTime(note.at, t)}>{note.status === 'waiting' ? t.waiting : shortTime(note.at, t)}</span>
-        {note.from.id === me && <IconButton icon="trash" label={t.deleteNote} onClick={() => { void remove() }} />}
+        {(isRefused || canChange(chat, room, note)) && <IconButton icon="trash" label={t.deleteNote} onClick={() => { void remove() }} />}
       </div>
       <p dir="auto">{textIn(note.data, 'text')}</p>
       {isRefused && <p class="problem" role="alert">{explain(note.problem, t)} <button type="button" class="link" onClick={() => { room.retry(note) }}>{t.retry}</button></p>}

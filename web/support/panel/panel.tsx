@@ -69,8 +69,6 @@ function Content({ ui, visit, info: { value: info }, isOpen: { value: isOpen }, 
     return { ui, chat, room, me, isGuest: true, isPlain: true, canModerate: false, edit, reply: nothing, jump: nothing, pin: nothing }
   }, [room, me])
 
-  // Visitors cannot edit a stored message. They can only correct one that was refused.
-  useEffect(() => intent.subscribe(now => { if (now?.message.seq !== undefined) intent.value = null }), [])
   useEffect(() => {
     if (!isOpen) return undefined
     const target = ui.overlay.frame.current?.querySelector<HTMLElement>(hasTouch ? 'h1' : 'textarea') // a phone's keyboard would cover the greeting

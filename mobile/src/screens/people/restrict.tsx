@@ -46,12 +46,14 @@ export function RestrictSheet({ room, message: { from }, act, quote }: Props) {
       </Label>
       <Label kind="note">{effect}</Label>
       <TimeChoice label={t.restrict.duration} times={durations} chosen={seconds} onChoose={setSeconds} />
-      <TimeChoice
-        label={t.restrict.deleteRecent}
-        times={deletions}
-        chosen={deleteMessages}
-        onChoose={setDeleteMessages}
-      />
+      {!room.onHold && (
+        <TimeChoice
+          label={t.restrict.deleteRecent}
+          times={deletions}
+          chosen={deleteMessages}
+          onChoose={setDeleteMessages}
+        />
+      )}
     </SheetForm>
   )
 }

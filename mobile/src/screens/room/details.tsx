@@ -8,7 +8,7 @@ import { FlatList } from 'react-native'
 import { useTexts } from '../look'
 import { Avatar, RoomAvatar } from '../parts/avatar'
 import { useOverlay } from '../parts/overlay'
-import { Loaded, Row, Section, SwitchRow } from '../parts/rows'
+import { Loaded, Notice, Row, Section, SwitchRow } from '../parts/rows'
 import { Header, Page, useBackButton } from '../parts/screen'
 import { Profile } from '../people/person'
 import { Picker } from '../people/picker'
@@ -47,6 +47,7 @@ export function Details({ room, onPerson, onBack, onLeft }: Props) {
   const top = (
     <>
       <Profile picture={<RoomAvatar room={room} me={chat.me.id} size={80} />} name={titleOf(room, chat.me.id, t)} note={note} />
+      {room.onHold && <Notice hint={t.onHold} />}
       <SwitchRow icon="bell" title={t.notifications} isOn={!isSilent(room)} onChange={isOn => { attempt(() => setSilent(room, !isOn)) }} />
       {!room.peer && canInvite && <Row icon="addPerson" title={t.invitePeople} onPress={() => { setInviting(true) }} />}
       {canLeave(room) && <LeaveItem room={room} onLeft={onLeft} />}

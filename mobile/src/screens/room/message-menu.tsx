@@ -1,7 +1,7 @@
 // The sheet that a long press on a message opens.
 
 import type { Message, Room, User } from '@madang/chat'
-import { canRestrict } from '@madang/chat/display'
+import { canChange, canRestrict } from '@madang/chat/display'
 import { useChat, useSnapshot } from '@madang/chat/react'
 import { Linking, Pressable, StyleSheet, Text, View } from 'react-native'
 import { usePhone } from '../../session/context'
@@ -38,13 +38,15 @@ export function MessageMenu({ room, messageKey, ...rest }: Props) {
 function Actions({ room, message, isHidden, onIntent }: Omit<Props, 'messageKey'> & { message: Message }) {
   const t = useTexts()
   const phone = usePhone()
-  const { me } = useChat()
-  const rights = useRights(room)
-  const { canModerate, canWrite } = rights
+  const chat = useChat()
+  const { me } = chat
+  const rights = useRights(useSnapshot(room))
+  const { canDeleteOthers, canWrite } = rights
   const { confirm, show, toast } = useOverlay()
   const { seq, status, problem, files, readBy, unreadBy } = message
   const text = isHidden ? '' : textOf(message) ?? ''
   const isMine = message.from.id === me.id
+  const isChangeable = canChange(chat, room, message)
   const isRefused = status === 'refused'
   const isUploading = status === 'waiting' && files.some(({ id }) => id === undefined)
   const canAnswer = seq !== undefined && !isRefused && !isHidden && canWrite
@@ -63,7 +65,7 @@ function Actions({ room, message, isHidden, onIntent }: Omit<Props, 'messageKey'
       {canAnswer && <MenuItem icon="reply" title={t.reply} action={() => { onIntent({ kind: 'reply', message }) }} />}
       {phone.copy && text !== '' && <MenuItem icon="copy" title={t.copy} action={() => phone.copy?.(text).then(() => { toast(t.copied) })} />}
       {links.map(url => <MenuItem key={url} icon="link" title={url} action={() => Linking.openURL(url)} />)}
-      {isMine && !isRefused && !isUploading && message.type === 'text' && text !== '' && canWrite && (
+      {isChangeable && !isRefused && !isUploading && message.type === 'text' && text !== '' && canWrite && (
         <MenuItem icon="edit" title={t.edit} action={() => { onIntent({ kind: 'edit', message }) }} />
       )}
       {seq !== undefined && !room.peer && readBy.length + unreadBy.length > 0 && (
@@ -71,10 +73,10 @@ function Actions({ room, message, isHidden, onIntent }: Omit<Props, 'messageKey'
       )}
       {(isRefused || isUploading) && <MenuItem icon="trash" title={t.discard} isDanger action={() => { room.discard(message) }} />}
       {status === 'waiting' && !isUploading && <MenuItem icon="close" title={t.cancelSending} isDanger action={() => { room.discard(message) }} />}
-      {isMine && !isRefused && seq !== undefined && <MenuItem icon="trash" title={t.delete} isDanger action={askToDelete(() => { room.delete(message) })} />}
+      {isChangeable && !isRefused && seq !== undefined && <MenuItem icon="trash" title={t.delete} isDanger action={askToDelete(() => { room.delete(message) })} />}
       {!isMine && seq !== undefined && (
         <>
-          {canModerate && !room.peer && <MenuItem icon="trash" title={t.delete} isDanger action={askToDelete(() => room.moderation.deleteMessage(seq))} />}
+          {canDeleteOthers && !room.peer && <MenuItem icon="trash" title={t.delete} isDanger action={askToDelete(() => room.moderation.deleteMessage(seq))} />}
           {!room.peer && canRestrict(rights, message, me.id) && (
             <>
               <MenuItem icon="bellOff" title={t.restrict.mute.action} action={askToRestrict('mute')} />

@@ -138,6 +138,7 @@ export const en = {
   // a room
   messages: 'Messages',
   roomDetails: 'Chat details',
+  onHold: 'This chat is on hold. Messages can’t be edited or deleted.',
   members: (n: number) => count(n, 'member'),
   owner: 'Owner',
   operator: 'Operator',

@@ -10,6 +10,7 @@ const defaults: RuleValues = {
   forbiddenWords: [],
   forbiddenLinks: [],
   onForbidden: 'refuse',
+  editWindow: 0,
 }
 
 /** keyOf returns the broker's name of a rule. */

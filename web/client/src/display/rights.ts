@@ -1,14 +1,17 @@
 // The rights of the user in a room. The broker decides; a client only hides the controls that it would refuse.
 
-import type { Message, Room, Rules } from '../types/index.js'
+import type { Chat, Message, Room, Rules } from '../types/index.js'
 import { isDeletedUser, isService } from './previews.js'
 
 export interface Rights {
   /** A moderator can act on the members whose rankOf is lower. Admins rank above all roles. */
   rank: number
   canModerate: boolean
-  /** Covers the settings, the roles and the deletion of the room. */
+  /** Covers the settings and the roles. */
   canManage: boolean
+  /** Covers single messages of others, those of a muted or banned user, and clearing the room. */
+  canDeleteOthers: boolean
+  canDeleteRoom: boolean
   canInvite: boolean
   /** The user is inside the room or needs no membership, and neither a mute nor a freeze applies. */
   canWrite: boolean
@@ -39,7 +42,19 @@ export function rightsOf(room: Room, { isAdmin, values }: Rules): Rights {
   const isFrozen = room.frozen && !canModerate
   const canWrite = (isInside(room) || (room.managed && room.kind === 'public')) && !isMuted && !isFrozen
   const canInvite = room.managed ? isAdmin : rank >= rankOf(inviters[values.invite]) && (canModerate || canWrite)
-  return { rank, canModerate, canManage: rank >= rankOf('owner'), canInvite, canWrite, isMuted, isFrozen }
+  const canManage = rank >= rankOf('owner')
+  const deletions = { canDeleteOthers: canModerate && !room.onHold, canDeleteRoom: canManage && !room.onHold }
+  return { rank, canModerate, canManage, canInvite, canWrite, isMuted, isFrozen, ...deletions }
+}
+
+/**
+ * canChange reports whether the user can edit and delete a message as its author. The answer changes with the time, so
+ * call it when a menu opens or a key is pressed.
+ */
+export function canChange(chat: Pick<Chat, 'me' | 'now' | 'rules'>, room: Room, { from, seq, at }: Message): boolean {
+  if (from.id !== chat.me.id || room.onHold) return false
+  const { editWindow } = chat.rules.values
+  return !editWindow || chat.rules.isAdmin || seq === undefined || chat.now() - at <= editWindow * 1000
 }
 
 /** canRestrict reports whether a user can mute or ban the writer of a message. The writer's role may have changed since. */

@@ -54,6 +54,7 @@ export class ChatRoom extends RoomState implements Room {
   }
 
   get frozen(): boolean { return this.meta?.frozen ?? this.listed?.frozen ?? false }
+  get onHold(): boolean { return (this.meta ?? this.listed)?.hold ?? false }
   get slowMode(): number { return this.meta?.slow_mode ?? 0 }
   get minLevel(): number { return this.meta?.min_level ?? 0 }
   get noRepeats(): boolean { return this.meta?.no_repeats ?? false }

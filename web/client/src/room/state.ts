@@ -99,7 +99,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     this.#counted = row?.head ?? 0
     this.described = row ?? this.described
     if (row && this.meta && !this.isShown) { // Only a shown room gets meta.
-      this.meta = { ...this.meta, frozen: !!row.frozen, max_length: row.max_length ?? 0, no_files: !!row.no_files }
+      this.meta = { ...this.meta, frozen: !!row.frozen, hold: !!row.hold, max_length: row.max_length ?? 0, no_files: !!row.no_files }
     }
     if (old && !row) this.views.forget()
     if (old?.role !== row?.role || old?.members !== row?.members) this.#membersChanged()

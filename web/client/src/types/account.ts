@@ -141,6 +141,8 @@ export interface RuleValues {
   forbiddenWords: readonly string[]
   forbiddenLinks: readonly string[]
   onForbidden: 'refuse' | 'mask'
+  /** The seconds in which authors can edit and delete a message; 0 means no limit. Admins are exempt. */
+  editWindow?: number
 }
 
 /** Rules are those of the namespace. They have no topic, so a change by others shows after a reload or a reconnect. */

@@ -49,6 +49,8 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
   readonly visibleFrom: number | undefined
   /** Only moderators can write in a frozen room. Viewers know it while a view is open. */
   readonly frozen: boolean
+  /** An admin has put the room on hold, so nobody can edit or delete its messages, or delete the room. */
+  readonly onHold: boolean
   /** The most characters that the text of a message can have, if the room limits them. */
   readonly maxLength: number | undefined
   readonly allowsFiles: boolean
