@@ -163,13 +163,14 @@ test('an admin sets the rules, and the controls of a user follow them', async (t
   await page.getByLabel('Allowed words').fill('darning\n')
   await page.getByLabel('Blocked links').fill('spam.example')
   await page.getByLabel('If a message has').selectOption('mask')
+  await page.getByLabel('Time to edit or delete').selectOption('15 minutes')
   await checkAccess(page)
   await button(page, 'Save').click()
   await page.locator('dialog').waitFor({ state: 'detached' })
   await admin.rules.reload()
   assert.deepEqual(admin.rules.values, {
     createRooms: 'admins', invite: 'members', writeToStrangers: 'contacts', acceptInvitations: true, findUsers: 'all',
-    forbiddenWords: ['darn*', '바보'], forbiddenLinks: ['spam.example'], onForbidden: 'mask', editWindow: 0,
+    forbiddenWords: ['darn*', '바보'], forbiddenLinks: ['spam.example'], onForbidden: 'mask', editWindow: 900,
   })
   assert.deepEqual((await admin.call('namespace.get')).allowed_words, ['darning'])
   await openDialog(page, 'Admin settings')

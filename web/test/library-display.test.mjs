@@ -13,8 +13,9 @@ test('a link ends before a Korean particle, and misleading addresses are no link
   assert.deepEqual(misleading.filter(isSafeAddress), [])
 })
 
-test('rights follow the role, a freeze and a mute, and an admin has all', () => {
-  const all = 'canModerate canManage canInvite canWrite'
+test('rights follow the role, a freeze, a mute and a hold, and an admin has all', () => {
+  const onHold = 'canModerate canManage canInvite canWrite'
+  const all = `${onHold} canDeleteOthers canDeleteRoom`
   for (const [room, isAdmin, invite, wanted] of [
     [{}, false, 'members', ''],
     [{ peer: {} }, false, 'members', 'canWrite'],
@@ -27,8 +28,9 @@ test('rights follow the role, a freeze and a mute, and an admin has all', () => 
     [{ kind: 'public', managed: true, frozen: true }, false, 'members', 'isFrozen'],
     [{ role: 'member', frozen: true }, false, 'members', 'isFrozen'],
     [{ role: 'member', muted: true }, false, 'members', 'isMuted'],
-    [{ role: 'operator', frozen: true }, false, 'owners', 'canModerate canWrite'],
+    [{ role: 'operator', frozen: true }, false, 'owners', 'canModerate canWrite canDeleteOthers'],
     [{ role: 'owner' }, false, 'owners', all],
+    [{ role: 'owner', onHold: true }, true, 'owners', onHold],
     [{ role: 'member', frozen: true, muted: true }, true, 'owners', all],
   ]) {
     const rights = rightsOf(room, { isAdmin, values: { invite } })

@@ -81,6 +81,7 @@ function Tools({ scene }: { scene: Connected }) {
   const minLevel = useValue(room, () => room.minLevel)
   const noRepeats = useValue(room, () => room.noRepeats)
   const isFrozen = useValue(room, () => room.frozen)
+  const isOnHold = useValue(room, () => room.onHold)
   const showReports = () => overlay.showDialog(own.reports, close => <Reports scene={scene} close={close} />)
   const showRestricted = (kind: RestrictionKind) => {
     void room.moderation[kind].reload().catch(() => {}) // The dialog shows the problem.
@@ -118,7 +119,7 @@ function Tools({ scene }: { scene: Connected }) {
         label={isFrozen ? acts.unfreeze : acts.freeze}
         run={() => room.moderation.freeze(!isFrozen)}
       />
-      {!room.onHold && <MenuItem icon="trash" label={own.clear} run={showClear} isDanger />}
+      {!isOnHold && <MenuItem icon="trash" label={own.clear} run={showClear} isDanger />}
     </div>
   )
 }
