@@ -21,7 +21,7 @@ const notRun = [
   page(429),
 ]
 const unknown = [broken({ code: 'ECONNRESET', syscall: 'read' }), broken(), problem(503, 'outcome_unknown'), page(502)]
-const final = [broken({ code: 'CERT_HAS_EXPIRED' }), problem(403, 'forbidden'), problem(429, 'slow_mode', { retry_after: 1 }), problem(500, 'internal'), problem(503, 'storage_full'), page(301)]
+const final = [broken({ code: 'CERT_HAS_EXPIRED' }), problem(403, 'forbidden'), problem(429, 'slow_mode', { retry_after: 1 }), problem(500, 'internal'), problem(503, 'storage_full'), problem(503, 'suspended', { retry_after: 1 }), page(301)]
 
 // callDuring makes a call whose first requests fail. It returns the ms of each request and of the end, and the error's code.
 async function callDuring(t, failures, name = 'room.put', params = { room: 'r' }) {

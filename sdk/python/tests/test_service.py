@@ -88,6 +88,25 @@ def backend(tmp_path_factory):
         yield node.url, made.stdout
 
 
+def test_key_for_all_namespaces_chooses_one(tmp_path):
+    command = [BINARY, "token", "service", "saas", "--namespace=*", "--scope=namespaces,rooms,send_as,read"]
+    made = subprocess.run(command, capture_output=True, text=True, check=True)
+    (tmp_path / "keys").write_text(made.stderr.splitlines()[-1])
+    with Node(tmp_path, "auth.service_keys_file=keys") as node, SyncService(node.url, made.stdout) as service:
+        acme = service.in_namespace("acme")
+        acme.call("room.put", room="order", members=[{"user": "ann"}])
+        acme.as_user("ann").post("order", "a")
+        service.as_user("ann").in_namespace("acme").post("order", "b")
+        assert [m["from"]["user"] for m in acme.call("history", room="order", type="text")["messages"]] == ["ann", "ann"]
+        with pytest.raises(NotFoundError):
+            service.call("room.get", room="order")
+        with pytest.raises(ValueError, match="namespace"):
+            service.in_namespace("")
+        service.call("namespaces.put", namespace="acme", suspended=True)
+        with pytest.raises(UnavailableError, match="suspended"):
+            acme.call("room.get", room="order")
+
+
 def texts_of(backend, room):
     with SyncService(*backend) as service:
         return sorted(message["data"]["text"] for message in service.call("history", room=room, view="chat")["messages"])

@@ -27,6 +27,7 @@ FINAL = [
     problem(429, "slow_mode", retry_after=1),
     problem(500, "internal"),
     problem(503, "storage_full"),
+    problem(503, "suspended", retry_after=1),
     httpx.Response(301),
 ]
 

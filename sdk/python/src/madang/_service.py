@@ -46,6 +46,12 @@ class Service(HttpCalls):
         other._headers = {**self._headers, "Madang-As": _header("user", user)}  # without one, the key itself would act
         return other
 
+    def in_namespace(self, namespace: str) -> Self:
+        """Return a service that acts in this namespace, on the same connections. The key must be one for all namespaces."""
+        other = copy.copy(self)
+        other._headers = {**self._headers, "Madang-Namespace": _header("namespace", namespace)}
+        return other
+
     async def post(self, room: str, text: str | None = None, **fields: Unpack[Envelope]) -> Posted:
         """Return when the message is stored. A repeat with the same cid stores nothing."""
         posted: Posted = await self._call("message.post", given({"room": room, **envelope_of(text, fields)}))
@@ -82,6 +88,12 @@ class SyncService(SyncHttpCalls):
         """Return a service that acts as this user, on the same connections. The key needs the scope send_as."""
         other = copy.copy(self)
         other._service = self._service.as_user(user)
+        return other
+
+    def in_namespace(self, namespace: str) -> Self:
+        """Return a service that acts in this namespace, on the same connections. The key must be one for all namespaces."""
+        other = copy.copy(self)
+        other._service = self._service.in_namespace(namespace)
         return other
 
     def post(self, room: str, text: str | None = None, **fields: Unpack[Envelope]) -> Posted:

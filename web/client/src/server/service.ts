@@ -28,6 +28,8 @@ export interface Service {
   send(room: string, message: string | Outgoing): Promise<ServiceResult<'message.post'>>
   /** as returns a service that acts as this user. The key needs the scope send_as. */
   as(user: string): Service
+  /** inNamespace returns a service that acts in this namespace. The key must be one for all namespaces. */
+  inNamespace(namespace: string): Service
 }
 
 const defaultTimeout = 30_000
@@ -60,18 +62,19 @@ function serviceWith(sender: Sender, headers: Record<string, string>): Service {
     return await sender(requestOf(name, params), headers, isIdempotent(name, params)) as Result
   }
 
+  // With an empty header the broker would act as the key itself, which has more rights, or in the default namespace.
+  function withHeader(name: string, value: unknown, refusal: string): Service {
+    if (typeof value !== 'string' || !headerValue.test(value)) throw new ChatError('bad_payload', refusal)
+    return serviceWith(sender, { ...headers, [name]: value })
+  }
+
   return {
     call,
     send(room, message) {
       const envelope = typeof message === 'string' ? { data: { text: message } } : message
       return call('message.post', { ...envelope, room })
     },
-    as(user) {
-      // With an empty header the broker would act as the key itself, which has more rights.
-      if (typeof user !== 'string' || !headerValue.test(user)) {
-        throw new ChatError('bad_payload', `Cannot act as ${JSON.stringify(user)}: it is not the id of a user.`)
-      }
-      return serviceWith(sender, { 'Madang-As': user })
-    },
+    as: user => withHeader('Madang-As', user, `Cannot act as ${JSON.stringify(user)}: it is not the id of a user.`),
+    inNamespace: name => withHeader('Madang-Namespace', name, `Cannot act in ${JSON.stringify(name)}: it is not the name of a namespace.`),
   }
 }
