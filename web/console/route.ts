@@ -3,7 +3,7 @@ import { useLayoutEffect, useState } from 'preact/hooks'
 
 export interface Route {
   screen: string
-  id: string // of a user, room or webhook; '' on the list
+  id: string // of a user, room, namespace or webhook; '' on the list
   query: Partial<Record<string, string>>
 }
 

@@ -12,7 +12,7 @@ import { explain, type Texts } from './texts'
 
 export interface Login extends Console {
   user: string
-  mayOperate: boolean // only admins of the default namespace see nodes and webhooks
+  mayOperate: boolean // only admins of the default namespace see nodes, namespaces and webhooks
 }
 
 export class Session {

@@ -8,6 +8,7 @@ import { useTexts } from './context'
 import { Page } from './parts/page'
 import { addressOf, useRoute, type Route } from './route'
 import { Clients } from './screens/clients'
+import { Namespace, Namespaces } from './screens/namespaces'
 import { Reports } from './screens/reports'
 import { Room } from './screens/room'
 import { Rooms } from './screens/rooms'
@@ -29,6 +30,7 @@ const screens: Screen[] = [
   { name: 'users', icon: 'person', list: Users, item: User },
   { name: 'rooms', icon: 'bubble', list: Rooms, item: Room },
   { name: 'reports', icon: 'alert', list: Reports },
+  { name: 'namespaces', icon: 'globe', list: Namespaces, item: Namespace, isOfCluster: true },
   { name: 'webhooks', icon: 'link', list: Webhooks, isOfCluster: true },
 ]
 

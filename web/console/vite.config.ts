@@ -1,4 +1,5 @@
-import { defineConfig } from 'vite'
+import { globSync, readFileSync } from 'node:fs'
+import { defineConfig, type Plugin } from 'vite'
 import { reducedTexts } from '../scripts/texts.ts'
 
 const source = (path: string) => new URL(path, import.meta.url).pathname
@@ -8,12 +9,27 @@ const codeSplitting = {
   groups: [{ name: 'shared', test: /(?<!console\/(main|status-page)|src\/(device|store))\.tsx?$/, tags: ['$initial' as const] }],
 }
 
+// withoutUnused removes the rows of shared tables that the console cannot use, which a bundler keeps.
+const withoutUnused: Plugin = {
+  name: 'without-unused',
+  enforce: 'pre',
+  transform(code, id) {
+    const textsOfFeeds = /^ {2}(roomEvent|backendEvent|threadLink|receipt|picker|files): \{\n.*?^ {2}\},\n/gms
+    if (id.endsWith('/ui/texts/en.ts')) return code.replace(textsOfFeeds, '')
+    if (!id.endsWith('/api/routes.ts')) return undefined
+    // The sources name a call either as 'room.get' or as call(`mod.${action}`).
+    const sources = globSync(source('**/*.ts*')).map(file => readFileSync(file, 'utf8')).join('\n')
+    const isUsed = (name: string) => sources.includes(`'${name}'`) || sources.includes(`call(\`${name.replace(/\w+$/, '')}\${`)
+    return code.replace(/^ {2}'([\w.]+)': \[.*\n/gm, (row, name: string) => isUsed(name) ? row : '')
+  },
+}
+
 // The console and the status page are built apart from the other pages. So they load nothing of the chat page,
 // and the ops listener serves one directory.
 export default defineConfig({
   base: './',
   publicDir: false,
-  plugins: [reducedTexts],
+  plugins: [reducedTexts, withoutUnused],
   resolve: { tsconfigPaths: true },
   build: {
     outDir: '../dist/console',

@@ -5,7 +5,11 @@ import { en } from '../ui/texts/en.ts'
 const shared = [...Object.keys(en), 'passwordForm', 'signOn']
 const groups: Record<string, string[]> = {
   inbox: [...shared, 'fileTools', 'panel'],
-  console: shared.filter(group => !['roomEvent', 'threadLink', 'receipt', 'picker', 'files'].includes(group)),
+  // The console has its own texts, so it needs only those of the dialogs, the login and the password form.
+  console: [
+    ...['cancel', 'close', 'save', 'changePassword', 'copyLink', 'linkCopied', 'copyByHand', 'passwordForm', 'signOn'],
+    ...['problem', 'otherProblem', 'answerLost'],
+  ],
 }
 
 // reducedTexts reduces a translation to the texts of the page that its query names. env.d.ts has the types of its results.

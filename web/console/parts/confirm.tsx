@@ -1,12 +1,13 @@
 // The dialog that asks before an action, runs it, and shows why it failed.
 import { useSignal } from '@preact/signals'
+import type { ComponentChildren } from 'preact'
 import { useOverlay } from '../../ui/context'
 import { read } from '../../ui/form'
 import { useConsole, useTexts } from '../context'
 import { duration } from '../format'
 import { explain } from '../texts'
 
-export interface Answers { seconds: number; reason: string | undefined; hasOption: boolean }
+export interface Answers { seconds: number; reason: string | undefined; hasOption: boolean; field: (name: string) => string }
 
 export interface Question {
   title: string
@@ -16,6 +17,7 @@ export interface Question {
   isDangerous?: boolean
   hasReason?: boolean
   seconds?: { label: string; choices: number[]; chosen: number; zero: string }
+  fields?: ComponentChildren // further inputs, which run reads by their names
   option?: string // the label of a checkbox
   mustType?: string // a name that the user repeats, for what cannot be undone
   run: (answers: Answers) => Promise<unknown>
@@ -48,7 +50,8 @@ function Form({ question, close }: { question: Question; close: () => void }) {
     problem.value = ''
     try {
       const form = event.currentTarget
-      await question.run({ seconds: Number(read(form, 'seconds')), reason: read(form, 'reason') || undefined, hasOption: read(form, 'option') !== '' })
+      const field = (name: string) => read(form, name)
+      await question.run({ seconds: Number(field('seconds')), reason: field('reason') || undefined, hasOption: field('option') !== '', field })
       close()
     } catch (error) {
       problem.value = explain(error, t)
@@ -59,6 +62,7 @@ function Form({ question, close }: { question: Question; close: () => void }) {
     <form onSubmit={event => { void submit(event) }}>
       <h2>{question.title}</h2>
       <p class="soft">{question.text}</p>
+      {question.fields}
       {seconds && <SecondsField {...seconds} />}
       {question.hasReason && <label class="field">{t.optionalReason}<input name="reason" maxLength={200} autocomplete="off" /></label>}
       {question.option && <label class="option"><input type="checkbox" name="option" /> {question.option}</label>}

@@ -41,6 +41,12 @@ class Moderation {
     return { ...t.moderation[action](room), isDangerous: isOn, hasReason: isOn, run: ({ reason }) => api.call(`mod.${action}`, { room, reason }) }
   }
 
+  hold(action: 'hold' | 'release'): Question {
+    const { api, t, room } = this
+    const isDangerous = action === 'release'
+    return { ...t.moderation[action](room), isDangerous, hasReason: true, run: ({ reason }) => api.call(`room.${action}`, { room, reason }) }
+  }
+
   slow(current: number): Question {
     const { api, t, room } = this
     const choices = [...new Set([...slowModes, current])].sort((a, b) => a - b)

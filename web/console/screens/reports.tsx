@@ -36,12 +36,13 @@ function List({ status }: { status: typeof statuses[number] }) {
   const { api } = useConsole()
   const pages = usePages<NonNullable<Page['next']>>()
   const poll = usePoll(() => api.call('reports.list', { status, after: pages.cursor, limit: 20 }), [pages.cursor])
+  const held = usePoll(() => api.call('holds.list', { limit: 1000 }), []).data.value?.rooms ?? []
   return (
     <Loaded poll={poll}>
       {page => (
         <div class="stack">
           {page.reports.length === 0 && <div class="card"><Empty icon="check" title={t.reports.none[status]} hint={t.reports.hint} /></div>}
-          {page.reports.map(report => <ReportCard key={`${report.room}/${report.seq}`} report={report} />)}
+          {page.reports.map(report => <ReportCard key={`${report.room}/${report.seq}`} report={report} isOnHold={held.includes(report.room)} />)}
           <Pager pages={pages} page={page} />
         </div>
       )}
@@ -49,7 +50,7 @@ function List({ status }: { status: typeof statuses[number] }) {
   )
 }
 
-function ReportCard({ report }: { report: Report }) {
+function ReportCard({ report, isOnHold }: { report: Report; isOnHold: boolean }) {
   const t = useTexts()
   const showsContext = useSignal(false)
   const { room, seq, resolution } = report
@@ -72,7 +73,7 @@ function ReportCard({ report }: { report: Report }) {
         <button type="button" class="link" aria-expanded={showsContext.value} onClick={() => { showsContext.value = !showsContext.value }}>
           {showsContext.value ? t.reports.hideContext : t.reports.showContext}
         </button>
-        {resolution ? <Resolution resolution={resolution} /> : <Actions report={report} />}
+        {resolution ? <Resolution resolution={resolution} /> : <Actions report={report} isOnHold={isOnHold} />}
       </div>
     </article>
   )
@@ -119,7 +120,7 @@ function Resolution({ resolution: { action, by, at, note } }: { resolution: NonN
   )
 }
 
-function Actions({ report: { room, seq, from } }: { report: Report }) {
+function Actions({ report: { room, seq, from }, isOnHold }: { report: Report; isOnHold: boolean }) {
   const t = useTexts()
   const { api } = useConsole()
   const confirm = useConfirm()
@@ -134,10 +135,8 @@ function Actions({ report: { room, seq, from } }: { report: Report }) {
       await resolve(action, answers)
     },
   })
-  const questions: Question[] = [
-    { ...t.reports.dismiss, hasReason: true, run: answers => resolve('dismiss', answers) },
-    resolving('delete', moderation.deleteMessage(seq)),
-  ]
+  const questions: Question[] = [{ ...t.reports.dismiss, hasReason: true, run: answers => resolve('dismiss', answers) }]
+  if (!isOnHold) questions.push(resolving('delete', moderation.deleteMessage(seq)))
   if (from && from !== 'deleted~') questions.push(resolving('mute', moderation.restrict('mute', from)), resolving('ban', moderation.restrict('ban', from)))
   return (
     <div class="actions">

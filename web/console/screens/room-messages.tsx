@@ -14,7 +14,7 @@ import { UserLink } from '../parts/names'
 import { usePoll } from '../use-poll'
 import { useModeration } from './moderation'
 
-export function Messages({ room }: { room: string }) {
+export function Messages({ room, isOnHold }: { room: string; isOnHold: boolean | undefined }) {
   const t = useTexts()
   const { api } = useConsole()
   const pages = usePages<number>()
@@ -26,7 +26,7 @@ export function Messages({ room }: { room: string }) {
           {page.messages.length === 0 && <Empty icon="bubble" title={t.rooms.noMessages} />}
           <ul class="rows">
             {page.messages.toReversed().map(message => (
-              <MessageRow key={message.seq} message={message}>{!message.deleted && <Actions room={room} message={message} />}</MessageRow>
+              <MessageRow key={message.seq} message={message}>{!message.deleted && <Actions room={room} message={message} canDelete={!isOnHold} />}</MessageRow>
             ))}
           </ul>
           <Pager pages={pages} page={page} />
@@ -36,10 +36,10 @@ export function Messages({ room }: { room: string }) {
   )
 }
 
-function Actions({ room, message: { seq, from } }: { room: string; message: Message }) {
+function Actions({ room, message: { seq, from }, canDelete }: { room: string; message: Message; canDelete: boolean }) {
   const confirm = useConfirm()
   const moderation = useModeration(room)
-  const questions = [moderation.deleteMessage(seq)]
+  const questions = canDelete ? [moderation.deleteMessage(seq)] : []
   if (from.user !== 'deleted~') questions.push(moderation.restrict('mute', from.user), moderation.restrict('ban', from.user))
   return <div class="actions">{questions.map(question => <Action key={question.action} label={question.action} onClick={() => { confirm(question) }} />)}</div>
 }

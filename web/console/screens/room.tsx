@@ -32,7 +32,7 @@ export function Room({ route }: { route: Route }) {
       {info && info.kind !== 'public' && !info.role && <p class="notice"><Icon name="lock" />{t.rooms.readIsLogged}</p>}
       <div class="toolbar"><Tabs route={route} name="tab" label={t.room} choices={tabs} chosen={tab} titles={t.rooms.tabs} /></div>
       <div class="card" key={tab}>
-        {tab === 'messages' && <Messages room={room} />}
+        {tab === 'messages' && <Messages room={room} isOnHold={info?.hold} />}
         {tab === 'members' && <Members route={route} />}
         {(tab === 'muted' || tab === 'banned') && <Restricted room={room} kind={tab} />}
         {tab === 'audit' && <Audit room={room} />}
@@ -48,18 +48,20 @@ function About({ info }: { info: RoomInfo }) {
       {info.name && info.name !== info.room && <bdi>{info.name}</bdi>}
       <Badge>{info.managed ? t.rooms.managed : t.rooms.kinds[info.kind]}</Badge>
       {info.frozen && <Badge tone="bad">{t.rooms.frozen}</Badge>}
+      {info.hold && <Badge tone="warn">{t.rooms.onHold}</Badge>}
       {info.slow_mode > 0 && <Badge tone="warn">{t.rooms.slowMode(duration(info.slow_mode, t))}</Badge>}
       <span>{t.rooms.members(info.members)}</span>
     </>
   )
 }
 
-function Actions({ info: { room, frozen, slow_mode: slowMode } }: { info: RoomInfo }) {
+function Actions({ info: { room, frozen, hold, slow_mode: slowMode } }: { info: RoomInfo }) {
   const t = useTexts()
   const { api } = useConsole()
   const confirm = useConfirm()
   const moderation = useModeration(room)
   const freeze = moderation.freeze(frozen ? 'unfreeze' : 'freeze')
+  const holding = moderation.hold(hold ? 'release' : 'hold')
   const remove = async () => {
     await api.call('room.delete', { room })
     location.hash = addressOf('rooms')
@@ -69,7 +71,8 @@ function Actions({ info: { room, frozen, slow_mode: slowMode } }: { info: RoomIn
     <>
       <Action label={t.moderation.slowMode} onClick={() => { confirm(moderation.slow(slowMode)) }} />
       <Action label={freeze.action} onClick={() => { confirm(freeze) }} />
-      <Action label={deletion.action} isDangerous onClick={() => { confirm(deletion) }} />
+      <Action label={holding.action} onClick={() => { confirm(holding) }} />
+      {!hold && <Action label={deletion.action} isDangerous onClick={() => { confirm(deletion) }} />}
     </>
   )
 }

@@ -43,11 +43,13 @@ export function Rooms({ route }: { route: Route }) {
   )
 }
 
-function Name({ room: { room, name } }: { room: Listed }) {
+function Name({ room: { room, name, hold } }: { room: Listed }) {
+  const t = useTexts()
   return (
     <div class="named">
       <Avatar id={room} name={name} room small />
       <div><Lines second={name && name !== room && <bdi>{name}</bdi>}><RoomLink room={room} /></Lines></div>
+      {hold && <Badge tone="warn">{t.rooms.onHold}</Badge>}
     </div>
   )
 }

@@ -1,10 +1,12 @@
 // One user: what happened to them, what they may do now, their devices and their packets.
 import { hasCode, type Profile } from '@madang/chat/api'
 import { Avatar } from '../../ui/avatar'
+import { Icon } from '../../ui/icons'
 import type { Api } from '../api'
 import { useConsole, useTexts } from '../context'
 import { Action, Badge, Head } from '../parts/card'
 import { useConfirm, type Question } from '../parts/confirm'
+import { RoomLink } from '../parts/names'
 import { addressOf, type Route } from '../route'
 import { usePoll } from '../use-poll'
 import { Trace } from './trace'
@@ -31,6 +33,7 @@ export function User({ route }: { route: Route }) {
   const profile = usePoll(() => loadProfile(api, user), []).data.value
   const events = usePoll(() => api.call('user.events', { user, limit: 200 }), [])
   const refusedRoom = events.data.value?.events.find(event => event.code && event.room)?.room
+  const held = profile?.removed?.held_rooms
   const about = (
     <>
       {profile?.name && <bdi>{profile.name}</bdi>}
@@ -44,6 +47,12 @@ export function User({ route }: { route: Route }) {
       <Head title={user} about={about} back={[addressOf('users'), t.screens.users]} picture={<Avatar id={user} name={profile?.name ?? user} />}>
         {hasAccount(user) && profile !== undefined && !profile?.deleted && <Actions user={user} isDisabled={profile?.disabled ?? false} />}
       </Head>
+      {held && (
+        <p class="notice">
+          <Icon name="clock" />
+          <span class="first-line">{t.user.waitsForHolds}{held.map(room => <RoomLink key={room} room={room} />)}</span>
+        </p>
+      )}
       <div class="columns">
         <Events route={route} poll={events} />
         {hasAccount(user) && (

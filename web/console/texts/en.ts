@@ -30,6 +30,7 @@ const codes: Record<Problem['code'], string> = {
   no_quorum: 'The cluster had no leader, or the node was not ready.',
   storage_full: 'A disk of the cluster was nearly full.',
   moved: 'The namespace has moved to another cluster.',
+  suspended: 'The namespace was suspended.',
   outcome_unknown: 'The cluster did not confirm the request in time. It may have taken effect.',
   internal: 'The node had an internal error. Its log has the cause.',
 }
@@ -40,7 +41,7 @@ export const en = {
   otherLanguage: '한국어',
   console: 'Console',
   readOnly: 'Read-only',
-  screens: { status: 'Status', clients: 'Clients', users: 'Users', rooms: 'Rooms', reports: 'Reports', webhooks: 'Webhooks' },
+  screens: { status: 'Status', clients: 'Clients', users: 'Users', rooms: 'Rooms', reports: 'Reports', namespaces: 'Namespaces', webhooks: 'Webhooks' },
 
   actions: 'Actions',
   cancel: 'Cancel',
@@ -218,6 +219,7 @@ export const en = {
         'Audit logs and the messages of others stay. You cannot undo this.',
       'Erase', `${user} is erased. Changing the messages can take a while.`),
     keepMessages: 'Keep the messages and their files, without the user’s name',
+    waitsForHolds: 'The deletion continues when the hold of these rooms is lifted:',
   },
   events: {
     title: 'Events',
@@ -347,6 +349,7 @@ export const en = {
     tabs: { messages: 'Messages', members: 'Members', muted: 'Muted', banned: 'Banned', audit: 'Audit' },
     members: (n: number) => count(n, 'member', 'members'),
     frozen: 'Frozen',
+    onHold: 'On hold',
     slowMode: (time: string) => `Slow mode: ${time}`,
     readIsLogged: 'You are not a member of this room. The node logs that you read it.',
     noMessages: 'No messages',
@@ -373,6 +376,10 @@ export const en = {
     unban: (user: string, room: string) => question(`Unban ${user}?`, `${user} can return to ${room}.`, 'Unban', `${user} is unbanned.`),
     freeze: (room: string) => question(`Freeze ${room}?`, 'Only owners, operators and admins can write until you unfreeze it.', 'Freeze', `${room} is frozen.`),
     unfreeze: (room: string) => question(`Unfreeze ${room}?`, 'All members can write again.', 'Unfreeze', `${room} is unfrozen.`),
+    hold: (room: string) => question(
+      `Put ${room} on hold?`, 'Nobody can edit or delete its messages. Retention and erasures wait.', 'Put on hold', `${room} is on hold.`),
+    release: (room: string) => question(
+      `Lift the hold of ${room}?`, 'Retention and waiting erasures then delete messages. This cannot be undone.', 'Lift hold', 'The hold is lifted.'),
     slow: (room: string) => question(`Slow mode in ${room}`, 'Each member must wait between messages.', 'Save', 'Slow mode is saved.'),
     deleteRoom: (room: string) => question(
       `Delete ${room}?`, 'All its messages, files and memberships are deleted. This cannot be undone.', 'Delete room', `${room} is deleted.`),
@@ -402,7 +409,30 @@ export const en = {
       no_repeats: 'Blocked repeated messages',
       allow_repeats: 'Allowed repeated messages',
       clear: 'Cleared the chat',
+      hold: 'Put the room on hold',
+      release: 'Lifted the hold',
     },
+  },
+
+  namespaces: {
+    name: 'Namespace',
+    about: 'Each namespace has its own users and rooms.',
+    state: 'State',
+    states: { served: 'Active', suspended: 'Suspended', paused: 'Paused', moved: 'Moved', deleted: 'Deleted' },
+    messageBytes: 'Size of messages',
+    files: 'Files',
+    activeUsers: 'Active users',
+    month: 'Month (UTC)',
+    noneActive: 'Nobody has connected yet',
+    maxUsers: 'User limit',
+    maxFiles: 'File storage limit (MiB)',
+    noLimit: 'No limit',
+    exists: 'This namespace already exists.',
+    create: question('Create a namespace', 'You can change its limits later.', 'Create', 'The namespace is created.'),
+    limit: (name: string) => question(`Limits of ${name}`, 'At a limit, new users or files are refused. Nothing is deleted.', 'Set limits', 'The limits are saved.'),
+    suspend: (name: string) => question(
+      `Suspend ${name}?`, 'Its users are disconnected, and cannot log in until you resume it. All data stays.', 'Suspend', `${name} is suspended.`),
+    resume: (name: string) => question(`Resume ${name}?`, 'Its clients reconnect automatically.', 'Resume', `${name} is resumed.`),
   },
 
   reports: {

@@ -10,6 +10,7 @@ export type { Input } from './call.js'
 export { createMessageReader } from './reader.js'
 export type {
   Accounts,
+  ActiveMonth,
   Audited,
   ClusterNode,
   ClusterStatus,
@@ -18,10 +19,12 @@ export type {
   HttpCalls,
   ListedMember,
   Message,
+  NamespaceState,
   Problem,
   Profile,
   Report,
   RoomInfo,
   RoomUser,
+  TenantUsage,
   WebhookInfo,
 } from './types.js'
