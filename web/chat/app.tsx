@@ -42,6 +42,7 @@ function Main({ chat }: { chat: Chat }) {
   const app = useApp()
   const t = useTexts()
   const status = useValue(chat, c => c?.behind ? 'behind' : c?.busy ? 'busy' : c?.status)
+  const isSuspended = useValue(chat, c => c?.suspended)
   const id = app.route.openRoom.value
   const hasList = !app.route.onlyRoom.value
   useEffect(() => {
@@ -52,7 +53,7 @@ function Main({ chat }: { chat: Chat }) {
       chat.on('broadcast', broadcast => { showBroadcast(app, broadcast) }),
       chat.on('problem', problem => {
         // The log-in screen says that a login has ended, and the banner that there is no connection.
-        const isShown = chat.status === 'logged-out' || (problem.code === 'offline' && chat.status !== 'online')
+        const isShown = chat.status === 'logged-out' || (['offline', 'suspended'].includes(problem.code) && chat.status !== 'online')
         if (!isShown) app.ui.overlay.toast(() => explain(problem, app.texts.value))
       }),
     ]
@@ -60,7 +61,9 @@ function Main({ chat }: { chat: Chat }) {
   }, [chat])
   return (
     <div class={`page ${id ? 'page-room' : 'page-rooms'}${hasList ? '' : ' page-one-room'}`}>
-      {(status === 'offline' || status === 'behind' || status === 'busy') && <div class="banner" role="status">{t[status]}</div>}
+      {(status === 'offline' || status === 'behind' || status === 'busy') && (
+        <div class="banner" role="status">{isSuspended ? t.problem.suspended : t[status]}</div>
+      )}
       {status === 'connecting' && <div class="connecting" role="status">{t.connecting}</div>}
       {hasList && <Rooms chat={chat} />}
       {id

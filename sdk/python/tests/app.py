@@ -23,7 +23,7 @@ class LastError(logging.Handler):
                 self.code = argument.code
 
 
-last_error = LastError(logging.ERROR)
+last_error = LastError(logging.WARNING)
 logging.getLogger("madang").addHandler(last_error)
 logging.getLogger("madang").addHandler(logging.lastResort)
 

@@ -46,6 +46,7 @@ export function Foot({ scene, isReplay, onLogin, onSend }: Props) {
   const own = useLiveTexts()
   const rights = useRights(scene)
   const isOffline = useValue(chat, () => !!connected?.chat.behind || ['connecting', 'offline'].includes(chat.status))
+  const isSuspended = useValue(chat, () => connected?.chat.suspended)
   const asksForLogin = useValue(chat, () => isGuest(chat))
   const isSkipping = useValue(feed, () => feed.isSkipping)
   const cannotRead = useValue(feed, () => feed.problem?.code === 'banned')
@@ -70,6 +71,7 @@ export function Foot({ scene, isReplay, onLogin, onSend }: Props) {
   const excess = obstacle ? 0 : excessOf(draft.trim(), { maxLength })
   const notes = [
     excess > 0 && <span role="status">{t.tooLong(excess)}</span>,
+    isSuspended && t.problem.suspended,
     isOffline && own.connecting,
     !isReplay && wait && own.wait(wait),
     isSkipping && own.skipping,

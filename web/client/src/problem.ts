@@ -38,7 +38,7 @@ export function endsLogin(thrown: unknown): boolean {
 
 /** isTemporary reports whether the same request can succeed later. */
 export function isTemporary({ code }: Problem): boolean {
-  return ['slow_mode', 'rate_limited', 'no_quorum', 'storage_full', 'outcome_unknown'].includes(code)
+  return ['slow_mode', 'rate_limited', 'no_quorum', 'storage_full', 'outcome_unknown', 'suspended'].includes(code)
 }
 
 /** asError returns an error that has a code, whatever was thrown. */

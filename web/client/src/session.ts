@@ -81,6 +81,7 @@ export abstract class Session extends Emitter<ChatEvents> implements Hub {
   #sync: ListSync | undefined // missing if the connection uses me/rooms and head
   readonly #identity: Identity
   #wasOpened = false // since the last loss
+  #wasSuspended = false // The node has refused the last attempt to connect with that code.
 
   /** networkReturned also ends an attempt that has begun without the network. */
   readonly #networkReturned = () => {
@@ -148,6 +149,10 @@ export abstract class Session extends Emitter<ChatEvents> implements Hub {
 
   get busy(): boolean {
     return this.connection.backoff.isBusy && this.status === 'offline' && !this.paused
+  }
+
+  get suspended(): boolean {
+    return this.#wasSuspended && this.status === 'offline'
   }
 
   get url(): string {
@@ -444,7 +449,10 @@ export abstract class Session extends Emitter<ChatEvents> implements Hub {
   }
 
   #closed(problem?: ChatError): void {
-    if (problem && this.status === 'connecting') this.report(problem) // later losses are ordinary
+    const isSuspended = problem?.code === 'suspended'
+    const isNews = this.status === 'connecting' || (isSuspended && !this.#wasSuspended) // later losses are ordinary
+    this.#wasSuspended = isSuspended
+    if (problem && isNews) this.report(problem)
     if (this.#wasOpened) this.resources.losses++
     this.#wasOpened = false
     this.#sync?.end('closed')

@@ -37,6 +37,8 @@ type Mqtt = typeof import('mqtt').default
 const refusedLogin: unknown[] = [0x86, 0x87, 0x8a]
 /** Reason codes that ask for a wait: server busy, quota exceeded, connection rate exceeded. */
 const busyReasons: unknown[] = [0x89, 0x97, 0x9f]
+/** The reason code 0x88 also means that a node is failing, so only the reason string identifies a suspension. */
+const suspension = 'the operator has suspended'
 const useAnotherServer = 0x9c
 const serverMoved = 0x9d
 const partSize = 2048 // bytes in a WebSocket message; a browser shows nothing of one before its end
@@ -77,7 +79,7 @@ export class Socket {
   movedTo: string | undefined
   roundTrip = 0 // ms
   hasConnack = false
-  /** refusal is set if a busy node has refused or ended the connection. */
+  /** refusal is set if the node has refused or ended the connection because it is busy, or the namespace suspended. */
   refusal: ChatError | undefined
 
   constructor(
@@ -127,6 +129,8 @@ export class Socket {
         this.hasConnack = true
         const areAllFull = isConnack && reasonCode === useAnotherServer && backoff.refersAgain(url)
         if (areAllFull || busyReasons.includes(reasonCode)) noteBusy(namedWaitOf(properties?.reasonString))
+        const reason = properties?.reasonString
+        if (reason?.startsWith(suspension)) this.refusal = new ChatError('suspended', reason)
         if (reasonCode === useAnotherServer) referred(properties?.serverReference ?? '')
         if (reasonCode !== serverMoved) return
         const moved = httpAddressOf(properties?.serverReference ?? '')
@@ -175,7 +179,7 @@ export class Socket {
  * goes on, since it may only be slow.
  */
 export class Race {
-  /** result has no socket after stop. It fails at a refused token, or if all routes have failed. */
+  /** result has no socket after stop. It fails at a refused token, at a suspension, or if all routes have failed. */
   readonly result: Promise<Socket | undefined>
   readonly #sockets = new Set<Socket>()
   readonly #late = new Alarm(() => {
@@ -226,6 +230,10 @@ export class Race {
       if (this.#isOver) return
       this.#running--
       const failure = asError(error)
+      if (failure.code === 'suspended') {
+        this.#end(undefined, failure) // The node works, and the others would refuse too.
+        return
+      }
       if (!this.#error || (failure.retryAfter ?? 0) > (this.#error.retryAfter ?? 0)) this.#error = failure
       this.addresses.failed(route.url)
       if (error === refusedToken) this.#end(undefined, error)

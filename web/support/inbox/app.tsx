@@ -35,6 +35,7 @@ function Gate({ chat }: { chat: Chat }) {
   const status = useValue(chat, c => c?.status)
   const isMember = useValue(chat.room(deskRoom), room => room?.role !== undefined)
   const isVerifying = useValue(chat, c => c?.verifying)
+  const outage = useValue(chat, c => c?.suspended ? 'suspended' : 'offline')
   const isRefused = useSignal(false)
   useEffect(() => {
     if (isMember || status !== 'online') return
@@ -48,7 +49,7 @@ function Gate({ chat }: { chat: Chat }) {
 
   if (status === 'logged-out') return <LogIn hasEnded />
   if (isMember && !isVerifying) return <Workplace chat={chat} />
-  const text = isRefused.value ? t.notOperator(chat.me.id) : status === 'offline' ? t.problem.offline : t.loadingPart
+  const text = isRefused.value ? t.notOperator(chat.me.id) : status === 'offline' ? t.problem[outage] : t.loadingPart
   return (
     <div class="log-in">
       <div class="log-in-card">
@@ -69,6 +70,7 @@ function Workplace({ chat }: { chat: Chat }) {
   useAlerts(desk)
   const isOffline = useValue(chat, c => c?.status === 'offline')
   const isBusy = useValue(chat, c => !!c?.busy)
+  const isSuspended = useValue(chat, c => c?.suspended)
   const isBehind = useValue(chat, c => !!c?.behind)
   const isAdmin = useValue(chat.rules, rules => rules?.isAdmin)
   const words = useSignal('')
@@ -90,7 +92,7 @@ function Workplace({ chat }: { chat: Chat }) {
   return (
     <DeskContext.Provider value={desk}>
       <div class={`inbox${id ? ' inbox-talking' : ''}`}>
-        {(isOffline || isBehind) && <div class="banner" role="status">{isBehind ? t.behind : isBusy ? t.busy : t.offline}</div>}
+        {(isOffline || isBehind) && <div class="banner" role="status">{isBehind ? t.behind : isSuspended ? t.problem.suspended : isBusy ? t.busy : t.offline}</div>}
         <nav class="rail" aria-label={t.screens}>
           {link('', 'bubble', t.inbox, desk.waiting.value.length)}
           {link('canned', 'bookmark', t.cannedShort)}

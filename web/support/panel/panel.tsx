@@ -90,7 +90,7 @@ function Content({ ui, visit, info: { value: info }, isOpen: { value: isOpen }, 
   const escape = (event: KeyboardEvent) => { if (event.key === 'Escape' && !isComposing(event)) close?.() }
   return (
     <div class="panel" onKeyDown={escape}>
-      <Header info={info} status={status} link={chat.behind ? 'behind' : link} close={close} />
+      <Header info={info} status={status} link={chat.suspended ? 'suspended' : chat.behind ? 'behind' : link} close={close} />
       {hasFeed && <Feed key={room} sent={sent} view={room} actions={actions} language={t.code} line={0} />}
       {!hasFeed && <Welcome info={info} visit={visit} isLoading={!!login && !isLoaded && !hasEnded} isOffline={link === 'offline'} hasEnded={hasEnded} />}
       <Held visit={visit} />
@@ -105,13 +105,15 @@ function Content({ ui, visit, info: { value: info }, isOpen: { value: isOpen }, 
 }
 
 function Header({ info, status, link, close }: {
-  info: DeskInfo | undefined; status: Status | undefined; link: Chat['status'] | 'behind'; close: Props['close']
+  info: DeskInfo | undefined; status: Status | undefined; link: Chat['status'] | 'behind' | 'suspended'; close: Props['close']
 }) {
-  const { panel: t, agent } = usePanelTexts()
+  const { panel: t, agent, problem } = usePanelTexts()
   const operator = status?.status === 'open' ? status.operator : undefined
   const name = operator && (operator.name || agent)
   const presence = name ? t.helping(name) : info && (info.open ? t.here : t.away)
-  const troubles: Partial<Record<typeof link, string>> = { offline: t.connecting, connecting: t.opening, behind: t.behind }
+  const troubles: Partial<Record<typeof link, string>> = {
+    offline: t.connecting, connecting: t.opening, behind: t.behind, suspended: problem.suspended,
+  }
   const trouble = troubles[link]
   return (
     <header class="panel-head">

@@ -22,6 +22,7 @@ export const features = {
   },
   tls: { title: 'TLS' },
   busyNodes: { title: 'Waits for a busy node' },
+  suspension: { title: 'Keeps its login and its outbox while the namespace is suspended' },
   failover: { title: 'Leaves a dead node, and one that is behind' },
   restores: { title: 'Outlasts an empty node and a restore' },
   newAddress: { title: 'The outbox follows its cluster to a new address' },

@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict'
 import { Buffer } from 'node:buffer'
 import { createSign, generateKeyPairSync } from 'node:crypto'
+import { request } from '@madang/chat'
 import mqtt from 'mqtt'
 import { startFarCluster, startProxy } from '../proxy.mjs'
 import { shows, until } from '../until.mjs'
-import { callAs, isLong, launch, scenario, serve, startFarTeam, startNode, startTeam } from './app.mjs'
+import { callAs, has, isLong, launch, saveFile, scenario, serve, startFarTeam, startNode, startTeam, tokenOf } from './app.mjs'
 
 const storedTexts = async (node, room) => (await callAs(node, 'bob', `/rooms/${room}/messages`)).messages.map(({ data }) => data.text)
 
@@ -24,6 +25,31 @@ scenario('busyNodes')('a chat that a full node rejects keeps its login and its o
   await ann.shows('unsent', 0)
   await ann.shows('isBusy', false)
   assert.deepEqual(await storedTexts(node, 'lobby'), ['waited'])
+})
+
+scenario('suspension')('a suspension loses nothing, also across a restart, and the chat returns after it', async (t) => {
+  const node = await startNode(t)
+  const token = await tokenOf(node, 'admin')
+  const suspend = (suspended) => request(node.url, '/api/v1/namespaces/acme', { method: 'PUT', token, body: { suspended } })
+  await callAs(node, 'acme/ann', '/rooms', { room: 'team', kind: 'private' })
+  let ann = await launch(t, node.url).enter('acme/ann', 'team')
+  await suspend(true)
+  await ann.shows('status', 'offline')
+  await ann.do('send', 'waited')
+  const hasFile = has('waitingFiles')
+  if (hasFile) await ann.do('attach', `${saveFile('bytes')} photo`)
+  await until(() => ann.countSaved(hasFile ? 'photo' : 'waited') > 0)
+  await ann.do('pause') // It waits for the store.
+  await ann.kill()
+
+  ann = launch(t, node.url, { dir: ann.dir })
+  await ann.do('resume')
+  await ann.shows('lastError', 'suspended')
+  assert.deepEqual([await ann.do('status'), await ann.do('unsent')], ['offline', hasFile ? 2 : 1])
+  await suspend(false)
+  await ann.shows('unsent', 0)
+  const { messages } = await callAs(node, 'acme/ann', '/rooms/team/messages?view=chat')
+  assert.deepEqual(messages.flatMap(({ data }) => data.text ?? []), hasFile ? ['waited', 'photo'] : ['waited'])
 })
 
 scenario('refusals')('a temporary refusal delays the room, and any other leaves the message to the user', async (t) => {

@@ -87,6 +87,15 @@ scenario('uploadFaults')('a waiting file outlasts a fault of the node', async (t
   assert.equal(puts[0].status, 500)
 })
 
+scenario('waitingFiles')('a waiting file outlasts any number of refusals by a suspended namespace', async (t) => {
+  const { node, team, texts } = await startTeam(t)
+  const refusal = () => globalThis.Response.json({ code: 'suspended', status: 503, retry_after: 1, title: 'Suspended.' }, { status: 503 })
+  const { ann, puts } = await launchBehindProxy(t, node, Infinity, Array.from({ length: 7 }, refusal))
+  await ann.do('attach', `${saveFile(randomBytes(1000))} photo`)
+  await shows(texts, ['photo'], team)
+  assert.equal(puts.filter(({ status }) => status === 503).length, 7)
+})
+
 scenario('locations')('a video whose location the node cannot remove is sent only as an original', async (t) => {
   const { node, texts } = await startTeam(t)
   const ann = await launch(t, node.url).enter('ann', 'team')

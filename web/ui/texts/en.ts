@@ -217,6 +217,7 @@ export const en = {
     unsupported: 'The server doesn’t support this yet. Ask an admin to update it.',
     limit: 'A limit has been reached. Remove something first, or ask an admin.',
     no_quorum: 'The server is temporarily unavailable. Try again in a moment.',
+    suspended: 'This chat service is suspended. Try again later.',
     moved: 'This chat has moved. Ask an admin for its new address.',
     storage_full: 'The server is out of storage. Try again later, or tell an admin.',
     outcome_unknown: 'The server didn’t confirm this. Check whether it went through.',

@@ -88,7 +88,8 @@ export function Header({ title, note, picture, onBack, children }: HeaderProps) 
 
 function ConnectionLine() {
   const t = useTexts()
-  const { status, behind, busy } = useChat()
+  const { status, behind, busy, suspended } = useChat()
+  if (suspended) return <StatusLine text={t.problems.suspended} />
   if (busy) return <StatusLine text={t.busy} />
   if (behind) return <StatusLine text={t.behind} />
   if (status === 'offline') return <StatusLine text={t.offline} />

@@ -289,6 +289,7 @@ export const en = {
     unsupported: 'The server doesn’t support this.',
     limit: 'A limit has been reached. Remove something first, or ask an admin.',
     no_quorum: 'The server is temporarily unavailable. Try again in a moment.',
+    suspended: 'This chat service is suspended. Try again later.',
     storage_full: 'The server is out of storage. Try again later.',
     outcome_unknown: 'The server didn’t confirm this. Check whether it went through.',
     file_lost: 'The file is no longer on this phone. Send it again.',

@@ -141,7 +141,7 @@ export class Upload {
       } catch (thrown) {
         const error = asError(thrown)
         const hasAdvanced = error.code === 'offline' && this.#resumable.offset > offset
-        const isCounted = !hasAdvanced && error.code !== 'rate_limited' && losses === this.host.resources.losses
+        const isCounted = !hasAdvanced && !hasCode(thrown, 'rate_limited', 'suspended') && losses === this.host.resources.losses
         failures = isCounted ? failures + 1 : 0
         if (!mayRepeat(error) || failures >= mostFailures) throw error
         await this.#pause(error.retryAfter ? error.retryAfter * 1000 : 500 * 2 ** failures)

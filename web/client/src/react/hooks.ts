@@ -9,7 +9,7 @@ const typingPause = 200 // ms without a new text before a search begins
 /** useChat returns the chat itself, which keeps its identity. The component renders again when status, me, unread or badge change. */
 export function useChat(): TypedChat {
   const chat = useProvidedChat()
-  useChanges(chat, () => JSON.stringify([chat.status, chat.behind, chat.busy, chat.verifying, chat.me, chat.unread, chat.badge]))
+  useChanges(chat, () => JSON.stringify([chat.status, chat.behind, chat.busy, chat.suspended, chat.verifying, chat.me, chat.unread, chat.badge]))
   return chat
 }
 

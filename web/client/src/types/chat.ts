@@ -26,6 +26,8 @@ export interface Chat extends Events<{ change: void; notice: Notice; problem: Pr
   readonly behind: boolean
   /** True while the chat is offline because a busy node has turned it away. It tries again by itself, and loses nothing. */
   readonly busy: boolean
+  /** True while the chat is offline because the operator has suspended its namespace. It keeps retrying, and loses nothing. */
+  readonly suspended: boolean
   /** The address of the node that has answered last. Use it for requests of your own, and for the paths of avatars. */
   readonly url: string
   readonly me: User

@@ -202,8 +202,8 @@ final class Connection {
       nodes.recordSuccess(next.url);
       _openingTime = _firstOpeningTime;
       return next;
-    } on ChatException {
-      nodes.recordFailure(next.url);
+    } on ChatException catch (error) {
+      if (error.code != ErrorCode.suspended) nodes.recordFailure(next.url);
       rethrow;
     }
   }
@@ -211,6 +211,10 @@ final class Connection {
   ChatException _refusal(Outcome connack, Link refused) {
     if (connack.refusesLogin) {
       return unauthenticated(connack.reasonString ?? 'The broker has refused the token; log in again.');
+    }
+    // The reason code 0x88 also means that a node is failing, so only the reason string identifies a suspension.
+    if (connack.reasonString case final text? when text.startsWith('the operator has suspended')) {
+      return failure(ErrorCode.suspended, 503, text);
     }
     final others = Nodes.addressesIn(connack.serverReference);
     if (connack.isMove) nodes.followMove(others.firstOrNull);

@@ -228,7 +228,7 @@ final class Connection {
             nodes.recordSuccess(at: next.url)
             openingTime = Self.firstOpeningTime
             return (next, properties.user["changes"] == "on")
-        } catch let error as ChatError {
+        } catch let error as ChatError where error.code != .suspended {
             nodes.recordFailure(at: next.url)
             throw error
         }
@@ -239,6 +239,10 @@ final class Connection {
         if ReasonCode.refusedLogin.contains(reason) {
             let title = properties.reasonString ?? "The broker has refused the token; log in again."
             return ChatError(.unauthenticated, status: 401, title)
+        }
+        // The reason code 0x88 also means that a node is failing, so only the reason string identifies a suspension.
+        if let text = properties.reasonString, text.hasPrefix("the operator has suspended") {
+            return ChatError(.suspended, status: 503, text)
         }
         if reason == ReasonCode.serverMoved { _ = nodes.followMove(to: others.first) }
         if reason == ReasonCode.useAnotherServer {
