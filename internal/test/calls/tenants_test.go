@@ -4,6 +4,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -161,7 +164,8 @@ func TestTenantLearnsNothingOfAnother(t *testing.T) {
 					c.ask("GET /whoami", "", "Madang-As: "+ns+"/ann"),
 				}, "\n")
 			}
-			if known, unknown := answers("oak"), answers("elm"); known != unknown || strings.Count(known, `"status":403`) != 5 {
+			known, unknown := answers("oak"), answers("elm")
+			if known != unknown || strings.Count(known, `"status":403`) != 5 {
 				t.Errorf("for a namespace that exists:\n%s\nfor one that does not:\n%s", known, unknown)
 			}
 		}
@@ -304,4 +308,35 @@ func TestExportOfARoomContinuesAfterASeq(t *testing.T) {
 		admin.expect(rest, "", `"after":2,"head":4,"first":3`, "third", `"target":1`, "!second")
 		admin.expect("GET /rooms/r/export?after=5", "", code("bad_payload"), "ends at 4")
 	})
+}
+
+// BenchmarkUsage reads the usage of one tenant over HTTP. Its time must not depend on the tenants or their messages.
+func BenchmarkUsage(b *testing.B) {
+	for _, size := range []struct{ tenants, messages int }{{1, 1}, {1000, 1}, {1000, 100_000}} {
+		b.Run(fmt.Sprintf("%d tenants, %d messages", size.tenants, size.messages), func(b *testing.B) {
+			key, line, _ := auth.NewServiceKey("backend", auth.AllNamespaces, auth.ScopeAdmin)
+			keys := filepath.Join(b.TempDir(), "keys")
+			if err := os.WriteFile(keys, []byte(line), 0o600); err != nil {
+				b.Fatal(err)
+			}
+			n := testcluster.Start(b, testcluster.Options{Set: []string{"auth.service_keys_file=" + keys}})
+			ask := func(line, body, want string, headers ...string) {
+				if got := chat.Request(b, n, key, line, body, headers...).Body; !strings.Contains(got, want) {
+					b.Fatalf("%s: %.300s, want %s", line, got, want)
+				}
+			}
+			for i := range size.tenants {
+				ask(fmt.Sprint("PUT /namespaces/t", i), "{}", `"created":true`)
+				ask("POST /rooms/r/messages", hello, `"seq"`, fmt.Sprint("Madang-Namespace: t", i))
+			}
+			for left := size.messages - 1; left > 0; left -= 100 {
+				one := fmt.Sprintf(`{"topic":"t0/rooms/r%d/send","payload":"hello"}`, left/100)
+				all := slices.Repeat([]string{one}, min(left, 100))
+				ask("POST /publish/bulk", "["+strings.Join(all, ",")+"]", `"seq"`, "Madang-Namespace: t0")
+			}
+			for b.Loop() {
+				ask("GET /namespaces/t0/usage", "", fmt.Sprintf(`"messages":%d,`, size.messages))
+			}
+		})
+	}
 }

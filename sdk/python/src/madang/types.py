@@ -550,7 +550,7 @@ NamespaceRules = TypedDict("NamespaceRules", {
     "admin": NotRequired[bool],  # the caller is an admin of the namespace
     "allowed_words": NotRequired[list[str]],  # only for admins; words that stay although a forbidden word matches within them
     "backend_only": NotRequired[bool],  # only the backend makes rooms, and sets names and pictures
-    "edit_window": NotRequired[int],  # seconds in which authors can edit and delete; absent = no limit
+    "edit_window": NotRequired[int],  # seconds for edits and deletions; absent = no limit
     "forbidden_links": NotRequired[list[str]],  # only for admins; hosts with their subdomains, or * for all links
     "forbidden_words": NotRequired[list[str]],  # only for admins; * at an end matches the rest of a word
     "stream_writers": NotRequired[list[str]],  # only for admins; users who may stream in rooms with a before-send hook
@@ -1238,7 +1238,7 @@ NamespaceSetInput = TypedDict("NamespaceSetInput", {
     "accept_invitations": NotRequired[bool],  # an invited user becomes a member only by room.join
     "allowed_words": NotRequired[list[str]],  # replaces the list; words that stay although a forbidden word matches within them
     "create_rooms": NotRequired[str],  # who may create public and private rooms
-    "edit_window": NotRequired[int],  # seconds in which authors can edit and delete; 0 = no limit
+    "edit_window": NotRequired[int],  # seconds for edits and deletions; 0 = no limit
     "find_users": NotRequired[str],  # which users user.search finds; none: only admins search
     "forbidden_links": NotRequired[list[str]],  # replaces the list; hosts with their subdomains, or * for all links
     "forbidden_words": NotRequired[list[str]],  # replaces the list; * at an end matches the rest of a word
@@ -1282,6 +1282,7 @@ LinkedUser = TypedDict("LinkedUser", {
     "login": str,  # user name for the login, with the namespace unless that is the default one
     "reset": bool,  # the link replaces a password
     "name": NotRequired[str],  # display name
+    "password_only": NotRequired[bool],  # single sign-on cannot redeem the link; set by password.check
 })
 
 PresenceOf = TypedDict("PresenceOf", {

@@ -589,7 +589,7 @@ export interface MqttCalls {
       allowed_words?: string[]
       /** who may create public and private rooms */
       create_rooms?: 'all' | 'admins'
-      /** seconds in which authors can edit and delete; 0 = no limit */
+      /** seconds for edits and deletions; 0 = no limit */
       edit_window?: number
       /** which users user.search finds; none: only admins search */
       find_users?: 'all' | 'registered' | 'none'
@@ -2248,7 +2248,7 @@ export interface HttpCalls {
       allowed_words?: string[]
       /** who may create public and private rooms */
       create_rooms?: 'all' | 'admins'
-      /** seconds in which authors can edit and delete; 0 = no limit */
+      /** seconds for edits and deletions; 0 = no limit */
       edit_window?: number
       /** which users user.search finds; none: only admins search */
       find_users?: 'all' | 'registered' | 'none'
@@ -3550,7 +3550,7 @@ export interface NamespaceRules {
   backend_only?: boolean
   /** who may create public and private rooms */
   create_rooms: 'all' | 'admins'
-  /** seconds in which authors can edit and delete; absent = no limit */
+  /** seconds for edits and deletions; absent = no limit */
   edit_window?: number
   /** which users user.search finds; none: only admins search */
   find_users: 'all' | 'registered' | 'none'
@@ -4311,7 +4311,7 @@ export interface NamespaceSetInput {
   allowed_words?: string[]
   /** who may create public and private rooms */
   create_rooms?: 'all' | 'admins'
-  /** seconds in which authors can edit and delete; 0 = no limit */
+  /** seconds for edits and deletions; 0 = no limit */
   edit_window?: number
   /** which users user.search finds; none: only admins search */
   find_users?: 'all' | 'registered' | 'none'
@@ -4378,6 +4378,8 @@ export interface LinkedUser {
   login: string
   /** display name */
   name?: string
+  /** single sign-on cannot redeem the link; set by password.check */
+  password_only?: boolean
   /** the link replaces a password */
   reset: boolean
 }

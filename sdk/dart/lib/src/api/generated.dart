@@ -2467,7 +2467,7 @@ final class NamespaceRules {
   final List<String>? allowedWords;
   /// only the backend makes rooms, and sets names and pictures
   final bool? backendOnly;
-  /// seconds in which authors can edit and delete; absent = no limit
+  /// seconds for edits and deletions; absent = no limit
   final int? editWindow;
   /// only for admins; hosts with their subdomains, or * for all links
   final List<String>? forbiddenLinks;

@@ -2887,7 +2887,7 @@ extension API {
         public var allowedWords: [String]?
         /// only the backend makes rooms, and sets names and pictures
         public var backendOnly: Bool?
-        /// seconds in which authors can edit and delete; absent = no limit
+        /// seconds for edits and deletions; absent = no limit
         public var editWindow: Int?
         /// only for admins; hosts with their subdomains, or * for all links
         public var forbiddenLinks: [String]?

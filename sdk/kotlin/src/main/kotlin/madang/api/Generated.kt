@@ -1420,7 +1420,7 @@ data class NamespaceRules(
     @SerialName("forbidden_words") val forbiddenWords: List<String>? = null,
     /** only for admins; users who may stream in rooms with a before-send hook */
     @SerialName("stream_writers") val streamWriters: List<String>? = null,
-    /** seconds in which authors can edit and delete; absent = no limit */
+    /** seconds for edits and deletions; absent = no limit */
     @SerialName("edit_window") val editWindow: Long? = null,
 )
 
