@@ -10,12 +10,12 @@ import { connect, logIn } from '@madang/chat'
 import { createService, createToken } from '@madang/chat/server'
 import mqtt from 'mqtt'
 import { launch } from './browser.mjs'
-import { addImportKey, importOrder } from './imported.mjs'
+import { addAppKey, addKey, createNamespace, importOrder } from './imported.mjs'
 import { binary, freePort, start } from './madang.mjs'
 import { run } from './package.mjs'
 import { until } from './until.mjs'
 
-let home, site, origin, node, browser, secret, key, importKey
+let home, site, origin, node, browser, secret, key, tenantKey, operatorKey
 
 before(async () => {
   site = createServer((_, response) => response.setHeader('Content-Type', 'text/html').end('<title>Shop</title>')).listen(0, '127.0.0.1')
@@ -26,8 +26,10 @@ before(async () => {
   const variables = Object.fromEntries(stdout.trimEnd().split('\n').map((line) => line.split('=')))
   secret = variables.MADANG_SECRET
   key = variables.MADANG_KEY
-  importKey = await addImportKey(home)
+  tenantKey = await addAppKey(home, 'shop')
+  operatorKey = await addKey(home, 'operator', 'admin,namespaces', '*')
   node = await start({ config: join(home, 'madang.yaml'), dev: false })
+  await createNamespace({ url: node.url, key: operatorKey, namespace: 'shop' })
 })
 after(async () => {
   await browser?.close()
@@ -96,6 +98,8 @@ test('a page hears which setting is wrong', async (t) => {
   browser = await launch()
   const login = createToken({ secret, user: 'ann' })
   assert.equal(await outcomeInPage(t, origin, login), 'online')
+  assert.equal(await outcomeInPage(t, origin, createToken({ secret, user: 'ann', namespace: 'shop' })), 'online')
+  assert.match(await outcomeInPage(t, origin, createToken({ secret, user: 'ann', namespace: 'shpo' })), /auth\.namespaces/)
   const other = origin.replace('localhost', '127.0.0.1')
   assert.ok((await outcomeInPage(t, other, login)).includes(`listeners.web.origins has ${other}`))
   assert.match(await outcomeInPage(t, origin, createToken({ secret: 'x'.repeat(64), user: 'ann' })), /auth\.jwt\.hmac_secret_file/)
@@ -115,46 +119,51 @@ test('a node without pages says why /lib/ is missing', async (t) => {
   assert.match((await response.json()).detail, /listeners\.web\.pages/)
 })
 
-for (const { kind, room, buyer, seller } of [
-  { kind: 'a new', room: 'order-1', buyer: 'bea', seller: 'sam' },
-  { kind: 'an imported', room: 'order-2', buyer: 'ann@example.com', seller: 'auth0|7d3e9b' },
-]) {
-  test(`the backend opens ${kind} room, and its members see each other`, async (t) => {
-    const isImported = kind === 'an imported'
-    if (isImported) await importOrder({ url: node.url, key: importKey, room, buyer, seller, read: 1 })
-    const service = createService({ url: node.url, key })
-    const members = [{ user: buyer }, { user: seller, name: 'Sam', picture: 'https://shop.example/sam.png' }]
-    assert.equal((await service.call('room.put', { room, name: 'Red bike', members })).created, !isImported)
-    await service.send(room, 'Paid')
-    const bea = await chatOf(t, { user: buyer })
-    const { name, attributes } = await bea.call('user.get', { user: seller })
-    assert.deepEqual([name, attributes.avatar], ['Sam', 'https://shop.example/sam.png'])
-    const { messages } = await bea.call('history', { room, view: 'chat' })
-    assert.deepEqual(messages.map(({ from }) => from.user), [...(isImported ? [buyer, seller, 'svc~app'] : []), 'svc~app'])
-    const [row] = (await bea.call('rooms.list')).rooms
-    assert.deepEqual([row.name, row.peer.name, row.unread], ['Red bike', 'Sam', isImported ? 3 : 1])
-    await assert.rejects(bea.call('room.leave', { room }), { code: 'forbidden' })
-  })
-}
+// Both namespaces have the same users and rooms, so whatever one leaks into the other fails a test.
+for (const namespace of [undefined, 'shop']) {
+  const where = namespace ? ', in a second namespace' : ''
 
-test('a user reaches nobody outside their rooms', async (t) => {
-  await chatOf(t, { user: 'stranger', name: 'Stranger' })
-  const buyer = await chatOf(t, { user: 'buyer' })
-  const forbidden = { code: 'forbidden' }
-  await assert.rejects(buyer.call('room.create', { room: 'mine', kind: 'public' }), forbidden)
-  await assert.rejects(buyer.call('user.search', { q: 'str' }), forbidden)
-  await assert.rejects(buyer.call('user.get', { user: 'stranger' }), { code: 'not_found' })
-  await assert.rejects(buyer.direct('stranger').post('hello'), forbidden)
-  for (const attribute of ['avatar', 'bio', 'lang', 'status', 'timezone']) {
-    await assert.rejects(buyer.call('user.set', { user: 'buyer', attributes: { [attribute]: 'Call me' } }), forbidden)
+  for (const { kind, room, buyer, seller } of [
+    { kind: 'a new', room: 'order-1', buyer: 'bea', seller: 'sam' },
+    { kind: 'an imported', room: 'order-2', buyer: 'ann@example.com', seller: 'auth0|7d3e9b' },
+  ]) {
+    test(`the backend opens ${kind} room, and its members see each other${where}`, async (t) => {
+      const isImported = kind === 'an imported'
+      if (isImported) await importOrder({ url: node.url, key: operatorKey, namespace, room, buyer, seller, read: 1 })
+      const service = createService({ url: node.url, key: namespace ? tenantKey : key })
+      const members = [{ user: buyer }, { user: seller, name: 'Sam', picture: 'https://shop.example/sam.png' }]
+      assert.equal((await service.call('room.put', { room, name: 'Red bike', members })).created, !isImported)
+      await service.send(room, 'Paid')
+      const bea = await chatOf(t, { namespace, user: buyer })
+      const { name, attributes } = await bea.call('user.get', { user: seller })
+      assert.deepEqual([name, attributes.avatar], ['Sam', 'https://shop.example/sam.png'])
+      const { messages } = await bea.call('history', { room, view: 'chat' })
+      assert.deepEqual(messages.map(({ from }) => from.user), [...(isImported ? [buyer, seller, 'svc~app'] : []), 'svc~app'])
+      const [row] = (await bea.call('rooms.list')).rooms
+      assert.deepEqual([row.name, row.peer.name, row.unread], ['Red bike', 'Sam', isImported ? 3 : 1])
+      await assert.rejects(bea.call('room.leave', { room }), { code: 'forbidden' })
+    })
   }
 
-  const { token } = createToken({ secret, user: 'buyer' })
-  const options = { protocolVersion: 5, reconnectPeriod: 0 }
-  const topicNameInvalid = 0x90
-  const stock = await mqtt.connectAsync(node.mqtt, { ...options, username: 'buyer', password: token })
-  t.after(() => stock.endAsync(true))
-  await assert.rejects(stock.publishAsync('market/offers', 'hello', { qos: 1 }), { code: topicNameInvalid })
-  await assert.rejects(stock.subscribeAsync('market/#'), /Not authorized/)
-  await assert.rejects(mqtt.connectAsync(node.mqtt, options), /Not authorized|Bad User Name/)
-})
+  test(`a user reaches nobody outside their rooms${where}`, async (t) => {
+    await chatOf(t, { namespace, user: 'stranger', name: 'Stranger' })
+    const buyer = await chatOf(t, { namespace, user: 'buyer' })
+    const forbidden = { code: 'forbidden' }
+    await assert.rejects(buyer.call('room.create', { room: 'mine', kind: 'public' }), forbidden)
+    await assert.rejects(buyer.call('user.search', { q: 'str' }), forbidden)
+    await assert.rejects(buyer.call('user.get', { user: 'stranger' }), { code: 'not_found' })
+    await assert.rejects(buyer.direct('stranger').post('hello'), forbidden)
+    for (const attribute of ['avatar', 'bio', 'lang', 'status', 'timezone']) {
+      await assert.rejects(buyer.call('user.set', { user: 'buyer', attributes: { [attribute]: 'Call me' } }), forbidden)
+    }
+
+    const { user, token } = createToken({ secret, namespace, user: 'buyer' })
+    const options = { protocolVersion: 5, reconnectPeriod: 0 }
+    const topicNameInvalid = 0x90
+    const stock = await mqtt.connectAsync(node.mqtt, { ...options, username: user, password: token })
+    t.after(() => stock.endAsync(true))
+    await assert.rejects(stock.publishAsync('market/offers', 'hello', { qos: 1 }), { code: topicNameInvalid })
+    await assert.rejects(stock.subscribeAsync('market/#'), /Not authorized/)
+    await assert.rejects(mqtt.connectAsync(node.mqtt, options), /Not authorized|Bad User Name/)
+  })
+}
