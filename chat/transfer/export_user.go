@@ -283,7 +283,8 @@ func (x *userExport) actions(k storage.RoomKey) error {
 	return eachRecord(func(after storage.AuditRecord) ([]storage.AuditRecord, error) {
 		return x.s.Audit(k, after.Pos, exportRecords)
 	}, func(a storage.AuditRecord) error {
-		if a.By != x.User || a.Act == storage.AuditResolve { // a resolution has no entry
+		hasEntry := a.Act != storage.AuditResolve && a.Act != storage.AuditHold && a.Act != storage.AuditRelease
+		if a.By != x.User || !hasEntry {
 			return nil
 		}
 		return x.ownEntry("action", k, a.Seq)
