@@ -1,6 +1,7 @@
 package walk
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -29,6 +30,7 @@ func (s scene) readerOf(caller *item, name string) (scene, *item) {
 }
 
 // compareFirstPage checks that the first page contains the newest messages and announcements of the history.
+// The live layout has no threads, so the page also contains their answers.
 func compareFirstPage(c *call) {
 	s := c.in(home)
 	s.expectAgreement("history and the first page", func() (string, string) {
@@ -37,10 +39,11 @@ func compareFirstPage(c *call) {
 			return "", ""
 		}
 		timeline := s.read(s.operatorToken(), "history", object{"room": c.room, "view": "timeline", "limit": 200})
-		shown := filter(timeline.result().list("messages"), func(m object) bool {
-			if m["type"] == "system" && m.child("data")["event"] != "announced" {
-				return false
-			}
+		all := append(s.history(c.room), filter(timeline.result().list("messages"), func(m object) bool {
+			return m["type"] == "system" && m.child("data")["event"] == "announced"
+		})...)
+		slices.SortFunc(all, func(a, b object) int { return cmp.Compare(a.number("seq"), b.number("seq")) })
+		shown := filter(all, func(m object) bool {
 			isKept := m.number("seq") >= page.result().number("first")
 			return isKept && m["deleted"] == nil && m["silent"] == nil && m["open"] == nil
 		})
