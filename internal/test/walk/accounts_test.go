@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/protocol/topic"
 )
 
@@ -42,6 +41,9 @@ func chooseNewUser(c *call) {
 }
 
 func recordPassword(c *call) {
+	if _, isWaiting := c.space().deletions[c.user]; isWaiting {
+		c.violate(c.name+" takes a name whose deletion waits for a hold", "%s/%s", c.ns, c.user)
+	}
 	c.changeAccount(c.user, func(a *account) { a.password = c.params.text("password") })
 	c.endPasswordLinks(c.user)
 	c.logIn(c.user)
@@ -73,27 +75,39 @@ func recordUserDeletion(c *call) {
 	owner := c.ownerOf(c.user)
 	c.endEverythingOf(c.user, userDeleted)
 	c.endItems(makerDeleted, func(it *item) bool { return it.maker == owner })
-	sim.EventuallyWithBackoff(c.t, "the user is deleted", func() bool {
-		return c.asOperator("GET /users/{user}", object{"user": c.user}).child("removed")["done_at"] != nil
-	})
-	c.endTexts(userDeleted, func(t text) bool { return t.writer == owner && t.audience == nobodyElse })
-	if c.params["mode"] == "erase" {
-		c.endTexts(erased, func(t text) bool { return t.writer == owner })
+	if _, isWaiting := c.space().deletions[c.user]; !isWaiting {
+		c.space().deletions[c.user] = deletion{owner, c.params["mode"] == "erase"}
 	}
-	c.changeTexts(func(_ string, t *text) {
-		if topic.InDirect(t.room, c.user) {
-			t.formerOwners = append(slices.Clone(t.formerOwners), c.user)
+	c.continueDeletion(c.user)
+}
+
+// continueDeletion records what the deletion of a user has done, which is all but the rooms that it reports as held.
+func (s scene) continueDeletion(user string) {
+	d, skipped := s.space().deletions[user], s.awaitDeletion(user)
+	s.note("  the deletion of %s waits for %v", user, skipped)
+	s.endTexts(userDeleted, func(t text) bool { return t.writer == d.owner && t.audience == nobodyElse })
+	if d.isErasure {
+		s.endTexts(erased, func(t text) bool { return t.writer == d.owner && !slices.Contains(skipped, t.room) })
+	}
+	s.changeTexts(func(_ string, t *text) {
+		if topic.InDirect(t.room, user) {
+			t.formerOwners = append(slices.Clone(t.formerOwners), user)
 		}
-		if t.addressee == c.user {
+		if t.addressee == user {
 			t.addressee = ""
 		}
 	})
-	for _, r := range c.space().rooms {
-		delete(r.members, c.user)
-		delete(r.lastTurn, c.user) // a mute stays with the name
+	for _, r := range s.space().rooms {
+		delete(r.members, user)
+		delete(r.lastTurn, user) // a mute stays with the name
 	}
-	c.forgetRoom("dm~" + c.user + "~" + c.user)
-	delete(c.space().accounts, c.user)
+	if own := "dm~" + user + "~" + user; !slices.Contains(skipped, own) {
+		s.forgetRoom(own)
+	}
+	delete(s.space().accounts, user)
+	if len(skipped) == 0 {
+		delete(s.space().deletions, user)
+	}
 }
 
 func (s scene) endPasswordLinks(user string) {

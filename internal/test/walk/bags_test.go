@@ -30,6 +30,7 @@ type item struct {
 	origin           *cluster // nil = it comes from outside, and is for all clusters
 	login            *item    // the token from which it follows, or itself
 	maker            person   // of a password link
+	subject          string   // of a single sign-on
 	expiresAt        time.Time
 }
 
@@ -84,6 +85,8 @@ func (s scene) objectionTo(it *item) string {
 		return fmt.Sprintf("of a %s cluster works in a %s one that is not its heir", it.origin.birth, s.birth)
 	case it.ns == tenant && s.hasLostTenant:
 		return "works after its namespace has moved away"
+	case s.in(it.ns).space().isSuspended:
+		return "works while its namespace is suspended"
 	case s.endings[it] != "":
 		return fmt.Sprintf("works in a %s cluster after %s", s.birth, s.endings[it])
 	case !it.expiresAt.IsZero() && time.Now().After(it.expiresAt):

@@ -62,8 +62,13 @@ func (w *world) startFirstCluster() *cluster {
 	s := scene{w, w.newCluster(founded, model{spaces: map[string]*space{}, endings: map[*item]cause{}}), home}
 	key, line, err := auth.NewServiceKey("backend", home, auth.ScopeAdmin)
 	w.must(err)
-	w.serviceKeyLine = line
+	keyForAll, lineForAll, err := auth.NewServiceKey("saas", auth.AllNamespaces, auth.ScopeAdmin|auth.ScopeNamespaces)
+	w.must(err)
+	w.serviceKeyLines, w.keyForAll = line+"\n"+lineForAll, keyForAll
 	s.keep(item{kind: serviceKey, secret: key, user: "svc~backend"})
+	for _, ns := range []string{home, tenant} {
+		s.in(ns).keep(item{kind: serviceKey, secret: keyForAll, user: "svc~saas"})
+	}
 	s.voters = testcluster.StartCluster(w.t, 3, 0, testcluster.Options{File: s.writeConfig()})
 	s.nodes = s.voters.Nodes
 	s.join()
@@ -133,7 +138,7 @@ func (s scene) writeConfig() string {
 		"auth": object{
 			"trust": false, "register": "token", "admins": admins,
 			"users_file":        s.writeFile(s.dir, "users", strings.Join(users, "")),
-			"service_keys_file": s.writeFile(s.dir, "keys", s.serviceKeyLine),
+			"service_keys_file": s.writeFile(s.dir, "keys", s.serviceKeyLines),
 			"jwt":               object{"hmac_secret_file": s.writeFile(s.dir, "issuer.secret", issuerSecret)},
 			"oidc":              s.providerConfig(),
 		},

@@ -10,6 +10,10 @@
 //  5. Mutes and the moderators' settings hold until they expire or are lifted, and no longer (moderation_test.go).
 //  6. A resumed session skips no entry without a declared gap, even after a loss of access (sessions_test.go).
 //  7. A retention outlasts elections, restores and moves, and deletes nothing while it waits (retention_test.go).
+//  8. A room on hold loses nothing of its export, and a deletion that waits for it finishes after the release.
+//     No author changes a message after edit_window (holds_test.go).
+//  9. A suspension stops every credential, and only while it lasts. A tenant's counters match its lists, it gains no
+//     user beyond max_users, and only the operator limits or reads another namespace (tenants_test.go).
 //
 // generators_test.go has a row for each call, and events_test.go one for each other step. options_test.go draws the
 // optional params of reads from their schemas.

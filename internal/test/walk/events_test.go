@@ -14,19 +14,23 @@ var events = []struct {
 	{16, scene.logInSomebody},
 	{3, scene.logInByIssuer},
 	{6, scene.logInByProvider},
+	{4, scene.redeemLinkAtProvider},
 	{4, scene.removeAtProvider},
 	{1, scene.logInAsGuest},
 	{2, scene.renewToken},
 	{10, scene.connectSomebody},
 	{12, scene.useSession},
 	{5, scene.tryRestrictedRoom},
+	{40, scene.tryHeldRoom},
 	{8, scene.sendPiece},
 	{6, scene.inspect},
 	{5, scene.tryAllTokens},
 	{4, scene.passTime},
 	{2, scene.killLeader},
 	{2, scene.restore},
+	{1, scene.restoreBeforeRestrictions},
 	{1, scene.moveTenant},
+	{2, scene.suspendBriefly},
 	{8, scene.resumeTenant},
 	{5, scene.importFromSlack},
 }
@@ -70,7 +74,10 @@ func recordTenantState(c *call) {
 		s.populate()
 		return
 	}
-	s.endItems(namespaceDeleted, func(*item) bool { return true })
+	if held := s.heldRooms(); len(held) > 0 && !s.hasLostTenant { // After a move, the new cluster has the holds.
+		s.violate("a namespace with a room on hold is deleted", "%v", held)
+	}
+	s.endItems(namespaceDeleted, func(it *item) bool { return it.kind != serviceKey })
 	delete(s.spaces, tenant)
 	for _, n := range s.nodes {
 		sim.EventuallyWithBackoff(c.t, "the namespace is deleted", func() bool {

@@ -155,9 +155,19 @@ func init() {
 
 		// Exports and imports
 		"room.export":   {params: "room", weight: 6, by: moderators, then: checkExport},
-		"room.import":   {weight: 2, by: admins, prepare: chooseHistory, then: recordInvitation},
+		"room.import":   {weight: 4, by: admins, prepare: chooseHistory, then: recordHistory},
 		"imports.list":  {by: admins},
 		"imports.check": {params: "source", by: admins},
+
+		// Holds
+		"room.hold":    {params: "room", weight: 8, by: admins, prepare: fillRoom, then: recordHold},
+		"room.release": {weight: 3, by: admins, prepare: chooseHeldRoom, then: recordRelease},
+		"holds.list":   {by: admins},
+
+		// Tenants. suspendBriefly also calls namespaces.put.
+		"namespaces.put":    {weight: 3, by: admins, prepare: chooseUserLimit, then: recordUserLimit},
+		"namespaces.usage":  {params: "namespace", by: admins},
+		"namespaces.export": {params: "namespace", weight: 2, by: admins},
 
 		// The support desk
 		"support.get":         {params: "desk"},
@@ -168,8 +178,8 @@ func init() {
 		"namespace.get": {},
 		"namespace.set": {
 			params: "accept_invitations=bool? write_to_strangers=strangers? find_users=finds invite? " +
-				"forbidden_words=words? on_forbidden=filter?",
-			weight: 3, by: admins,
+				"forbidden_words=words? on_forbidden=filter? edit_window=window",
+			weight: 6, by: admins, then: recordRules,
 		},
 		"retention.get": {by: admins},
 		"retention.set": {

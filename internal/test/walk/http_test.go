@@ -41,6 +41,14 @@ func (o object) list(name string) (all []object) {
 	return all
 }
 
+func (o object) texts(name string) (all []string) {
+	list, _ := o[name].([]any)
+	for _, v := range list {
+		all = append(all, fmt.Sprint(v))
+	}
+	return all
+}
+
 func encode(v any) string {
 	b, _ := json.Marshal(v) // the walk has only plain values
 	return string(b)
@@ -105,6 +113,9 @@ func (s scene) send(token, line, contentType, body string, headers ...[2]string)
 	s.must(err)
 	if token != "" {
 		req.Header.Set("Authorization", "Bearer "+token)
+	}
+	if token == s.keyForAll {
+		req.Header.Set("Madang-Namespace", s.ns)
 	}
 	if contentType != "" {
 		req.Header.Set("Content-Type", contentType)

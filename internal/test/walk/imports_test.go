@@ -14,17 +14,30 @@ import (
 // chooseHistory imports a private room of another system, with one message and one member.
 func chooseHistory(c *call) {
 	c.chooseFreeRoom()
+	if c.space().rooms[c.room] != nil && !c.oneIn(4) { // The shared names are mostly taken.
+		c.room, c.params["room"] = "forum", "forum"
+	}
 	mark := c.newMark()
 	c.written[mark] = text{audience: roomReaders, writer: c.space().accounts[c.user].owner, addressee: c.user}
+	id, settings := c.newID(), object{"kind": "private", "managed": c.oneIn(2)}
 	for _, line := range []object{
-		{"madang": "history", "version": 1, "source": "forum:" + c.room, "room": object{"kind": "private"}},
-		{"message": object{"id": c.newID(), "ts": time.Now().UnixMilli() - 1000, "user": c.user, "text": mark}},
-		{"member": object{"user": c.user}},
+		{"madang": "history", "version": 1, "source": "forum:" + c.room, "room": settings},
+		{"message": object{"id": id, "ts": time.Now().UnixMilli() - 1000, "user": c.user, "text": mark}},
+		{"member": object{"user": c.user, "read": pick[any](c, nil, 0, id)}},
 		{"end": object{}},
 	} {
 		c.body += encode(line) + "\n"
 	}
 	c.contentType = "application/x-ndjson"
+}
+
+func recordHistory(c *call) {
+	recordInvitation(c)
+	isManaged := headOf(c.body).child("room")["managed"] == true
+	c.roomNamed(c.room).isManaged = isManaged
+	if got := c.asOperator("GET /rooms/{room}", object{"room": c.room}); (got["managed"] == true) != isManaged {
+		c.violate("an import ignores managed", "%s", encode(got))
+	}
 }
 
 // workspace is a Slack workspace that changes between its exports. Its people have the user names of the walk.
@@ -104,7 +117,8 @@ func (s scene) importFromSlack() {
 		"--server", s.url(), "--token", s.operatorToken().secret)
 	s.slack.reports += output
 	wouldLose := s.space().retention.count == strictCount && strings.Contains(output, "the retention would delete")
-	if !isOK && !wouldLose {
+	isFull := s.space().maxUsers > 0 && strings.Contains(output, "max_users")
+	if !isOK && !wouldLose && !isFull {
 		s.violate("an import fails", "%s", output)
 	}
 	for _, user := range userNames {

@@ -43,6 +43,7 @@ func (s scene) logIn(user string) {
 	token := s.keep(item{
 		kind: loginToken, secret: r.result().text("token"), holder: account.owner, user: user, device: params.text("device"),
 	})
+	s.checkAccepted(token)
 	if renewal := r.result().text("renewal"); renewal != "" {
 		s.derive(token, refreshToken, renewal)
 	}
@@ -58,12 +59,16 @@ func (s scene) renewToken() {
 	}
 }
 
-func (s scene) logInByIssuer() {
+func (s scene) issuerTokenOf(user string) string {
 	now := time.Now()
-	claims := jwt.MapClaims{"sub": s.ns + "/" + external, "iat": now.Unix(), "exp": now.Unix() + 86400, "jti": s.newMark()}
+	claims := jwt.MapClaims{"sub": s.ns + "/" + user, "iat": now.Unix(), "exp": now.Unix() + 86400, "jti": s.newMark()}
 	token, err := jwt.NewWithClaims(jwt.SigningMethodHS256, claims).SignedString([]byte(issuerSecret))
 	s.must(err)
-	s.try(s.keep(item{kind: issuerToken, secret: token, user: external}))
+	return token
+}
+
+func (s scene) logInByIssuer() {
+	s.try(s.keep(item{kind: issuerToken, secret: s.issuerTokenOf(external), user: external}))
 }
 
 func (s scene) logInAsGuest() {

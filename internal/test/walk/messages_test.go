@@ -53,6 +53,7 @@ func recordMessage(c *call) {
 	case "delete":
 		recordMessageDeletion(c)
 	case "edit":
+		c.checkEditWindow()
 		recordStreamEnd(c)
 	case nil:
 		r := c.roomNamed(c.room)
@@ -97,8 +98,12 @@ func recordDecision(c *call) {
 }
 
 func recordMessageDeletion(c *call) {
-	id := c.roomNamed(c.room).id
-	c.endTexts(messageDeleted, func(t text) bool { return t.roomID == id && t.seq == c.message.seq })
+	c.checkEditWindow()
+	r := c.roomNamed(c.room)
+	if r.isHeld && !c.message.expiresAt.IsZero() { // A report about an expired message is resolved without a deletion.
+		return
+	}
+	c.endTexts(messageDeleted, func(t text) bool { return t.roomID == r.id && t.seq == c.message.seq })
 }
 
 func choosePublish(c *call) {

@@ -18,13 +18,24 @@ type model struct {
 
 // space is one life of a namespace.
 type space struct {
-	id       int
-	accounts map[string]account // by user name
-	rooms    map[string]*room
-	texts    map[string]text   // by mark
-	sessions map[*item]session // by token
+	id        int
+	accounts  map[string]account // by user name
+	rooms     map[string]*room
+	texts     map[string]text     // by mark
+	sessions  map[*item]session   // by token
+	deletions map[string]deletion // by user name; those that wait for a hold
 
-	retention retention
+	retention   retention
+	editWindow  uint64 // seconds; 0 = no limit
+	maxUsers    uint64 // 0 = no limit
+	users       uint64 // at the last check of maxUsers
+	isSuspended bool
+}
+
+// deletion is the deletion of a user.
+type deletion struct {
+	owner     person
+	isErasure bool
 }
 
 // person is a human. Several people have the same user name, one after the other or in different clusters.
@@ -48,6 +59,9 @@ type room struct {
 	members     map[string]bool // with the invited users
 	bannedUntil map[string]time.Time
 	messages    []message
+
+	isHeld    bool
+	heldLines []string // of the export, when the hold began
 
 	isFrozen     bool
 	hasMinLevel  bool // No user of the walk has a level.
@@ -96,12 +110,10 @@ type moment struct {
 func (m model) clone() model {
 	m.spaces, m.endings = maps.Clone(m.spaces), maps.Clone(m.endings)
 	for ns, old := range m.spaces {
-		m.spaces[ns] = &space{
-			old.id, maps.Clone(old.accounts),
-			map[string]*room{},
-			maps.Clone(old.texts), maps.Clone(old.sessions),
-			old.retention,
-		}
+		own := *old
+		own.accounts, own.texts, own.rooms = maps.Clone(old.accounts), maps.Clone(old.texts), map[string]*room{}
+		own.sessions, own.deletions = maps.Clone(old.sessions), maps.Clone(old.deletions)
+		m.spaces[ns] = &own
 		for name, r := range old.rooms {
 			m.spaces[ns].rooms[name] = r.clone()
 		}
@@ -118,7 +130,8 @@ func (r room) clone() *room {
 func (s scene) space() *space {
 	if s.spaces[s.ns] == nil {
 		s.spaces[s.ns] = &space{
-			s.newID(), map[string]account{}, map[string]*room{}, map[string]text{}, map[*item]session{}, retention{},
+			id: s.newID(), accounts: map[string]account{}, rooms: map[string]*room{}, texts: map[string]text{},
+			sessions: map[*item]session{}, deletions: map[string]deletion{},
 		}
 	}
 	return s.spaces[s.ns]

@@ -65,6 +65,9 @@ func (s scene) connect(token *item) *connection {
 
 // dial opens a connection, and closes the oldest if there are too many. It returns nil if the node refuses the token.
 func (s scene) dial(token *item, options mqtttest.Options) *connection {
+	if token.secret == s.keyForAll && token.ns != home { // MQTT has no header that names the namespace
+		return nil
+	}
 	options.User, options.Password = "-", token.secret
 	client, err := mqtttest.TryDial(s.t, s.node().At(), options)
 	s.note("%s connects as %s -> %v", token, options.ClientID, err)

@@ -17,7 +17,8 @@ var openToOutsiders = map[string]string{
 // adminCalls succeed for no other caller.
 var adminCalls = strings.Fields(`broadcast.post clients cluster.namespaces cluster.owners cluster.owners.take
 	imports.check imports.list namespace.set occupancy password.link register_token room.import room.put trace
-	retention.confirm retention.get retention.set retention.withdraw user.events webhooks webhooks.dead webhooks.retry`)
+	retention.confirm retention.get retention.set retention.withdraw user.events webhooks webhooks.dead webhooks.retry
+	holds.list namespaces.export namespaces.put namespaces.usage room.hold room.release`)
 
 // exclusion returns why a room is closed to the holder of a token, or "".
 func (s scene) exclusion(caller *item, room string) string {
@@ -38,6 +39,7 @@ func (s scene) checkSuccess(caller *item, name string, params object) {
 	if slices.Contains(adminCalls, name) && !caller.isAdmin() {
 		s.violate(name+" succeeds without an admin", "%s", caller)
 	}
+	s.checkTenantRights(caller, name, params)
 	if why := s.exclusion(caller, params.text("room")); why != "" && openToOutsiders[name] == "" {
 		s.violate(name+" succeeds "+why, "%s with %.200s", caller, encode(params))
 	}

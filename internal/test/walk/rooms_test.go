@@ -2,6 +2,7 @@ package walk
 
 import (
 	"cmp"
+	"slices"
 	"time"
 )
 
@@ -127,6 +128,9 @@ func recordKind(c *call) {
 func recordRoomDeletion(c *call) { c.forgetRoom(c.room) }
 
 func (s scene) forgetRoom(name string) {
+	if slices.Contains(s.heldRooms(), name) {
+		s.violate("a room on hold is deleted", "%s/%s", s.ns, name)
+	}
 	s.endTexts(roomDeleted, func(t text) bool { return t.room == name && !t.outlivesRoom })
 	delete(s.space().rooms, name)
 }

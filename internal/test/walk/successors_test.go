@@ -90,6 +90,28 @@ func (s scene) carryRevocations(latest model) {
 	}
 }
 
+// restoreBeforeRestrictions puts a room on hold, suspends the tenant, and restores the start of this step. Without
+// --readmit, the restore must repeat both.
+func (s scene) restoreBeforeRestrictions() {
+	s.ns = tenant
+	if !s.isServed() || s.birth == copied || len(s.space().rooms) == 0 {
+		return
+	}
+	room := pick(s, sortedKeys(s.space().rooms)...)
+	s.asOperator("PUT /rooms/{room}/hold", object{"room": room})
+	logins := s.workingLogins()
+	s.suspend()
+	sim.Sleep(s.t, backupDelay)
+
+	next := s.newSuccessor(restored, s.model)
+	next.note("is %s as it was before the hold of %s and the suspension", s.label, room)
+	s.stop()
+	next.backupDir, next.operatorPassword = s.backupDir, s.operatorPassword
+	next.create("restore", "--at", s.before.at.UTC().Format(backup.TimeLayout), s.backupDir)
+	next.resume(logins)
+	next.beginHold(room)
+}
+
 func (s scene) moveTenant() {
 	s.ns = tenant
 	if !s.isServed() || s.hasOnlyTenant || s.birth == copied {

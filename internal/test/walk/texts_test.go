@@ -79,10 +79,11 @@ func (m moment) objection(reader *item, view, mark string) string {
 		return "in a namespace without data"
 	}
 	t, exists := space.texts[mark]
-	if t.endedBy == "" && !t.expiresAt.IsZero() && m.at.After(t.expiresAt) {
+	account, r := space.accounts[reader.user], space.rooms[t.room]
+	isKeptByHold := r != nil && r.isHeld && reader.isAdmin() && (view == "room.export" || view == "namespaces.export")
+	if t.endedBy == "" && !t.expiresAt.IsZero() && m.at.After(t.expiresAt) && !isKeptByHold {
 		t.endedBy = expired
 	}
-	account, r := space.accounts[reader.user], space.rooms[t.room]
 	isWriter := t.writer != 0 && t.writer == account.owner
 	switch {
 	case !exists:
@@ -116,6 +117,9 @@ func (m moment) objection(reader *item, view, mark string) string {
 // checkResponse checks each text of a response.
 func (s scene) checkResponse(reader *item, view, body string) {
 	s, reader = s.readerOf(reader, view)
+	if view == "namespaces.export" && s.isOperator(reader) {
+		reader = &item{ns: headOf(body).text("namespace"), user: operator}
+	}
 	for _, mark := range marksIn(body) {
 		objection := s.now().objection(reader, view, mark)
 		if objection == "" && s.isHidden(reader, mark) {

@@ -79,6 +79,9 @@ var values = map[string]func(*call) any{
 	"finds":     oneOf("all", "registered", "none"),
 	"invite":    oneOf("operators", "members", "owners"),
 	"words":     oneOf([]string{}, []string{rudeWord}),
+	"window":    oneOf[uint64](0, 0, shortWindow, shortWindow, 300),
+	"change":    oneOf("edit", "delete"),
+	"namespace": oneOf(home, tenant, tenant, desk),
 	"filter":    oneOf("refuse", "mask"),
 }
 

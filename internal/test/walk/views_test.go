@@ -65,6 +65,8 @@ func (s scene) inspect() {
 		s.read(s.operatorToken(), "user.export", object{"user": user})
 	}
 	s.read(s.operatorToken(), "reports.list", nil)
+	s.compareHolds()
+	s.compareUsage()
 	for _, conn := range slices.Clone(s.connections) {
 		s.compareLists(conn)
 	}
@@ -74,7 +76,7 @@ func (s scene) inspect() {
 func (s scene) read(reader *item, name string, params object) response {
 	row := s.node().Calls().Find(name)
 	s.awaitRebuild(name)
-	r := s.request(reader.secret, row.Method+" "+row.Path, params)
+	r := s.in(reader.ns).request(reader.secret, row.Method+" "+row.Path, params)
 	if r.isOK() {
 		s.checkSuccess(reader, name, params)
 	}
@@ -182,8 +184,21 @@ func checkReport(c *call) {
 	}
 }
 
+// compareContinuedExport checks that an export after a seq has exactly the later entries of the whole export.
+func (c *call) compareContinuedExport() {
+	after := c.somePosition()
+	c.expectAgreement("an export and its continuation", func() (string, string) {
+		later := filter(linesOf(c.exportOf(c.room), "entry"), func(line string) bool {
+			return decode(line).child("entry").number("seq") > after
+		})
+		rest := c.read(c.operatorToken(), "room.export", object{"room": c.room, "after": after}).body
+		return fmt.Sprint(after, later), fmt.Sprint(after, linesOf(rest, "entry"))
+	})
+}
+
 // checkExport imports the operator's export of a room into another namespace, and compares the two rooms.
 func checkExport(c *call) {
+	c.compareContinuedExport()
 	target := scene{c.world, pick(c, filter(c.clusters, func(o *cluster) bool { return !o.hasOnlyTenant })...), mirror}
 	params := object{"room": c.room}
 	if target.cluster == nil || c.borrowsFiles || c.asOperator("GET /rooms/{room}", params)["visible_from"] != nil {
@@ -204,6 +219,10 @@ func checkExport(c *call) {
 		c.violate("an export cannot be imported", "%s/%s: %s", c.ns, c.room, r.body)
 	} else if original, imported := describe(c.scene), describe(target); original != imported {
 		c.violate("a room and its imported export differ", "%s/%s:\n%s\n%s", c.ns, c.room, original, imported)
+	}
+	release := target.request(target.operatorToken().secret, "DELETE /rooms/{room}/hold", params).result()
+	if r.isOK() && release["changed"] != c.roomNamed(c.room).isHeld {
+		c.violate("a room and its imported export differ in their hold", "%s/%s", c.ns, c.room)
 	}
 	target.request(target.operatorToken().secret, "DELETE /rooms/{room}", params)
 	sim.Sleep(c.t, time.Second)

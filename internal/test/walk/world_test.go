@@ -42,8 +42,10 @@ type world struct {
 	clusters []*cluster // those that run
 	items    []*item    // of all bags
 
-	serviceKeyLine string
-	lastAvatar     string // its address
+	serviceKeyLines string
+	keyForAll       string  // acts in the namespace of its scene
+	linkedLogins    []*item // the first login of each person who has redeemed a password link at the provider
+	lastAvatar      string  // its address
 
 	step, lastID     int
 	hasChangedRights bool // in this step
@@ -126,6 +128,9 @@ func (w *world) checkInvariants() {
 	for _, c := range w.clusters {
 		scene{w, c, home}.checkRetention()
 		scene{w, c, tenant}.checkRetention()
+		scene{w, c, home}.checkHolds()
+		scene{w, c, tenant}.checkHolds()
+		scene{w, c, tenant}.checkUserLimit()
 	}
 }
 
