@@ -196,6 +196,7 @@ func TestDeletedNamespaceLeavesNoRecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	before, after := recordsOf(t, l.s, "cha"), recordsOf(t, l.s, "chats")
+	l.done(holding(room(SampleRoom+"4"), false))
 	l.done(placing(command.NamespaceDeleted, true))
 	if r := l.do(placing(command.NamespaceServed, true)); r.Outcome != command.Conflict {
 		t.Errorf("resumed during the deletion: %v", r.Outcome)

@@ -90,8 +90,11 @@ func subscribeToJoined(tb testing.TB, c *Subscriber, n int) (filters []string) {
 	}
 	c.Subscribe(req)
 	c.w.call(func() { c.w.finishSubscribe(c, req, 0) })
-	for isJoining := true; isJoining; runtime.Gosched() {
-		c.w.call(func() { isJoining = c.joining > 0 })
+	// The wait allocates nothing, or a busy machine would add to the bytes that the caller measures.
+	isJoining := make(chan bool)
+	check := func() { isJoining <- c.joining > 0 }
+	for c.w.post(check); <-isJoining; c.w.post(check) {
+		runtime.Gosched()
 	}
 	return filters
 }

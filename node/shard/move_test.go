@@ -191,7 +191,9 @@ func TestEachClusterRefusesTheOthersNamespaces(t *testing.T) {
 		expectRefusal(t, webtest.Caller{Addr: n.At().Web}, "GET /rooms/r/messages", nil, misdirected, "moved")
 		admin := w.login(n, "admin")
 		expectRefusal(t, admin, "POST /rooms/r/messages", hey, misdirected, "moved")
-		if all := fmt.Sprint(admin.Must(t, "GET /cluster/namespaces", nil)["namespaces"]); all != "[map[data:stored namespace:shop state:served]]" {
+		const onlyShop = "[map[data:stored namespace:shop state:served " +
+			"usage:map[file_bytes:0 message_bytes:120 messages:1 rooms:1 users:1]]]"
+		if all := fmt.Sprint(admin.Must(t, "GET /cluster/namespaces", nil)["namespaces"]); all != onlyShop {
 			t.Errorf("the new cluster has %s", all)
 		}
 	})

@@ -289,7 +289,11 @@ func (w *goneWorld) erase(marks []string, wake func() string) {
 	w.forbid("after the erasure", all, mark, func(a answer, m string) bool {
 		return staying[m] != "" || a.names == isAudit || m == "MARKdeletedreaction" // bob wrote it
 	})
-	w.forbid("after the erasure", all, regexp.MustCompile(user), func(a answer, _ string) bool { return a.names != "" })
+	// Another user's block stays, because it must hold if the name is registered again.
+	name := regexp.MustCompile(`(\{"block":\{"since":\d+,"user":")?` + user)
+	w.forbid("after the erasure", all, name, func(a answer, m string) bool {
+		return a.names != "" || (a.call == "namespaces.export" && m != user)
+	})
 }
 
 // checkComplete checks that the tables have each call and each topic of the node.

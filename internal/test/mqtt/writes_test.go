@@ -55,9 +55,9 @@ func TestWritesPerMessage(t *testing.T) {
 			if commands > messages+periodic {
 				t.Errorf("%d commands for %d messages", commands, messages)
 			}
-			// Entry, head, numbering, answers, applied index, chain and the writer's mark (storage.TestWritesPerMessage).
-			// The new room takes five more, and so does each periodic command.
-			if want := 7*messages + 5 + 5*(commands-messages); keys > want {
+			// Entry, head, numbering, answers, applied index, chain, usage and the writer's mark
+			// (storage.TestWritesPerMessage). The new room takes five more, and so does each periodic command.
+			if want := 8*messages + 5 + 5*(commands-messages); keys > want {
 				t.Errorf("%d keys, want at most %d", keys, want)
 			}
 		})
