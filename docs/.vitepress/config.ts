@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url'
 import { slug } from 'github-slugger'
 import { defineConfig } from 'vitepress'
 import { collectPages } from './collect'
-import { breakLongNames, drawDiagrams, groupLanguages } from './markdown'
+import { anchorKeys, breakLongNames, drawDiagrams, groupLanguages, keysAsSections } from './markdown'
 import { miniSearch } from './search'
 import { readSidebar } from './sidebar'
 
@@ -18,7 +18,7 @@ export default defineConfig({
   markdown: {
     anchor: { slugify: title => slug(title) },
     attrs: { disable: true }, // braces are parts of topics and routes
-    config: markdown => void markdown.use(drawDiagrams).use(groupLanguages).use(breakLongNames),
+    config: markdown => void markdown.use(drawDiagrams).use(groupLanguages).use(breakLongNames).use(anchorKeys),
   },
   vite: { build: { chunkSizeWarningLimit: 2000 } }, // the search index is one chunk
   themeConfig: {
@@ -29,6 +29,16 @@ export default defineConfig({
     ],
     sidebar: readSidebar(root),
     outline: [2, 3],
-    search: { provider: 'local', options: { detailedView: true, miniSearch } },
+    search: {
+      provider: 'local',
+      options: {
+        detailedView: true,
+        miniSearch,
+        _render: (source, env, markdown) => {
+          const html = markdown.render(keysAsSections(source, env), env)
+          return env.frontmatter?.search === false ? '' : html
+        },
+      },
+    },
   },
 })

@@ -1,4 +1,5 @@
 // Plugins that change how the site renders Markdown. The pages themselves stay plain, so that GitHub shows them too.
+import { slug } from 'github-slugger'
 import type { MarkdownRenderer } from 'vitepress'
 import { languageNames } from './theme/languages'
 
@@ -52,3 +53,23 @@ export function breakLongNames(markdown: MarkdownRenderer): void {
     return `<code>${text.replace(longWord, word => word.replace(joint, '<wbr>'))}</code>`
   }
 }
+
+const keyRow = /^\| `([\w.[\]]+)` \|(.*)$/gm
+const isConfiguration = (env: { relativePath?: string }) => env.relativePath === 'reference/configuration.md'
+
+/** Gives the row of each configuration key the id that a heading with its name would have. */
+export function anchorKeys(markdown: MarkdownRenderer): void {
+  markdown.core.ruler.push('key_anchors', ({ tokens, env }) => {
+    if (!isConfiguration(env)) return
+    for (const [i, token] of tokens.entries()) {
+      const firstCell = tokens[i + 2]?.content ?? ''
+      if (token.type === 'tr_open' && /^`\S+\.\S+`$/.test(firstCell)) token.attrSet('id', slug(firstCell))
+    }
+  })
+}
+
+/** Turns the row of each configuration key into a section, so that the search lists the key and leads to its row. */
+export const keysAsSections = (source: string, env: { relativePath?: string }): string =>
+  isConfiguration(env)
+    ? source.replace(keyRow, (row, key, rest) => (key.includes('.') ? `\n### \`${key}\`\n\n${rest}\n` : row))
+    : source

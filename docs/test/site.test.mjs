@@ -67,7 +67,10 @@ for (const [word, name] of Object.entries(pageOfWord)) {
     assert.equal(new URL(await first.getAttribute('href'), origin).pathname, `/${name}.html`)
     await screenshot(page, 'search')
     await first.click()
-    await page.locator('main').getByRole('heading', { name: word }).first().waitFor()
+    const isKey = name === 'reference/configuration' // a key has a row, to which the result must lead
+    if (isKey) await page.waitForURL(`**#${word.replaceAll('.', '')}`)
+    const found = isKey ? page.locator(`tr${new URL(page.url()).hash}`, { hasText: word }) : page.locator('main').getByRole('heading', { name: word })
+    await found.first().waitFor()
   })
 }
 

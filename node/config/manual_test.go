@@ -12,11 +12,28 @@ const manualHead = `# Configuration
 
 <!-- Generated from node/config. After a change run: go generate ./node/config -->
 
-This page has a section for each key. A value comes from the first of these that has one:
+Most nodes need only [the usual keys](#the-usual-keys). The [sections](#sections) list all keys.
+
+## The usual keys
+
+`
+
+// usualKeys are the keys that most installations set, in the order in which an operator meets them.
+var usualKeys = []string{
+	"node.data_dir", "listeners.web.bind", "listeners.mqtts.bind", "acme.domain", "listeners.web.trusted_proxies",
+	"listeners.web.origins", "listeners.web.pages", "auth.users_file", "auth.admins", "auth.register",
+	"auth.service_keys_file", "auth.jwt.hmac_secret_file", "auth.jwt.jwks_url", "auth.guest", "rooms.retention.age",
+	"files.s3.url", "backup.url", "push.contact", "cluster.join", "cluster.secret_file",
+}
+
+const manualRules = `
+## Set a key
+
+A value comes from the first of these that has one:
 
 1. a flag: ` + "`--set key=value`" + `, which can be repeated, or a short form such as ` + "`--data-dir`" + `
-2. the environment: ` + "`MADANG_LISTENERS__MQTT__BIND`" + ` for ` + "`listeners.mqtt.bind`" + `.
-   An empty variable counts as not set
+2. the environment: ` + "`MADANG_LISTENERS__MQTT__BIND`" + ` for ` + "`listeners.mqtt.bind`" + `,
+   in capitals and with two underscores for each dot. An empty variable counts as not set
 3. the file given with ` + "`--config`" + `. If you repeat the flag, a later file overrides an earlier one key by key,
    and replaces a list as a whole
 4. the defaults of ` + "`--dev`" + `, if it is given
@@ -41,8 +58,8 @@ The address of a listener is ` + "`host:port`, `:port` for all addresses, or `of
 ` + "`madang config --check`" + ` prints all errors and warnings at once, and nothing else.
 On a terminal it also names the [checked file](../operate/operations.md#one-node).
 With an invalid configuration ` + "`madang serve`" + ` exits with code 78.
-SIGHUP reads the file again, and an invalid file changes nothing. The section of each key says whether a change takes
-effect on SIGHUP, or only at the next start.
+SIGHUP reads the file again, and an invalid file changes nothing. SIGHUP applies the keys that have a "yes" in the
+column **reload**. The other keys need a restart.
 
 ## Access from other machines
 
@@ -83,10 +100,11 @@ const manualLimits = `0 switches a limit off. Each refusal names its key, as in
 var manualLists = []struct {
 	name, text, example string
 	keys                []*Key
+	reloads             bool // SIGHUP applies a change
 }{
 	{
-		name: webhooksKey, keys: webhookTable,
-		text: fmt.Sprintf("It has at most %d elements. SIGHUP applies a change.", maxWebhooks),
+		name: webhooksKey, keys: webhookTable, reloads: true,
+		text: fmt.Sprintf("It has at most %d elements.", maxWebhooks),
 		example: `webhooks:
   - name: push
     url: https://push.example.com/madang
@@ -95,12 +113,12 @@ var manualLists = []struct {
     events: ["message.*", "member.*"]`,
 	},
 	{
-		name: providersKey, keys: providerTable,
-		text: "[Push](../features/push.md) has examples. SIGHUP applies a change.",
+		name: providersKey, keys: providerTable, reloads: true,
+		text: "[Push](../features/push.md) has examples.",
 	},
 	{
 		name: supportKey, keys: deskTable,
-		text: "Each element is a support desk. All nodes need the same list, and a change needs a restart. " +
+		text: "Each element is a support desk. All nodes need the same list. " +
 			"Without one, `--dev` has the desk `" + DevDesk + "`.",
 		example: `support:
   - namespace: shop
@@ -109,9 +127,24 @@ var manualLists = []struct {
 	},
 }
 
-// TestMarkdown checks that docs/reference/configuration.md has a section for each key.
+const keysHead = "\n| key | type | default | reload | description |\n|---|---|---|---|---|\n"
+
+// TestMarkdown checks that docs/reference/configuration.md has a row for each key.
 func TestMarkdown(t *testing.T) {
-	var body strings.Builder
+	var page, body strings.Builder
+	page.WriteString(manualHead + "| key | default | description |\n|---|---|---|\n")
+	for _, name := range usualKeys {
+		k := Lookup(name)
+		if k == nil {
+			t.Fatalf("usualKeys names %s, which does not exist", name)
+		}
+		fmt.Fprintf(&page, "| [`%s`](#%s) | %s | %s |\n", name, k.Section(), valueCell(k.Default), k.Doc)
+	}
+	page.WriteString(manualRules)
+	for _, risk := range slices.Sorted(maps.Keys(riskCauses)) {
+		fmt.Fprintf(&page, "| `%s` | %s |\n", risk, riskCauses[risk])
+	}
+
 	var links []string
 	begin := func(section string) {
 		links = append(links, fmt.Sprintf("[`%s`](#%s)", section, strings.ReplaceAll(section, ".", "")))
@@ -123,13 +156,9 @@ func TestMarkdown(t *testing.T) {
 			if k.Section() == "limits" {
 				body.WriteString("\n" + manualLimits)
 			}
+			body.WriteString(keysHead)
 		}
-		describeKey(&body, k.Name, k)
-		change := "at the next start"
-		if k.Reload {
-			change = "on SIGHUP"
-		}
-		fmt.Fprintf(&body, "* A change takes effect: %s\n* Environment: `%s`\n", change, k.Env())
+		body.WriteString(keyRow(k.Name, k, k.Reload))
 	}
 	for _, list := range manualLists {
 		begin(list.name)
@@ -137,38 +166,40 @@ func TestMarkdown(t *testing.T) {
 		if list.example != "" {
 			fmt.Fprintf(&body, "\n```yaml\n%s\n```\n", list.example)
 		}
+		body.WriteString(keysHead)
 		for _, k := range list.keys {
-			describeKey(&body, list.name+"[]."+k.Name, k)
+			body.WriteString(keyRow(list.name+"[]."+k.Name, k, list.reloads))
 		}
 	}
-	index := "\n## Sections\n\n" + strings.Join(links, ",\n") + "\n"
-	var risks strings.Builder
-	for _, risk := range slices.Sorted(maps.Keys(riskCauses)) {
-		fmt.Fprintf(&risks, "| `%s` | %s |\n", risk, riskCauses[risk])
-	}
-	golden(t, "../../docs/reference/configuration.md", []byte(manualHead+risks.String()+index+body.String()))
+	fmt.Fprintf(&page, "\n## Sections\n\n%s\n%s", strings.Join(links, ",\n"), body.String())
+	golden(t, "../../docs/reference/configuration.md", []byte(page.String()))
 }
 
-// describeKey writes the heading and the description of a key, and begins the list of its properties.
-func describeKey(b *strings.Builder, name string, k *Key) {
-	value := func(text string) string {
-		if text == "" {
-			return "empty"
-		}
-		return "`" + text + "`"
-	}
-	kind := k.Kind()
+// keyRow returns the row of a key below keysHead. The site's search and internal/test/frozen parse these rows.
+func keyRow(name string, k *Key, reloads bool) string {
+	kind, reload, text := k.Kind(), "", k.Doc
 	if k.OneOf != nil {
 		kind = "one of `" + strings.Join(k.OneOf, "`, `") + "`"
 	}
-	fmt.Fprintf(b, "\n### `%s`\n\n%s\n\n* Type: %s\n* Default: %s\n", name, k.Doc, kind, value(k.Default))
+	if reloads {
+		reload = "yes"
+	}
 	if k.Dev != nil {
-		fmt.Fprintf(b, "* Default with `--dev`: %s\n", value(*k.Dev))
+		text += " Default with `--dev`: " + valueCell(*k.Dev) + "."
 	}
 	if k.Shown != "" {
-		fmt.Fprintf(b, "* Announced: %s\n", k.Shown)
+		text += " **Announced:** " + k.Shown + "."
 	}
 	if k.Over != "" {
-		fmt.Fprintf(b, "* Above the limit: %s\n", k.Over)
+		text += " **Above the limit:** " + k.Over + "."
 	}
+	text = strings.ReplaceAll(text, "|", `\|`)
+	return fmt.Sprintf("| `%s` | %s | %s | %s | %s |\n", name, kind, valueCell(k.Default), reload, text)
+}
+
+func valueCell(text string) string {
+	if text == "" {
+		return "empty"
+	}
+	return "`" + text + "`"
 }

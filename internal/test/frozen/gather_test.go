@@ -208,7 +208,11 @@ func keys(t *testing.T, binary string) (rows []string) {
 	return rows
 }
 
-var listKeySection = regexp.MustCompile("(?m)^### `(\\S+\\[]\\S+)`\n(?s:.*?)^\\* Type: (.*)\n\\* Default: (.*)")
+var (
+	listKeyRow = regexp.MustCompile("(?m)^\\| `(\\S+\\[]\\S+)` \\| (.*?) \\| (.*?) \\|")
+	// The last release, which -update reads, has a section for each key instead. Delete this when it has rows too.
+	listKeySection = regexp.MustCompile("(?m)^### `(\\S+\\[]\\S+)`\n(?s:.*?)^\\* Type: (.*)\n\\* Default: (.*)")
+)
 
 // keysOfLists lists the keys of webhooks, push providers and desks. Only the generated reference has them.
 func keysOfLists(t *testing.T, source string) (rows []string) {
@@ -216,7 +220,8 @@ func keysOfLists(t *testing.T, source string) (rows []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, k := range listKeySection.FindAllStringSubmatch(string(page), -1) {
+	text := string(page)
+	for _, k := range append(listKeyRow.FindAllStringSubmatch(text, -1), listKeySection.FindAllStringSubmatch(text, -1)...) {
 		for kind := range strings.SplitSeq(strings.TrimPrefix(k[2], "one of "), ", ") {
 			rows = append(rows, k[1]+" takes = "+strings.Trim(kind, "`"))
 		}
