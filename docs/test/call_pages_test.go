@@ -44,7 +44,7 @@ and is the same over MQTT. [Errors](errors.md#error-codes) explains each code.
 |---|---|
 `
 
-const typesHead = "# Types\n\n" + callsNote + "These objects occur inside the [calls](../calls.md).\n\n"
+const typesHead = "# Types\n\n" + callsNote + "These objects are the results of several [calls](../calls.md), or occur inside parameters and results.\n\n"
 
 // topicPage is a page of docs/reference/calls.
 type topicPage struct {
@@ -74,12 +74,18 @@ type callWriter struct {
 	t     *testing.T
 	doc   *openAPI
 	types map[string]bool
+	uses  map[string]int // number of calls whose result is a named type, by its reference
 }
 
 // checkCallPages checks the index of calls, the page of each topic, and the page of types.
 func checkCallPages(t *testing.T, doc *openAPI, calls []apiCall) {
 	t.Helper()
-	w := &callWriter{t: t, doc: doc, types: map[string]bool{}}
+	w := &callWriter{t: t, doc: doc, types: map[string]bool{}, uses: map[string]int{}}
+	for _, c := range calls {
+		if result := c.result(); result != nil && result.Ref != "" {
+			w.uses[result.Ref]++
+		}
+	}
 	index := bytes.NewBufferString(callsHead)
 	for _, page := range topicPages {
 		isOnPage := func(c apiCall) bool { return slices.Contains(page.topics, c.topic) }
@@ -186,22 +192,27 @@ func (w *callWriter) writeParameters(c apiCall) {
 	}
 }
 
-func (w *callWriter) writeResult(c apiCall) {
-	var result *schema
+// result returns the schema of the result of a call, or nil if the result is not JSON.
+func (c apiCall) result() *schema {
 	if c.op == nil {
-		result = c.rpc.Result
-	} else {
-		_, response := c.op.success()
-		result = response.Content[jsonType].Schema
-		if result == nil {
-			media := strings.Join(slices.Sorted(maps.Keys(response.Content)), "` or `")
-			fmt.Fprintf(w, "**Result:** a body of the type `%s`%s.\n\n",
-				media, strings.TrimSuffix(": "+response.Description, ": OK"))
-			return
-		}
+		return c.rpc.Result
 	}
-	const mostFields = 20 // larger results, such as a room, are shared by many calls and stand on the page of types
-	if fields := len(w.doc.resolve(result).Properties); fields == 0 || fields > mostFields {
+	_, response := c.op.success()
+	return response.Content[jsonType].Schema
+}
+
+// writeResult writes the fields of the result, or links to the page of types if several calls return that type.
+func (w *callWriter) writeResult(c apiCall) {
+	result := c.result()
+	if result == nil {
+		_, response := c.op.success()
+		media := strings.Join(slices.Sorted(maps.Keys(response.Content)), "` or `")
+		fmt.Fprintf(w, "**Result:** a body of the type `%s`%s.\n\n",
+			media, strings.TrimSuffix(": "+response.Description, ": OK"))
+		return
+	}
+	const mostFields = 20 // a longer table would separate the parameters from the example
+	if fields := len(w.doc.resolve(result).Properties); fields == 0 || fields > mostFields || w.uses[result.Ref] > 1 {
 		fmt.Fprintf(w, "**Result:** %s\n\n", w.typeOf(result))
 	} else {
 		w.WriteString("**Result**\n\n")
