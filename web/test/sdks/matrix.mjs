@@ -1,9 +1,9 @@
-// Run this file to write the manual's comparison of the client libraries from features.mjs.
+// Run this file to write the table of the client libraries' tested features from features.mjs.
 import { writeFileSync } from 'node:fs'
 import { pathOf } from '../ride/riders.mjs'
 import { clients, features } from './features.mjs'
 
-export const matrixPath = pathOf('docs/build/libraries.md')
+export const matrixPath = pathOf('sdk/FEATURES.md')
 
 const rowOf = (cells) => `| ${cells.join(' | ')} |`
 
@@ -11,12 +11,12 @@ export function matrixPage() {
   const reasons = [...new Set(Object.values(features).flatMap(({ except = {} }) => Object.values(except)))]
   const cellOf = (reason) => reason ? `no (${reasons.indexOf(reason) + 1})` : 'yes'
   const rows = Object.values(features).map(({ title, except }) => rowOf([title, ...Object.keys(clients).map((id) => cellOf(except?.[id]))]))
-  return `# Compare the client libraries
+  return `# Tested features of the client libraries
 
 <!-- Generated from web/test/sdks/features.mjs. After a change run: node web/test/sdks/matrix.mjs -->
 
-This table shows what the libraries for [JavaScript](library.md), [Python](python.md), [Kotlin](kotlin.md), [Swift](swift.md) and [Dart](dart.md) can do.
-Each "yes" stands for [tests against real nodes](../../sdk/DESIGN.md#scenarios), which run on Linux. No phone has run them.
+This table shows what the libraries for JavaScript, Python, Kotlin, Swift and Dart can do. To choose one, see [the manual](../docs/build/libraries.md).
+Each "yes" stands for [tests against real nodes](DESIGN.md#scenarios), which run on Linux. No phone has run them.
 
 ${rowOf(['feature', ...Object.values(clients)])}
 |${'---|'.repeat(Object.keys(clients).length + 1)}
