@@ -404,7 +404,7 @@ distance: ## round trips of a message and a CONNECT with 100 ms between nodes, i
 	$(GO) test -count=1 -v -run '^TestDistance' -parallel 1 ./internal/test/cluster $(ARGS)
 
 .PHONY: figures
-figures: ## times of an upload and of push notifications, for docs/reference/timings.md
+figures: ## times of an upload and of push notifications, for docs/reference/performance.md
 	MADANG_FIGURES=1 $(call measuring-suite,figures)
 
 USERS ?= 5000
@@ -432,9 +432,9 @@ bench-crowd: ## a crowd arrives at real nodes, as lab/DESIGN.md describes: ARGS=
 	MADANG_CROWD='$(ARGS)' $(GO) test -tags real -count=1 -timeout 0 -v -run '^TestBench$$' ./internal/test/load
 
 .PHONY: bench-hostile
-bench-hostile: ## effect of hostile clients on others, compared with mosquitto, into docs/reference/hostile.md
+bench-hostile: ## effect of hostile clients on others, compared with mosquitto, into docs/reference/benchmarks.md
 	scripts/deps.sh peers
-	$(GO) run ./lab/peers -hostile -peers mosquitto -out docs/reference/hostile.md $(ARGS)
+	$(GO) run ./lab/peers -hostile -peers mosquitto $(ARGS)
 
 .PHONY: load
 load: ## tests under load with ten times as many clients and packets as in make test-faults

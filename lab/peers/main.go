@@ -169,5 +169,8 @@ func (c *comparison) document(o *options) (string, error) {
 	if o.out == "-" {
 		return c.page(day, m), nil
 	}
-	return revised(o.out, c.page(day, m))
+	if o.hostile {
+		return hostileTables.revised(o.out, c.page(day, m))
+	}
+	return tables.revised(o.out, c.page(day, m))
 }

@@ -13,10 +13,14 @@ import (
 // markers contains the lines that enclose a generated part of a document.
 type markers struct{ begin, end string }
 
-var tables = markers{"<!-- bench-peers: begin -->", "<!-- bench-peers: end -->"}
+// The ordinary and the hostile loads are measured separately, and share one document.
+var (
+	tables        = markers{"<!-- bench-peers: begin -->", "<!-- bench-peers: end -->"}
+	hostileTables = markers{"<!-- bench-hostile: begin -->", "<!-- bench-hostile: end -->"}
+)
 
-// blank is the content of a new document.
-var blank = "# Performance\n\n" + tables.begin + "\n" + tables.end + "\n"
+// blank returns the content of a new document.
+func (m markers) blank() string { return "# Performance\n\n" + m.begin + "\n" + m.end + "\n" }
 
 // cut splits a document at the markers, which must be on their own lines. They are part of before and after.
 func (m markers) cut(document string) (before, after string, err error) {
@@ -52,15 +56,15 @@ func (m markers) replace(document, text string) (string, error) {
 }
 
 // revised returns the content of a document with new tables. A file that does not exist counts as blank.
-func revised(file, page string) (string, error) {
+func (m markers) revised(file, page string) (string, error) {
 	text, err := os.ReadFile(file)
 	document := string(text)
 	if errors.Is(err, fs.ErrNotExist) {
-		document = blank
+		document = m.blank()
 	} else if err != nil {
 		return "", err
 	}
-	if document, err = tables.replace(document, page); err != nil {
+	if document, err = m.replace(document, page); err != nil {
 		return "", fmt.Errorf("%s: %w", file, err)
 	}
 	return document, nil

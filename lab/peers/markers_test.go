@@ -12,7 +12,7 @@ import (
 func TestReplace(t *testing.T) {
 	begin, end := tables.begin, tables.end
 	for _, tt := range []struct{ name, document, want string }{
-		{"blank", blank, "# Performance\n\n" + begin + "\n\nnew\n\n" + end + "\n"},
+		{"blank", tables.blank(), "# Performance\n\n" + begin + "\n\nnew\n\n" + end + "\n"},
 		{"text around", "a\n" + begin + "\nold\n" + end + "\nb", "a\n" + begin + "\n\nnew\n\n" + end + "\nb"},
 		{"mentioned", "Between `" + begin + "` and\n" + begin + "\n" + end, "Between `" + begin + "` and\n" + begin + "\n\nnew\n\n" + end},
 	} {
@@ -36,7 +36,7 @@ func TestReplace(t *testing.T) {
 func TestRevised(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "performance.md") // it does not exist at first
 	for _, want := range []string{"first", "second"} {
-		got, err := revised(file, want)
+		got, err := tables.revised(file, want)
 		if want := "# Performance\n\n" + tables.begin + "\n\n" + want + "\n\n" + tables.end + "\n"; err != nil || got != want {
 			t.Fatalf("%v\n%s", err, got)
 		}
@@ -47,7 +47,20 @@ func TestRevised(t *testing.T) {
 	if err := os.WriteFile(file, []byte("no markers"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := revised(file, "third"); err == nil || !strings.Contains(err.Error(), file) {
+	if _, err := tables.revised(file, "third"); err == nil || !strings.Contains(err.Error(), file) {
 		t.Errorf("without markers: %v", err)
+	}
+}
+
+func TestEachComparisonKeepsTheOtherInTheManual(t *testing.T) {
+	const ordinary, hostile = "### A messenger", "### Hostile loads: a flood"
+	for _, tt := range []struct {
+		part           markers
+		replaced, kept string
+	}{{tables, ordinary, hostile}, {hostileTables, hostile, ordinary}} {
+		got, err := tt.part.revised(filepath.Join("../..", tablesFile), "new")
+		if err != nil || strings.Contains(got, tt.replaced) || !strings.Contains(got, tt.kept) {
+			t.Errorf("%s must replace %q and keep %q: %v", tt.part.begin, tt.replaced, tt.kept, err)
+		}
 	}
 }

@@ -169,7 +169,7 @@ func TestKilledSlackImportDoublesNothing(t *testing.T) {
 	w.run(exec.CommandContext(t.Context(), w.binary, "verify", "--data-dir", w.dir))
 }
 
-// TestSlackImportFigures prints the figures of docs/reference/timings.md, with MADANG_IMPORT_MESSAGES=1000000.
+// TestSlackImportFigures prints the figures of docs/reference/performance.md, with MADANG_IMPORT_MESSAGES=1000000.
 func TestSlackImportFigures(t *testing.T) {
 	n := largeMessages()
 	w := newWorkspace(t)
