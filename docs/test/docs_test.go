@@ -27,8 +27,8 @@ import (
 
 const patience = 2 * time.Minute
 
-// command is one line behind a "$ " in a console block, and the output shown below it; "…" stands for anything. It can
-// also be a JavaScript program, whose comments behind console.log show the output.
+// command is one line behind a "$ " in a console block, and the output shown below it; "…" stands for anything in a
+// line, and a line "[…]" for omitted lines. It can also be a JavaScript program, whose comments behind console.log show the output.
 type command struct {
 	line   int
 	text   string
@@ -276,7 +276,11 @@ func followCluster(t *testing.T, file string) {
 			for i := range c.want {
 				c.want[i] = local.Replace(c.want[i])
 			}
-			ask(t, shell, out, nil, file, c, local.Replace(c.text))
+			typed := local.Replace(c.text)
+			if strings.HasPrefix(typed, "madang cluster status") {
+				typed += " | sort" // the nodes join in any order
+			}
+			ask(t, shell, out, nil, file, c, typed)
 		}
 	}
 }
@@ -326,6 +330,7 @@ func ask(t *testing.T, shell io.Writer, out, reader <-chan string, file string, 
 		}
 		return ended
 	})
+	c.want, got = dropOmitted(c.want, got)
 	for i, want := range c.want {
 		line := ""
 		switch {
@@ -341,6 +346,23 @@ func ask(t *testing.T, shell io.Writer, out, reader <-chan string, file string, 
 	if len(got) > len(c.want) {
 		t.Errorf("%s:%d: more output than shown: %q", file, c.line, got[len(c.want):])
 	}
+}
+
+// dropOmitted removes each "[…]" from the shown lines, and from the output the lines that it stands for.
+func dropOmitted(shown, output []string) (want, got []string) {
+	for i, line := range shown {
+		if line == "[…]" {
+			for len(output) > 0 && (i+1 == len(shown) || !matches(shown[i+1], output[0])) {
+				output = output[1:]
+			}
+			continue
+		}
+		want = append(want, line)
+		if len(output) > 0 {
+			got, output = append(got, output[0]), output[1:]
+		}
+	}
+	return want, append(got, output...)
 }
 
 // follow runs the commands and programs of a page on one node.
@@ -359,6 +381,13 @@ func follow(t *testing.T, file string) {
 			typed := local.Replace(c.text)
 			if c.script {
 				script(t, root, filepath.Base(file), c, typed)
+				continue
+			}
+			if strings.HasPrefix(typed, "curl -sN ") { // a stream, which the reader stops with Ctrl-C
+				_, stream := start(t, root, "bash", "-c", "exec "+typed)
+				for _, want := range c.want {
+					next(t, stream, want, func(l string) bool { return matches(want, l) })
+				}
 				continue
 			}
 			exits := strings.Contains(typed, "-C") || strings.HasSuffix(typed, "-E")

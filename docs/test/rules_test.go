@@ -1,6 +1,7 @@
 package docs_test
 
 import (
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -52,6 +53,20 @@ func TestDocumentsBuildWithoutCgo(t *testing.T) {
 	for _, file := range documents(t) {
 		for _, command := range goBuild.FindAllString(read(t, file), -1) {
 			t.Errorf("%s: %q must begin with CGO_ENABLED=0", file, command)
+		}
+	}
+}
+
+// An example shows what a user types. Its test skips the lines for which the page shows "[…]".
+func TestExamplesShowNoPlumbing(t *testing.T) {
+	plumbing := regexp.MustCompile(`(?m)^\$ .*\| (sed|sort|cut|head|tail|grep -[co])\b.*`)
+	pages, err := filepath.Glob("*/*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range pages {
+		for _, command := range plumbing.FindAllString(read(t, file), -1) {
+			t.Errorf("%s: %q filters its output for the test", file, command)
 		}
 	}
 }
