@@ -50,7 +50,7 @@ const awaitScripts = (page) => page.waitForFunction(() => document.querySelector
 const widthOf = (page) => page.evaluate(() => document.documentElement.scrollWidth)
 
 const pageOfWord = {
-  'refresh token': 'build/auth', 'API key': 'build/auth', tenant: 'features/namespace', 'read receipt': 'features/messages', 'typing indicator': 'features/presence',
+  'refresh token': 'build/auth', 'API key': 'build/auth', tenant: 'operate/tenants', 'read receipt': 'features/messages', 'typing indicator': 'features/presence',
   CORS: 'build/http', OIDC: 'build/issuer', GDPR: 'features/privacy', REST: 'build/http',
   pagination: 'features/messages', 'high availability': 'operate/operations', 'docker compose': 'operate/containers',
   'room.create': 'reference/calls/rooms', 'backup.retention': 'reference/configuration', 'webhooks.retry': 'reference/calls/operations',
