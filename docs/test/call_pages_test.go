@@ -44,7 +44,8 @@ and is the same over MQTT. [Errors](errors.md#error-codes) explains each code.
 |---|---|
 `
 
-const typesHead = "# Types\n\n" + callsNote + "These objects are the results of several [calls](../calls.md), or occur inside parameters and results.\n\n"
+const typesHead = "# Types\n\n" + callsNote +
+	"These objects are the results of several [calls](../calls.md), or occur inside parameters and results.\n\n"
 
 // topicPage is a page of docs/reference/calls.
 type topicPage struct {

@@ -28,7 +28,8 @@ import (
 const patience = 2 * time.Minute
 
 // command is one line behind a "$ " in a console block, and the output shown below it; "…" stands for anything in a
-// line, and a line "[…]" for omitted lines. It can also be a JavaScript program, whose comments behind console.log show the output.
+// line, and a line "[…]" for omitted lines. It can also be a JavaScript program, whose comments behind console.log
+// show the output.
 type command struct {
 	line   int
 	text   string

@@ -105,7 +105,8 @@ func messengerGroup() group {
 	history.only, web.wss = []string{ours}, true
 	return group{
 		"A messenger",
-		"[The load of a messenger](performance.md#the-load-of-a-messenger), with MQTT 5. Unless a row says otherwise, 5,000 users with stored " +
+		"[The load of a messenger](performance.md#the-load-of-a-messenger), with MQTT 5. " +
+			"Unless a row says otherwise, 5,000 users with stored " +
 			"sessions send 300 messages/s.",
 		append(stored,
 			messengerRow("users-1500", "1,500 users", 1500, rate, []figure{resident}),

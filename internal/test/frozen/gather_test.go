@@ -221,7 +221,8 @@ func keysOfLists(t *testing.T, source string) (rows []string) {
 		t.Fatal(err)
 	}
 	text := string(page)
-	for _, k := range append(listKeyRow.FindAllStringSubmatch(text, -1), listKeySection.FindAllStringSubmatch(text, -1)...) {
+	found := append(listKeyRow.FindAllStringSubmatch(text, -1), listKeySection.FindAllStringSubmatch(text, -1)...)
+	for _, k := range found {
 		for kind := range strings.SplitSeq(strings.TrimPrefix(k[2], "one of "), ", ") {
 			rows = append(rows, k[1]+" takes = "+strings.Trim(kind, "`"))
 		}
