@@ -1,4 +1,4 @@
-// Measures 200 streams of one bot at 50 tokens a second, on a node with the default rate limits, for docs/reference/timings.md. It needs Linux.
+// Measures 200 streams of one bot at 50 tokens a second, on a node with the default rate limits, for docs/reference/performance.md. It needs Linux.
 import { performance } from 'node:perf_hooks'
 import { setTimeout as pause } from 'node:timers/promises'
 import mqtt from 'mqtt'
