@@ -109,10 +109,10 @@ func (c *conversation) readUsers(store *storage.Store, s *situation) error {
 	if err != nil {
 		return err
 	}
-	c.staff = map[string]command.Member{}
+	c.staff, c.isOutside = map[string]command.Member{}, true
 	for _, m := range users {
 		if m.User == visitorOf(c.id) {
-			c.isBanned = m.Banned > s.now
+			c.isBanned, c.isOutside = m.Banned > s.now, m.Role == ""
 		} else if m.User != access.SupportUser && m.Role != "" {
 			c.staff[m.User] = m.Member
 		}
@@ -120,6 +120,7 @@ func (c *conversation) readUsers(store *storage.Store, s *situation) error {
 	u, err := store.User(s.ns, visitorOf(c.id))
 	if u != nil {
 		c.isDeleted, c.isErased = u.Deleted != "", u.Deleted == command.Erase
+		c.isOutside = c.isOutside && u.InactiveReason() == ""
 	}
 	var operatorErr, botErr error
 	c.isOperatorDeleted, operatorErr = isDeletedUser(store, s.ns, c.status.value.Operator.ID)

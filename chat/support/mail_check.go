@@ -90,7 +90,8 @@ func (c *mailCheck) mailVisitor(ctx context.Context) error {
 	} else if slices.Contains([]string{mailDelayed, mailLimited, mailUnconfirmed}, c.state.Status) {
 		c.state.Status, c.state.At = "", 0
 	}
-	if !isDue && c.room.Head.SaidTS < now-codeWithin.Milliseconds() {
+	// A known address is checked in an old conversation too, because it may have unsubscribed.
+	if !isDue && c.state.Address.Hash == "" && c.room.Head.SaidTS < now-codeWithin.Milliseconds() {
 		return nil
 	}
 	contact, err := ReadContact(c.Store, c.room.Key, visitorOf(c.id))
@@ -137,16 +138,42 @@ func (c *mailCheck) missedAnswers(now int64) ([]*storage.Entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.finishedAnswers(slices.DeleteFunc(entries, func(e *storage.Entry) bool {
+	entries = slices.DeleteFunc(entries, func(e *storage.Entry) bool {
 		if e.Seq <= done || !e.Message() || e.Type == typeHandover || e.TS < oldest {
 			return true
 		}
-		if c.staff.operators[e.User] == "" || !command.HasInbox(e.User) {
+		if !command.HasInbox(e.User) || e.User == visitorOf(c.id) {
 			return true
 		}
 		_, isNews := feed.IsNews(c.Store, k, visitorOf(c.id), e)
 		return !isNews || feed.ReadableMessage(c.Store, k, e.Seq) == nil
-	}))
+	})
+	var answers []*storage.Entry
+	for _, e := range entries {
+		isAnswer, err := c.isFromAgent(e)
+		if err != nil {
+			return nil, err
+		}
+		if isAnswer {
+			answers = append(answers, e)
+		}
+	}
+	return c.finishedAnswers(answers)
+}
+
+// isFromAgent reports whether an agent wrote a message, even if the agent has left the desk since. The room's log
+// tells a former agent from a bot, because only an agent gets the moderator's role after joining.
+func (c *mailCheck) isFromAgent(message *storage.Entry) (bool, error) {
+	if c.staff.operators[message.User] != "" {
+		return true, nil
+	}
+	earlier, err := c.Store.EntriesBefore(c.room.Key, message.Seq, entriesRead, math.MaxInt)
+	for _, e := range slices.Backward(earlier) {
+		if e.Type == storage.TypeSystem && fieldOf[string](e.JSON, "data", "user") == message.User {
+			return fieldOf[command.Role](e.JSON, "data", "role") == command.RoleOperator, nil
+		}
+	}
+	return false, err
 }
 
 // finishedAnswers returns the answers before the first one that still grows, without the streams that stayed empty.
@@ -177,7 +204,7 @@ func (c *mailCheck) mailTo(
 ) (tried, error) {
 	ns := c.Desk.Namespace
 	mailbox := mailboxOf(c.Mailer.ClusterKey(ns), ns, to.Email)
-	if _, ver, err := stateData(c.Store, mailRoomOf(ns), unsubscribedKey(mailbox)); err != nil || ver != 0 {
+	if isStopped, err := c.isUnsubscribed(to.Email); err != nil || isStopped {
 		return tried{status: mailUnsubscribed}, err
 	}
 	s, err := ReadSettings(c.Store, ns)
@@ -195,6 +222,12 @@ func (c *mailCheck) mailTo(
 	m := c.visitorMail(&s, to, mailbox, subject, body)
 	m.ID, m.Thread = id, c.mailID(to.Email, "thread")
 	return c.deliver(ctx, c.id, m, mailbox, visitorMailsPerDay)
+}
+
+func (c *mailCheck) isUnsubscribed(address string) (bool, error) {
+	ns := c.Desk.Namespace
+	_, ver, err := stateData(c.Store, mailRoomOf(ns), unsubscribedKey(mailboxOf(c.Mailer.ClusterKey(ns), ns, address)))
+	return ver != 0, err
 }
 
 func (c *mailCheck) mailID(to string, about any) string {

@@ -25,7 +25,7 @@ const addressConfirmed = "confirmed"
 type addressState struct {
 	Hash    string `json:"hash"`             // identifies the address
 	Seq     uint64 `json:"seq"`              // of the newest contact message
-	Status  string `json:"status,omitempty"` // addressConfirmed, or the status of the mail with the code
+	Status  string `json:"status,omitempty"` // addressConfirmed, mailUnsubscribed, or that of the mail with the code
 	IsWrong bool   `json:"wrong,omitempty"`  // that message has a wrong code
 }
 
@@ -50,6 +50,13 @@ func (c *mailCheck) confirm(ctx context.Context, to Contact, isDue bool) (bool, 
 		a.Status = addressConfirmed
 	}
 	a.Seq, a.IsWrong = to.seq, to.code != "" && a.Status != addressConfirmed
+	isStopped, err := c.isUnsubscribed(to.Email)
+	if err != nil {
+		return false, err
+	}
+	if isStopped {
+		a.Status = mailUnsubscribed
+	}
 	isOpen := a.Status == "" || a.Status == mailDelayed || a.Status == mailLimited
 	isEarly := c.state.Codes < earlyCodes && to.at > c.Leader.LogTime()-codeWithin.Milliseconds()
 	if !isOpen || (!isDue && !isEarly) {

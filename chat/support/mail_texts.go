@@ -3,6 +3,8 @@ package support
 import (
 	"cmp"
 	"fmt"
+	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -53,8 +55,19 @@ func (c *mailCheck) mailText(s *Settings, language, key string) string {
 	return strings.Join(strings.Fields(strings.ReplaceAll(line, "{0}", cmp.Or(s.Name, c.Desk.Namespace))), " ")
 }
 
-func (c *mailCheck) panelURL() string {
-	return c.Mailer.PagesURL + "/support/panel/?desk=" + c.Desk.Namespace
+// languageCode is too short to carry a visitor's text into a mail.
+var languageCode = regexp.MustCompile(`^[a-z]{2,3}$`)
+
+// panelURL returns the address of the panel in the language of a mail.
+func (c *mailCheck) panelURL(s *Settings, language string) string {
+	address := c.Mailer.PagesURL + "/support/panel/?desk=" + c.Desk.Namespace
+	if s.Texts[language] != nil {
+		return address + "&lang=" + url.QueryEscape(language)
+	}
+	if primary, _, _ := strings.Cut(language, "-"); languageCode.MatchString(primary) {
+		return address + "&lang=" + primary
+	}
+	return address
 }
 
 // composeAnswers returns the body of a mail with answers.
@@ -78,12 +91,12 @@ func (c *mailCheck) composeAnswers(s *Settings, to Contact, answers []*storage.E
 			said = strings.TrimSpace(said + "\n" + line("attachment"))
 		}
 		name := c.staff.operators[e.User]
-		if access.RevealsLogin(name, e.User) {
+		if name == "" || access.RevealsLogin(name, e.User) {
 			name = cmp.Or(s.Name, c.Desk.Namespace)
 		}
 		fmt.Fprintf(&body, "%s:\n%s\n\n", name, said)
 	}
-	link, err := c.conversationURL()
+	link, err := c.conversationURL(c.panelURL(s, to.Language))
 	if err != nil {
 		return "", err
 	}
@@ -97,7 +110,8 @@ func (c *mailCheck) composeAnswers(s *Settings, to Contact, answers []*storage.E
 func (c *mailCheck) visitorMail(s *Settings, to Contact, mailbox, subject, body string) Mail {
 	m := Mail{To: to.Email, Subject: text.First(subject, maxSubject)}
 	ns := c.Desk.Namespace
-	m.UnsubscribeURL = c.panelURL() + "#unsubscribe=" + unsubscribeToken(c.Mailer.ClusterKey(ns), ns, mailbox)
+	m.UnsubscribeURL = c.panelURL(s, to.Language) + "#unsubscribe=" +
+		unsubscribeToken(c.Mailer.ClusterKey(ns), ns, mailbox)
 	m.Body = fmt.Sprintf("%s-- \n%s\n%s\n", body, c.mailText(s, to.Language, "unsubscribe"), m.UnsubscribeURL)
 	if isAddress(s.Email) {
 		m.ReplyTo = s.Email
@@ -107,7 +121,7 @@ func (c *mailCheck) visitorMail(s *Settings, to Contact, mailbox, subject, body 
 
 // conversationURL returns a link that logs an anonymous visitor in. Only the site can identify a customer, so a customer
 // gets the first origin of the desk, or "" if all have wildcards.
-func (c *mailCheck) conversationURL() (string, error) {
+func (c *mailCheck) conversationURL(panel string) (string, error) {
 	if attributeOf(c.room, attributeCustomer) != "" || command.AnonymousVisitorOf(c.room.Key.Room) == "" {
 		if i := slices.IndexFunc(c.Desk.Origins, func(o string) bool { return !strings.Contains(o, "*") }); i >= 0 {
 			return c.Desk.Origins[i], nil
@@ -119,7 +133,7 @@ func (c *mailCheck) conversationURL() (string, error) {
 		TokenDevice: command.MailDevice,
 	})
 	// Mail programs leave a last - or _ of a token out of the link.
-	return c.panelURL() + "#visitor=" + token + "&by=mail", err
+	return panel + "#visitor=" + token + "&by=mail", err
 }
 
 func (c *mailCheck) composeAlert(s *Settings, to string) Mail {

@@ -167,6 +167,9 @@ func (p *planner) serve() {
 		p.idle(next)
 		return
 	}
+	if p.ticket.ver != 0 && p.ticket.value.From == 0 { // an agent has reopened it; setTicket below ends this state
+		p.readmitVisitor()
+	}
 	if p.isHandedOver(t) { // before the ticket is set, which replaces its author
 		p.recordHandOver(t.Operator)
 	}

@@ -22,29 +22,40 @@ func isDeletedUser(store DeskState, ns, user string) (bool, error) {
 	return u != nil && u.Deleted != "", err
 }
 
-// planForgetting returns the commands that remove deleted users from the duty and the settings of a desk.
+// planForgetting returns the commands that remove deleted and disabled users from the duty, and a deleted bot from the
+// settings.
 func planForgetting(store DeskState, ns string) ([]command.Command, error) {
-	duty, dutyErr := removeDeleted(store, ns, dutyKey, func(name string, _ json.RawMessage) string { return name })
-	settings, settingsErr := removeDeleted(store, ns, access.DeskSettings, func(name string, value json.RawMessage) (bot string) {
+	duty, dutyErr := removeMembers(store, ns, dutyKey, func(user string, _ json.RawMessage) (bool, error) {
+		if !topic.ValidUser(user) {
+			return false, nil
+		}
+		u, err := store.User(ns, user)
+		return u != nil && u.InactiveReason() != "", err
+	})
+	isDeletedBot := func(name string, value json.RawMessage) (bool, error) {
+		var bot string
 		if name == "bot" {
 			readFields(value, &bot)
 		}
-		return bot
-	})
+		return isDeletedUser(store, ns, bot)
+	}
+	settings, settingsErr := removeMembers(store, ns, access.DeskSettings, isDeletedBot)
 	return slices.Concat(duty, settings), errors.Join(dutyErr, settingsErr)
 }
 
-// removeDeleted returns a command that removes the members of a state key's value whose user is deleted, if there are any.
-func removeDeleted(store DeskState, ns, key string, userOf func(name string, value json.RawMessage) string) ([]command.Command, error) {
+// removeMembers returns a command that removes the matching members of a state key's value, if there are any.
+func removeMembers(
+	store DeskState, ns, key string, matches func(name string, value json.RawMessage) (bool, error),
+) ([]command.Command, error) {
 	was, err := readStored[map[string]json.RawMessage](store, deskRoomOf(ns), key)
 	if err != nil {
 		return nil, err
 	}
 	left := maps.Clone(was.value)
 	for name, value := range was.value {
-		if isDeleted, err := isDeletedUser(store, ns, userOf(name, value)); err != nil {
+		if isMatch, err := matches(name, value); err != nil {
 			return nil, err
-		} else if isDeleted {
+		} else if isMatch {
 			delete(left, name)
 		}
 	}

@@ -69,6 +69,16 @@ func (p *planner) admit(user string, isOperator bool) {
 	}
 }
 
+// readmitVisitor lifts the visitor's ban, and restores the membership that the ban has removed.
+func (p *planner) readmitVisitor() {
+	if p.isBanned {
+		p.add(&command.Moderate{Room: p.room.Key, By: supportActor, Act: command.ActUnban, User: visitorOf(p.id)})
+	}
+	if p.isOutside {
+		p.admit(visitorOf(p.id), false)
+	}
+}
+
 // removeStaff removes all operators and bots except one. It is a Leave, since a kick would add an entry to their inbox.
 func (p *planner) removeStaff(except string) {
 	for _, user := range slices.Sorted(maps.Keys(p.staff)) {

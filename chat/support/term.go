@@ -103,6 +103,9 @@ func (t *term) collect(c *storage.Changes) (isNews bool) {
 		if k.Room.NS == ns && !note(k.Room.Room, access.TalkPrefix) && k.Room.Room == access.DeskRoom && !note(k.Key, ticketPrefix) {
 			n.isTeam = true
 		}
+		if k.Room == mailRoomOf(ns) && strings.HasPrefix(k.Key, unsubscribedKey("")) { // the key names no conversation
+			n.isAll = true
+		}
 	}
 	for k := range c.Users {
 		if k.NS == ns && !note(k.User, access.VisitorPrefix) {
@@ -115,7 +118,7 @@ func (t *term) collect(c *storage.Changes) (isNews bool) {
 	if c.Reset || slices.Contains(c.Dropped, ns) { // without the room desk, the term ends
 		n.isTeam, n.isAll = true, true
 	}
-	return n.isTeam || len(n.conversations) > 0
+	return n.isTeam || n.isAll || len(n.conversations) > 0
 }
 
 // takeWork returns the conversations of the next round: those that have changed or are due, and a page of the backlog.

@@ -100,6 +100,7 @@ type conversation struct {
 	customerDeleted        command.DeleteMode // how customerUser was deleted; "" = not at all
 
 	isBanned, isDeleted, isErased bool // the visitor
+	isOutside                     bool // the visitor is no member of the room, but can log in
 	isOperatorDeleted             bool // the operator in the status
 	isBotDeleted                  bool // the bot in the ticket
 	isAlerted, isEscalated        bool // the desk has these alerts for the present wait

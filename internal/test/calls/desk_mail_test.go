@@ -90,7 +90,8 @@ func (p *postbox) after(d time.Duration, n int) (all []letter) {
 }
 
 func (l letter) token(name string) string {
-	link := regexp.MustCompile(`\nhttps://chat\.shop\.example/support/panel/\?desk=shop#` + name + `=([\w.-]+)`)
+	link := regexp.MustCompile(`\nhttps://chat\.shop\.example/support/panel/\?desk=shop(?:&lang=de)?#` +
+		name + `=([\w.-]+)`)
 	return append(link.FindStringSubmatch(l.body), "", "")[1]
 }
 
@@ -249,6 +250,53 @@ func TestMailboxHasADailyLimitAndCanUnsubscribe(t *testing.T) {
 		c.say("ann")
 		box.after(time.Second, 0)
 		c.expectMailStatus("unsubscribed")
+	})
+}
+
+func TestAnswerOfARemovedAgentIsMailed(t *testing.T) {
+	withMail(t, func(t *testing.T, s *deskShop, box *postbox) {
+		s.answeredTalk("kim@example.com")
+		s.call("admin", "POST /rooms/desk/kick", object{"user": "ann"})
+
+		s.setState("settings", object{"bot": "echo"}) // a former bot is no former agent
+		c := s.newTalk()
+		c.leaveAddress(box, "victim@example.com")
+		c.await(object{"status": "bot"}, object{"status": "bot"}, "echo:member")
+		c.say("echo")
+		s.setState("settings", object{})
+		if m := box.after(mailAfter+time.Second, 1)[0]; !strings.HasPrefix(m.body, "shop:\nfrom ann\n") {
+			t.Errorf("the mail is %v", m)
+		}
+	})
+}
+
+func TestLinksHaveTheLanguageOfTheMail(t *testing.T) {
+	withMail(t, func(t *testing.T, s *deskShop, box *postbox) {
+		s.answeredTalk("kim@example.com")
+		if m := box.after(mailAfter+time.Second, 1)[0]; strings.Count(m.body, "?desk=shop&lang=de#") != 2 {
+			t.Errorf("the mail is %v", m)
+		}
+		s.setState("settings", object{"texts": object{"pt-BR": object{"mail.open": "Abrir"}}})
+		for language, want := range map[string]string{"pt-BR": "&lang=pt-BR#", "ko-PILLS": "&lang=ko#", "pills": "#"} {
+			c := s.waitingTalk()
+			c.send(c.visitor, "contact", object{"email": "lee@example.com", "lang": language})
+			if m := box.after(2*time.Second, 1)[0]; !strings.Contains(m.body, "?desk=shop"+want) {
+				t.Errorf("the mail for %s is %v", language, m)
+			}
+		}
+	})
+}
+
+func TestConversationShowsAnUnsubscriptionAtOnce(t *testing.T) {
+	withMail(t, func(t *testing.T, s *deskShop, box *postbox) {
+		c, _ := s.answeredTalk("kim@example.com")
+		c.change("ann", object{"status": "closed"})
+		token := box.after(2*time.Hour, 1)[0].token("unsubscribe")
+		chat.MustRequest(t, s.node, "", "POST /support/shop/unsubscribe", s.encode(object{"token": token}))
+		box.after(time.Second, 0)
+		if state, _ := c.state(c.room, "mail"); !strings.Contains(s.encode(state["address"]), `"unsubscribed"`) {
+			t.Errorf("the state of the mail is %v", state)
+		}
 	})
 }
 

@@ -227,6 +227,29 @@ func TestSpam(t *testing.T) {
 		if c.publish("text", object{"text": "more"}) == 0 {
 			t.Error("the banned visitor writes")
 		}
+
+		c.claim("ann") // reopens it
+		c.say("ann")
+		if page := s.call(c.visitor, "GET /rooms/"+c.room.Room+"/messages", nil); !strings.Contains(page, "from ann") ||
+			!strings.Contains(page, "from "+c.visitor) {
+			t.Errorf("after the reopening the visitor reads %s", page)
+		}
+		c.say(c.visitor)
+		c.change("ann", object{"status": "spam"})
+		c.await(nil, object{"status": "closed"})
+		if c.publish("text", object{"text": "more"}) == 0 {
+			t.Error("the visitor writes after the second ban")
+		}
+	})
+}
+
+func TestDisabledAgentGoesOffDuty(t *testing.T) {
+	inShop(t, func(t *testing.T, s *deskShop) {
+		s.call("admin", "PATCH /users/bob", object{"disabled": true})
+		sim.Eventually(t, "only ann is on duty", func() bool {
+			duty, _ := s.state(deskRoom, "duty")
+			return s.has(duty, object{"ann": true, "bob": nil})
+		})
 	})
 }
 
