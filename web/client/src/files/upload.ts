@@ -114,12 +114,15 @@ export class Upload {
     if (this.#files.some(({ id }) => id)) this.#save({ files, upload: undefined })
   }
 
-  /** uploadInOneTab lets one tab at a time upload, where locks exist. */
+  /** uploadInOneTab lets one tab at a time upload, where the browser grants locks. */
   async #uploadInOneTab(): Promise<void> {
     const locks = browser.navigator?.locks
     if (!locks) return this.#uploadAll()
     const name = this.#store.prefix + this.#key
-    const wasFree = await locks.request(name, { ifAvailable: true }, lock => lock !== null && this.#uploadAll().then(() => true))
+    let upload: Promise<void> | undefined
+    // A frame whose storage is blocked has the API, but the browser rejects each request without calling back.
+    const wasFree = await locks.request(name, { ifAvailable: true }, lock => lock !== null && (upload = this.#uploadAll()).then(() => true))
+      .catch(() => (upload ?? this.#uploadAll()).then(() => true))
     if (wasFree) return
     this.#setRunning(false)
     await locks.request(name, { signal: this.#stop.signal }, () => {
