@@ -10,6 +10,7 @@ export interface Console {
   api: Api
   polls: Polls
   namespace: string   // of the admin
+  user?: string       // the admin; the status page has none
   isReadOnly: boolean // the status page has no actions and no other screens
 }
 

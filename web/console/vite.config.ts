@@ -1,6 +1,6 @@
 import { globSync, readFileSync } from 'node:fs'
 import { defineConfig, type Plugin } from 'vite'
-import { reducedTexts } from '../scripts/texts.ts'
+import { groups, reducedTexts } from '../scripts/texts.ts'
 
 const source = (path: string) => new URL(path, import.meta.url).pathname
 
@@ -14,8 +14,11 @@ const withoutUnused: Plugin = {
   name: 'without-unused',
   enforce: 'pre',
   transform(code, id) {
-    const textsOfFeeds = /^ {2}(roomEvent|backendEvent|threadLink|receipt|picker|files): \{\n.*?^ {2}\},\n/gms
-    if (id.endsWith('/ui/texts/en.ts')) return code.replace(textsOfFeeds, '')
+    if (id.endsWith('/ui/texts/en.ts')) {
+      const used = ['code', 'nameInUse', 'userIsBanned', ...groups['console'] ?? []]
+      const start = code.indexOf('export const en')
+      return code.slice(0, start) + code.slice(start).replace(/^ {2}(\w+):.*\n(?:(?: {3,}.*| {2}\},)\n)*/gm, (row, key: string) => used.includes(key) ? row : '')
+    }
     if (!id.endsWith('/api/routes.ts')) return undefined
     // The sources name a call either as 'room.get' or as call(`mod.${action}`).
     const sources = globSync(source('**/*.ts*')).map(file => readFileSync(file, 'utf8')).join('\n')

@@ -151,6 +151,44 @@ test('an admin resolves reports in each way', async (t) => {
   assert.equal((await post(node, 'is-banned', 'market', 'again')).code, 'banned')
   await link(page, 'Resolved').click()
   for (const outcome of ['Dismissed', 'Message deleted', 'Writer muted', 'Writer banned']) await page.getByText(outcome, { exact: true }).waitFor()
+  assert.equal(await button(report('deleted'), 'Delete').count(), 0)
+  await act(page, 'Delete', report('banned'))
+  const { messages } = await call(node, 'ann', 'GET', '/rooms/market/messages')
+  assert.deepEqual(messages.map(({ data }) => data?.text).filter((text) => text?.startsWith('to be')), ['to be dismissed', 'to be muted'])
+})
+
+test('Enter opens the user who matches, and an unknown id has no actions', async (t) => {
+  for (const [user, name] of [['mia', 'Mia Kim'], ['sam1', 'Sam'], ['sam2', 'Sam']]) await call(node, 'admin', 'POST', '/users', { user, name })
+  const page = await browser.enter(t, node)
+  const enter = async (text) => {
+    await link(page.locator('.screens'), 'Users').click()
+    await page.getByRole('searchbox').fill(text)
+    await page.keyboard.press('Enter')
+  }
+  for (const text of ['Mia', 'mia kim']) {
+    await enter(text)
+    await page.waitForURL(/#\/users\/mia$/)
+  }
+  await enter('Sam')
+  await page.waitForURL(/#\/users\?q=Sam$/)
+  await link(page, 'sam2').waitFor()
+  for (const text of ['Mia Lee', 'Mya']) {
+    await enter(text)
+    await page.getByText('No such user').waitFor()
+    assert.equal(await page.locator('.head button').count(), 0)
+  }
+  await link(page, 'Use this id anyway').click()
+  await button(page, 'Disable').waitFor()
+})
+
+test('a question warns of losing the own account or a support desk', async (t) => {
+  const page = await browser.visit(t, `${node.url}/console/#/users/admin`)
+  await logIn(page, 'shop/admin')
+  await button(page, 'Disable').click()
+  await page.getByText('This is your own account.').waitFor()
+  await page.evaluate(() => { window.location.hash = '#/rooms/desk' })
+  await button(page, 'Delete room').click()
+  await page.getByText('The support desk loses').waitFor()
 })
 
 test('an admin finds, disables and logs out a user', async (t) => {
@@ -162,6 +200,7 @@ test('an admin finds, disables and logs out a user', async (t) => {
   await page.locator('.head').getByText(markup).waitFor()
   await act(page, 'Remove')
   await page.getByText('No devices').waitFor()
+  await until(() => page.evaluate(() => document.activeElement.matches('main *')))
   await act(page, 'Log out everywhere')
   await act(page, 'Disable')
   assert.equal((await call(node, 'admin', 'GET', '/users/cat')).disabled, true)

@@ -14,6 +14,7 @@ export interface Question {
   text: string
   action: string
   done: string
+  warning?: string | false // a consequence in this case only
   isDangerous?: boolean
   hasReason?: boolean
   seconds?: { label: string; choices: number[]; chosen: number; zero: string }
@@ -62,6 +63,7 @@ function Form({ question, close }: { question: Question; close: () => void }) {
     <form onSubmit={event => { void submit(event) }}>
       <h2>{question.title}</h2>
       <p class="soft">{question.text}</p>
+      {question.warning && <p class="problem">{question.warning}</p>}
       {question.fields}
       {seconds && <SecondsField {...seconds} />}
       {question.hasReason && <label class="field">{t.optionalReason}<input name="reason" maxLength={200} autocomplete="off" /></label>}

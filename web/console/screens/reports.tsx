@@ -73,7 +73,8 @@ function ReportCard({ report, isOnHold }: { report: Report; isOnHold: boolean })
         <button type="button" class="link" aria-expanded={showsContext.value} onClick={() => { showsContext.value = !showsContext.value }}>
           {showsContext.value ? t.reports.hideContext : t.reports.showContext}
         </button>
-        {resolution ? <Resolution resolution={resolution} /> : <Actions report={report} isOnHold={isOnHold} />}
+        {resolution && <Resolution resolution={resolution} />}
+        <Actions report={report} isOnHold={isOnHold} />
       </div>
     </article>
   )
@@ -120,7 +121,7 @@ function Resolution({ resolution: { action, by, at, note } }: { resolution: NonN
   )
 }
 
-function Actions({ report: { room, seq, from }, isOnHold }: { report: Report; isOnHold: boolean }) {
+function Actions({ report: { room, seq, from, resolution }, isOnHold }: { report: Report; isOnHold: boolean }) {
   const t = useTexts()
   const { api } = useConsole()
   const confirm = useConfirm()
@@ -138,9 +139,11 @@ function Actions({ report: { room, seq, from }, isOnHold }: { report: Report; is
   const questions: Question[] = [{ ...t.reports.dismiss, hasReason: true, run: answers => resolve('dismiss', answers) }]
   if (!isOnHold) questions.push(resolving('delete', moderation.deleteMessage(seq)))
   if (from && from !== 'deleted~') questions.push(resolving('mute', moderation.restrict('mute', from)), resolving('ban', moderation.restrict('ban', from)))
-  return (
+  // A mute or a ban leaves the message in the room.
+  const offered = !resolution ? questions : !isOnHold && ['mute', 'ban'].includes(resolution.action) ? [moderation.deleteMessage(seq)] : []
+  return offered.length > 0 && (
     <div class="actions">
-      {questions.map(question => <Action key={question.action} label={question.action} isDangerous={question.isDangerous ?? false} onClick={() => { confirm(question) }} />)}
+      {offered.map(question => <Action key={question.action} label={question.action} isDangerous={question.isDangerous ?? false} onClick={() => { confirm(question) }} />)}
     </div>
   )
 }

@@ -1,5 +1,5 @@
 // One room: its state and actions, and tabs for what it contains.
-import type { RoomInfo } from '@madang/chat/api'
+import { hasCode, type RoomInfo } from '@madang/chat/api'
 import { Avatar } from '../../ui/avatar'
 import { Icon } from '../../ui/icons'
 import { useConsole, useTexts } from '../context'
@@ -57,7 +57,7 @@ function About({ info }: { info: RoomInfo }) {
 
 function Actions({ info: { room, frozen, hold, slow_mode: slowMode } }: { info: RoomInfo }) {
   const t = useTexts()
-  const { api } = useConsole()
+  const { api, namespace } = useConsole()
   const confirm = useConfirm()
   const moderation = useModeration(room)
   const freeze = moderation.freeze(frozen ? 'unfreeze' : 'freeze')
@@ -67,12 +67,16 @@ function Actions({ info: { room, frozen, hold, slow_mode: slowMode } }: { info: 
     location.hash = addressOf('rooms')
   }
   const deletion = { ...t.moderation.deleteRoom(room), isDangerous: true, mustType: room, run: remove }
+  const askToDelete = async () => {
+    const isDesk = room === 'desk' && await api.call('support.get', { desk: namespace }).then(() => true, (error: unknown) => !hasCode(error, 'not_found'))
+    confirm({ ...deletion, warning: isDesk && t.moderation.wipesDesk })
+  }
   return (
     <>
       <Action label={t.moderation.slowMode} onClick={() => { confirm(moderation.slow(slowMode)) }} />
       <Action label={freeze.action} onClick={() => { confirm(freeze) }} />
       <Action label={holding.action} onClick={() => { confirm(holding) }} />
-      {!hold && <Action label={deletion.action} isDangerous onClick={() => { confirm(deletion) }} />}
+      {!hold && <Action label={deletion.action} isDangerous onClick={() => { void askToDelete() }} />}
     </>
   )
 }

@@ -21,23 +21,42 @@ async function loadProfile(api: Api, user: string): Promise<Profile | null> {
   try {
     return hasAccount(user) ? await api.call('user.get', { user }) : null
   } catch (error) {
-    if (hasCode(error, 'not_found')) return null
+    if (hasCode(error, 'not_found', 'bad_payload')) return null
     throw error
   }
 }
+
+// hasLoggedIn finds a user without a stored profile. A refused login proves nothing, because its name may be a typo.
+export async function hasLoggedIn(api: Api, user: string): Promise<boolean> {
+  try {
+    const { events } = await api.call('user.events', { user, limit: 200 })
+    return events.some(({ event }) => event !== 'login.refused') || (await api.call('devices.listOf', { user })).devices.length > 0
+  } catch (error) {
+    if (hasCode(error, 'not_found', 'bad_payload')) return false // the text is no valid id
+    throw error
+  }
+}
+
+// typedAddress leads to an id that may be a typo. Any other link comes from a record, which proves that its user exists.
+export const typedAddress = (user: string): string => addressOf('users', user, { typed: '1' })
 
 export function User({ route }: { route: Route }) {
   const t = useTexts()
   const { api } = useConsole()
   const user = route.id
-  const profile = usePoll(() => loadProfile(api, user), []).data.value
+  const isTyped = Boolean(route.query['typed'])
+  const { profile, exists } = usePoll(async () => {
+    const profile = await loadProfile(api, user)
+    return { profile, exists: !isTyped || profile !== null || !hasAccount(user) || await hasLoggedIn(api, user) }
+  }, [isTyped]).data.value ?? {}
   const events = usePoll(() => api.call('user.events', { user, limit: 200 }), [])
   const refusedRoom = events.data.value?.events.find(event => event.code && event.room)?.room
+  const isUnknown = isTyped && exists === false
   const held = profile?.removed?.held_rooms
   const about = (
     <>
       {profile?.name && <bdi>{profile.name}</bdi>}
-      {profile === null && <span>{t.user.noProfile}</span>}
+      {profile === null && <span>{isUnknown ? t.user.unknown : t.user.noProfile}</span>}
       {profile?.disabled && <Badge tone="bad">{t.user.disabled}</Badge>}
       {profile?.deleted && <Badge tone="bad">{t.deletedUser}</Badge>}
     </>
@@ -45,7 +64,9 @@ export function User({ route }: { route: Route }) {
   return (
     <>
       <Head title={user} about={about} back={[addressOf('users'), t.screens.users]} picture={<Avatar id={user} name={profile?.name ?? user} />}>
-        {hasAccount(user) && profile !== undefined && !profile?.deleted && <Actions user={user} isDisabled={profile?.disabled ?? false} />}
+        {isUnknown
+          ? <a class="button" href={addressOf('users', user)}>{t.user.useAnyway}</a>
+          : hasAccount(user) && profile !== undefined && !profile?.deleted && <Actions user={user} isDisabled={profile?.disabled ?? false} />}
       </Head>
       {held && (
         <p class="notice">
@@ -70,16 +91,19 @@ export function User({ route }: { route: Route }) {
 
 function Actions({ user, isDisabled }: { user: string; isDisabled: boolean }) {
   const t = useTexts()
-  const { api } = useConsole()
+  const { api, user: me } = useConsole()
   const confirm = useConfirm()
+  const warning = user === me && t.user.ownAccount
   const logOut = { ...t.user.logOut(user), isDangerous: true, run: () => api.call('logout', { user, all: true }) }
   const toggle = {
     ...isDisabled ? t.user.enable(user) : t.user.disable(user),
+    warning,
     isDangerous: !isDisabled,
     run: () => api.call('user.set', { user, disabled: !isDisabled }),
   }
   const erase: Question = {
     ...t.user.erase(user),
+    warning,
     isDangerous: true,
     option: t.user.keepMessages,
     mustType: user,

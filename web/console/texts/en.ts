@@ -207,6 +207,9 @@ export const en = {
     none: 'No registered users',
     withoutProfile: 'Users who log in with a JWT are not listed. Type the exact id and press Enter.',
     noProfile: 'No stored profile',
+    unknown: 'No such user',
+    useAnyway: 'Use this id anyway',
+    ownAccount: 'This is your own account. Only another admin can then use the console.',
     disabled: 'Disabled',
     logOut: (user: string) => question(
       `Log out ${user} everywhere?`, 'All tokens, connections and stored sessions end. The user can log in again.', 'Log out everywhere', `${user} is logged out.`),
@@ -381,6 +384,7 @@ export const en = {
     release: (room: string) => question(
       `Lift the hold of ${room}?`, 'Retention and waiting erasures then delete messages. This cannot be undone.', 'Lift hold', 'The hold is lifted.'),
     slow: (room: string) => question(`Slow mode in ${room}`, 'Each member must wait between messages.', 'Save', 'Slow mode is saved.'),
+    wipesDesk: 'The support desk loses its agents, settings, notes and figures.',
     deleteRoom: (room: string) => question(
       `Delete ${room}?`, 'All its messages, files and memberships are deleted. This cannot be undone.', 'Delete room', `${room} is deleted.`),
   },
