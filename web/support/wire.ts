@@ -51,6 +51,7 @@ export interface Settings {
   lang?: string
   texts?: Record<string, unknown>
   hours?: Hours // without hours the desk is always open
+  unused_hours?: Hours // kept by the inbox while office hours are off
 }
 
 export type Canned = { key: string; text: string }[]

@@ -79,9 +79,17 @@ test('an operator takes the oldest visitor, answers with a picture and hands ove
   await ann.getByText('Bob is answering this visitor.').waitFor()
   await button(bob.locator('.toast', { hasText: 'assigned to you' }), 'Open').click()
   await answer(bob, 'Bob here.')
+  await until(() => received(first).length === 2, first.room)
+  for (let reloads = 0; reloads < 3; reloads++) {
+    await bob.reload()
+    await bubble(bob, 'Bob here.').waitFor()
+    await field(bob, 'Answer').waitFor()
+    assert.equal(await bob.locator('.toast').count(), 0)
+  }
   await bubble(ann, 'Bob here.').waitFor()
   await button(bob, 'Close conversation').click()
   await bob.getByText('This conversation is closed.').waitFor()
+  await until(() => bob.evaluate(() => document.activeElement.matches('.talk *')))
 
   await ann.reload()
   await tab(ann, 'Closed').click()
@@ -207,6 +215,13 @@ test('the search finds a conversation, spam bans its visitor, and erasing remove
   await tab(ann, 'Closed').click()
   await row(ann, 'Cheap watches').getByText('Spam').waitFor()
   await assert.rejects(guest.room.post('More watches'))
+  const code = guest.conversation.slice(0, 4)
+  for (const query of [code, `Visitor ${code.toUpperCase()}`]) {
+    await ann.getByRole('searchbox').fill(query)
+    await tab(ann, 'Closed').waitFor({ state: 'detached' })
+    await row(ann, 'Cheap watches').waitFor()
+    await button(ann, 'Clear').click()
+  }
   await choose(ann, 'Erase', 'Erase this conversation')
   await row(ann, 'Cheap watches').waitFor({ state: 'detached' })
   await open(ann, guest)
@@ -255,6 +270,15 @@ test('an admin adds and removes an operator, and sets the panel and the hours', 
   await until(async () => (await (await fetch(`${node.url}/api/v1/support/shop`)).json()).greeting === 'Welcome!')
   await checkAccess(boss)
   await screenshot(boss, 'inbox-hours')
+
+  const stored = async () => (await deskState(admin, 'settings')).data.hours
+  await hours.getByRole('switch').uncheck()
+  await button(hours, 'Save').click()
+  await shows(stored, undefined)
+  await boss.reload()
+  await hours.getByRole('switch').check()
+  await button(hours, 'Save').click()
+  await shows(stored, { zone: 'Asia/Seoul', week, closed: ['2027-01-01'] })
   await admin.room('desk').setState('settings', undefined)
 })
 
@@ -271,6 +295,26 @@ test('the settings take the name of an operator or a bot with the desk before it
   await shows(async () => (await deskState(admin, 'settings'))?.data?.bot, 'helper')
   await admin.room('desk').setState('settings', undefined)
   await admin.room('desk').moderation.kick('eve')
+})
+
+test('a claim in another tab is no hand-over, and each control is large enough for a finger', async (t) => {
+  const guest = await ask(t, 'Is the shop open today?')
+  const phone = await pages.visit(t, `${node.url}/support/inbox/?desk=shop`, { viewport: { width: 360, height: 740 }, hasTouch: true, isMobile: true })
+  await logIn(phone, 'admin')
+  await tab(phone, 'Mine').click()
+  await open(boss, guest)
+  await answer(boss, 'Until six.')
+  await row(phone, 'Until six.').waitFor()
+  assert.equal(await phone.locator('.toast').count(), 0)
+  for (const [screen, ready] of [['', '.ticket'], [`talk.${guest.conversation}`, '.answer textarea'], ['canned', '.screen'], ['settings', '.form']]) {
+    await phone.evaluate((hash) => { window.location.hash = hash }, screen)
+    await phone.locator(ready).first().waitFor()
+    const small = await phone.locator('.inbox :is(button, a, select, .switch):not(article *):visible').evaluateAll((all) => (
+      all.filter((control) => Math.min(control.offsetWidth, control.offsetHeight) < 44).map((control) => control.outerHTML)))
+    assert.deepEqual(small, [], screen)
+    assert.ok(await phone.locator('.inbox').evaluate((box) => box.scrollWidth <= box.clientWidth), screen)
+    await screenshot(phone, `inbox-touch-${ready.replace(/\W/g, '')}`)
+  }
 })
 
 test('each screen passes axe and fits, wide in English and light, and narrow in Korean and dark', async (t) => {

@@ -1,12 +1,14 @@
 // The loader and the panel on a shop of another origin. Operators use the library here; support-story.test.mjs has the inbox.
 import assert from 'node:assert/strict'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { readFile } from 'node:fs/promises'
 import { after, before, test } from 'node:test'
 import { TextEncoder } from 'node:util'
 import { SignJWT } from 'jose'
+import { launchWithProfile } from './browser.mjs'
+import { png } from './files.mjs'
 import { start } from './madang.mjs'
 import { bubble, button, checkAccess, say } from './people.mjs'
 import { addOperator, answer, changeTicket, conversationOf, deskAdmin, launcher, member, openPages, openPanel, screenshot, startShop } from './support.mjs'
@@ -337,6 +339,64 @@ test('an open desk asks for an address after three minutes, and without a mail s
   await changeTicket(mina, await conversationOf(panel), { since: Date.now() - 180_000 })
   await panel.getByText('Our answer will appear here.').waitFor()
   await panel.getByText('We’re online').waitFor()
+
+  await panel.getByLabel('E-mail address').fill('hana@exam')
+  await changeTicket(mina, await conversationOf(panel), { status: 'open', operator: 'mina' })
+  await panel.getByText('Mina is helping you').waitFor()
+  await panel.page().keyboard.type('ple.com\n')
+  await panel.getByText('Our team has your address, hana@example.com.').waitFor()
+
+  const room = await joined(mina, await conversationOf(panel))
+  await until(() => room.messages.some(({ type }) => type === 'contact'), room)
+  const { seq } = room.messages.findLast(({ type }) => type === 'contact')
+  await admin.call('state.set', { room: room.id, key: 'mail', data: { address: { seq, status: 'unsubscribed' } } })
+  await panel.getByText('You’ll get no more mail from this chat.').waitFor()
+})
+
+test('a double press sends one rating, and Escape still closes the panel', async (t) => {
+  const page = await pages.visit(t, shop)
+  const panel = await openPanel(page)
+  await say(panel, 'Thanks for the jar')
+  const conversation = await conversationOf(panel)
+  await changeTicket(mina, conversation, { status: 'closed' })
+  await panel.getByLabel('5 of 5').check()
+  await button(panel, 'Send rating').focus()
+  await button(panel, 'Send rating').evaluate((send) => {
+    send.click()
+    send.click()
+  })
+  await panel.getByText('Thank you for your rating!').waitFor()
+  await until(() => panel.evaluate(() => document.activeElement.matches('.panel *')))
+  await page.keyboard.press('Escape')
+  await page.locator('iframe').waitFor({ state: 'hidden' })
+  await say(await openPanel(page), 'One more thing')
+  const types = async () => (await admin.call('history', { room: `talk.${conversation}` })).messages.map(({ type }) => type).filter((type) => type !== 'system')
+  await shows(types, ['text', 'rating', 'text'])
+})
+
+test('a visitor sends a file from a frame whose storage is blocked', async (t) => {
+  const dir = await mkdtemp(join(tmpdir(), 'madang-profile-'))
+  await mkdir(join(dir, 'Default'))
+  const blocked = { profile: { content_settings: { exceptions: { cookies: { 'http://127.0.0.1:*,*': { setting: 2 } } } } } }
+  await writeFile(join(dir, 'Default', 'Preferences'), JSON.stringify(blocked))
+  const browser = await launchWithProfile(dir, { locale: 'en' })
+  t.after(() => browser.close().then(() => rm(dir, { recursive: true, force: true })))
+  const page = await browser.newPage()
+  page.setDefaultTimeout(60_000)
+  await page.goto(await startShop(t, node.url, 'localhost'))
+  const panel = await openPanel(page)
+  await assert.rejects(panel.evaluate(() => window.navigator.locks.request('any', () => true)), /SecurityError/)
+  await say(panel, 'The jar is broken')
+  const stored = () => page.evaluate(() => Object.values(window.localStorage).find((value) => value.includes('"token"')))
+  await until(stored)
+  const conversation = JSON.parse(await stored()).room.replace('talk.', '')
+  await changeTicket(mina, conversation, { status: 'open', operator: 'mina' })
+  const room = await joined(mina, conversation)
+  await room.post('Please send a picture')
+  await button(panel, 'Attach files').waitFor()
+  await panel.locator('input[type=file]').setInputFiles({ name: 'jar.png', mimeType: 'image/png', buffer: png(30, 20) })
+  await say(panel, 'Here it is')
+  await shows(() => room.messages.flatMap(({ files }) => files.map(({ name }) => name)), ['jar.png'], room)
 })
 
 test('the panel folds a message of many short lines', async (t) => {

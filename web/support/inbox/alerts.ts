@@ -3,7 +3,7 @@ import type { Page } from '@madang/chat/api'
 import { useEffect, useRef } from 'preact/hooks'
 import { useValue } from '../../ui/live'
 import { explain } from '../../ui/texts'
-import { deskRoom, roomOf } from '../wire'
+import { deskRoom, jobUser, roomOf } from '../wire'
 import { useApp } from './context'
 import { textIn, type Desk } from './desk'
 import { playSound } from './sound'
@@ -44,12 +44,15 @@ export function useAlerts(desk: Desk): void {
     if (hasPush && push.choices.lang !== lang) push.choose({ lang }).catch(() => undefined) // the next start tries again
   }, [hasPush, lang])
 
+  // Only the job's record proves a hand-over. A ticket also becomes this agent's while the state loads, or by a claim in another tab.
   useEffect(() => {
-    let known: string[] | undefined
-    return desk.mine.subscribe(mine => {
-      const given = mine.find(([id]) => known?.includes(id) === false && !desk.claimed.delete(id))?.[0]
-      if (isLoaded) known = mine.map(([id]) => id)
-      if (given) overlay.toast(() => texts.value.handedToYou, { label: texts.value.open, run: () => { route.go(roomOf(given)) } })
+    if (!isLoaded) return undefined
+    let known = room.messages.findLast(({ seq }) => seq)?.seq ?? 0
+    return desk.messages.subscribe(messages => {
+      const given = messages.findLast(({ type, from, mentions, seq = 0 }) => seq > known && type === 'handed' && from.id === jobUser && mentions.includes(desk.me))
+      if (!given?.seq) return
+      known = given.seq
+      overlay.toast(() => texts.value.handedToYou, { label: texts.value.open, run: () => { route.go(roomOf(textIn(given.data, 'conversation'))) } })
     })
   }, [isLoaded])
 

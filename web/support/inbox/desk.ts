@@ -31,7 +31,6 @@ export class Desk {
   readonly messages = signal<readonly Message[]>([]) // the newest notes and records
   readonly members = signal<readonly User[]>([])
   readonly erased = signal<ReadonlyMap<string, number>>(new Map()) // by id, the newest seq of the desk when this page erased it
-  readonly claimed = new Set<string>() // ids that this page has tried to claim, and that are no hand-over if they come
   private readonly state = signal<ReadonlyMap<string, unknown>>(new Map())
 
   readonly tickets = computed<Record<string, Ticket>>(() => Object.fromEntries(
@@ -105,10 +104,7 @@ export class Desk {
   // claim makes the user the operator if the ticket is as expected. It puts them on duty, or the job would undo the claim.
   async claim(id: string, isExpected: (ticket: Ticket | undefined) => boolean): Promise<boolean> {
     if (!this.isOnDuty(this.me)) await this.setDuty(true)
-    this.claimed.add(id)
-    const isWon = await this.changeTicket(id, isExpected, { status: 'open', operator: this.me })
-    if (!isWon) this.claimed.delete(id)
-    return isWon
+    return this.changeTicket(id, isExpected, { status: 'open', operator: this.me })
   }
 
   // changeTicket returns false and changes nothing if the ticket is not as expected.

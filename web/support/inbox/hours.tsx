@@ -25,8 +25,9 @@ export function OfficeHours() {
   const { ui: { overlay } } = useApp()
   const desk = useDesk()
   const t = useTexts()
-  const { hours } = desk.settings.value
-  const [isOn, setIsOn] = useState(Boolean(hours))
+  const settings = desk.settings.value
+  const hours = settings.hours ?? settings.unused_hours
+  const [isOn, setIsOn] = useState(Boolean(settings.hours))
   const [week, setWeek] = useState(() => weekOf((day, i) => hours ? listIn(fieldsOf(hours.week)[day]).filter(isSpan) : i < 5 ? [usual] : []))
   const zone = textIn(hours, 'zone') || Intl.DateTimeFormat().resolvedOptions().timeZone
 
@@ -35,7 +36,7 @@ export function OfficeHours() {
     // A field for times cannot hold 24:00, so it shows the end of the day as 00:00.
     const stored = weekOf(day => week[day].map(([from, to]): Span => [from, to === '00:00' ? '24:00' : to]).sort())
     if (!closed.every(isDate)) return t.badDates
-    await desk.changeSettings({ hours: isOn ? { zone: read(form, 'zone'), week: stored, closed } : undefined })
+    await desk.changeSettings({ hours: isOn ? { zone: read(form, 'zone'), week: stored, closed } : undefined, unused_hours: isOn ? undefined : hours })
     overlay.toast(() => t.saved)
     return undefined
   }

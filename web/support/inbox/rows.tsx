@@ -11,9 +11,10 @@ import { deskRoom, jobUser, roomOf, type Ticket } from '../wire'
 import { useApp, useDesk, useTexts } from './context'
 import { conversationOf, fieldsOf, isActive, isVisitor, textIn } from './desk'
 import { useIsOnline, usePages, usePreviews, type Pages } from './loading'
-import { lineOf, signedName, visitorName } from './visitor'
+import { codeIn, codeOf, lineOf, signedName, visitorName } from './visitor'
 
 const rowsPerPage = 50
+const closedSearched = 1000 // newest records in which a code is found; the largest page of history
 
 interface RowProps { id: string; name: unknown; text: string; time: string; tag?: string; seq?: number; isUrgent?: boolean }
 
@@ -93,6 +94,28 @@ export function ClosedRows() {
 }
 
 export function FoundRows({ query }: { query: string }) {
+  const code = codeIn(query, useTexts())
+  return code ? <CodeRows query={query} code={code} /> : <TextRows query={query} />
+}
+
+// CodeRows puts the visitors with a code before the messages. The node's search knows no codes, so it reads the records.
+function CodeRows({ query, code }: { query: string; code: string }) {
+  const tickets = useDesk().tickets.value
+  const t = useTexts()
+  const { entries, status } = usePages('history', { room: deskRoom, type: 'closed', limit: closedSearched }, 'before', '', 250)
+  const heads = new Map([
+    ...entries.filter(({ from }) => from.user === jobUser).map(({ data }) => [textIn(data, 'conversation'), Number(fieldsOf(data)['head'])] as const),
+    ...Object.entries(tickets).map(([id, { head }]) => [id, head] as const),
+  ].filter(([id]) => codeOf(id) === code))
+  const previews = usePreviews([...heads])
+  const rows = [...heads.keys()].filter(id => !previews.get(id)?.isGone).map(id => {
+    const preview = previews.get(id)
+    return <Row key={id} id={id} name={signedName(tickets[id]) ?? preview?.name} text={preview?.text(t) ?? ''} time={preview?.at ? shortTime(preview.at, t) : ''} />
+  })
+  return <TextRows query={query} first={rows} isLoading={status === 'loading'} />
+}
+
+function TextRows({ query, first = [], isLoading }: { query: string; first?: ComponentChildren[]; isLoading?: boolean }) {
   const desk = useDesk()
   const t = useTexts()
   const pages = usePages('search', { q: query, desk: true }, 'cursor', '', 250)
@@ -105,7 +128,7 @@ export function FoundRows({ query }: { query: string }) {
     const tag = isVisitor(from.user) ? '' : from.name ?? from.user
     return <Row key={`${room}/${seq}`} id={id} seq={seq} name={name} text={start ? `…${text.slice(start)}` : text} time={shortTime(ts, t)} tag={tag} />
   })
-  return <Paged pages={pages} rows={rows} none={t.nothingFound(query)} />
+  return <Paged pages={isLoading ? { ...pages, status: 'loading' } : pages} rows={[...first, ...rows]} none={t.nothingFound(query)} />
 }
 
 function Paged({ pages: { status, problem, more }, rows, none }: { pages: Pages; rows: ComponentChildren[]; none: string }) {

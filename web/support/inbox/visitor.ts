@@ -11,7 +11,15 @@ export const signedName = (ticket: Ticket | undefined): string | undefined => ti
 
 // visitorName returns the name that the shop has signed, or one that is made from the id.
 export function visitorName(id: string, signed: unknown, t: Texts): string {
-  return typeof signed === 'string' && signed && !isVisitor(signed) ? cut(signed, 100) : t.visitor(id.slice(0, 4).toUpperCase())
+  return typeof signed === 'string' && signed && !isVisitor(signed) ? cut(signed, 100) : t.visitor(codeOf(id))
+}
+
+export const codeOf = (id: string): string => id.slice(0, 4).toUpperCase()
+
+// codeIn returns the code in a search for "AB2C" or "Visitor AB2C".
+export function codeIn(query: string, t: Texts): string | undefined {
+  const code = query.slice(-4).toUpperCase()
+  return /^\w{4}$/.test(code) && [code, t.visitor(code).toUpperCase()].includes(query.toUpperCase()) ? code : undefined
 }
 
 // lineOf returns a text for the types of messages that only visitors and bots send.

@@ -1,6 +1,7 @@
 // What stands between the messages and the text field: typing, the place in the queue, and the forms for an address and a rating.
 import type { Room } from '@madang/chat'
 import { useSignal } from '@preact/signals'
+import { useRef } from 'preact/hooks'
 import { nameOf } from '../../ui/content'
 import { Icon } from '../../ui/icons'
 import { useChanges } from '../../ui/live'
@@ -31,10 +32,13 @@ export function Progress(props: Props) {
   return (
     <div class="progress">
       <p class="typing">{typist && texts.panel.typing(nameOf(typist, texts))}</p>
-      <div aria-live="polite"><Step {...props} /><Address {...props} /></div>
+      <div aria-live="polite"><Step {...props} /><Address key={props.room} {...props} /></div>
     </div>
   )
 }
+
+// isUnattended reports whether the visitor may leave before an answer comes.
+const isUnattended = (info: DeskInfo, status: Status | undefined) => (!status || status.status === 'waiting') && (!info.open || status?.delayed === true)
 
 function Step({ visit, room, info, status }: Props) {
   useChanges(room)
@@ -54,14 +58,8 @@ function Step({ visit, room, info, status }: Props) {
     )
   }
   const place = status?.place === 1 ? t.next : status?.place ? t.place(status.place) : t.soon
-  if (!info || (info.open && !status?.delayed)) return status ? <p class="step"><Icon name="clock" />{place}</p> : null
-  const asksAddress = !visit.isMailed && !addressIn(room)
-  return (
-    <div class="card">
-      {info.open ? <p class="card-title"><Icon name="clock" />{place}</p> : <Away info={info} />}
-      {asksAddress && <ContactForm hint={info.mail ? t.leaveAddress : t.leaveContact} send={data => { visit.send({ type: 'contact', data }) }} />}
-    </div>
-  )
+  if (!info || !isUnattended(info, status)) return status ? <p class="step"><Icon name="clock" />{place}</p> : null
+  return <div class="card">{info.open ? <p class="card-title"><Icon name="clock" />{place}</p> : <Away info={info} />}</div>
 }
 
 // Away names the next opening in the visitor's own time zone.
@@ -78,22 +76,28 @@ const submitted = (field: string, work: (text: string) => void) => (event: Event
   work((new FormData(event.currentTarget as HTMLFormElement).get(field) as string).trim())
 }
 
-// Address shows the visitor's address in every step, and asks for the code that the desk has mailed there.
+// Address asks for the visitor's address, shows it in every step, and asks for the code that the desk has mailed there.
 // The node refuses a change by the link in a mail.
-function Address({ visit, room, info }: Props) {
+function Address({ visit, room, info, status }: Props) {
   useChanges(room)
   const { panel: t, code: lang } = usePanelTexts()
   const isChanging = useSignal(false)
   const email = addressIn(room)
-  if (!email || !info) return null
+  const wasAsked = useRef(false) // the form stays when the status changes, because the visitor may be typing
+  if (!info) return null
+  wasAsked.current ||= isUnattended(info, status)
   const send = (data: Contact) => {
     if (data.email !== email) visit.send({ type: 'contact', data })
     isChanging.value = false
+  }
+  if (!email) {
+    return wasAsked.current && !visit.isMailed && <div class="card"><ContactForm hint={info.mail ? t.leaveAddress : t.leaveContact} send={send} /></div>
   }
   if (isChanging.value) return <div class="card" ref={focusField}><ContactForm hint={t.changeAddress} current={email} send={send} /></div>
   const change = !visit.isMailed && <button type="button" class="link" onClick={() => { isChanging.value = true }}>{t.changeAddress}</button>
   const { address } = room.state.get('mail')?.data as MailState | undefined ?? {}
   const checked = address?.seq === lastOf(room, 'contact')?.seq ? address : undefined
+  if (checked?.status === 'unsubscribed') return <p class="step address">{t.unsubscribed}{change}</p>
   if (!info.mail || visit.isMailed || checked?.status === 'confirmed') {
     return <p class="step address">{(info.mail ? t.answerTo : t.hasContact)(email)}{change}</p>
   }
@@ -129,13 +133,17 @@ function ContactForm({ hint, current = '', send }: { hint: string; current?: str
 function RatingForm({ send }: { send: (rating: Rating) => void }) {
   const t = usePanelTexts().panel
   const score = useSignal(0)
+  const rate = (text: string) => {
+    if (score.value > 0) send({ score: score.value, ...text && { text } })
+    score.value = 0 // the form stays until the room reports the rating, so a second press must find no score
+  }
   return (
-    <form class="card" onSubmit={submitted('text', text => { send({ score: score.value, ...text && { text } }) })}>
+    <form class="card" onSubmit={submitted('text', rate)}>
       <fieldset class="stars">
         <legend class="card-title">{t.rate}</legend>
         {[1, 2, 3, 4, 5].map(n => (
           <label key={n} class={n <= score.value ? 'is-lit' : undefined}>
-            <input type="radio" name="score" aria-label={t.score(n)} onChange={() => { score.value = n }} />
+            <input type="radio" name="score" checked={n === score.value} aria-label={t.score(n)} onChange={() => { score.value = n }} />
             <svg class="icon" viewBox="0 0 24 24" aria-hidden="true"><path d="M12 3l2.8 5.8 6.2.9-4.5 4.4 1.1 6.3-5.6-3-5.6 3 1.1-6.3L3 9.7l6.2-.9z" /></svg>
           </label>
         ))}
