@@ -1,6 +1,7 @@
 // Follows docs/build/app.md in an empty directory, builds the shop for production, and drives its users in Chromium.
 // MADANG_SCREENSHOTS names a directory for pictures of the pages.
 import assert from 'node:assert/strict'
+import { Buffer } from 'node:buffer'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
