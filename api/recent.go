@@ -15,8 +15,9 @@ import (
 )
 
 // cacheable lets shared caches keep a response for a second, and serve it for one more while they fetch the next.
-// Browsers must not keep it, since their polls would then be older still.
-const cacheable = "public, max-age=0, s-maxage=1, stale-while-revalidate=1"
+// Browsers obey that second too, but poll less often. Without stale-if-error=0, CloudFront would serve its last copy
+// for as long as the nodes are down.
+const cacheable = "public, max-age=0, s-maxage=1, stale-while-revalidate=1, stale-if-error=0"
 
 // readHeader has another value in each response of the node, so a viewer can tell whether a proxy caches.
 const readHeader = "Madang-Read"
@@ -41,7 +42,7 @@ func (a *API) serveRecent(w http.ResponseWriter, r *http.Request, room string, i
 	h := w.Header()
 	securityHeaders(h)
 	h.Set("Access-Control-Allow-Origin", "*")
-	h.Set("Access-Control-Expose-Headers", readHeader)
+	h.Set("Access-Control-Expose-Headers", readHeader+", Age") // A cache adds Age, by which a viewer detects a stale copy.
 	h.Set("Cross-Origin-Resource-Policy", "cross-origin")
 	ctx, cancel := context.WithTimeout(r.Context(), a.cfg.ReadyWait)
 	defer cancel()

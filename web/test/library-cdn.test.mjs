@@ -93,6 +93,34 @@ describe('a viewer behind a CDN', { concurrency: true }, () => {
     await shows(() => [texts(viewer.feed), viewer.feed.isHeld, viewer.status], [['stays'], false, 'online'], viewer)
   })
 
+  const outages = {
+    'a stale copy': (old) => new Response(old),
+    'a stale refusal': () => Response.json({ code: 'not_found', title: 'Not found', status: 404 }, { status: 404, headers: { Age: '60' } }),
+    'an error page': () => new Response('<h1>Access denied</h1>', { status: 403 }),
+    'an error in JSON': () => Response.json({ code: 'NoSuchOrigin' }, { status: 404 }),
+    'a maintenance page': () => new Response('<h1>Back soon</h1>'),
+  }
+  for (const [name, respond] of Object.entries(outages)) {
+    test(`is offline and keeps its rows while the CDN serves ${name}`, async (t) => {
+      const { room, cache } = await stage(t)
+      const response = await realFetch(`${node.url}/api/v1/rooms/${room.id}/recent`)
+      assert.match(response.headers.get('Cache-Control'), /stale-if-error=0/)
+      assert.match(response.headers.get('Access-Control-Expose-Headers'), /\bAge\b/)
+      const old = await response.text()
+      await room.post('stays')
+      const viewer = await watch(t, room)
+      await shows(() => texts(viewer.feed), ['stays'], viewer)
+      await afterPolls(cache, 1)
+      cache.respond = () => Promise.resolve(respond(old))
+      await until(() => viewer.status === 'offline', viewer)
+      await afterPolls(cache, 1)
+      assert.deepEqual([texts(viewer.feed), viewer.status], [['stays'], 'offline'])
+      cache.respond = undefined
+      await room.post('later')
+      await shows(() => [texts(viewer.feed), viewer.status], [['stays', 'later'], 'online'], viewer, 60_000)
+    })
+  }
+
   test('shows a first page that is older than a burst of deletions, until the next one comes', async (t) => {
     const { room, cache } = await stage(t)
     await room.post('stays')

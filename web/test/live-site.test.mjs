@@ -72,6 +72,17 @@ test('a link that a gift quotes cannot be clicked, and a first page loses no ann
   assert.deepEqual(await page.locator('article a').allTextContents(), ['https://shop.example'])
 })
 
+test('a browser warns of a proxy that does not cache, and shows an error page of the CDN as an outage', async () => {
+  const room = await site.openRoom()
+  await post('fan', room, 'hello')
+  const warnings = []
+  const page = await site.watch(room, { cdn: site.node.url, prepare: (page) => page.on('console', (line) => warnings.push(line.text())) })
+  await until(() => warnings.some((text) => text.includes('does not seem to be cached')), undefined, 60_000)
+  await page.route('**/recent', (route) => route.fulfill({ status: 403, headers: { 'Access-Control-Allow-Origin': '*' }, body: '<h1>Denied</h1>' }))
+  await page.getByText('Connecting…').waitFor()
+  assert.deepEqual(await textsOf(page), ['hello'])
+})
+
 test('the field suggests emotes and emoji', async () => {
   const page = await watchWithScript(await site.openRoom(), { user: 'ann' })
   await field(page).pressSequentially('at 12:30 go :mar')

@@ -2,10 +2,11 @@
 import { readEntry } from '../../incoming.js'
 import { ChatError } from '../../problem.js'
 import { errorOfAnswer } from '../../request.js'
-import { fromJSON, isCount, isNumber, isObject, isText, listOf, mapOf, maybe, shape } from '../../shape.js'
+import { fromJSON, isCount, isNumber, isText, listOf, mapOf, maybe, shape } from '../../shape.js'
 import type { ClearedRange, Entry } from '../../wire.js'
 
 const longestRead = 10_000 // ms
+const longestCaching = 8000 // ms; an older response is a stale copy
 const probeTime = 900 // ms; a cache fetches at most once within it
 
 export interface Recent {
@@ -46,10 +47,12 @@ const isRecent = shape({
   cheers: maybe(listOf(shape({ time: isNumber, counts: mapOf(isCount) }))),
 })
 
+const isRefusal = shape({ code: isText, title: isText, status: isCount })
+
 /** get sends no header of its own, so it needs no preflight and fits every cache. */
-async function get(url: string): Promise<[Response, unknown]> {
+async function get(url: string, init?: { cache: 'no-store' }): Promise<[Response, unknown]> {
   try {
-    const response = await fetch(url, { credentials: 'omit', signal: AbortSignal.timeout(longestRead) })
+    const response = await fetch(url, { ...init, credentials: 'omit', signal: AbortSignal.timeout(longestRead) })
     return [response, fromJSON(await response.text())]
   } catch {
     const causes = 'Check the address in cdn and the network, and that the CDN passes on Access-Control-Allow-Origin.'
@@ -57,23 +60,45 @@ async function get(url: string): Promise<[Response, unknown]> {
   }
 }
 
-/** readRecent throws an error that names the cause if the address does not lead to a node. */
-export async function readRecent(url: string): Promise<Recent> {
-  const [{ ok, status }, body] = await get(url)
-  if (ok && isRecent(body)) {
+/** RecentReader reads one URL, and accepts only fresh responses of a node. */
+export class RecentReader {
+  #time = 0 // of the last response
+  #advancedAt = 0 // when that time last rose
+  #hasWarned = false
+
+  constructor(private readonly url: string) {}
+
+  /** read throws a node's refusal, or `offline` for a stale copy and for a CDN's own error page. */
+  async read(): Promise<Recent> {
+    const [{ ok, status, headers }, body] = await get(this.url)
+    if (Number(headers.get('Age')) * 1000 > longestCaching) throw this.#stale()
+    if (!ok && isRefusal(body)) throw errorOfAnswer(status, body)
+    if (!ok || !isRecent(body)) {
+      const remedy = 'cdn must be the address of a CDN or proxy that forwards /api/v1/ to a running node.'
+      throw new ChatError('offline', `${this.url} has responded with ${status}, but not as a Madang node. ${remedy}`)
+    }
     const recent = body as Recent
+    if (recent.time > this.#time) this.#advancedAt = Date.now()
+    this.#time = recent.time
+    if (Date.now() - this.#advancedAt > longestCaching) throw this.#stale() // Not every cache sends Age.
     return { ...recent, messages: recent.messages.filter(readEntry), pin: readEntry(recent.pin) }
   }
-  if (status >= 500 || status === 429 || (isObject(body) && isText(body['code']))) throw errorOfAnswer(status, body)
-  const remedy = 'cdn must be the address of a CDN or proxy that forwards /api/v1/ to a node.'
-  throw new ChatError('unsupported', `${url} has responded with ${status}, but not as a Madang node. ${remedy}`)
+
+  #stale(): ChatError {
+    const causes = 'The nodes are down, or the CDN caches it longer than its header Cache-Control says.'
+    const error = new ChatError('offline', `${this.url} has not changed for ${longestCaching / 1000} s. ${causes}`)
+    if (!this.#hasWarned) console.warn(error.title)
+    this.#hasWarned = true
+    return error
+  }
 }
 
 /** warnIfUncached logs a warning if three quick reads all reach a node, which gives each response another Madang-Read. */
 export async function warnIfUncached(url: string): Promise<void> {
   const began = Date.now()
   const ids = new Set<string | null>()
-  for (let i = 0; i < 3; i++) ids.add((await get(url))[0].headers.get('Madang-Read'))
+  // The browser's own cache would answer quick reads, because it obeys stale-while-revalidate too.
+  for (let i = 0; i < 3; i++) ids.add((await get(url, { cache: 'no-store' }))[0].headers.get('Madang-Read'))
   if (ids.size < 3 || Date.now() - began > probeTime) return
   console.warn(
     `${url} does not seem to be cached, so each viewer's poll reaches the node. ` +

@@ -8,7 +8,7 @@ import type { Entry, RoomInfo } from '../../wire.js'
 import type { CdnEvents, CdnOptions, CdnRoom } from '../types.js'
 import { CdnFeed } from './feed.js'
 import { CdnLogin } from './login.js'
-import { readRecent, staffHash, warnIfUncached, type Recent } from './recent.js'
+import { RecentReader, staffHash, warnIfUncached, type Recent } from './recent.js'
 
 // Times in ms.
 const reportEvery = 14_000 // also the time between two polls of a hidden page
@@ -16,7 +16,6 @@ const latestFirstReport = 10_000 // Low ids report first, so a node lowers the s
 const firstRetry = 2000
 const longestRetry = 30_000
 const refusedRetry = 4000
-const longestCaching = 20_000
 const cheerEvery = 500
 const resendWithin = 10_000 // Later, the same text is a new message.
 const recheckEvery = 10_000 // a mute or a ban
@@ -40,6 +39,8 @@ export class PolledRoom extends Emitter<CdnEvents> implements CdnRoom {
   muteReason: string | undefined
   readonly #url: string
   readonly #path: string
+  readonly #updates: RecentReader
+  readonly #firstPages: RecentReader
   readonly #login: CdnLogin
   readonly #viewerID = Math.floor(Math.random() * 2 ** 32)
   #nextReport = Date.now() + (this.#viewerID / 2 ** 32) * latestFirstReport
@@ -49,7 +50,6 @@ export class PolledRoom extends Emitter<CdnEvents> implements CdnRoom {
   #user = '' // The fields about the viewer's rights belong to this user.
   #checkedExtras: string | undefined
   #unconfirmed: { text: string; cid: string; until: number } | undefined // Sending it again must not store it twice.
-  #newest = { time: 0, seenAt: 0 } // the time in the newest response, and when it first came
   #failures = 0
   #logged = ''
   #hasProbed = false
@@ -63,6 +63,8 @@ export class PolledRoom extends Emitter<CdnEvents> implements CdnRoom {
     this.id = room
     this.#path = `/rooms/${encodeURIComponent(room)}`
     this.#url = `${address}/api/v1${this.#path}`
+    this.#updates = new RecentReader(`${this.#url}/recent`)
+    this.#firstPages = new RecentReader(`${this.#url}/recent/first`)
     this.#login = new CdnLogin(address, () => {
       this.#loggedIn()
     })
@@ -141,7 +143,7 @@ export class PolledRoom extends Emitter<CdnEvents> implements CdnRoom {
   async read(isFirst: boolean): Promise<Recent> {
     const problem = badLevel([this.id])
     if (problem) throw problem
-    return readRecent(`${this.#url}/recent${isFirst ? '/first' : ''}`)
+    return (isFirst ? this.#firstPages : this.#updates).read()
   }
 
   /** post is for the feed. It never retries, because a crowd's retries would prolong an overload. */
@@ -259,21 +261,12 @@ export class PolledRoom extends Emitter<CdnEvents> implements CdnRoom {
     this.#nextPoll.set(pause * (0.5 + Math.random()))
   }
 
-  #warnIfStale(time: number): void {
-    if (time !== this.#newest.time) this.#newest = { time, seenAt: Date.now() }
-    if (Date.now() - this.#newest.seenAt < longestCaching) return
-    this.#newest.seenAt = Infinity
-    const remedy = 'Make the CDN and the browser cache it only as long as its header Cache-Control says.'
-    console.warn(`${this.#url}/recent has not changed for ${longestCaching / 1000} s. ${remedy}`)
-  }
-
   #succeed({ time, share, cheers = [] }: Recent): void {
     // A response is up to some seconds old, so it corrects only a clock that is clearly wrong.
     if (time > this.now() || (this.status !== 'online' && this.now() - time > reportEvery)) this.clock.set(time)
     this.status = 'online'
     this.#failures = 0
     this.#checkIfDue()
-    this.#warnIfStale(time)
     for (const second of cheers) {
       if (second.time > (this.#cheeredUntil ?? time)) this.emit('cheer', second.counts)
     }
