@@ -3,6 +3,10 @@ package delivery
 import (
 	"slices"
 
+	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/hooks/access"
+	"github.com/madang-chat/madang/protocol/problem"
+	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -98,7 +102,25 @@ func (w *worker) accessChanged(k storage.RoomKey) {
 				continue
 			}
 		}
+		hadAccess := !cur.noAccess
 		w.setAccess(cur, r.swept+1)
+		if hadAccess && cur.noAccess {
+			w.explainBan(cur)
+		}
+	}
+}
+
+// explainBan tells a reader of a public room on me/error that a ban has silenced its subscriptions. Such a reader need
+// not be a member, and would then get no row on me/rooms.
+func (w *worker) explainBan(cur *cursor) {
+	k := cur.room.key
+	if st := cur.room.state(); cur.joined || st == nil || st.Kind != command.Public {
+		return
+	}
+	if r, err := w.p.cfg.Access.Read(cur.client.Identity(), k); err == nil && r.Verdict == access.Banned {
+		refusal := calls.ProblemOf(command.Result{Outcome: command.Banned, TS: r.BanLeft})
+		filter := topic.RoomTopic(k.NS, k.Room, "#")
+		w.sendError(cur.client, problem.Event{Op: problem.OpSubscribe, Topic: filter, Problem: refusal})
 	}
 }
 
@@ -115,8 +137,8 @@ func (w *worker) checkedHead(r *room) uint64 {
 // noteBanEnd records when to check the access of a cursor again. unknown means that the store could not say whether the
 // client may read the room.
 func (w *worker) noteBanEnd(cur *cursor, unknown bool) {
-	access, now := &w.p.cfg.Access, w.p.cfg.Store.Now()
-	end, err := access.BanEnds(cur.client.Identity(), cur.room.key, now)
+	now := w.p.cfg.Store.Now()
+	end, err := w.p.cfg.Access.BanEnds(cur.client.Identity(), cur.room.key, now)
 	switch {
 	case unknown || err != nil:
 		w.recheckAt[cur] = now // try again at the next check

@@ -76,7 +76,7 @@ func (c *Calls) Readable(id auth.Identity, name string) (*storage.Room, storage.
 	case access.NoRoom:
 		return nil, "", noRoom(name)
 	case access.Banned:
-		return nil, "", ProblemOf(command.Result{Outcome: command.Banned, TS: r.BanLeft})
+		return nil, "", c.banRefusal(k, id.User, r.BanLeft)
 	case access.ClosedToGuests:
 		return nil, "", problem.New(problem.NotMember, "Room %q is not open to guests; log in.", name)
 	default:

@@ -113,13 +113,31 @@ func (c *Calls) ownMute(x *reader) OwnMute {
 // muteReason reads the reason from the entry of the mute, so that retention and erasure remove it there alone.
 // Lists omit it, because those removals change no row.
 func (c *Calls) muteReason(x *reader) string {
-	seq := x.member.MuteSeq
-	if seq == 0 {
-		return ""
+	return c.reasonAt(x.room.Key, x.member.MuteSeq).Reason
+}
+
+// banRefusal refuses a banned reader, with the ms until the ban expires and with its reason. A ban removes the member,
+// so Since is the seq of its entry, except in a direct room.
+func (c *Calls) banRefusal(k storage.RoomKey, user string, left int64) *problem.Problem {
+	refusal := ProblemOf(command.Result{Outcome: command.Banned, TS: left})
+	m, _ := c.cfg.Store.Member(k, user) // The refusal holds without a reason.
+	if action := c.reasonAt(k, m.Since); action.Event == "banned" && action.User == user {
+		refusal.BanReason = action.Reason
 	}
-	var entry struct{ Data struct{ Reason string } }
-	if found, _ := c.cfg.Store.Entries(x.room.Key, seq, seq, 1, 1); len(found) == 1 { // The mute holds without it.
+	return refusal
+}
+
+// actionReason is the part of a system entry that says why a moderator has acted on a user.
+type actionReason struct{ Event, User, Reason string }
+
+// reasonAt returns the zero value if the entry cannot be read.
+func (c *Calls) reasonAt(k storage.RoomKey, seq uint64) actionReason {
+	if seq == 0 {
+		return actionReason{}
+	}
+	var entry struct{ Data actionReason }
+	if found, _ := c.cfg.Store.Entries(k, seq, seq, 1, 1); len(found) == 1 { // The action holds without it.
 		_ = json.Unmarshal(found[0].JSON, &entry) // the node has written it
 	}
-	return entry.Data.Reason
+	return entry.Data
 }

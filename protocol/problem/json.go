@@ -13,9 +13,9 @@ const typePrefix = "urn:madang:problem:"
 
 // AppendJSON appends the problem as JSON in the format of RFC 9457, which is also the "error" of an rpc answer:
 //
-//	{"type","title","status","code","detail","revoked","location","retry_after"}
+//	{"type","title","status","code","detail","revoked","reason","location","retry_after"}
 //
-// detail, revoked, location and retry_after (whole seconds, rounded up) are absent if they are empty, false or 0.
+// The members from detail on are absent if they are empty, false or 0. retry_after is in whole seconds, rounded up.
 func (p *Problem) AppendJSON(dst []byte) []byte {
 	dst = append(dst, `{"type":`...)
 	dst = AppendString(dst, typePrefix+string(p.Code))
@@ -31,6 +31,9 @@ func (p *Problem) AppendJSON(dst []byte) []byte {
 	}
 	if p.IsRevoked {
 		dst = append(dst, `,"revoked":true`...)
+	}
+	if p.BanReason != "" {
+		dst = AppendString(append(dst, `,"reason":`...), p.BanReason)
 	}
 	if p.Location != "" {
 		dst = AppendString(append(dst, `,"location":`...), p.Location)

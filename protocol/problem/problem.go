@@ -29,6 +29,7 @@ type Problem struct {
 	Limit      limit.Key     // the limit that was exceeded, which the detail names
 	Suback     byte          // v5 SUBACK reason, if that of the code is too general; 0 = that of the code
 	IsRevoked  bool          // somebody has ended the login, so the client should delete the user's data
+	BanReason  string        // with Banned: the reason that the moderator has given, "" = none
 	Location   string        // with Moved: the URL of the namespace's cluster, "" = unknown
 }
 

@@ -204,8 +204,36 @@ test('a viewer sees a countdown for slow mode and a mute, a closed chat, a refus
   await bubble(guest, 'too soon').waitFor()
 
   await moderation.ban('ann')
-  await say(page, 'hello?')
   await page.locator('.live-entry').getByText('You’re banned from this room.').waitFor()
+})
+
+test('a banned viewer reads the reason and the end at once, keeps no message, and returns when the ban is lifted', async (t) => {
+  const id = await site.openRoom()
+  const { moderation } = roomOf(t, id, 'mod')
+  await roomOf(t, id, 'fan').post('stays')
+  const user = 'auth0|7a9'
+  const [page, polling] = [await site.watch(id, { user }), await site.watch(id, { user, cdn: site.node.url })]
+  await say(page, 'spam')
+  await moderation.pin(Number(await page.locator('article', { hasText: 'spam' }).getAttribute('data-seq')), true)
+  await page.locator('.pinned').waitFor()
+  await moderation.ban(user, { seconds: 600, reason: 'No ads', deleteMessages: 600 })
+  const showsBan = async (view) => {
+    await view.locator('.live-entry').getByText('You’re banned: No ads').waitFor()
+    await view.getByText(/^You can send again in (10|[89]):\d\d$/).waitFor()
+  }
+  await showsBan(page)
+  assert.equal(await page.locator('article, .pinned').count(), 0)
+  await page.reload()
+  await showsBan(page)
+  await say(polling, 'hello?')
+  await showsBan(polling)
+
+  await moderation.unban(user)
+  for (const view of [page, polling]) await field(view).waitFor()
+  await shows(() => textsOf(page), ['stays'])
+  await moderation.ban(user)
+  await page.locator('.live-entry').getByText('You’re banned from this room.').waitFor()
+  assert.equal(await page.getByText('You can send again').count(), 0)
 })
 
 test('the field counts an emoji once, and keeps a text that is too long', async () => {

@@ -49,8 +49,8 @@ export function Foot({ scene, isReplay, onLogin, onSend }: Props) {
   const isSuspended = useValue(chat, () => connected?.chat.suspended)
   const asksForLogin = useValue(chat, () => isGuest(chat))
   const isSkipping = useValue(feed, () => feed.isSkipping)
-  const cannotRead = useValue(feed, () => feed.problem?.code === 'banned')
-  const isBanned = useValue(cdnRoom ?? null, () => !!cdnRoom?.banned) || cannotRead
+  const feedBan = useValue(feed, () => feed.ban)
+  const ban = useValue(cdnRoom ?? null, () => cdnRoom?.ban) ?? feedBan
   const isFrozen = useValue(room, () => room.frozen)
   const slowMode = useValue(room, () => room.slowMode)
   const minLevel = useValue(room, () => room.minLevel)
@@ -59,10 +59,12 @@ export function Foot({ scene, isReplay, onLogin, onSend }: Props) {
   const [draft, setDraft] = useState('')
   const [sentAt, setSentAt] = useState(0)
   const isSlowed = slowMode > 0 && !rights?.canModerate
-  const wait = useCountdown(rights?.isMuted ? room.mutedUntil : isSlowed ? sentAt + slowMode * 1000 : undefined)
+  const slowedUntil = isSlowed ? sentAt + slowMode * 1000 : undefined
+  const wait = useCountdown(ban ? ban.until : rights?.isMuted ? room.mutedUntil : slowedUntil)
   const isClosed = rights?.isFrozen ?? isFrozen
   const muted = rights?.isMuted && (room.muteReason ? own.mutedFor(room.muteReason) : own.muted)
-  const obstacle = [isBanned && t.problem.banned, isClosed && own.closed, muted].find(Boolean)
+  const banned = ban && (ban.reason ? own.bannedFor(ban.reason) : t.problem.banned)
+  const obstacle = [banned, isClosed && own.closed, muted].find(Boolean)
   const rules = [
     minLevel > 0 && own.minLevelOn(String(minLevel)),
     noRepeats && own.noRepeatsOn,

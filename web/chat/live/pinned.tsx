@@ -14,7 +14,9 @@ export function Pinned({ scene }: { scene: Scene }) {
   const ui = useUi()
   const t = useTexts()
   const own = useLiveTexts()
-  const seq = useValue(room, () => room.pinned[0])
+  const isBanned = useValue(feed, () => !!feed.ban) // A banned viewer would not learn that the pin is deleted.
+  const newest = useValue(room, () => room.pinned[0])
+  const seq = isBanned ? undefined : newest
   const isOnline = useValue(chat, () => chat.status === 'online')
   const [message, setMessage] = useState<Message>()
   const [revisions, setRevisions] = useState(0)

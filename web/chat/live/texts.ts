@@ -19,6 +19,7 @@ const en = {
   wait: (time: string) => `You can send again in ${time}`,
   muted: 'You’re muted.',
   mutedFor: (reason: string) => `You’re muted: ${reason}`,
+  bannedFor: (reason: string) => `You’re banned: ${reason}`,
   minLevelOn: (level: string) => `Level ${level} and up`,
   noRepeatsOn: 'No repeats',
   cheer: 'Send a heart',

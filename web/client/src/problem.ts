@@ -8,6 +8,8 @@ export class ChatError extends Error implements Problem {
   readonly retryAfter?: number
   declare readonly mayHaveEffect?: boolean
   declare readonly isRevoked?: boolean
+  /** With banned: the reason that the moderator has given. */
+  declare readonly reason?: string
   /** The user whose login could not be renewed. */
   declare readonly user?: string
   /** The broker has refused a stream, and would refuse its repeat too. */
@@ -24,6 +26,7 @@ export class ChatError extends Error implements Problem {
 
 export function problemFrom(failure: Failure): ChatError {
   const error = new ChatError(failure.code, failure.detail ?? failure.title, failure.retry_after)
+  if (typeof failure.reason === 'string') Object.assign(error, { reason: failure.reason })
   return failure.revoked ? Object.assign(error, { isRevoked: true }) : error
 }
 

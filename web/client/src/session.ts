@@ -550,6 +550,7 @@ export abstract class Session extends Emitter<ChatEvents> implements Hub {
     else if (error.op === 'publish') this.outbox.refused(error)
     else if (error.topic?.endsWith('/me/changes')) this.#sync?.end('refused')
     else if (error.op === 'subscribe' && error.code === 'limit') this.report(problemFrom(error)) // a room or user stays without changes
+    else if (error.code === 'banned') for (const room of this.list.known(error.topic?.split('/').at(-2) ?? '')) room.banned()
     if (/\/(live\/(?!typing\/)|cheer\/)/.test(error.topic ?? '')) this.report(problemFrom(error)) // there is no message to show it at
   }
 }

@@ -269,6 +269,7 @@ export interface Failure {
   status: number
   retry_after?: number
   revoked?: boolean
+  reason?: string
   location?: string
 }
 

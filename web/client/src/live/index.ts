@@ -6,7 +6,7 @@ import { PolledRoom } from './cdn/room.js'
 import type { CdnOptions, CdnRoom, LiveFeed } from './types.js'
 import { LiveView } from './view.js'
 
-export type { CdnOptions, CdnRoom, LiveFeed } from './types.js'
+export type { Ban, CdnOptions, CdnRoom, LiveFeed } from './types.js'
 
 /**
  * openLive follows a room until close. After a guest's login, pass the guest's feed of that room as `last`. The new

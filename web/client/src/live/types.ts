@@ -1,5 +1,12 @@
 import type { Chat, Events, Message, Options, Problem, ReportReason, Room } from '../types/index.js'
 
+/** Ban is the viewer's own ban. */
+export interface Ban {
+  readonly reason: string | undefined
+  /** When it expires, in ms since the epoch. Without it, the ban lasts until it is lifted. */
+  readonly until: number | undefined
+}
+
 /** LiveFeed has the newest 100 messages of a room. It changes at most five times a second, and sends no read marks. */
 export interface LiveFeed extends Events<{ change: void }> {
   /** Deleted and expired messages leave this list. A held feed keeps their stubs. */
@@ -11,6 +18,8 @@ export interface LiveFeed extends Events<{ change: void }> {
   /** After a failure the feed tries again by itself. */
   readonly status: 'loading' | 'ready' | 'failed'
   readonly problem: Problem | undefined
+  /** Set while a ban keeps a connected viewer from reading. */
+  readonly ban?: Ban | undefined
   /** True while the device or its link is too slow for the room. The feed then lacks messages, but no deletions. */
   readonly isSkipping: boolean
   readonly isHeld: boolean
@@ -57,6 +66,8 @@ export interface CdnRoom
   readonly isStaff: boolean
   /** The viewer learns of a ban, and of a mute, only when the node refuses a message or a cheer. */
   readonly banned: boolean
+  /** Set while banned is true. */
+  readonly ban?: Ban | undefined
   /** setLogin changes the user, and keeps the rows. */
   setLogin(login: Options['login'] | undefined): void
   report(seq: number, reason: ReportReason, text?: string): Promise<void>

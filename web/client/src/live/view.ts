@@ -6,12 +6,13 @@ import { isMessage, rowOf } from '../room/row.js'
 import { Alarm } from '../time.js'
 import type { Message } from '../types/index.js'
 import type { Entry, Page } from '../wire.js'
+import { banOf } from './ban.js'
 import { LiveHistory } from './history.js'
 import { Pace, samplePage } from './pace.js'
 import { Replay } from './replay.js'
 import { clearedBy, isAnnouncement, Rows } from './rows.js'
 import { ShownRows } from './shown.js'
-import type { LiveFeed } from './types.js'
+import type { Ban, LiveFeed } from './types.js'
 
 const changePauses = { usual: 200, flood: 500 } // ms
 const flood = { messages: 50, ms: 500 } // Nobody can read that fast, so fewer changes only save the battery.
@@ -29,6 +30,7 @@ const changeTopics = ['msg/delete', 'msg/edit', 'msg/system'] // They are enough
 export class LiveView extends ShownRows implements LiveFeed {
   status: LiveFeed['status'] = 'loading'
   problem: ChatError | undefined
+  ban: Ban | undefined
   readonly #hub: Hub
   readonly #history: LiveHistory
   readonly #unwatch: () => void
@@ -77,7 +79,7 @@ export class LiveView extends ShownRows implements LiveFeed {
       },
       reset: () => {
         this.rows = new Rows()
-        this.cleared = undefined
+        this.cleared = this.ban = undefined
         this.#restart()
         this.publish()
       },
@@ -108,7 +110,7 @@ export class LiveView extends ShownRows implements LiveFeed {
     const { seq } = await this.room.post({ text, cid }).catch((error: unknown) => {
       const refused = this.#hub.outbox.items.find(item => item.cid === cid && item.refused)
       if (refused) this.#hub.outbox.discard(refused)
-      if (hasCode(error, 'banned')) this.#restart() // The subscription of a banned user is only silent.
+      if (hasCode(error, 'banned')) this.#restart() // Only a public room reports a ban on me/error.
       throw error
     })
     if (!seq || !this.isSkipping) return
@@ -244,7 +246,7 @@ export class LiveView extends ShownRows implements LiveFeed {
       if (missed.more) this.rows.held = undefined
     }
     this.rows.seen = Math.max(this.rows.seen, head)
-    this.#missedAfter = this.problem = undefined
+    this.#missedAfter = this.problem = this.ban = undefined
     this.#isStale = false
     this.status = 'ready'
   }
@@ -264,6 +266,7 @@ export class LiveView extends ShownRows implements LiveFeed {
     this.#restart()
     this.status = 'failed'
     this.problem = problem
+    this.ban = banOf(problem, this.#hub.clock.now())
     const isPassing = isTemporary(problem)
     if (!isPassing) this.rows = new Rows() // A reader without access would not learn of deletions.
     // The random part spreads the viewers who have come before the room was made.

@@ -188,6 +188,11 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     for (const watcher of this.#watchers) watcher.lost()
   }
 
+  /** banned makes the watchers load again, so that they learn of the ban from the refusal. */
+  banned(): void {
+    for (const watcher of this.#watchers) watcher.lost()
+  }
+
   /** lost forgets what is true only while connected. */
   lost(): void {
     this.views.lost()

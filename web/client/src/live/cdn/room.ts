@@ -5,7 +5,8 @@ import { asError, hasCode, isTemporary, type ChatError } from '../../problem.js'
 import { Alarm, Clock } from '../../time.js'
 import type { Message, Options, ReportReason, User } from '../../types/index.js'
 import type { Entry, RoomInfo } from '../../wire.js'
-import type { CdnEvents, CdnOptions, CdnRoom } from '../types.js'
+import { banOf } from '../ban.js'
+import type { Ban, CdnEvents, CdnOptions, CdnRoom } from '../types.js'
 import { CdnFeed } from './feed.js'
 import { CdnLogin } from './login.js'
 import { RecentReader, staffHash, warnIfUncached, type Recent } from './recent.js'
@@ -33,7 +34,7 @@ export class PolledRoom extends Emitter<CdnEvents> implements CdnRoom {
   userChanges = 0
   verifying = false
   isStaff = false
-  banned = false
+  ban: Ban | undefined
   muted = false
   mutedUntil: number | undefined
   muteReason: string | undefined
@@ -77,6 +78,10 @@ export class PolledRoom extends Emitter<CdnEvents> implements CdnRoom {
 
   get me(): User {
     return this.#login.me
+  }
+
+  get banned(): boolean {
+    return !!this.ban
   }
 
   get viewers(): number {
@@ -177,10 +182,10 @@ export class PolledRoom extends Emitter<CdnEvents> implements CdnRoom {
     const info = await this.#login.request<RoomInfo>(this.#path).catch(asError)
     if (me !== this.me) return
     if (info instanceof Error) {
-      this.banned ||= info.code === 'banned'
+      this.ban = banOf(info, this.now()) ?? this.ban
       if (!this.banned) this.#checkedExtras = undefined
     } else {
-      this.banned = false
+      this.ban = undefined
       this.muted = info.muted ?? false
       this.mutedUntil = info.muted_until
       this.muteReason = info.mute_reason
@@ -201,8 +206,8 @@ export class PolledRoom extends Emitter<CdnEvents> implements CdnRoom {
     if (this.me.id !== this.#user) {
       if (this.#user && !this.#user.startsWith('guest~')) this.userChanges++
       this.#user = this.me.id
-      this.isStaff = this.banned = this.muted = false
-      this.mutedUntil = this.muteReason = this.#unconfirmed = this.#checkedExtras = undefined
+      this.isStaff = this.muted = false
+      this.ban = this.mutedUntil = this.muteReason = this.#unconfirmed = this.#checkedExtras = undefined
     }
     this.verifying = false
     this.#nextCheck = 0
