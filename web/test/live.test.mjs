@@ -236,6 +236,50 @@ test('a banned viewer reads the reason and the end at once, keeps no message, an
   assert.equal(await page.getByText('You can send again').count(), 0)
 })
 
+test('a reload keeps the countdown of slow mode, and a logout leaves nothing of it', async () => {
+  const page = await site.watch(await site.openRoom({ slow_mode: 120 }), { user: 'ann' })
+  await say(page, 'first')
+  await bubble(page, 'first').waitFor()
+  await page.reload()
+  await page.getByText(/^You can send again in [12]:\d\d$/).waitFor()
+  await page.locator('madang-chat').evaluate((element) => element.logOut())
+  await page.getByText('Slow mode: 2 minutes').waitFor()
+  assert.deepEqual(await page.evaluate(() => Object.keys(window.sessionStorage).filter((key) => key.includes('live:'))), [])
+})
+
+test('three messages of an outage all return when the room refuses them', async (t) => {
+  const id = await site.openRoom()
+  const sockets = []
+  let isDown = false
+  const prepare = async (page) => {
+    await page.routeWebSocket(/./, (socket) => isDown ? socket.close() : sockets.push(socket, socket.connectToServer()))
+    await page.route('**/*', (route) => isDown ? route.abort() : route.continue())
+  }
+  const page = await site.watch(id, { user: 'ann', prepare })
+  await say(page, 'before')
+  await bubble(page, 'before').waitFor()
+  isDown = true
+  await Promise.all(sockets.map((socket) => socket.close()))
+  await page.getByText('Connecting…').waitFor()
+  for (const text of ['one', 'two', 'three']) await say(page, text)
+  await field(page).fill('typed')
+  await roomOf(t, id, 'mod').moderation.freeze(true)
+  isDown = false
+  await shows(() => page.locator('.live-field input').inputValue(), 'typed one two three', undefined, 60_000)
+})
+
+for (const way of ['connected', 'behind a CDN']) {
+  test(`a viewer who is ${way} keeps the draft through a replay`, async () => {
+    const page = await site.watch(await site.openRoom(), { user: 'ann', cdn: way === 'connected' ? undefined : site.node.url })
+    await field(page).fill('a draft')
+    await setProperty(page, 'at', Date.now())
+    await page.getByText('Chat replay').waitFor()
+    await page.getByText('No messages yet.').waitFor()
+    await setProperty(page, 'at', undefined)
+    await shows(() => field(page).inputValue(), 'a draft')
+  })
+}
+
 test('the field counts an emoji once, and keeps a text that is too long', async () => {
   const page = await site.watch(await site.openRoom({ max_length: 5 }), { user: 'ann' })
   await field(page).fill('🎉'.repeat(7))

@@ -8,6 +8,7 @@ import { useValue } from '../../ui/live'
 import { explain } from '../../ui/texts'
 import { durationOf } from '../../ui/time'
 import { cheerName } from './cheers'
+import type { Draft } from './draft'
 import { useSuggestions } from './emotes'
 import { isGuest, useRights, type Scene } from './scene'
 import { useLiveTexts } from './texts'
@@ -16,6 +17,7 @@ const usualDelivery = 2000 // ms
 
 interface Props {
   scene: Scene
+  draft: Draft
   isReplay: boolean
   onLogin: (() => void) | undefined
   onSend: () => void
@@ -40,7 +42,7 @@ function useCountdown(end: number | undefined): string {
   return seconds > 0 ? parts.join(':').replace(/^(00:)?0?/, '') : ''
 }
 
-export function Foot({ scene, isReplay, onLogin, onSend }: Props) {
+export function Foot({ scene, draft, isReplay, onLogin, onSend }: Props) {
   const { chat, room, feed, connected, cdnRoom } = scene
   const t = useTexts()
   const own = useLiveTexts()
@@ -56,10 +58,8 @@ export function Foot({ scene, isReplay, onLogin, onSend }: Props) {
   const minLevel = useValue(room, () => room.minLevel)
   const noRepeats = useValue(room, () => room.noRepeats)
   const maxLength = useValue(room, () => room.maxLength)
-  const [draft, setDraft] = useState('')
-  const [sentAt, setSentAt] = useState(0)
   const isSlowed = slowMode > 0 && !rights?.canModerate
-  const slowedUntil = isSlowed ? sentAt + slowMode * 1000 : undefined
+  const slowedUntil = isSlowed ? draft.sentAt.value + slowMode * 1000 : undefined
   const wait = useCountdown(ban ? ban.until : rights?.isMuted ? room.mutedUntil : slowedUntil)
   const isClosed = rights?.isFrozen ?? isFrozen
   const muted = rights?.isMuted && (room.muteReason ? own.mutedFor(room.muteReason) : own.muted)
@@ -70,7 +70,7 @@ export function Foot({ scene, isReplay, onLogin, onSend }: Props) {
     noRepeats && own.noRepeatsOn,
     slowMode > 0 && own.slowMode(durationOf(slowMode, t)),
   ]
-  const excess = obstacle ? 0 : excessOf(draft.trim(), { maxLength })
+  const excess = obstacle || isReplay || !rights ? 0 : excessOf(draft.text.value.trim(), { maxLength })
   const notes = [
     excess > 0 && <span role="status">{t.tooLong(excess)}</span>,
     isSuspended && t.problem.suspended,
@@ -101,8 +101,7 @@ export function Foot({ scene, isReplay, onLogin, onSend }: Props) {
             scene={scene}
             isHidden={!!obstacle}
             mustWait={wait !== '' || excess > 0}
-            changed={setDraft}
-            sent={setSentAt}
+            draft={draft}
             onSend={onSend}
           />
         )}
@@ -116,16 +115,18 @@ interface FieldProps {
   scene: Scene
   isHidden: boolean // The field keeps its text through a mute or a freeze.
   mustWait: boolean
-  changed: (text: string) => void
-  sent: (at: number) => void
+  draft: Draft
   onSend: () => void
 }
 
-function Field({ scene: { chat, room, feed }, isHidden, mustWait, changed, sent, onSend }: FieldProps) {
+function Field({ scene: { chat, room, feed }, isHidden, mustWait, draft, onSend }: FieldProps) {
   const { overlay } = useUi()
   const t = useTexts()
   const own = useLiveTexts()
   const field = useRef<HTMLInputElement>(null)
+  const changed = (text: string) => {
+    draft.text.value = text
+  }
   const suggestions = useSuggestions(field, changed)
   const send = async () => {
     const input = field.current
@@ -134,16 +135,15 @@ function Field({ scene: { chat, room, feed }, isHidden, mustWait, changed, sent,
     input.value = ''
     changed('')
     suggestions.update()
-    sent(chat.now())
+    draft.sent(chat.now())
     onSend()
     const late = setTimeout(overlay.toast, usualDelivery, () => t.waiting)
     try {
       await feed.post(text)
-      sent(chat.now())
+      draft.sent(chat.now())
     } catch (error) {
-      input.value ||= text
-      changed(input.value)
-      sent(0)
+      draft.restore(text)
+      draft.sent(0)
       overlay.toast(() => explain(error, t))
     }
     clearTimeout(late)
@@ -158,12 +158,13 @@ function Field({ scene: { chat, room, feed }, isHidden, mustWait, changed, sent,
     )
     return field.current ? enter.attach(field.current) : undefined
   }, [])
-  useEffect(
-    () => () => {
-      changed('')
-    },
-    [changed],
-  ) // The text ends with its field.
+  useLayoutEffect(
+    () =>
+      draft.text.subscribe(text => {
+        if (field.current && field.current.value !== text) field.current.value = text
+      }),
+    [draft],
+  )
   return (
     <div class="live-field" hidden={isHidden}>
       {suggestions.list}

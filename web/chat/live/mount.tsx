@@ -9,6 +9,7 @@ import { allTranslations } from '../../ui/texts/translations'
 import { divideInput } from '../input'
 import { Palette } from '../palette'
 import { shadowOf, watchUse } from '../shadow'
+import { Draft } from './draft'
 import { hasRow } from './row'
 import { isGuest, type Scene } from './scene'
 import { LiveScreen } from './screen'
@@ -22,9 +23,10 @@ class MountedLive {
   readonly #ui: Ui
   #options: LiveOptions | undefined
   #scene: Scene | undefined
+  #draft = new Draft('', '')
   #unfollow: (() => void) | undefined
   #isGuests = false // A guest has loaded the rows, so the next user may see them.
-  #generation = 0 // It rises when the screen must forget its draft and its place.
+  #generation = 0 // It rises when the screen must forget its place.
 
   constructor(host: HTMLElement) {
     this.#root = shadowOf(host, styles)
@@ -65,16 +67,28 @@ class MountedLive {
     feed.shows = message => hasRow(message, this.#ui.extensions.peek())
     this.#scene = scene
     this.#ui.clock = chat
+    this.#followWriter(scene)
     let { userChanges, verifying } = chat
     this.#isGuests = isGuest(chat)
     this.#unfollow = chat.on('change', () => {
       this.#isGuests = isGuestId(chat.me.id)
+      if (this.#followWriter(scene)) this.#render()
       if (userChanges === chat.userChanges && verifying === chat.verifying) return
       if (userChanges !== chat.userChanges) this.#generation++
       ;({ userChanges, verifying } = chat)
       this.#ui.overlay.clear()
       this.#render()
     })
+  }
+
+  // followWriter begins a new draft for another room or user, and reports that. A new connection has no user at first.
+  #followWriter({ chat, room }: Scene): boolean {
+    const last = this.#draft
+    const user = chat.me.id || last.user
+    if (user === last.user && room.id === last.room) return false
+    if (user !== last.user) last.forget()
+    this.#draft = new Draft(room.id, user)
+    return true
   }
 
   #close(): void {
@@ -95,7 +109,14 @@ class MountedLive {
       <>
         <Frame ui={this.#ui} chat={null}>
           {!scene.chat.verifying && (
-            <LiveScreen key={this.#generation} scene={scene} at={at} isOverlay={overlay} onLogin={onLogin} />
+            <LiveScreen
+              key={this.#generation}
+              scene={scene}
+              draft={this.#draft}
+              at={at}
+              isOverlay={overlay}
+              onLogin={onLogin}
+            />
           )}
         </Frame>
         <Palette />

@@ -5,6 +5,7 @@ import { Icon } from '../../ui/icons'
 import { useValue } from '../../ui/live'
 import type { Aiming } from './aiming'
 import { Cheers } from './cheers'
+import type { Draft } from './draft'
 import { Feed, OverlayFeed } from './feed'
 import { Foot } from './foot'
 import { Pinned } from './pinned'
@@ -16,12 +17,13 @@ const seekDistance = 3000 // ms; a recording that plays on moves less between tw
 
 interface Props {
   scene: Scene
+  draft: Draft
   at: number | undefined
   isOverlay: boolean
   onLogin: (() => void) | undefined
 }
 
-export function LiveScreen({ scene, at, isOverlay, onLogin }: Props) {
+export function LiveScreen({ scene, draft, at, isOverlay, onLogin }: Props) {
   const own = useLiveTexts()
   const isReplay = Number.isFinite(at)
   const title = isReplay ? own.replay : own.title
@@ -51,7 +53,7 @@ export function LiveScreen({ scene, at, isOverlay, onLogin }: Props) {
         <Feed scene={scene} aiming={aiming} />
         {!isReplay && <Cheers room={scene.room} />}
       </div>
-      <Foot scene={scene} isReplay={isReplay} onLogin={onLogin} onSend={release} />
+      <Foot scene={scene} draft={draft} isReplay={isReplay} onLogin={onLogin} onSend={release} />
     </section>
   )
 }
