@@ -332,6 +332,30 @@ test('a moderator pins, deletes, handles a report, and sets slow mode and a free
   await viewer.getByText('The chat is closed.').waitFor()
 })
 
+test('a new pin replaces all older ones, and the link of a long pin can be reached', async (t) => {
+  const id = await site.openRoom()
+  for (let i = 0; i < 50; i++) {
+    const { seq } = await site.service.call('message.post', { room: id, data: { text: `old ${i}` } })
+    await site.service.call('mod.pin', { room: id, seq, on: true })
+  }
+  await roomOf(t, id, 'mod').post(`Rules: ${'be kind, '.repeat(70)}https://stream.example/rules`)
+  const page = await site.watch(id, { user: 'mod' })
+  await field(page).waitFor()
+  await page.locator('.pinned').getByText('old 49').waitFor()
+  const pins = async () => (await site.service.call('room.get', { room: id })).pinned?.length ?? 0
+  await page.locator('article', { hasText: 'Rules' }).click()
+  await button(page.locator('.popup'), 'Pin').click()
+  await page.locator('.pinned').getByText('Rules').hover({ position: { x: 5, y: 5 } })
+  await shows(pins, 1)
+  await page.mouse.wheel(0, 2000)
+  await until(() => page.locator('.pinned a').evaluate((link) => link.getBoundingClientRect().bottom <= link.closest('.pinned').getBoundingClientRect().bottom))
+  await checkAccess(page, 'long pin')
+  await button(page, 'Pinned message').click()
+  await button(page.locator('.popup'), 'Unpin').click()
+  await page.locator('.pinned').waitFor({ state: 'detached' })
+  assert.equal(await pins(), 0)
+})
+
 test('the attribute layout changes the screens of one element', async (t) => {
   const id = await site.openRoom()
   await roomOf(t, id, 'fan').post('hello')

@@ -1,5 +1,5 @@
 // The menu of a message: its whole text, a report, and the actions of moderators.
-import type { Message } from '@madang/chat'
+import type { Message, Room } from '@madang/chat'
 import { canChange } from '@madang/chat/display'
 import { nameOf, previewOf, summaryOf } from '../../ui/content'
 import { useTexts, useUi, type Ui } from '../../ui/context'
@@ -18,6 +18,14 @@ export function showMenu({ overlay, texts }: Ui, scene: Scene, message: Message,
   overlay.showPopup(anchor, texts.value.actions, () => <Menu scene={scene} message={message} />)
 }
 
+// replacePin leaves at most one pin, since the layout shows only the newest. The shown pin is removed last, so that no
+// older one appears meanwhile.
+async function replacePin({ pinned: [shown, ...hidden], moderation }: Room, seq: number | undefined): Promise<void> {
+  for (const old of hidden) await moderation.pin(old, false)
+  if (seq !== undefined) await moderation.pin(seq, true)
+  if (shown !== undefined && shown !== seq) await moderation.pin(shown, false)
+}
+
 function Menu({ scene, message }: { scene: Scene; message: Message }) {
   const { chat, room, connected, cdnRoom } = scene
   const { overlay, extensions } = useUi()
@@ -28,7 +36,7 @@ function Menu({ scene, message }: { scene: Scene; message: Message }) {
   const isOwn = from.id === chat.me.id
   // The feed of a CDN reports neither a hold nor the rules, so there the node decides.
   const canDelete = isOwn ? !connected || canChange(connected.chat, connected.room, message) : rights?.canDeleteOthers
-  const isPinned = room.pinned.includes(seq)
+  const isPinned = room.pinned[0] === seq
   const report = () =>
     overlay.showDialog(t.report, close => <Report room={room} seq={seq} writer={from} close={close} />)
   const remove = async () => {
@@ -55,7 +63,11 @@ function Menu({ scene, message }: { scene: Scene; message: Message }) {
         <MenuItem key={action} icon="chevron" label={action.label} run={() => action.run(plainOf(message))} />
       ))}
       {staff && (
-        <MenuItem icon="pin" label={isPinned ? t.unpin : t.pin} run={() => staff.room.moderation.pin(seq, !isPinned)} />
+        <MenuItem
+          icon="pin"
+          label={isPinned ? t.unpin : t.pin}
+          run={() => replacePin(staff.room, isPinned ? undefined : seq)}
+        />
       )}
       {rights && !rights.canModerate && !isOwn && <MenuItem icon="alert" label={t.report} run={report} />}
       {rights && canDelete && <MenuItem icon="trash" label={t.delete} run={askAndRemove} isDanger />}

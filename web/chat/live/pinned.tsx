@@ -48,8 +48,8 @@ export function Pinned({ scene }: { scene: Scene }) {
   return (
     <div class="pinned">
       <IconButton icon="pin" label={own.pinned} onClick={open} />
-      <p class="said">
-        <Line message={message} t={t} own={own} isPlain />
+      <p class="said" tabIndex={0}>
+        <Line message={message} t={t} own={own} isPlain isWhole />
       </p>
     </div>
   )

@@ -22,6 +22,7 @@ interface Props {
   t: Texts
   own: LiveTexts
   isPlain?: boolean | undefined // The name is no button.
+  isWhole?: boolean // The text is not cut.
 }
 
 // staffRole follows from the writer's id and role, which the node has checked.
@@ -86,7 +87,7 @@ export class Row extends Component<RowProps> {
 }
 
 // Line has the writer and the text. A badge and a staff name have a background, which no name or text can draw.
-export function Line({ message, t, own, isPlain }: Props) {
+export function Line({ message, t, own, isPlain, isWhole }: Props) {
   const extensions = useUi().extensions.value
   const { host, emotes } = extensions
   const role = staffRole(message, host)
@@ -94,7 +95,7 @@ export function Line({ message, t, own, isPlain }: Props) {
   const { level } = message
   const kind = role ? `name name-${role}` : `name tone-${colourOf(message.from.id)}`
   const name = nameOf(message.from, t)
-  const text = cut(summaryOf(message, t), longestText, '…')
+  const text = isWhole ? summaryOf(message, t) : cut(summaryOf(message, t), longestText, '…')
   // A backend's gift can quote a viewer, whose links must not become the site's.
   const hasLinks = role === 'service' ? ['text', 'system'].includes(message.type) : !!role
   const plain = <bdi class="text">{hasLinks ? withLinks(text, emotes) : withEmotes(text, emotes)}</bdi>
