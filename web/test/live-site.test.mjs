@@ -55,6 +55,10 @@ for (const way of ['connected', 'behind a CDN']) {
     assert.deepEqual(badges, [['Host'], ['Official'], []])
     assert.deepEqual(await page.locator('.is-mention img').evaluateAll((all) => all.map(({ alt }) => alt)), [':marble:'])
     assert.equal(await page.locator('.is-mention').count(), 1)
+    assert.equal(await rowOf(page, 'from Vera').locator('.name').textContent(), 'Official')
+    await post('bob', room, 'at 12:30:marble::marble: :no:marble:marble:')
+    await rowOf(page, 'at 12:30 :nomarble:').waitFor()
+    assert.equal(await rowOf(page, 'at 12:30').locator('.emote').count(), 3)
 
     await bubble(page, 'welcome').click()
     const [profile] = await Promise.all([page.waitForEvent('popup'), button(page, 'Open profile').click()])
@@ -130,6 +134,17 @@ test('layout and overlay are accessible at both widths, in both schemes and both
       assert.equal(await page.locator('madang-chat').locator('button, input').count(), 0)
       assert.equal(await page.locator('.frame').evaluate((frame) => window.getComputedStyle(frame).backgroundColor), 'rgba(0, 0, 0, 0)')
     }
+  }
+})
+
+test('an overlay shows the newest row at the bottom of a low and of a high source', async () => {
+  const room = await site.openRoom()
+  await post('fan', room, 'newest')
+  const page = await site.watch(room, { attributes: 'overlay' })
+  await page.locator('h1').evaluate((title) => title.remove())
+  for (const height of [300, 1080]) {
+    await page.setViewportSize({ width: 400, height })
+    await shows(() => rowOf(page, 'newest').evaluate((row) => window.innerHeight - row.getBoundingClientRect().bottom), 8)
   }
 })
 

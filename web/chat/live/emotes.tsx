@@ -8,7 +8,7 @@ import { usePart } from '../../ui/part'
 type Emotes = Readonly<Record<string, string>>
 
 const mostSuggested = 6
-const codePattern = /(:[\p{L}\p{N}_+-]+:)/u
+const codePattern = /:[\p{L}\p{N}_+-]+(?=:)/gu // The closing colon of an unknown name can begin an emote.
 const begunCode = /(?<=^|\s):[\p{L}\p{N}_+-]{2,}$/u
 
 function pictureOf(code: string, emotes: Emotes): string | undefined {
@@ -19,10 +19,16 @@ function pictureOf(code: string, emotes: Emotes): string | undefined {
 // withEmotes replaces each known :name: by its picture.
 export function withEmotes(text: string, emotes: Emotes | undefined): ComponentChildren {
   if (!emotes) return text
-  return text.split(codePattern).map((part, i) => {
-    const picture = i % 2 === 1 && pictureOf(part, emotes)
-    return picture ? <img class="emote" src={picture} alt={part} title={part} /> : part
-  })
+  const parts: ComponentChildren[] = []
+  let end = 0
+  for (const { 0: start, index } of text.matchAll(codePattern)) {
+    const code = `${start}:`
+    const picture = index >= end && pictureOf(code, emotes)
+    if (!picture) continue
+    parts.push(text.slice(end, index), <img class="emote" src={picture} alt={code} title={code} />)
+    end = index + code.length
+  }
+  return [...parts, text.slice(end)]
 }
 
 interface Suggestion {

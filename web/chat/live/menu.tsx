@@ -1,7 +1,7 @@
 // The menu of a message: its whole text, a report, and the actions of moderators.
 import type { Message, Room } from '@madang/chat'
 import { canChange } from '@madang/chat/display'
-import { nameOf, previewOf, summaryOf } from '../../ui/content'
+import { previewOf, summaryOf } from '../../ui/content'
 import { useTexts, useUi, type Ui } from '../../ui/context'
 import { actionsFor, plainOf } from '../../ui/extensions'
 import { MenuItem } from '../../ui/menu-item'
@@ -9,7 +9,9 @@ import { exactTime } from '../../ui/time'
 import { DialogForm } from '../dialog-form'
 import { Report } from '../report'
 import { Quote, RestrictItems } from '../restrict'
+import { writerOf } from './row'
 import { useRights, type Scene } from './scene'
+import { useLiveTexts } from './texts'
 
 // A ban proposes to delete the writer's messages of so many seconds.
 export const recentSeconds = 24 * 3600
@@ -30,6 +32,7 @@ function Menu({ scene, message }: { scene: Scene; message: Message }) {
   const { chat, room, connected, cdnRoom } = scene
   const { overlay, extensions } = useUi()
   const t = useTexts()
+  const name = writerOf(message, t, useLiveTexts())
   const rights = useRights(scene)
   const staff = rights?.canModerate ? connected : undefined
   const { seq = 0, from } = message
@@ -47,13 +50,13 @@ function Menu({ scene, message }: { scene: Scene; message: Message }) {
   const askAndRemove = () =>
     overlay.showDialog(t.deleteAsk, close => (
       <DialogForm title={t.deleteAsk} action={t.delete} submit={remove} close={close} isDanger>
-        <Quote text={t.said(nameOf(from, t), previewOf(message, t))} />
+        <Quote text={t.said(name, previewOf(message, t))} />
       </DialogForm>
     ))
   return (
     <div class="menu live-menu">
       <div class="live-card">
-        <b dir="auto">{nameOf(from, t)}</b>
+        <b dir="auto">{name}</b>
         <p class="hint">{exactTime(message.at, t)}</p>
         <p class="whole" dir="auto" tabIndex={0}>
           {summaryOf(message, t)}

@@ -33,6 +33,14 @@ function staffRole({ from, role, deleted }: Message, host: string | undefined): 
   return role && Object.hasOwn(icons, role) ? (role as keyof typeof icons) : undefined
 }
 
+// isBackendEvent is true for a backend's message of a custom type, such as a gift.
+const isBackendEvent = ({ from, type }: Message): boolean => isService(from) && !['text', 'system'].includes(type)
+
+// writerOf hides the name of the API key that has sent a gift, because it means nothing to viewers.
+export function writerOf(message: Message, t: Texts, own: LiveTexts): string {
+  return isBackendEvent(message) ? own.badge.service : nameOf(message.from, t)
+}
+
 // rendererOf also trusts the staff and the host, because the site has chosen the room.
 function rendererOf(message: Message, extensions: Extensions) {
   return message.event ? undefined : rendererFor(extensions, message, !!staffRole(message, extensions.host))
@@ -94,10 +102,10 @@ export function Line({ message, t, own, isPlain, isWhole }: Props) {
   const renderer = rendererOf(message, extensions)
   const { level } = message
   const kind = role ? `name name-${role}` : `name tone-${colourOf(message.from.id)}`
-  const name = nameOf(message.from, t)
+  const name = writerOf(message, t, own)
   const text = isWhole ? summaryOf(message, t) : cut(summaryOf(message, t), longestText, '…')
   // A backend's gift can quote a viewer, whose links must not become the site's.
-  const hasLinks = role === 'service' ? ['text', 'system'].includes(message.type) : !!role
+  const hasLinks = !!role && !isBackendEvent(message)
   const plain = <bdi class="text">{hasLinks ? withLinks(text, emotes) : withEmotes(text, emotes)}</bdi>
   return (
     <>

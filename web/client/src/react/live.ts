@@ -71,7 +71,7 @@ type Screens = typeof import('../screens/live.js')
 
 /** useScreen loads and mounts a screen, and calls update after each render. */
 function useScreen<Name extends keyof Screens>(
-  { theme, fallback, className, style }: LiveChatProps,
+  { theme, overlay, fallback, className, style }: LiveChatProps,
   name: Name,
   update: (screen: ReturnType<Screens[Name]>) => void,
 ): ReactNode {
@@ -97,5 +97,5 @@ function useScreen<Name extends keyof Screens>(
   })
 
   const reserved = createElement('div', { style: { height: 600, maxHeight: '100%' } }, fallback)
-  return createElement('div', { ref: element, className, style, theme }, reserved)
+  return createElement('div', { ref: element, className, style, theme, overlay: overlay ? '' : undefined }, reserved)
 }
