@@ -31,8 +31,12 @@ createServer(async (request, response) => {
 
   if (path === '/chat-token') json(loginOf(user))
   else if (path === '/stream') json({ began: stream.began, user: user?.id })
-  else if (request.method === 'POST' && path === '/gift') json(await sendGift(stream.id, user?.name ?? 'A guest', 5))
-  else if (request.method === 'POST' && path === '/raid') json(void startRaid(stream.id))
+  else if (request.method === 'POST' && path === '/gift') {
+    // The node can refuse a gift, for example because of a forbidden word or a rate limit.
+    await sendGift(stream.id, user?.name ?? 'A guest', 5).then(json, error =>
+      response.writeHead(502).end(error.message),
+    )
+  } else if (request.method === 'POST' && path === '/raid') json(void startRaid(stream.id))
   else if (request.method === 'POST' && /^\/as\/\w+$/.test(path)) {
     response.writeHead(204, { 'Set-Cookie': `live-user=${path.slice(4)}; Path=/; SameSite=Strict` }).end()
   } else if (file) {

@@ -42,7 +42,10 @@ chat.renderers = {
     return { title: `🎁 $${dollars}`, text: `Thank you, ${name}!` }
   },
 }
-find('#gift').addEventListener('click', () => fetch('/gift', { method: 'POST' }))
+find('#gift').addEventListener('click', async () => {
+  const response = await fetch('/gift', { method: 'POST' })
+  if (!response.ok) window.alert(`The gift was not sent: ${await response.text()}`)
+})
 find('#raid').addEventListener('click', () => fetch('/raid', { method: 'POST' }))
 
 let delay = 0 // The video is so many ms behind the present.

@@ -71,6 +71,12 @@ test('make live shows the chat beside the video, at both widths and in both sche
     }
   }
 
+  await page.setViewportSize({ width: 640, height: 360 })
+  const rows = await page.locator('.live-list').boundingBox()
+  assert.ok(rows.height > 200 && rows.y + rows.height < 360 && rows.x + rows.width <= 640, JSON.stringify(rows))
+  await screenshot(page, 'live-640')
+  await page.setViewportSize({ width: 1280, height: 720 })
+
   await button(page, 'Send a gift').click()
   await page.locator('.own-card').getByText('Thank you, A guest!').waitFor()
   await logIn(page, 'moderator')
@@ -121,9 +127,14 @@ test('at most 25 lines of the manual give guests, logins, badges and moderators'
   assert.ok(index.replace(/^ +/gm, '').includes(html))
   await writeFile(join(project, 'chat.mjs'), backend)
   await writeFile(join(project, 'chat.js'), script)
+  const gifts = await readFile(join(example, 'gifts.mjs'), 'utf8')
+  await writeFile(join(project, 'gifts.mjs'), gifts.replace('{ room,', `{ room: 'missing',`)) // The node refuses each gift.
   const { origin, url } = await serve(t, [process.execPath, join(project, 'start.mjs')])
 
   const [viewer, moderator] = [await visit(t, origin), await visit(t, origin)]
+  const refusal = viewer.waitForEvent('dialog').then((dialog) => dialog.dismiss().then(() => dialog.message()))
+  await button(viewer, 'Send a gift').click()
+  assert.match(await refusal, /^The gift was not sent: .*missing/)
   await logIn(viewer, 'viewer')
   await (await say(viewer, 'hello')).getByRole('img', { name: 'Level 3' }).waitFor()
   await logIn(moderator, 'moderator')
