@@ -57,6 +57,7 @@ func problemSchema() *huma.Schema {
 			"detail":      text("explanation of this occurrence"),
 			"retry_after": {Type: huma.TypeInteger, Description: "seconds after which the same request may succeed"},
 			"location":    text("with moved: the URL of the cluster that serves the namespace"),
+			"reason":      text("with banned: the reason that the moderator has given"),
 			"revoked":     {Type: huma.TypeBoolean, Description: "with unauthenticated: somebody has ended the login or the user"},
 		},
 		Required:             []string{"type", "title", "status", "code"},

@@ -9,6 +9,7 @@ Problem = TypedDict("Problem", {
     "type": str,  # urn:madang:problem: and the code
     "detail": NotRequired[str],  # explanation of this occurrence
     "location": NotRequired[str],  # with moved: the URL of the cluster that serves the namespace
+    "reason": NotRequired[str],  # with banned: the reason that the moderator has given
     "retry_after": NotRequired[int],  # seconds after which the same request may succeed
     "revoked": NotRequired[bool],  # with unauthenticated: somebody has ended the login or the user
 })

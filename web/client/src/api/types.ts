@@ -5534,6 +5534,8 @@ export interface Problem {
   detail?: string
   /** with moved: the URL of the cluster that serves the namespace */
   location?: string
+  /** with banned: the reason that the moderator has given */
+  reason?: string
   /** seconds after which the same request may succeed */
   retry_after?: number
   /** with unauthenticated: somebody has ended the login or the user */

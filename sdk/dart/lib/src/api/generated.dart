@@ -506,7 +506,7 @@ final class Call<T> {
 }
 
 final class Problem {
-  const Problem({this.code = '', this.status = 0, this.title = '', this.type = '', this.detail, this.location, this.retryAfter, this.revoked});
+  const Problem({this.code = '', this.status = 0, this.title = '', this.type = '', this.detail, this.location, this.reason, this.retryAfter, this.revoked});
 
   factory Problem.fromJson(Object? json) {
     final fields = j.read<j.JsonObject>(json);
@@ -517,6 +517,7 @@ final class Problem {
       type: j.optional(j.read<String>, fields['type']) ?? '',
       detail: j.optional(j.read<String>, fields['detail']),
       location: j.optional(j.read<String>, fields['location']),
+      reason: j.optional(j.read<String>, fields['reason']),
       retryAfter: j.optional(j.read<int>, fields['retry_after']),
       revoked: j.optional(j.read<bool>, fields['revoked']),
     );
@@ -534,12 +535,14 @@ final class Problem {
   final String? detail;
   /// with moved: the URL of the cluster that serves the namespace
   final String? location;
+  /// with banned: the reason that the moderator has given
+  final String? reason;
   /// seconds after which the same request may succeed
   final int? retryAfter;
   /// with unauthenticated: somebody has ended the login or the user
   final bool? revoked;
 
-  Map<String, Object?> toJson() => {'code': code, 'status': status, 'title': title, 'type': type, 'detail': ?detail, 'location': ?location, 'retry_after': ?retryAfter, 'revoked': ?revoked};
+  Map<String, Object?> toJson() => {'code': code, 'status': status, 'title': title, 'type': type, 'detail': ?detail, 'location': ?location, 'reason': ?reason, 'retry_after': ?retryAfter, 'revoked': ?revoked};
 }
 
 final class Token {

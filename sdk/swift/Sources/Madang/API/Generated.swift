@@ -618,18 +618,21 @@ extension API {
         public var detail: String?
         /// with moved: the URL of the cluster that serves the namespace
         public var location: String?
+        /// with banned: the reason that the moderator has given
+        public var reason: String?
         /// seconds after which the same request may succeed
         public var retryAfter: Int?
         /// with unauthenticated: somebody has ended the login or the user
         public var revoked: Bool?
 
-        public init(code: String = "", status: Int = 0, title: String = "", type: String = "", detail: String? = nil, location: String? = nil, retryAfter: Int? = nil, revoked: Bool? = nil) {
+        public init(code: String = "", status: Int = 0, title: String = "", type: String = "", detail: String? = nil, location: String? = nil, retryAfter: Int? = nil, revoked: Bool? = nil, reason: String? = nil) {
             self.code = code
             self.status = status
             self.title = title
             self.type = type
             self.detail = detail
             self.location = location
+            self.reason = reason
             self.retryAfter = retryAfter
             self.revoked = revoked
         }
@@ -642,12 +645,13 @@ extension API {
             self.type = try fields.value("type", String.self) ?? ""
             self.detail = try fields.value("detail", String.self)
             self.location = try fields.value("location", String.self)
+            self.reason = try fields.value("reason", String.self)
             self.retryAfter = try fields.value("retry_after", Int.self)
             self.revoked = try fields.value("revoked", Bool.self)
         }
 
         public func encode(to encoder: any Encoder) throws {
-            try (["code": code, "status": status, "title": title, "type": type, "detail": detail, "location": location, "retry_after": retryAfter, "revoked": revoked] as Fields).encode(to: encoder)
+            try (["code": code, "status": status, "title": title, "type": type, "detail": detail, "location": location, "reason": reason, "retry_after": retryAfter, "revoked": revoked] as Fields).encode(to: encoder)
         }
     }
 

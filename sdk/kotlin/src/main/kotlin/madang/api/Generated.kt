@@ -469,6 +469,8 @@ data class Problem(
     @SerialName("retry_after") val retryAfter: Long? = null,
     /** with unauthenticated: somebody has ended the login or the user */
     val revoked: Boolean? = null,
+    /** with banned: the reason that the moderator has given */
+    val reason: String? = null,
 )
 
 @Serializable
