@@ -369,3 +369,27 @@ test('the page asks before it takes a file that keeps its location', async (t) =
   await page.locator('.compose textarea').press('Enter')
   await stored(page).getByRole('button', { name: /waves.avi/ }).or(stored(page).getByRole('link', { name: /waves.avi/ })).first().waitFor()
 })
+
+test('attachments and a quote return with their caption after a visit to another room, until they are sent', async (t) => {
+  const { page, room } = await meet(t, 'Una')
+  const asksBeforeUnload = () => page.evaluate(() => !window.dispatchEvent(new window.Event('beforeunload', { cancelable: true })))
+  const draft = () => Promise.all([page.locator('.tray li').count(), page.locator('.intent').count(), page.locator('textarea').inputValue()])
+  const visit = async (id, name) => {
+    await page.evaluate((hash) => { window.location.hash = hash }, id)
+    await button(page.getByRole('region', { name }), 'Attach files').waitFor()
+  }
+  const { seq } = await room.post('a question')
+  await bubble(page, 'a question').hover()
+  await button(page, 'Reply').click()
+  await choose(page, button(page, 'Attach files'), [picture('kept.png')])
+  await page.locator('textarea').fill('a caption')
+  await visit('lobby', /lobby/i)
+  assert.deepEqual([await draft(), await asksBeforeUnload()], [[0, 0, ''], true])
+  await visit(room.id, room.name)
+  await shows(draft, [1, 1, 'a caption'])
+  await page.locator('textarea').press('Enter')
+  await shows(() => room.messages.slice(1).map(({ data, files, replyTo }) => [data.text, files[0].name, replyTo]), [['a caption', 'kept.png', seq]], room)
+  await visit('lobby', /lobby/i)
+  await visit(room.id, room.name)
+  assert.deepEqual([await draft(), await asksBeforeUnload()], [[0, 0, ''], false])
+})

@@ -7,12 +7,12 @@ import { useId, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
 import { endsInCode, endsInCodeBlock } from './code-marks'
 import { nameOf, previewOf, textOf } from './content'
 import { useTexts, useUi } from './context'
+import type { Intent, Picked } from './drafts'
 import { showEmoji } from './emoji'
 import { EnterKey } from './enter'
 import { isComposing, takeEscape } from './escape'
 import { fitHeight, useFittedHeight } from './field-height'
 import { groupsOf, useTray } from './files/picking'
-import type { Picked } from './files/tray'
 import { hasTouch } from './focus'
 import { Icon, IconButton } from './icons'
 import { useValue } from './live'
@@ -22,8 +22,7 @@ import { usePart } from './part'
 import { SuggestionList, Suggestions, type Suggestion } from './suggestions'
 import { endOf } from './time'
 
-// Intent is what the next message does: answer a message or change one.
-export interface Intent { kind: 'reply' | 'edit'; message: Message }
+export type { Intent }
 
 // RecorderSlot is what the composer gives to a recorder of voice notes. send accepts a note that is still being encoded.
 export interface RecorderSlot { send: (note: Promise<Draft | undefined>) => unknown; field: RefObject<HTMLTextAreaElement | null> }
@@ -70,7 +69,8 @@ function Field({ room, me, thread, label, gate, limits, recorder, intent, sent, 
   const maxLength = useValue(room, () => room.maxLength)
   const allowsFiles = useValue(room, () => room.allowsFiles)
   const alsoToRoom = useSignal(false)
-  const picked = useSignal<readonly Picked[]>([])
+  const restored = useMemo(() => ui.drafts.getExtras(me, draftKey), [])
+  const picked = useSignal<readonly Picked[]>(restored?.picked ?? [])
   const chooser = useRef<HTMLInputElement>(null)
   const Tray = useTray(limits !== undefined)
   const needsCodes = useSignal(false)
@@ -200,9 +200,22 @@ function Field({ room, me, thread, label, gate, limits, recorder, intent, sent, 
     return new EnterKey(enter, () => !suggestions.chosen && endsInCodeBlock(beforeCursor())).attach(ref.current)
   }, [suggestions])
 
-  const now = intent.value
   useLayoutEffect(() => {
-    if (!now) return undefined
+    const reply = restored?.reply
+    if (!reply || intent.peek()) return
+    intent.value = reply
+    room.message(reply.message.seq ?? 0).then(found => { // it may have been deleted while the room was closed
+      if ((!found || found.deleted) && intent.peek() === reply) intent.value = null
+    }, () => undefined)
+  }, [])
+
+  const now = intent.value
+  useLayoutEffect(() => effect(() => {
+    const extras = { picked: picked.value, reply: intent.value?.kind === 'reply' ? intent.value : null }
+    if (me) ui.drafts.setExtras(me, draftKey, extras)
+  }), [me, draftKey])
+  useLayoutEffect(() => {
+    if (!now || now === restored?.reply) return undefined
     ref.current?.focus()
     if (now.kind !== 'edit') return undefined
     fill(textOf(now.message, t))

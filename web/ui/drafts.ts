@@ -1,11 +1,22 @@
 // Texts that a user has typed and not yet sent, by room. The storage has one for all tabs, and each tab remembers its own.
 // When a tab empties the stored draft, a tab with another text stores that again.
+import type { Attachment, Message } from '@madang/chat'
 import { forget, keep, kept } from './memory'
 
 // A note to other tabs names an emptied draft with the text that was sent, or else the drafts that a logout has deleted.
 interface Note { key: string; sent?: string }
 
+// Intent is what the next message does: answer a message or change one.
+export interface Intent { kind: 'reply' | 'edit'; message: Message }
+
+// Picked is a file in the tray. Its attachment is ready when the file has been measured.
+export interface Picked { file: File; attachment: Promise<Attachment> }
+
+// Extras are the parts of a draft that stay in memory. The browser asks before it unloads a page with attached files.
+export interface Extras { picked: readonly Picked[]; reply: Intent | null }
+
 export class Drafts {
+  private readonly extras = new Map<string, Extras>()
   private readonly own = new Map<string, string>()
   private channel: BroadcastChannel | undefined
 
@@ -27,6 +38,19 @@ export class Drafts {
     if (!text) channel.postMessage({ key, sent })
   }
 
+  getExtras(user: string, room: string): Extras | undefined { return this.extras.get(this.prefix(user) + room) }
+
+  setExtras(user: string, room: string, extras: Extras): void {
+    this.extras.set(this.prefix(user) + room, extras)
+    if (extras.picked.length === 0) return
+    addEventListener('beforeunload', this.askBeforeUnload)
+    this.listen()
+  }
+
+  private readonly askBeforeUnload = (event: Event): void => {
+    if ([...this.extras.values()].some(({ picked }) => picked.length > 0)) event.preventDefault()
+  }
+
   clear(user: string): void {
     const note = { key: this.prefix(user) }
     this.receive(note)
@@ -36,13 +60,18 @@ export class Drafts {
   // keepOnly deletes the drafts of all other users, or of everybody.
   keepOnly(user?: string): void {
     const spared = user && this.prefix(user)
-    for (const key of this.own.keys()) if (!spared || !key.startsWith(spared)) this.own.delete(key)
+    this.drop(key => !spared || !key.startsWith(spared))
     if (this.scope !== undefined) forget(`${this.scope}draft:`, spared)
   }
 
   close(): void {
+    removeEventListener('beforeunload', this.askBeforeUnload)
     this.channel?.close()
     this.channel = undefined
+  }
+
+  private drop(isMeant: (key: string) => boolean): void {
+    for (const drafts of [this.own, this.extras]) for (const key of drafts.keys()) if (isMeant(key)) drafts.delete(key)
   }
 
   private prefix(user: string): string { return `${this.scope ?? ''}draft:${user}:` }
@@ -56,7 +85,7 @@ export class Drafts {
   private receive({ key, sent }: Note): void {
     const text = this.own.get(key)
     if (sent === undefined) {
-      for (const known of this.own.keys()) if (known.startsWith(key)) this.own.delete(known)
+      this.drop(known => known.startsWith(key))
       forget(key)
     } else if (text && !sent.startsWith(text.trim())) keep(key, text)
     else if (text) this.own.delete(key) // the other tab has finished this draft

@@ -1,7 +1,8 @@
 // Joins the tray of files to a composer.
 import type { Attachment } from '@madang/chat'
+import type { Picked } from '../drafts'
 import { usePart } from '../part'
-import type { Picked, Tray } from './tray'
+import type { Tray } from './tray'
 
 const filesPerMessage = 10
 

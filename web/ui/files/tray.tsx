@@ -4,15 +4,13 @@ import type { Signal } from '@preact/signals'
 import type { RefObject } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { useOverlay, useTexts } from '../context'
+import type { Picked } from '../drafts'
 import { Icon, IconButton } from '../icons'
 import { useBlobAddress } from './hooks'
 import { sizeOf } from './kinds'
 import { measure } from './measure'
 import { useFileStyles } from './sheet'
 import { useFileTexts } from './texts'
-
-// Picked is a file in the tray. Its attachment is ready when the file has been measured.
-export interface Picked { file: File; attachment: Promise<Attachment> }
 
 const mostFiles = 30
 
