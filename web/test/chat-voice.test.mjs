@@ -295,3 +295,54 @@ test('any waveform and duration give a player of the same size, and a failed dow
   await button(note, 'Play').click()
   await shows(() => note.getByRole('slider').getAttribute('max'), '30')
 })
+
+const asksBeforeUnload = (page) => page.evaluate(() => !window.dispatchEvent(new window.Event('beforeunload', { cancelable: true })))
+
+test('the screen stays awake during a recording, and a reload asks first until the note is sent or dropped', async (t) => {
+  const { page, room } = await meet(t, 'Kit')
+  await page.evaluate(() => {
+    window.locks = 0
+    window.navigator.wakeLock.request = async () => {
+      window.locks++
+      return { release: async () => { window.locks-- } }
+    }
+  })
+  const state = async () => [await page.evaluate(() => window.locks), await asksBeforeUnload(page)]
+  await record(page)
+  assert.deepEqual(await state(), [1, true])
+  await open(page, 'lobby')
+  await shows(state, [0, true])
+  await open(page, room.id)
+  await button(page, 'Send voice message').click()
+  await received(room)
+  await shows(state, [0, false])
+
+  await record(page)
+  await button(page, 'Your account').click()
+  await button(page, 'Log out').click()
+  await shows(state, [0, false])
+})
+
+test('a voice reply keeps its quote during a visit to another room', async (t) => {
+  const { page, room } = await meet(t, 'Max')
+  const { seq } = await room.post('a question')
+  await bubble(page, 'a question').hover()
+  await button(page, 'Reply').click()
+  await record(page)
+  await open(page, 'lobby')
+  await page.getByRole('region', { name: /lobby/i }).waitFor()
+  await open(page, room.id)
+  await button(page, 'Send voice message').click()
+  assert.equal((await received(room, 2)).replyTo, seq)
+})
+
+test('a note that the browser cannot decode can be saved, and does not blame the connection', async (t) => {
+  const { page, room } = await meet(t, 'Lou')
+  await room.post(voice(8, { data: fileOf('note.amr', Buffer.concat([Buffer.from('#!AMR\n'), Buffer.alloc(3200, 0x3c)]), 'audio/amr') }))
+  await button(notes(page), 'Play').click()
+  const alert = page.locator('.voice-problem')
+  assert.equal(await alert.textContent(), 'This browser can’t play this audio format. Download')
+  await checkAccess(page)
+  const [download] = await Promise.all([page.waitForEvent('download'), alert.getByRole('link').click()])
+  assert.equal(download.suggestedFilename(), 'note.amr')
+})

@@ -27,7 +27,7 @@ const unsentByChat = new WeakMap<Chat, Record<string, Unsent>>()
 
 // useRecorder returns the recorder for the composer of a room or thread, if the user can record there.
 export function useRecorder(chat: Chat, place: string, limits: FileLimits | undefined): ComposerRecorder | undefined {
-  const { host, notifier, ui } = useApp()
+  const { host, notifier, session, ui } = useApp()
   const t = useTexts()
   const maxDuration = limits ? maxDurationFor(limits.maxSize) : 0
   const isEnabled = canRecord && host.enables('voice') && maxDuration >= 1
@@ -38,15 +38,17 @@ export function useRecorder(chat: Chat, place: string, limits: FileLimits | unde
   const all = unsentByChat.get(chat) ?? {}
   unsentByChat.set(chat, all)
   const unsent = (all[`${chat.userChanges} ${place}`] ??= signal())
-  const close = () => {
-    unsent.value = undefined
-  }
   const start = async (button: Element) => {
     const part = await loadPart(() => import('./recorder'), 'Recorder').catch(() => {
       ui.overlay.toast(() => t.list.loadFailed)
     })
     if (!part || !button.isConnected || button.closest('.composer')?.querySelector('.recorder')) return
     const recording = new part.Recording(maxDuration)
+    const release = part.guardUnload(chat, recording, session.chat)
+    const close = () => {
+      unsent.value = undefined
+      release()
+    }
     unsent.value = slot => <part.Recorder key={recording} chat={chat} recording={recording} close={close} {...slot} />
   }
   const press = (event: MouseEvent) => void start(event.currentTarget as Element)

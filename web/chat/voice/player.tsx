@@ -1,4 +1,5 @@
 // Plays a voice note. Nothing is downloaded before the user presses Play.
+import { inTime } from '@madang/chat/parts'
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { useTexts } from '../../ui/context'
@@ -25,12 +26,24 @@ export function pauseAll(inner: Element | null, except?: Element): void {
 
 export function MessagePlayer({ room, file, data, progress }: VoiceNoteProps) {
   const t = useTexts()
+  const own = useVoiceTexts()
   const link = useLink(room, file.id)
   const local = useRef<Blob>(undefined) // outlives the upload, which may finish during playback
   local.current ??= file.local?.data as Blob | undefined
   if (link === null) return <p class="voice hint">{t.files.gone}</p>
+  const download = link && (
+    <a href={link.download} download={file.name} target="_blank" rel="noreferrer">
+      {own.download}
+    </a>
+  )
   return (
-    <Player audio={local.current} url={link?.url} duration={file.duration ?? 0} waveform={waveformIn(data)}>
+    <Player
+      audio={local.current}
+      url={link?.url}
+      download={download}
+      duration={file.duration ?? 0}
+      waveform={waveformIn(data)}
+    >
       {progress}
     </Player>
   )
@@ -39,18 +52,27 @@ export function MessagePlayer({ room, file, data, progress }: VoiceNoteProps) {
 interface Props {
   audio: Blob | undefined // preferred to url
   url?: string | undefined
+  download?: ComponentChildren // offered when playback fails
   duration: number // seconds, as the sender claims; the file's own duration replaces it
   waveform: readonly number[]
   children?: ComponentChildren // replace the speed button
 }
 
-export function Player({ audio, url, duration: claimed, waveform, children }: Props) {
+// isUndecodable tells a format that the browser cannot play from a failed download, which has the same error code.
+async function isUndecodable({ error, src }: HTMLAudioElement): Promise<boolean> {
+  if (error?.code === MediaError.MEDIA_ERR_NETWORK) return false
+  if (error?.code === MediaError.MEDIA_ERR_DECODE || src.startsWith('blob:')) return true
+  const response = await inTime('The node', fetch(src, { headers: { Range: 'bytes=0-0' } })).catch(() => undefined)
+  return response?.ok ?? false
+}
+
+export function Player({ audio, url, download, duration: claimed, waveform, children }: Props) {
   useVoiceStyles()
   const t = useTexts()
   const own = useVoiceTexts()
   const ref = useRef<HTMLAudioElement>(null)
   const localUrl = useBlobAddress(audio)
-  const [state, setState] = useState<'paused' | 'loading' | 'playing' | 'failed'>('paused')
+  const [state, setState] = useState<'paused' | 'loading' | 'playing' | 'cannotPlay' | 'cannotDecode'>('paused')
   const [position, setPosition] = useState(0)
   const [measured, setMeasured] = useState(0)
   const [speed, setSpeed] = useState(1)
@@ -91,6 +113,10 @@ export function Player({ audio, url, duration: claimed, waveform, children }: Pr
     if (Number.isFinite(element.duration)) setMeasured(element.duration)
     if (position > 0) element.currentTime = position
   }
+  const fail = async (element: HTMLAudioElement) => {
+    const problem = (await isUndecodable(element)) ? 'cannotDecode' : 'cannotPlay'
+    if (element.error) setState(problem) // otherwise the user has pressed Play again
+  }
   const changeSpeed = () => {
     const next = speeds[speeds.indexOf(speed) + 1] ?? 1
     if (ref.current) ref.current.playbackRate = ref.current.defaultPlaybackRate = next
@@ -123,9 +149,7 @@ export function Player({ audio, url, duration: claimed, waveform, children }: Pr
             currentTarget.pause()
             seek(0)
           }}
-          onError={() => {
-            setState('failed')
-          }}
+          onError={({ currentTarget }) => void fail(currentTarget)}
         />
         <button
           type="button"
@@ -166,9 +190,9 @@ export function Player({ audio, url, duration: claimed, waveform, children }: Pr
           </button>
         )}
       </div>
-      {state === 'failed' && (
+      {(state === 'cannotPlay' || state === 'cannotDecode') && (
         <p class="voice-problem" role="alert">
-          {own.cannotPlay}
+          {own[state]} {download}
         </p>
       )}
     </>

@@ -1,6 +1,6 @@
 // The bar that replaces the text field while the user records a voice note and listens to it.
 import type { Chat } from '@madang/chat'
-import { useSignal } from '@preact/signals'
+import { useSignal, type ReadonlySignal } from '@preact/signals'
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
 import type { RecorderSlot } from '../../ui/composer'
 import { useOverlay, useTexts } from '../../ui/context'
@@ -18,6 +18,29 @@ interface Props extends RecorderSlot {
   chat: Chat
   recording: Recording
   close: () => void // drops the recording
+}
+
+// guardUnload makes the browser ask before a reload would lose a recording. Call the returned function when the note is
+// sent or discarded; the guard then lasts until the note is encoded.
+export function guardUnload(chat: Chat, recording: Recording, current: ReadonlySignal<Chat | null>): () => void {
+  const { userChanges } = chat
+  const ask = (event: Event) => {
+    if (recording.elapsed.peek() > 0) event.preventDefault()
+  }
+  const release = () => {
+    removeEventListener('beforeunload', ask)
+    for (const stop of stops.splice(0)) stop()
+  }
+  const followUser = () => {
+    if (current.peek() !== chat || chat.userChanges !== userChanges || chat.status === 'logged-out') release()
+  }
+  const stops: (() => void)[] = []
+  addEventListener('beforeunload', ask)
+  stops.push(chat.on('change', followUser), current.subscribe(followUser))
+  void recording.result.then(found => {
+    if (typeof found === 'string') release()
+  })
+  return () => void recording.result.then(release)
 }
 
 // Recorder stops the recording when it unmounts or is hidden. The recording stays available until close is called.

@@ -46,6 +46,7 @@ export class Recording {
   private async capture(stream: MediaStream): Promise<Blob> {
     const chunks: Blob[] = []
     let stopMeter: (() => void) | undefined
+    let allowSleep: (() => void) | undefined
     try {
       if (this.stopping.signal.aborted) return new Blob()
       const recorder = new MediaRecorder(stream)
@@ -56,11 +57,13 @@ export class Recording {
       recorder.start()
       this.state.value = 'recording'
       stopMeter = this.startMeter(stream)
+      allowSleep = keepAwake()
       await new Promise(resolve => (recorder.onstop = resolve))
       return new Blob(chunks)
     } finally {
       for (const track of stream.getTracks()) track.stop()
       stopMeter?.()
+      allowSleep?.()
       this.state.value = 'stopped'
     }
   }
@@ -82,6 +85,22 @@ export class Recording {
       clearInterval(timer)
       void context.close()
     }
+  }
+}
+
+// keepAwake keeps the screen on until the returned function is called. The browser releases the lock of a hidden page,
+// and may refuse one to save the battery.
+function keepAwake(): () => void {
+  const locks: Promise<WakeLockSentinel | undefined>[] = []
+  const request = () => {
+    if ('wakeLock' in navigator && !document.hidden)
+      locks.push(navigator.wakeLock.request('screen').catch(() => undefined))
+  }
+  request()
+  document.addEventListener('visibilitychange', request)
+  return () => {
+    document.removeEventListener('visibilitychange', request)
+    for (const lock of locks) void lock.then(held => held?.release())
   }
 }
 

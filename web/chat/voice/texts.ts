@@ -17,6 +17,8 @@ const en = {
   unavailable: 'No microphone is available. Connect one, or close other apps that use it, then try again.',
   empty: 'Nothing was recorded. Try again, and speak for a little longer.',
   cannotPlay: 'Couldn’t play this. Check your connection and try again.',
+  cannotDecode: 'This browser can’t play this audio format.',
+  download: 'Download',
 }
 
 export function useVoiceTexts(): typeof en {
