@@ -1,8 +1,9 @@
 // The user's account in the chat page, and what the admins of a namespace decide.
 import assert from 'node:assert/strict'
+import { readFile } from 'node:fs/promises'
 import { after, afterEach, before, test } from 'node:test'
 import { start } from './madang.mjs'
-import { button, checkAccess, elsewhere, openBrowser } from './people.mjs'
+import { button, checkAccess, elsewhere, openBrowser, say } from './people.mjs'
 import { shows, until } from './until.mjs'
 
 let node, browser
@@ -149,6 +150,45 @@ test('a broadcast is shown at once, and stays in the list', async (t) => {
   await row.waitFor()
   assert.equal(await row.locator('.badge').count(), 0)
 })
+
+test('a backend-only namespace offers the download, but no deletion', async (t) => {
+  const managed = await start({ set: ['auth.backend_only=*'] })
+  t.after(() => managed.stop())
+  const page = await browser.visit({ origin: managed.url })
+  await page.getByRole('textbox').fill('tom')
+  await page.keyboard.press('Enter')
+  const privacy = await openDialog(page, 'Privacy')
+  await Promise.all([page.waitForEvent('download'), button(privacy, 'Download my data').click()])
+  assert.equal(await button(privacy, 'Delete account').count(), 0)
+})
+
+for (const [name, erases] of [['uma', true], ['vic', false]]) {
+  test(`a user downloads their data and deletes their account, ${erases ? 'with' : 'without'} their messages`, async (t) => {
+    const other = await elsewhere(t, node.url, `friend-${name}`)
+    const room = await other.create(`with-${name}`, { kind: 'private', members: [name] })
+    const page = await browser.enter(name, { hash: `#${room.id}` })
+    await say(page, 'my words')
+    await page.locator('textarea').fill('a draft')
+    const privacy = await openDialog(page, 'Privacy')
+    const [download] = await Promise.all([page.waitForEvent('download'), button(privacy, 'Download my data').click()])
+    assert.equal(download.suggestedFilename(), `${name}.jsonl`)
+    assert.match(await readFile(await download.path(), 'utf8'), /my words/)
+
+    await button(privacy, 'Delete account').click()
+    const dialog = page.getByRole('dialog', { name: 'Delete account' })
+    await dialog.getByRole('textbox').fill('someone')
+    assert.ok(await button(dialog, 'Delete account').isDisabled())
+    await dialog.getByRole('switch').setChecked(erases)
+    await dialog.getByLabel(`Type ${name} to confirm`).fill(name)
+    await checkAccess(page)
+    await button(dialog, 'Delete account').click()
+    await page.getByText('Your account was deleted.').waitFor()
+    await page.locator('.log-in').waitFor()
+    assert.equal(await draftsOf(page), 0)
+    const stored = async () => (await other.call('history', { room: room.id })).messages.filter(({ type }) => type === 'text')
+    await shows(async () => (await stored()).map(({ from, data }) => [from.user, data.text]), [['deleted~', erases ? undefined : 'my words']])
+  })
+}
 
 // This test is the last, because it changes the rules for all users.
 test('an admin sets the rules, and the controls of a user follow them', async (t) => {

@@ -38,6 +38,9 @@ export class Session {
 
   get isAlive(): boolean { return this.chat.value !== null && this.chat.value.status !== 'logged-out' }
 
+  // token is the current token of the form's login, for HTTP requests that the library does not make.
+  get token(): string { return this.login.current?.token ?? '' }
+
   // resume continues with the stored login, if there is one.
   resume(): void {
     void this.disconnect()

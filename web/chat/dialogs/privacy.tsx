@@ -1,4 +1,4 @@
-// The dialog with what others see of the user, and with the blocked users.
+// The dialog with what others see of the user, the blocked users, and the user's own data.
 import type { Chat, Privacy as Choices } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { useRef } from 'preact/hooks'
@@ -6,6 +6,7 @@ import { useChanges } from '../../ui/live'
 import { useApp } from '../context'
 import { Action, PersonRow } from '../entry'
 import { isEmpty, LoadState } from '../loading'
+import { OwnData } from './own-data'
 import { Sheet, Switch } from './parts'
 import type { DialogProps } from './props'
 import { useAccountTexts } from './texts'
@@ -23,6 +24,7 @@ export function Privacy({ chat, title, close }: DialogProps) {
       </ul>
       <LoadState resource={blocks} />
       {isEmpty(blocks) && <p class="hint">{t.noBlocked}</p>}
+      <OwnData chat={chat} />
     </Sheet>
   )
 }

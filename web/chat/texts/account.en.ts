@@ -18,6 +18,18 @@ export const account = {
   noBlocked: 'You haven’t blocked anyone. You can block people from their profile.',
   unblock: 'Unblock',
 
+  yourData: 'Your data',
+  exportHint: 'The download contains your profile, settings and messages, without attached files.',
+  exportData: 'Download my data',
+  exportFailed: 'Couldn’t download your data. Try again later.',
+  deleteAccount: 'Delete account',
+  deleteAsk: 'Your account will be deleted on all devices. This can’t be undone.',
+  deleteAdmin: 'You’re an admin. Make sure that another admin can log in first.',
+  eraseMessages: 'Also delete my messages and files',
+  eraseHint: 'Otherwise they stay, without your name.',
+  typeToConfirm: (user: string) => `Type ${user} to confirm`,
+  deleted: 'Your account was deleted.',
+
   notify: {
     here: 'Notifications on this device',
     alsoClosed: 'Get notified even when this page is closed.',
