@@ -106,6 +106,7 @@ function showNotice({ route, texts, ui }: AppState, chat: Chat, { type, room = '
     else show()
   }
   if (type !== 'removed') return
-  if (isOpen) route.go('') // what was typed there stays as a draft
+  const hasUnsent = chat.room(room).messages.some(({ seq }) => seq === undefined)
+  if (isOpen && !hasUnsent) route.go('') // what was typed there stays as a draft
   toast(() => about.event === 'banned' ? t.bannedYou(name()) : t.removedYou(name()))
 }

@@ -23,6 +23,7 @@ export function Foot({ chat, room, thread, intent, sent }: Props) {
   useChanges(blocks)
   const blocked = blocks?.items.find(({ id }) => id === room.peer?.id)
   if (session.isGuest.value) return <GuestNote />
+  if (room.peerDeleted) return <div class="instead"><p>{t.peerDeleted}</p></div>
   if (blocked) return <BlockedNote chat={chat} user={blocked} />
   const frozen = isClosed(room) ? t.closed : t.frozen
   if (isFrozen) return <div class="instead"><p><Icon name="lock" /> {frozen}</p></div>

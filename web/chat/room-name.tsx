@@ -9,14 +9,17 @@ import type { Texts } from './texts'
 
 export const isSavedMessages = (chat: Chat, room: Room): boolean => room.peer?.id === chat.me.id
 
-export const titleOf = (chat: Chat, room: Room, t: Texts): string => isSavedMessages(chat, room) ? t.savedMessages : inReadingOrder(headingOf(room).title, t)
+export const titleOf = (chat: Chat, room: Room, t: Texts): string => (
+  isSavedMessages(chat, room) ? t.savedMessages : room.peerDeleted ? t.deletedUser : inReadingOrder(headingOf(room).title, t)
+)
 
 // fullTitleOf adds the name of a managed room to that of its peer, for places with one line.
 export const fullTitleOf = (chat: Chat, room: Room, t: Texts): string => [titleOf(chat, room, t), headingOf(room).subject].filter(Boolean).join(' · ')
 
 export function RoomPicture({ chat, room, online = false, small = false }: { chat: Chat; room: Room; online?: boolean; small?: boolean }) {
   useChanges(room)
-  if (isSavedMessages(chat, room)) return <span class={`avatar colour-1${small ? ' avatar-small' : ''}`}><Icon name="bookmark" /></span>
+  const icon = isSavedMessages(chat, room) ? 'bookmark' : room.peerDeleted && 'person'
+  if (icon) return <span class={`avatar colour-1${small ? ' avatar-small' : ''}`}><Icon name={icon} /></span>
   return <RoomAvatar key={[room.name, pictureOf(room), room.peer?.name, room.peer?.avatar].join()} room={room} online={online} small={small} />
 }
 

@@ -68,6 +68,7 @@ export function useOpening(chat: Chat, room: Room): Opening {
     if (isMember ? state.peek().problem : wasMember.current) retry()
     wasMember.current = isMember
   }, [isMember])
+  useEffect(() => { if (room.denied) retry() }, [room.denied]) // a reader of a public room need not be a member
 
   return { ...state.value, retry }
 }

@@ -4,6 +4,7 @@ import { useSignal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
 import { Announcer } from '../ui/announcer'
 import type { Intent } from '../ui/composer'
+import { summaryOf } from '../ui/content'
 import { Feed } from '../ui/feed'
 import { useChanges, useValue } from '../ui/live'
 import { explain } from '../ui/texts'
@@ -41,7 +42,7 @@ export function RoomView({ chat, room }: { chat: Chat; room: Room }) {
   // A room that was opened offline loads at its first unread message, which can be far above a message sent meanwhile.
   useEffect(() => { if (sent.peek() > 0 && room.timeline.hasNewer) sent.value++ }, [opening.isLoaded])
 
-  if (opening.problem) return <Unavailable chat={chat} opening={opening} />
+  if (opening.problem) return <Unavailable chat={chat} room={room} opening={opening} />
   const { messages, hasOlder, hasNewer } = room.timeline
   const hasOnlyEvents = !hasOlder && !hasNewer && messages.every(({ event }) => event && event.type !== 'announced')
   const isEmpty = messages.length === 0 || (hasOnlyEvents && host.fills('empty'))
@@ -74,12 +75,18 @@ function Empty({ chat, room, isLoaded }: { chat: Chat; room: Room; isLoaded: boo
   return <div class="nothing"><Slot name="empty" room={room.id}><p>{session.isGuest.value ? t.empty : invitation}</p></Slot></div>
 }
 
-function Unavailable({ chat, opening }: { chat: Chat; opening: Opening }) {
+function Unavailable({ chat, room, opening }: { chat: Chat; room: Room; opening: Opening }) {
   const t = useTexts()
   const { route } = useApp()
   return (
     <section class="room room-none">
       <p role="alert">{explain(opening.problem, t)}</p>
+      {room.messages.filter(({ seq }) => seq === undefined).map(message => (
+        <div key={message.key} class="unsent" role="group" aria-label={t.notSent}>
+          <p class="quoted" dir="auto">{summaryOf(message, t)}</p>
+          <span class="hint">{t.notSent}</span> <button type="button" class="link" onClick={() => { room.discard(message) }}>{t.discard}</button>
+        </div>
+      ))}
       <div class="buttons">
         <button type="button" class="button" onClick={opening.retry}>{t.retry}</button>
         {route.onlyRoom.value

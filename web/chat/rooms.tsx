@@ -1,5 +1,5 @@
 // The list of rooms with search above it.
-import type { Chat } from '@madang/chat'
+import type { Chat, Room } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { Icon } from '../ui/icons'
 import { useChanges } from '../ui/live'
@@ -12,6 +12,7 @@ import { useDialogs } from './dialog'
 import { NewButton } from './new-menu'
 import { NotifyOffer } from './notify-offer'
 import { ContactRequests, Invitations } from './requests'
+import { RoomPicture, titleOf } from './room-name'
 import { Badge, RoomRow } from './room-row'
 import { SearchField } from '../ui/search-field'
 import { useOffers } from './rights'
@@ -69,6 +70,7 @@ function OwnRooms({ chat }: { chat: Chat }) {
       <Invitations chat={chat} />
       {host.shows('contacts') && <ContactRequests chat={chat} />}
       <BroadcastRow chat={chat} />
+      {chat.status === 'online' && chat.refusedRooms.filter(({ role }) => !role).map(room => <LostRoom key={room.id} chat={chat} room={room} />)}
       {active.length > 0 ? <ul>{rows(active)}</ul> : archived.length === 0 && <NoRooms chat={chat} />}
       {archived.length > 0 && (
         <section aria-label={t.list.archived}>
@@ -82,6 +84,19 @@ function OwnRooms({ chat }: { chat: Chat }) {
         </section>
       )}
     </nav>
+  )
+}
+
+// LostRoom leads to the user's refused messages in a room that is not in their list.
+function LostRoom({ chat, room }: { chat: Chat; room: Room }) {
+  const t = useTexts()
+  const { route } = useApp()
+  return (
+    <button type="button" class="room-row" onClick={() => { route.go(room.id) }}>
+      <RoomPicture chat={chat} room={room} />
+      <span class="room-row-title"><span class="room-row-name">{titleOf(chat, room, t)}</span></span>
+      <span class="room-row-line"><b class="room-row-last draft">{t.notSent}</b></span>
+    </button>
   )
 }
 

@@ -338,3 +338,14 @@ test("a draft outlasts a reload and an expired token, but not the app's logout",
     await until(async () => !await hasDraft())
   }
 })
+
+test('an element with one room says at once that its reader is banned, also without a membership', async (t) => {
+  const room = await (await elsewhere(t, node.url, 'warden')).create('square', { kind: 'public' })
+  await room.post('the news')
+  await (await elsewhere(t, node.url, 'heckler')).setProfile({ name: 'Heckler' })
+  const page = await host(`<madang-chat room="square" token="${await tokenOf('heckler')}"></madang-chat>`)
+  await bubble(page, 'the news').waitFor()
+  await room.moderation.ban('heckler')
+  await page.locator('.room-none').getByRole('alert').waitFor()
+  assert.equal(await bubble(page, 'the news').count(), 0)
+})

@@ -67,6 +67,8 @@ export const en = {
   mentionedYou: (by: string, room: string) => `${by} mentioned you in ${room}`,
   removedYou: (room: string) => `You’re no longer a member of ${room}`,
   bannedYou: (room: string) => `You were banned from ${room}`,
+  peerDeleted: 'This account was deleted.',
+  notSent: 'Not sent',
   somebody: 'Someone',
   open: 'Open',
   offline: 'No connection. Your messages will be sent when you’re back online.',

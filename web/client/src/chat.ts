@@ -6,7 +6,8 @@ import { keepTrying, loadPart } from './parts/load.js'
 import { ChatError } from './problem.js'
 import { LazyPush } from './push/push.js'
 import { foundMessage } from './room/messages.js'
-import { messageSearch, roomSearch, userSearch } from './search.js'
+import { isMessage } from './room/row.js'
+import { FoundMessages, messageSearch, roomSearch, userSearch } from './search.js'
 import { Session } from './session.js'
 import { Store } from './store.js'
 import { pause } from './time.js'
@@ -42,6 +43,11 @@ export class MadangChat extends Session implements Chat {
   get rooms(): readonly Room[] { return this.list.joined }
   get unread(): number { return this.list.unread }
   get unsent(): number { return this.outbox.unsent }
+  get refusedRooms(): readonly Room[] {
+    const ids = this.outbox.items.filter(item => item.refused && isMessage(item)).map(({ room }) => room)
+    return [...new Set(ids)].map(id => this.room(id))
+  }
+
   get badge(): number { return this.list.badge }
   get blocks(): Blocks { return this.account.blocks }
   get broadcasts(): Broadcasts { return this.account.broadcasts }
@@ -85,7 +91,7 @@ export class MadangChat extends Session implements Chat {
   }
 
   findMessages(words: string, where?: Where): List<Message> {
-    return new PagedList(this.resources, ...messageSearch(this, words, where))
+    return new FoundMessages(this.resources, ...messageSearch(this, words, where))
   }
 
   findUsers(text: string): List<User> {

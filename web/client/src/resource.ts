@@ -21,6 +21,11 @@ export class Resources {
     this.deferred.clear()
   }
 
+  /** revised is called when messages of a room may have been edited or deleted. */
+  revised(room: string): void {
+    for (const resource of this.watched) resource.revised?.(room)
+  }
+
   /** renamed is called when names or avatars have changed. */
   renamed(): void {
     for (const resource of this.watched) resource.changed()
@@ -44,6 +49,9 @@ export abstract class Loader extends Emitter implements Resource {
 
   /** fetch asks the broker and stores the content. */
   protected abstract fetch(): Promise<void>
+
+  /** revised reloads a resource that shows messages of this room. */
+  revised?(room: string): void
 
   /** clear drops the private content of the last user. */
   protected clear?(): void

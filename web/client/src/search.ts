@@ -1,7 +1,7 @@
 // The searches of a chat. Each returns its pages, and how to show an item of them.
 
 import type { Hub } from './hub.js'
-import { pagerOf, type Pager } from './pages.js'
+import { PagedList, pagerOf, type Pager } from './pages.js'
 import { personOf } from './people.js'
 import { foundMessage } from './room/messages.js'
 import type { FoundRoom, Message, User } from './types/index.js'
@@ -21,6 +21,13 @@ export function messageSearch(hub: Hub, words: string, where: object | undefined
     pagerOf(hub.calls, { method: 'search', params: { q: words, ...where }, items: 'messages', cursor: 'cursor' }),
     entry => foundMessage(entry, hub),
   ]
+}
+
+/** FoundMessages follows the edits and deletions of its results while it has a listener. */
+export class FoundMessages extends PagedList<Entry, Message> {
+  override revised(room: string): void {
+    if (this.items.some(message => message.room === room)) this.invalidate()
+  }
 }
 
 export function userSearch({ calls, people }: Hub, text: string): Search<From, User> {

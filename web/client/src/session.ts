@@ -58,6 +58,7 @@ export abstract class Session extends Emitter<ChatEvents> implements Hub {
     changed: item => {
       for (const { views } of this.list.known(item.room)) views.refresh()
       if (item.files) this.#updateTransfers()
+      if (item.refused) this.changed()
     },
     needsConnection: () => { this.connection.hurry() },
     stored: item => {
@@ -70,7 +71,10 @@ export abstract class Session extends Emitter<ChatEvents> implements Hub {
   })
   protected readonly account: Account = new Account(this, {
     device: () => this.connection.device,
-    noticed: notice => { this.emit('notice', notice) },
+    noticed: notice => {
+      if (notice.type === 'removed') this.#checkAccess(notice.room)
+      this.emit('notice', notice)
+    },
   })
   protected readonly connection: Connection
   protected handler: Handler | undefined
@@ -541,11 +545,17 @@ export abstract class Session extends Emitter<ChatEvents> implements Hub {
     if (old?.mentions) this.account.inbox.marked()
   }
 
+  /** checkAccess reloads the open views of a room, which a refusal empties. A reader who is no member gets no row that says so. */
+  #checkAccess(room = ''): void {
+    for (const { views } of this.list.known(room)) if (!views.isDenied) views.reload().catch(() => {})
+  }
+
   #signalled({ from, ts, data }: Signalled): void {
     this.emit('signal', { from: this.people.of(from), device: from.device, at: ts, data })
   }
 
   #refused(error: Refused): void {
+    if (error.code === 'banned') this.#checkAccess(error.topic?.split('/')[2])
     if (error.code === 'token_expiring') this.connection.renew(token => this.calls.call('auth.renew', { token })).catch(() => {})
     else if (error.op === 'publish') this.outbox.refused(error)
     else if (error.topic?.endsWith('/me/changes')) this.#sync?.end('refused')

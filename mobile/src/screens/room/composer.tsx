@@ -32,6 +32,7 @@ export function Foot(props: Props) {
   const { room } = props
   const { peer, mutedUntil } = room
   const { canWrite, isMuted, isFrozen } = useRights(room)
+  if (room.peerDeleted) return <Instead text={t.peerDeleted} />
   if (peer && blocks.items.some(({ id }) => id === peer.id)) {
     return <Instead text={t.isBlocked(peer.name)}><Button title={t.unblock} kind="link" onPress={() => { attempt(() => blocks.remove(peer.id)) }} /></Instead>
   }

@@ -22,6 +22,7 @@ export const en = {
   behind: 'Chats may not be up to date. Messages will be sent later.',
   you: 'You',
   deletedUser: 'Deleted account',
+  peerDeleted: 'This account was deleted.',
   optionsOf: (name: string) => `Options for ${name}`,
   clearSearch: 'Clear search',
   nothingFound: (words: string) => `No results for “${words}”.`,

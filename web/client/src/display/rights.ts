@@ -13,7 +13,7 @@ export interface Rights {
   canDeleteOthers: boolean
   canDeleteRoom: boolean
   canInvite: boolean
-  /** The user is inside the room or needs no membership, and neither a mute nor a freeze applies. */
+  /** The user is inside the room or needs no membership, neither a mute nor a freeze applies, and the peer still exists. */
   canWrite: boolean
   /** A mute applies to this user. None applies to an admin. */
   isMuted: boolean
@@ -40,7 +40,8 @@ export function rightsOf(room: Room, { isAdmin, values }: Rules): Rights {
   const canModerate = rank >= rankOf('operator')
   const isMuted = room.muted && !isAdmin
   const isFrozen = room.frozen && !canModerate
-  const canWrite = (isInside(room) || (room.managed && room.kind === 'public')) && !isMuted && !isFrozen
+  const canWrite =
+    (isInside(room) || (room.managed && room.kind === 'public')) && !isMuted && !isFrozen && !room.peerDeleted
   const canInvite = room.managed ? isAdmin : rank >= rankOf(inviters[values.invite]) && (canModerate || canWrite)
   const canManage = rank >= rankOf('owner')
   const deletions = { canDeleteOthers: canModerate && !room.onHold, canDeleteRoom: canManage && !room.onHold }

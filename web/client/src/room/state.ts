@@ -4,6 +4,7 @@ import type { RoomPacket } from '../incoming.js'
 import { isObject } from '../shape.js'
 import type { Described, Entry, Head, Listed, Meta, ThreadMark } from '../wire.js'
 import { Channel, smallRoom } from './channel.js'
+import { Erasures } from './erasures.js'
 import { Listing } from './listing.js'
 import { Lists } from './lists.js'
 import { Presence } from './presence.js'
@@ -34,6 +35,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
   protected values: Values
   protected described: Described | undefined // the name stays when the user has left
   protected meta: Meta | undefined
+  readonly #erasures: Erasures
   readonly #watchers = new Set<Watcher>()
   #head = 0 // seq of the last packet on the topic head
   #counted = 0 // the number of members includes the entries up to this seq
@@ -42,6 +44,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     super()
     const changed = () => { this.changed() }
     this.channel = new Channel(id, hub)
+    this.#erasures = new Erasures(this.channel, () => { this.#erased() })
     this.lists = new Lists(this.channel, changed)
     this.presence = new Presence(hub.people)
     this.values = new Values(hub.people)
@@ -102,6 +105,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
       this.meta = { ...this.meta, frozen: !!row.frozen, hold: !!row.hold, max_length: row.max_length ?? 0, no_files: !!row.no_files }
     }
     if (old && !row) this.views.forget()
+    if (row?.kind === 'direct' && row.peer && row.members < (old?.members ?? 0)) this.#left(row.peer.user) // a direct room has no event
     if (old?.role !== row?.role || old?.members !== row?.members) this.#membersChanged()
     if (old?.notify !== row?.notify) this.lists.settingsChanged()
     if (old?.visible_from === row?.visible_from) return
@@ -196,6 +200,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
   /** lost forgets what is true only while connected. */
   lost(): void {
     this.views.lost()
+    this.#erasures.lost()
     for (const watcher of this.#watchers) watcher.lost()
     this.values.lost()
     this.presence.lost()
@@ -222,6 +227,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
   }
 
   #arrived(entry: Entry): void {
+    this.#erasures.arrived()
     this.views.arrived(entry)
     for (const watcher of this.#watchers) watcher.arrived(entry)
     this.lists.arrived(entry)
@@ -229,13 +235,31 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     if (entry.silent) this.listing.headed({ ts: 0, ...this.listed?.last, seq: entry.seq, n: entry.n, silent: 1 })
     else if (isMessage(entry)) this.listing.headed(headOf(entry))
     if (entry.target && ['edit', 'delete'].includes(entry.type)) this.emit('revised', entry.target)
+    if (['edit', 'delete', 'system'].includes(entry.type)) this.hub.resources.revised(this.id)
     if (entry.type !== 'system') return
     // The writer has the name of a user who joins, and the event only the id. A crowd of watchers asks for no profile.
     if (this.views.isOpen || this.listed) this.hub.people.of(entry.from)
     const { event, user } = isObject(entry.data) ? entry.data : {}
     // A viewer has no row with the mute, and no row contains its reason.
     if (user === this.hub.me.id && (!this.listed || event === 'muted')) this.lists.settingsChanged()
+    if (event === 'left') this.#left(entry.from.user)
     this.#happened(String(event), entry.seq)
+  }
+
+  #left(user: string): void {
+    const written = this.views.newestOf(user)
+    if (written) this.#erasures.left(written)
+  }
+
+  /** erased loads everything again that may show a deleted user. */
+  #erased(): void {
+    this.views.reload().catch(() => {}) // A refusal empties the views.
+    this.hub.resources.revised(this.id)
+    this.lists.filesChanged()
+    this.lists.threadsChanged()
+    for (const seq of this.meta?.pinned ?? []) {
+      void this.#erasures.isErased(seq).then(isErased => { if (isErased) this.emit('revised', seq) })
+    }
   }
 
   #happened(event: string, seq: number): void {
@@ -253,6 +277,8 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     const isNew = head.seq > this.#head
     this.#head = head.seq
     this.listing.received(head)
+    const isRepeat = this.views.isOpen && this.#erasures.repeats(head.seq)
+    if (isRepeat && (this.#erasures.hasLeaver || this.views.showsOutsider)) this.#erased()
     if (old && isNew) this.#outdateLists(old, head.seq, head.n ?? 0)
   }
 
@@ -262,7 +288,9 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     this.lists.filesChanged()
     this.lists.threadsChanged()
     this.lists.reactionsChanged()
-    if (seq - old.head <= n - old.n || old.members > smallRoom) return
+    if (seq - old.head <= n - old.n) return
+    this.hub.resources.revised(this.id)
+    if (old.members > smallRoom) return
     this.lists.eventHappened()
     this.listing.membersChanged()
   }

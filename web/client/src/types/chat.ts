@@ -42,6 +42,8 @@ export interface Chat extends Events<{ change: void; notice: Notice; problem: Pr
   readonly badge: number
   /** The number of waiting and refused messages in all tabs. forget deletes them, so ask the user first. */
   readonly unsent: number
+  /** The rooms with refused messages of the user. After a ban or a removal, such a room is missing from rooms. */
+  readonly refusedRooms: readonly Room[]
 
   /** now returns the broker's time in ms. Compare the broker's times with it, since a device's clock can be wrong by hours. */
   now(): number

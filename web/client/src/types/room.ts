@@ -17,6 +17,10 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
   readonly managed: boolean
   /** The other user of a direct room, or of a managed room with two members. In the user's room with themselves it is the user. */
   readonly peer: User | undefined
+  /** The other user of a direct room was deleted, so the room accepts no more messages. */
+  readonly peerDeleted: boolean
+  /** The user has lost access while a view is open, as after a ban, so the view has no stored messages. */
+  readonly denied: boolean
   /** Viewers know it while a view is open. For members it follows others who join or leave while a view is open. */
   readonly members: number | undefined
   /** What the owners have set, such as a topic. */
