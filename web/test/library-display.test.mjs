@@ -9,6 +9,7 @@ import {
 test('a link ends before a Korean particle, and misleading addresses are no links', () => {
   assert.deepEqual(findLinks('https://example.com처럼'), [{ start: 0, end: 19, href: 'https://example.com' }])
   assert.deepEqual(findLinks('main.py ann@example.com').map(({ href }) => href), ['mailto:ann@example.com'])
+  assert.deepEqual(findLinks('hi @ann@example.com'), [])
   const misleading = ['javascript:1', 'https://a.com@b.org', 'https:///a@b.org', 'https://a.com\\b', 'https://a\u202e.com', 'https://a b']
   assert.deepEqual(misleading.filter(isSafeAddress), [])
 })

@@ -1,7 +1,7 @@
 // The field in which messages are written, with drafts, answers, edits and mentions.
 import type { Attachment, Draft, FileLimits, Message, Room, TextDraft, Thread, User } from '@madang/chat'
-import { excessOf } from '@madang/chat/display'
-import { useSignal, type Signal } from '@preact/signals'
+import { excessOf, isForwarded } from '@madang/chat/display'
+import { effect, useSignal, type Signal } from '@preact/signals'
 import type { ComponentChildren, RefObject } from 'preact'
 import { useId, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
 import { endsInCode, endsInCodeBlock } from './code-marks'
@@ -134,7 +134,7 @@ function Field({ room, me, thread, label, gate, limits, recorder, intent, sent, 
     const text = ref.current?.value.trim() ?? ''
     const intended = intent.peek()
     const hasFiles = picked.value.length > 0 && room.allowsFiles && intended?.kind !== 'edit'
-    if (!text && !hasFiles) return
+    if (!text && !hasFiles && !editsCaption(intended)) return
     intent.value = null
     suggestions.show()
     if (intended?.kind === 'edit') {
@@ -248,7 +248,7 @@ function Field({ room, me, thread, label, gate, limits, recorder, intent, sent, 
       cancel()
     } else if (event.key === 'ArrowUp' && !event.altKey && !ref.current?.value && !intent.value) {
       const last = view.messages.findLast(m => m.from.id === me && m.seq !== undefined && !m.deleted && m.type === 'text')
-      if (!last || !canEdit?.(last)) return
+      if (!last || isForwarded(last) || !canEdit?.(last)) return
       event.preventDefault()
       intent.value = { kind: 'edit', message: last }
     }
@@ -287,7 +287,7 @@ function Field({ room, me, thread, label, gate, limits, recorder, intent, sent, 
         {takesFiles && recorder?.button}
         <button
           type="submit" class="icon-button send" aria-label={isEdit ? t.save : t.send} title={isEdit ? t.save : t.send}
-          disabled={(isEmpty.value && !hasFiles) || excess.value > 0}
+          disabled={(isEmpty.value && !hasFiles && !editsCaption(now)) || excess.value > 0}
         >
           <Icon name={isEdit ? 'check' : 'send'} />
         </button>
@@ -304,6 +304,9 @@ function Field({ room, me, thread, label, gate, limits, recorder, intent, sent, 
   )
   return <>{takesFiles && typeof Tray === 'function' && <Tray picked={picked} limits={limits} input={chooser} field={ref} />}{composer}</>
 }
+
+// A caption may be empty, since its message still has the files.
+const editsCaption = (intent: Intent | null) => intent?.kind === 'edit' && intent.message.files.length > 0
 
 // Guests, services and deleted users have a "~" in their id, and no inbox.
 const canBeMentioned = (user: User) => !user.id.includes('~')

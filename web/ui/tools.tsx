@@ -1,5 +1,5 @@
 // What a user can do with a message: the buttons beside it, and its menu.
-import { canChange, rightsOf } from '@madang/chat/display'
+import { canChange, isForwarded, rightsOf } from '@madang/chat/display'
 import { canForward, textOf } from './content'
 import { useTexts } from './context'
 import { copy } from './copy'
@@ -70,7 +70,7 @@ function Menu({ anchor, isHeld, ...props }: Props & { anchor: Element; isHeld: b
       {linkTo && <MenuItem icon="link" label={t.copyLink} run={() => copy(ui, linkTo(message), t.linkCopied)} />}
       {hasReaders && <MenuItem icon="checks" label={t.receipt.title} run={() => { showReaders(ui, anchor, message, view) }} />}
       {markUnread && room.role && !inThread && <MenuItem icon="unread" label={t.markAsUnread} run={markUnread} />}
-      {isChangeable && message.type === 'text' && <MenuItem icon="edit" label={t.edit} run={() => { actions.edit(message) }} />}
+      {isChangeable && message.type === 'text' && !isForwarded(message) && <MenuItem icon="edit" label={t.edit} run={() => { actions.edit(message) }} />}
       {actions.canModerate && <MenuItem icon="pin" label={pinned ? t.unpin : t.pin} run={() => { actions.pin(message, !pinned) }} />}
       {report && !isOwn && <MenuItem icon="alert" label={t.report} run={() => report(message)} />}
       {canDelete && <MenuItem icon="trash" label={t.delete} run={remove} isDanger />}

@@ -9,7 +9,7 @@ import { RoomView } from '../../src'
 import { cacheFolder } from '../../src/expo/picture-cache'
 import { keeperOf } from '../../src/session/keeper'
 import { network } from '../network'
-import { find, group, newPhone, password, person, press, sees, show, until } from './stage'
+import { find, group, hold, newPhone, password, person, press, sees, show, type, until } from './stage'
 
 const { outside } = globalThis as unknown as {
   outside: { fetch: typeof fetch; png: (width: number, height: number) => Uint8Array<ArrayBuffer> }
@@ -133,4 +133,19 @@ test('a failed download is repeated with the next network, a deleted copy loads 
   failPreview()
   await shows('avatar.jpg')
   expect(disk.names()).toEqual([])
+})
+
+test('the caption of a picture can be removed', async () => {
+  const { bob, id, phone } = await album()
+  const room = bob.room(id)
+  await room.open()
+  for (const message of room.messages) room.edit(message, { text: 'The sea' })
+  await show(<RoomView room={id} />, { as: bob, phone })
+  await hold(/The sea/)
+  await press('Edit')
+  await type('Write a message', '')
+  await press('Save')
+  await until(() => {
+    expect(room.messages.at(-1)).toMatchObject({ status: 'sent', data: { text: '' }, files: [{ name: 'sea.png' }] })
+  })
 })

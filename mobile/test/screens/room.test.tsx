@@ -57,6 +57,15 @@ test('an answer grows, and its asker stops it', async () => {
   expect(screen.queryByText('edited')).toBeNull()
 })
 
+test('a forward cannot be edited', async () => {
+  const { ann, id, watch } = await trip()
+  await watch()
+  await ann.room(id).post({ text: 'A copy', meta: { forwarded: true } })
+  await hold(/A copy/)
+  await find('Delete')
+  expect(screen.queryByRole('button', { name: 'Edit' })).toBeNull()
+})
+
 test('a message is answered, edited and deleted, with receipts, typing and reactions', async () => {
   const { theirs, open } = await trip()
   const { seq } = await theirs.post('Where to?')

@@ -24,6 +24,7 @@ const useStyles = stylesHook(styles)
 export function Forward({ chat, message, close }: { chat: Chat; message: Message; close: () => void }) {
   useStyles()
   useChanges(chat)
+  useChanges(chat.blocks)
   const { route, session, ui } = useApp()
   const t = useTexts()
   const own = useForwardTexts()
@@ -93,7 +94,10 @@ export function Forward({ chat, message, close }: { chat: Chat; message: Message
   }
 
   const wanted = words.value.trim()
-  const matching = rooms.filter(room => nameOf(room).toLowerCase().includes(wanted.toLowerCase())).slice(0, mostShown)
+  const isBlocked = ({ peer }: Room) => chat.blocks.items.some(({ id }) => id === peer?.id)
+  const matching = rooms
+    .filter(room => !isBlocked(room) && nameOf(room).toLowerCase().includes(wanted.toLowerCase()))
+    .slice(0, mostShown)
   const shown = new Set([...matching, ...chosen.value]) // a search hides no recipient
   const size = message.files.reduce((sum, file) => sum + file.size, 0)
   return (

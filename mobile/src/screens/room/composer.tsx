@@ -80,7 +80,8 @@ function Writer({ room, intent, onIntentEnd, onSent }: Props) {
   const [first] = useState(() => edited ? textOf(edited) ?? '' : drafts.get(room.id))
   const [trimmed, setTrimmed] = useState(first.trim())
   const excess = excessOf(trimmed, room)
-  const canSend = trimmed !== '' && excess === 0
+  const mayBeEmpty = !!edited?.files.length // a caption can be removed
+  const canSend = (trimmed !== '' || mayBeEmpty) && excess === 0
   const text = useRef(first)
   const input = useRef<TextInput>(null)
 
@@ -100,7 +101,7 @@ function Writer({ room, intent, onIntentEnd, onSent }: Props) {
   }
   const send = () => {
     const written = text.current.trim()
-    if (!written || excessOf(written, room) > 0) return
+    if ((!written && !mayBeEmpty) || excessOf(written, room) > 0) return
     if (!edited) {
       room.send({ text: written, replyTo })
       input.current?.clear()

@@ -1,7 +1,7 @@
 // The sheet that a long press on a message opens.
 
 import type { Message, Room, User } from '@madang/chat'
-import { canChange, canRestrict } from '@madang/chat/display'
+import { canChange, canRestrict, isForwarded } from '@madang/chat/display'
 import { useChat, useSnapshot } from '@madang/chat/react'
 import { Linking, Pressable, StyleSheet, Text, View } from 'react-native'
 import { usePhone } from '../../session/context'
@@ -65,7 +65,7 @@ function Actions({ room, message, isHidden, onIntent }: Omit<Props, 'messageKey'
       {canAnswer && <MenuItem icon="reply" title={t.reply} action={() => { onIntent({ kind: 'reply', message }) }} />}
       {phone.copy && text !== '' && <MenuItem icon="copy" title={t.copy} action={() => phone.copy?.(text).then(() => { toast(t.copied) })} />}
       {links.map(url => <MenuItem key={url} icon="link" title={url} action={() => Linking.openURL(url)} />)}
-      {isChangeable && !isRefused && !isUploading && message.type === 'text' && text !== '' && canWrite && (
+      {isChangeable && !isRefused && !isUploading && message.type === 'text' && text !== '' && !isForwarded(message) && canWrite && (
         <MenuItem icon="edit" title={t.edit} action={() => { onIntent({ kind: 'edit', message }) }} />
       )}
       {seq !== undefined && !room.peer && readBy.length + unreadBy.length > 0 && (

@@ -29,5 +29,6 @@ export function findLinks(text: string): TextLink[] {
     .filter(
       ({ type, value, href }) => (type === 'email' || /^(https?:|mailto:|www\.)/i.test(value)) && isSafeAddress(href),
     )
+    .filter(({ type, start }) => type !== 'email' || text[start - 1] !== '@') // a mention of a user with such an id
     .map(({ start, end, href }) => ({ start, end, href: href.replace(/^\w+/, scheme => scheme.toLowerCase()) }))
 }
