@@ -190,6 +190,24 @@ for (const [name, erases] of [['uma', true], ['vic', false]]) {
   })
 }
 
+test('recent emoji leave the browser at a logout and at a revocation', async (t) => {
+  const logOut = async (page) => {
+    await button(page, 'Your account').click()
+    await button(page, 'Log out').click()
+  }
+  const revoke = async () => (await elsewhere(t, node.url, 'admin')).call('user.delete', { user: 'xia', mode: 'erase' })
+  for (const [name, end] of [['wes', logOut], ['xia', revoke]]) {
+    const page = await browser.enter(name)
+    const recent = () => page.evaluate(() => window.localStorage.getItem('madang-chat:emoji'))
+    await button(page, 'Emoji').click()
+    await page.getByRole('searchbox', { name: 'Search emoji' }).fill('fox')
+    await button(page, '🦊').click()
+    assert.match(await recent(), /^🦊/)
+    await end(page)
+    await shows(recent, null)
+  }
+})
+
 // This test is the last, because it changes the rules for all users.
 test('an admin sets the rules, and the controls of a user follow them', async (t) => {
   const [page, ida] = await Promise.all([browser.enter('admin'), browser.enter('Ida')])

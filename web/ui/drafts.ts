@@ -51,7 +51,9 @@ export class Drafts {
     if ([...this.extras.values()].some(({ picked }) => picked.length > 0)) event.preventDefault()
   }
 
+  // clear also deletes the recent emoji, which tell what the user has written.
   clear(user: string): void {
+    forget('emoji')
     const note = { key: this.prefix(user) }
     this.receive(note)
     this.listen().postMessage(note)
@@ -59,6 +61,7 @@ export class Drafts {
 
   // keepOnly deletes the drafts of all other users, or of everybody.
   keepOnly(user?: string): void {
+    if (!user) forget('emoji')
     const spared = user && this.prefix(user)
     this.drop(key => !spared || !key.startsWith(spared))
     if (this.scope !== undefined) forget(`${this.scope}draft:`, spared)
