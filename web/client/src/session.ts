@@ -545,9 +545,8 @@ export abstract class Session extends Emitter<ChatEvents> implements Hub {
     if (old?.mentions) this.account.inbox.marked()
   }
 
-  /** checkAccess reloads the open views of a room, which a refusal empties. A reader who is no member gets no row that says so. */
   #checkAccess(room = ''): void {
-    for (const { views } of this.list.known(room)) if (!views.isDenied) views.reload().catch(() => {})
+    for (const state of this.list.known(room)) state.checkAccess()
   }
 
   #signalled({ from, ts, data }: Signalled): void {
@@ -560,7 +559,6 @@ export abstract class Session extends Emitter<ChatEvents> implements Hub {
     else if (error.op === 'publish') this.outbox.refused(error)
     else if (error.topic?.endsWith('/me/changes')) this.#sync?.end('refused')
     else if (error.op === 'subscribe' && error.code === 'limit') this.report(problemFrom(error)) // a room or user stays without changes
-    else if (error.code === 'banned') for (const room of this.list.known(error.topic?.split('/').at(-2) ?? '')) room.banned()
     if (/\/(live\/(?!typing\/)|cheer\/)/.test(error.topic ?? '')) this.report(problemFrom(error)) // there is no message to show it at
   }
 }

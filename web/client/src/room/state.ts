@@ -192,8 +192,9 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     for (const watcher of this.#watchers) watcher.lost()
   }
 
-  /** banned makes the watchers load again, so that they learn of the ban from the refusal. */
-  banned(): void {
+  /** checkAccess loads views and watchers again, which a refusal empties. A non-member gets no row about a ban. */
+  checkAccess(): void {
+    if (!this.views.isDenied) this.views.reload().catch(() => {})
     for (const watcher of this.#watchers) watcher.lost()
   }
 
