@@ -1,1 +1,0 @@
-import{Et as e,Sn as t}from"./chat-DLSm-9il.js";function n(n){let r=new CSSStyleSheet;return r.replaceSync(n),function(){let{frame:n}=e();t(()=>{let e=n.current?.getRootNode();e&&!e.adoptedStyleSheets.includes(r)&&(e.adoptedStyleSheets=[...e.adoptedStyleSheets,r])},[])}}export{n as t};
