@@ -33,6 +33,13 @@ test('an erased user leaves an open direct room and the list, and the field clos
   await gone(page, /secret/i)
   assert.equal(await page.locator('textarea').count(), 0)
   await checkAccess(page)
+
+  const admin = await elsewhere(t, node.url, 'admin')
+  await shows(async () => (await admin.call('user.get', { user: 'bob' })).removed.done_at > 0, true)
+  await admin.call('user.register', { user: 'bob', password: 'correct horse' })
+  await page.reload()
+  await write(page, 'to the new Bob')
+  await shows(async () => (await admin.call('history', { room: 'dm~ann~bob' })).messages.at(-1).data?.text, 'to the new Bob')
 })
 
 test('an erased user leaves the messages and pins of a group, also while it is busy', async (t) => {

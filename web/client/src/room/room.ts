@@ -25,10 +25,6 @@ export class ChatRoom extends RoomState implements Room {
 
   get denied(): boolean { return this.views.isDenied }
 
-  get peerDeleted(): boolean {
-    return this.listed?.kind === 'direct' && this.listed.members < 2 && this.peer?.id !== this.hub.me.id
-  }
-
   get peer(): User | undefined {
     const users = /^dm~(.*)~(.+)$/.exec(this.id)?.slice(1)
     const { me, people } = this.hub

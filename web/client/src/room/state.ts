@@ -38,6 +38,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
   readonly #erasures: Erasures
   readonly #watchers = new Set<Watcher>()
   #head = 0 // seq of the last packet on the topic head
+  #hasNewPeer = false // an admin has given the name of the deleted peer to a new user
   #counted = 0 // the number of members includes the entries up to this seq
 
   constructor(id: string, protected readonly hub: Hub) {
@@ -58,7 +59,10 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
       hidesHistory: () => this.meta?.history === 'joined',
       counted: members => { this.listing.counted(members) },
       changed,
-      loaded: () => { void this.confirmState() },
+      loaded: () => {
+        void this.confirmState()
+        void this.#checkPeer()
+      },
       closed: () => {
         this.lists.closed()
         this.lost()
@@ -68,6 +72,23 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
 
   get id(): string {
     return this.channel.id
+  }
+
+  get peerDeleted(): boolean {
+    return this.#formerPeer !== undefined && !this.#hasNewPeer
+  }
+
+  get #formerPeer(): string | undefined {
+    const { kind, members = 2, peer } = this.listed ?? {}
+    return kind === 'direct' && members < 2 && peer?.user !== this.hub.me.id ? peer?.user : undefined
+  }
+
+  async #checkPeer(): Promise<void> {
+    const user = this.#formerPeer
+    if (user === undefined) return
+    const profile = await this.hub.calls.read<{ deleted?: string }>('user.get', { user }).catch(() => undefined)
+    this.#hasNewPeer = profile !== undefined && !profile.deleted
+    this.changed()
   }
 
   /** listed is the room as in the list of the user's rooms. */
@@ -248,6 +269,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
   }
 
   #left(user: string): void {
+    this.#hasNewPeer = false
     const written = this.views.newestOf(user)
     if (written) this.#erasures.left(written)
   }
