@@ -52,6 +52,15 @@ func FuzzHead(f *testing.F) {
 	})
 }
 
+func FuzzUsage(f *testing.F) {
+	f.Add(Usage{Users: 1, Rooms: 2, Messages: 3, MessageBytes: 400, FileBytes: 1 << 40}.appendTo(nil))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		if u, err := decodeUsage(data); err == nil {
+			stable(t, u, func(u Usage) (Usage, error) { return decodeUsage(u.appendTo(nil)) })
+		}
+	})
+}
+
 func FuzzLevel(f *testing.F) {
 	f.Add(encodeLevel(2))
 	f.Fuzz(func(t *testing.T, data []byte) {

@@ -44,6 +44,14 @@ func (u Usage) plus(other Usage, n int64) Usage {
 	return u
 }
 
+func (u Usage) appendTo(b []byte) []byte {
+	b = append(b, usageVersion)
+	for _, field := range u.fields() {
+		b = binary.AppendVarint(b, *field)
+	}
+	return b
+}
+
 func decodeUsage(b []byte) (u Usage, err error) {
 	r := readRecord(b, usageVersion)
 	for _, field := range u.fields() {
@@ -174,10 +182,7 @@ func (t *tx) writeUsages() {
 			t.delUncached(key(prefixUsage, ns))
 			continue
 		}
-		t.buf = append(t.buf[:0], usageVersion)
-		for _, field := range u.fields() {
-			t.buf = binary.AppendVarint(t.buf, *field)
-		}
+		t.buf = u.appendTo(t.buf[:0])
 		t.setUncached(key(prefixUsage, ns), t.buf)
 	}
 }

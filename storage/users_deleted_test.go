@@ -111,11 +111,15 @@ func TestDeletionLeavesNoKeysOfTheUser(t *testing.T) {
 			}
 		}
 		for _, name := range testRooms {
+			l.do(holding(room(name), false)) // a deletion waits for a room on hold
 			l.emptyRoom(room(name))
 		}
 		l.carry()
 		for _, user := range testUsers {
 			l.do(&command.DeleteUser{Key: someone(user), By: command.Actor{User: "root", Admin: true}, Mode: command.Anonymise})
+			for _, name := range testRooms {
+				l.do(&command.ResumeDeletion{Key: someone(user), Room: name})
+			}
 		}
 		deletions, err := l.s.Deletions(len(testUsers))
 		if err != nil {

@@ -17,7 +17,7 @@ import (
 // The public list of codes, in its order.
 const contract = "unauthenticated token_expired guest_read_only not_member muted banned room_frozen slow_mode " +
 	"rate_limited too_large bad_payload cid_conflict conflict not_found forbidden unsupported limit token_expiring " +
-	"filtered no_quorum storage_full outcome_unknown moved level_too_low repeated"
+	"filtered no_quorum storage_full outcome_unknown moved level_too_low repeated suspended"
 
 func TestTableIsTheContract(t *testing.T) {
 	var got []string
