@@ -137,6 +137,17 @@ async function countRequests({ ops }) {
   return [...metrics.matchAll(/^madang_publishes_received_total\S* (\S+)/gm)].reduce((sum, [, count]) => sum + Number(count), 0)
 }
 
+// settledRequests counts once the app has made the requests of its startup, such as those that save its rooms.
+async function settledRequests(node) {
+  let last = {}
+  await until(async () => {
+    const count = await countRequests(node)
+    if (count !== last.count) last = { count, at: Date.now() }
+    return Date.now() - last.at > 1000
+  })
+  return last.count
+}
+
 const numbersOf = async (app) => (await app.do('feedTexts')).map(Number).filter(Boolean)
 
 function checkConsecutive(numbers) {
@@ -151,7 +162,7 @@ scenario('feeds')('a long room opens at a search hit with three requests, and pa
   await ann.shows('rooms', 1, (rows) => rows.length)
   const hit = longRoom / 2
   const [{ seq }] = (await callAs(node, 'ann', `/rooms/archive/messages?from_ts=${1_700_000_000_000 + hit - 1}&after=0&limit=1`)).messages
-  const requests = await countRequests(node)
+  const requests = await settledRequests(node)
   await ann.do('openFeed', `archive ${seq}`)
   await until(async () => (await numbersOf(ann)).includes(hit))
   assert.ok(await countRequests(node) - requests <= 3, `${await countRequests(node) - requests} requests`)
