@@ -152,6 +152,11 @@ func TestCallsAreServedWhilePublishersWait(t *testing.T) {
 		n, room := c.Followers()[0], chat.Room(t)
 		web, node := webtest.Login(t, n.At().Web, "web", "x"), n.App.Node()
 		mqtttest.Dial(t, n.At(), mqtttest.Options{User: "ann"}).Say(room, "here")
+		// A late result would lower the count below, and hide the call.
+		sim.Eventually(t, "all commands have their results", func() bool {
+			pending, _ := node.Pending()
+			return pending == 0
+		})
 		c.Isolate(n)
 		for node.Space() == nil {
 			command.NodeLog{Node: node}.Propose(&command.Trim{Room: storage.RoomKey{NS: "chat", Room: room}}, command.Ignore)

@@ -45,11 +45,9 @@ func TestMuteReachesTheDevicesOfTheMember(t *testing.T) {
 		n := testcluster.Start(t, testcluster.Options{})
 		owner := chat.Login(t, n, "ann")
 		chat.MustRequest(t, n, owner, "POST /rooms", `{"room":"r"}`)
-		chat.MustRequest(t, n, owner, "POST /rooms/r/invite", `{"user":"bob"}`)
 		bob := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "bob", ClientID: "phone"})
-		sim.Settle()
 		bob.Subscribe("chat/me/rooms")
-		for _, act := range []string{"mute", "unmute"} {
+		for _, act := range []string{"invite", "mute", "unmute"} {
 			chat.MustRequest(t, n, owner, "POST /rooms/r/"+act, `{"user":"bob"}`)
 			if row := string(bob.Next().Payload); !strings.Contains(row, `"role":"member"`) || strings.Contains(row, `"muted":true`) != (act == "mute") {
 				t.Errorf("after %s: %s", act, row)
