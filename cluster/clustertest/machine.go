@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -150,11 +151,11 @@ func (m *Machine) Applied() (uint64, int64) {
 	return m.state.Index, m.state.Time
 }
 
-// Commands returns all commands applied so far.
+// Commands returns all commands applied so far, except the comparisons, which the leader proposes at its own pace.
 func (m *Machine) Commands() []string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return append([]string(nil), m.state.Commands...)
+	return slices.DeleteFunc(slices.Clone(m.state.Commands), func(c string) bool { return c == check })
 }
 
 // Sync implements cluster.StateMachine.
