@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"net"
 	"os"
 	"path/filepath"
@@ -204,7 +205,10 @@ type foundingPromise struct {
 	Kept bool `json:"kept,omitempty"`
 
 	Cluster string `json:"cluster,omitempty"` // see identity.go
+	Sum     uint32 `json:"sum,omitempty"`     // of Cluster, since a node with a damaged id would be refused as a stranger
 }
+
+func (w *foundingPromise) sum() uint32 { return crc32.Checksum([]byte(w.Cluster), crcTable) }
 
 // promises reports whether this is a promise to found a cluster of these members, and not kept yet.
 func (w *foundingPromise) promises(members []Member) bool {
@@ -282,6 +286,7 @@ func (n *Node) retirePromise() error {
 }
 
 func (c *Config) writePromise(w foundingPromise) error {
+	w.Sum = w.sum()
 	data, err := json.Marshal(w)
 	if err != nil {
 		return err
@@ -300,7 +305,7 @@ func (c *Config) readPromise() (*foundingPromise, error) {
 		return nil, err
 	}
 	var w foundingPromise
-	if err := json.Unmarshal(data, &w); err != nil {
+	if err := json.Unmarshal(data, &w); err != nil || w.Sum != w.sum() {
 		return nil, fmt.Errorf("%w: %s", ErrDamaged, c.promisePath())
 	}
 	return &w, nil

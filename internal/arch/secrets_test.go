@@ -56,6 +56,7 @@ var harmless = map[string]string{
 	"node/backup/proof.go: p != c.proof": "names of empty objects in a backup",
 
 	"cluster/skip.go: crc32.ChecksumIEEE(cmd) == id.Sum": "of a command in our log",
+	"cluster/join.go: w.Sum != w.sum()":                  "of a file of ours",
 
 	"storage/revocations.go: bytes.Equal(own.Sum, r.Sum)": "two states of a record",
 	"storage/undone.go: later.Hash != own.Hash":           "two states of a record",

@@ -2,6 +2,8 @@ package faultsearch
 
 import (
 	"bytes"
+	"encoding/json"
+	"hash/crc32"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -303,8 +305,19 @@ func (s scene) poison() {
 	}
 }
 
-// foreignID begins the id of the cluster on a disk that loseDisk has relabelled.
-const foreignID = `"cluster":"another`
+// foreignID is the id of the cluster on a disk that loseDisk has relabelled.
+const foreignID = "another-cluster"
+
+// relabel returns a promise with foreignID, or nil if the promise has no id.
+func relabel(promise []byte) []byte {
+	var fields map[string]any
+	if json.Unmarshal(promise, &fields) != nil || fields["cluster"] == nil {
+		return nil
+	}
+	fields["cluster"], fields["sum"] = foreignID, crc32.Checksum([]byte(foreignID), crc32.MakeTable(crc32.Castagnoli))
+	foreign, _ := json.Marshal(fields)
+	return foreign
+}
 
 // loseDisk restarts a node with an empty disk, without its log, or with a disk that is old or of another cluster.
 func (s scene) loseDisk() {
@@ -321,7 +334,7 @@ func (s scene) loseDisk() {
 		},
 		func(mem *vfs.MemFS) *vfs.MemFS { // Only whole nodes have the cluster level for ids.
 			promise, _ := disk.ReadFile(vfsdisk.New(mem), promiseFile, 1<<20)
-			if foreign := bytes.Replace(promise, []byte(`"cluster":"`), []byte(foreignID), 1); len(foreign) > len(promise) {
+			if foreign := relabel(promise); foreign != nil {
 				w.notef("%s gets the disk of another cluster: %v", h, disk.WriteFile(vfsdisk.New(mem), promiseFile, foreign))
 			}
 			return mem
