@@ -62,7 +62,10 @@ func (t *tx) putNamespace(c *command.PutNamespace) command.Result {
 	setIfGiven(&tenant.MaxUsers, c.MaxUsers)
 	setIfGiven(&tenant.MaxFileBytes, c.MaxFileBytes)
 	if differs(c.IsSuspended, tenant.SuspendedAt != 0) {
-		tenant.SuspendedAt, t.changed.Placed = int64(countIf(*c.IsSuspended))*max(t.now, 1), true
+		tenant.SuspendedAt, t.changed.Placed = 0, true
+		if *c.IsSuspended {
+			tenant.SuspendedAt = max(t.now, 1)
+		}
 	}
 	next.Tenant = &tenant
 	r := t.changeRules(c.NS, next)
