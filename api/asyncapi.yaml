@@ -586,6 +586,9 @@ components:
           properties:
             seq: {$ref: "#/components/schemas/number"}
             since: {type: integer}
+        rewrites:
+          description: "Grows when the deletion of a user changes stored messages. Load the history again."
+          type: integer
         limits: {type: object}
         pinned: {type: array, items: {$ref: "#/components/schemas/number"}}
         attributes: {type: object}

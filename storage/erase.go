@@ -188,6 +188,15 @@ func (t *tx) replaceEntry(d *draft, e *Entry) {
 	d.replaced[e.Seq] = e
 }
 
+// rewriteEntry is replaceEntry for a change that no later entry reports. Clients notice it by the room's count.
+func (t *tx) rewriteEntry(d *draft, e *Entry) {
+	t.replaceEntry(d, e)
+	d.rewritten = true
+	if t.has(since.Rewrites) && d.key.IsRoom() && d.settings != nil {
+		d.changeSettings().Rewrites++
+	}
+}
+
 // stubIfUnparsable replaces an entry by a stub if its record is intact but its JSON cannot be parsed, because no name
 // could be removed from it. It returns the stub, or else e.
 func (t *tx) stubIfUnparsable(d *draft, e *Entry) *Entry {
@@ -205,7 +214,6 @@ func (t *tx) stubIfUnparsable(d *draft, e *Entry) *Entry {
 		t.endMessage(d, e)
 	}
 	stub := e.stub(d.key, tail)
-	t.replaceEntry(d, stub)
-	d.rewritten = true
+	t.rewriteEntry(d, stub)
 	return stub
 }

@@ -60,6 +60,9 @@ func (t *tx) importHistory(c *command.ImportHistory) command.Result {
 func (t *tx) beginHistory(d *draft, p *Imported, c *command.ImportHistory) command.Result {
 	switch isSame := d.exists() && p.History != nil && p.History.Source == c.Source; {
 	case isSame && c.Begin != nil && p.Room != nil: // the room is not open yet, so a corrected file replaces its settings
+		if t.has(since.ReimportStamps) {
+			t.stampRoom(d)
+		}
 		return t.importSettings(d, p, new(*c.Begin))
 	case isSame:
 		return command.Result{}

@@ -41,3 +41,27 @@ func TestHistoryHasReadMarksFromLevel8(t *testing.T) {
 		}
 	}
 }
+
+func TestCorrectedHistoryChangesTheRowFromLevel8(t *testing.T) {
+	for level, want := range map[int]bool{7: false, 8: true} {
+		l := newTestLog(t)
+		l.raise(level)
+		c := command.ImportHistory{
+			Room: room("r"), By: command.Actor{User: "root", Admin: true}, Source: "old",
+			Begin:   &command.ImportRoom{Kind: command.Private, Name: "Lunhc"},
+			Members: []command.HistoryMember{{User: "bob", Role: command.RoleMember}},
+		}
+		l.done(&c)
+		before := l.s.Revision()
+		c.Begin.Name = "Lunch"
+		l.done(&c)
+		r, err := l.s.Room(room("r"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := l.s.HasRowChanged(r, "bob", &Mark{}, before); err != nil || got != want || r.Name != "Lunch" {
+			t.Errorf("level %d: the row of %q has changed: %v, want %v (%v)", level, r.Name, got, want, err)
+		}
+		l.verify()
+	}
+}

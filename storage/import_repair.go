@@ -112,8 +112,7 @@ func (t *tx) repairEntry(room RoomKey, seq uint64, stored []byte) error {
 	}
 	e.JSON = normal
 	d := t.room(room)
-	t.replaceEntry(d, e)
-	d.rewritten = true
+	t.rewriteEntry(d, e)
 	eachNameIn(room, e, func(user string) {
 		if mode := t.deletionSince(room.NS, user, e.TS); mode == "" {
 			t.indexName(room, user, seq)

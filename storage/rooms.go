@@ -251,6 +251,8 @@ type settings struct {
 	// Since level 8.
 	BeforeSendByAdmin bool  `cbor:"71,keyasint,omitempty"`  // an admin has set BeforeSend
 	HeldAt            int64 `cbor:"120,keyasint,omitempty"` // log time at which an admin put the room on hold; 0 = no hold
+
+	Rewrites uint64 `cbor:"121,keyasint,omitempty"` // number of changes to stored entries that no later entry reports
 }
 
 // Room is an immutable snapshot of a room: its settings and its head. Its slices must not be changed.

@@ -53,6 +53,7 @@ var rulesOfLevels = map[string]string{
 
 	"putNamespace": "TestRestoreOfAnOlderLevelHoldsAndSuspendsNothing",
 	"hold":         "TestRestoreOfAnOlderLevelHoldsAndSuspendsNothing",
+	"rewriteEntry": "TestRewritesAreCountedFromLevel8",
 	"isCounted":    "TestUsageIsCountedFromLevel8",
 	"countDraft":   "TestUsageIsCountedFromLevel8",
 
@@ -94,6 +95,7 @@ var rulesOfLevels = map[string]string{
 	"importReader": "TestImportedMemberReadsNoHiddenMessageFromLevel6",
 
 	"importHistory": "TestHistoryHasReadMarksFromLevel8",
+	"beginHistory":  "TestCorrectedHistoryChangesTheRowFromLevel8",
 
 	"importSettings": "TestPublicManagedRoomIsImportedFromLevel6",
 	"besideJoining":  "TestMarkStopsBeforeTheJoiningFromLevel6",

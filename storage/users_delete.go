@@ -240,8 +240,7 @@ func (t *tx) removeName(d *draft, seq uint64, user string, mode command.DeleteMo
 		next.JSON = withoutWords(&next, inbox, len(prefix)+len(from))
 	}
 	if !bytes.Equal(next.JSON, e.JSON) {
-		t.replaceEntry(d, &next)
-		d.rewritten = true
+		t.rewriteEntry(d, &next)
 	}
 	return e.User == user && e.Message()
 }

@@ -97,6 +97,23 @@ func TestDeletionIsCountedFromLevel2(t *testing.T) {
 	}
 }
 
+func TestRewritesAreCountedFromLevel8(t *testing.T) {
+	for level, want := range map[int]uint64{7: 0, 8: 2} {
+		l := newTestLog(t)
+		l.raise(level)
+		for _, user := range []string{"ann", "bob", "ann"} {
+			l.done(say("r", user, "hello"))
+		}
+		l.done(&command.DeleteUser{Key: someone("ann"), By: from("ann"), Mode: command.Erase})
+		page := &command.DeletePage{Key: someone("ann"), Run: 1, Room: "r", Entries: []uint64{1, 2, 3}}
+		l.done(page)
+		l.done(page) // a retry changes no entry
+		if r, err := l.s.Room(room("r")); err != nil || r.Rewrites != want {
+			t.Errorf("level %d: %+v, %v; want %d rewrites", level, r, err, want)
+		}
+	}
+}
+
 // After any commands, a deletion leaves no key that begins with the namespace and the user, except the record that blocks
 // the name.
 func TestDeletionLeavesNoKeysOfTheUser(t *testing.T) {

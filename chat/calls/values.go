@@ -36,6 +36,8 @@ type Meta struct {
 
 	RaidSettings
 	Cleared *ClearedRange `json:"cleared,omitempty" doc:"the range of the newest mod.clear"`
+
+	Rewrites uint64 `json:"rewrites,omitempty" doc:"grows when the deletion of a user changes stored messages"`
 }
 
 // MetaLimits are the limits of a room; 0 = no limit.
@@ -52,7 +54,7 @@ func (c *Calls) Meta(r *storage.Room) []byte {
 		Limits: MetaLimits{Message: c.limits().Message, Members: c.cfg.RoomMembers}, Pinned: c.ReadablePins(r),
 		History: historyOf(r), Managed: r.IsManaged, Attributes: AttributesOf(r.Attributes),
 		MaxLength: r.MaxLength, NoFiles: r.NoFiles, RaidSettings: RaidSettingsOf(r), Cleared: ClearedRangeOf(r),
-		Hold: r.IsOnHold(),
+		Hold: r.IsOnHold(), Rewrites: r.Rewrites,
 	})
 	if err != nil {
 		c.log.Error("encode meta", "room", r.Key.Room, "err", err)

@@ -119,8 +119,10 @@ const (
 	ReliableAllRooms    = 8 // $all/ grants QoS 1; an older node would resume such a session without its messages
 	FoundingID          = 8 // a new cluster gets an id from its founder
 	ImportedMarks       = 8 // a history from another system has the read mark of each member
+	ReimportStamps      = 8 // a corrected file changes the rows of a room whose import is unfinished
 	SSOLinks            = 8 // an invitation link binds its account to a person at the OpenID provider
 	Usage               = 8 // each namespace counts its users, rooms, messages and files
 	EditWindow          = 8 // a namespace limits how long authors may edit and delete
+	Rewrites            = 8 // a room counts the entries that a deletion of a user rewrites
 	Holds               = 8 // a room on hold loses nothing
 )
