@@ -22,6 +22,7 @@ const codesHead = `# Errors
 HTTP errors have the format of RFC 9457, with the ` + "`code`" + ` as a field. ` + "`chat/me/error`" + ` has the same codes. PUBACK, SUBACK and CONNACK are
 the reason codes of MQTT 5. A CONNACK of MQTT 3.1.1 has 3 (unavailable), 4 (bad login) or 5 (not authorised). **Retry** means that the
 same request can succeed later, in ` + "`retry_after`" + ` seconds if that is given. A fault of the broker has the code ` + "`internal`" + ` and the status 500.
+A CONNACK of MQTT 5 names these errors in its user property ` + "`code`" + `.
 
 | code | HTTP | PUBACK | SUBACK | CONNACK | retry | |
 |---|---|---|---|---|---|---|

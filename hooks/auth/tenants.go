@@ -41,7 +41,6 @@ func (c *Chain) refuseSuspended(ns string) *Refusal {
 	if c.tenant(ns).SuspendedAt == 0 {
 		return nil
 	}
-	// Clients recognise a CONNACK of a suspension by the first four words (docs/build/networks.md).
 	title := fmt.Sprintf("the operator has suspended namespace %q; try again when it is resumed", ns)
 	return &Refusal{Code: CodeSuspended, Title: title, RetryAfter: suspendedPause, IsUnserved: true}
 }

@@ -243,8 +243,12 @@ func TestSuspensionStopsATenantAndLosesNothing(t *testing.T) {
 		sent := len(pushes.Requests())
 		for _, c := range []caller{ann, s.birchKey, s.byIssuer("birch/boss", "admin")} {
 			c.expect("GET /rooms", "", code("suspended"), "!revoked")
-			if _, err := c.tryConnectAs("-", "tablet"); err == nil {
-				t.Error("a client of a suspended namespace connects")
+			tablet, err := c.tryConnectAs("-", "tablet")
+			if err == nil || tablet == nil {
+				t.Fatalf("a client of a suspended namespace gets no refusal: %v", err)
+			}
+			if got := tablet.Connack.Properties.User; len(got) != 1 || got[0].Key != "code" || got[0].Val != "suspended" {
+				t.Errorf("the CONNACK has the user properties %v, want code=suspended", got)
 			}
 		}
 		ann.with("").expect(link, "", code("suspended"))
