@@ -139,7 +139,7 @@ func (s *Service) Logout(ctx context.Context, id auth.Identity, in LogoutInput) 
 	case id.Visitor && in.Device != "": // each name would add a record
 		return LoggedOut{}, access.RefuseVisitor(id, "log out other devices")
 	case !topic.ValidUser(in.User):
-		return LoggedOut{}, calls.NoUser(in.User)
+		return LoggedOut{}, calls.BadUser(in.User)
 	case in.All && in.Device != "", in.User != id.User && !in.All && in.Device == "":
 		return LoggedOut{}, problem.New(problem.BadPayload, "Give a device, or all.")
 	case !topic.ValidClientID(in.Device):

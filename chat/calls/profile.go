@@ -51,7 +51,7 @@ func (c *Calls) UserKey(id auth.Identity, user string) (k storage.UserKey, full 
 		return k, false, err
 	}
 	if !topic.ValidUser(user) {
-		return k, false, NoUser(user)
+		return k, false, BadUser(user)
 	}
 	return storage.UserKey{NS: id.Namespace, User: user}, id.Admin || id.User == user && !id.Service && id.By == "", nil
 }
