@@ -180,7 +180,7 @@ func linkOf(op *huma.Operation, r *http.Request) string {
 	return r.URL.Query().Get(files.LinkParam)
 }
 
-// clearCacheAtLogout lets a browser drop the files that it has cached for the user.
+// clearCacheAtLogout lets a browser drop the avatars that it has cached for the user.
 func (a *API) clearCacheAtLogout(ctx huma.Context, next func(huma.Context)) {
 	if ctx.Operation().OperationID == "logout" && a.cfg.Files != nil && a.cfg.Files.Enabled() {
 		ctx.SetHeader("Clear-Site-Data", `"cache"`)

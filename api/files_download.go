@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"encoding/hex"
-	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
@@ -20,7 +19,10 @@ const (
 	// filePolicy gives a file that is opened as a page an origin of its own, and no scripts. The rest lets the browser's viewer work.
 	filePolicy = "sandbox; default-src 'none'; img-src 'self'; media-src 'self'; style-src 'unsafe-inline'; frame-ancestors 'none'"
 
-	avatarCacheTime = 24 * time.Hour
+	// A browser must not write a file to its disk, because nothing can remove it there when the login is revoked.
+	fileCaching   = "no-store"
+	avatarCaching = "private, max-age=86400"
+
 	recheckInterval = time.Second // between checks of the reader's rights during a download
 )
 
@@ -36,11 +38,7 @@ func (a *API) sendFile(r fileRequest, in *downloadParams, thumb bool) error {
 		return err
 	}
 	defer c.Reader.Close()
-	var keep time.Duration // without a link, the address is the same for all users of a browser
-	if in.Link != "" {
-		keep = clock.Until(r.id.Expires)
-	}
-	setFileHeaders(r.w.Header(), c, keep, in.Download)
+	setFileHeaders(r.w.Header(), c, fileCaching, in.Download)
 	return a.sendContent(r, c, func() error {
 		if clock.Since(checked) < recheckInterval {
 			return nil
@@ -73,13 +71,12 @@ func (a *API) sendAvatar(r fileRequest, in *avatarParams) error {
 		return err
 	}
 	defer c.Reader.Close()
-	setFileHeaders(r.w.Header(), c, avatarCacheTime, false)
+	setFileHeaders(r.w.Header(), c, avatarCaching, false)
 	return a.sendContent(r, c, r.Context().Err)
 }
 
-// setFileHeaders lets a browser show the types that cannot run a script, and only save all others. keep is how long it may use
-// its copy without asking.
-func setFileHeaders(h http.Header, c *files.Content, keep time.Duration, isAttachment bool) {
+// setFileHeaders lets a browser show the types that cannot run a script, and only save all others.
+func setFileHeaders(h http.Header, c *files.Content, caching string, isAttachment bool) {
 	kind, disposition := c.Type, "inline"
 	if !picture.Inline(kind) {
 		kind, isAttachment = bytesType, true
@@ -93,10 +90,7 @@ func setFileHeaders(h http.Header, c *files.Content, keep time.Duration, isAttac
 	h.Set("Cross-Origin-Resource-Policy", "cross-origin")
 	h.Set("ETag", `"`+hex.EncodeToString(c.SHA256[:])+`"`)
 	h.Set("Vary", "Origin") // also without an Origin, or a script would get the cached answer to an <img>
-	h.Set("Cache-Control", "private, no-cache")
-	if keep > 0 {
-		h.Set("Cache-Control", fmt.Sprintf("private, max-age=%d", keep/time.Second))
-	}
+	h.Set("Cache-Control", caching)
 	if exposed := h.Get("Access-Control-Expose-Headers"); exposed != "" {
 		h.Set("Access-Control-Expose-Headers", exposed+", Accept-Ranges, Content-Disposition, Content-Range")
 	}
