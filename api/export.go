@@ -17,6 +17,7 @@ import (
 	"github.com/madang-chat/madang/chat/rpc"
 	"github.com/madang-chat/madang/chat/transfer"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/internal/accept"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/protocol/problem"
 )
@@ -162,7 +163,7 @@ func (a *API) export(
 		}, exportPart)
 		var to io.Writer = out
 		end := out.Flush
-		if takesGzip(o.AcceptEncoding) {
+		if accept.Encoding(o.AcceptEncoding, "gzip") {
 			h.Set("Content-Encoding", "gzip")
 			z := gzip.NewWriter(out)
 			to, end = z, func() error {
@@ -206,17 +207,6 @@ func (l *whileLoggedIn) Read(p []byte) (int, error) {
 		return 0, ended
 	}
 	return n, err
-}
-
-// takesGzip reports whether the client accepts gzip.
-func takesGzip(accept string) bool {
-	for part := range strings.SplitSeq(accept, ",") {
-		name, q, _ := strings.Cut(part, ";")
-		if strings.EqualFold(strings.TrimSpace(name), "gzip") && strings.ReplaceAll(q, " ", "") != "q=0" {
-			return true
-		}
-	}
-	return false
 }
 
 // isLong reports whether a request has no time limit: event streams, traces, exports and imports.

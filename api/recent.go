@@ -10,6 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/chat/cdn"
 	"github.com/madang-chat/madang/chat/rpc"
+	"github.com/madang-chat/madang/internal/accept"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/protocol/topic"
 )
@@ -56,7 +57,7 @@ func (a *API) serveRecent(w http.ResponseWriter, r *http.Request, room string, i
 	var body []byte
 	switch {
 	case err != nil:
-	case takesGzip(r.Header.Get("Accept-Encoding")):
+	case accept.Encoding(r.Header.Get("Accept-Encoding"), "gzip"):
 		body = response.Gzip
 		h.Set("Content-Encoding", "gzip")
 	default:

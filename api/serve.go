@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/chat/calls"
+	"github.com/madang-chat/madang/internal/accept"
 	"github.com/madang-chat/madang/protocol/limit"
 	"github.com/madang-chat/madang/protocol/problem"
 )
@@ -104,7 +105,7 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r.URL = withoutCacheParam(r.URL)
 	a.acceptBody(r, pattern)
 	w = out
-	if a.compressed[pattern] && takesGzip(r.Header.Get("Accept-Encoding")) {
+	if a.compressed[pattern] && accept.Encoding(r.Header.Get("Accept-Encoding"), "gzip") {
 		w = &gzipWriter{ResponseWriter: out, compressor: a.compressor}
 	}
 	if a.cached[pattern] {

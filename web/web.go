@@ -21,6 +21,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/madang-chat/madang/internal/accept"
 )
 
 // ChatPath is the address of the chat page.
@@ -92,11 +94,16 @@ func withNodes(policy string, origins []string) string {
 //go:embed dist
 var dist embed.FS
 
+// brotliSuffix marks the compressed copy of a file. The build makes it, because Brotli takes a second for a large
+// script.
+const brotliSuffix = ".br"
+
 // file is one built file. Each is read and compressed once, when it is first asked for.
 type file struct {
-	kind, tag    string
-	plain, small []byte
-	inline       string // the source of a content policy that allows the page's inline script; "" = it has none
+	kind, tag       string
+	plain           []byte
+	gzipped, brotli []byte // empty if the file has no such form
+	inline          string // the source of a content policy that allows the page's inline script; "" = it has none
 }
 
 // Pages serves the files under dist.
@@ -116,7 +123,7 @@ func New(origins map[string][]string) *Pages {
 		p.panels[desk] = strings.Replace(policies[panelPath], "frame-ancestors 'none'", ancestors, 1)
 	}
 	_ = fs.WalkDir(dist, "dist", func(name string, d fs.DirEntry, _ error) error { // an embedded directory has no errors
-		if !d.IsDir() && name != "dist"+statusPage {
+		if !d.IsDir() && name != "dist"+statusPage && path.Ext(name) != brotliSuffix {
 			p.files[strings.TrimPrefix(name, "dist")] = sync.OnceValue(func() *file { return read(name) })
 		}
 		return nil
@@ -131,8 +138,9 @@ func read(name string) *file {
 	w, _ := gzip.NewWriterLevel(&small, gzip.BestCompression)
 	_, _ = w.Write(plain)
 	_ = w.Close() // a buffer accepts everything
+	brotli, _ := dist.ReadFile(name + brotliSuffix)
 	return &file{
-		kind: contentTypeOf(name), tag: hex.EncodeToString(sum[:12]), plain: plain, small: small.Bytes(),
+		kind: contentTypeOf(name), tag: hex.EncodeToString(sum[:12]), plain: plain, gzipped: small.Bytes(), brotli: brotli,
 		inline: inlineSource(name, plain),
 	}
 }
@@ -222,8 +230,12 @@ func (f *file) serve(w http.ResponseWriter, r *http.Request, name, policy string
 	if path.Ext(name) == ".html" { // its policy changes with the nodes, and a cache may keep the old header after a 304
 		tag += fmt.Sprintf("-%08x", crc32.ChecksumIEEE([]byte(policy)))
 	}
-	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") && f.small != nil && len(f.small) < len(f.plain) {
-		body, tag = f.small, tag+"-gz"
+	switch accepted := r.Header.Get("Accept-Encoding"); {
+	case len(f.brotli) > 0 && accept.Encoding(accepted, "br"):
+		body, tag = f.brotli, tag+"-br"
+		h.Set("Content-Encoding", "br")
+	case len(f.gzipped) > 0 && len(f.gzipped) < len(f.plain) && accept.Encoding(accepted, "gzip"):
+		body, tag = f.gzipped, tag+"-gz"
 		h.Set("Content-Encoding", "gzip")
 	}
 	h.Set("ETag", `"`+tag+`"`)

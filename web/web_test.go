@@ -41,7 +41,7 @@ func TestPages(t *testing.T) {
 		"/lib/madang-chat.js": "text/javascript",
 		"/lib/mqtt.js":        "text/javascript", "/console/style.css": "text/css", "/console/icon.svg": "image/svg+xml",
 	} {
-		w := get(t, p, path, "Accept-Encoding: gzip, br")
+		w := get(t, p, path, "Accept-Encoding: gzip, br;q=0")
 		h := w.Header()
 		if w.Code != http.StatusOK || !strings.HasPrefix(h.Get("Content-Type"), kind) || withoutHash(h) != policyOf(path) {
 			t.Errorf("%s: %d %v", path, w.Code, h)
@@ -58,7 +58,8 @@ func TestPages(t *testing.T) {
 		if plain := get(t, p, path).Body.String(); err != nil || plain != string(unpacked) || plain == "" {
 			t.Errorf("%s has %d bytes, unpacked %d, %v", path, len(plain), len(unpacked), err)
 		}
-		if again := get(t, p, path, "Accept-Encoding: gzip, br", "If-None-Match: "+h.Get("ETag")); again.Code != http.StatusNotModified {
+		again := get(t, p, path, "Accept-Encoding: gzip", "If-None-Match: "+h.Get("ETag"))
+		if again.Code != http.StatusNotModified {
 			t.Errorf("%s is sent again: %d", path, again.Code)
 		}
 	}
@@ -67,6 +68,26 @@ func TestPages(t *testing.T) {
 	}
 	if shared := get(t, p, "/lib/madang-chat.js").Header().Get("Access-Control-Allow-Origin"); shared != "*" {
 		t.Errorf("pages of other origins cannot import the library: %q", shared)
+	}
+}
+
+func TestBrotliHasItsOwnTagAndNoAddress(t *testing.T) {
+	const name, both = "/lib/madang-chat.js", "Accept-Encoding: gzip, deflate, br, zstd"
+	p := New(nil)
+	built, err := dist.ReadFile("dist" + name + brotliSuffix)
+	w := get(t, p, name, both)
+	if err != nil || w.Header().Get("Content-Encoding") != "br" || w.Body.String() != string(built) {
+		t.Errorf("%d bytes with %v, want the %d of the build: %v", w.Body.Len(), w.Header(), len(built), err)
+	}
+	cached := "If-None-Match: " + w.Header().Get("ETag")
+	if code := get(t, p, name, both, cached).Code; code != http.StatusNotModified {
+		t.Errorf("the file is sent again: %d", code)
+	}
+	if code := get(t, p, name, "Accept-Encoding: gzip", cached).Code; code != http.StatusOK {
+		t.Errorf("a cache may use Brotli for a client without it: %d", code)
+	}
+	if p.Has(httptest.NewRequest(http.MethodGet, name+brotliSuffix, http.NoBody)) {
+		t.Error("the compressed copy has an address")
 	}
 }
 

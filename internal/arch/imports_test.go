@@ -100,7 +100,6 @@ func TestNoImportGoesUpwards(t *testing.T) {
 var leaves = map[string]string{
 	"chat/files/container": "it only reads and copies bytes",
 	"chat/files/picture":   "its child process runs as soon as the package is initialised",
-	"web":                  "it serves built files and knows nothing of the node",
 }
 
 // limited lists the trees that may import less than the order of layers allows. Each may also import its own tree and
@@ -109,6 +108,7 @@ var limited = []struct {
 	tree, may string // may has trees, separated by spaces
 	why       string
 }{
+	{"web", "", "it serves built files and knows nothing of the node"},
 	{"storage", "", "what is applied must not depend on raft, or on who asked"},
 	{"cluster/peer", "cluster/link", "it works without raft, and so without a majority"},
 	{"protocol/logs", "protocol", "whatever records an event imports it"},

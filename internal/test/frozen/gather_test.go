@@ -55,7 +55,8 @@ func library(t *testing.T, n *process.Node, source string) (rows []string) {
 		t.Fatal(err)
 	}
 	for _, f := range files {
-		if f.IsDir() { // parts that only the node's own modules import
+		// A directory has parts that only the node's own modules import, and a compressed copy has no address.
+		if f.IsDir() || filepath.Ext(f.Name()) == ".br" {
 			continue
 		}
 		path := "/lib/" + f.Name()
