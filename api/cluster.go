@@ -96,6 +96,8 @@ type Accounts struct {
 	Register string `json:"register" enum:"open,token,closed" doc:"who can register"`
 	Guest    bool   `json:"guest" doc:"public rooms can be read without a login"`
 	SSO      string `json:"sso,omitempty" enum:"offered,only" doc:"single sign-on of the pages; only: no password form"`
+
+	MinPasswordLength int `json:"min_password_length,omitempty" doc:"minimum characters of a new password"`
 }
 
 type connectRequest struct {

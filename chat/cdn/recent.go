@@ -49,6 +49,8 @@ type Recent struct {
 	SlowMode  int64  `json:"slow_mode,omitempty" doc:"minimal seconds between two messages of a viewer"`
 	MaxLength uint32 `json:"max_length,omitempty" doc:"the most characters of a message's text; absent = no limit"`
 
+	EditWindow int64 `json:"edit_window,omitempty" doc:"seconds for a viewer to delete; absent = no limit"`
+
 	calls.RaidSettings
 	Cleared *calls.ClearedRange `json:"cleared,omitempty" doc:"the range of the newest mod.clear"`
 
@@ -74,6 +76,7 @@ func (s *Service) build(ctx context.Context, r *room, isFirst bool) (*Response, 
 		Position:   revision.Index, Erased: min(s.lastErasure(r.key.Room), revision.Index),
 		Head: state.Head.Seq, First: state.Head.First,
 		Frozen: state.Frozen, SlowMode: state.Slow, MaxLength: state.MaxLength,
+		EditWindow:   s.cfg.Store.Rules(r.key.NS).EditWindow,
 		RaidSettings: calls.RaidSettingsOf(state), Cleared: calls.ClearedRangeOf(state),
 		Viewers: s.cfg.Connected(r.key),
 	}

@@ -175,6 +175,9 @@ func accountsOf(c *config.Auth) api.Accounts {
 		password = "needed"
 	}
 	accounts := api.Accounts{Password: password, Register: c.Register, Guest: c.Guest == "read"}
+	if password == "needed" {
+		accounts.MinPasswordLength = c.MinPasswordLength
+	}
 	switch {
 	case c.OIDC.Issuer == "":
 	case c.OIDC.PasswordForm:

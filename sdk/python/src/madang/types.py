@@ -1151,6 +1151,7 @@ Accounts = TypedDict("Accounts", {
     "guest": bool,  # public rooms can be read without a login
     "password": str,  # any: a name is enough; none: users have tokens of another service
     "register": str,  # who can register
+    "min_password_length": NotRequired[int],  # minimum characters of a new password
     "sso": NotRequired[str],  # single sign-on of the pages; only: no password form
 })
 
@@ -1349,6 +1350,7 @@ Recent = TypedDict("Recent", {
     "cheers": NotRequired[list[Cheers]],  # the cheers of the last seconds
     "cleared": NotRequired[ClearedRange],  # the range of the newest mod.clear
     "deleted": NotRequired[list[int]],  # seqs of the messages to remove from the screen
+    "edit_window": NotRequired[int],  # seconds for a viewer to delete; absent = no limit
     "frozen": NotRequired[bool],  # only owners, operators and admins write
     "max_length": NotRequired[int],  # the most characters of a message's text; absent = no limit
     "min_level": NotRequired[int],  # lowest user level that may write; absent = no limit

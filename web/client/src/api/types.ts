@@ -4421,6 +4421,8 @@ export interface Recent {
   cleared?: ClearedRange
   /** seqs of the messages to remove from the screen */
   deleted?: number[]
+  /** seconds for a viewer to delete; absent = no limit */
+  edit_window?: number
   /** a first page with a lower position may show text that has been erased */
   erased: number
   /** changes with pin and staff, which only the first page contains */
@@ -5321,6 +5323,8 @@ export interface AlertResult {
 export interface Accounts {
   /** public rooms can be read without a login */
   guest: boolean
+  /** minimum characters of a new password */
+  min_password_length?: number
   /** any: a name is enough; none: users have tokens of another service */
   password: 'any' | 'needed' | 'none'
   /** who can register */
