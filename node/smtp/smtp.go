@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -32,6 +33,8 @@ const (
 	// mailTimeout limits one mail. The server may deliver a mail whose response the client does not await, so a short
 	// limit repeats mails (RFC 5321, 4.5.3.2.6).
 	mailTimeout = 10 * time.Minute
+
+	loginFailed = 535 // SMTP response code (RFC 4954)
 )
 
 // Client has the settings of one server. It is immutable.
@@ -91,7 +94,7 @@ func (m *Client) Send(ctx context.Context, messages ...*mail.Msg) error {
 	case err != nil && errors.Is(context.Cause(ctx), context.DeadlineExceeded):
 		return fmt.Errorf("%s did not answer in time; check the port and %s.tls", m.Server, m.section)
 	case err != nil:
-		return fmt.Errorf("%s: %w", m.Server, err)
+		return fmt.Errorf("%s: %w%s", m.Server, err, m.advice(err))
 	}
 	timer.Stop()
 	for _, message := range messages {
@@ -106,6 +109,17 @@ func (m *Client) Send(ctx context.Context, messages ...*mail.Msg) error {
 		return fmt.Errorf("%s: %w", m.Server, err)
 	}
 	return nil
+}
+
+// advice names the settings that can fix an error of connect, or returns "".
+func (m *Client) advice(err error) string {
+	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
+		return fmt.Sprintf("; set %s.ca_file to the certificate of the server's CA", m.section)
+	}
+	if response, ok := errors.AsType[*textproto.Error](err); ok && response.Code == loginFailed {
+		return fmt.Sprintf("; check %[1]s.user and %[1]s.password_file", m.section)
+	}
+	return ""
 }
 
 // connect greets the server and logs in. The connection closes when ctx ends, because the library neither follows ctx
