@@ -29,6 +29,9 @@ func (s scene) readerOf(caller *item, name string) (scene, *item) {
 	return s, caller
 }
 
+// mustFit is false for a message that is larger than a whole first page. The page has it only if it compresses well.
+func mustFit(m object) bool { return len(fmt.Sprint(m["data"])) <= 16<<10 }
+
 // compareFirstPage checks that the first page contains the newest messages and announcements of the history.
 // The live layout has no threads, so the page also contains their answers.
 func compareFirstPage(c *call) {
@@ -45,9 +48,10 @@ func compareFirstPage(c *call) {
 		slices.SortFunc(all, func(a, b object) int { return cmp.Compare(a.number("seq"), b.number("seq")) })
 		shown := filter(all, func(m object) bool {
 			isKept := m.number("seq") >= page.result().number("first")
-			return isKept && m["deleted"] == nil && m["silent"] == nil && m["open"] == nil
+			return isKept && mustFit(m) && m["deleted"] == nil && m["silent"] == nil && m["open"] == nil
 		})
-		want, got := contentMarks(shown[max(0, len(shown)-50):]...), contentMarks(page.result().list("messages")...)
+		want := contentMarks(shown[max(0, len(shown)-50):]...)
+		got := contentMarks(filter(page.result().list("messages"), mustFit)...)
 		return fmt.Sprint(c.room, want), fmt.Sprint(c.room, got)
 	})
 }
