@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
-  accountRightsOf, canJoin, canLeave, cut, findLinks, firstLines, headingOf, isForwarded, isSafeAddress, isService, isVoiceNote, previewOfRoom, rightsOf,
-  rowsOf, textOfData,
+  accountRightsOf, canJoin, canLeave, cut, findLinks, firstLines, headingOf, isForwarded, isSafeAddress, isService, isVoiceNote, partnerOf, previewOfRoom,
+  rightsOf, rowsOf, textOfData,
 } from '@madang/chat/display'
 
 test('a link ends before a Korean particle, and misleading addresses are no links', () => {
@@ -72,6 +72,12 @@ test('a managed room names its peer and its subject, and has no way out', () => 
   assert.deepEqual([{ role: 'member' }, { role: 'member', managed: true }, { role: 'member', peer }, {}].map(canLeave), [true, false, false, false])
   assert.deepEqual([{ kind: 'public' }, { kind: 'public', managed: true }, { kind: 'public', role: 'member' }, {}].map(canJoin), [true, false, false, false])
   assert.deepEqual([{ id: 'svc~shop' }, peer].map(isService), [true, false])
+})
+
+test('only another user who still has an account is a partner', () => {
+  const peer = { id: 'bea', name: 'Bea' }
+  assert.equal(partnerOf({ peer }, 'ann'), peer)
+  assert.deepEqual([partnerOf({ peer }, 'bea'), partnerOf({ peer, peerDeleted: true }, 'ann'), partnerOf({}, 'ann')], [undefined, undefined, undefined])
 })
 
 test('in a namespace of the backend only admins have rights outside of rooms', () => {

@@ -98,6 +98,23 @@ test('held rows get the deletions of a time without a connection, also across a 
   await shows(() => rowsOf(next), ['deleted', 'second', 'deleted'], next)
 })
 
+test('the text of an erased viewer leaves a feed, also a held one and one that was offline', async (t) => {
+  const room = await stage(t)
+  await (await openChat(t, node, 'forgotten')).room(room.id).post('secret')
+  await room.post('stays')
+  const guests = [guestOf(t), guestOf(t), guestOf(t)]
+  const feeds = await Promise.all(guests.map((guest) => follow(t, guest.room(room.id))))
+  const secrets = () => feeds.map((feed) => rowsOf(feed).filter((text) => text === 'secret').length)
+  await shows(secrets, [1, 1, 1])
+  for (const feed of feeds.slice(1)) feed.hold(true)
+  await guests[2].pause()
+  await fillRoom(node, 'bob', room.id, numbered(60))
+  await (await openChat(t, node, 'admin')).call('user.delete', { user: 'forgotten', mode: 'erase' })
+  await shows(secrets, [0, 0, 1])
+  guests[2].resume()
+  await shows(secrets, [0, 0, 0])
+})
+
 test('a replay follows the time in both directions, and hides deleted messages', async (t) => {
   const room = await stage(t)
   const posted = []

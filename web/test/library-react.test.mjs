@@ -176,6 +176,21 @@ test('a refused room has its problem, and opens after an invitation', async (t) 
   await until(() => chat.room('club').messages.length === 0)
 })
 
+test('a ban fails a room that two components show, also for a reader who is no member', async (t) => {
+  const owner = await chatOf(t, 'judge')
+  const chat = await chatOf(t, 'rude')
+  for (const [id, settings] of Object.entries({ court: { kind: 'private', members: ['rude'] }, plaza: { kind: 'public' } })) {
+    const room = await owner.create(id, settings)
+    await room.post('the rules')
+    const probes = [roomProbe(), roomProbe()]
+    mount(t, provide(chat, ...probes.map((Room) => h(Room, { id }))))
+    await until(() => probes.every((Room) => Room.last?.status === 'ready' && Room.last.texts === 'the rules'))
+    await room.moderation.ban('rude')
+    await until(() => probes.every((Room) => Room.last.status === 'failed'), undefined, 20_000)
+    assert.deepEqual(probes.map(({ last }) => [last.room.problem.code, last.texts]), [['banned', ''], ['banned', '']])
+  }
+})
+
 test('a change during a concurrent render does not tear the screen', async (t) => {
   const chat = await chatOf(t, 'jon')
   const room = await chat.create('torn', { kind: 'public' })

@@ -92,6 +92,7 @@ const meta = shape({
   min_level: count,
   no_repeats: flag,
   cleared: maybe(shape({ seq: isCount, since: isNumber })),
+  rewrites: count,
 })
 
 const row = shape({

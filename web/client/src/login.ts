@@ -35,8 +35,9 @@ export async function register(url: string, user: { user: string; password: stri
 
 /** accounts returns how people can come in, so that a page shows the right form. */
 export async function accounts(url: string): Promise<Accounts> {
-  const answer = await request<{ accounts: Accounts }>(url, '/api/v1/connect')
-  return answer.accounts
+  const answer = await request<{ accounts: Accounts & { min_password_length?: number } }>(url, '/api/v1/connect')
+  const { min_password_length: minPasswordLength, ...ways } = answer.accounts
+  return minPasswordLength ? { ...ways, minPasswordLength } : ways
 }
 
 /** whyRefused asks the broker why it has refused a token, since a CONNACK only has a number. */

@@ -10,6 +10,7 @@ import type { Ack, Refused } from './wire.js'
 const pathOf = ({ room, type }: Item) => ['rooms', room, 'send', type]
 
 const takeoverDelay = 5000 // Another tab has this many ms to send its item itself.
+const overtakeDelay = 10_000 // max ms for which a message waits for an earlier upload
 const dedupeWindow = 72 * 3_600_000 // limits.dedupe_window: after it, a repeat would be a second message
 
 /** Reports are the calls that an outbox makes to its chat. */
@@ -27,15 +28,14 @@ interface Lane {
   timer?: ReturnType<typeof setTimeout>
 }
 
-/**
- * Outbox sends the items of each room in order, one after the other, until the broker has stored or refused them. Other items
- * overtake one whose files are being uploaded.
- */
+/** Outbox sends the items of each room in order, one after the other, until the broker has stored or refused them. */
 export class Outbox {
   items: Item[] = []
   ended: Problem | undefined
   #store: Store | undefined
   #link: Link | undefined
+  #openedAt = 0 // of the link
+  #isClosing = false // A pause has given up on the remaining uploads.
   #early: Set<Item> | undefined = new Set()
   readonly #lanes = new Map<string, Lane>() // by room
   readonly #uploadingRooms = new Set<string>()
@@ -131,6 +131,7 @@ export class Outbox {
 
   opened(link: Link): void {
     this.#link = link
+    this.#openedAt = Date.now()
     this.#early = undefined
     this.#catchUp()
   }
@@ -149,6 +150,14 @@ export class Outbox {
     while (this.#link && (this.isUploading || [...this.#lanes.values()].some(({ item }) => item))) {
       await new Promise<void>(go => { this.#idleWaits.push(go) })
     }
+  }
+
+  /** overtake sends the texts that wait for an upload which a pause leaves unfinished. */
+  async overtake(): Promise<void> {
+    this.#isClosing = true
+    this.#catchUp()
+    await this.drain()
+    this.#isClosing = false
   }
 
   /** setUploading records whether an upload of a room runs. */
@@ -229,7 +238,7 @@ export class Outbox {
     this.#settle(item, { code: 'closed', title: 'The message was discarded.' })
     this.#remove(item)
     for (const other of this.#followers(item)) this.#remove(other)
-    if (this.#lanes.get(item.room)?.item === item) this.#done(item.room)
+    this.#continueAfter(item)
   }
 
   /** acknowledged is called for each message of this user that the broker has stored. */
@@ -245,7 +254,7 @@ export class Outbox {
     this.#remove(item)
     this.reports.stored(item)
     this.#settle(item)
-    if (this.#lanes.get(item.room)?.item === item) this.#done(item.room)
+    this.#continueAfter(item)
   }
 
   /** refused handles an event of me/error. An event without a cid is about the item that is being sent to its topic. */
@@ -281,11 +290,10 @@ export class Outbox {
   #next(room: string): void {
     const link = this.#link
     if (!link || this.#lanes.has(room)) return
-    const item = this.items.find(item => item.room === room && !item.refused && !item.follows && !isUploading(item))
+    const item = this.#pick(room)
     if (!item) return
     if (this.#hasEndedElsewhere(item)) {
       this.discard(item)
-      this.#next(room)
       return
     }
     if (Date.now() - item.at > dedupeWindow) {
@@ -299,6 +307,29 @@ export class Outbox {
       if (!problem) this.acknowledged({ cid: item.cid, room, seq: 0, ts: item.at }) // only me/ack has the seq
       else if (problem.code !== 'offline') this.#refuse(item, problem)
     })
+  }
+
+  /**
+   * pick returns the item that a room sends now. An upload is overtaken at once by a change of a stored message, and by a message
+   * without files after overtakeDelay. Time without a connection does not count, because no upload runs then.
+   */
+  #pick(room: string): Item | undefined {
+    const waiting = this.items.filter(item => item.room === room && !item.refused && !item.follows)
+    const [first] = waiting
+    if (!first || !isUploading(first)) return first
+    const change = waiting.find(item => contentOf(item).target)
+    const text = waiting.find(item => !item.files)
+    if (change || !text) return change
+    const wait = Math.max(first.at, text.at, this.#openedAt) + overtakeDelay - Date.now()
+    if (wait <= 0 || this.#isClosing) return text
+    new Alarm(() => { this.#next(room) }).set(wait)
+    return undefined
+  }
+
+  /** continueAfter sends the items that have waited for one that has left the outbox. */
+  #continueAfter(item: Item): void {
+    if (this.#lanes.get(item.room)?.item === item) this.#free(item.room)
+    this.#next(item.room)
   }
 
   #free(room: string): void {

@@ -194,6 +194,7 @@ export abstract class Session extends Emitter<ChatEvents> implements Hub {
       await this.#loadingHome?.catch(() => {})
       await this.#transfers?.catch(() => {}) // the first upload starts when its code has loaded
       await this.outbox.drain()
+      if (this.paused) await this.outbox.overtake()
     }
     if (!this.paused) return
     if (this.status === 'connecting') this.status = 'offline'

@@ -37,8 +37,6 @@ type Mqtt = typeof import('mqtt').default
 const refusedLogin: unknown[] = [0x86, 0x87, 0x8a]
 /** Reason codes that ask for a wait: server busy, quota exceeded, connection rate exceeded. */
 const busyReasons: unknown[] = [0x89, 0x97, 0x9f]
-/** The reason code 0x88 also means that a node is failing, so only the reason string identifies a suspension. */
-const suspension = 'the operator has suspended'
 const useAnotherServer = 0x9c
 const serverMoved = 0x9d
 const partSize = 2048 // bytes in a WebSocket message; a browser shows nothing of one before its end
@@ -129,8 +127,8 @@ export class Socket {
         this.hasConnack = true
         const areAllFull = isConnack && reasonCode === useAnotherServer && backoff.refersAgain(url)
         if (areAllFull || busyReasons.includes(reasonCode)) noteBusy(namedWaitOf(properties?.reasonString))
-        const reason = properties?.reasonString
-        if (reason?.startsWith(suspension)) this.refusal = new ChatError('suspended', reason)
+        const code = properties?.userProperties?.code
+        if (code === 'suspended') this.refusal = new ChatError(code, properties?.reasonString ?? '')
         if (reasonCode === useAnotherServer) referred(properties?.serverReference ?? '')
         if (reasonCode !== serverMoved) return
         const moved = httpAddressOf(properties?.serverReference ?? '')

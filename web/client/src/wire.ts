@@ -154,6 +154,7 @@ export interface Meta extends Described {
   min_level?: number
   no_repeats?: boolean
   cleared?: ClearedRange
+  rewrites?: number
 }
 
 /** ClearedRange describes a moderator's clear. It deletes the viewers' messages from a time up to a seq. */

@@ -3,6 +3,7 @@
 export * from './colors.js'
 export * from './links.js'
 export * from './previews.js'
+export * from './problems.js'
 export * from './rights.js'
 export * from './runs.js'
 export * from './texts.js'

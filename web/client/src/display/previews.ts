@@ -55,6 +55,11 @@ export function headingOf({ name, peer }: Pick<Room, 'name' | 'peer'>): { title:
   return { title, subject: name === title ? undefined : name }
 }
 
+/** partnerOf returns the peer of a room, unless that is the user `me` or a deleted account. Only such a peer has a profile and presence. */
+export function partnerOf({ peer, peerDeleted }: Pick<Room, 'peer' | 'peerDeleted'>, me: string): User | undefined {
+  return peerDeleted || peer?.id === me ? undefined : peer
+}
+
 /** kindOfType returns picture, video, audio or file for the media type of a file. */
 export function kindOfType(type: string): FileKind {
   if (/^image\/(jpeg|png|gif|webp|avif)$/.test(type)) return 'picture'

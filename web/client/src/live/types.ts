@@ -68,6 +68,8 @@ export interface CdnRoom
   readonly banned: boolean
   /** Set while banned is true. */
   readonly ban?: Ban | undefined
+  /** The seconds in which a viewer can delete their own message; 0 means no limit. */
+  readonly editWindow?: number
   /** setLogin changes the user, and keeps the rows. */
   setLogin(login: Options['login'] | undefined): void
   report(seq: number, reason: ReportReason, text?: string): Promise<void>

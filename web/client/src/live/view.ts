@@ -77,6 +77,10 @@ export class LiveView extends ShownRows implements LiveFeed {
         this.#missedAfter ??= this.rows.seen
         this.#restart()
       },
+      rewritten: () => {
+        this.rows.held = undefined // No page would replace the older rows.
+        this.#restart()
+      },
       reset: () => {
         this.rows = new Rows()
         this.cleared = this.ban = undefined

@@ -27,7 +27,8 @@ export function useOpened<T extends Feed>(feed: Feed, snapshot: T, isMember: boo
   }, [feed])
 
   // A room that was refused opens when the user becomes a member. The first hold then keeps it open.
-  const mayRetry = problem !== undefined && isMember
+  // A view that has lost access asks again too, so that it gets the reason.
+  const mayRetry = problem ? isMember : snapshot.denied
   useEffect(() => mayRetry ? hold(feed, setOutcome) : undefined, [feed, mayRetry])
 
   const status = problem ? 'failed' : isSettled ? 'ready' : 'loading'

@@ -28,7 +28,7 @@ export interface FeedOwner {
 /** ChatFeed has the loaded messages of one view, with the user's own unsent ones at their end. */
 export class ChatFeed extends Emitter implements Feed {
   isOpen = false
-  isDenied = false // The user has lost access, so the open view is empty.
+  denied = false // The user has lost access, so the open view is empty.
   readonly log: Log
   protected readonly shown = new Shown()
   #hasPage = false
@@ -66,7 +66,7 @@ export class ChatFeed extends Emitter implements Feed {
   }
 
   get hasNewer(): boolean {
-    return this.isOpen && !this.#remembered && !this.#saved && this.log.hasNewer
+    return this.isOpen && !this.denied && !this.#remembered && !this.#saved && this.log.hasNewer
   }
 
   async open(around?: number): Promise<void> {
@@ -133,7 +133,7 @@ export class ChatFeed extends Emitter implements Feed {
   hold(): Hold {
     this.#holds++
     if (!this.isOpen) this.#held = this.open()
-    const opened = this.#held ?? this.#loading
+    const opened = this.denied ? this.open() : this.#held ?? this.#loading
     opened.catch(() => {}) // the caller need not wait for it
     let isReleased = false
     const release = () => {
@@ -235,7 +235,7 @@ export class ChatFeed extends Emitter implements Feed {
     await this.load(ask, page => {
       this.log.reset(page, around !== undefined)
       this.#hasPage = true
-      this.isDenied = false
+      this.denied = false
       this.#remembered = this.#saved = undefined
     })
     if (around !== undefined) await this.#loadAfter(around)
@@ -253,7 +253,7 @@ export class ChatFeed extends Emitter implements Feed {
   }
 
   #empty(): void {
-    this.#hasPage = this.isDenied = false
+    this.#hasPage = this.denied = false
     this.#remembered = this.#saved = undefined
     this.#stored = []
     this.#expiry.set(Infinity)
@@ -262,7 +262,7 @@ export class ChatFeed extends Emitter implements Feed {
 
   #deny(): void {
     this.#empty()
-    this.isDenied = true
+    this.denied = true
     this.refresh()
   }
 

@@ -2,9 +2,9 @@ import { Emitter } from '../events.js'
 import type { Hub } from '../hub.js'
 import type { RoomPacket } from '../incoming.js'
 import { isObject } from '../shape.js'
+import { Alarm } from '../time.js'
 import type { Described, Entry, Head, Listed, Meta, ThreadMark } from '../wire.js'
 import { Channel, smallRoom } from './channel.js'
-import { Erasures } from './erasures.js'
 import { Listing } from './listing.js'
 import { Lists } from './lists.js'
 import { Presence } from './presence.js'
@@ -16,11 +16,16 @@ import { Views } from './views.js'
 /** memberChanges has the events that change the members, and by how many. A banned user may not have been a member. */
 const memberChanges = new Map([['joined', 1], ['invited', 1], ['left', -1], ['removed', -1], ['banned', 0]])
 
+// ms until a room loads rewritten messages. A deletion takes several steps, and a crowd spreads by 1 ms for each viewer.
+const reloadPause = { least: 300, most: 10_000 }
+
 /** Watcher is a view with subscriptions of its own. */
 export interface Watcher {
   arrived(entry: Entry): void
   /** lost is called when entries may have been missed. */
   lost(): void
+  /** rewritten is called when stored messages have changed without an entry. */
+  rewritten(): void
   /** reset is called when another user has taken over the chat. */
   reset(): void
 }
@@ -35,7 +40,8 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
   protected values: Values
   protected described: Described | undefined // the name stays when the user has left
   protected meta: Meta | undefined
-  readonly #erasures: Erasures
+  readonly #nextReload = new Alarm(() => { this.#reloadRewritten() })
+  #isReloadDue = false
   readonly #watchers = new Set<Watcher>()
   #head = 0 // seq of the last packet on the topic head
   #hasNewPeer = false // an admin has given the name of the deleted peer to a new user
@@ -45,7 +51,6 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     super()
     const changed = () => { this.changed() }
     this.channel = new Channel(id, hub)
-    this.#erasures = new Erasures(this.channel, () => { this.#erased() })
     this.lists = new Lists(this.channel, changed)
     this.presence = new Presence(hub.people)
     this.values = new Values(hub.people)
@@ -126,7 +131,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
       this.meta = { ...this.meta, frozen: !!row.frozen, hold: !!row.hold, max_length: row.max_length ?? 0, no_files: !!row.no_files }
     }
     if (old && !row) this.views.forget()
-    if (row?.kind === 'direct' && row.peer && row.members < (old?.members ?? 0)) this.#left(row.peer.user) // a direct room has no event
+    if (row?.kind === 'direct' && row.peer && row.members < (old?.members ?? 0)) this.#hasNewPeer = false // a direct room has no event
     if (old?.role !== row?.role || old?.members !== row?.members) this.#membersChanged()
     if (old?.notify !== row?.notify) this.lists.settingsChanged()
     if (old?.visible_from === row?.visible_from) return
@@ -222,7 +227,6 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
   /** lost forgets what is true only while connected. */
   lost(): void {
     this.views.lost()
-    this.#erasures.lost()
     for (const watcher of this.#watchers) watcher.lost()
     this.values.lost()
     this.presence.lost()
@@ -246,10 +250,12 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     this.meta = meta
     this.described = meta
     if ((old?.history === 'joined') !== (meta.history === 'joined')) this.views.renamed() // The receipts depend on it.
+    if (!old || old.rewrites === meta.rewrites || this.#isReloadDue) return
+    this.#isReloadDue = true
+    this.#nextReload.set(reloadPause.least + Math.random() * Math.min(this.presence.viewers, reloadPause.most))
   }
 
   #arrived(entry: Entry): void {
-    this.#erasures.arrived()
     this.views.arrived(entry)
     for (const watcher of this.#watchers) watcher.arrived(entry)
     this.lists.arrived(entry)
@@ -264,25 +270,19 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     const { event, user } = isObject(entry.data) ? entry.data : {}
     // A viewer has no row with the mute, and no row contains its reason.
     if (user === this.hub.me.id && (!this.listed || event === 'muted')) this.lists.settingsChanged()
-    if (event === 'left') this.#left(entry.from.user)
+    if (event === 'left') this.#hasNewPeer = false
     this.#happened(String(event), entry.seq)
   }
 
-  #left(user: string): void {
-    this.#hasNewPeer = false
-    const written = this.views.newestOf(user)
-    if (written) this.#erasures.left(written)
-  }
-
-  /** erased loads everything again that may show a deleted user. */
-  #erased(): void {
-    this.views.reload().catch(() => {}) // A refusal empties the views.
+  /** reloadRewritten loads everything again that may show a deleted user. */
+  #reloadRewritten(): void {
+    this.#isReloadDue = false
+    if (!this.views.isDenied) this.views.reload().catch(() => {})
+    for (const watcher of this.#watchers) watcher.rewritten()
     this.hub.resources.revised(this.id)
     this.lists.filesChanged()
     this.lists.threadsChanged()
-    for (const seq of this.meta?.pinned ?? []) {
-      void this.#erasures.isErased(seq).then(isErased => { if (isErased) this.emit('revised', seq) })
-    }
+    for (const seq of this.meta?.pinned ?? []) this.emit('revised', seq)
   }
 
   #happened(event: string, seq: number): void {
@@ -300,8 +300,6 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     const isNew = head.seq > this.#head
     this.#head = head.seq
     this.listing.received(head)
-    const isRepeat = this.views.isOpen && this.#erasures.repeats(head.seq)
-    if (isRepeat && (this.#erasures.hasLeaver || this.views.showsOutsider)) this.#erased()
     if (old && isNew) this.#outdateLists(old, head.seq, head.n ?? 0)
   }
 

@@ -1,5 +1,4 @@
 import type { Item } from '../item.js'
-import { isObject } from '../shape.js'
 import { Alarm } from '../time.js'
 import type { Entry, SyncedRoom, Tally, ThreadMark } from '../wire.js'
 import type { Channel } from './channel.js'
@@ -195,21 +194,8 @@ export class Views implements ThreadOwner {
     void this.readers.load()
   }
 
-  /** newestOf returns the seq of the newest loaded message of a user, or 0. */
-  newestOf(user: string): number {
-    const rows = this.#open.flatMap(({ log }) => log.rows.filter(({ entry }) => entry.from.user === user && isMessage(entry)))
-    return Math.max(0, ...rows.map(({ entry }) => entry.seq))
-  }
-
-  /** showsOutsider reports whether a loaded row may be of a user who is no member, and whose deletion causes no event. */
-  get showsOutsider(): boolean {
-    return this.#open.some(({ log }) => log.rows.some(({ entry, deleted }) => isMessage(entry)
-      ? !deleted && !entry.from.role && !entry.from.user.includes('~')
-      : isObject(entry.data) && ['left', 'removed', 'banned'].includes(String(entry.data['event']))))
-  }
-
   get isDenied(): boolean {
-    return this.#open.some(feed => feed.isDenied)
+    return this.#open.some(feed => feed.denied)
   }
 
   get hasOpen(): boolean {

@@ -25,6 +25,8 @@ export interface Accounts {
   password: 'any' | 'needed' | 'none'
   register: 'open' | 'token' | 'closed'
   guest: boolean
+  /** The number of characters that a new password needs, if password is "needed". */
+  minPasswordLength?: number
   /** The node's own pages offer single sign-on. With "only" they hide the password form. */
   sso?: 'offered' | 'only'
 }

@@ -95,7 +95,7 @@ export interface Draft {
   ttl?: number
   /** For programs: the message is not unread, and has no preview and no push. */
   silent?: boolean
-  /** Up to 10 files. The message is sent when they are uploaded; later messages without files do not wait for that. */
+  /** Up to 10 files. The message is sent when they are uploaded; later messages without files wait up to 10 s for that. */
   files?: readonly (Blob | Attachment)[]
 }
 
@@ -132,6 +132,8 @@ export interface Feed extends Events<{ change: void }> {
   readonly messages: readonly Message[]
   readonly hasOlder: boolean
   readonly hasNewer: boolean
+  /** The user has lost access while the view is open, as after a ban. The next hold asks the node again. */
+  readonly denied?: boolean
   /**
    * open loads the newest messages, or those around a seq, and follows the room until close. Without a connection it waits.
    * Meanwhile a view that was closed in the last ten minutes shows its earlier messages. With saved messages it returns at once.

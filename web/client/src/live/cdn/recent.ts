@@ -24,6 +24,7 @@ export interface Recent {
   frozen?: boolean
   slow_mode?: number
   max_length?: number
+  edit_window?: number
   min_level?: number
   no_repeats?: boolean
   cleared?: ClearedRange

@@ -108,6 +108,10 @@ export class PolledRoom extends Emitter<CdnEvents> implements CdnRoom {
     return this.feed.last?.max_length
   }
 
+  get editWindow(): number {
+    return this.feed.last?.edit_window ?? 0
+  }
+
   now(): number {
     return this.clock.now()
   }
