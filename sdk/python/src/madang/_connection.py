@@ -25,8 +25,6 @@ Status = Literal["offline", "online", "paused", "logged-out", "closed"]
 
 _REFUSED_LOGIN = (0x86, 0x87, 0x8A)
 _SERVER_MOVED = 0x9D
-# The reason code 0x88 also means that a node is failing, so only the reason string identifies a suspension.
-_SUSPENSION = "the operator has suspended"
 _LEARNING_INTERVAL = 3600
 _LEARNING_DELAY = (60, 300)  # GET /connect costs a handshake, so it waits until a crowd is in.
 
@@ -226,7 +224,7 @@ class Connection:
             self.failover.set_behind(link, False)
             if isinstance(reason := link.closed.result(), Referral):
                 self._nodes.refer(reason)
-        if connack.text.startswith(_SUSPENSION):
+        if connack.code == "suspended":
             raise UnavailableError("suspended", connack.text)
         if connack.reason not in _REFUSED_LOGIN:
             self._nodes.failed(url)

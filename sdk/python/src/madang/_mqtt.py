@@ -29,6 +29,7 @@ class Connack(NamedTuple):
     server: str = ""  # It names other nodes, or the cluster to which the namespace has moved.
     lineage: str = ""
     reconnect_jitter: str = ""
+    code: str = ""  # error code of a refusal
 
 
 class Puback(NamedTuple):
@@ -125,8 +126,9 @@ class Socket:
     def _connected(self, reason: int, properties: dict[str, Any]) -> None:
         self._window = min(properties.get("ReceiveMaximum", _MAX_IN_FLIGHT), _MAX_IN_FLIGHT)
         max_packet, shown = properties.get("MaximumPacketSize", 1 << 28), dict(properties["UserProperty"])
-        lineage, jitter = shown.get("lineage", ""), shown.get("reconnect_jitter", "")
-        self._on_connack(Connack(reason, properties["ReasonString"], max_packet, properties["ServerReference"], lineage, jitter))
+        lineage, jitter, code = shown.get("lineage", ""), shown.get("reconnect_jitter", ""), shown.get("code", "")
+        text, server = properties["ReasonString"], properties["ServerReference"]
+        self._on_connack(Connack(reason, text, max_packet, server, lineage, jitter, code))
 
     def _disconnected(self, reason: int, properties: dict[str, Any]) -> None:
         if reason == USE_ANOTHER_SERVER:

@@ -13,7 +13,8 @@ class Timeline:
     def __init__(self, room: str, seen: int = 0, entries: list[Entry] | None = None) -> None:
         self.room, self.seen = room, seen
         self.rows = {entry["seq"]: entry for entry in read_entries(entries or [])}
-        self.is_open = False
+        self.is_open = self.is_reload_due = False
+        self.rewrites: int | None = None  # of the last meta since the room was opened
         self.needs_page = not seen or len(self.rows) < len(entries or [])
         self.refusal: MadangError | None = None
         self.held: list[Entry] | None = []  # live entries that wait for update; None = it has ended

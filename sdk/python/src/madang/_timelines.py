@@ -13,6 +13,7 @@ from .types import Entry, ListedRoom
 _SAVED_ROOMS = 20
 _SAVED_MESSAGES = 100
 _SAVE_DELAY = 0.5
+_RELOAD_DELAY = 0.3  # the deletion of a user takes several steps
 
 
 class Timelines:
@@ -52,6 +53,7 @@ class Timelines:
         timeline = self._all.setdefault(room, Timeline(room))
         if not timeline.is_open:
             timeline.is_open = timeline.needs_page = True
+            timeline.rewrites = None
             self._connection.follow(f"rooms/{room}/#")
             self._update(timeline)
         return timeline
@@ -102,9 +104,18 @@ class Timelines:
                     timeline.needs_page = True  # sync would count these reactions again
                     if row := timeline.rows.get(int(seq)):
                         timeline.rows[int(seq)] = {**row, "reactions": {emoji: n for emoji, n in counts.items() if n}}
+            case ["rooms", _, "meta"]:  # the deletion of a user changes messages without an entry
+                before, timeline.rewrites = timeline.rewrites, event.get("rewrites", 0)
+                if before not in (None, timeline.rewrites) and not timeline.is_reload_due:
+                    timeline.is_reload_due = True
+                    asyncio.get_running_loop().call_later(_RELOAD_DELAY, self._reload, timeline)
             case ["me", "sync" | "rooms"] if event.get("gap") or event.get("removed") or timeline.refusal:
-                timeline.needs_page = True
-                self._update(timeline)
+                self._reload(timeline)
+
+    def _reload(self, timeline: Timeline) -> None:
+        timeline.is_reload_due, timeline.needs_page = False, True
+        if self._all.get(timeline.room) is timeline:
+            self._update(timeline)
 
     def clear(self) -> None:
         """Drop all rooms and messages from memory, and cancel their next save."""
