@@ -9,6 +9,7 @@ import kotlinx.coroutines.job
 import kotlinx.coroutines.launch
 import madang.api.ListedRoom
 import madang.api.isTrue
+import madang.api.number
 
 /** Account has the rooms, the outbox and the saved messages of one user (rules 23 and 24 of docs/build/clients.md). */
 internal class Account(
@@ -188,12 +189,25 @@ internal class Account(
         if (packet.kind == "rooms/msg") clock.set(packet.entry.ts)
         opened[id]?.let { room ->
             room.received(packet) { showSoon(id) }
+            if (packet.kind == "rooms/meta") reloadIfRewritten(room, packet.event.number("rewrites") ?: 0)
             val hasOtherRights = packet.kind == "me/rooms" && (packet.event.isTrue("removed") || room.timeline.refusal != null)
             if (hasOtherRights || (packet.kind == "me/sync" && packet.event.isTrue("gap"))) update(id, needsPage = true)
         }
         when (packet.kind) {
             "rooms/stream", "rooms/meta" -> showSoon(id)
             "rooms/msg", "rooms/head", "rooms/tally", "me/rooms", "me/read", "me/threads" -> changed(id)
+        }
+    }
+
+    /** The deletion of a user changes messages without an entry. It takes several steps, and a crowd spreads by 1 ms per viewer. */
+    private fun reloadIfRewritten(room: OpenRoom, rewrites: Long) {
+        val before = room.rewrites ?: rewrites
+        room.rewrites = rewrites
+        if (before == rewrites || room.reloading?.isActive == true) return
+        room.reloading = scope.launch {
+            delay(RELOAD_DELAY + connection.platform.randomUpTo(room.presence.viewers.value.coerceIn(0, RELOAD_JITTER)))
+            previews.remove { it.room == room.id }
+            update(room.id, needsPage = true)
         }
     }
 
@@ -274,3 +288,5 @@ private const val SAVED_ROOMS = 200
 private const val PREFETCHED_ROOMS = 20
 private const val LEAST_PREFETCHED = 5L // messages
 private const val SAVE_DELAY = 1000L
+private const val RELOAD_DELAY = 300L
+private const val RELOAD_JITTER = 10_000L // max ms

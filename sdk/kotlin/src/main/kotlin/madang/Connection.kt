@@ -184,7 +184,7 @@ internal class Connection(
             failover.isBehind.value = false
             next.referral?.let(nodes::refer)
         }
-        if (connack.text.startsWith(SUSPENSION)) throw failure(503, "suspended", connack.text)
+        if (connack.code == "suspended") throw failure(503, "suspended", connack.text)
         if (connack.reason !in REFUSED_LOGIN) {
             nodes.failed(next.url)
             if (connack.reason == SERVER_MOVED) nodes.follow(httpUrl(connack.server))
@@ -286,6 +286,3 @@ private const val SHORTEST_LEARNING_DELAY = 60_000L // GET /connect costs a hand
 private const val LEARNING_JITTER = 240_000L
 private const val SERVER_MOVED = 0x9D
 private val REFUSED_LOGIN = listOf(0x86, 0x87, 0x8A)
-
-// The reason code 0x88 also means that a node is failing, so only the reason string identifies a suspension.
-private const val SUSPENSION = "the operator has suspended"

@@ -65,9 +65,9 @@ internal class HiveSocket(
             return
         }
         (cause as? Mqtt5ConnAckException)?.mqttMessage?.run {
-            connack.complete(
-                Connack(reasonCode.code, "${reasonString.orElse(null) ?: reasonCode}", "${serverReference.orElse(null)}"),
-            )
+            val code = userProperties.asList().find { "${it.name}" == "code" }?.value?.toString()
+            val text = "${reasonString.orElse(null) ?: reasonCode}"
+            connack.complete(Connack(reasonCode.code, text, "${serverReference.orElse(null)}", code = code))
         }
         val packet = (cause as? Mqtt5DisconnectException)?.mqttMessage
         val reason = when {

@@ -66,8 +66,12 @@ internal class Link(
     var closesWhenIdle = false
         set(closes) {
             field = closes
+            isClosing = false
             closeIfIdle()
         }
+    var isClosing = false // A pause has found the link idle, and waits only for the work that onClosing has started.
+        private set
+    var onClosing = {}
 
     suspend fun open(token: String): Connack {
         val connack = socket.connect(token)
@@ -85,7 +89,18 @@ internal class Link(
     }
 
     private fun closeIfIdle() {
-        if (closesWhenIdle) scope.launch { if (closesWhenIdle && waiting == 0) close() } // after the first step of new work
+        if (closesWhenIdle) scope.launch { if (closesWhenIdle && waiting == 0) finish() } // after the first step of new work
+    }
+
+    private fun finish() {
+        if (isClosing) return close()
+        isClosing = true
+        onClosing()
+        waiting++ // until that work has taken its first step
+        scope.launch {
+            waiting--
+            closeIfIdle()
+        }
     }
 
     /** Waits for the answer to a published payload, as long as the connection lives. */

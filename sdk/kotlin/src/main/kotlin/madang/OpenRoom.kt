@@ -27,6 +27,8 @@ internal class OpenRoom(val id: String, val timeline: Timeline, val readers: Rea
     val threads = ArrayList<MessageThread>()
     val timelines get() = listOf(timeline) + threads.map { it.timeline } + windows
     var screens = 0
+    var rewrites: Long? = null // of the last meta
+    var reloading: Job? = null
     private var typedAt = Long.MIN_VALUE
     private val streams = HashMap<Long, String>() // the texts so far; a piece can come before its message
     private val asking = HashMap<Long, Job>()

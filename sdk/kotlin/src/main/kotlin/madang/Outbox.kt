@@ -6,8 +6,6 @@ import kotlinx.coroutines.Job
 import kotlinx.coroutines.delay
 import kotlinx.coroutines.isActive
 import kotlinx.coroutines.launch
-import kotlinx.coroutines.sync.Mutex
-import kotlinx.coroutines.sync.withLock
 import kotlinx.serialization.json.JsonObject
 import madang.api.Entry
 import madang.api.Problem
@@ -21,7 +19,7 @@ import java.util.UUID
 
 /** Outbox stores each item before it sends it, and always sends the same bytes (rules 16 to 20 of docs/build/clients.md). */
 internal class Outbox(
-    scope: CoroutineScope,
+    private val scope: CoroutineScope,
     private val connection: Connection,
     owner: Owner,
     ofUser: Section,
@@ -30,10 +28,12 @@ internal class Outbox(
     private val saved = ofUser.section("outbox")
     private val pieces = FilePieces(ofUser.section("file"), connection.platform) { scope.isActive }
     private val uploader = Uploader(scope, connection, owner, pieces, this)
-    private val copying = Mutex() // keeps messages with files in the order of the calls
+    private val copying = HashMap<Long, String>() // rooms by the place of a message whose files are being copied
     private val items = saved.keys().mapNotNull { saved.load<Unsent>(it) }.associateByTo(sortedMapOf()) { it.place }
     private var lastPlace = items.keys.lastOrNull() ?: 0
     private val senders = HashMap<String, Job>() // by room
+    private val overtakeTimers = HashMap<String, Job>() // by room
+    private var connectedAt = 0L
     private val inFlight = HashMap<CompletableDeferred<Long>, Unsent>()
     val size get() = items.values.count { !it.isRefused }
     val all: Collection<Unsent> get() = items.values
@@ -44,10 +44,17 @@ internal class Outbox(
 
     fun of(room: String) = items.values.filter { it.entry.room == room }
 
-    suspend fun add(room: String, draft: Draft, attachments: List<Attachment>) = copying.withLock {
+    suspend fun add(room: String, draft: Draft, attachments: List<Attachment>) {
         val type = topicLevel(draft.type)
         require(draft.files.size + attachments.size <= MOST_FILES) { "A message takes at most $MOST_FILES files; send several." }
-        pieces.copy(attachments) { add(room, type, draft.envelope(), draft.files, it) }
+        val place = ++lastPlace
+        copying[place] = room
+        try {
+            pieces.copy(attachments) { add(room, type, draft.envelope(), draft.files, it, place) }
+        } finally {
+            copying.remove(place)
+            if (scope.isActive) start(room) // After a logout, the connection may belong to another user.
+        }
     }
 
     fun add(
@@ -56,6 +63,7 @@ internal class Outbox(
         envelope: JsonObject,
         uploaded: List<UploadedFile> = emptyList(),
         files: List<StoredFile> = emptyList(),
+        place: Long = ++lastPlace,
     ) {
         val sent = JsonObject(jsonOf("cid" to "${UUID.randomUUID()}") + envelope)
         val shown = JsonObject(sent - "files").decode<Entry>().copy(
@@ -65,7 +73,7 @@ internal class Outbox(
             ts = connection.platform.now(),
             files = uploaded.asItems().ifEmpty { null },
         )
-        put(Unsent(++lastPlace, "$sent", shown, files = files))
+        put(Unsent(place, "$sent", shown, files = files))
         connection.hurry()
     }
 
@@ -86,7 +94,7 @@ internal class Outbox(
         items.remove(item.place)
         uploader.abort(item)
         onChange(item.entry.room, seq?.let { item.fullEntry.copy(seq = it, ts = connection.platform.nodeClock.now()) })
-        if (item.files.isNotEmpty()) start(item.entry.room) // It may have held back later files.
+        if (item.files.isNotEmpty()) start(item.entry.room) // It may have held back later messages.
         item.files.forEach(pieces::delete)
     }
 
@@ -104,13 +112,35 @@ internal class Outbox(
         onChange(item.entry.room, null)
     }
 
-    fun startAll() = items.values.forEach { start(it.entry.room) }
+    /** Sends the items on a new connection. */
+    fun startAll() {
+        connectedAt = connection.platform.now()
+        connection.identifiedLink?.onClosing = ::startRooms
+        startRooms()
+    }
 
-    /** Returns the next item to publish. Messages with files keep their order, and others overtake them. */
-    private fun next(room: String): Unsent? {
+    private fun startRooms() = items.values.forEach { start(it.entry.room) }
+
+    /**
+     * Returns the item to publish now. An upload is overtaken at once by a change of a stored message, and by a message without files
+     * after [OVERTAKE_DELAY] or at a pause. Time without a connection does not count, because no upload runs then.
+     */
+    private fun next(link: Link, room: String): Unsent? {
         val waiting = of(room).filter { !it.isRefused }
-        val firstWithFiles = waiting.find { it.files.isNotEmpty() }
-        return waiting.find { it.files.isEmpty() || (it === firstWithFiles && !it.needsUpload) }
+        val first = waiting.firstOrNull() ?: return null
+        val followsCopy = copying.any { it.value == room && it.key < first.place }
+        if (!first.needsUpload && !followsCopy) return first
+        val change = waiting.find { it.entry.target != null }
+        val text = waiting.find { it.files.isEmpty() }
+        if (change != null || text == null) return change
+        val wait = maxOf(first.entry.ts, text.entry.ts, connectedAt) + OVERTAKE_DELAY - connection.platform.now()
+        if (wait <= 0 || link.isClosing) return text
+        overtakeTimers[room]?.cancel()
+        overtakeTimers[room] = link.scope.launch {
+            delay(wait)
+            start(room)
+        }
+        return null
     }
 
     private fun start(room: String) {
@@ -118,7 +148,7 @@ internal class Outbox(
         val link = connection.identifiedLink?.takeIf { senders[room]?.isActive != true } ?: return
         senders[room] = link.scope.launch {
             while (true) {
-                val item = next(room) ?: break
+                val item = next(link, room) ?: break
                 try {
                     remove(item, send(link, item))
                 } catch (error: MadangException) {
@@ -155,3 +185,4 @@ internal class Outbox(
 }
 
 private const val MOST_FILES = 10
+private const val OVERTAKE_DELAY = 10_000L // max ms for which a message waits for an earlier upload

@@ -72,7 +72,7 @@ class Room internal constructor(private val open: OpenRoom, private val account:
 
     /**
      * Returns when the store has a copy of the files. They upload when the chat is online, also after a restart.
-     * Messages with files keep their order, and other messages overtake them.
+     * Messages of a room keep the order of the calls. A text overtakes an upload only after waiting 10 s for it.
      */
     override suspend fun sendFiles(attachments: List<Attachment>, draft: Draft) = write { add(id, draft, attachments) }
 

@@ -11,6 +11,7 @@ internal class Connack(
     val lineage: String = "",
     val hasChanges: Boolean = false, // the node has the topic me/changes
     val reconnectJitter: String? = null,
+    val code: String? = null, // error code of a refusal
 )
 
 internal class Puback(val reason: Int, val seq: Long? = null)

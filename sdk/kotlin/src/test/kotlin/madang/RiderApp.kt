@@ -1,6 +1,7 @@
 package madang
 
 import kotlinx.coroutines.CoroutineScope
+import kotlinx.coroutines.CoroutineStart
 import kotlinx.coroutines.Dispatchers
 import kotlinx.coroutines.Job
 import kotlinx.coroutines.async
@@ -64,6 +65,7 @@ internal class RiderApp(private val scope: CoroutineScope, url: String, dir: Fil
             "openFeed" -> openFeed(text.substringBefore(" "), text.substringAfter(" ", ""))
             "send" -> room.send(text)
             "attach" -> attach(File(text.substringBefore(" ")), text.substringAfter(" "))
+            "attachAndSend" -> attachAndSend(File(text))
             "retry" -> room.retry(find(text))
             "edit" -> room.edit(find(text), "edited $text")
             "delete" -> room.delete(find(text))
@@ -161,6 +163,11 @@ internal class RiderApp(private val scope: CoroutineScope, url: String, dir: Fil
 
     private suspend fun attach(file: File, caption: String) =
         room.sendFiles(listOf(Attachment("photo.bin", file.extension == "original", file::inputStream)), Draft(caption))
+
+    private suspend fun attachAndSend(file: File) = coroutineScope {
+        launch(start = CoroutineStart.UNDISPATCHED) { attach(file, "photo") }
+        room.send("text")
+    }
 
     private suspend fun sendFile(content: File): String? {
         val file = room.upload("사진 a+b&c.bin", content::inputStream)
