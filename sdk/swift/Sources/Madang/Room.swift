@@ -46,7 +46,7 @@ public final class Room: Observable, Identifiable, RoomApi {
 
     /// Returns when the store has a copy of the files. The outbox uploads them, also after an outage or a restart.
     ///
-    /// Messages with attachments keep their order within a room, but other messages may overtake them.
+    /// Messages of a room keep the order of the calls. A text overtakes an upload only after waiting 10 s for it.
     public func sendFiles(_ attachments: [Attachment], draft: Draft = Draft()) async throws {
         try await changeOutbox { try await $0.add(draft, with: attachments, to: id, from: account.connection.user) }
     }

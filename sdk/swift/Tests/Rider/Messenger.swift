@@ -20,6 +20,11 @@ extension App {
             let url = URL(fileURLWithPath: words[0])
             let file = try Attachment(name: "photo.bin", file: url, original: url.pathExtension == "original")
             try await room.sendFiles([file], draft: Draft(words.dropFirst().joined(separator: " ")))
+        case "attachAndSend":
+            let file = try Attachment(name: "photo.bin", file: URL(fileURLWithPath: words[0]))
+            let later = Task { try await room.send("text") }  // It starts when the next call suspends.
+            try await room.sendFiles([file], draft: Draft("photo"))
+            try await later.value
         case "cancel": return json(try await room.discard(message))
         case "retry": try await room.retry(message)
         case "preview": return json(try await room.preview(message.files[0].id)?.count)

@@ -240,9 +240,8 @@ final class Connection {
             let title = properties.reasonString ?? "The broker has refused the token; log in again."
             return ChatError(.unauthenticated, status: 401, title)
         }
-        // The reason code 0x88 also means that a node is failing, so only the reason string identifies a suspension.
-        if let text = properties.reasonString, text.hasPrefix("the operator has suspended") {
-            return ChatError(.suspended, status: 503, text)
+        if properties.user["code"] == "suspended" {
+            return ChatError(.suspended, status: 503, properties.reasonString ?? "")
         }
         if reason == ReasonCode.serverMoved { _ = nodes.followMove(to: others.first) }
         if reason == ReasonCode.useAnotherServer {

@@ -26,7 +26,15 @@ final class Link {
     let url: String
     let pulse: Pulse
     var onEvent: ((Event) throws -> Void)?
-    var closesWhenIdle = false { didSet { closeIfIdle() } }
+    var closesWhenIdle = false {
+        didSet {
+            isClosing = false
+            closeIfIdle()
+        }
+    }
+    /// Whether a pause has found the link idle, and waits only for the work that `onClosing` has started.
+    private(set) var isClosing = false
+    var onClosing: () -> Void = {}
     /// Has the addresses at which the chat should continue.
     var referral: [String] = []
     /// Has the reason for the end, or `nil` after a planned one.
@@ -127,7 +135,15 @@ final class Link {
 
     /// Decides in a new task, so that tasks which have just been started can take their holds first.
     private func closeIfIdle() {
-        if closesWhenIdle { run { [self] in if closesWhenIdle && holds == 0 { close() } } }
+        if closesWhenIdle { run { [self] in if closesWhenIdle && holds == 0 { finish() } } }
+    }
+
+    private func finish() {
+        if isClosing { return close() }
+        isClosing = true
+        onClosing()
+        hold()  // The new tasks take their own holds first.
+        run { [self] in release() }
     }
 
     /// The node also needs packets from a client that only receives.

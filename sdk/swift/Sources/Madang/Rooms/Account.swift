@@ -8,6 +8,7 @@ final class Account {
     private static let savedMessages = (count: 200, bytes: 500_000)
     private static let prefetchedRooms = 20
     private static let leastPrefetched = 5
+    private static let reloadPause = (least: Duration.milliseconds(300), mostJitter: Duration.seconds(10))
 
     private(set) var rooms: [API.ListedRoom] = []
     private(set) var unsentCount = 0
@@ -330,9 +331,24 @@ extension Account: ConnectionDelegate {
         opened[room]?.receive(event)
         switch event.kind {
         case "me/rooms": didChangeRow(room)
+        case "rooms/meta": reloadIfRewritten(room, rewrites: event.json["rewrites"].int ?? 0)
         case "me/sync" where event.json["gap"] == true: update(room, withPage: true)
         case "rooms/msg", "rooms/head", "rooms/tally", "me/read", "me/threads": didChange(room)
         default: break
+        }
+    }
+
+    /// The deletion of a user changes messages without an entry. It takes several steps, and a crowd spreads by 1 ms
+    /// per viewer.
+    private func reloadIfRewritten(_ room: String, rewrites: Int) {
+        guard let state = opened[room] else { return }
+        defer { state.rewrites = rewrites }
+        guard state.rewrites ?? rewrites != rewrites, !state.isReloadDue else { return }
+        state.isReloadDue = true
+        let jitter = min(.milliseconds(state.occupancy.viewers), Self.reloadPause.mostJitter)
+        _ = connection.platform.schedule(after: Self.reloadPause.least + connection.platform.random(upTo: jitter)) {
+            state.isReloadDue = false
+            self.update(room, withPage: true)
         }
     }
 

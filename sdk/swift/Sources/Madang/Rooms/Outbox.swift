@@ -6,6 +6,8 @@ final class Outbox {
     /// The broker remembers a cid for these milliseconds.
     private static let dedupeWindow = 72 * 3_600_000
     private static let mostFiles = 10
+    /// Max milliseconds for which a message waits for an earlier upload.
+    private static let overtakeDelay = 10_000
 
     /// A message, or a change of one, that the broker has not acknowledged.
     struct Item: Codable {
@@ -39,9 +41,10 @@ final class Outbox {
     private let storage: Storage
     private let nodes: Nodes
     private let uploader: Uploader
-    /// Keeps messages with attachments in the order of the calls while their files are copied.
-    private let copying = SerialQueue()
+    /// The rooms of the messages whose files are being copied, by the number that their item will have.
+    private var copying: [Int: String] = [:]
     private var link: Link?
+    private var connectedAt = 0
     private var sendingRooms: Set<String> = []
     private var inFlight: Set<Int> = []
     private var lastNumber = 0
@@ -59,7 +62,10 @@ final class Outbox {
     }
 
     func start(on link: Link) {
-        (self.link, sendingRooms) = (link, [])
+        (self.link, connectedAt, sendingRooms) = (link, nodes.platform.now, [])
+        link.onClosing = { [weak self] in
+            for item in self?.items ?? [] { self?.startSending(in: item.entry.room) }
+        }
         for item in items { resume(item) }
     }
 
@@ -67,23 +73,30 @@ final class Outbox {
 
     func add(_ draft: Draft, with attachments: [Attachment], to room: String, from user: String) async throws {
         try checkName(draft.type)
-        if attachments.isEmpty { return try await add(draft, files: nil, to: room, from: user) }
+        lastNumber += 1
+        let number = lastNumber
+        if attachments.isEmpty { return try await add(draft, as: number, files: nil, to: room, from: user) }
         guard draft.files.count + attachments.count <= Self.mostFiles else {
             throw ChatError.invalid("A message can have \(Self.mostFiles) files; send the others in another one.")
         }
-        try await copying.run {
-            let files = attachments.map(WaitingFile.init)
-            do {
-                for (attachment, file) in zip(attachments, files) { try await vault.copy(attachment, to: file) }
-                try await add(draft, files: files, to: room, from: user)
-            } catch {
-                try? await vault.delete(files)  // The next launch deletes what remains.
-                throw error
-            }
+        copying[number] = room
+        defer {
+            copying[number] = nil
+            startSending(in: room)
+        }
+        let files = attachments.map(WaitingFile.init)
+        do {
+            for (attachment, file) in zip(attachments, files) { try await vault.copy(attachment, to: file) }
+            try await add(draft, as: number, files: files, to: room, from: user)
+        } catch {
+            try? await vault.delete(files)  // The next launch deletes what remains.
+            throw error
         }
     }
 
-    private func add(_ draft: Draft, files: [WaitingFile]?, to room: String, from user: String) async throws {
+    private func add(
+        _ draft: Draft, as number: Int, files: [WaitingFile]?, to room: String, from user: String
+    ) async throws {
         var envelope: Fields = [
             "cid": UUID().uuidString, "data": draft.data, "target": draft.target, "reply_to": draft.replyTo,
             "thread": draft.thread, "mentions": draft.mentions.isEmpty ? nil : draft.mentions, "meta": draft.meta,
@@ -95,14 +108,13 @@ final class Outbox {
             entry.files = try draft.files.encoded().decoded()
             envelope.values["files"] = draft.files.map(\.id)
         }
-        lastNumber += 1
         let payload = String(decoding: try envelope.encoded(), as: UTF8.self)
-        let item = Item(number: lastNumber, payload: payload, entry: entry, files: files)
+        let item = Item(number: number, payload: payload, entry: entry, files: files)
         let held = link
         held?.hold()
         defer { held?.release() }
         try await storage.save(item, as: item.key)
-        items.append(item)
+        items.insert(item, at: items.firstIndex { $0.number > number } ?? items.endIndex)
         resume(item)
         onChange(room, nil)
     }
@@ -167,16 +179,28 @@ final class Outbox {
         try await vault.delete(item.files ?? [])
     }
 
-    /// Text overtakes a running upload, but a message with attachments does not.
-    private func next(in room: String) -> Item? {
+    /// Returns the item to publish now. An upload is overtaken at once by a change of a stored message, and by a
+    /// message without attachments after `overtakeDelay` or at the end of a pause. Time offline does not count.
+    private func next(in room: String, on link: Link) -> Item? {
         let waiting = items.filter { $0.entry.room == room && !$0.isRefused }
-        return waiting.first?.needsUpload == true ? waiting.first { $0.files == nil } : waiting.first
+        guard let first = waiting.first else { return nil }
+        let followsCopy = copying.contains { $0.value == room && $0.key < first.number }
+        guard first.needsUpload || followsCopy else { return first }
+        if let change = waiting.first(where: { $0.entry.target != nil }) { return change }
+        guard let text = waiting.first(where: { $0.files == nil }) else { return nil }
+        let wait = max(first.entry.ts, text.entry.ts, connectedAt) + Self.overtakeDelay - nodes.platform.now
+        if wait <= 0 || link.isClosing { return text }
+        link.run { [self] in
+            try await nodes.platform.sleep(for: .milliseconds(wait))
+            startSending(in: room)
+        }
+        return nil
     }
 
     private func startSending(in room: String) {
         guard let link, sendingRooms.insert(room).inserted else { return }
         link.run { [self] in
-            while let item = next(in: room) {
+            while let item = next(in: room, on: link) {
                 if let pause = try await send(item, on: link) { try await nodes.platform.sleep(for: pause) }
                 try Task.checkCancellation()
             }

@@ -14,6 +14,9 @@ final class RoomState {
     /// The open threads and feeds.
     @ObservationIgnored var views: [ShownTimeline] = []
     @ObservationIgnored var screens = 0
+    /// The counter `rewrites` of the last `meta`.
+    @ObservationIgnored var rewrites: Int?
+    @ObservationIgnored var isReloadDue = false
 
     private let connection: Connection
     private let onChange: () -> Void
