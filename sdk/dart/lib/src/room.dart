@@ -51,7 +51,7 @@ sealed class _Conversation implements ConversationApi {
 
   /// Completes when the outbox has a copy of the files on disk. It uploads them whenever the chat is online.
   ///
-  /// Messages with files keep their order within a room, but text can overtake them.
+  /// Messages of a room keep the order of the calls. A text overtakes an upload only after waiting 10 s for it.
   @override
   Future<void> sendFiles(List<Attachment> attachments, [Draft draft = const Draft()]) {
     if (attachments.isEmpty) return sendDraft(draft);

@@ -69,6 +69,14 @@ class App {
     await room.sendFiles([file], Draft(text: caption.join(' ')));
   }
 
+  Future<void> attachAndSend(String path) async {
+    final file = Attachment.bytes(await readFile(path), name: 'photo.bin');
+    await Future.wait([
+      room.sendFiles([file], const Draft(text: 'photo')),
+      room.send('text'),
+    ]);
+  }
+
   Future<void> openFeed(String order) async {
     final [id, ...place] = order.split(' ');
     if (former?.id != id) show(await chat.openRoom(id));
@@ -133,6 +141,7 @@ class App {
     'watch': () => chat.presenceOf(text).listen((next) => presence = next),
     'push': () => chat.setPushToken('apns', text),
     'attach': () => attach(text),
+    'attachAndSend': () => attachAndSend(text),
     'retry': () => room.retry(find(text)),
     'openFeed': () => openFeed(text),
     'older': () => feed!.loadOlder(),

@@ -212,10 +212,7 @@ final class Connection {
     if (connack.refusesLogin) {
       return unauthenticated(connack.reasonString ?? 'The broker has refused the token; log in again.');
     }
-    // The reason code 0x88 also means that a node is failing, so only the reason string identifies a suspension.
-    if (connack.reasonString case final text? when text.startsWith('the operator has suspended')) {
-      return failure(ErrorCode.suspended, 503, text);
-    }
+    if (connack.user['code'] == 'suspended') return failure(ErrorCode.suspended, 503, connack.reasonString ?? '');
     final others = Nodes.addressesIn(connack.serverReference);
     if (connack.isMove) nodes.followMove(others.firstOrNull);
     if (connack.isReferral) {

@@ -59,6 +59,10 @@ final class Link {
   int _lastPacketId = 0, _lastCallId = 0, _holds = 0;
   bool _closesWhenIdle = false;
 
+  /// Whether a pause has found the link idle, and waits only for the work that [onClosing] has started.
+  bool isClosing = false;
+  void Function()? onClosing;
+
   bool get isClosed => cancel.isCancelled;
 
   /// Completes with the reason for the end, or with null after a planned one.
@@ -66,6 +70,7 @@ final class Link {
 
   set closesWhenIdle(bool closes) {
     _closesWhenIdle = closes;
+    isClosing = false;
     _closeIfIdle();
   }
 
@@ -117,7 +122,14 @@ final class Link {
 
   /// Decides in a later event, so that the work after a response can take its hold first.
   void _closeIfIdle() {
-    if (_closesWhenIdle) Timer.run(() => _closesWhenIdle && _holds == 0 ? close() : null);
+    if (_closesWhenIdle) Timer.run(() => _closesWhenIdle && _holds == 0 ? _finish() : null);
+  }
+
+  void _finish() {
+    if (isClosing) return close();
+    isClosing = true;
+    onClosing?.call();
+    _closeIfIdle();
   }
 
   void subscribe(String filter, {String? since}) {

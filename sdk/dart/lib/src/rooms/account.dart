@@ -32,6 +32,8 @@ final class Account implements ConnectionListener {
 
   static const _savedRooms = 200, _savedMessages = 200, _savedBytes = 500000;
   static const _prefetchedRooms = 20, _leastPrefetched = 5;
+  static const _reloadDelay = Duration(milliseconds: 300);
+  static const _mostReloadJitter = 10000; // ms
 
   final Connection connection;
   final bool savesMessages;
@@ -141,6 +143,7 @@ final class Account implements ConnectionListener {
     screen.close();
     if (!state.screens.remove(screen) || state.screens.isNotEmpty) return;
     _opened.remove(state.id);
+    state.reloadTimer?.cancel();
     connection.link?.unsubscribe(state.filter);
     onChange(state.id);
   }
@@ -322,11 +325,23 @@ final class Account implements ConnectionListener {
     switch (event.path) {
       case ['me', 'rooms']:
         _onRowChange(room);
+      case ['rooms', _, 'meta']:
+        if (_opened[room] case final state?) _reloadIfRewritten(state, field(event.json, 'rewrites') ?? 0);
       case ['me', 'sync'] when field(event.json, 'gap') == true:
         _update(room, withPage: true);
       case ['me', 'read' || 'threads'] || [_, _, 'msg' || 'head' || 'tally', ...]:
         onChange(room);
     }
+  }
+
+  /// The deletion of a user changes messages without an entry. It takes several steps, and a crowd spreads by 1 ms per
+  /// viewer.
+  void _reloadIfRewritten(RoomState state, int rewrites) {
+    final before = state.rewrites ?? rewrites;
+    state.rewrites = rewrites;
+    if (before == rewrites || state.reloadTimer?.isActive == true) return;
+    final jitter = connection.platform.random(min(state.presence.count, _mostReloadJitter).milliseconds);
+    state.reloadTimer = Timer(_reloadDelay + jitter, () => _update(state.id, withPage: true));
   }
 
   void _onRowChange(String room) {

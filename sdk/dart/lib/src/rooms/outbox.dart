@@ -26,6 +26,9 @@ final class Outbox {
   static const _dedupeWindow = Duration(hours: 72);
   static const _mostFiles = 10;
 
+  /// Max time for which a message waits for an earlier upload.
+  static const _overtakeDelay = Duration(seconds: 10);
+
   /// Gets the room of a changed item, and its entry if the broker has stored that.
   final void Function(String room, Entry? stored) onChange;
 
@@ -33,9 +36,12 @@ final class Outbox {
   final Storage _storage;
   final _items = SplayTreeMap<int, Unsent>();
   final _sendingRooms = <String>{};
-  final _copying = Lock();
+
+  /// The rooms of the messages whose files are being copied, by the number that their item will have.
+  final _copying = <int, String>{};
   late final _uploads = OutboxUploads(this, _connection, _storage);
   Link? _link;
+  int _connectedAt = 0;
   int _lastNumber = 0;
 
   Iterable<Unsent> get items => _items.values;
@@ -55,11 +61,22 @@ final class Outbox {
 
   void start(Link link) {
     _link = link;
+    _connectedAt = _connection.platform.now;
     _sendingRooms.clear();
-    items.map((item) => item.entry.room).toSet().forEach(startSending);
+    link.onClosing = _startRooms;
+    _startRooms();
   }
 
-  Future<void> add(String room, Draft draft, {int? thread, int? target, List<WaitingFile> files = const []}) async {
+  void _startRooms() => items.map((item) => item.entry.room).toSet().forEach(startSending);
+
+  Future<void> add(
+    String room,
+    Draft draft, {
+    int? thread,
+    int? target,
+    int? number,
+    List<WaitingFile> files = const [],
+  }) async {
     final payload = jsonEncode({
       'cid': randomId(),
       'data': draft.data ?? {'text': ?draft.text},
@@ -79,7 +96,7 @@ final class Outbox {
       ts: _connection.platform.now,
       files: () => [for (final file in draft.files) EntryFilesItem.fromJson(file.toJson())],
     );
-    final item = Unsent(++_lastNumber, payload, entry, files);
+    final item = Unsent(number ?? ++_lastNumber, payload, entry, files);
     final saving = _storage.save(item.key, item);
     await (_link?.hold(saving) ?? saving);
     _items[item.number] = item;
@@ -87,27 +104,27 @@ final class Outbox {
     onChange(room, null);
   }
 
-  /// Copies one message at a time, so that a small file does not overtake a large one.
-  Future<void> addWithFiles(String room, Draft draft, List<Attachment> sources, {int? thread}) =>
-      _copying.run(() async {
-        if (draft.files.length + sources.length > _mostFiles) {
-          throw failure(
-            ErrorCode.badPayload,
-            400,
-            'A message can have $_mostFiles files; send the others in another one.',
-          );
-        }
-        final files = [for (final source in sources) WaitingFile(source.name, source.size, original: source.original)];
-        try {
-          for (final (index, file) in files.indexed) {
-            await file.copy(sources[index], _storage);
-          }
-          await add(room, draft, thread: thread, files: files);
-        } catch (_) {
-          await _deletePieces(files).catchError(_connection.report);
-          rethrow;
-        }
-      });
+  /// Takes the message's place in the order before it copies the files, so that later messages wait for it.
+  Future<void> addWithFiles(String room, Draft draft, List<Attachment> sources, {int? thread}) async {
+    if (draft.files.length + sources.length > _mostFiles) {
+      throw failure(ErrorCode.badPayload, 400, 'A message can have $_mostFiles files; send the others in another one.');
+    }
+    final files = [for (final source in sources) WaitingFile(source.name, source.size, original: source.original)];
+    final number = ++_lastNumber;
+    _copying[number] = room;
+    try {
+      for (final (index, file) in files.indexed) {
+        await file.copy(sources[index], _storage);
+      }
+      await add(room, draft, thread: thread, number: number, files: files);
+    } catch (_) {
+      await _deletePieces(files).catchError(_connection.report);
+      rethrow;
+    } finally {
+      _copying.remove(number);
+      startSending(room);
+    }
+  }
 
   Future<Uint8List> read(WaitingFile file) =>
       readRange((start, end) => file.openRead(_storage, start, end), 0, file.size);
@@ -161,7 +178,7 @@ final class Outbox {
     _uploads.start(room, link);
     if (!_sendingRooms.add(room)) return;
     link.run(() async {
-      for (var item = _next(room); item != null; item = _next(room)) {
+      for (var item = _next(room, link); item != null; item = _next(room, link)) {
         if (await link.hold(_send(item, link)) case final pause?) await link.cancel.sleep(pause);
         link.cancel.throwIfCancelled();
       }
@@ -169,11 +186,24 @@ final class Outbox {
     });
   }
 
-  /// Text overtakes a running upload, but a message with files does not.
-  Unsent? _next(String room) {
+  /// Returns the item to publish now. An upload is overtaken at once by a change of a stored message, and by a message
+  /// without files after [_overtakeDelay] or at the end of a pause. Time without a connection does not count.
+  Unsent? _next(String room, Link link) {
     final waiting = of(room).where((item) => !item.isRefused);
-    return waiting.takeWhile((item) => !item.needsUpload).firstOrNull ??
-        waiting.where((item) => item.files.isEmpty).firstOrNull;
+    final first = waiting.firstOrNull;
+    if (first == null) return null;
+    final followsCopy = _copying.entries.any((copy) => copy.value == room && copy.key < first.number);
+    if (!first.needsUpload && !followsCopy) return first;
+    final change = waiting.where((item) => item.entry.target != null).firstOrNull;
+    final text = waiting.where((item) => item.files.isEmpty).firstOrNull;
+    if (change != null || text == null) return change;
+    final waited = _connection.platform.now - [first.entry.ts, text.entry.ts, _connectedAt].reduce(max);
+    if (waited.milliseconds >= _overtakeDelay || link.isClosing) return text;
+    link.run(() async {
+      await link.cancel.sleep(_overtakeDelay - waited.milliseconds);
+      startSending(room);
+    });
+    return null;
   }
 
   Future<void> _remove(Unsent item, [Entry? stored]) async {

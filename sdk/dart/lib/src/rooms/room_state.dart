@@ -40,6 +40,10 @@ final class RoomState {
   Set<String> typing = const {};
   RoomPresence presence = RoomPresence();
 
+  /// The counter `rewrites` of the last `meta`.
+  int? rewrites;
+  Timer? reloadTimer;
+
   final Connection _connection;
   final void Function(String room) _onChange;
 
@@ -85,6 +89,7 @@ final class RoomState {
   }
 
   void end() {
+    reloadTimer?.cancel();
     receipts = const Receipts.empty();
     members.value = const [];
     for (final timeline in timelines) {
