@@ -3,6 +3,7 @@
 // Without RIDE_USER, a rider starts with the data in RIDE_DIR, and its issuer returns RIDE_TOKEN.
 // It answers each line {"do":ACTION,"text":TEXT} with {"done":RESULT} or {"failed":CODE}. A text also names a message.
 // The actions upload and attach pass the option original if the file's path ends with .original.
+// The action attachAndSend sends a file with the caption "photo", and then "text" without waiting for the first call.
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'

@@ -4,6 +4,8 @@ import { execFileSync } from 'node:child_process'
 import { generateKeyPairSync, randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { request } from '@madang/chat'
+import { fillRoom, numbered } from '../chats.mjs'
 import { binary } from '../madang.mjs'
 import { terminals } from '../ride/riders.mjs'
 import { shows, until } from '../until.mjs'
@@ -182,6 +184,39 @@ scenario('bans')('refusals have the code of the broker, and a ban empties the sc
   await ann.do('send', 'let me in')
   await ann.shows('refusals', ['too_large', 'too_large', 'banned'])
   await shows(() => ann.countSaved('for members'), 0)
+})
+
+for (const when of ['online', 'paused']) scenario('erasures')(`a user who is erased while the app is ${when} leaves the open room and the store`, async (t) => {
+  const { node, bob, team } = await startTeam(t)
+  const user = 'forgotten'
+  await bob.call('room.invite', { room: 'team', user })
+  const write = (text, thread) => callAs(node, user, '/rooms/team/messages', { data: { text }, thread })
+  await write('old secret')
+  await fillRoom(node, 'bob', 'team', numbered(60))
+  await write('secret reply', (await team.post('where?')).seq)
+  await write('last secret')
+
+  const ann = await launch(t, node.url).enter('ann', 'team')
+  const views = has('threads') ? ['texts', 'feedTexts', 'replies'] : ['texts']
+  const showsSecret = (view, text) => ann.shows(view, true, (texts) => texts.includes(text))
+  await showsSecret('texts', 'last secret')
+  if (has('threads')) {
+    await ann.do('openFeed', 'team')
+    await showsSecret('feedTexts', 'last secret')
+    await ann.do('openThread', 'where?')
+    await showsSecret('replies', 'secret reply')
+    for (const action of ['loadOlder', 'older']) await ann.do(action)
+    for (const view of ['texts', 'feedTexts']) await showsSecret(view, 'old secret')
+  }
+  await until(() => ann.countSaved('last secret') > 0)
+
+  if (when === 'paused') await ann.do('pause')
+  await request(node.url, `/api/v1/users/${user}?mode=erase`, { method: 'DELETE', token: await tokenOf(node, 'admin') })
+  await until(async () => (await callAs(node, 'admin', `/users/${user}`)).removed?.done_at)
+  if (when === 'paused') await ann.resume()
+  for (const view of views) await ann.shows(view, [], (texts) => texts.filter((text) => text?.includes('secret')))
+  await ann.shows('texts', true, (texts) => texts.includes('where?'))
+  await shows(() => ['old secret', 'secret reply', 'last secret', user].filter(ann.countSaved), [])
 })
 
 scenario('outbox')('an app that is killed with a full outbox loses, doubles and reorders nothing', async (t) => {

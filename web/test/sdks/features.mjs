@@ -12,6 +12,7 @@ export const features = {
   refusals: { title: 'Waits after a temporary refusal, and keeps a refused message' },
   filterLimit: { title: 'Reports a subscription that the node refuses for a limit' },
   bans: { title: 'A ban empties the open room' },
+  erasures: { title: "An erased user's messages leave the open room and its saved copy" },
   savedMessages: { title: 'Saved messages at an offline launch' },
   uploads: { title: 'Uploads that resume' },
   uploadLimits: { title: 'Uploads wait for a slot, and shrink their parts after a 413' },
@@ -44,6 +45,10 @@ export const features = {
   threads: { title: 'Thread views', except: { python: forBots } },
   streams: { title: 'Shows a stream while it grows', except: { python: forBots } },
   waitingFiles: { title: 'Files wait in the outbox', except: { python: forBots } },
+  fileOrder: {
+    title: 'A text waits up to 10 s for an earlier file of its room',
+    except: { python: 'The outbox has no files. A program awaits `upload`, and its messages keep the order of the calls.' },
+  },
   uploadFaults: {
     title: 'A waiting file is sent again after status 500',
     except: { javascript: 'The message counts as refused, and the user can retry it.', python: forBots },

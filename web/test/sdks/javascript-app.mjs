@@ -120,6 +120,10 @@ const actions = {
     const [, path, caption] = /^(\S+) (.*)$/.exec(text)
     room.send({ text: caption, files: [attachmentOf(path, 'photo.bin')] })
   },
+  attachAndSend(path) {
+    actions.attach(`${path} photo`)
+    room.send('text')
+  },
   edit: (text) => room.edit(find(text), { text: `edited ${text}` }),
   delete: (text) => room.delete(find(text)),
   react: (text) => room.react(find(text), '👍', true),

@@ -23,14 +23,14 @@ scenario('waitingFiles')('a photo that is sent offline survives a kill, a broken
   const contents = [randomBytes(3_000_000), randomBytes(1000)]
   let ann = await launch(t, proxy.url).enter('ann', 'team')
   proxy.switchOff()
+  await ann.do('send', 'text')
   await ann.do('attach', `${saveFile(contents[0])} large`)
   await ann.do('attach', `${saveFile(contents[1])} small`)
-  await ann.do('send', 'text')
   assert.equal(await ann.do('unsent'), 3)
 
   ann = await relaunch(t, ann, proxy.url)
   await ann.do('open', 'team')
-  await ann.shows('pending', [['large', 'waiting'], ['small', 'waiting'], ['text', 'waiting']])
+  await ann.shows('pending', [['text', 'waiting'], ['large', 'waiting'], ['small', 'waiting']])
   proxy.switchOn()
   await ann.do('resume')
   await until(async () => await ann.do('progress', 'large') > 0.1)

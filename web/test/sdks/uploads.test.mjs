@@ -3,8 +3,11 @@ import assert from 'node:assert/strict'
 import { Buffer } from 'node:buffer'
 import { randomBytes } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
+import { startGate } from '../files.mjs'
 import { shows, until } from '../until.mjs'
-import { has, launch, saveAs, saveFile, scenario, serve, startTeam, tokenOf } from './app.mjs'
+import { has, launch, saveAs, saveFile, scenario, sdk, serve, startFarTeam, startTeam, tokenOf } from './app.mjs'
+
+const overtakeDelay = 10_000 // max ms for which a text waits for an earlier upload
 
 const tooLarge = () => new globalThis.Response('<h1>413 Request Entity Too Large</h1>', { status: 413 })
 
@@ -94,6 +97,123 @@ scenario('waitingFiles')('a waiting file outlasts any number of refusals by a su
   await ann.do('attach', `${saveFile(randomBytes(1000))} photo`)
   await shows(texts, ['photo'], team)
   assert.equal(puts.filter(({ status }) => status === 503).length, 7)
+})
+
+// sendThree sends a text, a photo and a text.
+async function sendThree(app, name) {
+  await app.do('send', `before ${name}`)
+  await app.do('attach', `${saveFile(randomBytes(300_000))} ${name}`)
+  await app.do('send', `after ${name}`)
+  return [`before ${name}`, name, `after ${name}`]
+}
+
+scenario('fileOrder')('order: a text, a photo and a text that are sent offline arrive in that order, also after a kill', async (t) => {
+  const { proxy, team, texts } = await startFarTeam(t)
+  let ann = await launch(t, proxy.url).enter('ann', 'team')
+  const sent = []
+  for (const name of ['kept', 'restored']) {
+    proxy.switchOff()
+    await ann.shows('status', 'offline')
+    sent.push(...await sendThree(ann, name))
+    if (name === 'restored') {
+      await ann.do('pause') // It waits for the store.
+      await ann.kill()
+      ann = launch(t, proxy.url, { dir: ann.dir })
+      await ann.do('open', 'team')
+    }
+    proxy.switchOn()
+    await ann.resume()
+    await shows(texts, sent, team)
+    await ann.shows('texts', sent)
+  }
+})
+
+scenario('fileOrder')('order: a text waits for a file that the library is still copying', async (t) => {
+  const { node, team, texts } = await startTeam(t)
+  const ann = await launch(t, node.url).enter('ann', 'team')
+  await ann.do('attachAndSend', saveFile(randomBytes(1_000_000)))
+  await shows(texts, ['photo', 'text'], team)
+})
+
+scenario('fileOrder')('order: a text overtakes an upload after ten seconds with a connection, and a file never does', async (t) => {
+  const { node, team, texts } = await startTeam(t)
+  const away = await launch(t, node.url).enter('ann', 'team')
+  await away.do('pause')
+  const sentAway = await sendThree(away, 'away')
+
+  const gate = await startGate(t, node)
+  const ann = await launch(t, gate.url).enter('ann', 'team')
+  const release = gate.hold(({ upload }) => upload)
+  await ann.do('attach', `${saveFile('a video')} slow`)
+  await ann.do('attach', `${saveFile('a note')} next`)
+  const sentAt = Date.now()
+  for (const text of ['one', 'two']) await ann.do('send', text)
+  await shows(texts, ['one', 'two'], team)
+  assert.ok(team.messages[0].at - sentAt >= overtakeDelay, `the text has waited ${team.messages[0].at - sentAt} ms`)
+  await ann.shows('texts', ['one', 'two'])
+  await ann.shows('pending', [['slow', 'waiting'], ['next', 'waiting']])
+  release()
+  await ann.shows('texts', ['one', 'two', 'slow', 'next'])
+
+  await away.resume()
+  await shows(texts, ['one', 'two', 'slow', 'next', ...sentAway], team)
+})
+
+// A pause of the JavaScript library waits for a running upload.
+for (const fault of sdk === 'javascript' ? ['fails'] : ['fails', 'stalls']) {
+  scenario('fileOrder')(`order: a pause sends the texts that wait for an upload that ${fault}`, async (t) => {
+    const { node, team, texts } = await startTeam(t)
+    const gate = await startGate(t, node)
+    const ann = await launch(t, gate.url).enter('ann', 'team')
+    const release = gate.hold(({ upload }) => upload)
+    if (fault === 'fails') gate.before = ({ upload }) => upload && { status: 429, code: 'rate_limited', retry_after: 2 }
+    await ann.do('attach', `${saveFile('a video')} photo`)
+    await until(() => gate.uploads.length > 0)
+    for (const text of ['one', 'two']) await ann.do('send', text)
+    await ann.do('pause')
+    await shows(texts, ['one', 'two'], team)
+    await ann.shows('status', false, (status) => status === 'online')
+
+    gate.before = undefined
+    release()
+    await ann.resume()
+    await shows(texts, ['one', 'two', 'photo'], team)
+    const sent = await sendThree(ann, 'later')
+    await shows(() => texts().slice(3), sent, team)
+  })
+}
+
+scenario('fileOrder')('order: an upload delays no other room and no edit, and no text once it is cancelled or refused', async (t) => {
+  const { node, bob, team, texts } = await startTeam(t)
+  const other = await bob.create('other', { kind: 'private', members: ['ann'] })
+  await other.open()
+  const gate = await startGate(t, node)
+  const ann = await launch(t, gate.url).enter('ann', 'team')
+  await ann.do('send', 'old')
+  await ann.shows('texts', ['old'])
+  const release = gate.hold(({ upload }) => upload)
+  await ann.do('attach', `${saveFile('a video')} cancelled`)
+  let sentAt = Date.now()
+  await ann.do('send', 'one')
+  await ann.do('edit', 'old')
+  await shows(texts, ['edited old'], team)
+  await ann.do('open', 'other')
+  await ann.do('send', 'elsewhere')
+  await shows(() => other.messages.map(({ data }) => data.text), ['elsewhere'], other)
+  assert.deepEqual(texts(), ['edited old'])
+  await ann.do('open', 'team')
+  await ann.do('cancel', 'cancelled')
+  await shows(texts, ['edited old', 'one'], team)
+  assert.ok(team.messages[1].at - sentAt < overtakeDelay, 'the text has waited for a cancelled upload')
+
+  await ann.do('attach', `${saveFile('a note')} refused`)
+  sentAt = Date.now()
+  await ann.do('send', 'two')
+  await bob.call('room.set', { room: 'team', no_files: true })
+  release()
+  await shows(() => texts().filter(Boolean), ['edited old', 'one', 'two'], team)
+  assert.ok(team.messages.at(-1).at - sentAt < overtakeDelay, 'the text has waited for a refused upload')
+  await ann.shows('pending', [['refused', 'refused']])
 })
 
 scenario('locations')('a video whose location the node cannot remove is sent only as an original', async (t) => {
