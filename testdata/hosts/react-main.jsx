@@ -11,7 +11,7 @@ function Shop() {
   return (
     <ChatProvider ssr url={import.meta.env.VITE_MADANG_URL} login="/api/chat-token">
       <output>{shortcuts}</output>
-      <p id="badge" style={{ '--madang-main': '#fee500' }}><UnreadBadge /></p>
+      <p id="badge" style={{ height: 32, '--madang-main': '#fee500' }}><UnreadBadge /></p>
       <Dialog.Root>
         <Dialog.Trigger>Open the chat</Dialog.Trigger>
         <Dialog.Portal>

@@ -3,7 +3,7 @@ import type { Plugin } from 'vite'
 import { en } from '../ui/texts/en.ts'
 
 const shared = [...Object.keys(en), 'passwordForm', 'signOn']
-export const groups: Record<string, string[]> = {
+const groups: Record<string, string[]> = {
   inbox: [...shared, 'fileTools', 'panel'],
   // The console has its own texts, so it needs only those of the dialogs, the login and the password form.
   console: [

@@ -122,6 +122,25 @@ test('a first message sums up its thread, and a reply can also go to the room', 
   await has(replies, ['the plan', 'one', 'two', 'for all', 'only here'])
 })
 
+test('a reader who waits at the top for older messages sees no row move, also when the page has its most rows', async (t) => {
+  await (await elsewhere(t, node.url, 'tia')).create('tall', { kind: 'private' })
+  await fillRoom(node, 'tia', 'tall', numbered(500))
+  const page = await browser.enter('tia', { hash: '#tall' })
+  await bubble(page, 'number 500').waitFor()
+  const toTop = (feed) => {
+    feed.scrollTop = 0
+    const text = feed.querySelector('.text')
+    return [text.textContent, text.getBoundingClientRect().top]
+  }
+  for (;;) {
+    const [text, top] = await page.locator('.feed').evaluate(toTop)
+    if (Number(text.replace('number ', '')) < 50) break
+    await until(async () => await page.locator('.feed .text').first().textContent() !== text)
+    const moved = (await rowOf(page, text).locator('.text').boundingBox()).y - top
+    assert.ok(Math.abs(moved) <= 1, `${text} has moved by ${moved} px`)
+  }
+})
+
 test('the menu copies a text and a link, and marks the room as unread', async (t) => {
   const { room, page } = await group(t, 'menus', ['meg'], { permissions: ['clipboard-read', 'clipboard-write'] })
   await room.post('keep *this*')

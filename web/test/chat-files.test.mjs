@@ -1,11 +1,15 @@
 // Files in the chat page: choosing, sending, showing and viewing them.
 import assert from 'node:assert/strict'
 import { Buffer } from 'node:buffer'
-import { readFile } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { after, afterEach, before, test } from 'node:test'
+import { launchWithProfile } from './browser.mjs'
+import { untilPageSaved } from './browser-storage.mjs'
 import { fileOf, png, startGate, wav, withOrientation } from './files.mjs'
 import { start, startCluster } from './madang.mjs'
-import { bubble, button, checkAccess, elsewhere, openBrowser, say } from './people.mjs'
+import { bubble, button, checkAccess, elsewhere, openBrowser, write } from './people.mjs'
 import { shows, until } from './until.mjs'
 
 let node, browser
@@ -145,10 +149,11 @@ test('an upload shows its progress, and can be cancelled and tried again', async
   await send(page, picture('held.png'))
   await page.locator('[role=progressbar][aria-valuenow="100"]').waitFor()
   await tile(page, 'held.png').locator('img[src^="blob:"]').waitFor()
-  await say(page, 'a text does not wait')
+  await write(page, 'a text that waits')
   await checkAccess(page, 'upload')
-  await button(page, 'Cancel sending').click()
+  await button(page.locator('article', { has: tile(page, 'held.png') }), 'Cancel sending').click()
   await tile(page, 'held.png').waitFor({ state: 'detached' })
+  await stored(page).getByText('a text that waits').waitFor()
 
   gate.before = ({ upload }) => upload === 'second.png' && { status: 403, code: 'limit' }
   await send(page, picture('first.png'), picture('second.png'))
@@ -186,6 +191,35 @@ test('a picture that was written offline is sent once after a reload, also with 
   await button(page, 'Log out').click()
   await button(page.getByRole('dialog', { name: '1 unsent message' }), 'Log out anyway').click()
   await until(async () => await databasesOf(page) === 0)
+})
+
+test('a text, a picture and a text that were written offline keep their order, and the page shows a text that overtakes', async (t) => {
+  const gate = await startGate(t, node)
+  const { page, room } = await meet(t, 'Ora', { origin: gate.url })
+  const arrived = () => room.messages.map(({ data, files }) => data.text || files[0].name)
+  const shown = () => page.locator('article').evaluateAll((rows) => rows.flatMap((row) => /first|second|third|\w+\.png/.exec(row.innerHTML) ?? []))
+  gate.setOffline(true)
+  await write(page, 'first')
+  await send(page, picture('small.png'))
+  await tile(page, 'small.png').waitFor()
+  await write(page, 'second')
+  gate.setOffline(false)
+  await page.evaluate(() => window.dispatchEvent(new window.Event('online')))
+  const inOrder = ['first', 'small.png', 'second']
+  await shows(arrived, inOrder, room)
+  await shows(shown, inOrder)
+
+  const release = gate.hold(({ upload }) => upload)
+  await send(page, picture('slow.png'))
+  await tile(page, 'slow.png').waitFor()
+  await write(page, 'third')
+  await shows(shown, [...inOrder, 'slow.png', 'third'])
+  await shows(arrived, [...inOrder, 'third'], room)
+  await shows(shown, [...inOrder, 'third', 'slow.png'])
+  release()
+  await loaded(tile(stored(page), 'slow.png'))
+  await shows(shown, [...inOrder, 'third', 'slow.png'])
+  await shows(arrived, [...inOrder, 'third', 'slow.png'], room)
 })
 
 test('pictures have their place and a blurred preview before they load', async (t) => {
@@ -236,6 +270,75 @@ test('the viewer has keys, swipes, the original size and a download, and returns
   await views('three.png')
   room.delete(last)
   await viewer.waitFor({ state: 'detached' })
+})
+
+test('Back closes the viewer, then the panel below it, and only then the room', async (t) => {
+  const { page, room } = await meet(t, 'Bax', { viewport: { width: 360, height: 700 }, hasTouch: true, isMobile: true })
+  await room.post({ files: [forLibrary(picture('one.png'))] })
+  const viewer = page.getByRole('dialog', { name: 'Pictures and videos' })
+  const hash = () => new URL(page.url()).hash
+  const view = async (place) => {
+    await tile(place, 'one.png').tap()
+    await viewer.getByAltText('one.png').waitFor()
+  }
+  const backCloses = async (layer) => {
+    await page.evaluate(() => { window.history.back() })
+    await layer.waitFor({ state: 'detached' })
+    assert.equal(hash(), `#${room.id}`)
+  }
+  await view(page)
+  await backCloses(viewer)
+
+  const panel = page.locator('.details')
+  await page.locator('.room > .bar > .icon-button').last().tap()
+  await button(page, 'Files').tap()
+  await view(panel)
+  await backCloses(viewer)
+  assert.ok(await panel.isVisible())
+  await backCloses(panel)
+
+  await view(page)
+  await button(viewer, 'Close').tap()
+  await page.evaluate(() => { window.history.back() })
+  await until(() => hash() !== `#${room.id}`)
+})
+
+test('a picture loads once in a visit, and no file of the browser’s profile contains it', async (t) => {
+  const dir = await mkdtemp(join(tmpdir(), 'madang-profile-'))
+  const profile = await launchWithProfile(dir, { locale: 'en' })
+  t.after(() => profile.close().then(() => rm(dir, { recursive: true, force: true })))
+  const gate = await startGate(t, node)
+  const downloads = []
+  gate.before = ({ incoming: { url } }) => { if (url.includes('/files/')) downloads.push(url) }
+  const room = await (await elsewhere(t, node.url, 'painter')).create('gallery', { kind: 'private', members: ['pia'] })
+  await room.post({ files: ['one.png', 'two.png'].map((name) => forLibrary(picture(name, 2000, 1000))) })
+  const page = await profile.newPage()
+  await page.goto(`${gate.url}/chat/`)
+  await page.getByRole('textbox').fill('pia')
+  await page.keyboard.press('Enter')
+  await untilPageSaved(page) // The browser drops the pictures in its memory when a worker takes over.
+  const devTools = await profile.newCDPSession(page)
+  const loaded = async (pictures, count) => {
+    await shows(() => pictures.evaluateAll((all) => all.filter(({ complete, naturalWidth }) => complete && naturalWidth).length), count)
+    await devTools.send('HeapProfiler.collectGarbage')
+  }
+  for (const [hash, count] of [['gallery', 2], ['lobby', 0], ['gallery', 2]]) {
+    await page.evaluate((to) => { window.location.hash = to }, hash)
+    await loaded(page.locator('.tile img'), count)
+  }
+  await tile(page, 'one.png').click()
+  for (const [name, key] of [['one.png', 'ArrowRight'], ['two.png', 'ArrowLeft'], ['one.png', 'Escape']]) {
+    await loaded(page.getByAltText(name), 1)
+    await page.keyboard.press(key)
+  }
+  assert.equal(downloads.length, 4, 'two previews and two originals')
+
+  await profile.close()
+  const files = (await readdir(dir, { recursive: true, withFileTypes: true })).filter((entry) => entry.isFile())
+  const contents = await Promise.all(files.map(({ parentPath, name }) => readFile(join(parentPath, name))))
+  const holding = (text) => files.filter((_, i) => contents[i].includes(text)).map(({ name }) => name)
+  assert.notDeepEqual(holding('max-age=31536000, immutable'), [], 'the search reaches the cache')
+  assert.deepEqual(holding('filename="one'), [])
 })
 
 test('a video gets its size, length and poster, and plays by ranges; so does a sound', async (t) => {
@@ -392,4 +495,32 @@ test('attachments and a quote return with their caption after a visit to another
   await visit('lobby', /lobby/i)
   await visit(room.id, room.name)
   assert.deepEqual([await draft(), await asksBeforeUnload()], [[0, 0, ''], false])
+})
+
+test('a finger hits each control in a message and in the tray', async (t) => {
+  const { page, room } = await meet(t, 'Finger', { viewport: { width: 360, height: 1200 }, hasTouch: true, isMobile: true })
+  await page.locator('textarea').fill('mine')
+  await button(page, 'Send').tap()
+  const first = await room.post('```\ncode\n```')
+  await room.post({ data: { text: 'an answer' }, replyTo: first.seq })
+  await room.thread(first.seq).post('in the thread')
+  for (const emoji of ['👍', '🎉']) room.react(first, emoji, true)
+  await room.post({ files: [{ data: forLibrary(note('a.txt')) }] })
+  await room.post({ type: 'voice', data: {}, files: [{ data: fileOf('voice.wav', wav(1), 'audio/wav'), duration: 1 }] })
+  await choose(page, button(page, 'Attach files'), [picture('one.png'), note('two.txt')])
+  for (const part of ['.thread-summary', '.reaction:nth-child(2)', '.voice-speed', '.tray li:nth-child(2)']) await page.locator(part).waitFor()
+
+  // A control can be larger than it looks, so the test asks what lies 21 px from its centre.
+  const missed = (selector) => page.locator(selector).evaluateAll((controls) => controls.filter((control) => {
+    const { x, y, width, height } = (control.querySelector('.from > .avatar') ?? control).getBoundingClientRect()
+    const shift = control.closest('.tray') ? [-6, 6] : [0, 0] // its target lies over the tile
+    return [[-21, 0], [21, 0], [0, -21], [0, 21]].some(([dx, dy]) => (
+      !control.contains(document.elementFromPoint(x + width / 2 + dx + shift[0], y + height / 2 + dy + shift[1]))
+    ))
+  }).map((control) => control.outerHTML.slice(0, 100)))
+  await shows(() => missed('article button:not(.tools *), .tray button'), [])
+  await bubble(page, 'an answer').tap()
+  await page.locator('.tools').waitFor()
+  await shows(() => missed('.tools button'), [])
+  await checkAccess(page)
 })

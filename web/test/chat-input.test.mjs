@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, afterEach, before, test } from 'node:test'
 import { start } from './madang.mjs'
-import { bubble, elsewhere, openBrowser, say, textsOf } from './people.mjs'
+import { bubble, button, elsewhere, openBrowser, say, textsOf } from './people.mjs'
 import { shows, until } from './until.mjs'
 
 let node, browser
@@ -103,4 +103,41 @@ test('the keyboard alone is enough', async (t) => {
   await page.keyboard.press('ArrowRight')
   await page.keyboard.press('Enter')
   await page.getByRole('button', { name: '❤️ 1 reaction' }).waitFor()
+})
+
+test('the arrows walk through the messages, scroll through a long one, and leave the field and shortcuts alone', async (t) => {
+  const room = await (await elsewhere(t, node.url, 'cy')).create('arrows', { kind: 'private', members: ['dan'] })
+  for (const text of ['first', `long${'\nline'.repeat(25)}`, 'last']) await room.post(text)
+  const page = await browser.enter('dan', { hash: '#arrows', viewport: { width: 1100, height: 400 } })
+  const focused = () => page.locator('article:focus .text').evaluateAll(([text]) => text?.textContent.slice(0, 4))
+  await page.locator('textarea').fill('one\ntwo')
+  await page.keyboard.press('ArrowUp')
+  await page.keyboard.type('!')
+  assert.equal(await page.locator('textarea').inputValue(), 'one!\ntwo')
+
+  await bubble(page, 'last').click()
+  await page.keyboard.press('Shift+ArrowUp')
+  assert.equal(await focused(), 'last')
+  await page.keyboard.press('ArrowUp')
+  assert.equal(await focused(), 'long')
+  await page.keyboard.press('ArrowUp')
+  assert.equal(await focused(), 'long', 'its start is not in view yet')
+  for (const [key, text] of [['ArrowUp', 'firs'], ['ArrowDown', 'last']]) {
+    await shows(async () => {
+      await page.keyboard.press(key)
+      return focused()
+    }, text)
+  }
+})
+
+test('Escape closes a panel after the focused button in it was removed', async (t) => {
+  const room = await (await elsewhere(t, node.url, 'eve')).create('focus', { kind: 'private', members: ['fay', 'gus'] })
+  const page = await browser.enter('fay', { hash: '#focus' })
+  await button(page, 'Members and settings').click()
+  await page.locator('.member', { hasText: 'gus' }).getByRole('button').first().focus()
+  await room.moderation.kick('gus')
+  await page.locator('.member', { hasText: 'gus' }).waitFor({ state: 'detached' })
+  await page.locator('.details:focus-within').waitFor()
+  await page.keyboard.press('Escape')
+  await page.locator('.details').waitFor({ state: 'detached' })
 })

@@ -253,6 +253,16 @@ test('a room stays open while another component shows it', async () => {
   await shows(() => page.locator('article .text').allTextContents(), ['First', 'Second'])
 })
 
+test('both components that show a room say that the user was removed', async () => {
+  await order('o-removed', 'Lamp', [person('ned'), person('mo')])
+  const page = await visit({ user: 'ned', view: 'twice', room: 'o-removed' })
+  await pay('o-removed', { text: 'First' })
+  await shows(() => bubble(page, 'First').count(), 2)
+  await order('o-removed', 'Lamp', [person('mo')])
+  await shows(() => page.locator('.room-none').getByRole('alert').count(), 2)
+  assert.equal(await bubble(page, 'First').count(), 0)
+})
+
 test('the element of the package takes slots, pictures and hidden parts, and a server can import it', async () => {
   await run(process.execPath, ['element.js'], { cwd: project })
   await order('o-element', 'Rug', [person('ned'), person('oz', '/oz.svg')])
@@ -272,12 +282,17 @@ test('React Native gets the hooks and no screens', async () => {
   assert.deepEqual([...await exportsFor('--conditions=react-native'), ...forBrowsers].sort(), await exportsFor())
 })
 
-test('a draft outlasts a change of the room, and never enters the storage of the browser', async () => {
+test('a draft and recent emoji outlast a change of the room, and never enter the storage of the browser', async () => {
   await order('o-draft', 'Desk', [person('dora'), person('dan')])
   const page = await visit({ user: 'dora', view: 'inbox', room: 'o-draft' })
+  await button(page, 'Emoji').click()
+  await page.getByRole('searchbox', { name: 'Search emoji' }).fill('fox')
+  await button(page, '🦊').click()
   await page.locator('textarea').fill('my secret price')
   await button(page, 'Close the room').click()
   await page.locator('.room-row', { hasText: 'my secret price' }).click()
   await shows(() => page.locator('textarea').inputValue(), 'my secret price')
-  assert.doesNotMatch(await page.evaluate(() => JSON.stringify([window.localStorage, window.sessionStorage])), /secret price/)
+  await button(page, 'Emoji').click()
+  await shows(() => page.locator('.emoji-grid button').first().textContent(), '🦊')
+  assert.doesNotMatch(await page.evaluate(() => JSON.stringify([window.localStorage, window.sessionStorage])), /secret price|🦊/)
 })

@@ -7,5 +7,5 @@ export const textTables = (root) => [
   ['chat/texts/panels.en.ts', 'panelsEn', 'sidePanels.'], ['chat/texts/moderation.en.ts', 'moderationEn', 'sidePanels.'],
   ['chat/report.tsx', 'en', 'reportForm.'], ['chat/voice/texts.ts', 'en', 'voice.'], ['chat/forward/texts.ts', 'en', 'forwardForm.'],
   ['chat/live/texts.ts', 'en', 'live.'], ['ui/password/texts.ts', 'en', 'passwordForm.'],
-  ['ui/sign-on/texts.ts', 'en', 'signOn.'],
+  ['ui/sign-on/texts.ts', 'en', 'signOn.'], ['ui/texts/causes.ts', 'en', 'problem.'],
 ].map(([path, name, prefix]) => ({ path: join(root, 'web', path), name, prefix }))

@@ -93,6 +93,15 @@ for (const [directory, tables] of Object.entries(packages)) {
   }
 }
 
+test('each error code of the node has a text, on the pages and on the phone', () => {
+  const codes = [...readFileSync(join(root, 'protocol/problem/code.go'), 'utf8').matchAll(/ Code = "(\w+)"/g)].map(([, code]) => code)
+  assert.ok(codes.includes('rate_limited') && codes.includes('internal'))
+  for (const [directory, group] of [['web/client/texts', 'problem'], ['mobile/src/texts', 'problems']]) {
+    const english = read(directory, 'en')
+    assert.deepEqual(codes.filter((code) => !english[`${group}.${code}`]), [], directory)
+  }
+})
+
 test('conditions, plurals and lists make whole sentences', () => {
   const text = (code, key, ...args) => fillText(read('web/client/texts', code)[key], args, rulesOf(code))
   assert.equal(text('de', 'roomEvent.people', lists[2], 0), 'Ann, Bob und Cy')

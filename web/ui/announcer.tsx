@@ -5,12 +5,19 @@ import { useSignal } from '@preact/signals'
 import { useLayoutEffect } from 'preact/hooks'
 import { nameOf, summaryOf } from './content'
 import { useUi } from './context'
+import type { Texts } from './texts'
 
 const pause = 2000
 const longest = 3000 // characters
 
+interface Props {
+  view: Pick<Feed, 'messages' | 'on'> & { hasNewer?: boolean }
+  me: string
+  writerOf?: (message: Message, t: Texts) => string // for rows that show another name than the sender's
+}
+
 // Announcer must be mounted after the view has loaded: it treats all later messages as new.
-export function Announcer({ view, me }: { view: Pick<Feed, 'messages' | 'on'> & { hasNewer?: boolean }; me: string }) {
+export function Announcer({ view, me, writerOf = ({ from }, t) => nameOf(from, t) }: Props) {
   const { texts } = useUi()
   const announcement = useSignal({ key: '', text: '' })
   useLayoutEffect(() => {
@@ -25,7 +32,7 @@ export function Announcer({ view, me }: { view: Pick<Feed, 'messages' | 'on'> & 
       timer = first ? window.setTimeout(announce, pause) : 0
       if (!first) return
       const t = texts.value
-      announcement.value = { key: first.key, text: more.length ? t.manyNew(more.length + 1) : t.said(nameOf(first.from, t), cut(summaryOf(first, t), longest)) }
+      announcement.value = { key: first.key, text: more.length ? t.manyNew(more.length + 1) : t.said(writerOf(first, t), cut(summaryOf(first, t), longest)) }
     }
     const stop = view.on('change', () => {
       const isNew = (m: Message) => m.stream !== 'open' && ((m.seq ?? 0) > seen || growing.includes(m.seq))

@@ -6,7 +6,7 @@ import { Drafts } from './drafts'
 import type { Extensions } from './extensions'
 import { keep, kept } from './memory'
 import { Overlay } from './overlay'
-import { textsFor, type Texts, type Translations } from './texts'
+import { textsFor, type ExplainCause, type Texts, type Translations } from './texts'
 import { browserLanguage, primaryLanguage, standardTag } from './texts/locale'
 import type { OwnTexts } from './texts/own'
 
@@ -31,9 +31,9 @@ export class Ui {
     if (translation !== 'loading') this.lastShown = { language, translation: translation === 'late' ? undefined : translation }
     return this.lastShown
   })
-  readonly texts = computed(() => {
+  readonly texts = computed((): Texts => {
     const { language = 'en', translation } = this.shown.value ?? {}
-    return textsFor(language, translation, this.extensions.value.texts)
+    return { ...textsFor(language, translation, this.extensions.value.texts), explainCause: this.explainCause }
   })
   readonly overlay = new Overlay(this.texts)
   readonly drafts: Drafts
@@ -41,7 +41,7 @@ export class Ui {
   clock: { now(): number } = Date // It has the node's time once that is known.
   readonly node: Signal<string> // address of the node that has answered last
 
-  constructor(readonly place: Place, private readonly translations: Translations) {
+  constructor(readonly place: Place, private readonly translations: Translations, private readonly explainCause?: ExplainCause) {
     this.drafts = place.drafts ?? new Drafts(place.scope)
     this.node = signal(place.url)
   }

@@ -18,6 +18,8 @@ export interface Extras { picked: readonly Picked[]; reply: Intent | null }
 export class Drafts {
   private readonly extras = new Map<string, Extras>()
   private readonly own = new Map<string, string>()
+  private unstoredEmoji = ''
+  private emojiKey = 'emoji' // with the user's name, if a host page has logged them in
   private channel: BroadcastChannel | undefined
 
   // Without a scope the drafts stay in memory.
@@ -38,6 +40,14 @@ export class Drafts {
     if (!text) channel.postMessage({ key, sent })
   }
 
+  // emoji lists the recently used emoji, separated by spaces.
+  get emoji(): string { return this.scope === undefined ? this.unstoredEmoji : kept(this.emojiKey) ?? '' }
+
+  set emoji(list: string) {
+    if (this.scope === undefined) this.unstoredEmoji = list
+    else keep(this.emojiKey, list || null)
+  }
+
   getExtras(user: string, room: string): Extras | undefined { return this.extras.get(this.prefix(user) + room) }
 
   setExtras(user: string, room: string, extras: Extras): void {
@@ -54,14 +64,16 @@ export class Drafts {
   // clear also deletes the recent emoji, which tell what the user has written.
   clear(user: string): void {
     forget('emoji')
+    this.unstoredEmoji = ''
     const note = { key: this.prefix(user) }
     this.receive(note)
     this.listen().postMessage(note)
   }
 
-  // keepOnly deletes the drafts of all other users, or of everybody.
+  // keepOnly deletes the drafts and recent emoji of all other users, or of everybody.
   keepOnly(user?: string): void {
-    if (!user) forget('emoji')
+    this.emojiKey = user ? `emoji:${user}:` : 'emoji'
+    forget('emoji', user && this.emojiKey)
     const spared = user && this.prefix(user)
     this.drop(key => !spared || !key.startsWith(spared))
     if (this.scope !== undefined) forget(`${this.scope}draft:`, spared)

@@ -1,6 +1,7 @@
 // The emoji picker: search, categories, skin tones and the emoji that were last used in this browser.
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { useTexts } from './context'
+import { useTexts, useUi } from './context'
+import type { Drafts } from './drafts'
 import { allEmoji, emojiOf, searchEmoji, type Emoji } from './emoji-data'
 import { commonEmoji, withoutSelectors } from './emoji-text'
 import { isComposing } from './escape'
@@ -25,18 +26,19 @@ const hands = ['✋', '✋🏻', '✋🏼', '✋🏽', '✋🏾', '✋🏿']
 const mostFound = 200
 
 // recentEmoji returns the last used emoji, filled up with common ones.
-function recentEmoji(): Emoji[] {
-  const texts = [...kept('emoji')?.split(' ') ?? [], ...commonEmoji]
+function recentEmoji(drafts: Drafts): Emoji[] {
+  const texts = [...drafts.emoji.split(' '), ...commonEmoji]
   return [...new Set(texts.flatMap(text => emojiOf(text) ?? []))].slice(0, commonEmoji.length)
 }
 
-function remember(emoji: Emoji): void {
-  const others = recentEmoji().filter(other => other !== emoji)
-  keep('emoji', [emoji, ...others].map(({ text }) => withoutSelectors(text)).join(' '))
+function remember(drafts: Drafts, emoji: Emoji): void {
+  const others = recentEmoji(drafts).filter(other => other !== emoji)
+  drafts.emoji = [emoji, ...others].map(({ text }) => withoutSelectors(text)).join(' ')
 }
 
 export function EmojiPicker({ choose }: { choose: (emoji: string) => void }) {
   const t = useTexts()
+  const { drafts } = useUi()
   const box = useRef<HTMLDivElement>(null)
   const [query, setQuery] = useState('')
   const [category, setCategory] = useState<typeof categories[number]>(categories[0])
@@ -46,12 +48,12 @@ export function EmojiPicker({ choose }: { choose: (emoji: string) => void }) {
   }, [])
 
   const isSearch = query.trim() !== ''
-  const inCategory = () => category.group === undefined ? recentEmoji() : allEmoji.filter(({ group }) => group === category.group)
+  const inCategory = () => category.group === undefined ? recentEmoji(drafts) : allEmoji.filter(({ group }) => group === category.group)
   const shown = isSearch ? searchEmoji(query).slice(0, mostFound) : inCategory()
   const title = isSearch ? t.picker.results : t.picker.categories[category.name]
   const toned = (emoji: Emoji) => emoji.tones[tone - 1] ?? emoji.text
   const pick = (emoji: Emoji) => {
-    remember(emoji)
+    remember(drafts, emoji)
     choose(toned(emoji))
   }
   const pressInSearch = (event: KeyboardEvent) => {

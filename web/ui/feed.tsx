@@ -3,7 +3,7 @@ import type { Feed as View, Message, Thread } from '@madang/chat'
 import { isSameDay, rowsOf, sharesName, sharesTime, type FeedRows } from '@madang/chat/display'
 import type { Signal } from '@preact/signals'
 import { Component, createRef, type ComponentChildren } from 'preact'
-import { focusedNear, targetIn } from './focus'
+import { arrowStep, focusedNear, targetIn } from './focus'
 import { IconButton } from './icons'
 import { onLongPress } from './long-press'
 import { Row } from './message'
@@ -57,7 +57,7 @@ export class Feed extends Component<Props, State> {
     this.leaveEnd() // rows that are added below cause no scroll event
   })
   private stops: (() => void)[] = []
-  private hasFailed = false // the last page did not load; only the reader's scrolling tries again
+  private hasFailed = false // the last load has brought nothing; only the reader's scrolling tries again
   private folded: FeedRows & { source: readonly Message[] } | undefined
   private rowProps: RowProps[] = []
   private kept: { seq: number; release: (() => void) | undefined } | undefined // It is the lowest visible message, while the reader is above the newest.
@@ -67,7 +67,7 @@ export class Feed extends Component<Props, State> {
     return 'seq' in view ? view : undefined
   }
 
-    private get lines(): FeedRows {
+  private get lines(): FeedRows {
     const source = this.props.view.messages
     if (this.folded?.source !== source) this.folded = { ...rowsOf(source), source }
     return this.folded
@@ -114,7 +114,7 @@ export class Feed extends Component<Props, State> {
     this.steady(old)
     this.arrive()
     this.hadNewer = this.props.view.hasNewer
-        this.fill()
+    this.fill()
     this.keepPlace()
     this.markRead()
   }
@@ -228,18 +228,19 @@ export class Feed extends Component<Props, State> {
   private load(work: () => Promise<void>): void {
     if (this.loading) return
     this.loading = true
-      this.hasFailed = true
+    this.hasFailed = true
+    const before = this.props.view.messages
     const run = async () => {
       await work()
-      this.hasFailed = false
+      this.hasFailed = this.props.view.messages === before // or fill would ask again without a pause, and stall the page
     }
     void this.props.actions.ui.overlay.attempt(run).then(() => {
-this.loading = false
+      this.loading = false
       if (this.scroller.current) this.forceUpdate()
     })
   }
 
-    // markRead moves the read mark to the last message on the screen, while somebody looks at it.
+  // markRead moves the read mark to the last message on the screen, while somebody looks at it.
   private readonly markRead = (): void => {
     this.reading ||= window.setTimeout(() => {
       this.reading = 0
@@ -308,14 +309,22 @@ this.loading = false
     showMenu(row, bubble, true)
   }
 
-  // Page Up and Page Down walk through the messages, as in any feed for screen readers.
+  // The arrows walk through the messages, and so do Page Up and Page Down, as in any feed for screen readers.
   private readonly walk = (event: KeyboardEvent): void => {
-    const by = { PageUp: -1, PageDown: 1 }[event.key]
-    if (!by) return
+    const arrow = arrowStep(event)
+    const by = arrow ?? { PageUp: -1, PageDown: 1 }[event.key]
+    const box = this.scroller.current
+    if (!by || !box) return
+    const { top, bottom } = box.getBoundingClientRect()
     const rows = this.rows()
-    const now = rows.findIndex(row => row.contains(focusedNear(this.scroller.current)))
+    const now = rows.find(row => row.contains(targetIn(event)))
+    const next = now ? rows[rows.indexOf(now) + by] : rows.findLast(row => row.getBoundingClientRect().top < bottom)
+    // An arrow scrolls until the focused message's edge is in view, so that a long message can be read.
+    const edge = now?.getBoundingClientRect()[by < 0 ? 'top' : 'bottom'] ?? top
+    if (arrow && (!next || edge < top - 1 || edge > bottom + 1)) return
     event.preventDefault()
-    rows[now < 0 ? rows.length - 1 : Math.min(rows.length - 1, Math.max(0, now + by))]?.focus()
+    next?.focus({ preventScroll: true })
+    next?.scrollIntoView({ block: 'nearest' })
   }
 
   // describeRows returns the properties of the rows in the page. A thread begins with its first message.
@@ -330,7 +339,7 @@ this.loading = false
     const tabStop = shown.find(m => m.key === active) ?? shown.at(-1)
     const loaded = (seq: number | undefined) => seq === undefined ? undefined : [...root ? [root] : [], ...messages].find(m => m.seq === seq)
     return shown.map((message, i) => {
-      const above = shown[i - 1] ?? messages[start - 1]
+      const above = shown[i - 1] // The first row keeps its date until rows are added above it, since the feed cannot scroll further up.
       const next = shown[i + 1]
       const newDay = !above || !isSameDay(above.at, message.at)
       return {

@@ -5,6 +5,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks'
 import { UiContext, useOverlay, useTexts, type Ui } from './context'
 import { takeEscape } from './escape'
 import { IconButton } from './icons'
+import { keepFocus } from './keep-focus'
 import { useChanges } from './live'
 import type { Dialog, Toast } from './overlay'
 import { PopupLayer } from './popup'
@@ -15,6 +16,7 @@ export function Frame({ ui, chat, children }: { ui: Ui; chat: Chat | null; child
   const { code } = ui.texts.value
   const popup = ui.overlay.popup.value
   const dialogs = ui.overlay.dialogs.value
+  useLayoutEffect(() => ui.overlay.frame.current ? keepFocus(ui.overlay.frame.current, ui.place.mayFocus) : undefined, [ui])
   const guard = (event: DragEvent) => { // the browser would leave the chat for a file that nothing takes
     if (event.defaultPrevented || !event.dataTransfer?.types.includes('Files')) return
     event.preventDefault()
@@ -41,9 +43,9 @@ function DialogLayer({ label, opener, content, close, isCovered }: Dialog & { is
       queueMicrotask(() => { if (opener instanceof HTMLElement) opener.focus() }) // it is inert until this render ends
     }
   }, [])
-  const keepFocus = (event: MouseEvent) => { if (event.target === event.currentTarget) event.preventDefault() }
+  const holdFocus = (event: MouseEvent) => { if (event.target === event.currentTarget) event.preventDefault() }
   return (
-    <div class="backdrop" inert={isCovered} onMouseDown={keepFocus}>
+    <div class="backdrop" inert={isCovered} onMouseDown={holdFocus}>
       <dialog ref={ref} aria-label={label} tabIndex={-1} onKeyDown={event => { if (takeEscape(event)) close() }}>
         {content(close)}
       </dialog>

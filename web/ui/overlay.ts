@@ -14,6 +14,8 @@ export class Overlay {
   readonly popup = signal<Popup | null>(null)
   readonly dialogs = signal<readonly Dialog[]>([]) // the last one lies on top
   readonly toasts = signal<readonly Toast[]>([])
+  // With a route that has closeOnBack, the browser's back button closes the top dialog.
+  route: { closeOnBack?(close: () => void): () => void } | undefined
   private lastAnchor: Element | null = null
 
   constructor(private readonly texts: ReadonlySignal<Texts>) {}
@@ -31,8 +33,10 @@ export class Overlay {
     const focused = focusedNear(this.frame.current)
     const close = () => {
       this.dialogs.value = this.dialogs.value.filter(other => other !== dialog)
+      release?.()
       closed()
     }
+    const release = this.route?.closeOnBack?.(close)
     const dialog = { label, content, close, opener: focused?.closest('.popup') ? this.lastAnchor : focused }
     this.dialogs.value = [...this.dialogs.value, dialog]
   })

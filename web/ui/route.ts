@@ -34,14 +34,14 @@ export class Route {
     this.go(room)
   }
 
-  // closeOnBack lets the browser's back button close a panel, until the returned function is called. Only a whole page has it.
+  // closeOnBack lets the browser's back button close a panel or a dialog, until the returned function is called. Only a whole page has it.
   closeOnBack?(close: () => void): () => void
 }
 
 // HashRoute keeps the open room in the address after #, so that links, reloads and the browser's back button work.
 export class HashRoute extends Route {
-  private closePanel: (() => void) | undefined
-  private panelAddress = addressOfPanelEntry()
+  private layers: (() => void)[] = [] // close the open panel and dialogs; the last one lies on top
+  private entry = currentEntry()
 
   constructor() {
     super('')
@@ -53,32 +53,32 @@ export class HashRoute extends Route {
       this.chosen.value = room
     }
     window.addEventListener('hashchange', follow)
-    window.addEventListener('popstate', () => { this.leavePanelEntry() })
+    window.addEventListener('popstate', () => { this.leaveEntry() })
     follow()
   }
 
   override go(room: string): void { location.hash = this.linkTo(room) }
 
-  // A panel gets a second entry in the history, with the address of its room. All panels of one visit share it.
+  // Each layer gets an entry in the history, with the address of its room. Later layers of the same depth reuse it.
   override closeOnBack(close: () => void): () => void {
-    if (!addressOfPanelEntry()) history.pushState(panelEntry, '')
-    this.panelAddress = location.href
-    this.closePanel = close
-    return () => { if (this.closePanel === close) this.closePanel = undefined }
+    this.layers.push(close)
+    if (currentEntry().depth < this.layers.length) history.pushState(this.layers.length, '')
+    this.entry = currentEntry()
+    return () => { this.layers = this.layers.filter(other => other !== close) }
   }
 
-  // The entry outlives its panel, since history.back() could overtake the user's next step. So Back then goes one entry further.
-  private leavePanelEntry(): void {
-    const hasLeft = this.panelAddress === location.href && !addressOfPanelEntry()
-    this.panelAddress = addressOfPanelEntry()
-    if (!hasLeft) return
-    if (this.closePanel) this.closePanel()
-    else history.back()
+  // An entry outlives its layer, since history.back() could overtake the user's next step. So Back then goes one entry further.
+  private leaveEntry(): void {
+    const left = this.entry
+    const { address, depth } = this.entry = currentEntry()
+    if (address !== left.address || depth >= left.depth) return
+    const closed = this.layers.splice(depth)
+    for (const close of closed) close()
+    if (closed.length === 0) history.back()
   }
 }
 
-const panelEntry = 'panel'
-const addressOfPanelEntry = () => history.state === panelEntry ? location.href : ''
+const currentEntry = () => ({ address: location.href, depth: Number(history.state) || 0 })
 
 function roomInAddress(): string {
   const typed = location.hash.slice(1)

@@ -8,15 +8,16 @@ interface Place {
 }
 
 const notch = 120 // wheelDeltaY of one notch of a mouse wheel; a touchpad reports other values
-
-const isWebKit = () => /AppleWebKit(?!.*Chrome\/)/.test(navigator.userAgent)
+const glideShare = 0.3 // of the remaining distance, in each frame
 
 export class Scroller {
   #place: Place = { scrollTop: 0, end: 0, lines: [] }
   #wasReset = false
+  #toGlide = 0 // pixels
+  #frame = 0
 
   constructor(readonly box: HTMLElement) {
-    if (isWebKit()) box.addEventListener('wheel', this.#turn, { passive: false })
+    box.addEventListener('wheel', this.#turn, { passive: false })
   }
 
   // fromEnd is the distance to the last row, in pixels.
@@ -29,6 +30,7 @@ export class Scroller {
   }
 
   toEnd(): void {
+    this.#toGlide = 0
     this.box.scrollTop = this.#end
     this.#note()
   }
@@ -37,6 +39,7 @@ export class Scroller {
   show(element: Element, position: number): void {
     const { box } = this
     const { top, height } = element.getBoundingClientRect()
+    this.#toGlide = 0
     box.scrollTop += top - box.getBoundingClientRect().top - Math.max(0, box.clientHeight - height) * position
     this.#note()
   }
@@ -65,13 +68,25 @@ export class Scroller {
     this.#note()
   }
 
-  // #turn applies a notch at once. WebKit would animate it in another thread, which can overwrite the position that steady sets.
+  // #turn takes over a notch. The browser would animate it in another thread, which can overwrite the position that steady sets.
   readonly #turn = (event: WheelEvent & { wheelDeltaY?: number }): void => {
-    const { deltaX, deltaY, wheelDeltaY = NaN, ctrlKey, shiftKey } = event
+    const { deltaX, deltaY, wheelDeltaY = NaN, ctrlKey, shiftKey, cancelable } = event
     const room = deltaY < 0 ? this.fromStart : this.fromEnd
-    if (wheelDeltaY % notch !== 0 || deltaX || ctrlKey || shiftKey || room < 1) return
+    if (wheelDeltaY % notch !== 0 || deltaX || ctrlKey || shiftKey || !cancelable || room < 1) return
     event.preventDefault()
-    this.box.scrollTop += deltaY
+    this.#toGlide += deltaY
+    cancelAnimationFrame(this.#frame)
+    this.#frame = requestAnimationFrame(this.#glide)
+  }
+
+  // #glide moves by distances instead of towards a position, so steady can change the position between two frames.
+  readonly #glide = (): void => {
+    const step = matchMedia('(prefers-reduced-motion)').matches
+      ? this.#toGlide
+      : Math.round(this.#toGlide * glideShare) || this.#toGlide
+    this.box.scrollTop += step
+    this.#toGlide -= step
+    if (this.#toGlide) this.#frame = requestAnimationFrame(this.#glide)
   }
 
   get #end(): number {

@@ -115,7 +115,9 @@ export class Session {
       const isOther = userChanges !== chat.userChanges
       userChanges = chat.userChanges
       if (isOther || chat.verifying) this.ui.overlay.clear()
-      if (isOther) this.route.go('')
+      if (!isOther) return
+      this.route.go('')
+      this.ui.drafts.emoji = ''
     })
   }
 

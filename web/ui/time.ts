@@ -43,8 +43,10 @@ export function endOf(at: number, t: Texts): string {
   return (isThisYear(at) ? format(t, 'end', dayAndTime) : format(t, 'far end', { ...dayAndTime, year: 'numeric' })).format(at)
 }
 
+const units = [['day', 86_400], ['hour', 3600], ['minute', 60]] as const
+
 // durationOf returns a time in the largest unit that divides it.
 export function durationOf(seconds: number, t: Texts): string {
-  const [unit, size] = seconds % 3600 === 0 ? ['hour', 3600] : seconds % 60 === 0 ? ['minute', 60] : ['second', 1]
+  const [unit, size] = units.find(([, length]) => seconds % length === 0) ?? ['second', 1]
   return new Intl.NumberFormat(t.locale, { style: 'unit', unit, unitDisplay: 'long' }).format(seconds / size)
 }

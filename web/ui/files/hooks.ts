@@ -35,3 +35,12 @@ export function useBlobAddress(blob: Blob | undefined): string | undefined {
   useEffect(() => () => { if (address) URL.revokeObjectURL(address) }, [address])
   return address
 }
+
+const heldPictures = new WeakMap<object, HTMLImageElement[]>()
+
+// holdPicture keeps a loaded picture in memory while its owner exists and it is among the owner's newest. The node forbids
+// caching on disk, but a browser reuses a picture that the page still refers to.
+export function holdPicture(owner: object, src: string, most: number): void {
+  const others = heldPictures.get(owner)?.filter(picture => picture.src !== src) ?? []
+  heldPictures.set(owner, [Object.assign(new Image(), { src }), ...others].slice(0, most))
+}

@@ -4,10 +4,11 @@ import { loadPart } from '@madang/chat/parts'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { useTexts } from '../context'
 import { Icon } from '../icons'
-import { useBlobAddress, useLink } from './hooks'
+import { holdPicture, useBlobAddress, useLink } from './hooks'
 import { kindOf, lengthOf } from './kinds'
 
 const blurSize = 16 // pixels; the browser scales them smoothly
+const mostHeld = 100 // previews of a room
 
 interface Props { room: Room; file: MessageFile; open: () => void; grow?: number }
 
@@ -25,6 +26,10 @@ export function Tile({ room, file, open, grow }: Props) {
   own.current = isLoaded ? undefined : own.current ?? (isVideo ? file.local?.poster : file.local?.data) as Blob | undefined
   const ownAddress = useBlobAddress(own.current)
 
+  const loaded = (src: string) => {
+    holdPicture(room, src, mostHeld)
+    setLoaded(true)
+  }
   const note = file.duration && isVideo ? lengthOf(file.duration) : file.type === 'image/gif' && 'GIF'
   return (
     <button type="button" class="tile" style={{ flexGrow: grow }} onClick={open}>
@@ -34,7 +39,7 @@ export function Tile({ room, file, open, grow }: Props) {
       {address && !isGone && (
         <img
           key="stored" src={address} alt="" loading="lazy" draggable={false}
-          onLoad={() => { setLoaded(true) }} onError={() => { setFailed(address) }}
+          onLoad={({ currentTarget }) => { loaded(currentTarget.src) }} onError={() => { setFailed(address) }}
         />
       )}
       {(isGone || (isVideo && file.id)) && <span class="round"><Icon name={isGone ? 'alert' : 'play'} /></span>}

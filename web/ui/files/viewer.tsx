@@ -7,12 +7,13 @@ import { focusedNear } from '../focus'
 import { Icon, IconButton } from '../icons'
 import { useChanges } from '../live'
 import { dayOf, timeOf } from '../time'
-import { useLink } from './hooks'
+import { holdPicture, useLink } from './hooks'
 import { isVisual, kindOf } from './kinds'
 import { useFileStyles } from './sheet'
 import { useFileTexts } from './texts'
 
 const swipeLength = 50 // pixels
+const mostHeld = 10 // pictures at full size, until the viewer closes
 
 interface Shown extends MessageFile { from: User; at: number }
 
@@ -49,16 +50,16 @@ export function Viewer({ room, files, source, first, close }: ViewerProps) {
   }
   return (
     <div ref={root} class="viewer" tabIndex={-1} autofocus onKeyDown={press}>
-      {file && <Slide key={id} room={room} file={file} place={all.length > 1 ? own.place(index + 1, all.length) : ''} move={move} close={close} />}
+      {file && <Slide key={id} room={room} file={file} place={all.length > 1 ? own.place(index + 1, all.length) : ''} move={move} close={close} owner={root} />}
       {index > 0 && <IconButton icon="back" class="viewer-previous" label={own.previous} onClick={() => { move(-1) }} />}
       {index < all.length - 1 && <IconButton icon="chevron" class="viewer-next" label={own.next} onClick={() => { move(1) }} />}
     </div>
   )
 }
 
-interface SlideProps { room: Room; file: Shown; place: string; move: (by: number) => void; close: () => void }
+interface SlideProps { room: Room; file: Shown; place: string; move: (by: number) => void; close: () => void; owner: object }
 
-function Slide({ room, file, place, move, close }: SlideProps) {
+function Slide({ room, file, place, move, close, owner }: SlideProps) {
   const t = useTexts()
   const own = useFileTexts()
   const newest = useLink(room, file.id)
@@ -71,6 +72,10 @@ function Slide({ room, file, place, move, close }: SlideProps) {
   const isPicture = kindOf(file) === 'picture'
   const hasFailed = link === null || state === 'failed'
   const fail = () => { setState('failed') }
+  const loaded = (src: string) => {
+    holdPicture(owner, src, mostHeld)
+    setState('loaded')
+  }
   const toggleZoom = () => { setZoomed(!isZoomed) }
 
   useLayoutEffect(() => {
@@ -103,7 +108,7 @@ function Slide({ room, file, place, move, close }: SlideProps) {
         {link === undefined && <p role="status">{t.loadingPart}</p>}
         {link?.thumb && isPicture && state === 'loading' && <img src={link.thumb} alt="" draggable={false} />}
         {link && !hasFailed && (isPicture
-          ? <img src={link.url} alt={file.name} draggable={false} onLoad={() => { setState('loaded') }} onError={fail} />
+          ? <img src={link.url} alt={file.name} draggable={false} onLoad={({ currentTarget }) => { loaded(currentTarget.src) }} onError={fail} />
           : <video src={link.url} poster={link.thumb} aria-label={file.name} controls autoplay playsInline onError={fail} />)}
       </div>
     </>

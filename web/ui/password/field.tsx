@@ -1,4 +1,5 @@
 import { useSignal } from '@preact/signals'
+import { usePasswordLength } from './length'
 import { usePasswordTexts } from './texts'
 
 // readPassword keeps spaces, which are a part of a password.
@@ -7,14 +8,15 @@ export const readPassword = (form: HTMLFormElement, name = 'password'): string =
 // NewPasswordField can show its text, so nobody has to type it twice.
 export function NewPasswordField() {
   const t = usePasswordTexts()
+  const minLength = usePasswordLength()
   const isShown = useSignal(false)
   const field = {
     name: 'password',
     autocomplete: 'new-password',
     required: true,
-    minLength: 8,
+    minLength,
     maxLength: 100,
-    placeholder: t.rule,
+    placeholder: t.rule(minLength),
   }
   return (
     <>

@@ -12,7 +12,7 @@ const en = {
   name: 'Display name',
   current: 'Current password',
   next: 'New password',
-  rule: 'At least 8 characters.',
+  rule: (n: number) => `At least ${n} characters.`,
   show: 'Show password',
   logsOut: 'Your other devices will be logged out.',
   enter: 'Save and log in',

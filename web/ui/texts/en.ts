@@ -192,6 +192,7 @@ export const en = {
     answerLost: 'The connection was lost. Check whether this went through before you try again.',
   nameInUse: 'This name is already taken. Choose another one.',
   userIsBanned: 'This user is banned from the room. Unban them first.',
+  badUserName: 'A user name can have up to 60 letters (a–z), numbers, periods, underscores and hyphens.',
   otherProblem: 'Something went wrong. Try again.',
   // By the error codes of the broker and of the library.
   problem: {
