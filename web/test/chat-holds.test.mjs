@@ -118,6 +118,18 @@ test('the live layout follows a hold', async (t) => {
   assert.deepEqual(await both(), [[], []])
 })
 
+test('a viewer behind a CDN is offered Delete only within the time limit', async (t) => {
+  const site = await startSite(['auth.jwt.roles_claim=roles'])
+  t.after(() => site.stop())
+  await request(site.node.url, '/api/v1/namespace', { method: 'PATCH', token: adminTokenOf(site), body: { edit_window: 600 } })
+  const room = await site.openRoom()
+  await site.service.as('fan').send(room, 'of fan')
+  const page = await site.watch(room, { user: 'fan', cdn: site.node.url })
+  assert.deepEqual(await offers(page, 'of fan', {}), ['Delete'])
+  await request(site.node.url, '/api/v1/namespace', { method: 'PATCH', token: adminTokenOf(site), body: { edit_window: 1 } })
+  await shows(() => offers(page, 'of fan', {}), [])
+})
+
 test('the inbox follows the time limit, also for notes', async (t) => {
   const pages = await openPages()
   const admin = await deskAdmin(t, node.url)

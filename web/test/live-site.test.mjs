@@ -44,6 +44,7 @@ for (const way of ['connected', 'behind a CDN']) {
     const page = await watchWithScript(room, { user: 'ann', attributes: 'host="auth0|64f1c2"', cdn: way === 'connected' ? undefined : site.node.url })
     await bubble(page, 'welcome').waitFor()
     await sendGift(site.service, room, 'Vera', 50)
+    await shows(() => page.locator('.live-area [aria-live]').textContent(), 'Official: Vera sent $50')
     await act('eve', room, 'messages', { type: 'gift', data: { text: 'Eve sent $99', name: 'Eve', dollars: 99 } }, { name: 'app' })
     await site.service.call('mod.announce', { room, text: 'The giveaway begins' })
     await act('mod', room, 'mute', { user: 'eve', reason: 'no announcement' })

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { after, afterEach, before, test } from 'node:test'
 import { connect } from '@madang/chat'
 import mqttPacket from 'mqtt-packet'
+import { untilDeleted } from './browser-storage.mjs'
 import { startCrowd } from './crowd.mjs'
 import { startSite } from './live.mjs'
 import { bubble, button, checkAccess, textsOf } from './people.mjs'
@@ -227,9 +228,15 @@ test('a banned viewer reads the reason and the end at once, keeps no message, an
   await showsBan(page)
   await say(polling, 'hello?')
   await showsBan(polling)
+  await polling.locator('.live-unsent').getByText('hello?').waitFor()
+  const [toast, unsent] = await Promise.all(['.toast', '.live-unsent'].map((part) => polling.locator(part).boundingBox()))
+  assert.ok(toast.y + toast.height <= unsent.y, 'the toast covers the unsent text')
+  await checkAccess(polling)
+  await button(polling, 'Discard').click()
 
   await moderation.unban(user)
   for (const view of [page, polling]) await field(view).waitFor()
+  assert.equal(await field(polling).inputValue(), '')
   await shows(() => textsOf(page), ['stays'])
   await moderation.ban(user)
   await page.locator('.live-entry').getByText('You’re banned from this room.').waitFor()
@@ -247,26 +254,30 @@ test('a reload keeps the countdown of slow mode, and a logout leaves nothing of 
   assert.deepEqual(await page.evaluate(() => Object.keys(window.sessionStorage).filter((key) => key.includes('live:'))), [])
 })
 
-test('three messages of an outage all return when the room refuses them', async (t) => {
-  const id = await site.openRoom()
-  const sockets = []
-  let isDown = false
-  const prepare = async (page) => {
-    await page.routeWebSocket(/./, (socket) => isDown ? socket.close() : sockets.push(socket, socket.connectToServer()))
-    await page.route('**/*', (route) => isDown ? route.abort() : route.continue())
-  }
-  const page = await site.watch(id, { user: 'ann', prepare })
-  await say(page, 'before')
-  await bubble(page, 'before').waitFor()
-  isDown = true
-  await Promise.all(sockets.map((socket) => socket.close()))
-  await page.getByText('Connecting…').waitFor()
-  for (const text of ['one', 'two', 'three']) await say(page, text)
-  await field(page).fill('typed')
-  await roomOf(t, id, 'mod').moderation.freeze(true)
-  isDown = false
-  await shows(() => page.locator('.live-field input').inputValue(), 'typed one two three', undefined, 60_000)
-})
+for (const reloads of [false, true]) {
+  test(`three messages of an outage all return when the room refuses them${reloads ? ' after a reload' : ''}`, async (t) => {
+    const id = await site.openRoom()
+    const sockets = []
+    let isDown = false
+    const prepare = async (page) => {
+      await page.routeWebSocket(/./, (socket) => isDown ? socket.close() : sockets.push(socket, socket.connectToServer()))
+      await page.route(/\/(api|mqtt)\b/, (route) => isDown && !route.request().isNavigationRequest() ? route.abort() : route.continue())
+    }
+    const page = await site.watch(id, { user: 'ann', prepare })
+    await say(page, 'before')
+    await bubble(page, 'before').waitFor()
+    isDown = true
+    await Promise.all(sockets.map((socket) => socket.close()))
+    await page.getByText('Connecting…').waitFor()
+    for (const text of ['one', 'two', 'three']) await say(page, text)
+    if (reloads) await page.reload()
+    else await field(page).fill('typed')
+    await roomOf(t, id, 'mod').moderation.freeze(true)
+    isDown = false
+    await shows(() => page.locator('.live-field input').inputValue(), `${reloads ? '' : 'typed '}one two three`, undefined, 60_000)
+    await untilDeleted(page, 'three')
+  })
+}
 
 for (const way of ['connected', 'behind a CDN']) {
   test(`a viewer who is ${way} keeps the draft through a replay`, async () => {

@@ -4,14 +4,15 @@ import type { RefObject } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { Announcer } from '../../ui/announcer'
 import { useTexts, useUi } from '../../ui/context'
+import { arrowStep } from '../../ui/focus'
 import { Icon } from '../../ui/icons'
 import { useChanges } from '../../ui/live'
 import { explain } from '../../ui/texts'
 import { Aiming } from './aiming'
 import { showMenu } from './menu'
-import { Row } from './row'
+import { Row, writerOf } from './row'
 import type { Scene } from './scene'
-import { useLiveTexts } from './texts'
+import { liveTextsOf, useLiveTexts } from './texts'
 
 const controls = 'a, button:not(.name), input, label, select, textarea' // A renderer can draw them.
 
@@ -59,7 +60,9 @@ export function Feed({ scene, aiming }: { scene: Scene; aiming: RefObject<Aiming
           {t.moreBelow(waiting)}
         </button>
       )}
-      {status === 'ready' && <Announcer view={feed} me={chat.me.id} />}
+      {status === 'ready' && (
+        <Announcer view={feed} me={chat.me.id} writerOf={(message, now) => writerOf(message, now, liveTextsOf(now))} />
+      )}
     </div>
   )
 }
@@ -83,7 +86,7 @@ export function OverlayFeed({ feed }: { feed: LiveFeed }) {
 
 // walk moves the focus between the writers with the arrow keys. The list is a single stop for Tab.
 function walk(event: KeyboardEvent): void {
-  const step = { ArrowUp: -1, ArrowDown: 1 }[event.key]
+  const step = arrowStep(event)
   if (!step) return
   event.preventDefault()
   const names = [...(event.currentTarget as HTMLElement).querySelectorAll<HTMLElement>('button.name')]

@@ -1,5 +1,5 @@
 // The field below the rows, or the reason why the viewer cannot write, and one line for the state of the chat.
-import { excessOf } from '@madang/chat/display'
+import { excessOf, textOfData } from '@madang/chat/display'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { useTexts, useUi } from '../../ui/context'
 import { EnterKey } from '../../ui/enter'
@@ -42,11 +42,34 @@ function useCountdown(end: number | undefined): string {
   return seconds > 0 ? parts.join(':').replace(/^(00:)?0?/, '') : ''
 }
 
+// useRefused returns refused texts of the outbox to the field. After a reload, no call of post waits for them.
+function useRefused({ connected }: Scene, draft: Draft): void {
+  const { overlay, texts } = useUi()
+  useEffect(() => {
+    if (!connected) return undefined
+    const { chat, room } = connected
+    const restore = () => {
+      // The first refusal can arrive before the login has replaced the draft.
+      if (draft.user !== chat.me.id || !chat.refusedRooms.includes(room)) return
+      for (const message of room.messages) {
+        const text = message.status === 'refused' && !message.seq && !message.files.length && textOfData(message.data)
+        if (!text) continue
+        draft.restore(text)
+        room.discard(message)
+        overlay.toast(() => explain(message.problem, texts.value))
+      }
+    }
+    restore()
+    return room.on('change', restore)
+  }, [connected, draft])
+}
+
 export function Foot({ scene, draft, isReplay, onLogin, onSend }: Props) {
   const { chat, room, feed, connected, cdnRoom } = scene
   const t = useTexts()
   const own = useLiveTexts()
   const rights = useRights(scene)
+  useRefused(scene, draft)
   const isOffline = useValue(chat, () => !!connected?.chat.behind || ['connecting', 'offline'].includes(chat.status))
   const isSuspended = useValue(chat, () => connected?.chat.suspended)
   const asksForLogin = useValue(chat, () => isGuest(chat))
@@ -85,6 +108,7 @@ export function Foot({ scene, draft, isReplay, onLogin, onSend }: Props) {
 
   return (
     <div class="live-foot">
+      {banned && <Unsent draft={draft} />}
       <div class="live-entry">
         {obstacle && (
           <p role="status" title={obstacle}>
@@ -108,6 +132,23 @@ export function Foot({ scene, draft, isReplay, onLogin, onSend }: Props) {
       </div>
       {note}
     </div>
+  )
+}
+
+// Unsent shows the text of a field that a ban has hidden.
+function Unsent({ draft }: { draft: Draft }) {
+  const t = useTexts()
+  const discard = () => {
+    draft.text.value = ''
+  }
+  if (!draft.text.value) return null
+  return (
+    <p class="live-unsent">
+      <bdi>{draft.text.value}</bdi>{' '}
+      <button type="button" class="link" onClick={discard}>
+        {t.discard}
+      </button>
+    </p>
   )
 }
 

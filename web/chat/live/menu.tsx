@@ -37,8 +37,11 @@ function Menu({ scene, message }: { scene: Scene; message: Message }) {
   const staff = rights?.canModerate ? connected : undefined
   const { seq = 0, from } = message
   const isOwn = from.id === chat.me.id
-  // The feed of a CDN reports neither a hold nor the rules, so there the node decides.
-  const canDelete = isOwn ? !connected || canChange(connected.chat, connected.room, message) : rights?.canDeleteOthers
+  // The feed of a CDN does not reveal a hold, so there the node refuses the deletion.
+  const canDeleteOwn = connected
+    ? canChange(connected.chat, connected.room, message)
+    : chat.now() - message.at <= (cdnRoom?.editWindow || Infinity) * 1000
+  const canDelete = isOwn ? canDeleteOwn : rights?.canDeleteOthers
   const isPinned = room.pinned[0] === seq
   const report = () =>
     overlay.showDialog(t.report, close => <Report room={room} seq={seq} writer={from} close={close} />)

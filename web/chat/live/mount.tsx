@@ -5,6 +5,7 @@ import { render } from 'preact'
 import { preferredLanguage, Ui } from '../../ui/context'
 import { Frame } from '../../ui/frame'
 import { isGuestId } from '../../ui/names'
+import { explainCause } from '../../ui/texts/causes'
 import { allTranslations } from '../../ui/texts/translations'
 import { divideInput } from '../input'
 import { Palette } from '../palette'
@@ -33,7 +34,7 @@ class MountedLive {
     this.#root.replaceChildren(document.createElement('slot'))
     const { signal } = this.#listeners
     divideInput(this.#root, signal)
-    this.#ui = new Ui({ url: '', scope: 'live:', mayFocus: watchUse(host, signal) }, allTranslations)
+    this.#ui = new Ui({ url: '', scope: 'live:', mayFocus: watchUse(host, signal) }, allTranslations, explainCause)
   }
 
   update(options: LiveOptions): void {

@@ -1,6 +1,7 @@
 // The texts of the live layout.
 import { useMemo } from 'preact/hooks'
 import { useTexts } from '../../ui/context'
+import type { Texts } from '../../ui/texts'
 import { withOwn } from '../../ui/texts/own'
 
 // The number selects the plural form. It comes second, because the texts of apps expect the formatted count first.
@@ -41,7 +42,9 @@ const en = {
 
 export type LiveTexts = typeof en
 
+export const liveTextsOf = (t: Texts): LiveTexts => withOwn(en, t, 'live.')
+
 export function useLiveTexts(): LiveTexts {
   const t = useTexts()
-  return useMemo(() => withOwn(en, t, 'live.'), [t])
+  return useMemo(() => liveTextsOf(t), [t])
 }
