@@ -1,7 +1,7 @@
 // Builds one part of dist for each mode. A page is a build of its own, so that it starts with one script and one style sheet.
 // Files directly in lib keep their addresses in later versions. All that they and the pages load is in lib/hashed.
 import { defineConfig, type Plugin, type Rolldown, type UserConfig } from 'vite'
-import { copies, imports, lettersInHashes, offlineDigests, offlineList, onlyLexer, recovery, source, withoutBots, withoutRenderers, withoutSmallParts, worker } from './scripts/app-files.ts'
+import { brotli, copies, earlyMessenger, imports, lettersInHashes, offlineDigests, offlineList, onlyLexer, recovery, source, withoutBots, withoutRenderers, withoutSmallParts, worker } from './scripts/app-files.ts'
 import { cleanDist } from './scripts/clean-dist.ts'
 import { emojiData } from './scripts/emoji-data.ts'
 import { mqttLicenses } from './scripts/mqtt-licenses.ts'
@@ -10,13 +10,14 @@ import { earlyTranslation, reducedTexts } from './scripts/texts.ts'
 const hashed = 'lib/hashed/[name]-[hash]'
 const json = { namedExports: false, stringify: false }
 const emoji = { name: 'emoji', test: /emojibase-data\/\w+\/data|\/lib\/emoji\.ts$/ }
+const messenger = { name: 'messenger', test: /\/chat\/messenger\.tsx$/ }
 
 function part(input: Record<string, string>, plugins: Plugin[], output: Rolldown.OutputOptions): UserConfig {
   return {
     base: './',
     json,
     publicDir: false,
-    plugins: [emojiData, onlyLexer, reducedTexts, ...plugins],
+    plugins: [emojiData, onlyLexer, reducedTexts, brotli, ...plugins],
     resolve: { tsconfigPaths: true },
     build: {
       outDir: 'dist',
@@ -32,6 +33,7 @@ function part(input: Record<string, string>, plugins: Plugin[], output: Rolldown
       },
       rolldownOptions: {
         input: Object.fromEntries(Object.entries(input).map(([name, path]) => [name, source(path)])),
+        checks: { bundlerTimings: false },
         preserveEntrySignatures: 'allow-extension', // pages without a build step import the modules in lib
         output: {
           comments: { legal: true },
@@ -86,7 +88,7 @@ function live(): UserConfig {
 // The chat page contains all packages that the other builds contain.
 function chat(): UserConfig {
   const translation = earlyTranslation('localStorage.getItem("madang-chat:language")')
-  const config = page('chat', 'chat', [translation, offlineList, offlineDigests, worker('chat/worker.ts', 'chat/worker.js'), copies('chat/install', 'chat'), mqttLicenses])
+  const config = page('chat', 'chat', [translation, earlyMessenger, offlineList, offlineDigests, worker('chat/worker.ts', 'chat/worker.js'), copies('chat/install', 'chat'), mqttLicenses], [messenger])
   return { ...config, build: { ...config.build, license: { fileName: 'licenses.md' } } }
 }
 
@@ -105,7 +107,7 @@ function panel(): UserConfig {
 function inbox(): UserConfig {
   const files = [worker('support/inbox/worker.ts', 'support/inbox/worker.js'), copies('support/inbox', 'support/inbox', ['manifest.webmanifest'])]
   // Small parts that load later compress better together.
-  return page('inbox', 'support/inbox', [withoutRenderers, ...files], [{ name: 'later', test: /\/ui\/(password\/|sign-on\/(form|attempt|texts)|name-lists\.)|\/(ui|src)\/files\/|fast-blurhash/ }])
+  return page('inbox', 'support/inbox', [withoutRenderers, ...files], [{ name: 'later', test: /\/ui\/(password\/|sign-on\/(form|attempt|texts)|name-lists\.)|\/(ui|src)\/files\/|\/src\/push\/|fast-blurhash/ }])
 }
 
 // The loader is a classic script, which a site of any origin can load without CORS. The example shop has no build step.

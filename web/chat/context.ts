@@ -4,6 +4,7 @@ import { computed, type ReadonlySignal } from '@preact/signals'
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
 import { Ui, type Place } from '../ui/context'
+import { explainCause } from '../ui/texts/causes'
 import { allTranslations } from '../ui/texts/translations'
 import { Host } from './host'
 import { Notifier } from './notify'
@@ -22,8 +23,9 @@ export class AppState {
 
   // The app's shortcuts listen to keys, which is the window or the shadow root.
   constructor(place: Place, readonly route: Route, readonly keys: EventTarget, worker?: PushOptions['worker']) {
-    this.ui = new Ui(place, allTranslations)
+    this.ui = new Ui(place, allTranslations, explainCause)
     this.ui.findPicture = this.host.findPicture
+    this.ui.overlay.route = route
     this.saved = new SavedRooms(place.scope)
     this.session = new ChatSession(this.ui, route, this.saved)
     this.texts = computed(() => withPageTexts(this.ui.texts.value))

@@ -4,6 +4,7 @@ import { render } from 'preact'
 import { preferredLanguage } from '../ui/context'
 import type { Extensions } from '../ui/extensions'
 import { App } from './app'
+import { Messenger } from './messenger'
 import { AppState } from './context'
 import { givenLogin, lostLogin, nodeOf, tokenLogin, type LoginSource } from './host-login'
 import { divideInput } from './input'
@@ -51,7 +52,7 @@ export class ElementApp {
     const wordsOf = (name: string) => (this.#host.getAttribute(name) ?? '').split(/[\s,]+/)
     app.host.configure({ hide: wordsOf('hide') as Part[], features: wordsOf('features') as Feature[], slots: [...this.#host.children].map(({ slot }) => slot) })
     this.#updateSession(app)
-    render(<><App app={app} onUnread={this.#reportUnread} /><Palette /></>, this.#root)
+    render(<><App app={app} messenger={Messenger} onUnread={this.#reportUnread} /><Palette /></>, this.#root)
   }
 
   #start(url: string): AppState {

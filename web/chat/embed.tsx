@@ -7,6 +7,7 @@ import { preferredLanguage } from '../ui/context'
 import { Drafts } from '../ui/drafts'
 import { Route } from '../ui/route'
 import { App } from './app'
+import { Messenger } from './messenger'
 import { AppState } from './context'
 import { divideInput } from './input'
 import { Palette } from './palette'
@@ -69,7 +70,7 @@ export const mountScreens: MountScreens = (host, chat, { onRoomChange, onSlots }
         root.replaceChildren()
         render(
           <>
-            <App app={app} />
+            <App app={app} messenger={Messenger} />
             <Palette />
           </>,
           root,

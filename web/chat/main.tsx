@@ -1,11 +1,13 @@
 // The chat page of a node. It owns the window: its title, its address and all keys.
-import { effect } from '@preact/signals'
+import { keepTrying, loadPart } from '@madang/chat/parts'
+import { effect, signal } from '@preact/signals'
 import { render } from 'preact'
 import { followPasswordLink } from '../ui/password/link'
 import { followSignOn } from '../ui/sign-on'
 import { workerAddress } from '../ui/worker-address'
 import { App } from './app'
 import { AppState } from './context'
+import type { Messenger } from './messenger'
 import { HashRoute } from '../ui/route'
 import type { Unread } from './unread'
 import '../ui/styles/base.css'
@@ -19,6 +21,12 @@ function showUnread({ badge }: Unread): void {
   document.title = badge ? `(${badge}) Madang` : 'Madang'
   if ('setAppBadge' in navigator) navigator.setAppBadge(badge).catch(() => undefined) // only an installed page has a badge
 }
+
+// The messenger is nearly half of the page, and loads while a new user fills in the login form.
+const messenger = signal<typeof Messenger>()
+keepTrying(() => loadPart(() => import('./messenger'), 'Messenger'), part => { messenger.value = part.Messenger })
+
+const Page = () => <App app={app} messenger={messenger.value} onUnread={showUnread} />
 
 const worker = workerAddress()
 const app = new AppState({ url, scope: '', mayFocus: () => true }, new HashRoute(), window, worker)
@@ -41,7 +49,7 @@ void app.saved.load().then(() => {
   followSignOn(url, login => { app.session.enterWith(login) }, () => {
     followPasswordLink(app.ui, (user, password) => app.session.enter(user, password), () => {
       if (!app.session.isAlive) app.session.resume() // another tab may have logged in meanwhile
-      render(<App app={app} onUnread={showUnread} />, document.body.appendChild(document.createElement('main')))
+      render(<Page />, document.body.appendChild(document.createElement('main')))
     })
   })
 })

@@ -3,7 +3,6 @@
 import type { Chat, PushChoices, PushOptions, Room } from '@madang/chat'
 import { effect, signal, type ReadonlySignal } from '@preact/signals'
 import { keep, kept } from '../ui/memory'
-import { lastLine } from './preview'
 import { fullTitleOf } from './room-name'
 import type { Route } from '../ui/route'
 import type { Texts } from './texts'
@@ -40,7 +39,8 @@ export class Notifier {
   }
 
   // watch shows new messages and mentions, as the user has chosen for each room. It returns a function that stops.
-  watch(chat: Chat): () => void {
+  // lastLine is passed in, because it needs the Markdown parser, which the login screen must not wait for.
+  watch(chat: Chat, lastLine: (room: Room) => string): () => void {
     const watchedFrom = performance.now()
     let shownUntil: number | undefined
     const stopMessages = chat.on('change', () => {
@@ -49,7 +49,7 @@ export class Notifier {
       const fresh = chat.rooms.filter(({ last, unread }) => last && unread > 0 && last.at > since && last.from.id !== chat.me.id)
       for (const room of fresh) {
         shownUntil = Math.max(shownUntil, room.last?.at ?? 0)
-        if (room.notify === 'all') this.show(chat, room, lastLine(room, chat.me.id, this.texts.value))
+        if (room.notify === 'all') this.show(chat, room, lastLine(room))
       }
     })
     const stopMentions = chat.on('notice', ({ type, room: id, by }) => {

@@ -1,6 +1,6 @@
 // The header of the open room: name, topic, presence and menu.
 import type { Chat, Room } from '@madang/chat'
-import { canJoin, headingOf } from '@madang/chat/display'
+import { canJoin, headingOf, partnerOf } from '@madang/chat/display'
 import type { Signal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
 import { useFileLimits } from '../ui/files/hooks'
@@ -13,7 +13,7 @@ import { MenuItem } from '../ui/menu-item'
 import type { Panel } from './panel-frame'
 import { usePresence } from './person'
 import { PersonChoices, showProfile } from './profile-card'
-import { isSavedMessages, RoomPicture, titleOf, topicOf } from './room-name'
+import { RoomPicture, titleOf, topicOf } from './room-name'
 import type { Texts } from './texts'
 
 interface Props { chat: Chat; room: Room; panel: Signal<Panel | null> }
@@ -27,7 +27,8 @@ function describeGroup(room: Room, t: Texts): string {
 // usePeer returns the other user of a direct room. A stranger's presence becomes known when the first message creates the room.
 function usePeer(chat: Chat, room: Room) {
   const isGuest = useApp().session.isGuest.value
-  const peer = room.peer && !isGuest && !isSavedMessages(chat, room) ? chat.user(room.peer.id) : null
+  const partner = partnerOf(room, chat.me.id)
+  const peer = partner && !isGuest ? chat.user(partner.id) : null
   const isMember = room.role !== undefined
   const wasMember = useRef(isMember)
   useEffect(() => {
@@ -93,7 +94,7 @@ function Menu({ chat, room, panel, anchor }: Props & { anchor: Element }) {
   useChanges(room)
   const hasFiles = useFileLimits(chat) !== undefined
   const canSearch = !app.session.isGuest.value
-  const peer = isSavedMessages(chat, room) ? undefined : room.peer
+  const peer = partnerOf(room, chat.me.id)
   return (
     <div class="menu">
       {peer && <MenuItem icon="person" label={t.viewProfile} run={() => { showProfile(app, chat, peer, anchor) }} />}

@@ -32,6 +32,10 @@ export function RoomView({ chat, room }: { chat: Chat; room: Room }) {
   const panel = useSignal<Panel | null>(null)
   const sent = useSignal(0)
   const section = useRef<HTMLElement>(null)
+  const isDeleted = useSignal(false)
+  useEffect(() => chat.on('notice', ({ room: id, data }) => {
+    if (id === room.id) isDeleted.value = (data as { event?: string } | undefined)?.event === 'deleted'
+  }), [room])
   const opening = useOpening(chat, room)
   const actions = useActions(chat, room, intent, panel)
   useTarget(room, opening.isLoaded, panel)
@@ -42,7 +46,7 @@ export function RoomView({ chat, room }: { chat: Chat; room: Room }) {
   // A room that was opened offline loads at its first unread message, which can be far above a message sent meanwhile.
   useEffect(() => { if (sent.peek() > 0 && room.timeline.hasNewer) sent.value++ }, [opening.isLoaded])
 
-  if (opening.problem) return <Unavailable chat={chat} room={room} opening={opening} />
+  if (opening.problem) return <Unavailable chat={chat} room={room} opening={opening} isDeleted={isDeleted.value} />
   const { messages, hasOlder, hasNewer } = room.timeline
   const hasOnlyEvents = !hasOlder && !hasNewer && messages.every(({ event }) => event && event.type !== 'announced')
   const isEmpty = messages.length === 0 || (hasOnlyEvents && host.fills('empty'))
@@ -75,12 +79,13 @@ function Empty({ chat, room, isLoaded }: { chat: Chat; room: Room; isLoaded: boo
   return <div class="nothing"><Slot name="empty" room={room.id}><p>{session.isGuest.value ? t.empty : invitation}</p></Slot></div>
 }
 
-function Unavailable({ chat, room, opening }: { chat: Chat; room: Room; opening: Opening }) {
+function Unavailable({ chat, room, opening, isDeleted }: { chat: Chat; room: Room; opening: Opening; isDeleted: boolean }) {
   const t = useTexts()
   const { route } = useApp()
   return (
     <section class="room room-none">
-      <p role="alert">{explain(opening.problem, t)}</p>
+      <h1>{fullTitleOf(chat, room, t)}</h1>
+      <p role="alert">{isDeleted ? t.roomDeleted(room.name) : explain(opening.problem, t)}</p>
       {room.messages.filter(({ seq }) => seq === undefined).map(message => (
         <div key={message.key} class="unsent" role="group" aria-label={t.notSent}>
           <p class="quoted" dir="auto">{summaryOf(message, t)}</p>

@@ -1,4 +1,5 @@
 // Vite plugins that add files and tags to a build.
+import { brotliCompressSync } from 'node:zlib'
 import { build, type Plugin, type Rolldown } from 'vite'
 import { digestOf } from '../ui/digest.ts'
 
@@ -33,6 +34,17 @@ export const copies = (from: string, to: string, names?: string[]): Plugin => ({
     }
   },
 })
+
+// brotli adds a compressed copy of each script and style sheet, which web.go serves. For a small file, gzip is as good.
+export const brotli: Plugin = {
+  name: 'brotli',
+  async writeBundle({ dir = '' }, bundle) {
+    for (const name of Object.keys(bundle).filter(name => /\.(js|css)$/.test(name))) {
+      const content = await this.fs.readFile(`${dir}/${name}`)
+      if (content.length > 4000) await this.fs.writeFile(`${dir}/${name}.br`, brotliCompressSync(content))
+    }
+  },
+}
 
 // imports replaces Vite's preload helper by a function of ui/hashed-files.ts. After a failed import, Vite's helper
 // dispatches vite:preloadError on the window, and sites that are built with Vite often reload at that event.
@@ -106,6 +118,23 @@ export const recovery: Plugin = {
     async handler(html) {
       const script = (await bundle('ui/recovery.ts')).trim()
       return html.replace('</title>', () => `</title>\n    <script>${script}</script>`)
+    },
+  },
+}
+
+// earlyMessenger makes a returning browser compile the messenger beside the page's first script. Its worker has both saved.
+export const earlyMessenger: Plugin = {
+  name: 'early-messenger',
+  transformIndexHtml: {
+    order: 'post',
+    handler(html, { bundle = {}, chunk }) {
+      const messenger = Object.values(bundle).find(file => file.type === 'chunk' && file.name === 'messenger') as Rolldown.OutputChunk
+      const files = [messenger.fileName, ...messenger.imports].filter(file => file !== chunk?.fileName).map(file => `../${file}`)
+      const script = `try {
+        if (navigator.serviceWorker.controller) for (const href of ${JSON.stringify(files)})
+          document.head.append(Object.assign(document.createElement("link"), { rel: "modulepreload", href }))
+      } catch {}`
+      return html.replace('</script>', () => `;${script.replace(/\n */g, '')}</script>`)
     },
   },
 }

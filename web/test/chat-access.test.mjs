@@ -1,13 +1,14 @@
 // Who may do what in the chat page: accounts, guests, frozen rooms and bans.
 import assert from 'node:assert/strict'
 import { after, afterEach, before, test } from 'node:test'
+import german from '@madang/chat/texts/de.json' with { type: 'json' }
 import { start } from './madang.mjs'
-import { bubble, openBrowser, say } from './people.mjs'
-import { until } from './until.mjs'
+import { bubble, checkAccess, openBrowser, say } from './people.mjs'
+import { shows, until } from './until.mjs'
 
 let node, browser
 before(async () => {
-  node = await start({ set: ['auth.trust=false', 'rooms.typing_ttl=1m'] }) // passwords count, and anybody can register
+  node = await start({ set: ['auth.trust=false', 'auth.min_password_length=12', 'rooms.typing_ttl=1m'] }) // passwords count, and anybody can register
   browser = await openBrowser(node.url)
 })
 afterEach(() => browser.closePages())
@@ -124,4 +125,24 @@ test('a guest reads public rooms and is asked to log in to write', async () => {
   assert.equal(await guest.locator('textarea').count(), 0)
   await button(guest, 'Log in to chat').click()
   await guest.getByLabel('User name').waitFor()
+})
+
+test('the sign-up states its rules, and explains each refusal in the language of the page', async () => {
+  await signUp('dora', 'Dora')
+  const page = await browser.visit({ locale: 'de' })
+  await page.locator('.log-in-card > .link').first().click()
+  const [nameRule, passwordRule] = await page.locator('[id$=-rule]').allTextContents()
+  assert.match(nameRule, /60/)
+  assert.equal(passwordRule, 'Ein Passwort braucht mindestens 12 Zeichen.')
+  await checkAccess(page)
+  for (const [user, display, password, expected] of [
+    ['emil', '', 'eleven long', passwordRule],
+    ['is taken', '', 'correct horse', nameRule],
+    ['dora', '', 'correct horse', german.nameInUse],
+    ['emil', 'x'.repeat(65), 'correct horse', 'Ein Name darf nur eine Zeile mit bis zu 64 Zeichen haben.'],
+  ]) {
+    for (const [name, text] of Object.entries({ user, display, password })) await page.locator(`[name=${name}]`).fill(text)
+    await page.keyboard.press('Enter')
+    await shows(() => page.getByRole('alert').allTextContents(), [expected])
+  }
 })

@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict'
 import { Buffer } from 'node:buffer'
 import { once } from 'node:events'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, afterEach, before, test } from 'node:test'
 import { connect, logIn } from '@madang/chat'
 import { SignJWT } from 'jose'
-import { launch } from './browser.mjs'
+import { launch, launchWithProfile } from './browser.mjs'
 import { storedText, untilDeleted, untilStored } from './browser-storage.mjs'
 import { fillRoom, numbered } from './chats.mjs'
 import { fileOf, png } from './files.mjs'
@@ -44,11 +44,11 @@ after(async () => {
 
 // host opens a page with the guide's script tag and the given elements. page.sockets has its open connections.
 // The page's content policy also allows the node other.
-async function host(elements, other) {
+async function host(elements, other, profile) {
   const withOther = other ? policy.replace(/(\w+:\/\/)127\.0\.0\.1:8080/g, `$& $1${new URL(other.url).host}`) : policy
   sitePolicy = withNode(withOther)
   body = withNode(elements === undefined ? twoLines : twoLines.split('\n')[0] + elements)
-  const page = await (await browser.newContext({ viewport: { width: 1100, height: 760 }, locale: 'en' })).newPage()
+  const page = await (profile ?? await browser.newContext({ viewport: { width: 1100, height: 760 }, locale: 'en' })).newPage()
   page.setDefaultTimeout(30_000)
   page.sockets = new Set()
   page.on('websocket', (socket) => page.sockets.add(socket.on('close', () => page.sockets.delete(socket))))
@@ -108,6 +108,39 @@ test('two lines give the whole chat, and leave the host page alone', async (t) =
   assert.equal(await chat.locator('.row-own .bubble').evaluate((e) => window.getComputedStyle(e).backgroundColor), 'rgb(1, 2, 3)')
   await chat.getByRole('button', { name: 'Emoji' }).click()
   await assertInside(chat.locator('.popup'), chat)
+})
+
+test('the element keeps the focus after a removal, but never takes it back from its page', async (t) => {
+  const room = await (await elsewhere(t, node.url, 'owner')).create('focus', { kind: 'private', members: ['reader', 'm1', 'm2', 'm3'] })
+  await room.post('first')
+  await room.post('second')
+  const page = await host(`<madang-chat url="${node.url}" room="focus" lang="en" token="${await tokenOf('reader')}"></madang-chat>`)
+  await page.evaluate(() => {
+    window.keys = []
+    document.addEventListener('keydown', ({ key }) => window.keys.push(key))
+  })
+  await bubble(page, 'second').click()
+  await page.keyboard.press('ArrowUp')
+  await page.locator('article:focus', { hasText: 'first' }).waitFor()
+
+  await button(page, 'Members and settings').click()
+  const remove = async (user, meanwhile) => {
+    const row = page.locator('.member', { hasText: user })
+    await row.getByRole('button').first().focus()
+    await meanwhile?.()
+    await room.moderation.kick(user)
+    await row.waitFor({ state: 'detached' })
+    return page.evaluate(async () => {
+      await new Promise(window.requestAnimationFrame)
+      return document.activeElement.localName
+    })
+  }
+  assert.equal(await remove('m1', () => page.locator('#plain').click()), 'body')
+  assert.equal(await remove('m2', () => page.locator('#own').focus()), 'input')
+  assert.equal(await remove('m3'), 'madang-chat')
+  await page.keyboard.press('Escape')
+  await page.locator('.details').waitFor({ state: 'detached' })
+  assert.deepEqual(await page.evaluate(() => window.keys), [])
 })
 
 test('two elements have their own user, room, language and connection', async () => {
@@ -267,6 +300,21 @@ test('the element sends a picture to its node, and shows it in a viewer within i
   assert.equal(download.suggestedFilename(), 'sky.png')
 })
 
+test('the element sends a file where the browser blocks storage', async (t) => {
+  const dir = await mkdtemp(join(tmpdir(), 'madang-profile-'))
+  await mkdir(join(dir, 'Default'))
+  await writeFile(join(dir, 'Default', 'Preferences'), JSON.stringify({ profile: { default_content_setting_values: { cookies: 2 } } }))
+  const profile = await launchWithProfile(dir, { locale: 'en' })
+  t.after(() => profile.close().then(() => rm(dir, { recursive: true, force: true })))
+  const room = await (await elsewhere(t, node.url, 'keeper')).create('unstored', { kind: 'private', members: ['blocked'] })
+  await room.open()
+  const page = await host(`<madang-chat room="unstored" lang="en" token="${await tokenOf('blocked')}"></madang-chat>`, undefined, profile)
+  await assert.rejects(page.evaluate(() => window.navigator.locks.request('any', () => true)), /SecurityError/)
+  await page.locator('input[type=file]').setInputFiles({ name: 'jar.png', mimeType: 'image/png', buffer: png(30, 20) })
+  await say(page, 'Here it is')
+  await shows(() => room.messages.flatMap(({ files }) => files.map(({ name }) => name)), ['jar.png'], room)
+})
+
 test('the element saves rooms only with save-rooms, shows them without a connection, and deletes them at logOut', async (t) => {
   const room = await (await elsewhere(t, node.url, 'sue')).create('kept', { kind: 'private', members: ['tom'] })
   room.send('to be kept')
@@ -311,10 +359,11 @@ test('voice notes and forwarding need the attribute features, and work under the
   await shows(() => target.messages.map(({ files, meta }) => [files[0].name, meta]), [['a.png', { forwarded: true }]], target)
 })
 
-test("a draft outlasts a reload and an expired token, but not the app's logout", async () => {
+test("a draft and recent emoji outlast a reload and an expired token, but not the app's logout", async () => {
   const page = await host('<madang-chat room="lobby" token=""></madang-chat>')
   const chat = page.locator('madang-chat')
   const hasDraft = () => page.evaluate(() => JSON.stringify(window.localStorage).includes('a draft'))
+  const recentEmoji = () => page.evaluate(() => window.localStorage.getItem('madang-chat:emoji:lou:'))
   const logouts = [
     () => chat.evaluate((it) => { it.login = () => Promise.reject(Object.assign(new Error(), { name: 'ChatError', code: 'unauthenticated' })) }),
     () => chat.evaluate((it) => { it.login = () => Promise.resolve(null) }),
@@ -324,6 +373,7 @@ test("a draft outlasts a reload and an expired token, but not the app's logout",
       await page.getByText('You’ve been logged out.').waitFor()
       await setAttribute(chat, 'token', await tokenOf('lou'))
       await until(async () => await chat.locator('textarea').inputValue() === 'a draft')
+      assert.equal(await recentEmoji(), '🦊')
       await setAttribute(chat, 'token', '')
     },
   ]
@@ -332,11 +382,22 @@ test("a draft outlasts a reload and an expired token, but not the app's logout",
     await setAttribute(chat, 'token', await tokenOf('lou'))
     await chat.locator('textarea').fill('a draft')
     await until(hasDraft)
+    await page.evaluate(() => { window.localStorage.setItem('madang-chat:emoji:lou:', '🦊') })
     await page.reload()
     assert.ok(await hasDraft())
     await logOut()
     await until(async () => !await hasDraft())
+    assert.equal(await recentEmoji(), null)
   }
+})
+
+test('an element with one room says that the room was deleted', async (t) => {
+  const owner = await elsewhere(t, node.url, 'owner')
+  await owner.create('doomed', { kind: 'private', name: 'Tea club', members: ['reader'] })
+  const page = await host(`<madang-chat url="${node.url}" room="doomed" lang="en" token="${await tokenOf('reader')}"></madang-chat>`)
+  await say(page, 'hello')
+  await owner.call('room.delete', { room: 'doomed' })
+  await shows(() => page.getByRole('alert').allTextContents(), ['Tea club was deleted'])
 })
 
 test('an element with one room says at once that its reader is banned, also without a membership', async (t) => {

@@ -133,6 +133,40 @@ test('by touch and offline, a text waits in the outbox and arrives after a reloa
   assert.equal((await received(family)).data.text, 'pass it on')
 })
 
+test('a forward just after the network drops waits for it, also with a file', async (t) => {
+  let isSilent = false
+  const sockets = []
+  const lost = []
+  const prepare = (page) => page.routeWebSocket(/./, (socket) => {
+    if (isSilent) return socket.close()
+    const server = socket.connectToServer()
+    socket.onMessage((packet) => isSilent ? lost.push(String(packet)) : server.send(packet))
+    return sockets.push(socket)
+  })
+  const gate = await startGate(t, node)
+  const { page, source, family, dialog } = await meet(t, 'Dot', { origin: gate.url, prepare })
+  const drop = async (message, call) => {
+    await choose(page, message, 'Family')
+    isSilent = true
+    gate.before = ({ answer }) => { answer.destroy() }
+    await button(dialog, 'Forward').click()
+    await until(() => lost.some((packet) => packet.includes(call)))
+    await Promise.all(sockets.splice(0).map((socket) => socket.close()))
+    await page.locator('.banner').waitFor()
+  }
+  const restore = () => { isSilent = gate.before = undefined }
+  await drop(await source.post('pass it on'), 'rpc/history')
+  await page.getByText('Forwarding to Family').waitFor()
+  restore()
+  assert.equal((await received(family)).data.text, 'pass it on')
+
+  lost.length = 0
+  await drop(await source.post({ files: [picture('a.png')] }), 'rpc/history')
+  await dialog.getByRole('progressbar', { name: 'Downloading files' }).waitFor()
+  restore()
+  assert.equal((await received(family, 2)).files[0].name, 'a.png')
+})
+
 test('a failed download keeps the choice, and Cancel, a deletion or a logout during a slow one forwards nothing', async (t) => {
   const gate = await startGate(t, node)
   const { page, source, family, dialog } = await meet(t, 'Eve', { origin: gate.url })

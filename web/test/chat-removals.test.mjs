@@ -30,7 +30,7 @@ test('an erased user leaves an open direct room and the list, and the field clos
   await page.getByText('This account was deleted.').waitFor()
   await page.locator('.room-row-name').getByText('Deleted account').waitFor()
   await page.locator('article').getByText('This message was deleted.').waitFor()
-  await gone(page, /secret/i)
+  await gone(page, /secret|online|last seen/i)
   assert.equal(await page.locator('textarea').count(), 0)
   await checkAccess(page)
 
@@ -98,6 +98,10 @@ test('a text that was written offline before a ban can be seen and discarded, al
   const row = page.locator('.room-row', { hasText: 'Not sent' })
   await row.waitFor()
   await checkAccess(page)
+  const wide = page.viewportSize()
+  await page.setViewportSize({ ...wide, width: 360 })
+  await checkAccess(page, 'without the list')
+  await page.setViewportSize(wide)
 
   await button(page, 'Back to the rooms').click()
   await page.reload()
@@ -107,6 +111,21 @@ test('a text that was written offline before a ban can be seen and discarded, al
   await button(page, 'Your account').click()
   await button(page, 'Log out').click()
   await page.locator('.log-in').waitFor()
+})
+
+test('a ban does not stall the page of a reader who has an unsent text', async (t) => {
+  const room = await (await elsewhere(t, node.url, 'max')).create('plaza', { kind: 'public' })
+  await room.post('the rules')
+  const prepare = (page) => page.routeWebSocket(/./, (socket) => {
+    const server = socket.connectToServer()
+    socket.onMessage((frame) => { if (!frame.includes('unheard')) server.send(frame) })
+  })
+  const page = await browser.enter('ned', { hash: '#plaza', prepare })
+  await bubble(page, 'the rules').waitFor()
+  await write(page, 'unheard')
+  await bubble(page, 'unheard').waitFor()
+  await room.moderation.ban('ned')
+  await page.locator('.unsent').getByText('unheard').waitFor()
 })
 
 test('the erasure of a former member, and of a writer who never joined, reaches an open timeline', async (t) => {
@@ -119,4 +138,14 @@ test('the erasure of a former member, and of a writer who never joined, reaches 
   assert.deepEqual(secrets(), [1, 1])
   for (const user of ['kai', 'lea']) await erase(t, user)
   await shows(secrets, [0, 0])
+})
+
+test('the members of a deleted room read that it was deleted', async (t) => {
+  const owner = await elsewhere(t, node.url, 'olga')
+  const room = await owner.create('doomed', { kind: 'private', name: 'Tea club', members: ['paul'] })
+  await room.moderation.setSlowMode(7 * 86_400)
+  const page = await browser.enter('paul', { hash: '#doomed' })
+  await page.locator('.foot-note', { hasText: '7 days' }).waitFor()
+  await owner.call('room.delete', { room: 'doomed' })
+  await shows(() => page.locator('.toast').allTextContents(), ['Tea club was deleted'])
 })

@@ -83,10 +83,13 @@ async function logOut(page) {
 
 test('a returning user sees the known messages before any byte arrives, and the new ones after it', async (t) => {
   const { page, room, secret } = await enter(t, 'ann')
+  const earlyMessengers = () => page.locator('link[rel=modulepreload][href*=messenger]').count()
+  assert.equal(await earlyMessengers(), 0, 'on a first visit, it would delay the login form')
   proxy.stall()
   await post(room, 'while you were away')
   await page.reload()
   await bubble(page, secret).waitFor()
+  assert.equal(await earlyMessengers(), 1)
   await page.getByRole('status').getByText('Connecting…').waitFor()
   await look(page, 'saved-connecting')
   proxy.flow()

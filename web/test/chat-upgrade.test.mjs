@@ -108,6 +108,18 @@ test('the page starts although nodes of 0.7.0 get the first requests for each of
   await useLaterParts(page)
 })
 
+test('a user logs in before the messenger has loaded, which appears after a failed download too', async () => {
+  const messenger = '**/hashed/messenger-*.js'
+  const page = await browser.visit({ serviceWorkers: 'block', prepare: (page) => page.route(messenger, (route) => route.abort()) })
+  await page.getByRole('textbox').fill('ann')
+  const connected = page.waitForEvent('websocket')
+  await page.keyboard.press('Enter')
+  await connected
+  await page.getByRole('status').getByText('Connecting…').waitFor()
+  await page.unroute(messenger)
+  await say(page, 'here at last')
+})
+
 test('the widget starts although nodes of 0.7.0 get the first requests', async (t) => {
   const balancer = await startBalancer(t, oldAtFirst)
   const page = await browser.visit()

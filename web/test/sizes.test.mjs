@@ -1,14 +1,24 @@
 // The sizes of the pages, which each change of the library affects.
 import assert from 'node:assert/strict'
-import { readFile } from 'node:fs/promises'
+import { glob, readFile } from 'node:fs/promises'
 import { test } from 'node:test'
-import { gzipSync } from 'node:zlib'
+import { brotliDecompressSync, gzipSync } from 'node:zlib'
 import { sizesOf, sumOf } from './page-files.mjs'
 
-test('the page has at most 165 kB beside MQTT.js, in one script', async () => {
-  const sizes = await sizesOf('chat')
-  assert.equal([...sizes.keys()].filter((name) => name.endsWith('.js')).length, 1)
-  assert.ok(sumOf(sizes) <= 165_000, `${sumOf(sizes)} bytes`)
+test('the login screen has at most 100 kB in one script, and the page with its messenger 165 kB beside MQTT.js', async () => {
+  const login = await sizesOf('chat')
+  assert.equal([...login.keys()].filter((name) => name.endsWith('.js')).length, 1)
+  assert.ok(sumOf(login) <= 100_000, `the login screen has ${sumOf(login)} bytes`)
+  const messenger = [...await sizesOf('chat', { later: true })].filter(([name]) => name.startsWith('messenger-'))
+  assert.equal(messenger.length, 1)
+  const page = sumOf([...login, ...messenger])
+  assert.ok(page <= 165_000, `the page has ${page} bytes`)
+})
+
+test('each Brotli file has the content of the file beside it', async () => {
+  const names = await Array.fromAsync(glob(new URL('../dist/**/*.br', import.meta.url).pathname))
+  assert.ok(names.some((name) => name.includes('/messenger-')))
+  for (const name of names) assert.ok(brotliDecompressSync(await readFile(name)).equals(await readFile(name.slice(0, -3))), name)
 })
 
 test('the inbox has at most 165 kB beside MQTT.js, without the figures and the emoji that load on request', async () => {

@@ -7,27 +7,48 @@ import { waveformIn } from '../voice/waveform'
 
 interface Transfer {
   signal: AbortSignal
-  received: (bytes: number) => void // called for each chunk of a file
+  received: (bytes: number) => void // called for each chunk of a file; negative when a broken download starts again
 }
 
-// copyOf returns undefined if the message was deleted meanwhile, or the user can no longer read it. Only a text can be
-// copied offline.
+// untilOnline resolves when the chat is online, or offline if wanted is false. It stays pending after an abort.
+function untilOnline(chat: Chat, wanted: boolean, signal: AbortSignal): Promise<void> {
+  return new Promise(resolve => {
+    const check = () => {
+      if ((chat.status === 'online') === wanted) resolve()
+    }
+    signal.addEventListener('abort', chat.on('change', check))
+    check()
+  })
+}
+
+// copyOf returns undefined if the message was deleted meanwhile, or the user can no longer read it. Offline, it copies
+// a text as it is shown, and waits for the connection to download files.
 export async function copyOf(chat: Chat, shown: Message, transfer: Transfer): Promise<Draft | undefined> {
+  const { signal, received } = transfer
   const room = chat.room(shown.room)
   const readAgain = async () => {
     if (chat.status !== 'online') return shown
-    const found = await inTime('The node', room.message(shown.seq ?? 0), transfer.signal).catch(unlessGone)
+    const lost = untilOnline(chat, false, signal).then(() => shown)
+    const found = await inTime('The node', Promise.race([room.message(shown.seq ?? 0), lost]), signal).catch(unlessGone)
     return found && canForward(found) ? found : undefined
   }
   const files: Attachment[] = []
-  try {
-    if (shown.files.length > 0 && chat.status === 'offline') throw new Error('Files cannot be downloaded offline.')
-    for (const file of shown.files) files.push(await download(room, file, transfer))
-  } catch (error) {
-    if (await readAgain()) throw error
-    return undefined
+  for (let file; (file = shown.files[files.length]);) {
+    await untilOnline(chat, true, signal)
+    let bytes = 0
+    const count = (more: number) => {
+      bytes += more
+      received(more)
+    }
+    try {
+      files.push(await download(room, file, { signal, received: count }))
+    } catch (error) {
+      if (!(await readAgain())) return undefined
+      if (chat.status === 'online') throw error
+      received(-bytes)
+    }
   }
-  // The browser's cache can still serve the files of a deleted message.
+  // The message may have been edited or deleted during the download.
   const message = await readAgain()
   if (!message) return undefined
   const text = textOfData(message.data)

@@ -65,6 +65,7 @@ export const en = {
   // notices
   invitedYou: (by: string, room: string) => `${by} invited you to ${room}`,
   mentionedYou: (by: string, room: string) => `${by} mentioned you in ${room}`,
+  roomDeleted: (room: string) => `${room} was deleted`,
   removedYou: (room: string) => `You’re no longer a member of ${room}`,
   bannedYou: (room: string) => `You were banned from ${room}`,
   peerDeleted: 'This account was deleted.',
@@ -75,7 +76,6 @@ export const en = {
   busy: 'The server is busy. You’ll be connected automatically.',
   behind: 'This chat may not be up to date. Your messages will be sent when the server recovers.',
 
-  badUserName: 'A user name can have up to 60 letters (a–z), numbers, periods, underscores and hyphens.',
 }
 
 export type Texts = typeof en
