@@ -1,7 +1,6 @@
 // The console: the login, or the screens of an admin.
 import { render } from 'preact'
 import { useLayoutEffect } from 'preact/hooks'
-import { keepFocus } from '../support/keep-focus'
 import { Frame } from '../ui/frame'
 import { followSignOn } from '../ui/sign-on'
 import { ConsoleContext } from './context'
@@ -26,6 +25,5 @@ function App() {
   )
 }
 
-keepFocus()
 render(<App />, document.body)
 followSignOn(ui.place.url, ({ token }) => { session.useIssued(token) }, () => { void session.resume() })

@@ -1,6 +1,6 @@
-import { globSync, readFileSync } from 'node:fs'
-import { defineConfig, type Plugin } from 'vite'
-import { groups, reducedTexts } from '../scripts/texts.ts'
+import { defineConfig } from 'vite'
+import { brotli } from '../scripts/app-files.ts'
+import { reducedTexts } from '../scripts/texts.ts'
 
 const source = (path: string) => new URL(path, import.meta.url).pathname
 
@@ -9,30 +9,12 @@ const codeSplitting = {
   groups: [{ name: 'shared', test: /(?<!console\/(main|status-page)|src\/(device|store))\.tsx?$/, tags: ['$initial' as const] }],
 }
 
-// withoutUnused removes the rows of shared tables that the console cannot use, which a bundler keeps.
-const withoutUnused: Plugin = {
-  name: 'without-unused',
-  enforce: 'pre',
-  transform(code, id) {
-    if (id.endsWith('/ui/texts/en.ts')) {
-      const used = ['code', 'nameInUse', 'userIsBanned', ...groups['console'] ?? []]
-      const start = code.indexOf('export const en')
-      return code.slice(0, start) + code.slice(start).replace(/^ {2}(\w+):.*\n(?:(?: {3,}.*| {2}\},)\n)*/gm, (row, key: string) => used.includes(key) ? row : '')
-    }
-    if (!id.endsWith('/api/routes.ts')) return undefined
-    // The sources name a call either as 'room.get' or as call(`mod.${action}`).
-    const sources = globSync(source('**/*.ts*')).map(file => readFileSync(file, 'utf8')).join('\n')
-    const isUsed = (name: string) => sources.includes(`'${name}'`) || sources.includes(`call(\`${name.replace(/\w+$/, '')}\${`)
-    return code.replace(/^ {2}'([\w.]+)': \[.*\n/gm, (row, name: string) => isUsed(name) ? row : '')
-  },
-}
-
 // The console and the status page are built apart from the other pages. So they load nothing of the chat page,
 // and the ops listener serves one directory.
 export default defineConfig({
   base: './',
   publicDir: false,
-  plugins: [reducedTexts, withoutUnused],
+  plugins: [reducedTexts, brotli],
   resolve: { tsconfigPaths: true },
   build: {
     outDir: '../dist/console',
@@ -41,6 +23,7 @@ export default defineConfig({
     assetsInlineLimit: 0, // the pages' policy forbids data: addresses
     modulePreload: false,
     rolldownOptions: {
+      checks: { bundlerTimings: false },
       input: { console: source('index.html'), status: source('status.html') },
       output: { comments: { legal: true }, entryFileNames: '[name].js', chunkFileNames: '[name].js', assetFileNames: assetName, codeSplitting },
     },

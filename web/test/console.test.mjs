@@ -26,11 +26,14 @@ async function scratch(t) {
   return dir
 }
 
-test('the console has at most 65 kB, and no MQTT.js', async () => {
+test('a browser downloads at most 62 kB for the console, and no MQTT.js', async () => {
   const dist = new URL('../dist/console/', import.meta.url)
-  const files = await Promise.all((await readdir(dist)).map((name) => readFile(new URL(name, dist))))
-  const size = files.reduce((sum, file) => sum + gzipSync(file, { level: 9 }).length, 0)
-  assert.ok(size > 10_000 && size <= 65_000, `${size} bytes`)
+  const names = (await readdir(dist)).filter((name) => !name.endsWith('.br'))
+  const read = (name) => readFile(new URL(name, dist))
+  const files = await Promise.all(names.map(read))
+  const sent = await Promise.all(names.map((name, i) => read(`${name}.br`).catch(() => gzipSync(files[i], { level: 9 }))))
+  const size = sent.reduce((sum, { length }) => sum + length, 0)
+  assert.ok(size > 10_000 && size <= 62_000, `${size} bytes`)
   assert.ok(!files.some((file) => /WebSocket|\.\.\/lib\//.test(file)))
 })
 

@@ -4,6 +4,7 @@ import type { ComponentChildren } from 'preact'
 import { useLayoutEffect } from 'preact/hooks'
 import { Ui, useUi } from '../../ui/context'
 import { Icon } from '../../ui/icons'
+import { explainCause } from '../../ui/texts/causes'
 import { useConsole, useTexts } from '../context'
 import { clock, moment } from '../format'
 import { explain } from '../texts'
@@ -12,7 +13,7 @@ import '../styles/index.css'
 // newUi returns the state of a page. path leads from the page to the root of its listener, which a proxy may have moved.
 export function newUi(path: string): Ui {
   const url = new URL(path, location.href).href.replace(/\/$/, '')
-  return new Ui({ url, scope: url, mayFocus: () => true }, code => code === 'ko' ? korean : undefined)
+  return new Ui({ url, scope: url, mayFocus: () => true }, code => code === 'ko' ? korean : undefined, explainCause)
 }
 
 export function Brand({ name }: { name: string }) {

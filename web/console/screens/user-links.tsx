@@ -24,6 +24,7 @@ function invite(api: Api, form: HTMLFormElement): Promise<PasswordLink> {
 export function Invite({ route }: { route: Route }) {
   const t = useTexts().link
   const { api } = useConsole()
+  const { failures } = useTexts()
   const isWanted = route.query['invite'] !== undefined
   useEffect(() => {
     if (isWanted) location.replace(changed(route, { invite: undefined }))
@@ -34,6 +35,7 @@ export function Invite({ route }: { route: Route }) {
         {t.user}
         <input name="user" required maxLength={60} autocomplete="off" autocapitalize="off" spellcheck={false} />
       </label>
+      <p class="hint">{failures.badUserName}</p>
       <label class="field">
         {t.name}
         <input name="name" maxLength={64} autocomplete="off" />

@@ -1,5 +1,6 @@
 // The texts of the console. Korean and English have one type, so a missing text fails the build.
 import { asError } from '@madang/chat/api'
+import { causeOf } from '@madang/chat/display'
 import { en, type Texts } from './en'
 import { ko } from './ko'
 
@@ -14,6 +15,7 @@ export const wordsFor = (table: Record<string, string>, name: string): string =>
 export function explain(thrown: unknown, t: Texts): string {
   const { code, title, mayHaveEffect } = asError(thrown)
   if (mayHaveEffect) return t.failures.outcome_unknown
-  if (Object.hasOwn(t.failures, code)) return wordsFor(t.failures, code)
+  const name = causeOf({ code, title })?.name ?? code
+  if (Object.hasOwn(t.failures, name)) return wordsFor(t.failures, name)
   return t.refusedWith(title)
 }
