@@ -228,11 +228,36 @@ test('the search finds a conversation, spam bans its visitor, and erasing remove
   await ann.getByText('This conversation was erased').waitFor()
 })
 
+test('an edit and a deletion reach the lists, an open search and a conversation that nobody has taken', async (t) => {
+  const guest = await ask(t, 'walrus one')
+  const room = admin.room(guest.room.id)
+  const sent = await room.post('walrus card 4111')
+  const texts = (page) => page.locator('.ticket-text', { hasText: 'walrus' }).allTextContents()
+  const all = async () => [await texts(ann), (await texts(bob)).sort(), await textsOf(ann)]
+  await tab(ann, 'Waiting').click()
+  await open(ann, guest)
+  await bob.evaluate(() => { window.location.hash = '' })
+  await bob.getByRole('searchbox').fill('walrus')
+  t.after(() => button(bob, 'Clear').click())
+  await shows(all, [['walrus card 4111'], ['walrus card 4111', 'walrus one'], ['walrus one', 'walrus card 4111']])
+  room.edit(sent, { text: 'walrus card' })
+  await shows(all, [['walrus card'], ['walrus card', 'walrus one'], ['walrus one', 'walrus card']])
+
+  await changeTicket(admin, guest.conversation, { status: 'closed' })
+  await tab(ann, 'Closed').click()
+  await shows(() => texts(ann), ['walrus card'])
+  room.delete(sent)
+  await shows(async () => [await texts(ann), await texts(bob), await ann.getByText('walrus card').count()], [['walrus one'], ['walrus one'], 0])
+})
+
 test('an admin adds and removes an operator, and sets the panel and the hours', async (t) => {
   const cat = await pages.visit(t, `${node.url}/support/inbox/`)
   await logIn(cat, 'shop/cat')
   await cat.getByText('cat isn’t an operator').waitFor()
   await boss.getByRole('link', { name: 'Settings' }).click()
+  await field(boss, 'User name').fill('not a name')
+  await button(boss, 'Add operator').click()
+  await boss.getByRole('alert').getByText('A user name can have').waitFor()
   await field(boss, 'User name').fill('cat')
   await boss.getByLabel('Password, for a new account').fill('a long new password')
   await button(boss, 'Add operator').click()

@@ -167,6 +167,9 @@ test('an identified visitor has one conversation on each device, until the shop 
   const second = await identify(phone, sign('hana'))
   await bubble(second, 'My order is late').waitFor()
 
+  await button(first, 'Emoji').click()
+  await button(first, '👍').first().click()
+  await until(async () => (await storedKeys(first)).includes('madang-chat:emoji'))
   await first.locator('textarea').fill('a private draft')
   await laptop.evaluate(() => { window.Madang.reset() })
   await shows(async () => [await storedKeys(laptop), await storedKeys(first), await first.locator('article').count()], [[], [], 0])

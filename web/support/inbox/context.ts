@@ -8,6 +8,7 @@ import { keep, kept } from '../../ui/memory'
 import { HashRoute } from '../../ui/route'
 import { Session } from '../../ui/session'
 import { workerAddress } from '../../ui/worker-address'
+import { explainCause } from '../../ui/texts/causes'
 import type { Desk } from './desk'
 import { translationOf, withInboxTexts, type Texts } from './texts'
 
@@ -24,7 +25,8 @@ export class AppState {
   namespace = wantedDesk()
 
   constructor(url: string) {
-    this.ui = new Ui({ url, scope, mayFocus: () => true }, translationOf)
+    this.ui = new Ui({ url, scope, mayFocus: () => true }, translationOf, explainCause)
+    this.ui.overlay.route = this.route
     this.session = new Session(this.ui, this.route)
   }
 

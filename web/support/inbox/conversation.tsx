@@ -12,10 +12,10 @@ import { explain } from '../../ui/texts'
 import { roomOf } from '../wire'
 import { Answer } from './answer'
 import { useApp, useDesk, useTexts } from './context'
-import { hasCode, isVisitor } from './desk'
+import { conversationOf, hasCode, isVisitor } from './desk'
 import { Details } from './details'
 import { Header } from './header'
-import { useIsOnline } from './loading'
+import { useIsOnline, useRevision } from './loading'
 import { Notes, useNotes } from './notes'
 import { Reach } from './reach'
 import { Transcript } from './transcript'
@@ -30,7 +30,9 @@ function useTranscript(room: Room, version: string): Transcript {
   const isOnline = useIsOnline()
   const isMember = room.role !== undefined
   useLayoutEffect(() => isMember ? transcript.hold().release : undefined, [isMember])
-  useEffect(() => { if (!isMember && isOnline) transcript.read() }, [isMember, isOnline, version])
+  const newest = transcript.stored.at(-1)?.seq
+  const revision = useRevision(isMember || !newest ? [] : [[conversationOf(room.id), newest]])
+  useEffect(() => { if (!isMember && isOnline) transcript.read() }, [isMember, isOnline, version, revision])
 
   const target = route.target.value
   const first = transcript.stored[0]?.seq ?? 0

@@ -1,6 +1,7 @@
 // Hooks that read through calls what the operator has no subscription for. Each reads again after a reconnect.
+import type { Chat } from '@madang/chat'
 import { isMessage, type Entry, type Synced, type SyncedRoom } from '@madang/chat/api'
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { useValue } from '../../ui/live'
 import { roomOf } from '../wire'
 import { useDesk } from './context'
@@ -10,8 +11,51 @@ import { lineOf } from './visitor'
 
 const roomsPerSync = 100
 const entriesPerPreview = 4
+const revisionEvery = 4000 // ms
 
 export const useIsOnline = (): boolean => useValue(useDesk().chat, chat => chat?.status === 'online')
+
+type Heads = readonly (readonly [id: string, seq: number | undefined])[]
+
+const seqOf = (seq: number | undefined) => Number.isSafeInteger(seq) ? seq ?? 0 : 0
+
+// syncAfter reads the entries of conversations after their seqs.
+async function syncAfter(chat: Chat, heads: Heads): Promise<SyncedRoom[]> {
+  const found: SyncedRoom[] = []
+  for (let i = 0; i < heads.length; i += roomsPerSync) {
+    const rooms = Object.fromEntries(heads.slice(i, i + roomsPerSync).map(([id, seq]) => [roomOf(id), Math.max(0, seqOf(seq))]))
+    found.push(...(await chat.call<Synced>('sync', { rooms, limit: 1000 })).rooms)
+  }
+  return found
+}
+
+// useRevision returns a number that rises when one of the conversations is erased, or gets an edit or a deletion after its
+// seq. It polls while the page is visible, because neither changes a ticket, and a closed conversation has none.
+export function useRevision(heads: Heads): number {
+  const { chat } = useDesk()
+  const isOnline = useIsOnline()
+  const [revision, setRevision] = useState(0)
+  const watched = useRef(heads)
+  watched.current = heads
+  useEffect(() => {
+    if (!isOnline) return undefined
+    const read = new Map<string, number>() // by conversation, the newest seq; -1 if it is erased
+    const timer = setInterval(() => {
+      if (document.hidden) return
+      const wanted = [...new Map(watched.current)].map(([id, seq]) => [id, read.get(id) ?? seq] as const).filter(([, seq]) => seq !== -1)
+      syncAfter(chat, wanted).then(rooms => {
+        for (const { room, to, messages, error } of rooms) {
+          const isGone = error?.code === 'not_found'
+          if (error && !isGone) continue
+          read.set(conversationOf(room), isGone ? -1 : to)
+          if (isGone || messages.some(({ type }) => type === 'edit' || type === 'delete')) setRevision(old => old + 1)
+        }
+      }, () => undefined) // the next poll asks again
+    }, revisionEvery)
+    return () => { clearInterval(timer) }
+  }, [isOnline])
+  return revision
+}
 
 export interface Pages { entries: Entry[]; status: 'loading' | 'ready' | 'failed'; problem?: unknown; more?: (() => void) | undefined }
 
@@ -47,36 +91,35 @@ export function usePages(method: string, params: object, cursorName: string, ver
   return pages
 }
 
-export interface Preview { head: number; isGone: boolean; name: string | undefined; at: number | undefined; text: (t: Texts) => string }
+export interface Preview { version: string; isGone: boolean; name: string | undefined; at: number | undefined; text: (t: Texts) => string }
 
-function previewOf({ messages, error }: SyncedRoom, head: number): Preview {
+function previewOf({ messages, error }: SyncedRoom, version: string): Preview {
   const written = error ? [] : messages.filter(entry => isMessage(entry) && !entry.deleted)
   const last = written.findLast(({ type }) => type === 'text') ?? written.at(-1)
   const text = (t: Texts) => {
     if (!last) return ''
-    return lineOf(last, t) ?? (typeof last.data === 'string' ? last.data : textIn(last.data, 'text') || (last.files ? t.files.shared : ''))
+    const { data } = messages.findLast(({ type, target }) => type === 'edit' && target === last.seq) ?? last
+    return lineOf(last, t) ?? (typeof data === 'string' ? data : textIn(data, 'text') || (last.files ? t.files.shared : ''))
   }
-  return { head, text, isGone: error?.code === 'not_found', at: last?.ts, name: written.findLast(({ from }) => isVisitor(from.user))?.from.name }
+  return { version, text, isGone: error?.code === 'not_found', at: last?.ts, name: written.findLast(({ from }) => isVisitor(from.user))?.from.name }
 }
 
 // usePreviews returns the last message of conversations, which are given with their heads. It reads a conversation
-// again when its head moves.
-export function usePreviews(heads: [string, number | undefined][]): ReadonlyMap<string, Preview> {
+// again when its head moves, and after an edit or a deletion.
+export function usePreviews(heads: Heads): ReadonlyMap<string, Preview> {
   const { chat } = useDesk()
   const isOnline = useIsOnline()
+  const revision = useRevision(heads)
   const [known, setKnown] = useState(new Map<string, Preview>())
   useEffect(() => {
-    const stale = heads
-      .map(([id, head]) => [id, Number.isSafeInteger(head) ? head ?? 0 : 0] as const)
-      .filter(([id, head]) => known.get(id)?.head !== head)
-    while (isOnline && stale.length > 0) {
-      const part = new Map(stale.splice(0, roomsPerSync))
-      const rooms = Object.fromEntries([...part].map(([id, head]) => [roomOf(id), Math.max(0, head - entriesPerPreview)]))
-      chat.call<Synced>('sync', { rooms, limit: 1000 }).then(synced => {
-        const found = synced.rooms.map(room => [conversationOf(room.room), previewOf(room, part.get(conversationOf(room.room)) ?? 0)] as const)
-        setKnown(old => new Map([...old, ...found]))
-      }, () => undefined) // the rows stay without their text until the next change
-    }
-  }, [heads.join(), isOnline])
+    if (!isOnline) return
+    const versions = new Map(heads.map(([id, head]) => [id, [head, revision].join()]))
+    const stale = heads.filter(([id]) => known.get(id)?.version !== versions.get(id))
+    if (stale.length === 0) return
+    syncAfter(chat, stale.map(([id, head]) => [id, seqOf(head) - entriesPerPreview])).then(rooms => {
+      const found = rooms.map(room => [conversationOf(room.room), previewOf(room, versions.get(conversationOf(room.room)) ?? '')] as const)
+      setKnown(old => new Map([...old, ...found]))
+    }, () => undefined) // the rows stay without their text until the next change
+  }, [heads.join(), revision, isOnline])
   return known
 }

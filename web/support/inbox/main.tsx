@@ -5,14 +5,12 @@ import { followPasswordLink } from '../../ui/password/link'
 import { followSignOn } from '../../ui/sign-on'
 import '../../ui/styles/base.css'
 import './styles/index.css'
-import { keepFocus } from '../keep-focus'
 import { App } from './app'
 import { AppState } from './context'
 
 // The page is two levels below the API, also if a proxy serves both under a longer path.
 const app = new AppState(new URL('../..', location.href).href.replace(/\/$/, ''))
 
-keepFocus()
 effect(() => { document.documentElement.lang = app.texts.value.code })
 followSignOn(app.ui.place.url, login => { app.enterWith(login) }, () => {
   followPasswordLink(app.ui, (user, password) => app.logIn(user, password), () => {

@@ -2,7 +2,7 @@
 import { cut, isDeletedUser } from '@madang/chat/display'
 import { useSignal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
-import { useEffect } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { Avatar } from '../../ui/avatar'
 import { useValue } from '../../ui/live'
 import { explain } from '../../ui/texts'
@@ -10,7 +10,7 @@ import { shortTime } from '../../ui/time'
 import { deskRoom, jobUser, roomOf, type Ticket } from '../wire'
 import { useApp, useDesk, useTexts } from './context'
 import { conversationOf, fieldsOf, isActive, isVisitor, textIn } from './desk'
-import { useIsOnline, usePages, usePreviews, type Pages } from './loading'
+import { useIsOnline, usePages, usePreviews, useRevision, type Pages } from './loading'
 import { codeIn, codeOf, lineOf, signedName, visitorName } from './visitor'
 
 const rowsPerPage = 50
@@ -118,8 +118,12 @@ function CodeRows({ query, code }: { query: string; code: string }) {
 function TextRows({ query, first = [], isLoading }: { query: string; first?: ComponentChildren[]; isLoading?: boolean }) {
   const desk = useDesk()
   const t = useTexts()
-  const pages = usePages('search', { q: query, desk: true }, 'cursor', '', 250)
-  const rows = pages.entries.filter(({ room }) => conversationOf(room)).map(entry => {
+  const [version, setVersion] = useState(0)
+  const pages = usePages('search', { q: query, desk: true }, 'cursor', String(version), 250)
+  const entries = pages.entries.filter(({ room }) => conversationOf(room))
+  const revision = useRevision(entries.map(({ room, seq }) => [conversationOf(room), seq]))
+  useEffect(() => { setVersion(revision) }, [revision])
+  const rows = entries.map(entry => {
     const { room, seq, from, data, ts } = entry
     const id = conversationOf(room)
     const name = isVisitor(from.user) ? from.name : signedName(desk.tickets.value[id])

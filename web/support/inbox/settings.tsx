@@ -2,6 +2,8 @@
 import { PersonAvatar } from '../../ui/avatar'
 import { read } from '../../ui/form'
 import { IconButton } from '../../ui/icons'
+import { usePasswordLength } from '../../ui/password/length'
+import { causeTextsOf } from '../../ui/texts/causes'
 import { useApp, useDesk, useTexts } from './context'
 import { isVisitor, textIn } from './desk'
 import { Form } from './form'
@@ -34,6 +36,7 @@ function Operators() {
   const { namespace, ui: { overlay } } = useApp()
   const desk = useDesk()
   const t = useTexts()
+  const passwordLength = usePasswordLength()
   const add = async (form: HTMLFormElement) => {
     const user = readUser(form, 'user', namespace)
     const password = new FormData(form).get('password')
@@ -70,7 +73,7 @@ function Operators() {
           <label class="field">{t.userName}<input name="user" required autocapitalize="off" autocomplete="off" spellcheck={false} /></label>
           <label class="field">{t.newPassword}<input name="password" type="password" autocomplete="new-password" /></label>
         </div>
-        <p class="hint">{t.operatorHint}</p>
+        <p class="hint">{t.badUserName} {causeTextsOf(t).shortPassword(passwordLength)} {t.operatorHint}</p>
       </Form>
     </section>
   )

@@ -3,7 +3,6 @@ import { keepTrying, loadPart } from '@madang/chat/parts'
 import { effect, signal } from '@preact/signals'
 import { render } from 'preact'
 import { keepInTab, keptInTab } from '../../ui/memory'
-import { keepFocus } from '../keep-focus'
 import type { PageState, PanelState } from '../loader/messages'
 import { describeDesk } from './desk'
 import { Panel } from './panel'
@@ -81,7 +80,6 @@ effect(() => {
   return () => { clearInterval(timer) }
 })
 
-keepFocus()
 const main = document.body.appendChild(document.createElement('main'))
 const link = new URLSearchParams(isFramed ? '' : location.hash.slice(1)) // of a mail
 const stopToken = link.get('unsubscribe')

@@ -22,7 +22,10 @@ class VisitDrafts extends Drafts {
     if (mayStore) super.set(user, room, text, sent)
   }
 
-  override clear(): void { this.early = '' }
+  override clear(): void {
+    this.early = ''
+    this.keepOnly()
+  }
 }
 
 export class PanelUi extends Ui {
