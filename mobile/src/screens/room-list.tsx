@@ -54,9 +54,14 @@ function Rooms({ onOpen, onNewGroup, renderRow }: RoomListProps) {
     const row = <RoomRow chat={chat} room={item} today={day} blocked={blocked} onOpen={open} />
     return renderRow ? renderRow(item, row) : row
   }
+  // After a ban or a removal, only such a row leads to the user's unsent messages.
+  const lost = chat.status === 'online' ? chat.refusedRooms.filter(({ role }) => !role) : []
   const top = (
     <>
       {rooms.length > 0 && <PushOffer />}
+      {lost.map(room => (
+        <Row key={room.id} icon="alert" title={titleOf(room, chat.me.id, t)} note={t.refused} onPress={() => { open(room.id) }} />
+      ))}
       <Invitations onOpen={open} hasRooms={shown.length > 0} />
       {hasArchive && <Row icon="archive" title={t.archived} onPress={() => { setWantsArchive(true) }} />}
     </>

@@ -1,7 +1,7 @@
 // Describes users, rooms, messages, times and problems in words. Other users can put any JSON into a message.
 
 import type { Message, MessageFile, Problem, Room, User } from '@madang/chat'
-import { cut as cutText, headingOf, isDeletedUser, isService, isTooLargeToShow, isVoiceNote, kindOfType, previewOfRoom, textOfData } from '@madang/chat/display'
+import { causeOf, cut as cutText, headingOf, isDeletedUser, isService, isTooLargeToShow, isVoiceNote, kindOfType, previewOfRoom, textOfData } from '@madang/chat/display'
 import type { Texts } from './texts/en'
 
 export const longestText = 4000 // characters that a bubble shows; a copy has all
@@ -20,8 +20,9 @@ export function nameOf(user: User, t: Texts): string {
 /** isAccount is false for guests, services and deleted users. Nobody can write to them or block them. */
 export const isAccount = (user: User): boolean => !user.id.includes('~')
 
-export function titleOf({ peer, name }: Room, me: string, t: Texts): string {
+export function titleOf({ peer, peerDeleted, name }: Room, me: string, t: Texts): string {
   if (!peer) return name
+  if (peerDeleted) return t.deletedUser
   return peer.id === me ? t.savedMessages : nameOf(peer, t)
 }
 
@@ -91,14 +92,13 @@ export function presenceOf(online: boolean | undefined, lastActiveAt: number | u
   return lastActiveAt ? t.lastSeen(whenOf(lastActiveAt, t)) : ''
 }
 
-// Only the broker's own text says which limit or field is meant.
-const needsDetail = ['limit', 'bad_payload', 'conflict']
-
-/** explain returns the reason of a failure for the user. */
+/** explain returns the reason of a failure for the user. It never shows the broker's own text, which is English. */
 export function explain(thrown: unknown, t: Texts): string {
-  const { code, title = '', mayHaveEffect } = (thrown ?? {}) as Partial<Problem>
+  const { code, title, mayHaveEffect } = (thrown ?? {}) as Partial<Problem>
   if (typeof code !== 'string') return t.otherProblem
   if (mayHaveEffect) return t.answerLost
-  const text = entryOf(t.problems, code)
-  return text && !needsDetail.includes(code) ? text : `${text ?? t.otherProblem} (${title || code})`
+  const cause = causeOf({ code, title })
+  if (!cause) return entryOf(t.problems, code) ?? t.otherProblem
+  const text = { ...t, ...t.cause }[cause.name]
+  return typeof text === 'string' ? text : text(cause.length)
 }

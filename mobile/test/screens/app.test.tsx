@@ -4,7 +4,7 @@ import { act, screen } from '@testing-library/react-native'
 import { useState } from 'react'
 import { BackHandler, DeviceEventEmitter, KeyboardAvoidingView, Text } from 'react-native'
 import { SafeAreaInsetsContext } from 'react-native-safe-area-context'
-import { AccountView, ChatApp, Layer, LoginView, NewGroupView, PeopleList, RoomList, useSession } from '../../src'
+import { AccountView, ChatApp, Layer, LoginView, NewGroupView, PeopleList, RoomList, RoomView, useSession } from '../../src'
 import { find, gone, group, hold, newID, password, person, press, sees, show, type, until, write } from './stage'
 
 jest.mock('react-native/Libraries/Utilities/BackHandler', () => jest.requireActual<object>('react-native/Libraries/Utilities/BackHandler.android'))
@@ -25,12 +25,38 @@ test('LoginView explains refusals in Korean, and creates an account', async () =
   await sees('아이디 또는 비밀번호가 올바르지 않습니다.')
 
   await press('계정 만들기')
-  await type('비밀번호', password)
-  for (const [user, answer] of [['김 하나', /^아이디에는/], [me.id, /^이미 사용 중/], [newID('hana'), 'logged-in']] as const) {
+  await sees(/^아이디에는/)
+  await sees('비밀번호는 8자 이상이어야 합니다.')
+  for (const [user, typed, answer] of [['김 하나', password, /^아이디에는/], ['hana', 'short', /^비밀번호는 8자/], [me.id, password, /^이미 사용 중/]] as const) {
     await type('아이디', user)
+    await type('비밀번호', typed)
     await press('계정 만들기')
-    await sees(answer)
+    await until(() => { expect(screen.getByRole('alert')).toHaveTextContent(answer) })
   }
+  await type('아이디', newID('hana'))
+  await press('계정 만들기')
+  await sees('logged-in')
+})
+
+test('the members of a deleted room read that it was deleted', async () => {
+  const [ann, bob] = await Promise.all([person('Ann'), person('Bob')])
+  const id = await group(bob, 'Trip', ann)
+  await bob.room(id).post('Hello')
+  await show(<RoomView room={id} />, { as: ann })
+  await sees('Hello')
+  await bob.call('room.delete', { room: id })
+  await sees('Trip was deleted')
+})
+
+test('a direct room shows neither the name nor the presence of a deleted user', async () => {
+  const [ann, bob] = await Promise.all([person('Ann'), person('Bob')])
+  const room = bob.direct(ann.me.id)
+  await room.post('Hello')
+  await show(<RoomView room={room.id} />, { as: ann })
+  await sees(/^online$/i)
+  await bob.call('user.delete', { user: bob.me.id, mode: 'erase' })
+  await sees('This account was deleted.')
+  await until(() => { expect(screen.queryAllByText(/bob|online|last seen/i)).toHaveLength(0) })
 })
 
 test('RoomList has unread counts, a menu, an archive, a search and the offer of push', async () => {

@@ -3,13 +3,13 @@
 import { disk } from '../cache-disk'
 
 import { logIn, type Chat } from '@madang/chat'
-import { screen } from '@testing-library/react-native'
-import { Image } from 'react-native'
+import { fireEvent, screen } from '@testing-library/react-native'
+import { Image, Modal } from 'react-native'
 import { RoomView } from '../../src'
 import { cacheFolder } from '../../src/expo/picture-cache'
 import { keeperOf } from '../../src/session/keeper'
 import { network } from '../network'
-import { find, group, hold, newPhone, password, person, press, sees, show, type, until } from './stage'
+import { find, gone, group, hold, newPhone, password, person, press, sees, show, type, until } from './stage'
 
 const { outside } = globalThis as unknown as {
   outside: { fetch: typeof fetch; png: (width: number, height: number) => Uint8Array<ArrayBuffer> }
@@ -148,4 +148,15 @@ test('the caption of a picture can be removed', async () => {
   await until(() => {
     expect(room.messages.at(-1)).toMatchObject({ status: 'sent', data: { text: '' }, files: [{ name: 'sea.png' }] })
   })
+})
+
+test('the back button closes the viewer, and the room stays', async () => {
+  const { open } = await album()
+  await open()
+  await press('Photo')
+  await find('Close')
+  // While a Modal is open, Android gives the button to it instead of BackHandler.
+  fireEvent(screen.UNSAFE_getByType(Modal), 'requestClose')
+  await gone('Close')
+  await screen.findByLabelText('Write a message')
 })

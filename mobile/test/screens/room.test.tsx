@@ -6,6 +6,7 @@ import { fireEvent, screen } from '@testing-library/react-native'
 import { Linking, Text } from 'react-native'
 import { RoomList, RoomView, type RoomViewProps } from '../../src'
 import { useReadMark } from '../../src/screens/room/reading'
+import { keeperOf } from '../../src/session/keeper'
 import { network, startNode } from '../network'
 import { find, gone, group, hold, newPhone, person, press, sees, show, type, until, write } from './stage'
 
@@ -220,6 +221,39 @@ test('a refused message can be sent again, and a mute, a freeze and a ban replac
   await theirs.moderation.unban(ann.me.id)
   await theirs.invite(ann.me.id)
   await sees('Bob unbanned Ann')
+})
+
+test('a text that was written offline before a ban can be seen and discarded, also after a restart', async () => {
+  const { ann, id, theirs, open, watch } = await trip()
+  const phone = await watch()
+  phone.setForeground(false)
+  await until(() => { expect(keeperOf(phone).state().chat?.status).toBe('offline') })
+  await write('my last words')
+  await theirs.moderation.ban(ann.me.id)
+  phone.setForeground(true)
+  await find('Discard')
+  await sees('my last words')
+  await gone('Bob invited Ann')
+
+  const onOpen = jest.fn()
+  await show(<RoomList onOpen={onOpen} />, { as: ann, phone })
+  await press(/Not sent$/)
+  expect(onOpen).toHaveBeenCalledWith(id)
+  await open({}, phone)
+  await press('Discard')
+  await gone('my last words')
+  expect(keeperOf(phone).state().chat?.unsent).toBe(0)
+})
+
+test('an erased user leaves an open direct room, and the field closes', async () => {
+  const [ann, bob] = await Promise.all([person('Ann'), person('Bob')])
+  const { room: id } = await bob.direct(ann.me.id).post('secret words')
+  await show(<><RoomView room={id} /><Live id={id} /></>, { as: ann })
+  await sees('live')
+  await sees('secret words')
+  await bob.call('user.delete', { user: bob.me.id, mode: 'erase' })
+  await gone(/secret words|Bob/)
+  await gone('Write a message')
 })
 
 test('a report reaches the owner, and a block hides the writer', async () => {

@@ -50,7 +50,8 @@ test('the events of a managed room do not name the backend', () => {
 
 test('unknown events and problems get general words', () => {
   expect(sentenceOf(messageOf('a', 'ann', '01T10:00:00', { type: 'constructor' }), 0, en)).toBe(en.otherEvent)
-  expect([explain({ code: 'constructor', title: 'Why' }, en), explain(null, en)]).toEqual([`${en.otherProblem} (Why)`, en.otherProblem])
+  expect([explain({ code: 'constructor', title: 'Why' }, en), explain(null, en)]).toEqual([en.otherProblem, en.otherProblem])
+  expect(explain({ code: 'limit', title: 'You are in 9 rooms (limits.rooms_per_user).' }, en)).toBe(en.problems.limit)
 })
 
 /** luminanceOf follows WCAG 2.2, "relative luminance". */

@@ -1,5 +1,5 @@
-import { accounts, type Accounts, type Problem } from '@madang/chat'
-import { useEffect, useRef, useState } from 'react'
+import type { Problem } from '@madang/chat'
+import { useRef, useState } from 'react'
 import { ScrollView, StyleSheet, View, type TextInput } from 'react-native'
 import { usePhone, useSession } from '../../session/context'
 import { useTexts, useTheme, type LookProps } from '../look'
@@ -7,26 +7,18 @@ import { Button, Icon, Label, layout, ProblemText } from '../parts/basics'
 import { Field, verbatim } from '../parts/fields'
 import { useSubmit } from '../parts/form'
 import { Page, Screen } from '../parts/screen'
-
-const allowedName = /^[\w.:@|=-]{1,60}$/
+import { useAccounts } from './accounts'
 
 /** LoginView logs a user in with a password, and creates accounts if the node allows that. */
 export function LoginView(props: LookProps) {
   return <Screen {...props}><Login /></Screen>
 }
 
-/** useAccounts returns how people can come in. Until the node answers, the form offers both ways, and a refusal says the rest. */
-function useAccounts(url: string): Accounts {
-  const [ways, setWays] = useState<Accounts>({ password: 'needed', register: 'open', guest: false })
-  useEffect(() => { accounts(url).then(setWays, () => {}) }, [url])
-  return ways
-}
-
 function Login() {
   const theme = useTheme()
   const t = useTexts()
   const phone = usePhone()
-  const ways = useAccounts(phone.url)
+  const ways = useAccounts()
   const [isNew, setNew] = useState(false)
   const hasPasswords = ways.password !== 'none' && !phone.login
   return (
@@ -36,7 +28,7 @@ function Login() {
         <Label role="heading" kind="title" style={layout.centred}>{isNew ? t.signUp : t.welcome}</Label>
         <Label kind="note" style={[layout.centred, styles.hint]}>{!hasPasswords && !phone.login ? t.noPasswords : isNew ? t.signUpHint : t.logInHint}</Label>
         {phone.login && <OwnIssuer />}
-        {hasPasswords && <Form key={String(isNew)} isNew={isNew} needsToken={ways.register === 'token'} />}
+        {hasPasswords && <Form key={String(isNew)} isNew={isNew} needsToken={ways.register === 'token'} passwordLength={ways.minPasswordLength} />}
         {hasPasswords && (isNew || ways.register !== 'closed') && <Button title={isNew ? t.haveAccount : t.signUp} kind="link" onPress={() => { setNew(!isNew) }} />}
       </ScrollView>
     </Page>
@@ -56,7 +48,7 @@ function OwnIssuer() {
   )
 }
 
-function Form({ isNew, needsToken }: { isNew: boolean; needsToken: boolean }) {
+function Form({ isNew, needsToken, passwordLength }: { isNew: boolean; needsToken: boolean; passwordLength: number }) {
   const t = useTexts()
   const session = useSession()
   const [typedUser, setUser] = useState('')
@@ -70,15 +62,15 @@ function Form({ isNew, needsToken }: { isNew: boolean; needsToken: boolean }) {
     ? session.register({ user, password, name: name.trim() || undefined, token: token.trim() || undefined })
     : session.logIn(user, password)
   const { submit, isBusy, problem } = useSubmit(enter, thrown => {
-    if (!isNew) return undefined
-    if (!allowedName.test(user)) return t.badUserName
-    return (thrown as Partial<Problem>).code === 'conflict' ? t.nameInUse : undefined
+    const { code = '' } = thrown as Partial<Problem>
+    return isNew && ['unauthenticated', 'token_expired'].includes(code) ? t.cause.badRegistrationToken : undefined
   })
+  const ruleOf = (text: string) => isNew && text !== problem ? text : undefined // a broken rule is shown as the problem
   const isComplete = user !== '' && password !== ''
   return (
     <>
       <Field
-        label={t.userName} onChangeText={setUser} autoComplete={isNew ? 'username-new' : 'username'} {...verbatim}
+        label={t.userName} rule={ruleOf(t.badUserName)} onChangeText={setUser} autoComplete={isNew ? 'username-new' : 'username'} {...verbatim}
         returnKeyType="next" submitBehavior="submit" onSubmitEditing={() => (nameField.current ?? passwordField.current)?.focus()}
       />
       {isNew && (
@@ -86,7 +78,7 @@ function Form({ isNew, needsToken }: { isNew: boolean; needsToken: boolean }) {
       )}
       <Field
         ref={passwordField} label={t.password} onChangeText={setPassword} secureTextEntry autoComplete={isNew ? 'new-password' : 'current-password'} {...verbatim}
-        returnKeyType="go" onSubmitEditing={() => { if (isComplete) submit() }}
+        rule={ruleOf(t.cause.shortPassword(passwordLength))} returnKeyType="go" onSubmitEditing={() => { if (isComplete) submit() }}
       />
       {isNew && needsToken && <Field label={t.registrationToken} onChangeText={setToken} {...verbatim} />}
       <ProblemText>{problem || (session.problem && !isNew && t.loggedOut)}</ProblemText>

@@ -13,6 +13,7 @@ import { Question, useOverlay } from '../parts/overlay'
 import { Loaded, Notice, Row, Section } from '../parts/rows'
 import type { Texts } from '../texts/en'
 import { presenceOf } from '../words'
+import { useAccounts } from './accounts'
 
 /** A login refuses a wrong password as unauthenticated, a change of the password as forbidden. */
 const wrongPassword = (code: string, t: Texts) => (thrown: unknown) => (thrown as Partial<Problem>).code === code ? t.wrongPassword : undefined
@@ -35,11 +36,12 @@ export function PasswordSheet() {
   const { toast } = useOverlay()
   const [oldPassword, setOldPassword] = useState('')
   const [password, setPassword] = useState('')
+  const rule = t.cause.shortPassword(useAccounts().minPasswordLength)
   const save = () => chat.setProfile({ oldPassword, password }).then(() => { toast(t.saved) })
   return (
     <SheetForm title={t.changePassword} button={t.save} action={save} describe={wrongPassword('forbidden', t)} isIncomplete={!oldPassword || !password}>
       <Field label={t.oldPassword} onChangeText={setOldPassword} secureTextEntry autoComplete="current-password" {...verbatim} />
-      <Field label={t.newPassword} onChangeText={setPassword} secureTextEntry autoComplete="new-password" {...verbatim} />
+      <Field label={t.newPassword} rule={rule} onChangeText={setPassword} secureTextEntry autoComplete="new-password" {...verbatim} />
     </SheetForm>
   )
 }

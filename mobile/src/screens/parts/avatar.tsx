@@ -57,6 +57,7 @@ export function Avatar({ user, size = 44, isRoom = false, isOnline = false, icon
 
 export function RoomAvatar({ room, me, size }: { room: Room; me: string; size: number }) {
   const { peer } = room
+  if (peer && room.peerDeleted) return <Avatar user={{ id: peer.id, name: '' }} size={size} icon="person" />
   if (peer) return <Avatar user={peer} size={size} icon={peer.id === me ? 'bookmark' : undefined} />
   return <Avatar user={{ id: room.id, name: room.name, avatar: room.attributes['picture'] }} size={size} isRoom />
 }

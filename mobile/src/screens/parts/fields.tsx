@@ -20,11 +20,12 @@ export function Input({ label, style, ...rest }: InputProps) {
   )
 }
 
-export function Field(props: InputProps) {
+export function Field({ rule, ...props }: InputProps & { rule?: string | undefined }) {
   return (
     <View style={styles.field}>
       <Label aria-hidden kind="note">{props.label}</Label>
       <Input {...props} />
+      {rule ? <Label kind="note">{rule}</Label> : null}
     </View>
   )
 }

@@ -4,14 +4,15 @@ import type { Message, Room, User } from '@madang/chat'
 import { isInside } from '@madang/chat/display'
 import { useChat, useFeed } from '@madang/chat/react'
 import { useContext, useEffect, useImperativeHandle, useMemo, useRef, useState, type Ref } from 'react'
-import { ActivityIndicator, FlatList, Platform, Pressable, StyleSheet, View, type ViewToken } from 'react-native'
+import { ActivityIndicator, FlatList, Platform, Pressable, ScrollView, StyleSheet, View, type ViewToken } from 'react-native'
 import { useIsInForeground } from '../../session/context'
 import { useBlocked } from '../blocked'
 import { useTexts, useTheme } from '../look'
-import { Badge, Icon, Label, layout, nativeLabel, target } from '../parts/basics'
+import { Badge, Button, Icon, Label, layout, nativeLabel, target } from '../parts/basics'
 import { CoveredContext, useOverlay } from '../parts/overlay'
 import { Failure, Notice, Spinner } from '../parts/rows'
 import { useStable } from '../parts/stable'
+import { summaryOf, textOf } from '../words'
 import type { Intent, RenderMessage, Scene } from './context'
 import { Viewer } from './files'
 import { itemsOf, type Item } from './items'
@@ -90,7 +91,7 @@ export function Messages({ room, ref, renderMessage, onIntent, onPerson, onRetry
     return <MessageRow {...item} scene={scene} quoted={replyTo === undefined ? undefined : bySeq.get(replyTo)} isMarked={key === marked} />
   }
 
-  if (feed.status === 'failed') return <Failure problem={feed.problem} retry={onRetry} />
+  if (feed.status === 'failed') return <><Failure problem={feed.problem} retry={onRetry} /><Unsent room={room} /></>
   if (items.length === 0) {
     if (chat.status === 'offline') return <Notice hint={t.loadsWhenOnline} />
     return feed.status === 'ready' && isOnline ? <Notice title={t.noMessages} hint={t.noMessagesHint} /> : <Spinner />
@@ -123,10 +124,31 @@ export function Messages({ room, ref, renderMessage, onIntent, onPerson, onRetry
   )
 }
 
+/** Unsent lists the user's unsent messages in a room that they can no longer read. */
+function Unsent({ room }: { room: Room }) {
+  const t = useTexts()
+  const unsent = room.messages.filter(({ seq }) => seq === undefined)
+  return (
+    <ScrollView style={styles.unsent}>
+      {unsent.map(message => (
+        <View key={message.key} style={[layout.line, styles.unsentRow]}>
+          <View style={layout.fill}>
+            <Label selectable>{textOf(message) || summaryOf(message, t)}</Label>
+            <Label kind="note">{t.refused}</Label>
+          </View>
+          <Button title={t.discard} kind="link" onPress={() => { room.discard(message) }} />
+        </View>
+      ))}
+    </ScrollView>
+  )
+}
+
 const floating = { position: 'absolute', minHeight: target, borderRadius: target / 2, boxShadow: '0 1px 6px rgba(0, 0, 0, 0.25)' } as const
 
 const styles = StyleSheet.create({
   content: { paddingVertical: 8 },
+  unsent: { flexGrow: 0 },
+  unsentRow: { paddingHorizontal: 16, paddingVertical: 8 },
   older: { padding: 12 },
   toUnread: { ...floating, top: 8, alignSelf: 'center', paddingLeft: 14, paddingRight: 18 },
   toNewest: { ...floating, right: 12, bottom: 12, width: target, alignItems: 'center', justifyContent: 'center' },

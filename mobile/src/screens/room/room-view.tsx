@@ -1,13 +1,14 @@
 import type { Room, User } from '@madang/chat'
-import { isInside } from '@madang/chat/display'
+import { isInside, partnerOf } from '@madang/chat/display'
 import { useChat, useSnapshot } from '@madang/chat/react'
-import { useContext, useRef, useState } from 'react'
+import { useContext, useEffect, useRef, useState } from 'react'
 import { View } from 'react-native'
 import { useShownRoom } from '../../session/context'
 import { useTexts, useTheme, type LookProps } from '../look'
 import { RoomAvatar } from '../parts/avatar'
 import { IconButton, layout } from '../parts/basics'
 import { CoveredContext, useOverlay } from '../parts/overlay'
+import { Notice } from '../parts/rows'
 import { Header, Layer, Page, Screen } from '../parts/screen'
 import { PersonSheet } from '../people/person'
 import { isAccount, presenceOf, subjectOf, titleOf } from '../words'
@@ -38,13 +39,20 @@ function OpenRoom({ room: id, onBack, onOpen, renderMessage, memberTypes }: Room
   const render = useRenderer(renderMessage, memberTypes)
   const theme = useTheme()
   const { show } = useOverlay()
-  const room = useSnapshot(useChat().room(id))
+  const t = useTexts()
+  const chat = useChat()
+  const room = useSnapshot(chat.room(id))
+  const [isDeleted, setDeleted] = useState(false)
+  useEffect(() => chat.on('notice', notice => {
+    if (notice.room === id) setDeleted((notice.data as { event?: string } | undefined)?.event === 'deleted')
+  }), [chat, id])
   const messages = useRef<MessagesHandle>(null)
   const [intent, setIntent] = useState<Intent>()
   const [wantsDetails, setWantsDetails] = useState(false)
   const [tries, setTries] = useState(0)
   useShownRoom(id, !useContext(CoveredContext))
 
+  const isGone = isDeleted && room.role === undefined
   const hasDetails = wantsDetails && room.role !== undefined
   const closeDetails = () => { setWantsDetails(false) }
   const showPerson = (user: User) => { if (isAccount(user)) show(user.name, <PersonSheet user={user} room={id} onOpen={onOpen} />) }
@@ -58,12 +66,14 @@ function OpenRoom({ room: id, onBack, onOpen, renderMessage, memberTypes }: Room
         <Page>
           {room.peer ? <DirectHeader room={room} peer={room.peer} onBack={onBack} onDetails={showDetails} /> : <RoomHeader room={room} onBack={onBack} onDetails={showDetails} />}
           <View style={[layout.fill, { backgroundColor: theme.wallpaper }]}>
-            <Messages
-              key={tries} ref={messages} room={room} renderMessage={render}
-              onIntent={setIntent} onPerson={showPerson} onRetry={() => { setTries(tries + 1) }}
-            />
+            {isGone ? <Notice hint={t.roomDeleted(titleOf(room, chat.me.id, t))} /> : (
+              <Messages
+                key={tries} ref={messages} room={room} renderMessage={render}
+                onIntent={setIntent} onPerson={showPerson} onRetry={() => { setTries(tries + 1) }}
+              />
+            )}
           </View>
-          <Foot room={room} intent={intent} onIntentEnd={() => { setIntent(undefined) }} onSent={() => messages.current?.toNewest()} />
+          {!isGone && <Foot room={room} intent={intent} onIntentEnd={() => { setIntent(undefined) }} onSent={() => messages.current?.toNewest()} />}
         </Page>
       </Layer>
       {hasDetails && <Layer><Details room={room} onPerson={showPerson} onBack={closeDetails} onLeft={onBack ?? closeDetails} /></Layer>}
@@ -81,7 +91,7 @@ function DirectHeader({ peer, ...props }: HeaderProps & { peer: User }) {
   const t = useTexts()
   const chat = useChat()
   const { online, lastActiveAt } = useSnapshot(chat.user(peer.id))
-  const presence = peer.id !== chat.me.id && chat.status === 'online' && presenceOf(online, lastActiveAt, t)
+  const presence = partnerOf(props.room, chat.me.id) && chat.status === 'online' && presenceOf(online, lastActiveAt, t)
   return <RoomHeader {...props} note={[subjectOf(props.room), presence].filter(Boolean).join(' · ')} />
 }
 

@@ -269,10 +269,31 @@ export const en = {
 
   answerLost: 'The connection was lost. Check whether this went through before you try again.',
   nameInUse: 'This name is already taken. Choose another one.',
+  userIsBanned: 'This user is banned from the room. Unban them first.',
   otherProblem: 'Something went wrong. Try again.',
+  // By the names that causeOf returns.
+  cause: {
+    userIsBlocked: 'You’ve blocked this user. Unblock them first.',
+    shortPassword: (n: number) => `A password needs at least ${n} characters.`,
+    longName: (n: number) => `A name must be one line of up to ${n} characters.`,
+    badRegistrationToken: 'This token is wrong, has expired or is for another name.',
+    dailyLimit: 'You’ve reached today’s limit. Try again tomorrow.',
+    roomIsFull: 'There’s no space for more members.',
+    tooManyPins: 'Too many messages are pinned. Unpin one first.',
+    tooManyReactions: 'This message has too many different reactions.',
+    tooManyEdits: 'This message was edited too often. Send a new one.',
+  },
+  roomDeleted: (room: string) => `${room} was deleted`,
   // By the error codes of the broker and of the library.
   problems: {
     unauthenticated: 'Incorrect user name or password.',
+    token_expired: 'Your session has expired. Log in again.',
+    token_expiring: 'Your session is about to expire. Log in again to stay connected.',
+    guest_read_only: 'Guests can only read here. Log in to send messages.',
+    cid_conflict: 'This message couldn’t be sent. Discard it and write it again.',
+    moved: 'This chat has moved. Ask an admin for its new address.',
+    internal: 'Something went wrong on the server. Try again.',
+    refused: 'The server didn’t accept this.',
     not_member: 'You’re not a member of this chat.',
     muted: 'You’re muted in this chat.',
     banned: 'You’re banned from this chat.',
