@@ -1,38 +1,9 @@
 // The chat page and the support widget in the engines that are not Chromium's.
-import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { start } from '../madang.mjs'
 import { addOperator, changeTicket, deskAdmin, startShop } from '../support.mjs'
 import { shows, until } from '../until.mjs'
+import { enter, expectNoFaults, hasTexts, startNode, watchFaults, write } from './steps.mjs'
 import { engines, keys, openWindow } from './webdriver.mjs'
-
-async function startNode(t) {
-  const node = await start()
-  t.after(() => node.stop())
-  return node
-}
-
-const watchFaults = (page) => page.run(() => {
-  window.faults = []
-  for (const type of ['error', 'unhandledrejection', 'securitypolicyviolation']) {
-    window.addEventListener(type, (event) => window.faults.push(`${type}: ${event.message ?? event.reason ?? event.violatedDirective}`))
-  }
-})
-const expectNoFaults = async (page) => { assert.deepEqual(await page.run(() => window.faults), []) }
-const hasTexts = (page, place, wanted) => shows(() => page.texts(`${place} article .text`), wanted)
-
-async function write(page, field, text) {
-  await page.click(field)
-  await page.type(text + keys.enter)
-}
-
-async function enter(t, engine, url, name) {
-  const page = await openWindow(t, engine, `${url}/chat/`)
-  await watchFaults(page)
-  await write(page, 'input[name=user]', name)
-  await page.find('.composer')
-  return page
-}
 
 for (const [name, engine] of Object.entries(engines)) {
   test(`two users chat in ${name}`, async (t) => {
@@ -77,7 +48,7 @@ for (const [name, engine] of Object.entries(engines)) {
     await hasTexts(bob, '.room', texts)
   })
 
-  test(`a visitor asks in the widget and sees the answer in ${name}`, async (t) => {
+  test(`a visitor asks in the widget, keeps the mail form, and sees the answer in ${name}`, async (t) => {
     const { url } = await startNode(t)
     const operator = await addOperator(t, url, await deskAdmin(t, url), 'olga', 'Olga')
     await operator.call('state.set', { room: 'desk', key: 'duty', data: { olga: true } })
@@ -94,11 +65,16 @@ for (const [name, engine] of Object.entries(engines)) {
     const findTicket = () => [...desk.state.keys()].find((key) => key.startsWith('ticket.'))
     await until(findTicket, desk)
     const conversation = findTicket().replace('ticket.', '')
+    await changeTicket(operator, conversation, { since: Date.now() - 180_000 }) // the panel then asks for an address
+    await page.click('input[name=email]')
+    await page.type('hana@exam')
     await changeTicket(operator, conversation, { status: 'open', operator: 'olga' })
     await page.find('.panel-head', 'Olga')
+    await page.type(`ple.com${keys.enter}`)
+    await page.find('.address', 'hana@example.com')
     await until(() => operator.rooms.some(({ id }) => id === `talk.${conversation}`), operator)
     operator.room(`talk.${conversation}`).send('It comes today.')
-    await hasTexts(page, '.panel', ['where is my parcel', 'It comes today.'])
+    await hasTexts(page, '.panel', ['where is my parcel', 'I left my e-mail address.', 'It comes today.'])
     await expectNoFaults(page)
   })
 }

@@ -85,6 +85,8 @@ export async function openWindow(t, { driver, capabilities }, address) {
     reload: () => post('refresh'),
     enterFrame: async () => post('frame', { id: await find('iframe') }),
     click: async (selector, text) => post(`element/${Object.values(await find(selector, text))[0]}/click`),
+    // attach chooses a file of this machine in the composer.
+    attach: async (path) => post(`element/${Object.values(await run(() => document.querySelector('input[type=file][multiple]')))[0]}/value`, { text: path }),
     // type presses keys, which go to the element that has the focus.
     type: (text) => act({ type: 'key', id: 'keys', actions: [...text].flatMap((value) => [{ type: 'keyDown', value }, { type: 'keyUp', value }]) }),
   }
