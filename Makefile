@@ -134,7 +134,7 @@ test-faults: ## real nodes under faults, under load and during an upgrade
 stress: ## find flaky tests among the new and changed ones: SINCE=COMMIT SIMULATED=200 REAL=10
 	scripts/stress.sh -p $(PACKAGES) -parallel $(PARALLEL) $(ARGS)
 
-KEYCLOAK_VERSION = 26.8.4
+KEYCLOAK_VERSION = 26.7.3
 KEYCLOAK = bin/keycloak/.done-$(KEYCLOAK_VERSION)
 .PHONY: test-services
 test-services: testdata/webpush/node_modules/.done testdata/oidc/node_modules/.done $(KEYCLOAK) library build ## against third-party servers, such as SeaweedFS, and SSO with Keycloak and oidc-provider; needs micromamba and Maven
@@ -522,7 +522,7 @@ test-browser: testdata/browser/node_modules/.done examples/live/node_modules/.do
 	$(NODE_TEST) --test-concurrency=$(BROWSERS) $(BROWSER_TESTS)
 
 .PHONY: test-engines
-test-engines: library build ## Firefox and WebKitGTK: a story, the mouse wheel, box sizes and voice notes; needs micromamba
+test-engines: library build ## Firefox and WebKitGTK: stories, removals, drafts, the mouse wheel, box sizes and voice notes; needs micromamba
 	scripts/deps.sh engines
 	scripts/services.sh engines
 	scripts/isolated.sh env $(NODE_TEST) $(wildcard web/test/engines/*.test.mjs)

@@ -79,6 +79,8 @@ for what in "${@:-test}"; do
 		need promtool prometheus
 		need pebble pebble
 		[ "$(uname)" != Linux ] || [ -x /usr/sbin/postfix ] || need postfix postfix
+		[ "$(uname)" != Linux ] || need strace strace # slows a node's disk
+		need openssl openssl
 		need java default-jdk-headless # for Keycloak
 		need mvn maven
 		[ -x /usr/sbin/haproxy ] || need haproxy haproxy

@@ -9,6 +9,7 @@ import { startProvider } from '../../../testdata/oidc/provider.js'
 import { freePort, start } from '../madang.mjs'
 import { button } from '../people.mjs'
 import { look, openPages } from '../support.mjs'
+import { until } from '../until.mjs'
 
 const signOn = 'Log in with SSO'
 const users = new Map(['mia', 'joon', 'ann'].map((name) => [name, { name, groups: ['staff'] }]))
@@ -53,9 +54,16 @@ async function signOnAs(page, subject) {
   await page.locator('[name=login]').fill(subject)
   await page.locator('[name=password]').fill('any')
   await button(page, 'Sign-in').click()
-  const finished = page.waitForResponse('**/oidc/finish')
+  let login // The page navigates at once, and Chromium then drops the body of the response.
+  await page.route('**/oidc/finish', async (route) => {
+    const response = await route.fetch()
+    const body = await response.json()
+    await route.fulfill({ response })
+    login = body
+  })
   await button(page, 'Continue').click()
-  return (await (await finished).json()).user
+  await until(() => login)
+  return login.user
 }
 
 test('a link gives its account to the person who redeems it, and a refusal returns to the link', async (t) => {

@@ -60,7 +60,7 @@ before(async () => {
     }],
     users: [
       person('mia', { firstName: 'Mia', lastName: 'Park', groups: ['chat-admins', 'staff'] }),
-      ...['admin', 'joon', 'leaver', 'stayer'].map((name) => person(name)),
+      ...['admin', 'joon', 'leaver', 'stayer', 'noor'].map((name) => person(name)),
     ],
   })
   const [recipe] = blocks(await readFile(join(web, '../docs/operate/sso.md'), 'utf8'), 'yaml')
@@ -158,6 +158,22 @@ test('the name admin makes nobody an admin', async (t) => {
   await look(page, 'sso-console')
   const { user: id, admin } = await whoami(page)
   assert.deepEqual([id.slice(0, 3), admin], ['id=', false])
+})
+
+test('a link gives an existing account, with its rooms, to one person of the provider', async (t) => {
+  const admin = await enter(t, 'mia')
+  const asAdmin = (path, body) => call(site, `/api/v1${path}`, { token: admin.login.token, body })
+  await asAdmin('/rooms', { room: 'board', kind: 'private', members: ['n.haddad'] })
+  await asAdmin('/rooms/board/messages', { data: { text: 'From before the link' } })
+  const invite = async (name) => (await asAdmin(`/users/${name}/password-link`, { reset: true })).url.replace(site, '')
+
+  const linked = await enter(t, 'noor', await invite('n.haddad'))
+  assert.equal(linked.login.user, 'n.haddad')
+  await linked.locator('button.me').waitFor()
+  const nextDay = await enter(t, 'noor', '/chat/#board')
+  await nextDay.locator('article').getByText('From before the link').waitFor()
+  assert.equal((await whoami(nextDay)).user, 'n.haddad')
+  assert.match(await alertOf(await enter(t, 'noor', await invite('other'))), /^You already have the account n\.haddad\./)
 })
 
 test('after a logout another user can log in', async (t) => {
