@@ -326,14 +326,17 @@ scenario('guests')("a guest neither sends nor deletes a user's outbox", async (t
 })
 
 scenario('stableRows')('a new message or an edit leaves all other messages equal', async (t) => {
-  const { node, team } = await startTeam(t)
-  for (const text of ['one', 'two', 'three']) await team.post(text)
-  const ann = await launch(t, node.url).enter('ann', 'team')
+  const { node, bob } = await startTeam(t)
+  const trio = await bob.create('trio', { kind: 'private', members: ['ann', 'cat'] })
+  await trio.open()
+  for (const text of ['one', 'two', 'three']) await trio.post(text)
+  const ann = await launch(t, node.url).enter('ann', 'trio')
   await ann.shows('texts', ['one', 'two', 'three'])
+  await shows(() => ann.do('receipts', 'one'), [[], ['cat']]) // They follow the page, and are part of a message in JavaScript.
   await ann.do('changedTexts')
-  await team.post('four')
+  await trio.post('four')
   await ann.shows('texts', ['one', 'two', 'three', 'four'])
-  team.edit(team.messages[1], { text: '2' })
+  trio.edit(trio.messages[1], { text: '2' })
   await ann.shows('texts', ['one', '2', 'three', 'four'])
   assert.deepEqual(await ann.do('changedTexts'), ['2', 'four'])
 })
