@@ -209,7 +209,7 @@ func (c *call) tryWriters() {
 			g.params, g.prepare = "room data", nil
 		}
 		tries := 1
-		if c.roomNamed(c.room).slowMode > 0 {
+		if r := c.space().rooms[c.room]; r != nil && r.slowMode > 0 {
 			tries = 2
 		}
 		for range tries {
