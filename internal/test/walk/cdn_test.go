@@ -41,8 +41,10 @@ func compareFirstPage(c *call) {
 		if !page.isOK() {
 			return "", ""
 		}
-		timeline := s.read(s.operatorToken(), "history", object{"room": c.room, "view": "timeline", "limit": 200})
-		all := append(s.history(c.room), filter(timeline.result().list("messages"), func(m object) bool {
+		backend := s.usable(ofKind(serviceKey))[0] // The operator may have cleared their own history.
+		history := s.read(backend, "history", object{"room": c.room, "limit": 200})
+		timeline := s.read(backend, "history", object{"room": c.room, "view": "timeline", "limit": 200})
+		all := append(history.result().list("messages"), filter(timeline.result().list("messages"), func(m object) bool {
 			return m["type"] == "system" && m.child("data")["event"] == "announced"
 		})...)
 		slices.SortFunc(all, func(a, b object) int { return cmp.Compare(a.number("seq"), b.number("seq")) })
