@@ -9,7 +9,7 @@ export const languages = {
     pair: ['오늘 저녁에 시간 돼?', '응, 7시 넘어서 괜찮아', '그럼 회사 앞에 새로 생긴 국숫집 가자. 지도는 여기 https://example.com/map', '👍'],
     rooms: [['가족', '반찬 보냈다. 내일 도착한대'], ['디자인팀', '새 시안 올렸습니다. 내일 회의 전까지 의견 부탁드려요'], ['독서 모임', '다음 책은 투표로 정할게요']],
     mutedRow: /^디자인팀 대화 상대 4명 알림 꺼짐 .* 읽지 않은 메시지 1개$/,
-    controls: { people: '친구', chats: '채팅', account: '내 계정', back: '뒤로', newGroup: '새 그룹 채팅', report: '신고', close: '닫기', details: '채팅방 정보' },
+    controls: { signUp: '계정 만들기', haveAccount: '이미 계정이 있어요', people: '친구', chats: '채팅', account: '내 계정', back: '뒤로', newGroup: '새 그룹 채팅', report: '신고', close: '닫기', details: '채팅방 정보' },
   },
   en: {
     names: ['Ann Lee', 'Ben Carter', 'Clara Novak', 'Dev Patel', '박지민', 'Finn Murphy'],
@@ -18,7 +18,7 @@ export const languages = {
     pair: ['Are you free tonight?', 'Yes, any time after seven', 'Then let’s try the new noodle place by the office: https://example.com/map', '👍'],
     rooms: [['Family', 'The parcel should arrive tomorrow'], ['Design team', 'The new drafts are up. Please comment before the meeting'], ['Book club', 'We will vote on the next book']],
     mutedRow: /^Design team 4 members Muted .* 1 unread$/,
-    controls: { people: 'People', chats: 'Chats', account: 'Account', back: 'Back', newGroup: 'New group', report: 'Report', close: 'Close', details: 'Chat details' },
+    controls: { signUp: 'Create an account', haveAccount: 'I already have an account', people: 'People', chats: 'Chats', account: 'Account', back: 'Back', newGroup: 'New group', report: 'Report', close: 'Close', details: 'Chat details' },
   },
 }
 

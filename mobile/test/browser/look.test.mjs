@@ -29,6 +29,9 @@ for (const [language, ownScheme] of [['en', 'light'], ['ko', 'dark']]) {
     }
 
     await check('login', page.locator('input[type=password]'))
+    await phone.press(controls.signUp)
+    await check('sign-up', page.getByRole('heading', { name: controls.signUp }))
+    await phone.press(controls.haveAccount)
     await phone.logIn(user)
     await check('rooms', phone.row(rooms[0][0]))
     await page.getByRole('button', { name: mutedRow }).waitFor()

@@ -70,7 +70,7 @@ function Form({ isNew, needsToken, passwordLength }: { isNew: boolean; needsToke
   return (
     <>
       <Field
-        label={t.userName} rule={ruleOf(t.badUserName)} onChangeText={setUser} autoComplete={isNew ? 'username-new' : 'username'} {...verbatim}
+        label={t.userName} rule={ruleOf(t.badUserName)} onChangeText={setUser} autoComplete="username" {...verbatim}
         returnKeyType="next" submitBehavior="submit" onSubmitEditing={() => (nameField.current ?? passwordField.current)?.focus()}
       />
       {isNew && (
