@@ -148,8 +148,9 @@ async def wait_for_bot(url, chat, bot):
     """Return when a bot handles new messages. It marks a message as delivered when it has its list of rooms."""
     room = chat.direct(bot)
     await room.post(type="probe")
-    if not (await chat.call("whoami"))["admin"]:  # Other users get deliveries only from a room that the bot has accepted.
-        as_bot = {"Authorization": f"Bearer {token_of(url, bot)}"}
+    me = await chat.call("whoami")
+    if not me["admin"]:  # Other users get deliveries only from a room that the bot has accepted.
+        as_bot = {"Authorization": f"Bearer {token_of(url, f'{me["namespace"]}/{bot}')}"}
         joined = await asyncio.to_thread(HTTP.post, f"{url}/api/v1/rooms/{room.id}/join", headers=as_bot)
         joined.raise_for_status()
 
