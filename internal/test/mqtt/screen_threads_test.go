@@ -44,17 +44,28 @@ func TestThreadMarkReachesAllDevices(t *testing.T) {
 			c.Subscribe(filter)
 			return c
 		}
-		devices := []*mqtttest.Client{dial("tara", "web", "chat/me/threads"), dial("tara", "phone", "chat/me/#")}
+		web, phone := dial("tara", "web", "chat/me/threads"), dial("tara", "phone", "chat/me/#")
 		other := dial("theo", "web", "chat/me/threads")
 		chat.MustRequest(t, n, chat.Login(t, n, "tara"), numbers.Replace("POST /rooms/canteen/threads/{lunch}/read"), numbers.Replace(`{"seq":{rice}}`))
 		want := numbers.Replace(`{"room":"canteen","thread":{lunch},"read":{rice},"unread":0}`)
-		if pk, err := devices[1].TryNext(); err != nil || !strings.Contains(string(pk.Payload), numbers.Replace(`"seq":{rice},`)) {
-			t.Errorf("the mark of the room does not follow: %+v, %v", pk, err)
+		if pk, err := web.TryNext(); err != nil || pk.TopicName != "chat/me/threads" || string(pk.Payload) != want {
+			t.Errorf("%+v, %v", pk, err)
 		}
-		for _, c := range devices {
-			if pk, err := c.TryNext(); err != nil || pk.TopicName != "chat/me/threads" || string(pk.Payload) != want {
-				t.Errorf("%+v, %v", pk, err)
+		got := map[string]string{} // The topics have no order between them.
+		for range 3 {
+			pk, err := phone.TryNext()
+			if err != nil {
+				t.Fatalf("%v after %v", err, got)
 			}
+			got[pk.TopicName] = string(pk.Payload)
+		}
+		for name, part := range map[string]string{"read": `"seq":{rice},`, "rooms": `"read":{rice},`} {
+			if !strings.Contains(got["chat/me/"+name], numbers.Replace(part)) {
+				t.Errorf("the mark of the room does not follow on me/%s: %v", name, got)
+			}
+		}
+		if got["chat/me/threads"] != want {
+			t.Errorf("the phone gets %v, want %s on me/threads", got, want)
 		}
 		chat.ExpectNothing(t, other)
 	})
