@@ -140,6 +140,8 @@ KEYCLOAK = bin/keycloak/.done-$(KEYCLOAK_VERSION)
 test-services: testdata/webpush/node_modules/.done testdata/oidc/node_modules/.done $(KEYCLOAK) library build ## against third-party servers, such as SeaweedFS, and SSO with Keycloak and oidc-provider; needs micromamba and Maven
 	scripts/deps.sh services browser
 	scripts/services.sh
+	@# The tests below have no network, so the last release must be built before them.
+	$(GO) test -tags real -count=1 -run '^TestBinary$$' ./internal/test/release
 	MADANG_TEST_SERVICES=1 $(call real-suite,services,-parallel 2 -exec '$(CURDIR)/scripts/isolated.sh')
 	MADANG_TEST_SERVICES=1 $(call real-suite,postfix,-exec '$(CURDIR)/scripts/isolated.sh --all-users')
 	scripts/isolated.sh env $(NODE_TEST) $(wildcard web/test/services/*.test.mjs)
