@@ -42,9 +42,9 @@ func compareFirstPage(c *call) {
 			return "", ""
 		}
 		backend := s.usable(ofKind(serviceKey))[0] // The operator may have cleared their own history.
-		history := s.read(backend, "history", object{"room": c.room, "limit": 200})
+		history := s.history(backend, c.room)
 		timeline := s.read(backend, "history", object{"room": c.room, "view": "timeline", "limit": 200})
-		all := append(history.result().list("messages"), filter(timeline.result().list("messages"), func(m object) bool {
+		all := append(history, filter(timeline.result().list("messages"), func(m object) bool {
 			return m["type"] == "system" && m.child("data")["event"] == "announced"
 		})...)
 		slices.SortFunc(all, func(a, b object) int { return cmp.Compare(a.number("seq"), b.number("seq")) })

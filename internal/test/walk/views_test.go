@@ -94,9 +94,9 @@ func (s scene) readRoom(reader *item, room string) {
 	}
 }
 
-// history returns the messages of a room in their present form, as the operator reads them.
-func (s scene) history(room string) []object {
-	return s.read(s.operatorToken(), "history", object{"room": room, "limit": 200}).result().list("messages")
+// history returns the messages of a room in their present form, as the reader sees them.
+func (s scene) history(reader *item, room string) []object {
+	return s.read(reader, "history", object{"room": room, "limit": 200}).result().list("messages")
 }
 
 func contentMarks(messages ...object) []string {
@@ -111,7 +111,7 @@ func contentMarks(messages ...object) []string {
 func (s scene) compareRoom(room string) {
 	var messages []object
 	s.expectAgreement("history and search", func() (string, string) {
-		messages = s.history(room)
+		messages = s.history(s.operatorToken(), room)
 		found := s.read(s.operatorToken(), "search", object{"room": room, "q": markPrefix, "limit": 100})
 		return fmt.Sprint(room, contentMarks(messages...)), fmt.Sprint(room, contentMarks(found.result().list("messages")...))
 	})
@@ -172,7 +172,8 @@ func (s scene) compareLists(conn *connection) {
 func checkReport(c *call) {
 	c.changeMessage(func(m *message) { m.isReported = true })
 	seq := c.message.seq
-	seen := contentMarks(filter(c.history(c.room), func(m object) bool { return m.number("seq") == seq })...)
+	history := c.history(c.operatorToken(), c.room)
+	seen := contentMarks(filter(history, func(m object) bool { return m.number("seq") == seq })...)
 	if len(seen) == 0 {
 		seen = marksIn(c.read(c.caller, "stream.get", object{"room": c.room, "seq": seq}).body)
 	}
