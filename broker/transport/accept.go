@@ -20,6 +20,10 @@ const (
 	// smaller batch, running handshakes would slow the accepts, and a crowd would wait in the kernel's queue instead,
 	// where a backend's connection cannot pass it.
 	acceptBatch = 128
+	// busyBatchTime is the least time for a batch while handshakes keep all processors busy. Go then polls the network
+	// only every 10 ms, for at most 128 sockets, and reports each new socket once. Accepts use half of that capacity.
+	// If they exceeded it, the socket of a ping would be reported after those of the whole crowd.
+	busyBatchTime = 20 * time.Millisecond
 )
 
 // accept calls next, which accepts one connection, until the listener is closed. next must not block for long with
@@ -28,9 +32,14 @@ const (
 func (l *Listener) accept(next func() error) {
 	retry := backoff.New(minBackoff, maxBackoff)
 	arriving := yielder{traffic: l.cfg.Traffic}
+	batchBegan := clock.Now()
 	for attempt := 1; ; attempt++ {
 		if attempt%acceptBatch == 0 {
 			runtime.Gosched()
+			if l.isBusyWithHandshakes() {
+				l.sleep(busyBatchTime - clock.Since(batchBegan))
+			}
+			batchBegan = clock.Now()
 		}
 		l.sleep(arriving.pause(0))
 		err := next()
@@ -49,6 +58,15 @@ func (l *Listener) accept(next func() error) {
 		}
 		l.sleep(wait)
 	}
+}
+
+// isBusyWithHandshakes reports whether the handshake of a new connection would have to wait for its turn.
+func (l *Listener) isBusyWithHandshakes() bool {
+	if l.cert == nil || l.cfg.Admission == nil {
+		return false
+	}
+	waiting, _ := l.cfg.Admission.Waiting()
+	return waiting > 0
 }
 
 // sleep waits for d, or until the listener is closed.
