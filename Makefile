@@ -287,7 +287,7 @@ test-packages: library ## as root on Debian: the .deb under real systemd, the im
 
 .PHONY: test-full
 test-full: ## test, test-real and test-faults with more clients, rounds and combinations
-	MADANG_LOAD=full MADANG_TEST_SLOW=1 $(MAKE) -k test test-real test-faults ARGS='-count=1 $(ARGS)'
+	MADANG_LOAD=full MADANG_TEST_SLOW=1 $(MAKE) -k test test-real test-faults ARGS='-count=1 $(subst ','\'',$(value ARGS))'
 
 # With several processors, timers in simulated time can crash the race detector (https://go.dev/issue/78156).
 RACE = -race -cpu 1 -count=1 -timeout 90m
