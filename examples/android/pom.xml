@@ -19,7 +19,7 @@
     <dependency>
       <groupId>chat.madang</groupId>
       <artifactId>madang-kotlin</artifactId>
-      <version>0.7.0</version>
+      <version>0.8.0</version>
     </dependency>
     <dependency>
       <groupId>org.jetbrains.kotlinx</groupId>

@@ -1,6 +1,6 @@
 name: madang
 description: Rooms, messages and an outbox for Flutter and Dart apps, on the chat broker Madang.
-version: 0.7.0
+version: 0.8.0
 publish_to: none
 
 environment:

@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>chat.madang</groupId>
   <artifactId>madang-kotlin</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
   <description>Chat for Android apps, on Madang</description>
   <licenses><license><name>MIT</name></license></licenses>
 

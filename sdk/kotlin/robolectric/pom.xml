@@ -16,7 +16,7 @@
     <dependency>
       <groupId>chat.madang</groupId>
       <artifactId>madang-kotlin</artifactId>
-      <version>0.7.0</version>
+      <version>0.8.0</version>
     </dependency>
     <!-- The classes of examples/android, from make apk. -->
     <dependency>
