@@ -43,7 +43,6 @@ type BackupOptions struct {
 	IsEncryptedByClient bool // the backup is plain, and follows a line with the public key of the node
 }
 
-// backupRequest uses headers, because a node of an older release rejects an unknown query parameter.
 type backupRequest struct {
 	Files      string `header:"Madang-Files" enum:"omit" doc:"omit: only the store, without uploaded files"`
 	Encryption string `header:"Madang-Encryption" enum:"client" doc:"client: a line with the public key, then plain data"`

@@ -367,7 +367,7 @@ func (b *Broker) takeSession(c *client, pk *packets.Packet, expiry uint32) (pres
 	if c.mayUsePlain() {
 		take.MayUsePlain, take.MaxPlainSessions = true, b.limits().PlainSessions
 	}
-	take.Login = auth.StoredLogin(c.Identity(), b.cfg.Store.Level())
+	take.Login = auth.StoredLogin(c.Identity())
 	take.Login.Token = "" // the connection can get another token
 	if c.will != nil && c.will.action.Live == nil {
 		take.Will, take.PlainWill, take.WillDelay = c.will.action.Append, c.will.plain, c.will.delay

@@ -16,7 +16,6 @@ import (
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/since"
 )
 
 // subscribeRefused is the only reason code of a v3.1.1 SUBACK for a refused filter.
@@ -190,9 +189,6 @@ func (c *client) grant(pk *packets.Packet, f *packets.Subscription) (*delivery.S
 	c.replays = c.replays || filter.Replay.Mode == topic.ReplayLast
 	s := &delivery.Subscription{Filter: filter, QoS: min(f.Qos, 1), NoLocal: f.NoLocal, RetainAsPublished: f.RetainAsPublished}
 	if filter.All {
-		if !c.b.cfg.Store.Has(since.ReliableAllRooms) {
-			s.QoS = 0
-		}
 		if bad := c.auditSubscription("audit: everything is read", filter.Raw); bad != nil {
 			return nil, 0, bad
 		}

@@ -41,6 +41,8 @@ type Config struct {
 	// admits it. A fresh node without Seeds founds a cluster of its own.
 	Expect  int
 	Replica bool // the node never gets a vote
+	// NewID returns the id of a cluster that this node founds; nil: a random one. Tests get older clusters with "".
+	NewID func() string
 	// Invited admits only nodes that were named with Add. It is for certificates whose authority also signs certificates
 	// for other purposes.
 	Invited bool
@@ -80,7 +82,6 @@ type Config struct {
 	// The level of a cluster says which commands its log may hold and by which rules they are applied. This build supports
 	// OldestLevel to NewestLevel; 0 means 1. See level.go.
 	OldestLevel, NewestLevel int
-	FoundingIDLevel          int                    // a build that supports this level accepts an id from its founder
 	Level                    func() int             // returns the current level of the state machine; nil: always 1
 	RaiseLevel               func(level int) []byte // returns the command that raises the level
 	RaiseAfter               time.Duration          // how long all members must support a newer level before it is raised

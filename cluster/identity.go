@@ -23,7 +23,12 @@ import (
 var errOtherCluster = errors.New("the two nodes belong to different clusters, since empty nodes, a restore or a " +
 	"move begin a new one; correct cluster.join, or let the node join with an empty disk")
 
-func newClusterID() string { return rand.Text() }
+func (c *Config) newClusterID() string {
+	if c.NewID != nil {
+		return c.NewID()
+	}
+	return rand.Text()
+}
 
 // foundingID returns the id of the cluster that this node founds with the fresh nodes in seen. A promise is final, so
 // the id of an earlier attempt stays, also if only the other nodes remember it.
@@ -34,11 +39,7 @@ func (n *Node) foundingID(seen []*reply) (string, error) {
 	if i := slices.IndexFunc(seen, (*reply).hasCluster); i >= 0 {
 		return seen[i].Cluster, nil
 	}
-	isOlder := func(r *reply) bool { return !r.Replica && r.newest() < n.cfg.FoundingIDLevel }
-	if n.cfg.NewestLevel < n.cfg.FoundingIDLevel || slices.ContainsFunc(seen, isOlder) {
-		return "", nil
-	}
-	return newClusterID(), nil
+	return n.cfg.newClusterID(), nil
 }
 
 // hasCluster reports whether the node belongs to a cluster, or has promised itself to one with an id.

@@ -109,7 +109,9 @@ func tryOpen(cfg cluster.Config) (running, error) {
 		return running{}, err
 	}
 	cfg.Level, cfg.RaiseLevel, cfg.Alone = sm.Level, clustertest.RaiseLevel, clustertest.Alone
-	cfg.FoundingIDLevel = 8
+	if cfg.NewID == nil { // Without an id, the other checks must keep two clusters apart.
+		cfg.NewID = func() string { return "" }
+	}
 	cfg.Compare, cfg.Comparisons = sm.Compare, sm.Comparisons
 	n, err := cluster.Open(cfg, sm)
 	return running{n, sm, cfg}, err

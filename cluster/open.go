@@ -222,8 +222,8 @@ func open(cfg Config, sm StateMachine) (_ *Node, err error) {
 		return nil, err
 	}
 	alone := len(cfg.Seeds) == 0 && cfg.Expect < 2 && !cfg.Replica
-	if alone && empty && cfg.Port != nil && cfg.NewestLevel >= cfg.FoundingIDLevel {
-		if err := cfg.writePromise(foundingPromise{Kept: true, Cluster: newClusterID()}); err != nil {
+	if alone && empty && cfg.Port != nil {
+		if err := cfg.writePromise(foundingPromise{Kept: true, Cluster: cfg.newClusterID()}); err != nil {
 			return nil, fmt.Errorf("begin a cluster: %w", err)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 func TestNoFlippedBitChangesTheClusterOfAPromise(t *testing.T) {
-	cfg, id := Config{Disk: disk.OS(), Dir: t.TempDir()}, newClusterID()
+	cfg, id := Config{Disk: disk.OS(), Dir: t.TempDir()}, new(Config).newClusterID()
 	if err := cfg.writePromise(foundingPromise{Taken: true, Kept: true, Cluster: id}); err != nil {
 		t.Fatal(err)
 	}

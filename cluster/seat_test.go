@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"context"
+	"crypto/rand"
 	"net"
 	"path/filepath"
 	"slices"
@@ -235,7 +236,7 @@ func TestYoungClusterRefusesTheDiskOfAnother(t *testing.T) {
 				young := func(text string) []running {
 					configs := several(t, 3)
 					for i := range configs {
-						configs[i].NewestLevel, configs[i].Expect = 8, expect
+						configs[i].NewID, configs[i].Expect = rand.Text, expect
 					}
 					if expect == 1 {
 						configs[0].Seeds = nil

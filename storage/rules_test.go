@@ -156,7 +156,7 @@ var rulesOfLevels = map[string]string{
 
 // releasedRules counts the comparisons with each level that a release has. These levels are closed, so a count never
 // rises.
-var releasedRules = map[int]int{2: 20, 3: 37, 4: 24, 5: 12, 6: 4, 7: 6}
+var releasedRules = map[int]int{2: 20, 3: 37, 4: 24, 5: 12, 6: 4, 7: 6, 8: 20}
 
 // sourceFiles returns the parsed files of this package by name, including tests.
 func sourceFiles(t *testing.T) map[string]*ast.File {

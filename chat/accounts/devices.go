@@ -337,7 +337,7 @@ func (s *Service) SetPush(ctx context.Context, id auth.Identity, in PushInput) (
 	cmd := &command.SetPush{
 		Session: storage.SessionID{NS: id.Namespace, User: id.User, Client: in.Device}, Provider: in.Provider, Token: token,
 	}
-	cmd.Login = auth.StoredLogin(id, s.calls.Level())
+	cmd.Login = auth.StoredLogin(id)
 	if _, err = s.calls.Write(ctx, cmd); err != nil {
 		return PushSet{}, err
 	}

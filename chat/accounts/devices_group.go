@@ -7,7 +7,6 @@ import (
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/since"
 )
 
 // groupByLogin merges each client id into the device for which its token was issued, and returns the devices in byte order.
@@ -55,7 +54,7 @@ func idWithoutDevice(l *command.Login) string {
 // push token or the keys of another device.
 func (s *Service) loginsOfDevice(caller auth.Identity, all []*Device, device string) (ids []string) {
 	i := slices.IndexFunc(all, func(d *Device) bool { return d.Device == device })
-	if i < 0 || s.calls.Level() < since.LoginSources {
+	if i < 0 {
 		return nil
 	}
 	own := auth.LoginOf(caller).ID

@@ -14,7 +14,6 @@ import (
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/since"
 )
 
 const (
@@ -188,7 +187,7 @@ func (s *Service) maySignOn(k storage.UserKey) error {
 		return problem.New(problem.Forbidden,
 			"The name %s is reserved or looks like a name in the configuration, so it needs a password.", k.User)
 	}
-	return s.calls.NeedLevel(since.SSOLinks)
+	return nil
 }
 
 // UsePasswordLink sets a password, and ends the link and all logins of its user. The log admits one of several uses.

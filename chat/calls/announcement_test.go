@@ -13,7 +13,7 @@ import (
 // newestRig returns a rig at the newest level.
 func newestRig(t testing.TB) *rig {
 	t.Helper()
-	r := newRig(t, func(c *Config) { c.Level = func() int { return since.Newest } })
+	r := newRig(t, nil)
 	r.log.Apply(&command.RaiseLevel{Level: since.Newest})
 	return r
 }

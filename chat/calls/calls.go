@@ -19,7 +19,6 @@ import (
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/since"
 )
 
 // Config configures New. Log, Store and Auth are required. Other zero values take the default in the comment of their
@@ -39,7 +38,6 @@ type Config struct {
 	// With nil, log time never lags.
 	AlignTime func() int64
 
-	Level             func() int                 // of the cluster; nil = since.Floor
 	Files             func() bool                // reports whether files are enabled; nil = never
 	InACL             func(ns, user string) bool // reports whether auth.acl_file has a section for a user; nil = never
 	Before            *beforesend.Client         // the before-send hook, asked before a message is committed; nil = no hook
@@ -128,9 +126,6 @@ func New(cfg Config) *Calls {
 	cfg.RPCWait = cmp.Or(cfg.RPCWait, defaultRPCWait)
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
-	}
-	if cfg.Level == nil {
-		cfg.Level = func() int { return since.Floor }
 	}
 	if cfg.InACL == nil {
 		cfg.InACL = func(string, string) bool { return false }

@@ -29,7 +29,7 @@ func TestBannedUserCannotUseTheirDirectRoom(t *testing.T) {
 		{"push.room", `,"notify":"none"`, problem.NotMember},
 	} {
 		t.Run(tc.call, func(t *testing.T) {
-			r := newRig(t, func(c *Config) { c.Level = func() int { return since.Newest } })
+			r := newRig(t, nil)
 			r.log.Apply(&command.RaiseLevel{Level: since.Newest})
 			r.post("ann", "dm~ann~bob", "hello")
 			r.must("admin", "mod.ban", `{"room":"dm~ann~bob","user":"bob"}`)

@@ -12,7 +12,6 @@ import (
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/since"
 )
 
 // PostInput is a message from an HTTP request; see envelope.ParseHTTP.
@@ -200,8 +199,7 @@ func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Messa
 		cmd.ByService = id.By != "" && c.cfg.Store.Rules(k.NS).WriteToStrangers == command.OnlyContacts
 	case c.cfg.AutoCreate != 0 && guest.AllowsRooms(id) && topic.ValidRoom(k.Room) && !c.cfg.Desks.ReservesRoom(k):
 		cmd.AutoCreate, cmd.RoomsPerDay = c.cfg.AutoCreate, c.limits().RoomsPerDay
-		cmd.GuestsRead = cmd.AutoCreate == command.Public && c.cfg.Guests == command.GuestRead &&
-			c.cfg.Level() >= since.ClosedRooms
+		cmd.GuestsRead = cmd.AutoCreate == command.Public && c.cfg.Guests == command.GuestRead
 		if room, err := c.cfg.Store.Room(k); err == nil && room == nil { // the message would create it
 			if !topic.MayName(k.Room) {
 				return nil, Unreachable(problem.NotFound, "room", k.Room)

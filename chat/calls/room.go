@@ -15,7 +15,6 @@ import (
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/since"
 )
 
 // maxRoomName is the maximal length of a room's display name, in characters.
@@ -302,11 +301,6 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 		b, ok := command.ParseBeforeSend(*in.BeforeSend)
 		if !ok {
 			return RoomInfo{}, problem.New(problem.BadPayload, "before_send must be default, off, open or closed, not %.40q.", *in.BeforeSend)
-		}
-		if b.Loosens() && c.cfg.Before.OnlyAdminsOverride() { // Older levels do not record who has set it.
-			if err := c.NeedLevel(since.AdminBeforeSend); err != nil {
-				return RoomInfo{}, err
-			}
 		}
 		cmd.BeforeSend = &b
 	}

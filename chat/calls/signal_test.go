@@ -31,7 +31,7 @@ func (o *signalled) Signal(_ context.Context, ns, user, device, except string, p
 // the admin.
 func TestWhoMaySignal(t *testing.T) {
 	online := &signalled{}
-	r := newRig(t, func(c *Config) { c.Online = online }).rooms()
+	r := newRigAt(t, since.PresenceConsent-1, func(c *Config) { c.Online = online }).rooms()
 	r.cfg.Relations = r.log.Store
 	r.log.Apply(&command.Block{NS: "chat", User: "dave", Other: "admin", On: true})
 	if _, p := r.call("alice", "signal", `{"user":"bob","device":"web","data":1}`); p != nil || online.sent == "" {

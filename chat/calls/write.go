@@ -134,14 +134,3 @@ func (c *Calls) BeginIn(
 		return res, nil
 	}
 }
-
-// Level returns the level of the cluster.
-func (c *Calls) Level() int { return c.cfg.Level() }
-
-// NeedLevel refuses a call until the cluster has a level.
-func (c *Calls) NeedLevel(level int) error {
-	if c.cfg.Level() < level {
-		return logProblem(command.ErrLevel)
-	}
-	return nil
-}

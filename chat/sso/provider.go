@@ -25,7 +25,6 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/textfile"
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/since"
 )
 
 const (
@@ -240,13 +239,10 @@ func (p *provider) refresh(ctx context.Context, refreshToken string) (*oauth2.To
 }
 
 // refreshTokenOf returns what the log stores of a response. Keycloak says when an unused refresh token expires.
-func (s *Service) refreshTokenOf(token *oauth2.Token, userInfo []string) command.ProviderToken {
+func refreshTokenOf(token *oauth2.Token, userInfo []string) command.ProviderToken {
 	seconds, _ := token.Extra("refresh_expires_in").(float64)
-	stored := command.ProviderToken{Value: token.RefreshToken, TTL: int64(min(max(seconds, 0), 1e9)) * 1000}
-	if s.cfg.Calls.Level() >= since.SSOSuspension {
-		stored.UserInfo = userInfo
-	}
-	return stored
+	ttl := int64(min(max(seconds, 0), 1e9)) * 1000
+	return command.ProviderToken{Value: token.RefreshToken, TTL: ttl, UserInfo: userInfo}
 }
 
 // person is what a verified ID token says.

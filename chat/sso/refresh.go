@@ -16,7 +16,6 @@ import (
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/since"
 )
 
 const (
@@ -174,7 +173,7 @@ func (s *Service) refresh(ctx context.Context, all []*account, stored command.Pr
 		return s.refuse(ctx, all, "the user no longer matches "+rule+" in auth.oidc.required_claims")
 	}
 	for _, a := range all {
-		cmd := &command.SSORefresh{Key: a.key, Version: a.grant.Version, Token: s.refreshTokenOf(token, userInfo)}
+		cmd := &command.SSORefresh{Key: a.key, Version: a.grant.Version, Token: refreshTokenOf(token, userInfo)}
 		if hasClaims {
 			cmd.Admin = new(s.cfg.Admins.MatchAny(claims))
 		} else if failure == nil {
@@ -214,9 +213,6 @@ func (p *provider) refreshedClaims(
 
 // recordFailure starts the time after which the logins of a person are suspended, or suspends them.
 func (s *Service) recordFailure(ctx context.Context, all []*account) error {
-	if s.cfg.Calls.Level() < since.SSOSuspension {
-		return nil
-	}
 	for _, before := range all {
 		a, err := s.readAccount(before.key) // the refresh may have stored a rotated token
 		if err != nil {

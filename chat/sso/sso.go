@@ -295,7 +295,7 @@ func (s *Service) identify(
 		return who, refreshToken, problem.New(problem.Forbidden,
 			"This account has no access (auth.oidc.required_claims); use another account, or ask an admin.")
 	}
-	return who, s.refreshTokenOf(token, userInfo), nil
+	return who, refreshTokenOf(token, userInfo), nil
 }
 
 // checkAccess admits only admins and agents to a support desk.

@@ -17,7 +17,6 @@ import (
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/since"
 )
 
 const (
@@ -267,8 +266,6 @@ func (h *historyImport) addMember(m *HistoryMember) error {
 	switch room := h.cmd.Room.Room; {
 	case m.Role == command.RoleOwner && h.head.Room.Managed:
 		return errors.New("role: a managed room has no owner; use operator or member")
-	case m.Read != nil && h.service.calls.Level() < since.ImportedMarks:
-		return problem.New(problem.Conflict, "read needs cluster level %d; run madang cluster upgrade", since.ImportedMarks)
 	case !topic.ValidRoom(room) && (m.Role != command.RoleMember || !topic.InDirect(room, m.User)):
 		return errors.New("a direct room has only its two users, with the role member")
 	case len(h.members) == maxImportedMembers:

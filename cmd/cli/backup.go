@@ -76,9 +76,8 @@ type backupClient struct {
 type download struct {
 	io.Reader
 	io.Closer
-	token     string
-	keys      backup.Keys
-	isOldNode bool // of a release that neither encrypts a backup nor appends its files
+	token string
+	keys  backup.Keys
 }
 
 // request logs in and asks the node for a backup. The caller must close it.
@@ -95,11 +94,10 @@ func (c *backupClient) request(cmd *cobra.Command, withFiles bool) (d download, 
 	if err != nil {
 		return d, err
 	}
-	var isAnnounced bool
-	if d.keys, d.Reader, isAnnounced, err = backup.ReadAnnounced(resp.Body); err != nil {
+	if d.keys, d.Reader, err = backup.ReadAnnounced(resp.Body); err != nil {
 		return d, errors.Join(fmt.Errorf("read the backup: %w", err), resp.Body.Close())
 	}
-	d.Closer, d.isOldNode = resp.Body, !isAnnounced
+	d.Closer = resp.Body
 	return d, nil
 }
 
@@ -107,9 +105,6 @@ func (c *backupClient) request(cmd *cobra.Command, withFiles bool) (d download, 
 func (c *backupClient) finish(cmd *cobra.Command, d download) {
 	if c.skipsFiles {
 		fmt.Fprintln(cmd.ErrOrStderr(), "madang: warning: --skip-files has left out all uploaded files")
-	}
-	if d.isOldNode {
-		return
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), apiTimeout)
 	defer cancel()

@@ -24,10 +24,6 @@ func backupToStdout(cmd *cobra.Command, c *backupClient) error {
 		return err
 	}
 	defer d.Close()
-	if d.isOldNode && !c.skipsFiles {
-		return errors.New("this node is too old to send uploaded files in the same stream; " +
-			"write the backup to a file, or add --skip-files")
-	}
 	var info cluster.BackupInfo
 	err = d.keys.WriteBackup(cmd.OutOrStdout(), func(w io.Writer) (err error) {
 		info, err = backup.CheckStream(io.TeeReader(d, w))

@@ -13,7 +13,6 @@ import (
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/since"
 )
 
 // Values of Config.Guest.
@@ -66,7 +65,6 @@ type Config struct {
 	Trust            bool        // every password is accepted for every user; "admin" is admin
 	UsersFile        string      // users and passwords; "" = none
 	Accounts         Accounts    // registered users; nil = none
-	Level            func() int  // of the cluster; nil = since.Floor
 	Log              command.Log // records logins in Accounts; nil = they are not recorded
 	ServiceKeysFile  string      // "" = none
 	Guest            string      // GuestOff (default), GuestRead or GuestPlain
@@ -127,9 +125,6 @@ func (c Config) withDefaults() (Config, error) {
 	c.RenewalTTL = cmp.Or(c.RenewalTTL, 30*24*time.Hour)
 	c.GuestTTL = cmp.Or(c.GuestTTL, 30*24*time.Hour)
 	c.JWT.setDefaults()
-	if c.Level == nil {
-		c.Level = func() int { return since.Floor }
-	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/since"
 )
 
 // The log deletes what a revoked login has stored. It cannot know of a login that the configuration no longer accepts,
@@ -41,12 +40,9 @@ const (
 	valid
 )
 
-// StoredLogin is LoginOf with what IsLoginValid needs, if the cluster level allows that.
-func StoredLogin(id Identity, level int) *command.Login {
+// StoredLogin is LoginOf with what IsLoginValid needs.
+func StoredLogin(id Identity) *command.Login {
 	l := LoginOf(id)
-	if level < since.LoginSources {
-		return &l
-	}
 	l.Method, l.Key = id.Method, id.By
 	if id.Service {
 		l.Key = id.User
@@ -186,7 +182,7 @@ func (c *Chain) IsLockedOut(ns, user string) bool {
 func (c *Chain) recordPushUse(id *Identity) {
 	uses := c.cfg.Uses
 	if c.seen == nil || uses == nil || cmp.Or(id.Device, id.TokenDevice) == "" || id.Guest || id.Visitor || id.Service ||
-		c.cfg.Level() < since.LoginSources || !uses.MayHavePush(id.Namespace, id.User) {
+		!uses.MayHavePush(id.Namespace, id.User) {
 		return
 	}
 	use := command.SeenUser{Key: storage.UserKey{NS: id.Namespace, User: id.User}}

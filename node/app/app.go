@@ -91,6 +91,7 @@ type Options struct {
 	// moment then needs a snapshot.
 	ShortLog bool
 	// Level is the newest level that the node reports, so that its cluster stays there; 0 = that of this build.
+	// Below since.Floor, it serves only to store data as an older release did.
 	Level int
 	// Usage returns the free and total bytes of the disk that holds a directory; nil = ask FS.
 	Usage func(dir string) (free, total uint64, err error)
@@ -359,7 +360,7 @@ func (a *App) Start() {
 	a.running.Go(func() { a.cdn.Run(a.ctx) })
 	a.isStarted.Store(true)
 	if a.cfg.Cluster.HasPeers() {
-		a.running.Go(a.declareRetention)
+		a.runAtFloor(a.declareRetention)
 		a.running.Go(a.sendRoster)
 		a.running.Go(a.pollRoster)
 		a.running.Go(a.serveRoster)

@@ -16,7 +16,6 @@ import (
 // them, because a crowd arrives just when a single node or a whole cluster has restarted.
 const (
 	// The slot of a value is an address, and its data the age of the use, which does not depend on the nodes' clocks.
-	// A node only gets the values that it watches, so older releases get none.
 	backendsKey       = "\x00backends"
 	backendsFile      = "backends.json" // time of the use by address
 	backendsSaveEvery = 10 * time.Second

@@ -9,7 +9,6 @@ import (
 func (a *App) newDuties() *leader.Duties {
 	d := &leader.Duties{
 		Store: a.store, Log: a.commands(), Cluster: a.node, Logger: a.log.With("component", "duties"),
-		Retention:      roomsRetention(a.cfg),
 		OfVoters:       func() (leader.Retention, bool, error) { return a.ofVoters(roomsSetting, roomsRetention(a.cfg)) },
 		PlainRetention: func() leader.Retention { return a.mildest(plainSetting, plainRetention(a.cfg)) },
 		Dedupe:         a.dedupe,

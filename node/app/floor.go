@@ -40,6 +40,9 @@ func (a *App) checkFloor(d disk.Disk, store storage.Options) error {
 	return nil
 }
 
+// floor returns since.Floor, or the lower Options.Level of a test.
+func (a *App) floor() int { return min(since.Floor, a.newestLevel) }
+
 // awaitStore waits until a condition of the store is true. It returns false if the node stops first.
 func (a *App) awaitStore(isTrue func() bool) bool {
 	watch := a.store.WatchFor(func(*storage.Changes) bool { return isTrue() })
@@ -55,12 +58,10 @@ func (a *App) awaitStore(isTrue func() bool) bool {
 	return true
 }
 
-func (a *App) awaitFloor() bool { return a.awaitStore(func() bool { return a.store.Has(since.Floor) }) }
-
 // runAtFloor starts a job that proposes commands, as soon as the store has reached the floor.
 func (a *App) runAtFloor(job func()) {
 	a.running.Go(func() {
-		if a.awaitFloor() {
+		if a.awaitStore(func() bool { return a.store.Has(a.floor()) }) {
 			job()
 		}
 	})

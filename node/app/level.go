@@ -13,7 +13,7 @@ import (
 func (a *App) setLevels(cc *cluster.Config) {
 	cc.Version, cc.NewestLevel, cc.Level, cc.Alone = a.version, a.newestLevel, a.store.Level, command.Alone
 	cc.RaiseLevel, cc.Compare = command.Raise, a.store.Compare
-	cc.OldestLevel, cc.FoundingIDLevel = since.Floor, since.FoundingID
+	cc.OldestLevel = a.floor()
 	cc.Identity = a.identityForPeers
 	cc.CorrectTime = func(by int64) []byte { return command.Encode(&command.CorrectTime{By: by}) }
 	cc.Comparisons = func() (out []cluster.Comparison) {

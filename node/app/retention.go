@@ -8,7 +8,6 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/node/config"
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/since"
 )
 
 // The leader deletes for the whole cluster, so it applies the mildest value of each such setting among the voters.
@@ -45,11 +44,8 @@ func retentionSettings(c *config.Config) []command.RetentionSetting {
 	return all
 }
 
-// declareRetention commits the settings of this node, once the cluster level allows it.
+// declareRetention commits the settings of this node.
 func (a *App) declareRetention() {
-	if !a.awaitStore(func() bool { return a.store.Has(since.Retention) }) {
-		return
-	}
 	for {
 		r, err := command.Wait(a.ctx, a.commands(), &command.DeclareRetention{Settings: retentionSettings(a.cfg)})
 		if (err == nil && r.Outcome == command.Done) || !clock.Sleep(a.ctx, time.Second) {

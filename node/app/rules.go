@@ -70,7 +70,7 @@ func (a *App) openRules(o *Options) error {
 	}
 	chain, err := auth.New(a.ctx, auth.Config{
 		Trust: c.Auth.Trust, UsersFile: c.Auth.UsersFile, Guest: c.Auth.Guest, Admins: c.Auth.Admins, Auditors: c.Auth.Auditors,
-		Accounts: a.store, Placement: a.store.Placement, Level: a.store.Level, ServiceKeysFile: c.Auth.ServiceKeysFile, Desks: deskNames(c),
+		Accounts: a.store, Placement: a.store.Placement, ServiceKeysFile: c.Auth.ServiceKeysFile, Desks: deskNames(c),
 		BackOff: c.Auth.BackOff, HashConcurrency: a.hashConcurrency(),
 		LoginTTL: c.Auth.LoginTTL, GuestTTL: c.Auth.GuestTTL,
 		RenewalTTL: c.Auth.RenewalTTL, Hook: a.custom.Login, Remote: remote, RemoteAdmins: c.Auth.HTTP.Superuser, Log: a.logOfCalls(log),
@@ -102,7 +102,7 @@ func (a *App) openRules(o *Options) error {
 	kind, _ := command.ParseRoomKind(c.Rooms.AutoCreate)
 	a.writers = turns.NewGate[storage.UserKey](log.Space, a.node.FreeCommands)
 	a.calls = calls.New(calls.Config{
-		Log: a.logOfCalls(log), Store: a.store, Auth: chain, Before: a.before, AutoCreate: kind, Level: a.store.Level,
+		Log: a.logOfCalls(log), Store: a.store, Auth: chain, Before: a.before, AutoCreate: kind,
 		Limits: callLimits(&c.Limits), RoomMembers: c.Rooms.Members, Rooms: a.quotas.rooms, Refusals: a.refusals,
 		Guests: newRoomGuests(c),
 		Events: a.events, NoSearch: !c.Search.Enabled, Logger: a.log, Online: online{a}, Relations: a.store,

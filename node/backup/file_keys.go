@@ -64,24 +64,23 @@ func (k Keys) Announce(w io.Writer) error {
 	return err
 }
 
-// ReadAnnounced returns the keys with which a client must encrypt the backup in rest. A node of an older release
-// announces nothing.
-func ReadAnnounced(r io.Reader) (k Keys, rest io.Reader, isAnnounced bool, err error) {
+// ReadAnnounced returns the keys with which a client must encrypt the backup in rest.
+func ReadAnnounced(r io.Reader) (k Keys, rest io.Reader, err error) {
 	in := bufio.NewReaderSize(r, announceLimit)
-	if head, err := in.Peek(len(announceMagic)); string(head) != announceMagic {
-		return k, in, false, err
-	}
 	line, err := in.ReadSlice('\n')
-	public := strings.TrimSpace(string(line[min(len(announceMagic), len(line)):]))
-	if err != nil || public == "none" {
-		return k, in, true, err
+	public, isAnnounced := strings.CutPrefix(strings.TrimSuffix(string(line), "\n"), announceMagic)
+	switch {
+	case !isAnnounced && len(line) > 0:
+		return k, in, errors.New("the node names no key for its backup; use the madang of the node's release")
+	case err != nil || public == "none":
+		return k, in, err
 	}
 	//nolint:staticcheck // the node's key file decides between an X25519 and a hybrid key
 	recipients, err := age.ParseRecipients(strings.NewReader(public))
 	if err != nil {
-		return k, in, true, fmt.Errorf("cannot use the public key of the node; upgrade this program: %w", err)
+		return k, in, fmt.Errorf("cannot use the public key of the node; upgrade this program: %w", err)
 	}
-	return Keys{recipient: recipients[0], ofBackup: []byte(rand.Text()), ofStore: map[string][]byte{}}, in, true, nil
+	return Keys{recipient: recipients[0], ofBackup: []byte(rand.Text()), ofStore: map[string][]byte{}}, in, nil
 }
 
 // WriteBackup encrypts the file that the operator names, or the stream. It completes the encryption also if fill

@@ -166,7 +166,7 @@ func TestClientReadsBackOnlyWhatItKnows(t *testing.T) {
 			err = keys.Announce(&line)
 		}
 		if err == nil {
-			keys, _, _, err = backup.ReadAnnounced(&line)
+			keys, _, err = backup.ReadAnnounced(&line)
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -261,7 +261,7 @@ func FuzzOpenFile(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		keys, _ := backup.ParseKeys(data)
-		_, _, _, _ = backup.ReadAnnounced(bytes.NewReader(data))
+		_, _, _ = backup.ReadAnnounced(bytes.NewReader(data))
 		_, _ = backup.CheckStream(bytes.NewReader(data))
 		file, err := backup.OpenFile(io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data))), "", keys)
 		if err != nil {

@@ -15,7 +15,6 @@ import (
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/since"
 )
 
 // Calls implements the calls. All fields are required.
@@ -130,9 +129,6 @@ func (c *Calls) get(ctx context.Context, id auth.Identity, _ struct{}) (Retentio
 	}
 	all, ns := c.Store.Retentions(), id.Namespace
 	out := RetentionState{Rule: show(all.InForce(ns)), IsDefault: !all.HasRule(ns), Waiting: []WaitingRetention{}}
-	if !c.Store.Has(since.Retention) {
-		out.Rule = show(c.Configured)
-	}
 	add := func(scope, of, countIn string) error {
 		w := all.Waiting(of)
 		if w == nil {
@@ -163,7 +159,7 @@ func (c *Calls) prepare(ctx context.Context, id auth.Identity) (storage.Retentio
 	if err := c.Barrier(ctx); err != nil {
 		return storage.Retentions{}, err
 	}
-	return c.Store.Retentions(), c.Calls.NeedLevel(since.Retention)
+	return c.Store.Retentions(), nil
 }
 
 func (c *Calls) set(ctx context.Context, id auth.Identity, in RetentionInput) (RetentionState, error) {

@@ -14,7 +14,6 @@ import (
 	"github.com/madang-chat/madang/protocol/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/since"
 )
 
 const (
@@ -74,7 +73,7 @@ type TenantCounts struct {
 
 // CountsOf returns the counters of a namespace, or nil until the cluster has counted the data of earlier releases.
 func CountsOf(store *storage.Store, ns string) *TenantCounts {
-	if !store.Has(since.Usage) || store.IsCountingUsage() {
+	if store.IsCountingUsage() {
 		return nil
 	}
 	return new(TenantCounts(store.Usage(ns)))
@@ -160,7 +159,7 @@ type ActiveMonth struct {
 
 func (s *Service) usage(ctx context.Context, id auth.Identity, in UsageInput) (TenantUsage, error) {
 	ns := in.Namespace
-	if err := cmp.Or(s.calls.CheckTenantReader(id, ns), s.calls.NeedLevel(since.Usage)); err != nil {
+	if err := s.calls.CheckTenantReader(id, ns); err != nil {
 		return TenantUsage{}, err
 	}
 	counts := CountsOf(s.store, ns)

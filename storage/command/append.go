@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/internal/wire"
-	"github.com/madang-chat/madang/storage/since"
 )
 
 // Append puts a message at the end of a room's log.
@@ -53,10 +52,6 @@ type Append struct {
 
 // SilentTail begins the tail of a silent message.
 const SilentTail = `,"silent":true`
-
-func (c *Append) hasNewerField(level int) bool {
-	return level < since.ClosedRooms && c.GuestsRead
-}
 
 func (c *Append) valid() bool {
 	return c.hasValidNames() && ValidName(c.From.User) && !slices.ContainsFunc(c.Files, func(id string) bool { return !ValidFileID(id) })

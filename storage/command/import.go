@@ -1,10 +1,6 @@
 package command
 
-import (
-	"slices"
-
-	"github.com/madang-chat/madang/storage/since"
-)
+import ()
 
 // Import adds lines of an export to a room. The first line creates the room, and the entries keep their numbers. From level 4
 // on the name may be that of a deleted room, whose last seq is then added to all numbers. Until the last line the room is
@@ -26,10 +22,6 @@ type Import struct {
 
 // Apply checks the lines one by one.
 func (c *Import) valid() bool { return validRoom(c.Room) && ValidName(c.By.User) }
-
-func (c *Import) hasNewerField(level int) bool {
-	return slices.ContainsFunc(c.Lines, func(l ImportLine) bool { return l.Room.hasNewerField(level) })
-}
 
 // ImportLine is one line of an export. Exactly one field is set besides Upto and FileLines.
 type ImportLine struct {
@@ -141,7 +133,3 @@ type ImportReaction struct {
 type RepairImports struct{}
 
 func (c *RepairImports) valid() bool { return true }
-
-func (r *ImportRoom) hasNewerField(level int) bool {
-	return r != nil && ((level < since.AdminBeforeSend && r.BeforeSendByAdmin) || (level < since.Holds && r.HeldAt != 0))
-}

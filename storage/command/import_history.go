@@ -1,10 +1,6 @@
 package command
 
-import (
-	"slices"
-
-	"github.com/madang-chat/madang/storage/since"
-)
+import ()
 
 // ImportHistory adds messages of another system to a room. They have rising ids, and the log keeps the last one. So an
 // import can resume, and a newer export adds only newer messages. The room is closed until the first End.
@@ -46,9 +42,4 @@ type HistoryMember struct {
 // Apply checks the messages and members one by one.
 func (c *ImportHistory) valid() bool {
 	return validRoom(c.Room) && ValidName(c.By.User) && c.Source != ""
-}
-
-func (c *ImportHistory) hasNewerField(level int) bool {
-	hasMark := func(m HistoryMember) bool { return m.Read != nil }
-	return c.Begin.hasNewerField(level) || (level < since.ImportedMarks && slices.ContainsFunc(c.Members, hasMark))
 }

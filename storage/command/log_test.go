@@ -29,28 +29,19 @@ func TestCommandsOfALaterLevelStayOutOfTheLog(t *testing.T) {
 	}
 }
 
-// TestFieldsOfALaterLevelStayOutOfTheLog is the same for new fields of old commands.
-func TestFieldsOfALaterLevelStayOutOfTheLog(t *testing.T) {
-	for _, c := range []struct {
-		cmd Command
-		old bool // nodes of the last release know the command as it is
-	}{
-		{&Trim{}, true},
-		{&Trim{ByRule: true}, false},
-		{&Import{Lines: []ImportLine{{Room: &ImportRoom{}}}}, true},
-		{&Import{Lines: []ImportLine{{Room: &ImportRoom{BeforeSendByAdmin: true}}}}, false},
-		{&ImportHistory{Members: []HistoryMember{{}}}, true},
-		{&ImportHistory{Members: []HistoryMember{{Read: new(uint64(0))}}}, false},
-		{&Claimed{Command: &Take{Login: &Login{}}}, true},
-		{&Claimed{Command: &Take{Login: &Login{Method: "password"}}}, false},
-	} {
-		for level := since.Floor; level <= since.Newest; level++ {
-			node := &countingNode{}
-			NodeLog{Node: node, Level: func() int { return level }}.Propose(c.cmd, Ignore)
-			if proposed := node.proposed == 1; proposed != (c.old || level == since.Newest) {
-				t.Errorf("%+v at level %d: proposed %v", c.cmd, level, proposed)
-			}
+// grownCommand stands for an old command that has a field of the next cluster level.
+type grownCommand struct{ Trim }
+
+func (*grownCommand) hasNewerField(level int) bool { return level <= since.Floor }
+
+func TestFieldsOfALaterLevelAreFound(t *testing.T) {
+	for _, cmd := range []Command{&grownCommand{}, &Claimed{Command: &grownCommand{}}} {
+		if !hasNewerField(cmd, since.Floor) || hasNewerField(cmd, since.Floor+1) {
+			t.Errorf("%T must have a newer field only at the floor", cmd)
 		}
+	}
+	if hasNewerField(&Claimed{Command: &Trim{ByRule: true}}, since.Floor) {
+		t.Error("a field of the floor counts as newer")
 	}
 }
 

@@ -1,7 +1,5 @@
 package command
 
-import "github.com/madang-chat/madang/storage/since"
-
 // Login identifies one login of a user: a check of the password with all tokens that follow from it, or a token of
 // another issuer. From level 3 on, commands carry it. Apply refuses the command if the login has ended, and otherwise
 // stores the login with the record, which then ends with it.
@@ -21,10 +19,6 @@ type Login struct {
 	Key    string `cbor:"11,keyasint,omitempty"` // name of the service key, as "svc~name"
 }
 
-func (l *Login) hasNewerField(level int) bool {
-	return level < since.LoginSources && l != nil && (l.Method != "" || l.Signer != "" || l.Key != "")
-}
-
 // Logout ends logins of a user, with everything that depends on them. One of All, Device, Token, Devices and Password
 // selects the logins. Keep is the lifetime of a token in ms. The ending is stored that long; from level 3 on, that of
 // devices stays.
@@ -42,10 +36,6 @@ type Logout struct {
 	Password string   `cbor:"9,keyasint,omitempty"` // fingerprint of a hash that has left the users file
 
 	Logins []string `cbor:"10,keyasint,omitempty"` // since level 8, with Device: ids of its logins that name no device
-}
-
-func (c *Logout) hasNewerField(level int) bool {
-	return level < since.LoginSources && c.Logins != nil
 }
 
 func (c *Logout) valid() bool { return validUser(c.Key) }
@@ -75,10 +65,6 @@ type Renew struct {
 	Proof     []byte `cbor:"11,keyasint,omitempty"` // hash of the proof of the new or used secret; empty = it has none
 	Salt      string `cbor:"12,keyasint,omitempty"` // random; with that proof it gives the proof of the next generation
 	NextProof []byte `cbor:"13,keyasint,omitempty"` // hash of the proof of the next generation
-}
-
-func (c *Renew) hasNewerField(level int) bool {
-	return c.Login.hasNewerField(level)
 }
 
 func (c *Renew) valid() bool { return validSession(c.Device) }

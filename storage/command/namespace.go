@@ -2,8 +2,6 @@ package command
 
 import (
 	"slices"
-
-	"github.com/madang-chat/madang/storage/since"
 )
 
 // Rule is the value of a rule of a namespace. Its name is that of the API. "" is the default of each rule.
@@ -38,10 +36,6 @@ type SetRules struct {
 	StreamWriters  *List `cbor:"12,keyasint,omitempty"` // from level 4
 
 	EditWindow *int64 `cbor:"13,keyasint,omitempty"` // seconds; from level 8
-}
-
-func (c *SetRules) hasNewerField(level int) bool {
-	return level < since.EditWindow && c.EditWindow != nil
 }
 
 // PutNamespace creates a namespace, or changes it for the operator; nil leaves a setting unchanged. Result.Created is

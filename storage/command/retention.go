@@ -3,8 +3,6 @@ package command
 import (
 	"slices"
 	"time"
-
-	"github.com/madang-chat/madang/storage/since"
 )
 
 // Retention limits how much of a log is kept. A bound of 0 does not apply, so the zero value keeps everything.
@@ -73,7 +71,3 @@ func (c *EndRetentionWait) valid() bool { return ValidName(c.NS) && ValidName(c.
 
 // Actor returns the admin who ends the wait.
 func (c *EndRetentionWait) Actor() UserKey { return UserKey{NS: c.NS, User: c.By.User} }
-
-func (c *Trim) hasNewerField(level int) bool {
-	return level < since.Retention && c.ByRule
-}

@@ -2,8 +2,6 @@ package command
 
 import (
 	"slices"
-
-	"github.com/madang-chat/madang/storage/since"
 )
 
 // Claims are the name and the picture that a token of another issuer, or a login hook, gives a user. The zero value is a login
@@ -30,11 +28,6 @@ type SeenUser struct {
 // stored ones.
 type SeeUsers struct {
 	Users []SeenUser `cbor:"1,keyasint"`
-}
-
-func (c *SeeUsers) hasNewerField(level int) bool {
-	return level < since.LoginSources &&
-		slices.ContainsFunc(c.Users, func(u SeenUser) bool { return u.Device != "" || u.Signer != "" })
 }
 
 func (c *SeeUsers) valid() bool {

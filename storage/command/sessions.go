@@ -1,7 +1,5 @@
 package command
 
-import "github.com/madang-chat/madang/storage/since"
-
 // Take makes a boot of a node the owner of a stored session, and creates the session if necessary. Result.Epoch is the
 // new epoch. Result.Present reports whether the session existed and was kept. From level 3 on, Result.Detail is the client
 // id of a session that ended to make room.
@@ -23,10 +21,6 @@ type Take struct {
 	MaxPlainSessions int  `cbor:"12,keyasint,omitempty"` // all sessions of the user, 0 = no limit
 
 	Login *Login `cbor:"20,keyasint,omitempty"` // since level 3
-}
-
-func (c *Take) hasNewerField(level int) bool {
-	return c.Login.hasNewerField(level) || (c.Will != nil && c.Will.hasNewerField(level))
 }
 
 func (c *Take) valid() bool {
@@ -152,10 +146,6 @@ type FireWill struct {
 	Discard bool      `cbor:"3,keyasint,omitempty"` // since level 8: the leader's configuration rejects the will's login
 }
 
-func (c *FireWill) hasNewerField(level int) bool {
-	return level < since.LoginSources && c.Discard
-}
-
 func (c *FireWill) valid() bool { return validSession(c.Session) }
 
 // NodeUp is the first command of every boot. It marks the sessions of older boots of the node as disconnected. A node
@@ -204,10 +194,6 @@ type SetPush struct {
 	Login    *Login    `cbor:"4,keyasint,omitempty"` // since level 3
 }
 
-func (c *SetPush) hasNewerField(level int) bool {
-	return c.Login.hasNewerField(level)
-}
-
 func (c *SetPush) valid() bool { return validSession(c.Session) }
 
 // DropPush removes a push token that its service has declared dead. A token that was set again since At stays.
@@ -225,10 +211,6 @@ type PutDeviceKeys struct {
 	Device SessionID `cbor:"1,keyasint"` // its session need not be stored
 	Keys   []byte    `cbor:"2,keyasint,omitempty"`
 	Login  *Login    `cbor:"3,keyasint,omitempty"` // since level 3
-}
-
-func (c *PutDeviceKeys) hasNewerField(level int) bool {
-	return c.Login.hasNewerField(level)
 }
 
 func (c *PutDeviceKeys) valid() bool { return ValidName(c.Device.NS) && validPerson(c.Device.User) }

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-
-	"github.com/madang-chat/madang/storage/since"
 )
 
 // SSOLoginID returns the Login.ID of a login by single sign-on. It contains the login's number in its account.
@@ -31,10 +29,6 @@ type ProviderToken struct {
 	UserInfo []string `cbor:"3,keyasint,omitempty"`
 }
 
-func (t *ProviderToken) hasNewerField(level int) bool {
-	return level < since.SSOSuspension && t.UserInfo != nil
-}
-
 // SSOLogin records a login by single sign-on, and creates the account at the first one. It refuses an account that has
 // a password or another subject, and a nonce that it has seen. Result.LoginNumber numbers the login.
 //
@@ -52,10 +46,6 @@ type SSOLogin struct {
 	Unlinked string `cbor:"8,keyasint,omitempty"` // with Link: the user id that the person has without a link
 }
 
-func (c *SSOLogin) hasNewerField(level int) bool {
-	return c.Token.hasNewerField(level) || (level < since.SSOLinks && (c.Link != nil || c.Unlinked != ""))
-}
-
 func (c *SSOLogin) valid() bool {
 	return validUser(c.Key) && validPerson(c.Key.User) && (c.Link == nil || validPerson(c.Unlinked))
 }
@@ -70,10 +60,6 @@ type SSORefresh struct {
 	Version uint64        `cbor:"2,keyasint"`
 	Token   ProviderToken `cbor:"3,keyasint"`
 	Admin   *bool         `cbor:"4,keyasint,omitempty"` // nil = the provider has not confirmed the user
-}
-
-func (c *SSORefresh) hasNewerField(level int) bool {
-	return c.Token.hasNewerField(level)
 }
 
 func (c *SSORefresh) valid() bool { return validUser(c.Key) }

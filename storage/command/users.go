@@ -109,10 +109,6 @@ type LinkMaker struct {
 	AdminByHook bool   `cbor:"5,keyasint,omitempty"`
 }
 
-func (c *PutUser) hasNewerField(level int) bool {
-	return c.Login.hasNewerField(level)
-}
-
 func (c *PutUser) valid() bool {
 	for i := range c.Set {
 		if !ValidName(c.Set[i].Name) {

@@ -25,8 +25,6 @@ type Duties struct {
 	Store   *storage.Store
 	Log     command.Log
 	Cluster Cluster
-	// Retention applies to all rooms below since.Retention.
-	Retention Retention
 	// OfVoters returns the mildest retention that the voters have configured, and whether all of them are known.
 	// nil = the stored default stays as it is.
 	OfVoters func() (_ Retention, isComplete bool, _ error)
@@ -46,9 +44,6 @@ type Duties struct {
 	trims, expiries schedule[storage.RoomKey]
 	dedupe          dedupe             // for which trims was filled
 	rules           storage.Retentions // likewise
-	hasStoredRules  bool               // likewise
-	oldRule         Retention          // Retention, once admitOldRule has accepted it
-	nextAdmission   int64              // log time
 	losses          atomic.Pointer[[]Loss]
 	reportsDue      int64 // log time until which no report is too old
 	removing        *semaphore.Weighted

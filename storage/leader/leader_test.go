@@ -16,6 +16,7 @@ import (
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/leader"
+	"github.com/madang-chat/madang/storage/since"
 )
 
 // node is a cluster of one node without raft: it applies each command at once.
@@ -100,11 +101,13 @@ func (*node) IsMember(string) bool            { return true }
 func (n *node) LogTime() int64                { n.times.Add(1); return 1_000_000 + n.passed }
 func (n *node) Silent(time.Duration) []string { n.silent.Add(1); return nil }
 
-// duties runs the duties until the test ends.
+// duties runs the duties until the test ends. By default, each room keeps one entry.
 func (n *node) duties() {
-	d := &leader.Duties{
-		Store: n.s, Log: n, Cluster: n, Retention: leader.Retention{Count: 1}, Logger: slog.New(slog.DiscardHandler),
+	n.apply(&command.RaiseLevel{Level: since.Floor})
+	if !n.s.Retentions().HasRule("chat") && n.s.Retentions().Waiting("chat") == nil {
+		n.apply(&command.SetRetention{By: admin, Rule: &command.Retention{Count: 1}, AtOnce: true})
 	}
+	d := &leader.Duties{Store: n.s, Log: n, Cluster: n, Logger: slog.New(slog.DiscardHandler)}
 	n.run(d.Run)
 }
 

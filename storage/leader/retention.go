@@ -7,7 +7,6 @@ import (
 
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/since"
 )
 
 // Limits of one command. Apply deletes cids, and the keys of threads, one by one.
@@ -30,35 +29,24 @@ func (d *Duties) applyRetention(ctx context.Context) {
 			d.trims.invalidate()
 		}
 	}
-	rules, isStored := d.Store.Retentions(), d.Store.Has(since.Retention)
-	if !isStored {
-		d.report(ctx, "check the retention", d.admitOldRule(ctx))
-	}
-	if rules.Changes() != d.rules.Changes() || isStored != d.hasStoredRules {
+	rules := d.Store.Retentions()
+	if rules.Changes() != d.rules.Changes() {
 		d.trims.invalidate()
 	}
-	d.rules, d.hasStoredRules = rules, isStored
+	d.rules = rules
 	d.report(ctx, "apply retention", d.trims.run(ctx, d.Cluster.LogTime()))
-}
-
-// retentionOf returns the retention of a namespace during a pass.
-func (d *Duties) retentionOf(ns string) Retention {
-	if d.hasStoredRules {
-		return d.rules.InForce(ns)
-	}
-	return d.oldRule
 }
 
 func (d *Duties) scanHeads(ctx context.Context, before int64, f func(storage.RoomKey, int64) bool) error {
 	var last string
-	rule := d.retentionOf(last)
+	rule := d.rules.InForce(last)
 	return d.Store.RoomsDue(ctx, func(ns []byte, h *storage.Head) int64 {
 		if d.hasOldCIDs(h) {
 			return 0
 		}
 		if string(ns) != last {
 			last = string(ns)
-			rule = d.retentionOf(last)
+			rule = d.rules.InForce(last)
 		}
 		return h.TrimTime(rule)
 	}, before, f)
@@ -74,7 +62,7 @@ func (d *Duties) visitRoom(ctx context.Context, k storage.RoomKey, now int64) (i
 	if r == nil {
 		return storage.Never, err
 	}
-	next := r.Head.TrimTime(d.retentionOf(k.NS))
+	next := r.Head.TrimTime(d.rules.InForce(k.NS))
 	if r.IsOnHold() { // Its release puts the room into the schedule again.
 		next = storage.Never
 	}
@@ -90,15 +78,11 @@ func (d *Duties) visitRoom(ctx context.Context, k storage.RoomKey, now int64) (i
 
 // trimRoom applies retention, and returns when the oldest remaining entry is too old.
 func (d *Duties) trimRoom(ctx context.Context, r *storage.Room, now int64) (int64, error) {
-	rule := d.retentionOf(r.Key.NS)
+	rule := d.rules.InForce(r.Key.NS)
 	excess, err := d.Store.Excess(r.Key, r.Head, rule, now)
 	for done := 0; done < excess && err == nil; done += trimStep {
 		n := min(excess-done, trimStep)
-		cmd := &command.Trim{Room: r.Key, Upto: r.Head.At(uint64(done + n - 1)), ByRule: d.hasStoredRules}
-		if !cmd.ByRule {
-			cmd.MaxAge, cmd.MaxCount, cmd.MaxBytes = rule.Age.Milliseconds(), rule.Count, rule.Bytes
-		}
-		_, err = d.remove(ctx, n, cmd)
+		_, err = d.remove(ctx, n, &command.Trim{Room: r.Key, Upto: r.Head.At(uint64(done + n - 1)), ByRule: true})
 	}
 	if err != nil || rule.Age == 0 {
 		return storage.Never, err

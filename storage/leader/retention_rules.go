@@ -6,7 +6,6 @@ import (
 
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/since"
 )
 
 // recountEvery limits the scans for one waiting rule.
@@ -33,9 +32,6 @@ func (d *Duties) Losses() []Loss {
 
 // keepRetentionRules keeps the default in step with the voters, and ends the waits that are over or needless.
 func (d *Duties) keepRetentionRules(ctx context.Context) time.Duration {
-	if !d.Store.Has(since.Retention) {
-		return never
-	}
 	d.report(ctx, "store the default retention", d.storeDefault(ctx))
 	all := d.Store.Retentions()
 	var losses []Loss
@@ -99,29 +95,5 @@ func (d *Duties) storeDefault(ctx context.Context) error {
 		return nil
 	}
 	d.propose(ctx, cmd)
-	return nil
-}
-
-// admitOldRule lets Retention apply below since.Retention, unless it is a new one. No rule can wait at those levels, so
-// a new one is left to storeDefault.
-func (d *Duties) admitOldRule(ctx context.Context) error {
-	if d.oldRule == d.Retention {
-		return nil
-	}
-	now := d.Cluster.LogTime()
-	if now < d.nextAdmission {
-		return nil
-	}
-	isUnchanged, err := d.Store.IsTrimmedBy(ctx, d.Retention, now)
-	switch {
-	case err != nil:
-		return err
-	case isUnchanged:
-		d.oldRule = d.Retention
-		d.trims.invalidate()
-	default:
-		d.nextAdmission = now + recountEvery.Milliseconds()
-		d.Logger.Warn("rooms.retention would delete entries that were kept so far, so it waits for cluster level 8")
-	}
 	return nil
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/since"
 )
 
 // scheduleSessions lets a schedule call act for each session when its time has come.
@@ -58,7 +57,7 @@ func (d *Duties) publishWills(ctx context.Context) time.Duration {
 
 func (d *Duties) publishWill(ctx context.Context, s *storage.Session) (command.Result, error) {
 	fire := &command.FireWill{Session: s.ID, Epoch: s.Epoch}
-	if d.IsLoginValid != nil && d.Store.Has(since.LoginSources) {
+	if d.IsLoginValid != nil {
 		fire.Discard = !d.IsLoginValid(s.ID.NS, strings.TrimPrefix(s.ID.User, command.PlainUser), s.Login)
 	}
 	r, ok := d.propose(ctx, fire)

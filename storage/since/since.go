@@ -15,8 +15,8 @@ const (
 
 	// Floor is the newest cluster level of the previous release. A node serves clients and runs its jobs only from the
 	// floor on, so only code that opens, replays, verifies or restores data may ask for a rule at or below it.
-	Floor        = 7
-	FloorRelease = "0.7.0"
+	Floor        = 8
+	FloorRelease = "0.8.0"
 )
 
 // Rules of cluster level 2.
@@ -115,14 +115,9 @@ const (
 	Retention           = 8 // the retention is stored, for each namespace
 	Skips               = 8 // an operator can skip a command that fails
 	LoginSources        = 8 // stored logins name their method, key and signer, and pushes expire with them
-	SSOSuspension       = 8 // a login that the provider does not confirm is suspended
-	ReliableAllRooms    = 8 // $all/ grants QoS 1; an older node would resume such a session without its messages
-	FoundingID          = 8 // a new cluster gets an id from its founder
 	ImportedMarks       = 8 // a history from another system has the read mark of each member
 	ReimportStamps      = 8 // a corrected file changes the rows of a room whose import is unfinished
-	SSOLinks            = 8 // an invitation link binds its account to a person at the OpenID provider
 	Usage               = 8 // each namespace counts its users, rooms, messages and files
-	EditWindow          = 8 // a namespace limits how long authors may edit and delete
 	Rewrites            = 8 // a room counts the entries that a deletion of a user rewrites
 	Holds               = 8 // a room on hold loses nothing
 )

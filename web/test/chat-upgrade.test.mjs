@@ -19,7 +19,7 @@ let node, browser
 before(async () => {
   node = await start()
   browser = await openBrowser(node.url)
-  execSync(`git archive 4c922f25 dist | tar -x -C '${node.dir}'`, { cwd: new URL('..', import.meta.url) })
+  execSync(`git archive 6b580a78 dist | tar -x -C '${node.dir}'`, { cwd: new URL('..', import.meta.url) })
 })
 afterEach(() => browser.closePages())
 after(async () => {
@@ -83,7 +83,7 @@ const presentScript = async () => scriptIn(await (await fetch(`${node.url}/chat/
 const isPage = (path) => path.endsWith('/')
 const oldAtFirst = (path, count) => path.includes('/hashed/') && count < 2 ? 'released' : 'present'
 
-test('a tab of 0.7.0 loads its later parts from an upgraded node', async (t) => {
+test('a tab of 0.8.0 loads its later parts from an upgraded node', async (t) => {
   const balancer = await startBalancer(t, () => 'released')
   const page = await browser.enter('Ann', { origin: balancer.url, serviceWorkers: 'block' }) // the worker would have saved the parts
   balancer.choose = () => 'present'
@@ -93,14 +93,14 @@ test('a tab of 0.7.0 loads its later parts from an upgraded node', async (t) => 
   await say(page, 'still logged in')
 })
 
-test('the page of 0.7.0 starts with the files of an upgraded node', async (t) => {
+test('the page of 0.8.0 starts with the files of an upgraded node', async (t) => {
   const balancer = await startBalancer(t, (path) => isPage(path) ? 'released' : 'present')
   const page = await browser.enter('Bob', { origin: balancer.url })
   await say(page, 'an old page')
   await useLaterParts(page)
 })
 
-test('the page starts although nodes of 0.7.0 get the first requests for each of its files', async (t) => {
+test('the page starts although nodes of 0.8.0 get the first requests for each of its files', async (t) => {
   const balancer = await startBalancer(t, oldAtFirst)
   const page = await browser.enter('Cat', { origin: balancer.url, serviceWorkers: 'block' })
   assert.equal(await scriptOf(page), await presentScript())
@@ -120,14 +120,14 @@ test('a user logs in before the messenger has loaded, which appears after a fail
   await say(page, 'here at last')
 })
 
-test('the widget starts although nodes of 0.7.0 get the first requests', async (t) => {
+test('the widget starts although nodes of 0.8.0 get the first requests', async (t) => {
   const balancer = await startBalancer(t, oldAtFirst)
   const page = await browser.visit()
   await page.goto(await startShop(t, balancer.url))
   await say(await openPanel(page), 'a question')
 })
 
-test('the element starts although nodes of 0.7.0 get the first requests, also with a query in its address', async (t) => {
+test('the element starts although nodes of 0.8.0 get the first requests, also with a query in its address', async (t) => {
   const balancer = await startBalancer(t, oldAtFirst)
   const page = await browser.visit()
   await page.goto(`${balancer.url}/site`)
@@ -152,7 +152,7 @@ test('after an upgrade the second load has the new page, and an open tab keeps i
   await useLaterParts(page)
 })
 
-test('after a return to 0.7.0 the second load has its page', async (t) => {
+test('after a return to 0.8.0 the second load has its page', async (t) => {
   const balancer = await startBalancer(t, () => 'present')
   const page = await browser.enter('Fay', { origin: balancer.url })
   await untilPageSaved(page)

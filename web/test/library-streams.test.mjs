@@ -74,8 +74,8 @@ test('a closed chat aborts a silent source', async (t) => {
   assert.ok(signal.aborted)
 })
 
-test('the library of 0.7.0 shows the final text', async (t) => {
-  execSync(`git archive 4c922f25 web/dist/lib | tar -x -C '${node.dir}'`, { cwd: root })
+test('the library of 0.8.0 shows the final text', async (t) => {
+  execSync(`git archive 6b580a78 web/dist/lib | tar -x -C '${node.dir}'`, { cwd: root })
   await writeFile(`${node.dir}/web/package.json`, '{"type":"module"}')
   const { connect } = await import(`${node.dir}/web/dist/lib/madang-chat.js`)
   const client = await mqtt.connectAsync(node.mqtt, { username: 'old', password: 'x', protocolVersion: 5 })

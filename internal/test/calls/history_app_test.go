@@ -231,15 +231,6 @@ func TestUnreadHistoryIsNotDelivered(t *testing.T) {
 	})
 }
 
-func TestReadMarksNeedLevel8(t *testing.T) {
-	t.Parallel()
-	sim.Always(t, func(t *testing.T) {
-		admin := caller{t: t, node: testcluster.Start(t, testcluster.Options{Level: 7})}.as("admin")
-		admin.expect(importR, history(managed, markLine("bob", 0), end), code("conflict"), "read needs cluster level 8")
-		admin.expect(importR, history(managed, message(1, "svc~shop", ""), memberLine("bob"), end), `"done":true`)
-	})
-}
-
 // tokenFor signs a token with any subject, which auth.IssueToken does not.
 func tokenFor(subject string) string {
 	encode, now := base64.RawURLEncoding.EncodeToString, time.Now().Unix()

@@ -111,15 +111,11 @@ func TestNamespaceWithDataOrADeskCountsAsCreated(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
 		s := startSaaS(t, 1, testcluster.Options{Desk: true, Level: 7})
-		s.expect(putBirch, `{}`, code("conflict"), "madang cluster upgrade")
 		s.birchKey.expect("PUT /rooms/visit", `{}`)
 		for _, user := range []string{"birch/ann", "shop/ann", "ann"} {
 			s.byIssuer(user).expect("GET /whoami", "")
 		}
-		s.expect(birchUsage, "", code("conflict"), "madang cluster upgrade")
-		s.expect("GET /cluster/namespaces", "", `"namespace":"birch"`, "!usage")
-		s.birchKey.expect("PUT /rooms/visit/hold", `{}`, code("conflict"), "madang cluster upgrade")
-		s.birchKey.expect("PATCH /namespace", `{"edit_window":9}`, code("conflict"), "madang cluster upgrade")
+		s.expect("GET /cluster/namespaces", "", `"namespace":"birch"`)
 
 		s.node.RestartAtNewestLevel()
 		s.operator.expect("POST /cluster/upgrade", "")

@@ -182,7 +182,7 @@ func TestUpgradeKeepsAnUnchangedRetention(t *testing.T) {
 	sim.Always(t, func(t *testing.T) {
 		n := testcluster.Start(t, testcluster.Options{Level: 7, Set: []string{"rooms.retention.age=30d"}})
 		sim.Sleep(t, onePass)
-		file := history(40*day, 30*day-2*time.Minute, 30*day-5*time.Minute, day)
+		file := history(30*day-2*time.Minute, 30*day-5*time.Minute, day)
 		chat.MustRequest(t, n, chat.Login(t, n, "admin"), "POST /rooms/r/import?accept_loss=true", file)
 		sim.Sleep(t, onePass)
 		expectKept(t, n, "chat", 3)

@@ -136,6 +136,10 @@ func raise(t *testing.T, binary string, level int, data *Data) {
 		talkAtLevel7(t, n)
 	}
 	checkRecordsOfLevel7(t, n, data)
+	if level < 8 {
+		talkAtLevel8(t, n)
+	}
+	checkRecordsOfLevel8(t, n, data)
 	n.Stop()
 	run(t, binary, "verify", "--data-dir", dir)
 }
@@ -157,7 +161,7 @@ func checkRecords(t *testing.T, n *process.Node, level int, data *Data) {
 	t.Helper()
 	checks := []func(*testing.T, *process.Node, *Data){
 		2: checkRecordsOfLevel2, 3: checkRecordsOfLevel3, 4: checkRecordsOfLevel4, 5: checkRecordsOfLevel5,
-		6: checkRecordsOfLevel6, 7: checkRecordsOfLevel7,
+		6: checkRecordsOfLevel6, 7: checkRecordsOfLevel7, 8: checkRecordsOfLevel8,
 	}
 	for _, check := range checks[2 : level+1] {
 		check(t, n, data)

@@ -57,6 +57,9 @@ var questions = []Answer{
 	{User: "host", Path: "/rooms/stage/messages?after=0&view=log"},
 	{User: "host", Path: "/rooms/arena"},
 	{User: "host", Path: "/rooms/arena/messages?after=0&view=log"},
+	{User: "acme/buyer", Path: "/namespace"},
+	{User: "acme/admin", Path: "/rooms/deal"},
+	{User: "acme/admin", Path: "/namespace/retention"},
 }
 
 // lasting are the settings that keep sessions, logins and plain messages for as long as tests open them.
@@ -86,6 +89,7 @@ func TestMake(t *testing.T) {
 	talkAtLevel5(t, n, &data)
 	talkAtLevel6(t, n)
 	talkAtLevel7(t, n)
+	talkAtLevel8(t, n)
 	ssoUser := signOn(t, n, provider)
 	sim.Eventually(t, "a snapshot", func() bool {
 		snapshots, err := os.ReadDir(filepath.Join(dir, "raft", "snapshots"))

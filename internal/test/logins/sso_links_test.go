@@ -173,20 +173,6 @@ func TestDeletedPersonNeverGetsTheNextOwnerOfTheName(t *testing.T) {
 	})
 }
 
-func TestLinkWaitsForLevel8(t *testing.T) {
-	t.Parallel()
-	sim.Always(t, func(t *testing.T) {
-		p, o := startProvider(t)
-		o.Level = 7
-		w := startLinking(t, p, o)
-		link := w.invite("jo")
-		w.refuse(joon, link, http.StatusConflict, "cannot do this yet")
-		if got := ssoAt(w.n, "").Must(t, checkLink, object{"token": link}); got["password_only"] != true {
-			t.Errorf("the link is %v", got)
-		}
-	})
-}
-
 func TestLinkOfADeskNeedsAnAgent(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {

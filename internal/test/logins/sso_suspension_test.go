@@ -84,23 +84,3 @@ func TestNewLoginLiftsASuspension(t *testing.T) {
 		l.whoami(t, n)
 	})
 }
-
-func TestNobodyIsSuspendedBelowLevel8(t *testing.T) {
-	t.Parallel()
-	sim.Always(t, func(t *testing.T) {
-		p, o := startProvider(t, everyOnce, longLogin, "auth.oidc.required_claims=groups=staff")
-		o.Level = 7
-		n := testcluster.Start(t, o)
-		l := logIn(t, p, n, joon)
-		p.Behave(oidctest.Behaviour{Failure: "down"})
-		for range 2 {
-			skip(t, n, day)
-			sim.Sleep(t, oneRound)
-		}
-		l.mustRenew(t, n)
-		p.Behave(oidctest.Dex)
-		p.SetUser(joon, nil)
-		sim.Sleep(t, oneRound)
-		expectRefusal(t, ssoAt(n, l.token), "GET /whoami", nil, http.StatusUnauthorized, "")
-	})
-}

@@ -10,7 +10,6 @@ import (
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
-	"github.com/madang-chat/madang/storage/since"
 )
 
 const allMessages = "$all/chat/rooms/+/msg/text"
@@ -109,18 +108,6 @@ func TestStalledArchiverDelaysNobody(t *testing.T) {
 		bob.Next()
 		sim.ExpectTime(t, "a message beside the archiver", began, 0, 10*time.Millisecond)
 		a.readUpTo(301)
-	})
-}
-
-// A node of the last release would resume the session at the newest message, and so break the promise of QoS 1.
-func TestAllRoomsHaveQoS0AtTheFloor(t *testing.T) {
-	t.Parallel()
-	sim.Test(t, func(t *testing.T) {
-		n := testcluster.Start(t, testcluster.Options{Level: since.Floor})
-		ack := dial(t, n, options{User: "admin"}).SubscribeAs(nil, filter{Filter: allMessages, Qos: 1})
-		if ack.ReasonCodes[0] != 0 {
-			t.Errorf("the SUBACK has %#x", ack.ReasonCodes[0])
-		}
 	})
 }
 

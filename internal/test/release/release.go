@@ -18,6 +18,7 @@ var All = []Release{
 	{"0.5.0", "fe15de5368abf29e3656a3b796cc4d504db9fef8", 5},
 	{"0.6.0", "ad243c269f217f762616dd5d18e6f2eccc43b905", 6},
 	{"0.7.0", "4c922f255c3c3f1c0c5cae28af8e5a19c115748d", 7},
+	{"0.8.0", "6b580a78f763511a3d10749b914a4cbb1c72d7b8", 8},
 }
 
 // Last is the last release. Today's build shares a cluster with it.

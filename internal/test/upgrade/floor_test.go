@@ -16,16 +16,24 @@ import (
 	"github.com/madang-chat/madang/internal/test/golden"
 	"github.com/madang-chat/madang/internal/test/process"
 	"github.com/madang-chat/madang/internal/test/release"
+	"github.com/madang-chat/madang/internal/test/scale"
 	"github.com/madang-chat/madang/internal/test/webtest"
 	"github.com/madang-chat/madang/storage/since"
 )
 
 const lastWords = "only in the log"
 
-// killedOldCluster returns three killed voters whose cluster has the data and the level of an old release. They ran
-// the last release, which serves all levels.
-func killedOldCluster(t *testing.T) *cluster {
-	old := release.All[2]
+var (
+	previous        = release.All[len(release.All)-2] // its cluster level is the floor of the last release
+	servesAllLevels = release.All[6]                  // the newest release without a floor
+)
+
+// killedOldCluster returns three killed voters whose cluster has the data and the level of an old release.
+func killedOldCluster(t *testing.T, old release.Release) *cluster {
+	binary := release.Last.Binary(t)
+	if old.Level < previous.Level {
+		binary = servesAllLevels.Binary(t)
+	}
 	var data struct{ Folder []golden.File }
 	if err := golden.Read(filepath.Join("../golden/testdata", old.Short(), "data.gob.gz"), &data); err != nil {
 		t.Fatal(err)
@@ -39,7 +47,7 @@ func killedOldCluster(t *testing.T) *cluster {
 		n.settings = append(n.settings, "cluster.bootstrap_expect=1")
 	}
 	c := &cluster{t: t, nodes: nodes}
-	c.startAll(release.Last.Binary(t))
+	c.startAll(binary)
 	c.awaitLevel(old.Level)
 	ann := webtest.Login(t, nodes[0].web, "ann", "x")
 	ann.Must(t, "POST /rooms/fruit/messages", map[string]any{"data": lastWords})
@@ -87,7 +95,7 @@ func (n *node) files() []golden.File {
 // The last release raises the level, and is killed before its store has the command on disk.
 func TestMemberBelowTheFloorExitsAndNamesTheStep(t *testing.T) {
 	t.Parallel()
-	today, c := process.Build(t), killedOldCluster(t)
+	today, c := process.Build(t), killedOldCluster(t, previous)
 	for _, n := range c.nodes {
 		before := n.files()
 		n.start(today)
@@ -110,9 +118,16 @@ func TestMemberBelowTheFloorExitsAndNamesTheStep(t *testing.T) {
 	c.expectOldData()
 }
 
+// Only the full form builds a second release, for the data of all older ones.
 func TestStoppedClusterBelowTheFloorIsRecoveredOffline(t *testing.T) {
 	t.Parallel()
-	today, c := process.Build(t), killedOldCluster(t)
+	for _, old := range release.All[scale.Of(previous.Level-1, 0):previous.Level] {
+		t.Run(old.Version, func(t *testing.T) { recoverOffline(t, killedOldCluster(t, old)) })
+	}
+}
+
+func recoverOffline(t *testing.T, c *cluster) {
+	today := process.Build(t)
 	args := append([]string{"cluster", "recover", "--yes"}, c.nodes[0].flags(today)...)
 	if out, err := exec.CommandContext(t.Context(), today, args...).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %v\n%s", args, err, out)
