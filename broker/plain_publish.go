@@ -7,6 +7,7 @@ import (
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
+	"github.com/madang-chat/madang/broker/delivery"
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/hooks/acl"
 	"github.com/madang-chat/madang/hooks/quota"
@@ -97,6 +98,22 @@ func (c *client) preparePlain(p *publication, pk *packets.Packet) {
 	if p.qos == 2 && c.plain.isPersistent {
 		p.plain.By, p.plain.PacketID = c.plain.owner, pk.PacketID
 		p.plain.IsFirst = !pk.FixedHeader.Dup
+	}
+}
+
+// proposePlain proposes a publish, unless it repeats one that the store knows only by its packet id.
+func (c *client) proposePlain(a *delivery.Answer, cmd *command.PlainPublish) {
+	if cmd.By == nil || cmd.IsFirst {
+		c.propose(a, cmd)
+		return
+	}
+	switch isRepeat, err := c.b.cfg.Store.HasUnhashedPacket(cmd.By.Session, cmd.PacketID); {
+	case err != nil:
+		c.Fail(a)
+	case isRepeat:
+		c.SetAnswer(a, command.Result{Duplicate: true}, nil)
+	default:
+		c.propose(a, cmd)
 	}
 }
 

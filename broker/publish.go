@@ -173,7 +173,7 @@ func (c *client) decide(p *publication) (exceeded *problem.Problem) {
 	a := p.answer
 	if p.plain != nil && p.refusal == nil {
 		if p.refusal = c.checkPlain(p.plain); p.refusal == nil {
-			c.propose(a, p.plain)
+			c.proposePlain(a, p.plain)
 			return nil
 		}
 	}

@@ -29,6 +29,13 @@ func inboundKey(id SessionID, packetID uint16) []byte {
 	return binary.BigEndian.AppendUint16(plainSessionKey(id, partInbound), packetID)
 }
 
+// HasUnhashedPacket reports whether a session's packet id belongs to a publish at QoS 2 from below cluster level 3.
+// Its record has no hash, so Apply takes a repeat of that publish for a new message.
+func (s *Store) HasUnhashedPacket(id SessionID, packetID uint16) (bool, error) {
+	record, err := s.read(inboundKey(id, packetID))
+	return len(record) == 1, err
+}
+
 // markPlain records that a session has state in plain topics, which endPlain must remove.
 func (t *tx) markPlain(id SessionID) {
 	if k := plainSessionKey(id, partMarker); t.get(k) == nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // A session continues each delivery in its phase and under its packet id, also after a restart of the node.
@@ -83,6 +84,39 @@ func TestPlainQoS2IsStoredOnce(t *testing.T) {
 		c = dial(t, n, reader)
 		c.expect(message("t", "once", 1))
 		c.expect(message("t", "new", 1))
+	})
+}
+
+// Releases before cluster level 3 stored only the packet id of a publish that waits for its PUBREL.
+func TestPlainQoS2OfAnOldReleaseIsStoredOnce(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{Level: 2})
+		reader, writer := options{ClientID: "reader", Keep: true}, options{User: "ann", ClientID: "writer", Keep: true}
+		dial(t, n, reader).on("t", 1).Disconnect()
+		c := dial(t, n, writer)
+		session, err := n.Store().Session(command.SessionID{NS: "chat", User: "ann", Client: "writer"})
+		c.must(err)
+		pk, by := message("t", "once", 2), &command.Owner{Session: session.ID, Epoch: session.Epoch}
+		for _, pk.PacketID = range []uint16{8, 9} {
+			publish := &command.PlainPublish{Topic: "t", Payload: pk.Payload, QoS: 2, By: by, PacketID: pk.PacketID}
+			_, err := command.Wait(t.Context(), command.NodeLog{Node: n.Node()}, publish)
+			c.must(err)
+		}
+		n.RestartAtNewestLevel()
+
+		c = dial(t, n, writer)
+		pk.FixedHeader.Dup = true
+		c.send(pk)
+		pk.Payload = []byte("after the PUBREL")
+		c.send(pk)
+		pk.PacketID, pk.FixedHeader.Dup, pk.Payload = 8, false, []byte("after a loss of the client's state")
+		c.send(pk)
+		c = dial(t, n, reader)
+		for _, text := range []string{"once", "once", "after the PUBREL", "after a loss of the client's state"} {
+			c.expect(message("t", text, 1))
+		}
+		c.expectNoMore()
 	})
 }
 
