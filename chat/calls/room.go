@@ -170,7 +170,7 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 			return RoomInfo{}, err
 		}
 	} else if kind == command.Public {
-		guests = c.defaultGuests()
+		guests = c.DefaultGuests()
 	}
 	if err := guest.CheckAccess(kind, guests); err != nil {
 		return RoomInfo{}, err
@@ -327,7 +327,7 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 			return RoomInfo{}, err
 		}
 	} else if c.opensRoom(cmd) {
-		cmd.Guest = new(c.defaultGuests())
+		cmd.Guest = new(c.DefaultGuests())
 	}
 	if _, err := c.Write(ctx, cmd); err != nil {
 		return RoomInfo{}, err
@@ -415,8 +415,8 @@ func readGuest(s string) (command.GuestAccess, error) {
 	return guest, nil
 }
 
-// defaultGuests returns the guest access of a room that becomes public without a choice.
-func (c *Calls) defaultGuests() command.GuestAccess { return cmp.Or(c.cfg.Guests, command.GuestNone) }
+// DefaultGuests returns the guest access of a room that becomes public without a choice.
+func (c *Calls) DefaultGuests() command.GuestAccess { return cmp.Or(c.cfg.Guests, command.GuestNone) }
 
 // opensRoom reports whether a change makes a room public that nobody has closed to guests.
 func (c *Calls) opensRoom(cmd *command.RoomSet) bool {

@@ -352,7 +352,7 @@ func FuzzImportLine(f *testing.F) {
 		if add, _, err := parseFileLine(line); err == nil && add != nil && !json.Valid(add.File.AppendJSON(nil)) {
 			t.Fatalf("%+v has no JSON", add.File)
 		}
-		if room, err := parseImportHead(line); err == nil && !room.Kind.Known() {
+		if room, err := parseImportHead(line, command.GuestNone); err == nil && !room.Kind.Known() {
 			t.Fatalf("%+v has no kind", room)
 		}
 		l, _, err := parseImportLine(line)

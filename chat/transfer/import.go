@@ -196,7 +196,8 @@ func (i *importer) line(ctx context.Context, text []byte) error {
 	l, lines := command.ImportLine{}, uint64(0)
 	var err error
 	if i.n == 0 {
-		if l.Room, err = parseImportHead(text); err == nil && announcesFiles(text) {
+		l.Room, err = parseImportHead(text, i.service.calls.DefaultGuests())
+		if err == nil && announcesFiles(text) {
 			err = i.service.checkImportOfFiles()
 		}
 	} else if l, lines, err = parseImportLine(text); err == nil && lines != 0 && lines != i.n+1 {

@@ -53,7 +53,7 @@ type pendingMessage struct {
 func (s *Service) beginHistory(
 	ctx context.Context, into *command.Import, line []byte, out *ImportedRoom, guard *lossGuard,
 ) (*historyImport, error) {
-	head, room, err := parseHistoryHead(line)
+	head, room, err := parseHistoryHead(line, s.calls.DefaultGuests())
 	if err != nil {
 		return nil, err
 	}

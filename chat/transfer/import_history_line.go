@@ -107,7 +107,7 @@ func isHistoryHead(line []byte) bool {
 	return json.Unmarshal(line, &head) == nil && head.Madang == HistoryFormat
 }
 
-func parseHistoryHead(line []byte) (h HistoryHead, room *command.ImportRoom, err error) {
+func parseHistoryHead(line []byte, guests command.GuestAccess) (h HistoryHead, room *command.ImportRoom, err error) {
 	switch err := strictLine(line, &h); {
 	case err != nil:
 		return h, nil, err
@@ -127,9 +127,9 @@ func parseHistoryHead(line []byte) (h HistoryHead, room *command.ImportRoom, err
 		settings.State = cmp.Or(settings.State, "operators")
 	}
 	if settings.Kind == "public" {
-		settings.Guest = cmp.Or(settings.Guest, "none")
+		settings.Guest = cmp.Or(settings.Guest, guests.String())
 	}
-	room, err = parseImportRoom(&settings)
+	room, err = parseImportRoom(&settings, guests)
 	return h, room, err
 }
 

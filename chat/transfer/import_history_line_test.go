@@ -3,6 +3,8 @@ package transfer
 import (
 	"encoding/json"
 	"testing"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
 func FuzzHistoryLine(f *testing.F) {
@@ -13,7 +15,8 @@ func FuzzHistoryLine(f *testing.F) {
 	f.Add([]byte(`{"message":{"id":7,"ts":1,"user":"ann","meta":{ }}}`))
 	f.Add([]byte(`{"message":{"id":7,"ts":1,"user":"ann","meta":null}}`))
 	f.Fuzz(func(t *testing.T, line []byte) {
-		if head, room, err := parseHistoryHead(line); err == nil && (head.Source == "" || room == nil) {
+		head, room, err := parseHistoryHead(line, command.GuestNone)
+		if err == nil && (head.Source == "" || room == nil) {
 			t.Errorf("the head has the source %q and the room %v", head.Source, room)
 		}
 		l, err := parseHistoryLine(line)

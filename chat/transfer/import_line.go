@@ -34,7 +34,7 @@ type importLine struct {
 }
 
 // parseImportHead parses the first line.
-func parseImportHead(b []byte) (*command.ImportRoom, error) {
+func parseImportHead(b []byte, guests command.GuestAccess) (*command.ImportRoom, error) {
 	var h ExportHead
 	if err := strictLine(b, &h); err != nil {
 		return nil, err
@@ -46,10 +46,11 @@ func parseImportHead(b []byte) (*command.ImportRoom, error) {
 		return nil, fmt.Errorf(`it is no export of a room of version %d or %d: the first line is {"madang":"room","version":%d,"room":{"kind":"private"}}`,
 			exportVersion, exportWithFiles, exportVersion)
 	}
-	return parseImportRoom(cmp.Or(h.Room, &ExportRoom{}))
+	return parseImportRoom(cmp.Or(h.Room, &ExportRoom{}), guests)
 }
 
-func parseImportRoom(r *ExportRoom) (*command.ImportRoom, error) {
+// parseImportRoom gives guests to a public room that is not managed and names no guest access.
+func parseImportRoom(r *ExportRoom, guests command.GuestAccess) (*command.ImportRoom, error) {
 	out := &command.ImportRoom{
 		Kind: command.Private, Name: r.Name, Frozen: r.Frozen, Slow: r.SlowMode, Pinned: r.Pinned, StateMS: r.StateInterval,
 		LiveMS: r.LiveInterval, Made: r.CreatedAt, Owner: r.Owner, HistoryFrom: r.HistoryFrom, IsManaged: r.Managed,
@@ -66,7 +67,7 @@ func parseImportRoom(r *ExportRoom) (*command.ImportRoom, error) {
 	if ok && r.Guest != "" {
 		out.Guest, ok = command.ParseGuestAccess(r.Guest)
 	} else if out.Kind == command.Public && !r.Managed {
-		out.Guest = command.GuestNone
+		out.Guest = guests
 	}
 	if ok && r.State != "" {
 		out.StateBy, ok = command.ParseStateBy(r.State)

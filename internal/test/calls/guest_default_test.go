@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/chat"
@@ -41,7 +42,17 @@ func TestRoomsAdmitGuestsOnlyByChoice(t *testing.T) {
 					admin.expectGuests(room, access)
 				}
 				admin.expect("POST /rooms/imported/import", history("public", end))
-				admin.expectGuests("imported", "none")
+				admin.expectGuests("imported", access)
+				for room, head := range map[string]string{
+					"exported": `{"madang":"room","version":1,"room":{"kind":"public"}}`,
+					"managed":  `{"madang":"history","version":1,"source":"a","room":{"kind":"public","managed":true}}`,
+				} {
+					admin.expect("POST /rooms/"+room+"/import", head+"\n"+end)
+					admin.expectGuests(room, access)
+					admin.expect("POST /rooms/closed-"+room+"/import",
+						strings.NewReplacer(`"public"`, `"public","guest":"none"`, `"a"`, `"b"`).Replace(head)+"\n"+end)
+					admin.expectGuests("closed-"+room, "none")
+				}
 				admin.expect("PUT /rooms/stage", `{"kind":"public"}`)
 				admin.expectGuests("stage", "read")
 				admin.expect("POST /rooms/replay/import", admin.expect("GET /rooms/stage/export", ""))

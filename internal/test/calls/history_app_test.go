@@ -75,7 +75,7 @@ func TestImportedRoomIsManaged(t *testing.T) {
 
 		s.admin.expect("POST /rooms/open/import", history(managed+`","state":"members`, memberLine("sam"), end))
 		s.sam.expect("PUT /rooms/open/state/k", `{"data":1}`)
-		for room, guest := range map[string]string{"none": "", "read": `","guest":"read`} {
+		for room, guest := range map[string]string{"none": `","guest":"none`, "read": `","guest":"read`} {
 			s.admin.expect("POST /rooms/"+room+"/import", history(`public","managed":true,"name":"Live`+guest, end))
 			s.expect("PUT /rooms/"+room, `{}`, `"managed":true`, `"guest":"`+room+`"`)
 		}
