@@ -20,9 +20,9 @@ func (s *Service) withDecoder(ctx context.Context, user storage.UserKey, kind st
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, decoderTimeout, errDecodersBusy)
 	defer cancel()
-	if err := s.decoders.Acquire(ctx, user); err != nil {
+	if err := s.cfg.Decoders.Acquire(ctx, user); err != nil {
 		return picture.Preview{}, err
 	}
-	defer s.decoders.Release(user)
+	defer s.cfg.Decoders.Release(user)
 	return decode()
 }

@@ -12,9 +12,14 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
+func withOneDecoder() *Service {
+	decoders := turns.NewFair[storage.UserKey](1, 1)
+	return &Service{cfg: Config{Pictures: picture.NewMaker(picture.Config{}), Decoders: decoders}}
+}
+
 func TestQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, finish := &Service{cfg: Config{Pictures: picture.NewMaker(picture.Config{})}, decoders: turns.NewFair[storage.UserKey](1, 1)}, make(chan error)
+		s, finish := withOneDecoder(), make(chan error)
 		start := func(ctx context.Context, user string) chan error {
 			done := make(chan error, 1)
 			go func() {
@@ -47,8 +52,8 @@ func TestQueue(t *testing.T) {
 
 func TestUnsupportedFileDoesNotWaitForADecoder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &Service{cfg: Config{Pictures: picture.NewMaker(picture.Config{})}, decoders: turns.NewFair[storage.UserKey](1, 1)}
-		if err := s.decoders.Acquire(t.Context(), storage.UserKey{User: "ann"}); err != nil {
+		s := withOneDecoder()
+		if err := s.cfg.Decoders.Acquire(t.Context(), storage.UserKey{User: "ann"}); err != nil {
 			t.Fatal(err)
 		}
 		began := time.Now()

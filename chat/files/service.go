@@ -60,6 +60,7 @@ type Config struct {
 	Store    Store
 	Blobs    *blob.Store
 	Pictures *picture.Maker
+	Decoders *turns.Fair[storage.UserKey] // limits the calls of Pictures on the whole node
 	Signer   Signer
 	Barrier  func(context.Context) error // waits until this node has applied all acknowledged commands
 	Logger   *slog.Logger
@@ -72,10 +73,9 @@ type Service struct {
 	slots slots
 	turns chan struct{} // one value for each upload that writes now
 
-	decoders *turns.Fair[storage.UserKey]
-	parts    parts
-	barrier  barrier
-	orphans  orphans
+	parts   parts
+	barrier barrier
+	orphans orphans
 
 	bucketLog rate.Sometimes // a failed bucket would otherwise cause a line for each request
 
@@ -88,7 +88,6 @@ type Service struct {
 // New returns a Service, which works until Close. It has no goroutine while nobody uploads.
 func New(cfg Config) *Service {
 	s := &Service{cfg: cfg, log: cfg.Logger.With("component", "files"), turns: make(chan struct{}, max(runtime.GOMAXPROCS(0)/2, 1))}
-	s.decoders = turns.NewFair[storage.UserKey](cap(s.turns), cap(s.turns))
 	s.bucketLog.Interval = retryBucket
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	return s

@@ -64,6 +64,7 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/disk"
 	"github.com/madang-chat/madang/internal/memory"
+	"github.com/madang-chat/madang/internal/turns"
 	"github.com/madang-chat/madang/node/acme"
 	"github.com/madang-chat/madang/node/alert"
 	"github.com/madang-chat/madang/node/backup"
@@ -176,6 +177,7 @@ type App struct {
 	push      *push.Service
 	broker    *broker.Broker
 	pictures  *picture.Maker
+	decoders  *turns.Fair[storage.UserKey] // limits the calls of pictures
 	metrics   *prometheus.Registry
 	quotas    quotas
 	refusals  *limit.Refusals
@@ -261,6 +263,8 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 	a.newestLevel = cmp.Or(o.Level, since.Newest)
 	a.limited.Store(cfg)
 	a.memory.budget.Store(&o.Memory)
+	decoders := decodersWithin(o.Memory)
+	a.decoders = turns.NewFair[storage.UserKey](decoders, decoders)
 	a.memory.firstBytes, a.cores = o.Memory.Bytes, o.Cores
 	a.startedAt, a.usage.scans = clock.UnixMilli(), make(chan chan struct{})
 	a.ctx, a.cancel = context.WithCancel(context.Background())

@@ -14,7 +14,8 @@ import (
 // archive returns the node's files for exports, imports and backups.
 func (a *App) archive() *archive.Node {
 	return &archive.Node{
-		Store: a.store, Blobs: a.blobs, Pictures: a.pictures, MaxSize: func() int64 { return a.limits().File },
+		Store: a.store, Blobs: a.blobs, Pictures: a.pictures, Decoders: a.decoders,
+		MaxSize:       func() int64 { return a.limits().File },
 		AvatarAddress: func(k command.FileKey) string { return files.AvatarAddress(api.Base, k) },
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/madang-chat/madang/chat/files/picture"
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/memory"
@@ -15,13 +16,14 @@ import (
 
 // A buffer of the node gets at most one of so many parts of the memory budget.
 const (
-	queueParts = 8
-	tailParts  = 16
-	httpParts  = 16
-	hashParts  = 8
-	logParts   = 32
-	frameParts = 64
-	tightParts = 64 // Socket queues and recent entries each shrink to this while memory is tight.
+	queueParts   = 8
+	tailParts    = 16
+	httpParts    = 16
+	hashParts    = 8
+	decoderParts = 3
+	logParts     = 32
+	frameParts   = 64
+	tightParts   = 64 // Socket queues and recent entries each shrink to this while memory is tight.
 )
 
 const (
@@ -147,6 +149,15 @@ func (a *App) hashConcurrency() int {
 	if n := a.cfg.Auth.HashConcurrency; n != 0 {
 		return n
 	}
+	return jobsWithin(*a.memory.budget.Load(), hashParts, hashBytes)
+}
+
+// decodersWithin returns how many pictures the node decodes at once. The child processes are outside Go's memory limit,
+// and a third of the budget is what the default budget leaves of the container.
+func decodersWithin(b memory.Budget) int { return jobsWithin(b, decoderParts, picture.ChildMemory) }
+
+// jobsWithin returns how many jobs of a size fit half of the processors and one part of the budget, but at least 1.
+func jobsWithin(b memory.Budget, parts, size int64) int {
 	wanted := int64(max(runtime.GOMAXPROCS(0)/2, 1))
-	return int(max(a.memory.budget.Load().Fit(wanted*hashBytes, hashParts)/hashBytes, 1))
+	return int(max(b.Fit(wanted*size, parts)/size, 1))
 }

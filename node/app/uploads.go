@@ -12,7 +12,8 @@ import (
 func (a *App) openUploads() {
 	a.uploads = files.New(files.Config{
 		Enabled: a.cfg.Files.Enabled, Node: a.nodeName(), Base: api.Base, Limits: a.uploadLimits,
-		Calls: a.calls, Store: a.store, Blobs: a.blobs, Pictures: a.pictures, Signer: a.auth, Barrier: a.awaitLog, Logger: a.log,
+		Calls: a.calls, Store: a.store, Blobs: a.blobs, Pictures: a.pictures, Decoders: a.decoders,
+		Signer: a.auth, Barrier: a.awaitLog, Logger: a.log,
 	})
 	a.blobs.Handle(files.PartsPath, http.HandlerFunc(a.uploads.ServeParts))
 	a.onStop("uploads", func(context.Context) error { a.uploads.Close(); return nil })

@@ -13,6 +13,7 @@ import (
 	"github.com/madang-chat/madang/chat/files/blob"
 	"github.com/madang-chat/madang/chat/files/picture"
 	"github.com/madang-chat/madang/chat/transfer"
+	"github.com/madang-chat/madang/internal/turns"
 	"github.com/madang-chat/madang/protocol/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -23,6 +24,7 @@ type Node struct {
 	*storage.Store
 	Blobs    *blob.Store
 	Pictures *picture.Maker
+	Decoders *turns.Fair[storage.UserKey] // shared with the uploads
 
 	MaxSize       func() int64 // limits.file
 	AvatarAddress func(command.FileKey) string
@@ -126,8 +128,12 @@ func (i *fileImport) Finish(ctx context.Context, write func(context.Context, com
 
 // addPreview gives a picture its thumbnail. A damaged picture is imported without one.
 func (i *fileImport) addPreview(ctx context.Context) error {
-	f := &i.add.File
+	f, user := &i.add.File, storage.UserKey{NS: i.add.Room.NS, User: i.add.From.User}
+	if err := i.node.Decoders.Acquire(ctx, user); err != nil {
+		return err
+	}
 	preview, err := i.node.Pictures.Preview(ctx, io.NewSectionReader(i.staged[0], 0, f.Size), f.Type)
+	i.node.Decoders.Release(user)
 	if err != nil {
 		return ctx.Err()
 	}

@@ -14,7 +14,8 @@ import (
 const (
 	// childCommand is the first argument of a child. The shape and the type of the picture follow.
 	childCommand = "madang-decode-picture"
-	childMemory  = 512 << 20
+	// ChildMemory is the most bytes that one decoder may take.
+	ChildMemory = 512 << 20
 	// orphanTimeout ends a child whose node was killed.
 	orphanTimeout = 2 * childTimeout
 	memoryPeriod  = 10 * time.Millisecond
@@ -39,7 +40,7 @@ func exitChild(err error) {
 // serveChild reads a picture from the standard input, and writes the answer to the standard output.
 func serveChild(s shape, contentType string) error {
 	runtime.GOMAXPROCS(1)
-	debug.SetMemoryLimit(childMemory * 3 / 4) // collect garbage before the hard limit is reached
+	debug.SetMemoryLimit(ChildMemory * 3 / 4) // collect garbage before the hard limit is reached
 	if err := limitMemory(); err != nil {
 		return fmt.Errorf("cannot limit the memory: %w", err)
 	}
@@ -68,7 +69,8 @@ func watchLimits() {
 		case <-deadline:
 			exitChild(errors.New("out of time"))
 		case <-tick:
-			if metrics.Read(heap); heap[0].Value.Uint64() > childMemory {
+			metrics.Read(heap)
+			if heap[0].Value.Uint64() > ChildMemory {
 				exitChild(errors.New("out of memory"))
 			}
 		}

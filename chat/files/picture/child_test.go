@@ -66,7 +66,8 @@ func TestBadPicturesEndOnlyTheChild(t *testing.T) {
 	}
 }
 
-// jpegBomb returns a progressive JPEG that stays below maxPixels, and whose coefficients need far more than childMemory.
+// jpegBomb returns a progressive JPEG that stays below maxPixels, and whose coefficients need far more than
+// ChildMemory.
 // Its first scan has enough zeros for all blocks.
 func jpegBomb() []byte {
 	const side = "\x2b\x00" // 11,008

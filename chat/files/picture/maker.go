@@ -106,7 +106,7 @@ func (m *Maker) runChild(ctx context.Context, src io.Reader, contentType string,
 	// The Go runtime reports a refused allocation in several ways, also as SIGSEGV.
 	if line, _, _ := bytes.Cut(reason.head, []byte("\n")); len(line) > 0 {
 		return Preview{}, fmt.Errorf("the picture is damaged or needs more than %d MiB of memory; its decoder ended with %q (%w)",
-			childMemory>>20, line, err)
+			ChildMemory>>20, line, err)
 	}
 	return Preview{}, fmt.Errorf("the decoder of pictures failed: %w", err)
 }
